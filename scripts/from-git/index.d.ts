@@ -793,6 +793,7 @@ declare const apis: {
       readonly partition: number;
       readonly topicId: Uuid;
     }[], true>;
+    heldFeatureLevel: Field$1<number, number, true>;
   }, {
     throttleTimeMs: Field$1<number, number, true>;
     errorCode: Field$1<number, number, true>;
@@ -2743,6 +2744,37 @@ declare const apis: {
   }>, {
     readonly controller: "active-controller";
   }>;
+  readonly UpdateFeatures: Api<"UpdateFeatures", BodiesOf<{
+    timeoutMs: Field$1<number, number, true>;
+    featureUpdates: Field$1<{
+      feature: string;
+      maxVersionLevel: number;
+      allowDowngrade: boolean;
+      upgradeType: number;
+    }[], readonly {
+      readonly allowDowngrade?: boolean | undefined;
+      readonly feature: string;
+      readonly maxVersionLevel: number;
+      readonly upgradeType?: number | undefined;
+    }[], false>;
+    validateOnly: Field$1<boolean, boolean, true>;
+  }, {
+    throttleTimeMs: Field$1<number, number, true>;
+    errorCode: Field$1<number, number, true>;
+    errorMessage: Field$1<string | null, string | null, true>;
+    results: Field$1<{
+      feature: string;
+      errorCode: number;
+      errorMessage: string | null;
+    }[], readonly {
+      readonly errorCode?: number | undefined;
+      readonly errorMessage?: string | null | undefined;
+      readonly feature: string;
+    }[], true>;
+  }>, {
+    readonly broker: "active-controller";
+    readonly controller: "active-controller";
+  }>;
   readonly Envelope: Api<"Envelope", BodiesOf<{
     requestData: Field$1<Buffer<ArrayBufferLike>, Uint8Array<ArrayBufferLike>, false>;
     requestPrincipal: Field$1<Buffer<ArrayBufferLike> | null, Uint8Array<ArrayBufferLike> | null, false>;
@@ -2993,6 +3025,7 @@ declare const apis: {
     isCaughtUp: Field$1<boolean, boolean, true>;
     isFenced: Field$1<boolean, boolean, true>;
     shouldShutDown: Field$1<boolean, boolean, true>;
+    decidedOffset: Field$1<Offset, Offset, true>;
   }>, {
     readonly controller: "active-controller";
   }>;
@@ -4154,6 +4187,15 @@ interface FeatureDescription {
   /** The highest level that the answering broker supports. */
   readonly supportedLevelMax: number;
 }
+interface FeatureUpgrade {
+  /** Millrace has one feature that can be raised: `millrace.version`. */
+  readonly name: string;
+  readonly level: number;
+}
+interface UpgradeFeaturesOptions extends CallOptions {
+  /** Only checks the upgrade, and changes nothing. */
+  readonly validateOnly?: boolean | undefined;
+}
 interface ReplicaDescription extends TopicPartition {
   readonly broker: NodeId;
   /** Total size of the segments; null if the broker did not answer. */
@@ -4600,6 +4642,11 @@ export declare class Admin {
   unregisterBroker(id: number, options?: CallOptions): Promise<void>;
   /** The cluster's feature levels; empty if the answering broker has no feature levels. */
   describeFeatures(options?: CallOptions): Promise<readonly FeatureDescription[]>;
+  /**
+   * Raises feature levels, all or none (KIP-584). Millrace can't undo this.
+   * @throws BrokerError INVALID_UPDATE_VERSION for a lower level, or for one that some node can't read
+   */
+  upgradeFeatures(upgrades: readonly FeatureUpgrade[], options?: UpgradeFeaturesOptions): Promise<void>;
   /** The metadata quorum as its leader sees it. Waits while the controllers elect a leader. */
   describeQuorum(options?: CallOptions): Promise<QuorumDescription>;
   /**
@@ -4610,12 +4657,12 @@ export declare class Admin {
    * const { observers } = await admin.describeQuorum()
    * await admin.addVoter(observers.find(({ id }) => id === 104)!)
    * ```
-   * @throws BrokerError DUPLICATE_VOTER; REQUEST_TIMED_OUT when it can't be reached or does not catch up
+   * @throws BrokerError DUPLICATE_VOTER; REQUEST_TIMED_OUT if it does not catch up; INVALID_REQUEST if it can't be dialled
    */
   addVoter(voter: NewVoter, options?: CallOptions): Promise<void>;
   /**
    * Removes a controller from the voters (KIP-853). It keeps following the quorum until it is stopped.
-   * @throws BrokerError VOTER_NOT_FOUND if no voter has this id and directory id
+   * @throws BrokerError VOTER_NOT_FOUND if no voter has this id and directory id; INVALID_REQUEST if too few others run
    */
   removeVoter(voter: VoterKey, options?: CallOptions): Promise<void>;
   /**

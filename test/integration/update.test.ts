@@ -12,9 +12,12 @@ import { runTool } from '../rig/tool.ts'
 const RELEASE = '729e1df'
 const PATIENCE = { timeout: 60_000, interval: 100 }
 
-async function restart(node: ClusterNode, main: string): Promise<void> {
+const HOLD = ['--set', 'feature.level.hold=0']
+
+async function restart(node: ClusterNode, main: string, args: readonly string[] = []): Promise<void> {
   expect(await node.stop(), node.output).toBe(0)
   node.main = main
+  node.moreArgs = args
   await node.spawn()
 }
 
@@ -66,4 +69,56 @@ it('nothing is lost, the feature level rises with the last node, and old nodes a
       .toMatch(new RegExp(`"refusedNode":${node.id}\\b.*too old for this cluster`))
   }
   await expect.poll(() => broker.endedByItself, PATIENCE).toBe(1)
+})
+
+it('with a held level an update can be undone, and only an upgrade closes the way back', async () => {
+  const released = installedMain(RELEASE)
+  await using cluster = await Cluster.start({ main: released, settings: { 'http.listeners': '' } })
+  await using admin = cluster.admin()
+  await using stream = await RecordStream.open(cluster.bootstrap, 'load')
+  const [firstBroker] = cluster.brokers
+  const bootstrap = `127.0.0.1:${firstBroker!.port}`
+  const feature = (...args: string[]) => runMillrace(['feature', ...args, '--bootstrap', bootstrap])
+  const level = async (): Promise<number> => (await admin.describeFeatures())[0]?.level ?? 0
+  const inSync = async (): Promise<number> =>
+    (await admin.describeTopics(['load']))[0]!.partitions[0]!.isr.length
+  let steps = 0
+  const move = async (node: ClusterNode, main: string, args: readonly string[] = []): Promise<void> => {
+    await restart(node, main, args)
+    await node.ready()
+    await expect.poll(inSync, PATIENCE).toBe(3)
+    // Records, metadata and a commit, which the next version on each node has to read.
+    await stream.nextAcknowledged(100)
+    steps += 1
+    await admin.createTopics([{ name: `step-${steps}`, partitions: 1, replicationFactor: 3 }])
+    await admin.alterGroupOffsets('readers', [{ topic: 'load', partition: 0, offset: steps }])
+    expect(await level()).toBe(0)
+  }
+  const order = [...cluster.controllers, ...cluster.brokers]
+
+  for (const node of order) {
+    if (node === order.at(-1)) expect((await feature('upgrade')).output).toContain(`version 2: ${node.id}.`)
+    await move(node, COMPILED_MAIN, HOLD)
+  }
+  expect((await feature('upgrade', '--dry-run')).output).toContain('can rise from 0 to 2')
+
+  for (const node of order.toReversed()) await move(node, released)
+  expect((await feature('upgrade')).output).toContain('Update every node first')
+  expect(await admin.listGroupOffsets('readers')).toMatchObject([{ offset: steps }])
+
+  // One node with the key is enough, even a controller that is not the active one.
+  for (const node of order) await move(node, COMPILED_MAIN, node === cluster.controllers[2] ? HOLD : [])
+  const upgrade = ['--bootstrap-server', bootstrap, 'upgrade', '--feature', 'millrace.version=1']
+  const tool = kafkaTool('org.apache.kafka.tools.FeatureCommand', upgrade)
+  if (tool !== null) {
+    const { stdout, stderr } = await runTool(tool[0]!, tool.slice(1))
+    expect(stdout.toString(), stderr).toContain('millrace.version was upgraded to 1.')
+  }
+  expect((await feature('upgrade')).output).toMatch(/has risen from [01] to 2/)
+  const { code, text, failed } = await stream.verdict()
+  expect({ code, failed }, text).toEqual({ code: VerdictCode.ok, failed: [] })
+
+  await restart(firstBroker!, released)
+  await expect.poll(() => firstBroker!.endedByItself, PATIENCE).toBe(1)
+  expect(firstBroker!.output).toContain('UNSUPPORTED_VERSION')
 })

@@ -15,6 +15,7 @@ import { plain, type Scenario, type World } from './scenario.ts'
 import { compaction } from './scenarios/compaction.ts'
 import { configs } from './scenarios/configs.ts'
 import { doubles } from './scenarios/doubles.ts'
+import { features } from './scenarios/features.ts'
 import { fetching } from './scenarios/fetch.ts'
 import { consumerGroups, GROUP_SETTINGS } from './scenarios/groups.ts'
 import { newestVersions } from './scenarios/newest-versions.ts'
@@ -38,6 +39,7 @@ const groups: Readonly<Record<string, readonly Scenario[]>> = {
   versions: newestVersions,
   transactions,
   quotas,
+  features,
   users,
 }
 const keys = Object.entries(groups).flatMap(([group, scenarios]) =>

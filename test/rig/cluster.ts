@@ -69,6 +69,8 @@ export class ClusterNode {
   readonly proxy: NodeProxy | null
   /** Script of the command line for the next start. */
   main: string
+  /** More arguments for the next start. */
+  moreArgs: readonly string[] = []
   readonly #args: readonly string[]
   readonly #disk: SmallDisk | null
   readonly #skewFile: string | null
@@ -120,7 +122,7 @@ export class ClusterNode {
   /** Spawns the process; it listens a little later. */
   async spawn(): Promise<void> {
     await this.proxy?.accept()
-    const child = spawn(process.execPath, [this.main, ...this.#args], {
+    const child = spawn(process.execPath, [this.main, ...this.#args, ...this.moreArgs], {
       stdio: ['ignore', 'pipe', 'pipe'],
       detached: this.#hasOwnGroup,
       env: { ...process.env, ...this.#clock() },

@@ -47,6 +47,8 @@ export interface ShardConfig extends ConfigOf<typeof brokerArea> {
 }
 
 export interface BrokerConfig extends ShardConfig {
+  /** `feature.level.hold`. Default: none. */
+  readonly heldFeatureLevel?: number
   /** Every key that a broker has, for DescribeConfigs. */
   readonly brokerKeys: ConfigTable
 }

@@ -28,7 +28,11 @@ export type {
   DescribeConfigsOptions,
 } from './admin/config-operations.ts'
 export type { DeletedRecords, DeleteRecordsTarget } from './admin/delete-records.ts'
-export type { FeatureDescription } from './admin/describe-features.ts'
+export type {
+  FeatureDescription,
+  FeatureUpgrade,
+  UpgradeFeaturesOptions,
+} from './admin/feature-operations.ts'
 export type { ReplicaCompaction, ReplicaDescription, ReplicaDescriptions } from './admin/describe-replicas.ts'
 export type {
   CommittedOffset,

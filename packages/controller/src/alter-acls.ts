@@ -1,5 +1,5 @@
 /** CreateAcls and DeleteAcls (KIP-140). Each ACL or filter of a request succeeds or fails on its own. */
-import { type AclImage, mayWrite, type MetadataRecord, NO_AUTHORIZER } from '@millrace/metadata'
+import { type AclImage, levelTooLow, type MetadataRecord, NO_AUTHORIZER } from '@millrace/metadata'
 import {
   type AclEntry,
   aclEntryOf,
@@ -90,11 +90,8 @@ const TOO_MANY_MATCHES = refusal(
 
 function unavailable({ image, config }: DecisionContext): Refusal | null {
   if (config.hasAuthorizer !== true) return NO_AUTHORIZER
-  if (mayWrite(image, 'AccessControlEntryRecord')) return null
-  return refusal(
-    ErrorCode.UNSUPPORTED_VERSION,
-    'Some nodes of the cluster are too old to read ACLs. Update all brokers and controllers first.',
-  )
+  const tooLow = levelTooLow(image, 'AccessControlEntryRecord', 'ACLs')
+  return tooLow === null ? null : refusal(ErrorCode.UNSUPPORTED_VERSION, tooLow)
 }
 
 function tooManyCreations({ creations }: RequestOf<'CreateAcls'>): Refusal | null {

@@ -1,7 +1,7 @@
 /** AlterClientQuotas: sets and removes quotas (KIP-546). Each entity is changed completely or not at all. */
 import {
   inKafkasOrder,
-  mayWrite,
+  levelTooLow,
   type MetadataImage,
   type MetadataRecord,
   QUOTA_NAMES,
@@ -45,11 +45,8 @@ export function handleAlterClientQuotas(
 }
 
 function requestRefusal(entries: readonly Entry[], image: MetadataImage): Refusal | null {
-  if (!mayWrite(image, 'ClientQuotaRecord'))
-    return refusal(
-      ErrorCode.UNSUPPORTED_VERSION,
-      'Some nodes are too old for quotas: update all nodes first.',
-    )
+  const tooLow = levelTooLow(image, 'ClientQuotaRecord', 'Quotas')
+  if (tooLow !== null) return refusal(ErrorCode.UNSUPPORTED_VERSION, tooLow)
   const names = entries.flatMap(({ entity }) => entity.map(({ entityName }) => entityName ?? ''))
   if (names.reduce((sum, name) => sum + name.length, 0) <= NAMES_LENGTH_MAX) return null
   return refusal(

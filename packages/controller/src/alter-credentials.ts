@@ -5,6 +5,7 @@
 import {
   credentialKey,
   type MetadataImage,
+  levelTooLow,
   mayWrite,
   usersSecret,
   usersSecretRecord,
@@ -64,8 +65,8 @@ export function firstUserRecords(
 }
 
 function requestProblem(changes: number, image: MetadataImage): Refusal | null {
-  if (!mayWrite(image, 'UserScramCredentialRecord'))
-    return refusal(ErrorCode.UNSUPPORTED_VERSION, 'The cluster stores users only once all nodes are updated.')
+  const tooLow = levelTooLow(image, 'UserScramCredentialRecord', 'Stored users')
+  if (tooLow !== null) return refusal(ErrorCode.UNSUPPORTED_VERSION, tooLow)
   return changes <= CHANGES_MAX
     ? null
     : refusal(ErrorCode.POLICY_VIOLATION, `A request may change at most ${CHANGES_MAX} credentials.`)

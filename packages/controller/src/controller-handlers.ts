@@ -17,6 +17,7 @@ import { handleListPartitionReassignments } from './list-partition-reassignments
 import { handleBrokerRegistration } from './register-broker.ts'
 import { handleAlterConfigs } from './replace-configs.ts'
 import { handleUnregisterBroker } from './unregister-broker.ts'
+import { handleUpdateFeatures } from './update-features.ts'
 
 /** The requests that the controller decides on. */
 export type DecidedApi = ApiNameOn<'controller', 'active-controller'>
@@ -42,6 +43,7 @@ export const controllerHandlers: ControllerHandlers = {
   BrokerHeartbeat: handleBrokerHeartbeat,
   AlterPartition: handleAlterPartition,
   UnregisterBroker: handleUnregisterBroker,
+  UpdateFeatures: handleUpdateFeatures,
   ElectLeaders: handleElectLeaders,
   AlterPartitionReassignments: handleAlterPartitionReassignments,
   ListPartitionReassignments: handleListPartitionReassignments,

@@ -37,6 +37,8 @@ export interface DecisionContext {
   readonly random: RandomInput
   readonly sessions: LiveSessions
   readonly secrets: Secrets
+  /** The highest feature level that each voter can read; 0 if it has not reported one. */
+  readonly voterLevels: () => ReadonlyMap<NodeId, number>
 }
 
 /** The cryptography of decisions about users. The driver supplies it, because this package is pure. */

@@ -1,9 +1,10 @@
-/** The feature level rises to the highest that every voter and every registered broker can read. */
+/** By itself, the feature level rises to the highest that every voter and registered broker can read, and that none holds back. */
 import type { NodeId } from '@millrace/base'
 import {
   FEATURE_LEVEL_MAX,
   FEATURE_NAME,
   featureLevel,
+  heldLevel,
   type MetadataImage,
   readableLevel,
 } from '@millrace/metadata'
@@ -13,26 +14,49 @@ import type { Decision } from './decision.ts'
 export interface LevelRise {
   /** The cluster's level after the decision. */
   readonly level: number
-  /** Nodes that keep the level below this controller's maximum. */
+  /** Nodes that can't read this controller's highest level. */
   readonly waitsFor: readonly NodeId[]
+  /** Nodes with a `feature.level.hold` below that level. */
+  readonly heldBy: readonly NodeId[]
 }
 
 /**
- * A fenced broker holds the level back too, because it may return with its old software. It stops counting once it is
- * unregistered.
  * @param voters the level that each voter can read; 0 if it has not reported one
+ * @param holds the `feature.level.hold` of each voter that sets it
  */
 export function raiseFeatureLevel(
   image: MetadataImage,
   voters: ReadonlyMap<NodeId, number>,
+  holds: ReadonlyMap<NodeId, number> = new Map(),
 ): Decision<LevelRise> {
-  const readable = new Map(voters)
-  for (const { id, features } of image.brokers.values())
-    readable.set(id, Math.min(readableLevel(features), readable.get(id) ?? Infinity))
-  const waitsFor = [...readable].flatMap(([id, level]) => (level < FEATURE_LEVEL_MAX ? [id] : []))
-  const level = Math.min(FEATURE_LEVEL_MAX, ...readable.values())
+  const readable = nodeLevels(image, voters, readableLevel)
+  const held = nodeLevels(image, holds, heldLevel)
+  const rise = {
+    waitsFor: nodesBelow(readable, FEATURE_LEVEL_MAX),
+    heldBy: nodesBelow(held, FEATURE_LEVEL_MAX),
+  }
+  const level = Math.min(FEATURE_LEVEL_MAX, ...readable.values(), ...held.values())
   const present = featureLevel(image)
-  if (level <= present) return { records: [], response: { level: present, waitsFor } }
+  if (level <= present) return { records: [], response: { level: present, ...rise } }
   const record = metadataRecord('FeatureLevelRecord', { name: FEATURE_NAME, featureLevel: level })
-  return { records: [record], response: { level, waitsFor } }
+  return { records: [record], response: { level, ...rise } }
+}
+
+/**
+ * The level of each voter and broker; for a node with both roles, the lower one. A fenced broker counts too, because it
+ * may return with its old software. It stops counting once it is unregistered.
+ */
+export function nodeLevels(
+  image: MetadataImage,
+  voters: ReadonlyMap<NodeId, number>,
+  levelOfBroker: typeof readableLevel,
+): Map<NodeId, number> {
+  const levels = new Map(voters)
+  for (const { id, features } of image.brokers.values())
+    levels.set(id, Math.min(levelOfBroker(features), levels.get(id) ?? Infinity))
+  return levels
+}
+
+export function nodesBelow(levels: ReadonlyMap<NodeId, number>, wanted: number): NodeId[] {
+  return [...levels].flatMap(([id, level]) => (level < wanted ? [id] : []))
 }

@@ -121,6 +121,7 @@ export class MetadataQuorum {
       clusterId,
       nodeId,
       requestTimeoutMs: config.requestTimeoutMs,
+      heldFeatureLevel: config.heldFeatureLevel,
       // Every replica watches the leader. The leader watches all peers, to notice at once when it loses voters.
       isWatched: (id) => id === this.leader.id || this.#leadership.role === 'leader',
       onGone: (id) => this.#dispatch({ kind: 'peer-gone', id }),

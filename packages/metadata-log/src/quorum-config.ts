@@ -1,5 +1,6 @@
 /** The config keys and settings of a replica of the metadata log. */
 import { booleanKey, configArea, type ConfigOf, INT_MAX, intKey, longKey } from '@millrace/base'
+import { NO_HOLD } from '@millrace/metadata'
 
 const DAY_MS = 86_400_000
 
@@ -38,7 +39,13 @@ export const quorumArea = configArea(
     }),
     'controller.quorum.auto.join.enable': booleanKey({
       default: true,
-      text: 'Whether a controller that is not a voter becomes one automatically once it has caught up, for example after a disk replacement.',
+      text: 'Whether a controller that is not a voter becomes one automatically once it has caught up, for example after a disk replacement. A voter that is removed while it runs joins again only after a restart.',
+    }),
+    'feature.level.hold': intKey({
+      default: NO_HOLD,
+      min: NO_HOLD,
+      max: 32_767,
+      text: "The cluster's feature level does not rise above this level by itself, so that you can go back to an older version. One broker or voter with the key is enough. `millrace feature upgrade` raises the level anyway. With -1, the level rises when the last node is updated. (ours)",
     }),
     'metadata.log.max.record.bytes.between.snapshots': longKey({
       default: 20_971_520,
@@ -71,6 +78,7 @@ export const quorumArea = configArea(
     /** For fetches, `fetchMaxWaitMs` is added to this timeout. */
     requestTimeoutMs: values['controller.quorum.request.timeout.ms'],
     autoJoin: values['controller.quorum.auto.join.enable'],
+    heldFeatureLevel: values['feature.level.hold'],
     snapshotBytes: values['metadata.log.max.record.bytes.between.snapshots'],
     snapshotIntervalMs: values['metadata.log.max.snapshot.interval.ms'],
     segmentBytes: values['metadata.log.segment.bytes'],

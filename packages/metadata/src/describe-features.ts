@@ -2,25 +2,20 @@
 import type { ResponseInputOf } from '@millrace/protocol'
 import { FEATURE_LEVEL_MAX, FEATURE_NAME, featureLevel } from './feature-level.ts'
 import type { MetadataImage } from './image/metadata-image.ts'
-import { hasTransactions } from './transactions-level.ts'
+import { TRANSACTION_FEATURE, transactionVersion } from './transactions-level.ts'
 
 type Features = Pick<
   ResponseInputOf<'ApiVersions'>,
   'supportedFeatures' | 'finalizedFeaturesEpoch' | 'finalizedFeatures'
 >
 
-/** Kafka's feature by which clients choose their transaction protocol. At 2, each transaction has its own epoch (KIP-890). */
-const TRANSACTION_FEATURE = 'transaction.version'
-const TRANSACTION_VERSION = 2
-
-/** `transaction.version` is not stored: it follows from the cluster's feature level. */
 export function describeFeatures(image: MetadataImage): Features {
   const levels = [
     { name: FEATURE_NAME, max: FEATURE_LEVEL_MAX, level: featureLevel(image) },
     {
       name: TRANSACTION_FEATURE,
-      max: TRANSACTION_VERSION,
-      level: hasTransactions(image) ? TRANSACTION_VERSION : 0,
+      max: transactionVersion(FEATURE_LEVEL_MAX),
+      level: transactionVersion(featureLevel(image)),
     },
   ]
   return {

@@ -1,6 +1,7 @@
 /**
  * The cluster's feature level (KIP-584): the newest record formats that every node can read, and that may therefore be
- * written. The active controller raises the level when the last node is updated. The level never falls.
+ * written. The active controller raises the level when the last node is updated, unless a node's `feature.level.hold`
+ * holds it back. UpdateFeatures raises it then. The level never falls.
  *
  * Level 0: releases from before feature levels. Level 1: nodes report the highest level that they can read, and broker
  * registrations record whether the disk is full. Level 2: ACLs, SCRAM credentials, client quotas and transactions.
@@ -18,10 +19,17 @@ export const FEATURE_NAME = 'millrace.version'
 /** The highest level that this software can read. */
 export const FEATURE_LEVEL_MAX = 2
 
-/** What a broker of this software registers. */
-export const SUPPORTED_FEATURES: readonly BrokerFeature[] = [
-  { name: FEATURE_NAME, minSupportedVersion: 0, maxSupportedVersion: FEATURE_LEVEL_MAX },
-]
+/** The value of `feature.level.hold` that holds nothing. */
+export const NO_HOLD = -1
+/** A broker registers its hold like a feature, so that the hold lasts while the broker is down. */
+const HOLD_NAME = 'millrace.version.hold'
+
+/** What a broker of this software registers. @param hold its `feature.level.hold` */
+export function registeredFeatures(hold: number): BrokerFeature[] {
+  const readable = { name: FEATURE_NAME, minSupportedVersion: 0, maxSupportedVersion: FEATURE_LEVEL_MAX }
+  if (hold === NO_HOLD) return [readable]
+  return [readable, { name: HOLD_NAME, minSupportedVersion: 0, maxSupportedVersion: hold }]
+}
 
 /** The level from which each record type may be written. */
 const RECORD_LEVELS: Readonly<Record<MetadataRecord['type'], number>> = {
@@ -55,6 +63,25 @@ export function mayWrite(image: Pick<MetadataImage, 'features'>, type: MetadataR
 /** The highest level that a broker with this registration can read. */
 export function readableLevel(features: readonly BrokerFeature[]): number {
   return features.find(({ name }) => name === FEATURE_NAME)?.maxSupportedVersion ?? 0
+}
+
+/** The level above which a broker with this registration keeps the cluster from rising by itself. */
+export function heldLevel(features: readonly BrokerFeature[]): number {
+  return features.find(({ name }) => name === HOLD_NAME)?.maxSupportedVersion ?? Infinity
+}
+
+/** The error message for something that the cluster's level does not allow yet. @param what in the plural */
+export function needsLevel(what: string, level: number): string {
+  return `${what} need ${FEATURE_NAME} ${level}. Update every node of the cluster, then run \`millrace feature upgrade\`.`
+}
+
+/** Null if records of this type may be written. Otherwise the error message. @param what in the plural */
+export function levelTooLow(
+  image: Pick<MetadataImage, 'features'>,
+  type: MetadataRecord['type'],
+  what: string,
+): string | null {
+  return mayWrite(image, type) ? null : needsLevel(what, RECORD_LEVELS[type])
 }
 
 /** If the record sets a feature level that this software can't read, returns the error message. Otherwise null. */

@@ -60,13 +60,22 @@ export {
   FEATURE_LEVEL_MAX,
   FEATURE_NAME,
   featureLevel,
+  heldLevel,
+  levelTooLow,
   mayWrite,
+  needsLevel,
+  NO_HOLD,
   readableLevel,
-  SUPPORTED_FEATURES,
+  registeredFeatures,
   tooOld,
   unreadableLevel,
 } from './feature-level.ts'
-export { hasTransactions, TRANSACTIONS_LEVEL } from './transactions-level.ts'
+export {
+  hasTransactions,
+  TRANSACTION_FEATURE,
+  TRANSACTIONS_LEVEL,
+  transactionVersion,
+} from './transactions-level.ts'
 export { describeFeatures } from './describe-features.ts'
 export { type ListenerKey, parseListenerKey } from './config/listener-key.ts'
 export { describeAcls, NO_AUTHORIZER } from './describe-acls.ts'

@@ -60,6 +60,7 @@ import { saslHandshake } from './api/sasl-handshake.ts'
 import { syncGroup } from './api/sync-group.ts'
 import { txnOffsetCommit } from './api/txn-offset-commit.ts'
 import { unregisterBroker } from './api/unregister-broker.ts'
+import { updateFeatures } from './api/update-features.ts'
 import { updateRaftVoter } from './api/update-raft-voter.ts'
 import { vote } from './api/vote.ts'
 import { writeTxnMarkers } from './api/write-txn-markers.ts'
@@ -123,6 +124,7 @@ export type * from './api/sasl-handshake.ts'
 export type * from './api/sync-group.ts'
 export type * from './api/txn-offset-commit.ts'
 export type * from './api/unregister-broker.ts'
+export type * from './api/update-features.ts'
 export type * from './api/update-raft-voter.ts'
 export type * from './api/vote.ts'
 export type * from './api/write-txn-markers.ts'
@@ -177,6 +179,7 @@ export const apis = {
   EndQuorumEpoch: endQuorumEpoch,
   DescribeQuorum: describeQuorum,
   AlterPartition: alterPartition,
+  UpdateFeatures: updateFeatures,
   Envelope: envelope,
   FetchSnapshot: fetchSnapshot,
   DescribeCluster: describeCluster,

@@ -65,6 +65,10 @@ const cluster: Row[] = [
   row('AlterPartitionReassignments', 0, { topics: [] }),
   row('ListPartitionReassignments', 0, {}),
   row('UnregisterBroker', 0, { brokerId: 99 }),
+  row('UpdateFeatures', 2, {
+    featureUpdates: [{ feature: 'missing.version', maxVersionLevel: 1 }],
+    validateOnly: true,
+  }),
   row('DescribeQuorum', 1, {
     topics: [{ topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0 }] }],
   }),

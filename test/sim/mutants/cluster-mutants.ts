@@ -153,4 +153,69 @@ export const clusterMutants: readonly Mutant[] = [
       },
     ],
   },
+  {
+    id: 'session-ends-by-timer',
+    trap: 0,
+    foundBy: 'scenario frozen-leader',
+    title: 'A broker trusts its session until a timer tells it otherwise',
+    edits: [
+      {
+        file: 'packages/broker/src/view/cluster-view.ts',
+        find: ' || this.isLeaseOver()',
+        replace: '',
+      },
+    ],
+  },
+  {
+    id: 'lease-before-metadata',
+    trap: 0,
+    foundBy: 'scenario frozen-leader',
+    title: 'An answered heartbeat gives a lease before the broker has learnt that it was fenced',
+    edits: [
+      {
+        file: 'packages/broker/src/lifecycle/leader-lease.ts',
+        find: 'decidedOffset <= this.#appliedOffset',
+        replace: 'decidedOffset >= -1',
+      },
+    ],
+  },
+  {
+    id: 'old-fetch-is-following',
+    trap: 0,
+    foundBy: 'scenario frozen-leader',
+    title: 'A request that waited in a socket during a freeze counts as a live follower',
+    edits: [
+      {
+        file: 'packages/broker/src/handlers/replica-fetch/replica-serving.ts',
+        find: 'const ASKING_MIN_MS = 250',
+        replace: 'const ASKING_MIN_MS = 0',
+      },
+    ],
+  },
+  {
+    id: 'frozen-controller-trusted',
+    trap: 0,
+    foundBy: 'scenario frozen-combined-node',
+    title: 'The controller of a process that was frozen gives its broker a lease',
+    edits: [
+      {
+        file: 'packages/broker/src/lifecycle/leader-lease.ts',
+        find: 'if (sentAtMs < this.#trustedFromMs) return\n',
+        replace: '',
+      },
+    ],
+  },
+  {
+    id: 'replaced-coordinator-answers',
+    trap: 0,
+    foundBy: 'scenario frozen-leader',
+    title: 'A coordinator that may have been replaced answers from its old state',
+    edits: [
+      {
+        file: 'packages/broker/src/coordinator/shard-coordinators.ts',
+        find: 'cluster.mayHaveNewLeader(image)',
+        replace: 'image === undefined',
+      },
+    ],
+  },
 ]

@@ -283,4 +283,56 @@ export const raftMutants: readonly Mutant[] = [
       },
     ],
   },
+  {
+    id: 'address-not-tried',
+    trap: 0,
+    foundBy: 'scenario wrong-advertised-address',
+    title: 'A controller becomes a voter at an address that does not answer',
+    edits: [
+      {
+        file: `${RAFT}/voter-changes.ts`,
+        find: "if (response?.error !== 'NONE') return",
+        replace: "if (response?.error === 'INVALID_VOTER_KEY') return",
+      },
+    ],
+  },
+  {
+    id: 'leader-trusts-own-address',
+    trap: 0,
+    foundBy: 'scenario wrong-advertised-address',
+    title: 'A leader replaces its working address by an untried one',
+    edits: [
+      {
+        file: `${RAFT}/roles/leader.ts`,
+        find: 'if (voters.size === 1 || this.#hasMoved)',
+        replace: 'if (voters.size >= 1 || this.#hasMoved)',
+      },
+    ],
+  },
+  {
+    id: 'removal-ends-quorum',
+    trap: 0,
+    foundBy: 'scenario removal-keeps-majority',
+    title: 'A voter is removed although too few others run',
+    edits: [
+      {
+        file: `${RAFT}/voter-changes.ts`,
+        find: 'rest.size - silent.length >= rest.majority',
+        replace: 'rest.size >= rest.majority',
+      },
+    ],
+  },
+  {
+    id: 'removed-voter-rejoins',
+    trap: 0,
+    foundBy: 'scenario removed-voter-stays-out',
+    title: 'A removed voter joins again before it can be stopped',
+    edits: [
+      {
+        file: `${RAFT}/voter-request.ts`,
+        find: 'return replica.hasBeenVoter ? null :',
+        replace: 'return',
+      },
+    ],
+  },
 ]

@@ -4,6 +4,7 @@ import { diskScenarios } from './disk-scenarios.ts'
 import { failoverScenarios } from './failover-scenarios.ts'
 import { fileScenarios } from './file-scenarios.ts'
 import { followerFlushScenarios } from './follower-flush-scenarios.ts'
+import { freezeScenarios } from './freeze-scenarios.ts'
 import { fullDiskScenarios } from './full-disk-scenarios.ts'
 import { groupScenarios } from './group-scenarios.ts'
 import { journalScenarios } from './journal-scenarios.ts'
@@ -18,9 +19,11 @@ import { securityScenarios } from './security-scenarios.ts'
 import { sendfileScenarios } from './sendfile-scenarios.ts'
 import { throttleScenarios } from './throttle-scenarios.ts'
 import { transactionScenarios } from './transaction-scenarios.ts'
+import { voterScenarios } from './voter-scenarios.ts'
 
 export const scriptedScenarios: readonly ScriptedScenario[] = [
   ...quorumScenarios,
+  ...voterScenarios,
   ...diskScenarios,
   ...fullDiskScenarios,
   ...restScenarios,
@@ -29,6 +32,7 @@ export const scriptedScenarios: readonly ScriptedScenario[] = [
   ...followerFlushScenarios,
   ...reassignmentScenarios,
   ...failoverScenarios,
+  ...freezeScenarios,
   ...producerScenarios,
   ...logScenarios,
   ...fileScenarios,

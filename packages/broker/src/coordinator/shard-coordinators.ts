@@ -31,7 +31,7 @@ import { TransactionNotices } from './transaction-notices.ts'
 interface ShardCoordinatorsOptions extends Pick<CoordinatorTopicDependencies, 'controller'> {
   readonly env: Pick<Env, 'clock' | 'entropy' | 'log' | 'timers'>
   readonly config: ShardConfig
-  readonly cluster: Pick<ClusterView, 'image'>
+  readonly cluster: Pick<ClusterView, 'image' | 'mayHaveNewLeader'>
   readonly topics: TopicTable
   readonly deadlines: Deadlines
   readonly pool: BufferPool
@@ -190,6 +190,7 @@ export class ShardCoordinators {
       pool,
       topics: () => cluster.image.topics,
       onLoaded: () => this.makeRoomSoon(),
+      mayHaveNewLeader: ({ image }: Partition) => cluster.mayHaveNewLeader(image),
     }
     const runtime = new CoordinatorRuntime(kind, dependencies)
     this.#runtimes.set(kind.topic.name, runtime)

@@ -201,6 +201,7 @@ export class FetchRead {
       // The reader's epoch is newer than any that this leader knows.
       if (endOffset === NO_OFFSET) return this.#aheadOfLog(request)
       if (epoch !== lastFetchedEpoch || endOffset < fetchOffset) {
+        if (this.#isInDoubt(partition)) return this.#failed(request, ErrorCode.NOT_LEADER_OR_FOLLOWER)
         this.mustAnswer = true
         // Tell the reader where its log diverges from this one (KIP-595).
         return { ...this.#answered(partition, request, NO_RECORDS), divergingEpoch: { epoch, endOffset } }
@@ -213,11 +214,11 @@ export class FetchRead {
   }
 
   /**
-   * A broker without a session may have been replaced, and the reader's offset may be valid at the new leader.
+   * A broker that may be fenced may have been replaced, and the reader's offset may be valid at the new leader.
    * OFFSET_OUT_OF_RANGE would make the reader give that offset up.
    */
   #aheadOfLog(request: PartitionRequest): PartitionResponse {
-    const isSure = this.#dependencies.cluster.standing === 'in-session'
+    const isSure = !this.#dependencies.cluster.mayBeFenced
     return this.#failed(request, isSure ? ErrorCode.OFFSET_OUT_OF_RANGE : ErrorCode.NOT_LEADER_OR_FOLLOWER)
   }
 
@@ -349,24 +350,29 @@ export class FetchRead {
    * @param shownEnd replaces the partition's high watermark and last stable offset
    */
   #atEnd(partition: Partition, request: PartitionRequest, shownEnd?: Offset): PartitionResponse {
-    if (!this.#isDebugging && this.#dependencies.cluster.mayHaveNewLeader(partition.image))
-      return this.#failed(request, ErrorCode.NOT_LEADER_OR_FOLLOWER)
+    if (this.#isInDoubt(partition)) return this.#failed(request, ErrorCode.NOT_LEADER_OR_FOLLOWER)
     const response = this.#answered(partition, request, NO_RECORDS)
     const end = partition.isHighWatermarkCurrent || this.#isDebugging ? shownEnd : NO_OFFSET
     return end === undefined ? response : { ...response, highWatermark: end, lastStableOffset: end }
   }
 
+  #isInDoubt({ image }: Partition): boolean {
+    return !this.#isDebugging && this.#dependencies.cluster.mayHaveNewLeader(image)
+  }
+
+  /** A leader that may have been replaced still serves committed records, but does not say where they end. */
   #answered(
     partition: Partition,
     request: PartitionRequest,
     records: Buffer | FileRange,
     aborted = NONE_ABORTED,
   ): PartitionResponse {
+    const isInDoubt = this.#isInDoubt(partition)
     return {
       partitionIndex: request.partition,
       errorCode: ErrorCode.NONE,
-      highWatermark: partition.highWatermark,
-      lastStableOffset: partition.lastStableOffset,
+      highWatermark: isInDoubt ? NO_OFFSET : partition.highWatermark,
+      lastStableOffset: isInDoubt ? NO_OFFSET : partition.lastStableOffset,
       logStartOffset: partition.log.logStartOffset,
       abortedTransactions: this.isCommittedOnly
         ? aborted.map(({ producerId, firstOffset }) => ({ producerId, firstOffset }))

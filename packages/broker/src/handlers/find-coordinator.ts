@@ -6,7 +6,7 @@
  * for them. Clients retry.
  */
 import { NO_NODE } from '@millrace/base'
-import { FEATURE_NAME, hasTransactions, TRANSACTIONS_LEVEL } from '@millrace/metadata'
+import { hasTransactions, needsLevel, TRANSACTIONS_LEVEL } from '@millrace/metadata'
 import type { RequestContext, Requester } from '@millrace/net'
 import { ErrorCode, refuse } from '@millrace/protocol'
 import type { Handler } from '@millrace/protocol'
@@ -24,7 +24,7 @@ const OTHER_KEY_TYPE = {
 }
 const NODES_TOO_OLD = {
   errorCode: ErrorCode.COORDINATOR_NOT_AVAILABLE,
-  errorMessage: `transactions need ${FEATURE_NAME} ${TRANSACTIONS_LEVEL}: update every node of the cluster`,
+  errorMessage: needsLevel('transactions', TRANSACTIONS_LEVEL),
 }
 
 export interface FindCoordinatorDependencies {

@@ -1,10 +1,12 @@
 /**
  * OffsetForLeaderEpoch v2–4: where a leader epoch ended in this leader's log (KIP-101, KIP-320). If the requested epoch
  * has no records, the response names the latest earlier epoch that has records. If there is no such epoch, both epoch
- * and offset are −1.
+ * and offset are −1. A leader that may have been replaced refuses, because a reader would take its old end for a truncation.
  */
 import type { RequestContext } from '@millrace/net'
+import { ErrorCode } from '@millrace/protocol'
 import type { Handler, RequestOf, ResponseInputOf } from '@millrace/protocol'
+import type { ClusterView } from '../view/cluster-view.ts'
 import { ledPartition } from '../view/topic-table.ts'
 import type { TopicEntry, TopicTable } from '../view/topic-table.ts'
 
@@ -13,19 +15,27 @@ type PartitionResponse = ResponseInputOf<'OffsetForLeaderEpoch'>['topics'][numbe
 
 export function offsetForLeaderEpochHandler({
   topics,
+  cluster,
 }: {
   readonly topics: TopicTable
+  readonly cluster: ClusterView
 }): Handler<'OffsetForLeaderEpoch', RequestContext> {
   return (request) => ({
     topics: request.topics.map(({ topic, partitions }) => {
       const entry = topics.byName(topic)
-      return { topic, partitions: partitions.map((asked) => endOfEpoch(entry, asked)) }
+      return { topic, partitions: partitions.map((asked) => endOfEpoch(cluster, entry, asked)) }
     }),
   })
 }
 
-function endOfEpoch(topic: TopicEntry | undefined, asked: PartitionRequest): PartitionResponse {
+function endOfEpoch(
+  cluster: ClusterView,
+  topic: TopicEntry | undefined,
+  asked: PartitionRequest,
+): PartitionResponse {
   const led = ledPartition(topic, asked.partition, asked.currentLeaderEpoch)
   if (typeof led === 'number') return { partition: asked.partition, errorCode: led }
+  if (cluster.mayHaveNewLeader(led.image))
+    return { partition: asked.partition, errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER }
   return { partition: asked.partition, ...led.log.endOffsetForEpoch(asked.leaderEpoch) }
 }

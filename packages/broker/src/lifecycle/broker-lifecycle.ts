@@ -6,9 +6,9 @@
  * Invariants: one request is in flight at a time. An urgent change goes out as soon as that request is answered. The broker
  * asks to be unfenced only after `unfence`.
  */
-import { assert, NO_NODE, randomUuid } from '@millrace/base'
+import { assert, NO_NODE, NO_OFFSET, randomUuid } from '@millrace/base'
 import type { Env, Offset, TimerId, Uuid } from '@millrace/base'
-import { type BrokerImage, type MetadataImage, SUPPORTED_FEATURES } from '@millrace/metadata'
+import { type BrokerImage, NO_HOLD, type MetadataImage, registeredFeatures } from '@millrace/metadata'
 import { localRequester } from '@millrace/net'
 import { ErrorCode, errorInfo } from '@millrace/protocol'
 import type { RequestOf } from '@millrace/protocol'
@@ -16,6 +16,7 @@ import type { BrokerConfig } from '../config.ts'
 import type { ControllerRoute } from '../controller/controller-route.ts'
 import type { QuorumView } from '../quorum-view.ts'
 import { BrokerStoppedError, registrationError } from './broker-registration-error.ts'
+import { LeaderLease } from './leader-lease.ts'
 import { SessionClock } from './session-clock.ts'
 import { WaitLogger } from './wait-logger.ts'
 
@@ -49,6 +50,7 @@ export interface BrokerLifecycleOptions {
     | 'clusterId'
     | 'rack'
     | 'staticEntries'
+    | 'heldFeatureLevel'
     | 'heartbeatIntervalMs'
     | 'sessionTimeoutMs'
     | 'controlledShutdownTimeoutMs'
@@ -64,6 +66,8 @@ export interface BrokerLifecycleOptions {
    * with false when a controller answers again.
    */
   readonly onSession: (isOver: boolean) => void
+  /** Called with each new end of the `LeaderLease`, on the monotonic clock. */
+  readonly onLease: (endMs: number) => void
 }
 
 export type RegisteredListener = RequestOf<'BrokerRegistration'>['listeners'][number]
@@ -93,6 +97,7 @@ export class BrokerLifecycle {
   readonly #options: BrokerLifecycleOptions
   readonly #waiting: WaitLogger
   readonly #session: SessionClock
+  readonly #lease: LeaderLease
   readonly #unsubscribe: () => void
   #state: LifecycleState = 'starting'
   #listeners: readonly RegisteredListener[] = []
@@ -127,6 +132,7 @@ export class BrokerLifecycle {
     this.incarnationId = randomUuid(options.env.entropy)
     this.#waiting = new WaitLogger(options.env)
     this.#session = new SessionClock(options.env, options.config.sessionTimeoutMs, options.onSession)
+    this.#lease = new LeaderLease(options.config, options.onLease)
     this.#unsubscribe = options.quorum.onLeaderChange(() => this.#hurry())
   }
 
@@ -219,6 +225,7 @@ export class BrokerLifecycle {
   onApplied(lastOffset: Offset): void {
     if (lastOffset <= this.#appliedOffset) return
     this.#appliedOffset = lastOffset
+    this.#lease.onApplied(lastOffset)
     // In both states the controller waits for this broker to report its metadata offset.
     if (this.#state === 'unfencing' || this.#state === 'shutting-down') this.#hurry()
   }
@@ -329,14 +336,17 @@ export class BrokerLifecycle {
 
   /** @returns the reason for a failure; null on success */
   async #sendHeartbeat(): Promise<string | null> {
+    const { clock } = this.#options.env
+    const sentAtMs = clock.monoMs()
     const outcome = await this.#options.controller.request('BrokerHeartbeat', this.#heartbeat(), {
       requester: localRequester(null, API_VERSION.BrokerHeartbeat),
       timeoutMs: this.#answerTimeoutMs(),
     })
     if (this.#state === 'stopped') return null
     if (outcome.kind !== 'answered') return outcome.reason
-    const { errorCode = ErrorCode.NONE, shouldShutDown = false } = outcome.response
+    const { errorCode = ErrorCode.NONE, shouldShutDown = false, decidedOffset = NO_OFFSET } = outcome.response
     if (errorCode === ErrorCode.NONE) {
+      this.#lease.onHeartbeat(sentAtMs, clock.monoMs(), decidedOffset)
       if (this.#state === 'shutting-down' && shouldShutDown) this.#step?.resolve()
       return null
     }
@@ -399,7 +409,7 @@ export class BrokerLifecycle {
       clusterId,
       incarnationId: this.incarnationId,
       listeners: [...this.#listeners],
-      features: [...SUPPORTED_FEATURES],
+      features: registeredFeatures(this.#options.config.heldFeatureLevel ?? NO_HOLD),
       rack,
       isMigratingZkBroker: false,
       logDirs: [directoryId],

@@ -105,6 +105,10 @@ export class ShardThread implements LaunchedShard {
     return this.#calls.call('setStanding', standing)
   }
 
+  setLeaseEnd(endMs: number): Promise<void> {
+    return this.#calls.call('setLeaseEnd', endMs)
+  }
+
   leaderLost(loss: LeaderLoss): Promise<void> {
     return this.#calls.call('leaderLost', loss)
   }

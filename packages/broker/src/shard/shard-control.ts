@@ -113,6 +113,8 @@ export interface ShardControl {
   listen(listen: ShardListen): Promise<ShardPorts>
   announce(ports: AnnouncedPorts): Promise<void>
   setStanding(standing: BrokerStanding): Promise<void>
+  /** The end of the broker's `LeaderLease`, on the monotonic clock that all threads share. */
+  setLeaseEnd(endMs: number): Promise<void>
   /** While the disk is full, followers fetch no records and leaders hand over their leadership. */
   setDiskFull(isFull: boolean): Promise<void>
   /** Another shard has lost its connections to a broker, or has reconnected. */

@@ -231,6 +231,10 @@ export class Shard implements ShardControl {
     this.#cluster.standing = standing
   }
 
+  async setLeaseEnd(endMs: number): Promise<void> {
+    this.#cluster.isLeaseOver = () => this.#env.clock.monoMs() >= endMs
+  }
+
   async setDiskFull(isFull: boolean): Promise<void> {
     if (isFull === this.#isDiskFull) return
     this.#isDiskFull = isFull

@@ -78,6 +78,7 @@ export class Supervisor {
   /** Whether all shards listen on the broker's port. */
   #sharesPort = false
   #standing: BrokerStanding = 'in-session'
+  #leaseEndMs = -Infinity
   #state: 'starting' | 'running' | 'stopping' = 'starting'
   #starting: Promise<Endpoint> | null = null
   #isStarted = false
@@ -93,6 +94,7 @@ export class Supervisor {
       ...options,
       controller: heartbeats,
       onSession: (isOver) => this.#stand(isOver ? 'session-over' : 'in-session'),
+      onLease: (endMs) => this.#extendLease(endMs),
     })
     const route = controllerRoute(options, OLD_LEADER_ANSWERS_MS)
     this.#controller = new ControllerLink({ env, config, quorum, route })
@@ -368,6 +370,11 @@ export class Supervisor {
     for (const slot of this.#slots) void slot.ask((shard) => shard.setStanding(standing))
   }
 
+  #extendLease(endMs: number): void {
+    this.#leaseEndMs = endMs
+    for (const slot of this.#slots) void slot.ask((shard) => shard.setLeaseEnd(endMs))
+  }
+
   #tellOfSpace(): void {
     if (this.#state !== 'running') return
     const isFull = this.#options.space?.isFull ?? false
@@ -451,6 +458,7 @@ export class Supervisor {
     this.#connect(slot, this.#slots.length)
     try {
       await required(slot.ask((launched) => launched.open()))
+      await slot.ask((launched) => launched.setLeaseEnd(this.#leaseEndMs))
       await this.#listenOne(slot)
       await this.#announce()
       await slot.ask((launched) => launched.setStanding(this.#standing))

@@ -43,6 +43,8 @@ export class ClusterView {
   image: MetadataImage
   ports: AnnouncedPorts
   standing: BrokerStanding = 'in-session'
+  /** Whether the broker's `LeaderLease` has ended. Unlike `standing`, this is right at once after a freeze. */
+  isLeaseOver: () => boolean = () => false
   /** How long a broker has been presumed dead, ahead of the metadata; null if it is not. */
   lostForMs: (id: NodeId) => number | null = () => null
   /** Whether a broker still fetches from this shard. */
@@ -134,12 +136,17 @@ export class ClusterView {
     return isReplaced || this.lostForMs(leader) !== null ? NO_NODE : leader
   }
 
+  /** Whether the controller may have given this broker's leaderships away, although the image does not show it. */
+  get mayBeFenced(): boolean {
+    return this.standing !== 'in-session' || this.isLeaseOver()
+  }
+
   /**
-   * Whether a partition that this broker leads may have a new leader, with records that are unknown here. The controller
-   * may have fenced a broker without a session. Its successor would have stopped fetching from it.
+   * Whether a partition that this broker leads may have a new leader, with records that are unknown here. A
+   * successor would have stopped fetching from this broker.
    */
   mayHaveNewLeader({ isr, eligibleLeaderReplicas }: PartitionImage): boolean {
-    if (this.standing === 'in-session') return false
+    if (!this.mayBeFenced) return false
     return [...isr, ...eligibleLeaderReplicas].some((id) => !this.isSelf(id) && !this.isFollowing(id))
   }
 

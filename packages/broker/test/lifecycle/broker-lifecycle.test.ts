@@ -58,6 +58,7 @@ class Rig {
       identity: { directoryId: randomUuid(nodeEntropy), previousBrokerEpoch: 7 },
       quorum: this.quorum,
       onSession: (isOver) => void this.sessions.push(isOver),
+      onLease: () => {},
       controller: {
         request: (api, body, options) => this.#onRequest(api, body, options),
         close: () => void (this.closed = true),

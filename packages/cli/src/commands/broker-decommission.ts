@@ -2,6 +2,7 @@ import { type Admin, BrokerError, PartialFailureError, type TopicDescription } f
 import { CliError } from '../program/cli-error.ts'
 import { defineCommand } from '../program/command.ts'
 import { describeAllTopics } from '../cluster/hosted-partitions.ts'
+import { takeVote, type Vote, voteOf } from '../cluster/leaving-vote.ts'
 import { addConnectionOptions, type ConnectionOptions, integer } from '../options/options.ts'
 import type { Output } from '../terminal/output.ts'
 import { nameOf, planDrain } from '../partitions/drain-plan.ts'
@@ -35,7 +36,7 @@ export default defineCommand<Options>({
       )
       .addHelpText(
         'after',
-        '\nThis takes three steps: the command moves the replicas to other brokers, you stop the broker, and a second call unregisters it. An interrupted call can be repeated: it continues where it stopped.',
+        '\nThis takes three steps: the command moves the replicas to other brokers, you stop the broker, and a second call unregisters it. If the node is also a controller, the command takes its vote away before you stop it. An interrupted call can be repeated: it continues where it stopped.',
       )
     addConnectionOptions(command)
   },
@@ -49,27 +50,33 @@ export default defineCommand<Options>({
       if (options.dryRun === true) {
         const moves = await drainMoves(admin, id)
         if (moves.length === 0) await requireRegistered(admin, id)
-        output.result({ nodeId: id, moves }, () => movesText(id, moves))
+        const vote = await voteOf(admin, id)
+        if (vote !== 'none') output.note(voteText(id, vote, 'would lose'))
+        output.result({ nodeId: id, moves, ...voteField(vote) }, () => movesText(id, moves))
         return
       }
-      if (options.force !== true) {
-        const { concurrency } = options
-        const hasMoved = await drain(admin, id, { concurrency, output, signal })
-        const address = await runningAt(admin, id)
-        if (address !== null) {
-          // A running broker can be drained, but not unregistered. If it had no replicas to move, the command has done
-          // nothing, so it fails.
-          if (!hasMoved) throw stillRunning(id, address)
-          output.result(
-            { nodeId: id, decommissioned: false, drained: true },
-            () =>
-              `broker ${id} is empty, and still runs at ${address}. Stop it (SIGTERM), then call this again so that the cluster forgets it.`,
-          )
-          return
-        }
+      const { concurrency, force = false } = options
+      const hasMoved = !force && (await drain(admin, id, { concurrency, output, signal }))
+      const address = await runningAt(admin, id)
+      // The vote goes while the node still runs: with two voters, its stop would end the quorum.
+      const vote = await takeVote(admin, id)
+      if (vote !== 'none') output.note(voteText(id, vote, 'has lost'))
+      if (address !== null && !force) {
+        // A running broker can be drained, but not unregistered. If it had neither replicas nor a vote to give up, the
+        // command has done nothing, so it fails.
+        if (!hasMoved && vote !== 'removable') throw stillRunning(id, address, vote)
+        output.result(
+          { nodeId: id, decommissioned: false, drained: true, ...voteField(vote) },
+          () =>
+            `broker ${id} is empty, and still runs at ${address}. ${stopAdvice(vote)}, then call this again so that the cluster forgets it.`,
+        )
+        return
       }
       await admin.unregisterBroker(id)
-      output.result({ nodeId: id, decommissioned: true }, () => `the cluster has forgotten broker ${id}`)
+      output.result(
+        { nodeId: id, decommissioned: true, ...voteField(vote) },
+        () => `the cluster has forgotten broker ${id}`,
+      )
     })
   },
 })
@@ -170,11 +177,27 @@ async function runningAt(admin: Admin, id: number): Promise<string | null> {
   return listed === undefined || listed.isFenced ? null : `${listed.host}:${listed.port}`
 }
 
-function stillRunning(id: number, address: string): CliError {
+function voteField(vote: Vote): { readonly losesVote?: boolean } {
+  return vote === 'none' ? {} : { losesVote: vote === 'removable' }
+}
+
+function voteText(id: number, vote: Exclude<Vote, 'none'>, loses: string): string {
+  if (vote === 'removable') return `node ${id} is also a controller, and ${loses} its vote`
+  if (vote === 'controller') return `node ${id} still runs as a controller, and keeps its vote`
+  if (vote === 'fixed')
+    return `node ${id} is also a controller, and keeps its vote: this cluster can't change its voters`
+  return `node ${id} is the only controller, and keeps its vote: the cluster can't work without it. To retire the node, first add another controller`
+}
+
+function stopAdvice(vote: Vote): string {
+  return vote === 'last' ? 'Restart it with process.roles=controller' : 'Stop it (SIGTERM)'
+}
+
+function stillRunning(id: number, address: string, vote: Vote): CliError {
   return new CliError(
     'BROKER_RUNNING',
     `broker ${id} is running at ${address}`,
-    'It has no replicas. Stop it (SIGTERM), then call this again: a running broker would register again. --force unregisters it anyway.',
+    `It has no replicas. ${stopAdvice(vote)}, then call this again: a running broker would register again. --force unregisters it anyway.`,
   )
 }
 

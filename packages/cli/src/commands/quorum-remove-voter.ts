@@ -19,7 +19,10 @@ export default defineCommand<Options>({
     command
       .argument('<id>', 'number of the controller', (text) => String(integer(0, 0x7fffffff)(text)))
       .option('--directory-id <id>', 'only if it votes with this data folder')
-      .addHelpText('after', '\nStop the controller first: a running one rejoins the voters automatically.')
+      .addHelpText(
+        'after',
+        '\nThe controller asks for its vote again at its next start. The removal is refused if too few other voters run.',
+      )
     addConnectionOptions(command)
   },
 
@@ -29,8 +32,7 @@ export default defineCommand<Options>({
       const description = await admin.describeQuorum()
       const found = votingReplica(description, Number(text), options.directoryId)
       await admin.removeVoter(found)
-      // Don't describe the quorum again: a running controller may already have rejoined. The note below warns
-      // of that.
+      // Don't describe the quorum again: a running controller of an earlier release may already have rejoined.
       return { voter: found, voters: voterIds(description).filter((id) => id !== found.id) }
     })
     if ((voter.lastFetchAgeMs ?? Infinity) < ALIVE_MS) output.note(rejoinNote(voter.id))
@@ -41,9 +43,9 @@ export default defineCommand<Options>({
   },
 })
 
-/** A running controller rejoins the voters automatically (KIP-1186). */
+/** A controller joins the voters automatically when it starts (KIP-1186). */
 function rejoinNote(id: number): string {
-  return `controller ${id} seems to run: unless it has controller.quorum.auto.join.enable=false, it asks for its vote again. Stop it.`
+  return `controller ${id} seems to run: unless it has controller.quorum.auto.join.enable=false, it asks for its vote again at its next start. Stop it for good.`
 }
 
 /** @throws CliError if the controller is not a voter, or is the last one */

@@ -84,6 +84,23 @@ export const commandTable: readonly (CommandEntry | CommandGroup | CommandFamily
     ],
   },
   {
+    name: 'feature',
+    summary: "show and raise the cluster's feature level",
+    examples: ['millrace feature describe', 'millrace feature upgrade --dry-run'],
+    commands: [
+      {
+        name: 'describe',
+        summary: 'show the level of each feature, and the highest that the broker supports',
+        load: () => import('../commands/feature-describe.ts'),
+      },
+      {
+        name: 'upgrade',
+        summary: 'raise the level after an update; this closes the way back',
+        load: () => import('../commands/feature-upgrade.ts'),
+      },
+    ],
+  },
+  {
     name: 'topic',
     summary: 'create, list, describe, alter and delete topics',
     examples: ['millrace topic create flights --partitions 6', 'millrace topic list'],

@@ -21,7 +21,8 @@ import type {
 } from './config-operations.ts'
 import { deleteRecords } from './delete-records.ts'
 import type { DeletedRecords, DeleteRecordsTarget } from './delete-records.ts'
-import { describeFeatures, type FeatureDescription } from './describe-features.ts'
+import { describeFeatures, type FeatureDescription, upgradeFeatures } from './feature-operations.ts'
+import type { FeatureUpgrade, UpgradeFeaturesOptions } from './feature-operations.ts'
 import { describeReplicas } from './describe-replicas.ts'
 import type { ReplicaDescriptions } from './describe-replicas.ts'
 import { describeTopics } from './describe-topics.ts'
@@ -381,6 +382,19 @@ export class Admin {
     return describeFeatures(this.#cluster, this.#cluster.scope(options))
   }
 
+  /**
+   * Raises feature levels, all or none (KIP-584). Millrace can't undo this.
+   * @throws BrokerError INVALID_UPDATE_VERSION for a lower level, or for one that some node can't read
+   */
+  upgradeFeatures(upgrades: readonly FeatureUpgrade[], options: UpgradeFeaturesOptions = {}): Promise<void> {
+    return upgradeFeatures(
+      this.#cluster,
+      upgrades,
+      options.validateOnly ?? false,
+      this.#cluster.scope(options),
+    )
+  }
+
   /** The metadata quorum as its leader sees it. Waits while the controllers elect a leader. */
   describeQuorum(options: CallOptions = {}): Promise<QuorumDescription> {
     return describeQuorum(this.#cluster, this.#cluster.scope(options))
@@ -394,7 +408,7 @@ export class Admin {
    * const { observers } = await admin.describeQuorum()
    * await admin.addVoter(observers.find(({ id }) => id === 104)!)
    * ```
-   * @throws BrokerError DUPLICATE_VOTER; REQUEST_TIMED_OUT when it can't be reached or does not catch up
+   * @throws BrokerError DUPLICATE_VOTER; REQUEST_TIMED_OUT if it does not catch up; INVALID_REQUEST if it can't be dialled
    */
   addVoter(voter: NewVoter, options: CallOptions = {}): Promise<void> {
     return addVoter(this.#cluster, voter, this.#cluster.scope(options))
@@ -402,7 +416,7 @@ export class Admin {
 
   /**
    * Removes a controller from the voters (KIP-853). It keeps following the quorum until it is stopped.
-   * @throws BrokerError VOTER_NOT_FOUND if no voter has this id and directory id
+   * @throws BrokerError VOTER_NOT_FOUND if no voter has this id and directory id; INVALID_REQUEST if too few others run
    */
   removeVoter(voter: VoterKey, options: CallOptions = {}): Promise<void> {
     return removeVoter(this.#cluster, voter, this.#cluster.scope(options))

@@ -15,7 +15,7 @@ import {
   RequestTimeoutError,
 } from '@millrace/net'
 import { ErrorCode, errorInfo } from '@millrace/protocol'
-import type { RaftRequest, RaftResponse } from '@millrace/raft'
+import { PROBE_TIMEOUTS, type RaftRequest, type RaftResponse } from '@millrace/raft'
 import { PeerProblems } from './peer-problems.ts'
 import { raftApis, toWireRequest } from './wire-request.ts'
 import { fromWireResponse } from './wire-response.ts'
@@ -29,6 +29,8 @@ export interface PeerOptions {
   readonly clientId: string
   readonly clusterId: string
   readonly requestTimeoutMs: number
+  /** `feature.level.hold`, which each fetch reports. */
+  readonly heldFeatureLevel: number
   /** Whether to probe the peer at once when its connection ends. */
   isWatched(): boolean
   /** Called if the connection was lost and the peer refuses new ones. */
@@ -216,11 +218,10 @@ export class PeerConnection {
   /* ------------------------------------------------------------ asking */
 
   #ask(connection: ClientConnection, { request, answered }: Waiting): void {
-    const { env, requestTimeoutMs, clusterId } = this.#options
-    const waitMs = request.kind === 'fetch' ? request.maxWaitMs : 0
-    const timeoutMs = requestTimeoutMs + waitMs
+    const { env, requestTimeoutMs, clusterId, heldFeatureLevel } = this.#options
+    const timeoutMs = requestTimeoutMs + this.#heldMs(request)
     const sized = this.#sized(request)
-    const body = toWireRequest(sized, clusterId)
+    const body = toWireRequest(sized, clusterId, heldFeatureLevel)
     const sentAtMs = env.clock.monoMs()
     connection.request(raftApis[request.kind], body, { timeoutMs }).then(
       (answer) => {
@@ -244,6 +245,13 @@ export class PeerConnection {
         answered(null)
       },
     )
+  }
+
+  /** How long the peer may hold the request before it answers. */
+  #heldMs(request: RaftRequest): number {
+    if (request.kind === 'fetch') return request.maxWaitMs
+    const isProbed = request.kind === 'add-voter' || request.kind === 'update-voter'
+    return isProbed ? this.#options.requestTimeoutMs * PROBE_TIMEOUTS : 0
   }
 
   #sized(request: RaftRequest): RaftRequest {

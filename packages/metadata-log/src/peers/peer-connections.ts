@@ -11,6 +11,7 @@ export interface PeerConnectionsOptions {
   readonly clusterId: string
   readonly nodeId: NodeId
   readonly requestTimeoutMs: number
+  readonly heldFeatureLevel: number
   /** Whether this peer's death must be noticed at once. That is so for the leader, for example. */
   isWatched(id: NodeId): boolean
   onGone(id: NodeId): void
@@ -41,7 +42,7 @@ export class PeerConnections {
     const known = this.#peers.get(id)
     if (known !== undefined && isSameEndpoint(known.endpoint, endpoint)) return known
     known?.retire()
-    const { env, dialNode, log, clusterId, nodeId, requestTimeoutMs } = this.#options
+    const { env, dialNode, log, clusterId, nodeId, requestTimeoutMs, heldFeatureLevel } = this.#options
     const peer = new PeerConnection(endpoint, {
       env,
       dialNode,
@@ -50,6 +51,7 @@ export class PeerConnections {
       clientId: `quorum-${nodeId}`,
       clusterId,
       requestTimeoutMs,
+      heldFeatureLevel,
       isWatched: () => this.#peers.get(id) === peer && this.#options.isWatched(id),
       onGone: () => this.#options.onGone(id),
     })

@@ -11,7 +11,7 @@ import {
   type NodeId,
   type Offset,
 } from '@millrace/base'
-import { FEATURE_LEVEL_MAX } from '@millrace/metadata'
+import { FEATURE_LEVEL_MAX, NO_HOLD } from '@millrace/metadata'
 import type { RequestInputOf, RequestOf } from '@millrace/protocol'
 import type {
   AddVoterRequest,
@@ -57,7 +57,11 @@ const KRAFT_VERSIONS = { minSupportedVersion: 0, maxSupportedVersion: 1 }
 /* ------------------------------------------------------------ to the wire */
 
 type Encoders = {
-  readonly [N in RaftApi]: (request: RequestOfApi<N>, clusterId: string) => RequestInputOf<N>
+  readonly [N in RaftApi]: (
+    request: RequestOfApi<N>,
+    clusterId: string,
+    heldFeatureLevel: number,
+  ) => RequestInputOf<N>
 }
 
 const encoders: Encoders = {
@@ -96,13 +100,14 @@ const encoders: Encoders = {
       })),
     }),
   }),
-  Fetch: (request, clusterId) => ({
+  Fetch: (request, clusterId, heldFeatureLevel) => ({
     clusterId,
     replicaId: request.replica.id,
     replicaState: { replicaId: request.replica.id },
     maxWaitMs: request.maxWaitMs,
     minBytes: 1,
     readableFeatureLevel: FEATURE_LEVEL_MAX,
+    heldFeatureLevel,
     maxBytes: request.maxBytes,
     topics: [
       {
@@ -158,12 +163,17 @@ const encoders: Encoders = {
 }
 
 /** @returns the body of `raftApis[request.kind]` */
-export function toWireRequest(request: RaftRequest, clusterId: string): RequestInputOf<RaftApi> {
+export function toWireRequest(
+  request: RaftRequest,
+  clusterId: string,
+  heldFeatureLevel: number = NO_HOLD,
+): RequestInputOf<RaftApi> {
   const encode = encoders[raftApis[request.kind]] as (
     request: RaftRequest,
     clusterId: string,
+    heldFeatureLevel: number,
   ) => RequestInputOf<RaftApi>
-  return encode(request, clusterId)
+  return encode(request, clusterId, heldFeatureLevel)
 }
 
 function onePartition<Fields extends object>(fields: Fields) {

@@ -2,6 +2,7 @@
  * BrokerHeartbeat: keeps a registration alive, and is how a broker asks to be unfenced or to shut down (KIP-631,
  * KIP-858).
  */
+import { NO_OFFSET } from '@millrace/base'
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
 import { array, bool, int16, int32, int64, nodeId, offset, uuid } from '../schema/field.ts'
 import { onCluster } from '../schema/resource.ts'
@@ -32,6 +33,8 @@ export const brokerHeartbeat = defineApi({
     isFenced: bool({ default: true }),
     /** The broker leads nothing any more: it may stop. */
     shouldShutDown: bool({ default: false }),
+    /** The last record of the metadata log, with those that this heartbeat caused. Not part of Kafka's schema. */
+    decidedOffset: offset({ tag: 10_000, default: NO_OFFSET, ignorable: true }),
   },
   resources: () => onCluster('ClusterAction'),
   refuse: (_request, { errorCode }) => ({ errorCode }),

@@ -120,6 +120,8 @@ export const fetch = defineApi({
       }),
       { versions: '17+', tag: 10_001, default: [], ignorable: true },
     ),
+    /** The `feature.level.hold` of a replica of the metadata log; −1 without one. Not part of Kafka's schema. */
+    heldFeatureLevel: int16({ versions: '17+', tag: 10_002, default: -1, ignorable: true }),
   },
   response: {
     throttleTimeMs: int32({ versions: '1+', default: 0, ignorable: true }),

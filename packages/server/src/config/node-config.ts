@@ -65,7 +65,14 @@ export function nodeConfig(loaded: LoadedConfig): NodeConfig {
     roles,
     quorum: quorumArea.read(values),
     controllerListener: listeners.controller,
-    broker: listeners.broker === null ? null : { ...brokerConfig(loaded, '', listeners.broker), security },
+    broker:
+      listeners.broker === null
+        ? null
+        : {
+            ...brokerConfig(loaded, '', listeners.broker),
+            security,
+            heldFeatureLevel: values['feature.level.hold'],
+          },
     security,
     firstUser: roles.isController ? firstUser(loaded, security) : null,
     limits: serverLimitsArea.read(values),

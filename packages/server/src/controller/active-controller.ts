@@ -73,6 +73,7 @@ export interface ActiveControllerOptions {
   /** How long an answer waits for brokers to apply a change, if the request has no timeout. */
   readonly propagationTimeoutMs: number
   readonly leaderBalance: LeaderBalanceConfig
+  readonly voterLevels: DecisionContext['voterLevels']
 }
 
 type Answer<N extends ControllerApi> = ResponseInputOf<N> | Promise<ResponseInputOf<N>>
@@ -302,7 +303,8 @@ export class ActiveController implements ControllerChannel {
     // could end the broker's session.
     const { lastOffset } = this.#options.quorum.latestImage.position
     const decidedOffset = records.length === 0 ? null : ((lastOffset + records.length) as Offset)
-    const answer = records.length === 0 ? response : this.#commit('BrokerHeartbeat', request, decision, null)
+    const told = { ...decision, response: { ...response, decidedOffset: decidedOffset ?? lastOffset } }
+    const answer = records.length === 0 ? told.response : this.#commit('BrokerHeartbeat', request, told, null)
     if ((response.errorCode ?? ErrorCode.NONE) !== ErrorCode.NONE) return answer
     this.#watch.onHeartbeat(request, decidedOffset)
     if (records.length > 0 && response.isFenced === true) this.#applies.release(request.brokerId)
@@ -398,6 +400,7 @@ export class ActiveController implements ControllerChannel {
       config: decisions,
       random: { topicIds, placementStart: this.#rng.below(PLACEMENT_START_MAX) },
       sessions: this.#watch.live,
+      voterLevels: this.#options.voterLevels,
       secrets: secretsOf(this.#options.env.entropy),
     }
   }

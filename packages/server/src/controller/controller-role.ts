@@ -8,7 +8,10 @@ import {
   describeCredentials,
   describeFeatures,
   FEATURE_LEVEL_MAX,
+  FEATURE_NAME,
   featureLevel,
+  levelTooLow,
+  NO_HOLD,
   usersSecret,
 } from '@millrace/metadata'
 import type { MetadataQuorum } from '@millrace/metadata-log'
@@ -56,8 +59,14 @@ export class ControllerRole {
       sessionTimeoutMs: config.membership.sessionTimeoutMs,
       propagationTimeoutMs: config.membership.propagationTimeoutMs,
       leaderBalance: config.leaderBalance,
+      voterLevels: () => this.#levels.voterLevels(),
     })
-    this.#levels = new LevelKeeper({ nodeId: config.nodeId, log: env.log, quorum })
+    this.#levels = new LevelKeeper({
+      nodeId: config.nodeId,
+      heldLevel: config.quorum.heldFeatureLevel,
+      log: env.log,
+      quorum,
+    })
     this.#logins = new Logins(env, {
       image: () => quorum.image,
       isCurrent: () => this.#isImageCurrent,
@@ -137,6 +146,14 @@ export class ControllerRole {
       }),
     )
     if (!config.firstUser || usersSecret(quorum.image) !== null) return
+    const { heldFeatureLevel } = config.quorum
+    const features = new Map([[FEATURE_NAME, Math.max(heldFeatureLevel, featureLevel(quorum.image))]])
+    const tooLow = levelTooLow({ features }, 'UserScramCredentialRecord', 'Stored users')
+    if (heldFeatureLevel !== NO_HOLD && tooLow !== null)
+      env.log.warn(
+        { heldFeatureLevel },
+        `feature.level.hold keeps the first user from being stored. ${tooLow}`,
+      )
     const write = firstUserWriter(config.firstUser, env, quorum)
     const writeSoon = (): void => {
       if (quorum.isActive && usersSecret(quorum.image) === null) env.timers.endOfTurn(() => void write())

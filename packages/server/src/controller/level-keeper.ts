@@ -1,21 +1,23 @@
 /**
  * Raises the cluster's feature level when the last node is updated, and keeps out controllers that are too old for that
- * level. A broker reports the level that it can read when it registers. A controller reports it in every fetch of the
- * metadata log.
+ * level. A broker reports the level that it can read, and its `feature.level.hold`, when it registers. A controller
+ * reports them in every fetch of the metadata log.
  *
- * Owns: the last level that each replica reported.
+ * Owns: the last levels that each replica reported.
  * Must not know: what a level allows.
  * Invariant: a voter counts as level 0 until it has fetched in this quorum epoch, because it may now run other
  * software.
  */
 import { DiskError, type Logger, type NodeId } from '@millrace/base'
-import { raiseFeatureLevel } from '@millrace/controller'
-import { FEATURE_LEVEL_MAX, featureLevel, readableLevel, tooOld } from '@millrace/metadata'
+import { type LevelRise, raiseFeatureLevel } from '@millrace/controller'
+import { FEATURE_LEVEL_MAX, featureLevel, NO_HOLD, readableLevel, tooOld } from '@millrace/metadata'
 import { MetadataLogError, type MetadataQuorum, NotControllerError } from '@millrace/metadata-log'
 import type { RequestOf } from '@millrace/protocol'
 
 export interface LevelKeeperOptions {
   readonly nodeId: NodeId
+  /** This node's `feature.level.hold`. */
+  readonly heldLevel: number
   readonly log: Logger
   readonly quorum: Pick<MetadataQuorum, 'append' | 'isActive' | 'latestImage' | 'leader' | 'voters'>
 }
@@ -25,11 +27,11 @@ const REPLICAS_MAX = 10_000
 
 export class LevelKeeper {
   readonly #options: LevelKeeperOptions
-  readonly #readable = new Map<NodeId, number>()
+  readonly #levels = new Map<NodeId, { readonly readable: number; readonly held: number }>()
   /** Nodes already logged as too old in this epoch. */
   readonly #reported = new Set<NodeId>()
   #epoch = -1
-  #waitsFor = ''
+  #waitsFor: string | null = null
 
   constructor(options: LevelKeeperOptions) {
     this.#options = options
@@ -40,12 +42,12 @@ export class LevelKeeper {
    * process exit with a clear reason.
    * @returns whether the fetch may be served
    */
-  onFetch({ replicaId, replicaState, readableFeatureLevel }: RequestOf<'Fetch'>): boolean {
+  onFetch({ replicaId, replicaState, readableFeatureLevel, heldFeatureLevel }: RequestOf<'Fetch'>): boolean {
     if (!this.#isActive()) return true
     const id = Math.max(replicaId, replicaState.replicaId) as NodeId
     const isVoter = this.#options.quorum.voters.voters.some((voter) => voter.id === id)
-    if (isVoter || this.#readable.has(id) || this.#readable.size < REPLICAS_MAX)
-      this.#readable.set(id, readableFeatureLevel)
+    if (isVoter || this.#levels.has(id) || this.#levels.size < REPLICAS_MAX)
+      this.#levels.set(id, { readable: readableFeatureLevel, held: heldFeatureLevel })
     void this.maybeRaise()
     return !isVoter || this.#refusal(id, readableFeatureLevel) === null
   }
@@ -57,25 +59,27 @@ export class LevelKeeper {
 
   /** Why controller `id` can't become a voter; null if no reason is known. */
   voterProblem(id: NodeId): string | null {
-    const readable = this.#isActive() ? this.#readable.get(id) : undefined
+    const readable = this.#isActive() ? this.#levels.get(id)?.readable : undefined
     return readable === undefined ? null : this.#refusal(id, readable)
   }
 
-  /** Raises the feature level if all nodes can read a higher one. It returns at once if the level is at its maximum. */
+  /** The highest level that each voter can read. */
+  voterLevels(): Map<NodeId, number> {
+    const { quorum, nodeId } = this.#options
+    const reported = this.#isActive() ? this.#levels : null
+    const levels = new Map(quorum.voters.voters.map(({ id }) => [id, reported?.get(id)?.readable ?? 0]))
+    return levels.set(nodeId, FEATURE_LEVEL_MAX)
+  }
+
+  /** Raises the feature level if all nodes can read a higher one, and none holds it. It returns at once if the level is at its maximum. */
   async maybeRaise(): Promise<void> {
-    const { quorum, nodeId, log } = this.#options
+    const { quorum, log } = this.#options
     if (!this.#isActive()) return
     const image = quorum.latestImage
     // In a new log, don't raise the level before `firstRecords` has been written.
     if (image.features.size === 0 || featureLevel(image) === FEATURE_LEVEL_MAX) return
-    const voters = new Map(quorum.voters.voters.map(({ id }) => [id, this.#readable.get(id) ?? 0]))
-    const { records, response } = raiseFeatureLevel(image, voters.set(nodeId, FEATURE_LEVEL_MAX))
-    if (records.length === 0) {
-      if (String(response.waitsFor) !== this.#waitsFor)
-        log.info({ nodes: response.waitsFor }, 'the feature level waits for nodes')
-      this.#waitsFor = String(response.waitsFor)
-      return
-    }
+    const { records, response } = raiseFeatureLevel(image, this.voterLevels(), this.#voterHolds())
+    if (records.length === 0) return this.#explainWait(response)
     try {
       await quorum.append(records)
       log.info({ featureLevel: response.level }, 'the feature level has risen')
@@ -89,6 +93,26 @@ export class LevelKeeper {
     }
   }
 
+  #voterHolds(): Map<NodeId, number> {
+    const { quorum, nodeId, heldLevel } = this.#options
+    const holds = new Map(quorum.voters.voters.map(({ id }) => [id, this.#levels.get(id)?.held ?? NO_HOLD]))
+    return new Map([...holds.set(nodeId, heldLevel)].filter(([, level]) => level !== NO_HOLD))
+  }
+
+  /** Logs why the level does not rise, once for each reason. */
+  #explainWait({ level, waitsFor, heldBy }: LevelRise): void {
+    const { log } = this.#options
+    if (String(waitsFor) === this.#waitsFor) return
+    this.#waitsFor = String(waitsFor)
+    if (waitsFor.length > 0) log.info({ nodes: waitsFor }, 'the feature level waits for nodes')
+    else {
+      log.info(
+        { featureLevel: level, nodes: heldBy },
+        'all nodes are updated, and feature.level.hold holds the feature level: `millrace feature upgrade` raises it',
+      )
+    }
+  }
+
   /**
    * Whether this node is the active controller. In a new quorum epoch it also forgets the levels that were reported
    * earlier.
@@ -97,7 +121,7 @@ export class LevelKeeper {
     const { isActive, leader } = this.#options.quorum
     if (leader.epoch !== this.#epoch) {
       this.#epoch = leader.epoch
-      this.#readable.clear()
+      this.#levels.clear()
       this.#reported.clear()
     }
     return isActive

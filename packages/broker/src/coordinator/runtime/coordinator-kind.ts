@@ -5,7 +5,7 @@
 import type { Clock, Logger, BufferPool } from '@millrace/base'
 import type { CoreEffect, CoreEvent, Now, TopicsView } from '@millrace/coordinator'
 import type { RequestContext } from '@millrace/net'
-import type { Deadlines } from '@millrace/partition'
+import type { Deadlines, Partition } from '@millrace/partition'
 import type { ApiName, ErrorCode } from '@millrace/protocol'
 import type { RecordCodec } from './coordinator-records.ts'
 import type { CoreTask, TaskOwner } from './coordinator-task.ts'
@@ -68,4 +68,6 @@ export interface CoordinatorDependencies {
   topics(): TopicsView
   /** A core has loaded its state, which no budget could refuse. */
   onLoaded?(): void
+  /** Whether another broker may lead this partition by now. */
+  mayHaveNewLeader(partition: Partition): boolean
 }

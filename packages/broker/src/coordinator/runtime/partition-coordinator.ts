@@ -103,8 +103,11 @@ export class PartitionCoordinator<T extends CoordinatorTypes> implements Partiti
   #pass(requestId: number, errorCode: ErrorCode = ErrorCode.NONE): void {
     const call = this.#waiting.get(requestId)?.call
     if (call === undefined) return
-    if (errorCode === ErrorCode.NONE) this.#step({ kind: 'request', requestId, ...call })
-    else this.#refuse(requestId, errorCode)
+    if (errorCode !== ErrorCode.NONE) this.#refuse(requestId, errorCode)
+    // A successor may have newer offsets, members and epochs. Even a refusal by the old state could be wrong, and fatal.
+    else if (this.#dependencies.mayHaveNewLeader(this.#partition))
+      this.#refuse(requestId, ErrorCode.COORDINATOR_NOT_AVAILABLE)
+    else this.#step({ kind: 'request', requestId, ...call })
   }
 
   onConnectionClosed(connectionId: number): void {

@@ -30,11 +30,17 @@ export interface ReplicaServingOptions extends ReplicaSessionDependencies {
 const NO_RECORDS = Buffer.alloc(0)
 /** A follower asks at least twice a second, also while there are no records. */
 const SILENCE_MAX_MS = 1200
+/**
+ * After a silence, a follower must ask for this long before it counts. If this process was frozen, the first requests have
+ * waited in its sockets, and their sender may lead by now.
+ */
+const ASKING_MIN_MS = 250
 
 export class ReplicaServing {
   readonly #options: ReplicaServingOptions
   readonly #sessions = new Map<Connection, ReplicaSession>()
-  readonly #askedAtMs = new Map<NodeId, number>()
+  /** The first and last request of each follower since its last silence. */
+  readonly #asking = new Map<NodeId, { readonly firstMs: number; lastMs: number }>()
 
   constructor(options: ReplicaServingOptions) {
     this.#options = options
@@ -70,9 +76,11 @@ export class ReplicaServing {
     return answer
   }
 
-  /** Whether the broker has sent a request a moment ago. */
+  /** Whether the broker keeps sending requests. */
   isFollowing(id: NodeId): boolean {
-    return this.#options.clock.monoMs() - (this.#askedAtMs.get(id) ?? -Infinity) <= SILENCE_MAX_MS
+    const asking = this.#asking.get(id)
+    if (asking === undefined || asking.lastMs - asking.firstMs < ASKING_MIN_MS) return false
+    return this.#options.clock.monoMs() - asking.lastMs <= SILENCE_MAX_MS
   }
 
   /** The throttled replicas or the rates may have changed. */
@@ -88,7 +96,11 @@ export class ReplicaServing {
   /** Only registered brokers are noted, so that made-up ids take no memory. */
   #noteRequest(id: NodeId): void {
     const { cluster, clock } = this.#options
-    if (cluster.image.brokers.has(id)) this.#askedAtMs.set(id, clock.monoMs())
+    if (!cluster.image.brokers.has(id)) return
+    const nowMs = clock.monoMs()
+    const asking = this.#asking.get(id)
+    if (asking !== undefined && nowMs - asking.lastMs <= SILENCE_MAX_MS) asking.lastMs = nowMs
+    else this.#asking.set(id, { firstMs: nowMs, lastMs: nowMs })
   }
 
   #sessionOf(connection: Connection): ReplicaSession {

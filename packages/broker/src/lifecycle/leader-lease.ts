@@ -1,0 +1,64 @@
+/**
+ * The time until which no other broker can have taken this broker's leaderships without its knowledge.
+ *
+ * A controller fences a broker one session timeout after its last heartbeat, at the earliest. So an answered heartbeat
+ * gives a lease from the time at which it was *sent*. The lease counts once the shards have applied all that the
+ * controller had decided by then, which may include a fencing. The end is a time and not a timer, so a process that wakes
+ * from a freeze sees at its first request that the lease is over.
+ *
+ * Must not know: the clock, connections, partitions. Invariant: the end never moves back.
+ */
+import type { Offset } from '@millrace/base'
+import type { BrokerConfig } from '../config.ts'
+
+interface Grant {
+  readonly endMs: number
+  /** The last metadata record that the controller had decided. */
+  readonly decidedOffset: Offset
+}
+
+type LeaseConfig = Pick<BrokerConfig, 'sessionTimeoutMs' | 'heartbeatIntervalMs'>
+
+export class LeaderLease {
+  readonly #config: LeaseConfig
+  readonly #onExtended: (endMs: number) => void
+  /** Grants that wait for the metadata, oldest first. None is older than a session timeout. */
+  #waiting: Grant[] = []
+  #appliedOffset = -1
+  #lastSentAtMs: number | null = null
+  /** Heartbeats that were sent before this time give no lease. */
+  #trustedFromMs = -Infinity
+
+  constructor(config: LeaseConfig, onExtended: (endMs: number) => void) {
+    this.#config = config
+    this.#onExtended = onExtended
+  }
+
+  /** The controller has accepted a heartbeat. */
+  onHeartbeat(sentAtMs: number, nowMs: number, decidedOffset: Offset): void {
+    const { sessionTimeoutMs, heartbeatIntervalMs } = this.#config
+    // A controller in this process was frozen with the broker, and answers before it learns of its own successor. So
+    // after a gap, wait for the next regular heartbeat.
+    if (nowMs - (this.#lastSentAtMs ?? nowMs) > sessionTimeoutMs)
+      this.#trustedFromMs = nowMs + heartbeatIntervalMs / 2
+    this.#lastSentAtMs = sentAtMs
+    if (sentAtMs < this.#trustedFromMs) return
+    this.#waiting = this.#waiting.filter(({ endMs }) => endMs > nowMs)
+    this.#waiting.push({ endMs: sentAtMs + sessionTimeoutMs, decidedOffset })
+    this.#maybeExtend()
+  }
+
+  /** Every shard has applied the metadata up to `lastOffset`. */
+  onApplied(lastOffset: Offset): void {
+    this.#appliedOffset = lastOffset
+    this.#maybeExtend()
+  }
+
+  #maybeExtend(): void {
+    const at = this.#waiting.findLastIndex(({ decidedOffset }) => decidedOffset <= this.#appliedOffset)
+    if (at < 0) return
+    const { endMs } = this.#waiting[at]!
+    this.#waiting = this.#waiting.slice(at + 1)
+    this.#onExtended(endMs)
+  }
+}

@@ -1,0 +1,67 @@
+/** The vote of a broker that is being decommissioned, if its node is also a controller. */
+import { setTimeout as delay } from 'node:timers/promises'
+import { type Admin, MillraceError, type QuorumDescription } from '@millrace/client'
+
+/**
+ * - `none`: the node has no vote, or is not a broker.
+ * - `removable`: the vote leaves with the broker.
+ * - `last`: the node is the only voter.
+ * - `controller`: the node runs on as a controller only.
+ * - `fixed`: the cluster can't change its voters, like Apache Kafka with a static quorum.
+ */
+export type Vote = 'none' | 'removable' | 'last' | 'controller' | 'fixed'
+
+type QuorumAdmin = Pick<Admin, 'describeQuorum' | 'listBrokers' | 'removeVoter'>
+
+type Pause = (ms: number) => Promise<void>
+
+/** A running controller fetches at least twice within this time. */
+const SILENCE_MS = 1500
+const POLL_MS = 250
+
+export async function voteOf(admin: QuorumAdmin, id: number, pause: Pause = delay): Promise<Vote> {
+  const broker = (await admin.listBrokers()).find(({ nodeId }) => nodeId === id)
+  if (broker === undefined) return 'none'
+  const quorum = await admin.describeQuorum().catch((error: unknown) => ifUnsupported(error, null))
+  if (quorum === null || !quorum.voters.some((voter) => voter.id === id)) return 'none'
+  if (broker.isFenced && (await keepsFetching(admin, id, quorum, pause))) return 'controller'
+  return quorum.voters.length === 1 ? 'last' : 'removable'
+}
+
+/**
+ * Removes the vote if it is `removable`.
+ * @throws BrokerError if the other voters would have no majority
+ */
+export async function takeVote(admin: QuorumAdmin, id: number): Promise<Vote> {
+  const vote = await voteOf(admin, id)
+  if (vote !== 'removable') return vote
+  const voter = (await admin.describeQuorum()).voters.find((each) => each.id === id)
+  if (voter === undefined) return 'none'
+  return await admin.removeVoter(voter).then(
+    () => vote,
+    (error: unknown) => ifUnsupported(error, 'fixed'),
+  )
+}
+
+/** Tells a controller that runs from one that was stopped a moment ago. A stopping leader fetches for a moment, too. */
+async function keepsFetching(
+  admin: QuorumAdmin,
+  id: number,
+  first: QuorumDescription,
+  pause: Pause,
+): Promise<boolean> {
+  let quorum = first
+  for (let waitedMs = 0; ; waitedMs += POLL_MS) {
+    const ageMs = quorum.voters.find((voter) => voter.id === id)?.lastFetchAgeMs ?? Infinity
+    if (ageMs >= SILENCE_MS) return false
+    if (waitedMs >= 2 * SILENCE_MS) return true
+    await pause(POLL_MS)
+    quorum = await admin.describeQuorum()
+  }
+}
+
+/** Apache Kafka may have no quorum to describe, or one that can't change. */
+function ifUnsupported<const T>(error: unknown, result: T): T {
+  if (error instanceof MillraceError && error.code === 'UNSUPPORTED_VERSION') return result
+  throw error
+}

@@ -1,0 +1,26 @@
+import { defineCommand } from '../program/command.ts'
+import { addConnectionOptions, type ConnectionOptions } from '../options/options.ts'
+import { table } from '../terminal/table.ts'
+
+export default defineCommand<ConnectionOptions>({
+  examples: ['millrace feature describe', 'millrace feature describe --output json'],
+
+  configure: addConnectionOptions,
+
+  async run({ options, output }) {
+    const { withAdmin } = await import('../connection/client-session.ts')
+    const features = await withAdmin(options, (admin) => admin.describeFeatures())
+    output.result(features, () =>
+      features.length === 0
+        ? 'the broker is older than feature levels: the cluster is at level 0'
+        : table(
+            [
+              { title: 'FEATURE' },
+              { title: 'LEVEL', align: 'right' },
+              { title: 'SUPPORTED', align: 'right' },
+            ],
+            features.map(({ name, level, supportedLevelMax }) => [name, level, supportedLevelMax]),
+          ),
+    )
+  },
+})

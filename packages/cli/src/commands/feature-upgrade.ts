@@ -1,0 +1,55 @@
+import { CliError } from '../program/cli-error.ts'
+import { defineCommand } from '../program/command.ts'
+import { addConnectionOptions, type ConnectionOptions, integer } from '../options/options.ts'
+
+interface Options extends ConnectionOptions {
+  readonly level?: number
+  readonly dryRun?: true
+}
+
+export default defineCommand<Options>({
+  examples: [
+    'millrace feature upgrade --dry-run',
+    'millrace feature upgrade',
+    'millrace feature upgrade --level 2',
+  ],
+
+  configure(command) {
+    command
+      .option(
+        '--level <n>',
+        'the new level (default: the highest that the broker supports)',
+        integer(0, 0x7fff),
+      )
+      .option('--dry-run', 'check that every node reads the level, and change nothing')
+      .addHelpText(
+        'after',
+        '\nThe level never falls. Afterwards the cluster refuses versions of Millrace that are too old for it.',
+      )
+    addConnectionOptions(command)
+  },
+
+  async run({ options, output }) {
+    const { withAdmin } = await import('../connection/client-session.ts')
+    const { FEATURE_NAME: name } = await import('@millrace/metadata')
+    const dryRun = options.dryRun === true
+    const { previousLevel, level } = await withAdmin(options, async (admin) => {
+      const feature = (await admin.describeFeatures()).find((each) => each.name === name)
+      if (feature === undefined) {
+        throw new CliError(
+          'UNSUPPORTED_VERSION',
+          `the broker does not know ${name}`,
+          'Update every node first. For Apache Kafka, use `kafka-features`.',
+        )
+      }
+      const wanted = options.level ?? feature.supportedLevelMax
+      await admin.upgradeFeatures([{ name, level: wanted }], { validateOnly: dryRun })
+      return { previousLevel: feature.level, level: wanted }
+    })
+    output.result({ name, previousLevel, level, dryRun }, () =>
+      level === previousLevel
+        ? `${name} is at ${level} already`
+        : `${name} ${dryRun ? 'can rise' : 'has risen'} from ${previousLevel} to ${level}`,
+    )
+  },
+})

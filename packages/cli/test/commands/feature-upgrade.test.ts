@@ -1,0 +1,36 @@
+import { startCluster } from '@millrace/server'
+import { expect, test } from 'vitest'
+import { PATIENT_WITH_BROKERS } from '../../../../test/rig/patient-settings.ts'
+import { callCli } from '../run-cli.ts'
+
+test('a held level stays until `feature upgrade`, and what needs a higher one names that command', async () => {
+  const settings = { ...PATIENT_WITH_BROKERS, 'feature.level.hold': '0' }
+  await using cluster = await startCluster({ controllers: 1, brokers: 1, settings })
+  const cli = (args: string) => callCli([...args.split(' '), '--bootstrap', cluster.bootstrap])
+  const setQuota = 'quota set --user billing --produce-rate 1MB'
+
+  expect((await cli('feature upgrade --dry-run')).stdout).toBe('millrace.version can rise from 0 to 2\n')
+  expect((await cli('feature describe')).stdout).toMatch(/millrace\.version +0 +2\n/)
+  expect((await cli(setQuota)).stderr).toMatch(/need millrace\.version 2.*`millrace feature upgrade`/)
+  expect(await cli('feature upgrade --level 9')).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining('only up to 2'),
+  })
+
+  expect(JSON.parse((await cli('feature upgrade --output json')).stdout)).toEqual({
+    name: 'millrace.version',
+    previousLevel: 0,
+    level: 2,
+    dryRun: false,
+  })
+  expect(JSON.parse((await cli('feature describe --output json')).stdout)).toEqual([
+    { name: 'millrace.version', level: 2, supportedLevelMax: 2 },
+    { name: 'transaction.version', level: 2, supportedLevelMax: 2 },
+  ])
+  expect((await cli(setQuota)).code).toBe(0)
+  expect((await cli('feature upgrade')).stdout).toBe('millrace.version is at 2 already\n')
+  expect(await cli('feature upgrade --level 1')).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining("can't fall from 2 to 1"),
+  })
+})

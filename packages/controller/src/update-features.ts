@@ -1,0 +1,72 @@
+/**
+ * UpdateFeatures: raises `millrace.version`, also above any `feature.level.hold` (KIP-584). The level never falls, and
+ * `transaction.version` follows from it. As in Kafka 4, one refused update refuses the whole request.
+ */
+import {
+  FEATURE_LEVEL_MAX,
+  FEATURE_NAME,
+  featureLevel,
+  readableLevel,
+  TRANSACTION_FEATURE,
+  TRANSACTIONS_LEVEL,
+  transactionVersion,
+} from '@millrace/metadata'
+import { ErrorCode, metadataRecord, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
+import { type Decision, type DecisionContext, type Refusal, refusal } from './decision.ts'
+import { nodeLevels, nodesBelow } from './raise-feature-level.ts'
+
+type Request = RequestOf<'UpdateFeatures'>
+type Update = Request['featureUpdates'][number]
+
+/** Upgrade, safe downgrade, unsafe downgrade. */
+const UPGRADE_TYPES: ReadonlySet<number> = new Set([1, 2, 3])
+const NAME_LENGTH_MAX = 100
+
+/** Errors: INVALID_UPDATE_VERSION, INVALID_REQUEST (a feature is named twice). */
+export function handleUpdateFeatures(
+  { featureUpdates, validateOnly }: Request,
+  context: DecisionContext,
+): Decision<ResponseInputOf<'UpdateFeatures'>> {
+  const present = featureLevel(context.image)
+  const level = featureUpdates.find(({ feature }) => feature === FEATURE_NAME)?.maxVersionLevel ?? present
+  const refused = requestRefusal(featureUpdates, level, context)
+  if (refused !== null) return { records: [], response: refused }
+  const record = metadataRecord('FeatureLevelRecord', { name: FEATURE_NAME, featureLevel: level })
+  return {
+    records: validateOnly || level === present ? [] : [record],
+    response: { results: featureUpdates.map(({ feature }) => ({ feature })) },
+  }
+}
+
+function requestRefusal(updates: readonly Update[], level: number, context: DecisionContext): Refusal | null {
+  if (new Set(updates.map(({ feature }) => feature)).size < updates.length)
+    return refusal(ErrorCode.INVALID_REQUEST, 'A feature is named twice.')
+  for (const update of updates) {
+    const problem = updateProblem(update, level, context)
+    if (problem !== null) return refusal(ErrorCode.INVALID_UPDATE_VERSION, problem)
+  }
+  return null
+}
+
+/** @param level what `millrace.version` is after the request */
+function updateProblem(update: Update, level: number, context: DecisionContext): string | null {
+  const { feature, maxVersionLevel, upgradeType } = update
+  if (!UPGRADE_TYPES.has(upgradeType)) return `There is no upgrade type ${upgradeType}.`
+  if (feature === FEATURE_NAME) return levelProblem(level, context)
+  if (feature !== TRANSACTION_FEATURE)
+    return `The feature ${feature.slice(0, NAME_LENGTH_MAX)} can't be changed here. Millrace has one level for all its formats: ${FEATURE_NAME}.`
+  if (maxVersionLevel === transactionVersion(level)) return null
+  return `${TRANSACTION_FEATURE} can't be set by itself. It is ${transactionVersion(TRANSACTIONS_LEVEL)} from ${FEATURE_NAME} ${TRANSACTIONS_LEVEL} on, and 0 before.`
+}
+
+function levelProblem(level: number, { image, voterLevels }: DecisionContext): string | null {
+  const present = featureLevel(image)
+  if (level === present) return null
+  if (level < present)
+    return `${FEATURE_NAME} can't fall from ${present} to ${level}, because the cluster may have stored data of level ${present}. Only a backup from before the upgrade leads back.`
+  if (level > FEATURE_LEVEL_MAX)
+    return `The active controller reads ${FEATURE_NAME} only up to ${FEATURE_LEVEL_MAX}, not ${level}.`
+  const lacking = nodesBelow(nodeLevels(image, voterLevels(), readableLevel), level).toSorted((a, b) => a - b)
+  if (lacking.length === 0) return null
+  return `These nodes have not reported that they read ${FEATURE_NAME} ${level}: ${lacking.join(', ')}. Update and start them, or remove them from the cluster.`
+}
