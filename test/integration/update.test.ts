@@ -1,10 +1,12 @@
 /** A cluster of the last release is updated node by node, as docs/operations.md says, while records and topics are written. */
 import { expect, it } from 'vitest'
 import { VerdictCode } from '@millrace/checker'
+import { Producer } from '@millrace/producer-client'
 import { Cluster, type ClusterNode, COMPILED_MAIN } from '../rig/cluster.ts'
 import { kafkaTool } from '../rig/group-member.ts'
 import { installedMain } from '../rig/installed-main.ts'
 import { runMillrace } from '../rig/millrace-run.ts'
+import { PATIENT_WITH_BROKERS } from '../rig/patient-settings.ts'
 import { RecordStream } from '../rig/record-stream.ts'
 import { runTool } from '../rig/tool.ts'
 
@@ -73,9 +75,11 @@ it('nothing is lost, the feature level rises with the last node, and old nodes a
 
 it('with a held level an update can be undone, and only an upgrade closes the way back', async () => {
   const released = installedMain(RELEASE)
-  await using cluster = await Cluster.start({ main: released, settings: { 'http.listeners': '' } })
+  const settings = { ...PATIENT_WITH_BROKERS, 'http.listeners': '', 'offsets.topic.num.partitions': 1 }
+  await using cluster = await Cluster.start({ controllers: 1, brokers: 2, main: released, settings })
   await using admin = cluster.admin()
-  await using stream = await RecordStream.open(cluster.bootstrap, 'load')
+  await using producer = new Producer({ bootstrap: cluster.bootstrap })
+  await admin.createTopics([{ name: 'load', partitions: 1, replicationFactor: 2 }])
   const [firstBroker] = cluster.brokers
   const bootstrap = `127.0.0.1:${firstBroker!.port}`
   const feature = (...args: string[]) => runMillrace(['feature', ...args, '--bootstrap', bootstrap])
@@ -86,11 +90,11 @@ it('with a held level an update can be undone, and only an upgrade closes the wa
   const move = async (node: ClusterNode, main: string, args: readonly string[] = []): Promise<void> => {
     await restart(node, main, args)
     await node.ready()
-    await expect.poll(inSync, PATIENCE).toBe(3)
+    await expect.poll(inSync, PATIENCE).toBe(2)
     // Records, metadata and a commit, which the next version on each node has to read.
-    await stream.nextAcknowledged(100)
+    expect(await producer.send('load', { value: `${steps}` })).toMatchObject({ offset: steps })
     steps += 1
-    await admin.createTopics([{ name: `step-${steps}`, partitions: 1, replicationFactor: 3 }])
+    await admin.createTopics([{ name: `step-${steps}`, partitions: 1, replicationFactor: 2 }])
     await admin.alterGroupOffsets('readers', [{ topic: 'load', partition: 0, offset: steps }])
     expect(await level()).toBe(0)
   }
@@ -106,8 +110,8 @@ it('with a held level an update can be undone, and only an upgrade closes the wa
   expect((await feature('upgrade')).output).toContain('Update every node first')
   expect(await admin.listGroupOffsets('readers')).toMatchObject([{ offset: steps }])
 
-  // One node with the key is enough, even a controller that is not the active one.
-  for (const node of order) await move(node, COMPILED_MAIN, node === cluster.controllers[2] ? HOLD : [])
+  // One node with the key is enough, even a broker.
+  for (const node of order) await move(node, COMPILED_MAIN, node === firstBroker ? HOLD : [])
   const upgrade = ['--bootstrap-server', bootstrap, 'upgrade', '--feature', 'millrace.version=1']
   const tool = kafkaTool('org.apache.kafka.tools.FeatureCommand', upgrade)
   if (tool !== null) {
@@ -115,8 +119,16 @@ it('with a held level an update can be undone, and only an upgrade closes the wa
     expect(stdout.toString(), stderr).toContain('millrace.version was upgraded to 1.')
   }
   expect((await feature('upgrade')).output).toMatch(/has risen from [01] to 2/)
-  const { code, text, failed } = await stream.verdict()
-  expect({ code, failed }, text).toEqual({ code: VerdictCode.ok, failed: [] })
+  const read = await runMillrace([
+    'consume',
+    'load',
+    '--from',
+    'beginning',
+    '--exit-at-end',
+    '--bootstrap',
+    bootstrap,
+  ])
+  expect(read.output).toContain(Array.from({ length: steps }, (_, step) => step).join('\n'))
 
   await restart(firstBroker!, released)
   await expect.poll(() => firstBroker!.endedByItself, PATIENCE).toBe(1)

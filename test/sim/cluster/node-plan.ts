@@ -17,14 +17,12 @@ export interface NodePlan {
 
 export const DATA_FOLDER = '/data'
 export const PORTS = { broker: 9092, controller: 9093 } as const
-/** No machine has this name. */
-export const WRONG_HOST = 'nowhere'
 
 export type ClusterShape = Omit<SwarmConfig, 'load' | 'faults' | 'chaosMs'> & {
   /** Default: the broker's own. */
   readonly producerIdExpirationMs?: number
-  /** This controller advertises `WRONG_HOST`. The configured voters still have its right address. */
-  readonly misadvertisedId?: number
+  /** Settings that only some nodes have, by node id. */
+  readonly ownSettings?: ReadonlyMap<number, NodePlan['settings']>
 }
 
 export function nodePlans(shape: ClusterShape): NodePlan[] {
@@ -39,13 +37,7 @@ export function nodePlans(shape: ClusterShape): NodePlan[] {
     isController: has(id, 'controller'),
     isBroker: has(id, 'broker'),
     flushPolicies,
-    settings: {
-      ...common(shape),
-      ...nodeSettings(roles, id),
-      ...(id === shape.misadvertisedId && {
-        'advertised.listeners': `CONTROLLER://${WRONG_HOST}:${PORTS.controller}`,
-      }),
-    },
+    settings: { ...common(shape), ...nodeSettings(roles, id), ...shape.ownSettings?.get(id) },
   }))
 }
 

@@ -218,4 +218,17 @@ export const clusterMutants: readonly Mutant[] = [
       },
     ],
   },
+  {
+    id: 'hold-not-reported',
+    trap: 0,
+    foundBy: 'scenario level-held-by-controller',
+    title: "Only the active controller's own key holds the feature level",
+    edits: [
+      {
+        file: 'packages/server/src/controller/level-keeper.ts',
+        find: 'held: heldFeatureLevel',
+        replace: 'held: NO_HOLD',
+      },
+    ],
+  },
 ]

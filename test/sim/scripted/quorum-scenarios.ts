@@ -1,6 +1,8 @@
 /** Quorum traps that random faults rarely hit, or that no single-step invariant shows (`docs/traps.md`). */
 import { assert, nodeId } from '@millrace/base'
-import { cutOff, reconnect, requireActive, type ScriptedScenario } from './scripted-cluster.ts'
+import { featureLevel } from '@millrace/metadata'
+import { RawClient } from './raw-client.ts'
+import { cutOff, reconnect, requireActive, restart, type ScriptedScenario } from './scripted-cluster.ts'
 
 const MINUTE_MS = 60_000
 const ROUNDS = 8
@@ -152,6 +154,28 @@ const wallClock: ScriptedScenario = {
   },
 }
 
+const heldLevel = (role: string, id: number): ScriptedScenario => ({
+  id: `level-held-by-${role}`,
+  title: `one ${role} holds the feature level under any active controller, even while it is down, until an upgrade`,
+  shape: { brokers: 2, ownSettings: new Map([[id, { 'feature.level.hold': 0 }]]) },
+  script(cluster) {
+    const { world, checks } = cluster
+    const level = (): number => featureLevel(requireActive(cluster, MINUTE_MS).quorum!.image)
+    for (let round = 0; round < 3; round += 1) restart(cluster, requireActive(cluster, MINUTE_MS))
+    cluster.node(id).kill()
+    const leader = requireActive(cluster, MINUTE_MS)
+    leader.kill()
+    leader.start()
+    world.runFor(10_000)
+    if (level() !== 0) checks.violate('level-held', `the level is ${level()}, although node ${id} holds 0`)
+    cluster.node(id).start()
+    world.runFor(10_000)
+    const upgrades = [{ name: 'millrace.version', level: 2 }]
+    new RawClient(cluster, 'operator').perform(({ admin }) => admin.upgradeFeatures(upgrades))
+    assert(level() === 2, 'the upgrade had no effect')
+  },
+})
+
 export const quorumScenarios: readonly ScriptedScenario[] = [
   flapping,
   deafLeader,
@@ -161,4 +185,6 @@ export const quorumScenarios: readonly ScriptedScenario[] = [
   quorumOfOne,
   deadLeaderOfObserver,
   wallClock,
+  heldLevel('controller', 103),
+  heldLevel('broker', 2),
 ]

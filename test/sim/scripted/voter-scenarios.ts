@@ -2,13 +2,14 @@
 import { assert, nodeId } from '@millrace/base'
 import { BrokerError } from '@millrace/client'
 import type { ClusterNode } from '../cluster/cluster-node.ts'
-import { WRONG_HOST } from '../cluster/node-plan.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 import { RawClient } from './raw-client.ts'
 import { requireActive, restart, type ScriptedScenario } from './scripted-cluster.ts'
 
 const CHANGE_MS = 20_000
 const ELECTIONS_MAX = 30
+/** No machine has this name. */
+const WRONG_HOST = 'nowhere'
 
 function voterIds(cluster: SimCluster): number[] {
   return requireActive(cluster, CHANGE_MS).quorum!.voters.voters.map(({ id }) => id)
@@ -39,9 +40,14 @@ function remove(client: RawClient, node: ClusterNode): string | null {
 const wrongAddress: ScriptedScenario = {
   id: 'wrong-advertised-address',
   title: "an address that can't be dialled never enters the voter set: not by an update, a leader or a join",
-  shape: { misadvertisedId: 103 },
+  shape: { ownSettings: new Map([[103, { 'advertised.listeners': `CONTROLLER://${WRONG_HOST}:9093` }]]) },
   script(cluster) {
     const lost = cluster.node(103)
+    const said: string[] = []
+    cluster.world.log.listeners.push(
+      ({ node, message }) => void (node === lost.plan.name && said.push(message)),
+    )
+    restart(cluster, lost)
     settle(cluster)
     for (let round = 0; requireActive(cluster, CHANGE_MS) !== lost; round++) {
       assert(round < ELECTIONS_MAX, 'controller 103 is never elected')
@@ -52,6 +58,8 @@ const wrongAddress: ScriptedScenario = {
     restart(cluster, lost)
     settle(cluster)
     assert(lost.quorum!.voters.get(nodeId(lost.id)) === undefined, 'it has joined again')
+    for (const text of ['keeps the old address', `stays an observer.*no answer at ${WRONG_HOST}:9093`])
+      assert(new RegExp(text).test(said.join('\n')), `it has not logged "${text}"`)
     restart(cluster, requireActive(cluster, CHANGE_MS))
   },
 }

@@ -71,7 +71,7 @@ export class LevelKeeper {
     return levels.set(nodeId, FEATURE_LEVEL_MAX)
   }
 
-  /** Raises the feature level if all nodes can read a higher one, and none holds it. It returns at once if the level is at its maximum. */
+  /** Raises the feature level if all nodes can read a higher one, and none holds it. At the maximum it returns at once. */
   async maybeRaise(): Promise<void> {
     const { quorum, log } = this.#options
     if (!this.#isActive()) return
