@@ -345,7 +345,8 @@ describe('FindCoordinator', () => {
     const none = { errorCode: ErrorCode.COORDINATOR_NOT_AVAILABLE, nodeId: -1, host: '', port: -1 }
     expect(await fixture.send('FindCoordinator', { key: 'x', keyType: 1 }, { version: 2 })).toMatchObject({
       ...none,
-      errorMessage: 'transactions need millrace.version 2: update every node of the cluster',
+      errorMessage:
+        'transactions need millrace.version 2. Update every node of the cluster, then run `millrace feature upgrade`.',
     })
     const keys = { keyType: 1, coordinatorKeys: ['a'] }
     const { coordinators } = await fixture.send('FindCoordinator', keys, { version: 4 })

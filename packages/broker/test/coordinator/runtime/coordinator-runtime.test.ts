@@ -62,6 +62,7 @@ function counters(topic: string) {
     pool: rig.pool,
     logger: silentLog,
     topics: () => ({ byName: () => undefined, byId: () => undefined }),
+    mayHaveNewLeader: () => false,
   })
   runtime.onOpened(rig.partition)
   const elect = (epoch: number): void =>

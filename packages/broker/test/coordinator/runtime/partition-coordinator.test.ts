@@ -55,6 +55,7 @@ class Rig {
       logger: { ...silentLog, warn: (_fields, message) => void this.warnings.push(message) },
       pool: new BufferPool({ maxPooledBytes: 1 << 20 }),
       topics: () => ({ byName: () => undefined, byId: () => undefined }),
+      mayHaveNewLeader: () => false,
     })
     this.rig.partition.observe(this.coordinator)
     this.coordinator.onLed()

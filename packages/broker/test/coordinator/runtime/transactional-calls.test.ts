@@ -45,6 +45,7 @@ class Rig {
       logger: silentLog,
       pool: new BufferPool({ maxPooledBytes: 1 << 20 }),
       topics: () => ({ byName: () => TOPIC, byId: () => TOPIC }),
+      mayHaveNewLeader: () => false,
     })
     partition.observe(this.#coordinator)
     this.#coordinator.onLed()
