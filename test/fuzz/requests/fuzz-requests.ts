@@ -6,13 +6,18 @@ import { messageOf, seededRng } from '@millrace/base'
 import { type ApiName, apiNames, isServedOn, NATIVE_PREAMBLE } from '@millrace/protocol'
 import { type Aim, extremeRequest } from './extreme-request.ts'
 import { createRealThings, type RealThings } from './real-things.ts'
-import { type Cost, Target, TargetDeath } from './target.ts'
+import { type Cost, HEAP_MIB, Target, TargetDeath } from './target.ts'
+import { awaitTimeouts, beginTransactions, planFlood } from './transaction-flood.ts'
 
 export interface FuzzOptions {
   /** The APIs to try. A request is the same with and without it. */
   readonly only?: RegExp
   /** For all lists of one request together. */
   readonly entriesMax: number
+  /** The heap of the nodes' process. */
+  readonly heapMib?: number
+  /** About how many markers the transactions before the first request need. Default 0: there are none. */
+  readonly markersMax?: number
   /** Hears what each request cost. */
   readonly trace?: ((line: string) => void) | undefined
 }
@@ -52,15 +57,28 @@ const AIMS: readonly Aim[] = apiNames
 
 export async function fuzzRequests(
   seed: number,
-  { only = /./, entriesMax, trace }: FuzzOptions,
+  { only = /./, entriesMax, heapMib = HEAP_MIB, markersMax = 0, trace }: FuzzOptions,
 ): Promise<SeedResult> {
   const result = { requests: 0, answered: 0, longestPauseMs: 0, findings: [] as string[] }
   const aims = AIMS.filter(({ api }) => only.test(api))
+  const api = only.source === '.' ? '' : ` --api '${only.source}'`
+  const replay = `pnpm fuzz --seed ${seed} --entries ${entriesMax} --heap ${heapMib} --markers ${markersMax}${api}`
+  let needsFlood = markersMax > 0
   // A finding may leave the nodes in any state, so the rest goes to new ones.
   while (aims.length > 0) {
-    await using target = new Target()
-    const ports = await target.ports
-    let things = await createRealThings(ports, 'real')
+    await using target = new Target(heapMib)
+    let things: RealThings
+    if (needsFlood) {
+      needsFlood = false
+      try {
+        things = await afterFlood(target, seed, markersMax, trace)
+      } catch (error) {
+        // Whatever fails here is a finding: a death, a transaction that stays, or a newcomer that is locked out.
+        result.findings.push(`after many transactions: ${messageOf(error)}. Replay: ${replay}`)
+        continue
+      }
+    } else things = await createRealThings(await target.ports, 'real')
+    const { ports } = things
     for (let aim = aims.shift(); aim !== undefined; aim = aims.shift()) {
       const label = `${aim.api} to the ${aim.listener} on the ${aim.wire} wire`
       const { frame, text } = extremeRequest(aim, things, seededRng(seed).fork(label), entriesMax)
@@ -87,7 +105,6 @@ export async function fuzzRequests(
           },
         )
       if (problems.length === 0) continue
-      const replay = `pnpm fuzz --seed ${seed} --entries ${entriesMax}${only.source === '.' ? '' : ` --api '${only.source}'`}`
       result.findings.push(
         `${label} (${text}; ${frame.length} bytes): ${problems.join('; ')}. Replay: ${replay}`,
       )
@@ -95,6 +112,23 @@ export async function fuzzRequests(
     }
   }
   return result
+}
+
+/** Many transactions begin, and time out during and after a restart. Then newcomers must still get in. */
+async function afterFlood(
+  target: Target,
+  seed: number,
+  markersMax: number,
+  trace: FuzzOptions['trace'],
+): Promise<RealThings> {
+  const flood = planFlood(seededRng(seed).fork('transactions'), markersMax)
+  const begun = await target.during(beginTransactions((await target.ports).broker, flood))
+  trace?.(`${begun} transactions have begun: ${JSON.stringify(flood)}`)
+  if (begun === 0) throw new Error('none of them could begin')
+  await target.restart()
+  const ports = await target.ports
+  await target.during(awaitTimeouts(ports.broker))
+  return await target.during(createRealThings(ports, 'real'))
 }
 
 /** Waits until the answer has come, or until the nodes are idle without one: a request may wait, or want no answer. */

@@ -1,5 +1,5 @@
 /**
- * Creates a topic with records and a group with a member and offsets, so that fuzzed requests get past the first
+ * Creates a topic with records, a group with a member and offsets, and an open transaction, so that fuzzed requests get past the first
  * look-up.
  */
 import { offset, type Uuid } from '@millrace/base'
@@ -19,13 +19,16 @@ export interface RealThings {
   readonly generationId: number
   readonly subscription: Uint8Array
   readonly batch: Uint8Array
+  /** The transaction's id is the group's name. */
+  readonly producerId: number
+  readonly producerEpoch: number
 }
 
 const PARTITIONS = 16
 
 /** @param name for the topic and the group: new ones each time, because requests ruin the old */
 export async function createRealThings(ports: Ports, name: string): Promise<RealThings> {
-  await using admin = new Admin({ bootstrap: `127.0.0.1:${ports.broker}`, apiTimeoutMs: 15_000 })
+  await using admin = new Admin({ bootstrap: `127.0.0.1:${ports.broker}`, apiTimeoutMs: 30_000 })
   const [created] = await admin.createTopics([{ name, partitions: PARTITIONS }])
   const { clusterId } = await admin.describeCluster()
   // A commit waits until the group's coordinator can write.
@@ -60,7 +63,9 @@ export async function createRealThings(ports: Ports, name: string): Promise<Real
     generationIdOrMemberEpoch: generationId,
     topics: [{ name, partitions }],
   })
+  const transaction = await openTransaction(admin, connection, name)
   return {
+    ...transaction,
     ports,
     clusterId: clusterId ?? '',
     topic: name,
@@ -70,4 +75,19 @@ export async function createRealThings(ports: Ports, name: string): Promise<Real
     subscription,
     batch,
   }
+}
+
+async function openTransaction(admin: Admin, connection: RawConnection, name: string) {
+  // This waits until the coordinator exists, and has room for the id.
+  await admin.fenceProducers([name])
+  const asked = { transactionalId: name, transactionTimeoutMs: 900_000 }
+  const { errorCode, producerId, producerEpoch } = await connection.request('InitProducerId', 3, asked)
+  if (errorCode !== ErrorCode.NONE) throw new Error(`a new transactional id got the error ${errorCode}`)
+  await connection.request('AddOffsetsToTxn', 3, {
+    transactionalId: name,
+    producerId,
+    producerEpoch,
+    groupId: name,
+  })
+  return { producerId, producerEpoch }
 }

@@ -23,22 +23,43 @@ export interface Cost {
 /** The process has ended, or was ended because it did not come to rest. */
 export class TargetDeath extends Error {}
 
-const HEAP_MB = 512
+export const HEAP_MIB = 512
 /** Small, because the meter can't tell young garbage from what is needed. */
 const YOUNG_MB = 4
 const ANSWER_MS_MAX = 60_000
 
 export class Target implements AsyncDisposable {
-  readonly ports: Promise<Ports>
+  ports!: Promise<Ports>
+  readonly #heapMib: number
   readonly #data = mkdtempSync(join(tmpdir(), 'millrace-fuzz-'))
-  readonly #child: ChildProcess
-  readonly #death: Promise<TargetDeath>
+  #child!: ChildProcess
+  #death!: Promise<TargetDeath>
   readonly #waiting = new Map<number, (value: unknown) => void>()
   #lastId = 0
   #output = ''
 
-  constructor() {
-    const limits = [`--max-old-space-size=${HEAP_MB}`, `--max-semi-space-size=${YOUNG_MB}`]
+  constructor(heapMib: number) {
+    this.#heapMib = heapMib
+    this.#start()
+  }
+
+  /** Kills the nodes, and starts them on the same data. */
+  async restart(): Promise<void> {
+    this.#child.kill('SIGKILL')
+    await this.#death
+    this.#start()
+  }
+
+  /** Runs clients against the nodes. @throws TargetDeath in place of the errors that the death causes */
+  async during<T>(work: Promise<T>): Promise<T> {
+    const [outcome] = await Promise.race([Promise.allSettled([work]), this.#death.then(() => [null])])
+    if (outcome?.status === 'fulfilled') return outcome.value
+    await this.ask('begin')
+    throw outcome!.reason
+  }
+
+  #start(): void {
+    const limits = [`--max-old-space-size=${this.#heapMib}`, `--max-semi-space-size=${YOUNG_MB}`]
     this.#child = fork(join(import.meta.dirname, 'target-main.ts'), [this.#data], {
       execArgv: ['--conditions=source', '--expose-gc', ...limits],
       stdio: ['ignore', 'ignore', 'pipe', 'ipc'],

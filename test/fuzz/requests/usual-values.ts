@@ -53,7 +53,10 @@ export function usualValues(
     [/imeoutMs$/, [10_000]],
     [/axBytes$|Limit$/, [1_000_000]],
     [/\.clientSoftware/, ['fuzzer']],
-    [/\.(groupInstanceId|transactionalId)$/, [null]],
+    [/\.groupInstanceId$/, [null]],
+    [/ransactionalIds?$/, api === 'Produce' ? [null] : [things.groupId]],
+    [/roducerId$/, [things.producerId]],
+    [/roducerEpoch$/, [things.producerEpoch]],
   ]
   return (path) => rules.find(([pattern]) => pattern.test(path))?.[1]
 }

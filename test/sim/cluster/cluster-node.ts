@@ -196,6 +196,7 @@ export class ClusterNode {
       const { loaded } = this.#options
       const running = await startNode({ ...env, disk }, loaded[(life - 1) % loaded.length]!, {
         signal: this.#abort.signal,
+        shardHeapBytes: this.plan.shardHeapBytes,
         onQuorum: (quorum) => this.#onQuorum(quorum),
       })
       if (this.#life !== life) return

@@ -13,6 +13,7 @@ export interface NodePlan {
   readonly settings: Readonly<Record<string, string | number>>
   /** One flush policy per start, used in rotation. */
   readonly flushPolicies: readonly FlushPolicy[]
+  readonly shardHeapBytes?: number | undefined
 }
 
 export const DATA_FOLDER = '/data'
@@ -23,6 +24,8 @@ export type ClusterShape = Omit<SwarmConfig, 'load' | 'faults' | 'chaosMs'> & {
   readonly producerIdExpirationMs?: number
   /** Settings that only some nodes have, by node id. */
   readonly ownSettings?: ReadonlyMap<number, NodePlan['settings']>
+  /** The heap that a broker divides among its state. Default: the simulator's own. */
+  readonly shardHeapBytes?: number
 }
 
 export function nodePlans(shape: ClusterShape): NodePlan[] {
@@ -38,6 +41,8 @@ export function nodePlans(shape: ClusterShape): NodePlan[] {
     isBroker: has(id, 'broker'),
     flushPolicies,
     settings: { ...common(shape), ...nodeSettings(roles, id), ...shape.ownSettings?.get(id) },
+    shardHeapBytes: shape.shardHeapBytes,
+    settings: { ...common(shape), ...nodeSettings(roles, id) },
   }))
 }
 

@@ -143,6 +143,32 @@ export const transactionMutants: readonly Mutant[] = [
     ],
   },
   {
+    id: 'open-id-dropped',
+    trap: 0,
+    foundBy: 'scenario short-heap',
+    title: 'A transactional id is dropped to make room although its transaction is open',
+    edits: [
+      {
+        file: 'packages/coordinator/src/transactions/transaction-store.ts',
+        find: '    if (isOpen(value)) return\n',
+        replace: '',
+      },
+    ],
+  },
+  {
+    id: 'open-producer-dropped',
+    trap: 0,
+    foundBy: 'scenario short-heap',
+    title: 'A partition forgets a producer to make room although its transaction is open',
+    edits: [
+      {
+        file: 'packages/storage/src/producer/producer-table.ts',
+        find: 'batch.isControl ? next : null',
+        replace: 'next',
+      },
+    ],
+  },
+  {
     id: 'sent-commit-aborted',
     trap: 0,
     foundBy: 'scenario unanswered-commit',

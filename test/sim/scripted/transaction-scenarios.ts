@@ -7,6 +7,7 @@ import { type Identity, RawRequests } from '../../rig/transactions/raw-requests.
 import { IMPATIENT, pause } from '../../rig/transactions/transactor.ts'
 import { ScriptedClient } from './scripted-client.ts'
 import type { ScriptedScenario } from './scripted-cluster.ts'
+import { shortHeap } from './short-heap.ts'
 
 const CALL_MS = 60_000
 const STEP_MS = 50
@@ -83,4 +84,8 @@ const unansweredCommit: ScriptedScenario = {
   },
 }
 
-export const transactionScenarios: readonly ScriptedScenario[] = [markerDuringVerification, unansweredCommit]
+export const transactionScenarios: readonly ScriptedScenario[] = [
+  markerDuringVerification,
+  unansweredCommit,
+  shortHeap,
+]

@@ -48,7 +48,7 @@ export interface NodeConfig {
 }
 
 /** @throws StartupError CONFIG_INVALID if values conflict with each other, LISTENER_INSECURE */
-export function nodeConfig(loaded: LoadedConfig): NodeConfig {
+export function nodeConfig(loaded: LoadedConfig, shardHeapBytes?: number): NodeConfig {
   const { values, explicit } = loaded
   const roles = nodeRoles(loaded)
   const listeners = nodeListeners(loaded, roles)
@@ -72,6 +72,7 @@ export function nodeConfig(loaded: LoadedConfig): NodeConfig {
             ...brokerConfig(loaded, '', listeners.broker),
             security,
             heldFeatureLevel: values['feature.level.hold'],
+            ...(shardHeapBytes !== undefined && { shardHeapBytes }),
           },
     security,
     firstUser: roles.isController ? firstUser(loaded, security) : null,

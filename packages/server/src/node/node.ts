@@ -57,6 +57,8 @@ export interface StartOptions {
   readonly signal?: AbortSignal | undefined
   /** Called with the node's metadata replica as soon as it is open, before it joins the quorum. */
   readonly onQuorum?: ((quorum: MetadataQuorum) => void) | undefined
+  /** The heap that a shard divides among its state, in place of the real one. Simulations set it. */
+  readonly shardHeapBytes?: number | undefined
   /** Called as soon as the node's parts are created, before its broker starts. */
   readonly onParts?: ((node: NodeView) => void) | undefined
 }
@@ -92,9 +94,9 @@ export interface NodeView {
 export async function startNode(
   world: Env,
   loaded: LoadedConfig,
-  { signal, onQuorum, onParts }: StartOptions = {},
+  { signal, onQuorum, onParts, shardHeapBytes }: StartOptions = {},
 ): Promise<RunningNode> {
-  const certificates = nodeCertificates(world.net, loaded, nodeConfig(loaded))
+  const certificates = nodeCertificates(world.net, loaded, nodeConfig(loaded, shardHeapBytes))
   const { config } = certificates
   const { env, space } = nodeSpace(world, config)
   const dialNode = routeDialler(env, config.security.controllers)
