@@ -94,6 +94,7 @@ export class LogOpener {
       logStartOffset,
       indexIntervalBytes: config.indexIntervalBytes,
       gapsAllowed: config.cleanupPolicy.includes('compact'),
+      endedProducersMax: this.#options.endedProducers?.replayMax,
     })
     return this.#open(identity, config, point, recovery)
   }

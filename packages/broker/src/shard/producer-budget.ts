@@ -44,10 +44,7 @@ interface ProducerBudgetOptions {
 
 export class ProducerBudget {
   /** These entries take the room that nothing else needs. They are not part of `usedBytes`. */
-  readonly ended = new EndedProducers({
-    countMax: () => this.#endedMax(),
-    onDropped: (count) => this.#onDropped(count),
-  })
+  readonly ended: EndedProducers
   /** How many of `ended` were dropped since the shard started. */
   droppedCount = 0
   readonly #options: ProducerBudgetOptions
@@ -61,6 +58,11 @@ export class ProducerBudget {
 
   constructor(options: ProducerBudgetOptions) {
     this.#options = options
+    this.ended = new EndedProducers({
+      countMax: () => this.#endedMax(),
+      onDropped: (count) => this.#onDropped(count),
+      replayMax: Math.ceil(stateBytesMax(options.heapBytes, 'producers') / PRODUCER_BYTES),
+    })
   }
 
   get usedBytes(): number {

@@ -4,7 +4,7 @@ import type { DiskDone } from '../files/disk-step.ts'
 import type { FollowerPages } from '../flush/follower-pages.ts'
 import type { Journal } from '../journal/journal.ts'
 import type { LogConfig } from './log-config.ts'
-import type { RecoveryReport } from '../recovery/recovery.ts'
+import type { RecoveryInput, RecoveryReport } from '../recovery/recovery.ts'
 import type { EndedProducers } from '../transaction/ended-producers.ts'
 import type { TxnIndexCache } from '../transaction/txn-index-cache.ts'
 
@@ -61,4 +61,17 @@ export interface LogCheckpoints {
   persistRecoveryPoint(log: CheckpointedLog, done: DiskDone): void
   /** Makes `log.logStartOffset` durable after retention or DeleteRecords has raised it. `done` runs later. */
   persistLogStartOffset(log: CheckpointedLog, done: DiskDone): void
+}
+
+export function recoveryInputOf(options: LogOptions): RecoveryInput {
+  return {
+    directory: options.directory,
+    recoveryPoint: options.recoveryPoint,
+    cleanShutdown: options.cleanShutdown,
+    logStartOffset: options.logStartOffset ?? null,
+    indexIntervalBytes: options.config.indexIntervalBytes,
+    gapsAllowed: options.config.cleanupPolicy.includes('compact'),
+    tracksProducers: options.tracksProducers ?? true,
+    endedProducersMax: options.endedProducers?.replayMax,
+  }
 }

@@ -20,7 +20,7 @@ import { Flusher } from '../flush/flusher.ts'
 import { type EpochEndOffset, type EpochEntry, LeaderEpochCache } from '../files/leader-epoch-cache.ts'
 import { type AppendInfo, LogAppender } from './log-appender.ts'
 import type { LogConfig } from './log-config.ts'
-import type { LogOptions } from './log-options.ts'
+import { type LogOptions, recoveryInputOf } from './log-options.ts'
 import { LogRanges } from './log-ranges.ts'
 import { type LogRead, LogReader, type ReadOptions, type ReadRange } from './log-reader.ts'
 import { reportMissingJournal } from '../journal/missing-journal.ts'
@@ -158,17 +158,7 @@ export class Log {
   static open(options: LogOptions): Log {
     const { disk, directory } = options
     if (!disk.exists(directory)) disk.mkdir(directory)
-    const recovery =
-      options.recovery ??
-      recoverLog(disk, {
-        directory,
-        recoveryPoint: options.recoveryPoint,
-        cleanShutdown: options.cleanShutdown,
-        logStartOffset: options.logStartOffset ?? null,
-        indexIntervalBytes: options.config.indexIntervalBytes,
-        gapsAllowed: options.config.cleanupPolicy.includes('compact'),
-        tracksProducers: options.tracksProducers ?? true,
-      })
+    const recovery = options.recovery ?? recoverLog(disk, recoveryInputOf(options))
     const log = new Log(options, recovery)
     reportRecovery(options.log, directory, recovery)
     reportMissingJournal(options, directory, recovery.clearedFiles)

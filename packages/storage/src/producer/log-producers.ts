@@ -146,6 +146,7 @@ export class LogProducers {
       snapshots: this.#snapshots,
       nowMs,
       droppedTombstonesEnd: droppedTombstonesEnd(),
+      endedProducersMax: this.#options.endedProducers?.replayMax,
     })
     this.table.replaceAll(replayed.entries)
     this.#endOffset = replayed.endOffset

@@ -25,6 +25,7 @@ export interface ProducerRecoveryInput {
   readonly cleanShutdown: boolean
   readonly recoveryPoint: Offset
   readonly droppedTombstonesEnd: Offset
+  readonly endedProducersMax?: number | undefined
   /**
    * The producers of a damaged log are recovered later, when the damage is cut off. Its transactions are recovered up to
    * the damage, because that part can still be read.

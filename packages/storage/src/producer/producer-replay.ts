@@ -20,6 +20,7 @@ import {
 import type { TxnIndexRecovery } from '../transaction/txn-index-recovery.ts'
 import { entryAfter } from './producer-entry.ts'
 import type { ProducerEntry } from './producer-entry.ts'
+import { EndedProducers, type ProducerOwner } from '../transaction/ended-producers.ts'
 import { limitProducers } from './producer-limit.ts'
 import type { ProducerSnapshot } from './producer-snapshot.ts'
 import { readSnapshot } from './snapshot-file.ts'
@@ -39,6 +40,8 @@ export interface ProducerReplayOptions {
   readonly nowMs: number
   /** Compaction may have dropped markers below this offset. */
   readonly droppedTombstonesEnd: Offset
+  /** The batches since the snapshot may have more ended producers than the shard ever held. Default: no limit. */
+  readonly endedProducersMax?: number | undefined
   /** Gets the aborted transactions, and may reject a snapshot. Left out if the log's indexes are known. */
   readonly txnIndexes?: TxnIndexRecovery
   /** Called with the state at the start of each segment after the snapshot that was used. */
@@ -70,11 +73,13 @@ export interface ReplayedProducers {
 
 /** @throws DiskError */
 export function replayProducers(options: ProducerReplayOptions): ReplayedProducers {
-  const { segments, nowMs, txnIndexes, onSegment } = options
+  const { segments, nowMs, txnIndexes, onSegment, endedProducersMax = Infinity } = options
   const { start, loaded, damagedSnapshots } = loadSnapshot(options)
   const entries = new Map(
     loaded.entries.map((entry) => [entry.producerId, { ...entry, lastSeenMs: seenMs(entry, nowMs) }]),
   )
+  const ended = new EndedProducers({ countMax: () => endedProducersMax, onDropped: () => {} })
+  const owner: ProducerOwner = { drop: (producerId) => void entries.delete(producerId) }
   const transactions = new TransactionTable(loaded.transactions)
   const state = () => ({ entries: [...entries.values()], transactions: transactions.state })
   let hasTransactions = transactions.oldest !== null
@@ -89,8 +94,10 @@ export function replayProducers(options: ProducerReplayOptions): ReplayedProduce
       const { baseOffset, producerId } = batch
       if (producerId < 0 || baseOffset < start) return
       const entry = entries.get(producerId)
-      entries.set(producerId, entryAfter(entry, batch, nowMs))
-      if (entry === undefined) limitProducers(entries)
+      const next = entryAfter(entry, batch, nowMs)
+      entries.set(producerId, next)
+      for (const gone of entry === undefined ? limitProducers(entries) : [entry]) ended.remove(gone)
+      if (batch.isControl && entries.has(producerId)) ended.add(next, owner)
       endOffset = (batch.lastOffset + 1) as Offset
       const change = transactionChangeOf(batch)
       if (change === null) return

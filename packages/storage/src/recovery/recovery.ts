@@ -49,6 +49,8 @@ export interface RecoveryInput {
   readonly gapsAllowed: boolean
   /** False for a log that no producer appends to. Default true. */
   readonly tracksProducers?: boolean
+  /** Only this many producers of ended transactions are recovered, the newest. Default: all. */
+  readonly endedProducersMax?: number | undefined
 }
 
 export interface RecoveryReport {
@@ -259,6 +261,7 @@ class Recovery {
       cleanShutdown,
       recoveryPoint,
       droppedTombstonesEnd,
+      endedProducersMax: this.#input.endedProducersMax,
       corruption: this.#corruption,
     })
   }

@@ -14,6 +14,8 @@ export interface EndedProducersOptions {
   /** How many entries there is memory for now. */
   countMax(): number
   onDropped(count: number): void
+  /** The most that `countMax` can be. Default: no limit. */
+  readonly replayMax?: number
 }
 
 export interface ProducerOwner {
@@ -38,6 +40,11 @@ export class EndedProducers {
 
   constructor(options: EndedProducersOptions) {
     this.#options = options
+  }
+
+  /** The limit for one log's replay, which may run in another thread. */
+  get replayMax(): number {
+    return this.#options.replayMax ?? Infinity
   }
 
   has(entry: Entry): boolean {

@@ -43,6 +43,18 @@ it('markers alone stay within the limit, also when the log is replayed, and a cl
   expect(state.dropped).toBe(0)
 })
 
+it('a replay holds no more ended producers than the shard can, and keeps all others', () => {
+  const disk = simDisk()
+  const config = { segmentBytes: 2 ** 20 }
+  const log = openLog(disk, { config })
+  write(log, marker(0, 'abort', 1))
+  write(log, transactional(0, RECORDS))
+  for (let id = 1; id < 1000; id++) write(log, marker(id, 'abort', 1))
+  const endedProducers = new EndedProducers({ countMax: () => Infinity, onDropped: () => {}, replayMax: 100 })
+  const ids = openLog(disk, { config, endedProducers }).producers.map(({ producerId }) => producerId)
+  expect([ids.length < 200, ids[0], ids.at(-1)]).toEqual([true, 0, 999])
+})
+
 it("one log's index of aborted transactions makes way for another's, and is read again", () => {
   const txnIndexCache = new TxnIndexCache(0)
   const disks = [simDisk(), simDisk()]
