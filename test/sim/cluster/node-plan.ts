@@ -42,7 +42,6 @@ export function nodePlans(shape: ClusterShape): NodePlan[] {
     flushPolicies,
     settings: { ...common(shape), ...nodeSettings(roles, id), ...shape.ownSettings?.get(id) },
     shardHeapBytes: shape.shardHeapBytes,
-    settings: { ...common(shape), ...nodeSettings(roles, id) },
   }))
 }
 
