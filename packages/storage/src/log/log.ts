@@ -103,13 +103,9 @@ export class Log {
     this.#dropped = new DroppedSegments({ disk, directory, flusher: this.#flusher })
     this.#producers = new LogProducers(
       {
-        disk,
-        clock,
-        directory,
+        ...options,
         flusher: this.#flusher,
         expirationMs: options.producerIdExpirationMs,
-        endedProducers: options.endedProducers,
-        txnIndexCache: options.txnIndexCache,
         isTracking: options.tracksProducers ?? true,
         droppedTombstonesEnd: () => this.#compactions.droppedTombstonesEnd,
       },
