@@ -333,7 +333,7 @@ describe('the command line', () => {
     expect(stderr).toContain("isn't trusted")
   })
 
-  test('gives commands for JKS stores that lead to mutual TLS', async () => {
+  test('reads JKS stores for mutual TLS', async () => {
     file('identity.pem', identity.key, identity.cert)
     file('authority.pem', kafka.authority.cert)
     const passwords = '-noprompt -srcstorepass changeit -deststorepass changeit'
@@ -350,14 +350,11 @@ describe('the command line', () => {
     ]
     const list = (): ReturnType<typeof callCli> =>
       callCli(['topic', 'list', '--bootstrap', kafka.address.SSL, '--config', javaFile(...lines)])
-    for (const answers of ['-storepass changeit', passwords]) {
-      const [, command, key, name] = /Run `(.*)`, and \w+ (\S+)=(\S+)\. /.exec((await list()).stderr)!
-      await shell(`${command} ${answers}`)
-      lines.push(`${key}=${folder}/${name}`)
-    }
     expect(await list()).toMatchObject(OK)
     lines.push('ssl.keystore.password=wrong')
-    expect((await list()).stderr).toContain('ssl.keystore.password does not open ssl.keystore.location')
+    expect((await list()).stderr).toContain(
+      "ssl.keystore.location can't be opened: check ssl.keystore.password",
+    )
     lines.push(`ssl.keystore.location=${folder}/identity.pem`)
     expect(await list()).toMatchObject(OK)
   })

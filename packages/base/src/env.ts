@@ -179,16 +179,23 @@ export type TlsMaterial = string | Uint8Array
  * path. Files are read again for each new connection.
  */
 export interface TlsOptions {
-  /** Certificates of the authorities that may vouch for the server. Default: those that Node trusts. */
+  /**
+   * The trusted certificates: roots, intermediate authorities, or the server's own. Also takes Java's truststores, in
+   * PKCS#12 or JKS. Default: the authorities that Node trusts.
+   */
   readonly ca?: TlsMaterial | readonly TlsMaterial[] | undefined
+  /** Password of a truststore in `ca`. */
+  readonly caPassphrase?: string | undefined
   /** The client's certificate and its intermediate certificates, for servers that ask for one. */
   readonly cert?: TlsMaterial | undefined
   /** Private key of `cert`. */
   readonly key?: TlsMaterial | undefined
-  /** Certificate and key in one PKCS#12 file, instead of `cert` and `key`. */
+  /** Certificate and key in one PKCS#12 or JKS file, instead of `cert` and `key`. Its authorities are not trusted. */
   readonly pfx?: TlsMaterial | undefined
   /** Passphrase that decrypts `key` or `pfx`. */
   readonly passphrase?: string | undefined
+  /** Password of the key inside `pfx`, if it differs from `passphrase`. */
+  readonly keyPassphrase?: string | undefined
   /** The name that the servers' certificates must have. Default: the host that is dialled. */
   readonly servername?: string | undefined
   /** `false` accepts a certificate for any name, if a trusted authority issued it. Default `true`. */
@@ -210,10 +217,12 @@ export interface TlsOptions {
 
 export const TLS_OPTION_NAMES: readonly string[] = Object.keys({
   ca: true,
+  caPassphrase: true,
   cert: true,
   key: true,
   pfx: true,
   passphrase: true,
+  keyPassphrase: true,
   servername: true,
   checkHostname: true,
   checkServerIdentity: true,

@@ -48,6 +48,10 @@ export interface Certificates {
   readonly fingerprint: string
   /** Whether the node's certificate may also serve as a client certificate. */
   readonly suitsClients: boolean
+  /** Why no client accepts the node's certificate, whatever it trusts; null if the certificate suits a server. */
+  readonly serverProblem: string | null
+  /** If the truststore trusts no authority: the subjects of its certificates that are not trusted entries. */
+  readonly untrustedIssuers: readonly string[]
   /** The node's certificate and its chain, the trusted authorities, and the revocation lists. */
   readonly lifetimes: readonly Lifetime[]
   /** Why the files on disk are not in use, so that these are the earlier certificates. Null if they are in use. */
@@ -58,6 +62,8 @@ export interface Certificates {
    * Without a truststore, the system's authorities count.
    */
   readonly chainProblem: () => string | null
+  /** Why no client's certificate can pass this truststore, and the remedy; otherwise null. */
+  readonly truststoreProblem: () => string | null
 }
 
 export interface Lifetime {

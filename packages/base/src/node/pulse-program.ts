@@ -8,17 +8,201 @@ export const PULSE_PROGRAM: string = `
 let node_net = require("node:net");
 let node_worker_threads = require("node:worker_threads");
 let node_events = require("node:events");
+const Tag = {
+  BOOLEAN: 1,
+  INTEGER: 2,
+  OID: 6,
+  UTC_TIME: 23,
+  GENERALIZED_TIME: 24,
+  SEQUENCE: 48,
+  FIRST: 160
+};
+const CONSTRUCTED = 32;
+const INDEFINITE = 128;
+var Der = class Der {
+  tag;
+  bytes;
+  content;
+  constructor(input) {
+    const first = input.readUInt8(1);
+    const lengthBytes = first < 128 ? 0 : first - 128;
+    let length = lengthBytes === 0 ? first % 128 : input.readUIntBE(2, lengthBytes);
+    if (first === INDEFINITE) while (input.readUInt16BE(2 + length) !== 0) length += new Der(input.subarray(2 + length)).bytes.length;
+    const end = 2 + lengthBytes + length + (first === INDEFINITE ? 2 : 0);
+    if (end > input.length) throw new RangeError("an element is cut short");
+    this.tag = input[0];
+    this.bytes = input.subarray(0, end);
+    this.content = input.subarray(2 + lengthBytes, 2 + lengthBytes + length);
+  }
+  get children() {
+    const children = [];
+    for (let at = 0; at < this.content.length; at += children.at(-1).bytes.length) children.push(new Der(this.content.subarray(at)));
+    return children;
+  }
+  at(...path) {
+    const [index, ...rest] = path;
+    if (index === void 0) return this;
+    const child = this.children[index];
+    if (child === void 0) throw new RangeError("an element is missing");
+    return child.at(...rest);
+  }
+  get octets() {
+    return (this.tag & CONSTRUCTED) === 0 ? this.content : Buffer.concat(this.children.map(({ octets }) => octets));
+  }
+  get integer() {
+    return this.content.readUIntBE(0, this.content.length);
+  }
+  get oid() {
+    const numbers = [];
+    let value = 0n;
+    for (const byte of this.content) {
+      value = value << 7n | BigInt(byte & 127);
+      if (byte >= 128) continue;
+      numbers.push(value);
+      value = 0n;
+    }
+    const [joined = 0n, ...rest] = numbers;
+    const first = joined < 80n ? joined / 40n : 2n;
+    return [
+      first,
+      joined - 40n * first,
+      ...rest
+    ].join(".");
+  }
+  get timeMs() {
+    const text = this.content.toString("latin1");
+    const century = this.tag === Tag.GENERALIZED_TIME ? "" : text < "50" ? "20" : "19";
+    return Date.parse((century + text).replace(/^(....)(..)(..)(..)(..)/, "$1-$2-$3T$4:$5:"));
+  }
+};
+const EXTENSIONS = 163;
+function certificateFields(certificate) {
+  const body = new Der(certificate).at(0);
+  const hasVersion = body.at(0).tag === Tag.FIRST;
+  const [issuer, validity, subject, publicKey, ...rest] = body.children.slice(hasVersion ? 3 : 2);
+  if (!issuer || !validity || !subject || !publicKey) throw new RangeError("a field is missing");
+  const extension = (oid) => {
+    const found = (rest.find(({ tag }) => tag === EXTENSIONS)?.at(0).children)?.find((each) => each.at(0).oid === oid);
+    return found && new Der(found.children.at(-1).content);
+  };
+  return {
+    hasVersion,
+    issuer,
+    validity,
+    subject,
+    publicKey,
+    extension
+  };
+}
+const NAME_KEYWORDS = new Map([
+  ["2.5.4.3", "CN"],
+  ["2.5.4.6", "C"],
+  ["2.5.4.7", "L"],
+  ["2.5.4.8", "ST"],
+  ["2.5.4.9", "STREET"],
+  ["2.5.4.10", "O"],
+  ["2.5.4.11", "OU"],
+  ["0.9.2342.19200300.100.1.1", "UID"],
+  ["0.9.2342.19200300.100.1.25", "DC"]
+]);
+const ENCODINGS = new Map([
+  [12, "utf8"],
+  [19, "latin1"],
+  [20, "latin1"],
+  [22, "latin1"],
+  [27, "latin1"]
+]);
+const BMP_STRING = 30;
+function commonName(name) {
+  const pair = name.children.flatMap((part) => part.children).findLast((each) => NAME_KEYWORDS.get(each.at(0).oid) === "CN");
+  return pair === void 0 ? null : textOf(pair.at(1));
+}
+function textOf({ tag, content }) {
+  if (tag === BMP_STRING) return Buffer.from(content).swap16().toString("utf16le");
+  const encoding = ENCODINGS.get(tag);
+  return encoding === void 0 ? null : content.toString(encoding);
+}
+const ALTERNATIVE_NAMES = "2.5.29.17";
+const DNS_NAME = 130;
+function namesHost(certificate, host) {
+  if ((0, node_net.isIP)(host) !== 0) {
+    const { X509Certificate } = process.getBuiltinModule("node:crypto");
+    return new X509Certificate(certificate).checkIP(host.replace(/%.*/, "")) !== void 0;
+  }
+  try {
+    const { subject, extension } = certificateFields(certificate);
+    const names = extension(ALTERNATIVE_NAMES)?.children.filter(({ tag }) => tag === DNS_NAME) ?? [];
+    return (names.length > 0 ? names.map(({ content }) => content.toString("latin1")) : [commonName(subject)]).some((pattern) => pattern !== null && matches(pattern, host));
+  } catch (error) {
+    if (error instanceof RangeError) return false;
+    throw error;
+  }
+}
+function matches(pattern, host) {
+  if (!/^[!-~]+$/.test(pattern)) return false;
+  const [first, ...domain] = labelsOf(pattern);
+  const [label, ...hostDomain] = labelsOf(host);
+  if (label === "" || domain.join(".") !== hostDomain.join(".")) return false;
+  const [start, end, ...more] = first.split("*");
+  if (end === void 0) return first === label;
+  if (domain.length === 0 || more.length > 0) return false;
+  return label.startsWith(start) && label.slice(start.length).endsWith(end);
+}
+function labelsOf(name) {
+  return name.toLowerCase().replace(/\\.$/, "").split(".");
+}
+const KEY_USAGE = "2.5.29.15";
+const EXTENDED_KEY_USAGE = "2.5.29.37";
+const PURPOSES = {
+  serverAuth: "1.3.6.1.5.5.7.3.1",
+  clientAuth: "1.3.6.1.5.5.7.3.2"
+};
+const DIGITAL_SIGNATURE = 128;
+function usageProblem(certificate, purpose, ca) {
+  const problem = limitOn(certificate, purpose);
+  const isIn = (pem) => Buffer.from(String(pem).split("-----")[2], "base64").subarray(0, certificate.length).equals(certificate);
+  return problem !== null && Array.isArray(ca) && ca.some(isIn) ? null : problem;
+}
+function limitOn(certificate, purpose) {
+  try {
+    const { extension } = certificateFields(certificate);
+    if (hasBit(extension(KEY_USAGE), DIGITAL_SIGNATURE) === false) return "its key usage lacks digitalSignature";
+    return extension(EXTENDED_KEY_USAGE)?.children.some(({ oid }) => oid === PURPOSES[purpose]) === false ? \`its extended key usage lacks \${purpose}\` : null;
+  } catch (error) {
+    if (error instanceof RangeError) return "it is not valid DER";
+    throw error;
+  }
+}
+function hasBit(bits, mask) {
+  return bits && ((bits.content[1] ?? 0) & mask) !== 0;
+}
 const SERVER_NAME = /^(?![\\d.]+$)(?:(?!-)[a-z\\d-]{1,63}(?<!-)(?:\\.(?!$)|$))+$/i;
+function contextOptions(loaded) {
+  return {
+    ...loaded,
+    allowPartialTrustChain: loaded.ca !== void 0
+  };
+}
 function serverCheck(options, host) {
-  const tls = process.getBuiltinModule("node:tls");
   const { rejectUnauthorized = true } = options;
-  const check = options.checkServerIdentity ?? tls.checkServerIdentity;
+  const check = options.checkServerIdentity ?? checkName;
   const name = options.servername ?? host;
   return {
     rejectUnauthorized,
     servername: SERVER_NAME.test(name) ? name : void 0,
-    checkServerIdentity: (_host, certificate) => options.checkHostname === false ? void 0 : check(name, certificate)
+    checkServerIdentity: (_host, certificate) => checkUsage(certificate, options) ?? (options.checkHostname === false ? void 0 : check(name, certificate))
   };
+}
+function checkUsage({ raw }, { ca }) {
+  const problem = usageProblem(raw, "serverAuth", ca);
+  return problem === null ? void 0 : Object.assign(new Error(problem), { code: "INVALID_PURPOSE" });
+}
+function checkName(name, cert) {
+  if (namesHost(cert.raw, name)) return void 0;
+  return Object.assign(new Error(\`the certificate is not for \${name}\`), {
+    code: "ERR_TLS_CERT_ALTNAME_INVALID",
+    cert
+  });
 }
 var LoginRefusal = class extends Error {
   name = "LoginRefusal";
@@ -161,7 +345,7 @@ function dial({ endpoint: { host, port }, tls }) {
     autoSelectFamilyAttemptTimeout: ADDRESS_TIMEOUT_MS
   };
   if (tls === void 0) return (0, node_net.connect)(address);
-  const material = tls;
+  const material = contextOptions(tls);
   return process.getBuiltinModule("node:tls").connect({
     ...material,
     ...address,

@@ -13,7 +13,9 @@ import { nodeClock } from './clock.ts'
 import { certificateFacts } from './key-store/certificate-facts.ts'
 import { type KeyMaterial, keyMaterial } from './key-store/key-material.ts'
 import { readStoreFiles, type StoreFiles } from './key-store/store-files.ts'
+import { trustAnchors } from './key-store/trust-anchors.ts'
 import { cipherOptions } from './tls-ciphers.ts'
+import { pemBlock } from './tls-material.ts'
 
 const CHECK_INTERVAL_MS = 1000
 
@@ -23,6 +25,8 @@ interface Loaded<Context> {
   /** The node's certificate and its issuers, as PEM. */
   readonly chain: string
   readonly certificates: Certificates
+  /** The wall time at which the same files must be loaded again. */
+  readonly staleAtMs: number
 }
 
 export class ReloadingTls<Context> {
@@ -56,7 +60,7 @@ export class ReloadingTls<Context> {
     this.#problem = null
     try {
       const files = readStoreFiles(this.#settings.stores)
-      if (isDeepStrictEqual(files, this.#loaded.files)) return
+      if (isDeepStrictEqual(files, this.#loaded.files) && nodeClock.wallMs() < this.#loaded.staleAtMs) return
       const next = this.#load(files)
       this.#problem = whyWorse(next, this.#loaded)
       if (this.#problem === null) this.#loaded = next
@@ -68,10 +72,17 @@ export class ReloadingTls<Context> {
 
   #load(files: StoreFiles): Loaded<Context> {
     const material = keyMaterial(files, this.#settings.stores)
-    const options = { ...cipherOptions(this.#settings), ...contextOptions(material) }
+    const ciphers = cipherOptions(this.#settings)
     try {
+      // OpenSSL checks an intermediate against its root's revocation list, so with lists a chain must reach the root.
+      const needsRoot = material.revocations.length > 0
+      const anchors =
+        material.truststore && trustAnchors(material.truststore.trusted, nodeClock.wallMs(), needsRoot)
+      const trust = anchors && { ca: anchors.ca, allowPartialTrustChain: !needsRoot }
+      const options = { ...ciphers, ...contextOptions(material), ...trust }
       return {
         files,
+        staleAtMs: anchors?.staleAtMs ?? Infinity,
         chain: material.chain.join(''),
         context: this.#create(options),
         certificates: certificateFacts(material),
@@ -89,6 +100,8 @@ export class ReloadingTls<Context> {
 function whyWorse(next: Loaded<unknown>, loaded: Loaded<unknown>): string | null {
   if (!isValidNow(loaded.certificates)) return null
   if (!isValidNow(next.certificates)) return 'the new certificate has expired, or is not valid yet'
+  if (loaded.certificates.serverProblem === null && next.certificates.serverProblem !== null)
+    return next.certificates.serverProblem
   // A change of the truststore alone always applies, so that a leaked authority can be removed.
   if (next.chain === loaded.chain || loaded.certificates.chainProblem() !== null) return null
   return next.certificates.chainProblem()
@@ -99,17 +112,12 @@ function isValidNow({ lifetimes: [own] }: Certificates): boolean {
   return own!.fromMs <= nowMs && nowMs < own!.untilMs
 }
 
-function contextOptions({ key, chain, trusted, revocations }: KeyMaterial): SecureContextOptions {
+function contextOptions({ key, chain, revocations }: KeyMaterial): SecureContextOptions {
   const { SSL_OP_NO_RENEGOTIATION, SSL_OP_NO_TICKET } = process.getBuiltinModule('node:crypto').constants
   return {
     key: key.export({ format: 'pem', type: 'pkcs8' }),
     cert: chain.join(''),
-    // As in Java, an intermediate authority in the truststore is trusted without its root.
-    ...(trusted !== null && { ca: trusted.map(String), allowPartialTrustChain: true }),
-    crl: revocations.map(
-      ({ bytes }) =>
-        `-----BEGIN X509 CRL-----\n${bytes.toString('base64').replaceAll(/.{1,64}/g, '$&\n')}-----END X509 CRL-----\n`,
-    ),
+    crl: revocations.map(({ bytes }) => pemBlock('X509 CRL', bytes.toString('base64'))),
     // Without tickets no session is resumed, so every connection shows a certificate that is valid now.
     secureOptions: SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_TICKET,
   }

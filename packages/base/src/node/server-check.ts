@@ -1,6 +1,8 @@
 /** How a TLS client names the server and checks its certificate. Shared by the clients and their heartbeat thread. */
-import type { ConnectionOptions } from 'node:tls'
+import type { ConnectionOptions, PeerCertificate, SecureContextOptions } from 'node:tls'
 import type { TlsOptions } from '../env.ts'
+import { namesHost } from './key-store/certificate-hosts.ts'
+import { usageProblem } from './key-store/certificate-use.ts'
 
 /**
  * The names that a client may send in TLS's server name indication (RFC 6066): labels of letters, digits and hyphens, without a
@@ -8,17 +10,36 @@ import type { TlsOptions } from '../env.ts'
  */
 const SERVER_NAME = /^(?![\d.]+$)(?:(?!-)[a-z\d-]{1,63}(?<!-)(?:\.(?!$)|$))+$/i
 
-/** @returns options for `tls.connect` */
+/** @param loaded from `TlsDialler.options`, which has replaced paths and stores by PEM text */
+export function contextOptions(loaded: TlsOptions): SecureContextOptions {
+  // As in Java, a chain may end at any trusted certificate, not only at a root.
+  return { ...(loaded as SecureContextOptions), allowPartialTrustChain: loaded.ca !== undefined }
+}
+
+/** @param options with `ca` as it was given to OpenSSL @returns options for `tls.connect` */
 export function serverCheck(options: TlsOptions, host: string): ConnectionOptions {
-  const tls = process.getBuiltinModule('node:tls')
   const { rejectUnauthorized = true } = options
-  const check = options.checkServerIdentity ?? tls.checkServerIdentity
+  const check = options.checkServerIdentity ?? checkName
   const name = options.servername ?? host
   return {
     rejectUnauthorized,
     servername: SERVER_NAME.test(name) ? name : undefined,
     // Check the certificate against `name`, even if `name` is not valid for the server name indication.
     checkServerIdentity: (_host, certificate) =>
-      options.checkHostname === false ? undefined : check(name, certificate as never),
+      checkUsage(certificate, options) ??
+      (options.checkHostname === false ? undefined : check(name, certificate as never)),
   }
+}
+
+function checkUsage({ raw }: PeerCertificate, { ca }: TlsOptions): Error | undefined {
+  const problem = usageProblem(raw, 'serverAuth', ca as string[] | undefined)
+  return problem === null ? undefined : Object.assign(new Error(problem), { code: 'INVALID_PURPOSE' })
+}
+
+function checkName(name: string, cert: PeerCertificate): Error | undefined {
+  if (namesHost(cert.raw, name)) return undefined
+  return Object.assign(new Error(`the certificate is not for ${name}`), {
+    code: 'ERR_TLS_CERT_ALTNAME_INVALID',
+    cert,
+  })
 }

@@ -50,13 +50,14 @@ export function serverNet(log: Logger): Net {
     },
     withNodeTls(settings, { isAnonymous } = { isAnonymous: false }) {
       const tls = process.getBuiltinModule('node:tls')
-      const contexts = new ReloadingTls(settings, ({ key, cert, ...trust }) =>
-        tls.createSecureContext(isAnonymous ? trust : { ...trust, key, cert }),
-      )
-      const check = { checkHostname: settings.checksHostname }
-      const dial = dialWith(receiveBuffer, 'secureConnect', (options): Socket =>
-        tls.connect({ ...options, secureContext: contexts.context(), ...serverCheck(check, options.host) }),
-      )
+      const contexts = new ReloadingTls(settings, ({ key, cert, ...trust }) => ({
+        secureContext: tls.createSecureContext(isAnonymous ? trust : { ...trust, key, cert }),
+        check: { ca: trust.ca, checkHostname: settings.checksHostname },
+      }))
+      const dial = dialWith(receiveBuffer, 'secureConnect', (options): Socket => {
+        const { secureContext, check } = contexts.context()
+        return tls.connect({ ...options, secureContext, ...serverCheck(check, options.host) })
+      })
       return { dial, certificates: () => contexts.certificates() }
     },
   }

@@ -6,13 +6,14 @@
  * arrived. Only one handshake starts in each turn of the event loop, so established connections keep being served.
  */
 import type { Socket } from 'node:net'
-import type { Server, TLSSocket } from 'node:tls'
+import type { SecureContextOptions, Server, TLSSocket } from 'node:tls'
 import type { Conn, Logger } from '../env.ts'
 import type { ListenTls } from '../tls-settings.ts'
 import { WaitingRoom } from '../waiting-room.ts'
 import { nodeClock } from './clock.ts'
 import { subjectOf } from './key-store/distinguished-name.ts'
 import { ReloadingTls } from './reloading-tls.ts'
+import { clientRefusal, rejection, withPartialChains } from './tls-server.ts'
 
 /** The first byte of every TLS connection. */
 const HANDSHAKE_RECORD = 22
@@ -45,10 +46,11 @@ export class TlsAcceptor {
     this.#onAccepted = onAccepted
     const clients = { requestCert: clientAuth !== 'none', rejectUnauthorized: clientAuth === 'required' }
     this.#servers = new ReloadingTls(options.settings, (context) =>
-      process
-        .getBuiltinModule('node:tls')
-        .createServer({ ...context, ...clients })
-        .on('secureConnection', (secure) => this.#onSecure(secure))
+      withPartialChains(
+        process.getBuiltinModule('node:tls').createServer({ ...context, ...clients }),
+        context,
+      )
+        .on('secureConnection', (secure) => this.#onSecure(secure, context))
         .on('tlsClientError', (error, secure) => this.#refuse(rawSocket(secure), failureOf(error, secure))),
     )
   }
@@ -97,10 +99,11 @@ export class TlsAcceptor {
     if (socket?.destroyed === false) this.#servers.context().emit('connection', socket)
   }
 
-  #onSecure(secure: TLSSocket): void {
+  #onSecure(secure: TLSSocket, context: SecureContextOptions): void {
     const socket = rawSocket(secure)
+    const refusal = clientRefusal(secure, context)
+    if (refusal !== null) return this.#refuse(socket, refusal)
     const certificate = secure.getPeerX509Certificate()
-    if (certificate !== undefined && !secure.authorized) return this.#refuse(socket, rejection(secure))
     let subject: string | null
     try {
       subject = certificate === undefined ? null : subjectOf(certificate.raw)
@@ -142,15 +145,6 @@ export class TlsAcceptor {
 /** The TCP socket beneath. Node's events name only the TLS socket, and this field is the only link between the two. */
 function rawSocket(secure: TLSSocket): Socket {
   return (secure as unknown as { _parent: Socket })._parent
-}
-
-function rejection({ authorizationError }: TLSSocket): string {
-  const code = String(authorizationError)
-  const remedy =
-    code.startsWith('UNABLE_TO_') && !code.includes('CRL')
-      ? 'its chain lacks an intermediate certificate, or its authority is not in ssl.truststore.location'
-      : 'see ssl.truststore.location and ssl.crl.location'
-  return `the peer's certificate is refused (${code}): ${remedy}`
 }
 
 /** @returns null if the peer only hung up */

@@ -6,56 +6,75 @@ import type { SecureContext, SecureContextOptions } from 'node:tls'
 import { isDeepStrictEqual } from 'node:util'
 import { nearestName } from '../nearest-name.ts'
 import { TLS_OPTION_NAMES, TlsOptionsError, type TlsMaterial, type TlsOptions } from '../env.ts'
-import { pemOf, readMaterial } from './tls-material.ts'
+import { nodeClock } from './clock.ts'
+import { explained, ownChain, privateKey, truststore } from './key-store/read-store.ts'
+import { trustAnchors } from './key-store/trust-anchors.ts'
+import { contextOptions } from './server-check.ts'
+import { NO_END, pemOf, readMaterial } from './tls-material.ts'
 
-/** The options that were given, with the contents of their files. */
-type Material = SecureContextOptions & TlsOptions
+/** The bytes of the options that may name a file. */
+interface Files {
+  readonly ca: readonly Buffer[] | undefined
+  readonly cert: Buffer | undefined
+  readonly key: Buffer | undefined
+  readonly pfx: Buffer | undefined
+}
+
+interface Loaded {
+  readonly files: Files
+  /** The options that were given, with PEM text in place of files and stores. */
+  readonly options: TlsOptions
+  readonly context: SecureContext
+  /** The wall time at which the same files must be loaded again. */
+  readonly staleAtMs: number
+}
 
 export class TlsCredentials {
   readonly #options: TlsOptions
   readonly #create: (options: SecureContextOptions) => SecureContext
-  #material: Material
-  #context: SecureContext
+  #loaded: Loaded
 
   /** @throws TlsOptionsError */
   constructor(options: TlsOptions, create: (options: SecureContextOptions) => SecureContext) {
     for (const name of Object.keys(options)) if (!TLS_OPTION_NAMES.includes(name)) throw unknownOption(name)
     this.#options = options
     this.#create = create
-    this.#material = materialOf(options)
-    this.#context = this.#made(this.#material)
+    this.#loaded = this.#load(readFiles(options))
   }
 
-  /** Returns the context for the next connection. */
-  context(): SecureContext {
+  /** Returns the credentials for the next connection. `options` is plain data, for a thread that can't share a context. */
+  current(): Pick<Loaded, 'context' | 'options'> {
     this.#reload()
-    return this.#context
-  }
-
-  /** Returns the credentials as plain data for another thread, which can't share a context. */
-  options(): TlsOptions {
-    this.#reload()
-    return this.#material
+    return this.#loaded
   }
 
   /** Reads the files again. If they are unusable, as during a replacement, the old contents stay in use. */
   #reload(): void {
     try {
-      const material = materialOf(this.#options)
-      if (!isDeepStrictEqual(material, this.#material)) {
-        this.#context = this.#made(material)
-        this.#material = material
-      }
+      const files = readFiles(this.#options)
+      if (!isDeepStrictEqual(files, this.#loaded.files) || nodeClock.wallMs() >= this.#loaded.staleAtMs)
+        this.#loaded = this.#load(files)
     } catch (error) {
       if (!(error instanceof TlsOptionsError)) throw error
     }
   }
 
-  #made(material: SecureContextOptions): SecureContext {
+  #load(files: Files): Loaded {
+    const { caPassphrase = null } = this.#options
+    const trusted = files.ca?.flatMap(
+      (bytes) =>
+        explained({ label: 'tls.ca', bytes }, 'tls.caPassphrase', () => truststore(bytes, caPassphrase))
+          .trusted,
+    )
+    const identity = identityOf(files, this.#options)
     try {
-      return this.#create(material)
+      const anchors = trusted && trustAnchors(trusted, nodeClock.wallMs())
+      const all = { ...this.#options, ca: anchors?.ca, ...identity, pfx: undefined }
+      const options = Object.fromEntries(Object.entries(all).filter(([, value]) => value !== undefined))
+      const context = this.#create(contextOptions(options))
+      return { files, options, context, staleAtMs: anchors?.staleAtMs ?? Infinity }
     } catch (error) {
-      throw new TlsOptionsError(explained(error as NodeJS.ErrnoException, this.#options))
+      throw new TlsOptionsError(whyUnusable(error as NodeJS.ErrnoException, this.#options))
     }
   }
 }
@@ -66,52 +85,67 @@ function unknownOption(name: string): TlsOptionsError {
   return new TlsOptionsError(`tls has no option ${name}: ${hint}`)
 }
 
-function materialOf({ ca, cert, key, pfx, ...settings }: TlsOptions): Material {
+function readFiles({ ca, cert, key, pfx }: TlsOptions): Files {
   const authorities = ca === undefined ? undefined : isList(ca) ? ca : [ca]
   if ((cert === undefined) !== (key === undefined)) {
     const [given, missing] = cert === undefined ? ['key', 'cert'] : ['cert', 'key']
     throw new TlsOptionsError(`tls.${given} needs tls.${missing}: give both or neither`)
   }
-  const material = {
-    ca: authorities?.map((one) => certificate('ca', one)),
-    cert: cert === undefined ? undefined : certificate('cert', cert),
-    key: key === undefined ? undefined : privateKey(key),
-    pfx: pfx === undefined ? undefined : Buffer.from(readMaterial('pfx', pfx)),
-    ...settings,
+  const read = (option: string, material: TlsMaterial | undefined): Buffer | undefined =>
+    material === undefined ? undefined : Buffer.from(readMaterial(option, material))
+  return {
+    ca: authorities?.map((one) => read('ca', one)!),
+    cert: read('cert', cert),
+    key: read('key', key),
+    pfx: read('pfx', pfx),
   }
-  return Object.fromEntries(Object.entries(material).filter(([, value]) => value !== undefined))
+}
+
+/** A keystore never reaches OpenSSL whole, because Node would trust the authorities in it. */
+function identityOf({ cert, key, pfx }: Files, { passphrase, keyPassphrase }: TlsOptions): TlsOptions {
+  if (pfx === undefined) return { cert: cert && certificatePem(cert), key: key && keyPem(key) }
+  const passwords = keyPassphrase === undefined ? 'tls.passphrase' : 'tls.passphrase and tls.keyPassphrase'
+  return explained({ label: 'tls.pfx', bytes: pfx }, passwords, () => {
+    const own = privateKey(pfx, passphrase ?? null, keyPassphrase ?? null)
+    const chain = ownChain(own, pfx, passphrase ?? null)
+    return { cert: chain.join(''), key: own.export({ format: 'pem', type: 'pkcs8' }) }
+  })
 }
 
 function isList(material: TlsMaterial | readonly TlsMaterial[]): material is readonly TlsMaterial[] {
   return Array.isArray(material)
 }
 
-function certificate(option: 'ca' | 'cert', material: TlsMaterial): string {
-  const bytes = readMaterial(option, material)
-  const pem = pemOf(option, bytes)
+function wholePem(option: string, bytes: Buffer): string | null {
+  const pem = pemOf(bytes)
+  if (pem?.includes('-----END ') === false) throw new TlsOptionsError(`tls.${option} ${NO_END}`)
+  return pem
+}
+
+function certificatePem(bytes: Buffer): string {
+  const pem = wholePem('cert', bytes)
   if (pem?.includes('BEGIN CERTIFICATE') === true || pem?.includes('BEGIN TRUSTED CERTIFICATE') === true)
     return pem
-  if (pem !== null) throw new TlsOptionsError(`tls.${option} has no certificate in its PEM text`)
+  if (pem !== null) throw new TlsOptionsError('tls.cert has no certificate in its PEM text')
   const { X509Certificate } = process.getBuiltinModule('node:crypto')
   try {
     return new X509Certificate(bytes).toString()
   } catch {
     // Neither PEM nor DER. Our own message is more helpful than OpenSSL's.
-    const hint =
-      "Kafka's tools keep certificates in JKS files; `keytool -exportcert -rfc` converts them to PEM"
-    throw new TlsOptionsError(`tls.${option} is not a certificate in PEM or DER. ${hint}`)
+    throw new TlsOptionsError(
+      'tls.cert is not a certificate in PEM or DER. Give a PKCS#12 or JKS store as tls.pfx',
+    )
   }
 }
 
 /** An encrypted key is returned as it is. OpenSSL decrypts it with the passphrase. */
-function privateKey(material: TlsMaterial): string | Buffer {
-  const bytes = readMaterial('key', material)
-  const pem = pemOf('key', bytes)
+function keyPem(bytes: Buffer): string | Buffer {
+  const pem = wholePem('key', bytes)
   if (pem?.includes('PRIVATE KEY-----') === true) return pem
   if (pem !== null) throw new TlsOptionsError('tls.key has no private key in its PEM text')
   const { createPrivateKey } = process.getBuiltinModule('node:crypto')
   try {
-    const key = createPrivateKey({ key: Buffer.from(bytes), format: 'der', type: 'pkcs8' })
+    const key = createPrivateKey({ key: bytes, format: 'der', type: 'pkcs8' })
     return key.export({ format: 'pem', type: 'pkcs8' })
   } catch {
     // Neither PEM nor DER.
@@ -119,18 +153,13 @@ function privateKey(material: TlsMaterial): string | Buffer {
   }
 }
 
-function explained({ code = '', message }: NodeJS.ErrnoException, { key, passphrase }: TlsOptions): string {
-  const option = key === undefined ? 'pfx' : 'key'
-  if (
-    /mac verify failure|BAD_DECRYPT|bad decrypt|INTERRUPTED|PASSWORD|passphrase/i.test(`${code} ${message}`)
-  )
+function whyUnusable({ code = '', message }: NodeJS.ErrnoException, { passphrase }: TlsOptions): string {
+  if (/BAD_DECRYPT|bad decrypt|INTERRUPTED|PASSWORD|passphrase/i.test(`${code} ${message}`))
     return passphrase === undefined
-      ? `tls.${option} is encrypted: give its tls.passphrase`
-      : `tls.passphrase does not open tls.${option}`
+      ? 'tls.key is encrypted: give its tls.passphrase'
+      : 'tls.passphrase does not open tls.key'
   if (/KEY_VALUES_MISMATCH|key values mismatch/i.test(`${code} ${message}`))
     return 'tls.key is not the key of tls.cert'
-  if (code === 'ERR_CRYPTO_UNSUPPORTED_OPERATION' && option === 'pfx')
-    return 'tls.pfx has an old cipher: `openssl pkcs12 -legacy -in FILE -out client.pem` makes a file for tls.cert and tls.key'
   // OpenSSL's message is safe to show: it names what it can't read and never quotes it.
   return `the tls options can't be used: ${message}`
 }

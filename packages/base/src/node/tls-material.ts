@@ -34,8 +34,10 @@ const READ_ERRORS = new Map([
   ['EISDIR', 'is a folder'],
 ])
 
+export const NO_END = 'has no end: "-----END …" is missing'
+
 /** @returns PEM in the form that OpenSSL accepts, or null for other bytes, such as DER */
-export function pemOf(option: string, bytes: Uint8Array): string | null {
+export function pemOf(bytes: Uint8Array): string | null {
   let text
   try {
     text = decodeText(bytes)
@@ -46,16 +48,14 @@ export function pemOf(option: string, bytes: Uint8Array): string | null {
   if (!text.includes(PEM_BEGIN)) return null
   // Values in .env files and YAML often have a literal `\n` or spaces in place of line breaks.
   const lines = text.replaceAll(String.raw`\r`, '').replaceAll(String.raw`\n`, '\n')
-  const blocks = lines.replaceAll(
+  return lines.replaceAll(
     /-----BEGIN ([A-Z0-9 ]+)-----([^\n]+?)-----END \1-----/g,
     (_block, kind: string, body: string) => pemBlock(kind, body),
   )
-  if (!blocks.includes('-----END '))
-    throw new TlsOptionsError(`tls.${option} has no end: "-----END …" is missing`)
-  return blocks
 }
 
-function pemBlock(kind: string, body: string): string {
+/** @param body in base64 */
+export function pemBlock(kind: string, body: string): string {
   const lines = body.replaceAll(/\s/g, '').match(/.{1,64}/g) ?? []
   return `-----BEGIN ${kind}-----\n${lines.join('\n')}\n-----END ${kind}-----\n`
 }

@@ -24,8 +24,16 @@ const OF_CERTIFICATE: ReadonlyMap<string, string> = new Map([
   ['CERT_HAS_EXPIRED', "its certificate has expired: renew it on the server, or set this machine's clock"],
   ['CERT_NOT_YET_VALID', "its certificate isn't valid yet: set this machine's clock, or the server's"],
   ['CERT_REVOKED', 'its certificate has been revoked: renew it on the server'],
-  ['INVALID_PURPOSE', 'its certificate is not valid for servers: renew it on the server'],
+  [
+    'INVALID_PURPOSE',
+    'its certificate is not valid for servers: it needs digitalSignature and serverAuth, and its issuers must be authorities. Renew it on the server',
+  ],
+  ['CERT_REJECTED', OTHER_AUTHORITY],
 ])
+
+/** Node's other codes for a refused chain. It has only one for all newer reasons, such as a weak key or a name constraint. */
+const OF_CHAIN =
+  /^(UNSPECIFIED|INVALID_CA|PATH_LENGTH_EXCEEDED|CERT_CHAIN_TOO_LONG|ERROR_IN_C.*|CRL_.*|UNABLE_TO_.*)$/
 
 /** Matches Node's error codes for the alerts that a server sends when it rejects the client. */
 const OF_CLIENT =
@@ -42,6 +50,7 @@ export function tlsTrouble(error: TlsError, isOpen: boolean): string | null {
   const { code = '', message } = error
   const ofCertificate = OF_CERTIFICATE.get(code)
   if (ofCertificate !== undefined) return ofCertificate
+  if (OF_CHAIN.test(code)) return `its certificate is refused: ${message}`
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') return otherName(error)
   if (!code.startsWith('ERR_SSL_') && !code.startsWith('ERR_TLS_')) return null
   // In TLS 1.3 a server refuses the client's certificate after the client's handshake is over.

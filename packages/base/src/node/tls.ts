@@ -14,11 +14,13 @@ interface TlsConnector {
 export function tlsConnector(options: TlsOptions): TlsConnector {
   const tls = process.getBuiltinModule('node:tls')
   const credentials = new TlsCredentials(options, tls.createSecureContext)
-  const connect: TlsConnector['connect'] = (socketOptions) =>
-    tls.connect({
+  const connect: TlsConnector['connect'] = (socketOptions) => {
+    const current = credentials.current()
+    return tls.connect({
       ...socketOptions,
-      secureContext: credentials.context(),
-      ...serverCheck(options, socketOptions.host),
+      secureContext: current.context,
+      ...serverCheck(current.options, socketOptions.host),
     })
-  return { connect, options: () => credentials.options() }
+  }
+  return { connect, options: () => credentials.current().options }
 }

@@ -81,7 +81,8 @@ describe('what can not be used is named, and never quoted', () => {
     ['a key for a certificate', () => ({ ca: ours.key }), /^tls\.ca has no certificate/],
     ['a certificate for a key', () => ({ cert: ours.cert, key: ours.cert }), /^tls\.key has no private key/],
     ['half a file', () => ({ ca: authority.cert.slice(0, 200) }), /^tls\.ca has no end/],
-    ['a Java key store', () => ({ ca: file(Buffer.from('feedfeed0002', 'hex')) }), /keytool -exportcert/],
+    ['half a JKS store', () => ({ ca: file(Buffer.from('feedfeed0002', 'hex')) }), /^tls\.ca is incomplete/],
+    ['a JCEKS store', () => ({ ca: file(Buffer.from('cececece0002', 'hex')) }), /keytool -importkeystore/],
     ['a misspelled option', () => ({ serverName: 'x' }), /no option serverName: did you mean servername\?/],
   ])('%s', (_name, options, message) => {
     expect(errorOf(options()).message).toMatch(message)

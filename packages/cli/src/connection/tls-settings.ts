@@ -1,18 +1,15 @@
 /** The clients' `tls` option from `ssl.*`. librdkafka's keys win over Java's stores, so one file can serve both kinds of tools. */
-import type { TlsMaterial, TlsOptions } from '@millrace/client'
-import { shellWord } from '../terminal/shell-word.ts'
+import type { TlsOptions } from '@millrace/client'
 import { type ClientProperties, configError, oneOf, readNamedFile } from './client-properties.ts'
 
-/**
- * The first bytes of JKS and JCEKS. File names and `ssl.*.type` are unreliable: keytool writes PKCS#12 into .jks files.
- */
-const JAVA_STORE_MARKS: ReadonlySet<string> = new Set(['feedfeed', 'cececece'])
+/** The first bytes of JKS. File names and `ssl.*.type` are unreliable: keytool writes PKCS#12 into .jks files. */
+const JKS_MARK = 'feedfeed'
 
 /** @throws CliError */
 export function tlsSettings(properties: ClientProperties): TlsOptions {
   const verifies = properties.find('enable.ssl.certificate.verification')
   return {
-    ca: authorities(properties),
+    ...authorities(properties),
     ...identity(properties),
     servername: properties.value('ssl.servername'),
     checkHostname: checksHostname(properties),
@@ -26,18 +23,17 @@ function checksHostname(properties: ClientProperties): boolean {
   return algorithm === undefined ? !properties.isEmpty(key) : oneOf(algorithm, ['https', 'none']) === 'https'
 }
 
-function authorities(properties: ClientProperties): TlsMaterial | undefined {
+function authorities(properties: ClientProperties): Pick<TlsOptions, 'ca' | 'caPassphrase'> {
   const ca = pathOrPem(properties, 'ssl.ca.location', 'ssl.ca.pem', 'ssl.truststore.certificates')
-  if (ca !== undefined) return ca === 'probe' ? undefined : ca
+  if (ca !== undefined) return { ca: ca === 'probe' ? undefined : ca }
   const store = properties.find('ssl.truststore.location')
-  if (store === undefined || isPem(readNamedFile(store))) return store?.value
-  throw configError(
-    `${store.origin} names a Java store (JKS or PKCS#12), but the CA certificates must be PEM`,
-    `Run \`keytool -list -rfc -keystore ${shellWord(store.value)} > ca.pem\`, and add ssl.ca.location=ca.pem. Kafka's tools can go on using the same settings.`,
-  )
+  if (store === undefined || isPem(readNamedFile(store))) return { ca: store?.value }
+  return { ca: store.value, caPassphrase: properties.value('ssl.truststore.password') }
 }
 
-function identity(properties: ClientProperties): Pick<TlsOptions, 'cert' | 'key' | 'pfx' | 'passphrase'> {
+function identity(
+  properties: ClientProperties,
+): Pick<TlsOptions, 'cert' | 'key' | 'pfx' | 'passphrase' | 'keyPassphrase'> {
   const cert = pathOrPem(
     properties,
     'ssl.certificate.location',
@@ -50,12 +46,10 @@ function identity(properties: ClientProperties): Pick<TlsOptions, 'cert' | 'key'
   if (store === undefined || cert !== undefined || key !== undefined) return { cert, key, passphrase }
   const bytes = readNamedFile(store)
   if (isPem(bytes)) return { cert: store.value, key: store.value, passphrase }
-  if (!JAVA_STORE_MARKS.has(bytes.toString('hex', 0, 4)))
-    return { pfx: store.value, passphrase: properties.value('ssl.keystore.password') ?? passphrase }
-  throw configError(
-    `${store.origin} names a JKS store, but the key must be PKCS#12 or PEM`,
-    `Run \`keytool -importkeystore -srckeystore ${shellWord(store.value)} -destkeystore client.p12 -deststoretype PKCS12\`, and set ssl.keystore.location=client.p12. Kafka's tools read that file, too.`,
-  )
+  const storePassword = properties.value('ssl.keystore.password') ?? passphrase
+  // Only JKS keeps a key under a password of its own. keytool ignores that password when it writes PKCS#12.
+  const keyPassphrase = bytes.toString('hex', 0, 4) === JKS_MARK ? passphrase : undefined
+  return { pfx: store.value, passphrase: storePassword, keyPassphrase }
 }
 
 function pathOrPem(properties: ClientProperties, ...keys: readonly string[]): string | undefined {

@@ -1,11 +1,12 @@
 /** Does the checks of a node's start, without starting anything or touching the data folder. */
-import { formatConfigValue, formatEndpoint } from '@millrace/base'
-import { nodeEnv } from '@millrace/base/node'
+import { formatConfigValue, formatEndpoint, type Lifetime, type NodeTls } from '@millrace/base'
+import { nodeEnv, trialHandshake } from '@millrace/base/node'
 import { expiryWarning } from '../node/certificate-watch.ts'
-import { nodeCertificates } from '../node/node-certificates.ts'
+import { clientLockouts, loadTls, nodeCertificates } from '../node/node-certificates.ts'
 import { configWarnings, openDoors } from '../node/config-warnings.ts'
 import { StartupError } from '../startup/startup-error.ts'
 import { httpListeners } from './http-listeners.ts'
+import { HTTPS } from './listener.ts'
 import { type ConfigSources, loadConfig } from './load-config.ts'
 import { listenersOf, nodeConfig } from './node-config.ts'
 import { configTable } from './server-config.ts'
@@ -34,13 +35,19 @@ export interface CheckedConfig {
   readonly warnings: readonly string[]
 }
 
-/** @throws StartupError if the node would not start, or if one of its own certificates is not valid now */
+/** @throws StartupError if the node would not start, or if its certificates keep all clients or other nodes out */
 export async function checkConfig(sources: ConfigSources): Promise<CheckedConfig> {
   const loaded = await loadConfig(sources)
   const { net, clock } = nodeEnv()
   const certificates = nodeCertificates(net, loaded, nodeConfig(loaded))
-  const { config, tls } = certificates
-  httpListeners(loaded)
+  const { config, dialled } = certificates
+  const tls = new Map(certificates.tls)
+  const lockouts = [...certificates.lockouts]
+  const [https] = httpListeners(loaded).flatMap((listener) => listener.tls ?? [])
+  if (https !== undefined) {
+    tls.set(HTTPS, loadTls(net, HTTPS, https))
+    lockouts.push(...clientLockouts(HTTPS, https, tls.get(HTTPS)!.certificates()))
+  }
   const nowMs = clock.wallMs()
   const lifetimes = [...tls].flatMap(([listener, own]) =>
     own.certificates().lifetimes.map((one) => ({ ...one, listener })),
@@ -49,11 +56,18 @@ export async function checkConfig(sources: ConfigSources): Promise<CheckedConfig
     const warning = expiryWarning(lifetime, nowMs)
     if (warning === null) return []
     const text = `listener ${lifetime.listener}: ${warning}`
-    // A truststore may well keep an old authority beside its successor.
-    if (lifetime.kind !== 'authority' && (nowMs < lifetime.fromMs || nowMs >= lifetime.untilMs))
+    const isValid = lifetime.fromMs <= nowMs && nowMs < lifetime.untilMs
+    if (!isValid && isNeeded(lifetime, tls.get(lifetime.listener)!))
       throw new StartupError('CONFIG_INVALID', text)
     return text
   })
+  for (const [listener, settings] of dialled) {
+    const refusal = await trialHandshake(settings)
+    if (refusal === null) continue
+    const reason = tls.get(listener)!.certificates().chainProblem() ?? refusal
+    lockouts.push(`listener ${listener}: nodes with these stores can't connect to each other: ${reason}`)
+  }
+  if (lockouts.length > 0) throw new StartupError('CONFIG_INVALID', lockouts.join('\n'))
   return {
     settings: [...new Set([...configTable.names, ...loaded.explicit.keys()])].toSorted().map((name) => {
       const key = configTable.key(name)!
@@ -72,4 +86,11 @@ export async function checkConfig(sources: ConfigSources): Promise<CheckedConfig
     principals: config.security.ownPrincipals,
     warnings: [...configWarnings(loaded, certificates), ...openDoors(loaded, config), ...expiries],
   }
+}
+
+/** A trusted authority's dates don't count. Nor do those of an issuer in the node's chain, if the chain holds without it. */
+function isNeeded({ kind, name, untilMs }: Lifetime, tls: NodeTls): boolean {
+  if (kind !== 'certificate') return kind === 'revocation list'
+  const { lifetimes, chainProblem } = tls.certificates()
+  return (name === lifetimes[0]!.name && untilMs === lifetimes[0]!.untilMs) || chainProblem() !== null
 }

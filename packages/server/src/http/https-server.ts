@@ -1,7 +1,7 @@
 /** An HTTPS server that follows its certificate files, as the other listeners do. */
 import type { RequestListener, Server } from 'node:http'
 import type { TlsSettings } from '@millrace/base'
-import { ReloadingTls } from '@millrace/base/node'
+import { clientRefusal, ReloadingTls, withPartialChains } from '@millrace/base/node'
 
 const HANDSHAKE_TIMEOUT_MS = 10_000
 
@@ -22,12 +22,19 @@ export function httpsServer(settings: TlsSettings, onRequest: RequestListener): 
   let inUse = tls.context()
   const requestCert = settings.clientAuth === 'required'
   const options = { ...inUse, requestCert, handshakeTimeout: HANDSHAKE_TIMEOUT_MS }
-  const server = process.getBuiltinModule('node:https').createServer(options, onRequest)
+  const server = withPartialChains(
+    process.getBuiltinModule('node:https').createServer(options, onRequest),
+    inUse,
+  )
+  server.prependListener('secureConnection', (secure) => {
+    if (clientRefusal(secure, inUse) !== null) secure.destroy()
+  })
   server.prependListener('connection', () => {
     if (tls.context() === inUse) return
     certificates = tls.certificates()
     inUse = tls.context()
     server.setSecureContext(inUse)
+    withPartialChains(server, inUse)
   })
   return { server, isFor: (host) => certificates.isFor(host) }
 }

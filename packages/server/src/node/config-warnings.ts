@@ -15,7 +15,10 @@ import type { NodeCertificates } from './node-certificates.ts'
 const HOUR_MS = 3_600_000
 
 /** The warnings that are logged once. */
-export function configWarnings(loaded: LoadedConfig, { config, warnings }: NodeCertificates): string[] {
+export function configWarnings(
+  loaded: LoadedConfig,
+  { config, warnings, lockouts }: NodeCertificates,
+): string[] {
   const { roles, quorum, permissions, security } = config
   const ofNodes = roleWarnings(roles, quorum.autoJoin).concat(
     anonymousNodesWarning(permissions, security) ?? [],
@@ -25,7 +28,7 @@ export function configWarnings(loaded: LoadedConfig, { config, warnings }: NodeC
     ...subjectWarnings(loaded, permissions),
     ...loginWarnings(loaded, config.broker),
   ]
-  return [...loaded.warnings, ...ofNodes, ...ofUsers, ...flushWarnings(loaded), ...warnings]
+  return [...loaded.warnings, ...ofNodes, ...ofUsers, ...flushWarnings(loaded), ...lockouts, ...warnings]
 }
 
 /** The default policy flushes more often than Kafka's keys ask for. The other policies may not. */

@@ -14,19 +14,33 @@ export interface NodeCertificates {
   /** By the name of the listener. A broker also has the controllers' listener here, because it dials that one. */
   readonly tls: ReadonlyMap<string, NodeTls>
   readonly warnings: readonly string[]
+  /** Mistakes that keep all clients or all other nodes out of a listener. The node starts, so that new files can mend them. */
+  readonly lockouts: readonly string[]
+  /** The settings of this node's listeners that other nodes dial, by name. */
+  readonly dialled: ReadonlyMap<string, TlsSettings>
 }
 
 /** @throws StartupError CONFIG_INVALID */
 export function nodeCertificates(net: Net, loaded: LoadedConfig, config: NodeConfig): NodeCertificates {
   const tls = new Map<string, NodeTls>()
   const warnings: string[] = []
-  for (const listener of listenersOf(config)) {
-    if (listener.security?.tls === undefined) continue
-    const own = loadTls(net, listener.name, listener.security.tls)
-    tls.set(listener.name, own)
-    warnings.push(...hostWarnings(listener, own.certificates()))
-  }
+  const lockouts: string[] = []
+  const dialled = new Map<string, TlsSettings>()
   const hasPeers = config.roles.voters.some((voter) => voter !== config.roles.ownVoter)
+  const routes =
+    hasPeers || config.broker === null ? [config.security.brokers, config.security.controllers] : []
+  for (const listener of listenersOf(config)) {
+    const { name, security } = listener
+    if (security?.tls === undefined) continue
+    const own = loadTls(net, name, security.tls)
+    tls.set(name, own)
+    if (routes.some((route) => route?.listener === name)) dialled.set(name, security.tls)
+    const certificates = own.certificates()
+    const ofHost = dialled.has(name) ? lockouts : warnings
+    ofHost.push(...hostWarnings(listener, certificates))
+    lockouts.push(...clientLockouts(name, security.tls, certificates))
+    warnings.push(...truststoreWarnings(name, certificates))
+  }
   const withPrincipal = (route: NodeRoute | null): NodeRoute | null => {
     if (route === null) return null
     const { listener, protocol } = route
@@ -80,6 +94,8 @@ export function nodeCertificates(net: Net, loaded: LoadedConfig, config: NodeCon
     config: { ...config, security, broker: config.broker && { ...config.broker, security } },
     tls,
     warnings,
+    lockouts,
+    dialled,
   }
 }
 
@@ -92,6 +108,20 @@ export function loadTls(net: Net, listener: string, settings: TlsSettings): Node
   } catch (error) {
     throw error instanceof TlsOptionsError ? refusal(listener, error.message) : error
   }
+}
+
+/** Why no client can use the listener, or none with a certificate. */
+export function clientLockouts(listener: string, { clientAuth }: TlsSettings, own: Certificates): string[] {
+  const ofTruststore = clientAuth === 'none' ? null : own.truststoreProblem()
+  const problems = [own.serverProblem, ofTruststore && `every client certificate is refused: ${ofTruststore}`]
+  return problems.flatMap((problem) => (problem === null ? [] : `listener ${listener}: ${problem}`))
+}
+
+function truststoreWarnings(listener: string, { untrustedIssuers }: Certificates): string[] {
+  if (untrustedIssuers.length === 0) return []
+  return [
+    `listener ${listener}: the truststore trusts no authority. As in Java, these are not trusted entries: ${untrustedIssuers.join('; ')}. Add the one that issues your peers' certificates with \`keytool -importcert\``,
+  ]
 }
 
 function hostWarnings(

@@ -99,6 +99,7 @@ describe('key stores', () => {
   test.each([
     ['keystore.p12', 'truststore.p12', {}],
     ['openssl.p12', 'ca.pem', {}],
+    ['legacy.p12', 'ca.pem', {}],
     ['keystore.jks', 'truststore.jks', { 'ssl.key.password': 'key-secret' }],
   ])('%s and %s are read', async (keystore, truststore, more) => {
     const settings = {
@@ -134,7 +135,7 @@ describe('key stores', () => {
     ['keystore.p12', 'wrong', "can't be opened: check ssl.key.password or ssl.keystore.password"],
     ['keystore.jks', 'wrong', "can't be opened"],
     ['keystore.jks', 'store-secret', "can't be opened: check ssl.key.password"],
-    ['legacy.p12', 'store-secret', 'openssl pkcs12 -legacy'],
+    ['legacy.p12', 'wrong', "can't be opened"],
     ['ca.pem', '', 'has no private key'],
     ['odd-subject.txt', '', 'is not PEM, PKCS#12 or JKS'],
     ['missing.pem', '', 'missing.pem does not exist'],

@@ -1,26 +1,32 @@
 /** Describes the loaded certificates, for checks and warnings. */
 import type { X509Certificate } from 'node:crypto'
-import { isIP } from 'node:net'
 import type { Certificates, Lifetime } from '../../tls-settings.ts'
+import { nodeClock } from '../clock.ts'
+import { namesHost } from './certificate-hosts.ts'
+import { roleOf, usageProblem } from './certificate-use.ts'
 import { type Der, Tag } from './der.ts'
 import { distinguishedName, issuerOf, subjectOf } from './distinguished-name.ts'
 import type { KeyMaterial } from './key-material.ts'
 
-const CLIENT_AUTHENTICATION = '1.3.6.1.5.5.7.3.2'
-
-export function certificateFacts({ chain, trusted, revocations }: KeyMaterial): Certificates {
-  const own = chain[0]!
+export function certificateFacts({ chain, truststore, revocations }: KeyMaterial): Certificates {
+  const crypto = process.getBuiltinModule('node:crypto')
+  const own = chain[0]!.raw
+  const trusted = truststore?.trusted.map((der) => new crypto.X509Certificate(der))
   const authorities = trusted ?? []
   const loaded = [
     ...[...chain, ...authorities].map(({ raw }) => raw),
     ...revocations.map(({ bytes }) => bytes),
   ]
-  // Node gives the extended key usage under this name, or undefined if the certificate does not limit its use.
-  const usages = own.keyUsage as readonly string[] | undefined
+  const ca = authorities.map(String)
+  const unfit = usageProblem(own, 'serverAuth', ca)
+  const hasAuthority = authorities.some(({ raw }) => roleOf(raw) === 'authority')
   return {
-    subject: subjectOf(own.raw),
-    fingerprint: process.getBuiltinModule('node:crypto').hash('sha256', Buffer.concat(loaded)),
-    suitsClients: usages?.includes(CLIENT_AUTHENTICATION) ?? true,
+    subject: subjectOf(own),
+    fingerprint: crypto.hash('sha256', Buffer.concat(loaded)),
+    suitsClients: usageProblem(own, 'clientAuth', ca) === null,
+    serverProblem:
+      unfit && `clients refuse the certificate ${subjectOf(own)}, because ${unfit}: issue it again`,
+    untrustedIssuers: hasAuthority ? [] : (truststore?.ignored.map(subjectOf) ?? []),
     lifetimes: [
       ...chain.map((certificate) => lifetimeOf('certificate', certificate)),
       ...authorities.map((certificate) => lifetimeOf('authority', certificate)),
@@ -28,7 +34,8 @@ export function certificateFacts({ chain, trusted, revocations }: KeyMaterial): 
     ],
     problem: null,
     chainProblem: () => chainProblem(chain, trusted ?? systemAuthorities()),
-    isFor: (host) => (isIP(host) === 0 ? own.checkHost(host) : own.checkIP(host)) !== undefined,
+    truststoreProblem: () => truststoreProblem(authorities, revocations),
+    isFor: (host) => namesHost(own, host),
   }
 }
 
@@ -37,17 +44,35 @@ function chainProblem(chain: KeyMaterial['chain'], trusted: KeyMaterial['chain']
   for (const next of [...chain.slice(1), null]) {
     const link = last
     if (trusted.some((authority) => authority.raw.equals(link.raw) || isIssuer(authority, link))) return null
-    if (next === null || !isIssuer(next, link)) break
+    if (next === null || !isIssuer(next, link) || !isValidNow(next)) break
     last = next
   }
   return (
     `the certificate ${subjectOf(chain[0]!.raw)} leads to no trusted authority, because its chain ends at the issuer ${issuerOf(last.raw)}: ` +
-    "if that is an intermediate, add its certificate after the node's; otherwise add the authority to ssl.truststore.location"
+    "if that is an intermediate, add its valid certificate after the node's; otherwise add the authority to ssl.truststore.location"
   )
 }
 
+function truststoreProblem(trusted: KeyMaterial['chain'], revocations: readonly Der[]): string | null {
+  if (revocations.length > 0) {
+    const listed = new Set(revocations.map((list) => listLifetime(list).name))
+    const isListedRoot = ({ raw, subject, issuer }: X509Certificate): boolean =>
+      subject === issuer && listed.has(subjectOf(raw))
+    if (!trusted.some(isListedRoot))
+      return 'ssl.crl.location has no list from a root authority in the truststore: add the root and its list'
+  }
+  return trusted.some((each) => roleOf(each.raw) === 'authority' || isValidNow(each))
+    ? null
+    : "the truststore has no authority, and no valid certificate of a client: add the authority that issues the clients' certificates"
+}
+
 function isIssuer(issuer: X509Certificate, issued: X509Certificate): boolean {
-  return issued.checkIssued(issuer) && issued.verify(issuer.publicKey)
+  return issued.checkIssued(issuer) && roleOf(issuer.raw) === 'authority' && issued.verify(issuer.publicKey)
+}
+
+function isValidNow({ validFromDate, validToDate }: X509Certificate): boolean {
+  const nowMs = nodeClock.wallMs()
+  return validFromDate.getTime() <= nowMs && nowMs < validToDate.getTime()
 }
 
 function systemAuthorities(): X509Certificate[] {

@@ -1,6 +1,7 @@
-/** Reads ASN.1 in its DER encoding (X.690), as far as key stores and certificates need it. */
+/** Reads ASN.1 in its DER encoding (X.690), and the parts of BER that some writers of key stores use. */
 
 export const Tag = {
+  BOOLEAN: 0x01,
   INTEGER: 0x02,
   OID: 0x06,
   UTC_TIME: 0x17,
@@ -8,6 +9,10 @@ export const Tag = {
   SEQUENCE: 0x30,
   FIRST: 0xa0,
 } as const
+
+const CONSTRUCTED = 0x20
+/** In place of a length: the element ends with two zero bytes. */
+const INDEFINITE = 0x80
 
 export class Der {
   readonly tag: number
@@ -19,12 +24,14 @@ export class Der {
   constructor(input: Buffer) {
     const first = input.readUInt8(1)
     const lengthBytes = first < 0x80 ? 0 : first - 0x80
-    const length = first < 0x80 ? first : input.readUIntBE(2, lengthBytes)
-    const end = 2 + lengthBytes + length
+    let length = lengthBytes === 0 ? first % 0x80 : input.readUIntBE(2, lengthBytes)
+    if (first === INDEFINITE)
+      while (input.readUInt16BE(2 + length) !== 0) length += new Der(input.subarray(2 + length)).bytes.length
+    const end = 2 + lengthBytes + length + (first === INDEFINITE ? 2 : 0)
     if (end > input.length) throw new RangeError('an element is cut short')
     this.tag = input[0]!
     this.bytes = input.subarray(0, end)
-    this.content = input.subarray(2 + lengthBytes, end)
+    this.content = input.subarray(2 + lengthBytes, 2 + lengthBytes + length)
   }
 
   get children(): Der[] {
@@ -41,6 +48,13 @@ export class Der {
     const child = this.children[index]
     if (child === undefined) throw new RangeError('an element is missing')
     return child.at(...rest)
+  }
+
+  /** The bytes of an octet string, which BER may split into pieces. */
+  get octets(): Buffer {
+    return (this.tag & CONSTRUCTED) === 0
+      ? this.content
+      : Buffer.concat(this.children.map(({ octets }) => octets))
   }
 
   get integer(): number {

@@ -1,6 +1,7 @@
 /** Prints X.500 names as Java's `X500Principal.getName()` does (RFC 2253), because Kafka's ACLs contain that text. */
 import { escapedNameValue, NAME_KEYWORDS } from '../../name-attributes.ts'
-import { Der, Tag } from './der.ts'
+import { certificateFields } from './certificate-fields.ts'
+import type { Der } from './der.ts'
 
 /** By the tags of UTF8String, PrintableString, T61String, IA5String and GeneralString. */
 const ENCODINGS: ReadonlyMap<number, BufferEncoding> = new Map([
@@ -14,17 +15,19 @@ const BMP_STRING = 0x1e
 
 /** @param certificate in DER @throws RangeError if it is malformed */
 export function subjectOf(certificate: Buffer): string {
-  return nameAt(certificate, 4)
+  return distinguishedName(certificateFields(certificate).subject)
 }
 
 export function issuerOf(certificate: Buffer): string {
-  return nameAt(certificate, 2)
+  return distinguishedName(certificateFields(certificate).issuer)
 }
 
-/** After its optional version, a certificate has its serial number, algorithm, issuer, validity and subject. */
-function nameAt(certificate: Buffer, index: number): string {
-  const body = new Der(certificate).at(0)
-  return distinguishedName(body.at(body.at(0).tag === Tag.FIRST ? index + 1 : index))
+/** The last common name, which is the most specific one. */
+export function commonName(name: Der): string | null {
+  const pair = name.children
+    .flatMap((part) => part.children)
+    .findLast((each) => NAME_KEYWORDS.get(each.at(0).oid) === 'CN')
+  return pair === undefined ? null : textOf(pair.at(1))
 }
 
 export function distinguishedName(name: Der): string {

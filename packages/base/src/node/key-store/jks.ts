@@ -22,7 +22,7 @@ export function readJks(bytes: Buffer, password: string | null): StoreContents {
   }
   const number = (): number => take(4).readUInt32BE()
   const skipText = (): void => void take(take(2).readUInt16BE())
-  const contents: StoreContents = { certificates: [], keys: [] }
+  const contents: StoreContents = { certificates: [], trusted: [], keys: [] }
   for (let entries = number(); entries > 0; entries--) {
     const isKey = number() === PRIVATE_KEY_ENTRY
     // The alias, and the time of creation.
@@ -32,10 +32,13 @@ export function readJks(bytes: Buffer, password: string | null): StoreContents {
       const key = take(number())
       contents.keys.push((keyPassword) => unprotect(new Der(key).at(1).content, keyPassword))
     }
+    const chain: Buffer[] = []
     for (let certificates = isKey ? number() : 1; certificates > 0; certificates--) {
       skipText()
-      contents.certificates.push(take(number()))
+      chain.push(take(number()))
     }
+    contents.certificates.push(...chain)
+    contents.trusted.push(...chain.slice(0, 1))
   }
   const signed = [Buffer.from('Mighty Aphrodite'), bytes.subarray(0, at)]
   const digest = take(SHA1_BYTES)

@@ -1,8 +1,10 @@
 /** What the readers of key stores return and throw. */
 
 export interface StoreContents {
-  /** In DER. */
+  /** All of them, in DER. */
   readonly certificates: Buffer[]
+  /** Those that Java trusts in a truststore: the trusted entries, and each key's own certificate without its issuers. */
+  readonly trusted: Buffer[]
   /** Each function returns a key as PKCS#8, which may still be encrypted with the same password. */
   readonly keys: ((password: string) => Buffer)[]
 }

@@ -4,10 +4,9 @@
  * `../pulse-program.ts`, which is generated from this folder.
  */
 import { connect, type Socket } from 'node:net'
-import type { SecureContextOptions } from 'node:tls'
 import { parentPort } from 'node:worker_threads'
 import type { PulseTask } from '../../env.ts'
-import { serverCheck } from '../server-check.ts'
+import { contextOptions, serverCheck } from '../server-check.ts'
 import { logIn } from './log-in.ts'
 
 export interface PulseMessage {
@@ -79,8 +78,7 @@ class RunningPulse {
 function dial({ endpoint: { host, port }, tls }: PulseTask): Socket {
   const address = { host, port, autoSelectFamilyAttemptTimeout: ADDRESS_TIMEOUT_MS }
   if (tls === undefined) return connect(address)
-  // `TlsDialler.options` has replaced paths by the files' contents.
-  const material = tls as SecureContextOptions
+  const material = contextOptions(tls)
   return process.getBuiltinModule('node:tls').connect({ ...material, ...address, ...serverCheck(tls, host) })
 }
 

@@ -1,0 +1,43 @@
+/** The hosts that a certificate is for, by the rules of Java's clients (RFC 2818). */
+import { isIP } from 'node:net'
+import { certificateFields } from './certificate-fields.ts'
+import { commonName } from './distinguished-name.ts'
+
+const ALTERNATIVE_NAMES = '2.5.29.17'
+const DNS_NAME = 0x82
+
+/** @param certificate in DER */
+export function namesHost(certificate: Buffer, host: string): boolean {
+  if (isIP(host) !== 0) {
+    const { X509Certificate } = process.getBuiltinModule('node:crypto')
+    return new X509Certificate(certificate).checkIP(host.replace(/%.*/, '')) !== undefined
+  }
+  try {
+    const { subject, extension } = certificateFields(certificate)
+    const names = extension(ALTERNATIVE_NAMES)?.children.filter(({ tag }) => tag === DNS_NAME) ?? []
+    const patterns =
+      names.length > 0 ? names.map(({ content }) => content.toString('latin1')) : [commonName(subject)]
+    return patterns.some((pattern) => pattern !== null && matches(pattern, host))
+  } catch (error) {
+    // A name that can't be read names no host.
+    if (error instanceof RangeError) return false
+    throw error
+  }
+}
+
+/** Only the first of several labels may have a wildcard. */
+function matches(pattern: string, host: string): boolean {
+  // Some other letters have an ASCII letter as their lower case.
+  if (!/^[!-~]+$/.test(pattern)) return false
+  const [first, ...domain] = labelsOf(pattern)
+  const [label, ...hostDomain] = labelsOf(host)
+  if (label === '' || domain.join('.') !== hostDomain.join('.')) return false
+  const [start, end, ...more] = first!.split('*')
+  if (end === undefined) return first === label
+  if (domain.length === 0 || more.length > 0) return false
+  return label!.startsWith(start!) && label!.slice(start!.length).endsWith(end)
+}
+
+function labelsOf(name: string): string[] {
+  return name.toLowerCase().replace(/\.$/, '').split('.')
+}

@@ -1,0 +1,63 @@
+/** What a certificate may be used for, by Java's rules. OpenSSL allows more, so these checks come on top of its own. */
+import type { SecureContextOptions } from 'node:tls'
+import { certificateFields } from './certificate-fields.ts'
+import { type Der, Tag } from './der.ts'
+
+const KEY_USAGE = '2.5.29.15'
+const BASIC_CONSTRAINTS = '2.5.29.19'
+const EXTENDED_KEY_USAGE = '2.5.29.37'
+const NETSCAPE_TYPE = '2.16.840.1.113730.1.1'
+const PURPOSES = { serverAuth: '1.3.6.1.5.5.7.3.1', clientAuth: '1.3.6.1.5.5.7.3.2' } as const
+/** Masks for the first byte of the key usage, and of Netscape's type. */
+const DIGITAL_SIGNATURE = 0x80
+const KEY_CERT_SIGN = 0x04
+const NETSCAPE_AUTHORITY = 0x07
+
+/**
+ * @param ca the trusted certificates as PEM. One that is trusted itself may be shown for any purpose.
+ * @returns why a peer can't show this certificate for the purpose, or null
+ */
+export function usageProblem(
+  certificate: Buffer,
+  purpose: keyof typeof PURPOSES,
+  ca: SecureContextOptions['ca'],
+): string | null {
+  const problem = limitOn(certificate, purpose)
+  // Trust settings may follow a certificate in its block.
+  const isIn = (pem: string | Buffer): boolean =>
+    Buffer.from(String(pem).split('-----')[2]!, 'base64').subarray(0, certificate.length).equals(certificate)
+  return problem !== null && Array.isArray(ca) && ca.some(isIn) ? null : problem
+}
+
+function limitOn(certificate: Buffer, purpose: keyof typeof PURPOSES): string | null {
+  try {
+    const { extension } = certificateFields(certificate)
+    if (hasBit(extension(KEY_USAGE), DIGITAL_SIGNATURE) === false)
+      return 'its key usage lacks digitalSignature'
+    const isMeant = extension(EXTENDED_KEY_USAGE)?.children.some(({ oid }) => oid === PURPOSES[purpose])
+    return isMeant === false ? `its extended key usage lacks ${purpose}` : null
+  } catch (error) {
+    if (error instanceof RangeError) return 'it is not valid DER'
+    throw error
+  }
+}
+
+/**
+ * Whether a trusted certificate may vouch for others. An `unflagged authority` claims to sign certificates, but lacks the
+ * CA flag: OpenSSL would let it vouch, and Java does not.
+ */
+export function roleOf(certificate: Buffer): 'authority' | 'unflagged authority' | 'leaf' {
+  const { hasVersion, issuer, subject, extension } = certificateFields(certificate)
+  if (!hasVersion) return issuer.bytes.equals(subject.bytes) ? 'authority' : 'leaf'
+  const signs = hasBit(extension(KEY_USAGE), KEY_CERT_SIGN)
+  const constraints = extension(BASIC_CONSTRAINTS)
+  if (constraints === undefined)
+    return (signs ?? hasBit(extension(NETSCAPE_TYPE), NETSCAPE_AUTHORITY)) ? 'unflagged authority' : 'leaf'
+  const [flag] = constraints.children
+  return flag?.tag === Tag.BOOLEAN && flag.content[0] !== 0 && signs !== false ? 'authority' : 'leaf'
+}
+
+/** A bit string begins with its number of unused bits. */
+function hasBit(bits: Der | undefined, mask: number): boolean | undefined {
+  return bits && ((bits.content[1] ?? 0) & mask) !== 0
+}

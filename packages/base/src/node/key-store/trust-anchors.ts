@@ -1,0 +1,74 @@
+/**
+ * Prepares a truststore's certificates for OpenSSL, so that it trusts what Java trusts: a chain may end at any of them,
+ * only a real authority vouches for others, and neither an authority's dates nor a trusted certificate's purposes count.
+ * OpenSSL still verifies every chain.
+ */
+import { pemBlock } from '../tls-material.ts'
+import { certificateFields } from './certificate-fields.ts'
+import { roleOf } from './certificate-use.ts'
+import { Der, Tag } from './der.ts'
+
+export interface TrustAnchors {
+  /** As PEM. Unless chains need a root, they go with the option `allowPartialTrustChain`. */
+  readonly ca: string[]
+  /** The wall time at which they must be prepared again, because an authority is about to expire or has become valid. */
+  readonly staleAtMs: number
+}
+
+/** An authority is extended this long before it expires, so that no connection falls between the two. */
+const MARGIN_MS = 60_000
+/** OpenSSL's trust settings for serverAuth and clientAuth. */
+const TRUSTED_FOR_TLS = Buffer.from('3016301406082b0601050507030106082b06010505070302', 'hex')
+const ALWAYS = ['19700101000000Z', '99991231235959Z']
+
+/**
+ * @param trusted in DER, each perhaps followed by OpenSSL's trust settings
+ * @param needsRoot adds no trust settings, so that a chain ends only at a root
+ */
+export function trustAnchors(trusted: readonly Buffer[], nowMs: number, needsRoot = false): TrustAnchors {
+  const all = trusted.map((der) => {
+    const { validity, subject, publicKey } = certificateFields(der)
+    const [fromMs, untilMs] = [validity.at(0).timeMs, validity.at(1).timeMs - MARGIN_MS]
+    const identity = Buffer.concat([subject.bytes, publicKey.bytes])
+    return { der, role: roleOf(der), identity, fromMs, untilMs, isValid: fromMs <= nowMs && nowMs < untilMs }
+  })
+  const ca = all.flatMap(({ der, role, identity, isValid }) => {
+    if (role !== 'authority' || isValid) return anchorPem(der, needsRoot)
+    const isRenewed = all.some(
+      (other) => other.isValid && other.role === role && other.identity.equals(identity),
+    )
+    return isRenewed ? [] : anchorPem(withoutDates(der), needsRoot)
+  })
+  const changes = all.flatMap(({ fromMs, untilMs }) => [fromMs, untilMs]).filter((atMs) => atMs > nowMs)
+  return { ca, staleAtMs: Math.min(...changes) }
+}
+
+/** A copy that is always valid. Its signature no longer fits, but nobody checks the signature of a trusted certificate. */
+function withoutDates(certificate: Buffer): Buffer {
+  const whole = new Der(certificate)
+  const [body, ...signature] = whole.children
+  const { validity } = certificateFields(certificate)
+  const times = ALWAYS.map((time) => encoded(Tag.GENERALIZED_TIME, Buffer.from(time)))
+  const fields = body!.children.map(({ bytes }) =>
+    bytes.equals(validity.bytes) ? encoded(Tag.SEQUENCE, ...times) : bytes,
+  )
+  const copy = encoded(Tag.SEQUENCE, encoded(Tag.SEQUENCE, ...fields), ...signature.map(({ bytes }) => bytes))
+  return Buffer.concat([copy, certificate.subarray(whole.bytes.length)])
+}
+
+function encoded(tag: number, ...parts: readonly Buffer[]): Buffer {
+  const content = Buffer.concat(parts)
+  const length: number[] = []
+  for (let rest = content.length; rest > 0; rest >>= 8) length.unshift(rest & 0xff)
+  const header = content.length < 0x80 ? [tag, content.length] : [tag, 0x80 + length.length, ...length]
+  return Buffer.concat([Buffer.from(header), content])
+}
+
+/** Trust settings that came with the certificate stay, because they may forbid its use. */
+function anchorPem(der: Buffer, needsRoot: boolean): string {
+  const keepsSettings = needsRoot || new Der(der).bytes.length < der.length
+  return pemBlock(
+    'TRUSTED CERTIFICATE',
+    (keepsSettings ? der : Buffer.concat([der, TRUSTED_FOR_TLS])).toString('base64'),
+  )
+}

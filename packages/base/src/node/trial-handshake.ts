@@ -1,0 +1,41 @@
+/** Lets a node shake hands with itself in memory, so that `config check` gets the verdict of a real connection. */
+import { once } from 'node:events'
+import { duplexPair } from 'node:stream'
+import type { TLSSocket } from 'node:tls'
+import type { TlsSettings } from '../tls-settings.ts'
+import { ReloadingTls } from './reloading-tls.ts'
+import { serverCheck } from './server-check.ts'
+import { clientRefusal, withPartialChains } from './tls-server.ts'
+
+/**
+ * Host names are not checked.
+ * @returns why two nodes with these settings can't connect, or null
+ * @throws TlsOptionsError
+ */
+export async function trialHandshake(settings: TlsSettings): Promise<string | null> {
+  const tls = process.getBuiltinModule('node:tls')
+  const options = new ReloadingTls(settings, (given) => given).context()
+  const requestCert = settings.clientAuth !== 'none'
+  const server = withPartialChains(
+    tls.createServer({ ...options, requestCert, rejectUnauthorized: false }),
+    options,
+  )
+  const [near, far] = duplexPair()
+  const accepted = new Promise<string | null>((resolve) => {
+    server.on('secureConnection', (secure: TLSSocket) => resolve(clientRefusal(secure, options)))
+    server.on('tlsClientError', ({ message }) => resolve(message))
+  })
+  server.emit('connection', far)
+  const check = serverCheck({ ca: options.ca, checkHostname: false }, 'localhost')
+  const client = tls.connect({ ...options, socket: near, ...check })
+  try {
+    await once(client, 'secureConnect')
+    return await accepted
+  } catch (error) {
+    // The dialling side has refused, and its error is the verdict.
+    return (error as Error).message
+  } finally {
+    client.destroy()
+    far.destroy()
+  }
+}
