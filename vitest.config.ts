@@ -11,6 +11,7 @@ const conditions = ['source']
 const systems = [
   'test/oracle/cluster-oracle.test.ts',
   'test/oracle/permissions-kafka.test.ts',
+  'test/oracle/trust-kafka.test.ts',
   'test/ecosystem/*.test.ts',
   'test/integration/broker-logins.test.ts',
   'test/integration/chaos.test.ts',
