@@ -80,6 +80,10 @@ interface Certificates {
   readonly fingerprint: string;
   /** Whether the node's certificate may also serve as a client certificate. */
   readonly suitsClients: boolean;
+  /** Why no client accepts the node's certificate, whatever it trusts; null if the certificate suits a server. */
+  readonly serverProblem: string | null;
+  /** If the truststore trusts no authority: the subjects of its certificates that are not trusted entries. */
+  readonly untrustedIssuers: readonly string[];
   /** The node's certificate and its chain, the trusted authorities, and the revocation lists. */
   readonly lifetimes: readonly Lifetime[];
   /** Why the files on disk are not in use, so that these are the earlier certificates. Null if they are in use. */
@@ -90,6 +94,8 @@ interface Certificates {
    * Without a truststore, the system's authorities count.
    */
   readonly chainProblem: () => string | null;
+  /** Why no client's certificate can pass this truststore, and the remedy; otherwise null. */
+  readonly truststoreProblem: () => string | null;
 }
 interface Lifetime {
   readonly kind: 'certificate' | 'authority' | 'revocation list';
@@ -252,16 +258,23 @@ type TlsMaterial = string | Uint8Array;
  * path. Files are read again for each new connection.
  */
 interface TlsOptions {
-  /** Certificates of the authorities that may vouch for the server. Default: those that Node trusts. */
+  /**
+   * The trusted certificates: roots, intermediate authorities, or the server's own. Also takes Java's truststores, in
+   * PKCS#12 or JKS. Default: the authorities that Node trusts.
+   */
   readonly ca?: TlsMaterial | readonly TlsMaterial[] | undefined;
+  /** Password of a truststore in `ca`. */
+  readonly caPassphrase?: string | undefined;
   /** The client's certificate and its intermediate certificates, for servers that ask for one. */
   readonly cert?: TlsMaterial | undefined;
   /** Private key of `cert`. */
   readonly key?: TlsMaterial | undefined;
-  /** Certificate and key in one PKCS#12 file, instead of `cert` and `key`. */
+  /** Certificate and key in one PKCS#12 or JKS file, instead of `cert` and `key`. Its authorities are not trusted. */
   readonly pfx?: TlsMaterial | undefined;
   /** Passphrase that decrypts `key` or `pfx`. */
   readonly passphrase?: string | undefined;
+  /** Password of the key inside `pfx`, if it differs from `passphrase`. */
+  readonly keyPassphrase?: string | undefined;
   /** The name that the servers' certificates must have. Default: the host that is dialled. */
   readonly servername?: string | undefined;
   /** `false` accepts a certificate for any name, if a trusted authority issued it. Default `true`. */

@@ -34,6 +34,14 @@ export const trustDifferences: ReadonlyMap<string, Difference> = new Map([
     "version 1: a leaf with its root's subject",
     'without key identifiers, OpenSSL takes it for self-signed',
   ),
+  refused(
+    "two roots of one name: the second one's leaf without key identifiers",
+    'without key identifiers, OpenSSL tries only the first authority of a name',
+  ),
+  refused(
+    'two roots of one name: one has expired, its leaf',
+    'an expired authority is dropped if one of its name is valid, because it could hide that one',
+  ),
   refused('issuer: path length exceeded, trusted itself', OWN_LIMITS),
   refused('issuer: name constraint broken, trusted itself', OWN_LIMITS),
   [

@@ -103,6 +103,14 @@ export const rows: readonly Row[] = [
     ['an expired root beside its renewal', 'lapsed-and-root.pem', 'app'],
   ),
   ...section(
+    'two roots of one name',
+    ["the first one's leaf", 'namesakes.pem', 'impostor'],
+    ["the second one's leaf", 'namesakes.pem', 'direct'],
+    ["the second one's leaf without key identifiers", 'namesakes.pem', 'v1'],
+    ["one has expired, the other one's leaf without key identifiers", 'old-namesakes.pem', 'v1'],
+    ['one has expired, its leaf', 'old-namesakes.pem', 'under-old-namesake'],
+  ),
+  ...section(
     'version 1',
     ['a leaf, as from openssl x509 -req', 'root.pem', 'v1'],
     ['a trusted leaf', 'v1.pem', 'v1'],

@@ -92,6 +92,10 @@ UNTIL=20210101 plain expired-under-old-root old-root
 UNTIL=20210101 KEY=issuing NAME=issuing authority old-issuing root && show app-old-issuing app old-issuing && trust old-issuing old-issuing
 UNTIL=20210101 KEY=root NAME=root authority lapsed-root lapsed-root && trust lapsed-and-root lapsed-root root
 
+# A new key under the old name
+trust namesakes namesake root
+UNTIL=20210101 NAME=root authority old-namesake old-namesake && plain under-old-namesake old-namesake && trust old-namesakes old-namesake root
+
 # Cross-signing
 KEY=root NAME=root authority crossed other && show app-crossed app issuing crossed
 UNTIL=20210101 KEY=root NAME=root authority old-crossed other && show app-old-crossed app issuing old-crossed

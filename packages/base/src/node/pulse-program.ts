@@ -79,8 +79,8 @@ const EXTENSIONS = 163;
 function certificateFields(certificate) {
   const body = new Der(certificate).at(0);
   const hasVersion = body.at(0).tag === Tag.FIRST;
-  const [issuer, validity, subject, publicKey, ...rest] = body.children.slice(hasVersion ? 3 : 2);
-  if (!issuer || !validity || !subject || !publicKey) throw new RangeError("a field is missing");
+  const [issuer, validity, subject, ...rest] = body.children.slice(hasVersion ? 3 : 2);
+  if (!issuer || !validity || !subject) throw new RangeError("a field is missing");
   const extension = (oid) => {
     const found = (rest.find(({ tag }) => tag === EXTENSIONS)?.at(0).children)?.find((each) => each.at(0).oid === oid);
     return found && new Der(found.children.at(-1).content);
@@ -90,7 +90,6 @@ function certificateFields(certificate) {
     issuer,
     validity,
     subject,
-    publicKey,
     extension
   };
 }

@@ -100,11 +100,11 @@ export class ReloadingTls<Context> {
 function whyWorse(next: Loaded<unknown>, loaded: Loaded<unknown>): string | null {
   if (!isValidNow(loaded.certificates)) return null
   if (!isValidNow(next.certificates)) return 'the new certificate has expired, or is not valid yet'
-  if (loaded.certificates.serverProblem === null && next.certificates.serverProblem !== null)
-    return next.certificates.serverProblem
   // A change of the truststore alone always applies, so that a leaked authority can be removed.
-  if (next.chain === loaded.chain || loaded.certificates.chainProblem() !== null) return null
-  return next.certificates.chainProblem()
+  if (next.chain === loaded.chain) return null
+  const [before, now] = [loaded.certificates, next.certificates]
+  if (before.serverProblem === null && now.serverProblem !== null) return now.serverProblem
+  return before.chainProblem() === null ? now.chainProblem() : null
 }
 
 function isValidNow({ lifetimes: [own] }: Certificates): boolean {

@@ -1,7 +1,8 @@
-import { writeFileSync } from 'node:fs'
+import { copyFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { nodeEnv } from '@millrace/base/node'
+import { shownPath, storePath } from '../../../../test/oracle/trust-table/peer.ts'
 import { Authority } from '../../../../test/rig/certificates.ts'
 import { checkConfig } from '../../src/config/check-config.ts'
 import { listenerSecurity } from '../../src/config/listener-security.ts'
@@ -79,6 +80,19 @@ test('a renewal without its intermediate is not loaded, but a change of authorit
   expect(afterWriting(trusted, foreign.cert)).toEqual(['CN=third', null])
   // An authority can always be removed, even the node's own.
   expect(afterWriting(trusted, root.cert)).toEqual(['CN=third', null])
+})
+
+test('a renewal that is not meant for servers is not loaded', async () => {
+  using folder = temporaryFolder()
+  const own = join(folder.path, 'node.pem')
+  copyFileSync(shownPath('direct'), own)
+  const loaded = await loadSettings({ settings: settingsOf(own, storePath('root.pem')) })
+  const tls = loadTls(nodeEnv().net, 'SSL', listenerSecurity(loaded, 'SSL', null).tls!)
+  copyFileSync(shownPath('client-only'), own)
+  expect(tls.certificates()).toMatchObject({
+    subject: 'CN=direct',
+    problem: expect.stringContaining('lacks serverAuth'),
+  })
 })
 
 test("a client's error mentions a missing intermediate", async () => {

@@ -9,7 +9,6 @@ export interface CertificateFields {
   readonly issuer: Der
   readonly validity: Der
   readonly subject: Der
-  readonly publicKey: Der
   /** The value of the extension with this object identifier. */
   readonly extension: (oid: string) => Der | undefined
 }
@@ -19,12 +18,12 @@ export function certificateFields(certificate: Buffer): CertificateFields {
   const body = new Der(certificate).at(0)
   const hasVersion = body.at(0).tag === Tag.FIRST
   // The serial number and the algorithm come before the issuer.
-  const [issuer, validity, subject, publicKey, ...rest] = body.children.slice(hasVersion ? 3 : 2)
-  if (!issuer || !validity || !subject || !publicKey) throw new RangeError('a field is missing')
+  const [issuer, validity, subject, ...rest] = body.children.slice(hasVersion ? 3 : 2)
+  if (!issuer || !validity || !subject) throw new RangeError('a field is missing')
   const extension = (oid: string): Der | undefined => {
     const all = rest.find(({ tag }) => tag === EXTENSIONS)?.at(0).children
     const found = all?.find((each) => each.at(0).oid === oid)
     return found && new Der(found.children.at(-1)!.content)
   }
-  return { hasVersion, issuer, validity, subject, publicKey, extension }
+  return { hasVersion, issuer, validity, subject, extension }
 }

@@ -27,16 +27,21 @@ const ALWAYS = ['19700101000000Z', '99991231235959Z']
  */
 export function trustAnchors(trusted: readonly Buffer[], nowMs: number, needsRoot = false): TrustAnchors {
   const all = trusted.map((der) => {
-    const { validity, subject, publicKey } = certificateFields(der)
+    const { validity, subject } = certificateFields(der)
     const [fromMs, untilMs] = [validity.at(0).timeMs, validity.at(1).timeMs - MARGIN_MS]
-    const identity = Buffer.concat([subject.bytes, publicKey.bytes])
-    return { der, role: roleOf(der), identity, fromMs, untilMs, isValid: fromMs <= nowMs && nowMs < untilMs }
+    return {
+      der,
+      role: roleOf(der),
+      name: subject.bytes,
+      fromMs,
+      untilMs,
+      isValid: fromMs <= nowMs && nowMs < untilMs,
+    }
   })
-  const ca = all.flatMap(({ der, role, identity, isValid }) => {
+  const ca = all.flatMap(({ der, role, name, isValid }) => {
     if (role !== 'authority' || isValid) return anchorPem(der, needsRoot)
-    const isRenewed = all.some(
-      (other) => other.isValid && other.role === role && other.identity.equals(identity),
-    )
+    // OpenSSL tries only one authority of a name, so an extended copy could hide its successor.
+    const isRenewed = all.some((other) => other.isValid && other.role === role && other.name.equals(name))
     return isRenewed ? [] : anchorPem(withoutDates(der), needsRoot)
   })
   const changes = all.flatMap(({ fromMs, untilMs }) => [fromMs, untilMs]).filter((atMs) => atMs > nowMs)
