@@ -193,11 +193,11 @@ function serverCheck(options, host) {
   };
 }
 function checkUsage({ raw }, { ca }) {
-  const problem = usageProblem(raw, "serverAuth", ca);
+  const problem = usageProblem(Buffer.from(raw), "serverAuth", ca);
   return problem === null ? void 0 : Object.assign(new Error(problem), { code: "INVALID_PURPOSE" });
 }
 function checkName(name, cert) {
-  if (namesHost(cert.raw, name)) return void 0;
+  if (namesHost(Buffer.from(cert.raw), name)) return void 0;
   return Object.assign(new Error(\`the certificate is not for \${name}\`), {
     code: "ERR_TLS_CERT_ALTNAME_INVALID",
     cert

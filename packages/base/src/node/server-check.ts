@@ -32,12 +32,13 @@ export function serverCheck(options: TlsOptions, host: string): ConnectionOption
 }
 
 function checkUsage({ raw }: PeerCertificate, { ca }: TlsOptions): Error | undefined {
-  const problem = usageProblem(raw, 'serverAuth', ca as string[] | undefined)
+  // Deno gives a plain Uint8Array.
+  const problem = usageProblem(Buffer.from(raw), 'serverAuth', ca as string[] | undefined)
   return problem === null ? undefined : Object.assign(new Error(problem), { code: 'INVALID_PURPOSE' })
 }
 
 function checkName(name: string, cert: PeerCertificate): Error | undefined {
-  if (namesHost(cert.raw, name)) return undefined
+  if (namesHost(Buffer.from(cert.raw), name)) return undefined
   return Object.assign(new Error(`the certificate is not for ${name}`), {
     code: 'ERR_TLS_CERT_ALTNAME_INVALID',
     cert,

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { TlsOptionsError, type TlsOptions } from '@millrace/base'
 import { nodeNet } from '@millrace/base/node'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { Authority, type Identity } from '../../../../test/rig/certificates.ts'
 
 const net = nodeNet()
@@ -100,6 +100,17 @@ describe('what can not be used is named, and never quoted', () => {
     expect(message).not.toContain(body.slice(0, 20))
   })
 })
+
+it.each(['bun', 'deno'])(
+  "%s gets authorities without OpenSSL's trust settings, which it can't read",
+  (runtime) => {
+    process.versions[runtime] = '1'
+    onTestFinished(() => void Reflect.deleteProperty(process.versions, runtime))
+    expect(net.withTls!({ ca: authority.cert }).options().ca).toEqual([
+      new X509Certificate(authority.cert).toString(),
+    ])
+  },
+)
 
 it('certificates of the tests are what they say', () => {
   expect(new X509Certificate(ours.cert).verify(new X509Certificate(authority.cert).publicKey)).toBe(true)

@@ -71,9 +71,12 @@ function encoded(tag: number, ...parts: readonly Buffer[]): Buffer {
 
 /** Trust settings that came with the certificate stay, because they may forbid its use. */
 function anchorPem(der: Buffer, needsRoot: boolean): string {
-  const keepsSettings = needsRoot || new Der(der).bytes.length < der.length
+  const hasSettings = new Der(der).bytes.length < der.length
+  // Bun and Deno have other TLS libraries, which skip a certificate with trust settings.
+  const hasOpenSsl = !('bun' in process.versions || 'deno' in process.versions)
+  if (!hasSettings && (needsRoot || !hasOpenSsl)) return pemBlock('CERTIFICATE', der.toString('base64'))
   return pemBlock(
     'TRUSTED CERTIFICATE',
-    (keepsSettings ? der : Buffer.concat([der, TRUSTED_FOR_TLS])).toString('base64'),
+    (hasSettings ? der : Buffer.concat([der, TRUSTED_FOR_TLS])).toString('base64'),
   )
 }
