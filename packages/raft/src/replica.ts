@@ -291,7 +291,7 @@ export class Replica {
   }
 
   /**
-   * On the leader: finds out who answers at exactly this address. Any other replica than `voter` refuses the request
+   * On the leader: checks that the voter answers at exactly this address. Any other replica refuses the request
    * with INVALID_VOTER_KEY.
    * @returns the `sendId` of the response
    */

@@ -182,7 +182,7 @@ export const clusterMutants: readonly Mutant[] = [
   {
     id: 'old-fetch-is-following',
     trap: 0,
-    foundBy: 'scenario frozen-leader',
+    foundBy: 'scenario frozen-with-waiting-fetches',
     title: 'A request that waited in a socket during a freeze counts as a live follower',
     edits: [
       {

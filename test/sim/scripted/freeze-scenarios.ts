@@ -12,9 +12,11 @@ type Route = NonNullable<ReturnType<Cluster['route']>>
 type Ends = Readonly<Record<string, number | null>>
 
 const GROUP = 'readers'
+/** Longer than a leader holds a follower's fetch. */
+const CLOG_MS = 600
 const FREEZE_MS = 8000
-/** The woken broker needs this long to store a change of the metadata, while its heartbeats are answered. */
-const SLOW_DISK_MS = 1500
+/** The woken broker needs up to this long to store a change of the metadata, while its heartbeats are answered. */
+const SLOW_DISK_MS = 20_000
 const WATCH_MS = 3000
 const ASK_PAUSE_MS = 50
 
@@ -53,8 +55,11 @@ function told(errorCode: number, offset: number): number | null {
   return errorCode === 0 && offset >= 0 ? offset : null
 }
 
-/** Checks `[current-end]`: the broker never names the offset 1, which was the end when it froze. */
-function freeze(cluster: SimCluster, choose: (coordinatorId: number) => ClusterNode): void {
+/**
+ * Checks `[current-end]`: the broker never names the offset 1, which was the end when it froze.
+ * @param clogMs delays what the other brokers send just before the freeze, so that it waits in the sockets
+ */
+function freeze(cluster: SimCluster, choose: (coordinatorId: number) => ClusterNode, clogMs = 1): void {
   const { world, checks } = cluster
   const client = new ScriptedClient(cluster)
   const raw = new RawClient(cluster, 'asker')
@@ -78,10 +83,14 @@ function freeze(cluster: SimCluster, choose: (coordinatorId: number) => ClusterN
     assert(end === 1 || isElsewhere, `before the freeze, ${api} says ${end}`)
   }
 
+  for (const id of others) world.network.clog(cluster.node(id).plan.name, frozen.plan.name, clogMs)
+  world.runFor(clogMs - 1)
   frozen.machine.pause()
   world.runFor(FREEZE_MS)
-  client.produce('data', ['after'])
-  client.commit(GROUP, 'data', 2)
+  // The first client would send to the frozen broker, which would append that record when it wakes.
+  const later = new ScriptedClient(cluster, 'later')
+  later.produce('data', ['after'])
+  later.commit(GROUP, 'data', 2)
   let asked = ask()
   world.runFor(ASK_PAUSE_MS)
   frozen.machine.disk.setSlow(SLOW_DISK_MS)
@@ -108,4 +117,11 @@ const frozenController: ScriptedScenario = {
   script: (cluster) => freeze(cluster, () => requireActive(cluster, 1000)),
 }
 
-export const freezeScenarios: readonly ScriptedScenario[] = [frozenBroker, frozenController]
+const waitingFetches: ScriptedScenario = {
+  id: 'frozen-with-waiting-fetches',
+  title: 'a leader that wakes from a freeze does not take the fetches in its sockets for live followers',
+  shape: { brokers: 3, isCombined: true },
+  script: (cluster) => freeze(cluster, () => requireActive(cluster, 1000), CLOG_MS),
+}
+
+export const freezeScenarios: readonly ScriptedScenario[] = [frozenBroker, frozenController, waitingFetches]

@@ -31,7 +31,7 @@ export default defineCommand<Options>({
 
   async run({ options, output }) {
     const { withAdmin } = await import('../connection/client-session.ts')
-    const { FEATURE_NAME: name } = await import('@millrace/metadata')
+    const name = 'millrace.version'
     const dryRun = options.dryRun === true
     const { previousLevel, level } = await withAdmin(options, async (admin) => {
       const feature = (await admin.describeFeatures()).find((each) => each.name === name)
