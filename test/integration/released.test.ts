@@ -10,7 +10,7 @@ const names = readdirSync(folder).flatMap((file) => /^(.+)\.tar\.zst$/.exec(file
 const hasTools = ['kcat', 'jq', 'zstd'].every((tool) => findTool(tool, tool) !== null)
 
 it('there is something of every release', () =>
-  expect(names).toEqual(expect.arrayContaining(['89368c1-killed', '729e1df-killed'])))
+  expect(names).toEqual(expect.arrayContaining(['89368c1-killed', '729e1df-killed', '7b65888-journal'])))
 
 it.runIf(hasTools).each(names)('%s opens whole', { timeout: 300_000 }, async (name) => {
   const { code, stdout, stderr } = await runTool(join(folder, 'open-old-data'), [name])
