@@ -7,7 +7,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test
 import logDump from '../src/commands/log-dump.ts'
 import { scanSegment } from '../src/log-files/segment-scan.ts'
 import { Output } from '../src/terminal/output.ts'
-import { jsonLines, runCli } from './run-cli.ts'
+import { callCli, jsonLines, runCli } from './run-cli.ts'
 
 const TIME = Date.UTC(2026, 10, 23, 8)
 
@@ -200,6 +200,15 @@ describe('millrace log verify', () => {
     expect(stdout).toContain('flush-journal: it is missing, although 1 partition used it')
     expect(stderr).not.toContain('The next start writes')
     expect((await runCli(['log', 'verify', join(root, 'flights-0')])).code).toBe(0)
+  })
+
+  test('refuses a copy that lacks one file of the flush journal', async () => {
+    rmSync(leaveJournal())
+    const { code, stdout } = await callCli(['log', 'verify', root])
+    expect([code, stdout]).toEqual([
+      1,
+      expect.stringContaining('.journal: it is missing, although 1 partition'),
+    ])
   })
 
   test('finds a damaged commit in the flush journal', async () => {

@@ -15,6 +15,7 @@ import { ErrorCode } from '@millrace/protocol'
 import type { PartitionImage } from '@millrace/metadata'
 import type { AckError, AckWait, ReplicaRole } from '@millrace/replication'
 import type { BatchError } from '@millrace/record'
+import { REPAIR_ADVICE } from '@millrace/storage'
 import type { AbortedTransaction, FirstSequence, Log, ProducerVerdict } from '@millrace/storage'
 import { ReplicaDriver } from './replica/replica-driver.ts'
 import { errorCodeOf } from './replica/replica-error.ts'
@@ -501,7 +502,10 @@ export class Partition implements ReplicaEvents {
 
   #appendToLog(append: Append, batch: Buffer): ReturnType<Log['append']> | null {
     if (this.log.corruption !== null) {
-      append.fail(ErrorCode.KAFKA_STORAGE_ERROR, this.log.corruption.reason)
+      append.fail(
+        ErrorCode.KAFKA_STORAGE_ERROR,
+        `the log is damaged: ${this.log.corruption.reason}. ${REPAIR_ADVICE}`,
+      )
       return null
     }
     try {

@@ -8,3 +8,5 @@ export { type ServerOptions, startEmbeddedServer, startServer } from './embedded
 export { type RunningNode, type StartOptions, startNode } from './node/node.ts'
 export type { RunningServer } from './server.ts'
 export { StartupError, type StartupErrorCode } from './startup/startup-error.ts'
+export { repairDataFolder } from './data-folder/folder-repair.ts'
+export type { FolderRepair, PartitionRepair } from './data-folder/folder-repair.ts'

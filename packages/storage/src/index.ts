@@ -1,4 +1,4 @@
-export { type Corruption, CorruptLogError } from './files/corruption.ts'
+export { type Corruption, CorruptLogError, REPAIR_ADVICE } from './files/corruption.ts'
 export {
   isPartitionFile,
   parsePartitionFolderName,
@@ -8,7 +8,7 @@ export {
 } from './files/file-name.ts'
 export { IDENTITY_FILES } from './folder/meta-properties.ts'
 export { discardRecords } from './folder/deleted-folders.ts'
-export { diskErrorOf, type DiskDone } from './files/disk-step.ts'
+export { diskErrorOf, settled, type DiskDone } from './files/disk-step.ts'
 export { type EpochEndOffset, type EpochEntry } from './files/leader-epoch-cache.ts'
 export { type AppendInfo } from './log/log-appender.ts'
 export { DEFAULT_LOG_CONFIG, type LogConfig } from './log/log-config.ts'
@@ -23,19 +23,15 @@ export type { CleaningLimits, CleaningReport, CleaningRun } from './compaction/l
 export { failedSyncs, syncDirectory } from './flush/failed-sync.ts'
 export { FollowerPages } from './flush/follower-pages.ts'
 export { Journal } from './journal/journal.ts'
+export { parseJournal } from './journal/journal-format.ts'
 export {
-  isTicketFileName,
   JOURNAL_FOLDER,
-  parseJournal,
-  parseJournalFileName,
-} from './journal/journal-format.ts'
-export {
   type JournalFile,
-  listJournals,
-  removeJournals,
-  replayJournal,
-  replayJournalInto,
-} from './journal/journal-replay.ts'
+  parseJournalFileName,
+  parseTicketFileName,
+} from './journal/journal-files.ts'
+export { replayJournalInto } from './journal/journal-replay.ts'
+export { LeftJournals } from './journal/left-journals.ts'
 export { Log } from './log/log.ts'
 export { isIdentityWritten, type MetaProperties, readMetaProperties } from './folder/meta-properties.ts'
 export { DamagedFileError } from './files/damaged-file.ts'
@@ -64,3 +60,6 @@ export { recoverLog, type RecoveryInput, type RecoveryReport } from './recovery/
 export { type OffsetAndTimestamp } from './log/timestamp-search.ts'
 export { EndedProducers } from './transaction/ended-producers.ts'
 export { TxnIndexCache } from './transaction/txn-index-cache.ts'
+export { verifyChecksums } from './log/log-verification.ts'
+export { acceptLoss, findLoss, type LogLoss, type OffsetRange } from './repair/log-repair.ts'
+export { trialDisk } from './repair/trial-disk.ts'

@@ -3,7 +3,14 @@ import type { Mutant } from './mutant.ts'
 
 const JOURNAL = 'packages/storage/src/journal/journal.ts'
 const USER = 'packages/storage/src/journal/journal-user.ts'
+const FIT = 'packages/storage/src/journal/entry-fit.ts'
 const REPLAY = 'packages/storage/src/journal/journal-replay.ts'
+
+const NOTHING_IS_NEWER = {
+  file: FIT,
+  find: 'const isReplaced = differsAt >= 0',
+  replace: 'const isReplaced = false',
+}
 
 export const journalMutants: readonly Mutant[] = [
   {
@@ -65,8 +72,11 @@ export const journalMutants: readonly Mutant[] = [
     id: 'journal-outlives-truncation',
     trap: 0,
     foundBy: 'scenario journal-after-truncation',
-    title: 'Entries still count after their records were truncated',
-    edits: [{ file: USER, find: '    ticket.isEnding = true\n    ticket.file', replace: '    ticket.file' }],
+    title: 'Entries still count after their records were truncated and replaced',
+    edits: [
+      { file: USER, find: '    ticket.isEnding = true\n    ticket.file', replace: '    ticket.file' },
+      NOTHING_IS_NEWER,
+    ],
   },
   {
     id: 'journal-without-tickets',
@@ -76,15 +86,38 @@ export const journalMutants: readonly Mutant[] = [
     edits: [
       {
         file: REPLAY,
-        find: 'if (!disk.exists(`${directory}/${ticketName}`))',
-        replace: 'if (!disk.exists(directory))',
+        find: 'if (file !== null) return fitEntries(',
+        replace: 'if (disk.exists(directory)) return fitEntries(',
       },
+      NOTHING_IS_NEWER,
+    ],
+  },
+  {
+    id: 'journal-dropped-without-tickets',
+    trap: 0,
+    foundBy: 'scenario journal-lost-tickets',
+    title: 'A lost ticket counts as ended',
+    edits: [{ file: REPLAY, find: 'last < 0 || isAccountedFor', replace: 'true || isAccountedFor' }],
+  },
+  {
+    id: 'journal-loss-not-noted',
+    trap: 32,
+    foundBy: 'scenario journal-lost-file',
+    title: 'A replica that has lost its journal may lead',
+    edits: [
       {
-        file: REPLAY,
-        find: 'disk.unlink(`${directory}/${ticketName}`)',
-        replace: 'if (disk.exists(`${directory}/${ticketName}`)) disk.unlink(`${directory}/${ticketName}`)',
+        file: 'packages/storage/src/journal/left-journals.ts',
+        find: 'if (losses.length === 0) return',
+        replace: 'return',
       },
     ],
+  },
+  {
+    id: 'journal-over-newer-records',
+    trap: 0,
+    foundBy: 'scenario journal-older-than-log',
+    title: 'A replay trusts a ticket, whatever the segment holds',
+    edits: [NOTHING_IS_NEWER],
   },
   {
     id: 'journal-failure-ignored',

@@ -1,9 +1,10 @@
 /** The flush journal: power cuts, entries that must not come back, failed syncs (`docs/traps.md`, 30, 31, 33). */
 import { assert } from '@millrace/base'
 import type { CrashMode } from '@millrace/sim'
+import { writeFile } from '../../../packages/storage/src/files/transfer.ts'
 import type { ClusterNode } from '../cluster/cluster-node.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
-import { CHANGE_MS, keep, leaderOf, requireAllInSync } from './replicated-topic.ts'
+import { CHANGE_MS, keep, leaderOf, partitionOf, requireAllInSync } from './replicated-topic.ts'
 import { requireRead, ScriptedClient } from './scripted-client.ts'
 import { cutOff, reconnect, requireServing, restart, type ScriptedScenario } from './scripted-cluster.ts'
 
@@ -14,6 +15,7 @@ const SMALL_JOURNAL = 32_768
 const PADDING = 'x'.repeat(1200)
 /** The journal does not take this record, so no newer entry hides an old one at its position. */
 const TOO_LARGE = 'y'.repeat(70_000)
+const TICKET = /\/data-0\/journal-.*\.ticket$/
 const DATA_SEGMENT = /\/data-0\/\d+\.log$/
 
 /** Writes to the topic `data`, and to a second topic at the same time, because one log alone uses no journal. */
@@ -89,13 +91,17 @@ const powerCuts: ScriptedScenario = {
     }
     topics.useJournal()
     restart(cluster, broker)
-    assert(!broker.machine.disk.files().some((path) => path.includes('journal')), 'a stop leaves a journal')
+    // A journal with a torn commit is kept.
+    const left = broker.machine.disk
+      .files()
+      .filter((path) => path.includes('journal') && !path.endsWith('.kept'))
+    assert(left.length === 0, `a stop leaves ${left.join(', ')}`)
     topics.cutPowerAndRead(broker)
   },
 }
 
 function hasTicket({ machine }: ClusterNode): boolean {
-  return machine.disk.files().some((path) => path.includes('/data-0/journal-'))
+  return machine.disk.files().some((path) => TICKET.test(path))
 }
 
 const truncated: ScriptedScenario = {
@@ -175,4 +181,87 @@ const failedSyncs: ScriptedScenario = {
   },
 }
 
-export const journalScenarios: readonly ScriptedScenario[] = [powerCuts, truncated, remade, failedSyncs]
+/** As in a copy that left these files out. */
+function lose({ machine: { disk } }: ClusterNode, paths: RegExp): void {
+  const lost = disk.files().filter((path) => paths.test(path))
+  assert(lost.length > 0, `no file matches ${paths}`)
+  for (const path of lost) disk.deleteAtRest(path)
+}
+
+const lostTickets: ScriptedScenario = {
+  id: 'journal-lost-tickets',
+  title: 'records that are durable only in the journal survive a power cut and the loss of their tickets',
+  shape: { controllers: 1, journalBytes: SMALL_JOURNAL },
+  script(cluster) {
+    const topics = new TwoTopics(cluster)
+    const [broker] = cluster.brokers as [ClusterNode]
+    for (const mode of CUT_MODES) {
+      topics.useJournal()
+      broker.powerCut(mode)
+      lose(broker, /\/journal-/)
+      broker.start()
+      topics.read()
+    }
+  },
+}
+
+const lostJournal: ScriptedScenario = {
+  id: 'journal-lost-file',
+  title: 'a replica that has lost its journal does not lead, so the other replica keeps the records',
+  shape: { controllers: 1, brokers: 2 },
+  script(cluster) {
+    const { world } = cluster
+    const topics = new TwoTopics(cluster, 2)
+    topics.useJournal()
+    const leader = leaderOf(cluster)!
+    const follower = cluster.brokers.find((broker) => broker !== leader)!
+    follower.powerCut('none')
+    world.runUntil(() => partitionOf(cluster).isr.length === 1, CHANGE_MS, 'the smaller ISR')
+    leader.powerCut('none')
+    leader.isDiskTouched = true
+    lose(leader, /\.journal$/)
+    for (const broker of cluster.brokers) broker.start()
+    requireServing(cluster)
+    world.runFor(5000)
+    assert(leaderOf(cluster) === undefined, 'a replica leads without its journal')
+    topics.client.electUncleanly('data')
+    topics.read()
+  },
+}
+
+const ignored: ScriptedScenario = {
+  id: 'journal-older-than-log',
+  title:
+    'a journal that comes back, as after a time with an older release, is not written over newer records',
+  shape: { controllers: 1 },
+  script(cluster) {
+    const topics = new TwoTopics(cluster)
+    const [broker] = cluster.brokers as [ClusterNode]
+    const { disk } = broker.machine
+    topics.useJournal()
+    const hidden = disk.files().filter((path) => /\.(?:journal|ticket)$/.test(path))
+    const contents = hidden.map((path) => disk.contentOf(path))
+    broker.powerCut('none')
+    broker.isDiskTouched = true
+    lose(broker, /\.(?:journal|ticket)$|^\/[^/]+\/(?:recovery-point|replication)-offset-checkpoint$/)
+    broker.start()
+    requireServing(cluster)
+    topics.kept.clear()
+    keep(topics.kept, new ScriptedClient(cluster, 'second'), [TOO_LARGE])
+    broker.powerCut('none')
+    hidden.forEach((path, index) => writeFile(disk, path, contents[index]!))
+    broker.start()
+    requireServing(cluster)
+    requireRead(new ScriptedClient(cluster, 'third'), topics.kept)
+  },
+}
+
+export const journalScenarios: readonly ScriptedScenario[] = [
+  powerCuts,
+  truncated,
+  remade,
+  failedSyncs,
+  lostTickets,
+  lostJournal,
+  ignored,
+]

@@ -76,7 +76,7 @@ export class LogOpener {
     const point = this.#startingPoints.get(folderName(identity))
     if (point === undefined) return this.#open(identity, config, NEW)
     for (const journal of point.journals ?? [])
-      await replayJournalInto(env.disk, this.#options.config.dataDirectory, journal, folderName(identity))
+      await replayJournalInto(env, this.#options.config.dataDirectory, journal, folderName(identity))
     const directory = this.#directory(identity)
     // The folder is missing if a crash came after the topic was created but before its log was.
     const isThere = env.disk.exists(directory)

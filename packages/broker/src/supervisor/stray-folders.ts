@@ -33,10 +33,8 @@ export async function setStraysAside(
   const claimed = new Set<string>()
   for (const { topic, partition, topicId, isUnclaimed } of folders.partitions) {
     const name = partitionFolderName(topic, partition)
-    const owner = topicId === null ? image.topics.byName(topic) : image.topics.byId(topicId)
-    const isReplica = owner?.partitions[partition]?.replicas.includes(folders.nodeId) === true
-    if (isReplica && !isUnclaimed) {
-      if (topicId !== null && owner.name === topic) claimed.add(name)
+    if (isReplicaIn(image, folders.nodeId, { topic, partition, topicId }) && !isUnclaimed) {
+      if (topicId !== null && image.topics.byId(topicId)?.name === topic) claimed.add(name)
       continue
     }
     const folder = `${folders.path}/${name}`
@@ -49,4 +47,14 @@ export async function setStraysAside(
     )
   }
   return claimed
+}
+
+/** Whether the broker has a replica of this partition. Without a topic id, the topic's name counts. */
+export function isReplicaIn(
+  image: MetadataImage,
+  nodeId: NodeId,
+  { topic, partition, topicId }: Omit<PartitionFolder, 'isUnclaimed'>,
+): boolean {
+  const owner = topicId === null ? image.topics.byName(topic) : image.topics.byId(topicId)
+  return owner?.partitions[partition]?.replicas.includes(nodeId) === true
 }

@@ -14,7 +14,7 @@ import type { MetadataImage, MetadataRecord } from '@millrace/metadata'
 import { claimPort } from '@millrace/net'
 import type { ClaimedPort } from '@millrace/net'
 import type { RequestOf, ResponseInputOf } from '@millrace/protocol'
-import { DEFAULT_LOG_CONFIG, partitionFolderName } from '@millrace/storage'
+import { DEFAULT_LOG_CONFIG, LeftJournals, partitionFolderName } from '@millrace/storage'
 import type { LogDirectory, TopicPartition } from '@millrace/storage'
 import type { BrokerConnections } from '../connections.ts'
 import type { BrokerConfig, ListenerConfig, ShardConfig } from '../config.ts'
@@ -39,11 +39,10 @@ import type { ShardMetrics } from '../shard/shard-metrics.ts'
 import type { BrokerStanding } from '../view/cluster-view.ts'
 import { CheckpointWriter } from './checkpoint-writer.ts'
 import { Housekeeping } from './housekeeping.ts'
-import { LeftJournals } from './left-journals.ts'
 import type { LaunchedShard, ShardLauncher } from './shard-launcher.ts'
 import { ShardMap } from './shard-map.ts'
 import { ShardSlot } from './shard-slot.ts'
-import { setStraysAside } from './stray-folders.ts'
+import { isReplicaIn, setStraysAside } from './stray-folders.ts'
 
 export interface SupervisorOptions extends BrokerConnections {
   readonly env: Env
@@ -107,7 +106,7 @@ export class Supervisor {
     const checkpoints = new CheckpointWriter(directory, env.log)
     this.#checkpoints = checkpoints
     this.#housekeeping = new Housekeeping(env, config, this.#slots, checkpoints)
-    this.#journals = new LeftJournals(env, directory.path)
+    this.#journals = new LeftJournals(env, directory, (log) => isReplicaIn(this.#image, config.nodeId, log))
     this.#calls = {
       controllerRequest: (call) => this.#controllerRequest(call),
       alterPartition: (request) =>
@@ -280,7 +279,7 @@ export class Supervisor {
     const stopped = await Promise.all(this.#slots.map((slot) => slot.ask((shard) => shard.close())))
     for (const shard of stopped) if (shard !== null) this.#checkpoints.note(shard.checkpoints)
     if (stopped.every((shard) => shard !== null && shard.clean)) {
-      this.#journals.removeAll()
+      await this.#journals.removeAll()
       await closeCleanly(directory, this.#lifecycle.brokerEpoch)
     } else {
       env.log.warn({}, 'not everything could be flushed: the next start will scan the ends of the logs')

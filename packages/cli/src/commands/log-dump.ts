@@ -38,7 +38,7 @@ export default defineCommand<Options>({
 
   configure(command) {
     command
-      .argument('<file>', 'segment file (.log)')
+      .argument('<file>', 'segment file (.log), a part that was cut from one (.cut), or a flush journal')
       .option('--records', 'print the records of each batch as well')
   },
 
@@ -50,13 +50,21 @@ export default defineCommand<Options>({
     let batches = 0
     let records = 0
     let damage = 0
-    const steps = scanSegment(path)
+    let hasHead = false
+    const { scanJournal } = await import('../log-files/journal-scan.ts')
+    const steps = scanJournal(path) ?? scanSegment(path)
     for (;;) {
       const step = readingFiles(path, () => steps.next())
       // No summary after an interrupt: it would call a partly read file intact.
       signal.throwIfAborted()
       if (step.done === true) break
-      if (output.format === 'text' && batches + damage === 0) await output.write(batchHeadLine() + '\n')
+      if (output.format === 'text' && !hasHead) await output.write(batchHeadLine() + '\n')
+      hasHead = true
+      if (step.value.kind === 'partition') {
+        const { folder } = step.value
+        await print(output, { type: 'partition', folder }, () => plainText(folder))
+        continue
+      }
       damage += await dumpStep(step.value, options.records === true, output)
       if (step.value.kind === 'damage') continue
       batches += 1
@@ -75,7 +83,7 @@ export default defineCommand<Options>({
     }
     if (damage > 0) {
       const hint =
-        'A damaged tail is cut at the next start of the broker; damage elsewhere is restored from a replica or a backup.'
+        'A damaged tail is cut at the next start of the broker; damage elsewhere is restored from a replica or a backup, or accepted with `millrace log repair`.'
       throw new CliError('DAMAGED', `${path} is damaged in ${plural(damage, 'place')}`, hint)
     }
   },

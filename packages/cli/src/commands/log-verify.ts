@@ -68,7 +68,7 @@ export default defineCommand<object>({
       throw new CliError(
         'DAMAGED',
         `${plural(damaged.length, 'segment')} of ${formatCount(segments.length)} damaged`,
-        'Look into one with `millrace log dump FILE`. Damage at the very end of the last segment is cut at the next start.',
+        'Look into one with `millrace log dump FILE`. Damage at the very end of the last segment is cut at the next start. `millrace log repair` shows which records are lost.',
       )
     }
   },
@@ -79,7 +79,7 @@ function concludeJournals({ partitions, damage }: JournalCheck, output: Output):
     throw new CliError(
       'DAMAGED',
       'the flush journal is damaged or missing: after a power cut, the last acknowledged records may be lost',
-      'If this is a copy, copy the whole data folder again. If other brokers have all its partitions, start this one with an empty folder.',
+      'If this is a copy, copy the whole data folder again. Otherwise `millrace log repair` shows which records are lost.',
     )
   }
   if (partitions === 0) return

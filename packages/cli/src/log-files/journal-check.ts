@@ -1,7 +1,7 @@
 /** Checks the flush journals that belong to partitions' folders, and changes nothing. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
-import { isTicketFileName, JOURNAL_FOLDER, parseJournal, parseJournalFileName } from '@millrace/storage'
+import { JOURNAL_FOLDER, parseJournal, parseJournalFileName, parseTicketFileName } from '@millrace/storage'
 import { plural } from '../terminal/units.ts'
 import { readingFiles } from './readable.ts'
 
@@ -22,13 +22,11 @@ export interface JournalCheck {
  * @param folders the partitions' folders at or below `root`
  */
 export function checkJournals(root: string, folders: readonly string[]): JournalCheck {
-  const users = folders.filter((folder) => readdirSync(folder).some(isTicketFileName))
-  const below = users.filter((folder) => relative(root, folder) !== '')
+  const users = folders.filter((folder) => journalIdsIn(folder).length > 0)
+  const below = folders.filter((folder) => relative(root, folder) !== '')
   const byJournals = Map.groupBy(below, (folder) => join(dirname(folder), JOURNAL_FOLDER))
-  const damage = [...byJournals].flatMap(([folder, { length }]) =>
-    existsSync(folder)
-      ? readingFiles(folder, () => damageIn(folder))
-      : [{ file: folder, reason: `it is missing, although ${plural(length, 'partition')} used it` }],
+  const damage = [...byJournals].flatMap(([folder, partitions]) =>
+    readingFiles(folder, () => [...missingIn(folder, partitions), ...damageIn(folder)]),
   )
   return {
     partitions: users.length,
@@ -36,10 +34,30 @@ export function checkJournals(root: string, folders: readonly string[]): Journal
   }
 }
 
-function damageIn(folder: string): JournalDamage[] {
+/** The journals that a partition has a ticket for. */
+function journalIdsIn(folder: string): string[] {
   return readdirSync(folder).flatMap((name) => {
-    const id = parseJournalFileName(name)?.id
-    if (id === undefined) return []
+    const ticket = parseTicketFileName(name)
+    return ticket === null || ticket.isEnded ? [] : [ticket.journalId]
+  })
+}
+
+function missingIn(folder: string, partitions: readonly string[]): JournalDamage[] {
+  const used = partitions.flatMap(journalIdsIn)
+  const missing = (file: string, { length }: readonly string[]): JournalDamage[] =>
+    length === 0 ? [] : [{ file, reason: `it is missing, although ${plural(length, 'partition')} used it` }]
+  if (!existsSync(folder)) return missing(folder, used)
+  const found = new Set(readdirSync(folder).map((name) => parseJournalFileName(name)?.id))
+  return [...Map.groupBy(used, (id) => id)].flatMap(([id, users]) =>
+    found.has(id) ? [] : missing(join(folder, `shard-*-${id}*.journal`), users),
+  )
+}
+
+function damageIn(folder: string): JournalDamage[] {
+  return (existsSync(folder) ? readdirSync(folder) : []).flatMap((name) => {
+    const { id, isKept } = parseJournalFileName(name) ?? {}
+    // A start has already reported a kept journal, and has noted what it means for the logs.
+    if (id === undefined || isKept === true) return []
     const file = join(folder, name)
     const bytes = readFileSync(file)
     const { damagedCommits } = parseJournal(bytes, id)

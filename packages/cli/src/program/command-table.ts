@@ -283,7 +283,7 @@ export const commandTable: readonly (CommandEntry | CommandGroup | CommandFamily
   },
   {
     name: 'log',
-    summary: 'look into the files of a data folder',
+    summary: 'look into the files of a data folder, and repair them',
     examples: ['millrace log verify ./data'],
     commands: [
       {
@@ -295,6 +295,11 @@ export const commandTable: readonly (CommandEntry | CommandGroup | CommandFamily
         name: 'verify',
         summary: 'check every segment file under a folder',
         load: () => import('../commands/log-verify.ts'),
+      },
+      {
+        name: 'repair',
+        summary: "show which records a stopped node's logs have lost, and accept the loss",
+        load: () => import('../commands/log-repair.ts'),
       },
     ],
   },

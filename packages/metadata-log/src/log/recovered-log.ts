@@ -4,10 +4,9 @@
  * Invariant: everything returned is durable. That takes work: a killed process may have left unflushed bytes, and after
  * a failed sync, bytes and file names may be visible without being on disk (`storage/src/flush/failed-sync.ts`).
  */
-import { BufferPool, type Clock, type Disk, DiskError, type Logger, type Offset } from '@millrace/base'
+import { type Clock, type Disk, DiskError, type Logger, type Offset } from '@millrace/base'
 import type { MetadataImage } from '@millrace/metadata'
 import type { LogSummary, QuorumState } from '@millrace/raft'
-import { RecordBatchView } from '@millrace/record'
 import {
   DamagedFileError,
   DEFAULT_LOG_CONFIG,
@@ -16,6 +15,7 @@ import {
   Log,
   type LogConfig,
   takeNamesBack,
+  verifyChecksums,
 } from '@millrace/storage'
 import { readLogSummary } from './log-summary-reader.ts'
 import { MetadataLogError } from '../metadata-log-error.ts'
@@ -49,8 +49,6 @@ export interface RecoveredLog {
   readonly summary: LogSummary
 }
 
-const VERIFY_BYTES = 1024 * 1024
-
 /** Turns retention off: only snapshots allow records to be deleted. */
 function logConfig(segmentBytes: number): LogConfig {
   return {
@@ -65,7 +63,7 @@ function logConfig(segmentBytes: number): LogConfig {
 
 /** @throws MetadataLogError if the log is damaged, or written by a newer version; DamagedFileError, DiskError */
 export async function recoverMetadataLog(options: RecoveryOptions): Promise<RecoveredLog> {
-  const { disk, clock, logger, directory, segmentBytes } = options
+  const { disk, directory } = options
   disk.mkdir(directory)
   takeNamesBack(disk, directory)
   const recoveryPoint = new RecoveryPoint(disk, directory)
@@ -75,20 +73,7 @@ export async function recoverMetadataLog(options: RecoveryOptions): Promise<Reco
   const stateFile = new QuorumStateFile(disk, directory)
   const quorumState = readQuorumState(stateFile, options)
   removeUnfinishedSnapshots(disk, directory)
-  const { logStartOffset } = recoveryPoint
-  const log = Log.open({
-    disk,
-    clock,
-    directory,
-    topicId: METADATA_TOPIC_ID,
-    config: logConfig(segmentBytes),
-    recoveryPoint: recoveryPoint.offset,
-    cleanShutdown: false,
-    ...(logStartOffset === null ? {} : { logStartOffset }),
-    checkpoints: recoveryPoint,
-    tracksProducers: false,
-    log: logger,
-  })
+  const log = openMetadataLog(options, recoveryPoint)
   try {
     const snapshot = reconcile(options, log)
     await completion((done) => log.flush(done))
@@ -102,6 +87,27 @@ export async function recoverMetadataLog(options: RecoveryOptions): Promise<Reco
     await closeAfter(error, log)
     throw error
   }
+}
+
+/** @throws DiskError */
+export function openMetadataLog(
+  { disk, clock, logger, directory, segmentBytes }: RecoveryOptions,
+  recoveryPoint: RecoveryPoint,
+): Log {
+  const { logStartOffset } = recoveryPoint
+  return Log.open({
+    disk,
+    clock,
+    directory,
+    topicId: METADATA_TOPIC_ID,
+    config: logConfig(segmentBytes),
+    recoveryPoint: recoveryPoint.offset,
+    cleanShutdown: false,
+    ...(logStartOffset === null ? {} : { logStartOffset }),
+    checkpoints: recoveryPoint,
+    tracksProducers: false,
+    log: logger,
+  })
 }
 
 /** @returns null if there is no file, or if an observer's file is damaged (an observer has no vote to lose) */
@@ -122,7 +128,8 @@ function readQuorumState(file: QuorumStateFile, { canVote, logger }: RecoveryOpt
 function reconcile(options: RecoveryOptions, log: Log): SnapshotContent | null {
   const { disk, directory, canVote, logger } = options
   const snapshot = loadLatestSnapshot(options, listSnapshots(disk, directory))
-  verify(log)
+  // A flipped bit must not spread to other replicas.
+  verifyChecksums(log)
   const { corruption } = log
   if (corruption !== null && canVote)
     throw unreadable(log, corruption.offset, `${corruption.path}: ${corruption.reason}`)
@@ -147,26 +154,6 @@ function reconcile(options: RecoveryOptions, log: Log): SnapshotContent | null {
   logger.error({ directory }, `the metadata log can't be used, ${problem}: all of it is fetched again`)
   log.truncateFullyAndStartAt(0 as Offset)
   return null
-}
-
-/**
- * Verifies every checksum in the log, and sets `log.corruption` on a mismatch. Recovery does not check flushed data,
- * and a flipped bit must not spread to other replicas.
- */
-function verify(log: Log): void {
-  const pool = new BufferPool({ maxPooledBytes: VERIFY_BYTES })
-  const view = new RecordBatchView(Buffer.alloc(0))
-  const { logStartOffset, logEndOffset: endOffset } = log
-  for (let offset = logStartOffset; offset < endOffset;) {
-    const options = { offset, endOffset, maxBytes: VERIFY_BYTES, atLeastOneBatch: true, pool }
-    const read = log.read({ ...options, verifyChecksums: true })
-    if (read.kind !== 'ok') return
-    const { records } = read
-    for (let position = 0; position < records.length; position = view.end) view.at(records, position)
-    if (records.length > 0) offset = (view.lastOffset + 1) as Offset
-    read.release()
-    if (records.length === 0) return
-  }
 }
 
 /** Whether the intact log (below `soundEnd`) ends before the snapshot or diverges from it. Kafka has the same rule. */

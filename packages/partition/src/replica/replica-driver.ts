@@ -26,6 +26,7 @@ import type {
   ReplicationEffect,
   ReplicationEvent,
 } from '@millrace/replication'
+import { REPAIR_ADVICE } from '@millrace/storage'
 import type { Log } from '@millrace/storage'
 import type { Deadline } from '../deadlines.ts'
 import type { TopicSettings } from '../topic-settings.ts'
@@ -443,7 +444,7 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
         if (this.isStranded) return
         // Don't log a full disk here. The node logs it once for all partitions.
         if (effect.reason !== 'disk-full')
-          logger.error({ ...this.#name, reason: effect.reason }, 'this replica must not lead')
+          logger.error({ ...this.#name, reason: effect.reason }, refusalText(effect.reason))
         return proposals.refuseLeadership(this, effect.leaderEpoch, effect.reason)
       case 'fault':
         return logger.error(
@@ -536,4 +537,9 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
       this.reopen()
     })
   }
+}
+
+function refusalText(reason: string): string {
+  const isLoss = reason === 'damaged' || reason === 'incomplete'
+  return `this replica must not lead${isLoss ? `: its log lacks records. ${REPAIR_ADVICE}` : ''}`
 }

@@ -3,6 +3,7 @@ import type { Env } from '@millrace/base'
 import {
   isIdentityWritten,
   LogDirectory,
+  type LogDirectoryOptions,
   type MetaProperties,
   readFile,
   readMetaProperties,
@@ -37,12 +38,8 @@ export async function openNodeFolder(env: Env, config: NodeConfig): Promise<Node
     makeRoomToStart(env, config)
   }
   const previousBrokerEpoch = brokerEpochOf(readFile(env.disk, `${path}/${CLEAN_MARK}`))
-  const directory = await new Promise<LogDirectory>((resolve, reject) => {
-    const onFailed = (reason: string): never => env.host.halt(`${FOLDER_FAILED} (${reason}). ${CHECK_DISK}`)
-    LogDirectory.open({ ...env, path, onFailed }, (error, found) =>
-      found === null ? reject(error!) : resolve(found),
-    )
-  })
+  const onFailed = (reason: string): never => env.host.halt(`${FOLDER_FAILED} (${reason}). ${CHECK_DISK}`)
+  const directory = await openLogDirectory({ ...env, path, onFailed })
   const identity = known ?? newIdentity(config, env.entropy)
   if (!isIdentityWritten(env.disk, path, identity)) {
     if (known !== null) env.log.info({ path }, 'rewriting the identity files of the data folder')
@@ -50,6 +47,13 @@ export async function openNodeFolder(env: Env, config: NodeConfig): Promise<Node
   }
   const isClean = known === null || directory.cleanShutdown
   return { directory, identity, previousBrokerEpoch, isClean }
+}
+
+/** @throws DamagedFileError, DiskError */
+export function openLogDirectory(options: LogDirectoryOptions): Promise<LogDirectory> {
+  return new Promise((resolve, reject) =>
+    LogDirectory.open(options, (error, found) => (found === null ? reject(error!) : resolve(found))),
+  )
 }
 
 function makeRoomToStart({ disk, log }: Env, { dataDirectory: directory, reserveBytes }: NodeConfig): void {

@@ -9,6 +9,11 @@ import { fullDisk, StartupError } from './startup-error.ts'
 export function asStartupError(error: unknown, dataDirectory: string, listener: Endpoint): unknown {
   if (error instanceof NetError) return listenFailure(error, error.endpoint ?? listener)
   if (error instanceof BrokerRegistrationError) return refusal(error)
+  return asFolderError(error, dataDirectory)
+}
+
+/** @returns the error itself if it is not an expected failure of the data folder */
+export function asFolderError(error: unknown, dataDirectory: string): unknown {
   if (error instanceof DiskError && (error.code === 'EMFILE' || error.code === 'ENFILE')) {
     return new StartupError(
       'DATA_FOLDER_UNWRITABLE',
@@ -29,7 +34,7 @@ export function asStartupError(error: unknown, dataDirectory: string, listener: 
     return new StartupError(
       'DATA_FOLDER_DAMAGED',
       `data folder ${dataDirectory} is damaged: ${(error as Error).message}`,
-      'Nothing was changed in it. Look into its logs with `millrace log verify`, or restore the folder from a backup.',
+      `Nothing was changed in it. Restore the folder from a backup, or see what its logs have lost: \`millrace log repair ${dataDirectory}\`.`,
     )
   }
   return error

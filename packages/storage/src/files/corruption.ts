@@ -1,5 +1,9 @@
 import type { Offset } from '@millrace/base'
 
+/** Ends every message about records that a log has lost. */
+export const REPAIR_ADVICE =
+  'A partition is refilled from another replica that has its records. If there is none, stop the node and run `millrace log repair` on its data folder'
+
 /** Damage below the recovery point: data that was durable and can't be read any more. */
 export interface Corruption {
   readonly path: string

@@ -10,7 +10,7 @@
  * full disk is not such a failure: the checkpoint keeps its old content, and the next request retries it.
  */
 import { queueMicrotask } from '@millrace/base'
-import type { Disk, DiskError, Offset } from '@millrace/base'
+import type { Disk, DiskError, Offset, Uuid } from '@millrace/base'
 import { diskErrorOf, step } from '../files/disk-step.ts'
 import type { DiskDone } from '../files/disk-step.ts'
 import { syncDirectory } from './failed-sync.ts'
@@ -28,6 +28,7 @@ export interface FlusherOptions {
   readonly disk: Disk
   /** The log's folder. */
   readonly directory: string
+  readonly topicId: Uuid
   readonly epochs: LeaderEpochCache
   readonly compactions: CompactionHistory
   readonly recoveryPoint: Offset
@@ -112,6 +113,7 @@ export class Flusher {
             journal,
             disk,
             directory,
+            topicId: options.topicId,
             request: (done) => this.request(done),
             onRemoved: (path) => this.#removedNames.add(path.slice(directory.length + 1)),
             obstacle: this.#obstacle,

@@ -310,6 +310,15 @@ export class LogDirectory implements LogCheckpoints {
     if (topicId !== undefined) this.#topicIds.set(partition, topicId)
   }
 
+  /**
+   * Notes that a closed log should reach `endOffset`. Until it does, its replica does not lead if there are others.
+   * @param isCertain the log was durable up to there, so a shorter log counts as damaged
+   */
+  expectEnd(partition: TopicPartition, endOffset: Offset, isCertain: boolean): void {
+    const checkpoint = isCertain ? this.#recoveryPoints : this.#owedEndOffsets
+    if (endOffset > (checkpoint.get(partition) ?? 0)) checkpoint.set(partition, endOffset)
+  }
+
   /** Makes the offsets of all logs opened here, and those passed to the setters, durable. */
   checkpoint(done: DiskDone): void {
     for (const [log, partition] of this.#logs) {

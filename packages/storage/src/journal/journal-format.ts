@@ -1,28 +1,31 @@
 /**
- * The names and bytes of the flush journal (`journal.ts`). docs/durability.md describes them for operators.
+ * The bytes of the flush journal (`journal.ts`). docs/durability.md describes them for operators.
  *
  * A journal file is a series of commits. Each starts at a multiple of `BLOCK_BYTES`, so a torn commit shares no sector
  * with an acknowledged one. Numbers are big-endian.
  *
  *     commit: magic (4) · CRC-32C of the rest (4) · size (4) · journal id (8) · sequence (6) · needed from (6) · entries
- *     entry:  ticket (4) · segment's base offset (8) · folder name's size (1) · folder name · position (4) · size (4) · bytes
+ *     entry:  ticket (4) · segment's base offset (8) · folder name's size (1) · folder name · topic id (16) ·
+ *             position (4) · size (4) · bytes
+ *
+ * Commits of the first format have another magic, and their entries have no topic id.
  *
  * Must not know: files, when a commit may be overwritten.
  */
 import { crc32c } from '@millrace/base'
-import type { Offset } from '@millrace/base'
-import { TEMPORARY_SUFFIX } from '../flush/replace-file.ts'
+import type { Offset, Uuid } from '@millrace/base'
 
-/** The folder of all journals, in the data folder. */
-export const JOURNAL_FOLDER = 'flush-journal'
 export const BLOCK_BYTES = 4096
 export const ID_BYTES = 8
 export const COMMIT_HEADER_BYTES = 32
 /** The position and the size, which follow an entry's label. */
 export const EXTENT_BYTES = 8
 
+/** "MRJ2" */
+const MAGIC = 0x4d524a32
 /** "MRJ1" */
-const MAGIC = 0x4d524a31
+const FIRST_MAGIC = 0x4d524a31
+const TOPIC_ID_BYTES = 16
 const CRC_AT = 4
 const SIZE_AT = 8
 const ID_AT = 12
@@ -33,57 +36,32 @@ const BASE_OFFSET_AT = 4
 const NAME_SIZE_AT = 12
 const NAME_AT = 13
 
-const JOURNAL_NAME = /^shard-(\d+)-([0-9a-f]{16})\.journal$/
-const TICKET_NAME = /^journal-[0-9a-f]{16}-\d+\.tmp$/
-
-export interface JournalName {
-  readonly shard: number
-  /** `ID_BYTES` random bytes, in hexadecimal. */
-  readonly id: string
-}
-
-export function journalFileName({ shard, id }: JournalName): string {
-  return `shard-${shard}-${id}.journal`
-}
-
-/** @returns null for any other file */
-export function parseJournalFileName(name: string): JournalName | null {
-  const match = JOURNAL_NAME.exec(name)
-  return match === null ? null : { shard: Number(match[1]), id: match[2]! }
-}
-
-/**
- * A ticket is an empty file in a log's folder. Entries count only while their ticket exists. Its name ends like that of
- * a temporary file, because every release removes such files when it opens a log. So a release that knows no journal
- * cancels the entries before it changes the log.
- */
-export function ticketFileName(journalId: string, ticket: number): string {
-  return `journal-${journalId}-${ticket}${TEMPORARY_SUFFIX}`
-}
-
-export function isTicketFileName(name: string): boolean {
-  return TICKET_NAME.test(name)
-}
-
 /** The segment that an entry belongs to. */
 export interface EntryLabel {
   readonly ticket: number
   readonly folder: string
+  readonly topicId: Uuid
   readonly baseOffset: Offset
 }
 
-export interface JournalEntry extends EntryLabel {
+export interface JournalEntry extends Omit<EntryLabel, 'topicId'> {
+  /** Null in the first format. */
+  readonly topicId: Uuid | null
+  /** The sequence of the entry's commit. */
+  readonly sequence: number
   /** Where `bytes` are in the segment's `.log` file. */
   readonly position: number
+  /** Whole batches. */
   readonly bytes: Buffer
 }
 
-export function encodeLabel({ ticket, folder, baseOffset }: EntryLabel): Buffer {
-  const label = Buffer.alloc(NAME_AT + folder.length)
+export function encodeLabel({ ticket, folder, topicId, baseOffset }: EntryLabel): Buffer {
+  const label = Buffer.alloc(NAME_AT + folder.length + TOPIC_ID_BYTES)
   label.writeUInt32BE(ticket, 0)
   label.writeBigUInt64BE(BigInt(baseOffset), BASE_OFFSET_AT)
   label.writeUInt8(folder.length, NAME_SIZE_AT)
   label.write(folder, NAME_AT, 'latin1')
+  label.write(topicId, NAME_AT + folder.length, 'base64url')
   return label
 }
 
@@ -123,45 +101,65 @@ export function wholeBlocks(bytes: number): number {
 export interface JournalContent {
   /** The entries of all intact commits, in no particular order. */
   readonly entries: readonly JournalEntry[]
-  /** The number of commits that were durable and are damaged now. A damaged last commit looks torn, and is not counted. */
+  /** Segments were synced after all commits below this sequence. */
+  readonly neededFrom: number
+  /** The number of commits that were durable and are damaged now. A damaged last commit is not counted. */
   readonly damagedCommits: number
+  /** The sequence of the last of those commits; −1 if there is none. */
+  readonly lastDamaged: number
+  /** The last commit can't be read. A power cut has torn it before it counted, or it was damaged later. */
+  readonly isTorn: boolean
 }
 
 /** @param file a whole journal file; the entries are views of it */
 export function parseJournal(file: Buffer, id: string): JournalContent {
   const entries: JournalEntry[] = []
-  const sequences: number[] = []
+  const sequences = new Set<number>()
   let last = { sequence: -1, neededFrom: 0 }
+  let lastBroken = -1
   for (let at = 0; at + COMMIT_HEADER_BYTES <= file.length;) {
-    const commit = intactCommit(file.subarray(at), id)
-    at += commit === null ? BLOCK_BYTES : wholeBlocks(commit.length)
-    if (commit === null) continue
-    const sequence = commit.readUIntBE(SEQUENCE_AT, SEQUENCE_BYTES)
-    sequences.push(sequence)
+    const bytes = file.subarray(at)
+    const commit = startsCommit(bytes, id) ? intactCommit(bytes) : undefined
+    const sequence = bytes.readUIntBE(SEQUENCE_AT, SEQUENCE_BYTES)
+    at += wholeBlocks(commit?.length ?? BLOCK_BYTES)
+    if (commit === null) lastBroken = Math.max(lastBroken, sequence)
+    if (commit === null || commit === undefined) continue
+    sequences.add(sequence)
     if (sequence > last.sequence)
       last = { sequence, neededFrom: commit.readUIntBE(NEEDED_FROM_AT, SEQUENCE_BYTES) }
-    for (const entry of entriesOf(commit)) entries.push(entry)
+    for (const entry of entriesOf(commit, sequence)) entries.push(entry)
   }
-  const found = new Set(sequences.filter((sequence) => sequence >= last.neededFrom))
-  return { entries, damagedCommits: last.sequence + 1 - last.neededFrom - found.size }
+  const { neededFrom } = last
+  const needed = Array.from({ length: last.sequence + 1 - neededFrom }, (_, index) => neededFrom + index)
+  const damaged = needed.filter((sequence) => !sequences.has(sequence))
+  const isTorn = lastBroken > last.sequence || (file.length > 0 && sequences.size === 0)
+  return { entries, neededFrom, damagedCommits: damaged.length, lastDamaged: damaged.at(-1) ?? -1, isTorn }
 }
 
 /** The random id tells a commit from a record that looks like one, and from another file's old blocks. */
-function intactCommit(bytes: Buffer, id: string): Buffer | null {
-  if (bytes.readUInt32BE(0) !== MAGIC || bytes.toString('hex', ID_AT, ID_AT + ID_BYTES) !== id) return null
+function startsCommit(bytes: Buffer, id: string): boolean {
+  const magic = bytes.readUInt32BE(0)
+  return (magic === MAGIC || magic === FIRST_MAGIC) && bytes.toString('hex', ID_AT, ID_AT + ID_BYTES) === id
+}
+
+function intactCommit(bytes: Buffer): Buffer | null {
   const size = bytes.readUInt32BE(SIZE_AT)
   if (size < COMMIT_HEADER_BYTES || size > bytes.length) return null
   return crc32c(bytes, SIZE_AT, size) === bytes.readUInt32BE(CRC_AT) ? bytes.subarray(0, size) : null
 }
 
-function* entriesOf(commit: Buffer): Generator<JournalEntry> {
+function* entriesOf(commit: Buffer, sequence: number): Generator<JournalEntry> {
+  const hasTopicIds = commit.readUInt32BE(0) === MAGIC
   for (let at = COMMIT_HEADER_BYTES; at < commit.length;) {
-    const extentAt = at + NAME_AT + commit.readUInt8(at + NAME_SIZE_AT)
+    const nameEnd = at + NAME_AT + commit.readUInt8(at + NAME_SIZE_AT)
+    const extentAt = nameEnd + (hasTopicIds ? TOPIC_ID_BYTES : 0)
     const end = extentAt + EXTENT_BYTES + commit.readUInt32BE(extentAt + 4)
     yield {
       ticket: commit.readUInt32BE(at),
       baseOffset: Number(commit.readBigUInt64BE(at + BASE_OFFSET_AT)) as Offset,
-      folder: commit.toString('latin1', at + NAME_AT, extentAt),
+      folder: commit.toString('latin1', at + NAME_AT, nameEnd),
+      topicId: hasTopicIds ? (commit.toString('base64url', nameEnd, extentAt) as Uuid) : null,
+      sequence,
       position: commit.readUInt32BE(extentAt),
       bytes: commit.subarray(extentAt + EXTENT_BYTES, end),
     }

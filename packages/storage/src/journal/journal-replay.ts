@@ -1,147 +1,303 @@
 /**
- * Writes the entries of flush journals back into their segments after a crash. This must happen before those logs are
+ * Writes the entries of one flush journal back into their segments after a crash. This must happen before those logs are
  * recovered, because their recovery points count on the entries.
  *
- * Must not know: what the bytes mean, which shard has a log now.
- * Invariants: only entries with a ticket are written (`journal-user.ts`). A ticket is removed after its segment is
- * synced, and a journal after all its tickets. So a replay can be interrupted and repeated at any point.
+ * Must not know: which shard has a log now, when a journal is deleted (`left-journals.ts`).
+ * Invariants: entries of an ended ticket are never written, and others only where they fit (`entry-fit.ts`). A journal
+ * with entries that don't fit, or with damage, is kept. Tickets end last, so a replay can be interrupted and repeated.
  */
 import { DiskError } from '@millrace/base'
-import type { Disk, Env } from '@millrace/base'
+import type { Disk, Env, Offset, Uuid } from '@millrace/base'
+import { REPAIR_ADVICE } from '../files/corruption.ts'
 import { settled } from '../files/disk-step.ts'
 import type { DiskDone } from '../files/disk-step.ts'
-import { FileSuffix, segmentFileName, SYNC_FAILED_MARK } from '../files/file-name.ts'
+import { FileSuffix, parentOf, segmentFileName } from '../files/file-name.ts'
+import { readPartitionMetadata } from '../files/partition-metadata.ts'
 import { readFile, writeFully } from '../files/transfer.ts'
-import { failedSyncs, leaveSyncFailedMark, syncDirectory } from '../flush/failed-sync.ts'
-import { JOURNAL_FOLDER, parseJournal, parseJournalFileName, ticketFileName } from './journal-format.ts'
-import type { JournalEntry, JournalName } from './journal-format.ts'
+import {
+  failedSyncs,
+  leaveSyncFailedMark,
+  removedBeforeFailure,
+  syncDirectory,
+} from '../flush/failed-sync.ts'
+import { fitEntries, NOTHING_TO_WRITE, Obstacle, offsetsOf } from './entry-fit.ts'
+import type { EntryFit } from './entry-fit.ts'
+import {
+  endedTicketName,
+  endTicketFile,
+  KEPT_SUFFIX,
+  listJournals,
+  ticketFileName,
+  ticketsIn,
+} from './journal-files.ts'
+import type { JournalFile, TicketFile } from './journal-files.ts'
+import { parseJournal } from './journal-format.ts'
+import type { JournalContent, JournalEntry } from './journal-format.ts'
 
-type ReplayEnv = Pick<Env, 'disk' | 'log'>
+export type ReplayEnv = Pick<Env, 'disk' | 'log'>
 
-export interface JournalFile extends JournalName {
-  readonly path: string
-}
-
-/** The entries of one ticket, by rising position. */
-interface TicketEntries {
+/** A log that lacks, or may lack, records that this broker has acknowledged. */
+export interface JournalLoss {
   readonly folder: string
-  readonly directory: string
-  readonly ticketName: string
-  readonly segmentPath: string
-  readonly entries: JournalEntry[]
+  /** Where the log should end; null if that is unknown. */
+  readonly endOffset: Offset | null
 }
 
-const SEGMENTS_AT_ONCE = 16
-const DAMAGED =
-  'the flush journal is damaged: after a power cut, the last acknowledged records of some partitions may be missing on this broker. Check the disk, and compare these partitions with their other replicas'
-
-/** @throws DiskError */
-export function listJournals(disk: Disk, dataDirectory: string): JournalFile[] {
-  const folder = `${dataDirectory}/${JOURNAL_FOLDER}`
-  if (!disk.exists(folder)) return []
-  return disk.list(folder).flatMap(({ name }) => {
-    const parsed = parseJournalFileName(name)
-    return parsed === null ? [] : [{ ...parsed, path: `${folder}/${name}` }]
-  })
+export interface ReplayOptions {
+  readonly dataDirectory: string
+  readonly journal: JournalFile
+  /** The tickets of all journals, in the folders that are replayed. */
+  readonly tickets: readonly TicketFile[]
+  /** The only folder to replay. Default: all. */
+  readonly folder?: string
+  /** Whether the broker should have this folder. If not, it is missing because its partition was removed. */
+  isExpected(folder: string, topicId: Uuid | null): boolean
+  /** Makes the losses durable. The tickets, which are their evidence, end afterwards. */
+  noteLosses(losses: readonly JournalLoss[]): Promise<void>
 }
 
-/**
- * Replays a journal and deletes it. None of its logs may be open.
- * @returns the names of the folders that could not be written. The journal then stays, and their logs must not be opened
- * before `replayJournalInto` has succeeded
- * @throws DiskError if the journal can't be read or deleted
- */
-export async function replayJournal(
-  { disk, log }: ReplayEnv,
-  dataDirectory: string,
-  journal: JournalFile,
-): Promise<string[]> {
-  const { tickets, damagedCommits } = readJournal(disk, dataDirectory, journal)
-  const { path } = journal
-  if (damagedCommits > 0)
-    log.error({ path, damagedCommits, partitions: tickets.map(({ folder }) => folder) }, DAMAGED)
-  const failed: string[] = []
-  for (let first = 0; first < tickets.length; first += SEGMENTS_AT_ONCE) {
-    const replays = tickets.slice(first, first + SEGMENTS_AT_ONCE).map((ticket) =>
-      replayTicket(disk, ticket).catch((error: unknown) => {
-        // One partition's failure must not stop the broker. That partition is tried again when it is opened.
-        if (!(error instanceof DiskError)) throw error
-        log.error({ path, directory: ticket.directory, error }, 'the flush journal could not be replayed')
-        failed.push(ticket.folder)
-      }),
-    )
-    await Promise.all(replays)
-  }
-  if (failed.length > 0) return failed
-  const folder = `${dataDirectory}/${JOURNAL_FOLDER}`
-  const known = failedSyncs(disk, folder)
-  disk.unlink(path)
-  await settled((done) => syncDirectory(disk, folder, known, done))
-  if (tickets.length > 0) log.info({ path, partitions: tickets.length }, 'the flush journal was replayed')
-  return []
+export interface ReplayOutcome {
+  /** The folders that the journal has entries or tickets for. */
+  readonly folders: readonly string[]
+  /** The folders that could not be written. Their logs must not be opened before `replayJournalInto` has succeeded. */
+  readonly failures: ReadonlyMap<string, DiskError>
+  readonly isKept: boolean
+}
+
+/** A log's last ticket in the journal. The log's segments were synced when its earlier tickets ended. */
+interface Claim {
+  readonly folder: string
+  readonly ticket: number
+  /** Null if the file is lost, or was removed by a release that did not rename it. */
+  readonly file: TicketFile | null
+  /** By rising position. */
+  readonly entries: readonly JournalEntry[]
+  fit: EntryFit
+}
+
+const FOLDERS_AT_ONCE = 16
+const KEPT = `${REPAIR_ADVICE}. The journal is kept: read it with \`millrace log dump\`, and delete it when you no longer need it`
+const DAMAGED = `the flush journal is damaged: the last acknowledged records of these partitions may be missing on this broker. Check the disk. ${KEPT}`
+const TORN = `the last commit of the flush journal can't be read. A power cut during that commit does this, and loses nothing that was acknowledged. Otherwise these partitions may lack their last records. ${KEPT}`
+const EMPTY = `the flush journal is empty, although these partitions had begun to use it. A crash at that moment does this, and loses nothing. Otherwise they may lack their last records. ${REPAIR_ADVICE}`
+const UNREPLAYED = `records in the flush journal can't be written into their partition. If files are missing from a copy, stop the broker, add them and start it again. ${KEPT}`
+const NO_TICKETS =
+  'tickets of the flush journal were missing. Its records continue the logs of these partitions, and were written into them. Copy a data folder only as a whole'
+
+/** None of the journal's logs may be open. @throws DiskError if the journal can't be read or kept */
+export function replayJournal(env: ReplayEnv, options: ReplayOptions): Promise<ReplayOutcome> {
+  return new Replay(env, options).run()
 }
 
 /** Tries again for a folder that `replayJournal` could not write. @throws DiskError */
 export async function replayJournalInto(
-  disk: Disk,
+  env: ReplayEnv,
   dataDirectory: string,
-  journal: JournalFile,
+  { id }: JournalFile,
   folder: string,
 ): Promise<void> {
-  const { tickets } = readJournal(disk, dataDirectory, journal)
-  for (const ticket of tickets) if (ticket.folder === folder) await replayTicket(disk, ticket)
+  // The file has another name if it was kept since. Only an operator can have deleted it, after it was kept.
+  const journal = listJournals(env.disk, dataDirectory).find((each) => each.id === id)
+  if (journal === undefined) return
+  const tickets = ticketsIn(env.disk, dataDirectory, folder)
+  // The first try has noted the losses, as far as it could read the folder.
+  const options = {
+    dataDirectory,
+    journal,
+    tickets,
+    folder,
+    isExpected: () => false,
+    noteLosses: async () => {},
+  }
+  const failure = (await replayJournal(env, options)).failures.get(folder)
+  if (failure !== undefined) throw failure
 }
 
-/** Call this once all logs are closed cleanly. The caller syncs the data folder. @throws DiskError */
-export function removeJournals(disk: Disk, dataDirectory: string): void {
-  const folder = `${dataDirectory}/${JOURNAL_FOLDER}`
-  if (!disk.exists(folder)) return
-  for (const { path } of listJournals(disk, dataDirectory)) disk.unlink(path)
-  if (failedSyncs(disk, folder) > 0) disk.unlink(`${folder}/${SYNC_FAILED_MARK}`)
-  disk.rmdir(folder)
+/** Renames a journal, so that no start or stop deletes it. @throws DiskError */
+export async function keepJournal(disk: Disk, { path, isKept }: JournalFile): Promise<void> {
+  if (isKept) return
+  const known = failedSyncs(disk, parentOf(path))
+  disk.rename(path, path + KEPT_SUFFIX)
+  await settled((done) => syncDirectory(disk, parentOf(path), known, done))
 }
 
-/** @returns the entries that still have a ticket */
-function readJournal(
-  disk: Disk,
-  dataDirectory: string,
-  { path, id }: JournalFile,
-): { readonly tickets: TicketEntries[]; readonly damagedCommits: number } {
-  const { entries, damagedCommits } = parseJournal(readFile(disk, path) ?? Buffer.alloc(0), id)
-  const tickets = [...Map.groupBy(entries, ({ ticket }) => ticket).values()].flatMap((own) => {
-    const { ticket, folder, baseOffset } = own[0]!
-    const directory = `${dataDirectory}/${folder}`
-    const ticketName = ticketFileName(id, ticket)
-    if (!disk.exists(`${directory}/${ticketName}`)) return []
-    const segmentPath = `${directory}/${segmentFileName(baseOffset, FileSuffix.log)}`
-    return [{ folder, directory, ticketName, segmentPath, entries: own.toSorted(byPosition) }]
-  })
-  return { tickets, damagedCommits }
-}
-
-async function replayTicket(disk: Disk, ticket: TicketEntries): Promise<void> {
-  const { directory, ticketName, segmentPath } = ticket
-  // Retention or a truncation may have deleted the segment just before the crash.
-  if (disk.exists(segmentPath)) await rewriteSegment(disk, ticket)
+/** The log's segment must be synced. @throws DiskError */
+export async function endTicket(disk: Disk, dataDirectory: string, file: TicketFile): Promise<void> {
+  const directory = `${dataDirectory}/${file.folder}`
   const known = failedSyncs(disk, directory)
-  disk.unlink(`${directory}/${ticketName}`)
-  await orMark(disk, directory, [ticketName], (done) => syncDirectory(disk, directory, known, done))
+  endTicketFile(disk, `${directory}/${file.name}`, `${directory}/${endedTicketName(file)}`)
+  await orMark(disk, directory, [file.name], (done) => syncDirectory(disk, directory, known, done))
 }
 
-/** Writes every entry, even if the segment seems to have it. After a failed sync, those bytes may be only in memory. */
-async function rewriteSegment(disk: Disk, { directory, segmentPath, entries }: TicketEntries): Promise<void> {
-  const file = disk.open(segmentPath, 'write')
-  try {
-    let size = disk.size(file)
-    for (const { position, bytes } of entries) {
-      // The bytes before this entry are gone, by an unfinished truncation or by damage. Recovery tells which.
-      if (position > size) break
-      writeFully(disk, file, segmentPath, bytes, position)
-      size = Math.max(size, position + bytes.length)
+class Replay {
+  readonly #env: ReplayEnv
+  readonly #options: ReplayOptions
+  readonly #content: JournalContent
+  readonly #failures = new Map<string, DiskError>()
+
+  constructor(env: ReplayEnv, options: ReplayOptions) {
+    const { path, id } = options.journal
+    this.#env = env
+    this.#options = options
+    this.#content = parseJournal(readFile(env.disk, path) ?? Buffer.alloc(0), id)
+  }
+
+  async run(): Promise<ReplayOutcome> {
+    const { journal, tickets, folder: only } = this.#options
+    const claims = this.#claims().filter(({ folder }) => folder === (only ?? folder))
+    await this.#forEach(claims, (claim) => this.#write(claim))
+    const isKept = this.#report(claims) || journal.isKept
+    await this.#options.noteLosses(claims.flatMap((claim) => this.#lossOf(claim) ?? []))
+    if (isKept) await keepJournal(this.#env.disk, journal)
+    await this.#forEach(claims, (claim) => this.#end(claim))
+    const ended = tickets.filter(({ journalId, isEnded }) => isEnded && journalId === journal.id)
+    await this.#forEach(ended, (file) => this.#confirmEnd(file))
+    return { folders: claims.map(({ folder }) => folder), failures: this.#failures, isKept }
+  }
+
+  #claims(): Claim[] {
+    const { journal, tickets } = this.#options
+    const entriesByFolder = Map.groupBy(this.#content.entries, ({ folder }) => folder)
+    const ticketsByFolder = Map.groupBy(tickets, ({ folder }) => folder)
+    return [...new Set([...entriesByFolder.keys(), ...ticketsByFolder.keys()])].flatMap((folder): Claim[] => {
+      const all = entriesByFolder.get(folder) ?? []
+      const files = ticketsByFolder.get(folder) ?? []
+      const own = files.filter(({ journalId }) => journalId === journal.id)
+      const claim = (ticket: number, file: TicketFile | null): Claim => {
+        const entries = all.filter((entry) => entry.ticket === ticket)
+        return { folder, ticket, file, entries: entries.toSorted(byPosition), fit: NOTHING_TO_WRITE }
+      }
+      const claims = own.filter(({ isEnded }) => !isEnded).map((file) => claim(file.ticket, file))
+      const needed = all.filter(({ sequence }) => sequence >= this.#content.neededFrom)
+      const last = needed.reduce((highest, { ticket }) => Math.max(highest, ticket), -1)
+      // A ticket of another journal shows that the folder has had a later life.
+      const isAccountedFor = files.some(({ journalId, ticket, isEnded }) =>
+        journalId === journal.id ? ticket >= last : !isEnded,
+      )
+      return last < 0 || isAccountedFor || journal.isKept ? claims : [...claims, claim(last, null)]
+    })
+  }
+
+  async #forEach<Part extends { readonly folder: string }>(
+    claims: readonly Part[],
+    act: (claim: Part) => Promise<void>,
+  ): Promise<void> {
+    const { path } = this.#options.journal
+    const left = claims.filter(({ folder }) => !this.#failures.has(folder))
+    for (let first = 0; first < left.length; first += FOLDERS_AT_ONCE) {
+      const acts = left.slice(first, first + FOLDERS_AT_ONCE).map((claim) =>
+        act(claim).catch((error: unknown) => {
+          // One partition's failure must not stop the broker. That partition is tried again when it is opened.
+          if (!(error instanceof DiskError)) throw error
+          this.#failures.set(claim.folder, error)
+          if (this.#options.folder === undefined)
+            this.#env.log.error(
+              { path, partition: claim.folder, error },
+              'the flush journal could not be replayed',
+            )
+        }),
+      )
+      await Promise.all(acts)
     }
-    await orMark(disk, directory, [], (done) => disk.sync(file, done))
-  } finally {
-    disk.close(file)
+  }
+
+  /** Writes even the entries that the segment seems to have. After a failed sync, those bytes may be only in memory. */
+  async #write(claim: Claim): Promise<void> {
+    const { disk } = this.#env
+    claim.fit = this.#fit(claim)
+    const { writable } = claim.fit
+    if (writable.length === 0) return
+    const directory = this.#directoryOf(claim)
+    const path = `${directory}/${segmentFileName(writable[0]!.baseOffset, FileSuffix.log)}`
+    const file = disk.open(path, 'write')
+    try {
+      for (const { position, bytes } of writable) writeFully(disk, file, path, bytes, position)
+      await orMark(disk, directory, [], (done) => disk.sync(file, done))
+    } finally {
+      disk.close(file)
+    }
+  }
+
+  #fit(claim: Claim): EntryFit {
+    const { disk } = this.#env
+    const { folder, file, entries } = claim
+    const directory = this.#directoryOf(claim)
+    if (entries.length === 0) return NOTHING_TO_WRITE
+    if (file !== null) return fitEntries(disk, directory, entries, true)
+    const { topicId } = entries[0]!
+    if (!this.#options.isExpected(folder, topicId) && !disk.exists(directory)) return NOTHING_TO_WRITE
+    if (!disk.exists(directory)) return { ...NOTHING_TO_WRITE, obstacle: Obstacle.noFolder }
+    const isOtherTopic = topicId !== null && (readPartitionMetadata(disk, directory) ?? topicId) !== topicId
+    return isOtherTopic ? NOTHING_TO_WRITE : fitEntries(disk, directory, entries, false)
+  }
+
+  /** @returns whether the journal must be kept */
+  #report(claims: readonly Claim[]): boolean {
+    const { log } = this.#env
+    const { journal, folder: only } = this.#options
+    const { damagedCommits, isTorn, entries: all } = this.#content
+    const path = journal.isKept ? journal.path : journal.path + KEPT_SUFFIX
+    const namesOf = (some: readonly Claim[]): string[] => some.map(({ folder }) => folder)
+    const restored = namesOf(claims.filter(({ file, fit }) => file === null && fit.isLacking))
+    if (restored.length > 0) log.warn({ path: journal.path, partitions: restored }, NO_TICKETS)
+    const blocked = claims.filter(({ fit }) => fit.obstacle !== null)
+    for (const { folder, entries, fit } of blocked) {
+      const offsets = offsetsOf(entries.slice(fit.writable.length))
+      log.error({ path, partition: folder, ...offsets, reason: fit.obstacle }, UNREPLAYED)
+    }
+    if (only !== undefined) return blocked.length > 0
+    const partitions = namesOf(claims)
+    const isInDoubt = isTorn && claims.length > 0
+    if (damagedCommits > 0)
+      log.error(
+        { path, damagedCommits, partitions: namesOf(claims.filter((claim) => this.#lossOf(claim))) },
+        DAMAGED,
+      )
+    else if (isInDoubt) log.warn({ path, partitions }, TORN)
+    else if (all.length === 0 && claims.length > 0) log.warn({ path: journal.path, partitions }, EMPTY)
+    return blocked.length > 0 || damagedCommits > 0 || isInDoubt
+  }
+
+  /** A hole in an intact journal is no certain loss, because an unfinished truncation leaves one too. */
+  #lossOf({ folder, file, entries, fit }: Claim): JournalLoss | null {
+    const { damagedCommits, lastDamaged } = this.#content
+    const known = (): JournalLoss => ({ folder, endOffset: offsetsOf(entries).endOffset })
+    if (fit.obstacle === Obstacle.noFolder)
+      return entries[0]!.topicId === null ? { folder, endOffset: null } : known()
+    const isInUse = file !== null || fit.isLacking || fit.obstacle === Obstacle.hole
+    if (damagedCommits === 0 || !isInUse) return null
+    if (fit.obstacle === Obstacle.hole) return known()
+    return entries.some(({ sequence }) => sequence > lastDamaged) ? null : { folder, endOffset: null }
+  }
+
+  async #end(claim: Claim): Promise<void> {
+    const { disk } = this.#env
+    const { dataDirectory, journal } = this.#options
+    const { file, ticket, fit } = claim
+    if (file !== null) return endTicket(disk, dataDirectory, file)
+    if (fit.writable.length === 0) return
+    // The journal may stay for another folder, while this log changes.
+    const directory = this.#directoryOf(claim)
+    const known = failedSyncs(disk, directory)
+    disk.close(disk.open(`${directory}/${endedTicketName({ journalId: journal.id, ticket })}`, 'create'))
+    await settled((done) => syncDirectory(disk, directory, known, done))
+  }
+
+  /** The dead process may not have synced the ticket's end. A power cut would bring it back, and its journal would seem lost. */
+  async #confirmEnd(file: TicketFile): Promise<void> {
+    const { disk } = this.#env
+    const directory = this.#directoryOf(file)
+    const name = ticketFileName(file)
+    if (removedBeforeFailure(disk, directory).includes(name)) {
+      disk.rename(`${directory}/${file.name}`, `${directory}/${name}`)
+      return endTicket(disk, this.#options.dataDirectory, { ...file, name })
+    }
+    const known = failedSyncs(disk, directory)
+    await orMark(disk, directory, [name], (done) => syncDirectory(disk, directory, known, done))
+  }
+
+  #directoryOf({ folder }: { readonly folder: string }): string {
+    return `${this.#options.dataDirectory}/${folder}`
   }
 }
 

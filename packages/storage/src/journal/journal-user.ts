@@ -2,17 +2,18 @@
  * One log's use of the flush journal. In each round of the log's `Flusher`, it makes the active segment durable: by an
  * entry in the journal if only a few bytes were appended, and otherwise by a sync of the segment.
  *
- * Entries count only while their *ticket* exists, an empty file in the log's folder. A ticket is for one segment, and
+ * Entries count until their *ticket* ends. A ticket is an empty file in the log's folder. It is for one segment, and
  * for as long as that segment only grows. So all entries of a ticket are right, whatever their age and order. A
- * truncation, a roll or a close ends the ticket, and a removed log takes it along.
+ * truncation, a roll or a close ends the ticket. Its file is then renamed, so that a replay can tell an ended ticket
+ * from a lost one. The log's next ticket takes that file over.
  *
  * Must not know: offsets, checkpoints, other logs.
  * Invariants: the ticket and the segment's name are durable before the first entry is written. The segment is synced
- * before its ticket is removed. The flush after a truncation ends only when the ticket is durably gone; a crash before
+ * before its ticket ends. The flush after a truncation ends only when the ticket has durably ended; a crash before
  * that may undo the truncation. Calls of `sync` don't overlap, so no sync can hide the failure of another.
  */
 import { queueMicrotask } from '@millrace/base'
-import type { Disk, DiskError, FileId } from '@millrace/base'
+import type { Disk, DiskError, FileId, Uuid } from '@millrace/base'
 import { diskErrorOf, step } from '../files/disk-step.ts'
 import type { DiskDone } from '../files/disk-step.ts'
 import { isOutOfSpace } from '../files/out-of-space.ts'
@@ -20,6 +21,7 @@ import { readFully } from '../files/transfer.ts'
 import { syncDirectory } from '../flush/failed-sync.ts'
 import type { Segment } from '../segment/segment.ts'
 import type { Journal, JournaledLog } from './journal.ts'
+import { endedTicketName, endTicketFile, ticketFileName } from './journal-files.ts'
 import { encodeLabel } from './journal-format.ts'
 
 export interface JournalUserOptions {
@@ -27,9 +29,10 @@ export interface JournalUserOptions {
   readonly disk: Disk
   /** The log's folder. */
   readonly directory: string
+  readonly topicId: Uuid
   /** Starts a round of the log's flusher. */
   request(done: DiskDone): void
-  /** Called before the ticket is unlinked. */
+  /** Called before the ticket loses its name. */
   onRemoved(path: string): void
   /** @returns an error if the log was removed, so that its folder must not be touched; otherwise null */
   obstacle(this: void): DiskError | null
@@ -37,6 +40,7 @@ export interface JournalUserOptions {
 
 interface Ticket {
   readonly path: string
+  readonly endedPath: string
   readonly label: Buffer
   readonly segment: Segment
   isDurable: boolean
@@ -54,6 +58,8 @@ export class JournalUser implements JournaledLog {
   #ticket: Ticket | null = null
   /** A ticket that is not durably removed yet, although its segment is synced. */
   #spent: Ticket | null = null
+  /** The file of the last ticket, if that has ended. */
+  #endedPath: string | null = null
   /** The size of the active segment when the last round began. */
   #flushedBytes = 0
   /** Since the last round began, something has happened that an entry can't make durable. */
@@ -165,15 +171,19 @@ export class JournalUser implements JournaledLog {
 
   /** @returns null if the disk is full. @throws DiskError */
   #takeTicket(segment: Segment): Ticket | null {
-    const { disk, journal, directory } = this.#options
-    const { ticket, name } = journal.newTicket()
-    const path = `${directory}/${name}`
-    const error = diskErrorOf(() => disk.close(disk.open(path, 'create')))
+    const { disk, journal, directory, topicId } = this.#options
+    const name = journal.newTicket()
+    const path = `${directory}/${ticketFileName(name)}`
+    const ended = this.#endedPath
+    const error = diskErrorOf(() =>
+      ended !== null && disk.exists(ended) ? disk.rename(ended, path) : disk.close(disk.open(path, 'create')),
+    )
     if (error !== null && !isOutOfSpace(error)) throw error
     if (error !== null) return null
     const folder = directory.slice(directory.lastIndexOf('/') + 1)
-    const label = encodeLabel({ ticket, folder, baseOffset: segment.baseOffset })
-    this.#ticket = { path, label, segment, isDurable: false, isEnding: false, file: null }
+    const label = encodeLabel({ ticket: name.ticket, folder, topicId, baseOffset: segment.baseOffset })
+    const endedPath = `${directory}/${endedTicketName(name)}`
+    this.#ticket = { path, endedPath, label, segment, isDurable: false, isEnding: false, file: null }
     return this.#ticket
   }
 
@@ -216,7 +226,8 @@ export class JournalUser implements JournaledLog {
     this.#spent = ticket
     this.#closeFile(ticket)
     this.#options.onRemoved(ticket.path)
-    if (disk.exists(ticket.path)) disk.unlink(ticket.path)
+    if (disk.exists(ticket.path)) endTicketFile(disk, ticket.path, ticket.endedPath)
+    this.#endedPath = ticket.endedPath
     const onSynced: DiskDone = (error) => {
       if (error === null) this.#spent = null
       done(error)

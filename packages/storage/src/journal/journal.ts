@@ -21,13 +21,12 @@ import {
   COMMIT_HEADER_BYTES,
   EXTENT_BYTES,
   ID_BYTES,
-  JOURNAL_FOLDER,
-  journalFileName,
   sealCommit,
-  ticketFileName,
   wholeBlocks,
   writeEntryHeader,
 } from './journal-format.ts'
+import { JOURNAL_FOLDER, journalFileName } from './journal-files.ts'
+import type { TicketName } from './journal-files.ts'
 
 export interface JournalOptions {
   readonly env: Pick<Env, 'disk' | 'clock' | 'timers' | 'entropy' | 'log'>
@@ -131,9 +130,8 @@ export class Journal {
   }
 
   /** The journal must be open. */
-  newTicket(): { readonly ticket: number; readonly name: string } {
-    const ticket = this.#tickets++
-    return { ticket, name: ticketFileName(this.#file!.id, ticket) }
+  newTicket(): TicketName {
+    return { journalId: this.#file!.id, ticket: this.#tickets++ }
   }
 
   /** All writes of one turn of the event loop share a commit, and so do all that arrive during a commit. */

@@ -9,7 +9,7 @@
  */
 import { assert, DiskError, NO_OFFSET } from '@millrace/base'
 import type { Disk, LeaderEpoch, Offset, ProducerId, TimestampMs, Uuid } from '@millrace/base'
-import { type Corruption, CorruptLogError } from '../files/corruption.ts'
+import { type Corruption, CorruptLogError, REPAIR_ADVICE } from '../files/corruption.ts'
 import { type DiskDone, diskErrorOf, step } from '../files/disk-step.ts'
 import { CompactionHistory } from '../compaction/compaction-history.ts'
 import { type Compaction, LogCompaction } from '../compaction/log-compaction.ts'
@@ -23,7 +23,6 @@ import type { LogConfig } from './log-config.ts'
 import { type LogOptions, recoveryInputOf } from './log-options.ts'
 import { LogRanges } from './log-ranges.ts'
 import { type LogRead, LogReader, type ReadOptions, type ReadRange } from './log-reader.ts'
-import { reportMissingJournal } from '../journal/missing-journal.ts'
 import { claimFolder } from '../files/partition-metadata.ts'
 import { recoverLog, type RecoveryReport, reportRecovery } from '../recovery/recovery.ts'
 import { LogProducers } from '../producer/log-producers.ts'
@@ -90,6 +89,7 @@ export class Log {
     this.#flusher = new Flusher({
       disk,
       directory,
+      topicId: options.topicId,
       epochs: this.#epochs,
       epochsSaved: recovery.epochsSaved,
       compactions: this.#compactions,
@@ -157,7 +157,6 @@ export class Log {
     const recovery = options.recovery ?? recoverLog(disk, recoveryInputOf(options))
     const log = new Log(options, recovery)
     reportRecovery(options.log, directory, recovery)
-    reportMissingJournal(options, directory, recovery.clearedFiles)
     if (log.#isSound) log.#flusher.orFail(() => log.#producers.transactions.aborted.write())
     return log
   }
@@ -575,7 +574,7 @@ export class Log {
     this.#corruption = corruption
     this.#options.log.error(
       { ...corruption },
-      'the log is damaged: it takes no appends and is not read from there on',
+      `the log is damaged: it takes no appends and is not read from there on. ${REPAIR_ADVICE}`,
     )
   }
 

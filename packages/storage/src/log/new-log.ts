@@ -22,6 +22,7 @@ export const NEW_LOG: RecoveryReport = {
   scannedBytes: 0,
   cutBytes: 0,
   cutReason: null,
+  asideFiles: [],
   clearedFiles: [],
   wasInDoubt: false,
   removedFiles: [],

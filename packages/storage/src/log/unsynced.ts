@@ -38,11 +38,12 @@ export function isAsClosed(cleanShutdown: boolean, recovery: RecoveryReport): bo
  */
 export function markUnsynced(
   { directory, cleanShutdown, segments, flusher }: OpenedLog,
-  { writtenIndexes, removedFiles, wasInDoubt, producers }: RecoveryReport,
+  { writtenIndexes, removedFiles, wasInDoubt, producers, asideFiles }: RecoveryReport,
 ): void {
   flusher.markDirectory(directory)
   flusher.markDirectory(parentOf(directory))
   flusher.markRemoved(removedFiles)
+  for (const path of asideFiles) flusher.markFile(path)
   flusher.markRemoved(producers.removedSnapshots.map((offset) => snapshotPath(directory, offset)))
   for (const segment of segments.all) {
     const isAbove = !cleanShutdown && segment.endOffset > flusher.recoveryPoint

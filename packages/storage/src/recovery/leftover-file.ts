@@ -7,12 +7,15 @@ import { scanBatches } from '../segment/batch-scan.ts'
 import {
   FileSuffix,
   INDEX_SUFFIXES,
+  parentOf,
   parseSegmentFileName,
   segmentFileName,
   SYNC_FAILED_MARK,
 } from '../files/file-name.ts'
 import type { SegmentFileName } from '../files/file-name.ts'
 import { takeNamesBack } from './renewal.ts'
+import { hasIntactBatch, moveAside } from './set-aside.ts'
+import { withFile } from '../files/transfer.ts'
 import { TEMPORARY_SUFFIX } from '../flush/replace-file.ts'
 
 export interface Leftovers {
@@ -20,6 +23,8 @@ export interface Leftovers {
   readonly segments: Offset[]
   /** Names of the files that were removed or renamed. */
   readonly cleared: string[]
+  /** Paths of the compacted copies that were set aside, because they may hold the only copy of some records. */
+  readonly aside: string[]
   /** Names of all remaining files. Later steps use them instead of listing each of thousands of folders again. */
   readonly names: ReadonlySet<string>
   /** A sync of the folder or of a file in it failed, so the visible state may not be on disk. */
@@ -32,6 +37,12 @@ export function clearLeftovers(disk: Disk, directory: string, pool: BufferPool):
   const names = new Set(finalNames(disk, directory))
   const unlink = (name: string) => {
     disk.unlink(`${directory}/${name}`)
+    names.delete(name)
+    cleared.push(name)
+  }
+  const aside: string[] = []
+  const setAside = (name: string) => {
+    aside.push(moveAside(disk, `${directory}/${name}`))
     names.delete(name)
     cleared.push(name)
   }
@@ -48,9 +59,15 @@ export function clearLeftovers(disk: Disk, directory: string, pool: BufferPool):
   const cleaned = files.filter(({ stage }) => stage === FileSuffix.cleaned)
   const incompleteFrom = Math.min(Infinity, ...cleaned.map((file) => file.baseOffset))
   for (const { name, stage, suffix, baseOffset } of files) {
-    if (stage === FileSuffix.deleted || stage === FileSuffix.cleaned) unlink(name)
-    if (stage !== FileSuffix.swap) continue
-    if (suffix !== FileSuffix.log || baseOffset >= incompleteFrom) unlink(name)
+    if (stage === FileSuffix.deleted) unlink(name)
+    if (stage !== FileSuffix.swap && stage !== FileSuffix.cleaned) continue
+    const path = `${directory}/${name}`
+    if (suffix !== FileSuffix.log) unlink(name)
+    else if (stage === FileSuffix.cleaned || baseOffset >= incompleteFrom) {
+      // In a copy of a running broker's folder, the old segment may be missing.
+      if (segments.has(baseOffset) || !hasIntactBatch(disk, path, 0)) unlink(name)
+      else setAside(name)
+    } else if (segments.has(baseOffset) && !isWhole(disk, path, pool, segments)) setAside(name)
     else {
       finishSwap(disk, directory, pool, { baseOffset, segments, names, unlink })
       cleared.push(name)
@@ -60,7 +77,7 @@ export function clearLeftovers(disk: Disk, directory: string, pool: BufferPool):
     if (stage === '' && INDEX_SUFFIXES.includes(suffix) && !segments.has(baseOffset)) unlink(name)
   }
   const isInDoubt = names.has(SYNC_FAILED_MARK)
-  return { segments: [...segments].toSorted((a, b) => a - b), cleared, names, isInDoubt }
+  return { segments: [...segments].toSorted((a, b) => a - b), cleared, aside, names, isInDoubt }
 }
 
 function finalNames(disk: Disk, directory: string): string[] {
@@ -73,6 +90,29 @@ function finalNames(disk: Disk, directory: string): string[] {
 function isSegmentLog({ suffix, stage }: SegmentFileName): boolean {
   return suffix === FileSuffix.log && stage === ''
 }
+
+/** Whether all batches of a compacted copy are intact, and it does not end inside a segment that it would replace. */
+function isWhole(disk: Disk, path: string, pool: BufferPool, segments: ReadonlySet<Offset>): boolean {
+  let endOffset: number = parseSegmentFileName(path.slice(path.lastIndexOf('/') + 1))!.baseOffset
+  const { problem } = withFile(disk, path, 'read', (file) =>
+    scanBatches({ disk, file, pool, from: 0, to: disk.size(file), verifyFrom: 0 }, (batch) => {
+      endOffset = batch.lastOffset + 1
+      return null
+    }),
+  )
+  const last = [...segments]
+    .filter((base) => base < endOffset)
+    .reduce((a, b) => (a > b ? a : b), -1 as Offset)
+  if (problem !== null || last < 0) return false
+  const scan = withFile(disk, `${parentOf(path)}/${segmentFileName(last, FileSuffix.log)}`, 'read', (file) =>
+    scanBatches({ disk, file, pool, from: 0, to: disk.size(file), verifyFrom: Infinity }, (batch) =>
+      batch.baseOffset >= endOffset ? UNCOVERED : null,
+    ),
+  )
+  return scan.problem !== UNCOVERED
+}
+
+const UNCOVERED = 'the copy lacks this batch'
 
 interface Swap {
   readonly baseOffset: Offset

@@ -1,7 +1,8 @@
 /**
  * Brings a partition's folder to a state that can be appended to, after a clean or unclean stop.
  *
- * A bad batch at or above the recovery point is a torn tail, and is cut off with everything after it. A bad batch below
+ * A bad batch at or above the recovery point is a torn tail, and is cut off with everything after it. Intact batches in
+ * that part are set aside (`set-aside.ts`), because the recovery point may be old or lost. A bad batch below
  * the recovery point is damage to durable data: nothing is changed, and the report gives its position. Checksums are
  * verified only above the recovery point. Below that point, recovery only confirms where each segment ends, by reading
  * the headers after the last index entry. If a sync had failed, the folder is rewritten first, because its data may be
@@ -14,6 +15,7 @@ import type { Disk, Logger, Offset } from '@millrace/base'
 import type { RecordBatchView } from '@millrace/record'
 import { NEVER_COMPACTED, parseCompactionRecord } from '../compaction/compaction-history.ts'
 import type { CompactionRecord } from '../compaction/compaction-history.ts'
+import { REPAIR_ADVICE } from '../files/corruption.ts'
 import type { Corruption } from '../files/corruption.ts'
 import {
   COMPACTION_CHECKPOINT,
@@ -30,6 +32,7 @@ import type { Leftovers } from './leftover-file.ts'
 import { NO_PRODUCERS, recoverProducers } from '../producer/producer-recovery.ts'
 import type { RecoveredProducers } from '../producer/producer-recovery.ts'
 import { renewLogFolder } from './renewal.ts'
+import { copyAside, hasIntactBatch, moveAside } from './set-aside.ts'
 import { replaySegment } from '../segment/segment-replay.ts'
 import { Segment } from '../segment/segment.ts'
 import type { SegmentState } from '../segment/segment.ts'
@@ -74,6 +77,8 @@ export interface RecoveryReport {
   readonly cutBytes: number
   /** Why the tail was cut; null when it was not. */
   readonly cutReason: string | null
+  /** Paths of the files that hold intact batches which were cut. They are not synced yet. */
+  readonly asideFiles: readonly string[]
   /** Names of leftover files that were removed or renamed. */
   readonly clearedFiles: readonly string[]
   /** Paths of the segment files that were removed. The removal is not synced yet. */
@@ -92,8 +97,9 @@ export function recoverLog(disk: Disk, input: RecoveryInput): RecoveryReport {
   return new Recovery(disk, input).run()
 }
 
-const DAMAGED =
-  'the log is damaged below its recovery point: it is refilled from another replica; if there is none, restore the file and restart'
+const DAMAGED = `the log is damaged below its recovery point, and takes no writes. ${REPAIR_ADVICE}`
+const SET_ASIDE =
+  'intact batches that no longer fit into the log were set aside. After a power cut they were never flushed; otherwise files are missing or damaged. Read them with `millrace log dump`, and delete them when you no longer need them'
 
 /** Logs what recovery found and did, for operators. */
 export function reportRecovery(logger: Logger, directory: string, recovery: RecoveryReport): void {
@@ -103,6 +109,7 @@ export function reportRecovery(logger: Logger, directory: string, recovery: Reco
     logger.warn({ directory }, 'the disk had failed to sync: the log was written again')
   if (corruption !== null) logger.error({ ...corruption }, DAMAGED)
   if (cutReason !== null) logger.warn({ directory, cutBytes, cutReason, logEndOffset }, 'a torn tail was cut')
+  if (recovery.asideFiles.length > 0) logger.warn({ files: recovery.asideFiles }, SET_ASIDE)
   if (rebuiltIndexes.length > 0) logger.info({ directory, rebuiltIndexes }, 'indexes were rebuilt')
   if (recovery.producers.hasRebuiltTxnIndexes)
     logger.info({ directory }, 'the indexes of aborted transactions were rebuilt')
@@ -117,6 +124,7 @@ class Recovery {
   readonly #found: Leftovers
   readonly #segments: SegmentState[] = []
   readonly #removedFiles: string[] = []
+  readonly #asideFiles: string[] = []
   readonly #rebuiltIndexes: Offset[] = []
   readonly #writtenIndexes: Offset[] = []
   /** Null if the checkpoint is missing or damaged. Every batch is then scanned. */
@@ -153,7 +161,7 @@ class Recovery {
     const start = logStartOffset ?? (this.#wasNeverFlushed ? (0 as Offset) : firstBase)
     if (firstBase > start && this.#isTorn(start)) {
       this.#cutReason = `the segments from offset ${start} on are missing`
-      this.#cutBytes += this.#removeSegments(bases.splice(0))
+      this.#cutBytes += this.#removeSegments(bases.splice(0), 'cut')
     } else if (firstBase > start) {
       const reason = `the segments from offset ${start} on are missing, the file ${logName(start)} or earlier ones`
       this.#reportDamage(firstBase, 0, start, reason)
@@ -161,7 +169,7 @@ class Recovery {
     for (let index = 0; index < bases.length; index++) {
       const cut = this.#recoverSegment(bases, index)
       if (cut) {
-        this.#removeSegments(bases.slice(index + 1))
+        this.#removeSegments(bases.slice(index + 1), 'cut')
         break
       }
     }
@@ -222,6 +230,7 @@ class Recovery {
       scannedBytes: this.#scannedBytes + producers.scannedBytes,
       cutBytes: this.#cutBytes,
       cutReason: this.#cutReason,
+      asideFiles: [...this.#found.aside, ...this.#asideFiles],
       clearedFiles,
       removedFiles: this.#removedFiles,
       rebuiltIndexes: this.#rebuiltIndexes,
@@ -277,7 +286,7 @@ class Recovery {
       const gap = this.#gapProblem(expected, baseOffset)
       if (gap !== null && this.#isTorn(expected)) {
         this.#cutReason = gap
-        this.#cutBytes += this.#removeSegments([baseOffset])
+        this.#cutBytes += this.#removeSegments([baseOffset], 'cut')
         return true
       }
       if (gap !== null) this.#reportDamage(previous.baseOffset, previous.sizeBytes, expected, gap)
@@ -292,6 +301,8 @@ class Recovery {
       if (cut) {
         this.#cutReason = `${problem} at byte ${segment.sizeBytes} of ${segment.logPath}`
         this.#cutBytes += fileBytes - segment.sizeBytes
+        if (hasIntactBatch(this.#disk, segment.logPath, segment.sizeBytes))
+          this.#asideFiles.push(copyAside(this.#disk, segment.logPath, segment.sizeBytes))
         this.#disk.truncate(segment.file, segment.sizeBytes)
       } else if (problem !== null && this.#corruption === null) {
         this.#reportDamage(baseOffset, segment.sizeBytes, segment.endOffset, problem)
@@ -368,7 +379,7 @@ class Recovery {
   }
 
   /** Removes from last to first, so that a crash leaves a shorter log without a gap. @returns bytes of log removed */
-  #removeSegments(bases: readonly Offset[]): number {
+  #removeSegments(bases: readonly Offset[], why: 'expired' | 'cut' = 'expired'): number {
     let removedBytes = 0
     for (const baseOffset of bases.toReversed()) {
       assert(this.#corruption === null, 'a damaged log is left as it is')
@@ -379,7 +390,9 @@ class Recovery {
         const path = segment.path + suffix
         if (!this.#disk.exists(path)) continue
         this.#removedFiles.push(path)
-        this.#disk.unlink(path)
+        if (why === 'cut' && suffix === FileSuffix.log && hasIntactBatch(this.#disk, path, 0))
+          this.#asideFiles.push(moveAside(this.#disk, path))
+        else this.#disk.unlink(path)
       }
     }
     return removedBytes

@@ -19,7 +19,7 @@ import {
   PARTITION_METADATA,
   SYNC_FAILED_MARK,
 } from '../files/file-name.ts'
-import { isTicketFileName } from '../journal/journal-format.ts'
+import { parseTicketFileName } from '../journal/journal-files.ts'
 import { readFully, writeFully } from '../files/transfer.ts'
 
 const CHUNK_BYTES = 2 ** 20
@@ -96,7 +96,7 @@ export function renewLogFolder(disk: Disk, directory: string, recoveryPoint: Off
     renewName(disk, path)
   }
   for (const name of removedBeforeFailure(disk, directory)) {
-    const isKnown = parseSegmentFileName(name) !== null || isTicketFileName(name)
+    const isKnown = parseSegmentFileName(name) !== null || parseTicketFileName(name) !== null
     if (isKnown && !names.includes(name)) renewRemoval(disk, `${directory}/${name}`)
   }
 }

@@ -8,7 +8,7 @@ import { DiskError } from '@millrace/base'
 import type { Disk, FileId } from '@millrace/base'
 import { FileSuffix } from '../files/file-name.ts'
 import { isDiskFull } from '../files/out-of-space.ts'
-import { JOURNAL_FOLDER } from '../journal/journal-format.ts'
+import { JOURNAL_FOLDER } from '../journal/journal-files.ts'
 import { drawOnReserve } from './reserve-file.ts'
 
 const NODE_SHARE_BYTES = 128 * 1024

@@ -6,7 +6,8 @@ import { DiskError, seededRng } from '@millrace/base'
 import type { Rng } from '@millrace/base'
 import { SimulatedStop } from '@millrace/sim'
 import { expect, test } from 'vitest'
-import { listJournals, type Log } from '../../src/index.ts'
+import type { Log } from '../../src/index.ts'
+import { listJournals } from '../../src/journal/journal-files.ts'
 import { batch, type FoundBatch, offset, readAll, simDisk, write } from '../rig.ts'
 import { DATA, TestShard } from './journal-rig.ts'
 
@@ -55,7 +56,10 @@ class ModelRun {
       const bytes = this.#segmentsBytes()
       expect(await this.#shard.replay()).toEqual([])
       if (this.#segmentsBytes() > bytes) this.savedByJournal++
-      expect(this.#shard.logger.lines.filter((line) => line.includes('damaged'))).toEqual([])
+      expect(
+        this.#shard.logger.lines.filter((line) => /is damaged|is missing|were missing/.test(line)),
+      ).toEqual([])
+      expect(this.#shard.expectedEnds).toEqual(new Map())
       if (this.#rng.below(4) === 0) this.#shard.crash('random')
       this.#recover()
     }

@@ -1,8 +1,8 @@
 /** A shard's logs and their journal on a simulated disk. Nothing completes until the test lets it. */
 import { randomBytes } from 'node:crypto'
-import type { DiskError, Offset, TimerId } from '@millrace/base'
+import type { DiskError, Offset, TimerId, Uuid } from '@millrace/base'
 import type { CrashMode, SimDisk } from '@millrace/sim'
-import { Journal, listJournals, type Log, type LogConfig, replayJournal } from '../../src/index.ts'
+import { Journal, LeftJournals, type Log, type LogConfig } from '../../src/index.ts'
 import { batch, openLog, TestCheckpoints, TestClock, TestLogger, write } from '../rig.ts'
 
 export const DATA = '/data'
@@ -14,6 +14,8 @@ export class TestShard {
   readonly logger = new TestLogger()
   readonly clock = new TestClock()
   readonly folderFailures: DiskError[] = []
+  /** What the replays have asked the logs to reach, by folder. */
+  readonly expectedEnds = new Map<string, { readonly endOffset: Offset; readonly isCertain: boolean }>()
   readonly #journalBytes: number
   readonly #checkpoints = new Map<string, TestCheckpoints>()
   #turnEnd: (() => void)[] = []
@@ -25,13 +27,14 @@ export class TestShard {
     this.journal = this.#newJournal()
   }
 
-  open(folder: string, config: Partial<LogConfig> = {}): Log {
+  open(folder: string, config: Partial<LogConfig> = {}, topicId?: Uuid): Log {
     const checkpoints = this.checkpointsOf(folder)
     const { recoveryPoint, logStartOffset } = checkpoints
     return openLog(this.disk, {
       directory: `${DATA}/${folder}`,
       journal: this.journal,
       checkpoints,
+      ...(topicId !== undefined && { topicId }),
       recoveryPoint,
       ...(logStartOffset !== null && { logStartOffset }),
       config: { segmentBytes: 2 ** 30, ...config },
@@ -93,13 +96,40 @@ export class TestShard {
 
   /** @returns the folders that could not be written */
   async replay(): Promise<string[]> {
-    const failed: string[] = []
-    for (const journal of listJournals(this.disk, DATA)) {
-      const replay = replayJournal({ disk: this.disk, log: this.logger }, DATA, journal)
-      const [folders] = await Promise.all([replay, this.settle()])
-      failed.push(...folders)
+    const journals = this.#leftJournals()
+    await this.settleWith(journals.replay(null))
+    return [...this.#checkpoints.keys()].filter((folder) => journals.unfinishedFor(folder).length > 0)
+  }
+
+  /** What a broker does with its journals after it has closed all logs. */
+  async removeJournals(): Promise<void> {
+    this.journal.close()
+    await this.settleWith(this.#leftJournals().removeAll())
+  }
+
+  /** Completes syncs until `work` has ended. */
+  async settleWith(work: Promise<void>): Promise<void> {
+    const state = { isOver: false }
+    const ended = work.finally(() => (state.isOver = true))
+    const complete = async (): Promise<void> => {
+      while (!state.isOver) await this.advance()
     }
-    return failed
+    await Promise.all([ended, complete()])
+  }
+
+  #leftJournals(): LeftJournals {
+    return new LeftJournals(
+      { disk: this.disk, log: this.logger },
+      {
+        path: DATA,
+        cleanShutdown: false,
+        setOffsets() {},
+        expectEnd: ({ topic, partition }, endOffset, isCertain) =>
+          this.expectedEnds.set(`${topic}-${partition}`, { endOffset, isCertain }),
+        checkpoint: (done) => done(null),
+      },
+      ({ topic, partition }) => this.#checkpoints.has(`${topic}-${partition}`),
+    )
   }
 
   #newJournal(): Journal {

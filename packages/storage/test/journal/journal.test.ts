@@ -1,9 +1,10 @@
 import { seededRng } from '@millrace/base'
 import type { SimDiskOptions } from '@millrace/sim'
 import { describe, expect, test, vi } from 'vitest'
-import { listJournals, type Log, removeJournals, replayJournalInto } from '../../src/index.ts'
+import { type Log, replayJournalInto } from '../../src/index.ts'
+import { listJournals } from '../../src/journal/journal-files.ts'
 import { clean, keyedBatch, readRecordsOf } from '../compaction/cleaning-rig.ts'
-import { batch, offset, openLog, readAll, simDisk, TestLogger, write } from '../rig.ts'
+import { batch, offset, openLog, readAll, simDisk, write } from '../rig.ts'
 import { DATA, endOf, TestShard } from './journal-rig.ts'
 
 /** After this many small flushes, a log has its ticket. */
@@ -92,8 +93,7 @@ describe('flushing', () => {
     await shard.produce([a, b], 2)
     for (const log of [a, b]) log.close((error) => expect(error).toBeNull())
     await shard.settle()
-    shard.journal.close()
-    removeJournals(shard.disk, DATA)
+    await shard.removeJournals()
     expect(journalFiles(shard)).toEqual([])
     expect(shard.disk.exists(`${DATA}/flush-journal`)).toBe(false)
     shard.crash('none')
@@ -238,41 +238,11 @@ describe('failures', () => {
       expect(await shard.replay()).toEqual(['a-0'])
       expect(endOf(shard.open('b-0'))).toEqual(sound(WARM_UP + 2))
       const [journal] = listJournals(shard.disk, DATA)
-      await Promise.all([replayJournalInto(shard.disk, DATA, journal!, 'a-0'), shard.settle()])
+      await shard.settleWith(
+        replayJournalInto({ disk: shard.disk, log: shard.logger }, DATA, journal!, 'a-0'),
+      )
       expect(endOf(await afterPowerCut(shard))).toEqual(sound(WARM_UP + 2))
       expect(journalFiles(shard)).toEqual([])
     },
   )
-
-  test.each([
-    [
-      'was deleted after a crash is reported',
-      true,
-      [expect.stringContaining('the flush journal is missing')],
-    ],
-    ['was replayed is not reported as missing', false, []],
-  ])('a journal that %s', async (_, isDeleted, lines) => {
-    // The log has a ticket and no entry yet, so a replay leaves the ticket.
-    const shard = new TestShard(simDisk())
-    const logs = [shard.open('a-0'), shard.open('b-0')]
-    const hasTicket = (): boolean => journalFiles(shard).some((path) => path.includes('a-0'))
-    while (!hasTicket()) await shard.produce(logs)
-    shard.crash('none')
-    if (isDeleted) removeJournals(shard.disk, DATA)
-    await shard.replay()
-    expect(hasTicket()).toBe(true)
-    const log = new TestLogger()
-    openLog(shard.disk, { directory: `${DATA}/a-0`, log })
-    expect(log.lines).toEqual(lines)
-  })
-
-  test('a damaged commit is reported, and so is the log that lacks its records', async () => {
-    const { shard, a, b } = await journaled()
-    await shard.produce([a])
-    await shard.produce([b])
-    shard.disk.flipBit(listJournals(shard.disk, DATA)[0]!.path, 100, 3)
-    expect(endOf(await afterPowerCut(shard)).isDamaged).toBe(true)
-    expect(endOf(shard.open('b-0'))).toEqual(sound(WARM_UP + 1))
-    expect(shard.logger.lines).toEqual([expect.stringContaining('the flush journal is damaged')])
-  })
 })

@@ -1,0 +1,89 @@
+import type { FolderRepair, PartitionRepair } from '@millrace/server'
+import type { LogLoss } from '@millrace/storage'
+import { CliError } from '../program/cli-error.ts'
+import { defineCommand } from '../program/command.ts'
+import { plainJson, plainText } from '../terminal/plain-text.ts'
+import { plural } from '../terminal/units.ts'
+
+interface Options {
+  readonly execute?: true
+}
+
+export default defineCommand<Options>({
+  examples: ['millrace log repair ./data', 'millrace log repair ./data --execute'],
+
+  configure(command) {
+    command
+      .argument('<dir>', 'data folder of a stopped node')
+      .option('--execute', 'accept the loss; without this option, only show it')
+  },
+
+  async run({ args: [folder = ''], options, output }) {
+    const executed = options.execute === true
+    const { repairDataFolder, StartupError } = await import('@millrace/server')
+    const repair = await repairDataFolder(folder, executed).catch((error: unknown) => {
+      throw error instanceof StartupError ? new CliError(error.code, error.message, error.hint) : error
+    })
+    const { partitions, metadata } = repair
+    output.result({ executed, ...repair }, () => linesOf(repair, executed).join('\n'))
+    const logs = partitions.length + (metadata?.isAcceptable === true ? 1 : 0)
+    if (logs > 0 && executed) output.note(`Accepted the loss in ${plural(logs, 'log')}. Start the node.`)
+    else if (logs > 0)
+      output.note(
+        'Nothing was changed. Restore the missing files if you have them, or accept the loss with --execute.',
+      )
+    if (metadata?.isAcceptable !== false) return
+    throw new CliError(
+      'DAMAGED',
+      "the metadata log's loss can't be accepted, because other controllers may count on its records",
+      'While a majority of the controllers runs, start this node with an empty data folder. Otherwise restore its folder from a backup.',
+    )
+  },
+})
+
+function linesOf({ partitions, metadata, journalProblems }: FolderRepair, isDone: boolean): string[] {
+  const lines = [
+    ...journalProblems.map(({ message, facts }) => `${message}.\n  ${plainJson(facts)}`),
+    ...(metadata === null ? [] : [lossLine('the metadata log', metadata)]),
+    ...(metadata?.isAcceptable === true
+      ? [
+          '  The last changes of topics, configs, users and ACLs are undone. Folders of lost topics are kept, and end in -stray.',
+        ]
+      : []),
+    ...partitions.flatMap((repair) => [
+      lossLine(`${repair.topic}-${repair.partition}`, repair),
+      ...consequences(repair, isDone).map((line) => `  ${line}`),
+    ]),
+  ]
+  return partitions.length === 0 && metadata === null ? [...lines, 'No log is known to lack records.'] : lines
+}
+
+function lossLine(name: string, { lost, reason }: LogLoss): string {
+  const ranges = lost.map(({ firstOffset, lastOffset }) => `${firstOffset} to ${lastOffset}`)
+  return `${name} lacks ${ranges.length === 0 ? 'no offsets' : `offsets ${ranges.join(', ')}`}: ${reason}`
+}
+
+function consequences(repair: PartitionRepair, isDone: boolean): string[] {
+  const { topic, partition, endOffset, soundEndOffset, otherReplicas, openTransaction: open } = repair
+  const others = otherReplicas === null ? 'Other brokers' : `Brokers ${otherReplicas.join(', ')}`
+  const fate = repair.isOnlyReplica
+    ? [
+        `There is no other replica. Readers ${isDone ? '' : 'would '}skip the lost offsets, and the next record gets offset ${endOffset}.`,
+      ]
+    : [
+        `The log ${isDone ? 'ends' : 'would end'} at offset ${soundEndOffset}. ${others} may have the rest, and refill it when they run, also without a repair.`,
+        `If no replica can lead, repair all, and run \`millrace partition elect --unclean --topic ${topic} --partition ${partition}\`.`,
+      ]
+  return [
+    ...fate,
+    ...repair.groups.map(
+      ({ group, offset }) => `The group ${plainText(group)} has committed offset ${offset}.`,
+    ),
+    ...(open === null
+      ? []
+      : [
+          `Producer ${open.producerId} has a transaction open from offset ${open.firstOffset}. If its marker is lost, it hangs: see \`millrace transaction list\`.`,
+        ]),
+    ...repair.asideFiles.map((path) => `The segment as it was is kept in ${path}.`),
+  ]
+}

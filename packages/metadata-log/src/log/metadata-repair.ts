@@ -1,0 +1,84 @@
+/** Reads the metadata log of a stopped node, and cuts it at its damage if an operator accepts that loss. */
+import { BufferPool } from '@millrace/base'
+import type { Env, NodeId, Offset } from '@millrace/base'
+import { MetadataDelta, MetadataImage } from '@millrace/metadata'
+import { acceptLoss, DEFAULT_LOG_CONFIG, findLoss, settled, takeNamesBack } from '@millrace/storage'
+import type { LogLoss } from '@millrace/storage'
+import { METADATA_FOLDER } from '../metadata-topic.ts'
+import { decodeMetadataBatches } from './metadata-batch.ts'
+import { readMetadataBytes, unreadable } from './metadata-log-reader.ts'
+import { openMetadataLog, recoverMetadataLog } from './recovered-log.ts'
+import type { RecoveryOptions } from './recovered-log.ts'
+import { RecoveryPoint } from './recovery-point.ts'
+
+type RepairEnv = Pick<Env, 'disk' | 'clock' | 'log'>
+
+interface MetadataFolder {
+  readonly dataDirectory: string
+  readonly clusterId: string
+}
+
+export interface MetadataInspection {
+  readonly loss: LogLoss | null
+  /** The metadata before the loss. Its last changes may not have been committed. */
+  readonly image: MetadataImage
+  /** Null if what is left of the log names none. */
+  readonly voters: readonly NodeId[] | null
+}
+
+/**
+ * @param env its disk must be a `trialDisk`, because this drops whatever can't be read
+ * @throws MetadataLogError if a newer version wrote the log; DamagedFileError, DiskError
+ */
+export async function inspectMetadata(env: RepairEnv, folder: MetadataFolder): Promise<MetadataInspection> {
+  const loss = (await acceptMetadataLoss(env, folder))?.loss ?? null
+  const options = recoveryOptions(env, folder)
+  const { log, snapshot, summary } = await recoverMetadataLog(options)
+  const before = snapshot?.image ?? options.empty
+  const delta = new MetadataDelta(before)
+  const from = snapshot?.snapshotId.endOffset ?? log.logStartOffset
+  for (const bytes of readMetadataBytes(log, from, log.logEndOffset, new BufferPool({ maxPooledBytes: 0 }))) {
+    for (const batch of decodeMetadataBatches(bytes)) {
+      if ('kind' in batch) throw unreadable(log, batch.offset, batch.reason)
+      delta.replayAll(batch.records)
+    }
+  }
+  const voters = summary.voterSets.at(-1)?.voters.voters.map(({ id }) => id) ?? null
+  return { loss, image: delta.apply(before.position), voters }
+}
+
+/**
+ * Only the single voter of a quorum may do this. Any other could help to elect a leader that lacks committed records.
+ * @returns null if the log has lost nothing. @throws DamagedFileError, DiskError
+ */
+export async function acceptMetadataLoss(
+  env: RepairEnv,
+  folder: MetadataFolder,
+): Promise<{ readonly loss: LogLoss; readonly asideFiles: readonly string[] } | null> {
+  const options = recoveryOptions(env, folder)
+  const { disk, directory } = options
+  disk.mkdir(directory)
+  takeNamesBack(disk, directory)
+  const log = openMetadataLog(options, new RecoveryPoint(disk, directory))
+  const loss = findLoss(disk, log, 0 as Offset, false)
+  const asideFiles = loss === null ? [] : await acceptLoss(disk, log, loss)
+  await settled((done) => log.close(done))
+  return loss === null ? null : { loss, asideFiles }
+}
+
+function recoveryOptions(
+  { disk, clock, log: logger }: RepairEnv,
+  { dataDirectory, clusterId }: MetadataFolder,
+): RecoveryOptions {
+  const directory = `${dataDirectory}/${METADATA_FOLDER}`
+  const { segmentBytes } = DEFAULT_LOG_CONFIG
+  return {
+    disk,
+    clock,
+    logger,
+    directory,
+    segmentBytes,
+    empty: MetadataImage.empty(clusterId),
+    canVote: false,
+  }
+}

@@ -1,0 +1,233 @@
+/**
+ * Finds what the logs of a stopped node have lost, and accepts that loss. The search is a start on a trial disk: it replays
+ * the journals and recovers every log, and changes no file.
+ *
+ * Must not know: how a log is repaired (`storage/src/repair/`), how the result is shown.
+ * Invariant: a repaired replica that has other replicas still owes its lost records. It leads only after it has fetched
+ * them, or after an unclean election. So the repair never makes another replica drop a record.
+ */
+import { resolve } from 'node:path'
+import type { Env, Logger, NodeId, Offset, ProducerId, Uuid } from '@millrace/base'
+import { nodeClock, nodeDisk } from '@millrace/base/node'
+import type { MetadataImage } from '@millrace/metadata'
+import { acceptMetadataLoss, inspectMetadata } from '@millrace/metadata-log'
+import type { MetadataInspection } from '@millrace/metadata-log'
+import {
+  acceptLoss,
+  DEFAULT_LOG_CONFIG,
+  findLoss,
+  LeftJournals,
+  parsePartitionFolderName,
+  partitionFolderName,
+  readMetaProperties,
+  replayJournalInto,
+  settled,
+  trialDisk,
+} from '@millrace/storage'
+import type { Log, LogDirectory, LogLoss, MetaProperties, TopicPartition } from '@millrace/storage'
+import { GROUPS_TOPIC, isReplicaIn } from '@millrace/broker'
+import { StartupError } from '../startup/startup-error.ts'
+import { asFolderError } from '../startup/startup-failure.ts'
+import { claimDataFolder } from './data-folder.ts'
+import { isServed } from './data-folder-socket.ts'
+import { openLogDirectory } from './node-folder.ts'
+import { readCommits } from './stored-commits.ts'
+import type { StoredCommits } from './stored-commits.ts'
+
+type RepairEnv = Pick<Env, 'disk' | 'clock' | 'log'>
+
+export interface PartitionRepair extends TopicPartition, LogLoss {
+  /** Null if the node's metadata does not have the partition. */
+  readonly otherReplicas: readonly NodeId[] | null
+  /** The groups of this broker that have committed an offset beyond the intact records. */
+  readonly groups: readonly { readonly group: string; readonly offset: Offset }[]
+  /** The oldest transaction without a marker. Its marker may be among the lost records. */
+  readonly openTransaction: { readonly producerId: ProducerId; readonly firstOffset: Offset } | null
+  /** The files that hold what was cut; empty until the loss is accepted. */
+  readonly asideFiles: readonly string[]
+}
+
+export interface FolderRepair {
+  readonly partitions: readonly PartitionRepair[]
+  /** The loss of a controller's metadata log. It can be accepted only if no other controller can have the records. */
+  readonly metadata: (LogLoss & { readonly isAcceptable: boolean }) | null
+  /** What a start would log about the flush journals. */
+  readonly journalProblems: readonly { readonly message: string; readonly facts: object }[]
+}
+
+interface Replica extends TopicPartition {
+  readonly topicId: Uuid
+}
+
+/** An application may commit any number. One that lies further beyond the log's end was never an offset of that log. */
+const COMMIT_AHEAD_MAX = 2 ** 31
+
+/** @throws StartupError if the folder is in use, is not a node's, or can't be read or written */
+export async function repairDataFolder(dataDir: string, isAccepted: boolean): Promise<FolderRepair> {
+  const path = resolve(dataDir)
+  const env = { disk: nodeDisk(), clock: nodeClock, log: listeningLogger(() => {}) }
+  try {
+    const identity = readMetaProperties(env.disk, path)
+    if (identity === null) {
+      const hint =
+        'Name the folder that the node was given with --data. `millrace dev` has one for each node in its own.'
+      throw new StartupError('DATA_FOLDER_FOREIGN', `${path} is not the data folder of a node`, hint)
+    }
+    if (await isServed(path))
+      throw new StartupError('DATA_FOLDER_IN_USE', `data folder ${path} is in use`, 'Stop its node first.')
+    const lock = isAccepted ? claimDataFolder(path) : null
+    return await repairFolder(env, path, identity, isAccepted).finally(() => lock?.release())
+  } catch (error) {
+    throw asFolderError(error, path)
+  }
+}
+
+/** No process may use the folder. @throws DiskError, DamagedFileError, MetadataLogError */
+async function repairFolder(
+  env: RepairEnv,
+  path: string,
+  { nodeId, clusterId }: MetaProperties,
+  isAccepted: boolean,
+): Promise<FolderRepair> {
+  const trial = { ...env, disk: trialDisk(env.disk) }
+  const folder = { dataDirectory: path, clusterId }
+  const inspection = await inspectMetadata(trial, folder)
+  const metadata = metadataLossOf(inspection, nodeId)
+  const journalProblems: FolderRepair['journalProblems'][number][] = []
+  const search = await StoppedBroker.open(trial, path, nodeId, inspection.image)
+  await search.replayJournals(listeningLogger((facts, message) => journalProblems.push({ message, facts })))
+  const commits: StoredCommits = new Map()
+  const replicas = search.replicas()
+  const isOfGroups = ({ topic }: Replica): boolean => topic === GROUPS_TOPIC
+  const lossy: [Replica, PartitionRepair][] = []
+  for (const replica of [...replicas.filter(isOfGroups), ...replicas.filter((each) => !isOfGroups(each))]) {
+    const log = await search.openLog(replica)
+    if (isOfGroups(replica)) readCommits(log, commits)
+    const found = search.examine(log, commits)
+    if (found !== null) lossy.push([replica, found])
+  }
+  if (!isAccepted) return { partitions: lossy.map(([, found]) => found), metadata, journalProblems }
+  if (metadata?.isAcceptable === true) await acceptMetadataLoss(env, folder)
+  const partitions: PartitionRepair[] = []
+  if (lossy.length > 0) {
+    const broker = await StoppedBroker.open(env, path, nodeId, inspection.image)
+    await broker.replayJournals(env.log)
+    for (const [replica, found] of lossy) partitions.push(await broker.accept(replica, found))
+  }
+  return { partitions, metadata, journalProblems }
+}
+
+/** A node that does not vote fetches the lost records by itself. */
+function metadataLossOf({ loss, voters }: MetadataInspection, nodeId: NodeId): FolderRepair['metadata'] {
+  if (loss === null || voters?.includes(nodeId) === false) return null
+  return { ...loss, isAcceptable: voters?.length === 1 }
+}
+
+/** The folder stays without its clean mark, so the controller learns that the broker may lack records. */
+class StoppedBroker {
+  readonly #env: RepairEnv
+  readonly #directory: LogDirectory
+  readonly #nodeId: NodeId
+  readonly #image: MetadataImage
+  #journals: LeftJournals | null = null
+
+  private constructor(env: RepairEnv, directory: LogDirectory, nodeId: NodeId, image: MetadataImage) {
+    this.#env = env
+    this.#directory = directory
+    this.#nodeId = nodeId
+    this.#image = image
+  }
+
+  static async open(
+    env: RepairEnv,
+    path: string,
+    nodeId: NodeId,
+    image: MetadataImage,
+  ): Promise<StoppedBroker> {
+    // The step that meets a failed sync also gets its error.
+    const directory = await openLogDirectory({ ...env, path, onFailed: () => {} })
+    return new StoppedBroker(env, directory, nodeId, image)
+  }
+
+  async replayJournals(log: Logger): Promise<void> {
+    this.#journals = new LeftJournals({ disk: this.#env.disk, log }, this.#directory, (replica) =>
+      isReplicaIn(this.#image, this.#nodeId, replica),
+    )
+    await this.#journals.replay(null)
+  }
+
+  /** The partitions that have a folder, and those that should have one. */
+  replicas(): Replica[] {
+    const { topics } = this.#image
+    const { path } = this.#directory
+    const found = this.#directory.partitions().flatMap(({ topic, partition, topicId, isUnclaimed }) => {
+      const id = topicId ?? topics.byName(topic)?.id
+      return id === undefined || isUnclaimed ? [] : [{ topic, partition, topicId: id }]
+    })
+    const missing = [...topics.values()].flatMap(({ name: topic, id: topicId, partitions }) =>
+      partitions.flatMap(({ replicas }, partition) =>
+        replicas.includes(this.#nodeId) &&
+        !this.#env.disk.exists(`${path}/${partitionFolderName(topic, partition)}`)
+          ? [{ topic, partition, topicId }]
+          : [],
+      ),
+    )
+    return [...found, ...missing]
+  }
+
+  async openLog(replica: Replica): Promise<Log> {
+    const folder = partitionFolderName(replica.topic, replica.partition)
+    for (const journal of this.#journals?.unfinishedFor(folder) ?? [])
+      await replayJournalInto(this.#env, this.#directory.path, journal, folder)
+    const isCompacted =
+      this.#image.configs.forTopic(replica.topic).get('cleanup.policy')?.includes('compact') === true
+    const config = { ...DEFAULT_LOG_CONFIG, ...(isCompacted && { cleanupPolicy: ['compact'] as const }) }
+    return this.#directory.openLog({ ...replica, config })
+  }
+
+  examine(log: Log, commits: StoredCommits): PartitionRepair | null {
+    const folder = log.directory.slice(this.#directory.path.length + 1)
+    const { topic, partition } = parsePartitionFolderName(folder)!
+    const replicas = this.#image.topics.byId(log.topicId)?.partitions[partition]?.replicas
+    const otherReplicas = replicas?.filter((id) => id !== this.#nodeId) ?? null
+    const isOnlyReplica = otherReplicas?.length === 0
+    const committed = [...(commits.get(folder) ?? [])]
+      .map(([group, offset]) => ({ group, offset }))
+      .filter(({ offset }) => offset - log.logEndOffset < COMMIT_AHEAD_MAX)
+    // A follower may lag behind a group. The only replica can't: it had every record that the group has read.
+    const reached = (isOnlyReplica ? committed : []).reduce(
+      (highest, { offset }) => (offset > highest ? offset : highest),
+      this.#directory.highWatermark(topic, partition),
+    )
+    const loss = findLoss(this.#env.disk, log, reached, isOnlyReplica)
+    if (loss === null) return null
+    const groups = committed.filter(({ offset }) => offset > loss.soundEndOffset)
+    return { topic, partition, ...loss, otherReplicas, groups, openTransaction: openIn(log), asideFiles: [] }
+  }
+
+  async accept(replica: Replica, found: PartitionRepair): Promise<PartitionRepair> {
+    const directory = this.#directory
+    const { topic, partition, endOffset, isOnlyReplica } = found
+    // Save the end first. If the repair is interrupted after its cut, the next one still finds the loss.
+    if (isOnlyReplica) directory.setHighWatermark(topic, partition, endOffset)
+    else directory.expectEnd(replica, endOffset, false)
+    await settled((done) => directory.checkpoint(done))
+    const log = await this.openLog(replica)
+    const asideFiles = await acceptLoss(this.#env.disk, log, found)
+    const highWatermark = Math.min(directory.highWatermark(topic, partition), log.logEndOffset) as Offset
+    directory.setHighWatermark(topic, partition, highWatermark)
+    await settled((done) => log.close(done))
+    await settled((done) => directory.checkpoint(done))
+    return { ...found, openTransaction: openIn(log), asideFiles }
+  }
+}
+
+function openIn({ oldestOpenTransaction: open }: Log): PartitionRepair['openTransaction'] {
+  return open === null ? null : { producerId: open.producerId, firstOffset: open.firstOffset }
+}
+
+/** Passes warnings and errors on, and drops the rest. */
+function listeningLogger(onProblem: (facts: object, message: string) => void): Logger {
+  const logger: Logger = { debug() {}, info() {}, warn: onProblem, error: onProblem, child: () => logger }
+  return logger
+}

@@ -1,0 +1,175 @@
+/**
+ * Compares the entries of one ticket with their segment, and decides which of them a replay may write. It changes nothing.
+ *
+ * A ticket alone does not prove that its entries are the newest bytes. An older release ignores the journal and may have
+ * written to the log, and the files of a copy may be from different moments.
+ *
+ * Must not know: journal files, checkpoints.
+ * Invariant: no entry that may be written overlaps an intact batch that differs from it.
+ */
+import { BufferPool } from '@millrace/base'
+import type { Disk, FileId, Offset } from '@millrace/base'
+import { RecordBatchView } from '@millrace/record'
+import { FileSuffix, parseSegmentFileName, segmentFileName } from '../files/file-name.ts'
+import { fileSize, readFully, withFile } from '../files/transfer.ts'
+import { scanBatches } from '../segment/batch-scan.ts'
+import type { BatchVisitor } from '../segment/batch-scan.ts'
+import type { JournalEntry } from './journal-format.ts'
+
+export interface EntryFit {
+  /** The entries to write. They are the first ones. */
+  readonly writable: readonly JournalEntry[]
+  /** The segment lacks bytes of `writable`. */
+  readonly isLacking: boolean
+  /** Why the other entries can't be written; null if there are none, or if the log has dropped them on purpose. */
+  readonly obstacle: Obstacle | null
+}
+
+export const Obstacle = {
+  noFolder: "the partition's folder is missing",
+  noSegment: 'their segment is missing',
+  hole: 'the records before them are missing',
+  newer: 'the log has other records in their place',
+  foreign: 'they have no ticket, and do not continue the log',
+} as const
+export type Obstacle = (typeof Obstacle)[keyof typeof Obstacle]
+
+export const NOTHING_TO_WRITE: EntryFit = { writable: [], isLacking: false, obstacle: null }
+
+const POOLED_BYTES_MAX = 2 ** 20
+
+/** @param entries one ticket's, by rising position. @throws DiskError */
+export function fitEntries(
+  disk: Disk,
+  directory: string,
+  entries: readonly JournalEntry[],
+  hasTicket: boolean,
+): EntryFit {
+  const { baseOffset } = entries[0]!
+  const pathOf = (base: Offset): string => `${directory}/${segmentFileName(base, FileSuffix.log)}`
+  const bases = disk.list(directory).flatMap(({ name }) => {
+    const parsed = parseSegmentFileName(name)
+    return parsed?.suffix === FileSuffix.log && parsed.stage === '' ? [parsed.baseOffset] : []
+  })
+  const later = bases.filter((base) => base > baseOffset)
+  // After a roll, compaction may replace the segment. It ends the ticket first.
+  const mayBeCompacted = !hasTicket && later.length > 0
+  if (!bases.includes(baseOffset)) {
+    const isExpired = later.length > 0 && later.length === bases.length
+    return { ...NOTHING_TO_WRITE, obstacle: isExpired || mayBeCompacted ? null : Obstacle.noSegment }
+  }
+  const nextBase = later.find((base) => fileSize(disk, pathOf(base)) > 0) ?? Infinity
+  return withFile(disk, pathOf(baseOffset), 'read', (file) => {
+    const segment = new ComparedSegment(disk, file)
+    const { count, firstLacking, obstacle } = segment.compare(entries, nextBase)
+    const fit = { writable: entries.slice(0, count), isLacking: firstLacking !== null, obstacle }
+    if (hasTicket) return fit
+    if (obstacle === Obstacle.newer)
+      return { ...NOTHING_TO_WRITE, obstacle: mayBeCompacted ? null : obstacle }
+    if (firstLacking === null || segment.isContinuedBy(entries.slice(firstLacking))) return fit
+    return { ...NOTHING_TO_WRITE, obstacle: Obstacle.foreign }
+  })
+}
+
+/** The offsets that entries cover. @param entries by rising position */
+export function offsetsOf(entries: readonly JournalEntry[]): { firstOffset: Offset; endOffset: Offset } {
+  const { baseOffset: firstOffset } = new RecordBatchView(entries[0]!.bytes)
+  return { firstOffset, endOffset: (batchesOf(entries.at(-1)!).at(-1)!.lastOffset + 1) as Offset }
+}
+
+function batchesOf({ bytes }: JournalEntry): RecordBatchView[] {
+  const batches = [new RecordBatchView(bytes)]
+  while (batches.at(-1)!.end < bytes.length) batches.push(new RecordBatchView(bytes, batches.at(-1)!.end))
+  return batches
+}
+
+class ComparedSegment {
+  readonly #disk: Disk
+  readonly #file: FileId
+  readonly #size: number
+  readonly #pool = new BufferPool({ maxPooledBytes: POOLED_BYTES_MAX })
+
+  constructor(disk: Disk, file: FileId) {
+    this.#disk = disk
+    this.#file = file
+    this.#size = disk.size(file)
+  }
+
+  /** @returns how many entries fit, the index of the first of them that the segment lacks, and why no more fit */
+  compare(
+    entries: readonly JournalEntry[],
+    nextBase: number,
+  ): { count: number; firstLacking: number | null; obstacle: Obstacle | null } {
+    let size = this.#size
+    let firstLacking: number | null = null
+    let isScanned = false
+    for (const [count, entry] of entries.entries()) {
+      const { position, bytes } = entry
+      if (position > size) return { count, firstLacking, obstacle: Obstacle.hole }
+      size = Math.max(size, position + bytes.length)
+      const buffer = Buffer.allocUnsafe(bytes.length)
+      const found = buffer.subarray(0, readFully(this.#disk, this.#file, buffer, position))
+      if (found.equals(bytes)) continue
+      // A power cut mostly leaves zeros. Other bytes are rare, and only they are worth a scan of the segment.
+      const differsAt: number = isScanned
+        ? -1
+        : found.findIndex((byte, at) => byte !== 0 && byte !== bytes[at])
+      isScanned ||= differsAt >= 0
+      const isReplaced = differsAt >= 0 && this.#hasOtherBatchAt(position + differsAt, entry)
+      if (isReplaced || offsetsOf([entry]).endOffset > nextBase)
+        return { count, firstLacking, obstacle: Obstacle.newer }
+      firstLacking ??= count
+    }
+    return { count: entries.length, firstLacking, obstacle: null }
+  }
+
+  /** Whether entries without a ticket follow the batch that ends at their position. */
+  isContinuedBy(entries: readonly JournalEntry[]): boolean {
+    const { position, bytes, topicId } = entries[0]!
+    const next = new RecordBatchView(bytes)
+    // Without a topic id, the entries may be those of a deleted topic of the same name. They are then older than the log.
+    const isSameTopic = (last: RecordBatchView): boolean =>
+      topicId !== null ||
+      isNextOfProducer(last, next) ||
+      entries.flatMap(batchesOf).some(({ maxTimestamp }) => maxTimestamp >= last.maxTimestamp)
+    let isContinued = false
+    this.#scan(0, position, Infinity, (last, at) => {
+      isContinued =
+        at + last.sizeInBytes === position &&
+        last.lastOffset + 1 === next.baseOffset &&
+        last.partitionLeaderEpoch <= next.partitionLeaderEpoch &&
+        isSameTopic(last)
+      return null
+    })
+    return isContinued
+  }
+
+  /** Whether this byte belongs to an intact batch that the entry does not have in the same place. */
+  #hasOtherBatchAt(byte: number, entry: JournalEntry): boolean {
+    const start = this.#scan(0, this.#size, Infinity, (batch, at) =>
+      at + batch.sizeInBytes > byte ? 'found' : null,
+    )
+    let isOther = false
+    this.#scan(start, this.#size, 0, ({ crc, partitionLeaderEpoch }) => {
+      const own = batchesOf(entry).find(({ position }) => entry.position + position === start)
+      isOther = own?.crc !== crc || own.partitionLeaderEpoch !== partitionLeaderEpoch
+      return 'compared'
+    })
+    return isOther
+  }
+
+  /** @returns the position at which the scan ended */
+  #scan(from: number, to: number, verifyFrom: number, visit: BatchVisitor): number {
+    return scanBatches({ disk: this.#disk, file: this.#file, pool: this.#pool, from, to, verifyFrom }, visit)
+      .end
+  }
+}
+
+function isNextOfProducer(last: RecordBatchView, next: RecordBatchView): boolean {
+  return (
+    next.producerId >= 0 &&
+    next.producerId === last.producerId &&
+    next.producerEpoch === last.producerEpoch &&
+    next.baseSequence === last.baseSequence + last.lastOffsetDelta + 1
+  )
+}

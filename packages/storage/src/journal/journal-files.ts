@@ -1,0 +1,111 @@
+/**
+ * The names of flush journals and of their tickets, and how to find them in a data folder.
+ *
+ * No name ends in `.tmp`, because backup tools leave such files out. Tickets of the first format did. The `.v2` in a
+ * journal's name hides it from releases that know only that format: they would find no tickets, and delete it.
+ *
+ * Must not know: what is in a journal.
+ */
+import type { Disk } from '@millrace/base'
+import { diskErrorOf } from '../files/disk-step.ts'
+import { parsePartitionFolderName } from '../files/file-name.ts'
+import { isOutOfSpace } from '../files/out-of-space.ts'
+
+/** The folder of all journals, in the data folder. */
+export const JOURNAL_FOLDER = 'flush-journal'
+/** Marks a journal with records that could not be replayed. Only an operator deletes it. */
+export const KEPT_SUFFIX = '.kept'
+
+const JOURNAL_NAME = /^shard-(\d+)-([0-9a-f]{16})(?:\.v2)?\.journal(\.kept)?$/
+const TICKET_NAME = /^journal-([0-9a-f]{16})-(\d+)\.(ticket|ended|tmp)$/
+
+interface JournalName {
+  readonly shard: number
+  /** `ID_BYTES` random bytes, in hexadecimal. */
+  readonly id: string
+}
+
+export interface JournalFile extends JournalName {
+  readonly path: string
+  readonly isKept: boolean
+}
+
+export interface TicketName {
+  readonly journalId: string
+  /** Rises with each ticket of the journal. */
+  readonly ticket: number
+}
+
+export interface TicketFile extends TicketName {
+  /** The name of the log's folder. */
+  readonly folder: string
+  readonly name: string
+  readonly isEnded: boolean
+}
+
+export function journalFileName({ shard, id }: JournalName): string {
+  return `shard-${shard}-${id}.v2.journal`
+}
+
+/** @returns null for any other file */
+export function parseJournalFileName(name: string): Omit<JournalFile, 'path'> | null {
+  const match = JOURNAL_NAME.exec(name)
+  return match === null ? null : { shard: Number(match[1]), id: match[2]!, isKept: match[3] !== undefined }
+}
+
+export function ticketFileName({ journalId, ticket }: TicketName): string {
+  return `journal-${journalId}-${ticket}.ticket`
+}
+
+/** This name cancels the entries of the ticket, and those of the log's earlier tickets. */
+export function endedTicketName({ journalId, ticket }: TicketName): string {
+  return `journal-${journalId}-${ticket}.ended`
+}
+
+/** @returns null for any other file */
+export function parseTicketFileName(name: string): Omit<TicketFile, 'folder'> | null {
+  const match = TICKET_NAME.exec(name)
+  if (match === null) return null
+  return { name, journalId: match[1]!, ticket: Number(match[2]), isEnded: match[3] === 'ended' }
+}
+
+/** The caller syncs the folder. @throws DiskError */
+export function endTicketFile(disk: Disk, path: string, endedPath: string): void {
+  const error = diskErrorOf(() => disk.rename(path, endedPath))
+  if (error === null) return
+  if (!isOutOfSpace(error)) throw error
+  // Retention must free space on a disk that has no room for a name. A replay then treats the ticket as lost.
+  disk.unlink(path)
+}
+
+/** @throws DiskError */
+export function listJournals(disk: Disk, dataDirectory: string): JournalFile[] {
+  const folder = `${dataDirectory}/${JOURNAL_FOLDER}`
+  if (!disk.exists(folder)) return []
+  return disk.list(folder).flatMap(({ name }) => {
+    const parsed = parseJournalFileName(name)
+    return parsed === null ? [] : [{ ...parsed, path: `${folder}/${name}` }]
+  })
+}
+
+/** The tickets in all partitions' folders. @throws DiskError */
+export function listTickets(disk: Disk, dataDirectory: string): TicketFile[] {
+  return disk
+    .list(dataDirectory)
+    .filter(({ name, kind }) => kind === 'directory' && parsePartitionFolderName(name) !== null)
+    .flatMap(({ name }) => ticketsIn(disk, dataDirectory, name))
+}
+
+/** @throws DiskError */
+export function ticketsIn(disk: Disk, dataDirectory: string, folder: string): TicketFile[] {
+  const tickets: TicketFile[] = []
+  const error = diskErrorOf(() => {
+    for (const { name } of disk.list(`${dataDirectory}/${folder}`)) {
+      const parsed = parseTicketFileName(name)
+      if (parsed !== null) tickets.push({ ...parsed, folder })
+    }
+  })
+  // Another shard may have removed the folder just now.
+  if (error !== null && error.code !== 'ENOENT') throw error
+  return tickets
+}

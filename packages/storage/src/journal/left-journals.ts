@@ -1,0 +1,191 @@
+/**
+ * The flush journals that dead shards have left, in this process or an earlier one. They are replayed before any of
+ * their logs is opened.
+ *
+ * Owns: which folders still wait for a replay, and the deletion of journals. Must not know: which shard has a partition.
+ * Invariants: a journal is deleted only after all its tickets have ended, so a ticket without its journal shows a loss.
+ * The files of ended tickets are deleted only after their journal.
+ */
+import { BufferPool, DiskError } from '@millrace/base'
+import type { Disk, Offset } from '@millrace/base'
+import { REPAIR_ADVICE } from '../files/corruption.ts'
+import { settled } from '../files/disk-step.ts'
+import {
+  FileSuffix,
+  parsePartitionFolderName,
+  parseSegmentFileName,
+  SYNC_FAILED_MARK,
+} from '../files/file-name.ts'
+import { withFile } from '../files/transfer.ts'
+import { failedSyncs, syncDirectory } from '../flush/failed-sync.ts'
+import type { LogDirectory, PartitionFolder } from '../folder/log-directory.ts'
+import { scanBatches } from '../segment/batch-scan.ts'
+import { JOURNAL_FOLDER, listJournals, listTickets, ticketsIn } from './journal-files.ts'
+import type { JournalFile, TicketFile } from './journal-files.ts'
+import { endTicket, keepJournal, replayJournal } from './journal-replay.ts'
+import type { JournalLoss, ReplayEnv } from './journal-replay.ts'
+
+type DataFolder = Pick<LogDirectory, 'path' | 'cleanShutdown' | 'setOffsets' | 'expectEnd' | 'checkpoint'>
+type IsReplica = (partition: Omit<PartitionFolder, 'isUnclaimed'>) => boolean
+
+const MISSING = `the flush journal is missing, although these partitions used it: after a power cut, their last acknowledged records may be missing on this broker. Copy a data folder only as a whole. ${REPAIR_ADVICE}`
+const STILL_KEPT =
+  'a flush journal with records that could not be replayed is kept: read it with `millrace log dump`, and delete it when you no longer need it'
+
+export class LeftJournals {
+  readonly #env: ReplayEnv
+  readonly #directory: DataFolder
+  readonly #isReplica: IsReplica
+  /** The folders that each journal could not be replayed into, by the journal's id. The shards try those again. */
+  readonly #unfinished = new Map<string, { readonly journal: JournalFile; readonly folders: Set<string> }>()
+
+  /** @param isReplica whether the metadata gives this broker the partition */
+  constructor(env: ReplayEnv, directory: DataFolder, isReplica: IsReplica) {
+    this.#env = env
+    this.#directory = directory
+    this.#isReplica = isReplica
+  }
+
+  /** @param shard the shard that has died; null at the broker's start. @throws DiskError */
+  async replay(shard: number | null): Promise<void> {
+    const { disk, log } = this.#env
+    const { path, cleanShutdown } = this.#directory
+    const journals = listJournals(disk, path).filter(
+      (journal) =>
+        shard === null || (journal.shard === shard && !journal.isKept && !this.#unfinished.has(journal.id)),
+    )
+    if (journals.length === 0 && (cleanShutdown || shard !== null)) return
+    const tickets = listTickets(disk, path)
+    const live = tickets.filter(({ isEnded }) => !isEnded)
+    const done = new Set<string>()
+    for (const journal of journals) {
+      // A kept journal has tickets again if an operator has restored a partition's folder.
+      const isDue = !journal.isKept || live.some(({ journalId }) => journalId === journal.id)
+      if (!isDue) log.warn({ path: journal.path }, STILL_KEPT)
+      if (!isDue || (await this.#replay(journal, tickets))) done.add(journal.id)
+    }
+    if (shard === null)
+      await this.#reportMissing(live.filter(({ journalId }) => !journals.some(({ id }) => id === journalId)))
+    this.#removeEnded((id) => (shard === null ? !this.#unfinished.has(id) : done.has(id)))
+  }
+
+  /** The journals that must be replayed into this folder before its log is opened. */
+  unfinishedFor(folder: string): JournalFile[] {
+    return [...this.#unfinished.values()].flatMap(({ journal, folders }) =>
+      folders.has(folder) ? [journal] : [],
+    )
+  }
+
+  /** Call this once all logs are closed cleanly. The caller syncs the data folder. */
+  async removeAll(): Promise<void> {
+    const { disk, log } = this.#env
+    const { path } = this.#directory
+    const folder = `${path}/${JOURNAL_FOLDER}`
+    try {
+      if (!disk.exists(folder)) return
+      for (const journal of listJournals(disk, path).filter(({ isKept }) => !isKept)) {
+        if (this.#isOwedToStray(journal)) await keepJournal(disk, journal)
+        else await this.#remove(journal)
+      }
+      this.#removeEnded(() => true)
+      if (failedSyncs(disk, folder) > 0) disk.unlink(`${folder}/${SYNC_FAILED_MARK}`)
+      if (disk.list(folder).length === 0) disk.rmdir(folder)
+    } catch (error) {
+      // A journal that stays does no harm, because its tickets have ended.
+      if (!(error instanceof DiskError)) throw error
+      log.warn({ error }, 'the folder of the flush journals could not be removed')
+    }
+  }
+
+  /** @returns whether no folder waits for the journal any more */
+  async #replay(journal: JournalFile, tickets: readonly TicketFile[]): Promise<boolean> {
+    const { folders, failures, isKept } = await replayJournal(this.#env, {
+      dataDirectory: this.#directory.path,
+      journal,
+      tickets,
+      isExpected: (folder, topicId) => this.#isReplica({ ...parsePartitionFolderName(folder)!, topicId }),
+      noteLosses: (losses) => this.#noteLosses(losses),
+    })
+    // An older release may have left the clean mark without a replay. It no longer applies to these folders.
+    for (const folder of folders) this.#directory.setOffsets(parsePartitionFolderName(folder)!, {})
+    if (failures.size > 0) {
+      this.#unfinished.set(journal.id, { journal, folders: new Set(failures.keys()) })
+      return false
+    }
+    if (isKept) return true
+    await this.#remove(journal)
+    if (folders.length > 0)
+      this.#env.log.info({ path: journal.path, partitions: folders.length }, 'the flush journal was replayed')
+    return true
+  }
+
+  async #reportMissing(tickets: readonly TicketFile[]): Promise<void> {
+    const { disk, log } = this.#env
+    const { path } = this.#directory
+    for (const [journalId, own] of Map.groupBy(tickets, (ticket) => ticket.journalId)) {
+      const partitions = own.map(({ folder }) => folder)
+      log.error({ path: `${path}/${JOURNAL_FOLDER}`, journalId, partitions }, MISSING)
+    }
+    await this.#noteLosses(tickets.map(({ folder }) => ({ folder, endOffset: null })))
+    for (const ticket of tickets) await endTicket(disk, path, ticket)
+  }
+
+  /** Keeps these replicas from leading, because the others would then drop the records that they still have. */
+  async #noteLosses(losses: readonly JournalLoss[]): Promise<void> {
+    if (losses.length === 0) return
+    const directory = this.#directory
+    for (const { folder, endOffset } of losses) {
+      const least = endOffset ?? ((writtenEnd(this.#env.disk, `${directory.path}/${folder}`) + 1) as Offset)
+      directory.expectEnd(parsePartitionFolderName(folder)!, least, endOffset !== null)
+    }
+    await settled((done) => directory.checkpoint(done))
+  }
+
+  /** Whether a folder was set aside before the journal could be replayed into it. */
+  #isOwedToStray({ id }: JournalFile): boolean {
+    const { disk } = this.#env
+    const { path } = this.#directory
+    if (!this.#unfinished.has(id)) return false
+    return disk
+      .list(path)
+      .filter(({ name, kind }) => kind === 'directory' && name.endsWith('-stray'))
+      .flatMap(({ name }) => ticketsIn(disk, path, name))
+      .some(({ journalId, isEnded }) => journalId === id && !isEnded)
+  }
+
+  async #remove({ path }: JournalFile): Promise<void> {
+    const { disk } = this.#env
+    const folder = `${this.#directory.path}/${JOURNAL_FOLDER}`
+    const known = failedSyncs(disk, folder)
+    disk.unlink(path)
+    await settled((done) => syncDirectory(disk, folder, known, done))
+  }
+
+  /** Needs no sync: a file that comes back cancels nothing. */
+  #removeEnded(isGone: (journalId: string) => boolean): void {
+    const { disk } = this.#env
+    const { path } = this.#directory
+    for (const { folder, name, journalId, isEnded } of listTickets(disk, path))
+      if (isEnded && isGone(journalId)) disk.unlink(`${path}/${folder}/${name}`)
+  }
+}
+
+/** The offset after the last batch that has an intact header; 0 without segments. */
+function writtenEnd(disk: Disk, directory: string): number {
+  const last = (disk.exists(directory) ? disk.list(directory) : []).findLast(
+    ({ name }) => name.endsWith(FileSuffix.log) && parseSegmentFileName(name) !== null,
+  )
+  if (last === undefined) return 0
+  let end: number = parseSegmentFileName(last.name)!.baseOffset
+  withFile(disk, `${directory}/${last.name}`, 'read', (file) => {
+    const pool = new BufferPool({ maxPooledBytes: 0 })
+    scanBatches(
+      { disk, file, pool, from: 0, to: disk.size(file), verifyFrom: Infinity },
+      ({ lastOffset }) => {
+        end = lastOffset + 1
+        return null
+      },
+    )
+  })
+  return end
+}

@@ -1,0 +1,27 @@
+/** Checks a whole log. */
+import { BufferPool } from '@millrace/base'
+import { RecordBatchView } from '@millrace/record'
+import type { Offset } from '@millrace/base'
+import type { Log } from './log.ts'
+
+const VERIFY_BYTES = 1024 * 1024
+
+/**
+ * Verifies every checksum in the log, and sets `log.corruption` on a mismatch. Recovery does not check flushed data.
+ * @throws DiskError
+ */
+export function verifyChecksums(log: Log): void {
+  const pool = new BufferPool({ maxPooledBytes: VERIFY_BYTES })
+  const view = new RecordBatchView(Buffer.alloc(0))
+  const { logStartOffset, logEndOffset: endOffset } = log
+  for (let offset = logStartOffset; offset < endOffset;) {
+    const options = { offset, endOffset, maxBytes: VERIFY_BYTES, atLeastOneBatch: true, pool }
+    const read = log.read({ ...options, verifyChecksums: true })
+    if (read.kind !== 'ok') return
+    const { records } = read
+    for (let position = 0; position < records.length; position = view.end) view.at(records, position)
+    if (records.length > 0) offset = (view.lastOffset + 1) as Offset
+    read.release()
+    if (records.length === 0) return
+  }
+}

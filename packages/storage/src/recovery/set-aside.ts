@@ -1,0 +1,90 @@
+/**
+ * Keeps batches that must leave a log, in files that end in `.cut`. No code reads or deletes those files: they are for an
+ * operator.
+ *
+ * Must not know: why the batches leave. The caller syncs the files and their folder.
+ */
+import type { Disk, FileId } from '@millrace/base'
+import { checkBatch, RECORD_BATCH_HEADER_BYTES, RecordBatchView } from '@millrace/record'
+import { diskErrorOf } from '../files/disk-step.ts'
+import { readFully, withFile, writeFully } from '../files/transfer.ts'
+import { headerProblem } from '../segment/batch-scan.ts'
+
+const CHUNK_BYTES = 2 ** 20
+
+/** Renames a file. @returns its new path. @throws DiskError */
+export function moveAside(disk: Disk, path: string): string {
+  const aside = freePath(disk, path)
+  disk.rename(path, aside)
+  return aside
+}
+
+/** Copies the end of a file. @returns the copy's path. @throws DiskError, and then leaves no copy */
+export function copyAside(disk: Disk, path: string, from: number): string {
+  const aside = freePath(disk, path)
+  const copy = (source: FileId, target: FileId): void => {
+    const size = disk.size(source)
+    const buffer = Buffer.allocUnsafe(Math.min(CHUNK_BYTES, size))
+    for (let position = from; position < size; position += buffer.length) {
+      const bytes = buffer.subarray(0, readFully(disk, source, buffer, position))
+      writeFully(disk, target, aside, bytes, position - from)
+    }
+  }
+  const error = diskErrorOf(() =>
+    withFile(disk, path, 'read', (source) =>
+      withFile(disk, aside, 'create', (target) => copy(source, target)),
+    ),
+  )
+  if (error === null) return aside
+  if (disk.exists(aside)) disk.unlink(aside)
+  throw error
+}
+
+/** @throws DiskError */
+export function hasIntactBatch(disk: Disk, path: string, from: number, leastOffset = -Infinity): boolean {
+  for (const { baseOffset } of intactBatches(disk, path, from)) if (baseOffset >= leastOffset) return true
+  return false
+}
+
+/**
+ * Every batch with a right checksum from this position on, also behind damage. Each view has its own bytes.
+ * @throws DiskError
+ */
+export function* intactBatches(disk: Disk, path: string, from: number): Generator<RecordBatchView, void> {
+  const file = disk.open(path, 'read')
+  try {
+    const size = disk.size(file)
+    const window = Buffer.allocUnsafe(Math.min(CHUNK_BYTES, size))
+    const header = new RecordBatchView(window)
+    let [start, end] = [from, from]
+    for (let position = from; position + RECORD_BATCH_HEADER_BYTES <= size;) {
+      if (position + RECORD_BATCH_HEADER_BYTES > end)
+        [start, end] = [position, position + readFully(disk, file, window, position)]
+      const { magic, sizeInBytes, recordCount, lastOffsetDelta } = header.at(window, position - start)
+      // Cheap checks first: they spare the search a large read for most bytes that only look like a header.
+      const isPlausible =
+        magic === 2 &&
+        headerProblem(header) === null &&
+        position + sizeInBytes <= size &&
+        recordCount >= 0 &&
+        recordCount <= lastOffsetDelta + 1 &&
+        Number.isSafeInteger(header.baseOffset)
+      const batch = isPlausible ? readBatch(disk, file, position, sizeInBytes) : null
+      position += batch === null ? 1 : sizeInBytes
+      if (batch !== null) yield batch
+    }
+  } finally {
+    disk.close(file)
+  }
+}
+
+function readBatch(disk: Disk, file: FileId, position: number, size: number): RecordBatchView | null {
+  const bytes = Buffer.allocUnsafe(size)
+  const isIntact = readFully(disk, file, bytes, position) === size && checkBatch(bytes, 0, size) === null
+  return isIntact ? new RecordBatchView(bytes) : null
+}
+
+/** The number keeps the name from being taken for a segment's, and from replacing an earlier file. */
+function freePath(disk: Disk, path: string): string {
+  for (let number = 1; ; number++) if (!disk.exists(`${path}.${number}.cut`)) return `${path}.${number}.cut`
+}

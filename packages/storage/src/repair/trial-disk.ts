@@ -1,0 +1,156 @@
+/**
+ * A disk that reads real files and keeps all changes in memory. It lets a command show what a replay and a recovery would
+ * find, with their own code, and without changing anything.
+ *
+ * Must not know: what the files mean. It can't rename a folder.
+ */
+import { DiskError, queueMicrotask } from '@millrace/base'
+import type { DirEntry, Disk, FileId, OpenMode } from '@millrace/base'
+import { parentOf } from '../files/file-name.ts'
+import { fileSize, readFully, withFile } from '../files/transfer.ts'
+
+interface TrialFile {
+  /** The real file under the changes; null for a new file. */
+  readonly source: string | null
+  /** How much of the real file is left after truncations. */
+  sourceBytes: number
+  size: number
+  /** In the order in which they were written. */
+  writes: { readonly position: number; readonly bytes: Buffer }[]
+}
+
+export function trialDisk(real: Disk): Disk {
+  return new TrialDisk(real)
+}
+
+class TrialDisk implements Disk {
+  readonly #real: Disk
+  /** What was opened, created or removed (null), by folder and name. */
+  readonly #changes = new Map<string, Map<string, TrialFile | 'directory' | null>>()
+  readonly #open = new Map<FileId, TrialFile>()
+  #handles = 0
+
+  constructor(real: Disk) {
+    this.#real = real
+  }
+
+  open(path: string, mode: OpenMode): FileId {
+    if (mode === 'create' && !this.exists(path))
+      this.#set(path, { source: null, sourceBytes: 0, size: 0, writes: [] })
+    const handle = this.#handles++ as FileId
+    this.#open.set(handle, this.#file(path))
+    return handle
+  }
+
+  close(file: FileId): void {
+    this.#open.delete(file)
+  }
+
+  size(file: FileId): number {
+    return this.#open.get(file)!.size
+  }
+
+  modifiedMs(file: FileId): number {
+    const { source } = this.#open.get(file)!
+    return source === null ? 0 : withFile(this.#real, source, 'read', (real) => this.#real.modifiedMs(real))
+  }
+
+  pread(file: FileId, into: Uint8Array, position: number): number {
+    const { source, sourceBytes, size, writes } = this.#open.get(file)!
+    const wanted = into.subarray(0, Math.max(0, size - position)).fill(0)
+    const old = wanted.subarray(0, Math.max(0, sourceBytes - position))
+    if (source !== null && old.length > 0)
+      withFile(this.#real, source, 'read', (real) => readFully(this.#real, real, old, position))
+    for (const { position: at, bytes } of writes) {
+      if (at < position + wanted.length && position < at + bytes.length)
+        bytes.copy(wanted, Math.max(0, at - position), Math.max(0, position - at))
+    }
+    return wanted.length
+  }
+
+  pwritev(file: FileId, chunks: readonly Uint8Array[], position: number): number {
+    const trial = this.#open.get(file)!
+    const bytes = Buffer.concat(chunks)
+    trial.writes.push({ position, bytes })
+    trial.size = Math.max(trial.size, position + bytes.length)
+    return bytes.length
+  }
+
+  truncate(file: FileId, size: number): void {
+    const trial = this.#open.get(file)!
+    trial.size = size
+    trial.sourceBytes = Math.min(trial.sourceBytes, size)
+    trial.writes = trial.writes.flatMap(({ position, bytes }) =>
+      position < size ? [{ position, bytes: bytes.subarray(0, size - position) }] : [],
+    )
+  }
+
+  sync(_file: FileId, done: (error: null) => void): void {
+    queueMicrotask(() => done(null))
+  }
+
+  syncDir(_path: string, done: (error: null) => void): void {
+    queueMicrotask(() => done(null))
+  }
+
+  rename(from: string, to: string): void {
+    const { kind } = this.list(parentOf(from)).find(({ name }) => name === nameOf(from)) ?? {}
+    if (kind === 'directory') throw new DiskError('ENOTSUP', from, 'rename, in a trial, the folder')
+    this.#set(to, this.#file(from))
+    this.#set(from, null)
+  }
+
+  unlink(path: string): void {
+    this.#set(path, null)
+  }
+
+  exists(path: string): boolean {
+    const changed = this.#get(path)
+    return changed === undefined ? this.#real.exists(path) : changed !== null
+  }
+
+  mkdir(path: string): void {
+    if (!this.exists(path)) this.#set(path, 'directory')
+  }
+
+  rmdir(path: string): void {
+    this.#set(path, null)
+  }
+
+  list(path: string): DirEntry[] {
+    const changes = this.#changes.get(path) ?? new Map<string, null>()
+    const real = this.#get(path) === 'directory' ? [] : this.#real.list(path)
+    const changed = [...changes].flatMap(([name, entry]): DirEntry[] =>
+      entry === null ? [] : [{ name, kind: entry === 'directory' ? entry : 'file' }],
+    )
+    const all = [...real.filter(({ name }) => !changes.has(name)), ...changed]
+    return all.toSorted((one, other) => (one.name < other.name ? -1 : 1))
+  }
+
+  freeBytes(): number {
+    return Infinity
+  }
+
+  #file(path: string): TrialFile {
+    const changed = this.#get(path)
+    if (changed === null || changed === 'directory') throw new DiskError('ENOENT', path, 'open')
+    if (changed !== undefined) return changed
+    const size = fileSize(this.#real, path)
+    const file = { source: path, sourceBytes: size, size, writes: [] }
+    this.#set(path, file)
+    return file
+  }
+
+  #get(path: string): TrialFile | 'directory' | null | undefined {
+    return this.#changes.get(parentOf(path))?.get(nameOf(path))
+  }
+
+  #set(path: string, entry: TrialFile | 'directory' | null): void {
+    const folder = parentOf(path)
+    this.#changes.set(folder, (this.#changes.get(folder) ?? new Map()).set(nameOf(path), entry))
+  }
+}
+
+function nameOf(path: string): string {
+  return path.slice(path.lastIndexOf('/') + 1)
+}
