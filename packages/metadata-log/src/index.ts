@@ -5,5 +5,10 @@ export type { MetadataUpdate } from './metadata-update.ts'
 export { NotControllerError } from './not-controller-error.ts'
 export type { QuorumApi, QuorumHandlers } from './peers/quorum-handlers.ts'
 export { quorumArea, type QuorumConfig } from './quorum-config.ts'
-export { acceptMetadataLoss, inspectMetadata, type MetadataInspection } from './log/metadata-repair.ts'
+export {
+  acceptMetadataLoss,
+  inspectMetadata,
+  type MetadataInspection,
+  skipProducerIds,
+} from './log/metadata-repair.ts'
 export { METADATA_FOLDER } from './metadata-topic.ts'

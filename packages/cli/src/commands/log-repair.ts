@@ -24,9 +24,9 @@ export default defineCommand<Options>({
     const repair = await repairDataFolder(folder, executed).catch((error: unknown) => {
       throw error instanceof StartupError ? new CliError(error.code, error.message, error.hint) : error
     })
-    const { partitions, metadata } = repair
+    const { partitions, metadata, hasLostProducerIds } = repair
     output.result({ executed, ...repair }, () => linesOf(repair, executed).join('\n'))
-    const logs = partitions.length + (metadata?.isAcceptable === true ? 1 : 0)
+    const logs = partitions.length + (hasLostProducerIds ? 1 : 0)
     if (logs > 0 && executed) output.note(`Accepted the loss in ${plural(logs, 'log')}. Start the node.`)
     else if (logs > 0)
       output.note(
@@ -41,7 +41,8 @@ export default defineCommand<Options>({
   },
 })
 
-function linesOf({ partitions, metadata, journalProblems }: FolderRepair, isDone: boolean): string[] {
+function linesOf(repair: FolderRepair, isDone: boolean): string[] {
+  const { partitions, metadata, hasLostProducerIds, journalProblems } = repair
   const lines = [
     ...journalProblems.map(({ message, facts }) => `${message}.\n  ${plainJson(facts)}`),
     ...(metadata === null ? [] : [lossLine('the metadata log', metadata)]),
@@ -50,12 +51,18 @@ function linesOf({ partitions, metadata, journalProblems }: FolderRepair, isDone
           '  The last changes of topics, configs, users and ACLs are undone. Folders of lost topics are kept, and end in -stray.',
         ]
       : []),
-    ...partitions.flatMap((repair) => [
-      lossLine(`${repair.topic}-${repair.partition}`, repair),
-      ...consequences(repair, isDone).map((line) => `  ${line}`),
+    ...(hasLostProducerIds
+      ? [
+          `The metadata may lack producer ids that were given out. The controller ${isDone ? 'skips' : 'would skip'} them.`,
+        ]
+      : []),
+    ...partitions.flatMap((each) => [
+      lossLine(`${each.topic}-${each.partition}`, each),
+      ...consequences(each, isDone).map((line) => `  ${line}`),
     ]),
   ]
-  return partitions.length === 0 && metadata === null ? [...lines, 'No log is known to lack records.'] : lines
+  const isWhole = partitions.length === 0 && metadata === null && !hasLostProducerIds
+  return isWhole ? [...lines, 'No log is known to lack records.'] : lines
 }
 
 function lossLine(name: string, { lost, reason }: LogLoss): string {

@@ -1,11 +1,12 @@
 /** Reads the metadata log of a stopped node, and cuts it at its damage if an operator accepts that loss. */
-import { BufferPool } from '@millrace/base'
-import type { Env, NodeId, Offset } from '@millrace/base'
+import { BufferPool, NO_NODE } from '@millrace/base'
+import type { Env, LeaderEpoch, NodeId, Offset, TimestampMs } from '@millrace/base'
 import { MetadataDelta, MetadataImage } from '@millrace/metadata'
+import { metadataRecord } from '@millrace/protocol'
 import { acceptLoss, DEFAULT_LOG_CONFIG, findLoss, settled, takeNamesBack } from '@millrace/storage'
 import type { LogLoss } from '@millrace/storage'
 import { METADATA_FOLDER } from '../metadata-topic.ts'
-import { decodeMetadataBatches } from './metadata-batch.ts'
+import { decodeMetadataBatches, encodeMetadataBatch } from './metadata-batch.ts'
 import { readMetadataBytes, unreadable } from './metadata-log-reader.ts'
 import { openMetadataLog, recoverMetadataLog } from './recovered-log.ts'
 import type { RecoveryOptions } from './recovered-log.ts'
@@ -31,7 +32,7 @@ export interface MetadataInspection {
  * @throws MetadataLogError if a newer version wrote the log; DamagedFileError, DiskError
  */
 export async function inspectMetadata(env: RepairEnv, folder: MetadataFolder): Promise<MetadataInspection> {
-  const loss = (await acceptMetadataLoss(env, folder))?.loss ?? null
+  const loss = await acceptMetadataLoss(env, folder)
   const options = recoveryOptions(env, folder)
   const { log, snapshot, summary } = await recoverMetadataLog(options)
   const before = snapshot?.image ?? options.empty
@@ -51,19 +52,38 @@ export async function inspectMetadata(env: RepairEnv, folder: MetadataFolder): P
  * Only the single voter of a quorum may do this. Any other could help to elect a leader that lacks committed records.
  * @returns null if the log has lost nothing. @throws DamagedFileError, DiskError
  */
-export async function acceptMetadataLoss(
-  env: RepairEnv,
-  folder: MetadataFolder,
-): Promise<{ readonly loss: LogLoss; readonly asideFiles: readonly string[] } | null> {
+export async function acceptMetadataLoss(env: RepairEnv, folder: MetadataFolder): Promise<LogLoss | null> {
   const options = recoveryOptions(env, folder)
   const { disk, directory } = options
   disk.mkdir(directory)
   takeNamesBack(disk, directory)
   const log = openMetadataLog(options, new RecoveryPoint(disk, directory))
   const loss = findLoss(disk, log, 0 as Offset, false)
-  const asideFiles = loss === null ? [] : await acceptLoss(disk, log, loss)
+  if (loss !== null) await acceptLoss(disk, log, loss)
   await settled((done) => log.close(done))
-  return loss === null ? null : { loss, asideFiles }
+  return loss
+}
+
+/**
+ * Makes the single voter give out producer ids from `nextProducerId` on. The record gets a new epoch, so that no observer
+ * takes a lost record at that offset for the same. @throws MetadataLogError, DamagedFileError, DiskError
+ */
+export async function skipProducerIds(
+  env: RepairEnv,
+  folder: MetadataFolder,
+  nextProducerId: number,
+): Promise<void> {
+  const { log, stateFile, quorumState, summary } = await recoverMetadataLog({
+    ...recoveryOptions(env, folder),
+    canVote: true,
+  })
+  const epoch =
+    1 + Math.max(quorumState?.epoch ?? 0, summary.epochs.at(-1)?.epoch ?? 0, summary.snapshot?.epoch ?? 0)
+  await settled((done) => stateFile.write({ epoch, leaderId: NO_NODE, voted: null }, done))
+  const record = metadataRecord('ProducerIdsRecord', { brokerId: NO_NODE, brokerEpoch: -1, nextProducerId })
+  log.append(encodeMetadataBatch([record], env.clock.wallMs() as TimestampMs), epoch as LeaderEpoch)
+  log.writeStaged()
+  await settled((done) => log.close(done))
 }
 
 function recoveryOptions(

@@ -10,7 +10,7 @@ import { resolve } from 'node:path'
 import type { Env, Logger, NodeId, Offset, ProducerId, Uuid } from '@millrace/base'
 import { nodeClock, nodeDisk } from '@millrace/base/node'
 import type { MetadataImage } from '@millrace/metadata'
-import { acceptMetadataLoss, inspectMetadata } from '@millrace/metadata-log'
+import { acceptMetadataLoss, inspectMetadata, skipProducerIds } from '@millrace/metadata-log'
 import type { MetadataInspection } from '@millrace/metadata-log'
 import {
   acceptLoss,
@@ -51,6 +51,8 @@ export interface FolderRepair {
   readonly partitions: readonly PartitionRepair[]
   /** The loss of a controller's metadata log. It can be accepted only if no other controller can have the records. */
   readonly metadata: (LogLoss & { readonly isAcceptable: boolean }) | null
+  /** The only controller may have forgotten producer ids that it gave out. A second owner's batches would count as duplicates. */
+  readonly hasLostProducerIds: boolean
   /** What a start would log about the flush journals. */
   readonly journalProblems: readonly { readonly message: string; readonly facts: object }[]
 }
@@ -61,6 +63,8 @@ interface Replica extends TopicPartition {
 
 /** An application may commit any number. One that lies further beyond the log's end was never an offset of that log. */
 const COMMIT_AHEAD_MAX = 2 ** 31
+/** More than a controller gives out during any copy: a million blocks. Other brokers' logs may have higher ids than these. */
+const SKIPPED_PRODUCER_IDS = 1e9
 
 /** @throws StartupError if the folder is in use, is not a node's, or can't be read or written */
 export async function repairDataFolder(dataDir: string, isAccepted: boolean): Promise<FolderRepair> {
@@ -100,27 +104,38 @@ async function repairFolder(
   const replicas = search.replicas()
   const isOfGroups = ({ topic }: Replica): boolean => topic === GROUPS_TOPIC
   const lossy: [Replica, PartitionRepair][] = []
+  let { nextProducerId } = inspection.image
   for (const replica of [...replicas.filter(isOfGroups), ...replicas.filter((each) => !isOfGroups(each))]) {
     const log = await search.openLog(replica)
     if (isOfGroups(replica)) readCommits(log, commits)
+    for (const { producerId } of log.producers) nextProducerId = Math.max(nextProducerId, producerId + 1)
     const found = search.examine(log, commits)
     if (found !== null) lossy.push([replica, found])
   }
-  if (!isAccepted) return { partitions: lossy.map(([, found]) => found), metadata, journalProblems }
+  const isBehind = metadata !== null || nextProducerId > inspection.image.nextProducerId
+  const hasLostProducerIds = isBehind && isOnlyVoter(inspection, nodeId)
+  const shown = { metadata, hasLostProducerIds, journalProblems }
+  if (!isAccepted) return { partitions: lossy.map(([, found]) => found), ...shown }
   if (metadata?.isAcceptable === true) await acceptMetadataLoss(env, folder)
+  if (hasLostProducerIds) await skipProducerIds(env, folder, nextProducerId + SKIPPED_PRODUCER_IDS)
   const partitions: PartitionRepair[] = []
   if (lossy.length > 0) {
     const broker = await StoppedBroker.open(env, path, nodeId, inspection.image)
     await broker.replayJournals(env.log)
     for (const [replica, found] of lossy) partitions.push(await broker.accept(replica, found))
   }
-  return { partitions, metadata, journalProblems }
+  return { partitions, ...shown }
 }
 
 /** A node that does not vote fetches the lost records by itself. */
-function metadataLossOf({ loss, voters }: MetadataInspection, nodeId: NodeId): FolderRepair['metadata'] {
+function metadataLossOf(inspection: MetadataInspection, nodeId: NodeId): FolderRepair['metadata'] {
+  const { loss, voters } = inspection
   if (loss === null || voters?.includes(nodeId) === false) return null
-  return { ...loss, isAcceptable: voters?.length === 1 }
+  return { ...loss, isAcceptable: isOnlyVoter(inspection, nodeId) }
+}
+
+function isOnlyVoter({ voters }: MetadataInspection, nodeId: NodeId): boolean {
+  return voters?.length === 1 && voters[0] === nodeId
 }
 
 /** The folder stays without its clean mark, so the controller learns that the broker may lack records. */

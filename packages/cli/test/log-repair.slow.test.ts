@@ -137,6 +137,14 @@ test('the only controller starts again after the end of its metadata log is give
   expect(await readOrders(server.bootstrap)).toEqual(['0a', '1b', '2c', '3d', '4e', '5f', '6g'])
 }, 120_000)
 
+test('metadata that is older than the logs gives no producer id out again', async () => {
+  const folder = mixed('__cluster_metadata-0')
+  expect(await repair(folder, '--execute')).toMatchObject({ metadata: null, hasLostProducerIds: true })
+  expect(await repair(folder)).toMatchObject({ hasLostProducerIds: false })
+  await using server = await start(folder)
+  expect(await send(server.bootstrap, ['g'])).toEqual([6])
+}, 120_000)
+
 test('a folder that is not a node’s is refused', async () => {
   expect(await callCli(['log', 'repair', root])).toMatchObject({
     code: 1,
@@ -166,7 +174,7 @@ test('a repaired replica does not lead, so the records on another broker stay', 
 
   for (const id of [1, 2]) await cluster.restart(id)
   const partition = async () => (await admin.describeTopics(['orders']))[0]!.partitions[0]!
-  await vi.waitFor(async () => expect((await partition()).leader).toBeNull(), 60_000)
+  await vi.waitFor(async () => expect((await partition()).leader).toBe(-1), 60_000)
   await admin.electLeaders('unclean', [ORDERS])
   await vi.waitFor(async () => expect((await partition()).isr).toHaveLength(2), 60_000)
   await cluster.stop(2)
