@@ -51,7 +51,7 @@ export const journalMutants: readonly Mutant[] = [
   {
     id: 'journal-ticket-not-durable',
     trap: 30,
-    foundBy: 'scenario journal-power-cuts',
+    foundBy: 'scenario journal-failed-syncs',
     title: 'Entries are written before the name of their ticket is durable',
     edits: [{ file: USER, find: 'isDurable: false, isEnding', replace: 'isDurable: true, isEnding' }],
   },
