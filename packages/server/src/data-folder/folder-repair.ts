@@ -25,14 +25,13 @@ import {
   trialDisk,
 } from '@millrace/storage'
 import type { Log, LogDirectory, LogLoss, MetaProperties, TopicPartition } from '@millrace/storage'
-import { GROUPS_TOPIC, isReplicaIn } from '@millrace/broker'
+import { GROUPS_TOPIC, isReplicaIn, readCommits } from '@millrace/broker'
+import type { StoredCommits } from '@millrace/broker'
 import { StartupError } from '../startup/startup-error.ts'
 import { asFolderError } from '../startup/startup-failure.ts'
 import { claimDataFolder } from './data-folder.ts'
 import { isServed } from './data-folder-socket.ts'
 import { openLogDirectory } from './node-folder.ts'
-import { readCommits } from './stored-commits.ts'
-import type { StoredCommits } from './stored-commits.ts'
 
 type RepairEnv = Pick<Env, 'disk' | 'clock' | 'log'>
 
