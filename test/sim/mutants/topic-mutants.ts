@@ -86,8 +86,8 @@ export const topicMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'packages/broker/src/supervisor/stray-folders.ts',
-        find: 'if (isReplica && !isUnclaimed) {',
-        replace: 'if (isReplica) {',
+        find: ' && !isUnclaimed) {',
+        replace: ') {',
       },
       {
         file: 'packages/partition/src/replica/replica-driver.ts',
