@@ -44,7 +44,7 @@ export default defineCommand<Options>({
 function linesOf(repair: FolderRepair, isDone: boolean): string[] {
   const { partitions, metadata, hasLostProducerIds, journalProblems } = repair
   const lines = [
-    ...journalProblems.map(({ message, facts }) => `${message}.\n  ${plainJson(facts)}`),
+    ...journalProblems.map(({ message, facts }) => `In a trial start: ${message}.\n  ${plainJson(facts)}`),
     ...(metadata === null ? [] : [lossLine('the metadata log', metadata)]),
     ...(metadata?.isAcceptable === true
       ? [
