@@ -345,6 +345,7 @@ describe('the command line', () => {
     const lines = [
       'security.protocol=SSL',
       `ssl.truststore.location=${folder}/trust.jks`,
+      'ssl.truststore.password=changeit',
       `ssl.keystore.location=${folder}/key.jks`,
       'ssl.keystore.password=changeit',
     ]
