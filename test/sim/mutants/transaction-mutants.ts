@@ -49,8 +49,8 @@ export const transactionMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'packages/broker/src/transactions/marker-sender.ts',
-        find: '    if (job.lacking === 0) timers',
-        replace: '    if (job.lacking > 1) job.lacking--\n    if (job.lacking === 0) timers',
+        find: 'if (errorCode === ErrorCode.NONE) marked',
+        replace: 'if (errorCode === ErrorCode.NONE || job.lacking === 1) marked',
       },
     ],
   },
