@@ -9,13 +9,16 @@ import type { LogConfig } from '@millrace/storage'
  * When an append counts as done.
  * - `commit`: acks=all is answered after fdatasync; consumers see what is flushed.
  * - `interval`: flushed in the background `flushMs` after the first unflushed write; answers and consumers don't wait.
- * - `os`: never flushed explicitly while running (Kafka's default); a clean stop still flushes.
+ * - `os`: left to the operating system (Kafka's default), unless `flushMs` or `flushMessages` set a limit.
  */
 type FlushPolicy = 'commit' | 'interval' | 'os'
 
 export interface TopicSettings {
   readonly flushPolicy: FlushPolicy
-  readonly flushMs: number
+  /** The longest delay of a flush in the background; null: no limit. */
+  readonly flushMs: number | null
+  /** So many unflushed records start a flush in the background. */
+  readonly flushMessages: number
   readonly minInsyncReplicas: number
   /** Batch limits without the timestamp bounds, which depend on the current time. */
   readonly batchLimits: BatchLimits
@@ -36,13 +39,16 @@ const DEFAULT_FLUSH_MS = 1000
 
 /** @param brokerId the broker that uses the settings */
 export function topicSettings(config: TopicConfig, brokerId: NodeId): TopicSettings {
-  const flushMs = config['flush.ms']
+  const flushMessages = config['flush.messages']
+  // With this value, Kafka flushes each append before it answers.
+  const flushPolicy = flushMessages === 1 ? 'commit' : config['flush.policy']
   // With LogAppendTime the producer's timestamps are replaced anyway.
   const checksTimes = config['message.timestamp.type'] === 'CreateTime'
   const isCompacted = config['cleanup.policy'].includes('compact')
   return {
-    flushPolicy: config['flush.policy'],
-    flushMs: flushMs === NO_LIMIT ? DEFAULT_FLUSH_MS : flushMs,
+    flushPolicy,
+    flushMs: limitOrNull(config['flush.ms']) ?? (flushPolicy === 'interval' ? DEFAULT_FLUSH_MS : null),
+    flushMessages,
     minInsyncReplicas: config['min.insync.replicas'],
     batchLimits: {
       maxBatchBytes: config['max.message.bytes'],

@@ -33,6 +33,12 @@ describe('topicSettings', () => {
     expect(settings({ 'max.message.bytes': '100000000' }).batchLimits.maxDecompressedBytes).toBe(100_000_000)
   })
 
+  it('answers only after the flush if every record must be flushed, as Kafka does', () => {
+    const ofBroker = { 'log.flush.policy': 'os', 'log.flush.interval.messages': '1' }
+    expect(settings({}, ofBroker).flushPolicy).toBe('commit')
+    expect(settings({ 'flush.messages': '2' }, ofBroker).flushPolicy).toBe('os')
+  })
+
   it('flushes at least once a second under `interval` when no interval is set', () => {
     expect(settings({ 'flush.policy': 'interval' }).flushMs).toBe(1000)
     expect(settings({ 'flush.policy': 'interval', 'flush.ms': '20' }).flushMs).toBe(20)

@@ -50,13 +50,13 @@ export const topicConfigKeys = {
     default: NO_LIMIT,
     min: 1,
     unit: 'count',
-    text: `Records after which a partition is flushed. ${NO_EFFECT} See flush.policy.`,
+    text: 'A partition is flushed in the background once this many of its records are unflushed. The value 1 acts as flush.policy=commit.',
   }),
   'flush.ms': longKey({
     default: NO_LIMIT,
     min: 0,
     unit: 'ms',
-    text: 'Longest time that appended records stay unflushed with flush.policy=interval. If no limit is set, 1000 ms applies.',
+    text: 'Longest time that appended records stay unflushed. If no limit is set, 1000 ms applies with flush.policy=interval.',
   }),
   'flush.policy': enumKey({
     default: 'commit',

@@ -501,8 +501,10 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
 
   /** Flushes as the policies `interval` and `os` require. Under the policy `commit`, the core asks for flushes itself. */
   #flushByPolicy(): void {
-    const { flushPolicy, flushMs } = this.#settings
-    if (flushPolicy === 'interval') this.#flusher.flushWithin(flushMs)
+    const { flushPolicy, flushMs, flushMessages } = this.#settings
+    if (flushPolicy === 'commit') return
+    if (this.log.logEndOffset - this.log.recoveryPoint >= flushMessages) return this.#flusher.flush()
+    if (flushMs !== null) this.#flusher.flushWithin(flushMs)
     if (flushPolicy !== 'os' || (this.#isClaimed && !this.log.hasUnflushedSegments)) return
     // Even the policy `os` flushes in two cases. The flush after the first write makes the topic id durable; without
     // it, the records would not be trusted after a power cut. The flush after each full segment shortens recovery,

@@ -47,6 +47,29 @@ describe('an append that waits for all in-sync replicas', () => {
     expect(recoveryPoints).toEqual([1, 1, 3, 3])
   })
 
+  it.each(['os', 'interval'])('under flush policy %s is flushed after flush.messages records', (policy) => {
+    const { leader } = pair({ 'flush.policy': policy, 'flush.messages': '3' })
+    const unflushed = ['a', 'b', 'c', 'd', 'e', 'f', 'g'].map((value) => {
+      leader.append(value)
+      leader.flushed()
+      return leader.log.logEndOffset - leader.log.recoveryPoint
+    })
+    expect(unflushed).toEqual(policy === 'os' ? [0, 1, 2, 0, 1, 2, 0] : [1, 2, 0, 1, 2, 0, 1])
+  })
+
+  it.each([
+    [{ 'flush.ms': '500' }, 2],
+    [{}, 1],
+  ])('under flush policy os with %j has %i records flushed after a while', (configs, flushed) => {
+    const { leader } = pair({ 'flush.policy': 'os', ...configs })
+    leader.append('a')
+    leader.flushed()
+    leader.append('b')
+    leader.time.advance(1000)
+    leader.flushed()
+    expect(leader.log.recoveryPoint).toBe(flushed)
+  })
+
   it.each([
     ['os', '1000'],
     ['interval', '3600000'],

@@ -1,5 +1,5 @@
 /** The warnings about a configuration that is valid. A node logs them, and `millrace config check` prints them. */
-import { type Env, formatEndpoint, NO_LIMIT, type TimerId } from '@millrace/base'
+import { type Env, formatEndpoint, type TimerId } from '@millrace/base'
 import { anonymousNodesWarning, NO_SECURITY } from '@millrace/net'
 import { httpAccess } from '../config/http-access.ts'
 import { httpListeners, httpWeakness } from '../config/http-listeners.ts'
@@ -28,20 +28,7 @@ export function configWarnings(
     ...subjectWarnings(loaded, permissions),
     ...loginWarnings(loaded, config.broker),
   ]
-  return [...loaded.warnings, ...ofNodes, ...ofUsers, ...flushWarnings(loaded), ...lockouts, ...warnings]
-}
-
-/** The default policy flushes more often than Kafka's keys ask for. The other policies may not. */
-function flushWarnings({ explicit }: LoadedConfig): string[] {
-  const policy = explicit.get('log.flush.policy') ?? 'commit'
-  if (policy === 'commit') return []
-  const keys = ['log.flush.interval.messages', ...(policy === 'os' ? ['log.flush.interval.ms'] : [])]
-  return keys
-    .filter((key) => Number(explicit.get(key)) < NO_LIMIT)
-    .map(
-      (key) =>
-        `${key} has no effect under flush.policy=${policy}: use flush.policy=commit, or remove the key`,
-    )
+  return [...loaded.warnings, ...ofNodes, ...ofUsers, ...lockouts, ...warnings]
 }
 
 /** The warnings about listeners that let in too much. They are repeated every hour. */
