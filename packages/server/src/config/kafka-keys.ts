@@ -83,6 +83,11 @@ const PROTECTING: ReadonlyMap<string, Guard> = new Map(
       String(INT_MAX),
       'new connections would not be slowed down. Limit them with max.connections.per.ip or in a proxy, and remove the key',
     ),
+    // Millrace has this key, but not with a listener's prefix.
+    'max.connections': only(
+      String(INT_MAX),
+      'a listener has no limit of its own. Set max.connections for the whole node, and remove the key',
+    ),
     'max.connections.per.ip.overrides': overridesProblem,
     'quota.consumer.default': defaultQuota(),
     'quota.producer.default': defaultQuota(),

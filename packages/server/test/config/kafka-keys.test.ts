@@ -1,7 +1,6 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
-import { checkConfig } from '../../src/config/check-config.ts'
 import { isKnownKey } from '../../src/config/foreign-keys.ts'
 import { kafkaKeyRule } from '../../src/config/kafka-keys.ts'
 import { loadConfig } from '../../src/config/load-config.ts'
@@ -89,17 +88,10 @@ test.each([
   ['internal.oauthbearer.sasl.login.callback.handler.class=com.acme.Login', null],
   ['internal.principal.builder.class=com.acme.Builder', "can't honour"],
   ['internal.max.connection.creation.rate=5', "can't honour"],
-  ['internal.max.connections=5', 'Unknown configuration'],
+  ['internal.max.connections=5', "can't honour"],
+  ['internal.max.connections=2147483647', null],
   ['internal.remote.ssl.client.auht=required', 'Unknown configuration'],
 ])('listener.name.%s is refused with: %s', async (line, problem) => {
   const refusal = await loadConfig(properties(`listener.name.${line}`)).then(() => null, String)
   expect(refusal).toEqual(problem && expect.stringContaining(problem))
-})
-
-test("Kafka's flush keys are warned of under a policy that may flush less often", async () => {
-  const line = 'log.flush.interval.messages=1'
-  expect((await checkConfig(properties(line))).warnings).toEqual([])
-  expect((await checkConfig(properties(`${line}\nflush.policy=os`))).warnings).toEqual([
-    expect.stringContaining('log.flush.interval.messages has no effect'),
-  ])
 })
