@@ -60,12 +60,7 @@ export class TlsCredentials {
   }
 
   #load(files: Files): Loaded {
-    const { caPassphrase = null } = this.#options
-    const trusted = files.ca?.flatMap(
-      (bytes) =>
-        explained({ label: 'tls.ca', bytes }, 'tls.caPassphrase', () => truststore(bytes, caPassphrase))
-          .trusted,
-    )
+    const trusted = files.ca && trustedIn(files.ca, this.#options)
     const identity = identityOf(files, this.#options)
     try {
       const anchors = trusted && trustAnchors(trusted, nodeClock.wallMs())
@@ -99,6 +94,12 @@ function readFiles({ ca, cert, key, pfx }: TlsOptions): Files {
     key: read('key', key),
     pfx: read('pfx', pfx),
   }
+}
+
+function trustedIn(stores: readonly Buffer[], { caPassphrase }: TlsOptions): readonly Buffer[] {
+  if (stores.length === 0) return []
+  const all = { label: 'tls.ca', bytes: Buffer.concat(stores) }
+  return explained(all, 'tls.caPassphrase', () => truststore(stores, caPassphrase ?? null)).trusted
 }
 
 /** A keystore never reaches OpenSSL whole, because Node would trust the authorities in it. */

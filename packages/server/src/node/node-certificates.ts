@@ -63,6 +63,14 @@ export function nodeCertificates(net: Net, loaded: LoadedConfig, config: NodeCon
         `other nodes would refuse the certificate ${subject}: issue it for clientAuth, too`,
       )
     if (protocol !== 'SSL') return route
+    // A node's principal has all rights, and every certificate without a subject gets this one.
+    if (principal === 'User:' && config.permissions.hasAuthorizer) {
+      if (!hasPeers) return route
+      throw refusal(
+        listener,
+        "this node's certificate has no subject, so every client without one would count as a node: issue it with a common name",
+      )
+    }
     if (hasPeers && principal === null)
       throw refusal(
         listener,

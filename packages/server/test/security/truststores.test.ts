@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { nodeClock, nodeNet } from '@millrace/base/node'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { askAsClient, shownPath, storePath } from '../../../../test/oracle/trust-table/peer.ts'
+import { Admin } from '../../../client/src/index.ts'
 import { checkConfig } from '../../src/config/check-config.ts'
 import { startEmbeddedServer } from '../../src/embedded-server.ts'
 import { principalSeen, temporaryFolder } from './secured-node.ts'
@@ -86,6 +87,38 @@ test('a certificate without a subject has the principal that Kafka gives it', as
   await using server = await startEmbeddedServer({ settings: trusting('root.pem') })
   const tls = { ca: storePath('root.pem'), cert: shownPath('istio'), key: shownPath('istio') }
   expect(await principalSeen({ bootstrap: server.bootstrap, tls })).toBe('User:')
+})
+
+describe("a node's certificate without a subject", () => {
+  const settings = trusting('root.pem', {
+    'ssl.keystore.location': shownPath('cert-manager'),
+    'authorizer.class.name': 'StandardAuthorizer',
+  })
+
+  test('does not make a super user of every client without a subject', async () => {
+    await using server = await startEmbeddedServer({ settings })
+    const tls = { ca: storePath('root.pem'), cert: shownPath('istio'), key: shownPath('istio') }
+    await using admin = new Admin({ bootstrap: server.bootstrap, tls: { ...tls, servername: 'localhost' } })
+    await expect(admin.describeAcls()).rejects.toMatchObject({ code: 'CLUSTER_AUTHORIZATION_FAILED' })
+  })
+
+  test('is refused if other nodes must tell it from such clients', async () => {
+    const checked = check({
+      ...settings,
+      'process.roles': 'controller',
+      'controller.quorum.voters': '1@localhost:9093,2@localhost:9094',
+      listeners: 'CONTROLLER://127.0.0.1:9093',
+      'listener.security.protocol.map': 'CONTROLLER:SSL',
+    })
+    await expect(checked).rejects.toThrow('has no subject')
+  })
+})
+
+test("a client's list of authorities may have a file that counts for nothing, as one store may", () => {
+  const anchors = (...names: string[]): unknown =>
+    nodeNet().withTls!({ ca: names.map(storePath) }).options().ca
+  expect(anchors('unflagged.pem', 'root.pem')).toEqual(anchors('root.pem'))
+  expect(() => anchors('unflagged.pem')).toThrow('tls.ca has only certificates that claim')
 })
 
 test('a replaced truststore follows the same rules, for HTTPS too', async () => {

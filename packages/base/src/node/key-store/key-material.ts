@@ -31,7 +31,7 @@ export function keyMaterial(files: StoreFiles, stores: KeyStores): KeyMaterial {
   const trusted =
     files.trusted &&
     explained(files.trusted, 'ssl.truststore.password', (bytes) =>
-      truststore(bytes, stores.truststorePassword),
+      truststore([bytes], stores.truststorePassword),
     )
   const revocations = files.revocations === null ? [] : explained(files.revocations, '', revocationLists)
   return { key, chain, truststore: trusted, revocations }

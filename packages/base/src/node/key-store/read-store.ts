@@ -38,8 +38,11 @@ export function explained<T>(
   }
 }
 
-export function truststore(bytes: Buffer, password: string | null): Truststore {
-  const { certificates, trusted: entries } = certificatesIn(bytes, password)
+/** Several stores count as one. */
+export function truststore(stores: readonly Buffer[], password: string | null): Truststore {
+  const contents = stores.map((bytes) => certificatesIn(bytes, password))
+  const certificates = contents.flatMap((store) => store.certificates)
+  const entries = contents.flatMap((store) => store.trusted)
   if (entries.length === 0) {
     throw new StoreError(
       'has certificates, but none is marked as trusted, so Java would trust none either. Add them with `keytool -importcert`, or give them as PEM',
