@@ -87,17 +87,7 @@ export function nodeCertificates(net: Net, loaded: LoadedConfig, config: NodeCon
     warnings.push(
       `${unused} is set, but no listener uses TLS: see listeners and listener.security.protocol.map`,
     )
-  for (const { name, security: own } of listenersOf(config)) {
-    if (
-      own?.protocol !== 'SASL_SSL' ||
-      own.tls?.clientAuth !== 'none' ||
-      loaded.values['ssl.client.auth'] === 'none'
-    )
-      continue
-    warnings.push(
-      `listener ${name} asks for no client certificates: on SASL_SSL, only listener.name.${name.toLowerCase()}.ssl.client.auth counts`,
-    )
-  }
+  warnings.push(...clientAuthWarnings(loaded, config))
   return {
     config: { ...config, security, broker: config.broker && { ...config.broker, security } },
     tls,
@@ -123,6 +113,16 @@ export function clientLockouts(listener: string, { clientAuth }: TlsSettings, ow
   const ofTruststore = clientAuth === 'none' ? null : own.truststoreProblem()
   const problems = [own.serverProblem, ofTruststore && `every client certificate is refused: ${ofTruststore}`]
   return problems.flatMap((problem) => (problem === null ? [] : `listener ${listener}: ${problem}`))
+}
+
+function clientAuthWarnings({ values }: LoadedConfig, config: NodeConfig): string[] {
+  if (values['ssl.client.auth'] === 'none') return []
+  return listenersOf(config)
+    .filter(({ security }) => security?.protocol === 'SASL_SSL' && security.tls?.clientAuth === 'none')
+    .map(
+      ({ name }) =>
+        `listener ${name} asks for no client certificates: on SASL_SSL, only listener.name.${name.toLowerCase()}.ssl.client.auth counts`,
+    )
 }
 
 function truststoreWarnings(listener: string, { untrustedIssuers }: Certificates): string[] {
