@@ -46,19 +46,25 @@ export class VoterChanges {
   readonly #replica: Replica
   readonly #progress: ReplicaProgressMap
   readonly #life: VoterLife
+  readonly #gone: ReadonlySet<NodeId>
   readonly #append: (voters: VoterSet) => Offset
   #pending: PendingChange | null = null
 
-  /** @param append writes the Voters record and returns its offset */
+  /**
+   * @param gone the voters that refuse connections; `life` counts them as alive for up to a fetch timeout
+   * @param append writes the Voters record and returns its offset
+   */
   constructor(
     replica: Replica,
     progress: ReplicaProgressMap,
     life: VoterLife,
+    gone: ReadonlySet<NodeId>,
     append: (voters: VoterSet) => Offset,
   ) {
     this.#replica = replica
     this.#progress = progress
     this.#life = life
+    this.#gone = gone
     this.#append = append
   }
 
@@ -144,7 +150,8 @@ export class VoterChanges {
   #checkRest(removedId: NodeId): readonly [RaftError, string] | null {
     const { voters, self } = this.#replica
     const rest = voters.without(removedId)
-    const silent = rest.voters.map(({ id }) => id).filter((id) => id !== self.id && !this.#life.isAlive(id))
+    const runs = (id: NodeId): boolean => id === self.id || (this.#life.isAlive(id) && !this.#gone.has(id))
+    const silent = rest.voters.map(({ id }) => id).filter((id) => !runs(id))
     if (rest.size - silent.length >= rest.majority) return null
     if (!this.#life.isKnown) return ['REQUEST_TIMED_OUT', 'not known yet which voters are alive']
     return [

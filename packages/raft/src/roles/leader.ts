@@ -56,7 +56,7 @@ export class Leader extends Role {
     super(replica, changes)
     this.epochStartOffset = replica.log.logEndOffset
     this.fetches = new FetchService(replica)
-    this.#changes = new VoterChanges(replica, this.fetches.progress, this.#life, (voters) =>
+    this.#changes = new VoterChanges(replica, this.fetches.progress, this.#life, this.#gone, (voters) =>
       this.#appendVoters(voters),
     )
     this.#tally = tally

@@ -269,6 +269,18 @@ describe('changes of voters', () => {
     expect(single.node.voters.size).toBe(3)
   })
 
+  it('do not count on a voter that has just died', () => {
+    const single = leader()
+    single.flushAll()
+    for (let tick = 0; tick < 2; tick++) single.step({ kind: 'timer', timer: 'begin-quorum-epoch' })
+    for (const id of [2, 3]) single.request(fetchOf(id, 2, 4, 2))
+    single.step({ kind: 'peer-gone', id: nodeId(3) })
+    const request = { kind: 'remove-voter', voter: key(2), timeoutMs: 9, onlyIfSilent: false } as const
+    single.step({ kind: 'request', id: 1, request })
+    expect(single.node.voters.size).toBe(3)
+    expect(single.one('respond').response).toMatchObject({ error: 'INVALID_REQUEST' })
+  })
+
   describe.for([
     ['add-voter', 4],
     ['update-voter', 3],
