@@ -30,7 +30,8 @@ export class MessageBatch<Key, Value, Name extends string = string> implements I
     this.firstOffset = batch.nextOffset as Offset
     this.endOffset = batch.endOffset as Offset
     this.sizeInBytes = batch.sizeInBytes
-    this.highWatermark = batch.cursor.readableEnd as Offset
+    // A leader that may have been replaced sends records, but not its end.
+    this.highWatermark = Math.max(batch.cursor.readableEnd, batch.endOffset) as Offset
   }
 
   /** The same as its messages' `signal`. */

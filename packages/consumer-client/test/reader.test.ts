@@ -1217,6 +1217,19 @@ describe('failures', () => {
     expect(values).toEqual([...numbers(0, 10), ...numbers(0, 10)])
   })
 
+  it('of a leader that withholds its end leave no batch beyond its own high watermark', async () => {
+    const { cluster, consumer } = await readerRig()
+    fill(cluster, 10)
+    const records = cluster.partition('flights').batches[0]!.bytes
+    const partitions = [{ partitionIndex: 0, errorCode: 0, highWatermark: offset(-1), records }]
+    cluster.intercept('Fetch', ({ topics: [asked] }) => ({
+      responses: [{ topic: asked!.topic, topicId: asked!.topicId, partitions }],
+    }))
+    const batches = consumer.read('flights', { from: 'beginning', until: 'end' }).batches()
+    expect((await cluster.until(batches.next())).value).toMatchObject({ endOffset: 10, highWatermark: 10 })
+    await consumer.close()
+  })
+
   it('of a topic that does not exist, or is deleted, end reading', async () => {
     const { cluster, consumer } = await readerRig()
     const missing = cluster.until(all(consumer.read('nope', { from: 'beginning', until: 'end' })))
