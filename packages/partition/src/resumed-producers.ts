@@ -37,6 +37,8 @@ interface RefusedBatch {
 const REFUSALS_MAX = 4096
 /** A refusal of this age may be evicted. By default, clients back off for at most a second. */
 const ABANDONED_MS = 10_000
+/** A refusal of this age holds up no later batch. Its producer has given up, or has stored it at another leader. */
+const OUTDATED_MS = 120_000
 /** Sequences wrap at 2^31. Of two sequences, the earlier one is less than this far behind the other. */
 const HALF_OF_SEQUENCES = 2 ** 30
 
@@ -44,6 +46,8 @@ export class ResumedProducers {
   readonly #clock: Clock
   /** Oldest refusal first. */
   readonly #refused = new Map<string, RefusedBatch>()
+  /** The time of the last refusal for which there was no room. Any producer's batch may follow that one. */
+  #overflowAtMs: number | null = null
 
   constructor(clock: Clock) {
     this.#clock = clock
@@ -67,8 +71,10 @@ export class ResumedProducers {
         if (since !== undefined && precedes(since.oldestSequence, baseSequence)) return 'none'
         if (isResent) return 'any'
         // Behind a refused batch, sequence 0 is a wrap and not a beginning.
-        if (last !== undefined && precedes(last.oldestSequence, baseSequence)) return 'none'
-        return isLogNew && sender.mayPipeline ? 'zero' : 'any'
+        const isBehind = last !== undefined && precedes(last.oldestSequence, baseSequence)
+        if (isBehind && this.#isWithin(OUTDATED_MS, last.refusedAtMs)) return 'none'
+        const mayOvertake = isLogNew || this.#isWithin(ABANDONED_MS, this.#overflowAtMs)
+        return mayOvertake && sender.mayPipeline ? 'zero' : 'any'
       },
       onRefused: (): void => {
         const before = this.#find(key, producerEpoch) ?? (isSameConnection && !isResent ? last : undefined)
@@ -78,6 +84,10 @@ export class ResumedProducers {
         this.#add(key(), { from: sender.remote, producerEpoch, baseSequence, oldestSequence, refusedAtMs })
       },
     }
+  }
+
+  #isWithin(spanMs: number, atMs: number | null): boolean {
+    return atMs !== null && this.#clock.monoMs() - atMs < spanMs
   }
 
   #find(key: () => string, producerEpoch: ProducerEpoch): RefusedBatch | undefined {
@@ -90,7 +100,10 @@ export class ResumedProducers {
     refused.delete(key)
     if (refused.size >= REFUSALS_MAX) {
       const [oldestKey, oldest] = refused.entries().next().value!
-      if (batch.refusedAtMs - oldest.refusedAtMs < ABANDONED_MS) return
+      if (batch.refusedAtMs - oldest.refusedAtMs < ABANDONED_MS) {
+        this.#overflowAtMs = batch.refusedAtMs
+        return
+      }
       refused.delete(oldestKey)
     }
     refused.set(key, batch)

@@ -153,6 +153,18 @@ it('an unknown producer may still have a batch on its way to the former leader',
   expect(send(usedRig(29_000), [7, 7])).toEqual([RETRY, NONE])
 })
 
+it('an unknown producer does not overtake a refusal for which there was no room', () => {
+  const rig = usedRig(30_000)
+  for (let producerId = 2; producerId < 4098; producerId++)
+    arrive(rig, 7, { producerId })[1].fail(RETRY, null)
+  const sender = { producerId: 5000 }
+  arrive(rig, 0, sender)[1].fail(RETRY, null)
+  expect(send(rig, [1], sender)).toEqual([RETRY])
+  expect(send(rig, [0, 1], sender)).toEqual([NONE, NONE])
+  rig.time.advance(10_000)
+  expect(send(rig, [7], { producerId: 5001 })).toEqual([NONE])
+})
+
 describe.each<[string, () => Rig, Sender]>([
   ['in a log that has held records', () => usedRig(30_000), {}],
   ['that does not pipeline, in a new log', newRig, { mayPipeline: false }],
@@ -166,6 +178,13 @@ describe.each<[string, () => Rig, Sender]>([
     arrive(rig, 7, sender)[1].fail(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, null)
     expect(send(rig, [8, 9], sender)).toEqual([RETRY, RETRY])
     expect(send(rig, [7, 8, 9], sender)).toEqual([NONE, NONE, NONE])
+  })
+
+  it('is not held up by a refusal of long ago', () => {
+    const rig = makeRig()
+    arrive(rig, 7, sender)[1].fail(ErrorCode.NOT_LEADER_OR_FOLLOWER, null)
+    rig.time.advance(120_000)
+    expect(send(rig, [90], sender)).toEqual([NONE])
   })
 
   it('does not overtake a batch that is refused while it waits', () => {
