@@ -3039,6 +3039,7 @@ declare const apis: {
     isFenced: Field$1<boolean, boolean, true>;
     shouldShutDown: Field$1<boolean, boolean, true>;
     decidedOffset: Field$1<Offset, Offset, true>;
+    sessionTimeoutMs: Field$1<number, number, true>;
   }>, {
     readonly controller: "active-controller";
   }>;

@@ -6,7 +6,7 @@
  * Invariants: one request is in flight at a time. An urgent change goes out as soon as that request is answered. The broker
  * asks to be unfenced only after `unfence`.
  */
-import { assert, NO_NODE, NO_OFFSET, randomUuid } from '@millrace/base'
+import { assert, NO_NODE, randomUuid } from '@millrace/base'
 import type { Env, Offset, TimerId, Uuid } from '@millrace/base'
 import { type BrokerImage, NO_HOLD, type MetadataImage, registeredFeatures } from '@millrace/metadata'
 import { localRequester } from '@millrace/net'
@@ -344,9 +344,9 @@ export class BrokerLifecycle {
     })
     if (this.#state === 'stopped') return null
     if (outcome.kind !== 'answered') return outcome.reason
-    const { errorCode = ErrorCode.NONE, shouldShutDown = false, decidedOffset = NO_OFFSET } = outcome.response
+    const { errorCode = ErrorCode.NONE, shouldShutDown = false } = outcome.response
     if (errorCode === ErrorCode.NONE) {
-      this.#lease.onHeartbeat(sentAtMs, clock.monoMs(), decidedOffset)
+      this.#lease.onHeartbeat(sentAtMs, clock.monoMs(), outcome.response)
       if (this.#state === 'shutting-down' && shouldShutDown) this.#step?.resolve()
       return null
     }

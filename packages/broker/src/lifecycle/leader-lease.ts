@@ -1,5 +1,5 @@
 /**
- * The time until which no other broker can have taken this broker's leaderships without its knowledge.
+ * The time until which no controller can have fenced this broker without its knowledge.
  *
  * A controller fences a broker one session timeout after its last heartbeat, at the earliest. So an answered heartbeat
  * gives a lease from the time at which it was *sent*. The lease counts once the shards have applied all that the
@@ -8,7 +8,8 @@
  *
  * Must not know: the clock, connections, partitions. Invariant: the end never moves back.
  */
-import type { Offset } from '@millrace/base'
+import { NO_OFFSET, type Offset } from '@millrace/base'
+import type { ResponseInputOf } from '@millrace/protocol'
 import type { BrokerConfig } from '../config.ts'
 
 interface Grant {
@@ -34,9 +35,11 @@ export class LeaderLease {
     this.#onExtended = onExtended
   }
 
-  /** The controller has accepted a heartbeat. */
-  onHeartbeat(sentAtMs: number, nowMs: number, decidedOffset: Offset): void {
-    const { sessionTimeoutMs, heartbeatIntervalMs } = this.#config
+  /** The controller has accepted a heartbeat. An older controller names neither an offset nor its timeout. */
+  onHeartbeat(sentAtMs: number, nowMs: number, answer: ResponseInputOf<'BrokerHeartbeat'>): void {
+    const { decidedOffset = NO_OFFSET, sessionTimeoutMs: controllersMs = -1 } = answer
+    const { sessionTimeoutMs: ownMs, heartbeatIntervalMs } = this.#config
+    const sessionTimeoutMs = controllersMs < 0 ? ownMs : Math.min(ownMs, controllersMs)
     // A controller in this process was frozen with the broker, and answers before it learns of its own successor. So
     // after a gap, wait for the next regular heartbeat.
     if (nowMs - (this.#lastSentAtMs ?? nowMs) > sessionTimeoutMs)

@@ -35,6 +35,8 @@ export const brokerHeartbeat = defineApi({
     shouldShutDown: bool({ default: false }),
     /** The last record of the metadata log, with those that this heartbeat caused. Not part of Kafka's schema. */
     decidedOffset: offset({ tag: 10_000, default: NO_OFFSET, ignorable: true }),
+    /** The controller's `broker.session.timeout.ms`. Not part of Kafka's schema. */
+    sessionTimeoutMs: int32({ tag: 10_001, default: -1, ignorable: true }),
   },
   resources: () => onCluster('ClusterAction'),
   refuse: (_request, { errorCode }) => ({ errorCode }),

@@ -303,7 +303,11 @@ export class ActiveController implements ControllerChannel {
     // could end the broker's session.
     const { lastOffset } = this.#options.quorum.latestImage.position
     const decidedOffset = records.length === 0 ? null : ((lastOffset + records.length) as Offset)
-    const told = { ...decision, response: { ...response, decidedOffset: decidedOffset ?? lastOffset } }
+    const terms = {
+      decidedOffset: decidedOffset ?? lastOffset,
+      sessionTimeoutMs: this.#options.sessionTimeoutMs,
+    }
+    const told = { ...decision, response: { ...response, ...terms } }
     const answer = records.length === 0 ? told.response : this.#commit('BrokerHeartbeat', request, told, null)
     if ((response.errorCode ?? ErrorCode.NONE) !== ErrorCode.NONE) return answer
     this.#watch.onHeartbeat(request, decidedOffset)

@@ -622,3 +622,10 @@ test('new topics and partitions get an error that is retried while no broker is 
   await beat(1)
   expect((await errors()).map((code) => code ?? ErrorCode.NONE)).toEqual([ErrorCode.NONE, ErrorCode.NONE])
 })
+
+test("a heartbeat's answer has what the broker needs for its lease", async () => {
+  quorum.elect()
+  await join(1)
+  const { lastOffset } = quorum.latestImage.position
+  expect(await beat(1)).toMatchObject({ decidedOffset: lastOffset, sessionTimeoutMs: SESSION_MS })
+})
