@@ -64,6 +64,7 @@ interface Flight {
 const REQUEST_TIMEOUT_MS = 4000
 /** Keeps a request far below the limit on entries that its receiver enforces. */
 const REQUEST_MARKERS_MAX = 2000
+const RAISES_EPOCH_SINCE_VERSION = 2
 const RETRY_MIN_MS = 10
 const RETRY_MAX_MS = 500
 /** A transaction that lacks a marker for this long is reported. The warning is repeated at most this often. */
@@ -152,10 +153,7 @@ export class MarkerSender {
     else if (broker === NO_NODE && lane.waiting.length > 0)
       this.#onFailed(lane, ErrorCode.LEADER_NOT_AVAILABLE)
     else {
-      const room = this.#roomOf(lane)
-      const jobs: Job[] = []
-      while (jobs.length < room && lane.waiting.length > 0)
-        jobs.push(...lane.waiting.splice(0, room - jobs.length).filter(isWanted))
+      const jobs = takeJobs(lane, this.#roomOf(lane))
       if (jobs.length > 0) {
         const flight = { lane, broker, jobs }
         lane.flights.add(flight)
@@ -163,6 +161,9 @@ export class MarkerSender {
         this.#inFlight += jobs.length
         return flight
       }
+      // All of its markers are held back, and no answer will bring the lane here again.
+      if (lane.waiting.length > 0 && lane.inFlight === 0)
+        this.#onFailed(lane, ErrorCode.COORDINATOR_NOT_AVAILABLE)
     }
     if (lane.waiting.length === 0 && lane.inFlight === 0 && lane.retry === null)
       this.#lanes.delete(nameOf(lane))
@@ -243,6 +244,28 @@ export class MarkerSender {
 
 function isWanted({ coordinator }: Job): boolean {
   return !coordinator.hasEnded()
+}
+
+/**
+ * In the older protocol, only the coordinator's epoch shows that a marker is late. A partition forgets that epoch when it
+ * drops an ended producer, and the late marker would then end the producer's next transaction.
+ */
+function isHeldBack({ markers, coordinator }: Job): boolean {
+  return markers.transactionVersion < RAISES_EPOCH_SINCE_VERSION && coordinator.mayBeReplaced()
+}
+
+/** Takes up to `room` jobs out of the queue. Those that are held back go to its end. */
+function takeJobs(lane: Lane, room: number): Job[] {
+  const jobs: Job[] = []
+  const held: Job[] = []
+  let seen = 0
+  for (; jobs.length < room && seen < lane.waiting.length; seen++) {
+    const job = lane.waiting[seen]!
+    if (isWanted(job)) (isHeldBack(job) ? held : jobs).push(job)
+  }
+  lane.waiting.splice(0, seen)
+  for (const job of held) lane.waiting.push(job)
+  return jobs
 }
 
 function onMarked(job: Job): void {

@@ -16,7 +16,13 @@ interface Sent {
 /** One topic, with these leaders for its partitions. */
 function rig(leaders: number[], inFlightMax = 1000) {
   const time = new VirtualTime()
-  const state = { leaders, hasEnded: false, written: [] as number[], warnings: [] as string[] }
+  const state = {
+    leaders,
+    hasEnded: false,
+    isInDoubt: false,
+    written: [] as number[],
+    warnings: [] as string[],
+  }
   const sent: Sent[] = []
   const sender = new MarkerSender({
     clock: time,
@@ -42,15 +48,19 @@ function rig(leaders: number[], inFlightMax = 1000) {
   return {
     state,
     sender,
-    send(producerId: number, partitionIds: number[]): void {
+    send(producerId: number, partitionIds: number[], transactionVersion = 2): void {
       const markers = {
         transactionalId: 'id',
         producerId,
         producerEpoch: 3,
         isCommit: true,
-        transactionVersion: 2,
+        transactionVersion,
       }
-      const coordinator = { coordinatorEpoch: 9, hasEnded: () => state.hasEnded }
+      const coordinator = {
+        coordinatorEpoch: 9,
+        hasEnded: () => state.hasEnded,
+        mayBeReplaced: () => state.isInDoubt,
+      }
       sender.send({ ...markers, partitions: [{ topic: 't', partitionIds }] }, coordinator, () =>
         state.written.push(producerId),
       )
@@ -143,6 +153,20 @@ it('a coordinator that has ended sends nothing more, and hears nothing more', as
   state.hasEnded = true
   await late!.answer(ErrorCode.NONE)
   expect([after(1000), state.written]).toEqual([[], []])
+})
+
+it("a coordinator that may be replaced holds back the older protocol's markers, and no others", async () => {
+  const { state, send, after } = rig([1])
+  send(7, [0], 0)
+  send(8, [0])
+  state.isInDoubt = true
+  const sent = after(0)
+  expect(texts(sent)).toEqual(['broker 1: 8→0'])
+  await sent[0]!.answer(ErrorCode.NONE)
+  expect([after(0), after(1000)]).toEqual([[], []])
+  state.isInDoubt = false
+  await after(1000)[0]!.answer(ErrorCode.NONE)
+  expect(state.written).toEqual([8, 7])
 })
 
 const markerCount = (sent: readonly Sent[]): number =>

@@ -14,6 +14,8 @@ export interface TaskOwner<Outcome> {
   readonly coordinatorEpoch: number
   /** True once the core was dropped. The task should stop then; its successor starts it again. */
   hasEnded(): boolean
+  /** Whether another broker may be the coordinator by now, although the core has not ended. */
+  mayBeReplaced(): boolean
   /** Gives the outcome to the core, unless it has ended. Never call it before `perform` has returned. */
   report(outcome: Outcome): void
 }

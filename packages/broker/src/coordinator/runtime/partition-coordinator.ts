@@ -346,6 +346,7 @@ export class PartitionCoordinator<T extends CoordinatorTypes> implements Partiti
     const owner: TaskOwner<T['outcome']> = {
       coordinatorEpoch: partition.replica.leaderEpoch,
       hasEnded: () => this.#core !== core,
+      mayBeReplaced: () => this.#dependencies.mayHaveNewLeader(partition),
       report: (outcome) => {
         if (this.#core === core) this.#step(outcome)
       },
