@@ -89,6 +89,7 @@ export const journalMutants: readonly Mutant[] = [
         find: 'if (file !== null) return fitEntries(',
         replace: 'if (disk.exists(directory)) return fitEntries(',
       },
+      { file: REPLAY, find: ' && ticket > lastRemoved', replace: '' },
       NOTHING_IS_NEWER,
     ],
   },

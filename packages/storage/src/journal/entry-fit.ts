@@ -63,6 +63,10 @@ export function fitEntries(
     const segment = new ComparedSegment(disk, file)
     const { count, firstLacking, obstacle } = segment.compare(entries, nextBase)
     const fit = { writable: entries.slice(0, count), isLacking: firstLacking !== null, obstacle }
+    // An older release may have compacted the segment, and has then left the ticket.
+    const lacking = later.length > 0 && firstLacking !== null ? entries[firstLacking]! : null
+    if (hasTicket && lacking !== null && segment.hasOffsetsBefore(lacking))
+      return { ...NOTHING_TO_WRITE, obstacle: Obstacle.newer }
     if (hasTicket) return fit
     if (obstacle === Obstacle.newer)
       return { ...NOTHING_TO_WRITE, obstacle: mayBeCompacted ? null : obstacle }
@@ -121,6 +125,15 @@ class ComparedSegment {
       firstLacking ??= count
     }
     return { count: entries.length, firstLacking, obstacle: null }
+  }
+
+  /** Whether an intact batch before the entry's position has the entry's first offset, or a later one. */
+  hasOffsetsBefore({ position, bytes }: JournalEntry): boolean {
+    const { baseOffset } = new RecordBatchView(bytes)
+    const start = this.#scan(0, position, Infinity, ({ lastOffset }) =>
+      lastOffset >= baseOffset ? 'found' : null,
+    )
+    return this.#scan(start, position, 0, () => null) > start
   }
 
   /** Whether entries without a ticket follow the batch that ends at their position. */

@@ -8,7 +8,7 @@
  *     entry:  ticket (4) · segment's base offset (8) · folder name's size (1) · folder name · topic id (16) ·
  *             position (4) · size (4) · bytes
  *
- * Commits of the first format have another magic, and their entries have no topic id.
+ * An entry without bytes says that its log was removed. Commits of the first format have another magic, and their entries have no topic id.
  *
  * Must not know: files, when a commit may be overwritten.
  */
@@ -101,6 +101,8 @@ export function wholeBlocks(bytes: number): number {
 export interface JournalContent {
   /** The entries of all intact commits, in no particular order. */
   readonly entries: readonly JournalEntry[]
+  /** The last ticket of each log that was removed, by the name of its folder. */
+  readonly removed: ReadonlyMap<string, number>
   /** Segments were synced after all commits below this sequence. */
   readonly neededFrom: number
   /** The number of commits that were durable and are damaged now. A damaged last commit is not counted. */
@@ -114,6 +116,7 @@ export interface JournalContent {
 /** @param file a whole journal file; the entries are views of it */
 export function parseJournal(file: Buffer, id: string): JournalContent {
   const entries: JournalEntry[] = []
+  const removed = new Map<string, number>()
   const sequences = new Set<number>()
   let last = { sequence: -1, neededFrom: 0 }
   let lastBroken = -1
@@ -127,13 +130,23 @@ export function parseJournal(file: Buffer, id: string): JournalContent {
     sequences.add(sequence)
     if (sequence > last.sequence)
       last = { sequence, neededFrom: commit.readUIntBE(NEEDED_FROM_AT, SEQUENCE_BYTES) }
-    for (const entry of entriesOf(commit, sequence)) entries.push(entry)
+    for (const entry of entriesOf(commit, sequence)) {
+      if (entry.bytes.length > 0) entries.push(entry)
+      else removed.set(entry.folder, Math.max(entry.ticket, removed.get(entry.folder) ?? -1))
+    }
   }
   const { neededFrom } = last
   const needed = Array.from({ length: last.sequence + 1 - neededFrom }, (_, index) => neededFrom + index)
   const damaged = needed.filter((sequence) => !sequences.has(sequence))
   const isTorn = lastBroken > last.sequence || (file.length > 0 && sequences.size === 0)
-  return { entries, neededFrom, damagedCommits: damaged.length, lastDamaged: damaged.at(-1) ?? -1, isTorn }
+  return {
+    entries,
+    removed,
+    neededFrom,
+    damagedCommits: damaged.length,
+    lastDamaged: damaged.at(-1) ?? -1,
+    isTorn,
+  }
 }
 
 /** The random id tells a commit from a record that looks like one, and from another file's old blocks. */

@@ -80,7 +80,7 @@ const KEPT = `${REPAIR_ADVICE}. The journal is kept: read it with \`millrace log
 const DAMAGED = `the flush journal is damaged: the last acknowledged records of these partitions may be missing on this broker. Check the disk. ${KEPT}`
 const TORN = `the last commit of the flush journal can't be read. A power cut during that commit does this, and loses nothing that was acknowledged. Otherwise these partitions may lack their last records. ${KEPT}`
 const EMPTY = `the flush journal is empty, although these partitions had begun to use it. A crash at that moment does this, and loses nothing. Otherwise they may lack their last records. ${REPAIR_ADVICE}`
-const UNREPLAYED = `records in the flush journal can't be written into their partition. If files are missing from a copy, stop the broker, add them and start it again. ${KEPT}`
+const UNREPLAYED = `records in the flush journal can't be written into their partition. If files are missing from a copy, stop the broker, restore the partition's whole folder and start it again. ${KEPT}`
 const NO_TICKETS =
   'tickets of the flush journal were missing. Its records continue the logs of these partitions, and were written into them. Copy a data folder only as a whole'
 
@@ -157,6 +157,7 @@ class Replay {
 
   #claims(): Claim[] {
     const { journal, tickets } = this.#options
+    const { neededFrom, removed } = this.#content
     const entriesByFolder = Map.groupBy(this.#content.entries, ({ folder }) => folder)
     const ticketsByFolder = Map.groupBy(tickets, ({ folder }) => folder)
     return [...new Set([...entriesByFolder.keys(), ...ticketsByFolder.keys()])].flatMap((folder): Claim[] => {
@@ -168,7 +169,8 @@ class Replay {
         return { folder, ticket, file, entries: entries.toSorted(byPosition), fit: NOTHING_TO_WRITE }
       }
       const claims = own.filter(({ isEnded }) => !isEnded).map((file) => claim(file.ticket, file))
-      const needed = all.filter(({ sequence }) => sequence >= this.#content.neededFrom)
+      const lastRemoved = removed.get(folder) ?? -1
+      const needed = all.filter(({ sequence, ticket }) => sequence >= neededFrom && ticket > lastRemoved)
       const last = needed.reduce((highest, { ticket }) => Math.max(highest, ticket), -1)
       // A ticket of another journal shows that the folder has had a later life.
       const isAccountedFor = files.some(({ journalId, ticket, isEnded }) =>

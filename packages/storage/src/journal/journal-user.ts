@@ -60,6 +60,7 @@ export class JournalUser implements JournaledLog {
   #spent: Ticket | null = null
   /** The file of the last ticket, if that has ended. */
   #endedPath: string | null = null
+  #lastLabel: Buffer | null = null
   /** The size of the active segment when the last round began. */
   #flushedBytes = 0
   /** Since the last round began, something has happened that an entry can't make durable. */
@@ -109,6 +110,8 @@ export class JournalUser implements JournaledLog {
   abandon(): void {
     this.#isClosed = true
     this.#options.journal.release(this)
+    if (this.#lastLabel !== null) this.#options.journal.noteRemoval(this.#lastLabel)
+    this.#lastLabel = null
     this.close()
   }
 
@@ -183,6 +186,7 @@ export class JournalUser implements JournaledLog {
     const folder = directory.slice(directory.lastIndexOf('/') + 1)
     const label = encodeLabel({ ticket: name.ticket, folder, topicId, baseOffset: segment.baseOffset })
     const endedPath = `${directory}/${endedTicketName(name)}`
+    this.#lastLabel = label
     this.#ticket = { path, endedPath, label, segment, isDurable: false, isEnding: false, file: null }
     return this.#ticket
   }

@@ -10,6 +10,7 @@
  * Invariants: one commit is in flight at a time. A half is overwritten only when no log needs it. After a failed sync
  * nothing more is written. There is no file until `logsMin` logs flush at the same time.
  */
+import { queueMicrotask } from '@millrace/base'
 import type { DiskError, Env, FileId } from '@millrace/base'
 import { diskErrorOf, step } from '../files/disk-step.ts'
 import type { DiskDone } from '../files/disk-step.ts'
@@ -144,6 +145,16 @@ export class Journal {
   release(log: JournaledLog): void {
     this.#current.logs.delete(log)
     this.#other.logs.delete(log)
+  }
+
+  /**
+   * Notes that a log is removed. Its tickets go with its folder, and a replay would take them for lost if the replica
+   * came back. Nothing waits for the note: without it, a replay still writes only entries that continue the log.
+   * @param label of the log's last ticket
+   */
+  noteRemoval(label: Buffer): void {
+    const log: JournaledLog = { syncSegment: (done) => queueMicrotask(done) }
+    this.write({ log, label, position: 0, size: 0, read: () => true, done: () => this.release(log) })
   }
 
   /** Call this when all logs are closed. The file stays, because a log that failed still needs it. */

@@ -64,6 +64,8 @@ describe('without a ticket', () => {
 
   test('records of a deleted topic stay out of a new topic that ends where they begin', async () => {
     const { shard, a } = await journaled()
+    // Otherwise the journal would note the removal.
+    shard.journal.close()
     shard.remove(a)
     const again = shard.open('a-0', {}, OTHER_TOPIC)
     for (let count = 0; count < SYNCED; count++) write(again)
@@ -141,6 +143,20 @@ describe('the journal is kept, also over a stop and a start', () => {
     await expectKept(shard)
   })
 
+  test('if a release that ignores it has compacted the segment to the size that it had before the entries', async () => {
+    const { shard } = await journaled()
+    shard.crash('all')
+    const compacted = readFile(shard.disk, SEGMENT)!.subarray((END - SYNCED) * batch().length)
+    const older = openLog(shard.disk, { directory: `${DATA}/a-0`, config: { segmentBytes: 1 } })
+    write(older)
+    await shard.flush([older])
+    writeFile(shard.disk, SEGMENT, compacted)
+    await shard.replay()
+    expect(readFile(shard.disk, SEGMENT)).toEqual(compacted)
+    expectLines(shard, "can't be written into their partition")
+    await expectKept(shard)
+  })
+
   test('if a commit is damaged, and only the logs that may lack records wait for other replicas', async () => {
     const { shard, a, b } = await journaled()
     const c = shard.open('c-0')
@@ -196,3 +212,27 @@ test('truncations, removed logs and tickets without entries raise no alarm', asy
   expectLines(shard)
   expect(shard.disk.files().filter((path) => /-0\/journal|flush-journal/.test(path))).toEqual([])
 })
+
+test.each([
+  ['has no folder yet', null],
+  ['has fetched less than it had', 2],
+  ['ends where its old entries begin', SYNCED],
+])(
+  'a replica that was moved away and back, and %s, raises no alarm and gets no old entry',
+  async (_, end) => {
+    const { shard, a } = await journaled()
+    shard.remove(a)
+    shard.checkpointsOf('a-0')
+    const again = end === null ? [] : [shard.open('a-0')]
+    for (const log of again) while (log.logEndOffset < end!) write(log)
+    await shard.flush(again)
+    shard.crash('all')
+    await shard.replay()
+    expectLines(shard)
+    expect([journals(shard), shard.expectedEnds.size, shard.open('a-0').logEndOffset]).toEqual([
+      [],
+      0,
+      end ?? 0,
+    ])
+  },
+)
