@@ -145,6 +145,15 @@ test('metadata that is older than the logs gives no producer id out again', asyn
   expect(await send(server.bootstrap, ['g'])).toEqual([6])
 }, 120_000)
 
+test('a log stays as it is if the metadata does not say whether it has other replicas', async () => {
+  const folder = mixed('orders-0')
+  rmSync(join(folder, '__cluster_metadata-0'), { recursive: true })
+  const before = contentsOf(folder)
+  const { code, stderr } = await callCli(['log', 'repair', folder, '--execute'])
+  expect([code, stderr]).toEqual([1, expect.stringContaining('metadata is incomplete')])
+  expect(contentsOf(folder)).toEqual(before)
+})
+
 test('a folder that is not a node’s is refused', async () => {
   expect(await callCli(['log', 'repair', root])).toMatchObject({
     code: 1,

@@ -11,4 +11,3 @@ export {
   type MetadataInspection,
   skipProducerIds,
 } from './log/metadata-repair.ts'
-export { METADATA_FOLDER } from './metadata-topic.ts'

@@ -26,18 +26,25 @@ export default defineCommand<Options>({
     })
     const { partitions, metadata, hasLostProducerIds } = repair
     output.result({ executed, ...repair }, () => linesOf(repair, executed).join('\n'))
-    const logs = partitions.length + (hasLostProducerIds ? 1 : 0)
+    const unknown = partitions.filter(({ otherReplicas }) => otherReplicas === null).length
+    const logs = partitions.length - unknown + (hasLostProducerIds ? 1 : 0)
     if (logs > 0 && executed) output.note(`Accepted the loss in ${plural(logs, 'log')}. Start the node.`)
     else if (logs > 0)
       output.note(
         'Nothing was changed. Restore the missing files if you have them, or accept the loss with --execute.',
       )
-    if (metadata?.isAcceptable !== false) return
-    throw new CliError(
-      'DAMAGED',
-      "the metadata log's loss can't be accepted, because other controllers may count on its records",
-      'While a majority of the controllers runs, start this node with an empty data folder. Otherwise restore its folder from a backup.',
-    )
+    if (metadata?.isAcceptable === false)
+      throw new CliError(
+        'DAMAGED',
+        "the metadata log's loss can't be accepted, because other controllers may count on its records",
+        'While a majority of the controllers runs, start this node with an empty data folder. Otherwise restore its folder from a backup.',
+      )
+    if (unknown > 0)
+      throw new CliError(
+        'DAMAGED',
+        `the loss in ${plural(unknown, 'log')} can't be accepted, because this node's metadata is incomplete`,
+        'Start the node, so that it fetches the metadata or sets the folder aside. Then stop it, and run this command again.',
+      )
   },
 })
 
@@ -72,13 +79,14 @@ function lossLine(name: string, { lost, reason }: LogLoss): string {
 
 function consequences(repair: PartitionRepair, isDone: boolean): string[] {
   const { topic, partition, endOffset, soundEndOffset, otherReplicas, openTransaction: open } = repair
-  const others = otherReplicas === null ? 'Other brokers' : `Brokers ${otherReplicas.join(', ')}`
+  if (otherReplicas === null)
+    return ['It is not known whether there are other replicas, so the log stays as it is.']
   const fate = repair.isOnlyReplica
     ? [
         `There is no other replica. Readers ${isDone ? '' : 'would '}skip the lost offsets, and the next record gets offset ${endOffset}.`,
       ]
     : [
-        `The log ${isDone ? 'ends' : 'would end'} at offset ${soundEndOffset}. ${others} may have the rest, and refill it when they run, also without a repair.`,
+        `The log ${isDone ? 'ends' : 'would end'} at offset ${soundEndOffset}. Brokers ${otherReplicas.join(', ')} may have the rest, and refill it when they run, also without a repair.`,
         `If no replica can lead, repair all, and run \`millrace partition elect --unclean --topic ${topic} --partition ${partition}\`.`,
       ]
   return [

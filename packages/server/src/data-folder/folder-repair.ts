@@ -30,13 +30,13 @@ import type { StoredCommits } from '@millrace/broker'
 import { StartupError } from '../startup/startup-error.ts'
 import { asFolderError } from '../startup/startup-failure.ts'
 import { claimDataFolder } from './data-folder.ts'
-import { isServed } from './data-folder-socket.ts'
+import { isServed, showServing } from './data-folder-socket.ts'
 import { openLogDirectory } from './node-folder.ts'
 
 type RepairEnv = Pick<Env, 'disk' | 'clock' | 'log'>
 
 export interface PartitionRepair extends TopicPartition, LogLoss {
-  /** Null if the node's metadata does not have the partition. */
+  /** Null if the node's metadata lacks the partition or may be out of date. The log is then not repaired. */
   readonly otherReplicas: readonly NodeId[] | null
   /** The groups of this broker that have committed an offset beyond the intact records. */
   readonly groups: readonly { readonly group: string; readonly offset: Offset }[]
@@ -78,8 +78,16 @@ export async function repairDataFolder(dataDir: string, isAccepted: boolean): Pr
     }
     if (await isServed(path))
       throw new StartupError('DATA_FOLDER_IN_USE', `data folder ${path} is in use`, 'Stop its node first.')
-    const lock = isAccepted ? claimDataFolder(path) : null
-    return await repairFolder(env, path, identity, isAccepted).finally(() => lock?.release())
+    if (!isAccepted) return await repairFolder(env, path, identity, false)
+    const lock = claimDataFolder(path)
+    // A node in another container would take the lock for that of a dead process.
+    const endServing = await showServing(path)
+    try {
+      return await repairFolder(env, path, identity, true)
+    } finally {
+      await endServing()
+      lock.release()
+    }
   } catch (error) {
     throw asFolderError(error, path)
   }
@@ -103,12 +111,14 @@ async function repairFolder(
   const replicas = search.replicas()
   const isOfGroups = ({ topic }: Replica): boolean => topic === GROUPS_TOPIC
   const lossy: [Replica, PartitionRepair][] = []
+  // Only the single voter's metadata counts after a loss. Other nodes get the lost changes back.
+  const isImageCurrent = inspection.loss === null || isOnlyVoter(inspection, nodeId)
   let { nextProducerId } = inspection.image
   for (const replica of [...replicas.filter(isOfGroups), ...replicas.filter((each) => !isOfGroups(each))]) {
     const log = await search.openLog(replica)
     if (isOfGroups(replica)) readCommits(log, commits)
     for (const { producerId } of log.producers) nextProducerId = Math.max(nextProducerId, producerId + 1)
-    const found = search.examine(log, commits)
+    const found = search.examine(log, commits, isImageCurrent)
     if (found !== null) lossy.push([replica, found])
   }
   const isBehind = metadata !== null || nextProducerId > inspection.image.nextProducerId
@@ -117,11 +127,12 @@ async function repairFolder(
   if (!isAccepted) return { partitions: lossy.map(([, found]) => found), ...shown }
   if (metadata?.isAcceptable === true) await acceptMetadataLoss(env, folder)
   if (hasLostProducerIds) await skipProducerIds(env, folder, nextProducerId + SKIPPED_PRODUCER_IDS)
-  const partitions: PartitionRepair[] = []
-  if (lossy.length > 0) {
+  const known = lossy.filter(([, { otherReplicas }]) => otherReplicas !== null)
+  const partitions = lossy.map(([, found]) => found).filter(({ otherReplicas }) => otherReplicas === null)
+  if (known.length > 0) {
     const broker = await StoppedBroker.open(env, path, nodeId, inspection.image)
     await broker.replayJournals(env.log)
-    for (const [replica, found] of lossy) partitions.push(await broker.accept(replica, found))
+    for (const repaired of await broker.accept(known)) partitions.push(repaired)
   }
   return { partitions, ...shown }
 }
@@ -199,10 +210,12 @@ class StoppedBroker {
     return this.#directory.openLog({ ...replica, config })
   }
 
-  examine(log: Log, commits: StoredCommits): PartitionRepair | null {
+  examine(log: Log, commits: StoredCommits, isImageCurrent: boolean): PartitionRepair | null {
     const folder = log.directory.slice(this.#directory.path.length + 1)
     const { topic, partition } = parsePartitionFolderName(folder)!
-    const replicas = this.#image.topics.byId(log.topicId)?.partitions[partition]?.replicas
+    const replicas = isImageCurrent
+      ? this.#image.topics.byId(log.topicId)?.partitions[partition]?.replicas
+      : null
     const otherReplicas = replicas?.filter((id) => id !== this.#nodeId) ?? null
     const isOnlyReplica = otherReplicas?.length === 0
     const committed = [...(commits.get(folder) ?? [])]
@@ -219,19 +232,28 @@ class StoppedBroker {
     return { topic, partition, ...loss, otherReplicas, groups, openTransaction: openIn(log), asideFiles: [] }
   }
 
-  async accept(replica: Replica, found: PartitionRepair): Promise<PartitionRepair> {
+  async accept(losses: readonly (readonly [Replica, PartitionRepair])[]): Promise<PartitionRepair[]> {
     const directory = this.#directory
-    const { topic, partition, endOffset, isOnlyReplica } = found
-    // Save the end first. If the repair is interrupted after its cut, the next one still finds the loss.
-    if (isOnlyReplica) directory.setHighWatermark(topic, partition, endOffset)
-    else directory.expectEnd(replica, endOffset, false)
+    // Save the ends first. If the repair is interrupted after a cut, the replica still owes its records.
+    for (const [replica, { topic, partition, endOffset, isOnlyReplica }] of losses) {
+      if (isOnlyReplica) directory.setHighWatermark(topic, partition, endOffset)
+      else directory.expectEnd(replica, endOffset, false)
+    }
     await settled((done) => directory.checkpoint(done))
+    const repaired: PartitionRepair[] = []
+    for (const [replica, found] of losses) repaired.push(await this.#repair(replica, found))
+    await settled((done) => directory.checkpoint(done))
+    return repaired
+  }
+
+  async #repair(replica: Replica, found: PartitionRepair): Promise<PartitionRepair> {
+    const directory = this.#directory
+    const { topic, partition } = replica
     const log = await this.openLog(replica)
     const asideFiles = await acceptLoss(this.#env.disk, log, found)
     const highWatermark = Math.min(directory.highWatermark(topic, partition), log.logEndOffset) as Offset
     directory.setHighWatermark(topic, partition, highWatermark)
     await settled((done) => log.close(done))
-    await settled((done) => directory.checkpoint(done))
     return { ...found, openTransaction: openIn(log), asideFiles }
   }
 }

@@ -30,6 +30,8 @@ export const PARTITION_METADATA = 'partition.metadata'
 export const COMPACTION_CHECKPOINT = 'compaction-checkpoint'
 /** Marks the data folder or a log's folder after a sync in it failed (`failed-sync.ts`). Kafka has no such file. */
 export const SYNC_FAILED_MARK = 'sync-failed'
+/** Marks a log's folder while a repair rewrites the log (`repair/repair-mark.ts`). Kafka has no such file. */
+export const REPAIR_MARK = 'unfinished-repair'
 
 const SEGMENT_FILE = /^(\d{20})(\.[a-z]+)((?:\.[a-z]+)*)$/
 const DELETED_FOLDER = /\.[0-9a-f]{32}(-\d+)?-delete$/

@@ -22,6 +22,7 @@ import {
   FileSuffix,
   INDEX_SUFFIXES,
   LEADER_EPOCH_CHECKPOINT,
+  REPAIR_MARK,
   segmentFileName,
 } from '../files/file-name.ts'
 import { LeaderEpochCache } from '../files/leader-epoch-cache.ts'
@@ -195,9 +196,12 @@ class Recovery {
     const foundStart = this.#segments[0]?.baseOffset ?? (0 as Offset)
     const logStartOffset = this.#input.logStartOffset ?? foundStart
     const foundEnd = this.#segments.at(-1)?.endOffset ?? (0 as Offset)
-    if (foundEnd < recoveryPoint && logStartOffset < recoveryPoint) {
+    const isInRepair = this.#found.names.has(REPAIR_MARK)
+    if (isInRepair || (foundEnd < recoveryPoint && logStartOffset < recoveryPoint)) {
       const last = this.#segments.at(-1)
-      const reason = `it ends at offset ${foundEnd}, but everything below ${recoveryPoint} was durable: its end or the file ${logName(foundEnd)} is missing`
+      const reason = isInRepair
+        ? 'its repair was interrupted'
+        : `it ends at offset ${foundEnd}, but everything below ${recoveryPoint} was durable: its end or the file ${logName(foundEnd)} is missing`
       this.#reportDamage(last?.baseOffset ?? logStartOffset, last?.sizeBytes ?? 0, foundEnd, reason)
     }
     // If all segments end below the log start offset, the log is empty. The segments can be removed without writing a

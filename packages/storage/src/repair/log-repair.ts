@@ -6,7 +6,7 @@
  * have the records, and would take an empty batch for the same.
  *
  * Must not know: checkpoints, replicas, groups.
- * Invariant: intact batches are durably set aside before they are cut.
+ * Invariant: intact batches are durably set aside before they are cut. An interrupted repair can be run again.
  */
 import type { Disk, LeaderEpoch, Offset } from '@millrace/base'
 import { emptyBatch } from '@millrace/record'
@@ -16,8 +16,9 @@ import { FileSuffix, parseSegmentFileName } from '../files/file-name.ts'
 import { verifyChecksums } from '../log/log-verification.ts'
 import type { Log } from '../log/log.ts'
 import { copyAside, hasIntactBatch, intactBatches } from '../recovery/set-aside.ts'
+import { readRepairMark, removeRepairMark, writeRepairMark } from './repair-mark.ts'
 
-export interface OffsetRange {
+interface OffsetRange {
   readonly firstOffset: Offset
   readonly lastOffset: Offset
 }
@@ -46,7 +47,8 @@ export function findLoss(disk: Disk, log: Log, committedEnd: Offset, isOnlyRepli
   const { corruption, logStartOffset, logEndOffset } = log
   if (corruption === null && logEndOffset >= committedEnd) return null
   const soundEndOffset = Math.max(corruption?.offset ?? logEndOffset, logStartOffset) as Offset
-  const endOffset = Math.max(logEndOffset, committedEnd) as Offset
+  const unfinished = readRepairMark(disk, log.directory)
+  const endOffset = Math.max(logEndOffset, committedEnd, unfinished.endOffset) as Offset
   const reason = corruption?.reason ?? `it ends at offset ${logEndOffset}, but had reached ${committedEnd}`
   const loss = { soundEndOffset, endOffset, reason, isOnlyReplica }
   const lost: OffsetRange[] = []
@@ -54,12 +56,13 @@ export function findLoss(disk: Disk, log: Log, committedEnd: Offset, isOnlyRepli
   const loseUpTo = (end: number): void => {
     if (end > next) lost.push({ firstOffset: next as Offset, lastOffset: (end - 1) as Offset })
   }
-  for (const batch of isOnlyReplica ? savableBatches(disk, log, filesToCut(disk, log, loss), loss) : []) {
+  const files = isOnlyReplica ? [...filesToCut(disk, log, loss), ...unfinished.asideFiles] : []
+  for (const batch of savableBatches(disk, log, files, loss)) {
     loseUpTo(batch.baseOffset)
     next = batch.lastOffset + 1
   }
   loseUpTo(endOffset)
-  return { ...loss, lost }
+  return { ...loss, endOffset: Math.max(endOffset, next) as Offset, lost }
 }
 
 /**
@@ -68,18 +71,47 @@ export function findLoss(disk: Disk, log: Log, committedEnd: Offset, isOnlyRepli
  */
 export async function acceptLoss(disk: Disk, log: Log, loss: LogLoss): Promise<string[]> {
   const flush = (): Promise<void> => settled((done) => log.flush(done))
-  const aside = filesToCut(disk, log, loss).map((path) => copyAside(disk, path, 0))
-  for (const path of aside) {
-    const file = disk.open(path, 'write')
-    await settled((done) => disk.sync(file, done)).finally(() => disk.close(file))
-  }
-  await settled((done) => disk.syncDir(log.directory, done))
+  const { directory } = log
+  const copies = await copyAllAside(disk, directory, filesToCut(disk, log, loss))
+  const asideFiles = [...copies, ...readRepairMark(disk, directory).asideFiles]
+  if (loss.isOnlyReplica) await writeRepairMark(disk, directory, { endOffset: loss.endOffset, asideFiles })
   const epochs = [...log.leaderEpochs]
   log.truncateTo(loss.soundEndOffset)
   await flush()
-  if (!loss.isOnlyReplica) return aside
-  const append = (batches: Buffer): void => {
-    log.appendAsFollower(batches)
+  if (loss.isOnlyReplica) {
+    refill(log, savableBatches(disk, log, asideFiles, loss), epochs, loss.endOffset)
+    await flush()
+  }
+  await removeRepairMark(disk, directory)
+  return asideFiles
+}
+
+/** @returns the copies, which are durable. @throws DiskError, and then leaves no copy that would fill the disk */
+async function copyAllAside(disk: Disk, directory: string, paths: readonly string[]): Promise<string[]> {
+  const copies: string[] = []
+  try {
+    for (const path of paths) {
+      copies.push(copyAside(disk, path, 0))
+      const file = disk.open(copies.at(-1)!, 'write')
+      await settled((done) => disk.sync(file, done)).finally(() => disk.close(file))
+    }
+  } catch (error) {
+    for (const copy of copies) disk.unlink(copy)
+    throw error
+  }
+  await settled((done) => disk.syncDir(directory, done))
+  return copies
+}
+
+/** Appends the batches, and empty ones for the offsets that they lack. @param epochs the log's before its cut */
+function refill(
+  log: Log,
+  batches: Iterable<RecordBatchView>,
+  epochs: Log['leaderEpochs'],
+  endOffset: Offset,
+): void {
+  const append = (bytes: Buffer): void => {
+    log.appendAsFollower(bytes)
     log.writeStaged()
   }
   // Each empty batch has the epoch of the records that it stands for, so that clients find their last epoch's end.
@@ -91,13 +123,11 @@ export async function acceptLoss(disk: Disk, log: Log, loss: LogLoss): Promise<s
       append(emptyBatch(from, (Math.min(end, next, from + BATCH_OFFSETS_MAX) - 1) as Offset, epoch))
     }
   }
-  for (const batch of savableBatches(disk, log, aside, loss)) {
+  for (const batch of batches) {
     fillUpTo(batch.baseOffset, batch.partitionLeaderEpoch)
     append(batch.bytes)
   }
-  fillUpTo(loss.endOffset, Infinity)
-  await flush()
-  return aside
+  fillUpTo(endOffset, Infinity)
 }
 
 type Extent = Pick<LogLoss, 'soundEndOffset' | 'endOffset'>
@@ -124,13 +154,22 @@ function* savableBatches(
 ): Generator<RecordBatchView> {
   let next: number = soundEndOffset
   let epoch: number = log.leaderEpochs.findLast(({ startOffset }) => startOffset < next)?.epoch ?? 0
+  /** This batch waits for the next one, which may show that its offset is too high. */
+  let held: RecordBatchView | null = null
   for (const path of files) {
     for (const batch of intactBatches(disk, path, 0)) {
-      const { baseOffset, lastOffset, partitionLeaderEpoch } = batch
-      if (baseOffset < next || lastOffset >= endOffset || partitionLeaderEpoch < epoch) continue
-      next = lastOffset + 1
-      epoch = partitionLeaderEpoch
-      yield batch
+      const { baseOffset, partitionLeaderEpoch } = batch
+      if (held !== null && baseOffset > held.lastOffset) {
+        yield held
+        next = held.lastOffset + 1
+        epoch = held.partitionLeaderEpoch
+        held = null
+      }
+      // The recovery point may be older than the log's last batches. So they count if they follow it without a gap.
+      const fits =
+        baseOffset >= next && baseOffset <= Math.max(next, endOffset) && partitionLeaderEpoch >= epoch
+      if (fits && held?.baseOffset !== next) held = batch
     }
   }
+  if (held !== null) yield held
 }

@@ -1,18 +1,28 @@
+import { type Disk, DiskError } from '@millrace/base'
 import type { SimDisk } from '@millrace/sim'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { acceptLoss, findLoss, type Log, trialDisk } from '../../src/index.ts'
-import { batch, offset, openLog, readAll, write } from '../rig.ts'
+import { baseOffsets, batch, offset, openLog, readAll, write } from '../rig.ts'
 import { CONFIG, segment, BATCH_BYTES, stored } from '../recovery/three-segments.ts'
 
 const OPTIONS = { config: CONFIG, recoveryPoint: offset(9) }
 
-async function repair(disk: SimDisk, isOnlyReplica: boolean): Promise<{ lost: number[][]; log: Log }> {
-  const damaged = openLog(disk, OPTIONS)
-  const loss = findLoss(disk, damaged, offset(0), isOnlyReplica)!
+async function settleWith(disk: SimDisk, work: Promise<unknown>): Promise<void> {
   const state = { isOver: false }
-  const accepted = acceptLoss(disk, damaged, loss).finally(() => (state.isOver = true))
-  while (!state.isOver) await Promise.resolve(disk.settle())
-  await accepted
+  const complete = async (): Promise<void> => {
+    while (!state.isOver) await Promise.resolve(disk.settle())
+  }
+  await Promise.all([work.finally(() => (state.isOver = true)), complete()])
+}
+
+async function repair(
+  disk: SimDisk,
+  isOnlyReplica: boolean,
+  recoveryPoint = OPTIONS.recoveryPoint,
+): Promise<{ lost: number[][]; log: Log }> {
+  const damaged = openLog(disk, { ...OPTIONS, recoveryPoint })
+  const loss = findLoss(disk, damaged, offset(0), isOnlyReplica)!
+  await settleWith(disk, acceptLoss(disk, damaged, loss))
   disk.crash({ mode: 'none' })
   const log = openLog(disk, { ...OPTIONS, recoveryPoint: damaged.recoveryPoint })
   expect(findLoss(disk, log, offset(0), isOnlyReplica)).toBeNull()
@@ -29,6 +39,7 @@ const DAMAGE: readonly (readonly [string, (disk: SimDisk) => void, number, numbe
   ],
   ['a segment in the middle', (disk) => disk.deleteAtRest(segment(3)), 3, 5],
   ['a bit of a record', (disk) => disk.flipBit(segment(0), 2 * BATCH_BYTES - 1, 0), 1, 1],
+  ["a bit of a batch's offset", (disk) => disk.flipBit(segment(0), BATCH_BYTES + 7, 2), 1, 1],
   ['all segments', (disk) => [0, 3, 6].forEach((base) => disk.deleteAtRest(segment(base))), 0, 8],
 ]
 
@@ -72,3 +83,41 @@ test.each(DAMAGE)(
     expect(contents()).toEqual(before)
   },
 )
+
+test('the only replica keeps intact batches above its recovery point too', async () => {
+  const disk = stored()
+  disk.flipBit(segment(6), BATCH_BYTES - 1, 0)
+  const { lost, log } = await repair(disk, true, offset(7))
+  expect([lost, baseOffsets(readAll(log)).slice(-2), log.logEndOffset]).toEqual([[[6, 6]], [7, 8], 9])
+})
+
+test('a repair that is interrupted after its cut leaves the log damaged, and the next one finishes it', async () => {
+  const disk = stored()
+  disk.flipBit(segment(0), 2 * BATCH_BYTES - 1, 0)
+  const first = openLog(disk, OPTIONS)
+  vi.spyOn(first, 'appendAsFollower').mockImplementation(() => {
+    throw new Error('interrupted')
+  })
+  const accepted = acceptLoss(disk, first, findLoss(disk, first, offset(0), true)!)
+  await expect(settleWith(disk, accepted)).rejects.toThrow('interrupted')
+  disk.crash({ mode: 'none' })
+  const { recoveryPoint } = first
+  expect(openLog(disk, { ...OPTIONS, recoveryPoint }).corruption?.reason).toContain('interrupted')
+  const { lost, log } = await repair(disk, true, recoveryPoint)
+  expect([lost, log.logEndOffset]).toEqual([[[1, 1]], 9])
+})
+
+test('a repair that finds no room for its copies leaves none of them', async () => {
+  const disk = stored()
+  disk.flipBit(segment(0), 2 * BATCH_BYTES - 1, 0)
+  const log = openLog(disk, OPTIONS)
+  const before = disk.files()
+  const open: Disk['open'] = disk.open.bind(disk)
+  vi.spyOn(disk, 'open').mockImplementation((path, mode) => {
+    if (path === `${segment(6)}.1.cut`) throw new DiskError('ENOSPC', path, 'open')
+    return open(path, mode)
+  })
+  const accepted = acceptLoss(disk, log, findLoss(disk, log, offset(0), true)!)
+  await expect(settleWith(disk, accepted)).rejects.toThrow('ENOSPC')
+  expect(disk.files()).toEqual(before)
+})
