@@ -10,6 +10,7 @@
  */
 const STATE_SHARE = 0.55
 const SHARE_MIN = { groups: 0.1, producers: 0.1, transactions: 0.05 } as const
+const CODE_BYTES = 16 * 2 ** 20
 
 export type StateKind = keyof typeof SHARE_MIN
 export type StateBytes = Readonly<Partial<Record<StateKind, number>>>
@@ -28,6 +29,11 @@ export function stateBytesMax(heapBytes: number, kind: StateKind, others: StateB
 /** The newest idle transactional ids keep this much, and so do the newest producers of ended transactions. Most are in use. */
 export function idleBytesMin(heapBytes: number): number {
   return heapBytes * 0.01
+}
+
+/** How many replicas fit beside the state and the code. Each takes about 14 KB. */
+export function replicasMax(heapBytes: number): number {
+  return Math.max(500, Math.floor((heapBytes * (1 - STATE_SHARE) - CODE_BYTES) / 14_000))
 }
 
 /** How many transaction markers may wait for their answer. Each takes about 1 KB, at the sender and the receiver together. */

@@ -402,7 +402,7 @@ export class ServerConnection implements LoginPeer, ConnEvents {
 
   #handle(frame: Buffer, nowMs: number): void {
     if (this.#login?.takeFrame(frame) === true) return
-    const request = this.#wire!.decodeRequest(frame)
+    const request = this.#wire!.decodeRequest(frame, false, this.#host.limits.heapBytes)
     if (request.kind !== 'request') {
       this.#refuse(request, nowMs)
       return

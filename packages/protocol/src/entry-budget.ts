@@ -4,6 +4,7 @@
  *
  * So a request gets a fixed number of entries, plus more in proportion to its size. Requests with real names and
  * partitions stay within that limit. There is also an absolute maximum. An API's declaration can change both limits.
+ * A receiver with a small heap lowers the maximum, and also limits the request's text.
  */
 import { type ApiName, apiOf } from './apis.ts'
 import { DecodeError } from './decode-error.ts'
@@ -12,10 +13,29 @@ import type { TypeSpec } from './schema/field.ts'
 const FREE_ENTRIES = 20_000
 const BYTES_PER_ENTRY = 16
 const ENTRIES_MAX = 50_000
+/** From this heap on, a receiver has the full limits. */
+const FULL_HEAP_BYTES = 512 * 2 ** 20
+/** The requests that nodes send each other fit this part of the limits. */
+const SCALE_MIN = 1 / 8
+/** Below the full heap, this limit shrinks with the others. Text is copied onto the heap, and again into the answer. */
+const TEXT_BYTES = 8 * 2 ** 20
 /** Entries of replica lists count for less, because the response has no entry for each of them. */
 const REPLICA_LISTS = /^(brokerIds|replicas|newIsr|newIsrWithEpochs)$/
 /** Entries of config lists also count for less, because the response has no entry for each of them. */
 const CONFIG_LISTS = /^(configs|configurationKeys)$/
+
+/** @returns the part of the full limits that a receiver with this heap has */
+export function limitScale(heapBytes: number): number {
+  return Math.min(1, Math.max(SCALE_MIN, heapBytes / FULL_HEAP_BYTES))
+}
+
+/** Limits a request's strings; on the native wire, its whole header. @throws DecodeError */
+export function checkTextBytes(textBytes: number, scale: number): void {
+  if (scale < 1 && textBytes > scale * TEXT_BYTES)
+    throw new DecodeError(
+      `the request has too much text for this heap: split the request, which may have ${Math.floor(scale * TEXT_BYTES)} bytes of it`,
+    )
+}
 
 /** @returns how much of the budget one entry of this list uses */
 export function entryWeight(name: string, element: TypeSpec): number {
@@ -26,19 +46,28 @@ export function entryWeight(name: string, element: TypeSpec): number {
 
 export class EntryBudget {
   /** Responses and log records have no limit. */
-  static readonly UNLIMITED: EntryBudget = new EntryBudget(Infinity)
+  static readonly UNLIMITED: EntryBudget = new EntryBudget(Infinity, 1)
   readonly #max: number
+  readonly #scale: number
   #left: number
+  #textBytes = 0
 
-  private constructor(max: number) {
+  private constructor(max: number, scale: number) {
+    this.#scale = scale
     this.#max = max
     this.#left = max
   }
 
-  static ofRequest(api: ApiName, frameBytes: number): EntryBudget {
+  /** @param scale from `limitScale` */
+  static ofRequest(api: ApiName, frameBytes: number, scale: number): EntryBudget {
     const { max = ENTRIES_MAX, share = 1 } = apiOf(api).entries
     const paidFor = Math.floor(share * (FREE_ENTRIES + frameBytes / BYTES_PER_ENTRY))
-    return new EntryBudget(Math.min(paidFor, max))
+    return new EntryBudget(Math.min(paidFor, Math.floor(scale * max)), scale)
+  }
+
+  /** To be called before a string is read. @throws DecodeError */
+  takeText(bytes: number): void {
+    if (this.#scale < 1) checkTextBytes((this.#textBytes += bytes), this.#scale)
   }
 
   /** To be called before a list is read. @throws DecodeError */

@@ -15,11 +15,23 @@ describe.each([
   ['kafka', encodeKafkaRequest, decodeKafkaRequest],
   ['native', encodeNativeRequest, decodeNativeRequest],
 ] as const)('on the %s wire', (_, encode, decode) => {
-  function verdict(api: ApiName, body: object, version = apiOf(api).served.max): string {
+  function verdict(api: ApiName, body: object, version = apiOf(api).served.max, heapBytes?: number): string {
     const chunks = encode(api, version, { correlationId: 1, clientId: null }, body as never)
-    const decoded = decode(Buffer.concat(chunks).subarray(4))
+    const decoded = decode(Buffer.concat(chunks).subarray(4), false, heapBytes)
     return decoded.kind === 'corrupt' ? decoded.reason : decoded.kind
   }
+
+  it('a small heap lowers the limits on entries and text, but not on records', () => {
+    const small = (api: ApiName, body: object) => verdict(api, body, undefined, 64 * 2 ** 20)
+    const named = (count: number, name: string) =>
+      small('DeleteGroups', { groupsNames: times(count, () => name) })
+    expect(named(6250, 'billing')).toBe('request')
+    expect(named(6251, 'billing')).toContain('which may have 6250')
+    expect(named(100, 'x'.repeat(10_000))).toBe('request')
+    expect(named(110, 'x'.repeat(10_000))).toContain('too much text')
+    const topicData = [{ name: 't', partitionData: [{ index: 0, records: Buffer.alloc(8e6) }] }]
+    expect(small('Produce', { transactionalId: null, acks: 1, timeoutMs: 0, topicData })).toBe('request')
+  })
 
   it('many entries must be paid for with bytes, up to a maximum', () => {
     const named = (count: number, name: string): string =>

@@ -38,6 +38,7 @@ import { Journal, type TopicPartition } from '@millrace/storage'
 import { ShardCoordinators } from '../coordinator/shard-coordinators.ts'
 import { ShardPeers } from '../forwarding/shard-peers.ts'
 import { brokerHandlers, type LocalHandlers, localHandlers } from '../handlers/index.ts'
+import { withPartitionRoom } from '../handlers/partition-room.ts'
 import { TopicCreation } from '../handlers/topic-creation.ts'
 import { UnsentRecords } from '../unsent-records.ts'
 import { ReplicaServing } from '../handlers/replica-fetch/replica-serving.ts'
@@ -188,7 +189,7 @@ export class Shard implements ShardControl {
       pool,
       logins: this.#logins,
       isNode: (requester) => this.#permissions.isNode(requester),
-      limits: config.limits,
+      limits: { ...config.limits, heapBytes: config.shardHeapBytes ?? Infinity },
       dispatch: this.dispatch,
       beforeReuse: () => this.writeStaged(),
       metrics: this.#requestMetrics ?? undefined,
@@ -456,10 +457,13 @@ export class Shard implements ShardControl {
   }
 
   #controllerThrough(supervisor: SupervisorCalls): ControllerChannel<ForwardedApi> {
-    return {
-      request: (api, request, requester) =>
-        supervisor.controllerRequest({ api, request, requester: this.#permissions.forwarded(requester) }),
-    }
+    const request: ControllerChannel<ForwardedApi>['request'] = (api, body, requester) =>
+      supervisor.controllerRequest({ api, request: body, requester: this.#permissions.forwarded(requester) })
+    const replicaCount = (): number => [...this.#partitions.partitions()].length
+    return withPartitionRoom(
+      { request },
+      { config: this.#config, image: () => this.#cluster.image, replicaCount },
+    )
   }
 
   #newProducerBudget(): ProducerBudget {

@@ -14,7 +14,7 @@ import {
   type ResponseOf,
 } from '../apis.ts'
 import { orCorrupt } from '../decode-error.ts'
-import { EntryBudget } from '../entry-budget.ts'
+import { EntryBudget, limitScale } from '../entry-budget.ts'
 import { ErrorCode } from '../error-code.ts'
 import {
   EncodeError,
@@ -35,8 +35,13 @@ const writer = new KafkaWriter()
  * Refuses versions that are declared but not served.
  * @param isCut whether the frame's end is missing. Cut-off records decode as empty; if anything else was cut off, the
  * frame is corrupt.
+ * @param heapBytes the receiver's heap; a small one lowers the limits
  */
-export function decodeKafkaRequest(frame: Buffer, isCut = false): DecodedRequest | BadRequest {
+export function decodeKafkaRequest(
+  frame: Buffer,
+  isCut = false,
+  heapBytes = Infinity,
+): DecodedRequest | BadRequest {
   return orCorrupt(() => {
     const reader = isCut ? KafkaReader.ofHead(frame) : new KafkaReader(frame)
     const apiKey = reader.int16()
@@ -51,7 +56,7 @@ export function decodeKafkaRequest(frame: Buffer, isCut = false): DecodedRequest
     const clientIdLength = reader.length16()
     const clientId = clientIdLength < 0 ? null : reader.string(clientIdLength)
     if (codec.flexible) reader.taggedFields(() => false)
-    reader.entries = EntryBudget.ofRequest(api, frame.length)
+    reader.entries = EntryBudget.ofRequest(api, frame.length, limitScale(heapBytes))
     const body = codec.decode(reader)
     return { kind: 'request', api, version, correlationId, clientId, body } as DecodedRequest
   })

@@ -130,6 +130,7 @@ export class KafkaReader {
 
   string(length: number): string {
     const start = this.take(length)
+    this.entries.takeText(length)
     if (length <= CACHED_TEXT_BYTES) {
       const text = cachedAscii(this.bytes, start, start + length)
       if (text !== null) return text

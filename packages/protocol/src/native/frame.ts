@@ -18,7 +18,7 @@ import {
   type ResponseOf,
 } from '../apis.ts'
 import { DecodeError, orCorrupt } from '../decode-error.ts'
-import { EntryBudget } from '../entry-budget.ts'
+import { checkTextBytes, EntryBudget, limitScale } from '../entry-budget.ts'
 import type { BadRequest, CorruptFrame, DecodedRequest, DecodedResponse, RequestHeader } from '../message.ts'
 import { includesVersion } from '../schema/version-range.ts'
 import { nativeCodec } from './codec.ts'
@@ -62,11 +62,18 @@ const BYTES_PER_ARRAY = 3
 /**
  * Refuses versions that are declared but not served.
  * @param isCut the frame's end is missing: attachments that are not all there come out empty
+ * @param heapBytes the receiver's heap; a small one lowers the limits
  */
-export function decodeNativeRequest(frame: Buffer, isCut = false): DecodedRequest | BadRequest {
+export function decodeNativeRequest(
+  frame: Buffer,
+  isCut = false,
+  heapBytes = Infinity,
+): DecodedRequest | BadRequest {
   return orCorrupt(() => {
     const arraysMax = Math.min(REQUEST_ARRAYS_MAX, FREE_ARRAYS + Math.floor(frame.length / BYTES_PER_ARRAY))
-    const unpacked = unpackFrame(frame, arraysMax, isCut)
+    const scale = limitScale(heapBytes)
+    if (scale < 1) checkTextBytes(headerBounds(frame).end, scale)
+    const unpacked = unpackFrame(frame, Math.ceil(scale * arraysMax), isCut)
     const { apiKey, version, correlationId, values, attachments } = unpacked
     const api = apiNameOf(apiKey)
     if (api === undefined) return { kind: 'unknown-api', apiKey }
@@ -75,7 +82,7 @@ export function decodeNativeRequest(frame: Buffer, isCut = false): DecodedReques
     }
     const clientId = values[3]
     if (clientId !== null && !isString(clientId)) throw new DecodeError('the client id is not a string')
-    attachments.entries = EntryBudget.ofRequest(api, frame.length)
+    attachments.entries = EntryBudget.ofRequest(api, frame.length, scale)
     const body = nativeCodec(api, 'request').unpack(values, 4, attachments)
     attachments.finish()
     return { kind: 'request', api, version, correlationId, clientId, body } as DecodedRequest

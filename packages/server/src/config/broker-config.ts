@@ -1,13 +1,12 @@
 /** Builds a broker's config from its own keys, the node's keys, and values that depend on this machine. */
 import { availableParallelism } from 'node:os'
 import { resolve } from 'node:path'
-import { getHeapStatistics } from 'node:v8'
 import { nodeId } from '@millrace/base'
 import { brokerArea, type BrokerConfig } from '@millrace/broker'
 import { invalidConfig, type LoadedConfig } from './load-config.ts'
 import type { BrokerListeners } from './node-listeners.ts'
 import { configTable } from './server-config.ts'
-import { defaultShardHeapBytes } from './shard-heap.ts'
+import { defaultShardHeapBytes, mainHeapBytes } from './shard-heap.ts'
 
 const SHARD_HEAP_BYTES_MIN = 64 * 1024 * 1024
 
@@ -47,8 +46,7 @@ export function dataDirectory({ values, origins }: LoadedConfig): string {
 }
 
 function shardHeapBytes({ values }: LoadedConfig): number {
-  // A shard on the main thread has the heap that Node was started with.
-  if (values.shards === 0) return getHeapStatistics().heap_size_limit
+  if (values.shards === 0) return mainHeapBytes()
   const configured = values['shard.heap.max.bytes']
   return configured > 0 ? Math.max(configured, SHARD_HEAP_BYTES_MIN) : defaultShardHeapBytes(values.shards)
 }

@@ -21,6 +21,7 @@ import { nodeSecurity } from './node-security.ts'
 import { requirePrincipals } from './permission-checks.ts'
 import { type FirstUser, firstUser } from './sasl-settings.ts'
 import { configTable } from './server-config.ts'
+import { mainHeapBytes } from './shard-heap.ts'
 
 export interface NodeConfig {
   readonly nodeId: NodeId
@@ -76,7 +77,7 @@ export function nodeConfig(loaded: LoadedConfig, shardHeapBytes?: number): NodeC
           },
     security,
     firstUser: roles.isController ? firstUser(loaded, security) : null,
-    limits: serverLimitsArea.read(values),
+    limits: { ...serverLimitsArea.read(values), heapBytes: mainHeapBytes() },
     permissions,
     decisions: {
       ...controllerArea.read(values),
