@@ -1,4 +1,5 @@
 /** Creating, listing and deleting ACLs (KIP-140). */
+import { subjectMistake } from '@millrace/protocol'
 import type { Cluster } from '../cluster/cluster.ts'
 import { outcomeOf, settle } from '../cluster/settle.ts'
 import { ConfigError } from '../errors.ts'
@@ -18,7 +19,7 @@ export async function createAcls(
   const example = { principal: 'User:billing', operation: 'describe', resourceType: 'cluster' }
   requireList('createAcls', acls, example)
   const complete = acls.map(completeAcl)
-  const problem = complete.map(neverMatches).find((text) => text !== null)
+  const problem = complete.map(problemOf).find((text) => text !== null)
   if (problem !== undefined && !allowUnmatchable)
     throw new ConfigError(`${problem}. If it is right as it is, pass allowUnmatchable: true`)
   const byText = new Map(complete.map((acl) => [aclText(acl), encodeAcl(acl)]))
@@ -80,4 +81,11 @@ function sorted(acls: readonly Acl[]): Acl[] {
     [acl.principal, acl.resourceType, acl.resourceName, ...Object.values(acl)].join('\0')
   const byKey = new Map(acls.map((acl) => [keyOf(acl), acl]))
   return [...byKey.keys()].toSorted().map((key) => byKey.get(key)!)
+}
+
+/** A rule in `ssl.principal.mapping.rules` may put subjects in lower case, so programs create such ACLs on purpose. */
+function problemOf(acl: Acl): string | null {
+  const expected = subjectMistake(acl.principal)?.principal
+  const isLowered = acl.principal === expected?.toLowerCase().replace('user:', 'User:')
+  return neverMatches(isLowered ? { ...acl, principal: expected! } : acl)
 }

@@ -87,3 +87,11 @@ it.each<[string, (admin: Admin) => Promise<unknown>]>([
   await using admin = adminOf(() => expect.fail('a request was sent'))
   await expect(call(admin)).rejects.toMatchObject({ code: 'CONFIG', message: expect.stringContaining(text) })
 })
+
+it('creates an ACL for a subject that a mapping rule has put in lower case', async () => {
+  await using admin = adminOf(() => ({ results: [{ errorCode: 0, errorMessage: null }] }))
+  await expect(admin.createAcls([{ ...READ, principal: 'User:cn=ann,o=shop' }])).resolves.toBeUndefined()
+  await expect(admin.createAcls([{ ...READ, principal: 'User:cn=ann, o=shop' }])).rejects.toThrow(
+    'never match',
+  )
+})
