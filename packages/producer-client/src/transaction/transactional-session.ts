@@ -43,6 +43,8 @@ export class TransactionalSession {
   /** Whether a request of this epoch may still arrive, or the epoch must end for another reason. */
   #isEpochSpent = false
   #isEndRepeated = false
+  /** Whether a partition has a newer epoch that no timeout explains. */
+  #hasSuccessor = false
 
   constructor(cluster: Cluster, transactionalId: string, timeoutMs: number) {
     this.#cluster = cluster
@@ -161,7 +163,9 @@ export class TransactionalSession {
   }
 
   /** Never rejects: if the coordinator does not answer, the next transaction or the timeout finishes the abort. */
-  async abort(scope: CallScope): Promise<void> {
+  async abort(scope: CallScope, cause: unknown): Promise<void> {
+    this.#hasSuccessor =
+      cause instanceof BrokerError && isSuperseded(cause.errorCode) && !this.#mayHaveTimedOut
     // In the old protocol the epoch ends even if nothing was sent, because the sequence numbers start again. EndTxn goes
     // first: Kafka would let a fenced producer's InitProducerId abort the transaction of its successor.
     if (this.#openedAtMs !== null || !this.raisesEpoch) this.#owed = 'abort'
@@ -277,6 +281,7 @@ export class TransactionalSession {
   #adopt({ producerId, producerEpoch }: ProducerIdentity): void {
     this.identity = { producerId, producerEpoch, isTransactional: true }
     this.#isEpochSpent = false
+    this.#hasSuccessor = false
   }
 
   /** Sends the commit or abort that is owed. */
@@ -299,6 +304,9 @@ export class TransactionalSession {
     const error = errorCode === ErrorCode.NONE ? null : new BrokerError(errorCode, what, null, this.#needs)
     if (outcome === 'unknown') this.#isEndRepeated = true
     if (next === 'superseded') await this.#onSuperseded(error, scope)
+    // The coordinator has forgotten the id, and would let this producer take it back.
+    else if (this.#hasSuccessor && errorCode === ErrorCode.INVALID_PRODUCER_ID_MAPPING)
+      this.#fenced = fencedError(this.transactionalId, error)
     else this.#owed = next
     if (raisesEpoch && error === null) this.#adopt(answer)
     return { outcome, error }

@@ -210,7 +210,7 @@ export class Transactions implements TransactionGate {
       open.abandon(error)
       this.#dropIntake()
       await this.#awaitInFlight()
-      await session.abort(cluster.scope({ timeoutMs: ABORT_MS }))
+      await session.abort(cluster.scope({ timeoutMs: ABORT_MS }), error)
       throw session.explain(error)
     } finally {
       this.#open = null

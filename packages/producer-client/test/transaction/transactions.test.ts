@@ -325,6 +325,31 @@ it.each([
   }),
 )
 
+it('stays fenced if the coordinator has forgotten the id, but a partition remembers the successor', () =>
+  simulate(
+    {
+      seed: 1,
+      brokers: 1,
+      config: {
+        ...config,
+        'transactional.id.expiration.ms': 60_000,
+        'transaction.remove.expired.transaction.cleanup.interval.ms': 10_000,
+      },
+    },
+    async (sim) => {
+      await Promise.all([sim.createTopic('a'), sim.createTopic('b')])
+      const [zombie, successor] = [0, 1].map(
+        () => new Producer({ bootstrap: sim.bootstrap, transactionalId: 'id' }),
+      )
+      await zombie.transaction(both('1'))
+      await successor.transaction(both('2'))
+      await sim.sleep(200_000)
+      expect(await failure(zombie.transaction(both('-')))).toMatchObject({ code: 'PRODUCER_FENCED' })
+      expect(await failure(successor.transaction(both('-')))).toMatchObject({ retriable: true })
+      await successor.transaction(both('3'))
+    },
+  ))
+
 it('does not hide a send that comes after the commit', async () => {
   const running = inSimulation({}, async ({ sim, producer }) => {
     await producer().transaction((tx) => void sim.sleep(3000).then(() => void tx.send('a', { value: '-' })))
