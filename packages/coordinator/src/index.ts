@@ -11,6 +11,8 @@ export { LinearPattern } from './pattern/linear-pattern.ts'
 export { PatternError } from './pattern/pattern-parser.ts'
 export { transactionRefusal } from './transactions/decision.ts'
 export type * from './transactions/message.ts'
+export { findStrandedProducers } from './transactions/stranded-producers.ts'
+export type { CoordinatedId, PartitionProducer, StrandedProducer } from './transactions/stranded-producers.ts'
 export { TransactionCoordinator } from './transactions/transaction-coordinator.ts'
 export {
   isOpen as isTransactionOpen,

@@ -28,8 +28,10 @@ export default defineCommand<Options>({
     output.result({ executed, ...repair }, () => linesOf(repair, executed).join('\n'))
     const unknown = partitions.filter(({ otherReplicas }) => otherReplicas === null).length
     const logs = partitions.length - unknown + (hasLostProducerIds ? 1 : 0)
-    if (logs > 0 && executed) output.note(`Accepted the loss in ${plural(logs, 'log')}. Start the node.`)
-    else if (logs > 0)
+    const hasWork = logs > 0 || (repair.strandedProducers ?? []).length > 0
+    const done = logs > 0 ? `Accepted the loss in ${plural(logs, 'log')}` : 'Repaired the transactions'
+    if (hasWork && executed) output.note(`${done}. Start the node.`)
+    else if (hasWork)
       output.note(
         'Nothing was changed. Restore the missing files if you have them, or accept the loss with --execute.',
       )
@@ -49,7 +51,7 @@ export default defineCommand<Options>({
 })
 
 function linesOf(repair: FolderRepair, isDone: boolean): string[] {
-  const { partitions, metadata, hasLostProducerIds, journalProblems } = repair
+  const { partitions, metadata, hasLostProducerIds, journalProblems, strandedProducers } = repair
   const lines = [
     ...journalProblems.map(({ message, facts }) => `In a trial start: ${message}.\n  ${plainJson(facts)}`),
     ...(metadata === null ? [] : [lossLine('the metadata log', metadata)]),
@@ -65,11 +67,39 @@ function linesOf(repair: FolderRepair, isDone: boolean): string[] {
       : []),
     ...partitions.flatMap((each) => [
       lossLine(`${each.topic}-${each.partition}`, each),
-      ...consequences(each, isDone).map((line) => `  ${line}`),
+      ...consequences(each, isDone, strandedProducers !== null).map((line) => `  ${line}`),
     ]),
+    ...transactionLines(repair, isDone),
   ]
-  const isWhole = partitions.length === 0 && metadata === null && !hasLostProducerIds
+  const isWhole =
+    partitions.length + (strandedProducers?.length ?? 0) === 0 && metadata === null && !hasLostProducerIds
   return isWhole ? [...lines, 'No log is known to lack records.'] : lines
+}
+
+function transactionLines({ partitions, strandedProducers }: FolderRepair, isDone: boolean): string[] {
+  const is = isDone ? 'is' : 'would be'
+  const stranded = strandedProducers ?? []
+  if (partitions.length + stranded.length === 0) return []
+  const mayStayStranded =
+    strandedProducers === null && partitions.some(({ topic }) => topic === '__transaction_state')
+  return [
+    ...(mayStayStranded
+      ? [
+          'If no other replica refills __transaction_state, transactions may hang: see `millrace transaction list` before you start their producers.',
+          'A producer that is then fenced at every start needs a new transactional id.',
+        ]
+      : []),
+    ...stranded.flatMap(({ producerId, transactionalId, transactions }) => [
+      transactionalId === null
+        ? `No coordinator knows producer ${producerId}.`
+        : `The coordinator and the partitions disagree about producer ${producerId}. Its transactional id ${plainText(transactionalId)} ${is} reset: start its application again.`,
+      ...transactions.map(
+        ({ topic, partition, firstOffset, outcome }) =>
+          `  Its transaction in ${topic}-${partition} from offset ${firstOffset} ${is} ${outcome === 'commit' ? 'committed' : 'aborted'}.`,
+      ),
+    ]),
+    'Any transaction from the time of the copy or the loss may be partial: readers then get only some of their records and offsets.',
+  ]
 }
 
 function lossLine(name: string, { lost, reason }: LogLoss): string {
@@ -77,7 +107,7 @@ function lossLine(name: string, { lost, reason }: LogLoss): string {
   return `${name} lacks ${ranges.length === 0 ? 'no offsets' : `offsets ${ranges.join(', ')}`}: ${reason}`
 }
 
-function consequences(repair: PartitionRepair, isDone: boolean): string[] {
+function consequences(repair: PartitionRepair, isDone: boolean, endsTransactions: boolean): string[] {
   const { topic, partition, endOffset, soundEndOffset, otherReplicas, openTransaction: open } = repair
   if (otherReplicas === null)
     return ['It is not known whether there are other replicas, so the log stays as it is.']
@@ -94,7 +124,7 @@ function consequences(repair: PartitionRepair, isDone: boolean): string[] {
     ...repair.groups.map(
       ({ group, offset }) => `The group ${plainText(group)} has committed offset ${offset}.`,
     ),
-    ...(open === null
+    ...(open === null || endsTransactions
       ? []
       : [
           `Producer ${open.producerId} has a transaction open from offset ${open.firstOffset}. If its marker is lost, it hangs: see \`millrace transaction list\`.`,

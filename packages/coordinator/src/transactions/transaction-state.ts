@@ -28,7 +28,7 @@ export const NONE = -1
 /** The highest epoch that a producer gets. One more is left for the markers that end its last transaction. */
 export const PRODUCER_EPOCH_MAX = 32_766
 /** From this transaction version on, the end of a transaction raises the epoch (KIP-890). */
-const RAISING_VERSION = 2
+export const RAISING_VERSION = 2
 
 export interface Producer {
   readonly producerId: number

@@ -7,7 +7,7 @@
  * them, or after an unclean election. So the repair never makes another replica drop a record.
  */
 import { resolve } from 'node:path'
-import type { Env, Logger, NodeId, Offset, ProducerId, Uuid } from '@millrace/base'
+import type { Env, LeaderEpoch, Logger, NodeId, Offset, ProducerId, TimestampMs, Uuid } from '@millrace/base'
 import { nodeClock, nodeDisk } from '@millrace/base/node'
 import type { MetadataImage } from '@millrace/metadata'
 import { acceptMetadataLoss, inspectMetadata, skipProducerIds } from '@millrace/metadata-log'
@@ -25,8 +25,8 @@ import {
   trialDisk,
 } from '@millrace/storage'
 import type { Log, LogDirectory, LogLoss, MetaProperties, TopicPartition } from '@millrace/storage'
-import { GROUPS_TOPIC, isReplicaIn, readCommits } from '@millrace/broker'
-import type { StoredCommits } from '@millrace/broker'
+import { GROUPS_TOPIC, isReplicaIn, readCommits, StoredTransactions } from '@millrace/broker'
+import type { PartitionAppend, StoredCommits, StrandedProducer } from '@millrace/broker'
 import { StartupError } from '../startup/startup-error.ts'
 import { asFolderError } from '../startup/startup-failure.ts'
 import { claimDataFolder } from './data-folder.ts'
@@ -52,6 +52,11 @@ export interface FolderRepair {
   readonly metadata: (LogLoss & { readonly isAcceptable: boolean }) | null
   /** The only controller may have forgotten producer ids that it gave out. A second owner's batches would count as duplicates. */
   readonly hasLostProducerIds: boolean
+  /**
+   * The producers on which `__transaction_state` and the partitions disagree. The repair ends their transactions and deletes
+   * their transactional ids. Null if the folder can't show that, because other brokers have partitions too.
+   */
+  readonly strandedProducers: readonly StrandedProducer[] | null
   /** What a start would log about the flush journals. */
   readonly journalProblems: readonly { readonly message: string; readonly facts: object }[]
 }
@@ -113,28 +118,48 @@ async function repairFolder(
   const lossy: [Replica, PartitionRepair][] = []
   // Only the single voter's metadata counts after a loss. Other nodes get the lost changes back.
   const isImageCurrent = inspection.loss === null || isOnlyVoter(inspection, nodeId)
+  const transactions = new StoredTransactions(inspection.image)
   let { nextProducerId } = inspection.image
   for (const replica of [...replicas.filter(isOfGroups), ...replicas.filter((each) => !isOfGroups(each))]) {
     const log = await search.openLog(replica)
     if (isOfGroups(replica)) readCommits(log, commits)
+    transactions.read(replica, log)
     for (const { producerId } of log.producers) nextProducerId = Math.max(nextProducerId, producerId + 1)
     const found = search.examine(log, commits, isImageCurrent)
     if (found !== null) lossy.push([replica, found])
   }
+  nextProducerId = Math.max(nextProducerId, transactions.nextProducerId)
   const isBehind = metadata !== null || nextProducerId > inspection.image.nextProducerId
   const hasLostProducerIds = isBehind && isOnlyVoter(inspection, nodeId)
   const shown = { metadata, hasLostProducerIds, journalProblems }
-  if (!isAccepted) return { partitions: lossy.map(([, found]) => found), ...shown }
+  const hasAllLogs = isImageCurrent && isOnlyBroker(inspection.image, nodeId)
+  const findStranded = (): StrandedProducer[] | null => (hasAllLogs ? transactions.stranded() : null)
+  if (!isAccepted)
+    return { partitions: lossy.map(([, found]) => found), strandedProducers: findStranded(), ...shown }
   if (metadata?.isAcceptable === true) await acceptMetadataLoss(env, folder)
   if (hasLostProducerIds) await skipProducerIds(env, folder, nextProducerId + SKIPPED_PRODUCER_IDS)
   const known = lossy.filter(([, { otherReplicas }]) => otherReplicas !== null)
   const partitions = lossy.map(([, found]) => found).filter(({ otherReplicas }) => otherReplicas === null)
-  if (known.length > 0) {
+  const openBroker = async (): Promise<StoppedBroker> => {
     const broker = await StoppedBroker.open(env, path, nodeId, inspection.image)
     await broker.replayJournals(env.log)
-    for (const repaired of await broker.accept(known)) partitions.push(repaired)
+    return broker
   }
-  return { partitions, ...shown }
+  if (known.length > 0) {
+    const broker = await openBroker()
+    // The batches behind a damage count only now.
+    for (const repaired of await broker.accept(known, transactions)) partitions.push(repaired)
+  }
+  const strandedProducers = findStranded()
+  const appends = transactions.appendsFor(strandedProducers ?? [], env.clock.wallMs() as TimestampMs)
+  if (appends.length > 0) await (await openBroker()).append(appends)
+  return { partitions, strandedProducers, ...shown }
+}
+
+function isOnlyBroker({ topics }: MetadataImage, nodeId: NodeId): boolean {
+  return [...topics.values()].every(({ partitions }) =>
+    partitions.every(({ replicas }) => replicas.every((id) => id === nodeId)),
+  )
 }
 
 /** A node that does not vote fetches the lost records by itself. */
@@ -232,7 +257,10 @@ class StoppedBroker {
     return { topic, partition, ...loss, otherReplicas, groups, openTransaction: openIn(log), asideFiles: [] }
   }
 
-  async accept(losses: readonly (readonly [Replica, PartitionRepair])[]): Promise<PartitionRepair[]> {
+  async accept(
+    losses: readonly (readonly [Replica, PartitionRepair])[],
+    transactions: StoredTransactions,
+  ): Promise<PartitionRepair[]> {
     const directory = this.#directory
     // Save the ends first. If the repair is interrupted after a cut, the replica still owes its records.
     for (const [replica, { topic, partition, endOffset, isOnlyReplica }] of losses) {
@@ -241,16 +269,32 @@ class StoppedBroker {
     }
     await settled((done) => directory.checkpoint(done))
     const repaired: PartitionRepair[] = []
-    for (const [replica, found] of losses) repaired.push(await this.#repair(replica, found))
+    for (const [replica, found] of losses) repaired.push(await this.#repair(replica, found, transactions))
     await settled((done) => directory.checkpoint(done))
     return repaired
   }
 
-  async #repair(replica: Replica, found: PartitionRepair): Promise<PartitionRepair> {
+  /** Each log must be sound and its partition's only replica. It is durable before the next one is written. */
+  async append(appends: readonly PartitionAppend[]): Promise<void> {
+    for (const { topic, partition, batches } of appends) {
+      const log = await this.openLog({ topic, partition, topicId: this.#image.topics.byName(topic)!.id })
+      for (const batch of batches) log.append(batch, log.leaderEpochs.at(-1)?.epoch ?? (0 as LeaderEpoch))
+      log.writeStaged()
+      await settled((done) => log.close(done))
+    }
+    await settled((done) => this.#directory.checkpoint(done))
+  }
+
+  async #repair(
+    replica: Replica,
+    found: PartitionRepair,
+    transactions: StoredTransactions,
+  ): Promise<PartitionRepair> {
     const directory = this.#directory
     const { topic, partition } = replica
     const log = await this.openLog(replica)
     const asideFiles = await acceptLoss(this.#env.disk, log, found)
+    transactions.read(replica, log)
     const highWatermark = Math.min(directory.highWatermark(topic, partition), log.logEndOffset) as Offset
     directory.setHighWatermark(topic, partition, highWatermark)
     await settled((done) => log.close(done))

@@ -1,0 +1,105 @@
+/** The transactional ids and producers in the logs of a stopped broker, and the batches that make them agree again. */
+import type { LeaderEpoch, ProducerEpoch, ProducerId, TimestampMs } from '@millrace/base'
+import { findStrandedProducers } from '@millrace/coordinator'
+import type { CoordinatedId, PartitionProducer, StrandedProducer } from '@millrace/coordinator'
+import { type MetadataImage, TRANSACTIONS_TOPIC } from '@millrace/metadata'
+import { decodeTransactionRecord, encodeTransactionRecord } from '@millrace/protocol'
+import { buildEndTxnBatch, RecordBatchBuilder } from '@millrace/record'
+import { type Log, partitionFolderName, type TopicPartition } from '@millrace/storage'
+import { readStoredRecords } from './stored-records.ts'
+
+export interface PartitionAppend extends TopicPartition {
+  readonly batches: readonly Buffer[]
+}
+
+export class StoredTransactions {
+  readonly #image: MetadataImage
+  /** By the name of the partition's folder. */
+  readonly #producers = new Map<string, PartitionProducer[]>()
+  /** By partition of `__transaction_state`, then by transactional id. */
+  readonly #ids = new Map<number, Map<string, CoordinatedId>>()
+
+  constructor(image: MetadataImage) {
+    this.#image = image
+  }
+
+  /** One above the highest producer id that a log has; 0 if there is none. */
+  get nextProducerId(): number {
+    const producers = [...this.#allProducers(), ...this.#allIds().map(({ state }) => state)]
+    return producers.reduce((next, { producerId }) => Math.max(next, producerId + 1), 0)
+  }
+
+  /** Replaces what an earlier call read from this partition. Ignores a log that the metadata lacks. @throws DiskError */
+  read({ topic, partition }: TopicPartition, log: Log): void {
+    const registration = this.#image.topics.byId(log.topicId)?.partitions[partition]
+    if (registration === undefined) return
+    const producers = log.producers.map((entry) => ({ ...entry, topic, partition }))
+    this.#producers.set(partitionFolderName(topic, partition), producers)
+    if (topic === TRANSACTIONS_TOPIC) this.#ids.set(partition, readIds(log, registration.leaderEpoch))
+  }
+
+  /** Call this only if the logs that were read are all logs of the cluster. */
+  stranded(): StrandedProducer[] {
+    return findStrandedProducers(this.#allIds(), this.#allProducers())
+  }
+
+  /** Append these in order. The ids go last, because a repair that was interrupted needs their outcomes again. */
+  appendsFor(stranded: readonly StrandedProducer[], timestamp: TimestampMs): PartitionAppend[] {
+    const markers = stranded.flatMap(({ producerId, transactions }) =>
+      transactions.map((each) => ({ ...each, producerId })),
+    )
+    const byFolder = Map.groupBy(markers, ({ topic, partition }) => partitionFolderName(topic, partition))
+    const ends = [...byFolder].map(([folder, ofFolder]) => {
+      const entries = new Map(this.#producers.get(folder)!.map((entry) => [entry.producerId, entry]))
+      const batches = ofFolder.map(({ producerId, outcome }) =>
+        markerFor(entries.get(producerId)!, outcome, timestamp),
+      )
+      return { topic: ofFolder[0]!.topic, partition: ofFolder[0]!.partition, batches }
+    })
+    const deleted = stranded.flatMap(({ transactionalId }) => transactionalId ?? [])
+    const deletions = [...this.#ids].map(([partition, ids]) => ({
+      topic: TRANSACTIONS_TOPIC,
+      partition,
+      batches: deleted.filter((id) => ids.has(id)).map((id) => tombstoneFor(id, timestamp)),
+    }))
+    return [...ends, ...deletions.filter(({ batches }) => batches.length > 0)]
+  }
+
+  #allIds(): CoordinatedId[] {
+    return [...this.#ids.values()].flatMap((ids) => [...ids.values()])
+  }
+
+  #allProducers(): PartitionProducer[] {
+    return [...this.#producers.values()].flat()
+  }
+}
+
+function readIds(log: Log, coordinatorEpoch: LeaderEpoch): Map<string, CoordinatedId> {
+  const ids = new Map<string, CoordinatedId>()
+  readStoredRecords(log, (key, value) => {
+    const record = decodeTransactionRecord(key, value)
+    if ('kind' in record) return
+    const { transactionalId, value: state } = record
+    if (state === null) ids.delete(transactionalId)
+    else ids.set(transactionalId, { transactionalId, state, coordinatorEpoch })
+  })
+  return ids
+}
+
+function markerFor(entry: PartitionProducer, type: 'abort' | 'commit', timestamp: TimestampMs): Buffer {
+  return buildEndTxnBatch({
+    type,
+    timestamp,
+    producerId: entry.producerId as ProducerId,
+    producerEpoch: entry.producerEpoch as ProducerEpoch,
+    // A partition takes a producer for ended only if its marker has an epoch.
+    coordinatorEpoch: Math.max(entry.coordinatorEpoch, 0),
+  })
+}
+
+function tombstoneFor(transactionalId: string, timestamp: TimestampMs): Buffer {
+  const { key, value } = encodeTransactionRecord({ transactionalId, value: null })
+  const builder = new RecordBatchBuilder({ maxBytes: 2 ** 16 })
+  builder.tryAppend(timestamp, key, value)
+  return builder.build()
+}

@@ -1,0 +1,136 @@
+/** Folders in which `__transaction_state` and other partitions are from different moments, as in a copy of a running broker. */
+import { cpSync, mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { Cluster } from '@millrace/client'
+import { afterAll, beforeAll, expect, test, vi } from 'vitest'
+import { RawProducer } from '../../testkit/test/transactions/raw-producer.ts'
+import { Admin, Consumer, startServer } from '../src/index.ts'
+import { callCli } from './run-cli.ts'
+
+const STATE = '__transaction_state-0'
+const DATA = ['orders-0', '__consumer_offsets-0']
+const root = mkdtempSync(join(tmpdir(), 'millrace-repair-'))
+const live = join(root, 'live')
+let copies = 0
+
+/** Its producer, unlike a client, does not retry a refused epoch. */
+async function start(folder: string) {
+  const server = await startServer({
+    settings: {
+      'log.dirs': folder,
+      listeners: '127.0.0.1:0',
+      shards: 0,
+      'offsets.topic.num.partitions': 1,
+      'transaction.state.log.num.partitions': 1,
+      'log.dir.reserve.bytes': 0,
+    },
+  })
+  const { bootstrap } = server
+  const cluster = new Cluster({ bootstrap, wire: 'kafka', allowAutoTopicCreation: false })
+  const producer = new RawProducer({ sleep }, cluster, 'payments')
+  return {
+    bootstrap,
+    cluster,
+    producer,
+    async write(value: string, committedOffset: number): Promise<void> {
+      expect(await producer.produce('orders', 0, value, 12)).toBe('NONE')
+      const topics = [{ name: 'orders', partitions: [{ partitionIndex: 0, committedOffset }] }]
+      await producer.ask('TxnOffsetCommit', { ...producer.identity, groupId: 'g', topics }, 5, 'g')
+    },
+    async commit(): Promise<void> {
+      expect(await producer.end(true, 5)).toBe('NONE')
+      await vi.waitFor(async () => expect(await producer.state()).toBe('CompleteCommit'), 30_000)
+    },
+    async [Symbol.asyncDispose]() {
+      cluster.close()
+      await server.close()
+    },
+  }
+}
+
+function keep(moment: string): void {
+  for (const name of [STATE, ...DATA]) cpSync(join(live, name), join(root, moment, name), { recursive: true })
+}
+
+/** Without checkpoints, no log is known to lack records. */
+function mixed(stateMoment: string, dataMoment: string): string {
+  const folder = join(root, `copy-${copies++}`)
+  cpSync(live, folder, { recursive: true })
+  for (const name of ['recovery-point-offset-checkpoint', 'replication-offset-checkpoint'])
+    rmSync(join(folder, name))
+  for (const name of [STATE, ...DATA]) {
+    rmSync(join(folder, name), { recursive: true })
+    cpSync(join(root, name === STATE ? stateMoment : dataMoment, name), join(folder, name), {
+      recursive: true,
+    })
+  }
+  return folder
+}
+
+async function repair(folder: string, ...flags: string[]): Promise<string> {
+  const { code, stdout, stderr } = await callCli(['log', 'repair', folder, ...flags])
+  expect(code, stderr).toBe(0)
+  return stdout
+}
+
+/** Commits `z` with a new producer. @returns the group's stable offset before that, and all committed values after it */
+async function resume(folder: string): Promise<[number, string]> {
+  await using node = await start(folder)
+  await node.producer.init()
+  const asked = { groupId: 'g', topics: null, requireStable: true }
+  const { topics } = await node.producer.ask('OffsetFetch', asked, 7, 'g')
+  await node.write('z', 0)
+  await node.commit()
+  await using consumer = new Consumer({ bootstrap: node.bootstrap })
+  let values = ''
+  for await (const { value } of consumer.read('orders', { from: 'beginning', until: 'end' }))
+    values += String(value)
+  return [topics[0]?.partitions[0]?.committedOffset ?? -1, values]
+}
+
+beforeAll(async () => {
+  await using node = await start(live)
+  await using admin = new Admin({ bootstrap: node.bootstrap })
+  await admin.createTopics([{ name: 'orders', partitions: 1 }])
+  await admin.alterGroupOffsets('g', [{ topic: 'orders', partition: 0, offset: 0 }])
+  await new RawProducer({ sleep }, node.cluster, 'other').init()
+  keep('before')
+  await node.producer.init()
+  for (const [index, value] of ['a', 'b', 'c', 'd'].entries()) {
+    await node.write(value, index + 1)
+    keep(`${value} open`)
+    await node.commit()
+    keep(`${value} done`)
+  }
+}, 120_000)
+afterAll(() => rmSync(root, { recursive: true }))
+
+test.each([
+  ['a done', 'd done', 'payments would be reset', 4, 'abcdz'],
+  ['before', 'b open', 'No coordinator knows producer', 1, 'az'],
+  ['b done', 'b open', '__consumer_offsets-0 from offset 3 would be committed', 2, 'abz'],
+])(
+  'a transactional id works at once, and nothing hangs, with its state from "%s" and partitions from "%s"',
+  async (stateMoment, dataMoment, line, offset, values) => {
+    const folder = mixed(stateMoment, dataMoment)
+    expect(await repair(folder)).toContain(line)
+    expect(await repair(folder, '--execute')).toContain('may be partial')
+    expect(await repair(folder)).toContain('No log is known to lack records')
+    expect(await resume(folder)).toEqual([offset, values])
+  },
+  120_000,
+)
+
+test('a state that also ends below its recovery point is repaired in the same run', async () => {
+  const folder = mixed('a done', 'd open')
+  const checkpoint = 'recovery-point-offset-checkpoint'
+  cpSync(join(live, checkpoint), join(folder, checkpoint))
+  expect(await repair(folder, '--execute')).toContain(`${STATE} lacks offsets`)
+  expect(await resume(folder)).toEqual([3, 'abcz'])
+}, 120_000)
+
+test.each(['b open', 'b done'])('logs that are all from "%s" need no repair', async (moment) => {
+  expect(await repair(mixed(moment, moment), '--execute')).toBe('No log is known to lack records.\n')
+})

@@ -1,0 +1,48 @@
+import { expect, test } from 'vitest'
+import { findStrandedProducers } from '../../src/transactions/stranded-producers.ts'
+import {
+  completed,
+  initialized,
+  ongoing,
+  prepared,
+  preparedInNextEpoch,
+} from '../../src/transactions/transaction-state.ts'
+
+const PRODUCER = { producerId: 7, producerEpoch: 3 }
+const EMPTY = initialized({ ...PRODUCER, previousProducerId: -1, lastProducerEpoch: -1 }, 1000, 0)
+const ONGOING = ongoing(EMPTY, [{ topic: 'orders', partitionIds: [0] }], 0)
+const OPEN = { ...PRODUCER, topic: 'orders', partition: 0, coordinatorEpoch: 2, currentTxnFirstOffset: 5 }
+
+/** @returns null if the producer is not stranded */
+function outcomes(state: typeof EMPTY, ...entries: Partial<typeof OPEN>[]): string[] | null {
+  const ids = [{ transactionalId: 'payments', state, coordinatorEpoch: 2 }]
+  const [found] = findStrandedProducers(
+    ids,
+    entries.map((entry) => ({ ...OPEN, ...entry })),
+  )
+  return found?.transactions.map(({ outcome }) => outcome) ?? null
+}
+
+test('a transaction that its coordinator will end is left alone, in both protocols', () => {
+  for (const state of [ONGOING, prepared(ONGOING, true, 0), preparedInNextEpoch(ONGOING, false, 0)])
+    expect(outcomes(state, {})).toBeNull()
+})
+
+test('a partition that the coordinator does not list aborts the whole transaction', () => {
+  expect(outcomes(ONGOING, {}, { partition: 1 })).toEqual(['abort', 'abort'])
+})
+
+test('a decided commit holds only for the partitions and the epoch of its own transaction', () => {
+  const later = { partition: 1, producerEpoch: 4 }
+  expect(outcomes(preparedInNextEpoch(ONGOING, true, 0), {}, later)).toEqual(['commit', 'abort'])
+  expect(outcomes(prepared(ONGOING, true, 0), {}, { partition: 1 })).toEqual(['commit', 'abort'])
+})
+
+test('a complete commit of the older protocol proves nothing about an open transaction', () => {
+  expect(outcomes(completed(prepared(ONGOING, true, 0), 0), {})).toEqual(['abort'])
+})
+
+test("a partition that would refuse the coordinator's markers strands the producer", () => {
+  expect(outcomes(EMPTY, { currentTxnFirstOffset: -1 })).toBeNull()
+  expect(outcomes(EMPTY, { currentTxnFirstOffset: -1, coordinatorEpoch: 3 })).toEqual([])
+})
