@@ -211,6 +211,16 @@ describe('millrace log verify', () => {
     ])
   })
 
+  test('refuses a damaged checkpoint, which would stop the start', async () => {
+    const checkpoint = join(root, 'recovery-point-offset-checkpoint')
+    writeFileSync(checkpoint, Buffer.alloc(50))
+    const { code, stdout } = await callCli(['log', 'verify', root])
+    const ofPartition = await callCli(['log', 'verify', join(root, 'flights-0')])
+    rmSync(checkpoint)
+    expect([code, ofPartition.code]).toEqual([1, 0])
+    expect(stdout).toContain(`${checkpoint} is damaged. Restore it, or delete it.`)
+  })
+
   test('finds a damaged commit in the flush journal', async () => {
     const journal = leaveJournal()
     writeFileSync(journal, readFileSync(journal).fill(0xff, 20, 21))

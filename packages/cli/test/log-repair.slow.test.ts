@@ -1,5 +1,14 @@
 /** Folders with files from different moments, as in a copy of a running node. */
-import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, truncateSync } from 'node:fs'
+import {
+  cpSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
@@ -153,6 +162,15 @@ test('a log stays as it is if the metadata does not say whether it has other rep
   expect([code, stderr]).toEqual([1, expect.stringContaining('metadata is incomplete')])
   expect(contentsOf(folder)).toEqual(before)
 })
+
+test('a damaged checkpoint names its own remedy, and not the command that stops at it too', async () => {
+  const folder = mixed()
+  writeFileSync(join(folder, 'recovery-point-offset-checkpoint'), Buffer.alloc(50))
+  await expect(start(folder)).rejects.toMatchObject({ hint: expect.not.stringContaining('log repair') })
+  const { code, stderr } = await callCli(['log', 'repair', folder])
+  expect([code, stderr]).toEqual([1, expect.stringContaining('Restore it, or delete it.')])
+  expect(stderr).not.toContain('millrace log repair')
+}, 120_000)
 
 test('a folder that is not a node’s is refused', async () => {
   expect(await callCli(['log', 'repair', root])).toMatchObject({

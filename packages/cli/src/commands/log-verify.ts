@@ -51,9 +51,12 @@ export default defineCommand<object>({
     const damaged = segments.filter(({ damage }) => damage.length > 0)
     const { table } = await import('../terminal/table.ts')
     const { checkJournals } = await import('../log-files/journal-check.ts')
-    const journals = checkJournals(root, [...new Set(files.map((file) => dirname(file)))])
-    const ok = damaged.length === 0 && journals.damage.length === 0
-    output.result({ ok, segments, journalDamage: journals.damage }, () => {
+    const { checkCheckpoints } = await import('../log-files/checkpoint-check.ts')
+    const folders = [...new Set(files.map((file) => dirname(file)))]
+    const journals = checkJournals(root, folders)
+    const checkpointDamage = checkCheckpoints(root, folders)
+    const ok = damaged.length === 0 && journals.damage.length === 0 && checkpointDamage.length === 0
+    output.result({ ok, segments, journalDamage: journals.damage, checkpointDamage }, () => {
       const rows = byPartition(segments)
       const head = [
         { title: 'PARTITION' },
@@ -61,7 +64,10 @@ export default defineCommand<object>({
         { title: 'VERDICT' },
       ]
       const journalLines = journals.damage.map(({ file, reason }) => paint('red', `${file}: ${reason}`))
-      return [table(head, rows), ...damaged.flatMap(damageLines), ...journalLines].join('\n')
+      const checkpointLines = checkpointDamage.map((line) => paint('red', line))
+      return [table(head, rows), ...damaged.flatMap(damageLines), ...journalLines, ...checkpointLines].join(
+        '\n',
+      )
     })
     concludeJournals(journals, output)
     if (damaged.length > 0) {
@@ -71,6 +77,11 @@ export default defineCommand<object>({
         'Look into one with `millrace log dump FILE`. Damage at the very end of the last segment is cut at the next start. `millrace log repair` shows which records are lost.',
       )
     }
+    if (checkpointDamage.length > 0)
+      throw new CliError(
+        'DAMAGED',
+        `${plural(checkpointDamage.length, 'checkpoint')} damaged: the node can't start`,
+      )
   },
 })
 

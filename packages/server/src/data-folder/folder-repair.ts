@@ -94,7 +94,7 @@ export async function repairDataFolder(dataDir: string, isAccepted: boolean): Pr
       lock.release()
     }
   } catch (error) {
-    throw asFolderError(error, path)
+    throw asFolderError(error, path, false)
   }
 }
 

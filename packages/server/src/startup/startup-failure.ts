@@ -9,11 +9,12 @@ import { fullDisk, StartupError } from './startup-error.ts'
 export function asStartupError(error: unknown, dataDirectory: string, listener: Endpoint): unknown {
   if (error instanceof NetError) return listenFailure(error, error.endpoint ?? listener)
   if (error instanceof BrokerRegistrationError) return refusal(error)
-  return asFolderError(error, dataDirectory)
+  // The repair stops at a damaged file too, and that error names its own remedy.
+  return asFolderError(error, dataDirectory, !(error instanceof DamagedFileError))
 }
 
 /** @returns the error itself if it is not an expected failure of the data folder */
-export function asFolderError(error: unknown, dataDirectory: string): unknown {
+export function asFolderError(error: unknown, dataDirectory: string, suggestsRepair: boolean): unknown {
   if (error instanceof DiskError && (error.code === 'EMFILE' || error.code === 'ENFILE')) {
     return new StartupError(
       'DATA_FOLDER_UNWRITABLE',
@@ -31,10 +32,13 @@ export function asFolderError(error: unknown, dataDirectory: string): unknown {
   }
   const isDamage = [DamagedFileError, CorruptLogError, TopicIdMismatchError, MetadataLogError]
   if (isDamage.some((kind) => error instanceof kind)) {
+    const remedy = suggestsRepair
+      ? `Restore the folder from a backup, or see what its logs have lost: \`millrace log repair ${dataDirectory}\`.`
+      : "If you can't mend this, restore the folder from a backup."
     return new StartupError(
       'DATA_FOLDER_DAMAGED',
       `data folder ${dataDirectory} is damaged: ${(error as Error).message}`,
-      `Nothing was changed in it. Restore the folder from a backup, or see what its logs have lost: \`millrace log repair ${dataDirectory}\`.`,
+      `Nothing was changed in it. ${remedy}`,
     )
   }
   return error

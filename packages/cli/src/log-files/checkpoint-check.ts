@@ -1,0 +1,32 @@
+/** Checks the offset checkpoints of data folders as a start reads them, and changes nothing. */
+import { readdirSync } from 'node:fs'
+import { dirname, relative } from 'node:path'
+import { nodeDisk } from '@millrace/base/node'
+import { DamagedFileError, OffsetCheckpoint } from '@millrace/storage'
+import { readingFiles } from './readable.ts'
+
+/**
+ * @param root if it is a partition's folder, the checkpoints lie outside it and are not checked
+ * @param folders the partitions' folders at or below `root`
+ * @returns for each damaged file, a message with its path and the remedy
+ */
+export function checkCheckpoints(root: string, folders: readonly string[]): string[] {
+  const below = folders.filter((folder) => relative(root, folder) !== '')
+  return [...new Set(below.map((folder) => dirname(folder)))].flatMap((dataFolder) =>
+    readingFiles(dataFolder, () =>
+      readdirSync(dataFolder)
+        .filter((name) => name.endsWith('-offset-checkpoint'))
+        .flatMap((name) => damageIn(dataFolder, name) ?? []),
+    ),
+  )
+}
+
+function damageIn(dataFolder: string, name: string): string | null {
+  try {
+    OffsetCheckpoint.open(nodeDisk(), dataFolder, name)
+    return null
+  } catch (error) {
+    if (error instanceof DamagedFileError) return error.message
+    throw error
+  }
+}
