@@ -21,6 +21,7 @@ test('the journal of a shard that died is replayed before its logs open, and a s
     readdirSync(broker.path, { recursive: true, encoding: 'utf8' }).filter((path) => path.includes('journal'))
   broker.metadata.createTopic('flights', 2)
   const client = await broker.connect()
+  await vi.waitFor(async () => expect(await readBack(client, 'flights', 2)).toEqual([[], []]), PATIENT)
   const values: string[] = []
   let lastBytes = 0
   const produce = async (): Promise<void> => {
