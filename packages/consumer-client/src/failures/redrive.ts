@@ -6,6 +6,7 @@
  * and skips none.
  */
 import { abortable, MillraceError } from '@millrace/client'
+import { hashPartition } from '@millrace/producer-client'
 import { HeldLettersError } from '../errors.ts'
 import { CopyWriter } from './copy-writer.ts'
 import type { Copy } from './copy-writer.ts'
@@ -183,7 +184,7 @@ class Redrive {
     const isToSource = this.#options.to === 'source'
     const target = isToSource ? origin.topic : retryTopic(this.#call.group, 0)
     const headers = isToSource ? letter.originalHeaders : letter.headers
-    const copy = { key: letter.key, value: letter.value, headers, partition: origin.partition }
+    const copy = { key: letter.key, value: letter.value, headers }
     const bytes = sizeOf(copy)
     const write = (): void => {
       const round = this.#round
@@ -191,11 +192,14 @@ class Redrive {
         round.holes.push(letter.offset)
         this.#failure ??= { error }
       }
-      round.writes.push(this.#writer.write(target, copy).then(() => void this.#sent++, onFailure))
+      const partition = isToSource ? sourcePartition(letter, this.#targets.get(target)!) : origin.partition
+      round.writes.push(
+        this.#writer.write(target, { ...copy, partition }).then(() => void this.#sent++, onFailure),
+      )
       round.bytes += bytes
       round.pass(letter)
     }
-    const isReady = (this.#targets.get(target) ?? 0) > (isToSource ? origin.partition : 0)
+    const isReady = this.#targets.has(target)
     if (isReady && bytes <= SHARED_BYTES_MAX) {
       write()
       return null
@@ -214,11 +218,9 @@ class Redrive {
 
   async #findSource({ failure: { origin }, partition, offset }: DeadLetter): Promise<void> {
     const count = (await this.#call.describe(origin.topic))?.partitions ?? 0
-    this.#targets.set(origin.topic, count)
-    if (origin.partition < count) return
-    const gone = `${count === 0 ? 'topic' : `partition ${origin.partition} of`} ${JSON.stringify(origin.topic)}`
+    if (count > 0) return void this.#targets.set(origin.topic, count)
     const remedy = 'Create it, send the letters to the group instead, or leave them out with a filter'
-    const text = `the dead letter at ${partition}:${offset} of ${this.#call.topic} came from ${gone}, which does not exist. ${remedy}`
+    const text = `the dead letter at ${partition}:${offset} of ${this.#call.topic} came from topic ${JSON.stringify(origin.topic)}, which does not exist. ${remedy}`
     throw new MillraceError('WRITE_FAILED', text, false)
   }
 
@@ -263,11 +265,17 @@ class Redrive {
   }
 }
 
+/** A source that was created again may have fewer partitions. Letters without a key stay together, and so in order. */
+function sourcePartition({ key, failure: { origin } }: DeadLetter, partitionCount: number): number {
+  if (origin.partition < partitionCount) return origin.partition
+  return key === null ? origin.partition % partitionCount : hashPartition(key, partitionCount)
+}
+
 function isEmpty([start, end]: OffsetRange): boolean {
   return start >= end
 }
 
-function sizeOf({ key, value, headers }: Copy): number {
+function sizeOf({ key, value, headers }: Omit<Copy, 'partition'>): number {
   const fields = (key?.length ?? 0) + (value?.length ?? 0)
   return headers.reduce((sum, header) => sum + header.key.length + (header.value?.length ?? 0), fields)
 }

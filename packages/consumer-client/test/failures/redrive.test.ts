@@ -240,13 +240,27 @@ describe('a redrive that is cut short', () => {
     expect(rig.values()).toEqual([])
   })
 
-  test.each([
-    [{ topic: 'deleted', partition: 0 }, 'came from topic "deleted", which does not exist'],
-    [{ topic: 'orders', partition: 1 }, 'came from partition 1 of "orders", which does not exist'],
-  ])('a source that is gone is an error: %o', async (origin, text) => {
+  test('a letter whose partition is gone goes where a producer would send its key', async () => {
+    const rig = await LetterRig.start(2)
+    const letter = (key: string | null, partition: number) => ({
+      key,
+      value: `${key} from ${partition}`,
+      failure: { origin: { topic: 'orders', partition, offset: 0 } },
+    })
+    // The Java client's murmur2 is even for "foobar" and odd for "abc".
+    rig.add([letter('abc', 0), letter('abc', 2), letter('foobar', 5), letter(null, 5), letter('abc', 4)])
+    expect(await rig.redrive({ to: 'source' })).toEqual({ sent: 5 })
+    expect(rig.values('orders', 0)).toEqual(['abc from 0', 'foobar from 5'])
+    expect(rig.values('orders', 1)).toEqual(['abc from 2', 'null from 5', 'abc from 4'])
+    expect(await rig.list()).toEqual([])
+  })
+
+  test('a source that is gone is an error', async () => {
     const rig = await LetterRig.start()
-    rig.add(['a', { value: 'b', failure: { origin: { ...origin, offset: 0 } } }])
-    await expect(rig.redrive({ to: 'source', allowSources: ['deleted'] })).rejects.toThrow(text)
+    rig.add(['a', { value: 'b', failure: { origin: { topic: 'deleted', partition: 0, offset: 0 } } }])
+    await expect(rig.redrive({ to: 'source', allowSources: ['deleted'] })).rejects.toThrow(
+      'came from topic "deleted", which does not exist',
+    )
     expect((await rig.list()).map(({ offset }) => offset)).toEqual([1])
   })
 })
