@@ -187,6 +187,8 @@ function canonical(settings: readonly Setting[]): Setting[] {
   const plain = settings.filter(({ key }) => !configAliases.has(key))
   const renamed = settings
     .filter(({ key }) => configAliases.has(key))
+    // Before Kafka 4.0, this was the default, and meant "not set".
+    .filter(({ key, value }) => key !== 'broker.id' || value.trim() !== '-1')
     .map((setting) => ({ ...setting, key: configAliases.get(setting.key)! }))
   return [...renamed.filter(({ key }) => !plain.some((other) => other.key === key)), ...plain]
 }

@@ -117,3 +117,11 @@ ssl.crl.location=${store('crl.pem')}`)
   })
   expect(JSON.stringify(checked)).not.toContain('store-secret')
 })
+
+test('broker.id=-1 means that the key is not set', async () => {
+  const configFile = file('broker.id=-1 \n')
+  expect((await loadConfig({ configFile })).values['node.id']).toBe(1)
+  const defaults = [{ key: 'node.id', value: '4', origin: 'default' }]
+  expect((await loadConfig({ configFile, defaults })).values['node.id']).toBe(4)
+  await expect(loadConfig({ configFile: file('broker.id=-2\n') })).rejects.toThrow('Invalid value -2')
+})
