@@ -4,14 +4,23 @@ import { PATIENT_WITH_BROKERS } from '../../../../test/rig/patient-settings.ts'
 import { callCli } from '../run-cli.ts'
 
 test('a held level stays until `feature upgrade`, and what needs a higher one names that command', async () => {
-  const settings = { ...PATIENT_WITH_BROKERS, 'feature.level.hold': '0' }
+  const settings = {
+    ...PATIENT_WITH_BROKERS,
+    'feature.level.hold': '0',
+    'authorizer.class.name': 'StandardAuthorizer',
+    'super.users': 'User:ANONYMOUS',
+  }
   await using cluster = await startCluster({ controllers: 1, brokers: 1, settings })
   const cli = (args: string) => callCli([...args.split(' '), '--bootstrap', cluster.bootstrap])
   const setQuota = 'quota set --user billing --produce-rate 1MB'
 
   expect((await cli('feature upgrade --dry-run')).stdout).toBe('millrace.version can rise from 0 to 2\n')
   expect((await cli('feature describe')).stdout).toMatch(/millrace\.version +0 +2\n/)
-  expect((await cli(setQuota)).stderr).toMatch(/need millrace\.version 2.*`millrace feature upgrade`/)
+  for (const command of [setQuota, 'acl add shop --producer --topic orders']) {
+    const { stderr } = await cli(command)
+    expect(stderr).toMatch(/need millrace\.version 2.*`millrace feature upgrade`/)
+    expect(stderr.match(/feature upgrade|Apache Kafka/g)).toEqual(['feature upgrade'])
+  }
   expect(await cli('feature upgrade --level 9')).toMatchObject({
     code: 1,
     stderr: expect.stringContaining('only up to 2'),
