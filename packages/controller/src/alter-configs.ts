@@ -201,9 +201,13 @@ function findBroker(
       configOperation !== Operation.DELETE && config.brokerKeys.key(name)?.update === 'restart',
   )
   if (fixed !== undefined) {
+    // Kafka reloads a store when its path is set again, so scripts that renew certificates do that.
+    const remedy = /(?:^|\.)ssl\.(?:key|trust)store\.location$/.test(fixed.name)
+      ? 'replace the file at its present path, and the broker reloads it by itself'
+      : 'set it where the broker is started, and restart it'
     return refusal(
       ErrorCode.INVALID_REQUEST,
-      `${fixed.name} can't be changed while a broker runs: set it where the broker is started, and restart it.`,
+      `${fixed.name} can't be changed while a broker runs: ${remedy}.`,
     )
   }
   const entries = image.configs.forResource(ConfigResourceType.BROKER, resourceName)

@@ -1,3 +1,5 @@
+import { optionalStringKey } from '@millrace/base'
+import { ConfigTable } from '@millrace/metadata'
 import { ErrorCode, type RequestOf } from '@millrace/protocol'
 import { expect, test } from 'vitest'
 import { handleIncrementalAlterConfigs } from '../src/alter-configs.ts'
@@ -155,4 +157,20 @@ test('brokers are configured one by one or all at once', () => {
   ])
   expect(cluster.image.configs.forBroker(cluster.config.nodeId).get('log.retention.ms')).toBe('8')
   expect(cluster.image.configs.forAllBrokers().get('log.retention.ms')).toBe('7')
+})
+
+test.each([
+  'ssl.keystore.location',
+  'ssl.truststore.location',
+  'listener.name.ssl.ssl.keystore.location',
+  'listener.name.ssl.ssl.truststore.location',
+])('the refusal of %s says that a replaced file needs no restart', (name) => {
+  const cluster = clusterWithTopic()
+  const key = { ...optionalStringKey({ text: '' }), scope: 'listener' } as const
+  const brokerKeys = new ConfigTable({ 'ssl.keystore.location': key, 'ssl.truststore.location': key })
+  cluster.config = { ...cluster.config, brokerKeys }
+  const [refused] = alter(cluster, [ofBroker('1', [name, SET, '/etc/node.p12'])])
+  expect(refused).toMatchObject({ errorCode: ErrorCode.INVALID_REQUEST })
+  expect(refused!.errorMessage).toContain('reloads it by itself')
+  expect(refused!.errorMessage).not.toContain('restart')
 })
