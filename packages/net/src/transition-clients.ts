@@ -1,7 +1,8 @@
 /**
  * Remembers the clients that got in only because `security.transition` is set, and would be locked out without it.
  *
- * Invariant: it holds the `TRANSITION_CLIENTS_MAX` clients that were seen last, so it never forgets the newest one.
+ * Invariant: it holds at most `TRANSITION_CLIENTS_MAX` clients, and never forgets the newest one. The address with the
+ * most entries makes room, so that a program with random client ids does not hide the clients on other machines.
  */
 import type { Clock } from '@millrace/base'
 import type { ApiName } from '@millrace/protocol'
@@ -59,15 +60,31 @@ export class TransitionClients {
     const key = keyOf(client)
     this.#clients.delete(key)
     this.#clients.set(key, client)
-    if (this.#clients.size > TRANSITION_CLIENTS_MAX) this.#clients.delete(this.#clients.keys().next().value!)
+    if (this.#clients.size <= TRANSITION_CLIENTS_MAX) return
+    for (const dropped of surplusOf(this.list().toReversed())) this.#clients.delete(keyOf(dropped))
   }
 }
 
 /** Joins the lists of a node's threads. @returns each client once, the one that was seen last first */
 export function newestTransitionClients(all: readonly TransitionClient[]): TransitionClient[] {
   const newestFirst = all.toSorted((one, other) => other.lastSeenMs - one.lastSeenMs)
-  const sightings = [...Map.groupBy(newestFirst, keyOf).values()]
-  return sightings.slice(0, TRANSITION_CLIENTS_MAX).map(([newest]) => newest!)
+  const clients = [...Map.groupBy(newestFirst, keyOf).values()].map(([newest]) => newest!)
+  const surplus = new Set(surplusOf(clients))
+  return clients.filter((client) => !surplus.has(client))
+}
+
+/** The clients that don't fit. Each address gets a place for its newest client, then for its second newest, and so on. */
+function surplusOf(newestFirst: readonly TransitionClient[]): TransitionClient[] {
+  const counts = new Map<string, number>()
+  const ranked = newestFirst.map((client) => {
+    const rank = counts.get(client.address) ?? 0
+    counts.set(client.address, rank + 1)
+    return { client, rank }
+  })
+  return ranked
+    .toSorted((one, other) => one.rank - other.rank)
+    .slice(TRANSITION_CLIENTS_MAX)
+    .map(({ client }) => client)
 }
 
 function keyOf({ listener, address, lacks, clientId }: TransitionClient): string {

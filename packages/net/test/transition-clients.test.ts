@@ -59,3 +59,21 @@ test("the threads' lists give each client once, with its latest time, and at mos
   const joined = newestTransitionClients([client('both', 500), ...many, client('both', 900)])
   expect([joined.length, ...joined.slice(0, 2)]).toEqual([100, client('both', 900), client('app-149', 149)])
 })
+
+test('an address with many client ids does not push out the clients of other addresses', () => {
+  const threads = [newClients(), newClients()]
+  const other = { ...PEER, remote: { host: '10.0.0.8', port: 1 } }
+  for (const id of ['nightly', 'weekly']) threads[0]!.see(other, 'Produce', id)
+  for (let count = 0; count < 400; count++) threads[count % 2]!.see(PEER, 'Metadata', `job-${count}`)
+  const joined = newestTransitionClients(threads.flatMap((clients) => clients.list()))
+  const ids = joined.map(({ clientId }) => clientId)
+  expect([ids.length, ids[0], ...ids.slice(-2)]).toEqual([100, 'job-398', 'weekly', 'nightly'])
+})
+
+test('among addresses with one client each, the oldest makes room', () => {
+  const clients = newClients()
+  for (let count = 0; count <= 100; count++)
+    clients.see({ ...PEER, remote: { host: `10.0.0.${count}`, port: 1 } }, 'Fetch', 'app')
+  const addresses = clients.list().map(({ address }) => address)
+  expect([addresses.length, addresses[0], addresses.at(-1)]).toEqual([100, '10.0.0.1', '10.0.0.100'])
+})

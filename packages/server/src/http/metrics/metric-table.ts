@@ -367,7 +367,7 @@ export const securityMetrics = {
   ),
   transitionClient: gauge(
     'millrace_security_transition_client_last_seen_timestamp_seconds',
-    'The last request of a client that only `security.transition` let in, for the 100 clients seen last. It `lacks` `tls`, `login` or `tls+login`.',
+    'The last request of a client that only `security.transition` let in, for up to 100 clients. It `lacks` `tls`, `login` or `tls+login`.',
     ['listener', 'client_id', 'address', 'lacks'],
   ),
 } as const
