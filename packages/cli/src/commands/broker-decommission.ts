@@ -77,6 +77,11 @@ export default defineCommand<Options>({
         { nodeId: id, decommissioned: true, ...voteField(vote) },
         () => `the cluster has forgotten broker ${id}`,
       )
+      // A node that keeps its vote must go on running.
+      if (vote !== 'none' && vote !== 'removable') return
+      output.note(
+        `if node ${id} is started again with the same configuration, it joins again, and as a voter too if it is a controller. To retire it, disable whatever starts it.`,
+      )
     })
   },
 })

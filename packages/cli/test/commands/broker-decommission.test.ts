@@ -47,7 +47,12 @@ test('one of two combined nodes loses its vote before it stops, and the last one
     losesVote: true,
   })
   await second!.close()
-  await expect.poll(async () => (await decommission('2')).stdout).toBe('the cluster has forgotten broker 2\n')
+  await expect
+    .poll(() => decommission('2'))
+    .toMatchObject({
+      stdout: 'the cluster has forgotten broker 2\n',
+      stderr: expect.stringMatching(/if node 2 is started again.* joins again, and as a voter too/),
+    })
   expect(await voters()).toEqual([1])
   await admin.createTopics([{ name: 'after' }])
   await admin.deleteTopics(['after'])
