@@ -40,9 +40,13 @@ export function nodeRoles({ values, origins }: LoadedConfig): NodeRoles {
   }
   const ownVoter = voters.find(({ id }) => id === values['node.id']) ?? null
   if (ownVoter !== null && !isController) {
+    const cause =
+      origins.get('process.roles') === '--controllers'
+        ? '. --controllers sets process.roles=broker. For a node with both roles, leave that flag out, and set controller.quorum.voters and process.roles=broker,controller'
+        : ''
     refuse(
       'node.id',
-      `node ${ownVoter.id} is a controller in controller.quorum.voters, and this process is only a broker: each node needs a number of its own`,
+      `node ${ownVoter.id} is a controller in controller.quorum.voters, and this process is only a broker: each node needs a number of its own${cause}`,
     )
   }
   return { isBroker, isController, voters, ownVoter }

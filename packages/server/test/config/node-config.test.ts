@@ -22,6 +22,17 @@ const controller = { 'process.roles': 'controller', 'node.id': 101, 'controller.
 const both = { ...controller, 'process.roles': 'broker,controller' }
 
 describe('roles', () => {
+  test('that come from --controllers name that flag when they conflict with the voters', async () => {
+    const flags = [
+      ...Object.entries(both).map(([key, value]) => ({ key, value: String(value), origin: '--set' })),
+      { key: 'process.roles', value: 'broker', origin: '--controllers' },
+    ]
+    await expect(loadConfig({ flags }).then(nodeConfig)).rejects.toThrow(
+      '--controllers sets process.roles=broker',
+    )
+    await expect(config({ ...broker, 'node.id': 101 })).rejects.toThrow(/a number of its own$/)
+  })
+
   test('are both, without a listener for controllers, when nothing is said', async () => {
     const { roles, controllerListener, broker: own } = await config({})
     expect(roleNames(roles)).toEqual(['broker', 'controller'])
