@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import type { Worker } from 'node:worker_threads'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { batchOf } from '../../../partition/test/support/batches.ts'
-import { produceTo, readBack, RunningBroker } from '../support/running-broker.ts'
+import { fetchFrom, produceTo, readBack, RunningBroker } from '../support/running-broker.ts'
 
 const PATIENT = { timeout: 60_000, interval: 20 }
 
@@ -21,7 +21,10 @@ test('the journal of a shard that died is replayed before its logs open, and a s
     readdirSync(broker.path, { recursive: true, encoding: 'utf8' }).filter((path) => path.includes('journal'))
   broker.metadata.createTopic('flights', 2)
   const client = await broker.connect()
-  await vi.waitFor(async () => expect(await readBack(client, 'flights', 2)).toEqual([[], []]), PATIENT)
+  await vi.waitFor(async () => {
+    const fetched = await fetchFrom(client, 'flights', [0, 0], { maxWaitMs: 0 })
+    expect(fetched.map(({ errorCode }) => errorCode)).toEqual([0, 0])
+  }, PATIENT)
   const values: string[] = []
   let lastBytes = 0
   const produce = async (): Promise<void> => {
