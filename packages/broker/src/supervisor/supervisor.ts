@@ -371,7 +371,8 @@ export class Supervisor {
 
   #extendLease(endMs: number): void {
     this.#leaseEndMs = endMs
-    for (const slot of this.#slots) void slot.ask((shard) => shard.setLeaseEnd(endMs))
+    // Outside the queue, so that the lease doesn't run out behind a slow call.
+    for (const slot of this.#slots) void slot.askAside((shard) => shard.setLeaseEnd(endMs))
   }
 
   #tellOfSpace(): void {

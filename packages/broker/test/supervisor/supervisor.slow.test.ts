@@ -1,4 +1,4 @@
-import { afterEach, describe, expect, it } from 'vitest'
+import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { readdirSync, readFileSync, rmSync } from 'node:fs'
 import type { Worker } from 'node:worker_threads'
 import { nodeId, offset, randomUuid } from '@millrace/base'
@@ -87,6 +87,37 @@ it('a leader that one shard has lost is lost for all others', async () => {
   ])
   await broker.stop()
   rmSync(path, { recursive: true })
+})
+
+it('a shard that is busy with a slow call still gets its lease renewed', async () => {
+  const [begun, done] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
+  let renewals = 0
+  class BusyLauncher extends InlineLauncher {
+    override launch(...args: Parameters<InlineLauncher['launch']>) {
+      const shard = super.launch(...args)
+      shard.setLeaseEnd = async () => void renewals++
+      shard.applyRetention = () => {
+        begun.resolve()
+        return done.promise
+      }
+      return shard
+    }
+  }
+  const launcher = new BusyLauncher(nodeEnv({ log: silentLog }))
+  const often = { heartbeatIntervalMs: 10, retentionCheckIntervalMs: 200 }
+  const { broker, quorum, path } = await brokerParts(often, { launcher })
+  onTestFinished(async () => {
+    done.resolve()
+    await broker.stop()
+    rmSync(path, { recursive: true })
+  })
+  quorum.elect(NODE)
+  const started = broker.start()
+  await begun.promise
+  renewals = 0
+  await vi.waitFor(() => expect(renewals).toBeGreaterThan(0), 10_000)
+  done.resolve()
+  await started
 })
 
 describe('a clean stop', () => {
@@ -458,7 +489,8 @@ describe('a shard that dies', () => {
     const [broker, threads] = await threadsOf(() => start({ shards: 1 }))
     broker.metadata.createTopic('flights')
     const client = await broker.connect()
-    for (const value of ['a', 'b', 'c']) await produceTo(client, 'flights', 0, batchOf([value]))
+    for (const value of ['a', 'b', 'c'])
+      expect(await produceTo(client, 'flights', 0, batchOf([value]))).toMatchObject({ errorCode: 0 })
 
     const [, successors] = await threadsOf(async () => {
       const { port } = broker.endpoint
@@ -507,6 +539,7 @@ describe('a topic that is deleted while a shard is dead', () => {
     const client = await broker.connect('kafka')
     for (const name of ['flights', 'trains']) {
       metadata.createTopic(name, 2)
+      await metadata.applied
       for (const index of [0, 1]) await produceTo(client, name, index, batchOf(['old']))
     }
     const firstOfNew = async (name: string) => {

@@ -24,6 +24,8 @@ export class LocalMetadata implements MetadataPublisher, ControllerChannel {
   readonly requests: ControllerApi[] = []
   neverUnfences = false
   wasAskedToUnfence = false
+  /** Resolves when the listeners have applied the last commit. */
+  applied: Promise<unknown> = Promise.resolve()
   readonly #listeners = new Set<(update: MetadataUpdate) => void | Promise<void>>()
 
   current(): { readonly image: MetadataImage } {
@@ -44,7 +46,7 @@ export class LocalMetadata implements MetadataPublisher, ControllerChannel {
     }
     this.image = new MetadataDelta(this.image).replayAll(records).apply(position)
     const update = { image: this.image, records }
-    for (const listener of this.#listeners) void listener(update)
+    this.applied = Promise.all([...this.#listeners].map(async (listener) => listener(update)))
     return update
   }
 

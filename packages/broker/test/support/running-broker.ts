@@ -107,7 +107,9 @@ export class RunningBroker {
     return new RunningBroker(parts.metadata, parts.directory, parts.broker, endpoint)
   }
 
+  /** Waits for the shards to apply the metadata, so that a first request finds the topics that a test has made. */
   async connect(wire: WireName = 'native', endpoint = this.endpoint): Promise<ClientConnection> {
+    await this.metadata.applied
     const client = await connect({
       env: nodeClientEnv(),
       endpoint,
