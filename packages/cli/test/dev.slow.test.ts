@@ -293,6 +293,14 @@ describe('millrace dev', () => {
     const { partitions } = await json('partition list after', bootstrap)
     expect(JSON.stringify(partitions)).not.toMatch(/"replicas":\[[^\]]*2/)
     expect(await callCli(decommission)).toMatchObject({ code: 1, stderr: expect.stringMatching(running) })
+    // A removal is refused until the killed controller is back.
+    await vi.waitFor(async () => {
+      expect((await json('quorum describe', bootstrap)).voters).toMatchObject([
+        { lag: 0 },
+        { lag: 0 },
+        { lag: 0 },
+      ])
+    }, 60_000)
     expect(await json('quorum remove-voter 103', bootstrap)).toMatchObject({ id: 103, voters: [101, 102] })
     expect(await callCli(['quorum', 'remove-voter', '103', '--bootstrap', bootstrap])).toMatchObject({
       code: 1,
