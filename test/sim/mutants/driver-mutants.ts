@@ -202,8 +202,8 @@ export const driverMutants: readonly Mutant[] = [
       },
       {
         file: `${STORAGE}/recovery/recovery.ts`,
-        find: 'if (foundEnd < recoveryPoint && logStartOffset < recoveryPoint) {',
-        replace: 'if (foundEnd < 0) {',
+        find: ' || (foundEnd < recoveryPoint && logStartOffset < recoveryPoint)) {',
+        replace: ') {',
       },
     ],
   },
