@@ -172,6 +172,15 @@ test('a damaged checkpoint names its own remedy, and not the command that stops 
   expect(stderr).not.toContain('millrace log repair')
 }, 120_000)
 
+test('log verify refuses a damaged checkpoint of the metadata log, which stops the start', async () => {
+  const folder = mixed()
+  const checkpoint = join(folder, '__cluster_metadata-0', 'recovery-point-offset-checkpoint')
+  writeFileSync(checkpoint, Buffer.alloc(50))
+  await expect(start(folder)).rejects.toThrow(`${checkpoint} is damaged`)
+  const { code, stdout } = await callCli(['log', 'verify', folder])
+  expect([code, stdout]).toEqual([1, expect.stringContaining(`${checkpoint} is damaged`)])
+}, 120_000)
+
 test('a folder that is not a node’s is refused', async () => {
   expect(await callCli(['log', 'repair', root])).toMatchObject({
     code: 1,

@@ -1,18 +1,20 @@
 /** Checks the offset checkpoints of data folders as a start reads them, and changes nothing. */
 import { readdirSync } from 'node:fs'
-import { dirname, relative } from 'node:path'
+import { basename, dirname, relative } from 'node:path'
 import { nodeDisk } from '@millrace/base/node'
 import { DamagedFileError, OffsetCheckpoint } from '@millrace/storage'
 import { readingFiles } from './readable.ts'
 
 /**
- * @param root if it is a partition's folder, the checkpoints lie outside it and are not checked
+ * @param root if it is a partition's folder, the checkpoints outside it are not checked
  * @param folders the partitions' folders at or below `root`
  * @returns for each damaged file, a message with its path and the remedy
  */
 export function checkCheckpoints(root: string, folders: readonly string[]): string[] {
   const below = folders.filter((folder) => relative(root, folder) !== '')
-  return [...new Set(below.map((folder) => dirname(folder)))].flatMap((dataFolder) =>
+  // The metadata log keeps its checkpoints in its own folder.
+  const ofMetadata = folders.filter((folder) => basename(folder) === '__cluster_metadata-0')
+  return [...new Set([...below.map((folder) => dirname(folder)), ...ofMetadata])].flatMap((dataFolder) =>
     readingFiles(dataFolder, () =>
       readdirSync(dataFolder)
         .filter((name) => name.endsWith('-offset-checkpoint'))
