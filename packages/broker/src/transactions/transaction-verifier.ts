@@ -46,6 +46,8 @@ type Round = Map<string, Question[]>
 const TIMEOUT_MS = 10_000
 /** Keeps a request far below the limit on entries that its receiver enforces. */
 const QUESTIONS_MAX = 1000
+/** So many characters of an id count as one more question, because a receiver with a small heap also limits text. */
+const ID_LENGTH_PER_QUESTION = 100
 
 export class TransactionVerifier {
   readonly #options: TransactionVerifierOptions
@@ -108,12 +110,12 @@ function roundsOf(questions: readonly Question[], transactionsMax: number): Roun
     const same = round?.get(question.transactionalId)
     const fits =
       same === undefined ? (round?.size ?? Infinity) < transactionsMax : isAlike(same[0]!, question)
-    if (round === undefined || !fits || count === QUESTIONS_MAX) {
+    if (round === undefined || !fits || count >= QUESTIONS_MAX) {
       rounds.push(new Map([[question.transactionalId, [question]]]))
       count = 0
     } else if (same === undefined) round.set(question.transactionalId, [question])
     else same.push(question)
-    count++
+    count += 1 + Math.floor(question.transactionalId.length / ID_LENGTH_PER_QUESTION)
   }
   return rounds
 }

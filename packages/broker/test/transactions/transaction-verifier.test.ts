@@ -1,6 +1,6 @@
 import { silentLog } from '@millrace/base/node'
 import { Deadlines } from '@millrace/partition'
-import { ErrorCode } from '@millrace/protocol'
+import { apiOf, decodeKafkaRequest, encodeKafkaRequest, ErrorCode } from '@millrace/protocol'
 import { expect, test } from 'vitest'
 import { VirtualTime } from '../../../partition/test/support/virtual-time.ts'
 import { TransactionVerifier, type Verification } from '../../src/transactions/transaction-verifier.ts'
@@ -78,6 +78,18 @@ test('a coordinator on this broker is asked for each transaction apart, so that 
   const { sent, ask } = verifierOn(NODE)
   void ask({}, { partition: 1 }, { transactionalId: 'b' })
   expect(sent.map(({ transactions }) => transactions.length)).toEqual([1, 1])
+})
+
+test('long transactional ids are spread over requests that a broker with the smallest heap accepts', () => {
+  const { sent, ask } = verifierOn(OTHER)
+  void ask(...Array.from({ length: 200 }, (_, at) => ({ transactionalId: String(at).padEnd(10_000, '€') })))
+  expect(sent.flatMap(({ transactions }) => transactions)).toHaveLength(200)
+  for (const { transactions } of sent) {
+    const header = { correlationId: 1, clientId: null }
+    const { max } = apiOf('AddPartitionsToTxn').served
+    const frame = Buffer.concat(encodeKafkaRequest('AddPartitionsToTxn', max, header, { transactions }))
+    expect(decodeKafkaRequest(frame.subarray(4), false, 64 * 2 ** 20).kind).toBe('request')
+  }
 })
 
 test.for(['has no topic', 'is unreachable', 'stays silent', 'leaves the partition out'])(
