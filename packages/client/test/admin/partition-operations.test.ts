@@ -1,6 +1,6 @@
 import { nodeId, NO_TIMESTAMP, timestampMs } from '@millrace/base'
 import { Admin, PartialFailureError } from '@millrace/client'
-import { ErrorCode, type ResponseInputOf } from '@millrace/protocol'
+import { decodeKafkaRequest, encodeKafkaRequest, ErrorCode, type ResponseInputOf } from '@millrace/protocol'
 import { beforeEach, describe, expect, it } from 'vitest'
 import { FakeCluster } from '../fake/fake-cluster.ts'
 
@@ -263,14 +263,14 @@ it('many reassignments are sent in several requests', async () => {
       })),
     })),
   }))
-  const moves = Array.from({ length: 5001 }, (_, partition) => ({ topic: 't', partition, replicas: [1] }))
+  const moves = Array.from({ length: 2501 }, (_, partition) => ({ topic: 't', partition, replicas: [1] }))
   await fake.until(admin.alterPartitionReassignments(moves))
   const sizes = fake.requests('AlterPartitionReassignments').map(({ topics }) => topics[0]!.partitions.length)
-  expect(sizes).toEqual([5000, 1])
+  expect(sizes).toEqual([2500, 1])
 })
 
 describe('a call that names more than a request may', () => {
-  const names = Array.from({ length: 10_001 }, (_, index) => `t${index}`)
+  const names = Array.from({ length: 5001 }, (_, index) => `t${index}`)
   const places = names.map((topic) => ({ topic, partition: 0 }))
 
   it('elects leaders in several requests, and tells of all', async () => {
@@ -283,7 +283,7 @@ describe('a call that names more than a request may', () => {
     const outcomes = await fake.until(admin.electLeaders('preferred', places))
     expect(outcomes.map(({ topic }) => topic)).toEqual(names)
     expect(fake.requests('ElectLeaders').map(({ topicPartitions }) => topicPartitions!.length)).toEqual([
-      5000, 5000, 1,
+      2500, 2500, 1,
     ])
   })
 
@@ -298,6 +298,26 @@ describe('a call that names more than a request may', () => {
     expect(fake.requests('ListPartitionReassignments')).toHaveLength(3)
   })
 
+  it('sends requests that a broker with the smallest heap accepts', async () => {
+    const api = 'AlterPartitionReassignments'
+    fake.intercept(api, ({ topics }) => ({
+      errorCode: 0,
+      errorMessage: null,
+      responses: topics.map(({ name }) => ({
+        name,
+        partitions: [{ partitionIndex: 0, errorCode: 0, errorMessage: null }],
+      })),
+    }))
+    const moves = names.map((name) => ({ topic: name.padEnd(249, '-'), partition: 0, replicas: [1, 2, 3] }))
+    await fake.until(admin.alterPartitionReassignments(moves))
+    const verdicts = fake.requests(api).map((body) => {
+      const frame = Buffer.concat(encodeKafkaRequest(api, 0, { correlationId: 1, clientId: null }, body))
+      const decoded = decodeKafkaRequest(frame.subarray(4), false, 64 * 2 ** 20)
+      return decoded.kind === 'corrupt' ? decoded.reason : decoded.kind
+    })
+    expect([...new Set(verdicts)]).toEqual(['request'])
+  })
+
   it('does not delete topics again when a later request gets no answer', async () => {
     let tries = 0
     fake.intercept('DeleteTopics', ({ topics }) =>
@@ -305,6 +325,6 @@ describe('a call that names more than a request may', () => {
     )
     await fake.until(admin.deleteTopics(names))
     const firstNames = fake.requests('DeleteTopics').map(({ topics }) => topics[0]!.name)
-    expect(firstNames).toEqual(['t0', 't5000', 't5000', 't10000'])
+    expect(firstNames).toEqual(['t0', 't2500', 't2500', 't5000'])
   })
 })
