@@ -8,6 +8,7 @@ import { byTopic, partitionName } from '../cluster/topic-partition.ts'
 import type { TopicPartition } from '../cluster/topic-partition.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import { findCoordinator } from '../cluster/find-coordinator.ts'
+import { requestParts } from '../cluster/request-parts.ts'
 import { outcomeOf, settle } from '../cluster/settle.ts'
 import { BrokerError } from '../errors.ts'
 import type { Needs } from '../missing-acl.ts'
@@ -164,8 +165,6 @@ export async function listGroupOffsets(
   })
 }
 
-/** Brokers limit the entries of one request. */
-const PENDING_PARTITIONS_AT_ONCE = 20_000
 /** An answer with one of these has no pending offset. The topic may have been deleted since the caller saw it. */
 const NOT_PENDING: ReadonlySet<number> = new Set([
   ErrorCode.NONE,
@@ -204,10 +203,8 @@ export async function findPendingOffsets(
     )
   }
   const found: TopicPartition[] = []
-  for (let at = 0; at < partitions.length; at += PENDING_PARTITIONS_AT_ONCE) {
-    const places = partitions.slice(at, at + PENDING_PARTITIONS_AT_ONCE)
+  for (const places of requestParts(partitions))
     found.push(...(await cluster.retrying(what, scope, (signal) => ask(places, signal))))
-  }
   return found
 }
 

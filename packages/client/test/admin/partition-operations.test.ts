@@ -318,6 +318,21 @@ describe('a call that names more than a request may', () => {
     expect([...new Set(verdicts)]).toEqual(['request'])
   })
 
+  it('asks for pending offsets in several requests', async () => {
+    const coordinator = { errorCode: 0, errorMessage: null, nodeId: nodeId(1), host: '127.0.0.1', port: 9001 }
+    fake.intercept('FindCoordinator', () => ({
+      ...coordinator,
+      coordinators: [{ ...coordinator, key: 'g' }],
+    }))
+    fake.intercept('OffsetFetch', () => ({ groups: [{ groupId: 'g', errorCode: 0, topics: [] }] }))
+    const partitions = names.map((_, partition) => ({ topic: 't', partition }))
+    await fake.until(admin.findPendingOffsets('g', partitions))
+    const sizes = fake
+      .requests('OffsetFetch')
+      .map(({ groups }) => groups[0]!.topics![0]!.partitionIndexes.length)
+    expect(sizes).toEqual([2500, 2500, 1])
+  })
+
   it('does not delete topics again when a later request gets no answer', async () => {
     let tries = 0
     fake.intercept('DeleteTopics', ({ topics }) =>
