@@ -72,7 +72,7 @@ export const clusterMutants: readonly Mutant[] = [
   {
     id: 'metadata-goes-back',
     trap: 16,
-    foundBy: 'scenario zombie-leader',
+    foundBy: 'scenario leader-cut-from-controllers',
     title: 'A client accepts an older leader epoch than it knows, and a replaced leader still names itself',
     edits: [
       {

@@ -233,7 +233,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     id: 'two-changes-at-once',
     trap: 11,
-    foundBy: 'core seed 62',
+    foundBy: 'core seed 187',
     title: 'Voters change while an earlier change is not committed',
     edits: [
       {

@@ -214,7 +214,7 @@ export const replicationMutants: readonly Mutant[] = [
   {
     id: 'confirmed-isr-only',
     trap: 19,
-    foundBy: 'core seed 2',
+    foundBy: 'core seed 6',
     title: 'The high watermark does not wait for a replica that is being taken into the ISR',
     edits: [
       {
@@ -240,7 +240,7 @@ export const replicationMutants: readonly Mutant[] = [
   {
     id: 'incomplete-log-leads',
     trap: 22,
-    foundBy: 'core seed 241',
+    foundBy: 'core scenario damaged-and-shard-restarted',
     title: 'A replica leads although its log ends before what it knows to be committed',
     edits: [
       {
