@@ -46,7 +46,7 @@ export class LocalMetadata implements MetadataPublisher, ControllerChannel {
     }
     this.image = new MetadataDelta(this.image).replayAll(records).apply(position)
     const update = { image: this.image, records }
-    this.applied = Promise.all([...this.#listeners].map(async (listener) => listener(update)))
+    this.applied = Promise.all([...this.#listeners].map((listener) => Promise.resolve(listener(update))))
     return update
   }
 
