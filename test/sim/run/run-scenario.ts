@@ -135,7 +135,10 @@ class Run {
       isKept: (topic, partition) => this.#isKept(topic, partition),
     })
     const { flushPolicy, restartFlushPolicy = flushPolicy } = scenario.config
-    const canForget = flushPolicy !== 'commit' || restartFlushPolicy !== 'commit'
+    const canForget = (): boolean =>
+      flushPolicy !== 'commit' ||
+      restartFlushPolicy !== 'commit' ||
+      (load.flushPolicies === true && !this.#groups.areCommitsKept())
     for (const name of consumerNames(load)) {
       const machine = world.addNode(name)
       this.#consumers.set(name, new SimMember({ machine, ...access, history: this.#groups, canForget }))

@@ -52,7 +52,7 @@ export class GroupHistory {
    * @param least the highest commit that was acknowledged before that
    */
   checkCommitted(group: string, place: TopicPartition, offset: number, least: number): void {
-    if (offset >= least || !this.#areCommitsKept() || !this.#options.isKept(place.topic, place.partition))
+    if (offset >= least || !this.areCommitsKept() || !this.#options.isKept(place.topic, place.partition))
       return
     const name = `${place.topic}-${place.partition}`
     this.#options.violate(
@@ -61,7 +61,7 @@ export class GroupHistory {
     )
   }
 
-  #areCommitsKept(): boolean {
+  areCommitsKept(): boolean {
     for (let partition = 0; partition < GROUPS_PARTITIONS; partition += 1)
       if (!this.#options.isKept(GROUPS_TOPIC, partition)) return false
     return true

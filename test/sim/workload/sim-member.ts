@@ -17,7 +17,7 @@ export interface SimMemberOptions {
    * A power cut may lose acknowledged records, including those with the ids of static members. Such a member is then
    * fenced by its own former id, and its application starts over.
    */
-  readonly canForget: boolean
+  readonly canForget: () => boolean
 }
 
 type Join = Extract<MemberOperation, { readonly kind: 'join' }>
@@ -98,7 +98,7 @@ export class SimMember {
         return await this.#run(env, join)
       } catch (error) {
         const isForgotten = error instanceof MillraceError && error.code === 'FENCED_INSTANCE_ID'
-        if (!isForgotten || !this.#options.canForget) throw error
+        if (!isForgotten || !this.#options.canForget()) throw error
         await this.#consumer?.close()
       }
     }
