@@ -1,8 +1,10 @@
 /** A producer against fake brokers in virtual time. */
 import { Producer } from '@millrace/producer-client'
 import type { ProducerOptions } from '@millrace/producer-client'
-import type { RequestOf } from '@millrace/protocol'
-import { readRecords } from '@millrace/record'
+import { ErrorCode } from '@millrace/protocol'
+import type { ApiName, RequestOf } from '@millrace/protocol'
+import { readRecords, RecordBatchView } from '@millrace/record'
+import { answerRequest } from '../../client/test/fake/fake-broker.ts'
 import { FakeCluster } from '../../client/test/fake/fake-cluster.ts'
 
 export interface ProducerRig {
@@ -54,4 +56,41 @@ export function produceAnswer({ topicData }: RequestOf<'Produce'>, fields: objec
       })),
     })),
   }
+}
+
+/** What a partition's batches say of their producer: id, epoch and base sequence. */
+export function storedSequences(cluster: FakeCluster, partition = 0): string[] {
+  return cluster.partition('flights', partition).batches.map(({ bytes }) => {
+    const { producerId, producerEpoch, baseSequence } = new RecordBatchView(bytes)
+    return `${producerId} ${producerEpoch} ${baseSequence}`
+  })
+}
+
+/** The next Produce requests meet these fates: the name of an error, `drop` or `ignore`. Later ones are served. */
+export function refuseProduce(cluster: FakeCluster, ...fates: string[]): void {
+  cluster.intercept('Produce', (request) => {
+    const fate = fates.shift()
+    if (fate === undefined || fate === 'drop' || fate === 'ignore') return fate
+    return produceAnswer(request, { errorCode: ErrorCode[fate] })
+  })
+}
+
+/** The brokers serve no request of this API until the returned function is called. */
+export function holdRequests(cluster: FakeCluster, api: ApiName): () => void {
+  const { promise, resolve } = Promise.withResolvers<void>()
+  cluster.intercept(api, (_body, brokerId, context) => {
+    const { request } = cluster.seen.at(-1)!
+    return promise.then(() => answerRequest(cluster, brokerId, request, context))
+  })
+  return resolve
+}
+
+/** A producer that knows the topic `flights`, has its id, and is connected. Partition 0 holds one record. */
+export async function warmRig(...given: Parameters<typeof producerRig>): Promise<ProducerRig> {
+  const { cluster, producer } = await producerRig(...given)
+  await cluster.until(
+    Promise.all([producer.send('flights', { value: 'warm', partition: 0 }), producer.flush()]),
+  )
+  cluster.seen.length = 0
+  return { cluster, producer }
 }

@@ -1,4 +1,4 @@
-import { json, type SchemaResult, type StandardSchema, topic } from '@millrace/client'
+import { json, nullable, type SchemaResult, type StandardSchema, topic } from '@millrace/client'
 import { describe, expect, it, vi } from 'vitest'
 import { producerRig } from './producer-rig.ts'
 
@@ -35,3 +35,18 @@ describe.each(['synchronous', 'asynchronous'])('with a %s validator, a producer'
     expect(warn).not.toHaveBeenCalled()
   })
 })
+
+it.each(['key', 'value'])(
+  'a schema for the %s alone is checked too, with the first record that is no tombstone',
+  async (field) => {
+    const validate = (value) => (value instanceof Date ? { value } : { issues })
+    const serde = nullable(json({ '~standard': { version: 1, vendor: 'test', validate } }))
+    const flights = topic('flights', { key: nullable(json()), value: nullable(json()), [field]: serde })
+    const log = { debug() {}, info() {}, warn: vi.fn(), error() {} }
+    const { cluster, producer } = await producerRig({ log })
+    await cluster.until(producer.send(flights, { key: new Date(0), value: null }))
+    expect(log.warn).not.toHaveBeenCalled()
+    await cluster.until(producer.send(flights, { key: new Date(0), value: new Date(0) }))
+    expect(log.warn.mock.calls).toEqual([[expect.objectContaining({ field }), expect.any(String)]])
+  },
+)

@@ -1,8 +1,10 @@
 import { ErrorCode } from '@millrace/protocol'
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import { simulate } from '../../testkit/src/index.ts'
 import { RunWriter } from '../src/run-writer.ts'
+import { Sender } from '../src/sender/sender.ts'
 import { batchSizes, producerRig, produceAnswer, storedValues } from './producer-rig.ts'
+import { scriptedRig } from './transaction/scripted-coordinator.ts'
 
 /** Writes a record for each letter. @returns the first offset, or the error's code */
 function write(target, letters, own = {}) {
@@ -87,3 +89,46 @@ it('a transaction stores its runs only if it commits, and takes none afterwards'
     expect(await write(late, 'c')).toBe('TRANSACTION_ENDED')
     expect(await sim.waitForRecords('flights', 1)).toMatchObject([{ value: 'b' }])
   }))
+
+it('close waits for an open transaction, and stop aborts it', async () => {
+  const outcomes = []
+  const { cluster } = await scriptedRig()
+  for (const method of ['close', 'stop']) {
+    const writer = new RunWriter({ bootstrap: cluster.bootstrap, env: cluster.env, transactionalId: 'id' })
+    await cluster.until(writer.cluster.topic('flights', writer.cluster.scope()))
+    const body = Promise.withResolvers()
+    const ended = writer
+      .transaction((tx) =>
+        body.promise.then(async () => outcomes.push([tx.signal.aborted, await write(tx, 'a')])),
+      )
+      .catch(() => {})
+    await cluster.advance(10)
+    void writer[method]()
+    await cluster.advance(10)
+    body.resolve()
+    await cluster.until(ended)
+  }
+  expect(outcomes).toEqual([
+    [false, 0],
+    [true, 'TRANSACTION_ENDED'],
+  ])
+})
+
+it('sends each run with its own acks, timeout and compression', async () => {
+  const { cluster, writer } = await rig()
+  await cluster.until(write(writer, 'a'.repeat(200), { acks: 1, replicationTimeoutMs: 77, compression: 1 }))
+  expect(cluster.requests('Produce')).toMatchObject([{ acks: 1, timeoutMs: 77 }])
+  expect(cluster.partition('flights').batches[0].bytes.length).toBeLessThan(1000)
+})
+
+it('forgets deleted topics', async () => {
+  const { cluster, writer } = await rig()
+  using forget = vi.spyOn(Sender.prototype, 'forget')
+  const settings = { acks: 'all', compression: 0, replicationTimeoutMs: 1000 }
+  const run = { partition: 0, records: [{ timestamp: 1, key: null, value: 'x' }], settings }
+  for (let task = 0; task < 33; task++)
+    writer.write({ ...run, topic: `task-${task}`, sink: { onDelivered() {}, onFailed() {} } })
+  expect(forget).toHaveBeenCalledTimes(32)
+  writer.stop()
+  await cluster.rest()
+})

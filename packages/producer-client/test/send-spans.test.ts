@@ -47,3 +47,27 @@ it('a failed call fails its span, and closes its input', async () => {
     Array(2).fill(api.SpanStatusCode.ERROR),
   )
 })
+
+it('a span says where its record was stored, or how many records were', async () => {
+  const { cluster, producer } = await producerRig({ tracing: api })
+  await cluster.until(producer.sendMany('flights', [{ value: '1' }, { value: '2' }]))
+  await cluster.until(producer.send('flights', { value: '3' }))
+  const [many, one] = exporter.getFinishedSpans().map(({ attributes }) => attributes)
+  expect([many['messaging.batch.message_count'], one['messaging.kafka.offset']]).toEqual([2, 2])
+  expect(one['messaging.kafka.message.tombstone']).toBeFalsy()
+})
+
+it('an abort closes a quiet input of a traced sendMany', async () => {
+  const { cluster, producer } = await producerRig({ tracing: api })
+  const caller = new AbortController()
+  let closedCount = 0
+  const iterator = { next: () => new Promise(() => {}), return: () => void closedCount++ }
+  const sent = producer.sendMany(
+    'flights',
+    { [Symbol.asyncIterator]: () => iterator },
+    { signal: caller.signal },
+  )
+  caller.abort('stop')
+  await expect(cluster.until(sent)).rejects.toBe('stop')
+  expect(closedCount).toBe(1)
+})

@@ -184,3 +184,49 @@ describe('partition queue of an idempotent producer', () => {
     expect(second.sequence).toEqual({ producerId: 4000, producerEpoch: 0, baseSequence: 2 })
   })
 })
+
+describe('the limits of a partition queue', () => {
+  const identity = { producerId: 4000, producerEpoch: 0 }
+
+  it('include their bounds: batchBytes, the end of a backoff, and the deadline', () => {
+    const only = batch(0)
+    const queue = new PartitionQueue('flights', 0, {
+      lingerMs: 5,
+      batchBytes: only.sizeInBytes,
+      partitionInFlightMax: 1,
+    })
+    queue.push(only)
+    expect(queue.readyAtMs(false)).toBe(0)
+    queue.onRetry(queue.take(null), 100)
+    expect([99, 100].map((nowMs) => queue.canSend(nowMs))).toEqual([false, true])
+    expect([999, 1000].map((nowMs) => queue.takeExpired(nowMs))).toEqual([[], [only]])
+  })
+
+  it('keep an open batch open when nothing expires, or only an older batch', () => {
+    const open = batch(500)
+    const queue = queueOf(batch(0), open)
+    expect(queue.hasFullBatch).toBe(true)
+    for (const nowMs of [0, 1000]) queue.takeExpired(nowMs)
+    expect([queue.open === open, queue.hasFullBatch]).toEqual([true, false])
+    queue.takeExpired(1500)
+    expect([queue.open, queue.hasFullBatch]).toEqual([null, false])
+  })
+
+  it.each([
+    ['was sent', true],
+    ['was never sent', false],
+  ])('cost an epoch if an expired batch %s: %s', (_, isSent) => {
+    const queue = pipelineOf(5, batch(0), batch(0))
+    queue.onDone(queue.take(identity))
+    if (isSent) queue.onRetry(queue.take(identity), 0)
+    queue.takeExpired(1000)
+    expect(queue.sequence.hasGap).toBe(isSent)
+  })
+
+  it('leave nothing open or in flight after takeAll', () => {
+    const queue = queueOf(batch(0), batch(0))
+    const sent = queue.take(null)
+    expect(queue.takeAll()).toHaveLength(2)
+    expect([queue.open, queue.isInFlight(sent), queue.isEmpty]).toEqual([null, false, true])
+  })
+})

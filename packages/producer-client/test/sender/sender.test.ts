@@ -2,7 +2,7 @@
 import { ErrorCode } from '@millrace/protocol'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { Sender } from '../../src/sender/sender.ts'
-import { batchSizes, produceAnswer, producerRig } from '../producer-rig.ts'
+import { batchSizes, holdRequests, produceAnswer, producerRig, warmRig } from '../producer-rig.ts'
 
 const RECORD = { value: 'x' }
 
@@ -80,4 +80,59 @@ it('sends a full batch as soon as there is room, without waiting for the end of 
   answer.resolve()
   await cluster.rest()
   expect(batchSizes(cluster)).toEqual([1, 1])
+})
+
+it.each([
+  [0, { timers: 0, turns: 1 }],
+  [50, { timers: 1, turns: 0 }],
+])(
+  'with a linger of %i ms, a burst for many partitions schedules one pass: %j',
+  async (lingerMs, expected) => {
+    const { cluster, producer } = await warmRig({ lingerMs }, { partitions: 4 })
+    await cluster.advance(100)
+    const [after, endOfTurn] = ['after', 'endOfTurn'].map((name) => vi.spyOn(cluster.env.timers, name))
+    for (const partition of [0, 1, 2, 3]) void producer.send('flights', { ...RECORD, partition })
+    expect({ timers: after.mock.calls.length, turns: endOfTurn.mock.calls.length }).toEqual(expected)
+    await cluster.advance(lingerMs)
+    expect(batchSizes(cluster)).toEqual([1, 1, 1, 1])
+  },
+)
+
+it('a batch leaves as soon as it reaches batchBytes, and takes the lingering ones along once', async () => {
+  const { cluster, producer } = await warmRig({ lingerMs: 1000, batchBytes: 500 }, { partitions: 3 })
+  for (const partition of [0, 1, 2]) void producer.send('flights', { ...RECORD, partition })
+  await cluster.advance(10)
+  void producer.send('flights', { value: 'x'.repeat(500), partition: 1 })
+  await cluster.rest()
+  expect([cluster.requests('Produce').length, batchSizes(cluster).toSorted((a, b) => a - b)]).toEqual([
+    1,
+    [1, 1, 2],
+  ])
+})
+
+it('records for a partition that is busy schedule nothing while they have to wait', async () => {
+  const { cluster, producer } = await warmRig({ enableIdempotence: false, lingerMs: 0 })
+  holdRequests(cluster, 'Produce')
+  void producer.send('flights', RECORD)
+  await cluster.advance(10)
+  const [after, endOfTurn] = ['after', 'endOfTurn'].map((name) => vi.spyOn(cluster.env.timers, name))
+  void producer.send('flights', RECORD)
+  expect([after.mock.calls, endOfTurn.mock.calls]).toEqual([[], []])
+})
+
+it('without idempotence, a partition has one batch in flight, so that a retry keeps the order', async () => {
+  const { cluster, producer } = await warmRig({ enableIdempotence: false, batchBytesMax: 1 })
+  cluster.intercept('Produce', () => 'ignore')
+  for (let count = 0; count < 3; count++) void producer.send('flights', RECORD)
+  await cluster.advance(100)
+  expect(batchSizes(cluster)).toEqual([1])
+})
+
+it('notices new partitions after metadataMaxAgeMs, and spreads records without a key over them', async () => {
+  const { cluster, producer } = await warmRig({ metadataMaxAgeMs: 1000, batchBytes: 1 })
+  cluster.topics.get('flights').partitions.push(...cluster.createTopic('scratch').partitions)
+  await cluster.advance(2000)
+  await cluster.until(producer.send('flights', RECORD))
+  const results = await cluster.until(Promise.all([0, 1].map(() => producer.send('flights', RECORD))))
+  expect(new Set(results.map(({ partition }) => partition))).toEqual(new Set([0, 1]))
 })

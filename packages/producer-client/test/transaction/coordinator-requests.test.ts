@@ -1,55 +1,6 @@
 /** What a transactional producer does with each answer of its coordinators. The answers are scripted. */
-import { ErrorCode } from '@millrace/protocol'
 import { describe, expect, it } from 'vitest'
-import { producerRig } from '../producer-rig.ts'
-import { loseRequest, tapRequests } from './request-tap.ts'
-
-const OFFSETS = {
-  group: 'g',
-  memberId: 'm',
-  generationId: 1,
-  groupInstanceId: null,
-  offsets: [{ topic: 'flights', partition: 0, offset: 0 }],
-}
-const STEPS = ['InitProducerId', 'AddPartitionsToTxn', 'AddOffsetsToTxn', 'TxnOffsetCommit', 'EndTxn']
-const COORDINATOR = { errorCode: 0, nodeId: 1, host: '127.0.0.1', port: 9001 }
-
-/** It has the fields of all those APIs. */
-const answerWith = (errorCode) => ({
-  errorCode,
-  producerId: 7,
-  producerEpoch: 0,
-  topics: [{ name: 'flights', partitions: [{ errorCode }] }],
-  resultsByTopicV3AndBelow: [
-    {
-      name: 'other',
-      resultsByPartition: [{ partitionErrorCode: errorCode && ErrorCode.OPERATION_NOT_ATTEMPTED }],
-    },
-    { name: 'flights', resultsByPartition: [{ partitionErrorCode: errorCode }] },
-  ],
-})
-
-function work(tx) {
-  tx.addOffsets(OFFSETS)
-  return tx.send('flights', { value: 'x' })
-}
-
-/** @param errors by API, the names of the errors in its first answers */
-async function rig(errors = {}, options = {}) {
-  const tap = tapRequests()
-  const { cluster, producer } = await producerRig({ transactionalId: 'id', ...options })
-  const asked = []
-  tap.rules.set('ApiVersions', () => ({ errorCode: 0, finalizedFeatures: [] }))
-  tap.rules.set('FindCoordinator', () => ({ ...COORDINATOR, coordinators: [COORDINATOR] }))
-  for (const api of STEPS)
-    tap.rules.set(api, (_, { committed }) => {
-      const error = errors[api]?.[tap.bodies(api).length - 1] ?? 'NONE'
-      asked.push({ name: committed === false ? 'abort' : api, atMs: cluster.env.clock.monoMs() })
-      return error === 'lost' ? loseRequest() : answerWith(ErrorCode[error])
-    })
-  const transact = (body = work) => cluster.until(producer.transaction(body))
-  return { cluster, producer, tap, asked, transact, names: () => asked.map(({ name }) => name) }
-}
+import { OFFSETS, scriptedRig as rig, STEPS, work } from './scripted-coordinator.ts'
 
 describe.each(STEPS)('%s', (api) => {
   it.each([
@@ -109,12 +60,7 @@ it.each([
     'TRANSACTION_ABORTABLE',
   ],
 ])('with the answers %j, two transactions end as %s and %s', async (errors, ...expected) => {
-  const { transact } = await rig(errors)
-  const outcome = () =>
-    transact().then(
-      () => 'committed',
-      ({ code }) => code,
-    )
+  const { outcome } = await rig(errors)
   expect([await outcome(), await outcome()]).toEqual(expected)
 })
 

@@ -1,0 +1,27 @@
+/** Mistakes that only a program without types can make. Each fails its own call, and corrupts no batch. */
+import { expect, it } from 'vitest'
+import { Producer, topic } from '../src/index.ts'
+import { producerRig } from './producer-rig.ts'
+
+const numbers = topic('flights', { value: { encode: (value) => value, decode: Number } })
+
+it.each([
+  [numbers, { value: 1 }, 'value for topic flights: expected a string, bytes or null, got number'],
+  ['flights', { value: 'x', headers: [[1, 'x']] }, 'header 1 for topic flights: its name must be a string'],
+  ['flights', { value: 'x', headers: { a: 1 } }, 'header a for topic flights: expected a string'],
+  ['flights', { value: 'x', timestamp: 1.5 }, 'the timestamp must be milliseconds'],
+  ['flights', { value: 'x', timestamp: new Date(NaN) }, 'the timestamp must be milliseconds'],
+  ['flights', { value: 'x', partition: 0.5 }, 'the partition must be 0 or greater'],
+  [undefined, { value: 'x' }, 'send takes a topic and a record'],
+])('send and encode refuse mistake %#, and name it', async (target, record, text) => {
+  const { producer } = await producerRig()
+  await expect(producer.send(target, record)).rejects.toThrow(text)
+  expect(() => Producer.encode(target, record)).toThrow(text)
+})
+
+it('warns of a misspelled option, and of no real one', async () => {
+  const warned = []
+  const log = { debug() {}, info() {}, warn: (_, text) => warned.push(text), error() {} }
+  await producerRig({ log, lingerMS: 1, transactionalId: 'id', transactionTimeoutMs: 1, tracing: undefined })
+  expect(warned).toEqual(['Producer has no option lingerMS, and ignores it: did you mean lingerMs?'])
+})
