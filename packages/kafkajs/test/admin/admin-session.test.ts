@@ -1,0 +1,16 @@
+import { expect, test } from 'vitest'
+import { holdRequests } from '../../../producer-client/test/producer-rig.ts'
+import { createAdmin } from '../../src/admin/admin.ts'
+import { fakeContext } from '../fake-context.ts'
+
+test('disconnect waits for a slow call, and then leaves nothing open', async () => {
+  const { cluster, context } = await fakeContext()
+  const admin = createAdmin(context, {})
+  await cluster.until(admin.connect())
+  const release = holdRequests(cluster, 'DescribeCluster')
+  const ends = Promise.all([admin.describeCluster(), admin.disconnect()])
+  await cluster.advance(100)
+  release()
+  expect(await cluster.until(ends, 10)).toMatchObject([{ clusterId: 'fake' }, undefined])
+  expect([cluster.connectionsOf(1), cluster.world.pendingTimers]).toEqual([0, 0])
+})
