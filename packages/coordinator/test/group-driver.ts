@@ -35,13 +35,13 @@ export const DAY_MS = 24 * 3_600_000
 
 const TOPIC_IDS = new Map<string, Uuid>()
 
-/** Topics with four partitions each. @param generation a topic that is deleted and made again has another */
-export function topicsNamed(names: readonly string[], generation = 0): TopicsView {
+/** @param generation a topic that is deleted and made again has another */
+export function topicsNamed(names: readonly string[], generation = 0, partitionCount = 4): TopicsView {
   const topics = names.map((name) => {
     const key = `${name} ${generation}`
     const id = TOPIC_IDS.get(key) ?? (`${String(TOPIC_IDS.size + 1).padStart(21, 'T')}A` as Uuid)
     TOPIC_IDS.set(key, id)
-    return { name, id, partitions: { length: 4 } }
+    return { name, id, partitions: { length: partitionCount } }
   })
   return {
     byName: (name) => topics.find((topic) => topic.name === name),
@@ -118,6 +118,10 @@ export class GroupDriver {
   budgetFill = 0
   /** Records in the longest append. */
   longestAppend = 0
+  /** Whether the last append asked for a single batch. */
+  wasAtomic = false
+  /** False spares records the codec, which is slow for long names. */
+  checksRecords = true
   readonly #sent = new Map<number, Sent<GroupApiName>>()
   #nextRequestId = 1
 
@@ -150,9 +154,10 @@ export class GroupDriver {
           this.hasAskedForReload = true
           break
         case 'append':
+          this.wasAtomic = effect.isAtomic === true
           this.#append(
             effect.records.map((record) => ({
-              record: asStored(record),
+              record: this.checksRecords ? asStored(record) : record,
               ...(effect.producer && { producerId: effect.producer.producerId }),
             })),
           )

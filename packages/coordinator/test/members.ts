@@ -190,3 +190,32 @@ export function committed(driver: GroupDriver, groupId = 'g', name = 't', partit
   const { groups } = driver.ask('OffsetFetch', { groups: [{ groupId, topics }] })
   return groups[0]!.topics[0]!.partitions[0]!.committedOffset
 }
+
+interface TxnOptions {
+  readonly producerId?: number
+  readonly groupId?: string
+  readonly memberId?: string
+  readonly groupInstanceId?: string
+  readonly generationId?: number
+  readonly topic?: string
+  readonly partitionIndex?: number
+  readonly metadata?: string
+  readonly version?: number
+}
+
+/** @returns the partition's error code; undefined while the response waits */
+export function txnCommit(
+  driver: GroupDriver,
+  committedOffset: number,
+  options: TxnOptions = {},
+): number | undefined {
+  const { topic = 't', partitionIndex = 0, metadata = '', version, ...fields } = options
+  const partitions = [{ partitionIndex, committedOffset, committedMetadata: metadata }]
+  const body = { transactionalId: 'x', producerId: 1, producerEpoch: 0, groupId: 'g', ...fields }
+  const { response } = driver.send(
+    'TxnOffsetCommit',
+    { ...body, topics: [{ name: topic, partitions }] } as never,
+    version,
+  )
+  return response?.topics[0]!.partitions[0]!.errorCode
+}

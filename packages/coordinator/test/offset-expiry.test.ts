@@ -1,8 +1,8 @@
 import { ErrorCode } from '@millrace/protocol'
 import { describe, expect, it } from 'vitest'
-import { DAY_MS, GroupDriver } from './group-driver.ts'
+import { DAY_MS, GroupDriver, topicsNamed } from './group-driver.ts'
 import { checkCore } from './random/check-core.ts'
-import { commit, committed, describeGroup, heartbeat, stableGroup } from './members.ts'
+import { commit, committed, describeGroup, heartbeat, join, stableGroup, txnCommit } from './members.ts'
 
 /** A consumer that commits and leaves. */
 function abandonedGroup(driver: GroupDriver): void {
@@ -86,6 +86,14 @@ describe('no offset expires', () => {
     expect(committed(driver)).toBe(5)
   })
 
+  it('when the last member of a long stable group times out at the moment of a check', () => {
+    const driver = new GroupDriver({ offsetsRetentionMs: 60_000 })
+    const { memberIds, generationId } = stableGroup(driver, 1, { sessionTimeoutMs: 600_000 })
+    commit(driver, 5, { memberId: memberIds[0]!, generationId })
+    driver.advance(600_000)
+    expect([describeGroup(driver).groupState, committed(driver)]).toEqual(['Empty', 5])
+  })
+
   it('while the group rebalances', () => {
     const driver = new GroupDriver({ offsetsRetentionMs: 600_000, offsetsRetentionCheckIntervalMs: 60_000 })
     const options = { sessionTimeoutMs: 1_800_000, rebalanceTimeoutMs: 1_800_000 }
@@ -95,5 +103,93 @@ describe('no offset expires', () => {
     driver.advance(1_700_000)
     expect(describeGroup(driver).groupState).toBe('PreparingRebalance')
     expect(committed(driver)).toBe(5)
+  })
+})
+
+describe('with a retention of ten seconds, checked each second,', () => {
+  const brief = () => new GroupDriver({ offsetsRetentionMs: 10_000, offsetsRetentionCheckIntervalMs: 1000 })
+
+  function expectToStayFor(driver: GroupDriver, ms: number, topic = 't'): void {
+    driver.advance(ms - 1)
+    expect(committed(driver, 'g', topic)).not.toBe(-1)
+    driver.advance(1)
+    expect(committed(driver, 'g', topic)).toBe(-1)
+  }
+
+  it('an old offset stays that long after the last member has left, even if the clock jumps', () => {
+    const driver = brief()
+    commit(driver, 1)
+    stableGroup(driver, 1)
+    driver.advance(30_000)
+    driver.wallMs += DAY_MS
+    expectToStayFor(driver, 10_000)
+  })
+
+  it('a client that only asks for a member id keeps the group, but not its offsets', () => {
+    const driver = brief()
+    abandonedGroup(driver)
+    join(driver)
+    expectToStayFor(driver, 10_000)
+    expect(describeGroup(driver).groupState).toBe('Empty')
+  })
+
+  it.each([false, true])(
+    'an unsubscribed offset stays that long in a stable group (failover: %s)',
+    (failsOver) => {
+      const driver = brief()
+      commit(driver, 1, { topic: 'u' })
+      driver.advance(5000)
+      stableGroup(driver, 1)
+      if (failsOver) driver.failOver()
+      expectToStayFor(driver, 10_000, 'u')
+    },
+  )
+
+  it.each([
+    ['is no consumer', { protocolType: 'connect' }],
+    ['has an unreadable subscription', { protocols: [{ name: 'range', metadata: Buffer.from('?') }] }],
+  ])('no offset expires while a member %s', (_, options) => {
+    const driver = brief()
+    commit(driver, 1, { topic: 'u' })
+    const { memberId } = join(driver, { ...options, version: 3 }).response!
+    driver.ask('SyncGroup', { groupId: 'g', generationId: 1, memberId, assignments: [] }, 3)
+    driver.advance(29_000)
+    expect([describeGroup(driver).groupState, committed(driver, 'g', 'u')]).toEqual(['Stable', 1])
+  })
+
+  it('a group keeps its record as long as it has an offset', () => {
+    const driver = brief()
+    abandonedGroup(driver)
+    commit(driver, 1, { topic: 'u', version: 4, retentionTimeMs: 20_000 })
+    expectToStayFor(driver, 10_000)
+    expect(describeGroup(driver).protocolType).toBe('consumer')
+    expectToStayFor(driver, 10_000, 'u')
+  })
+
+  it('an open transaction does not save the offsets of other partitions', () => {
+    const driver = brief()
+    commit(driver, 1)
+    txnCommit(driver, 1, { partitionIndex: 1 })
+    expectToStayFor(driver, 10_000)
+  })
+
+  it('an expiry that the log refuses is repeated at the next check, and no earlier', () => {
+    const driver = brief()
+    commit(driver, 1)
+    driver.appendError = { errorCode: ErrorCode.NOT_ENOUGH_REPLICAS, isRefused: true }
+    driver.advance(10_000)
+    driver.appendError = null
+    driver.step({ kind: 'timer' })
+    expectToStayFor(driver, 1000)
+  })
+
+  it('a check lets other work run after 10,000 offsets', () => {
+    const driver = new GroupDriver(brief().config, topicsNamed(['t']))
+    commit(driver, 1, { groupId: 'large', version: 4, retentionTimeMs: DAY_MS })
+    const offsets = driver.core.store.get('large')!.offsets.get('t') as Map<number, unknown>
+    commit(driver, 1)
+    driver.advance(9000)
+    for (let partition = 1; partition < 9999; partition++) offsets.set(partition, offsets.get(0))
+    expectToStayFor(driver, 1010)
   })
 })

@@ -5,38 +5,9 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { GroupCoordinator } from '../src/group-coordinator.ts'
 import { DAY_MS, GroupDriver, topicsNamed } from './group-driver.ts'
-import { commit, committed, describeGroup, join, joinWithId, stableGroup } from './members.ts'
+import { commit, committed, describeGroup, join, joinWithId, stableGroup, txnCommit } from './members.ts'
 import { checkCore } from './random/check-core.ts'
 import { legalRemainder } from './random/legal-remainder.ts'
-
-interface TxnOptions {
-  readonly producerId?: number
-  readonly groupId?: string
-  readonly memberId?: string
-  readonly groupInstanceId?: string
-  readonly generationId?: number
-  readonly topic?: string
-  readonly partitionIndex?: number
-  readonly metadata?: string
-  readonly version?: number
-}
-
-/** @returns the partition's error code; undefined while the response waits */
-function txnCommit(
-  driver: GroupDriver,
-  committedOffset: number,
-  options: TxnOptions = {},
-): number | undefined {
-  const { topic = 't', partitionIndex = 0, metadata = '', version, ...fields } = options
-  const partitions = [{ partitionIndex, committedOffset, committedMetadata: metadata }]
-  const body = { transactionalId: 'x', producerId: 1, producerEpoch: 0, groupId: 'g', ...fields }
-  const { response } = driver.send(
-    'TxnOffsetCommit',
-    { ...body, topics: [{ name: topic, partitions }] } as never,
-    version,
-  )
-  return response?.topics[0]!.partitions[0]!.errorCode
-}
 
 function stable(driver: GroupDriver, groupId = 'g', partitionIndex = 0): number | 'unstable' {
   const topics = [{ name: 't', partitionIndexes: [partitionIndex] }]

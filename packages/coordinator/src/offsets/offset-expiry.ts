@@ -108,6 +108,8 @@ export class OffsetExpiry {
     const group = this.#live.get(groupId)
     if (group === undefined || group.state === 'Empty') {
       if (!this.#live.quiet.isQuiet(groupId, monoMs, offsetsRetentionMs)) return null
+      // The last member has just left. Until that is written, the stored time is that of an earlier generation.
+      if (group !== undefined && group.retryWriteMonoMs < Infinity) return null
       const hadMembers = metadata !== null && metadata.protocolType !== ''
       const emptySince = hadMembers ? metadata.currentStateTimestamp : -1
       return (_topic, { commitTimestamp }) => (emptySince >= 0 ? emptySince : commitTimestamp)
