@@ -1,8 +1,9 @@
 /** ListGroups, DescribeGroups, DeleteGroups. */
 import { encodeCoordinatorRecord, ErrorCode } from '@millrace/protocol'
 import { describe, expect, it } from 'vitest'
+import { withShortFilters } from '../src/index.ts'
 import { GroupDriver } from './group-driver.ts'
-import { commit, committed, describeGroup, join, joinWithId, stableGroup } from './members.ts'
+import { commit, committed, describeGroup, join, joinWithId, stableGroup, sync } from './members.ts'
 
 describe('ListGroups', () => {
   it('names every group with its state, whether it has members, only offsets, or joins for the first time', () => {
@@ -20,6 +21,21 @@ describe('ListGroups', () => {
     expect(list({ typesFilter: ['consumer'] })).toEqual([])
     expect(list({ typesFilter: ['classic'] })).toHaveLength(3)
     expect(driver.ask('ListGroups', {}, 0).groups).toHaveLength(3)
+  })
+
+  it('leaves out a group of which a client has only asked for a member id', () => {
+    const driver = new GroupDriver()
+    join(driver)
+    expect(driver.ask('ListGroups', {}).groups).toEqual([])
+    expect(describeGroup(driver).groupState).toBe('Dead')
+  })
+
+  it('sends each partition only a few words of a long filter, and never an empty filter in its place', () => {
+    const request = { statesFilter: ['Stable', 'STABLE', 'a', 'b'], typesFilter: ['share'] }
+    expect(withShortFilters(request)).toEqual({
+      statesFilter: ['stable', 'unknown'],
+      typesFilter: ['unknown'],
+    })
   })
 })
 
@@ -40,6 +56,20 @@ describe('DescribeGroups', () => {
     for (const [i, memberId] of memberIds.entries())
       if (i > 1) join(driver, { memberId, connectionId: i + 1 })
     expect(describeGroup(driver).errorMessage).toBe(`waiting for ${memberIds[1]} to join`)
+  })
+
+  it('says what each state waits for, and shows protocol and subscriptions only when the group is stable', () => {
+    const driver = new GroupDriver({ initialRebalanceDelayMs: 500 })
+    const { memberId } = joinWithId(driver)
+    const described = () => {
+      const { errorMessage, protocolData, members } = describeGroup(driver)
+      return [errorMessage, protocolData, members[0]!.memberMetadata.length > 0]
+    }
+    expect(described()).toEqual([null, '', false])
+    driver.advance(500)
+    expect(described()).toEqual([`waiting for the assignment by ${memberId}`, '', false])
+    sync(driver, memberId, 1)
+    expect(described()).toEqual([null, 'range', true])
   })
 
   it('waits until what it tells is committed', () => {

@@ -2,7 +2,7 @@
 import { ErrorCode } from '@millrace/protocol'
 import { describe, expect, it } from 'vitest'
 import { GroupCoordinator } from '../src/group-coordinator.ts'
-import { GroupDriver } from './group-driver.ts'
+import { GroupDriver, topicsNamed } from './group-driver.ts'
 import {
   commit,
   committed,
@@ -12,6 +12,7 @@ import {
   joinWithId,
   stableGroup,
   sync,
+  txnCommit,
 } from './members.ts'
 
 describe('while the log is loaded', () => {
@@ -104,4 +105,55 @@ describe('the driver', () => {
       /appended with 0 writes/,
     )
   })
+})
+
+it('a loading coordinator shows no groups, and keeps the settings and topics that change meanwhile', () => {
+  const driver = new GroupDriver()
+  commit(driver, 1)
+  driver.core = new GroupCoordinator(driver)
+  driver.load(driver.log, () => {
+    driver.step({ kind: 'timer' })
+    driver.close(1)
+    driver.step({ kind: 'config', config: { ...driver.config, offsetMetadataMaxBytes: 0 } })
+    driver.step({ kind: 'metadata', topics: topicsNamed(['new']) })
+    expect([...driver.core.groups()]).toEqual([])
+  })
+  expect([...driver.core.groups()]).toMatchObject([{ groupId: 'g' }])
+  expect(commit(driver, 1, { topic: 'new', metadata: 'm' })).toBe(ErrorCode.OFFSET_METADATA_TOO_LARGE)
+})
+
+it('a coordinator that has resigned sends all requests elsewhere, and does nothing more', () => {
+  const driver = new GroupDriver()
+  stableGroup(driver, 1)
+  driver.step({ kind: 'resign' })
+  driver.monoMs += 30_000
+  expect(driver.core.step(driver.now, { kind: 'timer' })).toEqual([])
+  expect(commit(driver, 1)).toBe(ErrorCode.NOT_COORDINATOR)
+})
+
+it.each([
+  [1000, 0],
+  [1001, 1],
+])('a timer that is %i ms late leaves %i silent members', (lateMs, count) => {
+  const driver = new GroupDriver()
+  stableGroup(driver, 1)
+  driver.advance(29_999)
+  driver.monoMs += 1 + lateMs
+  driver.step({ kind: 'timer' })
+  expect(describeGroup(driver).members).toHaveLength(count)
+})
+
+it('an answer about a group waits for exactly the last record or marker that changed it', () => {
+  const driver = new GroupDriver()
+  const waitsFor = () => [
+    driver.send('DescribeGroups', { groups: ['g'] }).committedOffset,
+    driver.send('ListGroups', {}).committedOffset,
+  ]
+  txnCommit(driver, 1)
+  commit(driver, 1, { groupId: 'other' })
+  expect(waitsFor()).toEqual([1, 2])
+  driver.endTransaction(1, true)
+  expect(waitsFor()).toEqual([3, 3])
+  stableGroup(driver, 1)
+  expect(waitsFor()).toEqual([4, 4])
 })

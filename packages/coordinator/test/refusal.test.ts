@@ -71,3 +71,24 @@ describe('a failed append', () => {
     expect(coordinatorError('OffsetFetch', ErrorCode.REQUEST_TIMED_OUT)).toBe(ErrorCode.NOT_COORDINATOR)
   })
 })
+
+it.each([
+  ['TxnOffsetCommit', 'RECORD_LIST_TOO_LARGE', 'INVALID_COMMIT_OFFSET_SIZE'],
+  ['SyncGroup', 'MESSAGE_TOO_LARGE', 'UNKNOWN_SERVER_ERROR'],
+  ['WriteTxnMarkers', 'NOT_LEADER_OR_FOLLOWER', 'NOT_LEADER_OR_FOLLOWER'],
+] as const)('%s reports an append that failed with %s as %s', (api, cause, expected) => {
+  expect(coordinatorError(api, ErrorCode[cause])).toBe(ErrorCode[expected])
+})
+
+it.each([
+  ['WriteTxnMarkers', 2, 'NOT_COORDINATOR', 'NOT_LEADER_OR_FOLLOWER'],
+  ['WriteTxnMarkers', 2, 'COORDINATOR_LOAD_IN_PROGRESS', 'COORDINATOR_LOAD_IN_PROGRESS'],
+  ['TxnOffsetCommit', 3, 'TRANSACTION_ABORTABLE', 'INVALID_TXN_STATE'],
+  ['TxnOffsetCommit', 4, 'TRANSACTION_ABORTABLE', 'TRANSACTION_ABORTABLE'],
+] as const)(
+  'the sender of %s v%i hears of %s as %s, which it can handle',
+  (api, version, cause, expected) => {
+    const response = refusal({ api, version, body } as never, ErrorCode[cause])
+    expect(JSON.stringify(response)).toContain(`"errorCode":${ErrorCode[expected]}}`)
+  },
+)

@@ -21,6 +21,11 @@ it.for([
   ['\\Aa\\b.{,}\\t\\z', 'a {,}\t', 'ab{,}\t'],
   ['.', 'a', '\n'],
   ['(?s).', '\n', ''],
+  ['(?i:a)a', 'Aa', 'AA'],
+  ['a(?:\\n|$-)(?m:^)b', 'a\nb', 'a-b'],
+  ['(?s)a$.?', 'a', 'a\n'],
+  ['\\p{Lu}\\p{Any}', 'Aa', 'aA'],
+  ['[\\d-x]', '-', 'a'],
 ])("reads RE2's syntax, and matches whole texts: %s", ([source, matching, other]) => {
   expect(filter(source!, [matching!, other!]).matching).toEqual([matching])
 })
@@ -76,4 +81,20 @@ it.for(['\\pL', '\\P{Greek}'])('takes at most 32 classes like %s, because they c
   expect(filter(`(?i)[${name.repeat(32)}]`, ['é']).matching).toEqual(['é'])
   for (const source of [`(?i)[${name.repeat(33)}]`, name.repeat(33)])
     expect(() => new LinearPattern(source)).toThrow('more than 32 Unicode classes')
+})
+
+it.for<[string, (size: number) => string, number]>([
+  ['characters', (size) => 'a'.repeat(size), 2000],
+  ['nested groups', (size) => '('.repeat(size) + ')'.repeat(size), 100],
+  ['repeats', (size) => `a{${size}}`, 1000],
+  ['optional repeats', (size) => `a{0,${size}}`, 1000],
+  ['repeats without an end', (size) => `a{${size},}`, 1000],
+])('takes a limited number of %s', ([, sourceOf, limit]) => {
+  expect(() => new LinearPattern(sourceOf(limit))).not.toThrow()
+  expect(() => new LinearPattern(sourceOf(limit + 1))).toThrow(PatternError)
+})
+
+it('does not pause for little work', () => {
+  expect(filter('a*', ['a'.repeat(100)]).pauses).toBe(0)
+  expect(filter('a*', ['a'.repeat(20_000)]).pauses).toBe(1)
 })

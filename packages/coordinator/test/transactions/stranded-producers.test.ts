@@ -46,3 +46,24 @@ test("a partition that would refuse the coordinator's markers strands the produc
   expect(outcomes(EMPTY, { currentTxnFirstOffset: -1 })).toBeNull()
   expect(outcomes(EMPTY, { currentTxnFirstOffset: -1, coordinatorEpoch: 3 })).toEqual([])
 })
+
+test('a producer that no coordinator knows is stranded only while it has a transaction open', () => {
+  expect(findStrandedProducers([], [{ ...OPEN, currentTxnFirstOffset: -1 }])).toEqual([])
+  expect(findStrandedProducers([], [{ ...OPEN, currentTxnFirstOffset: 0 }])).toEqual([
+    {
+      producerId: 7,
+      transactionalId: null,
+      transactions: [{ topic: 'orders', partition: 0, firstOffset: 0, outcome: 'abort' }],
+    },
+  ])
+})
+
+test('a complete commit of the newer protocol holds for a partition that lacks its marker', () => {
+  const state = completed(preparedInNextEpoch(ONGOING, true, 0), 0)
+  expect(outcomes(state, {}, { producerEpoch: 2 })).toEqual(['commit', 'abort'])
+})
+
+test('a partition of another topic, or with a later epoch, strands the producer', () => {
+  expect(outcomes(ONGOING, { topic: 'other' })).toEqual(['abort'])
+  expect(outcomes(EMPTY, { currentTxnFirstOffset: -1, producerEpoch: 4 })).toEqual([])
+})

@@ -55,6 +55,9 @@ export class TransactionDriver {
   commitsAtOnce = true
   writesMarkersAtOnce = true
   hasProducerIds = true
+  /** False leaves it to the test to send `producer-id`. Request ids count from 0. */
+  givesIdsAtOnce = true
+  connectionId = 1
   fill = 0
   appendFailure: { errorCode: number; isRefused: boolean } | null = null
   readonly counts = { appends: 0, timerEffects: 0, timerEvents: 0 }
@@ -173,7 +176,13 @@ export class TransactionDriver {
     this.#open.set(requestId, { api, answer })
     const offsetsPartition = { topic: '__consumer_offsets', partitionIds: [7] }
     const request = { api, version, body } as never
-    this.step({ kind: 'request', requestId, request, requester: { connectionId: 1 }, offsetsPartition })
+    this.step({
+      kind: 'request',
+      requestId,
+      request,
+      requester: { connectionId: this.connectionId },
+      offsetsPartition,
+    })
     return answer
   }
 
@@ -219,7 +228,7 @@ export class TransactionDriver {
       if (effect.kind === 'respond') this.#respond(effect.requestId, effect.response)
       else if (effect.work === 'notify') this.notices.push(effect.notice)
       else if (effect.work === 'write-markers') this.markers.push(effect.markers)
-      else
+      else if (this.givesIdsAtOnce)
         this.step({
           kind: 'producer-id',
           requestId: effect.requestId,

@@ -1,0 +1,180 @@
+/** The limits of the transaction coordinator, and requests that wait for a producer id. */
+import { ErrorCode } from '@millrace/protocol'
+import { describe, expect, it } from 'vitest'
+import { Status } from '../../src/transactions/transaction-state.ts'
+import { WaitingCalls } from '../../src/transactions/waiting-calls.ts'
+import { ID, NEW, TIMEOUT_MS, told, TransactionDriver } from './transaction-driver.ts'
+
+const HOUR_MS = 3_600_000
+const FIRST = { producerId: 1, producerEpoch: 0 }
+const LAST = { producerId: 1, producerEpoch: 32_766 }
+const NO_ROOM = 'COORDINATOR_NOT_AVAILABLE'
+const range = (length: number) => Array.from({ length }, (_, i) => i)
+
+/** Loads this many ids with the same state. */
+function withIds(count: number, state: object): TransactionDriver {
+  const driver = new TransactionDriver(state)
+  const { record } = driver.log[0]!
+  for (let i = 1; i < count; i++)
+    driver.log.push({ offset: i as never, record: { ...record, transactionalId: `${i}` } })
+  driver.load()
+  return driver
+}
+
+it('the longest timeout and the longest id are accepted', () => {
+  const driver = new TransactionDriver()
+  const answers = [
+    driver.init(NEW, { transactionTimeoutMs: 900_000 }),
+    ...[10_000, 10_001].map((length) => driver.init(NEW, { transactionalId: 'x'.repeat(length) })),
+  ]
+  expect(answers.map(told)).toEqual(['100/0', '101/0', 'INVALID_REQUEST'])
+})
+
+it('a producer gets the last epoch before it gets a new id', () => {
+  const driver = new TransactionDriver({ producerEpoch: 32_765 })
+  expect([driver.init(), driver.init()].map(told)).toEqual(['1/32766', '100/0'])
+})
+
+it('a producer whose last epoch timed out gets its new id only after the markers', () => {
+  const driver = new TransactionDriver(LAST)
+  driver.writesMarkersAtOnce = false
+  driver.add(LAST)
+  driver.advance(TIMEOUT_MS)
+  const answer = driver.end(LAST, false)
+  expect(told(answer)).toBe('waits')
+  driver.writeMarkers()
+  expect(told(answer)).toBe('100/0')
+})
+
+describe('memory', () => {
+  it('is refused to new ids at the limit, and to large transactions a tenth above it', () => {
+    const driver = new TransactionDriver({})
+    driver.fill = 1
+    expect(
+      [driver.init(NEW, { transactionalId: 'new' }), driver.add(FIRST, { a: range(50) })].map(told),
+    ).toEqual([NO_ROOM, 'NONE'])
+    driver.fill = 1.1
+    expect([driver.add(FIRST, { a: range(50) }), driver.add(FIRST, { b: [0] })].map(told)).toEqual([
+      'NONE',
+      NO_ROOM,
+    ])
+  })
+
+  it('counts each id, open transaction, topic and partition, and only idle ids can be freed', () => {
+    const driver = new TransactionDriver({})
+    const growth = (act: () => unknown) => {
+      const { bytes } = driver.core
+      act()
+      return driver.core.bytes - bytes
+    }
+    const idBytes = driver.core.bytes
+    expect([idBytes > 100, driver.core.idleBytes]).toEqual([true, idBytes])
+    expect(growth(() => driver.add(FIRST, {}))).toBeGreaterThan(100)
+    const topicBytes = growth(() => driver.add(FIRST, { a: [0] }))
+    expect(topicBytes).toBeGreaterThan(100)
+    expect(growth(() => driver.add(FIRST, { a: range(11) }))).toBeGreaterThan(80)
+    expect(growth(() => driver.add(FIRST, { __consumer_offsets: [0] }))).toBe(topicBytes + 2 * 17)
+    expect(driver.core.idleBytes).toBe(0)
+    expect(growth(() => driver.init(NEW, { transactionalId: `${ID}12345` }))).toBe(idBytes + 2 * 5)
+  })
+
+  it('is freed with a notice of how many ids were dropped, and how recently one was used', () => {
+    const driver = withIds(2, {})
+    driver.advance(5000)
+    for (let i = 0; i < 2; i++) driver.step({ kind: 'drop-idle-ids', count: 5 })
+    expect(driver.notices).toEqual([{ kind: 'ids-dropped', count: 2, transactionalId: '1', idleMs: 5000 }])
+  })
+
+  it('holds at most 10,000 waiting requests', () => {
+    const waiting = new WaitingCalls()
+    const taken = range(10_001).filter((i) =>
+      waiting.add({ transactionalId: `${i % 50}`, waitsUntilMonoMs: i } as never),
+    )
+    expect(taken.length).toBe(10_000)
+  })
+})
+
+describe('one turn', () => {
+  it('aborts at most 1,000 transactions', () => {
+    const { core, wallMs } = withIds(1001, { transactionStatus: Status.Ongoing })
+    expect(core.step({ monoMs: 0, wallMs }, { kind: 'timer' }).at(-1).records.length).toBe(1000)
+  })
+
+  it('looks at 2,000 ids for expiry, and the next turn follows at once', () => {
+    const driver = withIds(2001, { transactionLastUpdateTimestampMs: 0 })
+    driver.appendFailure = { errorCode: ErrorCode.NOT_ENOUGH_REPLICAS, isRefused: true }
+    driver.advance(HOUR_MS)
+    driver.appendFailure = null
+    driver.advance(1)
+    expect(driver.core.store.size).toBe(2000)
+  })
+})
+
+it('an id expires at the first check after exactly a week', () => {
+  const driver = new TransactionDriver({})
+  driver.wallMs += 167 * HOUR_MS
+  driver.step({ kind: 'timer' })
+  driver.advance(HOUR_MS - 1)
+  expect(driver.summary).toBe('Empty 1/0')
+  driver.advance(1)
+  expect(driver.summary).toBe('unknown')
+})
+
+describe('a request that waits for a producer id', () => {
+  function twoWaiting() {
+    const driver = new TransactionDriver()
+    driver.givesIdsAtOnce = false
+    const answers = [0, 1].map((connectionId) => {
+      driver.connectionId = connectionId
+      return driver.init(NEW, { transactionalId: `${connectionId}` })
+    })
+    const give = (requestId: number) => driver.step({ kind: 'producer-id', requestId, producerId: 7 })
+    return { driver, answers, give }
+  }
+
+  it('has no effect once its own connection has closed', () => {
+    const { driver, answers, give } = twoWaiting()
+    driver.step({ kind: 'connection-closed', connectionId: 0 })
+    give(0)
+    give(1)
+    expect([...answers.map(told), driver.log.length]).toEqual(['waits', '7/0', 1])
+  })
+
+  it('is sent elsewhere when the leadership ends, unless it has its answer', () => {
+    const { driver, answers, give } = twoWaiting()
+    give(0)
+    driver.step({ kind: 'resign' })
+    give(1)
+    expect([...answers.map(told), driver.log.length]).toEqual(['7/0', 'NOT_COORDINATOR', 1])
+  })
+})
+
+it("AddOffsetsToTxn adds the group's partition, and is retried while that does not exist", () => {
+  const driver = new TransactionDriver({})
+  const addOffsets = () => told(driver.ask('AddOffsetsToTxn', 4, { ...FIRST, transactionalId: ID }))
+  expect(addOffsets()).toBe('NONE')
+  expect(driver.state!.transactionPartitions).toEqual([{ topic: '__consumer_offsets', partitionIds: [7] }])
+  driver.step({ kind: 'metadata', topics: { byName: () => undefined } as never })
+  expect(addOffsets()).toBe('COORDINATOR_NOT_AVAILABLE')
+})
+
+it('version 4 of AddPartitionsToTxn is for brokers: it may add offsets, and answers by transaction', () => {
+  const answer = new TransactionDriver({}).add(FIRST, { __consumer_offsets: [0] }, { version: 4 })
+  expect(answer).toMatchObject({
+    error: 'NONE',
+    response: { resultsByTransaction: [{ transactionalId: ID }] },
+  })
+})
+
+it('a partition that is added again costs no record', () => {
+  const driver = new TransactionDriver({})
+  for (let i = 0; i < 2; i++) driver.add(FIRST)
+  expect(driver.counts.appends).toBe(1)
+})
+
+it('a duration of 0 lists only transactions that began earlier', () => {
+  const driver = new TransactionDriver({})
+  driver.add(FIRST)
+  const filters = { stateFilters: [], producerIdFilters: [], durationFilter: 0 }
+  expect(driver.ask('ListTransactions', 2, filters).response).toMatchObject({ transactionStates: [] })
+})
