@@ -96,3 +96,10 @@ test('closing fails a request that waits for its dial, and all later ones', asyn
   expect(await ask()).toMatch(/closed by this side/)
   expect(dialNode).toHaveBeenCalledOnce()
 })
+
+test('closing ends the connections that are open', async () => {
+  const { ask, channel, dialNode } = await rig()
+  await ask()
+  channel.close()
+  expect(dialNode.mock.settledResults[0]).toMatchObject({ value: { failure: { reason: 'local' } } })
+})

@@ -16,3 +16,21 @@ test('of guests that come in one turn of the event loop no more stay than there 
   quota.enter('10.0.0.1', () => {})
   expect(evicted.size).toBe(2 * GUESTS_MAX + 1)
 })
+
+test('1,000 nodes have places of their own, and a node that leaves frees one', () => {
+  const quota = new ConnectionQuota({ connectionsMax: 0, connectionsPerIpMax: 0 })
+  const seats = Array.from({ length: 1001 }, () => quota.enter('10.0.0.1', () => {}))
+  expect(seats.findIndex((seat) => !quota.mayStay(seat, true))).toBe(1000)
+  quota.leave(seats[0]!)
+  expect(quota.mayStay(seats[1000]!, true)).toBe(true)
+})
+
+test('a guest becomes a client if a place is free by its first request, and is then never evicted', () => {
+  const quota = new ConnectionQuota({ connectionsMax: 9, connectionsPerIpMax: 1 })
+  let evictions = 0
+  const [client, guest] = [1, 2].map(() => quota.enter('10.0.0.1', () => evictions++))
+  quota.leave(client!)
+  expect(quota.mayStay(guest!, false)).toBe(true)
+  for (let i = 0; i <= GUESTS_MAX; i++) quota.enter('10.0.0.1', () => {})
+  expect(evictions).toBe(0)
+})

@@ -42,3 +42,10 @@ it('finds the mechanisms of a port, or that it has none', async () => {
   expect(await offeredMechanisms(answering(UNSUPPORTED))).toBe('a, b')
   expect(await offeredMechanisms(answering({ errorCode: ErrorCode.ILLEGAL_SASL_STATE }))).toBeNull()
 })
+
+it('each SCRAM mechanism uses its own hash, and the advice mentions spaces only around such a password', () => {
+  const hashOf = (mechanism) => passwordCredential(mechanism, 'ann', 'x').secret.hash
+  expect(['SCRAM-SHA-256', 'SCRAM-SHA-512'].map(hashOf)).toEqual(['sha256', 'sha512'])
+  const mentionsSpace = (password) => passwordCredential('PLAIN', 'ann', password).advice().includes('space')
+  expect(['x', 'x\n'].map(mentionsSpace)).toEqual([false, true])
+})

@@ -79,3 +79,12 @@ describe('large reads', () => {
     expect(account.receivesAhead(true)).toBe(false)
   })
 })
+
+it('an account that moves to another budget takes its bytes along', () => {
+  const [from, to] = [budget(), budget()]
+  const account = from.account('a')
+  account.take(30)
+  account.moveTo(to.memory)
+  account.give(10)
+  expect([from.memory.usedBytes, to.memory.usedBytes]).toEqual([0, 20])
+})

@@ -10,8 +10,8 @@ const DIAL = { clientId: 'broker-1', connectTimeoutMs: 1000 }
 const LIMITS = { timeoutMs: 1000 }
 const LOGIN_MS = 100
 
-/** A server with logins that take `LOGIN_MS` and last 10 s. It answers SCRAM's challenge, but can't prove anything. */
-async function rig(mechanism: NodeLogin['mechanism']) {
+/** A server with logins that take `LOGIN_MS`. It answers SCRAM's challenge, but can't prove anything. */
+async function rig(mechanism: NodeLogin['mechanism'], sessionLifetimeMs = 10_000) {
   const world = new VirtualWorld()
   const { clock, timers, log } = world
   const saltPassword = vi.fn(saltOnThisThread)
@@ -25,7 +25,7 @@ async function rig(mechanism: NodeLogin['mechanism']) {
     if (api !== 'SaslAuthenticate') return { groups: [] }
     const nonce = /r=(\w+)/.exec(String((body as RequestOf<'SaslAuthenticate'>).authBytes))?.[1]
     connection.authenticated = true
-    const answer = { authBytes: Buffer.from(`r=${nonce},s=c2FsdA==,i=4096`), sessionLifetimeMs: 10_000 }
+    const answer = { authBytes: Buffer.from(`r=${nonce},s=c2FsdA==,i=4096`), sessionLifetimeMs }
     return new Promise((resolve) => timers.after(LOGIN_MS, () => resolve(answer)))
   }
   const server = new Server({ env, dispatch, authentication: 'required', limits: { connectionsMax: 5 } })
@@ -75,4 +75,32 @@ test('unfinished logins are limited in number, and lock nobody out', async () =>
   expect(server.connectionCount).toBe(1 + 2048)
   const after = await run(dial(ENDPOINT, client))
   for (const connection of [before, after]) await run(connection.request('ListGroups', {}, LIMITS))
+})
+
+test('a session without an end needs no timer', async () => {
+  const { world, run, dial } = await rig('PLAIN', 0)
+  await run(dial(ENDPOINT, DIAL))
+  expect(world.pendingTimers, "only the server's").toBe(1)
+})
+
+test('a failure that needs no operator keeps its reason, is not logged, and leaves no connection', async () => {
+  const { world, server, run, dial } = await rig('PLAIN')
+  const aborter = new AbortController()
+  world.timers.after(LOGIN_MS / 2, () => aborter.abort({ reason: 'stopped' }))
+  const dials = [
+    dial({ ...ENDPOINT, port: 1 }, DIAL),
+    dial(ENDPOINT, { ...DIAL, connectTimeoutMs: LOGIN_MS / 2 }),
+    dial(ENDPOINT, { ...DIAL, signal: aborter.signal }),
+  ]
+  const reasons = await run(Promise.all(dials.map((each) => each.catch(({ reason }) => reason))))
+  expect(reasons).toEqual(['refused', 'timeout', 'stopped'])
+  expect([server.connectionCount, world.lines.filter(({ level }) => level === 'warn')]).toEqual([0, []])
+})
+
+test('a route without a login dials without one, and with TLS only if it has TLS', async () => {
+  const { env, seen, run } = await rig('PLAIN')
+  const withNodeTls = vi.fn(() => env.net)
+  for (const route of [null, { tls: {}, login: null }])
+    await run(routeDialler({ ...env, net: { ...env.net, withNodeTls } }, route as never)(ENDPOINT, DIAL))
+  expect([seen, withNodeTls.mock.calls]).toEqual([['ApiVersions', 'ApiVersions'], [[{}]]])
 })

@@ -26,3 +26,12 @@ test.each([
 ])('%s is refused', (text, problem) => {
   expect(parsePrincipalRules(text)).toEqual({ problem: expect.stringContaining(problem) })
 })
+
+test.each([
+  ['', 'DEFAULT', 'User:'],
+  ['CN=ann', 'RULE:CN=(?<name>.*)/${name}$2/', 'User:ann$2'],
+  ['cn=ann', 'RULE:CN=(.*)/$1/', null],
+  ['CN=ann', 'DEFAULT,nonsense', null],
+])('the subject "%s" under %s is %s', (subject, rules, principal) => {
+  expect(principalOf(subject, rules)).toBe(principal)
+})

@@ -1,5 +1,5 @@
-import { describe, expect, it } from 'vitest'
-import { type Chunk, FileRange, seededRng } from '@millrace/base'
+import { describe, expect, it, vi } from 'vitest'
+import { type Chunk, DiskError, FileRange, seededRng } from '@millrace/base'
 import { byteLength, Output } from '../src/output.ts'
 
 const CONTENT = Buffer.from(Array.from({ length: 100_000 }, (_, index) => index % 251))
@@ -11,6 +11,8 @@ class Rig {
   readonly loads: (() => void)[] = []
   readonly events: string[] = []
   room = 0
+  drains = 0
+  isCorked = false
   isCached = true
   content = CONTENT
   #pending: { bytes: Uint8Array; onWritten?: () => void }[] = []
@@ -24,14 +26,14 @@ class Rig {
     },
   }
   readonly files = {
-    cork() {},
+    cork: (isCorked: boolean) => (this.isCorked = isCorked),
     send: (_file: number, position: number, length: number) => {
-      expect(this.pendingBytes).toBe(0)
+      expect([this.pendingBytes, this.isCorked]).toEqual([0, true])
       return this.#take(this.content.subarray(position, position + length))
     },
   }
   readonly output = new Output(this as never, this.sent, {
-    onDrain: () => {},
+    onDrain: () => this.drains++,
     close: (reason) => this.events.push(reason),
   })
 
@@ -142,5 +144,59 @@ describe('answers with ranges of files', () => {
     rig.read(1e6)
     expect(rig.events).toEqual(["the records of an answer can't be read from their file", 'a', 'b'])
     expect(byteLength(rig.received)).toBe(HEAD.length + 50_000)
+  })
+})
+
+describe('a range', () => {
+  it('that waits for its pages asks for them once, holds back what follows, and then lets the server read on', () => {
+    const rig = new Rig()
+    rig.isCached = false
+    rig.room = 100
+    rig.answer('a', HEAD, HEAD, rig.range(0, 10), rig.range(10, 10))
+    rig.read(1e6)
+    rig.answer('b', HEAD)
+    expect([rig.loads.length, rig.drains, byteLength(rig.received)]).toEqual([1, 0, 8])
+    rig.loads[0]!()
+    expect([rig.loads.length, rig.drains, rig.isCorked], 'the next range is cold too').toEqual([2, 1, false])
+  })
+
+  it('that has left does not keep the connection from ending', () => {
+    const rig = new Rig()
+    rig.room = 10
+    rig.answer('a', rig.range(0, 10))
+    rig.read(0)
+    expect(rig.events).toEqual(['a'])
+    rig.output.end()
+    expect(rig.events).toEqual(['a', 'end'])
+  })
+
+  it.each([
+    [
+      'its file cannot be opened again',
+      new DiskError('EMFILE', 'f', 'open'),
+      [expect.stringContaining('EMFILE')],
+    ],
+    ['the socket has failed', null, []],
+  ])('stops the writer if %s, and frees its memory when the connection has closed', (_, error, events) => {
+    const rig = new Rig()
+    vi.spyOn(rig.files, 'send').mockImplementationOnce(() => {
+      if (error !== null) throw error
+      return null as never
+    })
+    rig.room = 100
+    rig.answer('a', rig.range(0, 10), HEAD)
+    expect([rig.events, rig.received]).toEqual([events, []])
+    rig.output.add([HEAD], 4, () => rig.events.push('b'))
+    rig.output.drop()
+    rig.output.drop()
+    expect([rig.events, rig.output.pendingBytes]).toEqual([[...events, 'a', 'b'], 0])
+  })
+
+  it('does not hide a bug as a disk error', () => {
+    const rig = new Rig()
+    rig.files.send = () => {
+      throw new TypeError('bug')
+    }
+    expect(() => rig.answer('a', rig.range(0, 10))).toThrow('bug')
   })
 })

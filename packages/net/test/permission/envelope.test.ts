@@ -1,6 +1,6 @@
 import type { RequestOf } from '@millrace/protocol'
 import { expect, it } from 'vitest'
-import { localRequester, packRequest, unpackRequest } from '../../src/index.ts'
+import { localRequester, packRequest, packResponse, unpackRequest, unpackResponse } from '../../src/index.ts'
 import { ANN } from './permission-rig.ts'
 
 const BROKER = { ...localRequester('broker-1', 0), principal: 'User:node', isTransitional: true } as const
@@ -31,4 +31,11 @@ it.for<[string, object]>([
   ['with another envelope', packRequest('Envelope', 0, deletion, CALLER)],
 ])('an envelope %s is refused', ([, change]) => {
   expect(unpackRequest({ ...deletion, ...change }, BROKER)).toBeNull()
+})
+
+it("the controller's response reaches the broker unchanged, and a cut one is an error", () => {
+  const response = { responses: [{ name: 'a', errorCode: 3 }] }
+  const data = packResponse(unpackRequest(deletion, BROKER)!.request, response).responseData as Buffer
+  expect(unpackResponse('DeleteTopics', 5, data)).toMatchObject(response)
+  expect(() => unpackResponse('DeleteTopics', 5, data.subarray(0, 6))).toThrow('corrupt')
 })

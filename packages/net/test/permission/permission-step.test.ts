@@ -1,7 +1,7 @@
 import type { Uuid } from '@millrace/base'
 import { ErrorCode, errorCodesIn, LateAnswer, NO_RESPONSE } from '@millrace/protocol'
 import { describe, expect, it } from 'vitest'
-import { allow, OPEN_ID, PermissionRig, SECRET_ID } from './permission-rig.ts'
+import { allow, ANN, OPEN_ID, PermissionRig, SECRET_ID } from './permission-rig.ts'
 
 const { TOPIC_AUTHORIZATION_FAILED, UNKNOWN_TOPIC_ID, UNKNOWN_TOPIC_OR_PARTITION } = ErrorCode
 const UNKNOWN_ID = 'dW5rbm93bi0tLS0tLS0tLQ' as Uuid
@@ -92,4 +92,32 @@ it('OffsetFetch shows no offsets of a forbidden id that comes beside an allowed 
       },
     ],
   })
+})
+
+it.each([
+  ['Metadata, whose handler checks by itself,', 'Metadata', 12, { topics: [{ name: 'secret' }] }, ANN],
+  ["the node's own request", 'ListGroups', 5, {}, { ...ANN, isOwn: true }],
+] as const)('%s is neither refused nor filtered', (_, api, version, body, requester) => {
+  const answer = { groups: [{ groupId: 'secret' }] }
+  expect(new PermissionRig([]).send(api, version, body as never, answer, requester)).toBe(answer)
+})
+
+it('a refusal says what the caller may not do, unless the topic is unknown', () => {
+  const topics = [{ name: 'secret' }, { topicId: UNKNOWN_ID }, { name: 'open', topicId: UNKNOWN_ID }]
+  const rig = new PermissionRig([allow('Write', 'topic', 'open')])
+  const messages = ['User:ann may not Write on this topic', null, null]
+  expect(rig.send('Produce', 13, produce(topics))).toMatchObject({
+    responses: messages.map((errorMessage) => ({ partitionResponses: [{ errorMessage }] })),
+  })
+})
+
+it("a handler's refusal of the whole request is passed on as it is", () => {
+  const rig = new PermissionRig([allow('Describe', 'topic', 'open'), allow('Read', 'topic', 'open')])
+  const topics = [OPEN_ID, SECRET_ID].map((topicId) => ({ topicId, partitions: [] }))
+  const send = (errorCode: number) =>
+    rig.send('Fetch', 17, { maxWaitMs: 0, minBytes: 0, topics }, { errorCode, responses: [] })
+  expect([send(70), send(0)]).toMatchObject([
+    { errorCode: 70, responses: [] },
+    { responses: [{ topicId: SECRET_ID }] },
+  ])
 })

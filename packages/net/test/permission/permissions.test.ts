@@ -7,7 +7,7 @@ import {
   permissionArea,
   permissionStep,
 } from '../../src/index.ts'
-import { allow, ANN, PermissionRig, route } from './permission-rig.ts'
+import { allow, ANN, PermissionRig, route, SECRET_ID } from './permission-rig.ts'
 
 const AS_NODE = clusterUse('ClusterAction')
 const READ = topicUse('Read', { name: 'open' })
@@ -138,4 +138,45 @@ it('decisions are remembered, but all are forgotten at 50,000', () => {
   first.allows(READ)
   const second = permissions.of(ANN)
   expect([second === first, second === permissions.of(ANN)]).toEqual([false, true])
+})
+
+it('a decision holds only for its own operation and type of resource', () => {
+  const operations = ['Read', 'Write', 'Create', 'Delete', 'Alter', 'AlterConfigs'] as const
+  const types = ['topic', 'group', 'transactional-id'] as const
+  const uses = types.flatMap((type) => operations.map((operation) => ({ operation, type, name: 'x' })))
+  for (const granted of uses) {
+    const permit = new PermissionRig([allow(granted.operation, granted.type, 'x')]).permissions.of(ANN)
+    expect(uses.filter((use) => permit.allows(use))).toEqual([granted])
+    expect(permit.errorFor(granted)).toBe(0)
+  }
+})
+
+it("a permission's substitute may come from a missing ACL, unless it lets the caller act as a node", () => {
+  const others = { ...allow('Read', 'topic', 'open'), principal: 'User:bob' }
+  const rig = new PermissionRig([others], { config: LENIENT })
+  const allowed = () =>
+    [READ, AS_NODE].map((use) => rig.permissions.of(ANN).allows({ ...use, orElse: clusterUse('Alter') }))
+  expect(allowed()).toEqual([true, false])
+  rig.setAcls([others, allow('Alter', 'cluster', 'kafka-cluster')])
+  expect(allowed()).toEqual([true, true])
+})
+
+it('the log names a topic that was refused by its id', () => {
+  const rig = new PermissionRig([])
+  rig.permissions.of(ANN).errorFor(topicUse('Read', { name: '', topicId: SECRET_ID }))
+  expect(rig.warnings).toMatchObject([{ resourceName: 'secret' }])
+})
+
+it('on a controller with PLAINTEXT, a node is believed on any listener, and an open cluster needs no warning', () => {
+  const security = { ...PLAIN, brokers: SECURED.brokers }
+  const isNode = (listener) => new PermissionRig([], { listener, security }).permissions.isNode(CLAIM)
+  expect(['controller', 'broker'].map(isNode)).toEqual([true, false])
+  expect([anonymousNodesWarning(OPEN, PLAIN), anonymousNodesWarning(WITH_ACLS, SECURED)]).toEqual([
+    null,
+    null,
+  ])
+})
+
+it('by default there are no ACLs and no super users, and a missing ACL allows nothing', () => {
+  expect(OPEN).toEqual({ hasAuthorizer: false, superUsers: [], allowsEveryoneWithoutAcl: false })
 })
