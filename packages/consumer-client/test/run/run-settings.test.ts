@@ -1,5 +1,6 @@
-import { ConfigError, Consumer } from '@millrace/consumer-client'
+import { ConfigError } from '@millrace/consumer-client'
 import { expect, it } from 'vitest'
+import { readerRig } from '../reader-rig.ts'
 
 const LONG = 'g'.repeat(246)
 
@@ -27,13 +28,13 @@ it.each([
   [{ group: undefined }, /needs a group/],
 ])('%j is refused with its remedy', async (given, message) => {
   const { group, ...options } = { group: 'billing', ...given }
-  await using consumer = new Consumer({ bootstrap: '127.0.0.1:9', group })
+  const { consumer } = await readerRig({ group })
   const start = () => consumer.runBatches('orders', () => {}, options)
   expect(start).toThrow(ConfigError)
   expect(start).toThrow(message)
 })
 
 it('a run needs a handler', async () => {
-  await using consumer = new Consumer({ bootstrap: '127.0.0.1:9', group: 'billing' })
+  const { consumer } = await readerRig({ group: 'billing' })
   expect(() => consumer.run('orders', { concurrency: 4 })).toThrow(/takes topics and then a handler/)
 })
