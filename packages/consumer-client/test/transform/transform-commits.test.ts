@@ -1,0 +1,169 @@
+/** What a transform does about each answer to its transactions, which the tests script. */
+import { json, topic } from '@millrace/consumer-client'
+import { ErrorCode } from '@millrace/protocol'
+import { readRecords } from '@millrace/record'
+import { expect, it } from 'vitest'
+import { values, watched } from '../watched-rig.ts'
+
+const copy = ({ value }, output) => output.send('invoices', { value })
+
+/** Adds a transaction coordinator. `committed` has the values and the offset of each committed transaction. */
+function transforming(test) {
+  return watched((rig) => {
+    const { cluster } = rig
+    const [committed, errors] = [[], {}]
+    const codeOf = (api, request) => ErrorCode[errors[api]?.(request) ?? 'NONE']
+    const log = cluster.createTopic('invoices').partitions[0]
+    const open = { offset: null, firstBatch: 0 }
+    const [node] = cluster.brokers
+    cluster.intercept('FindCoordinator', ({ coordinatorKeys }) => ({
+      coordinators: coordinatorKeys.map((key) => ({ key, ...node, errorCode: 0, errorMessage: null })),
+    }))
+    cluster.intercept('InitProducerId', (request) => {
+      open.firstBatch = log.batches.length
+      return { errorCode: codeOf('InitProducerId', request), producerId: 7, producerEpoch: 0 }
+    })
+    cluster.intercept('AddPartitionsToTxn', ({ v3AndBelowTopics }) => ({
+      resultsByTopicV3AndBelow: v3AndBelowTopics.map(({ name }) => ({
+        name,
+        resultsByPartition: [{ partitionIndex: 0, partitionErrorCode: 0 }],
+      })),
+    }))
+    cluster.intercept('AddOffsetsToTxn', () => ({ errorCode: 0 }))
+    cluster.intercept('TxnOffsetCommit', (request) => {
+      open.offset = request.topics[0].partitions[0].committedOffset
+      const partitions = [{ partitionIndex: 0, errorCode: codeOf('TxnOffsetCommit', request) }]
+      return { topics: request.topics.map(({ name }) => ({ name, partitions })) }
+    })
+    cluster.intercept('EndTxn', (request) => {
+      const errorCode = request.committed ? codeOf('EndTxn', request) : 0
+      const written = log.batches.slice(open.firstBatch).flatMap(valuesOf)
+      if (request.committed && errorCode === 0 && written.length > 0) committed.push([written, open.offset])
+      open.firstBatch = log.batches.length
+      return { errorCode }
+    })
+    return test({ ...rig, committed, errors })
+  })
+}
+
+function valuesOf({ bytes }) {
+  return Array.from(readRecords(bytes, { maxDecompressedBytes: 1e6 }), (each) => String(each.valueBuffer()))
+}
+
+const once = (code) => {
+  const codes = [code]
+  return () => codes.pop()
+}
+
+it.each([
+  ['TxnOffsetCommit', 'REBALANCE_IN_PROGRESS'],
+  ['TxnOffsetCommit', 'COORDINATOR_LOAD_IN_PROGRESS'],
+  ['EndTxn', 'PRODUCER_FENCED'],
+])('after %s has answered %s, the output is committed once, and no handler runs again', (api, code) =>
+  transforming(async ({ consumer, put, advance, committed, errors }) => {
+    put(values(2))
+    const run = consumer().transform('flights', copy)
+    await advance(50)
+    errors[api] = once(code)
+    await advance(1500)
+    expect([committed, errors[api]()]).toEqual([[[['0', '1'], 2]], undefined])
+    expect(run.status()).toMatchObject({ handled: 2, lag: 0, failingMs: 0 })
+  }),
+)
+
+it.each([
+  ['InitProducerId', 'TRANSACTIONAL_ID_AUTHORIZATION_FAILED', 'transactional ids that begin with billing-'],
+  ['InitProducerId', 'INVALID_TRANSACTION_TIMEOUT', 'transaction.max.timeout.ms'],
+  ['TxnOffsetCommit', 'GROUP_AUTHORIZATION_FAILED', "can't commit"],
+])('a transform stops when %s answers %s, and tries no other transaction', (api, code, remedy) =>
+  transforming(async ({ consumer, cluster, put, advance, until, committed, errors, warnings }) => {
+    errors[api] = () => code
+    const run = consumer().transform('flights', copy)
+    put(values(2))
+    const error = await until(run.done.catch((thrown) => thrown))
+    expect(error).toMatchObject({ code, retriable: false, message: expect.stringContaining(remedy) })
+    await advance(0)
+    expect([committed, cluster.requests(api).length]).toEqual([[], 1])
+    warnings.length = 0
+  }),
+)
+
+it('a transform that cannot commit warns after five seconds, and again in the next outage', () =>
+  transforming(async ({ consumer, put, advance, errors, warnings }) => {
+    const run = consumer({ retryBackoffMaxMs: 2000 }).transform('flights', copy, {
+      transactionTimeoutMs: 2000,
+    })
+    await advance(0)
+    const count = () => warnings.filter((text) => text.includes("can't commit its output")).length
+    for (const round of [0, 1]) {
+      errors.TxnOffsetCommit = () => 'COORDINATOR_LOAD_IN_PROGRESS'
+      put(['x'])
+      await advance(4900)
+      expect([run.status().failingMs, count()]).toEqual([0, round])
+      await advance(4000)
+      expect([run.status().failingMs > 8000, count()]).toEqual([true, round + 1])
+      errors.TxnOffsetCommit = null
+      await advance(3000)
+      expect(run.status()).toMatchObject({ failingMs: 0, lag: 0 })
+    }
+    warnings.length = 0
+  }))
+
+it('output of messages that a cut log has lost is dropped, and the new messages are transformed', () =>
+  transforming(async ({ consumer, cluster, put, advance, committed, warnings }) => {
+    put(['kept'])
+    put(['lost', 'lost'])
+    consumer().transform('flights', copy, { commitIntervalMs: 2000 })
+    await advance(100)
+    cluster.partition('flights').truncateTo(1)
+    cluster.moveLeader('flights', 0, 1)
+    await advance(1500)
+    put(['new'])
+    await advance(4000)
+    expect(committed.flatMap(([written]) => written)).toEqual(['kept', 'new'])
+    warnings.length = 0
+  }))
+
+it('a record that a validator refuses later fails its attempt, with all of its output', () =>
+  transforming(async ({ consumer, put, advance, committed, expectWarnings }) => {
+    put(values(3))
+    const validate = async (value) => (value === 1 ? { issues: [{ message: 'odd' }] } : { value })
+    const invoices = topic('invoices', {
+      value: json({ '~standard': { version: 1, vendor: 'a', validate } }),
+    })
+    const handler = ({ offset }, output) => {
+      for (const value of [10 + offset, offset]) output.send(invoices, { value })
+      return { value: 'a result beside output is no mistake' }
+    }
+    consumer().transform('flights', handler, { onFailure: 'skip' })
+    await advance(500)
+    expect(committed).toEqual([[['10', '0', '12', '2'], 3]])
+    expectWarnings('offset 1 of flights-0 is skipped.*odd')
+  }))
+
+it.each([
+  ['returned', () => null],
+  ['resolved', () => Promise.resolve({})],
+  ['thrown', () => JSON.parse('{')],
+  ['rejected', () => Promise.reject(new Error('no'))],
+])('a handler that has %s can send no more', (_, end) =>
+  transforming(async ({ consumer, put, advance, warnings }) => {
+    put(values(1))
+    const outputs = []
+    const options = { retry: { when: () => false }, onFailure: 'skip' }
+    consumer().transform('flights', (_message, output) => end(outputs.push(output)), options)
+    await advance(50)
+    expect(() => copy({ value: 'late' }, outputs[0])).toThrow('after its handler had ended')
+    expect(warnings.splice(0).filter((text) => !text.includes('is skipped'))).toEqual([])
+  }),
+)
+
+it('one consumer may have a run and a transform, unless both need retry or dead-letter topics', () =>
+  transforming(({ consumer }) => {
+    const [client, letters] = [consumer(), { onFailure: 'dead-letter' }]
+    client.transform('flights', copy)
+    client.run('trips', copy, letters)
+    client.run('rides', copy, letters)
+    client.transform('walks', copy)
+    expect(() => client.transform('hikes', copy, letters)).toThrow('a group of its own')
+  }))
