@@ -12,8 +12,12 @@ export type Position =
 export function requirePosition(option: string, position: Position): void {
   if (position === 'beginning' || position === 'end') return
   if (typeof position === 'object' && position !== null) {
-    if ('offset' in position && Number.isSafeInteger(position.offset) && position.offset >= 0) return
-    if ('timestamp' in position && Number.isSafeInteger(Number(position.timestamp))) return
+    // A result of `listOffsets` has both fields. Readers then use the offset, so a valid timestamp is not enough.
+    const isValid =
+      'offset' in position
+        ? Number.isSafeInteger(position.offset) && position.offset >= 0
+        : Number.isSafeInteger(Number(position.timestamp))
+    if (isValid) return
   }
   const given = JSON.stringify(position)
   throw new ConfigError(`${option} must be 'beginning', 'end', { offset } or { timestamp }, not ${given}`)

@@ -287,20 +287,23 @@ export class Admin {
   }
 
   /**
-   * Sets a group's committed offsets. The group must have no members.
+   * Sets a group's committed offsets. The group must have no members. `allowNegative` admits the −1 and −2 that
+   * kafkajs commits, which leave the group without an offset. Otherwise −1 is refused, and −2 causes a warning.
    *
    * @example
    * ```ts
    * await admin.alterGroupOffsets('billing', [{ topic: 'flights', partition: 0, offset: 0 }])
    * ```
    * @throws BrokerError UNKNOWN_MEMBER_ID while the group has members
+   * @throws ConfigError for −1, which `listOffsets` gives for a time after the last record. No offset changes then.
    */
   alterGroupOffsets(
     group: string,
     offsets: readonly (TopicPartition & { readonly offset: number })[],
-    options: CallOptions = {},
+    options: CallOptions & { readonly allowNegative?: boolean | undefined } = {},
   ): Promise<void> {
-    return alterGroupOffsets(this.#cluster, group, offsets, this.#cluster.scope(options))
+    const { allowNegative = false } = options
+    return alterGroupOffsets(this.#cluster, group, offsets, allowNegative, this.#cluster.scope(options))
   }
 
   /** Deletes a group's offsets for partitions that no member reads. @throws BrokerError GROUP_SUBSCRIBED_TO_TOPIC */

@@ -10,7 +10,7 @@ import type { Cluster } from '../cluster/cluster.ts'
 import { findCoordinator } from '../cluster/find-coordinator.ts'
 import { requestParts } from '../cluster/request-parts.ts'
 import { outcomeOf, settle } from '../cluster/settle.ts'
-import { BrokerError } from '../errors.ts'
+import { BrokerError, ConfigError } from '../errors.ts'
 import type { Needs } from '../missing-acl.ts'
 import type { CallScope } from '../retry/call-scope.ts'
 import { requireList } from './require-list.ts'
@@ -216,11 +216,12 @@ export async function alterGroupOffsets(
   cluster: Cluster,
   group: string,
   offsets: readonly (TopicPartition & { readonly offset: number })[],
+  allowNegative: boolean,
   scope: CallScope,
 ): Promise<void> {
   requireList('alterGroupOffsets', offsets, { topic: 'orders', partition: 0, offset: 42 })
-  // Brokers also store −1 and −2, with which kafkajs resets a group.
   for (const { offset } of offsets) requireBetween('offset', offset, -2, Number.MAX_SAFE_INTEGER)
+  if (!allowNegative) checkNegative(cluster, group, offsets)
   const keys = offsets.map((place) => partitionName(place))
   const batch = { what: `alter offsets of group ${group}`, keys }
   await settle(cluster, batch, scope, async (pending, signal) => {
@@ -252,6 +253,27 @@ export async function alterGroupOffsets(
       }),
     )
   })
+}
+
+/**
+ * Brokers store −1 and −2, with which kafkajs resets a group, and consumers treat both as no offset. No lookup returns
+ * −2, so programs pass it on purpose, and get only a warning.
+ */
+function checkNegative(
+  cluster: Cluster,
+  group: string,
+  offsets: readonly (TopicPartition & { readonly offset: number })[],
+): void {
+  for (const place of offsets) {
+    if (place.offset >= 0) continue
+    const problem = `the offset ${place.offset} for ${partitionName(place)} leaves group ${group} without an offset there`
+    const remedy = 'To remove an offset, call deleteGroupOffsets or pass allowNegative: true'
+    if (place.offset === -1)
+      throw new ConfigError(
+        `${problem}. listOffsets gives -1 for a time after the last record: use the offset at 'end' then. ${remedy}`,
+      )
+    cluster.warnings.warn(`negative-offset:${group}`, `${problem}. ${remedy}`, { group })
+  }
 }
 
 /** @throws BrokerError GROUP_SUBSCRIBED_TO_TOPIC while a member reads the topic */

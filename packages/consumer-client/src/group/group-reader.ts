@@ -219,6 +219,9 @@ export class GroupReader<
 function targetOf<Key, Value>(method: string, upTo: Processed<Key, Value>): CommitTarget | ConfigError {
   const { topic, partition, signal } = upTo
   const endOffset = 'endOffset' in upTo ? upTo.endOffset : upTo.offset + 1
-  if (Number.isSafeInteger(endOffset) && endOffset >= 0) return { topic, partition, endOffset, signal }
+  // The offset −1 of a lookup that found no record would give 0, and send the group back to the start.
+  const endOffsetMin = 'endOffset' in upTo ? 0 : 1
+  if (Number.isSafeInteger(endOffset) && endOffset >= endOffsetMin)
+    return { topic, partition, endOffset, signal }
   return new ConfigError(`${method} takes a message or a batch that this reader has delivered, or nothing`)
 }

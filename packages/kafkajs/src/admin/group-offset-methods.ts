@@ -114,6 +114,7 @@ async function commit(
   await client.alterGroupOffsets(
     groupId,
     real.map(({ partition, offset }) => ({ topic, partition, offset })),
+    { allowNegative: true },
   )
 }
 

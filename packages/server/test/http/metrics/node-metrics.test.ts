@@ -76,7 +76,9 @@ test('a cluster tells who wrote and read how much, how far groups are behind, an
   await expect.poll(lag).toBe(11)
 
   // kafkajs resets a group by committing -1 or -2, which is no position in the log.
-  await admin.alterGroupOffsets('billing', [{ topic: 'flights', partition: 3, offset: -1 }])
+  await admin.alterGroupOffsets('billing', [{ topic: 'flights', partition: 3, offset: -1 }], {
+    allowNegative: true,
+  })
   await expect.poll(lag).toBe(4)
 
   const decided = await scrape(controller!.server?.httpListener)

@@ -1,0 +1,59 @@
+/** A lookup by a time after the last record gives the offset −1, which must not become a group's offset unnoticed. */
+import { Admin } from '@millrace/client'
+import { Consumer } from '@millrace/consumer-client'
+import { Producer } from '@millrace/producer-client'
+import { expect, it, vi } from 'vitest'
+import { simulate } from '../../src/index.ts'
+
+const [first, second] = [
+  { topic: 'orders', partition: 0 },
+  { topic: 'orders', partition: 1 },
+]
+
+it('the offset of a time after the last record changes no offset of a group', async () => {
+  await simulate({ brokers: 1 }, async (sim) => {
+    const { bootstrap } = sim
+    await sim.createTopic('orders', { partitions: 2 })
+    await using producer = new Producer({ bootstrap })
+    for (const value of ['a', 'b']) await producer.send('orders', { partition: 0, value })
+    await using admin = new Admin({ bootstrap })
+    await admin.alterGroupOffsets('billing', [{ ...first, offset: 1 }])
+    const [late] = await admin.listOffsets([{ ...first, at: { timestamp: Date.now() + 1000 } }])
+
+    await expect(admin.alterGroupOffsets('billing', [{ ...second, offset: 0 }, late!])).rejects.toMatchObject(
+      {
+        code: 'CONFIG',
+        message: expect.stringMatching(/offset -1 for orders-0.*'end'.*allowNegative/),
+      },
+    )
+
+    await using consumer = new Consumer({ bootstrap, group: 'billing' })
+    const reader = consumer.subscribe('orders', { commit: 'manual' })
+    for await (const { offset } of reader) {
+      expect(offset).toBe(1)
+      expect(() => reader.seek(first, late!)).toThrow('to must be')
+      expect(() => reader.offsets(late as never)).toThrow('offsets takes a message')
+      await expect(reader.commit(late as never)).rejects.toThrow('commit takes a message')
+      break
+    }
+    expect(await admin.listGroupOffsets('billing')).toMatchObject([{ ...first, offset: 1 }])
+  })
+})
+
+it.each([
+  [-1, true, 0],
+  [-2, true, 0],
+  [-2, false, 1],
+])(
+  'the offset %i with allowNegative: %s is stored, with %i warnings',
+  async (offset, allowNegative, count) => {
+    await simulate({ brokers: 1 }, async (sim) => {
+      await sim.createTopic('orders')
+      const log = { debug() {}, info() {}, warn: vi.fn<() => void>(), error() {} }
+      await using admin = new Admin({ bootstrap: sim.bootstrap, log })
+      await admin.alterGroupOffsets('billing', [{ ...first, offset }], { allowNegative })
+      expect(await admin.listGroupOffsets('billing', { includeNegative: true })).toMatchObject([{ offset }])
+      expect(log.warn).toHaveBeenCalledTimes(count)
+    })
+  },
+)
