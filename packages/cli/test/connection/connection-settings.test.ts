@@ -189,6 +189,15 @@ describe('a reference to a config provider', () => {
     expect(loginWith('${e:APP_SECRET}', named)).toEqual(LOGIN)
   })
 
+  test("obeys the provider's limits", () => {
+    const reference = `\${file:${file(LOGIN.password, 'secret')}}`
+    const paths = 'config.providers.file.param.allowed.paths'
+    expect(loginWith(reference, `${paths}=${folder}`)).toEqual(LOGIN)
+    expect(() => loginWith(reference, `${paths}=${import.meta.dirname}`)).toThrow(`is outside ${paths}`)
+    const pattern = 'config.providers.env.param.allowlist.pattern'
+    expect(() => loginWith('${env:PATH}', `${pattern}=APP_.*`)).toThrow(`does not match ${pattern}`)
+  })
+
   test('is not followed in a key that is unused or overridden', () => {
     const content = `${JAVA}group.id=\${file:/no/file}\nsasl.password=\${file:/no/file}`
     expect(read(content, { MILLRACE_SASL_PASSWORD: LOGIN.password }).sasl).toEqual(LOGIN)

@@ -6,9 +6,13 @@ import { join } from 'node:path'
 import { withoutMark } from '../text-encoding.ts'
 import type { ConfigFiles } from './config-files.ts'
 import { type PropertiesParser, propertyEntries } from './properties.ts'
+import { allowedPath, type Limit, requireAllowedVariable } from './provider-limits.ts'
 
 interface ProviderOptions {
-  /** The settings of all sources, the strongest last. `config.providers.NAME.class` gives a provider another name. */
+  /**
+   * The settings of all sources, the strongest last. `config.providers.NAME.class` gives a provider another name, and
+   * `config.providers.NAME.param.…` limits what it reads under that name.
+   */
   readonly settings: readonly { readonly key: string; readonly value: string }[]
   readonly environment: Readonly<Record<string, string | undefined>>
   readonly files: ConfigFiles
@@ -74,11 +78,14 @@ export class ConfigProviders {
       const provider =
         this.#providers.get(name) ??
         refuse('an unknown provider: use ${env:NAME} or ${file:PATH}. There is no ${NAME:-default}')
-      if (provider === 'env')
+      if (provider === 'env') {
+        requireAllowedVariable(target, this.#limit(name, 'allowlist.pattern'), refuse)
         return withoutMark(environment[target] ?? refuse(`the variable ${target}, which is not set`))
+      }
       const [, path = target, entry] = PATH_AND_ENTRY.exec(target) ?? []
       const file = provider === 'dir' && entry !== undefined ? join(path, entry) : path
-      const bytes = files.read(file, `${origin} refers to the file ${file}, which`)
+      const allowed = allowedPath(file, this.#limit(name, 'allowed.paths'), refuse)
+      const bytes = files.read(allowed, `${origin} refers to the file ${file}, which`)
       const text = files.text(bytes, file, { mayBeLatin1: true })
       named.push(file)
       if (provider === 'dir' || entry === undefined)
@@ -87,5 +94,11 @@ export class ConfigProviders {
       return found?.value ?? refuse(`the key ${entry}, which is not in ${file}`)
     }
     return { value: value.replaceAll(REFERENCE, lookUp), files: named }
+  }
+
+  #limit(name: string, parameter: string): Limit | undefined {
+    const key = `config.providers.${name}.param.${parameter}`
+    const value = this.#options.settings.findLast((setting) => setting.key === key)?.value.trim()
+    return value === undefined ? undefined : { key, value }
   }
 }

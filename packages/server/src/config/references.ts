@@ -5,20 +5,28 @@ import type { Environment } from './environment.ts'
 import type { Setting } from './setting.ts'
 
 export class References {
-  readonly #providers: ConfigProviders
+  readonly #configured: ConfigProviders
+  readonly #builtIn: ConfigProviders
 
   /** @param settings those of all sources */
   constructor(settings: readonly Setting[], environment: Environment) {
-    this.#providers = new ConfigProviders({ settings, environment, files: nodeConfigFiles })
+    this.#configured = new ConfigProviders({ settings, environment, files: nodeConfigFiles })
+    this.#builtIn = new ConfigProviders({ settings: [], environment, files: nodeConfigFiles })
   }
 
   /**
    * @returns the value without references, and the files that they named
    * @throws StartupError CONFIG_INVALID, CONFIG_UNREADABLE
    */
-  async resolve({ key, value, origin }: Setting): Promise<{ value: string; files: string[] }> {
+  async resolve({
+    key,
+    value,
+    origin,
+    isOwnReference,
+  }: Setting): Promise<{ value: string; files: string[] }> {
+    const providers = isOwnReference === true ? this.#builtIn : this.#configured
     // Imported lazily, because the testkit runs nodes without this package.
-    const parser = this.#providers.needsParser(value) ? (await import('dot-properties')).default : null
-    return this.#providers.resolve(value, `${origin}: ${key}`, parser)
+    const parser = providers.needsParser(value) ? (await import('dot-properties')).default : null
+    return providers.resolve(value, `${origin}: ${key}`, parser)
   }
 }

@@ -7,4 +7,6 @@ export interface Setting {
   readonly origin: string
   /** Set if it comes from a .properties file. */
   readonly isProperty?: boolean
+  /** Set if Millrace wrote the value's reference itself, so `config.providers.…` does not apply to it. */
+  readonly isOwnReference?: boolean
 }

@@ -91,7 +91,8 @@ function specialSetting(name: string, { value, origin }: Setting, root: string):
   const store = STORE_FILES.get(name)
   if (store !== undefined) return { key: store, value: path, origin }
   const password = PASSWORD_FILES.get(name)
-  if (password !== undefined) return { key: password, value: `\${file:${path}}`, origin }
+  if (password !== undefined)
+    return { key: password, value: `\${file:${path}}`, origin, isOwnReference: true }
   if (name !== 'KAFKA_LOG4J_ROOT_LOGLEVEL') return null
   const level = text.toLowerCase()
   return { key: 'logging.level', value: LOG_LEVELS.get(level) ?? level, origin }

@@ -1,0 +1,66 @@
+/** Kafka's limits on what a config provider may read: `allowed.paths` (KIP-993) and `allowlist.pattern` (KIP-887). */
+import { realpathSync } from 'node:fs'
+import { isAbsolute, join, sep } from 'node:path'
+
+/** A provider's parameter, with its full key for messages. */
+export interface Limit {
+  readonly key: string
+  readonly value: string
+}
+
+/** Throws. `problem` continues "… refers to". */
+type Refuse = (problem: string) => never
+
+/** Links and `..` are followed before the comparison. @returns the path to read */
+export function allowedPath(file: string, limit: Limit | undefined, refuse: Refuse): string {
+  if (limit === undefined || limit.value === '') return file
+  const allowed = limit.value
+    .split(',')
+    .map((entry) => entry.trim())
+    .filter((entry) => entry !== '')
+    .map((entry) => {
+      const subject = `a file, but ${limit.key} has "${entry}", which`
+      if (!isAbsolute(entry)) refuse(`${subject} is not an absolute path`)
+      return realPath(entry, subject, refuse)
+    })
+  const real = realPath(file, `the file ${file}, which`, refuse)
+  if (allowed.some((path) => real === path || real.startsWith(join(path, sep)))) return real
+  return refuse(`the file ${file}, which is outside ${limit.key}`)
+}
+
+/** The pattern must match the whole name, so an empty pattern admits no variable. */
+export function requireAllowedVariable(name: string, limit: Limit | undefined, refuse: Refuse): void {
+  if (limit === undefined) return
+  const pattern =
+    wholeMatch(limit.value) ??
+    refuse(`a variable, but ${limit.key} is not a regular expression that JavaScript understands`)
+  if (!pattern.test(name)) refuse(`the variable ${name}, which does not match ${limit.key}`)
+}
+
+function realPath(path: string, subject: string, refuse: Refuse): string {
+  try {
+    // Without `native`, Node removes `link/..` before it follows the link.
+    return realpathSync.native(path)
+  } catch (error) {
+    // The path comes from the configuration, so the message must name the setting.
+    const { code } = error as NodeJS.ErrnoException
+    return refuse(`${subject} ${code === 'ENOENT' ? 'does not exist' : `cannot be read (${code})`}`)
+  }
+}
+
+/** @returns null if the pattern is invalid, or has a part that only Java understands */
+function wholeMatch(javaPattern: string): RegExp | null {
+  // The flag `u` refuses Java's own escapes, such as `\Q`. It also refuses harmless ones, such as `\_`, so rewrite those.
+  const source = javaPattern.replaceAll(
+    /\\([^a-z\d])/giu,
+    (_, sign: string) => `\\u{${sign.codePointAt(0)!.toString(16)}}`,
+  )
+  if (source.includes('&&')) return null
+  try {
+    // Compiled alone first, so that a stray bracket can't pair with ours.
+    return new RegExp(`^(?:${new RegExp(source, 'u').source})$`, 'u')
+  } catch {
+    // The caller reports the syntax error with the key.
+    return null
+  }
+}
