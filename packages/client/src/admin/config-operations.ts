@@ -9,7 +9,7 @@ import type { CallOptions, CallScope } from '../retry/call-scope.ts'
 import { outcomeOf, settle } from '../cluster/settle.ts'
 import type { Outcome } from '../cluster/settle.ts'
 import { replacementOf } from './replace-configs.ts'
-import { requireList } from './require-list.ts'
+import { requireList, warnOfUnknownFields } from './require-list.ts'
 
 /** The topic or broker that configs belong to: `{ type: 'topic', name: 'flights' }` or `{ type: 'broker', name: '1' }`. */
 export interface ConfigResource {
@@ -142,6 +142,14 @@ export async function alterConfigs(
   scope: CallScope,
 ): Promise<void> {
   requireList('alterConfigs', alterations, { type: 'topic', name: 'orders' })
+  warnOfUnknownFields(cluster.warnings, 'alterConfigs', alterations, {
+    type: true,
+    name: true,
+    set: true,
+    remove: true,
+    append: true,
+    subtract: true,
+  })
   await changeConfigs(cluster, alterations, scope, ({ group, target, ask, signal }) => {
     const request = { resources: group.map(alterRequest), validateOnly }
     return unlessTooOld<Changed>(

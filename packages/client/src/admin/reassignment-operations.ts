@@ -12,6 +12,7 @@ import { outcomeOf, settle } from '../cluster/settle.ts'
 import type { Outcome } from '../cluster/settle.ts'
 import type { CallScope } from '../retry/call-scope.ts'
 import { mayBeDone } from '../retry/retry-policy.ts'
+import { warnOfUnknownFields } from './require-list.ts'
 import { requireSuccess } from './quorum-operations.ts'
 
 export interface PartitionReassignment extends TopicPartition {
@@ -39,6 +40,13 @@ export async function alterPartitionReassignments(
   scope: CallScope,
 ): Promise<void> {
   const what = 'reassign partitions'
+  // An item without `replicas` cancels a move. Other items may be results of other calls, with more fields.
+  const incomplete = reassignments.filter(({ replicas }) => replicas === undefined)
+  warnOfUnknownFields(cluster.warnings, 'alterPartitionReassignments', incomplete, {
+    topic: true,
+    partition: true,
+    replicas: true,
+  })
   const byName = new Map(reassignments.map((reassignment) => [partitionName(reassignment), reassignment]))
   /** Partitions that an earlier try may already have changed. */
   const tried = new Set<string>()

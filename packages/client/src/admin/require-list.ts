@@ -1,5 +1,6 @@
 /** Checks the lists that admin calls take. In plain JavaScript, nothing else catches arguments written for another client. */
 import { ConfigError } from '../errors.ts'
+import { type Warnings, warnOfUnknownOptions } from '../observe/warnings.ts'
 
 type Example = string | Readonly<Record<string, string | number>>
 
@@ -16,6 +17,17 @@ export function requireFields(what: string, value: unknown, fields: readonly str
   if (isObject && unknown === undefined) return
   const problem = isObject ? `has no field ${JSON.stringify(unknown)}` : 'must be an object'
   throw new ConfigError(`${what} ${problem}: its fields are ${fields.join(', ')}`)
+}
+
+/** For items with optional fields, where a misspelled field would silently get its default. */
+export function warnOfUnknownFields<Item extends object>(
+  warnings: Warnings,
+  method: string,
+  items: readonly Item[],
+  fields: Readonly<Record<keyof NoInfer<Item>, true>>,
+): void {
+  const known = Object.keys(fields)
+  for (const item of items) warnOfUnknownOptions(warnings, `an item of ${method}`, item, known)
 }
 
 function isLike(item: unknown, example: Example): boolean {

@@ -10,7 +10,7 @@ import type { CallScope } from '../retry/call-scope.ts'
 import { outcomeOf, settle } from '../cluster/settle.ts'
 import { mayBeDone } from '../retry/retry-policy.ts'
 import { topicPropagation } from './topic-propagation.ts'
-import { requireList } from './require-list.ts'
+import { requireList, warnOfUnknownFields } from './require-list.ts'
 
 /** A topic to create. */
 export interface NewTopic {
@@ -130,6 +130,13 @@ export async function createTopics(
   scope: CallScope,
 ): Promise<CreatedTopic[]> {
   requireList('createTopics', topics, { name: 'orders' })
+  warnOfUnknownFields(cluster.warnings, 'createTopics', topics, {
+    name: true,
+    partitions: true,
+    replicationFactor: true,
+    assignments: true,
+    configs: true,
+  })
   const byName = new Map(topics.map((topic) => [topic.name, topic]))
   const names = topics.map((topic) => topic.name)
   const unanswered = new Unanswered()
@@ -241,6 +248,11 @@ export async function createPartitions(
   scope: CallScope,
 ): Promise<void> {
   requireList('createPartitions', topics, { name: 'orders', totalPartitions: 6 })
+  warnOfUnknownFields(cluster.warnings, 'createPartitions', topics, {
+    name: true,
+    totalPartitions: true,
+    assignments: true,
+  })
   const byName = new Map(topics.map((topic) => [topic.name, topic]))
   const names = topics.map((topic) => topic.name)
   const unanswered = new Unanswered()

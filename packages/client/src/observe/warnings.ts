@@ -4,6 +4,17 @@ import type { Logger } from '@millrace/base'
 
 const CAUSES_MAX = 1000
 
+/** Names in other clients that are too far from ours to be found by spelling. The first that a call knows is suggested. */
+const OUR_NAMES: ReadonlyMap<string, readonly string[]> = new Map([
+  ['configEntries', ['configs', 'set']],
+  ['configs', ['set']],
+  ['delete', ['remove']],
+  ['replicas', ['replicationFactor']],
+  ['replicaAssignment', ['assignments', 'replicas']],
+  ['replicasAssignments', ['assignments']],
+  ['targetReplicas', ['replicas']],
+])
+
 /** A set that forgets its oldest entry when it is full. */
 class RecentCauses {
   readonly #causes = new Set<string>()
@@ -67,7 +78,8 @@ export function warnOfUnknownOptions(
   // Callers without types may pass null.
   for (const option of Object.keys(Object(options) as object)) {
     if (known.includes(option)) continue
-    const nearest = nearestName(option, known) ?? longerName(option, known)
+    const ours = OUR_NAMES.get(option)?.find((name) => known.includes(name))
+    const nearest = ours ?? nearestName(option, known) ?? longerName(option, known)
     const hint = nearest === undefined ? '' : `: did you mean ${nearest}?`
     const message = `${what} has no option ${option}, and ignores it${hint}`
     warnings.warn(`option:${what}:${option}`, message, { option, nearest })

@@ -359,4 +359,31 @@ describe('an admin call from JavaScript', () => {
     await expect(call).rejects.toThrow(message)
     await expect(call).rejects.toMatchObject({ code: 'CONFIG' })
   })
+
+  const flights = { type: 'topic', name: 'flights' }
+
+  it.each([
+    ['createTopics', { name: 'trips' }, 'numPartitions', 'partitions'],
+    ['createTopics', { name: 'trips' }, 'replicas', 'replicationFactor'],
+    ['createTopics', { name: 'trips' }, 'configEntries', 'configs'],
+    ['createTopics', { name: 'trips' }, 'replicaAssignment', 'assignments'],
+    ['createPartitions', { name: 'flights', totalPartitions: 6 }, 'newAssignments', 'assignments'],
+    ['alterConfigs', flights, 'configs', 'set'],
+    ['alterConfigs', flights, 'configEntries', 'set'],
+    ['alterConfigs', flights, 'delete', 'remove'],
+    ['alterPartitionReassignments', place, 'targetReplicas', 'replicas'],
+  ] as const)('%s of %j warns of %s, and names %s', async (method, item, wrong, right) => {
+    const fake = await FakeCluster.start(1)
+    fake.createTopic('flights')
+    const warnings: string[] = []
+    const log = { debug() {}, info() {}, warn: (_: object, text: string) => warnings.push(text), error() {} }
+    const admin = new Admin({ bootstrap: fake.bootstrap, env: fake.env, log })
+    // The warning comes before the request, so the answer does not matter.
+    const call = Promise.allSettled([admin[method]([{ ...item, [wrong]: 3 }] as never)])
+    expect(warnings).toEqual([
+      `an item of ${method} has no option ${wrong}, and ignores it: did you mean ${right}?`,
+    ])
+    await admin.close()
+    await fake.until(call)
+  })
 })
