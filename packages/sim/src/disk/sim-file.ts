@@ -7,20 +7,17 @@
 import type { Rng } from '@millrace/base'
 import { settleMode, survivors } from './crash-mode.ts'
 import type { CrashMode } from './crash-mode.ts'
+import { type Change, FileContent } from './file-content.ts'
 import { SentPages } from './sent-pages.ts'
 
 const SECTOR_BYTES = 512
-
-type Change =
-  | { readonly kind: 'write'; readonly position: number; readonly bytes: Buffer }
-  | { readonly kind: 'truncate'; readonly size: number }
 
 export class SimFile {
   readonly kind = 'file'
   modifiedMs = Infinity
   readonly sent = new SentPages()
-  readonly #current = new Content()
-  readonly #durable = new Content()
+  readonly #current = new FileContent()
+  readonly #durable = new FileContent()
   #unsynced: Change[] = []
   /** How many changes were made durable or dropped since the file was created. `mark` counts on from this number. */
   #settledChanges = 0
@@ -71,10 +68,11 @@ export class SimFile {
       if (mode === 'torn' && change.kind === 'write') this.#applyTorn(change.position, change.bytes, rng)
       else if (kept(index)) this.#durable.apply(change)
     })
-    if (mode === 'zeros' && this.#durable.size < grownTo) this.#durable.resize(grownTo)
+    if (mode === 'zeros' && this.#durable.size < grownTo)
+      this.#durable.apply({ kind: 'truncate', size: grownTo })
     this.#settledChanges += this.#unsynced.length
     this.#unsynced = []
-    this.#current.copyFrom(this.#durable)
+    this.#current.replace(this.#durable.bytes())
   }
 
   /** Changes the stored bytes, as bit rot does. Readers see the change, and it survives a power cut. */
@@ -101,49 +99,5 @@ export class SimFile {
       }
       from = to
     }
-  }
-}
-
-/** Growable bytes; holes read as zeros. */
-class Content {
-  #bytes: Buffer = Buffer.alloc(0)
-  size = 0
-
-  bytes(): Buffer {
-    return this.#bytes.subarray(0, this.size)
-  }
-
-  read(into: Uint8Array, position: number): number {
-    const end = Math.min(this.size, position + into.length)
-    if (end <= position) return 0
-    into.set(this.#bytes.subarray(position, end))
-    return end - position
-  }
-
-  apply(change: Change): void {
-    if (change.kind === 'truncate') return this.resize(change.size)
-    const end = change.position + change.bytes.length
-    if (end > this.size) this.resize(end)
-    this.#bytes.set(change.bytes, change.position)
-  }
-
-  resize(size: number): void {
-    if (size > this.#bytes.length) {
-      const grown = Buffer.alloc(Math.max(size, this.#bytes.length * 2, 256))
-      grown.set(this.bytes())
-      this.#bytes = grown
-    } else if (size < this.size) {
-      this.#bytes.fill(0, size, this.size)
-    }
-    this.size = size
-  }
-
-  replace(bytes: Buffer): void {
-    this.#bytes = Buffer.from(bytes)
-    this.size = bytes.length
-  }
-
-  copyFrom(other: Content): void {
-    this.replace(other.bytes())
   }
 }
