@@ -31,7 +31,7 @@ export function pageFiles(): ReadonlyMap<string, StaticFile> {
   })
   // Modules that contain only types need not be loaded.
   const loaded = withPreact(modules).filter(
-    ([, text]) => !/^\s*(?:export \{\};?)?\s*$/.test(withoutComments(text)),
+    ([, text]) => !/^(?:export \{\};?)?$/.test(withoutComments(text).trim()),
   )
   const main = `/dashboard/page/main${ending}`
   return new Map([
