@@ -1,4 +1,5 @@
 /** Mistakes that log implementations repeat, each with the guarantee that it would break. */
+import { deepEqual } from 'node:assert/strict'
 import { seededRng } from '@millrace/base'
 import { RecordBatchView } from '@millrace/record'
 import { type CrashMode, type DiskFault, SimDisk, SimulatedStop } from '@millrace/sim'
@@ -294,8 +295,7 @@ describe('trap 32: damage below the recovery point is taken for the end of the l
         disk.crash({ mode: 'none' })
         disk.flipBit(path, byte, byte % 8)
         const damaged = openLog(disk, { recoveryPoint })
-        for (let at = 0; at < 60; at += 7)
-          expect(readAll(damaged, at, { maxBytes: 500 })).toEqual(sound.slice(at))
+        for (let at = 0; at < 60; at += 7) deepEqual(readAll(damaged, at, { maxBytes: 500 }), sound.slice(at))
         disk.crash({ mode: 'none' })
         disk.flipBit(path, byte, byte % 8)
       }
@@ -466,7 +466,7 @@ describe('trap 35: a crash while segments are swapped, dropped or cut', () => {
         const { logStartOffset } = checkpoints
         const again = openLog(disk, { recoveryPoint, ...(logStartOffset === null ? {} : { logStartOffset }) })
         expect(again.corruption).toBeNull()
-        expect(readAll(again)).toEqual(all.slice(logStartOffset ?? 0))
+        deepEqual(readAll(again), all.slice(logStartOffset ?? 0))
         if (finished) break
       }
     },

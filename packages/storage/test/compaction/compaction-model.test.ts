@@ -2,6 +2,7 @@
  * Random work on a compacted log, against a plain map: appends, deletes, transactions, compactions, restarts, changes of policy,
  * and power cuts at any change of the disk while segments are replaced.
  */
+import { deepEqual } from 'node:assert/strict'
 import { type Rng, seededRng } from '@millrace/base'
 import { buildEndTxnBatch, CompressionType } from '@millrace/record'
 import { type CrashMode, SimDisk, SimulatedStop } from '@millrace/sim'
@@ -206,8 +207,11 @@ class Run {
     expect(log.logEndOffset).toBe(this.#endOffset)
     const found = this.#read()
     const byOffset = new Map(this.#written.map((record) => [record.offset, record]))
-    for (const record of found) expect(record).toEqual(byOffset.get(record.offset))
-    expect(this.#committedStatesOf(found)).toEqual(this.#committedStatesOf(this.#written))
+    deepEqual(
+      found,
+      found.map(({ offset }) => byOffset.get(offset)),
+    )
+    deepEqual(this.#committedStatesOf(found), this.#committedStatesOf(this.#written))
     const lastEpoch = log.leaderEpochs.at(-1)?.epoch ?? 0
     expect(lastEpoch).toBeLessThanOrEqual(this.#epoch)
   }

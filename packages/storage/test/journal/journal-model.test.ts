@@ -2,6 +2,7 @@
  * Random appends, flushes, truncations and faults on logs that share a journal, with a crash at any disk call, also in a
  * replay. Every acknowledged batch must survive, and nothing that a flushed truncation removed may come back.
  */
+import { deepEqual } from 'node:assert/strict'
 import { DiskError, seededRng } from '@millrace/base'
 import type { Rng } from '@millrace/base'
 import { SimulatedStop } from '@millrace/sim'
@@ -86,7 +87,7 @@ class ModelRun {
       const log = this.#shard.open(model.folder, { segmentBytes: this.#segmentBytes })
       expect(log.corruption).toBeNull()
       expect(log.logEndOffset).toBeGreaterThanOrEqual(model.acknowledgedEnd)
-      expect(readAll(log)).toEqual(model.batches.slice(log.logStartOffset, log.logEndOffset))
+      deepEqual(readAll(log), model.batches.slice(log.logStartOffset, log.logEndOffset))
       model.log = log
       model.batches.length = log.logEndOffset
       model.epoch++

@@ -3,6 +3,7 @@
  * against a model that is a list of batches. What was flushed survives; what comes back is a prefix of what was once written;
  * indexes and epochs are what the batches say.
  */
+import { deepEqual } from 'node:assert/strict'
 import { assert, type Rng, seededRng } from '@millrace/base'
 import { RecordBatchView } from '@millrace/record'
 import { type CrashMode, SimDisk, SimulatedStop } from '@millrace/sim'
@@ -292,12 +293,12 @@ class Run {
       const first = inRange.find(({ maxTimestamp }) => maxTimestamp >= wanted.maxTimestamp)!
       const found = this.#log.findByTimestamp(time(wanted.maxTimestamp), this.#log.logEndOffset)
       // A batch that the log start cuts may answer with its rest.
-      expect(found!.offset).toBeLessThanOrEqual(first.lastOffset)
-      expect(found!.timestamp).toBeGreaterThanOrEqual(wanted.maxTimestamp)
+      assert(found!.offset <= first.lastOffset, 'a search by time skips a batch')
+      assert(found!.timestamp >= wanted.maxTimestamp, 'a search by time finds an earlier time')
       if (inRange.length === this.#batches.length)
-        expect(found!.offset).toBeGreaterThanOrEqual(first.baseOffset)
+        assert(found!.offset >= first.baseOffset, 'a search by time finds an earlier batch')
       const entry = this.#log.leaderEpochs.findLast(({ startOffset }) => startOffset <= wanted.baseOffset)
-      expect(entry?.epoch).toBe(wanted.epoch)
+      deepEqual(entry?.epoch, wanted.epoch)
     }
   }
 }

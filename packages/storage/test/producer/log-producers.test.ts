@@ -2,6 +2,7 @@
  * What a log remembers of producers is what its batches say (trap 45), after any appends, rolls, truncations, failed
  * writes, retention, clean and unclean stops.
  */
+import { deepEqual } from 'node:assert/strict'
 import { assert, type Rng, seededRng } from '@millrace/base'
 import { RecordBatchView } from '@millrace/record'
 import { type CrashMode, SimDisk } from '@millrace/sim'
@@ -191,17 +192,17 @@ class Run {
     const { logStartOffset } = this.#log
     const found = known(this.#log.producers)
     const whole = replay(this.#batches)
-    if (logStartOffset === 0 || !this.#lacksSnapshots) return expect(found).toEqual(whole)
+    if (logStartOffset === 0 || !this.#lacksSnapshots) return deepEqual(found, whole)
     const least = replay(this.#batches.filter(({ lastOffset }) => lastOffset >= logStartOffset))
     for (const { producerId, producerEpoch, batches } of least) {
       const entry = found.find((each) => each.producerId === producerId)
-      expect(entry?.producerEpoch).toBe(producerEpoch)
-      expect(entry!.batches.slice(-batches.length)).toEqual(batches)
+      deepEqual(entry?.producerEpoch, producerEpoch)
+      deepEqual(entry!.batches.slice(-batches.length), batches)
     }
     for (const { producerId, producerEpoch, batches } of found) {
       const entry = whole.find((each) => each.producerId === producerId)
-      expect(entry?.producerEpoch).toBe(producerEpoch)
-      expect(entry!.batches.slice(-batches.length)).toEqual(batches)
+      deepEqual(entry?.producerEpoch, producerEpoch)
+      deepEqual(entry!.batches.slice(-batches.length), batches)
     }
   }
 }

@@ -1,4 +1,5 @@
 /** Torn tails, damage below the recovery point, lying and missing indexes, leftover files. */
+import { deepEqual } from 'node:assert/strict'
 import { seededRng } from '@millrace/base'
 import { RECORD_BATCH_HEADER_BYTES } from '@millrace/record'
 import { SimDisk } from '@millrace/sim'
@@ -15,6 +16,7 @@ import {
   openLog,
   pool,
   readAll,
+  readBatches,
   segmentFiles,
   simDisk,
   time,
@@ -238,10 +240,10 @@ describe('indexes', () => {
   }
 
   function expectRight(log: Log, batches: FoundBatch[]): void {
-    expect(readAll(log)).toEqual(batches)
+    deepEqual(readAll(log), batches)
     for (let at = 0; at < 60; at++) {
-      expect(baseOffsets(readAll(log, at, { maxBytes: 1 })).slice(0, 1)).toEqual([at])
-      expect(log.findByTimestamp(time(1000 + 10 * at - 3), offset(60))?.offset).toBe(at)
+      deepEqual(baseOffsets(readBatches(log, at, { maxBytes: 1 })), [at])
+      deepEqual(log.findByTimestamp(time(1000 + 10 * at - 3), offset(60))?.offset, at)
     }
   }
 

@@ -2,7 +2,8 @@
  * Random transactions on a leader and a follower, against a plain list of batches: failovers, truncations, power cuts, lost and
  * damaged indexes and snapshots, deleted records, and compactions that a power cut may interrupt at any change of the disk.
  */
-import { type Rng, seededRng } from '@millrace/base'
+import { deepEqual } from 'node:assert/strict'
+import { assert, type Rng, seededRng } from '@millrace/base'
 import { type CrashMode, SimulatedStop } from '@millrace/sim'
 import { expect, test } from 'vitest'
 import { forSeeds } from '../../../base/test/for-seeds.ts'
@@ -303,16 +304,22 @@ class Run {
     // A follower that is behind may have copied some records before the leader's compaction, and some after.
     const isWhole = !this.#isCompacted || highWatermark === this.#highWatermark
     // A replica need not know of a transaction's records below its start. If nothing was deleted, the bounds are equal.
-    expect(stable).toBeGreaterThanOrEqual(Math.max(start, this.#model.firstUnstable(highWatermark, 0)))
+    assert(
+      stable >= Math.max(start, this.#model.firstUnstable(highWatermark, 0)),
+      'the last stable offset lags',
+    )
     if (isWhole)
-      expect(stable).toBeLessThanOrEqual(Math.max(start, this.#model.firstUnstable(highWatermark, start)))
+      assert(
+        stable <= Math.max(start, this.#model.firstUnstable(highWatermark, start)),
+        'an undecided record is stable',
+      )
     for (const from of [start, start + this.#rng.below(stable - start + 1)]) {
       const found = readCommitted(log, highWatermark, from, 100 + this.#rng.below(1500))
       const expected = this.#model.committed(from, stable)
       const offsets = new Set(found.map((record) => record.offset))
       const survivors = this.#isCompacted ? expected.filter((record) => offsets.has(record.offset)) : expected
-      expect(textOf(found)).toBe(textOf(survivors))
-      if (isWhole) expect(statesOf(found)).toEqual(statesOf(expected))
+      deepEqual(textOf(found), textOf(survivors))
+      if (isWhole) deepEqual(statesOf(found), statesOf(expected))
     }
   }
 }
