@@ -35,13 +35,23 @@ export interface ScriptedScenario {
 }
 
 /** @throws Violation or Error if the guarantee does not hold */
-export async function runScripted({ shape, script }: ScriptedScenario, seed = SEED): Promise<void> {
+export async function runScripted(scenario: ScriptedScenario, seed = SEED): Promise<void> {
+  try {
+    await run(scenario, seed, false)
+  } catch (error) {
+    // Stack traces cost time, so only the replay of a failure has them.
+    await run(scenario, seed, true)
+    throw error
+  }
+}
+
+async function run({ shape, script }: ScriptedScenario, seed: number, stackTraces: boolean): Promise<void> {
   const whole = { ...CALM, ...shape }
   const plans = await loadPlans(whole)
   const { latencyMs, jitterMs, syncMs, syncStallMs, shortOneIn } = whole
   const network = { latencyMs, jitterMs }
   const disk = { latencyMsMax: syncMs, stallOneIn: 100, stallMsMax: syncStallMs, shortOneIn }
-  await simulate({ seed, network, disk }, (world) => {
+  await simulate({ seed, network, disk, stackTraces }, (world) => {
     const cluster = new SimCluster(world, plans)
     cluster.start()
     world.runUntil(() => cluster.nodes.every(({ running }) => running !== null), START_MS, 'the start')

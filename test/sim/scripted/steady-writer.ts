@@ -6,13 +6,17 @@ import { Producer } from '@millrace/producer-client'
 import type { SimNode } from '@millrace/sim'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 
-const PAUSE_MS = 5
+/** Scenarios strike soon after `waitForNext`, and a write should be under way then. Later, fewer writes show a stall as well. */
+const BUSY_MS = 1000
+const BUSY_PAUSE_MS = 5
+const CALM_PAUSE_MS = 25
 const WAIT_MS = 60_000
 
 export class SteadyWriter {
   readonly #cluster: SimCluster
   readonly #machine: SimNode
   readonly #topic: string
+  readonly #busyMs: number
   /** The errors of failed sends. */
   readonly errors: string[] = []
   #producer: Producer | null = null
@@ -20,11 +24,14 @@ export class SteadyWriter {
   #newest = -1
   #acknowledgedAtMs: number
   #longestSilenceMs = 0
+  #busyUntilMs = 0
 
-  constructor(cluster: SimCluster, topic: string) {
+  /** @param busyMs how long it writes at full rate after each `waitForNext` */
+  constructor(cluster: SimCluster, topic: string, busyMs = BUSY_MS) {
     const { world, bootstrap } = cluster
     this.#cluster = cluster
     this.#topic = topic
+    this.#busyMs = busyMs
     this.#acknowledgedAtMs = world.nowMs
     this.#machine = world.addNode('writer')
     this.#machine.start((env) => {
@@ -44,10 +51,12 @@ export class SteadyWriter {
   waitForNext(): void {
     const from = this.#next
     this.#cluster.world.runUntil(() => this.#newest >= from, WAIT_MS, 'an acknowledged record')
+    this.#busyUntilMs = this.#cluster.world.nowMs + this.#busyMs
   }
 
   #sendLater(): void {
-    this.#machine.env.timers.after(PAUSE_MS, () => {
+    const isBusy = this.#cluster.world.nowMs < this.#busyUntilMs
+    this.#machine.env.timers.after(isBusy ? BUSY_PAUSE_MS : CALM_PAUSE_MS, () => {
       this.#send()
       this.#sendLater()
     })

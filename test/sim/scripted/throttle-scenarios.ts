@@ -30,7 +30,7 @@ const moves = SIDES.map((side): ScriptedScenario => ({
   shape: { controllers: 1, brokers: 3, syncStallMs: 5 },
   script(cluster) {
     const { client, newcomer } = newcomerTo(cluster)
-    const writer = new SteadyWriter(cluster, 'data')
+    const writer = new SteadyWriter(cluster, 'data', Infinity)
     throttle(cluster, client, side, newcomer, BYTES_PER_SECOND)
     writer.waitForNext()
     writer.takeLongestSilenceMs()

@@ -1,4 +1,5 @@
 /** The part of a run that is about security: it sets the users up, runs the administrator and the probes, and checks at rest. */
+import { pbkdf2Sync } from 'node:crypto'
 import type { Env, Rng } from '@millrace/base'
 import { EventKind, type SimNode } from '@millrace/sim'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
@@ -36,7 +37,7 @@ export class SecurityRun {
     this.#rng = rng
     this.machine = world.addNode('security')
     this.machine.start(() => {})
-    const env = world.perform(this.machine, (own) => own, LIMIT_MS)
+    const env = { ...world.perform(this.machine, (own) => own, LIMIT_MS), saltPassword: saltingOnce() }
     this.#env = env
     this.administrator = this.#perform(
       () => new Administrator({ env, cluster, history, rng: rng.fork('changes') }),
@@ -156,5 +157,16 @@ export class SecurityRun {
 
   #pause(ms: number): Promise<void> {
     return new Promise((resolve) => void this.#env.timers.after(ms, resolve))
+  }
+}
+
+/** The probes log in thousands of times with a few passwords, and each hash takes milliseconds. */
+function saltingOnce(): Env['saltPassword'] {
+  const known = new Map<string, Buffer>()
+  return async ({ hash, password }, salt, iterations) => {
+    const key = JSON.stringify([hash, password, salt.toString('hex'), iterations])
+    if (!known.has(key))
+      known.set(key, pbkdf2Sync(password, salt, iterations, hash === 'sha256' ? 32 : 64, hash))
+    return known.get(key)!
   }
 }
