@@ -1,6 +1,7 @@
 import { join } from 'node:path'
 import { defineConfig } from 'vitest/config'
 import { patternsOf, type Project } from './scripts/check/projects.ts'
+import { FROM_SOURCES } from './test/rig/from-sources.ts'
 import { LongestFirst } from './test/rig/longest-first.ts'
 
 // Tests start hundreds of processes and threads from the sources: each would strip and compile them anew.
@@ -14,6 +15,7 @@ const native = { experimental: { viteModuleRunner: false, nodeLoader: false } }
 const shared = {
   ...native,
   isolate: false,
+  execArgv: [...FROM_SOURCES],
   setupFiles: ['test/rig/property-seed.ts', 'test/rig/shared-process.ts'],
   // These limits are for what hangs, not for a machine that has other work.
   testTimeout: 300_000,

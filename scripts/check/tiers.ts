@@ -24,8 +24,11 @@ const CHAOS = [
 /** The exit code of scripts/chaos without a Docker engine. */
 const CHAOS_NOT_TESTED = 3
 
-/** It also compiles what the tests with processes run, so every tier begins with it. */
-const TYPES: Stage = { lanes: [[command('types', ['tsc', '-b'])]] }
+/**
+ * It also compiles what the tests with processes run, so every tier begins with it. Packages compile side by side, and
+ * further checkers within a package would only repeat work.
+ */
+const TYPES: Stage = { lanes: [[command('types', ['tsc', '-b', '--checkers', '1'])]] }
 
 export const TIERS: Readonly<Record<'test' | 'long' | 'systems', readonly Stage[]>> = {
   test: [

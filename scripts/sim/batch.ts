@@ -2,6 +2,7 @@
 import { spawn } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { createInterface } from 'node:readline'
+import { FROM_SOURCES } from '../../test/rig/from-sources.ts'
 import type { RunResult } from '../../test/sim/run/run-scenario.ts'
 import type { Scenario } from '../../test/sim/run/scenario.ts'
 import type { CoreName } from './core-run.ts'
@@ -68,7 +69,7 @@ const COMPILE_CACHE = new URL('../../.cache/compiled', import.meta.url).pathname
 /** @param onLine called for each finished seed. @returns the worker's exit code. @throws Error if a signal ended it */
 export function runWorker(range: WorkerRange, onLine: (line: SeedLine) => void): Promise<number> {
   const { from, step, to, seconds, stopAtFirst = false, stop, kind = 'seeds', variables = {} } = range
-  const args = ['--conditions=source', WORKER, '--kind', kind, '--from', String(from), '--step', String(step)]
+  const args = [...FROM_SOURCES, WORKER, '--kind', kind, '--from', String(from), '--step', String(step)]
   if (to !== undefined) args.push('--to', String(to))
   if (seconds !== undefined) args.push('--seconds', String(seconds))
   if (range.scenario !== undefined) args.push('--scenario', range.scenario)

@@ -10,6 +10,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Readable } from 'node:stream'
 import { afterAll, afterEach, describe, expect, it, vi } from 'vitest'
+import { FROM_SOURCES } from '../rig/from-sources.ts'
 import { ControlSocket } from '../../scripts/chaos-run/control-socket.ts'
 import { FAULTS, type FaultKind } from '../../scripts/chaos-run/fault.ts'
 import { schedule } from '../../scripts/chaos-run/schedule.ts'
@@ -32,7 +33,7 @@ interface Finished {
   readonly output: string
 }
 
-const PROGRAM = [process.execPath, '--conditions=source', join(root, 'scripts/chaos-run/main.ts')]
+const PROGRAM = [process.execPath, ...FROM_SOURCES, join(root, 'scripts/chaos-run/main.ts')]
 
 /** What scripts/chaos runs when everything is compiled. */
 async function chaos(...args: string[]): Promise<Finished> {

@@ -12,6 +12,7 @@ import { seededRng } from '@millrace/base'
 import type { Rng } from '@millrace/base'
 import { Producer } from '@millrace/producer-client'
 import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest'
+import { FROM_SOURCES } from '../rig/from-sources.ts'
 import { root } from '../rig/broker-process.ts'
 import { Cluster } from '../rig/cluster.ts'
 import { QUICK_COORDINATORS } from '../rig/quick-coordinators.ts'
@@ -54,7 +55,7 @@ class Members implements AsyncDisposable {
 
   constructor(names: readonly string[]) {
     const program = join(root, 'test/integration/reporting-member.ts')
-    this.#args = ['--conditions=source', program, cluster.bootstrap, ...names]
+    this.#args = [...FROM_SOURCES, program, cluster.bootstrap, ...names]
     for (const name of names) this.reports.set(name, [])
   }
 

@@ -1,32 +1,46 @@
-/** Starts the longest files with processes first, so that no worker is left alone with one at the end. */
+/** Starts the longest files first, so that no worker is left alone with one at the end. */
 import { basename } from 'node:path'
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
 
 /** Longest first, by wall time in .cache/check/costs.tsv. The other files follow in Vitest's own order. */
-const ORDER = [
-  'install',
-  'released',
-  'groups',
-  'testkit',
-  'compaction',
-  'packed',
-  'chaos',
-  'update',
-  'quorum',
-  'cluster-bad-input',
-  'fuzz-requests',
-  'broker-logins',
-  'group-chaos',
-  'kafka-versions.systems',
-  'kafka-streams.systems',
-  'mirror-maker.systems',
-  'cluster-oracle.systems',
-  'rude-applications.systems',
-]
+const ORDER: Readonly<Record<string, readonly string[]>> = {
+  unit: [
+    'transform-faults',
+    'supervisor',
+    'damaged-files',
+    'against-broker',
+    'transaction-model',
+    'producer-model',
+    'random',
+    'fuzz',
+  ],
+  integration: [
+    'install',
+    'released',
+    'groups',
+    'testkit',
+    'compaction',
+    'packed',
+    'chaos',
+    'update',
+    'quorum',
+    'cluster-bad-input',
+    'fuzz-requests',
+    'broker-logins',
+    'group-chaos',
+  ],
+  systems: [
+    'kafka-versions.systems',
+    'kafka-streams.systems',
+    'mirror-maker.systems',
+    'cluster-oracle.systems',
+    'rude-applications.systems',
+  ],
+}
 
 function rankOf({ project, moduleId }: TestSpecification): number {
-  const rank = ORDER.indexOf(basename(moduleId, '.test.ts'))
-  return rank >= 0 && ['integration', 'systems'].includes(project.name) ? rank : ORDER.length
+  const rank = ORDER[project.name]?.indexOf(basename(moduleId, '.test.ts')) ?? -1
+  return rank >= 0 ? rank : Number.MAX_SAFE_INTEGER
 }
 
 export class LongestFirst extends BaseSequencer {

@@ -1,10 +1,13 @@
 /** Runs before each unit test file. These files share their process, so each leaves it as it found it. */
 import { flushCompileCache, setSourceMapsSupport } from 'node:module'
-import { afterAll, beforeAll, vi } from 'vitest'
+import { afterAll, beforeAll, chai, vi } from 'vitest'
 import './equal-bytes.ts'
 
 // Stripped types keep every position, so the search for source maps would only slow down each stack trace.
 setSourceMapsSupport(false)
+
+// Chai's proxies only catch misspelt properties, as in `to.be.ture`. Our matchers are calls, which fail anyway.
+chai.config.useProxy = false
 
 // Vitest kills its workers before Node saves the cache. The threads and processes that tests start need it at once.
 beforeAll(() => flushCompileCache())

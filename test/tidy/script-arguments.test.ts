@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process'
 import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { FROM_SOURCES } from '../rig/from-sources.ts'
 import { root } from './sources.ts'
 
 const scripts = globSync(['scripts/*.ts', 'test/bench/*.ts'], { cwd: root }).filter((path) =>
@@ -10,7 +11,7 @@ const scripts = globSync(['scripts/*.ts', 'test/bench/*.ts'], { cwd: root }).fil
 )
 
 function run(path: string, ...args: string[]): { status: number | null; out: string; error: string } {
-  const { status, stdout, stderr } = spawnSync(process.execPath, ['--conditions=source', path, ...args], {
+  const { status, stdout, stderr } = spawnSync(process.execPath, [...FROM_SOURCES, path, ...args], {
     cwd: root,
     encoding: 'utf8',
   })

@@ -7,7 +7,7 @@ import { root } from './sources.ts'
 
 function expectToCompile(...args: string[]): void {
   const tsc = join(root, 'node_modules/.bin/tsc')
-  const { status, stdout } = spawnSync(tsc, args, { cwd: root, encoding: 'utf8' })
+  const { status, stdout } = spawnSync(tsc, [...args, '--checkers', '1'], { cwd: root, encoding: 'utf8' })
   expect({ status, stdout }).toEqual({ status: 0, stdout: '' })
 }
 

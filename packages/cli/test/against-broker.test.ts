@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { type RunningServer, startEmbeddedServer } from '@millrace/server'
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
+import { FROM_SOURCES } from '../../../test/rig/from-sources.ts'
 import { callCli, type CliResult, jsonLines, runCli } from './run-cli.ts'
 
 const MAIN = fileURLToPath(new URL('../src/main.ts', import.meta.url))
@@ -231,7 +232,7 @@ describe('millrace produce and consume', () => {
     await cli('topic create long')
     const input = 'x\n'.repeat(200_000)
     expect(await runCli(['produce', 'long'], { input })).toMatchObject({ code: 0, stderr: '' })
-    const child = spawn(process.execPath, ['--conditions=source', MAIN, 'consume', 'long'], {
+    const child = spawn(process.execPath, [...FROM_SOURCES, MAIN, 'consume', 'long'], {
       stdio: ['ignore', 'pipe', 'pipe'],
     })
     let stderr = ''
@@ -243,7 +244,7 @@ describe('millrace produce and consume', () => {
 
   test('Ctrl-C ends a produce that waits for input with 130, and what it had read is stored', async () => {
     await cli('topic create typed')
-    const child = spawn(process.execPath, ['--conditions=source', MAIN, 'produce', 'typed'])
+    const child = spawn(process.execPath, [...FROM_SOURCES, MAIN, 'produce', 'typed'])
     child.stdin.write('x\n')
     expect((await cli('consume typed --max 1')).stdout).toBe('x\n')
     child.kill('SIGINT')
@@ -259,7 +260,7 @@ describe('millrace produce and consume', () => {
       const { port } = silent.address() as AddressInfo
       const connected = once(silent, 'connection')
       const args = [MAIN, ...command.split(' '), '--bootstrap', `127.0.0.1:${port}`]
-      const child = spawn(process.execPath, ['--conditions=source', ...args])
+      const child = spawn(process.execPath, [...FROM_SOURCES, ...args])
       await connected
       child.kill('SIGINT')
       expect(await once(child, 'exit'), command).toEqual([130, null])
@@ -269,14 +270,7 @@ describe('millrace produce and consume', () => {
 
   test('a refused record ends a produce that waits for input', async () => {
     await cli('topic create refusing --partitions 1')
-    const child = spawn(process.execPath, [
-      '--conditions=source',
-      MAIN,
-      'produce',
-      'refusing',
-      '--partition',
-      '1',
-    ])
+    const child = spawn(process.execPath, [...FROM_SOURCES, MAIN, 'produce', 'refusing', '--partition', '1'])
     child.stdin.write('x\n')
     expect(await once(child, 'exit')).toEqual([1, null])
   })
@@ -284,7 +278,7 @@ describe('millrace produce and consume', () => {
   test('Ctrl-C ends a waiting consume with 130 and what it had printed', async () => {
     await cli('topic create waiting')
     await cli('produce waiting', 'x\n')
-    const child = spawn(process.execPath, ['--conditions=source', MAIN, 'consume', 'waiting'], {
+    const child = spawn(process.execPath, [...FROM_SOURCES, MAIN, 'consume', 'waiting'], {
       stdio: ['ignore', 'pipe', 'pipe'],
     })
     let stdout = ''

@@ -2,6 +2,7 @@
 import { spawn } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { vi } from 'vitest'
+import { FROM_SOURCES } from '../../../test/rig/from-sources.ts'
 import { runProgram } from '../src/program/program.ts'
 
 export const MAIN = fileURLToPath(new URL('../src/main.ts', import.meta.url))
@@ -21,7 +22,7 @@ export function runCli(
   }: { input?: string | Uint8Array; environment?: Record<string, string> } = {},
 ): Promise<CliResult> {
   return new Promise((resolve, reject) => {
-    const child = spawn(process.execPath, ['--conditions=source', MAIN, ...args], {
+    const child = spawn(process.execPath, [...FROM_SOURCES, MAIN, ...args], {
       env: { ...process.env, NO_COLOR: '1', ...environment },
     })
     const stdout: Buffer[] = []

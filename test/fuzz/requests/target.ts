@@ -3,6 +3,7 @@ import { type ChildProcess, fork } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { FROM_SOURCES } from '../../rig/from-sources.ts'
 
 export type Command = 'begin' | 'rest' | 'end'
 
@@ -61,7 +62,7 @@ export class Target implements AsyncDisposable {
   #start(): void {
     const limits = [`--max-old-space-size=${this.#heapMib}`, `--max-semi-space-size=${YOUNG_MB}`]
     this.#child = fork(join(import.meta.dirname, 'target-main.ts'), [this.#data], {
-      execArgv: ['--conditions=source', '--expose-gc', ...limits],
+      execArgv: [...FROM_SOURCES, '--expose-gc', ...limits],
       stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
     })
     this.#child.stderr!.on(

@@ -2,6 +2,7 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
+import { FROM_SOURCES } from '../../rig/from-sources.ts'
 
 interface Ending {
   readonly code: number | null
@@ -15,7 +16,7 @@ export class Program implements AsyncDisposable {
   readonly #child: ChildProcess
 
   constructor(file: string, args: readonly string[]) {
-    const child = spawn(process.execPath, ['--conditions=source', join(import.meta.dirname, file), ...args], {
+    const child = spawn(process.execPath, [...FROM_SOURCES, join(import.meta.dirname, file), ...args], {
       // A program that hangs must not outlive its test.
       timeout: 200_000,
       killSignal: 'SIGKILL',

@@ -3,6 +3,7 @@
  * time there.
  */
 import { execFile } from 'node:child_process'
+import { FROM_SOURCES } from '../../rig/from-sources.ts'
 
 const SCRIPT = new URL('../../../scripts/sim.ts', import.meta.url).pathname
 const WITH_MUTANT = new URL('../../../scripts/sim/with-mutant.ts', import.meta.url).pathname
@@ -24,7 +25,7 @@ export function simWithMutant(mutant: string, ...args: readonly string[]): Promi
 function run(args: readonly string[], variables: Readonly<Record<string, string>>): Promise<SimOutcome> {
   const env = { ...process.env, ...variables }
   return new Promise((resolve) => {
-    execFile(process.execPath, ['--conditions=source', ...args], { env }, (error, stdout, stderr) => {
+    execFile(process.execPath, [...FROM_SOURCES, ...args], { env }, (error, stdout, stderr) => {
       const code = error === null ? 0 : Number(error.code ?? 1)
       resolve({ code, output: stdout + stderr })
     })
