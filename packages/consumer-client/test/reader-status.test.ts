@@ -112,7 +112,9 @@ it('a reader with an end gives up when its start cannot be looked up, and one wi
   watched(async ({ consumer, cluster, put, advance, expectWarnings }) => {
     put(values(2))
     cluster.intercept('ListOffsets', () => 'drop')
-    const limited = looping(consumer({ apiTimeoutMs: 1000 }).read('flights', { ...START, until: 'end' }))
+    const limited = looping(
+      consumer({ apiTimeoutMs: 1000, retryBackoffMs: 100 }).read('flights', { ...START, until: 'end' }),
+    )
     const reader = consumer({ retryBackoffMs: 100 }).read('flights', START)
     const endless = looping(reader)
     await advance(11_000)

@@ -25,9 +25,10 @@ export async function watched(test, { partitions = 1 } = {}) {
 
 function watch(group) {
   const { cluster } = group
-  const [consumers, warnings, events, timers] = [[], [], [], new Set()]
+  const [consumers, warnings, events, timers] = [[], [], [], new Map()]
   const time = exactTime(cluster.world)
-  const env = { ...cluster.env, timers: counted(cluster.env.timers, timers) }
+  const { clock } = cluster.env
+  const env = { ...cluster.env, clock: { ...clock }, timers: tracked(cluster.env.timers, clock, timers) }
   const log = { debug() {}, info() {}, error() {}, warn: (_, text) => warnings.push(text) }
   cluster.intercept('DescribeConfigs', ({ resources }) => ({
     results: resources.map((resource) => ({ ...resource, errorCode: 0, errorMessage: null, configs: [] })),
@@ -52,6 +53,8 @@ function watch(group) {
       expect(warnings.splice(0)).toEqual(patterns.map((pattern) => expect.stringMatching(pattern))),
     now: () => env.clock.wallMs(),
     ...time,
+    /** For the clients, this much time has passed, and their timers have not run yet. */
+    stall: (ms) => (env.clock.monoMs = () => clock.monoMs() + ms),
     /** For handlers and callbacks, while the test lets time pass. */
     sleep: (ms) => new Promise((resolve) => cluster.env.timers.after(ms, resolve)),
     put: (records, { topic = 'flights', partition = 0, ...shape } = {}) =>
@@ -65,33 +68,27 @@ function watch(group) {
 /** Moves from timer to timer. Unlike `FakeCluster.advance`, it lets no time pass while any chain of promises still runs. */
 function exactTime(world) {
   const { timers, clock } = world
-  const [after, endOfTurn, schedule] = [timers.after, timers.endOfTurn, world.schedule.bind(world)]
-  const state = { isBusy: true, dueMs: [] }
+  const [state, pending] = [{ isBusy: true }, new Map()]
   const busy = (call) => (callback) => {
     state.isBusy = true
     call(callback)
   }
-  world.schedule = busy(schedule)
-  timers.endOfTurn = busy(endOfTurn)
-  timers.after = (delayMs, callback) => {
-    state.dueMs.push(clock.monoMs() + delayMs)
-    return after(delayMs, callback)
-  }
+  world.schedule = busy(world.schedule.bind(world))
+  timers.endOfTurn = busy(timers.endOfTurn)
+  Object.assign(timers, tracked({ ...timers }, clock, pending))
   const step = async (ms) => {
-    await world.advance(ms)
-    do {
+    for (let restMs = ms; ; restMs = 0) {
       state.isBusy = false
-      await world.settle()
+      await world.advance(restMs)
       await new Promise((resolve) => process.nextTick(resolve))
-    } while (state.isBusy)
+      if (!state.isBusy) return
+    }
   }
   const advance = async (ms, isOver = () => false) => {
     const endMs = clock.monoMs() + ms
     await step(0)
-    while (clock.monoMs() < endMs && !isOver()) {
-      state.dueMs = state.dueMs.filter((atMs) => atMs > clock.monoMs())
-      await step(Math.min(endMs, ...state.dueMs) - clock.monoMs())
-    }
+    while (clock.monoMs() < endMs && !isOver())
+      await step(Math.max(0, Math.min(endMs, ...pending.values()) - clock.monoMs()))
   }
   const until = async (promise) => {
     const watch = { isSettled: false }
@@ -104,7 +101,8 @@ function exactTime(world) {
   return { advance, until }
 }
 
-function counted(timers, pending) {
+/** Keeps the due time of each pending timer in `pending`. */
+function tracked(timers, clock, pending) {
   return {
     ...timers,
     after(delayMs, callback) {
@@ -112,7 +110,7 @@ function counted(timers, pending) {
         pending.delete(timer)
         callback()
       })
-      pending.add(timer)
+      pending.set(timer, clock.monoMs() + delayMs)
       return timer
     },
     cancel(timer) {

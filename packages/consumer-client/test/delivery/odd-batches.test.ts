@@ -102,3 +102,12 @@ it.each([
     { partitions: 2 },
   ),
 )
+
+it('a reader stops at an end that lies in a gap before the next batch', () =>
+  watched(async ({ consumer, cluster, put, until }) => {
+    for (const count of [2, 3, 2]) put(values(count))
+    cluster.partition('flights').batches.splice(1, 1)
+    const reader = consumer().read('flights', { from: 'beginning', until: { offset: 4 } })
+    expect(await until(Array.fromAsync(reader))).toHaveLength(2)
+    expect(reader.positions).toEqual([{ topic: 'flights', partition: 0, offset: 4 }])
+  }))

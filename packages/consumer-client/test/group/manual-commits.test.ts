@@ -108,15 +108,32 @@ it('a callback sees the partitions that it is told of, and can commit and seek t
   }))
 
 it('a member that has stalled beyond its session delivers nothing before it has joined again', () =>
-  watched(async ({ consumer, cluster, group, put, advance, warnings }) => {
+  watched(async ({ consumer, stall, group, put, advance, warnings }) => {
     const seen = looping(consumer({ sessionTimeoutMs: 3000 }).subscribe('flights'))
     await advance(100)
     for (const api of ['Heartbeat', 'JoinGroup']) group.intercept(api, () => 'drop')
-    const { clock } = cluster.env
-    const { monoMs } = clock
-    clock.monoMs = () => monoMs() + 4000
+    stall(4000)
     put(values(1))
     await advance(0)
     expect(seen).toEqual([])
     warnings.length = 0
   }))
+
+it('what comes again holds back the position and the commit of its own partition only', () =>
+  watched(
+    async ({ consumer, put, until, group }) => {
+      put(values(5), { partition: 1 })
+      const reader = consumer().subscribe('flights', { commit: 'manual', unfinished: 'again' })
+      const loop = reader.batches()
+      await until(loop.next())
+      put(values(3))
+      await until(loop.next())
+      await loop.return()
+      const again = reader.messages()
+      expect((await until(again.next())).value).toMatchObject({ ...FIRST, offset: 0 })
+      await until(reader.commit())
+      expect([group.committed(0), group.committed(1), reader.lag()]).toEqual([1, 5, 2])
+      await again.return()
+    },
+    { partitions: 2 },
+  ))

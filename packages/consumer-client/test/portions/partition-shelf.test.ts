@@ -178,12 +178,10 @@ it('a backlog is fetched several portions at a time, and goes on as soon as its 
 
 it('after a stall beyond the session, the next turn shows that the partition may not run', () =>
   withMember(
-    async ({ member, shelf, cluster, until, warnings }) => {
-      const { clock } = cluster.env
-      const { monoMs } = clock
+    async ({ member, shelf, stall, until, warnings }) => {
       await until(member.nextTurn())
       expect(shelf.mayRun).toBe(true)
-      clock.monoMs = () => monoMs() + 4000
+      stall(4000)
       expect(await until(member.nextTurn().then(() => [shelf.mayRun, member.isHandingOver(shelf)]))).toEqual([
         false,
         false,

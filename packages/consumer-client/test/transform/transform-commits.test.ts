@@ -89,11 +89,11 @@ it.each([
 )
 
 it('a transform that cannot commit warns after five seconds, and again in the next outage', () =>
-  transforming(async ({ consumer, put, advance, errors, warnings }) => {
-    const run = consumer({ retryBackoffMaxMs: 2000 }).transform('flights', copy, {
+  transforming(async ({ consumer, put, advance, until, errors, warnings }) => {
+    const run = consumer({ retryBackoffMs: 500, maxWaitMs: 20_000 }).transform('flights', copy, {
       transactionTimeoutMs: 2000,
     })
-    await advance(0)
+    await until(run.ready)
     const count = () => warnings.filter((text) => text.includes("can't commit its output")).length
     for (const round of [0, 1]) {
       errors.TxnOffsetCommit = () => 'COORDINATOR_LOAD_IN_PROGRESS'
