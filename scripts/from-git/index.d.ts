@@ -4804,17 +4804,21 @@ export declare class Admin {
    */
   findPendingOffsets(group: string, partitions: readonly TopicPartition[], options?: CallOptions): Promise<TopicPartition[]>;
   /**
-   * Sets a group's committed offsets. The group must have no members.
+   * Sets a group's committed offsets. The group must have no members. The offsets −1 and −2, which kafkajs commits,
+   * leave the group without an offset. They cause a warning unless you pass `allowNegative`.
    *
    * @example
    * ```ts
    * await admin.alterGroupOffsets('billing', [{ topic: 'flights', partition: 0, offset: 0 }])
    * ```
    * @throws BrokerError UNKNOWN_MEMBER_ID while the group has members
+   * @throws ConfigError for the result of `listOffsets` for a time after the last record. No offset changes then.
    */
   alterGroupOffsets(group: string, offsets: readonly (TopicPartition & {
     readonly offset: number;
-  })[], options?: CallOptions): Promise<void>;
+  })[], options?: CallOptions & {
+    readonly allowNegative?: boolean | undefined;
+  }): Promise<void>;
   /** Deletes a group's offsets for partitions that no member reads. @throws BrokerError GROUP_SUBSCRIBED_TO_TOPIC */
   deleteGroupOffsets(group: string, partitions: readonly TopicPartition[], options?: CallOptions): Promise<void>;
   /** Removes groups without members, with their offsets. @throws BrokerError NON_EMPTY_GROUP, GROUP_ID_NOT_FOUND */

@@ -287,15 +287,15 @@ export class Admin {
   }
 
   /**
-   * Sets a group's committed offsets. The group must have no members. `allowNegative` admits the −1 and −2 that
-   * kafkajs commits, which leave the group without an offset. Otherwise −1 is refused, and −2 causes a warning.
+   * Sets a group's committed offsets. The group must have no members. The offsets −1 and −2, which kafkajs commits,
+   * leave the group without an offset. They cause a warning unless you pass `allowNegative`.
    *
    * @example
    * ```ts
    * await admin.alterGroupOffsets('billing', [{ topic: 'flights', partition: 0, offset: 0 }])
    * ```
    * @throws BrokerError UNKNOWN_MEMBER_ID while the group has members
-   * @throws ConfigError for −1, which `listOffsets` gives for a time after the last record. No offset changes then.
+   * @throws ConfigError for the result of `listOffsets` for a time after the last record. No offset changes then.
    */
   alterGroupOffsets(
     group: string,

@@ -256,8 +256,8 @@ export async function alterGroupOffsets(
 }
 
 /**
- * Brokers store −1 and −2, with which kafkajs resets a group, and consumers treat both as no offset. No lookup returns
- * −2, so programs pass it on purpose, and get only a warning.
+ * Brokers store −1 and −2, with which kafkajs resets a group, and consumers treat both as no offset. Programs may mean
+ * that, so they get a warning. Only the result of a lookup, which has a timestamp, is surely a mistake.
  */
 function checkNegative(
   cluster: Cluster,
@@ -266,13 +266,12 @@ function checkNegative(
 ): void {
   for (const place of offsets) {
     if (place.offset >= 0) continue
-    const problem = `the offset ${place.offset} for ${partitionName(place)} leaves group ${group} without an offset there`
-    const remedy = 'To remove an offset, call deleteGroupOffsets or pass allowNegative: true'
-    if (place.offset === -1)
-      throw new ConfigError(
-        `${problem}. listOffsets gives -1 for a time after the last record: use the offset at 'end' then. ${remedy}`,
-      )
-    cluster.warnings.warn(`negative-offset:${group}`, `${problem}. ${remedy}`, { group })
+    const problem =
+      `the offset ${place.offset} for ${partitionName(place)} leaves group ${group} without an offset there. ` +
+      "listOffsets gives -1 for a time after the last record: use the offset at 'end' then. " +
+      'To remove an offset, call deleteGroupOffsets or pass allowNegative: true'
+    if ('timestamp' in place) throw new ConfigError(problem)
+    cluster.warnings.warn(`negative-offset:${group}`, problem, { group })
   }
 }
 

@@ -43,6 +43,7 @@ it('the offset of a time after the last record changes no offset of a group', as
 it.each([
   [-1, true, 0],
   [-2, true, 0],
+  [-1, false, 1],
   [-2, false, 1],
 ])(
   'the offset %i with allowNegative: %s is stored, with %i warnings',
