@@ -154,7 +154,15 @@ describe('failures', () => {
         expect(run.status()).toMatchObject({ failed: 4, delayed: 2, deadLettered: 1, waiting: 0 })
         expect((await committed('retry.billing.3600000')).offset).toBe(1)
       },
-      { timeLimitMs: 4_000_000 },
+      // An idle hour is mostly heartbeats.
+      {
+        timeLimitMs: 4_000_000,
+        config: {
+          'offsets.topic.num.partitions': 1,
+          'broker.heartbeat.interval.ms': 20_000,
+          'broker.session.timeout.ms': 80_000,
+        },
+      },
     ))
 
   it('a value that cannot be decoded, and an error that `when` refuses, are not retried', () =>
