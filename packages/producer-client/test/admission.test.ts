@@ -101,3 +101,12 @@ describe('admission', () => {
     expect(admission.oldestSequence()).toBeGreaterThanOrEqual(mark)
   })
 })
+
+it("a topic's failure or withdrawal frees its places in line, and spares other topics", () => {
+  const { admission, failed, left, wait } = rig()
+  const [, withdrawn] = ['a', 'b', 'c'].map((topic, index) => wait(topic, `${topic}1`, 100 * index))
+  admission.fail(new Error('gone'), 'a')
+  admission.withdraw('b', withdrawn!.sink)
+  expect([failed, left]).toEqual([['a1: gone'], ['a1']])
+  expect([admission.size, admission.nextDeadlineMs()]).toEqual([1, 200])
+})

@@ -163,9 +163,11 @@ it('many waiting records share one timer, one look-up and one pass', async () =>
 it('records that name their partition do not move those without a key to another', async () => {
   const { cluster, producer } = await warmRig({ batchBytes: 500 }, { partitions: 2 })
   const send = async (record) => (await cluster.until(producer.send('flights', record))).partition
-  const partition = await send(SHORT)
-  await send({ ...HALF, partition })
-  expect([await send(HALF), await send(SHORT)]).toEqual([partition, 1 - partition])
+  for (let round = 0; round < 2; round++) {
+    const partition = await send(SHORT)
+    await send({ ...HALF, partition })
+    expect([await send(HALF), await send(SHORT)]).toEqual([partition, 1 - partition])
+  }
 })
 
 describe('flush', () => {

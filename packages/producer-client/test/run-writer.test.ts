@@ -106,7 +106,7 @@ it('close waits for an open transaction, and stop aborts it', async () => {
     void writer[method]()
     await cluster.advance(10)
     body.resolve()
-    await cluster.until(ended)
+    await cluster.until(ended, 100)
   }
   expect(outcomes).toEqual([
     [false, 0],

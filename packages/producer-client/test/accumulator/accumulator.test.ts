@@ -144,3 +144,24 @@ it('forgets a topic, with its size limit and its sequence numbers, only when not
   for (let count = 0; count < 2; count++) append(100)
   expect(recordCounts()).toEqual([2])
 })
+
+it('lets a run join a batch up to batchBytesMax, by its estimate', () => {
+  const sizing = rig()
+  sizing.appendRun(100)
+  const bothBytes =
+    sizing.accumulator.bufferedBytes + Accumulator.estimateBytes(null, 'x'.repeat(100), undefined)
+  const countsWith = (batchBytesMax) => {
+    const { appendRun, recordCounts, onChanged } = rig({ batchBytesMax })
+    for (let count = 0; count < 2; count++) appendRun(100)
+    expect(onChanged).toHaveBeenCalledTimes(recordCounts().length)
+    return recordCounts()
+  }
+  expect([bothBytes, bothBytes - 1].map(countsWith)).toEqual([[2], [1, 1]])
+})
+
+it('gives the sender no partition to look at whose batches are all done', () => {
+  const { accumulator, append, queue, take } = rig()
+  append(10)
+  accumulator.deliver(queue(), take(), STORED)
+  expect(accumulator.active.size).toBe(0)
+})

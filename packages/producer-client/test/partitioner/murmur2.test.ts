@@ -34,7 +34,7 @@ describe('murmur2', () => {
   })
 
   it('takes the short way for ASCII only', () => {
-    expect(murmur2Ascii('héllo')).toBeNull()
+    for (const text of ['héllo', '\u0080']) expect(murmur2Ascii(text)).toBeNull()
     expect(murmur2Ascii('')).toBe(murmur2(Buffer.alloc(0)))
   })
 })

@@ -85,3 +85,39 @@ describe('the others', () => {
     }
   })
 })
+
+describe('records without a key', () => {
+  const SEEDS = Array.from({ length: 30 }, (_, seed) => seed)
+  const place = (partitioner, count, bytes = 0) => {
+    const partition = partitioner.partition(null, 'x', count)
+    partitioner.onAppended(partition, bytes)
+    return partition
+  }
+
+  it('may start at any partition, and again when theirs is gone', () => {
+    const partitioners = SEEDS.map((seed) => create('default', seed))
+    const last = partitioners.filter((partitioner) => place(partitioner, 3) === 2)
+    expect(new Set(partitioners.map((partitioner) => place(partitioner, 3)))).toEqual(new Set([0, 1, 2]))
+    expect(new Set(last.map((partitioner) => place(partitioner, 2)))).toEqual(new Set([0, 1]))
+  })
+
+  it.each([0, 1, 2])('find partition %i if it alone has a leader', (alive) => {
+    const found = SEEDS.map((seed) =>
+      place(
+        create('default', seed, (partition) => partition === alive),
+        3,
+      ),
+    )
+    expect(new Set(found)).toEqual(new Set([alive]))
+  })
+
+  it('fill a whole batch after leaving a partition without a leader, whatever goes to others', () => {
+    let lost = -1
+    const partitioner = create('default', 1, (partition) => partition !== lost)
+    lost = place(partitioner, 4, 900)
+    const next = place(partitioner, 4, 900)
+    partitioner.onAppended(lost, 900)
+    lost = -1
+    expect(place(partitioner, 4)).toBe(next)
+  })
+})

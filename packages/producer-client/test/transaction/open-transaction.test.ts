@@ -107,13 +107,14 @@ it('a batch waits only milliseconds for the previous transaction, whatever retry
 it('forgets deleted topics between transactions, and goes on in a new epoch', async () => {
   const { cluster, transact } = await scriptedRig({}, { metadataMaxAgeMs: 100 })
   const sendTo = (name) => transact((tx) => tx.send(name, { value: 'x', partition: 0 }))
-  const names = Array.from({ length: 40 }, (_, index) => cluster.createTopic(`task-${index}`).name)
+  const names = Array.from({ length: 70 }, (_, index) => cluster.createTopic(`task-${index}`).name)
   await transact((tx) => names.slice(0, 20).forEach((name) => void tx.send(name, { value: 'x' })))
   cluster.topics.delete('task-0')
   await cluster.advance(1000)
   await sendTo('flights')
-  await transact((tx) => names.slice(20).forEach((name) => void tx.send(name, { value: 'x' })))
+  await transact((tx) => names.slice(20, 40).forEach((name) => void tx.send(name, { value: 'x' })))
   await sendTo('flights')
+  await transact((tx) => names.slice(40).forEach((name) => void tx.send(name, { value: 'x' })))
   await sendTo('flights')
   expect(storedSequences(cluster)).toEqual(['7 0 0', '7 1 0', '7 1 1'])
 })
@@ -136,6 +137,12 @@ describe.each([
     answer.resolve('NONE')
     expect([await rig.cluster.until(outcome), tx.signal.aborted]).toEqual([expected, api !== 'EndTxn'])
   })
+})
+
+it('a send that follows an unawaited one aborts the transaction, so that no part of the work is committed', async () => {
+  const { outcome, names } = await scriptedRig()
+  expect(await outcome((tx) => void to(tx, 0).then(() => void to(tx, 1)))).toBe('TRANSACTION_ENDED')
+  expect(names()).not.toContain('EndTxn')
 })
 
 describe('a failure', () => {
