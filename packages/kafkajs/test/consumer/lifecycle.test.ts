@@ -82,3 +82,23 @@ test('a partition can be paused and resumed by itself, also in a paused topic', 
     },
     { partitions: 3 },
   ))
+
+test('a seek during a rebalance counts for a partition that the member then gains', () =>
+  inSimulation(
+    async ({ sim, consumer, send }) => {
+      const seen = []
+      const [one, other] = [await consumer(), await consumer()]
+      await one.run({ eachMessage: async ({ message }) => void seen.push(numberOf(message)) })
+      await other.run({})
+      one.pause([{ topic: 'orders' }])
+      await send(4)
+      one.on(one.events.REBALANCING, () => {
+        for (const partition of [0, 1]) one.seek({ topic: 'orders', partition, offset: '1' })
+        one.resume([{ topic: 'orders' }])
+      })
+      await other.stop()
+      await sim.waitFor(() => seen.includes(2) && seen.includes(3))
+      expect(seen).toHaveLength(2)
+    },
+    { partitions: 2 },
+  ))

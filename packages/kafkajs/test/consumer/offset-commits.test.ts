@@ -121,3 +121,10 @@ test('autoCommitInterval counts from the start, and then from the last commit', 
   await commits.autoCommit()
   expect([await dueAfter(99), await dueAfter(1)]).toEqual([false, true])
 })
+
+test('flush commits at once, also for a partition that a handler has', async () => {
+  const { commits, sent } = rig({ finishedOffset: 7, isInHand: true })
+  const flushed = commits.flush()
+  expect(sent()).toEqual([7])
+  await flushed
+})

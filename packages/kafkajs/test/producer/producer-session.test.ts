@@ -1,5 +1,6 @@
 /** The producer's connections, and the calls that wait for metadata. */
-import { describe, expect, test } from 'vitest'
+import { RunWriter } from '@millrace/producer-client/run-writer'
+import { describe, expect, test, vi } from 'vitest'
 import { holdRequests, storedValues } from '../../../producer-client/test/producer-rig.ts'
 import { createProducer } from '../../src/producer/producer.ts'
 import { fakeContext } from '../fake-context.ts'
@@ -24,12 +25,13 @@ describe('connections', () => {
   test('a failed connect leaves nothing open, and the next one may succeed', async () => {
     const { cluster, producer, leftovers } = await rig()
     cluster.intercept('Metadata', () => 'drop')
+    using close = vi.spyOn(RunWriter.prototype, 'close')
     await expect(cluster.until(producer.connect())).rejects.toMatchObject({
       name: 'KafkaJSNumberOfRetriesExceeded',
     })
     // A look-up of metadata may still wait for its turn.
     await cluster.advance(200)
-    expect(leftovers()).toEqual([0, 0])
+    expect([close.mock.calls.length, leftovers()]).toEqual([1, [0, 0]])
     cluster.intercept('Metadata', () => undefined)
     await cluster.until(producer.connect().then(() => producer.send(order('tea'))))
   })
@@ -54,6 +56,31 @@ describe('connections', () => {
     await cluster.advance(100)
     expect(ended).toEqual(['disconnect', 'connect'])
     await cluster.until(producer.send(order('again')))
+  })
+
+  test('a disconnect wins, however shortly before the end of connect it comes', async () => {
+    const { cluster, producer } = await rig()
+    let ticks = 0
+    producer.on(producer.events.REQUEST, async ({ payload }) => {
+      if (payload.apiName !== 'Metadata') return
+      for (let tick = 0; tick < ticks; tick++) await Promise.resolve()
+      await producer.disconnect()
+    })
+    for (; ticks < 40; ticks += 2) {
+      await cluster.until(Promise.allSettled([producer.connect()]))
+      await expect(producer.send(order('tea'))).rejects.toThrow('The producer is disconnected')
+    }
+  })
+
+  test.each([
+    ['connect', 2],
+    ['disconnect', 1],
+  ])('%s drops those of a simulated process that has died', async (name, connectionCount) => {
+    const { cluster, context, diesAfter } = await fakeContext()
+    const producer = createProducer(context, {})
+    await diesAfter(producer.connect)
+    await cluster.until(producer[name]())
+    expect(cluster.connectionsOf(1)).toBe(connectionCount)
   })
 
   test('disconnect leaves nothing open', async () => {
@@ -132,3 +159,11 @@ test.each([
 
 test('an idempotent producer needs only one retry', async () =>
   expect((await rig({ idempotent: true })).producer.isIdempotent()).toBe(true))
+
+test("a partitioner gets the same list while the metadata stays, so that a send doesn't copy it", async () => {
+  const lists = new Set()
+  const createPartitioner = () => (request) => (lists.add(request.partitionMetadata), 0)
+  const { cluster, producer } = await connectedRig({ createPartitioner })
+  await cluster.until(producer.send(order('tea')))
+  expect(lists.size).toBe(1)
+})

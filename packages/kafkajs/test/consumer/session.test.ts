@@ -1,0 +1,32 @@
+import { expect, test } from 'vitest'
+import { inSimulation } from './consumer-rig.ts'
+
+test('a commit before the join waits for it, and no message comes before run has resolved', () =>
+  inSimulation(async ({ sim, consumer, send, committed }) => {
+    await send(1)
+    const one = await consumer()
+    const seen = []
+    const running = one.run({ autoCommit: false, eachMessage: async () => void seen.push('message') })
+    const commit = one.commitOffsets([{ topic: 'orders', partition: 0, offset: '0', metadata: 'mine' }])
+    await running
+    seen.push('running')
+    await commit
+    await sim.waitFor(() => seen.length === 2)
+    expect([seen, await committed()]).toEqual([['running', 'message'], 0])
+  }))
+
+test.each([
+  ['a heartbeat, while nothing is fetched', 500, true],
+  ['a fetch, between two heartbeats', 5000, false],
+])('a seek that no message follows is committed with %s', (_, heartbeatInterval, isPaused) =>
+  inSimulation(async ({ sim, consumer, send, committed }) => {
+    await send(3)
+    const one = await consumer({ heartbeatInterval })
+    await one.run({})
+    if (isPaused) one.pause([{ topic: 'orders' }])
+    await sim.sleep(1000)
+    one.seek({ topic: 'orders', partition: 0, offset: '3' })
+    await sim.sleep(1500)
+    expect(await committed()).toBe(3)
+  }),
+)
