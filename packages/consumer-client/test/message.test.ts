@@ -3,7 +3,7 @@ import { inspect } from 'node:util'
 import { json, string, topic } from '@millrace/consumer-client'
 import { expect, it, vi } from 'vitest'
 import { recordSpans } from '../../../test/rig/recorded-spans.ts'
-import { range, values, watched } from './watched-rig.ts'
+import { batch, range, values, watched } from './watched-rig.ts'
 
 const { api, exporter } = recordSpans()
 const ALL = { from: 'beginning', until: 'end' }
@@ -70,4 +70,15 @@ it('a table, a list of dead letters and a reader with `tracing: false` make no s
     await until(client.table(topic('flights', { key: string(), value: string() })).caughtUp)
     await until(Array.fromAsync(client.deadLetters({ topic: 'flights' }).list()))
     expect(exporter.getFinishedSpans()).toEqual([])
+  }))
+
+it("a batch's span does not take away the records before a broken one", () =>
+  watched(async ({ consumer, cluster, until }) => {
+    const broken = batch(values(2))
+    broken[batch(values(1)).length] = 120
+    cluster.partition('flights').append(broken)
+    const loop = consumer({ tracing: api, checkCrc: false }).read('flights', ALL).batches()
+    const messages = (await until(loop.next())).value[Symbol.iterator]()
+    expect(messages.next().value.offset).toBe(0)
+    expect(() => messages.next()).toThrow('Seek to 2')
   }))

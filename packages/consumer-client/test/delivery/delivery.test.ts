@@ -92,3 +92,22 @@ it('after a wait, the next messages of a batch come without another', async () =
   await cluster.until(take(loop, 1))
   expect(await Promise.race([loop.next(), Promise.resolve('later')])).toMatchObject({ value: { offset: 1 } })
 })
+
+it.each([
+  ['done', [0, 10]],
+  ['again', [0, 3, 10]],
+])(
+  'after an inner loop over a batch exits, the outer loop gets with %s the batches at %j',
+  async (unfinished, expected) => {
+    const { cluster, reader } = await rig(unfinished)
+    const firstOffsets = []
+    const loop = async () => {
+      for await (const batch of reader.batches()) {
+        firstOffsets.push(batch.firstOffset)
+        for (const { offset } of batch) if (offset === 3 && firstOffsets.length === 1) break
+      }
+    }
+    await cluster.until(loop())
+    expect(firstOffsets).toEqual(expected)
+  },
+)

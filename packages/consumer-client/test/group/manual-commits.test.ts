@@ -137,3 +137,37 @@ it('what comes again holds back the position and the commit of its own partition
     },
     { partitions: 2 },
   ))
+
+it.each([
+  ['nothing was delivered', 0, false, 'stored'],
+  ['all was committed', 2, true, 'stored'],
+  ['messages are uncommitted', 2, false, 'PARTITION_LOST'],
+])('after a close, `commit()` tells the truth if %s', (_, count, isCommitted, outcome) =>
+  watched(async ({ consumer, put, until, advance }) => {
+    if (count > 0) put(values(count))
+    const reader = consumer().subscribe('flights', { commit: 'manual' })
+    looping(reader)
+    await advance(100)
+    if (isCommitted) await until(reader.commit())
+    await until(reader.close())
+    const result = reader.commit().then(
+      () => 'stored',
+      (error) => error.code,
+    )
+    expect(await until(result)).toBe(outcome)
+  }),
+)
+
+it('what was processed before a seek is committed while its target is still looked up', () =>
+  watched(async ({ consumer, cluster, group, put, advance }) => {
+    const reader = consumer({ commitIntervalMs: 500, retryBackoffMs: 100 }).subscribe('flights')
+    looping(reader)
+    await advance(300)
+    put(values(3))
+    await advance(0)
+    cluster.intercept('ListOffsets', () => 'drop')
+    reader.seek(FIRST, 'end')
+    await advance(600)
+    expect([reader.position(FIRST), group.committed()]).toEqual([null, 3])
+    cluster.intercept('ListOffsets', () => undefined)
+  }))

@@ -194,3 +194,20 @@ it.each([
     expect([reader.partitions, cluster.requests('LeaveGroup')]).toEqual([[FIRST], []])
   }),
 )
+
+it('after an outage has ended a loop, the reader connects and reads again', () =>
+  watched(async ({ consumer, put, until, advance, group, warnings }) => {
+    const reader = consumer({ apiTimeoutMs: 500, heartbeatIntervalMs: 200 }).subscribe('flights')
+    const first = looping(reader)
+    await advance(100)
+    group.intercept('Heartbeat', () => 'drop')
+    await advance(1000)
+    group.intercept('Heartbeat', () => undefined)
+    await advance(500)
+    await until(reader.connect())
+    const second = looping(reader)
+    put(values(1))
+    await advance(100)
+    expect([first, second]).toEqual([['TIMEOUT'], [0]])
+    warnings.length = 0
+  }))

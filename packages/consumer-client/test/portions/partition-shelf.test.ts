@@ -1,6 +1,6 @@
 /** What a library on top of `PortionMember` hears and gets, with scripted brokers. */
 import { Cluster } from '@millrace/client'
-import { ErrorCode } from '@millrace/protocol'
+import { encodeConsumerAssignment, encodeConsumerSubscription, ErrorCode } from '@millrace/protocol'
 import { expect, it, vi } from 'vitest'
 import { PortionMember } from '../../src/portions/index.ts'
 import { batch, FIRST, range, values, watched } from '../watched-rig.ts'
@@ -11,7 +11,10 @@ const spanOf = (portion) => portion && [portion.firstOffset, portion.endOffset]
 const sized = (bytes) => ['x'.repeat(bytes - 70)]
 
 /** A portion has 4,000 bytes at most. */
-function withMember(test, { partitions = 1, from = 'beginning', consumer = {}, before = () => {} } = {}) {
+function withMember(
+  test,
+  { partitions = 1, from = 'beginning', consumer = {}, before = () => {}, customAssignors } = {},
+) {
   return watched(
     async (rig) => {
       before(rig)
@@ -26,6 +29,7 @@ function withMember(test, { partitions = 1, from = 'beginning', consumer = {}, b
         topics: new Map([['flights', from]]),
         rebalanceTimeoutMs: 10_000,
         listener,
+        customAssignors,
       })
       await rig.until(member.join())
       const ending = []
@@ -190,3 +194,17 @@ it('after a stall beyond the session, the next turn shows that the partition may
     },
     { consumer: { sessionTimeoutMs: 3000 } },
   ))
+
+it("a library's own assignor decides the partitions, and its error ends the join", async () => {
+  const assignment = encodeConsumerAssignment({ assignedPartitions: [{ topic: 'flights', partitions: [1] }] })
+  const joinWith = (assign) => {
+    const offer = (topics) => [{ name: 'mine', metadata: encodeConsumerSubscription({ topics }) }]
+    const customAssignors = { names: ['mine'], offer, assign }
+    return withMember(({ member }) => expect([...member.shelves]).toMatchObject([{ partition: 1 }]), {
+      partitions: 2,
+      customAssignors,
+    })
+  }
+  await joinWith(async ({ members }) => members.map(({ memberId }) => ({ memberId, assignment })))
+  await expect(joinWith(() => Promise.reject(new Error('no idea')))).rejects.toThrow('no idea')
+})

@@ -201,3 +201,16 @@ it('a run ends with its first error, and logs a later one', () =>
     expect(warnings.splice(0)).toContain('while a run was stopping: later')
     expect(cluster.requests('LeaveGroup')).toHaveLength(1)
   }))
+
+it('a run that cannot write a letter keeps trying, and warns once in each outage', () =>
+  watched(async ({ consumer, cluster, put, advance, until, warnings }) => {
+    const run = consumer({ unknownTopicTimeoutMs: 20 }).run('flights', fail, ONCE)
+    await until(run.ready)
+    for (const count of [1, 2]) {
+      cluster.topics.delete('dlq.billing')
+      put(['x'])
+      await advance(1500)
+      expect(run.status().deadLettered).toBe(count)
+      expect(warnings.splice(0).filter((text) => text.includes('keeps trying'))).toHaveLength(1)
+    }
+  }))

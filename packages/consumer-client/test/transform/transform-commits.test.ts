@@ -167,3 +167,32 @@ it('one consumer may have a run and a transform, unless both need retry or dead-
     client.transform('walks', copy)
     expect(() => client.transform('hikes', copy, letters)).toThrow('a group of its own')
   }))
+
+it('a timeout that was raised for one slow message returns to its value after a quick commit', () =>
+  transforming(async ({ consumer, cluster, put, advance, sleep, committed, warnings }) => {
+    consumer().transform('flights', copy, { transactionTimeoutMs: 400 })
+    await advance(50)
+    cluster.intercept('AddOffsetsToTxn', () => sleep(500).then(() => ({ errorCode: 0 })))
+    put(['slow'])
+    await advance(3000)
+    cluster.intercept('AddOffsetsToTxn', () => ({ errorCode: 0 }))
+    for (const value of ['quick', 'quicker']) {
+      put([value])
+      await advance(300)
+    }
+    const timeouts = cluster.requests('InitProducerId').map((request) => request.transactionTimeoutMs)
+    expect([timeouts.includes(800), timeouts.at(-1), committed.length]).toEqual([true, 400, 3])
+    expect(warnings.splice(0)).toEqual([expect.stringContaining('doubles that limit')])
+  }))
+
+it('a transform whose outcome is unknown reads again from the offsets of its group, and says so', () =>
+  transforming(async ({ consumer, cluster, put, advance, errors, warnings }) => {
+    const run = consumer().transform('flights', copy)
+    put(values(1))
+    await advance(50)
+    const codes = ['INVALID_PRODUCER_ID_MAPPING', 'REQUEST_TIMED_OUT']
+    errors.EndTxn = () => codes.pop()
+    await advance(1000)
+    expect([cluster.requests('OffsetFetch').length, run.status().handled]).toEqual([2, 2])
+    expect(warnings.splice(0)).toContainEqual(expect.stringContaining('does not know whether'))
+  }))
