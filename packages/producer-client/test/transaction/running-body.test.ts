@@ -5,7 +5,7 @@ it.each([undefined, null, 'text', { count: 1 }])(
   'a body that returns %j has ended at once',
   async (result) => {
     const body = new RunningBody()
-    let later
+    let later: Promise<boolean> | undefined
     const running = body.run(() => {
       later = Promise.resolve().then(() => body.isCaller)
       return result
