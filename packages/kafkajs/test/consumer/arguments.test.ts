@@ -59,3 +59,17 @@ test.each([
   await cluster.until(consumer[name]({ topic: 'orders' }))
   expect(cluster.connectionsOf(1)).toBe(connectionCount)
 })
+
+test('a run that reaches no broker resolves after its crash is announced', async () => {
+  const { cluster, context } = await fakeContext()
+  const retry = {
+    retries: 0,
+    restartOnFailure: () => new Promise((resolve) => cluster.env.timers.after(500, () => resolve(false))),
+  }
+  const consumer = createConsumer(context, { groupId: 'g', retry })
+  const crashes = []
+  consumer.on(consumer.events.CRASH, ({ payload }) => crashes.push(payload))
+  await cluster.killBroker(1)
+  await cluster.until(consumer.run({}))
+  expect(crashes).toMatchObject([{ restart: false, error: { name: 'KafkaJSNumberOfRetriesExceeded' } }])
+})

@@ -49,7 +49,7 @@ function rig(config, offsets = [0], isOpen = true) {
   const host = {
     member,
     settings: runSettings(consumer, new Map(), config),
-    env: { ...world, rng: { u32: () => 0 } },
+    env: { clock: world.clock, timers: world.timers, rng: { u32: () => 0 } },
     clock: world.clock,
     commits: { onBatchEnd() {} },
     rounds: { onBatch: () => () => {} },

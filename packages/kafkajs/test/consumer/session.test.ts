@@ -30,3 +30,20 @@ test.each([
     expect(await committed()).toBe(3)
   }),
 )
+
+test('a seek is over with its first message, so a rebalance goes back to the commit, and says how long it took', () =>
+  inSimulation(async ({ sim, consumer, send }) => {
+    await send(3)
+    await sim.createTopic('other', { partitions: 1 })
+    const one = await consumer()
+    const [seen, durationsMs] = [[], []]
+    one.on(one.events.GROUP_JOIN, ({ payload }) => durationsMs.push(payload.duration))
+    await one.run({ autoCommit: false, eachMessage: async ({ message }) => void seen.push(message.offset) })
+    one.seek({ topic: 'orders', partition: 0, offset: '2' })
+    await one.commitOffsets([{ topic: 'orders', partition: 0, offset: '1' }])
+    await sim.sleep(2000)
+    await (await consumer({ topic: 'other' })).run({})
+    await sim.sleep(1000)
+    expect(seen).toEqual(['2', '1', '2'])
+    expect(durationsMs[1]).toBeLessThan(1000)
+  }))

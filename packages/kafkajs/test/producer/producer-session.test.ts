@@ -61,10 +61,12 @@ describe('connections', () => {
   test('a disconnect wins, however shortly before the end of connect it comes', async () => {
     const { cluster, producer } = await rig()
     let ticks = 0
-    producer.on(producer.events.REQUEST, async ({ payload }) => {
-      if (payload.apiName !== 'Metadata') return
+    const disconnectSoon = async () => {
       for (let tick = 0; tick < ticks; tick++) await Promise.resolve()
       await producer.disconnect()
+    }
+    producer.on(producer.events.REQUEST, ({ payload }) => {
+      if (payload.apiName === 'Metadata') void disconnectSoon()
     })
     for (; ticks < 40; ticks += 2) {
       await cluster.until(Promise.allSettled([producer.connect()]))
@@ -166,4 +168,16 @@ test("a partitioner gets the same list while the metadata stays, so that a send 
   const { cluster, producer } = await connectedRig({ createPartitioner })
   await cluster.until(producer.send(order('tea')))
   expect(lists.size).toBe(1)
+})
+
+test('calls that share a batch each get their own first offset, before disconnect is announced', async () => {
+  const { cluster, producer } = await connectedRig()
+  const seen = []
+  producer.on(producer.events.DISCONNECT, () => seen.push('disconnect'))
+  for (const count of [2, 1, 3]) {
+    const messages = Array(count).fill({ value: 'tea', partition: 0 })
+    void producer.send({ topic: 'orders', messages }).then(([{ baseOffset }]) => seen.push(baseOffset))
+  }
+  await cluster.until(producer.disconnect())
+  expect([seen, cluster.requests('Produce').length]).toEqual([['1', '3', '4', 'disconnect'], 2])
 })
