@@ -51,6 +51,11 @@ it.each([
   [{ TxnOffsetCommit: ['UNKNOWN_TOPIC_OR_PARTITION'] }, 'UNKNOWN_TOPIC_OR_PARTITION', 'committed'],
   [{ TxnOffsetCommit: ['ILLEGAL_GENERATION'] }, 'TRANSACTION_ABORTED', 'committed'],
   [{ EndTxn: ['INVALID_TXN_STATE'] }, 'TRANSACTION_ABORTED', 'committed'],
+  [
+    { EndTxn: ['INVALID_TXN_STATE'], InitProducerId: ['NONE', 'PRODUCER_FENCED'] },
+    'PRODUCER_FENCED',
+    'PRODUCER_FENCED',
+  ],
   [{ EndTxn: ['INVALID_PRODUCER_ID_MAPPING'] }, 'TRANSACTION_ABORTED', 'committed'],
   [{ EndTxn: ['lost', 'PRODUCER_FENCED'] }, 'TRANSACTION_UNKNOWN', 'PRODUCER_FENCED'],
   [{ EndTxn: ['UNKNOWN_SERVER_ERROR'] }, 'TRANSACTION_UNKNOWN', 'committed'],
