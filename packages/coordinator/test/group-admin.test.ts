@@ -122,3 +122,9 @@ describe('DeleteGroups', () => {
     expect(committed(driver)).toBe(1)
   })
 })
+
+it('a DeleteGroups that deletes nothing writes nothing, and is answered', () => {
+  const driver = new GroupDriver()
+  const { results } = driver.ask('DeleteGroups', { groupsNames: ['x'] })
+  expect([results[0]!.errorCode, driver.log]).toEqual([ErrorCode.GROUP_ID_NOT_FOUND, []])
+})

@@ -157,3 +157,30 @@ it('an answer about a group waits for exactly the last record or marker that cha
   stableGroup(driver, 1)
   expect(waitsFor()).toEqual([4, 4])
 })
+
+it('a coordinator that has asked for a reload answers nothing from its old state', () => {
+  const driver = new GroupDriver()
+  driver.appendError = { errorCode: ErrorCode.KAFKA_STORAGE_ERROR, isRefused: false, isWritten: true }
+  commit(driver, 1)
+  expect(driver.ask('ListGroups', {}).errorCode).toBe(ErrorCode.NOT_COORDINATOR)
+})
+
+it('a timer that fires early is set again', () => {
+  const driver = new GroupDriver()
+  stableGroup(driver, 1)
+  driver.advance(1)
+  expect(driver.core.step(driver.now, { kind: 'timer' })).toEqual([
+    { kind: 'timer', atMonoMs: driver.timerAtMonoMs },
+  ])
+})
+
+it('an answer waits for the last record of a batch', () => {
+  const driver = new GroupDriver()
+  const partitions = [0, 1].map((partitionIndex) => ({
+    partitionIndex,
+    committedOffset: 1 as never,
+    committedMetadata: '',
+  }))
+  driver.ask('OffsetCommit', { groupId: 'g', topics: [{ name: 't', partitions }] })
+  expect(driver.send('ListGroups', {}).committedOffset).toBe(2)
+})

@@ -2,7 +2,16 @@ import { ErrorCode } from '@millrace/protocol'
 import { describe, expect, it } from 'vitest'
 import { DAY_MS, GroupDriver, topicsNamed } from './group-driver.ts'
 import { checkCore } from './random/check-core.ts'
-import { commit, committed, describeGroup, heartbeat, join, stableGroup, txnCommit } from './members.ts'
+import {
+  commit,
+  committed,
+  describeGroup,
+  heartbeat,
+  join,
+  joinWithId,
+  stableGroup,
+  txnCommit,
+} from './members.ts'
 
 /** A consumer that commits and leaves. */
 function abandonedGroup(driver: GroupDriver): void {
@@ -192,4 +201,21 @@ describe('with a retention of ten seconds, checked each second,', () => {
     for (let partition = 1; partition < 9999; partition++) offsets.set(partition, offsets.get(0))
     expectToStayFor(driver, 1010)
   })
+})
+
+it('an offset that is committed after the last member has left expires with the others, as in Kafka', () => {
+  const driver = new GroupDriver({ offsetsRetentionMs: DAY_MS })
+  abandonedGroup(driver)
+  driver.advance(DAY_MS / 2)
+  commit(driver, 6)
+  driver.advance(DAY_MS / 2)
+  expect(committed(driver)).toBe(-1)
+})
+
+it('not even an unsubscribed offset expires during a long rebalance', () => {
+  const driver = new GroupDriver({ offsetsRetentionMs: 10_000, offsetsRetentionCheckIntervalMs: 1000 })
+  commit(driver, 1, { topic: 'u' })
+  joinWithId(driver)
+  driver.advance(29_000)
+  expect(committed(driver, 'g', 'u')).toBe(1)
 })

@@ -244,3 +244,75 @@ describe('the record of an empty group that the log has refused', () => {
     expect(driver.log).toHaveLength(1)
   })
 })
+
+it.each([
+  [10_000, 10_000],
+  [-1, 30_000],
+])('a stored rebalance timeout of %i gives the members %i ms to join again', (rebalanceTimeout, ms) => {
+  const driver = new GroupDriver()
+  const { memberIds, generationId } = stableGroup(driver, 2)
+  for (const member of driver.log.at(-1)!.record.value.members) member.rebalanceTimeout = rebalanceTimeout
+  driver.failOver()
+  join(driver, { memberId: memberIds[0]!, rebalanceTimeoutMs: 1 })
+  driver.advance(1000)
+  heartbeat(driver, memberIds[1]!, generationId)
+  expectAfter(driver, ms - 1000, 'CompletingRebalance 1')
+})
+
+it('members that share a connection all notice when it closes', () => {
+  const driver = new GroupDriver()
+  for (const groupId of ['first', 'g']) stableGroup(driver, 1, { groupId })
+  driver.close(1)
+  expectAfter(driver, 5000, 'Empty 0')
+})
+
+it('a member that joins again over a new connection is not kept when that closes', () => {
+  const driver = new GroupDriver()
+  const { memberIds } = stableGroup(driver, 2)
+  join(driver, { memberId: memberIds[0]!, connectionId: 7 })
+  driver.close(1)
+  driver.close(7)
+  expectAfter(driver, 5000, 'PreparingRebalance 1')
+})
+
+it('a new member that lost its first JoinGroup waits with the next for the whole rebalance timeout', () => {
+  const driver = new GroupDriver()
+  stableGroup(driver, 1, PATIENT)
+  const { memberId } = joinWithId(driver, { connectionId: 2 })
+  driver.close(2)
+  join(driver, { memberId, connectionId: 3 })
+  expectAfter(driver, 1_800_000, 'CompletingRebalance 1')
+})
+
+it('a member that was told to join again instead of its assignment has a whole session for that', () => {
+  const { driver, follower } = joined(PATIENT)
+  sync(driver, follower, 2, {}, { connectionId: 2 })
+  driver.advance(20_000)
+  joinWithId(driver, { connectionId: 3 })
+  expectAfter(driver, 30_000, 'PreparingRebalance 2')
+})
+
+it('a SyncGroup that comes during a rebalance counts as a heartbeat', () => {
+  const driver = new GroupDriver()
+  const { memberIds, generationId } = stableGroup(driver, 2)
+  join(driver, { memberId: memberIds[0]! })
+  driver.advance(20_000)
+  sync(driver, memberIds[1]!, generationId)
+  expectAfter(driver, 30_000, 'CompletingRebalance 1')
+})
+
+it('a member that asks for its assignment after the leader has sent it stays in the group', () => {
+  const { driver, leader, follower } = joined({ rebalanceTimeoutMs: 1000 }, { rebalanceTimeoutMs: 1000 })
+  for (const memberId of [leader, follower]) sync(driver, memberId, 2)
+  driver.advance(2000)
+  expect(summary(driver)).toBe('Stable 2')
+})
+
+it('a restarted static member of a stable group need not ask for its assignment in time again', () => {
+  const driver = new GroupDriver()
+  const options = { groupInstanceId: 's', rebalanceTimeoutMs: 1000 }
+  sync(driver, join(driver, options).response!.memberId, 1)
+  join(driver, options)
+  driver.advance(2000)
+  expect(summary(driver)).toBe('Stable 1')
+})

@@ -176,3 +176,60 @@ it('members show their assignment until all have joined again, and none of a gen
   joinWithId(driver)
   expect(assignment()).toBe('')
 })
+
+it('version 4 is the first that must join again with its member id', () => {
+  expect(join(new GroupDriver(), { version: 4 }).response!.errorCode).toBe(MEMBER_ID_REQUIRED)
+})
+
+it('a member that joins again with another subscription shows it to the leader, and its memory is counted anew', () => {
+  const driver = new GroupDriver()
+  const { memberId } = joinWithId(driver)
+  const { bytes } = driver.core
+  const metadata = subscription('t', 'u')
+  const { response } = join(driver, { memberId, protocols: [range(metadata)] })
+  expect(response!.members).toMatchObject([{ metadata }])
+  expect(driver.core.bytes - bytes).toBe(metadata.length - subscription('t').length)
+})
+
+it('a member id that the group does not know can neither join nor sync', () => {
+  const driver = new GroupDriver()
+  joinWithId(driver)
+  const answers = [join(driver, { memberId: 'm' }), sync(driver, 'm', 7)]
+  expect(answers.map(({ response }) => response!.errorCode)).toEqual(
+    Array(2).fill(ErrorCode.UNKNOWN_MEMBER_ID),
+  )
+})
+
+it('a member that is removed twice has its waiting request answered once', () => {
+  const driver = new GroupDriver({ initialRebalanceDelayMs: 500 })
+  const { memberId, sent } = joinWithId(driver)
+  const { members } = driver.ask('LeaveGroup', { groupId: 'g', members: [{ memberId }, { memberId }] })
+  expect([sent.response!, ...members].map(({ errorCode }) => errorCode)).toEqual([25, 0, 25])
+})
+
+it('members are refused as soon as they take group.state.max.bytes', () => {
+  const driver = new GroupDriver()
+  join(driver)
+  driver.step({ kind: 'config', config: { ...driver.config, stateBytesMax: driver.core.bytes } })
+  expect(join(driver).response!.errorCode).toBe(FULL)
+})
+
+it('a rebalance stops waiting for an unused member id that had to make room for newer ones', () => {
+  const driver = new GroupDriver()
+  const { memberIds } = stableGroup(driver, 1)
+  join(driver, { connectionId: 2 })
+  const waiting = join(driver, { memberId: memberIds[0]! })
+  const live = driver.core.live!
+  const other = live.getOrCreate('other')
+  for (let i = 0; i < 10_000; i++) {
+    const pending = {
+      groupId: 'other',
+      memberId: `${i}`,
+      connectionIds: [3],
+      sessionDeadlineMonoMs: Infinity,
+    } as const
+    live.addPending(other, pending, driver.monoMs)
+  }
+  driver.step({ kind: 'timer' })
+  expect([waiting.response?.errorCode, live.pendingMembers, live.pendingOn(3)]).toEqual([0, 10_000, 10_000])
+})

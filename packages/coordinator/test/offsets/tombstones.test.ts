@@ -115,4 +115,5 @@ it.each([
   const tombstones = new Tombstones()
   const name = 'n'.repeat(2 ** 20 - 100)
   expect(Array.from({ length: 5 }, () => add(tombstones, name))).toEqual([true, true, true, true, false])
+  expect(tombstones.records).toHaveLength(4)
 })

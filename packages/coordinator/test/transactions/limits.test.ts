@@ -1,6 +1,6 @@
 /** The limits of the transaction coordinator, and requests that wait for a producer id. */
 import { ErrorCode } from '@millrace/protocol'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { Status } from '../../src/transactions/transaction-state.ts'
 import { WaitingCalls } from '../../src/transactions/waiting-calls.ts'
 import { ID, NEW, TIMEOUT_MS, told, TransactionDriver } from './transaction-driver.ts'
@@ -113,8 +113,9 @@ describe('one turn', () => {
 it('an id expires at the first check after exactly a week', () => {
   const driver = new TransactionDriver({})
   driver.wallMs += 167 * HOUR_MS
+  driver.advance(1)
   driver.step({ kind: 'timer' })
-  driver.advance(HOUR_MS - 1)
+  driver.advance(HOUR_MS - 2)
   expect(driver.summary).toBe('Empty 1/0')
   driver.advance(1)
   expect(driver.summary).toBe('unknown')
@@ -159,7 +160,9 @@ it("AddOffsetsToTxn adds the group's partition, and is retried while that does n
 })
 
 it('version 4 of AddPartitionsToTxn is for brokers: it may add offsets, and answers by transaction', () => {
-  const answer = new TransactionDriver({}).add(FIRST, { __consumer_offsets: [0] }, { version: 4 })
+  const driver = new TransactionDriver({})
+  const answer = driver.add(FIRST, { __consumer_offsets: [0] }, { version: 4 })
+  expect(driver.state!.transactionPartitions).toHaveLength(1)
   expect(answer).toMatchObject({
     error: 'NONE',
     response: { resultsByTransaction: [{ transactionalId: ID }] },
@@ -177,4 +180,42 @@ it('a duration of 0 lists only transactions that began earlier', () => {
   driver.add(FIRST)
   const filters = { stateFilters: [], producerIdFilters: [], durationFilter: 0 }
   expect(driver.ask('ListTransactions', 2, filters).response).toMatchObject({ transactionStates: [] })
+})
+
+it('a coordinator that has asked for a reload cancels its timer, and answers nothing from its old state', () => {
+  const driver = new TransactionDriver({})
+  const { core } = driver
+  const step = vi.spyOn(core, 'step')
+  driver.appendFailure = { errorCode: ErrorCode.KAFKA_STORAGE_ERROR, isRefused: false }
+  driver.add(FIRST)
+  expect(step.mock.results.at(-1)!.value).toContainEqual({ kind: 'timer', atMonoMs: null })
+  driver.core = core
+  expect(told(driver.end(FIRST, true))).toBe('NOT_COORDINATOR')
+})
+
+it('more partitions neither set a timer nor move the timeout, even if the clock jumps', () => {
+  const driver = new TransactionDriver({})
+  driver.add(FIRST)
+  const { timerEffects } = driver.counts
+  driver.wallMs -= HOUR_MS
+  driver.advance(1000)
+  driver.add(FIRST, { b: [0] })
+  expect(driver.counts.timerEffects).toBe(timerEffects)
+  driver.advance(TIMEOUT_MS - 1000)
+  expect(driver.summary).toBe('CompleteAbort 1/1')
+})
+
+it('the second transaction of a producer times out too', () => {
+  const driver = new TransactionDriver({})
+  driver.add(FIRST)
+  driver.add(driver.end(FIRST, true))
+  driver.advance(TIMEOUT_MS)
+  expect(driver.summary).toBe('CompleteAbort 1/2')
+})
+
+it('a repeated EndTxn that led to the last epoch keeps its producer id', () => {
+  const producer = { producerId: 1, producerEpoch: 32_765 }
+  const driver = new TransactionDriver(producer)
+  driver.add(producer)
+  expect([driver.end(producer, true), driver.end(producer, true)].map(told)).toEqual(['1/32766', '1/32766'])
 })
