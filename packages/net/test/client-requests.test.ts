@@ -218,3 +218,21 @@ describe('connect', () => {
     },
   )
 })
+
+it('the errors of a request name its API and the server', async () => {
+  const { world, connection } = rig()
+  const late = connection.request('ListGroups', {}, LIMITS).catch((error) => error)
+  connection.useVersions([])
+  const unknown = connection.request('ListGroups', {}, LIMITS).catch((error) => error)
+  await world.advance(1000)
+  expect([await late, await unknown]).toMatchObject(Array(2).fill({ api: 'ListGroups', endpoint: ENDPOINT }))
+})
+
+it('a response that is read in the turn of its timeout counts', async () => {
+  const { world, ask, answer, outcomes } = rig()
+  ask({ onProgress: () => outcomes.push('progress') })
+  const { endOfTurn } = world.timers
+  world.timers.endOfTurn = (callback) => (answer(1), endOfTurn(callback))
+  await world.advance(1000)
+  expect([outcomes, world.pendingTimers]).toEqual([['done'], 0])
+})

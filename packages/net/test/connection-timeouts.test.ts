@@ -34,3 +34,11 @@ it('a peer that slowly reads a long response is neither idle nor stalled', () =>
   expect([timeouts.overdue(400, 9, true), timeouts.overdue(800, 8, true)]).toEqual([null, null])
   expect([7, 8].map((pendingBytes) => timeouts.stalledMs(900, pendingBytes))).toEqual([0, 100])
 })
+
+it('a peer whose request has arrived is idle only from its last byte on', () => {
+  const timeouts = new ConnectionTimeouts(LIMITS, 0)
+  arriving(timeouts)
+  timeouts.onData(100, 1)
+  timeouts.onProcessed(100, false, true)
+  expect([timeouts.overdue(400, 0, true), timeouts.overdue(401, 0, true)]).toEqual([null, 'idle for 300 ms'])
+})

@@ -1,6 +1,7 @@
+import assert from 'node:assert/strict'
 import { describe, expect, it } from 'vitest'
 import fc from 'fast-check'
-import { BufferPool } from '@millrace/base'
+import { BufferPool, seededRng } from '@millrace/base'
 import { FrameReader, type FrameReaderOptions } from '../src/frame-reader.ts'
 import { badLengthText } from '../src/bad-length.ts'
 import type { MemoryBudget } from '../src/memory-budget.ts'
@@ -292,4 +293,61 @@ describe('memory of a frame that is arriving', () => {
     expect(memory.usedBytes).toBe(0)
     expect(frame.equals(body(100_000, 1))).toBe(true)
   })
+})
+
+describe('a reader that stops between frames', () => {
+  it('loses none and holds memory for no more than what is left, however the rest arrives', () => {
+    for (let seed = 1; seed <= 40; seed++) {
+      const rng = seededRng(seed)
+      const memory = new CountedMemory()
+      const frames = reader({ memory })
+      const bodies = Array.from({ length: 8 }, (_, i) => body(rng.below(i % 4 === 3 ? 150_000 : 300), i))
+      const stream = Buffer.concat(bodies.map(framed))
+      let count = 0
+      for (let at = 0, round = 0; count < bodies.length; round++) {
+        assert(round < 200, `seed ${seed} does not end`)
+        const target =
+          frames.receiveBuffer() ?? Buffer.alloc(1 + rng.below(rng.below(2) === 0 ? 700 : 70_000))
+        const bytes = stream.copy(target, 0, at)
+        at += bytes
+        if (bytes > 0) frames.push(target.subarray(0, bytes))
+        for (let wanted = rng.below(3); wanted > 0; wanted--) {
+          const frame = frames.next()
+          if (frame !== null) assert(frame.equals(bodies[count++]!), `seed ${seed}, frame ${count}`)
+        }
+        frames.settle()
+        const { usedBytes } = memory
+        frames.settle()
+        assert.equal(memory.usedBytes, usedBytes, 'one settle frees all that is not needed')
+      }
+      assert.equal(memory.usedBytes, 0)
+    }
+  })
+
+  it('receives in place exactly the rest of the frame that it has stopped at', () => {
+    const frames = reader()
+    frames.push(Buffer.concat([framed(body(100, 1)), framed(body(40_000, 2)).subarray(0, 1000)]))
+    frames.settle()
+    frames.next()
+    frames.settle()
+    expect(frames.receiveBuffer()).toHaveProperty('length', 39_004)
+  })
+
+  it('offers no memory for a length that it will refuse, and passes over what follows that length', () => {
+    const frames = reader({ frameBytesMax: 10 })
+    frames.push(Buffer.concat([framed(body(8, 1)), framed(body(40_000, 2)).subarray(0, 7)]))
+    frames.settle()
+    frames.next()
+    expect([frames.receiveBuffer(), frames.next()]).toEqual([undefined, null])
+    expect(frames.skipLength()).toEqual(Buffer.of(2, 2, 2))
+  })
+})
+
+it('a frame that spans reads gets its whole buffer at once, unless the budget is used up', () => {
+  const usedWith = (limitBytes: number) => {
+    const memory = Object.assign(new CountedMemory(), { limitBytes })
+    feed(reader({ memory }), framed(body(60_000, 1)).subarray(0, 4))
+    return memory.usedBytes
+  }
+  expect([usedWith(Infinity) > 60_000, usedWith(0) > 60_000]).toEqual([true, false])
 })

@@ -1,6 +1,6 @@
 /** When a server reads, writes and closes a connection, seen from the socket. */
 import { BufferPool } from '@millrace/base'
-import { LateAnswer, NO_RESPONSE } from '@millrace/protocol'
+import { LateAnswer, NATIVE_PREAMBLE, NO_RESPONSE } from '@millrace/protocol'
 import { describe, expect, it, vi } from 'vitest'
 import { RequestMetrics, Server } from '../src/index.ts'
 import { HandConn } from './virtual/hand-conn.ts'
@@ -263,4 +263,106 @@ describe('a server', () => {
     server.closeStalled(500)
     expect([node.calls, client.calls]).toEqual([[], ['destroy']])
   })
+})
+
+it('a request that follows an oversized Produce in the same read is served, and the log names the size', () => {
+  const { accept, warnings } = rig({ limits: { frameBytesMax: 100 } })
+  const { conn, send } = accept()
+  const topicData = [{ name: 't', partitionData: [{ index: 0, records: Buffer.alloc(200) }] }]
+  const large = requestBytes('Produce', 9, 2, { acks: 1, timeoutMs: 1, topicData })
+  send(ping(1), large, ping(3))
+  expect([conn.writes[0].subarray(-14).readInt32BE(4), conn.calls]).toEqual([3, []])
+  expect(warnings()).toMatchObject([{ bytes: large.length - 4 }])
+  send(long(200))
+  expect(conn.calls, 'no other API has an error for it').toEqual(['destroy'])
+})
+
+it('responses that wait for an earlier one count as output until they have left', async () => {
+  const late = new LateAnswer()
+  const { world, accept } = rig({ limits: { outputBytesMax: 20 } }, ({ correlationId }) =>
+    correlationId === 1 ? late : PONG,
+  )
+  const { conn, send } = accept()
+  send(ping(1), ping(2), ping(3))
+  expect(conn.calls).toEqual(['pause'])
+  late.give(PONG)
+  await world.settle()
+  expect(conn.calls).toEqual(['pause', 'resume'])
+})
+
+it('reading goes on when the peer has read its responses', () => {
+  const { conn, events, send } = rig({ limits: { outputBytesMax: 1 } }).accept({ isStalled: true })
+  send(ping())
+  conn.pendingBytes = 0
+  events.onDrain()
+  expect(conn.calls).toEqual(['pause', 'resume'])
+})
+
+it('when a connection is lost, each unanswered request hears of it, also after others have overtaken', async () => {
+  const late = [0, 1, 2, 3].map(() => new LateAnswer())
+  const heard = []
+  const { world, accept } = rig({}, ({ correlationId: id }, context) => {
+    context.onClosed(() => heard.push(id))
+    return late[id]
+  })
+  const { conn, events, send } = accept()
+  send(NATIVE_PREAMBLE, ...late.map((_, id) => requestBytes('ApiVersions', 0, id, {}, true)))
+  late[1].give(PONG)
+  events.onClose('reset')
+  late[0].give(PONG)
+  await world.settle()
+  expect([heard, conn.writes]).toEqual([[0, 2, 3], []])
+})
+
+it('a handler may drain its own connection, and its response still leaves', () => {
+  const { conn, send } = rig({}, (_, { connection }) => (connection.drain(), PONG)).accept()
+  send(ping(1), ping(2))
+  expect([conn.writes.map(({ length }) => length), conn.calls]).toEqual([[14], ['end']])
+})
+
+it('each request carries its own client id', () => {
+  const { dispatch, accept } = rig()
+  const body = { groupId: 'g', generationId: 1, memberId: 'm' }
+  accept().send(...['a', 'b'].map((id) => requestBytes('Heartbeat', 0, 1, body, false, id)))
+  expect(dispatch.mock.calls.map(([, { requester }]) => requester.clientId)).toEqual(['a', 'b'])
+})
+
+it('our own client hears that the broker is full, and is then closed; others are closed without a response', () => {
+  const { accept } = rig({ limits: { connectionsMax: 0 } })
+  const outcomes = ['millrace', 'other'].map((clientSoftwareName) => {
+    const { conn, send } = accept()
+    send(requestBytes('ApiVersions', 3, 1, { clientSoftwareName, clientSoftwareVersion: '1' }))
+    return [conn.writes.length, ...conn.calls]
+  })
+  expect(outcomes).toEqual([
+    [1, 'end'],
+    [0, 'destroy'],
+  ])
+})
+
+it('peers that have not logged in are closed when their unfinished requests hold more than 32 MiB', () => {
+  const slab = Buffer.allocUnsafeSlow(2 ** 24)
+  const { accept } = rig({ authentication: 'required', pool: { take: () => slab, give() {} } })
+  const peers = [accept(), accept(), accept()]
+  for (const { send } of peers) send(lengthOf(100))
+  expect(peers.map(({ conn }) => conn.calls)).toEqual([['destroy'], [], []])
+})
+
+it('only clients that a transition has let in are listed as such', () => {
+  const { server, accept } = rig()
+  accept().send(requestBytes('Heartbeat', 0, 1, { groupId: 'g', generationId: 1, memberId: 'm' }))
+  expect(server.transitionClients()).toEqual([])
+})
+
+it('a server has closed only when its ports are free', async () => {
+  const world = new VirtualWorld()
+  const net = { listen: () => ({ close: (done) => world.timers.after(5, done) }) }
+  const server = new Server({ env: Object.assign(world, { net }), dispatch: () => PONG })
+  void server.listen({ host: 'h', port: 1, name: 'main' })
+  const onClosed = vi.fn()
+  void server.close(1000).then(onClosed)
+  await world.advance(4)
+  expect(onClosed).not.toHaveBeenCalled()
+  await world.advance(1)
+  expect(onClosed).toHaveBeenCalledOnce()
 })

@@ -121,3 +121,12 @@ it("a handler's refusal of the whole request is passed on as it is", () => {
     { responses: [{ topicId: SECRET_ID }] },
   ])
 })
+
+it('an allowed request that has no parts reaches its handler once, unchanged', () => {
+  const rig = new PermissionRig([allow('Read', 'group', 'g')])
+  const body = { groupId: 'g', generationId: 1, memberId: 'm' }
+  expect([rig.send('Heartbeat', 0, body, { errorCode: 27 }), rig.served]).toMatchObject([
+    { errorCode: 27 },
+    [body],
+  ])
+})

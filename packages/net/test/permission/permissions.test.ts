@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest'
 import {
   ANONYMOUS,
   anonymousNodesWarning,
+  localRequester,
   type NodeSecurity,
   permissionArea,
   permissionStep,
@@ -179,4 +180,13 @@ it('on a controller with PLAINTEXT, a node is believed on any listener, and an o
 
 it('by default there are no ACLs and no super users, and a missing ACL allows nothing', () => {
   expect(OPEN).toEqual({ hasAuthorizer: false, superUsers: [], allowsEveryoneWithoutAcl: false })
+})
+
+it('a topic id may come with the name of another topic, if both are allowed', () => {
+  const { permissions } = new PermissionRig([allow('Read', 'topic', '*')])
+  expect(permissions.of(ANN).allows({ ...READ, topicId: SECRET_ID })).toBe(true)
+})
+
+it("the node's own requests need no ACL", () => {
+  expect(new PermissionRig([]).permissions.of(localRequester(null, 0)).allows(AS_NODE)).toBe(true)
 })
