@@ -171,3 +171,13 @@ it('what was processed before a seek is committed while its target is still look
     expect([reader.position(FIRST), group.committed()]).toEqual([null, 3])
     cluster.intercept('ListOffsets', () => undefined)
   }))
+
+it('a member that has lost its only partition neither commits the message in hand nor gives its offset', () =>
+  withBatch({}, async ({ reader, batch, group, until, advance, warnings }) => {
+    group.intercept('Heartbeat', () => ({ errorCode: ErrorCode.UNKNOWN_MEMBER_ID }))
+    await advance(1100)
+    expect([reader.partitions, batch.signal.aborted]).toEqual([[], true])
+    expect(() => reader.offsets()).toThrow('no longer has flights-0')
+    await expect(until(reader.commit())).rejects.toMatchObject({ code: 'PARTITION_LOST', retriable: false })
+    warnings.length = 0
+  }))

@@ -188,7 +188,11 @@ it.each([
 ])('a loop that %s keeps its partition beyond maxPollIntervalMs', (_, count) =>
   watched(async ({ consumer, cluster, put, advance, sleep }) => {
     if (count > 0) put(values(count))
-    const reader = consumer({ maxPollIntervalMs: 2000, heartbeatIntervalMs: 500 }).subscribe('flights')
+    const reader = consumer({
+      maxPollIntervalMs: 2000,
+      heartbeatIntervalMs: 500,
+      maxWaitMs: 20_000,
+    }).subscribe('flights')
     looping(reader, () => sleep(700))
     await advance(7500)
     expect([reader.partitions, cluster.requests('LeaveGroup')]).toEqual([[FIRST], []])

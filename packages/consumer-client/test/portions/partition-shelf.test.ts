@@ -148,11 +148,11 @@ it('the shelves take no more than prefetchBytes, however well the batches are co
   withMember(
     async ({ member, finish, put, advance }) => {
       const spans = []
-      for (const _ of range(3)) {
+      for (let count = 0; count < 3; count++) {
         put(sized(30_000), { compression: 'gzip' })
         await advance(0)
       }
-      for (const _ of range(2)) {
+      for (let count = 0; count < 2; count++) {
         const portion = member.take(any)
         spans.push(spanOf(portion))
         finish(portion)

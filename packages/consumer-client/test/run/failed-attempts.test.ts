@@ -214,3 +214,18 @@ it('a run that cannot write a letter keeps trying, and warns once in each outage
       expect(warnings.splice(0).filter((text) => text.includes('keeps trying'))).toHaveLength(1)
     }
   }))
+
+it('retries that are due together share a batch, unless they have passed different numbers of delays', () =>
+  watched(async ({ consumer, cluster, put, advance }) => {
+    cluster.createTopic(RETRY.topic)
+    const origin = { topic: 'flights', partition: 0, offset: 7 }
+    const copies = [1, 1, 2, 9].map((delayCount) => failureHeaders({ ...FAILURE, origin, delayCount }))
+    put(
+      copies.map((headers) => ({ value: 'x', headers })),
+      RETRY,
+    )
+    const sizes = []
+    consumer().runBatches('flights', ({ length }) => sizes.push(length), DELAYED)
+    await advance(400)
+    expect(sizes).toEqual([2, 2])
+  }))

@@ -196,3 +196,11 @@ it('a transform whose outcome is unknown reads again from the offsets of its gro
     expect([cluster.requests('OffsetFetch').length, run.status().handled]).toEqual([2, 2])
     expect(warnings.splice(0)).toContainEqual(expect.stringContaining('does not know whether'))
   }))
+
+it('a full buffer lets the next messages run after each commit, without waiting for more input', () =>
+  transforming(async ({ consumer, put, advance, committed }) => {
+    put(values(3))
+    consumer().transform('flights', copy, { outputBytesMax: 1 })
+    await advance(450)
+    expect(committed).toEqual(values(3).map((value, offset) => [[value], offset + 1]))
+  }))

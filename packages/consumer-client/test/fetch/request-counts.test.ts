@@ -1,0 +1,63 @@
+/** How many requests readers and members send, and in which order partitions get their turns. */
+import { expect, it } from 'vitest'
+import { looping, range, values, watched } from '../watched-rig.ts'
+
+const START = { from: 'beginning' }
+const partitionCounts = (cluster, api) =>
+  cluster.requests(api).map(({ topics }) => topics[0].partitions.length)
+
+it('a member looks up and fetches the partitions of a leader together, and then only waits and sends heartbeats', () =>
+  watched(
+    async ({ consumer, cluster, advance }) => {
+      looping(consumer({ maxWaitMs: 1000 }).subscribe('flights'))
+      await advance(100)
+      expect([partitionCounts(cluster, 'ListOffsets'), partitionCounts(cluster, 'Fetch')]).toEqual([[3], [3]])
+      await advance(1000)
+      cluster.seen.length = 0
+      await advance(3000)
+      const apis = cluster.seen.map(({ request }) => request.api).toSorted()
+      expect(apis).toEqual([...Array(3).fill('Fetch'), ...Array(3).fill('Heartbeat')])
+    },
+    { partitions: 3 },
+  ))
+
+it('a reader sends no fetch behind one that waits at a Kafka broker, because it would wait there too', () =>
+  watched(
+    async ({ consumer, cluster, advance }) => {
+      const reader = consumer().read('flights', START)
+      reader.pause([1])
+      looping(reader)
+      await advance(100)
+      reader.resume([1])
+      await advance(500)
+      expect(partitionCounts(cluster, 'Fetch')).toEqual([1, 2])
+    },
+    { partitions: 2 },
+  ))
+
+it('a seek to an offset before the end costs no look-up', () =>
+  watched(async ({ consumer, cluster, put, until }) => {
+    put(values(3))
+    const reader = consumer().read('flights', { from: { offset: 0 }, until: 'end' })
+    await until(Array.fromAsync(reader))
+    for (const offset of [1, 3]) {
+      reader.seek(0, { offset })
+      expect(await until(Array.fromAsync(reader))).toHaveLength(3 - offset)
+    }
+    expect(cluster.requests('ListOffsets')).toHaveLength(1)
+  }))
+
+it('with a slow loop, partitions with a backlog take turns of about a second', () =>
+  watched(
+    async ({ consumer, put, advance, sleep }) => {
+      for (const index of range(12)) put(['x'], { partition: index % 2 })
+      const turns = []
+      looping(consumer({ maxWaitMs: 5000 }).read('flights', START), ({ partition }) => {
+        turns.push(partition)
+        return sleep(400)
+      })
+      await advance(5000)
+      expect(turns.join('')).toBe('000111000111')
+    },
+    { partitions: 2 },
+  ))
