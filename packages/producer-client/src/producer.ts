@@ -229,6 +229,7 @@ export class Producer {
       await this.#flush(options, () => this.#transactions?.whenIdle())
     } finally {
       const error = new ClosedError('producer')
+      error.message += '. A record that it had not finished sending may be stored all the same'
       this.#intake.stop(error)
       this.#transactions?.stop(error)
       this.#calls.stop(error)

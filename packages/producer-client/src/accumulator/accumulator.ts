@@ -1,6 +1,6 @@
 /**
  * Holds accepted records until they are acknowledged, in batches by partition, within a memory limit. It decides which
- * batches are ready; `Sender` sends them. Reads the clock once per batch and arms no timers.
+ * batches are ready; `Sender` sends them. Arms no timers.
  *
  * Invariants: records of a partition leave in the order of `append`; `bufferedBytes` is the sum over all batches
  * that are not done, before compression.
@@ -33,6 +33,11 @@ export interface AccumulatorOptions {
 
 /** Upper bound for the varints, attributes and deltas around key and value. Headers are counted separately. */
 const RECORD_OVERHEAD_BYTES = 32
+/**
+ * A batch expires as a whole. So after lingering it takes records for only this share of `deliveryTimeoutMs`, or an
+ * outage would fail records that have hardly waited.
+ */
+const OPEN_SHARE_MAX = 0.05
 
 export class Accumulator {
   readonly #options: AccumulatorOptions
@@ -72,7 +77,8 @@ export class Accumulator {
   ): ProducerBatch {
     const queue = this.#queue(topic, partition)
     const { open } = queue
-    if (open !== null) {
+    // The clock is too slow to read for each record. A record's timestamp shows whether time may have passed.
+    if (open !== null && (timestamp === open.lastTimestamp || this.#isYoung(open))) {
       const before = open.sizeInBytes
       if (open.tryAppend(timestamp, key, value, headers)) {
         const size = open.sizeInBytes
@@ -100,6 +106,7 @@ export class Accumulator {
     const isShared =
       open !== null &&
       haveSameSettings(open.settings, settings) &&
+      this.#isYoung(open) &&
       open.sizeInBytes + bytes <= this.#batchBytesMax(topic)
     const batch = isShared
       ? open
@@ -204,6 +211,11 @@ export class Accumulator {
     if (headers === undefined) return bytes
     for (const header of headers) bytes += 4 + header.key.length + (header.value?.length ?? 0)
     return bytes
+  }
+
+  #isYoung({ createdMs }: ProducerBatch): boolean {
+    const { clock, lingerMs, deliveryTimeoutMs } = this.#options
+    return clock.monoMs() - createdMs <= lingerMs + deliveryTimeoutMs * OPEN_SHARE_MAX
   }
 
   #onDone(queue: PartitionQueue, batch: ProducerBatch): void {

@@ -37,6 +37,8 @@ export class ProducerBatch {
   readonly createdMs: number
   readonly deadlineMs: number
   readonly settings: RunSettings | undefined
+  /** Timestamp of the record that was offered last. */
+  lastTimestamp = NaN
   /** Tries so far. */
   attempts = 0
   /**
@@ -121,6 +123,7 @@ export class ProducerBatch {
     headers: readonly RecordHeaderInput[] | undefined,
   ): boolean {
     assert(this.#encoded === null, 'a batch that was sent takes no more records')
+    this.lastTimestamp = timestamp
     return this.#builder.tryAppend(timestamp, key, value, headers)
   }
 

@@ -1,0 +1,27 @@
+/** What senders are told when brokers stay away for longer than the producer waits. */
+import { expect, it } from 'vitest'
+import { holdRequests, storedValues, warmRig } from './producer-rig.ts'
+
+it('an outage beyond the delivery timeout fails only the records that have waited about that long', async () => {
+  const { cluster, producer } = await warmRig()
+  await cluster.killBroker(1)
+  const sends = []
+  for (let second = 0; second < 130; second++) {
+    sends.push(producer.send('flights', { value: String(second) }).catch(({ code }) => code))
+    await cluster.advance(1000)
+  }
+  await cluster.startBroker(1)
+  const outcomes = await cluster.until(Promise.all(sends))
+  const failed = outcomes.filter((outcome) => outcome === 'TIMEOUT').length
+  expect(failed).toBeGreaterThanOrEqual(10)
+  expect(failed).toBeLessThanOrEqual(18)
+  expect(storedValues(cluster).slice(1).map(Number)).toEqual([...sends.keys()].slice(failed))
+})
+
+it('a record that is unanswered at the close is not said to be unsent', async () => {
+  const { cluster, producer } = await warmRig()
+  holdRequests(cluster, 'Produce')
+  const sent = producer.send('flights', { value: 'x' }).catch((error) => error)
+  await expect(cluster.until(producer.close({ timeoutMs: 100 }))).rejects.toMatchObject({ code: 'TIMEOUT' })
+  expect(await sent).toMatchObject({ code: 'CLOSED', message: expect.stringContaining('may be stored') })
+})
