@@ -77,7 +77,7 @@ export async function listOffsets(
   isolationLevel: IsolationLevel = 'read_committed',
 ): Promise<FoundOffset[]> {
   const isolation = isolationLevelId(isolationLevel)
-  if (queries.some(({ at }) => at === undefined || Number.isNaN(wireTimestamp(at))))
+  if (queries.some(({ at }) => at === undefined || !Number.isSafeInteger(wireTimestamp(at))))
     throw new ConfigError("at must be 'beginning', 'end', 'maxTimestamp' or { timestamp } with a valid time")
   if (queries.some(({ skippedFrom }) => skippedFrom?.every(Number.isSafeInteger) === false))
     throw new ConfigError('skippedFrom must be a list of offsets')
@@ -171,6 +171,6 @@ function wireTimestamp(at: OffsetSpec): number {
       return MAX_TIMESTAMP
     default:
       // Negative times have special meanings on the wire: −1 is the end.
-      return Math.max(0, Number(at.timestamp))
+      return Math.max(0, Math.ceil(Number(at.timestamp)))
   }
 }

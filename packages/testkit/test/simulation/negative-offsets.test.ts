@@ -11,7 +11,7 @@ const [first, second] = [
 ]
 
 it('the offset of a time after the last record changes no offset of a group', async () => {
-  await simulate({ brokers: 1 }, async (sim) => {
+  await simulate({ seed: 1, brokers: 1 }, async (sim) => {
     const { bootstrap } = sim
     await sim.createTopic('orders', { partitions: 2 })
     await using producer = new Producer({ bootstrap })
@@ -48,7 +48,7 @@ it.each([
 ])(
   'the offset %i with allowNegative: %s is stored, with %i warnings',
   async (offset, allowNegative, count) => {
-    await simulate({ brokers: 1 }, async (sim) => {
+    await simulate({ seed: 1, brokers: 1 }, async (sim) => {
       await sim.createTopic('orders')
       const log = { debug() {}, info() {}, warn: vi.fn<() => void>(), error() {} }
       await using admin = new Admin({ bootstrap: sim.bootstrap, log })
@@ -58,3 +58,16 @@ it.each([
     })
   },
 )
+
+it('a lookup takes a fraction of a millisecond, and refuses a time that no record can have', () =>
+  simulate({ seed: 1, brokers: 1 }, async (sim) => {
+    await sim.createTopic('orders')
+    await using producer = new Producer({ bootstrap: sim.bootstrap })
+    const now = Date.now()
+    for (const timestamp of [now, now + 1]) await producer.send('orders', { value: 'a', timestamp })
+    await using admin = new Admin({ bootstrap: sim.bootstrap })
+    const at = (timestamp) => admin.listOffsets([{ ...first, at: { timestamp } }])
+    expect(await at(now + 0.5)).toMatchObject([{ offset: 1 }])
+    for (const timestamp of [Infinity, 1e18])
+      await expect(at(timestamp)).rejects.toMatchObject({ code: 'CONFIG' })
+  }))
