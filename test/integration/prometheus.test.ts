@@ -69,6 +69,11 @@ describe.skipIf(promtool === null)('promtool', () => {
       ['WritesRefused'],
     ],
     [
+      'producers fill their share of the heap',
+      { millrace_shard_producer_state_bytes: '90+0x40', millrace_shard_producer_state_max_bytes: '100+0x40' },
+      ['ProducersFillHeap'],
+    ],
+    [
       'a certificate is due',
       { millrace_certificate_renewal_due_timestamp_seconds: '600+0x40' },
       ['CertificateExpires'],

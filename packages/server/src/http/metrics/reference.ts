@@ -37,6 +37,12 @@ export const alerts: readonly Alert[] = [
     text: 'Partitions have too few replicas in sync, and refuse writes with acks=all. Start the brokers that hold them.',
   },
   {
+    name: 'ProducersFillHeap',
+    expression: 'millrace_shard_producer_state_bytes > 0.8 * millrace_shard_producer_state_max_bytes',
+    lasts: '1m',
+    text: 'Soon new idempotent producers are refused, and time out. Reuse producers, raise shard.heap.max.bytes, or lower producer.id.expiration.ms.',
+  },
+  {
     name: 'UnderReplicated',
     expression: 'sum(kafka_server_replicamanager_underreplicatedpartitions) > 0',
     lasts: '10m',
