@@ -98,6 +98,11 @@ it('a consumer creates no topic that it waits for', () =>
 it('a consumer hangs up after its last run, so that the program can exit, but not while it is in use', () =>
   watched(async ({ consumer, cluster, until, advance, put, timers }) => {
     cluster.createTopic('trips')
+    const only = consumer().run('trips', handler)
+    await until(only.ready)
+    await until(only.close())
+    await advance(100)
+    expect(cluster.connectionsOf(1)).toBe(0)
     const client = consumer()
     const runs = ['flights', 'trips'].map((name) => client.run(name, handler))
     await until(Promise.all(runs.map(({ ready }) => ready)))

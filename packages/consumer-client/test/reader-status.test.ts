@@ -172,7 +172,7 @@ it('the pause or resume of one partition is an exception to that of all, until t
     { partitions: 2 },
   ))
 
-it('a busy reader finds a new partition within ten seconds', () =>
+it('a busy reader finds a new partition within ten seconds, and shows no wait when it is idle', () =>
   watched(async ({ consumer, cluster, put, advance }) => {
     const reader = consumer().read('flights', START)
     looping(reader)
@@ -184,6 +184,8 @@ it('a busy reader finds a new partition within ten seconds', () =>
       await advance(1000)
     }
     expect([reader.partitions, cluster.requests('Metadata').length]).toEqual([[FIRST, SECOND], 1])
+    await advance(5100)
+    expect(reader.status()).toMatchObject({ lag: 0, waiting: [] })
   }))
 
 it('a reader that nobody iterates keeps no timer, although its lag was asked for', () =>

@@ -119,3 +119,14 @@ it('a note that is malformed, or about records that the topic does not have, mak
       await expect(list(), bad).rejects.toMatchObject({ code: 'REDRIVE_PROGRESS_LOST', retriable: false })
     }
   }))
+
+it('an aborted redrive looks at no further letter', () =>
+  withLetters(async ({ letters, until }) => {
+    const [stopping, seen] = [new AbortController(), []]
+    const filter = ({ offset }) => {
+      if (seen.push(offset) === 2) stopping.abort(new Error('enough'))
+      return true
+    }
+    await expect(until(letters.redrive({ filter, signal: stopping.signal }))).rejects.toThrow('enough')
+    expect(seen).toEqual([0, 1])
+  }))

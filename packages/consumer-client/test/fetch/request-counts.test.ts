@@ -61,3 +61,33 @@ it('with a slow loop, partitions with a backlog take turns of about a second', (
     },
     { partitions: 2 },
   ))
+
+it('a broken connection makes a reader look for a new leader at once', () =>
+  watched(async ({ consumer, cluster, put, advance }) => {
+    await cluster.startBroker(2)
+    cluster.moveLeader('flights', 0, 2)
+    const seen = looping(consumer().read('flights', START))
+    await advance(100)
+    cluster.intercept('Fetch', (_, brokerId) => (brokerId === 2 ? 'drop' : undefined))
+    await advance(450)
+    cluster.moveLeader('flights', 0, 1)
+    put(['x'])
+    await advance(300)
+    expect(seen).toEqual([0])
+  }))
+
+it("while a run's partition is held back, the other fetches wait briefly at first, and then longer", () =>
+  watched(
+    async ({ consumer, cluster, put, advance, sleep }) => {
+      consumer({ prefetchBytes: 4000 }).run('flights', () => sleep(600), { aheadMax: 1 })
+      await advance(100)
+      cluster.seen.length = 0
+      put(range(3).map(() => 'x'.repeat(1000)))
+      await advance(400)
+      const waitsMs = cluster.requests('Fetch').map(({ maxWaitMs }) => maxWaitMs)
+      expect(waitsMs.slice(-4)).toEqual(waitsMs.slice(-4).toSorted((one, other) => one - other))
+      expect(Math.min(...waitsMs)).toBeLessThan(20)
+      expect(waitsMs.length).toBeLessThan(15)
+    },
+    { partitions: 2 },
+  ))

@@ -215,3 +215,15 @@ it('after an outage has ended a loop, the reader connects and reads again', () =
     expect([first, second]).toEqual([['TIMEOUT'], [0]])
     warnings.length = 0
   }))
+
+it('a message that a loop has left causes no warning if a seek follows', () =>
+  watched(async ({ consumer, put, advance }) => {
+    put(values(3))
+    const reader = consumer().subscribe('flights')
+    looping(reader, failAt(1))
+    await advance(100)
+    reader.seek(FIRST, { offset: 1 })
+    const seen = looping(reader)
+    await advance(600)
+    expect(seen).toEqual([1, 2])
+  }))

@@ -208,3 +208,22 @@ it("a library's own assignor decides the partitions, and its error ends the join
   await joinWith(async ({ members }) => members.map(({ memberId }) => ({ memberId, assignment })))
   await expect(joinWith(() => Promise.reject(new Error('no idea')))).rejects.toThrow('no idea')
 })
+
+it('while a shelf is full, the other fetches wait briefly, so that it is soon fetched again', () =>
+  withMember(
+    async ({ cluster, put, advance }) => {
+      put(sized(5000))
+      await advance(600)
+      const waitsMs = cluster.requests('Fetch').map(({ maxWaitMs }) => maxWaitMs)
+      expect(Math.min(...waitsMs)).toBeLessThan(20)
+      expect(waitsMs.length).toBeLessThan(15)
+    },
+    { partitions: 2 },
+  ))
+
+it('a commit for a topic that the member does not read names the id of that topic', () =>
+  withMember(async ({ member, cluster, until }) => {
+    const { topicId } = cluster.createTopic('trips')
+    await until(member.commit([{ topic: 'trips', partition: 0, offset: 3, metadata: null }]))
+    expect(JSON.stringify(cluster.requests('OffsetCommit').at(-1))).toContain(topicId)
+  }))

@@ -204,3 +204,30 @@ it('a full buffer lets the next messages run after each commit, without waiting 
     await advance(450)
     expect(committed).toEqual(values(3).map((value, offset) => [[value], offset + 1]))
   }))
+
+it("a transform's dead letter is written only inside its transaction", () =>
+  transforming(async ({ consumer, cluster, put, advance, expectWarnings }) => {
+    put(values(1))
+    const options = { retry: { attempts: 1 }, onFailure: 'dead-letter' }
+    const run = consumer().transform('flights', () => Promise.reject(new Error('no')), options)
+    await advance(400)
+    expect(cluster.requests('Produce')).toMatchObject([
+      { transactionalId: expect.stringMatching(/^billing-/) },
+    ])
+    expect(run.status().deadLettered).toBe(1)
+    expectWarnings('is a dead letter')
+  }))
+
+it.each([
+  ['run', 0],
+  ['transform', 1],
+])('with read_uncommitted, a %s fetches at isolation level %i', (method, isolationLevel) =>
+  transforming(async ({ consumer, cluster, advance, warnings }) => {
+    consumer({ isolationLevel: 'read_uncommitted' })[method]('flights', copy)
+    await advance(50)
+    expect([cluster.requests('Fetch'), warnings.splice(0).length]).toMatchObject([
+      [{ isolationLevel }],
+      isolationLevel,
+    ])
+  }),
+)
