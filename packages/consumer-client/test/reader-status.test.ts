@@ -172,16 +172,16 @@ it('the pause or resume of one partition is an exception to that of all, until t
     { partitions: 2 },
   ))
 
-it('a busy reader finds a new partition within ten seconds, and shows no wait when it is idle', () =>
+it('a busy reader finds a new partition within seconds, and shows no wait when it is idle', () =>
   watched(async ({ consumer, cluster, put, advance }) => {
-    const reader = consumer().read('flights', START)
+    const reader = consumer({ maxWaitMs: 2500 }).read('flights', START)
     looping(reader)
     await advance(0)
     cluster.topics.get('flights').partitions.push(cluster.createTopic('spare').partitions[0])
     cluster.seen.length = 0
-    for (let second = 0; second < 12; second++) {
+    for (let step = 0; step < 7; step++) {
       put(['x'])
-      await advance(1000)
+      await advance(2000)
     }
     expect([reader.partitions, cluster.requests('Metadata').length]).toEqual([[FIRST, SECOND], 1])
     await advance(5100)

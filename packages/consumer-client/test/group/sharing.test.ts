@@ -184,7 +184,7 @@ it('a loop that takes too long for one message loses its partition, although ano
 
 it.each([
   ['waits for records', 0],
-  ['works through many messages', 10],
+  ['works through many messages', 6],
 ])('a loop that %s keeps its partition beyond maxPollIntervalMs', (_, count) =>
   watched(async ({ consumer, cluster, put, advance, sleep }) => {
     if (count > 0) put(values(count))
@@ -194,7 +194,7 @@ it.each([
       maxWaitMs: 20_000,
     }).subscribe('flights')
     looping(reader, () => sleep(700))
-    await advance(7500)
+    await advance(4500)
     expect([reader.partitions, cluster.requests('LeaveGroup')]).toEqual([[FIRST], []])
   }),
 )

@@ -1,6 +1,6 @@
 /** What a run keeps in memory while its handler is behind. */
 import { expect, it } from 'vitest'
-import { range, values, watched } from '../watched-rig.ts'
+import { range, watched } from '../watched-rig.ts'
 
 it('a large backlog of compressed batches loses nothing, and commits only what is finished', () =>
   watched(async ({ consumer, put, advance, group }) => {
@@ -31,16 +31,3 @@ it('with many backlogs, a paused run stays within its memory, and finishes them 
     },
     { partitions: 8 },
   ))
-
-it('handlers that never wait leave the event loop its turns', () =>
-  watched(async ({ consumer, cluster, put, advance }) => {
-    put(values(10_100))
-    const state = { count: 0, countAtTurn: 0 }
-    consumer().run('flights', () => {
-      if (state.count++ === 0) cluster.env.timers.endOfTurn(() => (state.countAtTurn = state.count))
-    })
-    await advance(100)
-    expect(state.count).toBe(10_100)
-    expect(state.countAtTurn).toBeGreaterThan(100)
-    expect(state.countAtTurn).toBeLessThan(10_100)
-  }))

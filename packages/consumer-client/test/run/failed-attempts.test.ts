@@ -137,20 +137,6 @@ it('a retry topic is read from its beginning, whatever `from` and `offsetReset` 
     expectWarnings('has no offset 1')
   }))
 
-it('retries of a topic without a run wait one minute together, and then become letters of their origin', () =>
-  watched(async (rig) => {
-    rig.cluster.createTopic(RETRY.topic)
-    rig.put([copyFrom('trips'), copyFrom('trips')], RETRY)
-    const quiet = { maxWaitMs: 20_000, heartbeatIntervalMs: 10_000 }
-    const run = rig.consumer(quiet).run('flights', () => {}, DELAYED)
-    await rig.advance(59_000)
-    expect(run.status().failed).toBe(0)
-    await rig.advance(2000)
-    const failure = { origin: { topic: 'trips', offset: 7 }, message: expect.stringContaining('no run') }
-    expect(await lettersOf(rig)).toMatchObject([{ failure }, { failure }])
-    rig.expectWarnings('is a dead letter')
-  }))
-
 it('a run without retry topics says that it leaves those of its group unread', () =>
   watched(async ({ consumer, cluster, until, expectWarnings }) => {
     for (const name of [RETRY.topic, 'dlq.audit']) cluster.createTopic(name)

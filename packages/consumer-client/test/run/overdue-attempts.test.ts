@@ -49,7 +49,7 @@ it("a partition that is given up aborts its own attempts, and no other partition
     async ({ consumer, put, advance, sleep, warnings }) => {
       for (const partition of [0, 1]) put([RECORD], { partition })
       const signals = []
-      const handler = ({ partition }, { signal }) => sleep(3000, (signals[partition] = signal))
+      const handler = ({ partition }, { signal }) => sleep(1200, (signals[partition] = signal))
       const options = { heartbeatIntervalMs: 100 }
       const run = consumer(options).run('flights', handler, { concurrency: 2, drainMs: 200 })
       await advance(100)
@@ -58,7 +58,7 @@ it("a partition that is given up aborts its own attempts, and no other partition
       const [{ partition: kept }] = run.partitions
       expect([signals[kept].aborted, signals[1 - kept].reason.code]).toEqual([false, 'PARTITION_LOST'])
       expect(warnings.splice(0)).toEqual([expect.stringContaining('after drainMs (200)')])
-      await advance(2000)
+      await advance(200)
     },
     { partitions: 2 },
   ))

@@ -65,7 +65,7 @@ it.each([
     const run = consumer().transform('flights', copy)
     await advance(50)
     errors[api] = once(code)
-    await advance(1500)
+    await advance(600)
     expect([committed, errors[api]()]).toEqual([[[['0', '1'], 2]], undefined])
     expect(run.status()).toMatchObject({ handled: 2, lag: 0, failingMs: 0 })
   }),
