@@ -4812,7 +4812,6 @@ export declare class Admin {
    * await admin.alterGroupOffsets('billing', [{ topic: 'flights', partition: 0, offset: 0 }])
    * ```
    * @throws BrokerError UNKNOWN_MEMBER_ID while the group has members
-   * @throws ConfigError for the result of `listOffsets` for a time after the last record. No offset changes then.
    */
   alterGroupOffsets(group: string, offsets: readonly (TopicPartition & {
     readonly offset: number;

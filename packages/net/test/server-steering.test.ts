@@ -348,7 +348,7 @@ it('peers that have not logged in are closed when their unfinished requests hold
   expect(peers.map(({ conn }) => conn.calls)).toEqual([['destroy'], [], []])
 })
 
-it('only clients that a transition has let in are listed as such', () => {
+it('an ordinary client is not listed as one that a transition has let in', () => {
   const { server, accept } = rig()
   accept().send(requestBytes('Heartbeat', 0, 1, { groupId: 'g', generationId: 1, memberId: 'm' }))
   expect(server.transitionClients()).toEqual([])

@@ -2,21 +2,27 @@
 import { expect, it } from 'vitest'
 import { holdRequests, storedValues, warmRig } from './producer-rig.ts'
 
-it('an outage beyond the delivery timeout fails only the records that have waited about that long', async () => {
-  const { cluster, producer } = await warmRig()
-  await cluster.killBroker(1)
-  const sends = []
-  for (let second = 0; second < 130; second++) {
-    sends.push(producer.send('flights', { value: String(second) }).catch(({ code }) => code))
-    await cluster.advance(1000)
-  }
-  await cluster.startBroker(1)
-  const outcomes = await cluster.until(Promise.all(sends))
-  const failed = outcomes.filter((outcome) => outcome === 'TIMEOUT').length
-  expect(failed).toBeGreaterThanOrEqual(10)
-  expect(failed).toBeLessThanOrEqual(18)
-  expect(storedValues(cluster).slice(1).map(Number)).toEqual([...sends.keys()].slice(failed))
-})
+it.each([
+  [undefined, 18],
+  [0, 32],
+])(
+  'a long outage fails only records that have waited about deliveryTimeoutMs (timestamp: %s)',
+  async (timestamp, failedMax) => {
+    const { cluster, producer } = await warmRig()
+    await cluster.killBroker(1)
+    const sends = []
+    for (let second = 0; second < 130; second++) {
+      sends.push(producer.send('flights', { value: String(second), timestamp }).catch(({ code }) => code))
+      await cluster.advance(1000)
+    }
+    await cluster.startBroker(1)
+    const outcomes = await cluster.until(Promise.all(sends))
+    const failed = outcomes.filter((outcome) => outcome === 'TIMEOUT').length
+    expect(failed).toBeGreaterThanOrEqual(10)
+    expect(failed).toBeLessThanOrEqual(failedMax)
+    expect(storedValues(cluster).slice(1).map(Number)).toEqual([...sends.keys()].slice(failed))
+  },
+)
 
 it('a record that is unanswered at the close is not said to be unsent', async () => {
   const { cluster, producer } = await warmRig()

@@ -10,7 +10,7 @@ import type { Cluster } from '../cluster/cluster.ts'
 import { findCoordinator } from '../cluster/find-coordinator.ts'
 import { requestParts } from '../cluster/request-parts.ts'
 import { outcomeOf, settle } from '../cluster/settle.ts'
-import { BrokerError, ConfigError } from '../errors.ts'
+import { BrokerError } from '../errors.ts'
 import type { Needs } from '../missing-acl.ts'
 import type { CallScope } from '../retry/call-scope.ts'
 import { requireList } from './require-list.ts'
@@ -221,7 +221,7 @@ export async function alterGroupOffsets(
 ): Promise<void> {
   requireList('alterGroupOffsets', offsets, { topic: 'orders', partition: 0, offset: 42 })
   for (const { offset } of offsets) requireBetween('offset', offset, -2, Number.MAX_SAFE_INTEGER)
-  if (!allowNegative) checkNegative(cluster, group, offsets)
+  if (!allowNegative) warnOfNegative(cluster, group, offsets)
   const keys = offsets.map((place) => partitionName(place))
   const batch = { what: `alter offsets of group ${group}`, keys }
   await settle(cluster, batch, scope, async (pending, signal) => {
@@ -257,9 +257,9 @@ export async function alterGroupOffsets(
 
 /**
  * Brokers store −1 and −2, with which kafkajs resets a group, and consumers treat both as no offset. Programs may mean
- * that, so they get a warning. Only the result of a lookup, which has a timestamp, is surely a mistake.
+ * that, so they only get a warning.
  */
-function checkNegative(
+function warnOfNegative(
   cluster: Cluster,
   group: string,
   offsets: readonly (TopicPartition & { readonly offset: number })[],
@@ -270,7 +270,6 @@ function checkNegative(
       `the offset ${place.offset} for ${partitionName(place)} leaves group ${group} without an offset there. ` +
       "listOffsets gives -1 for a time after the last record: use the offset at 'end' then. " +
       'To remove an offset, call deleteGroupOffsets or pass allowNegative: true'
-    if ('timestamp' in place) throw new ConfigError(problem)
     cluster.warnings.warn(`negative-offset:${group}`, problem, { group })
   }
 }

@@ -36,7 +36,9 @@ function rig(state = 'Empty') {
     listOffsets: async (queries) =>
       queries.map(({ at: place }) => ({ offset: place === 'beginning' ? 0 : 9 })),
   }
-  const note = (name) => async (wanted, more) => (changes.push([name, wanted, more]), [])
+  const note =
+    (name) =>
+    async (wanted, more, ...rest) => (changes.push([name, wanted, more, ...rest]), [])
   const client = new Proxy(answers, { get: (known, name) => known[name] ?? note(name) })
   const logger = { warn: () => changes.push(['warning']) }
   return { changes, call: (name, ...given) => METHODS[name]({ client, logger }, ...given) }
@@ -85,8 +87,12 @@ test('the offsets of a group with members stay as they are', async () => {
 })
 
 test.each([
-  ['setOffsets', at('-2'), ['alterGroupOffsets', 'g', [{ offset: 0 }]]],
-  ['resetOffsets', { groupId: 'g', topic: 'a' }, ['alterGroupOffsets', 'g', [{ offset: -1 }]]],
+  ['setOffsets', at('-2'), ['alterGroupOffsets', 'g', [{ offset: 0 }], { allowNegative: true }]],
+  [
+    'resetOffsets',
+    { groupId: 'g', topic: 'a' },
+    ['alterGroupOffsets', 'g', [{ offset: -1 }], { allowNegative: true }],
+  ],
   ['deleteTopicRecords', at('-1'), ['deleteRecords', [{ before: 'end' }], undefined]],
   ...[[[1]], []].map((assignments) => [
     'createPartitions',

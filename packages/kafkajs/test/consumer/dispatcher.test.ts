@@ -65,10 +65,10 @@ function rig(config, offsets = [0], isOpen = true) {
 
 test('a run without a handler finishes no message, and markers alone are finished without one', async () => {
   const eachMessage = vi.fn()
-  const runs = [rig({}, []), rig({ eachMessage }, [])]
+  const runs = [rig({}, [0]), rig({}, []), rig({ eachMessage }, [])]
   for (const { world } of runs) await world.advance(10)
   expect([runs.map(({ shelf }) => shelf.finishedOffset), eachMessage.mock.calls]).toEqual([
-    [0, END_OFFSET],
+    [0, 0, END_OFFSET],
     [],
   ])
 })

@@ -77,8 +77,7 @@ export class Accumulator {
   ): ProducerBatch {
     const queue = this.#queue(topic, partition)
     const { open } = queue
-    // The clock is too slow to read for each record. A record's timestamp shows whether time may have passed.
-    if (open !== null && (timestamp === open.lastTimestamp || this.#isYoung(open))) {
+    if (open !== null && (seemsSameMoment(open, timestamp) || this.#isYoung(open))) {
       const before = open.sizeInBytes
       if (open.tryAppend(timestamp, key, value, headers)) {
         const size = open.sizeInBytes
@@ -281,6 +280,14 @@ export class Accumulator {
     }
     return (queues[partition] ??= new PartitionQueue(topic, partition, this.#options))
   }
+}
+
+/**
+ * The clock is too slow to read for each record. A new timestamp shows that time may have passed. But callers can give
+ * all records the same one, so every 16th record counts as new too.
+ */
+function seemsSameMoment({ lastTimestamp, recordCount }: ProducerBatch, timestamp: number): boolean {
+  return timestamp === lastTimestamp && recordCount % 16 !== 0
 }
 
 /**

@@ -5,12 +5,9 @@ import { Producer } from '@millrace/producer-client'
 import { expect, it, vi } from 'vitest'
 import { simulate } from '../../src/index.ts'
 
-const [first, second] = [
-  { topic: 'orders', partition: 0 },
-  { topic: 'orders', partition: 1 },
-]
+const first = { topic: 'orders', partition: 0 }
 
-it('the offset of a time after the last record changes no offset of a group', async () => {
+it('a reader refuses the offset of a time after the last record', async () => {
   await simulate({ seed: 1, brokers: 1 }, async (sim) => {
     const { bootstrap } = sim
     await sim.createTopic('orders', { partitions: 2 })
@@ -19,13 +16,6 @@ it('the offset of a time after the last record changes no offset of a group', as
     await using admin = new Admin({ bootstrap })
     await admin.alterGroupOffsets('billing', [{ ...first, offset: 1 }])
     const [late] = await admin.listOffsets([{ ...first, at: { timestamp: Date.now() + 1000 } }])
-
-    await expect(admin.alterGroupOffsets('billing', [{ ...second, offset: 0 }, late!])).rejects.toMatchObject(
-      {
-        code: 'CONFIG',
-        message: expect.stringMatching(/offset -1 for orders-0.*'end'.*allowNegative/),
-      },
-    )
 
     await using consumer = new Consumer({ bootstrap, group: 'billing' })
     const reader = consumer.subscribe('orders', { commit: 'manual' })
