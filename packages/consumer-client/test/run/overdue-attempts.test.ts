@@ -1,5 +1,6 @@
 /** What a run remembers of an attempt that ends after its partition was lost. */
 import { expect, it } from 'vitest'
+import { OverdueAttempts } from '../../src/run/overdue-attempts.ts'
 import { watched } from '../watched-rig.ts'
 
 const IMPATIENT = { maxPollIntervalMs: 1000, heartbeatIntervalMs: 100 }
@@ -62,3 +63,22 @@ it("a partition that is given up aborts its own attempts, and no other partition
     },
     { partitions: 2 },
   ))
+
+it.each([true, false])(
+  'an overdue attempt that has ended is not blamed for a later loss (succeeded: %s)',
+  (hasSucceeded) => {
+    const line = { name: 'flights-0', isClosed: false }
+    const task = { jobs: [{ line, offset: 0, message: { topic: 'flights', partition: 0, offset: 0 } }] }
+    const attempts = { startedBefore: () => [{ task, startedMs: 0 }], abortTask() {} }
+    const overdue = new OverdueAttempts({
+      attempts,
+      maxPollIntervalMs: 1000,
+      warnings: { warn() {} },
+      stop() {},
+    })
+    overdue.check(950)
+    expect(overdue.concerns(line)).toBe(true)
+    overdue.onSettled(task, hasSucceeded)
+    expect(overdue.concerns(line)).toBe(false)
+  },
+)
