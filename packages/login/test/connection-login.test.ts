@@ -127,6 +127,17 @@ describe.each(WIRES)('a login on the %s wire', (wire) => {
     expect(rig.counts).toMatchObject({ logins: 1, renewals: 3, expiredSessions: 1 })
   })
 
+  it('loses its connection with the first request after the session has expired', async () => {
+    const rig = expiring()
+    const client = await rig.client(wire)
+    await client.scram('ann')
+    await rig.world.advance(10_001)
+    const served = client.isServed()
+    const askedAtMs = rig.world.clock.monoMs()
+    expect([await served, client.isClosed]).toEqual([false, true])
+    expect(rig.world.clock.monoMs() - askedAtMs).toBeLessThan(1000)
+  })
+
   it('keeps its user and its mechanism at a renewal, and serves nothing in the middle of one', async () => {
     const rig = expiring()
     const clients = [await rig.client(wire), await rig.client(wire), await rig.client(wire)] as const

@@ -76,6 +76,15 @@ it('a call ends at its time limit or with its signal, and leaves no listener', (
     await expect(until(letters.count({ signal }))).rejects.toThrow('enough')
   }))
 
+it('a list that the close cuts short fails, and does not pass for complete', () =>
+  withLetters(async ({ letters, consumers, cluster, until, advance }) => {
+    cluster.intercept('Fetch', () => 'ignore')
+    const listing = Array.fromAsync(letters.list()).catch(({ code }) => code)
+    await advance(100)
+    await until(consumers[0].close())
+    expect(await until(listing)).toBe('CLOSED')
+  }))
+
 it('a marker is no letter, in a count, at its place and after a redrive', () =>
   withLetters(async ({ letters, put, until }) => {
     put(['marker'], { ...DLQ, isControl: true })
