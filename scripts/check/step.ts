@@ -2,8 +2,9 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createWriteStream, existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs'
-import { join, relative } from 'node:path'
+import { join } from 'node:path'
 import { finished } from 'node:stream/promises'
+import { failuresIn } from './failures.ts'
 
 export const root: string = join(import.meta.dirname, '../..')
 
@@ -38,18 +39,6 @@ interface VitestReport {
   readonly numPassedTests: number
   readonly numFailedTests: number
   readonly numPendingTests: number
-  readonly testResults: readonly {
-    /** Path of the file. */
-    readonly name: string
-    readonly status: string
-    /** The error of a file that failed as a whole. */
-    readonly message: string
-    readonly assertionResults: readonly {
-      readonly fullName: string
-      readonly status: string
-      readonly failureMessages: readonly string[]
-    }[]
-  }[]
 }
 
 const OUTPUT = join(root, '.cache/check')
@@ -90,14 +79,9 @@ export function vitest(name: string, ...others: readonly string[]): Step {
 }
 
 function resultOf(json: VitestReport | null, { code, lines }: Outcome): StepResult {
-  const files = json?.testResults ?? []
   const skipped = json?.numPendingTests ?? 0
   const details = [...new Set(lines.filter((line) => line.includes('NOT TESTED')))]
-  for (const { name, message, assertionResults } of files.filter(({ status }) => status === 'failed')) {
-    details.push(`${relative(root, name)}${message === '' ? '' : `: ${message}`}`)
-    for (const { fullName, status, failureMessages } of assertionResults)
-      if (status === 'failed') details.push(`${fullName}: ${failureMessages.join('\n')}`)
-  }
+  details.push(...failuresIn(lines))
   const failed = json?.numFailedTests ?? 0
   // A crash, a failed hook or an unhandled error fails the run without failing a test.
   const isBroken = code !== 0 && failed === 0
