@@ -6,7 +6,7 @@ import { Admin } from '../../packages/client/src/index.ts'
 import { Consumer } from '../../packages/consumer-client/src/index.ts'
 import { Producer } from '../../packages/producer-client/src/index.ts'
 import { startEmbeddedServer } from '../../packages/server/src/index.ts'
-import { findTool, runTool } from '../rig/tool.ts'
+import { findKcat, runTool } from '../rig/tool.ts'
 
 const SEED = Number(process.env['ABORTED_SEED'] ?? 1)
 const TOPIC = 'mixed'
@@ -133,7 +133,7 @@ async function readWithOurs({ group, maxBytes, take }: Reading): Promise<void> {
     if (take(partition, Buffer.from(value))) break
 }
 
-const kcat = findTool('kcat', 'kcat')
+const kcat = findKcat()
 
 async function readWithKcat({ starts, maxBytes, take }: Reading): Promise<void> {
   const settings = [`max.partition.fetch.bytes=${maxBytes}`, 'fetch.wait.max.ms=10'].flatMap((each) => [

@@ -17,7 +17,7 @@ import { Authority, type Identity } from '../rig/certificates.ts'
 import { freePort } from '../rig/free-port.ts'
 import { downloadKafka, kafkaJars, SHORT_RUN_JVM } from '../rig/java.ts'
 import { AUDIENCE, ISSUER, TokenIssuer } from '../rig/token-issuer.ts'
-import { findKafkaPython, findTool, runTool } from '../rig/tool.ts'
+import { findKafkaPython, findKcat, findTool, runTool } from '../rig/tool.ts'
 
 const WITH_PASSWORD = ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512'] as const
 const MECHANISMS = [...WITH_PASSWORD, 'OAUTHBEARER'] as const
@@ -27,11 +27,7 @@ type Login = (typeof LOGINS)[number]
 const USER = { username: 'ann', password: 'canary pä55 w²rd' }
 const SESSION_MS = 3000
 const PATIENCE = { timeout: 120_000, interval: 100 }
-const [kcat, python, javac] = [
-  findTool('kcat', 'kcat'),
-  findKafkaPython(),
-  findTool('javac', 'default-jdk-headless'),
-]
+const [kcat, python, javac] = [findKcat(), findKafkaPython(), findTool('javac', 'default-jdk-headless')]
 const issuer = new TokenIssuer('one', 'RS256')
 const token = issuer.token({ exp: Math.floor(Date.now() / 1000) + 3600 })
 

@@ -14,7 +14,7 @@ import { ComposeCluster } from '../rig/compose-cluster.ts'
 import { DockerEngine } from '../rig/docker.ts'
 import { labelledText, paste } from '../rig/pasted-lines.ts'
 import { RecordStream } from '../rig/record-stream.ts'
-import { findTool, runTool } from '../rig/tool.ts'
+import { findKcat, runTool } from '../rig/tool.ts'
 import { TopicLedger } from '../rig/topic-ledger.ts'
 import { KafkaCompose } from './kafka-compose/kafka-compose.ts'
 
@@ -22,7 +22,7 @@ import { KafkaCompose } from './kafka-compose/kafka-compose.ts'
 const STREAM = 200
 const KEY_STORES = join(root, 'test/vectors/key-stores')
 
-const kcat = findTool('kcat', 'kcat')
+const kcat = findKcat()
 
 let missing: string | null = null
 let engine: DockerEngine | null = null
@@ -98,7 +98,8 @@ it('compose.secure.yaml prints lines that work on the host, and lets nobody else
   await using secured = await ComposeCluster.upSecured(engine!, imageTag, clientFolder)
   const printed = await secured.outputOf('secrets')
   expect(await paste(labelledText(printed, 'shell'), checkout)).toMatch(/3 replicas each\n[^]*^flights +6 /m)
-  if (kcat !== null) expect(await paste(labelledText(printed, 'kcat'), checkout)).toContain('3 brokers')
+  if (kcat !== null)
+    expect(await paste(`${labelledText(printed, 'kcat')} -m 60`, checkout)).toContain('3 brokers')
   expect(await secured.exec('broker-1', 'millrace', 'topic', 'list')).toContain('flights')
   await using stranger = new Admin({
     bootstrap: secured.bootstrap,

@@ -9,9 +9,9 @@ import type { ConsumerOptions, GroupReader, SubscribeOptions } from '@millrace/c
 import { Producer } from '@millrace/producer-client'
 import { afterAll, beforeAll, expect, it, vi } from 'vitest'
 import { root } from '../rig/broker-process.ts'
-import { findTool } from '../rig/tool.ts'
+import { findKcat } from '../rig/tool.ts'
 
-const kcat = findTool('kcat', 'kcat')
+const kcat = findKcat()
 const PARTITIONS = 6
 const WAIT = { timeout: 60_000, interval: 20 }
 

@@ -78,7 +78,7 @@ it('kafka-python reaches the end offset from inside an empty tail', async ({ ski
   const python = findKafkaPython()
   if (python === null) return skip('kafka-python is not installed')
   const program = `import kafka
-consumer = kafka.KafkaConsumer(bootstrap_servers='${broker.bootstrap}')
+consumer = kafka.KafkaConsumer(bootstrap_servers='${broker.bootstrap}', api_version_auto_timeout_ms=60000)
 partition = kafka.TopicPartition('old', 3)
 consumer.assign([partition])
 consumer.seek(partition, 7)

@@ -2,9 +2,9 @@
 import { createHash } from 'node:crypto'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { BrokerProcess } from '../rig/broker-process.ts'
-import { findTool, runTool } from '../rig/tool.ts'
+import { findKcat, runTool } from '../rig/tool.ts'
 
-const kcat = findTool('kcat', 'kcat')
+const kcat = findKcat()
 const lines = 100_000
 
 /** Lines of different lengths that compress neither perfectly nor not at all. */
@@ -73,7 +73,7 @@ describe.runIf(kcat !== null)('kcat', () => {
 
   it('commits a transaction, and reads it as committed', async () => {
     // -m also limits the wait for a producer id, which includes the creation of the coordinator's topic. Its default is 5 s.
-    const flags = ['-b', broker.bootstrap, '-t', 'kcat-transaction', '-m', '60']
+    const flags = ['-b', broker.bootstrap, '-t', 'kcat-transaction']
     const produced = await runTool(kcat!, [...flags, '-P', '-X', 'transactional.id=t'], Buffer.from('x\ny\n'))
     expect(produced.code, produced.stderr).toBe(0)
     const consumed = await runTool(kcat!, [

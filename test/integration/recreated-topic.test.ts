@@ -7,9 +7,9 @@ import * as platformatic from '@platformatic/kafka'
 import kafkajs from 'kafkajs'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { BrokerProcess } from '../rig/broker-process.ts'
-import { findTool, runTool } from '../rig/tool.ts'
+import { findKcat, runTool } from '../rig/tool.ts'
 
-const kcat = findTool('kcat', 'kcat')
+const kcat = findKcat()
 const PARTITIONS = [0, 1, 2, 3]
 const ROUNDS = 5
 /** Producers must not give the topic up, however long it is gone. */

@@ -113,7 +113,7 @@ describe('millrace dev --secure', () => {
   })
 
   it.skipIf(kcat === null)('prints a line for kcat', async () => {
-    expect(await paste(line('kcat'), work)).toContain('topic "flights" with 6 partitions')
+    expect(await paste(`${line('kcat')} -m 60`, work)).toContain('topic "flights" with 6 partitions')
   })
 
   it.skipIf(java === null)("prints a line for Java's tools", async () => {

@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import { downloadKafka, kafkaJars, SHORT_RUN_JVM } from './java.ts'
 import { exclusively } from './shared-folder.ts'
-import { findGo, findKafkaPython, findTool } from './tool.ts'
+import { findGo, findKafkaPython, findKcat, findTool } from './tool.ts'
 
 export interface GroupClient {
   readonly name: string
@@ -22,7 +22,7 @@ export const groupClients: readonly GroupClient[] = [
     name: 'kcat',
     dropsInHand: true,
     command(bootstrap, group, topic) {
-      const kcat = findTool('kcat', 'kcat')
+      const kcat = findKcat()
       const settings = ['auto.offset.reset=earliest', 'session.timeout.ms=10000', 'heartbeat.interval.ms=500']
       const flags = settings.flatMap((setting) => ['-X', setting])
       // Without -E, kcat exits whenever it has no open connection, even just before it would reconnect.

@@ -3,6 +3,7 @@
  */
 import { spawn, spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
+import { join } from 'node:path'
 
 export interface ToolResult {
   readonly code: number | null
@@ -32,6 +33,11 @@ export function findTool(program: string, debianPackage: string): string | null 
   if (path !== '') return path
   console.warn(`NOT TESTED: ${program} is missing (Debian: apt-get install ${debianPackage})`)
   return null
+}
+
+/** kcat, with a time limit that suits a busy machine. */
+export function findKcat(): string | null {
+  return findTool('kcat', 'kcat') === null ? null : join(import.meta.dirname, 'patient-kcat')
 }
 
 /** Debian's Python with Debian's kafka-python: the interpreter that apt's packages belong to, whatever else is on PATH. */

@@ -8,6 +8,7 @@ bootstrap, group, topic = sys.argv[1:]
 consumer = KafkaConsumer(
     topic,
     bootstrap_servers=bootstrap.split(','),
+    api_version_auto_timeout_ms=60000,
     group_id=group,
     auto_offset_reset='earliest',
     session_timeout_ms=10000,
