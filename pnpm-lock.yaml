@@ -461,18 +461,15 @@ importers:
       '@millrace/client':
         specifier: workspace:*
         version: link:../client
+      '@millrace/handlers':
+        specifier: workspace:*
+        version: link:../handlers
       '@millrace/member':
         specifier: workspace:*
         version: link:../member
-      '@millrace/producer-client':
+      '@millrace/reader':
         specifier: workspace:*
-        version: link:../producer-client
-      '@millrace/protocol':
-        specifier: workspace:*
-        version: link:../protocol
-      '@millrace/record':
-        specifier: workspace:*
-        version: link:../record
+        version: link:../reader
       '@opentelemetry/api':
         specifier: ^1.0.0
         version: 1.9.1
@@ -530,6 +527,27 @@ importers:
         specifier: 'catalog:'
         version: 3.2.1
 
+  packages/handlers:
+    dependencies:
+      '@millrace/base':
+        specifier: workspace:*
+        version: link:../base
+      '@millrace/client':
+        specifier: workspace:*
+        version: link:../client
+      '@millrace/member':
+        specifier: workspace:*
+        version: link:../member
+      '@millrace/producer-client':
+        specifier: workspace:*
+        version: link:../producer-client
+      '@millrace/protocol':
+        specifier: workspace:*
+        version: link:../protocol
+      '@millrace/reader':
+        specifier: workspace:*
+        version: link:../reader
+
   packages/http:
     dependencies:
       '@millrace/base':
@@ -547,15 +565,18 @@ importers:
       '@millrace/client':
         specifier: workspace:*
         version: link:../client
-      '@millrace/consumer-client':
+      '@millrace/member':
         specifier: workspace:*
-        version: link:../consumer-client
+        version: link:../member
       '@millrace/producer-client':
         specifier: workspace:*
         version: link:../producer-client
       '@millrace/protocol':
         specifier: workspace:*
         version: link:../protocol
+      '@millrace/reader':
+        specifier: workspace:*
+        version: link:../reader
       '@millrace/record':
         specifier: workspace:*
         version: link:../record
@@ -740,6 +761,24 @@ importers:
       '@millrace/base':
         specifier: workspace:*
         version: link:../base
+
+  packages/reader:
+    dependencies:
+      '@millrace/base':
+        specifier: workspace:*
+        version: link:../base
+      '@millrace/client':
+        specifier: workspace:*
+        version: link:../client
+      '@millrace/member':
+        specifier: workspace:*
+        version: link:../member
+      '@millrace/protocol':
+        specifier: workspace:*
+        version: link:../protocol
+      '@millrace/record':
+        specifier: workspace:*
+        version: link:../record
 
   packages/record:
     dependencies:

@@ -34,6 +34,7 @@ export const PAGES = {
 /** @param file the package and file that declare a name */
 export function pageOf(file: string, exportedBy: readonly string[]): keyof typeof PAGES {
   const folder = file.split('/')[1]!.replace('-client', '')
+  if (folder === 'reader' || folder === 'handlers') return 'consumer'
   if (folder in PAGES) return folder as keyof typeof PAGES
   if (file.includes('/admin/')) return 'admin'
   return exportedBy.every((name) => name === '@millrace/client') ? 'low-level' : 'common'

@@ -5982,192 +5982,6 @@ declare class RecordView {
   /** In the producer's order; keys may repeat. */
   get headers(): RecordHeader[];
 }
-/** What the messages of a partition share. */
-interface MessageSource<Key, Value> {
-  readonly topic: string;
-  readonly partition: number;
-  readonly key: Serde<Key, never>;
-  readonly value: Serde<Value, never>;
-  /** Aborts when the partition may be another group member's. */
-  readonly lost?: AbortSignal | undefined;
-}
-/** The parts of a stored record that a message reads. */
-type MessageRecord = Pick<RecordView, 'offset' | 'timestamp' | 'headers' | 'keyBuffer' | 'keyLatin1' | 'valueBuffer'>;
-/** One header of a consumed record. */
-interface MessageHeader {
-  readonly key: string;
-  readonly value: Buffer | null;
-}
-/** Key and value as they are stored. */
-interface RawMessage {
-  readonly key: Buffer | null;
-  readonly value: Buffer | null;
-}
-/** A consumed record. Its key and value are decoded when you first read them. */
-export declare class Message<Key, Value, Name extends string = string> {
-  #private;
-  constructor(source: MessageSource<Key, Value>, record: MessageRecord);
-  /** @internal The key as a string with one character for each byte, to compare keys by; null if there is no key. */
-  static keyBytes(message: Message<unknown, unknown>): string | null;
-  /** @internal The same record, to be decoded again. */
-  static fresh(message: Message<unknown, unknown>): Message<unknown, unknown>;
-  get topic(): Name;
-  get partition(): number;
-  get offset(): Offset;
-  /** Milliseconds since 1970: the producer's time, or the broker's if the topic stores append times. */
-  get timestamp(): TimestampMs;
-  /**
-   * Aborts when the member no longer has the message's partition, after a loss or a handover. Pass it to long-running
-   * work. Never aborts outside a group.
-   */
-  get signal(): AbortSignal;
-  /** @throws SerdeError naming topic, partition and offset */
-  get key(): Key;
-  /** @throws SerdeError naming topic, partition and offset */
-  get value(): Value;
-  /** The bytes of key and value, also when they can't be decoded. */
-  get raw(): RawMessage;
-  /** In the producer's order; keys may repeat. */
-  get headers(): MessageHeader[];
-  /** The value of the first header with this key, as text; undefined if there is none, null if its value is null. */
-  header(key: string): string | null | undefined;
-  /**
-   * A plain object with everything decoded. Never throws: bigints become strings, and a field that can't be decoded or
-   * expressed in JSON becomes `{ error, base64 }`.
-   */
-  toJSON(): object;
-}
-/** Where a message was first stored. */
-interface Origin extends TopicPartition {
-  readonly offset: number;
-}
-/** What a copy says about its message and the last failure. */
-interface Failure {
-  readonly origin: Origin;
-  /** The original record's timestamp; null if another program wrote the copy without one. */
-  readonly timestamp: number | null;
-  readonly group: string;
-  /** How many attempts have failed. */
-  readonly deliveryCount: number;
-  /** How many retry topics the message was sent to. */
-  readonly delayCount: number;
-  /** The error's message. */
-  readonly message: string;
-  /** The error's name, such as `TypeError`. */
-  readonly exception: string;
-  readonly stacktrace: string;
-}
-/**
- * Splits the headers of a dead letter, or of a record in a retry topic.
- *
- * @returns the failure, and the record's own headers. The failure is null if the headers don't name an origin.
- */
-export declare function readFailure(all: readonly MessageHeader[]): {
-  readonly failure: Failure | null;
-  readonly headers: MessageHeader[];
-};
-/** A record of a dead-letter topic. `topic`, `partition`, `offset` and `timestamp` are the letter's, not the original's. */
-interface DeadLetter extends Message<Buffer | null, Buffer | null> {
-  /** Where the message came from, and why it failed. */
-  readonly failure: Failure;
-  /** The headers of the original record: `headers` without those of the failure. */
-  readonly originalHeaders: readonly MessageHeader[];
-  /** Whether a redrive has sent it. If its message fails again, that makes a new letter. */
-  readonly isRedriven: boolean;
-}
-/** A place in the dead-letter topic. */
-interface LetterPlace {
-  readonly partition: number;
-  readonly offset: number;
-}
-/** Selects the group and topic for `consumer.deadLetters`. */
-interface DeadLettersOptions {
-  /** Default: the consumer's `group`. */
-  readonly group?: string | undefined;
-  /** The dead-letter topic. Default `dlq.<group>`. */
-  readonly topic?: string | undefined;
-}
-/** Which letters a call is about. By default, all that wait. `timeoutMs` limits the whole call, and has no default. */
-interface LetterSelection extends CallOptions {
-  /** Only the letters for which this returns true. It must not be async. */
-  readonly filter?: ((letter: DeadLetter) => boolean) | undefined;
-  /** Only this letter. The rest of the topic is not read. */
-  readonly at?: LetterPlace | undefined;
-  /** Also letters that were redriven before; a redrive sends them again. Default false. */
-  readonly includeRedriven?: boolean | undefined;
-  /** Where each partition ends, such as a plan's `until`. Partitions without an entry are left out. Default: the ends now. */
-  readonly until?: readonly LetterPlace[] | undefined;
-}
-interface ListLettersOptions extends LetterSelection {
-  /** Continues after this letter, for the next page. */
-  readonly after?: LetterPlace | undefined;
-}
-interface RedriveOptions extends LetterSelection {
-  /**
-   * `group`, the default: to `retry.<group>.0`, which only this group's `run` reads. `source`: to the original partition,
-   * without the failure's headers, where every group sees the message again.
-   */
-  readonly to?: 'group' | 'source' | undefined;
-  /**
-   * With `to: 'source'`, a letter is sent only to a topic in which the group has a committed offset, or to one of these.
-   * Name a topic here if the group's offsets have expired.
-   */
-  readonly allowSources?: readonly string[] | undefined;
-}
-/** Letters that a redrive to the source leaves, because their headers name a topic that the group is not known to read. */
-interface HeldLetters {
-  readonly letters: number;
-  /** The first 10 legal names of such topics. */
-  readonly topics: readonly string[];
-  readonly first: LetterPlace;
-  /** The same facts and their possible causes, for people. */
-  readonly text: string;
-}
-/** What a redrive has done. */
-interface RedriveResult {
-  readonly sent: number;
-}
-/** What a redrive with the same options would send. */
-interface RedrivePlan {
-  readonly group: string;
-  /** The dead-letter topic. */
-  readonly topic: string;
-  readonly to: 'group' | 'source';
-  readonly letters: number;
-  /** How many of them were redriven before; 0 without `includeRedriven`. */
-  readonly redriven: number;
-  /** Letters by source topic, with the topic that they would be sent to. The most frequent come first. */
-  readonly sources: readonly {
-    readonly topic: string;
-    readonly target: string;
-    readonly letters: number;
-  }[];
-  /** Letters by source topic and error, for the first 1,000 different errors. The most frequent come first. */
-  readonly errors: readonly PlannedError[];
-  /** Letters with an error that is not in `errors`. */
-  readonly otherErrors: number;
-  /** Records that can't be sent, because their headers name no group or origin, or because they lack the message. */
-  readonly unreadable: number;
-  /** Letters that would stay; they are not among `letters`. Missing if there are none. */
-  readonly held?: HeldLetters;
-  /** Pass it to `redrive`, to leave out the letters that arrive after this plan. */
-  readonly until: readonly LetterPlace[];
-}
-/** The number of letters in a redrive's plan that share a source topic and an error. */
-interface PlannedError {
-  /** The source topic. */
-  readonly topic: string;
-  readonly exception: string;
-  readonly message: string;
-  readonly letters: number;
-}
-/** How many dead letters there are, and how many still wait. */
-interface LetterCount {
-  /** Records in the dead-letter topic. */
-  readonly total: number;
-  /** Those of them that no redrive has dealt with. */
-  readonly waiting: number;
-}
 /** The next record to read is not there: it was deleted by retention, or never written. */
 export declare class OffsetOutOfRangeError extends MillraceError {
   static readonly [KIND] = "OffsetOutOfRangeError";
@@ -6201,29 +6015,6 @@ export declare class CorruptBatchError extends MillraceError {
   /** The offset after the batch, as far as its header can be trusted. */
   readonly nextOffset: number;
   constructor({ topic, partition }: TopicPartition, offset: number, nextOffset: number, reason: string);
-}
-/**
- * A run has stopped at a message. Either its retries were used up and `onFailure` is `stop`, or its copy could not be
- * written. `cause` is the handler's error or the writer's. The message is not committed.
- */
-export declare class HandlerError extends MillraceError {
-  static readonly [KIND] = "HandlerError";
-  readonly name = "HandlerError";
-  /** Where the message was first stored. */
-  readonly topic: string;
-  readonly partition: number;
-  readonly offset: number;
-  constructor({ topic, partition, offset }: TopicPartition & {
-    readonly offset: number;
-  }, what: string, cause: unknown);
-}
-/** A redrive to the source has left letters that name a topic that the group is not known to read. It has sent the rest. */
-export declare class HeldLettersError extends MillraceError {
-  static readonly [KIND] = "HeldLettersError";
-  readonly name = "HeldLettersError";
-  readonly held: HeldLetters;
-  readonly sent: number;
-  constructor(held: HeldLetters, sent: number);
 }
 /**
  * The memory of one answer, shared by the chunks in it and recycled when the last one is released. Leaving it to the
@@ -6441,6 +6232,61 @@ declare class PrefetchQueue {
   prune(): void;
   clear(): void;
 }
+/** What the messages of a partition share. */
+interface MessageSource<Key, Value> {
+  readonly topic: string;
+  readonly partition: number;
+  readonly key: Serde<Key, never>;
+  readonly value: Serde<Value, never>;
+  /** Aborts when the partition may be another group member's. */
+  readonly lost?: AbortSignal | undefined;
+}
+/** The parts of a stored record that a message reads. */
+type MessageRecord = Pick<RecordView, 'offset' | 'timestamp' | 'headers' | 'keyBuffer' | 'keyLatin1' | 'valueBuffer'>;
+/** One header of a consumed record. */
+interface MessageHeader {
+  readonly key: string;
+  readonly value: Buffer | null;
+}
+/** Key and value as they are stored. */
+interface RawMessage {
+  readonly key: Buffer | null;
+  readonly value: Buffer | null;
+}
+/** A consumed record. Its key and value are decoded when you first read them. */
+export declare class Message<Key, Value, Name extends string = string> {
+  #private;
+  constructor(source: MessageSource<Key, Value>, record: MessageRecord);
+  /** @internal The key as a string with one character for each byte, to compare keys by; null if there is no key. */
+  static keyBytes(message: Message<unknown, unknown>): string | null;
+  /** @internal The same record, to be decoded again. */
+  static fresh(message: Message<unknown, unknown>): Message<unknown, unknown>;
+  get topic(): Name;
+  get partition(): number;
+  get offset(): Offset;
+  /** Milliseconds since 1970: the producer's time, or the broker's if the topic stores append times. */
+  get timestamp(): TimestampMs;
+  /**
+   * Aborts when the member no longer has the message's partition, after a loss or a handover. Pass it to long-running
+   * work. Never aborts outside a group.
+   */
+  get signal(): AbortSignal;
+  /** @throws SerdeError naming topic, partition and offset */
+  get key(): Key;
+  /** @throws SerdeError naming topic, partition and offset */
+  get value(): Value;
+  /** The bytes of key and value, also when they can't be decoded. */
+  get raw(): RawMessage;
+  /** In the producer's order; keys may repeat. */
+  get headers(): MessageHeader[];
+  /** The value of the first header with this key, as text; undefined if there is none, null if its value is null. */
+  header(key: string): string | null | undefined;
+  /**
+   * A plain object with everything decoded. Never throws: bigints become strings, and a field that can't be decoded or
+   * expressed in JSON becomes `{ error, base64 }`.
+   */
+  toJSON(): object;
+}
 /** What it takes to read a batch again. */
 interface StoredBatch {
   readonly bytes: Buffer;
@@ -6508,13 +6354,6 @@ export declare class MessageBatch<Key, Value, Name extends string = string> impl
   /** @throws CorruptBatchError when a record turns out to be broken */
   [Symbol.iterator](): Iterator<Message<Key, Value, Name>, undefined>;
 }
-type Processable = Message<unknown, unknown> | MessageBatch<unknown, unknown>;
-declare class ProcessSpans {
-  #private;
-  constructor(tracer: MessagingTracer, group: string | undefined);
-  around<Item extends Processable>(items: AsyncIterableIterator<Item>): AsyncIterableIterator<Item>;
-  run<Result>(item: Processable | Message<unknown, unknown>[], work: () => Result): Promise<Awaited<Result>>;
-}
 /** The result of a reader's `status()`. */
 interface ReaderStatus {
   /**
@@ -6555,6 +6394,13 @@ interface ReaderReset {
   readonly offset: number;
   /** Where reading continued: an end of the log, or the offset at which the log was truncated. */
   readonly to: 'earliest' | 'latest' | number;
+}
+type Processable = Message<unknown, unknown> | MessageBatch<unknown, unknown>;
+declare class ProcessSpans {
+  #private;
+  constructor(tracer: MessagingTracer, group: string | undefined);
+  around<Item extends Processable>(items: AsyncIterableIterator<Item>): AsyncIterableIterator<Item>;
+  run<Result>(item: Processable | Message<unknown, unknown>[], work: () => Result): Promise<Awaited<Result>>;
 }
 declare class FetchTroubles {
   #private;
@@ -6830,61 +6676,6 @@ export declare class Reader<Key, Value, Item = Message<Key, Value>, Batch = Mess
   close(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
 }
-/** What dead letters need of their consumer. */
-interface LetterHost {
-  readonly cluster: Cluster;
-  readonly options: ConsumerOptions;
-  /** Aborts when the consumer is closed. */
-  readonly closing: AbortSignal;
-  /** @param own takes the place of the consumer's options */
-  readonly read: (topic: string, options: ReadOptions, own: Partial<ResolvedConsumerOptions>) => Reader<Buffer | null, Buffer | null>;
-}
-/**
- * Looks at a group's dead letters, and sends them back. It does not join the group, so it works whether or not the group
- * runs. Each call ends where the topic ended at its start. Letters of other groups in the same topic are left out.
- *
- * Calls reject with a `MillraceError` that has one of these codes, apart from the errors of readers and producers:
- * - `NO_DEAD_LETTER_TOPIC`: the topic does not exist,
- * - `NO_DEAD_LETTER`: a partition and offset name no letter of the group,
- * - `REDRIVE_PROGRESS_LOST`: it is not known any more which letters were redriven.
- *
- * @example
- * ```ts
- * const letters = consumer.deadLetters()
- * for await (const { offset, failure } of letters.list()) console.log(offset, failure.message)
- * await letters.redrive({ filter: ({ failure }) => failure.exception === 'TimeoutError' })
- * ```
- */
-export declare class DeadLetters {
-  #private;
-  readonly group: string;
-  /** The dead-letter topic. */
-  readonly topic: string;
-  /** @internal Use `Consumer.deadLetters`. */
-  constructor(host: LetterHost, options: DeadLettersOptions);
-  /**
-   * Counts by offsets. So in a topic that groups share, it includes the other groups' letters. Beyond a partition's last
-   * 2,000 offsets, it includes a transform's markers too. `plan` counts exactly.
-   *
-   * @returns null if the topic does not exist
-   */
-  count(options?: CallOptions): Promise<LetterCount | null>;
-  /** The letters by partition, and within a partition by offset. Leave the loop when you have enough. */
-  list(options?: ListLettersOptions): AsyncGenerator<DeadLetter, void>;
-  /** One letter, whether it waits or was redriven. The rest of the topic is not read. */
-  get(at: LetterPlace, { timeoutMs, signal }?: CallOptions): Promise<DeadLetter>;
-  /** What `redrive` would send, and where. Sends nothing and creates no topic. */
-  plan(options?: RedriveOptions): Promise<RedrivePlan>;
-  /**
-   * Sends letters back, with their bytes and in the order of each partition. The topic `retry.<group>.redriven` remembers
-   * them, so no later redrive sends them again, with or without a filter. After an error or an abort, call it again to
-   * send the rest. A crash can double letters, and so can two processes that redrive at the same time.
-   *
-   * @throws MillraceError `CREATE_FAILED` or `WRITE_FAILED`, with the remedy
-   * @throws HeldLettersError after the other letters are sent, if some name a source that the group is not known to read
-   */
-  redrive(options?: RedriveOptions): Promise<RedriveResult>;
-}
 interface WorkStart {
   /** The note in the metadata of the group's offset; empty if there is none. */
   readonly note: string;
@@ -7066,82 +6857,262 @@ export declare class GroupReader<Key, Value, Item = Message<Key, Value>, Batch =
   close(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
 }
-/** Returning or resolving is success. Throwing or rejecting is failure. */
-type Handler<Key, Value, Item = Message<Key, Value>> = (message: Item, attempt: Attempt) => unknown;
-/** The messages may come from several partitions. Those of one order key are in the order of their offsets. */
-type BatchHandler<Key, Value, Item = Message<Key, Value>> = (messages: Item[], attempt: BatchAttempt) => unknown;
-/** What a handler gets beside its batch. */
-interface BatchAttempt {
-  /** Counts from 1, and goes on counting through retry topics. Each half of a failed batch starts again. */
-  readonly number: number;
-  /**
-   * Aborts after `timeoutMs`, after `drainMs` of a handover or a close, and when the partition is lost. Pass it to slow
-   * calls: an attempt keeps its order key and its place until its promise settles.
-   */
-  readonly signal: AbortSignal;
+/** Where a message was first stored. */
+interface Origin extends TopicPartition {
+  readonly offset: number;
 }
-/** What a handler gets beside its message. */
-interface Attempt extends BatchAttempt {
-  /** Where the message was first stored. It stays the same through retries and redrives, so it can identify the work. */
+/** What a copy says about its message and the last failure. */
+interface Failure {
   readonly origin: Origin;
+  /** The original record's timestamp; null if another program wrote the copy without one. */
+  readonly timestamp: number | null;
+  readonly group: string;
+  /** How many attempts have failed. */
+  readonly deliveryCount: number;
+  /** How many retry topics the message was sent to. */
+  readonly delayCount: number;
+  /** The error's message. */
+  readonly message: string;
+  /** The error's name, such as `TypeError`. */
+  readonly exception: string;
+  readonly stacktrace: string;
 }
-/** `dead-letter` writes the message to the topic `dlq.GROUP`, and `{ deadLetter }` to the topic of that name. */
-type Disposal = 'skip' | 'dead-letter' | {
-  readonly deadLetter: string;
+/**
+ * Splits the headers of a dead letter, or of a record in a retry topic.
+ *
+ * @returns the failure, and the record's own headers. The failure is null if the headers don't name an origin.
+ */
+export declare function readFailure(all: readonly MessageHeader[]): {
+  readonly failure: Failure | null;
+  readonly headers: MessageHeader[];
 };
-/** How often and when a run retries a failed message. */
-interface RetryOptions {
-  /** Attempts in place, including the first. Meanwhile only the message's order key waits. Default 3. */
-  readonly attempts?: number | undefined;
-  /** The wait before the second attempt; doubles, with jitter. Default 200. */
-  readonly backoffMs?: number | undefined;
-  /** The longest wait between attempts in place. Default 30,000. */
-  readonly backoffMaxMs?: number | undefined;
-  /** Whether an error is worth another attempt. Default: every error but a `SerdeError`, which is never retried. */
-  readonly when?: ((error: unknown) => boolean) | undefined;
-  /**
-   * After the attempts in place, each delay gives one more attempt through the topic `retry.GROUP.DELAY`. Later messages
-   * of the same key don't wait for it, so this gives up their order. Default: none.
-   */
-  readonly delaysMs?: readonly number[] | undefined;
+/** A record of a dead-letter topic. `topic`, `partition`, `offset` and `timestamp` are the letter's, not the original's. */
+interface DeadLetter extends Message<Buffer | null, Buffer | null> {
+  /** Where the message came from, and why it failed. */
+  readonly failure: Failure;
+  /** The headers of the original record: `headers` without those of the failure. */
+  readonly originalHeaders: readonly MessageHeader[];
+  /** Whether a redrive has sent it. If its message fails again, that makes a new letter. */
+  readonly isRedriven: boolean;
 }
-/** The options that all kinds of run share. */
-interface HandlerOptions {
-  /** How many attempts run at once. A message that waits for a retry takes no place. Default 1. */
-  readonly concurrency?: number | undefined;
-  /** Aborts an attempt's `signal` after this long. Default: shortly before the consumer's `maxPollIntervalMs`. */
-  readonly timeoutMs?: number | undefined;
-  /** How often and when a failed message is tried again. Default: three attempts in place. */
-  readonly retry?: RetryOptions | undefined;
-  /** How long a handover or a close waits for the messages that it has to finish. Default 25,000. */
-  readonly drainMs?: number | undefined;
+/** A place in the dead-letter topic. */
+interface LetterPlace {
+  readonly partition: number;
+  readonly offset: number;
 }
-/** Options of `consumer.run`. */
-interface RunOptions<Key, Value, Item = Message<Key, Value>> extends HandlerOptions, Omit<SubscribeOptions, 'commit' | 'autoCommit' | 'unfinished'> {
-  /**
-   * Which messages of a partition run one after another, by offset: all of them (`partition`, the default), those with
-   * the same bytes as their `key`, those for which the function returns the same value, or `none`. A message without a
-   * key has no order, and neither has one for which the function returns null.
-   */
-  readonly order?: 'partition' | 'key' | 'none' | ((message: Item) => string | number | null) | undefined;
-  /**
-   * What happens to a message when its retries are used up. `stop`, the default, ends the run and rejects `done`; the
-   * message stays uncommitted.
-   */
-  readonly onFailure?: 'stop' | Disposal | undefined;
-  /**
-   * How many messages of a partition may be begun, counted from its first unfinished one. After a crash, the finished
-   * ones among them come again. Default 10,000.
-   */
-  readonly aheadMax?: number | undefined;
+/** Selects the group and topic for `consumer.deadLetters`. */
+interface DeadLettersOptions {
+  /** Default: the consumer's `group`. */
+  readonly group?: string | undefined;
+  /** The dead-letter topic. Default `dlq.<group>`. */
+  readonly topic?: string | undefined;
 }
-/** Options of `consumer.runBatches`. */
-interface RunBatchesOptions<Key, Value, Item = Message<Key, Value>> extends RunOptions<Key, Value, Item> {
-  /** The most messages in one batch. Default 500. */
-  readonly batchSize?: number | undefined;
-  /** How long a batch that is not full waits for more messages. Default 100. */
-  readonly batchWaitMs?: number | undefined;
+/** Which letters a call is about. By default, all that wait. `timeoutMs` limits the whole call, and has no default. */
+interface LetterSelection extends CallOptions {
+  /** Only the letters for which this returns true. It must not be async. */
+  readonly filter?: ((letter: DeadLetter) => boolean) | undefined;
+  /** Only this letter. The rest of the topic is not read. */
+  readonly at?: LetterPlace | undefined;
+  /** Also letters that were redriven before; a redrive sends them again. Default false. */
+  readonly includeRedriven?: boolean | undefined;
+  /** Where each partition ends, such as a plan's `until`. Partitions without an entry are left out. Default: the ends now. */
+  readonly until?: readonly LetterPlace[] | undefined;
 }
+interface ListLettersOptions extends LetterSelection {
+  /** Continues after this letter, for the next page. */
+  readonly after?: LetterPlace | undefined;
+}
+interface RedriveOptions extends LetterSelection {
+  /**
+   * `group`, the default: to `retry.<group>.0`, which only this group's `run` reads. `source`: to the original partition,
+   * without the failure's headers, where every group sees the message again.
+   */
+  readonly to?: 'group' | 'source' | undefined;
+  /**
+   * With `to: 'source'`, a letter is sent only to a topic in which the group has a committed offset, or to one of these.
+   * Name a topic here if the group's offsets have expired.
+   */
+  readonly allowSources?: readonly string[] | undefined;
+}
+/** Letters that a redrive to the source leaves, because their headers name a topic that the group is not known to read. */
+interface HeldLetters {
+  readonly letters: number;
+  /** The first 10 legal names of such topics. */
+  readonly topics: readonly string[];
+  readonly first: LetterPlace;
+  /** The same facts and their possible causes, for people. */
+  readonly text: string;
+}
+/** What a redrive has done. */
+interface RedriveResult {
+  readonly sent: number;
+}
+/** What a redrive with the same options would send. */
+interface RedrivePlan {
+  readonly group: string;
+  /** The dead-letter topic. */
+  readonly topic: string;
+  readonly to: 'group' | 'source';
+  readonly letters: number;
+  /** How many of them were redriven before; 0 without `includeRedriven`. */
+  readonly redriven: number;
+  /** Letters by source topic, with the topic that they would be sent to. The most frequent come first. */
+  readonly sources: readonly {
+    readonly topic: string;
+    readonly target: string;
+    readonly letters: number;
+  }[];
+  /** Letters by source topic and error, for the first 1,000 different errors. The most frequent come first. */
+  readonly errors: readonly PlannedError[];
+  /** Letters with an error that is not in `errors`. */
+  readonly otherErrors: number;
+  /** Records that can't be sent, because their headers name no group or origin, or because they lack the message. */
+  readonly unreadable: number;
+  /** Letters that would stay; they are not among `letters`. Missing if there are none. */
+  readonly held?: HeldLetters;
+  /** Pass it to `redrive`, to leave out the letters that arrive after this plan. */
+  readonly until: readonly LetterPlace[];
+}
+/** The number of letters in a redrive's plan that share a source topic and an error. */
+interface PlannedError {
+  /** The source topic. */
+  readonly topic: string;
+  readonly exception: string;
+  readonly message: string;
+  readonly letters: number;
+}
+/** How many dead letters there are, and how many still wait. */
+interface LetterCount {
+  /** Records in the dead-letter topic. */
+  readonly total: number;
+  /** Those of them that no redrive has dealt with. */
+  readonly waiting: number;
+}
+/**
+ * A run has stopped at a message. Either its retries were used up and `onFailure` is `stop`, or its copy could not be
+ * written. `cause` is the handler's error or the writer's. The message is not committed.
+ */
+export declare class HandlerError extends MillraceError {
+  static readonly [KIND] = "HandlerError";
+  readonly name = "HandlerError";
+  /** Where the message was first stored. */
+  readonly topic: string;
+  readonly partition: number;
+  readonly offset: number;
+  constructor({ topic, partition, offset }: TopicPartition & {
+    readonly offset: number;
+  }, what: string, cause: unknown);
+}
+/** A redrive to the source has left letters that name a topic that the group is not known to read. It has sent the rest. */
+export declare class HeldLettersError extends MillraceError {
+  static readonly [KIND] = "HeldLettersError";
+  readonly name = "HeldLettersError";
+  readonly held: HeldLetters;
+  readonly sent: number;
+  constructor(held: HeldLetters, sent: number);
+}
+type Topics = Pick<Acl, 'resourceName' | 'patternType'>;
+interface RetryOverlap {
+  /** The principal that would reach too far. */
+  readonly principal: string;
+  readonly text: string;
+  /** Denying the principal these topics ends the overlap. Null if that would also deny its own topics. */
+  readonly deny: Topics | null;
+}
+/**
+ * @param adding the new ACLs; overlaps in which they have no part are left out
+ * @param existing the cluster's ACLs and the names of its topics
+ */
+declare function retryOverlaps(adding: readonly Acl[], existing: {
+  readonly acls: readonly Acl[];
+  readonly topics: readonly string[];
+}): RetryOverlap[];
+type AclResource = Pick<Acl, 'resourceType' | 'resourceName' | 'patternType'>;
+type Right = AclResource & Pick<Acl, 'operation'>;
+type Operations = Readonly<Partial<Record<AclResourceType, readonly AclOperation[]>>>;
+interface Rights {
+  readonly rights: readonly Right[];
+  /** Where the rights cover more or less than the group's name suggests. */
+  readonly warnings: readonly string[];
+}
+/** What `millrace acl add` allows with `--producer` and `--consumer`. */
+export declare const aclPresets: {
+  /** The same operations as `kafka-acls --producer` gives. */
+  readonly producer: Operations;
+  /** A run reads a topic's configuration, so that its retry topics are as durable and take records as large. A transform has a transactional id. */
+  readonly consumer: Operations;
+  /**
+   * What `consumer.run` and a redrive need on the retry and dead-letter topics of a group.
+   * `*` and a prefix of groups get nothing unless `isAskedFor`: those topics hold copies of whatever the groups read, while a
+   * right on a group opens no records.
+   * @param delaysMs the run's `retry.delaysMs`. Without them, prefixes allow every delay: check them with `overlaps`.
+   * @throws ConfigError
+   */
+  readonly retries: (group: AclResource, delaysMs?: readonly number[], isAskedFor?: boolean) => Rights;
+  /** Where new ACLs would let the prefixes of one group's retry topics reach the topics of another group. */
+  readonly overlaps: typeof retryOverlaps;
+};
+/** What dead letters need of their consumer. */
+interface LetterHost {
+  readonly cluster: Cluster;
+  readonly options: ConsumerOptions;
+  /** Aborts when the consumer is closed. */
+  readonly closing: AbortSignal;
+  /** @param own takes the place of the consumer's options */
+  readonly read: (topic: string, options: ReadOptions, own: Partial<ResolvedConsumerOptions>) => Reader<Buffer | null, Buffer | null>;
+}
+/**
+ * Looks at a group's dead letters, and sends them back. It does not join the group, so it works whether or not the group
+ * runs. Each call ends where the topic ended at its start. Letters of other groups in the same topic are left out.
+ *
+ * Calls reject with a `MillraceError` that has one of these codes, apart from the errors of readers and producers:
+ * - `NO_DEAD_LETTER_TOPIC`: the topic does not exist,
+ * - `NO_DEAD_LETTER`: a partition and offset name no letter of the group,
+ * - `REDRIVE_PROGRESS_LOST`: it is not known any more which letters were redriven.
+ *
+ * @example
+ * ```ts
+ * const letters = consumer.deadLetters()
+ * for await (const { offset, failure } of letters.list()) console.log(offset, failure.message)
+ * await letters.redrive({ filter: ({ failure }) => failure.exception === 'TimeoutError' })
+ * ```
+ */
+export declare class DeadLetters {
+  #private;
+  readonly group: string;
+  /** The dead-letter topic. */
+  readonly topic: string;
+  /** @internal Use `Consumer.deadLetters`. */
+  constructor(host: LetterHost, options: DeadLettersOptions);
+  /**
+   * Counts by offsets. So in a topic that groups share, it includes the other groups' letters. Beyond a partition's last
+   * 2,000 offsets, it includes a transform's markers too. `plan` counts exactly.
+   *
+   * @returns null if the topic does not exist
+   */
+  count(options?: CallOptions): Promise<LetterCount | null>;
+  /** The letters by partition, and within a partition by offset. Leave the loop when you have enough. */
+  list(options?: ListLettersOptions): AsyncGenerator<DeadLetter, void>;
+  /** One letter, whether it waits or was redriven. The rest of the topic is not read. */
+  get(at: LetterPlace, { timeoutMs, signal }?: CallOptions): Promise<DeadLetter>;
+  /** What `redrive` would send, and where. Sends nothing and creates no topic. */
+  plan(options?: RedriveOptions): Promise<RedrivePlan>;
+  /**
+   * Sends letters back, with their bytes and in the order of each partition. The topic `retry.<group>.redriven` remembers
+   * them, so no later redrive sends them again, with or without a filter. After an error or an abort, call it again to
+   * send the rest. A crash can double letters, and so can two processes that redrive at the same time.
+   *
+   * @throws MillraceError `CREATE_FAILED` or `WRITE_FAILED`, with the remedy
+   * @throws HeldLettersError after the other letters are sent, if some name a source that the group is not known to read
+   */
+  redrive(options?: RedriveOptions): Promise<RedriveResult>;
+}
+/** The default topic for a group's dead letters. */
+export declare function deadLetterTopic(group: string): string;
+/** The topic in which a group's messages wait for this long. With 0, it is the topic for redriven dead letters. */
+export declare function retryTopic(group: string, delayMs: number): string;
+/** The topic that remembers which of a group's dead letters were redriven. The group does not read it. */
+export declare function redrivenTopic(group: string): string;
 /**
  * An object, a `Map`, the Fetch API's `Headers`, or the headers of a consumed message. To use a name more than once,
  * pass a list.
@@ -7405,6 +7376,82 @@ export declare class Producer {
   close(options?: CallOptions): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
 }
+/** Returning or resolving is success. Throwing or rejecting is failure. */
+type Handler<Key, Value, Item = Message<Key, Value>> = (message: Item, attempt: Attempt) => unknown;
+/** The messages may come from several partitions. Those of one order key are in the order of their offsets. */
+type BatchHandler<Key, Value, Item = Message<Key, Value>> = (messages: Item[], attempt: BatchAttempt) => unknown;
+/** What a handler gets beside its batch. */
+interface BatchAttempt {
+  /** Counts from 1, and goes on counting through retry topics. Each half of a failed batch starts again. */
+  readonly number: number;
+  /**
+   * Aborts after `timeoutMs`, after `drainMs` of a handover or a close, and when the partition is lost. Pass it to slow
+   * calls: an attempt keeps its order key and its place until its promise settles.
+   */
+  readonly signal: AbortSignal;
+}
+/** What a handler gets beside its message. */
+interface Attempt extends BatchAttempt {
+  /** Where the message was first stored. It stays the same through retries and redrives, so it can identify the work. */
+  readonly origin: Origin;
+}
+/** `dead-letter` writes the message to the topic `dlq.GROUP`, and `{ deadLetter }` to the topic of that name. */
+type Disposal = 'skip' | 'dead-letter' | {
+  readonly deadLetter: string;
+};
+/** How often and when a run retries a failed message. */
+interface RetryOptions {
+  /** Attempts in place, including the first. Meanwhile only the message's order key waits. Default 3. */
+  readonly attempts?: number | undefined;
+  /** The wait before the second attempt; doubles, with jitter. Default 200. */
+  readonly backoffMs?: number | undefined;
+  /** The longest wait between attempts in place. Default 30,000. */
+  readonly backoffMaxMs?: number | undefined;
+  /** Whether an error is worth another attempt. Default: every error but a `SerdeError`, which is never retried. */
+  readonly when?: ((error: unknown) => boolean) | undefined;
+  /**
+   * After the attempts in place, each delay gives one more attempt through the topic `retry.GROUP.DELAY`. Later messages
+   * of the same key don't wait for it, so this gives up their order. Default: none.
+   */
+  readonly delaysMs?: readonly number[] | undefined;
+}
+/** The options that all kinds of run share. */
+interface HandlerOptions {
+  /** How many attempts run at once. A message that waits for a retry takes no place. Default 1. */
+  readonly concurrency?: number | undefined;
+  /** Aborts an attempt's `signal` after this long. Default: shortly before the consumer's `maxPollIntervalMs`. */
+  readonly timeoutMs?: number | undefined;
+  /** How often and when a failed message is tried again. Default: three attempts in place. */
+  readonly retry?: RetryOptions | undefined;
+  /** How long a handover or a close waits for the messages that it has to finish. Default 25,000. */
+  readonly drainMs?: number | undefined;
+}
+/** Options of `consumer.run`. */
+interface RunOptions<Key, Value, Item = Message<Key, Value>> extends HandlerOptions, Omit<SubscribeOptions, 'commit' | 'autoCommit' | 'unfinished'> {
+  /**
+   * Which messages of a partition run one after another, by offset: all of them (`partition`, the default), those with
+   * the same bytes as their `key`, those for which the function returns the same value, or `none`. A message without a
+   * key has no order, and neither has one for which the function returns null.
+   */
+  readonly order?: 'partition' | 'key' | 'none' | ((message: Item) => string | number | null) | undefined;
+  /**
+   * What happens to a message when its retries are used up. `stop`, the default, ends the run and rejects `done`; the
+   * message stays uncommitted.
+   */
+  readonly onFailure?: 'stop' | Disposal | undefined;
+  /**
+   * How many messages of a partition may be begun, counted from its first unfinished one. After a crash, the finished
+   * ones among them come again. Default 10,000.
+   */
+  readonly aheadMax?: number | undefined;
+}
+/** Options of `consumer.runBatches`. */
+interface RunBatchesOptions<Key, Value, Item = Message<Key, Value>> extends RunOptions<Key, Value, Item> {
+  /** The most messages in one batch. Default 500. */
+  readonly batchSize?: number | undefined;
+  /** How long a batch that is not full waits for more messages. Default 100. */
+  readonly batchWaitMs?: number | undefined;
+}
 /** Collects the records of one attempt. They are written only if the attempt succeeds. */
 interface Output {
   /**
@@ -7438,6 +7485,66 @@ declare const DEFAULTS: {
   transactionTimeoutMs: number;
   outputBytesMax: number;
 };
+interface CopyTopic {
+  readonly name: string;
+  /** How long its messages wait before they are read; null for dead letters. */
+  readonly delayMs: number | null;
+}
+type AnyRunOptions = RunBatchesOptions<unknown, unknown>;
+interface RunSettings extends RetryPolicy {
+  readonly concurrency: number;
+  readonly order: NonNullable<AnyRunOptions['order']>;
+  readonly aheadMax: number;
+  readonly batchSize: number;
+  readonly batchWaitMs: number;
+  /** Infinity if attempts have no limit. */
+  readonly timeoutMs: number;
+  readonly drainMs: number;
+  readonly backoff: BackoffOptions;
+  readonly when: RetryOptions['when'];
+  /** Null unless `onFailure` is `dead-letter`. */
+  readonly deadLetterTopic: string | null;
+  /** The retry and dead-letter topics that the run needs. */
+  readonly copyTopics: readonly CopyTopic[];
+}
+type AnyMessage = Message<unknown, unknown>;
+interface Route {
+  readonly handler: (messages: never, attempt: never) => unknown;
+  /** Whether the handler takes a list of messages. */
+  readonly isBatch: boolean;
+  readonly settings: RunSettings;
+  /** Set for a transform. Its handler takes an `Output` as its second argument. */
+  readonly transform: TransformSettings | null;
+  /** The topics that were named. */
+  readonly topics: readonly string[];
+  /** Selects further topics; null if the run has no patterns. */
+  readonly pattern: ((topic: string) => boolean) | null;
+  readonly serdesOf: (topic: string) => Pick<ConsumedTopic<unknown, unknown>, 'key' | 'value'>;
+}
+interface Copy extends RawMessage {
+  readonly headers: readonly MessageHeader[];
+  /** The original record's partition. The copy goes to this number modulo the topic's partition count. */
+  readonly partition: number;
+}
+declare class RunTopics {
+  #private;
+  constructor(cluster: Cluster, options: ClientOptions, group: string, route: Route);
+  /**
+   * Creates the missing topics.
+   * @returns the retry topics to read, including those of delays that the run no longer has. A run without retry and
+   * dead-letter topics reads none, because they may serve another run of the group.
+   * @throws MillraceError `CREATE_FAILED`
+   */
+  prepare(signal: AbortSignal): Promise<string[]>;
+  /**
+   * Resolves when the copy is stored.
+   * @throws MillraceError `WRITE_FAILED` or `CREATE_FAILED`, with the remedy; the signal's reason
+   */
+  write(topic: string, message: AnyMessage, failure: Failure, signal: AbortSignal): Promise<void>;
+  /** The copy that `write` would write, and the shorter one that it would try next. @throws as `write` */
+  copies(topic: string, message: AnyMessage, failure: Failure, signal: AbortSignal): Promise<[Copy, Copy]>;
+  close(): Promise<void>;
+}
 interface OutputRecord {
   readonly topic: string;
   readonly record: ProducerRecord<RawInput, RawInput>;
@@ -7548,42 +7655,6 @@ declare class TransformCommits {
   commit(request: CommitRequest): Promise<CommitAnswer>;
   close(): Promise<void>;
 }
-interface CopyTopic {
-  readonly name: string;
-  /** How long its messages wait before they are read; null for dead letters. */
-  readonly delayMs: number | null;
-}
-type AnyRunOptions = RunBatchesOptions<unknown, unknown>;
-interface RunSettings extends RetryPolicy {
-  readonly concurrency: number;
-  readonly order: NonNullable<AnyRunOptions['order']>;
-  readonly aheadMax: number;
-  readonly batchSize: number;
-  readonly batchWaitMs: number;
-  /** Infinity if attempts have no limit. */
-  readonly timeoutMs: number;
-  readonly drainMs: number;
-  readonly backoff: BackoffOptions;
-  readonly when: RetryOptions['when'];
-  /** Null unless `onFailure` is `dead-letter`. */
-  readonly deadLetterTopic: string | null;
-  /** The retry and dead-letter topics that the run needs. */
-  readonly copyTopics: readonly CopyTopic[];
-}
-type AnyMessage = Message<unknown, unknown>;
-interface Route {
-  readonly handler: (messages: never, attempt: never) => unknown;
-  /** Whether the handler takes a list of messages. */
-  readonly isBatch: boolean;
-  readonly settings: RunSettings;
-  /** Set for a transform. Its handler takes an `Output` as its second argument. */
-  readonly transform: TransformSettings | null;
-  /** The topics that were named. */
-  readonly topics: readonly string[];
-  /** Selects further topics; null if the run has no patterns. */
-  readonly pattern: ((topic: string) => boolean) | null;
-  readonly serdesOf: (topic: string) => Pick<ConsumedTopic<unknown, unknown>, 'key' | 'value'>;
-}
 /** How a job is handled. Jobs share a batch only if they have the same `Treatment` object. */
 interface Treatment {
   readonly route: Route;
@@ -7652,30 +7723,6 @@ declare class FailedAttempts {
    * `onFailure` applies at once. @returns the letter to write, or the error that stops the run
    */
   onRefused(tried: Tried, error: unknown): PlannedCopy | 'nothing' | HandlerError;
-}
-interface Copy extends RawMessage {
-  readonly headers: readonly MessageHeader[];
-  /** The original record's partition. The copy goes to this number modulo the topic's partition count. */
-  readonly partition: number;
-}
-declare class RunTopics {
-  #private;
-  constructor(cluster: Cluster, options: ClientOptions, group: string, route: Route);
-  /**
-   * Creates the missing topics.
-   * @returns the retry topics to read, including those of delays that the run no longer has. A run without retry and
-   * dead-letter topics reads none, because they may serve another run of the group.
-   * @throws MillraceError `CREATE_FAILED`
-   */
-  prepare(signal: AbortSignal): Promise<string[]>;
-  /**
-   * Resolves when the copy is stored.
-   * @throws MillraceError `WRITE_FAILED` or `CREATE_FAILED`, with the remedy; the signal's reason
-   */
-  write(topic: string, message: AnyMessage, failure: Failure, signal: AbortSignal): Promise<void>;
-  /** The copy that `write` would write, and the shorter one that it would try next. @throws as `write` */
-  copies(topic: string, message: AnyMessage, failure: Failure, signal: AbortSignal): Promise<[Copy, Copy]>;
-  close(): Promise<void>;
 }
 interface RunWorkOptions {
   readonly cluster: Cluster;
@@ -8008,53 +8055,6 @@ export declare class Consumer {
   close(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
 }
-type Topics = Pick<Acl, 'resourceName' | 'patternType'>;
-interface RetryOverlap {
-  /** The principal that would reach too far. */
-  readonly principal: string;
-  readonly text: string;
-  /** Denying the principal these topics ends the overlap. Null if that would also deny its own topics. */
-  readonly deny: Topics | null;
-}
-/**
- * @param adding the new ACLs; overlaps in which they have no part are left out
- * @param existing the cluster's ACLs and the names of its topics
- */
-declare function retryOverlaps(adding: readonly Acl[], existing: {
-  readonly acls: readonly Acl[];
-  readonly topics: readonly string[];
-}): RetryOverlap[];
-type AclResource = Pick<Acl, 'resourceType' | 'resourceName' | 'patternType'>;
-type Right = AclResource & Pick<Acl, 'operation'>;
-type Operations = Readonly<Partial<Record<AclResourceType, readonly AclOperation[]>>>;
-interface Rights {
-  readonly rights: readonly Right[];
-  /** Where the rights cover more or less than the group's name suggests. */
-  readonly warnings: readonly string[];
-}
-/** What `millrace acl add` allows with `--producer` and `--consumer`. */
-export declare const aclPresets: {
-  /** The same operations as `kafka-acls --producer` gives. */
-  readonly producer: Operations;
-  /** A run reads a topic's configuration, so that its retry topics are as durable and take records as large. A transform has a transactional id. */
-  readonly consumer: Operations;
-  /**
-   * What `consumer.run` and a redrive need on the retry and dead-letter topics of a group.
-   * `*` and a prefix of groups get nothing unless `isAskedFor`: those topics hold copies of whatever the groups read, while a
-   * right on a group opens no records.
-   * @param delaysMs the run's `retry.delaysMs`. Without them, prefixes allow every delay: check them with `overlaps`.
-   * @throws ConfigError
-   */
-  readonly retries: (group: AclResource, delaysMs?: readonly number[], isAskedFor?: boolean) => Rights;
-  /** Where new ACLs would let the prefixes of one group's retry topics reach the topics of another group. */
-  readonly overlaps: typeof retryOverlaps;
-};
-/** The default topic for a group's dead letters. */
-export declare function deadLetterTopic(group: string): string;
-/** The topic in which a group's messages wait for this long. With 0, it is the topic for redriven dead letters. */
-export declare function retryTopic(group: string, delayMs: number): string;
-/** The topic that remembers which of a group's dead letters were redriven. The group does not read it. */
-export declare function redrivenTopic(group: string): string;
 type WireName = 'kafka' | 'native';
 /** The settings of a listener's logins. Plain values, because they are sent to worker threads. */
 declare const SASL_MECHANISMS: readonly ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512', 'OAUTHBEARER'];

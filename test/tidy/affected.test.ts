@@ -58,7 +58,7 @@ it('a source file affects the packages that import it, also through others', () 
 
 it("a package's test rig affects the tests that borrow it", () => {
   expect(affected('packages/client/test/fake/fake-cluster.ts').unit).toContain(
-    'packages/consumer-client/test/reader.test.ts',
+    'packages/reader/test/reader.test.ts',
   )
 })
 

@@ -7,7 +7,12 @@ import { STARTUP_ERROR_CODES } from '../../packages/server/src/startup/startup-e
 import { sourcesOf } from './sources.ts'
 
 const CLASS = /^\/\*\*((?:(?!\*\/).)*)\*\/\nexport class (\w+) extends MillraceError (.*?)^\}/gms
-const API_PAGES = { client: 'common', 'producer-client': 'producer', 'consumer-client': 'consumer' }
+const API_PAGES = {
+  client: 'common',
+  'producer-client': 'producer',
+  reader: 'consumer',
+  handlers: 'consumer',
+}
 
 export function errorsPage(): string {
   const kafkas = Object.values(ErrorCode)

@@ -12,7 +12,7 @@ export interface DeclaredOption {
   readonly text: string
 }
 
-const RUN_OPTIONS = 'consumer-client/src/run/run-options.ts'
+const RUN_OPTIONS = 'handlers/src/run/run-options.ts'
 
 /** Heading, interfaces with spaces between them, and their file below packages/. */
 const TABLES = [
@@ -20,18 +20,18 @@ const TABLES = [
   ['`tls`', 'TlsOptions', 'credentials/src/tls-options.ts'],
   ['Producers and consumers', 'TracingOptions', 'client/src/observe/tracing-options.ts'],
   ['`new Producer`', 'ProducerOptions', 'producer-client/src/producer-options.ts'],
-  ['`new Consumer`', 'ConsumerOptions', 'consumer-client/src/consumer-options.ts'],
-  ['`new Consumer`, in a group', 'GroupOptions', 'consumer-client/src/group/group-options.ts'],
+  ['`new Consumer`', 'ConsumerOptions', 'reader/src/consumer-options.ts'],
+  ['`new Consumer`, in a group', 'GroupOptions', 'reader/src/group/group-options.ts'],
   ['`consumer.run`', 'HandlerOptions RunOptions', RUN_OPTIONS],
   ['`retry` of a run', 'RetryOptions', RUN_OPTIONS],
   ['`consumer.runBatches`, besides those of `run`', 'RunBatchesOptions', RUN_OPTIONS],
   [
     '`consumer.transform`, besides those of `run`',
     'OutputOptions',
-    'consumer-client/src/transform/transform-options.ts',
+    'handlers/src/transform/transform-options.ts',
   ],
-  ['`consumer.subscribe`', 'SubscribeOptions', 'consumer-client/src/group/group-options.ts'],
-  ['`consumer.read`', 'ReadOptions', 'consumer-client/src/consumer-options.ts'],
+  ['`consumer.subscribe`', 'SubscribeOptions', 'reader/src/group/group-options.ts'],
+  ['`consumer.read`', 'ReadOptions', 'reader/src/consumer-options.ts'],
   ['`consumer.table`', 'TableOptions', 'consumer-client/src/table.ts'],
   ['`admin.createTopics`', 'NewTopic', 'client/src/admin/topic-operations.ts'],
   ['`admin.createTopics`, for the call', 'CreateTopicsOptions', 'client/src/admin/admin.ts'],

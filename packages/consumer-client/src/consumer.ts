@@ -8,47 +8,75 @@ import {
   warnOfUnknownOptions,
 } from '@millrace/client'
 import type { CallOptions, ClientOptions } from '@millrace/client'
-import { CONSUMER_OPTION_NAMES, READ_OPTION_NAMES } from './consumer-options.ts'
-import { requireUnfinished } from './delivery/unfinished.ts'
-import { requirePosition } from './position.ts'
-import { resolveConsumerOptions, waitsForTopics } from './consumer-options.ts'
+import {
+  commitModeOf,
+  CONSUMER_OPTION_NAMES,
+  GROUP_OPTION_NAMES,
+  GroupReader,
+  MemberDriver,
+  newCursor,
+  Patience,
+  planOfRead,
+  ProcessSpans,
+  READ_OPTION_NAMES,
+  Reader,
+  requirePosition,
+  requireSubscribeOptions,
+  requireUnfinished,
+  resolveConsumerOptions,
+  resolveGroupOptions,
+  SUBSCRIBE_OPTION_NAMES,
+  subscriptionOf,
+  type ReaderPlan,
+  waitsForTopics,
+} from '@millrace/reader'
 import type {
   Assignment,
+  BatchOf,
+  ConsumedTopic,
   ConsumerOptions,
+  KeyOf,
+  MemberDriverOptions,
+  MessageOf,
   OffsetReset,
+  OneOrMore,
+  Processable,
   ReadOptions,
   ResolvedConsumerOptions,
-} from './consumer-options.ts'
-import type { DeadLettersOptions, RedriveOptions, RedriveResult } from './failures/dead-letter-types.ts'
-import { DeadLetters } from './failures/dead-letters.ts'
-import type { LetterHost } from './failures/letter-call.ts'
-import { commitModeOf, GROUP_OPTION_NAMES, requireSubscribeOptions } from './group/group-options.ts'
-import { resolveGroupOptions, SUBSCRIBE_OPTION_NAMES } from './group/group-options.ts'
-import type { ResolvedGroupOptions, SubscribeOptions } from './group/group-options.ts'
-import { GroupReader } from './group/group-reader.ts'
-import { MemberDriver } from './group/member-driver.ts'
-import type { MemberDriverOptions } from './group/member-driver.ts'
-import { Patience } from './patience.ts'
-import { ProcessSpans } from './process-spans.ts'
-import type { Processable } from './process-spans.ts'
-import { newCursor, planOfRead, type ReaderPlan } from './read-plan.ts'
-import { Reader } from './reader.ts'
-import { planRoute, requireOneKind } from './run/plan-route.ts'
-import type { RunCall } from './run/plan-route.ts'
-import { handlesTopic } from './run/route.ts'
-import type { Route } from './run/route.ts'
-import type { BatchHandler, Handler, RunBatchesOptions, RunOptions } from './run/run-options.ts'
-import { RETRY_OPTION_NAMES, RUN_OPTION_NAMES } from './run/run-settings.ts'
-import { RunTopics } from './run/run-topics.ts'
-import { Run } from './run/run.ts'
-import type { RunMember, RunPlan } from './run/run.ts'
-import { subscriptionOf } from './subscription.ts'
-import type { OneOrMore } from './subscription.ts'
+  ResolvedGroupOptions,
+  SeveralTopics,
+  SubscribeOptions,
+  ValueOf,
+} from '@millrace/reader'
+import type {
+  BatchHandler,
+  DeadLettersOptions,
+  Handler,
+  LetterHost,
+  RedriveOptions,
+  RedriveResult,
+  Route,
+  RunBatchesOptions,
+  RunCall,
+  RunMember,
+  RunOptions,
+  RunPlan,
+  TransformHandler,
+  TransformOptions,
+} from '@millrace/handlers'
+import {
+  DeadLetters,
+  handlesTopic,
+  planRoute,
+  requireOneKind,
+  RETRY_OPTION_NAMES,
+  Run,
+  RUN_OPTION_NAMES,
+  RunTopics,
+  TRANSFORM_OPTION_NAMES,
+} from '@millrace/handlers'
 import { Table } from './table.ts'
 import type { TableOptions, TableTopic } from './table.ts'
-import type { BatchOf, ConsumedTopic, KeyOf, MessageOf, SeveralTopics, ValueOf } from './topic-types.ts'
-import { TRANSFORM_OPTION_NAMES } from './transform/transform-options.ts'
-import type { TransformHandler, TransformOptions } from './transform/transform-options.ts'
 
 type AnyTopics = OneOrMore<string | RegExp | ConsumedTopic<unknown, unknown>>
 

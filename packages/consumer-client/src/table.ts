@@ -2,13 +2,10 @@
 import { asBuffer, type Clock } from '@millrace/base'
 import { MillraceError, SerdeError } from '@millrace/client'
 import type { Cluster, Serde, Topic } from '@millrace/client'
+import { OffsetOutOfRangeError, Reader } from '@millrace/reader'
+import type { Message, ReaderReset, ReaderStatus, ReaderWait, ReadOptions } from '@millrace/reader'
 import { TableChanges } from './table-changes.ts'
 import type { TableChange } from './table-changes.ts'
-import type { Message } from './message.ts'
-import { Reader } from './reader.ts'
-import type { ReaderReset, ReaderStatus, ReaderWait } from './reader-status.ts'
-import type { ReadOptions } from './consumer-options.ts'
-import { OffsetOutOfRangeError } from './errors.ts'
 
 /** A topic for a table. The key's input type is needed for look-ups; the value's is not. */
 export type TableTopic<Key, Value, KeyInput> = Topic<Key, Value, KeyInput, never>

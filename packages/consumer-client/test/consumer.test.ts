@@ -1,7 +1,7 @@
 /** What all of a consumer's methods share: checks of their arguments, connections, and the close. */
 import { ClosedError, ConfigError, string, topic } from '@millrace/consumer-client'
 import { expect, it } from 'vitest'
-import { FIRST, looping, values, watched } from './watched-rig.ts'
+import { FIRST, looping, values, watched } from '../../reader/test/watched-rig.ts'
 
 const flights = topic('flights', { key: string(), value: string() })
 const START = { from: 'beginning' }

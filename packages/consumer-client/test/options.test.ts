@@ -1,9 +1,9 @@
 /** The defaults and ranges of the options of consumers, groups, runs and transforms. */
 import { describe, expect, it } from 'vitest'
-import { resolveConsumerOptions } from '../src/consumer-options.ts'
-import { resolveGroupOptions, requireSubscribeOptions } from '../src/group/group-options.ts'
-import { resolveRunSettings } from '../src/run/run-settings.ts'
-import { resolveTransformSettings } from '../src/transform/transform-options.ts'
+import { resolveConsumerOptions } from '../../reader/src/consumer-options.ts'
+import { resolveGroupOptions, requireSubscribeOptions } from '../../reader/src/group/group-options.ts'
+import { resolveRunSettings } from '../../handlers/src/run/run-settings.ts'
+import { resolveTransformSettings } from '../../handlers/src/transform/transform-options.ts'
 
 const group = (options) => resolveGroupOptions({ group: 'g', ...options })
 const run = (options) => resolveRunSettings(options, group({ maxPollIntervalMs: 1000 }), true)

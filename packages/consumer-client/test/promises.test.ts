@@ -4,8 +4,8 @@ import type { GroupReader, Message } from '@millrace/consumer-client'
 import { decodeConsumerSubscription, ErrorCode } from '@millrace/protocol'
 import { RecordBatchBuilder } from '@millrace/record'
 import { describe, expect, it } from 'vitest'
-import { GroupRig } from './group/group-rig.ts'
-import { batchOf, fill, numbers, readerRig, take } from './reader-rig.ts'
+import { GroupRig } from '../../reader/test/group/group-rig.ts'
+import { batchOf, fill, numbers, readerRig, take } from '../../reader/test/reader-rig.ts'
 
 type Raw = Buffer | null
 const first = { topic: 'flights', partition: 0 }

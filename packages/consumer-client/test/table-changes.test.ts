@@ -1,7 +1,7 @@
 /** What a table holds and reports when its records or its log go wrong. */
 import { int32, json, string, topic } from '@millrace/consumer-client'
 import { expect, it } from 'vitest'
-import { watched } from './watched-rig.ts'
+import { watched } from '../../reader/test/watched-rig.ts'
 
 const prices = topic('flights', { key: string(), value: json() })
 const records = (entries) => Object.entries(entries).map(([key, value]) => ({ key, value }))

@@ -4,7 +4,7 @@ import { ErrorCode } from '@millrace/protocol'
 import { CompressionType, RecordBatchBuilder } from '@millrace/record'
 import { describe, expect, it, vi } from 'vitest'
 import type { FakeCluster } from '../../client/test/fake/fake-cluster.ts'
-import { readerRig } from './reader-rig.ts'
+import { readerRig } from '../../reader/test/reader-rig.ts'
 
 const prices = topic('flights', { key: string(), value: json<{ price: number }>() })
 

@@ -63,7 +63,7 @@ export const clusterMutants: readonly Mutant[] = [
     title: 'A reader does not send the epoch of its last record, and reads on where the log has diverged',
     edits: [
       {
-        file: 'packages/consumer-client/src/fetch/fetch-request.ts',
+        file: 'packages/reader/src/fetch/fetch-request.ts',
         find: 'lastFetchedEpoch: tellsDivergingEpoch ? cursor.lastFetchedEpoch : NO_LEADER_EPOCH,',
         replace: 'lastFetchedEpoch: NO_LEADER_EPOCH,',
       },

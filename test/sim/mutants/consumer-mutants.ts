@@ -74,7 +74,7 @@ export const consumerMutants: readonly Mutant[] = [
     title: 'C6: A `close()` inside a callback waits for that callback',
     edits: [
       {
-        file: 'packages/consumer-client/src/group/group-reader.ts',
+        file: 'packages/reader/src/group/group-reader.ts',
         find: 'if (!this.#member.callback.isCaller) return closing',
         replace: 'if (closing !== null) return closing',
       },
@@ -87,7 +87,7 @@ export const consumerMutants: readonly Mutant[] = [
     title: 'C7: A minute without a broker ends an endless reader',
     edits: [
       {
-        file: 'packages/consumer-client/src/patience.ts',
+        file: 'packages/reader/src/patience.ts',
         find: 'this.giveUpMs = giveUpMs',
         replace: 'this.giveUpMs = Math.min(giveUpMs, 60_000)',
       },
@@ -113,7 +113,7 @@ export const consumerMutants: readonly Mutant[] = [
     title: 'C9: The lag of a paused partition stays what it was before the pause',
     edits: [
       {
-        file: 'packages/consumer-client/src/fetch/end-watch.ts',
+        file: 'packages/reader/src/fetch/end-watch.ts',
         find: 'cursor.onReadableEnd(ends[index]!.offset, askedAtMs)',
         replace: 'cursor.onReadableEnd(Math.min(cursor.readableEnd, ends[index]!.offset), askedAtMs)',
       },

@@ -3,7 +3,7 @@ import type { Mutant } from './mutant.ts'
 
 const LINE = 'packages/member/src/run/line.ts'
 const SCHEDULER = 'packages/member/src/run/scheduler.ts'
-const ATTEMPTS = 'packages/consumer-client/src/run/attempts.ts'
+const ATTEMPTS = 'packages/handlers/src/run/attempts.ts'
 
 export const handlerMutants: readonly Mutant[] = [
   {

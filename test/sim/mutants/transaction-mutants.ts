@@ -188,7 +188,7 @@ export const transactionMutants: readonly Mutant[] = [
     title: 'A transform commits its offsets before its transaction',
     edits: [
       {
-        file: 'packages/consumer-client/src/group/member-driver.ts',
+        file: 'packages/reader/src/group/member-driver.ts',
         find: 'transform ? transform.commit(request.body as CommitRequest) :',
         replace:
           'transform ? this.#link.request(request).then(() => transform.commit(request.body as CommitRequest)) :',

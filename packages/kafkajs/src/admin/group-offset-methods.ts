@@ -4,7 +4,7 @@
  * again, so we commit the partition's first offset instead.
  */
 import type { Admin as Client } from '@millrace/client'
-import { isTopicMark } from '@millrace/consumer-client/portions'
+import { isTopicMark } from '@millrace/member'
 import type { Admin, FetchOffsetsPartition, SeekEntry } from '../types/admin.ts'
 import type { Call } from './admin-session.ts'
 import { check, checkName, readOffsets } from './arguments.ts'

@@ -1,6 +1,6 @@
 /** Checks the arguments of the consumer's methods. The messages are kafkajs's, because programs match on them. */
 import { isRegExp } from 'node:util/types'
-import type { Position } from '@millrace/consumer-client'
+import type { Position } from '@millrace/reader'
 import { KafkaJSNonRetriableError } from '../errors/error-classes.ts'
 import type { TopicPartition, TopicPartitionOffsetAndMetadata } from '../types/client.ts'
 import type { ConsumerSubscribeTopic, ConsumerSubscribeTopics } from '../types/consumer.ts'

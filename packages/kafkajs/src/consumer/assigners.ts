@@ -1,7 +1,7 @@
 /** kafkajs's own partition assigner, and the bridge from a program's assigners to the member. */
 import { NO_NODE } from '@millrace/base'
 import { findCoordinator, listOffsets } from '@millrace/client'
-import type { CustomAssignors } from '@millrace/consumer-client/portions'
+import type { CustomAssignors } from '@millrace/reader'
 import { KafkaJSNonRetriableError, KafkaJSNotImplemented } from '../errors/error-classes.ts'
 import type { Logger, PartitionMetadata, TopicOffsets } from '../types/client.ts'
 import type { Assigner, Assignment, Cluster, PartitionAssigner } from '../types/consumer.ts'

@@ -5,7 +5,7 @@
  */
 import type { ClientEnv, TimerId } from '@millrace/base'
 import { partitionName } from '@millrace/client'
-import type { PartitionShelf, Portion } from '@millrace/consumer-client/portions'
+import type { PartitionShelf, Portion } from './portions/partition-shelf.ts'
 import { KafkaJSError } from '../errors/error-classes.ts'
 import { toKafkaJSError } from '../errors/to-kafkajs-error.ts'
 import { retryTimeMs } from '../retry.ts'

@@ -1,6 +1,6 @@
 /** Turns a portion into kafkajs's batch and messages. This is the hot path: each record costs one object and its views. */
 import { asBuffer } from '@millrace/base'
-import type { Portion } from '@millrace/consumer-client/portions'
+import type { Portion } from './portions/partition-shelf.ts'
 import type { IHeaders } from '../types/client.ts'
 import type { Batch, KafkaMessage } from '../types/consumer.ts'
 

@@ -5,8 +5,8 @@
  * skip records that nobody has read.
  */
 import { partitionName } from '@millrace/client'
-import type { Position } from '@millrace/consumer-client'
-import type { PartitionShelf } from '@millrace/consumer-client/portions'
+import type { Position } from '@millrace/reader'
+import type { PartitionShelf } from './portions/partition-shelf.ts'
 import type { TopicPartition } from '../types/client.ts'
 
 interface Seek {

@@ -4,7 +4,8 @@
  * Invariant: the portion's `nextOffset` moves only when a handler has returned, or has called `resolveOffset`.
  */
 import type { Clock } from '@millrace/base'
-import type { Portion, PortionMember } from '@millrace/consumer-client/portions'
+import type { Portion } from './portions/partition-shelf.ts'
+import type { PortionMember } from './portions/portion-member.ts'
 import { ErrorCode } from '@millrace/protocol'
 import { protocolError } from '../errors/protocol-error.ts'
 import type { Offsets } from '../types/client.ts'

@@ -1,5 +1,6 @@
 /** The options of a consumer and of its `run`, with kafkajs's defaults, and in the terms of Millrace's member. */
-import type { CustomAssignors, PortionMemberOptions } from '@millrace/consumer-client/portions'
+import type { CustomAssignors } from '@millrace/reader'
+import type { PortionMemberOptions } from './portions/portion-options.ts'
 import type { KafkaContext } from '../context.ts'
 import { KafkaJSNonRetriableError } from '../errors/error-classes.ts'
 import type { Instrumentation } from '../instrumentation.ts'

@@ -1,0 +1,144 @@
+/** Writes copies of records to retry and dead-letter topics, with the bytes of their keys, values and headers. */
+import { messageOf } from '@millrace/base'
+import {
+  abortable,
+  Admin,
+  BrokerError,
+  CLIENT_OPTION_NAMES,
+  ClosedError,
+  MillraceError,
+  type MillraceErrorCode,
+} from '@millrace/client'
+import type { CallOptions, ClientOptions, Cluster, TopicMetadata } from '@millrace/client'
+import { Producer } from '@millrace/producer-client'
+import type { ProducerOptions } from '@millrace/producer-client'
+import type { MessageHeader, RawMessage } from '@millrace/reader'
+
+export interface Copy extends RawMessage {
+  readonly headers: readonly MessageHeader[]
+  /** The original record's partition. The copy goes to this number modulo the topic's partition count. */
+  readonly partition: number
+}
+
+/** Large enough for any record that a broker accepts by default, so that the topic's own limit decides. */
+export const REQUEST_BYTES_MAX = 96 * 1024 * 1024
+const TOO_LARGE: ReadonlySet<MillraceErrorCode> = new Set(['MESSAGE_TOO_LARGE', 'RECORD_LIST_TOO_LARGE'])
+
+export class CopyWriter {
+  readonly #cluster: Cluster
+  readonly #options: ClientOptions
+  #admin: Admin | null = null
+  #producer: Producer | null = null
+  /** For records that were too large: it compresses, and sends each record in a batch of its own. */
+  #squeezer: Producer | null = null
+  /** Look-ups in progress, by topic. Later copies wait for the same one, so that they don't overtake earlier copies. */
+  readonly #lookUps = new Map<string, Promise<TopicMetadata>>()
+  readonly #closing = new AbortController()
+
+  /** Connects on first use. @param options the consumer's; its own are left out */
+  constructor(cluster: Cluster, options: ClientOptions) {
+    this.#cluster = cluster
+    this.#options = sharedOptions(options)
+  }
+
+  get admin(): Admin {
+    return (this.#admin ??= new Admin(this.#options))
+  }
+
+  /**
+   * Resolves when all in-sync replicas have the copy. Copies for one partition keep the order of the calls, unless one is
+   * too large for a shared batch.
+   *
+   * @throws MillraceError `WRITE_FAILED` with the remedy if the topic refuses the copy for good; else a retriable error
+   */
+  async write(topic: string, copy: Copy, { signal }: Pick<CallOptions, 'signal'> = {}): Promise<void> {
+    const known = this.#lookUps.has(topic) ? undefined : this.#cluster.metadata.topic(topic)
+    const record = placed(copy, known ?? (await abortable(this.#lookUp(topic), signal)))
+    this.#producer ??= this.#newProducer({})
+    await this.#producer
+      .send(topic, record, signal && { signal })
+      .catch((error: unknown) => {
+        if (!isTooLarge(error)) throw error
+        // The original may have fitted only because it was compressed.
+        this.#squeezer ??= this.#newProducer({ compression: 'gzip', batchBytesMax: 1 })
+        return this.#squeezer.send(topic, record, { signal })
+      })
+      .catch(refusal(topic))
+  }
+
+  /** The copy with the partition that `write` would choose, for a transaction to write. @throws as `write` */
+  async place(topic: string, copy: Copy, signal: AbortSignal): Promise<Copy> {
+    return placed(copy, await abortable(this.#lookUp(topic), signal))
+  }
+
+  /** Abandons the copies that are not acknowledged yet. */
+  async close(): Promise<void> {
+    this.#closing.abort(new ClosedError('producer'))
+    const producers = [this.#producer, this.#squeezer].filter((producer) => producer !== null)
+    // A failed flush is no news: the callers of `write` get the error.
+    await Promise.allSettled(producers.map((producer) => producer.close({ timeoutMs: 1 })))
+    await this.#admin?.close()
+  }
+
+  #lookUp(topic: string): Promise<TopicMetadata> {
+    const running = this.#lookUps.get(topic)
+    if (running !== undefined) return running
+    const scope = this.#cluster.scope({ signal: this.#closing.signal })
+    const lookUp = this.#cluster.topic(topic, scope).catch(refusal(topic))
+    const forget = (): void => void this.#lookUps.delete(topic)
+    this.#lookUps.set(topic, lookUp)
+    lookUp.then(forget, forget)
+    return lookUp
+  }
+
+  #newProducer(options: Partial<ProducerOptions>): Producer {
+    // Nobody would close it.
+    this.#closing.signal.throwIfAborted()
+    // A topic that the broker creates by itself would not keep dead letters for ever.
+    return new Producer({
+      ...this.#options,
+      allowAutoTopicCreation: false,
+      lingerMs: 0,
+      requestBytesMax: REQUEST_BYTES_MAX,
+      ...options,
+    })
+  }
+}
+
+/** The options of a consumer that a producer or an admin client has too. */
+export function sharedOptions(options: ClientOptions): ClientOptions {
+  const shared = CLIENT_OPTION_NAMES.map((name) => [name, options[name as keyof ClientOptions]])
+  return Object.fromEntries(shared) as ClientOptions
+}
+
+function placed(copy: Copy, { partitions }: TopicMetadata): Copy {
+  return { ...copy, partition: copy.partition % partitions.length }
+}
+
+export function isTooLarge(error: unknown): boolean {
+  return error instanceof MillraceError && (TOO_LARGE.has(error.code) || isTooLarge(error.cause))
+}
+
+/** Adds the remedy to an error that won't go away by itself. */
+function refusal(topic: string): (error: unknown) => never {
+  return (error) => {
+    if (!(error instanceof MillraceError) || error.retriable) throw error
+    const remedy = remedyFor(topic, error)
+    if (remedy === null) throw error
+    throw new MillraceError(
+      'WRITE_FAILED',
+      `topic ${topic} refuses the copy: ${messageOf(error)}. ${remedy}`,
+      false,
+      error,
+    )
+  }
+}
+
+function remedyFor(topic: string, error: MillraceError): string | null {
+  if (isTooLarge(error)) return `Raise max.message.bytes of ${topic}`
+  if (error.code.endsWith('AUTHORIZATION_FAILED'))
+    return `Allow this client to describe and write to ${topic}`
+  if (error.code === 'INVALID_RECORD' || error.code === 'CORRUPT_MESSAGE')
+    return `A compacted topic needs keys: set cleanup.policy of ${topic} to delete`
+  return error instanceof BrokerError ? `Check the configs of ${topic}` : null
+}

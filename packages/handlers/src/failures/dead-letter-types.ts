@@ -1,0 +1,113 @@
+/** What applications give to `consumer.deadLetters` and `consumer.redrive`, and what they get back. */
+import type { CallOptions } from '@millrace/client'
+import type { Message, MessageHeader } from '@millrace/reader'
+import type { Failure } from './failure-headers.ts'
+
+/** A record of a dead-letter topic. `topic`, `partition`, `offset` and `timestamp` are the letter's, not the original's. */
+export interface DeadLetter extends Message<Buffer | null, Buffer | null> {
+  /** Where the message came from, and why it failed. */
+  readonly failure: Failure
+  /** The headers of the original record: `headers` without those of the failure. */
+  readonly originalHeaders: readonly MessageHeader[]
+  /** Whether a redrive has sent it. If its message fails again, that makes a new letter. */
+  readonly isRedriven: boolean
+}
+
+/** A place in the dead-letter topic. */
+export interface LetterPlace {
+  readonly partition: number
+  readonly offset: number
+}
+
+/** Selects the group and topic for `consumer.deadLetters`. */
+export interface DeadLettersOptions {
+  /** Default: the consumer's `group`. */
+  readonly group?: string | undefined
+  /** The dead-letter topic. Default `dlq.<group>`. */
+  readonly topic?: string | undefined
+}
+
+/** Which letters a call is about. By default, all that wait. `timeoutMs` limits the whole call, and has no default. */
+export interface LetterSelection extends CallOptions {
+  /** Only the letters for which this returns true. It must not be async. */
+  readonly filter?: ((letter: DeadLetter) => boolean) | undefined
+  /** Only this letter. The rest of the topic is not read. */
+  readonly at?: LetterPlace | undefined
+  /** Also letters that were redriven before; a redrive sends them again. Default false. */
+  readonly includeRedriven?: boolean | undefined
+  /** Where each partition ends, such as a plan's `until`. Partitions without an entry are left out. Default: the ends now. */
+  readonly until?: readonly LetterPlace[] | undefined
+}
+
+export interface ListLettersOptions extends LetterSelection {
+  /** Continues after this letter, for the next page. */
+  readonly after?: LetterPlace | undefined
+}
+
+export interface RedriveOptions extends LetterSelection {
+  /**
+   * `group`, the default: to `retry.<group>.0`, which only this group's `run` reads. `source`: to the original partition,
+   * without the failure's headers, where every group sees the message again.
+   */
+  readonly to?: 'group' | 'source' | undefined
+  /**
+   * With `to: 'source'`, a letter is sent only to a topic in which the group has a committed offset, or to one of these.
+   * Name a topic here if the group's offsets have expired.
+   */
+  readonly allowSources?: readonly string[] | undefined
+}
+
+/** Letters that a redrive to the source leaves, because their headers name a topic that the group is not known to read. */
+export interface HeldLetters {
+  readonly letters: number
+  /** The first 10 legal names of such topics. */
+  readonly topics: readonly string[]
+  readonly first: LetterPlace
+  /** The same facts and their possible causes, for people. */
+  readonly text: string
+}
+
+/** What a redrive has done. */
+export interface RedriveResult {
+  readonly sent: number
+}
+
+/** What a redrive with the same options would send. */
+export interface RedrivePlan {
+  readonly group: string
+  /** The dead-letter topic. */
+  readonly topic: string
+  readonly to: 'group' | 'source'
+  readonly letters: number
+  /** How many of them were redriven before; 0 without `includeRedriven`. */
+  readonly redriven: number
+  /** Letters by source topic, with the topic that they would be sent to. The most frequent come first. */
+  readonly sources: readonly { readonly topic: string; readonly target: string; readonly letters: number }[]
+  /** Letters by source topic and error, for the first 1,000 different errors. The most frequent come first. */
+  readonly errors: readonly PlannedError[]
+  /** Letters with an error that is not in `errors`. */
+  readonly otherErrors: number
+  /** Records that can't be sent, because their headers name no group or origin, or because they lack the message. */
+  readonly unreadable: number
+  /** Letters that would stay; they are not among `letters`. Missing if there are none. */
+  readonly held?: HeldLetters
+  /** Pass it to `redrive`, to leave out the letters that arrive after this plan. */
+  readonly until: readonly LetterPlace[]
+}
+
+/** The number of letters in a redrive's plan that share a source topic and an error. */
+export interface PlannedError {
+  /** The source topic. */
+  readonly topic: string
+  readonly exception: string
+  readonly message: string
+  readonly letters: number
+}
+
+/** How many dead letters there are, and how many still wait. */
+export interface LetterCount {
+  /** Records in the dead-letter topic. */
+  readonly total: number
+  /** Those of them that no redrive has dealt with. */
+  readonly waiting: number
+}

@@ -1,0 +1,142 @@
+/**
+ * The headers that a copy in a retry or dead-letter topic has after the record's own. The first six are those of Kafka's
+ * dead letters (KIP-1191). All values are text.
+ *
+ * Only the last header of each name belongs to the copy. Earlier ones are the record's own, as when one group's handler
+ * fails on another group's dead letter.
+ */
+import { inspect } from 'node:util'
+import { isError, messageOf } from '@millrace/base'
+import type { TopicPartition } from '@millrace/client'
+import type { MessageHeader } from '@millrace/reader'
+
+/** Where a message was first stored. */
+export interface Origin extends TopicPartition {
+  readonly offset: number
+}
+
+/** What a copy says about its message and the last failure. */
+export interface Failure {
+  readonly origin: Origin
+  /** The original record's timestamp; null if another program wrote the copy without one. */
+  readonly timestamp: number | null
+  readonly group: string
+  /** How many attempts have failed. */
+  readonly deliveryCount: number
+  /** How many retry topics the message was sent to. */
+  readonly delayCount: number
+  /** The error's message. */
+  readonly message: string
+  /** The error's name, such as `TypeError`. */
+  readonly exception: string
+  readonly stacktrace: string
+}
+
+const PREFIX = '__dlq.errors.'
+const FIELDS = [
+  'topic',
+  'partition',
+  'offset',
+  'group',
+  'delivery.count',
+  'message',
+  'exception',
+  'stacktrace',
+  'timestamp',
+  'delay.count',
+] as const
+type Field = (typeof FIELDS)[number]
+
+const TEXT_BYTES_MAX = { message: 1024, exception: 256, stacktrace: 4096 }
+const CAUSES_MAX = 4
+
+/** The fields of a `Failure` that describe an error. Anything can be thrown, so this accepts any value. */
+export function describeError(error: unknown): Pick<Failure, 'message' | 'exception' | 'stacktrace'> {
+  try {
+    const exception = isError(error) ? error.name : typeof error
+    const stacktrace = isError(error) ? stackText(error, CAUSES_MAX) : ''
+    return { message: `${messageText(error)}`, exception: `${exception}`, stacktrace }
+  } catch {
+    // A getter or `toString` of the thrown value has thrown. The copy must be written all the same.
+    return { message: 'the thrown value has no text', exception: typeof error, stacktrace: '' }
+  }
+}
+
+function messageText(error: unknown): string {
+  if (!isError(error))
+    return typeof error === 'string' ? error : inspect(error, { depth: 1, breakLength: Infinity })
+  // A failed connection to a name with several addresses is an AggregateError without a message.
+  return error.message === '' ? innerErrors(error).map(messageOf).join('; ') : error.message
+}
+
+/** The error's stack, and those of its causes. Other properties are left out, because they may hold credentials. */
+function stackText(error: unknown, depth: number): string {
+  if (!isError(error)) return messageText(error)
+  const causes =
+    depth <= 1 ? [] : [...innerErrors(error), ...(error.cause === undefined ? [] : [error.cause])]
+  return [error.stack ?? error.message, ...causes.map((cause) => stackText(cause, depth - 1))].join(
+    '\nCaused by: ',
+  )
+}
+
+function innerErrors(error: Error): unknown[] {
+  const { errors } = error as Partial<AggregateError>
+  return Array.isArray(errors) ? errors.slice(0, CAUSES_MAX) : []
+}
+
+export function failureHeaders(failure: Failure): MessageHeader[] {
+  const { origin, group, deliveryCount, delayCount, timestamp } = failure
+  const values: Record<Field, Buffer> = {
+    topic: Buffer.from(origin.topic),
+    partition: Buffer.from(String(origin.partition)),
+    offset: Buffer.from(String(origin.offset)),
+    group: Buffer.from(group),
+    'delivery.count': Buffer.from(String(deliveryCount)),
+    message: truncated(failure.message, TEXT_BYTES_MAX.message),
+    exception: truncated(failure.exception, TEXT_BYTES_MAX.exception),
+    stacktrace: truncated(failure.stacktrace, TEXT_BYTES_MAX.stacktrace),
+    timestamp: Buffer.from(String(timestamp ?? '')),
+    'delay.count': Buffer.from(String(delayCount)),
+  }
+  return FIELDS.map((field) => ({ key: PREFIX + field, value: values[field] }))
+}
+
+/**
+ * Splits the headers of a dead letter, or of a record in a retry topic.
+ *
+ * @returns the failure, and the record's own headers. The failure is null if the headers don't name an origin.
+ */
+export function readFailure(all: readonly MessageHeader[]): {
+  readonly failure: Failure | null
+  readonly headers: MessageHeader[]
+} {
+  const texts = new Map<string, string>()
+  const own = all.toReversed().filter(({ key, value }) => {
+    const field = key.slice(PREFIX.length)
+    if (!key.startsWith(PREFIX) || !FIELDS.includes(field as Field) || texts.has(field)) return true
+    texts.set(field, value?.toString() ?? '')
+    return false
+  })
+  const text = (field: Field): string => texts.get(field) ?? ''
+  const number = (field: Field): number | null =>
+    /^\d{1,15}$/.test(text(field)) ? Number(text(field)) : null
+  const [topic, partition, offset] = [text('topic'), number('partition'), number('offset')]
+  if (topic === '' || partition === null || offset === null) return { failure: null, headers: [...all] }
+  const failure = {
+    origin: { topic, partition, offset },
+    timestamp: number('timestamp'),
+    group: text('group'),
+    deliveryCount: number('delivery.count') ?? 0,
+    delayCount: number('delay.count') ?? 0,
+    message: text('message'),
+    exception: text('exception'),
+    stacktrace: text('stacktrace'),
+  }
+  return { failure, headers: own.toReversed() }
+}
+
+/** The text as UTF-8, cut between two characters. */
+function truncated(text: string, bytesMax: number): Buffer {
+  const bytes = Buffer.alloc(Math.min(bytesMax, text.length * 3))
+  return bytes.subarray(0, bytes.write(text))
+}

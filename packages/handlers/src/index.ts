@@ -1,0 +1,41 @@
+export { HandlerError, HeldLettersError } from './errors.ts'
+export { aclPresets } from './failures/acl-presets.ts'
+export type {
+  DeadLetter,
+  DeadLettersOptions,
+  HeldLetters,
+  LetterCount,
+  LetterPlace,
+  LetterSelection,
+  ListLettersOptions,
+  PlannedError,
+  RedriveOptions,
+  RedrivePlan,
+  RedriveResult,
+} from './failures/dead-letter-types.ts'
+export { DeadLetters } from './failures/dead-letters.ts'
+export { readFailure, type Failure, type Origin } from './failures/failure-headers.ts'
+export type { LetterHost } from './failures/letter-call.ts'
+export { deadLetterTopic, redrivenTopic, retryTopic } from './failures/topic-names.ts'
+export { planRoute, requireOneKind, type RunCall } from './run/plan-route.ts'
+export { handlesTopic, type Route } from './run/route.ts'
+export type {
+  Attempt,
+  BatchAttempt,
+  BatchHandler,
+  Disposal,
+  Handler,
+  HandlerOptions,
+  RetryOptions,
+  RunBatchesOptions,
+  RunOptions,
+} from './run/run-options.ts'
+export { RETRY_OPTION_NAMES, RUN_OPTION_NAMES } from './run/run-settings.ts'
+export { RunTopics } from './run/run-topics.ts'
+export { Run, type RunMember, type RunPlan, type RunStatus } from './run/run.ts'
+export {
+  TRANSFORM_OPTION_NAMES,
+  type Output,
+  type TransformHandler,
+  type TransformOptions,
+} from './transform/transform-options.ts'

@@ -1,0 +1,209 @@
+/** Carries out what follows a failed attempt: a retry, a copy to another topic, a skip or the end of the run. Reports each. */
+import { backoffMs, messageOf } from '@millrace/base'
+import { MillraceError, partitionName, SerdeError } from '@millrace/client'
+import type { Cluster } from '@millrace/client'
+import { judgeFailure } from '@millrace/member'
+import type { Scheduler, Verdict } from '@millrace/member'
+import { Message } from '@millrace/reader'
+import { HandlerError } from '../errors.ts'
+import { describeError } from '../failures/failure-headers.ts'
+import type { Failure } from '../failures/failure-headers.ts'
+import { retryTopic } from '../failures/topic-names.ts'
+import { attemptNumber } from './attempts.ts'
+import type { MessageTask, Thrown, Tried } from './attempts.ts'
+import type { MessageJob } from './message-job.ts'
+
+export interface PlannedCopy {
+  readonly to: string
+  readonly failure: Failure
+  readonly onStored: () => void
+}
+
+export interface FailedAttemptsOptions {
+  readonly cluster: Cluster
+  readonly group: string
+  readonly scheduler: Scheduler<MessageJob>
+  /** Resolves when the job may count as finished. A transform calls `onStored` later, when it has committed the copy. */
+  readonly writeCopy: (job: MessageJob, planned: PlannedCopy) => Promise<void>
+  /** Called after the scheduler was told of a copy's result. */
+  readonly onCopyEnded: () => void
+  readonly stop: (error: Error) => void
+}
+
+/** A message that has been retried in place this often causes a warning, because its key has waited for long. */
+const WARN_AFTER_FAILURES = 10
+
+export class FailedAttempts {
+  /** How many attempts have failed, and how many messages went each way afterwards. */
+  readonly counts = { failed: 0, delayed: 0, deadLettered: 0, skipped: 0 }
+  readonly #options: FailedAttemptsOptions
+
+  constructor(options: FailedAttemptsOptions) {
+    this.#options = options
+  }
+
+  onThrown(task: MessageTask, { error, wasInterrupted }: Thrown): void {
+    const { cluster, scheduler } = this.#options
+    for (const job of task.jobs) {
+      // The handler may have changed the decoded value.
+      job.message = Message.fresh(job.message)
+      if (!wasInterrupted) job.failedAtMs ??= cluster.env.clock.monoMs()
+    }
+    if (wasInterrupted || task.jobs.every(({ line }) => line.isClosed))
+      return scheduler.onSettled(task, { kind: 'again' })
+    const verdict = this.#judge(task, error)
+    this.#count(task, verdict.kind, error)
+    this.#carryOut(task, verdict, error)
+  }
+
+  /**
+   * A topic refuses the output of a transform's message, which has left the scheduler. A retry would not help, so
+   * `onFailure` applies at once. @returns the letter to write, or the error that stops the run
+   */
+  onRefused(tried: Tried, error: unknown): PlannedCopy | 'nothing' | HandlerError {
+    const job = tried.jobs[0]!
+    const { onFailure, deadLetterTopic } = job.kind.route.settings
+    job.message = Message.fresh(job.message)
+    this.#count(tried, onFailure, error)
+    if (onFailure === 'stop') return stopError(tried, error)
+    if (onFailure === 'dead-letter') return this.#planCopy(tried, deadLetterTopic!, error)
+    this.#skip(tried, error)
+    return 'nothing'
+  }
+
+  #count(task: Tried, next: Verdict['kind'], error: unknown): void {
+    const { cluster, group } = this.#options
+    const { topic, partition, offset } = task.jobs[0]!.message
+    this.counts.failed++
+    const facts = { attempt: attemptNumber(task), messageCount: task.jobs.length, next }
+    cluster.events.publish('handler-error', { group, topic, partition, offset, ...facts, error })
+  }
+
+  #skip(task: Tried, error: unknown): void {
+    this.counts.skipped++
+    if (isCrash(error)) this.#warnOfBlame(task, error)
+    else this.#warn(task, 'is skipped', error)
+  }
+
+  #judge(task: MessageTask, error: unknown): Verdict {
+    const { route, delayCount, problem } = task.jobs[0]!.kind
+    const isRetriable = problem === null && !(error instanceof SerdeError) && this.#isWanted(task, error)
+    const verdict = judgeFailure(route.settings, task, { isRetriable, delayCount })
+    return verdict.kind === 'skip' && problem?.mayBeSkipped === false ? { kind: 'stop' } : verdict
+  }
+
+  /** Asks the application's `when`. If that throws, a retry is the choice that gives up nothing. */
+  #isWanted(task: MessageTask, error: unknown): boolean {
+    const { when } = task.jobs[0]!.kind.route.settings
+    try {
+      return when === undefined || Boolean(when(error))
+    } catch (thrown) {
+      const text = `retry.when has thrown, so the message is retried: ${describeError(thrown).message}`
+      this.#options.cluster.warnings.warn('run:when', text, { error: thrown })
+      return true
+    }
+  }
+
+  #carryOut(task: MessageTask, verdict: Verdict, error: unknown): void {
+    const { cluster, scheduler, group, stop } = this.#options
+    const { kind } = task.jobs[0]!
+    const { backoff, deadLetterTopic } = kind.route.settings
+    switch (verdict.kind) {
+      case 'retry': {
+        const { clock, rng } = cluster.env
+        if (task.failures + 1 === WARN_AFTER_FAILURES) this.#warn(task, 'is still being retried', error)
+        const atMs = clock.monoMs() + backoffMs(backoff, task.failures + 1, rng.u32())
+        return scheduler.onSettled(task, { kind: 'retry', atMs })
+      }
+      case 'halve':
+        return scheduler.onSettled(task, { kind: 'halve' })
+      case 'skip':
+        this.#skip(task, error)
+        return scheduler.onSettled(task, { kind: 'finished' })
+      case 'delay':
+        return void this.#copy(task, retryTopic(group, verdict.delayMs), error)
+      case 'dead-letter':
+        return void this.#copy(task, deadLetterTopic!, error)
+      case 'stop': {
+        const failure = stopError(task, error)
+        scheduler.onSettled(task, { kind: 'abandon' })
+        return stop(failure)
+      }
+    }
+  }
+
+  #planCopy(task: Tried, to: string, error: unknown): PlannedCopy {
+    const { cluster, group } = this.#options
+    const job = task.jobs[0]!
+    const { topic, partition, offset, timestamp } = job.message
+    const isDead = to === job.kind.route.settings.deadLetterTopic
+    const failure = {
+      ...describeError(error),
+      origin: { topic, partition, offset },
+      timestamp,
+      group,
+      deliveryCount: attemptNumber(task),
+      delayCount: job.kind.delayCount + (isDead ? 0 : 1),
+    }
+    const onStored = (): void => {
+      this.counts[isDead ? 'deadLettered' : 'delayed']++
+      if (!isDead) return
+      this.#warn(task, `is a dead letter in ${to}`, error)
+      cluster.events.publish('dead-letter', { group, topic, partition, offset, deadLetterTopic: to, error })
+    }
+    return { to, failure, onStored }
+  }
+
+  async #copy(task: MessageTask, to: string, error: unknown): Promise<void> {
+    const { scheduler, writeCopy, onCopyEnded, stop } = this.#options
+    const job = task.jobs[0]!
+    const planned = this.#planCopy(task, to, error)
+    scheduler.onSettled(task, { kind: 'copy' })
+    try {
+      await writeCopy(job, planned)
+    } catch (cause) {
+      // If the partition is gone, its next owner gets the message, and the other halves of the batch can go on.
+      const text = `${failureText(task, error)}. It can't be put aside, because ${messageOf(cause)}`
+      if (!job.line.isClosed) stop(new HandlerError(job.message, text, cause))
+      scheduler.onCopied(task, job.line.isClosed)
+      return onCopyEnded()
+    }
+    scheduler.onCopied(task, true)
+    onCopyEnded()
+  }
+
+  /** Kills from outside look like crashes, so the message may be healthy. Each such skip gets its own warning. */
+  #warnOfBlame(task: Tried, error: Error): void {
+    const { cluster, group } = this.#options
+    const { topic, partition, offset } = task.jobs[0]!.message
+    const name = partitionName({ topic, partition })
+    const text = `group ${group}: the message at offset ${offset} of ${name} is skipped: ${error.message}. If the kills came from outside, the message is healthy: read it again with consumer.read. With onFailure: 'dead-letter', such a message is kept`
+    cluster.warnings.warn(`run:blamed:${name}:${offset}`, text, { group, topic, partition, offset, error })
+  }
+
+  /** Warns of the first such message of each topic. Events report all of them. */
+  #warn(task: Tried, what: string, error: unknown): void {
+    const { cluster, group } = this.#options
+    const { topic, partition, offset } = task.jobs[0]!.message
+    const text = `group ${group}: the message at offset ${offset} of ${partitionName({ topic, partition })} ${what}: ${describeError(error).message}. Only the first such message of a topic is logged; the event handler-error reports all`
+    cluster.warnings.warn(`run:${what}:${topic}`, text, { group, topic, partition, offset, error })
+  }
+}
+
+function isCrash(error: unknown): error is MillraceError {
+  return error instanceof MillraceError && error.code === 'HANDLER_CRASHED'
+}
+
+function stopError(task: Tried, error: unknown): HandlerError {
+  const remedy = "Mend the handler, or set onFailure to 'dead-letter' or 'skip'"
+  return new HandlerError(task.jobs[0]!.message, `${failureText(task, error)}. ${remedy}`, error)
+}
+
+function failureText(task: Tried, error: unknown): string {
+  const count = attemptNumber(task)
+  const tried =
+    task.jobs[0]!.kind.problem === null
+      ? `failed ${count === 1 ? 'once' : `${count} times`}`
+      : "can't be handled"
+  return `${tried}: ${describeError(error).message}`
+}

@@ -1,0 +1,52 @@
+/** A message in the scheduler, with its handler and its order key. */
+import { ConfigError } from '@millrace/client'
+import { Job } from '@millrace/member'
+import type { OrderKey } from '@millrace/member'
+import { Message } from '@millrace/reader'
+import type { AttemptOutput } from '../transform/attempt-output.ts'
+import type { AnyMessage, Route } from './route.ts'
+import type { RunSettings } from './run-settings.ts'
+
+/** How a job is handled. Jobs share a batch only if they have the same `Treatment` object. */
+export interface Treatment {
+  readonly route: Route
+  /** How many retry topics the message has passed. */
+  readonly delayCount: number
+  /** If set, the handler does not get the message, which goes straight to `onFailure` with this error. */
+  readonly problem: { readonly error: unknown; readonly mayBeSkipped: boolean } | null
+  /** If true, an earlier attempt has succeeded after the partition was lost, and the job is finished without another. */
+  readonly hasSucceeded?: true
+}
+
+export class MessageJob extends Job<Treatment> {
+  /** The message as it was first stored, even if it comes from a retry topic. */
+  message: AnyMessage
+  /** How many attempts failed before the message went to a retry topic. */
+  deliveryCount = 0
+  /** The time of its first failure, on the monotonic clock; null if it has not failed. */
+  failedAtMs: number | null = null
+  /** What the running attempt of a transform's handler has sent. */
+  output: AttemptOutput | null = null
+
+  constructor(offset: number, key: OrderKey | null, bytes: number, kind: Treatment, message: AnyMessage) {
+    super(offset, key, bytes, kind)
+    this.message = message
+  }
+
+  /** A message from a retry topic may be for another run's handler, which takes fewer messages or only one. */
+  override get batchSize(): number {
+    return this.kind.route.settings.batchSize
+  }
+}
+
+/** @returns undefined if the application's function does @throws what that function throws */
+export function orderKey(order: RunSettings['order'], message: AnyMessage): OrderKey | null | undefined {
+  if (order === 'key') return Message.keyBytes(message)
+  if (typeof order !== 'function') return null
+  const key: unknown = order(message)
+  if (key === null || key === undefined || typeof key === 'string' || typeof key === 'number') return key
+  if (typeof key === 'bigint' || typeof key === 'boolean') return String(key)
+  if (Buffer.isBuffer(key)) return key.toString('latin1')
+  // Objects are compared by identity, so each message would have a key of its own, and no order.
+  throw new ConfigError('the function in order has returned an object: return a string, a number or null')
+}

@@ -1,0 +1,192 @@
+/**
+ * One partition of a run, for one ownership. It makes jobs of the partition's backlog when the scheduler asks, and holds
+ * the next message back while it is not due, not validated, or while the crash guard's note is not committed.
+ *
+ * Invariant: a message that the reader has handed over is in the backlog, in `#held`, or in the line, until it is
+ * finished. `unfinishedOffset` covers all three.
+ */
+import type { ClientEnv, TimerId } from '@millrace/base'
+import { MillraceError, partitionName } from '@millrace/client'
+import type { CrashGuard, Feed, Line, OrderKey } from '@millrace/member'
+import type { PartitionCursor } from '@millrace/reader'
+import { Backlog } from './backlog.ts'
+import { MessageJob, orderKey } from './message-job.ts'
+import type { Treatment } from './message-job.ts'
+import type { RetryRecords } from './retry-record.ts'
+import type { AnyMessage } from './route.ts'
+
+/** What the feeds of one run share. */
+export interface FeedHost {
+  readonly env: Pick<ClientEnv, 'clock' | 'timers'>
+  /** For messages of the run's own topics. */
+  readonly treatment: Treatment
+  readonly retryRecords: RetryRecords
+  /** Commits the guard's first note, and resolves when it is stored or the partition is gone. */
+  readonly onFirstMessage: (feed: PartitionFeed, offset: number) => Promise<void>
+  /** The feed may have a job again. */
+  readonly wake: (feed: PartitionFeed) => void
+  /** The backlog has shrunk, or the feed has begun or ended a wait for a message's time. */
+  readonly onBacklogChanged: (feed: PartitionFeed) => void
+  /** Whether the feed must wait until a transform has committed its output; null for other runs. */
+  readonly isOutputFull: ((feed: PartitionFeed) => boolean) | null
+  readonly hasSucceeded: (line: Line, offset: number, message: AnyMessage) => boolean
+  readonly onOrderUndefined: (message: AnyMessage) => void
+  readonly onUnreadable: (error: unknown) => void
+}
+
+const TIMER_MS_MAX = 2 ** 31 - 1
+/** How often a retried message looks for its topic's run, if that has not started. */
+const RUN_POLL_MS = 200
+
+export class PartitionFeed implements Feed {
+  readonly cursor: PartitionCursor
+  readonly guard: CrashGuard
+  readonly backlog: Backlog
+  /** Set by the run, right after the construction. */
+  line!: Line
+  /** The delay of the retry topic that the partition belongs to; null for other topics. */
+  readonly #delayMs: number | null
+  readonly #host: FeedHost
+  /** The message that was taken from the backlog, and is not a job of the line yet. */
+  #held: AnyMessage | null = null
+  /** The job for `#held`, once it has been made. */
+  #heldJob: MessageJob | null = null
+  #isWaiting = false
+  #hasBegun = false
+  /** Whether the latest job runs alone. */
+  #wasAlone = false
+  /** The time at which `#held` is due, on the monotonic clock; null until that is worked out. */
+  #dueAtMs: number | null = null
+  #timer: TimerId | null = null
+
+  constructor(cursor: PartitionCursor, guard: CrashGuard, delayMs: number | null, host: FeedHost) {
+    this.cursor = cursor
+    this.guard = guard
+    this.#delayMs = delayMs
+    this.#host = host
+    this.backlog = new Backlog(() => host.onBacklogChanged(this))
+  }
+
+  /** The offset up to which the partition may be committed; Infinity if all that was handed over is finished. */
+  get unfinishedOffset(): number {
+    return Math.min(this.line.unfinishedOffset, this.#held?.offset ?? Infinity, this.backlog.firstOffset)
+  }
+
+  get unfinishedCount(): number {
+    return this.line.unfinishedCount + this.backlog.count + (this.#held === null ? 0 : 1)
+  }
+
+  /** Whether its next message waits for the delay of a retry topic. */
+  get isDelayed(): boolean {
+    return this.#timer !== null
+  }
+
+  next(): MessageJob | null {
+    if (this.#isWaiting || this.#host.isOutputFull?.(this) === true) return null
+    const message = this.#held ?? this.#shift()
+    if (message === null) return null
+    // After the messages that run alone, the guard starts again. Otherwise a crash right behind them would not count.
+    if (this.#wasAlone && !this.guard.isAlone(message.offset)) this.#wasAlone = this.#hasBegun = false
+    if (this.#hasBegun && this.#delayMs === null) {
+      this.#held = null
+      return this.#jobFor(message.offset, message, this.#host.treatment)
+    }
+    this.#held = message
+    return this.#nextHeld(message)
+  }
+
+  close(): void {
+    this.#isWaiting = true
+    if (this.#timer !== null) this.#host.env.timers.cancel(this.#timer)
+  }
+
+  #shift(): AnyMessage | null {
+    try {
+      return this.backlog.shift()
+    } catch (error) {
+      this.#isWaiting = true
+      this.#host.onUnreadable(error)
+      return null
+    }
+  }
+
+  #nextHeld(message: AnyMessage): MessageJob | null {
+    if (!this.#isDue(message)) return null
+    if (!this.#hasBegun) {
+      this.#hasBegun = true
+      return this.#waitFor(this.#host.onFirstMessage(this, message.offset))
+    }
+    if (this.#heldJob === null) {
+      const { env, retryRecords } = this.#host
+      const found = retryRecords.restore(message, this.#delayMs === 0, env.clock.monoMs())
+      if (found === null) return this.#sleep(RUN_POLL_MS)
+      const { message: restored, kind, deliveryCount } = found
+      const hold = (ready: AnyMessage): void => {
+        this.#heldJob = this.#jobFor(message.offset, ready, kind)
+        this.#heldJob.deliveryCount = deliveryCount
+      }
+      if (restored instanceof Promise) return this.#waitFor(restored.then(hold))
+      hold(restored)
+    }
+    const job = this.#heldJob
+    this.#held = this.#heldJob = this.#dueAtMs = null
+    return job
+  }
+
+  #waitFor(step: Promise<void>): null {
+    this.#isWaiting = true
+    void step.then(() => this.#goOn())
+    return null
+  }
+
+  #goOn(): void {
+    if (this.line.isClosed) return
+    this.#isWaiting = false
+    this.#host.wake(this)
+  }
+
+  #isDue({ timestamp }: AnyMessage): boolean {
+    const delayMs = this.#delayMs
+    if (delayMs === null) return true
+    const { clock } = this.#host.env
+    const nowMs = clock.monoMs()
+    // The writer's clock may be ahead of ours, so never wait longer than the delay itself.
+    this.#dueAtMs ??= nowMs + Math.min(delayMs, timestamp + delayMs - clock.wallMs())
+    if (this.#dueAtMs <= nowMs) return true
+    this.#sleep(Math.min(TIMER_MS_MAX, Math.ceil(this.#dueAtMs - nowMs)))
+    return false
+  }
+
+  #sleep(durationMs: number): null {
+    this.#isWaiting = true
+    this.#timer = this.#host.env.timers.after(durationMs, () => {
+      this.#timer = null
+      this.#host.onBacklogChanged(this)
+      this.#goOn()
+    })
+    this.#host.onBacklogChanged(this)
+    return null
+  }
+
+  /** @param offset the offset in this partition, which differs from the message's if this is a retry topic */
+  #jobFor(offset: number, message: AnyMessage, treatment: Treatment): MessageJob {
+    const isAlone = (this.#wasAlone = this.guard.isAlone(offset))
+    let kind = isAlone && this.guard.isFatal(offset) ? fatal(treatment, message) : treatment
+    if (this.#host.hasSucceeded(this.line, offset, message)) kind = { ...treatment, hasSucceeded: true }
+    let key: OrderKey | null | undefined = null
+    try {
+      if (kind.problem === null) key = orderKey(kind.route.settings.order, message)
+    } catch (error) {
+      kind = { ...kind, problem: { error, mayBeSkipped: true } }
+    }
+    if (key === undefined) this.#host.onOrderUndefined(message)
+    const job = new MessageJob(offset, key ?? null, this.backlog.messageBytes, kind, message)
+    job.isAlone = isAlone
+    return job
+  }
+}
+
+function fatal(treatment: Treatment, message: AnyMessage): Treatment {
+  const text = `the process has died or hung twice while its handler had only the message at offset ${message.offset} of ${partitionName(message)}`
+  return { ...treatment, problem: { error: new MillraceError('HANDLER_CRASHED', text), mayBeSkipped: true } }
+}

@@ -1,0 +1,24 @@
+/** A handler with its topics and settings. A message from a retry topic finds its route by the topic of its origin. */
+import type { ConsumedTopic, Message } from '@millrace/reader'
+import type { TransformSettings } from '../transform/transform-options.ts'
+import type { RunSettings } from './run-settings.ts'
+
+export type AnyMessage = Message<unknown, unknown>
+
+export interface Route {
+  readonly handler: (messages: never, attempt: never) => unknown
+  /** Whether the handler takes a list of messages. */
+  readonly isBatch: boolean
+  readonly settings: RunSettings
+  /** Set for a transform. Its handler takes an `Output` as its second argument. */
+  readonly transform: TransformSettings | null
+  /** The topics that were named. */
+  readonly topics: readonly string[]
+  /** Selects further topics; null if the run has no patterns. */
+  readonly pattern: ((topic: string) => boolean) | null
+  readonly serdesOf: (topic: string) => Pick<ConsumedTopic<unknown, unknown>, 'key' | 'value'>
+}
+
+export function handlesTopic({ topics, pattern }: Route, topic: string): boolean {
+  return topics.includes(topic) || pattern?.(topic) === true
+}

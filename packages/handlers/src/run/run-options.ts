@@ -1,0 +1,94 @@
+/** What applications pass to `Consumer.run` and `Consumer.runBatches`. */
+import type { Message, SubscribeOptions } from '@millrace/reader'
+import type { Origin } from '../failures/failure-headers.ts'
+
+/** Returning or resolving is success. Throwing or rejecting is failure. */
+export type Handler<Key, Value, Item = Message<Key, Value>> = (message: Item, attempt: Attempt) => unknown
+
+/** The messages may come from several partitions. Those of one order key are in the order of their offsets. */
+export type BatchHandler<Key, Value, Item = Message<Key, Value>> = (
+  messages: Item[],
+  attempt: BatchAttempt,
+) => unknown
+
+/** What a handler gets beside its batch. */
+export interface BatchAttempt {
+  /** Counts from 1, and goes on counting through retry topics. Each half of a failed batch starts again. */
+  readonly number: number
+  /**
+   * Aborts after `timeoutMs`, after `drainMs` of a handover or a close, and when the partition is lost. Pass it to slow
+   * calls: an attempt keeps its order key and its place until its promise settles.
+   */
+  readonly signal: AbortSignal
+}
+
+/** What a handler gets beside its message. */
+export interface Attempt extends BatchAttempt {
+  /** Where the message was first stored. It stays the same through retries and redrives, so it can identify the work. */
+  readonly origin: Origin
+}
+
+/** `dead-letter` writes the message to the topic `dlq.GROUP`, and `{ deadLetter }` to the topic of that name. */
+export type Disposal = 'skip' | 'dead-letter' | { readonly deadLetter: string }
+
+/** How often and when a run retries a failed message. */
+export interface RetryOptions {
+  /** Attempts in place, including the first. Meanwhile only the message's order key waits. Default 3. */
+  readonly attempts?: number | undefined
+  /** The wait before the second attempt; doubles, with jitter. Default 200. */
+  readonly backoffMs?: number | undefined
+  /** The longest wait between attempts in place. Default 30,000. */
+  readonly backoffMaxMs?: number | undefined
+  /** Whether an error is worth another attempt. Default: every error but a `SerdeError`, which is never retried. */
+  readonly when?: ((error: unknown) => boolean) | undefined
+  /**
+   * After the attempts in place, each delay gives one more attempt through the topic `retry.GROUP.DELAY`. Later messages
+   * of the same key don't wait for it, so this gives up their order. Default: none.
+   */
+  readonly delaysMs?: readonly number[] | undefined
+}
+
+/** The options that all kinds of run share. */
+export interface HandlerOptions {
+  /** How many attempts run at once. A message that waits for a retry takes no place. Default 1. */
+  readonly concurrency?: number | undefined
+  /** Aborts an attempt's `signal` after this long. Default: shortly before the consumer's `maxPollIntervalMs`. */
+  readonly timeoutMs?: number | undefined
+  /** How often and when a failed message is tried again. Default: three attempts in place. */
+  readonly retry?: RetryOptions | undefined
+  /** How long a handover or a close waits for the messages that it has to finish. Default 25,000. */
+  readonly drainMs?: number | undefined
+}
+
+/** Options of `consumer.run`. */
+export interface RunOptions<Key, Value, Item = Message<Key, Value>>
+  extends HandlerOptions, Omit<SubscribeOptions, 'commit' | 'autoCommit' | 'unfinished'> {
+  /**
+   * Which messages of a partition run one after another, by offset: all of them (`partition`, the default), those with
+   * the same bytes as their `key`, those for which the function returns the same value, or `none`. A message without a
+   * key has no order, and neither has one for which the function returns null.
+   */
+  readonly order?: 'partition' | 'key' | 'none' | ((message: Item) => string | number | null) | undefined
+  /**
+   * What happens to a message when its retries are used up. `stop`, the default, ends the run and rejects `done`; the
+   * message stays uncommitted.
+   */
+  readonly onFailure?: 'stop' | Disposal | undefined
+  /**
+   * How many messages of a partition may be begun, counted from its first unfinished one. After a crash, the finished
+   * ones among them come again. Default 10,000.
+   */
+  readonly aheadMax?: number | undefined
+}
+
+/** Options of `consumer.runBatches`. */
+export interface RunBatchesOptions<Key, Value, Item = Message<Key, Value>> extends RunOptions<
+  Key,
+  Value,
+  Item
+> {
+  /** The most messages in one batch. Default 500. */
+  readonly batchSize?: number | undefined
+  /** How long a batch that is not full waits for more messages. Default 100. */
+  readonly batchWaitMs?: number | undefined
+}

@@ -1,0 +1,203 @@
+/** Checks the options of a run, and fills in their defaults. */
+import { isAsyncFunction } from 'node:util/types'
+import type { BackoffOptions } from '@millrace/base'
+import { ConfigError, requireBetween, withDefaults } from '@millrace/client'
+import type { RetryPolicy } from '@millrace/member'
+import { requireSubscribeOptions } from '@millrace/reader'
+import type { ResolvedGroupOptions } from '@millrace/reader'
+import type { CopyTopic } from '../failures/create-topics.ts'
+import {
+  deadLetterTopic,
+  requireTopicName,
+  retryDelayMs,
+  retryTopic,
+  topicNameProblem,
+} from '../failures/topic-names.ts'
+import type { RetryOptions, RunBatchesOptions } from './run-options.ts'
+
+export type AnyRunOptions = RunBatchesOptions<unknown, unknown>
+
+export interface RunSettings extends RetryPolicy {
+  readonly concurrency: number
+  readonly order: NonNullable<AnyRunOptions['order']>
+  readonly aheadMax: number
+  readonly batchSize: number
+  readonly batchWaitMs: number
+  /** Infinity if attempts have no limit. */
+  readonly timeoutMs: number
+  readonly drainMs: number
+  readonly backoff: BackoffOptions
+  readonly when: RetryOptions['when']
+  /** Null unless `onFailure` is `dead-letter`. */
+  readonly deadLetterTopic: string | null
+  /** The retry and dead-letter topics that the run needs. */
+  readonly copyTopics: readonly CopyTopic[]
+}
+
+export const RUN_OPTION_NAMES: readonly string[] = Object.keys({
+  concurrency: true,
+  timeoutMs: true,
+  retry: true,
+  drainMs: true,
+  order: true,
+  onFailure: true,
+  aheadMax: true,
+  from: true,
+  signal: true,
+  onAssigned: true,
+  onRevoked: true,
+  onLost: true,
+} satisfies Record<Exclude<keyof AnyRunOptions, 'batchSize' | 'batchWaitMs'>, true>)
+
+export const RETRY_OPTION_NAMES: readonly string[] = Object.keys({
+  attempts: true,
+  backoffMs: true,
+  backoffMaxMs: true,
+  when: true,
+  delaysMs: true,
+} satisfies Record<keyof RetryOptions, true>)
+
+const INT32_MAX = 2 ** 31 - 1
+const CONCURRENCY_MAX = 100_000
+/** Different delays, each of which is a topic. */
+const DELAYS_MAX = 16
+const DELAY_MS_MAX = 366 * 24 * 3_600_000
+
+/** @throws ConfigError that names the option and the remedy */
+export function resolveRunSettings(
+  options: AnyRunOptions,
+  group: ResolvedGroupOptions,
+  isBatch: boolean,
+): RunSettings {
+  requireOwnCommits(options)
+  requireSubscribeOptions(options)
+  const sizes = resolveSizes(options, isBatch)
+  const { order = 'partition' } = options
+  if (typeof order !== 'function' && !['partition', 'key', 'none'].includes(order))
+    throw new ConfigError(
+      `order must be 'partition', 'key', 'none' or a function, not ${JSON.stringify(order)}`,
+    )
+  const retry = resolveRetry(options.retry ?? {})
+  const disposal = resolveDisposal(options.onFailure ?? 'stop', group.group)
+  return {
+    ...sizes,
+    ...resolveTimes(options, group),
+    ...retry,
+    ...disposal,
+    order,
+    copyTopics: copyTopics(group.group, retry.delaysMs, disposal.deadLetterTopic),
+  }
+}
+
+function requireOwnCommits(options: object): void {
+  const { commit, autoCommit } = options as { readonly commit?: unknown; readonly autoCommit?: unknown }
+  if (commit !== 'manual' && autoCommit !== false) return
+  throw new ConfigError(
+    'a run commits each message when its handler has returned, so it has no manual commits: leave out commit and autoCommit, or use subscribe',
+  )
+}
+
+function resolveSizes(
+  options: AnyRunOptions,
+  isBatch: boolean,
+): Pick<RunSettings, 'concurrency' | 'aheadMax' | 'batchSize' | 'batchWaitMs'> {
+  const { concurrency = 1 } = options
+  const batch = withDefaults({ batchSize: 500, batchWaitMs: 100 }, options)
+  const { batchSize, batchWaitMs } = isBatch ? batch : { batchSize: 1, batchWaitMs: 0 }
+  requireBetween('concurrency', concurrency, 1, CONCURRENCY_MAX)
+  requireBetween('batchSize', batchSize, 1, 1_000_000)
+  requireBetween('batchWaitMs', batchWaitMs, 0, INT32_MAX)
+  const { aheadMax = Math.min(INT32_MAX, Math.max(10_000, concurrency * batchSize)) } = options
+  requireBetween('aheadMax', aheadMax, 1, INT32_MAX)
+  if (options.batchSize !== undefined && batchSize > aheadMax)
+    throw new ConfigError(
+      `batchSize (${batchSize}) is above aheadMax (${aheadMax}), so a partition could never fill a batch: raise aheadMax, or lower batchSize`,
+    )
+  return { concurrency, aheadMax, batchSize, batchWaitMs }
+}
+
+function resolveTimes(
+  options: AnyRunOptions,
+  { maxPollIntervalMs }: ResolvedGroupOptions,
+): Pick<RunSettings, 'timeoutMs' | 'drainMs'> {
+  for (const name of ['timeoutMs', 'drainMs'] as const) {
+    const ms = options[name]
+    if (ms === undefined) continue
+    requireBetween(name, ms, name === 'drainMs' ? 0 : 1, INT32_MAX)
+    if (ms > maxPollIntervalMs)
+      throw new ConfigError(
+        `${name} (${ms}) is above the consumer's maxPollIntervalMs (${maxPollIntervalMs}), after which the member loses its partitions: raise maxPollIntervalMs, or lower ${name}`,
+      )
+  }
+  // The default leaves time for the last commit, before the group goes on without this member.
+  const { timeoutMs = Infinity, drainMs = Math.min(25_000, Math.floor(maxPollIntervalMs * 0.8)) } = options
+  return { timeoutMs, drainMs }
+}
+
+function resolveRetry(retry: RetryOptions): Pick<RunSettings, 'attempts' | 'backoff' | 'when' | 'delaysMs'> {
+  if (typeof retry !== 'object' || Array.isArray(retry))
+    throw new ConfigError(`retry must be an object such as { attempts: 5 }, not ${JSON.stringify(retry)}`)
+  const { attempts = 3, when, delaysMs = [] } = retry
+  const { backoffMs: initialMs = Math.min(200, retry.backoffMaxMs ?? 200) } = retry
+  const { backoffMaxMs: maxMs = Math.max(30_000, initialMs) } = retry
+  if (attempts !== Infinity) requireBetween('retry.attempts', attempts, 1, INT32_MAX)
+  if (retry.backoffMaxMs !== undefined) requireBetween('retry.backoffMaxMs', maxMs, 0, INT32_MAX)
+  requireBetween('retry.backoffMs', initialMs, 0, INT32_MAX)
+  if (initialMs > maxMs)
+    throw new ConfigError(
+      `retry.backoffMs (${initialMs}) is above retry.backoffMaxMs (${maxMs}): raise backoffMaxMs, or lower backoffMs`,
+    )
+  if (when !== undefined && typeof when !== 'function')
+    throw new ConfigError('retry.when must be a function, such as (error) => error.status !== 400')
+  if (isAsyncFunction(when))
+    throw new ConfigError('retry.when must not be async, because its promise would always count as true')
+  if (!Array.isArray(delaysMs))
+    throw new ConfigError('retry.delaysMs must be a list, such as [60_000, 3_600_000]')
+  const delays = [...(delaysMs as readonly number[])]
+  for (const delayMs of delays) requireBetween('each of retry.delaysMs', delayMs, 1, DELAY_MS_MAX)
+  if (new Set(delays).size > DELAYS_MAX)
+    throw new ConfigError(
+      `retry.delaysMs has more than ${DELAYS_MAX} different delays, and each is a topic: repeat a delay instead`,
+    )
+  if (attempts === Infinity && delays.length > 0)
+    throw new ConfigError(
+      'retry.delaysMs follow the attempts in place, which never end with attempts: Infinity. Set a number of attempts, or leave out delaysMs',
+    )
+  return { attempts, backoff: { initialMs, maxMs }, when, delaysMs: delays }
+}
+
+function resolveDisposal(
+  onFailure: NonNullable<AnyRunOptions['onFailure']>,
+  group: string,
+): Pick<RunSettings, 'onFailure' | 'deadLetterTopic'> {
+  if (onFailure === 'stop' || onFailure === 'skip') return { onFailure, deadLetterTopic: null }
+  if (onFailure === 'dead-letter') {
+    const remedy = "Rename the group, or name the topic yourself: onFailure: { deadLetter: 'dead-orders' }"
+    requireTopicName("the group's dead-letter topic", deadLetterTopic(group), remedy)
+    return { onFailure, deadLetterTopic: deadLetterTopic(group) }
+  }
+  const name: unknown = onFailure.deadLetter
+  if (typeof name !== 'string')
+    throw new ConfigError(
+      `onFailure must be 'stop', 'skip', 'dead-letter' or { deadLetter: 'a topic name' }, not ${typeof onFailure === 'function' ? 'a function' : JSON.stringify(onFailure)}`,
+    )
+  requireTopicName('the dead-letter topic', name, 'Choose another name')
+  if (retryDelayMs(group, name) !== null)
+    throw new ConfigError(`the dead-letter topic ${name} is a retry topic of this group: choose another name`)
+  return { onFailure: 'dead-letter', deadLetterTopic: name }
+}
+
+function copyTopics(group: string, delaysMs: readonly number[], deadLetters: string | null): CopyTopic[] {
+  const topics: CopyTopic[] = [...new Set(delaysMs)].map((delayMs) => ({
+    name: retryTopic(group, delayMs),
+    delayMs,
+  }))
+  const remedy = 'Rename the group, or retry in place, with retry.attempts and retry.backoffMaxMs'
+  for (const { name } of topics) requireTopicName("the group's retry topic", name, remedy)
+  if (deadLetters === null) return topics
+  topics.push({ name: deadLetters, delayMs: null })
+  // If the group's name makes no topic name, its letters can still be redriven to their source.
+  const redriven = retryTopic(group, 0)
+  if (topicNameProblem(redriven) === null) topics.push({ name: redriven, delayMs: 0 })
+  return topics
+}

@@ -1,0 +1,493 @@
+/**
+ * Connects a run's scheduler to its group member: takes the member's partitions and batches, and tells the member how far
+ * it may commit, and when it may hand a partition over.
+ */
+import { messageOf } from '@millrace/base'
+import type { TimerId } from '@millrace/base'
+import { MillraceError, partitionName } from '@millrace/client'
+import type { ClientOptions, Cluster } from '@millrace/client'
+import { CrashGuard, Scheduler } from '@millrace/member'
+import type { Line } from '@millrace/member'
+import { Producer } from '@millrace/producer-client'
+import type {
+  GroupWork,
+  MemberDriver,
+  OpenBatch,
+  PartitionCursor,
+  ProcessSpans,
+  ResolvedGroupOptions,
+  WorkProgress,
+  WorkStart,
+} from '@millrace/reader'
+import { HandlerError } from '../errors.ts'
+import { retryDelayMs } from '../failures/topic-names.ts'
+import { TransformCommits } from '../transform/transform-commits.ts'
+import type { OutputCopy, OutputSource, PartitionShare } from '../transform/transform-commits.ts'
+import { Attempts } from './attempts.ts'
+import type { MessageTask, Thrown } from './attempts.ts'
+import { BackPressure } from './back-pressure.ts'
+import { CrashNotes } from './crash-notes.ts'
+import { Dispatcher } from './dispatcher.ts'
+import { FailedAttempts } from './failed-attempts.ts'
+import type { PlannedCopy } from './failed-attempts.ts'
+import type { MessageJob } from './message-job.ts'
+import { OverdueAttempts } from './overdue-attempts.ts'
+import { PartitionFeed } from './partition-feed.ts'
+import type { FeedHost } from './partition-feed.ts'
+import { RetryRecords } from './retry-record.ts'
+import type { Route } from './route.ts'
+import type { RunTopics } from './run-topics.ts'
+
+export interface RunWorkOptions {
+  readonly cluster: Cluster
+  /** For the producer of a transform. */
+  readonly clientOptions: ClientOptions
+  readonly group: ResolvedGroupOptions
+  readonly route: Route
+  readonly findRoute: (topic: string) => Route | undefined
+  readonly topics: RunTopics
+  readonly spans: ProcessSpans | null
+  readonly prefetchBytes: number
+  /** Ends the run with an error, after a drain. */
+  readonly stop: (error: Error) => void
+}
+
+interface Holding {
+  readonly feed: PartitionFeed
+  readonly lost: AbortSignal
+  readonly startsAtEnd: boolean
+  /** Its part of a transform's output; null for other runs. */
+  readonly share: PartitionShare | null
+  /** Whether the member has let the partition deliver. Before that it is stopped too, but not for a handover. */
+  wasDelivering: boolean
+  drainTimer: TimerId | null
+}
+
+const FINISHED = { kind: 'finished' } as const
+/** How often a message that waits for room for its output looks again. */
+const ROOM_POLL_MS = 20
+
+export class RunWork implements GroupWork {
+  readonly scheduler: Scheduler<MessageJob>
+  readonly failures: FailedAttempts
+  readonly transform: TransformCommits | null
+  /** How many messages a handler has finished. */
+  handledCount = 0
+  readonly #options: RunWorkOptions
+  readonly #holdings = new Map<PartitionCursor, Holding>()
+  readonly #byLine = new WeakMap<Line, Holding>()
+  readonly #attempts: Attempts
+  readonly #dispatcher: Dispatcher
+  readonly #pressure: BackPressure
+  readonly #notes: CrashNotes
+  readonly #overdue: OverdueAttempts
+  readonly #host: FeedHost
+  #member!: MemberDriver
+  #waiters: { readonly holds: () => boolean; readonly resolve: () => void }[] = []
+
+  constructor(options: RunWorkOptions) {
+    const { cluster, group, route, spans, prefetchBytes, stop } = options
+    const { env } = cluster
+    const { settings } = route
+    this.#options = options
+    const config = {
+      ...settings,
+      isSequential: settings.order === 'partition',
+      waitingBytesMax: prefetchBytes,
+    }
+    const scheduler = (this.scheduler = new Scheduler(config, (line) =>
+      this.#onClosed(this.#byLine.get(line)!),
+    ))
+    this.#attempts = new Attempts({
+      timers: env.timers,
+      spans,
+      onSettled: (task, thrown) => this.#onSettled(task, thrown),
+    })
+    this.#dispatcher = new Dispatcher({
+      env,
+      scheduler,
+      start: (task, nowMs) => this.#start(task, nowMs),
+      onTurn: () => this.#member.onTurn(),
+      onIdle: () => this.#maybeEndWait(),
+    })
+    this.#pressure = new BackPressure(prefetchBytes, env.clock, () => this.#member.fetchMore())
+    this.#notes = new CrashNotes({
+      env,
+      group,
+      aheadMax: settings.aheadMax,
+      runningMax: settings.concurrency * settings.batchSize,
+      commit: ({ cursor: { topic, partition, position }, line }) =>
+        this.#member.commit({ topic, partition, endOffset: position, signal: this.#byLine.get(line)!.lost }),
+      feeds: () => this.#feeds,
+      warn: (cause, text) => cluster.warnings.warn(cause, text),
+      stop,
+    })
+    this.failures = new FailedAttempts({
+      cluster,
+      group: group.group,
+      scheduler,
+      writeCopy: (job, planned) => this.#writeCopy(job, planned),
+      onCopyEnded: () => this.#dispatcher.dispatch(),
+      stop,
+    })
+    this.#overdue = new OverdueAttempts({
+      ...group,
+      attempts: this.#attempts,
+      warnings: cluster.warnings,
+      stop,
+    })
+    this.transform = this.#newTransform()
+    this.#host = this.#newHost()
+  }
+
+  #newTransform(): TransformCommits | null {
+    const { route, group } = this.#options
+    if (route.transform === null) return null
+    return new TransformCommits({
+      ...this.#options,
+      group: group.group,
+      settings: route.transform,
+      reread: (partitions) => this.#member.reread(partitions),
+      onRoom: () => {
+        this.scheduler.wakeAll()
+        this.#dispatcher.dispatchSoon()
+      },
+    })
+  }
+
+  #newHost(): FeedHost {
+    const { cluster, route, findRoute } = this.#options
+    const { transform } = this
+    return {
+      env: cluster.env,
+      treatment: { route, delayCount: 0, problem: null },
+      retryRecords: new RetryRecords(route, findRoute),
+      onFirstMessage: (feed, offset) => this.#notes.onFirstMessage(feed, offset),
+      wake: (feed) => this.#wake(feed),
+      onBacklogChanged: (feed) => this.#pressure.update(feed),
+      isOutputFull: transform && (({ line }) => transform.ledger.isFull(this.#byLine.get(line)!.share!)),
+      // The output of a transform's late success went with its partition, so the handler must run again.
+      hasSucceeded: (line, offset, message) =>
+        transform === null && this.#overdue.hasSucceeded(line, offset, message),
+      onOrderUndefined: ({ topic }) => {
+        const text = `the function in order has returned undefined for a message of ${topic}, which therefore runs in no order. If that is intended, return null`
+        cluster.warnings.warn(`run:order:${topic}`, text)
+      },
+      onUnreadable: (error) => void this.stopAfterBacklog(error as Error),
+    }
+  }
+
+  /* ------------------------------------------------ for the run */
+
+  /** The messages that were fetched and are not finished, and how many of them a handler has. */
+  get counts(): { readonly unfinished: number; readonly running: number } {
+    let [unfinished, running] = [0, 0]
+    for (const { feed } of this.#holdings.values()) {
+      unfinished += feed.unfinishedCount
+      running += feed.line.runningCount
+    }
+    return { unfinished, running }
+  }
+
+  /** The longest time for which a partition's first unfinished message or a transform's commit has been failing; 0 if none has. */
+  get failingMs(): number {
+    const nowMs = this.#options.cluster.env.clock.monoMs()
+    const since = this.#feeds.map(({ line }) => (line.first as MessageJob | null)?.failedAtMs ?? nowMs)
+    const ofMessagesMs = nowMs - since.reduce((one, other) => Math.min(one, other), nowMs)
+    return Math.max(ofMessagesMs, this.transform?.failingMs ?? 0)
+  }
+
+  get isSearching(): boolean {
+    return this.#notes.isSearching
+  }
+
+  onBatch(batch: OpenBatch<unknown, unknown>): void {
+    const { feed } = this.#holdings.get(batch.cursor)!
+    feed.backlog.push(batch)
+    this.#pressure.update(feed)
+    this.#wake(feed)
+  }
+
+  /** Resolves when the run should take the next batch; null if it should now. */
+  room(): Promise<void> | null {
+    return this.#until(() => !this.#pressure.isOverfull || this.scheduler.isStarving)
+  }
+
+  /** Resolves when no partition still has to look up the end at which it starts; null if none has to. */
+  endsFound(): Promise<void> | null {
+    const isFound = ({ startsAtEnd, feed }: Holding): boolean => !startsAtEnd || feed.cursor.position >= 0
+    return this.#until(() => [...this.#holdings.values()].every(isFound))
+  }
+
+  /** Ends the run at a record that can't be read, once the partition's earlier messages are finished and committed. */
+  async stopAfterBacklog(error: Error & { readonly offset?: number }): Promise<void> {
+    const { cluster, stop } = this.#options
+    const { topic, partition, offset = -1 } = error as Partial<PartitionCursor> & typeof error
+    const holding = [...this.#holdings.values()].find(
+      ({ feed: { cursor } }) => cursor.topic === topic && cursor.partition === partition,
+    )
+    if (holding !== undefined) {
+      const { feed } = holding
+      cluster.warnings.warn(
+        'run:unreadable',
+        `a run will stop after its earlier messages: ${error.message}`,
+        { error },
+      )
+      await this.#until(
+        () => feed.line.isClosed || (feed.line.unfinishedCount === 0 && feed.unfinishedOffset >= offset),
+      )
+    }
+    stop(error)
+  }
+
+  setPaused(isPaused: boolean): void {
+    this.outsideScheduler(() => {
+      this.scheduler.setPaused(isPaused)
+      if (this.#holdings.size > 0) this.#dispatcher.dispatchSoon()
+    })
+  }
+
+  outsideScheduler(change: () => void): void {
+    this.#dispatcher.outsideScheduler(change)
+  }
+
+  /* ------------------------------------------------ for the member */
+
+  get drainMs(): number {
+    return this.#options.route.settings.drainMs
+  }
+
+  attach(member: MemberDriver): void {
+    this.#member = member
+  }
+
+  readsFromBeginning(topic: string): boolean {
+    return retryDelayMs(this.#options.group.group, topic) !== null
+  }
+
+  onStart(cursor: PartitionCursor, { note, storedOffset, startsAtEnd, lost }: WorkStart): void {
+    const delayMs = retryDelayMs(this.#options.group.group, cursor.topic)
+    if (delayMs === null) this.#maybeWarnOfCopies(cursor.topic)
+    const feed = new PartitionFeed(cursor, new CrashGuard(note, storedOffset), delayMs, this.#host)
+    feed.line = this.scheduler.add(partitionName(cursor), feed)
+    const share = this.transform?.onStart(cursor, lost) ?? null
+    const holding = { feed, lost, startsAtEnd, share, wasDelivering: false, drainTimer: null }
+    this.#holdings.set(cursor, holding)
+    this.#byLine.set(feed.line, holding)
+    this.#pressure.update(feed)
+  }
+
+  onStep(mayDeliver: boolean): void {
+    if (this.scheduler.isSuspended && mayDeliver) this.#dispatcher.dispatchSoon()
+    this.scheduler.isSuspended = !mayDeliver
+    this.#maybeEndWait()
+    this.#overdue.check(this.#options.cluster.env.clock.monoMs())
+    this.transform?.onStep()
+    if (!mayDeliver) return
+    for (const holding of this.#holdings.values()) {
+      const { cursor, line } = holding.feed
+      if (!cursor.isStopped) holding.wasDelivering = true
+      else if (holding.wasDelivering && !line.isDraining) this.#drain(holding)
+    }
+  }
+
+  onDrop(cursor: PartitionCursor): void {
+    const holding = this.#holdings.get(cursor)!
+    const { feed } = holding
+    this.#holdings.delete(cursor)
+    if (!feed.line.isClosed) {
+      // A loss that one of its own messages has caused counts as a crash.
+      if (!this.#overdue.concerns(feed.line)) this.#notes.onLost(feed)
+      this.#giveUp(
+        holding,
+        new MillraceError('PARTITION_LOST', `this member no longer has ${partitionName(cursor)}`),
+      )
+    }
+    if (holding.share !== null) this.transform!.onDrop(holding.share)
+    this.#pressure.remove(feed)
+    this.#maybeEndWait()
+  }
+
+  progress(cursor: PartitionCursor): WorkProgress {
+    const { feed, share } = this.#holdings.get(cursor)!
+    const offset = Math.min(feed.unfinishedOffset, share?.stopOffset ?? Infinity)
+    return {
+      unfinished: offset === Infinity ? [] : [offset],
+      isInHand: feed.line.isHolding,
+      note: this.#notes.noteFor(feed, Math.min(offset, cursor.position)),
+    }
+  }
+
+  busyMs(): number {
+    return Math.max(0, this.#options.cluster.env.clock.monoMs() - this.#attempts.oldestStartMs)
+  }
+
+  #maybeWarnOfCopies(topic: string): void {
+    const { cluster, group, route } = this.#options
+    if (
+      !/^(dlq|retry)\./.test(topic) ||
+      route.topics.includes(topic) ||
+      route.settings.copyTopics.length === 0
+    )
+      return
+    const text = `a pattern of group ${group.group} matches ${topic}, which looks like a retry or dead-letter topic. Groups that read each other's copies pass a bad message back and forth for ever: narrow the pattern, or name the topic if you want it`
+    cluster.warnings.warn(`run:copies:${topic}`, text)
+  }
+
+  /* ------------------------------------------------ attempts */
+
+  #wake({ line }: PartitionFeed): void {
+    this.scheduler.wake(line)
+    this.#dispatcher.dispatchSoon()
+  }
+
+  #start(task: MessageTask, nowMs: number): void {
+    const { kind, isAlone, line } = task.jobs[0]!
+    if (kind.hasSucceeded === true) this.scheduler.onSettled(task, FINISHED)
+    else if (this.transform !== null && this.#lacksRoom(task.jobs[0]!, this.transform))
+      this.scheduler.onSettled(task, { kind: 'later', atMs: nowMs + ROOM_POLL_MS })
+    else if (kind.problem !== null) {
+      const isCrash = isAlone && this.#byLine.get(line)!.feed.guard.isFatal(task.jobs[0]!.offset)
+      if (isCrash) this.#notes.onFatal(this.#byLine.get(line)!.feed, task.jobs[0]!.offset)
+      this.failures.onThrown(task, { error: kind.problem.error, wasInterrupted: false })
+    } else if (isAlone) void this.#startAlone(task)
+    else this.#attempts.start(task, nowMs)
+  }
+
+  #lacksRoom(job: MessageJob, { ledger }: TransformCommits): boolean {
+    const { line, offset, isAlone } = job
+    return !isAlone && ledger.holdsBack(this.#byLine.get(line)!.share!, offset, job === line.first)
+  }
+
+  async #startAlone(task: MessageTask): Promise<void> {
+    const { line, offset } = task.jobs[0]!
+    const { feed } = this.#byLine.get(line)!
+    feed.guard.onBegin(offset)
+    const isStored = await this.#notes.commit(feed)
+    if (isStored && !this.scheduler.isSuspended)
+      this.#attempts.start(task, this.#options.cluster.env.clock.monoMs())
+    else this.#onSettled(task, { error: null, wasInterrupted: true })
+  }
+
+  #onSettled(task: MessageTask, thrown: Thrown | null): void {
+    this.#overdue.onSettled(task, thrown === null)
+    if (task.isAlone) void this.#settleAlone(task, thrown)
+    else this.#report(task, thrown)
+  }
+
+  /** Withdraws the suspicion before any other attempt starts, because that one's crash would count against this message. */
+  async #settleAlone(task: MessageTask, thrown: Thrown | null): Promise<void> {
+    const { feed } = this.#byLine.get(task.jobs[0]!.line)!
+    feed.guard.onEnd()
+    this.#notes.onRanAlone()
+    await this.#notes.commit(feed)
+    this.#report(task, thrown)
+  }
+
+  #report(task: MessageTask, thrown: Thrown | null): void {
+    if (this.transform !== null) this.#takeOutput(task, thrown === null, this.transform)
+    if (thrown === null) {
+      this.handledCount += task.jobs.length
+      this.scheduler.onSettled(task, FINISHED)
+    } else this.failures.onThrown(task, thrown)
+    this.#dispatcher.dispatch()
+  }
+
+  #takeOutput({ jobs, failures }: MessageTask, hasSucceeded: boolean, transform: TransformCommits): void {
+    const job = jobs[0]!
+    const { output, line } = job
+    job.output = null
+    if (!hasSucceeded || line.isClosed) return
+    if (output!.records.length > 0)
+      transform.addOutput(this.#byLine.get(line)!.share!, this.#sourceOf(job, failures), output!.records)
+    else if (output!.hasReturnedRecord) {
+      const { cluster, group } = this.#options
+      const text = `a transform's handler of group ${group.group} has returned a record, which is not written: call output.send(topic, record) instead`
+      cluster.warnings.warn(`transform:returned:${group.group}`, text)
+    }
+  }
+
+  #sourceOf(job: MessageJob, failures: number): OutputSource {
+    const errorAt = (what: string, cause: unknown): Error => new HandlerError(job.message, what, cause)
+    const onRefused: OutputSource['onRefused'] = async (error) => {
+      this.handledCount--
+      const next = this.failures.onRefused({ jobs: [job], failures }, error)
+      if (next === 'nothing' || next instanceof Error) return next
+      return await this.#encodeCopy(job, next).catch((cause: unknown) =>
+        errorAt(`has failed: ${messageOf(error)}. It can't be put aside, because ${messageOf(cause)}`, cause),
+      )
+    }
+    return { offset: job.offset, bytes: job.bytes, errorAt, onRefused }
+  }
+
+  async #writeCopy(job: MessageJob, planned: PlannedCopy): Promise<void> {
+    const { lost, share } = this.#byLine.get(job.line)!
+    if (share !== null)
+      return this.transform!.addCopy(share, this.#sourceOf(job, 0), await this.#encodeCopy(job, planned))
+    await this.#options.topics.write(planned.to, job.message, planned.failure, lost)
+    planned.onStored()
+  }
+
+  async #encodeCopy(job: MessageJob, { to, failure, onStored }: PlannedCopy): Promise<OutputCopy> {
+    const { lost } = this.#byLine.get(job.line)!
+    const [whole, short] = await this.#options.topics.copies(to, job.message, failure, lost)
+    return { whole: Producer.encode(to, whole), short: Producer.encode(to, short), onStored }
+  }
+
+  /* ------------------------------------------------ handovers */
+
+  #drain(holding: Holding): void {
+    const { cluster, group, route } = this.#options
+    const { line, cursor } = holding.feed
+    const { drainMs } = route.settings
+    this.scheduler.drain(line)
+    if (line.isClosed) return
+    this.#dispatcher.dispatchSoon()
+    holding.drainTimer = cluster.env.timers.after(drainMs, () => {
+      holding.drainTimer = null
+      const text = `group ${group.group} gives up ${partitionName(cursor)} after drainMs (${drainMs}), although the message at offset ${line.unfinishedOffset} is not finished: it will be delivered again, and so will the later ones`
+      cluster.warnings.warn(`run:drain:${partitionName(cursor)}:${line.unfinishedOffset}`, text)
+      this.#giveUp(
+        holding,
+        new MillraceError(
+          'PARTITION_LOST',
+          `${partitionName(cursor)} is being handed over, and drainMs has passed`,
+        ),
+      )
+    })
+  }
+
+  #giveUp(holding: Holding, reason: Error): void {
+    this.scheduler.close(holding.feed.line)
+    this.#onClosed(holding)
+    this.#attempts.abort(holding.feed.line, reason)
+  }
+
+  #onClosed(holding: Holding): void {
+    if (holding.drainTimer !== null) this.#options.cluster.env.timers.cancel(holding.drainTimer)
+    holding.feed.close()
+    this.#notes.onClosed(holding.feed)
+    this.#member.onProgress()
+    // The timer may have been for one of this partition's retries.
+    this.#dispatcher.cancelTimer()
+    this.#dispatcher.dispatchSoon()
+  }
+
+  get #feeds(): PartitionFeed[] {
+    return [...this.#holdings.values()].map(({ feed }) => feed)
+  }
+
+  #until(holds: () => boolean): Promise<void> | null {
+    if (holds()) return null
+    return new Promise((resolve) => void this.#waiters.push({ holds, resolve }))
+  }
+
+  #maybeEndWait(): void {
+    if (this.#waiters.length === 0) return
+    this.#waiters = this.#waiters.filter(({ holds, resolve }) => {
+      if (!holds()) return true
+      resolve()
+      return false
+    })
+  }
+}

@@ -1,0 +1,222 @@
+/** What `Consumer.run` and `Consumer.transform` return: a group member that passes its messages to a handler, from its start until it is closed. */
+import { ClosedError } from '@millrace/client'
+import type { Cluster, TopicPartition } from '@millrace/client'
+import type { GroupReader, GroupReaderStatus, MemberDriver, OpenBatch, Patience } from '@millrace/reader'
+import { connectPatiently } from '@millrace/reader'
+import type { RunTopics } from './run-topics.ts'
+import { RunWork } from './run-work.ts'
+import type { RunWorkOptions } from './run-work.ts'
+
+/** The result of a run's `status()`. */
+export interface RunStatus {
+  /** The messages that a handler is working on. */
+  readonly running: number
+  /** The messages that were fetched, and wait for a place, their key, a retry or their delay. */
+  readonly waiting: number
+  /** How long the oldest running attempt has taken so far; 0 if none runs. */
+  readonly oldestMs: number
+  /** How long a message that holds up its partition's commit, or a transform's commit, has been failing; otherwise 0. */
+  readonly failingMs: number
+  /** Whether messages run one at a time, to find one that kills the process. */
+  readonly isSearching: boolean
+  /** The unfinished messages in this member's partitions, including retry topics and uncommitted output; null if that is not known now. */
+  readonly lag: number | null
+  /** The messages that a handler has finished since the start. */
+  readonly handled: number
+  /** The attempts that have failed. */
+  readonly failed: number
+  /** The messages that went to a retry topic. */
+  readonly delayed: number
+  readonly deadLettered: number
+  readonly skipped: number
+  /** The state of the group member, as `subscribe` reports it; null before the run begins to join. */
+  readonly member: GroupReaderStatus | null
+}
+
+/** The group member of a run. */
+export interface RunMember {
+  readonly driver: MemberDriver
+  readonly reader: GroupReader<unknown, unknown>
+  /** Passes the next batch to `take`, at each step of the iteration. */
+  readonly batches: (take: (batch: OpenBatch<unknown, unknown>) => void) => AsyncIterator<unknown>
+}
+
+export interface RunPlan extends Omit<RunWorkOptions, 'stop'> {
+  readonly patience: Patience
+  readonly signal: AbortSignal | undefined
+  /** Makes the member. It leaves its group when `closing` aborts. */
+  readonly join: (work: RunWork, retryTopics: readonly string[], closing: AbortSignal) => RunMember
+  readonly onClosed: () => void
+}
+
+/**
+ * A run begins at once, and goes on until it is closed, its consumer is closed, or it fails.
+ *
+ * @example
+ * ```ts
+ * await using billing = consumer.run(orders, ({ value }) => charge(value), { concurrency: 64, order: 'key' })
+ * await billing.done
+ * ```
+ */
+export class Run implements AsyncDisposable {
+  /**
+   * Resolves when the run has been closed. Rejects when it has stopped by itself: with a `HandlerError` if a message
+   * failed and was not put aside, or with the error that would end a loop of `subscribe`. If nothing handles this
+   * rejection, Node ends the process.
+   */
+  readonly done: Promise<void>
+  readonly #plan: RunPlan
+  readonly #cluster: Cluster
+  readonly #topics: RunTopics
+  readonly #work: RunWork
+  readonly #closing = new AbortController()
+  readonly #joined = Promise.withResolvers<void>()
+  /** Resolves when the member has left and the connections are closed. Never rejects. */
+  readonly #ended: Promise<void>
+  #ready: Promise<void> | null = null
+  #member: RunMember | null = null
+  #failure: Error | null = null
+
+  /** @internal Use `Consumer.run`. */
+  constructor(plan: RunPlan) {
+    this.#plan = plan
+    this.#cluster = plan.cluster
+    this.#topics = plan.topics
+    this.#work = new RunWork({ ...plan, stop: (error) => this.#stop(error) })
+    if (plan.signal?.aborted === true) this.#onAbort()
+    else plan.signal?.addEventListener('abort', this.#onAbort, { once: true })
+    this.#ended = this.#live()
+    this.done = this.#ended.then(() => (this.#failure === null ? undefined : Promise.reject(this.#failure)))
+  }
+
+  /**
+   * Resolves when the retry and dead-letter topics exist, and the member has its first partitions, or when the run is closed
+   * before that. With `from: 'end'`, those partitions then miss no later message. Rejects like `done` if the start fails;
+   * `done` then needs no handler of its own.
+   */
+  get ready(): Promise<void> {
+    return (this.#ready ??= Promise.race([
+      this.#joined.promise.then(() => null),
+      this.#ended.then(() => this.#failure),
+    ]).then((failure) => (failure === null ? undefined : this.done)))
+  }
+
+  /** The partitions that this member has at the moment, including those of retry topics. */
+  get partitions(): readonly TopicPartition[] {
+    return this.#member?.reader.partitions ?? []
+  }
+
+  /** The run's state, for a health check. Sends no request, and can be sent as JSON. */
+  status(): RunStatus {
+    const work = this.#work
+    const { unfinished, running } = work.counts
+    const member = this.#member?.reader.status() ?? null
+    const unfetched = member?.lag ?? null
+    const lag = unfetched === null ? null : unfetched + unfinished + (work.transform?.ledger.size ?? 0)
+    return {
+      running,
+      waiting: unfinished - running,
+      oldestMs: Math.round(work.busyMs()),
+      failingMs: Math.round(work.failingMs),
+      isSearching: work.isSearching,
+      lag,
+      handled: work.handledCount,
+      ...work.failures.counts,
+      member: member && { ...member, lag },
+    }
+  }
+
+  /** Starts no more attempts, except those that a handover needs. The member keeps its partitions. */
+  pause(): void {
+    this.#work.setPaused(true)
+  }
+
+  /** Undoes `pause`. */
+  resume(): void {
+    this.#work.setPaused(false)
+  }
+
+  /**
+   * Finishes the messages that are running, and all unfinished ones before them. Then commits and leaves the group, so that
+   * the next member repeats nothing. After `drainMs` it aborts the signals and leaves anyway, but the last commit always
+   * gets 5 s. Never rejects: `done` has the error. Don't await it in a handler, because it waits for that handler.
+   */
+  close(): Promise<void> {
+    this.#onAbort()
+    return this.#member?.driver.callback.isCaller === true ? Promise.resolve() : this.#ended
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
+  }
+
+  /** @internal Whether the caller runs in one of the member's callbacks, for which a close has to wait. */
+  static isInCallback(run: Run): boolean {
+    return run.#member?.driver.callback.isCaller === true
+  }
+
+  /** @internal For tests: whether the run holds no job and no order key. */
+  static isAtRest(run: Run): boolean {
+    return run.#work.scheduler.isAtRest
+  }
+
+  /** @internal Closes the run, and waits for its end even in a callback. */
+  static end(run: Run): Promise<void> {
+    run.#onAbort()
+    return run.#ended
+  }
+
+  readonly #onAbort = (): void => {
+    this.#work.outsideScheduler(() => this.#closing.abort(new ClosedError('reader')))
+  }
+
+  #stop(error: Error): void {
+    if (this.#failure === null) this.#failure = error
+    else if (error !== this.#failure)
+      this.#cluster.env.log.warn({ error }, `while a run was stopping: ${error.message}`)
+    this.#onAbort()
+  }
+
+  async #live(): Promise<void> {
+    const { signal } = this.#closing
+    try {
+      await connectPatiently(this.#cluster, this.#plan.patience, signal)
+      const retryTopics = await this.#topics.prepare(signal)
+      signal.throwIfAborted()
+      this.#member = this.#plan.join(this.#work, retryTopics, signal)
+      await this.#read(this.#member)
+    } catch (error) {
+      if (error !== signal.reason) this.#stop(error as Error)
+    }
+    // The member's close rejects with what a callback of the application has thrown.
+    await this.#member?.driver.closed.catch((error: unknown) => this.#stop(error as Error))
+    await this.#work.transform?.close()
+    await this.#topics.close()
+    this.#plan.signal?.removeEventListener('abort', this.#onAbort)
+    this.#plan.onClosed()
+  }
+
+  async #onJoined(): Promise<void> {
+    await this.#work.endsFound()
+    // The wait also ends when a stopping run drops its partitions. Then `ready` follows `done`.
+    if (!this.#closing.signal.aborted) this.#joined.resolve()
+  }
+
+  async #read({ reader, batches }: RunMember): Promise<void> {
+    const work = this.#work
+    // If the join fails, the loop below throws the same error.
+    reader.connect().then(
+      () => this.#onJoined(),
+      () => undefined,
+    )
+    try {
+      const steps = batches((batch) => work.onBatch(batch))
+      while ((await steps.next()).done !== true) {
+        const room = work.room()
+        if (room !== null) await room
+      }
+    } catch (error) {
+      await work.stopAfterBacklog(error instanceof Error ? error : new Error(String(error)))
+    }
+  }
+}

@@ -1,0 +1,41 @@
+export {
+  CONSUMER_OPTION_NAMES,
+  READ_OPTION_NAMES,
+  resolveConsumerOptions,
+  waitsForTopics,
+  type Assignment,
+  type ConsumerOptions,
+  type MissingTopic,
+  type OffsetReset,
+  type ReadOptions,
+  type ResolvedConsumerOptions,
+} from './consumer-options.ts'
+export type { OpenBatch } from './delivery/open-batch.ts'
+export { requireUnfinished, type Unfinished } from './delivery/unfinished.ts'
+export { needsValidation, validatedMessage } from './delivery/validated-messages.ts'
+export { CorruptBatchError, OffsetOutOfRangeError, UnreadableBatchError } from './errors.ts'
+export type { PartitionCursor } from './fetch/partition-cursor.ts'
+export {
+  GROUP_OPTION_NAMES,
+  SUBSCRIBE_OPTION_NAMES,
+  commitModeOf,
+  requireSubscribeOptions,
+  resolveGroupOptions,
+  type GroupOptions,
+  type ResolvedGroupOptions,
+  type SubscribeOptions,
+} from './group/group-options.ts'
+export { GroupReader } from './group/group-reader.ts'
+export type { CommitAnswer, CommitRequest, GroupWork, WorkProgress, WorkStart } from './group/group-work.ts'
+export { MemberDriver, type CustomAssignors, type MemberDriverOptions } from './group/member-driver.ts'
+export { MessageBatch } from './message-batch.ts'
+export { Message, type MessageHeader, type RawMessage } from './message.ts'
+export { Patience, connectPatiently } from './patience.ts'
+export { requirePosition, type Position } from './position.ts'
+export { ProcessSpans, type Processable } from './process-spans.ts'
+export { newCursor, planOfRead, type ReaderPlan } from './read-plan.ts'
+export type { GroupReaderStatus, ReaderReset, ReaderStatus, ReaderWait } from './reader-status.ts'
+export { Reader, type PartitionRef } from './reader.ts'
+export type { PartitionOffset, PartitionOffsets } from './start-offsets.ts'
+export { subscriptionOf, type OneOrMore, type Subscription } from './subscription.ts'
+export type { BatchOf, ConsumedTopic, KeyOf, MessageOf, SeveralTopics, ValueOf } from './topic-types.ts'
