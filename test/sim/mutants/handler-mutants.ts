@@ -1,7 +1,7 @@
 /** Bugs of `run` and `runBatches`. The services in `rude/handlers` find them. */
 import type { Mutant } from './mutant.ts'
 
-const LINE = 'packages/member/src/run/line.ts'
+const QUEUE = 'packages/member/src/run/partition-queue.ts'
 const SCHEDULER = 'packages/member/src/run/scheduler.ts'
 const ATTEMPTS = 'packages/handlers/src/run/attempts.ts'
 
@@ -13,7 +13,7 @@ export const handlerMutants: readonly Mutant[] = [
     title: 'H1: A run commits the highest finished offset, although earlier messages are unfinished',
     edits: [
       {
-        file: LINE,
+        file: QUEUE,
         find: 'if (this.#isAscending) return offset',
         replace:
           'if (this.#isAscending) return offset + Math.max(0, this.#finishedEnd - (this.#first?.index ?? 0))',
@@ -28,7 +28,7 @@ export const handlerMutants: readonly Mutant[] = [
     edits: [
       {
         file: SCHEDULER,
-        find: 'for (const { line } of task.jobs) line.copyingCount++',
+        find: 'for (const { queue } of task.jobs) queue.copyingCount++',
         replace: 'this.#finish(task)',
       },
       {
@@ -67,9 +67,9 @@ export const handlerMutants: readonly Mutant[] = [
         file: SCHEDULER,
         find: 'task.failures++\n',
         replace: `task.failures++
-        if (task.jobs.length === 1 && task.jobs[0].lane?.first && !task.jobs[0].line.isClosed) {
-          task.jobs[0].lane.push(task.jobs[0])
-          task.jobs = [task.jobs[0].lane.shift()]
+        if (task.jobs.length === 1 && task.jobs[0].keyQueue?.first && !task.jobs[0].queue.isClosed) {
+          task.jobs[0].keyQueue.push(task.jobs[0])
+          task.jobs = [task.jobs[0].keyQueue.shift()]
           task.failures = 0
         }
 `,
@@ -77,11 +77,11 @@ export const handlerMutants: readonly Mutant[] = [
     ],
   },
   {
-    id: 'empty-lanes-stay',
+    id: 'empty-keyQueues-stay',
     trap: 60,
     foundBy: 'handlers seed 1',
     title: 'H3: The queue of a key stays when its last message is finished',
-    edits: [{ file: LINE, find: 'this.#lanes.delete(key)', replace: 'return' }],
+    edits: [{ file: QUEUE, find: 'this.#keyQueues.delete(key)', replace: 'return' }],
   },
   {
     id: 'handover-leaves-gaps',
@@ -91,7 +91,7 @@ export const handlerMutants: readonly Mutant[] = [
       'C2: A handover waits only for running attempts, so finished messages above a waiting one come again',
     edits: [
       {
-        file: LINE,
+        file: QUEUE,
         find: 'return this.#first !== null && this.#first.index < Math.min(this.#finishedEnd, this.#abandonedIndex)',
         replace: 'return false',
       },

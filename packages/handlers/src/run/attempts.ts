@@ -1,7 +1,7 @@
 /** Calls handlers for the tasks that the scheduler hands out, and knows which attempts are running. */
 import type { ClientEnv, TimerId } from '@millrace/base'
 import { TimeoutError } from '@millrace/client'
-import type { Line, Task } from '@millrace/member'
+import type { PartitionQueue, Task } from '@millrace/member'
 import type { ProcessSpans } from '@millrace/reader'
 import { AttemptOutput } from '../transform/attempt-output.ts'
 import type { TransformHandler } from '../transform/transform-options.ts'
@@ -84,9 +84,9 @@ export class Attempts {
     if (running !== undefined) RunningAttempt.abort(running.attempt, reason)
   }
 
-  /** Aborts the attempts that have a message of this line. */
-  abort(line: Line, reason: Error): void {
-    const affected = this.#running.filter(({ task }) => task.jobs.some((job) => job.line === line))
+  /** Aborts the attempts that have a message of this queue. */
+  abort(queue: PartitionQueue, reason: Error): void {
+    const affected = this.#running.filter(({ task }) => task.jobs.some((job) => job.queue === queue))
     for (const running of affected) {
       this.#cancelTimer(running)
       RunningAttempt.abort(running.attempt, reason)

@@ -85,17 +85,17 @@ export class CrashNotes {
   /** Never rejects. @returns whether the note is stored; if not, the partition is gone or the run is stopping */
   async commit(feed: PartitionFeed): Promise<boolean> {
     const { env, commit, stop } = this.#options
-    while (!feed.line.isClosed) {
+    while (!feed.queue.isClosed) {
       try {
         // The position is unknown while an offset is being reset.
-        if (feed.cursor.position >= 0) return await commit(feed).then(() => !feed.line.isClosed)
+        if (feed.cursor.position >= 0) return await commit(feed).then(() => !feed.queue.isClosed)
       } catch (error) {
         if (!(error instanceof MillraceError && PASSING.has(error.code))) {
           stop(error as Error)
           break
         }
       }
-      if (!feed.line.isClosed) await delay(env.timers, AGAIN_MS, undefined)
+      if (!feed.queue.isClosed) await delay(env.timers, AGAIN_MS, undefined)
     }
     return false
   }

@@ -49,7 +49,7 @@ export class FailedAttempts {
       job.message = Message.fresh(job.message)
       if (!wasInterrupted) job.failedAtMs ??= cluster.env.clock.monoMs()
     }
-    if (wasInterrupted || task.jobs.every(({ line }) => line.isClosed))
+    if (wasInterrupted || task.jobs.every(({ queue }) => queue.isClosed))
       return scheduler.onSettled(task, { kind: 'again' })
     const verdict = this.#judge(task, error)
     this.#count(task, verdict.kind, error)
@@ -164,8 +164,8 @@ export class FailedAttempts {
     } catch (cause) {
       // If the partition is gone, its next owner gets the message, and the other halves of the batch can go on.
       const text = `${failureText(task, error)}. It can't be put aside, because ${messageOf(cause)}`
-      if (!job.line.isClosed) stop(new HandlerError(job.message, text, cause))
-      scheduler.onCopied(task, job.line.isClosed)
+      if (!job.queue.isClosed) stop(new HandlerError(job.message, text, cause))
+      scheduler.onCopied(task, job.queue.isClosed)
       return onCopyEnded()
     }
     scheduler.onCopied(task, true)

@@ -9,7 +9,7 @@
  */
 import { partitionName, TimeoutError } from '@millrace/client'
 import type { Warnings } from '@millrace/client'
-import type { Line } from '@millrace/member'
+import type { PartitionQueue } from '@millrace/member'
 import { HandlerError } from '../errors.ts'
 import type { Attempts, MessageTask } from './attempts.ts'
 import type { AnyMessage } from './route.ts'
@@ -61,31 +61,31 @@ export class OverdueAttempts {
     }
   }
 
-  /** Whether an overdue attempt has a message of this line. */
-  concerns(line: Line): boolean {
-    return [...this.#overdue].some(({ jobs }) => jobs.some((job) => job.line === line))
+  /** Whether an overdue attempt has a message of this queue. */
+  concerns(queue: PartitionQueue): boolean {
+    return [...this.#overdue].some(({ jobs }) => jobs.some((job) => job.queue === queue))
   }
 
   onSettled(task: MessageTask, hasSucceeded: boolean): void {
     if (this.#overdue.size === 0 || !this.#overdue.delete(task) || !hasSucceeded) return
     for (const job of task.jobs) {
-      if (job.line.isClosed) this.#succeeded.set(placeName(job.line, job.offset), job.message)
+      if (job.queue.isClosed) this.#succeeded.set(placeName(job.queue, job.offset), job.message)
       if (this.#succeeded.size > REMEMBERED_MAX) this.#succeeded.delete(this.#succeeded.keys().next().value!)
     }
   }
 
   /** Whether the message at this offset has already succeeded, in an earlier ownership of its partition. */
-  hasSucceeded(line: Line, offset: number, message: AnyMessage): boolean {
+  hasSucceeded(queue: PartitionQueue, offset: number, message: AnyMessage): boolean {
     if (this.#succeeded.size === 0) return false
-    const earlier = this.#succeeded.get(placeName(line, offset))
-    this.#succeeded.delete(placeName(line, offset))
+    const earlier = this.#succeeded.get(placeName(queue, offset))
+    this.#succeeded.delete(placeName(queue, offset))
     // After a truncation, or in a topic that was created again, another record may have the same offset.
     return earlier !== undefined && isSameRecord(earlier, message)
   }
 }
 
-function placeName(line: Line, offset: number): string {
-  return `${line.name}:${offset}`
+function placeName(queue: PartitionQueue, offset: number): string {
+  return `${queue.name}:${offset}`
 }
 
 function isSameRecord(one: AnyMessage, other: AnyMessage): boolean {

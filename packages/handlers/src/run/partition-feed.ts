@@ -2,12 +2,12 @@
  * One partition of a run, for one ownership. It makes jobs of the partition's backlog when the scheduler asks, and holds
  * the next message back while it is not due, not validated, or while the crash guard's note is not committed.
  *
- * Invariant: a message that the reader has handed over is in the backlog, in `#held`, or in the line, until it is
+ * Invariant: a message that the reader has handed over is in the backlog, in `#held`, or in the queue, until it is
  * finished. `unfinishedOffset` covers all three.
  */
 import type { ClientEnv, TimerId } from '@millrace/base'
 import { MillraceError, partitionName } from '@millrace/client'
-import type { CrashGuard, Feed, Line, OrderKey } from '@millrace/member'
+import type { CrashGuard, Feed, PartitionQueue, OrderKey } from '@millrace/member'
 import type { PartitionCursor } from '@millrace/reader'
 import { Backlog } from './backlog.ts'
 import { MessageJob, orderKey } from './message-job.ts'
@@ -29,7 +29,7 @@ export interface FeedHost {
   readonly onBacklogChanged: (feed: PartitionFeed) => void
   /** Whether the feed must wait until a transform has committed its output; null for other runs. */
   readonly isOutputFull: ((feed: PartitionFeed) => boolean) | null
-  readonly hasSucceeded: (line: Line, offset: number, message: AnyMessage) => boolean
+  readonly hasSucceeded: (queue: PartitionQueue, offset: number, message: AnyMessage) => boolean
   readonly onOrderUndefined: (message: AnyMessage) => void
   readonly onUnreadable: (error: unknown) => void
 }
@@ -43,11 +43,11 @@ export class PartitionFeed implements Feed {
   readonly guard: CrashGuard
   readonly backlog: Backlog
   /** Set by the run, right after the construction. */
-  line!: Line
+  queue!: PartitionQueue
   /** The delay of the retry topic that the partition belongs to; null for other topics. */
   readonly #delayMs: number | null
   readonly #host: FeedHost
-  /** The message that was taken from the backlog, and is not a job of the line yet. */
+  /** The message that was taken from the backlog, and is not a job of the queue yet. */
   #held: AnyMessage | null = null
   /** The job for `#held`, once it has been made. */
   #heldJob: MessageJob | null = null
@@ -69,11 +69,11 @@ export class PartitionFeed implements Feed {
 
   /** The offset up to which the partition may be committed; Infinity if all that was handed over is finished. */
   get unfinishedOffset(): number {
-    return Math.min(this.line.unfinishedOffset, this.#held?.offset ?? Infinity, this.backlog.firstOffset)
+    return Math.min(this.queue.unfinishedOffset, this.#held?.offset ?? Infinity, this.backlog.firstOffset)
   }
 
   get unfinishedCount(): number {
-    return this.line.unfinishedCount + this.backlog.count + (this.#held === null ? 0 : 1)
+    return this.queue.unfinishedCount + this.backlog.count + (this.#held === null ? 0 : 1)
   }
 
   /** Whether its next message waits for the delay of a retry topic. */
@@ -140,7 +140,7 @@ export class PartitionFeed implements Feed {
   }
 
   #goOn(): void {
-    if (this.line.isClosed) return
+    if (this.queue.isClosed) return
     this.#isWaiting = false
     this.#host.wake(this)
   }
@@ -172,7 +172,7 @@ export class PartitionFeed implements Feed {
   #jobFor(offset: number, message: AnyMessage, treatment: Treatment): MessageJob {
     const isAlone = (this.#wasAlone = this.guard.isAlone(offset))
     let kind = isAlone && this.guard.isFatal(offset) ? fatal(treatment, message) : treatment
-    if (this.#host.hasSucceeded(this.line, offset, message)) kind = { ...treatment, hasSucceeded: true }
+    if (this.#host.hasSucceeded(this.queue, offset, message)) kind = { ...treatment, hasSucceeded: true }
     let key: OrderKey | null | undefined = null
     try {
       if (kind.problem === null) key = orderKey(kind.route.settings.order, message)

@@ -7,7 +7,7 @@ import type { TimerId } from '@millrace/base'
 import { MillraceError, partitionName } from '@millrace/client'
 import type { ClientOptions, Cluster } from '@millrace/client'
 import { CrashGuard, Scheduler } from '@millrace/member'
-import type { Line } from '@millrace/member'
+import type { PartitionQueue } from '@millrace/member'
 import { Producer } from '@millrace/producer-client'
 import type {
   GroupWork,
@@ -22,7 +22,7 @@ import type {
 import { HandlerError } from '../errors.ts'
 import { retryDelayMs } from '../failures/topic-names.ts'
 import { TransformCommits } from '../transform/transform-commits.ts'
-import type { OutputCopy, OutputSource, PartitionShare } from '../transform/transform-commits.ts'
+import type { OutputCopy, OutputSource, PartitionAccount } from '../transform/transform-commits.ts'
 import { Attempts } from './attempts.ts'
 import type { MessageTask, Thrown } from './attempts.ts'
 import { BackPressure } from './back-pressure.ts'
@@ -57,7 +57,7 @@ interface Holding {
   readonly lost: AbortSignal
   readonly startsAtEnd: boolean
   /** Its part of a transform's output; null for other runs. */
-  readonly share: PartitionShare | null
+  readonly account: PartitionAccount | null
   /** Whether the member has let the partition deliver. Before that it is stopped too, but not for a handover. */
   wasDelivering: boolean
   drainTimer: TimerId | null
@@ -75,7 +75,7 @@ export class RunWork implements GroupWork {
   handledCount = 0
   readonly #options: RunWorkOptions
   readonly #holdings = new Map<PartitionCursor, Holding>()
-  readonly #byLine = new WeakMap<Line, Holding>()
+  readonly #byQueue = new WeakMap<PartitionQueue, Holding>()
   readonly #attempts: Attempts
   readonly #dispatcher: Dispatcher
   readonly #pressure: BackPressure
@@ -95,8 +95,8 @@ export class RunWork implements GroupWork {
       isSequential: settings.order === 'partition',
       waitingBytesMax: prefetchBytes,
     }
-    const scheduler = (this.scheduler = new Scheduler(config, (line) =>
-      this.#onClosed(this.#byLine.get(line)!),
+    const scheduler = (this.scheduler = new Scheduler(config, (queue) =>
+      this.#onClosed(this.#byQueue.get(queue)!),
     ))
     this.#attempts = new Attempts({
       timers: env.timers,
@@ -116,8 +116,13 @@ export class RunWork implements GroupWork {
       group,
       aheadMax: settings.aheadMax,
       runningMax: settings.concurrency * settings.batchSize,
-      commit: ({ cursor: { topic, partition, position }, line }) =>
-        this.#member.commit({ topic, partition, endOffset: position, signal: this.#byLine.get(line)!.lost }),
+      commit: ({ cursor: { topic, partition, position }, queue }) =>
+        this.#member.commit({
+          topic,
+          partition,
+          endOffset: position,
+          signal: this.#byQueue.get(queue)!.lost,
+        }),
       feeds: () => this.#feeds,
       warn: (cause, text) => cluster.warnings.warn(cause, text),
       stop,
@@ -165,10 +170,10 @@ export class RunWork implements GroupWork {
       onFirstMessage: (feed, offset) => this.#notes.onFirstMessage(feed, offset),
       wake: (feed) => this.#wake(feed),
       onBacklogChanged: (feed) => this.#pressure.update(feed),
-      isOutputFull: transform && (({ line }) => transform.ledger.isFull(this.#byLine.get(line)!.share!)),
+      isOutputFull: transform && (({ queue }) => transform.ledger.isFull(this.#byQueue.get(queue)!.account!)),
       // The output of a transform's late success went with its partition, so the handler must run again.
-      hasSucceeded: (line, offset, message) =>
-        transform === null && this.#overdue.hasSucceeded(line, offset, message),
+      hasSucceeded: (queue, offset, message) =>
+        transform === null && this.#overdue.hasSucceeded(queue, offset, message),
       onOrderUndefined: ({ topic }) => {
         const text = `the function in order has returned undefined for a message of ${topic}, which therefore runs in no order. If that is intended, return null`
         cluster.warnings.warn(`run:order:${topic}`, text)
@@ -184,7 +189,7 @@ export class RunWork implements GroupWork {
     let [unfinished, running] = [0, 0]
     for (const { feed } of this.#holdings.values()) {
       unfinished += feed.unfinishedCount
-      running += feed.line.runningCount
+      running += feed.queue.runningCount
     }
     return { unfinished, running }
   }
@@ -192,7 +197,7 @@ export class RunWork implements GroupWork {
   /** The longest time for which a partition's first unfinished message or a transform's commit has been failing; 0 if none has. */
   get failingMs(): number {
     const nowMs = this.#options.cluster.env.clock.monoMs()
-    const since = this.#feeds.map(({ line }) => (line.first as MessageJob | null)?.failedAtMs ?? nowMs)
+    const since = this.#feeds.map(({ queue }) => (queue.first as MessageJob | null)?.failedAtMs ?? nowMs)
     const ofMessagesMs = nowMs - since.reduce((one, other) => Math.min(one, other), nowMs)
     return Math.max(ofMessagesMs, this.transform?.failingMs ?? 0)
   }
@@ -234,7 +239,7 @@ export class RunWork implements GroupWork {
         { error },
       )
       await this.#until(
-        () => feed.line.isClosed || (feed.line.unfinishedCount === 0 && feed.unfinishedOffset >= offset),
+        () => feed.queue.isClosed || (feed.queue.unfinishedCount === 0 && feed.unfinishedOffset >= offset),
       )
     }
     stop(error)
@@ -269,11 +274,11 @@ export class RunWork implements GroupWork {
     const delayMs = retryDelayMs(this.#options.group.group, cursor.topic)
     if (delayMs === null) this.#maybeWarnOfCopies(cursor.topic)
     const feed = new PartitionFeed(cursor, new CrashGuard(note, storedOffset), delayMs, this.#host)
-    feed.line = this.scheduler.add(partitionName(cursor), feed)
-    const share = this.transform?.onStart(cursor, lost) ?? null
-    const holding = { feed, lost, startsAtEnd, share, wasDelivering: false, drainTimer: null }
+    feed.queue = this.scheduler.add(partitionName(cursor), feed)
+    const account = this.transform?.onStart(cursor, lost) ?? null
+    const holding = { feed, lost, startsAtEnd, account, wasDelivering: false, drainTimer: null }
     this.#holdings.set(cursor, holding)
-    this.#byLine.set(feed.line, holding)
+    this.#byQueue.set(feed.queue, holding)
     this.#pressure.update(feed)
   }
 
@@ -285,9 +290,9 @@ export class RunWork implements GroupWork {
     this.transform?.onStep()
     if (!mayDeliver) return
     for (const holding of this.#holdings.values()) {
-      const { cursor, line } = holding.feed
+      const { cursor, queue } = holding.feed
       if (!cursor.isStopped) holding.wasDelivering = true
-      else if (holding.wasDelivering && !line.isDraining) this.#drain(holding)
+      else if (holding.wasDelivering && !queue.isDraining) this.#drain(holding)
     }
   }
 
@@ -295,25 +300,25 @@ export class RunWork implements GroupWork {
     const holding = this.#holdings.get(cursor)!
     const { feed } = holding
     this.#holdings.delete(cursor)
-    if (!feed.line.isClosed) {
+    if (!feed.queue.isClosed) {
       // A loss that one of its own messages has caused counts as a crash.
-      if (!this.#overdue.concerns(feed.line)) this.#notes.onLost(feed)
+      if (!this.#overdue.concerns(feed.queue)) this.#notes.onLost(feed)
       this.#giveUp(
         holding,
         new MillraceError('PARTITION_LOST', `this member no longer has ${partitionName(cursor)}`),
       )
     }
-    if (holding.share !== null) this.transform!.onDrop(holding.share)
+    if (holding.account !== null) this.transform!.onDrop(holding.account)
     this.#pressure.remove(feed)
     this.#maybeEndWait()
   }
 
   progress(cursor: PartitionCursor): WorkProgress {
-    const { feed, share } = this.#holdings.get(cursor)!
-    const offset = Math.min(feed.unfinishedOffset, share?.stopOffset ?? Infinity)
+    const { feed, account } = this.#holdings.get(cursor)!
+    const offset = Math.min(feed.unfinishedOffset, account?.stopOffset ?? Infinity)
     return {
       unfinished: offset === Infinity ? [] : [offset],
-      isInHand: feed.line.isHolding,
+      isInHand: feed.queue.isHolding,
       note: this.#notes.noteFor(feed, Math.min(offset, cursor.position)),
     }
   }
@@ -336,32 +341,32 @@ export class RunWork implements GroupWork {
 
   /* ------------------------------------------------ attempts */
 
-  #wake({ line }: PartitionFeed): void {
-    this.scheduler.wake(line)
+  #wake({ queue }: PartitionFeed): void {
+    this.scheduler.wake(queue)
     this.#dispatcher.dispatchSoon()
   }
 
   #start(task: MessageTask, nowMs: number): void {
-    const { kind, isAlone, line } = task.jobs[0]!
+    const { kind, isAlone, queue } = task.jobs[0]!
     if (kind.hasSucceeded === true) this.scheduler.onSettled(task, FINISHED)
     else if (this.transform !== null && this.#lacksRoom(task.jobs[0]!, this.transform))
       this.scheduler.onSettled(task, { kind: 'later', atMs: nowMs + ROOM_POLL_MS })
     else if (kind.problem !== null) {
-      const isCrash = isAlone && this.#byLine.get(line)!.feed.guard.isFatal(task.jobs[0]!.offset)
-      if (isCrash) this.#notes.onFatal(this.#byLine.get(line)!.feed, task.jobs[0]!.offset)
+      const isCrash = isAlone && this.#byQueue.get(queue)!.feed.guard.isFatal(task.jobs[0]!.offset)
+      if (isCrash) this.#notes.onFatal(this.#byQueue.get(queue)!.feed, task.jobs[0]!.offset)
       this.failures.onThrown(task, { error: kind.problem.error, wasInterrupted: false })
     } else if (isAlone) void this.#startAlone(task)
     else this.#attempts.start(task, nowMs)
   }
 
   #lacksRoom(job: MessageJob, { ledger }: TransformCommits): boolean {
-    const { line, offset, isAlone } = job
-    return !isAlone && ledger.holdsBack(this.#byLine.get(line)!.share!, offset, job === line.first)
+    const { queue, offset, isAlone } = job
+    return !isAlone && ledger.holdsBack(this.#byQueue.get(queue)!.account!, offset, job === queue.first)
   }
 
   async #startAlone(task: MessageTask): Promise<void> {
-    const { line, offset } = task.jobs[0]!
-    const { feed } = this.#byLine.get(line)!
+    const { queue, offset } = task.jobs[0]!
+    const { feed } = this.#byQueue.get(queue)!
     feed.guard.onBegin(offset)
     const isStored = await this.#notes.commit(feed)
     if (isStored && !this.scheduler.isSuspended)
@@ -377,7 +382,7 @@ export class RunWork implements GroupWork {
 
   /** Withdraws the suspicion before any other attempt starts, because that one's crash would count against this message. */
   async #settleAlone(task: MessageTask, thrown: Thrown | null): Promise<void> {
-    const { feed } = this.#byLine.get(task.jobs[0]!.line)!
+    const { feed } = this.#byQueue.get(task.jobs[0]!.queue)!
     feed.guard.onEnd()
     this.#notes.onRanAlone()
     await this.#notes.commit(feed)
@@ -395,11 +400,11 @@ export class RunWork implements GroupWork {
 
   #takeOutput({ jobs, failures }: MessageTask, hasSucceeded: boolean, transform: TransformCommits): void {
     const job = jobs[0]!
-    const { output, line } = job
+    const { output, queue } = job
     job.output = null
-    if (!hasSucceeded || line.isClosed) return
+    if (!hasSucceeded || queue.isClosed) return
     if (output!.records.length > 0)
-      transform.addOutput(this.#byLine.get(line)!.share!, this.#sourceOf(job, failures), output!.records)
+      transform.addOutput(this.#byQueue.get(queue)!.account!, this.#sourceOf(job, failures), output!.records)
     else if (output!.hasReturnedRecord) {
       const { cluster, group } = this.#options
       const text = `a transform's handler of group ${group.group} has returned a record, which is not written: call output.send(topic, record) instead`
@@ -421,15 +426,15 @@ export class RunWork implements GroupWork {
   }
 
   async #writeCopy(job: MessageJob, planned: PlannedCopy): Promise<void> {
-    const { lost, share } = this.#byLine.get(job.line)!
-    if (share !== null)
-      return this.transform!.addCopy(share, this.#sourceOf(job, 0), await this.#encodeCopy(job, planned))
+    const { lost, account } = this.#byQueue.get(job.queue)!
+    if (account !== null)
+      return this.transform!.addCopy(account, this.#sourceOf(job, 0), await this.#encodeCopy(job, planned))
     await this.#options.topics.write(planned.to, job.message, planned.failure, lost)
     planned.onStored()
   }
 
   async #encodeCopy(job: MessageJob, { to, failure, onStored }: PlannedCopy): Promise<OutputCopy> {
-    const { lost } = this.#byLine.get(job.line)!
+    const { lost } = this.#byQueue.get(job.queue)!
     const [whole, short] = await this.#options.topics.copies(to, job.message, failure, lost)
     return { whole: Producer.encode(to, whole), short: Producer.encode(to, short), onStored }
   }
@@ -438,15 +443,15 @@ export class RunWork implements GroupWork {
 
   #drain(holding: Holding): void {
     const { cluster, group, route } = this.#options
-    const { line, cursor } = holding.feed
+    const { queue, cursor } = holding.feed
     const { drainMs } = route.settings
-    this.scheduler.drain(line)
-    if (line.isClosed) return
+    this.scheduler.drain(queue)
+    if (queue.isClosed) return
     this.#dispatcher.dispatchSoon()
     holding.drainTimer = cluster.env.timers.after(drainMs, () => {
       holding.drainTimer = null
-      const text = `group ${group.group} gives up ${partitionName(cursor)} after drainMs (${drainMs}), although the message at offset ${line.unfinishedOffset} is not finished: it will be delivered again, and so will the later ones`
-      cluster.warnings.warn(`run:drain:${partitionName(cursor)}:${line.unfinishedOffset}`, text)
+      const text = `group ${group.group} gives up ${partitionName(cursor)} after drainMs (${drainMs}), although the message at offset ${queue.unfinishedOffset} is not finished: it will be delivered again, and so will the later ones`
+      cluster.warnings.warn(`run:drain:${partitionName(cursor)}:${queue.unfinishedOffset}`, text)
       this.#giveUp(
         holding,
         new MillraceError(
@@ -458,9 +463,9 @@ export class RunWork implements GroupWork {
   }
 
   #giveUp(holding: Holding, reason: Error): void {
-    this.scheduler.close(holding.feed.line)
+    this.scheduler.close(holding.feed.queue)
     this.#onClosed(holding)
-    this.#attempts.abort(holding.feed.line, reason)
+    this.#attempts.abort(holding.feed.queue, reason)
   }
 
   #onClosed(holding: Holding): void {

@@ -6,7 +6,7 @@
  */
 
 /** One partition, for one ownership. */
-export class Share {
+export class LedgerAccount {
   /** The memory of its entries. */
   bytes = 0
   /** The lowest and the highest offset of its entries. */
@@ -18,7 +18,7 @@ export class Share {
 }
 
 export interface LedgerEntry {
-  readonly share: Share
+  readonly account: LedgerAccount
   /** The offset of the message that this is the output of. */
   readonly offset: number
   readonly bytes: number
@@ -31,16 +31,16 @@ export interface Part<Entry> {
   readonly entries: Entry[]
   readonly rest: Entry[]
   /** How far `entries` let a partition be committed, if it has entries in `rest`. */
-  readonly endOffsets: ReadonlyMap<Share, number>
+  readonly endOffsets: ReadonlyMap<LedgerAccount, number>
 }
 
 /** Takes the lowest offsets of each partition, which keeps the order of each key. */
 export function firstPart<Entry extends LedgerEntry>(all: Entry[], entriesMax: number): Part<Entry> {
-  const endOffsets = new Map<Share, number>()
+  const endOffsets = new Map<LedgerAccount, number>()
   if (all.length <= entriesMax) return { entries: all, rest: [], endOffsets }
   const sorted = all.toSorted((one, other) => one.offset - other.offset)
   const rest = sorted.slice(entriesMax)
-  for (const { share, offset } of rest) if (!endOffsets.has(share)) endOffsets.set(share, offset)
+  for (const { account, offset } of rest) if (!endOffsets.has(account)) endOffsets.set(account, offset)
   return { entries: sorted.slice(0, entriesMax), rest, endOffsets }
 }
 
@@ -58,24 +58,24 @@ export class OutputLedger<Entry extends LedgerEntry> {
   }
 
   add(entry: Entry): void {
-    if (entry.share.isRemoved || entry.offset >= entry.share.stopOffset) return
+    if (entry.account.isRemoved || entry.offset >= entry.account.stopOffset) return
     this.#entries.push(entry)
     this.#count(entry)
   }
 
   /** Whether the partition should begin no further messages. */
-  isFull({ bytes }: Share): boolean {
+  isFull({ bytes }: LedgerAccount): boolean {
     return this.#bytes >= this.#bytesMax && bytes >= Math.min(OWN_BYTES, this.#bytesMax)
   }
 
   /** Whether a message must wait for a commit. The one that all entries of its partition wait for never does. */
-  holdsBack(share: Share, offset: number, isFirstUnfinished: boolean): boolean {
-    return this.isFull(share) && !(isFirstUnfinished && offset <= share.lowestOffset)
+  holdsBack(account: LedgerAccount, offset: number, isFirstUnfinished: boolean): boolean {
+    return this.isFull(account) && !(isFirstUnfinished && offset <= account.lowestOffset)
   }
 
   /** The entries that belong to a commit of these offsets. */
-  below(endOffsets: ReadonlyMap<Share, number>): Entry[] {
-    return this.#entries.filter(({ share, offset }) => offset < (endOffsets.get(share) ?? -1))
+  below(endOffsets: ReadonlyMap<LedgerAccount, number>): Entry[] {
+    return this.#entries.filter(({ account, offset }) => offset < (endOffsets.get(account) ?? -1))
   }
 
   onCommitted(entries: readonly Entry[]): void {
@@ -84,31 +84,31 @@ export class OutputLedger<Entry extends LedgerEntry> {
     this.#keep((entry) => !committed.has(entry))
   }
 
-  stopAt(share: Share, offset: number): void {
-    share.stopOffset = offset
-    this.#keep((entry) => entry.share !== share || entry.offset < offset)
+  stopAt(account: LedgerAccount, offset: number): void {
+    account.stopOffset = offset
+    this.#keep((entry) => entry.account !== account || entry.offset < offset)
   }
 
-  remove(share: Share): void {
-    share.isRemoved = true
-    if (share.bytes > 0) this.#keep((entry) => entry.share !== share)
+  remove(account: LedgerAccount): void {
+    account.isRemoved = true
+    if (account.bytes > 0) this.#keep((entry) => entry.account !== account)
   }
 
   #keep(isKept: (entry: Entry) => boolean): void {
-    for (const { share } of this.#entries) {
-      share.bytes = 0
-      share.lowestOffset = Infinity
-      share.highestOffset = -1
+    for (const { account } of this.#entries) {
+      account.bytes = 0
+      account.lowestOffset = Infinity
+      account.highestOffset = -1
     }
     this.#bytes = 0
     this.#entries = this.#entries.filter(isKept)
     for (const entry of this.#entries) this.#count(entry)
   }
 
-  #count({ share, offset, bytes }: Entry): void {
+  #count({ account, offset, bytes }: Entry): void {
     this.#bytes += bytes
-    share.bytes += bytes
-    share.lowestOffset = Math.min(share.lowestOffset, offset)
-    share.highestOffset = Math.max(share.highestOffset, offset)
+    account.bytes += bytes
+    account.lowestOffset = Math.min(account.lowestOffset, offset)
+    account.highestOffset = Math.max(account.highestOffset, offset)
   }
 }

@@ -18,7 +18,7 @@ import { isTooLarge, REQUEST_BYTES_MAX, sharedOptions } from '../failures/copy-w
 import type { OutputRecord } from './attempt-output.ts'
 import { CommitPace } from './commit-pace.ts'
 import { isFaultOfRecord, isTooSlow, judgeCommit } from './commit-verdict.ts'
-import { firstPart, OutputLedger, Share } from './output-ledger.ts'
+import { firstPart, OutputLedger, LedgerAccount } from './output-ledger.ts'
 import type { LedgerEntry } from './output-ledger.ts'
 import type { TransformSettings } from './transform-options.ts'
 
@@ -42,7 +42,7 @@ export interface OutputCopy {
   readonly onStored: () => void
 }
 
-export class PartitionShare extends Share {
+export class PartitionAccount extends LedgerAccount {
   readonly cursor: PartitionCursor
   readonly lost: AbortSignal
   /** The start of its first transaction that was not committed; Infinity after a commit. */
@@ -67,7 +67,7 @@ export interface OutputSource {
 }
 
 interface Entry extends LedgerEntry {
-  readonly share: PartitionShare
+  readonly account: PartitionAccount
   readonly source: OutputSource
   records: readonly OutputRecord[]
   copy: OutputCopy | null
@@ -91,7 +91,7 @@ export class TransformCommits {
   readonly ledger: OutputLedger<Entry>
   readonly #options: TransformCommitsOptions
   readonly #transactionalId: string
-  readonly #shares = new Map<string, PartitionShare>()
+  readonly #accounts = new Map<string, PartitionAccount>()
   readonly #pace: CommitPace
   #producer: Producer
   #compression: Compression | undefined
@@ -113,51 +113,51 @@ export class TransformCommits {
   get failingMs(): number {
     const nowMs = this.#options.cluster.env.clock.monoMs()
     let longestMs = 0
-    for (const share of this.#shares.values())
-      longestMs = Math.max(longestMs, nowMs - share.uncommittedSinceMs)
+    for (const account of this.#accounts.values())
+      longestMs = Math.max(longestMs, nowMs - account.uncommittedSinceMs)
     return longestMs < PATIENCE_MS ? 0 : longestMs
   }
 
-  onStart(cursor: PartitionCursor, lost: AbortSignal): PartitionShare {
-    const share = new PartitionShare(cursor, lost)
-    this.#shares.set(partitionName(cursor), share)
-    return share
+  onStart(cursor: PartitionCursor, lost: AbortSignal): PartitionAccount {
+    const account = new PartitionAccount(cursor, lost)
+    this.#accounts.set(partitionName(cursor), account)
+    return account
   }
 
-  onDrop(share: PartitionShare): void {
-    this.#shares.delete(partitionName(share.cursor))
-    this.ledger.remove(share)
+  onDrop(account: PartitionAccount): void {
+    this.#accounts.delete(partitionName(account.cursor))
+    this.ledger.remove(account)
     this.#options.onRoom()
   }
 
   /** If a log was cut back below messages with output, no commit would pass them, so that output is dropped. */
   onStep(): void {
-    for (const { cursor, highestOffset } of this.#shares.values())
+    for (const { cursor, highestOffset } of this.#accounts.values())
       if (cursor.position >= 0 && cursor.position <= highestOffset) this.#options.reread([cursor])
   }
 
-  addOutput(share: PartitionShare, source: OutputSource, records: readonly OutputRecord[]): void {
+  addOutput(account: PartitionAccount, source: OutputSource, records: readonly OutputRecord[]): void {
     const bytes = records.reduce((sum, record) => sum + record.bytes, source.bytes)
-    this.ledger.add({ share, source, offset: source.offset, bytes, records, copy: null })
+    this.ledger.add({ account, source, offset: source.offset, bytes, records, copy: null })
   }
 
-  addCopy(share: PartitionShare, source: OutputSource, copy: OutputCopy): void {
+  addCopy(account: PartitionAccount, source: OutputSource, copy: OutputCopy): void {
     const bytes = source.bytes + copy.whole.bytes
-    this.ledger.add({ share, source, offset: source.offset, bytes, records: [copy.whole], copy })
+    this.ledger.add({ account, source, offset: source.offset, bytes, records: [copy.whole], copy })
   }
 
   /** Picks the output before it returns, so that it matches the member's state. @throws a retriable error, or the run's last */
   async commit(request: CommitRequest): Promise<CommitAnswer> {
     if (this.#fatal !== null) throw this.#fatal
     const all = this.#offsetsOf(request)
-    const shares = all.offsets.map((each) => this.#shares.get(partitionName(each))!)
-    let left = this.ledger.below(new Map(shares.map((share, at) => [share, all.offsets[at]!.offset])))
+    const accounts = all.offsets.map((each) => this.#accounts.get(partitionName(each))!)
+    let left = this.ledger.below(new Map(accounts.map((account, at) => [account, all.offsets[at]!.offset])))
     for (;;) {
       const { entries, rest, endOffsets } = firstPart(left, this.#pace.entriesMax)
       const offsets = all.offsets.map((each, at) =>
-        limited(each, endOffsets.get(shares[at]!) ?? shares[at]!.stopOffset),
+        limited(each, endOffsets.get(accounts[at]!) ?? accounts[at]!.stopOffset),
       )
-      const failure = await this.#transact(shares, entries, { ...all, offsets })
+      const failure = await this.#transact(accounts, entries, { ...all, offsets })
       if (failure === null) {
         if (rest.length === 0) return answerWith(request, ErrorCode.NONE)
         left = rest
@@ -165,23 +165,23 @@ export class TransformCommits {
       else if (failure.isOfOutput && judgeCommit(failure.error, true).kind === 'stop') {
         // A topic refuses a whole batch, so only a transaction with one message shows which message is to blame.
         if (!this.#pace.halve(entries.length)) await this.#onRefused(entries[0]!, failure.error)
-        left = left.filter(({ share, offset }) => offset < share.stopOffset)
-      } else return answerWith(request, await this.#onFailed(failure, shares, entries.length))
+        left = left.filter(({ account, offset }) => offset < account.stopOffset)
+      } else return answerWith(request, await this.#onFailed(failure, accounts, entries.length))
     }
   }
 
   /** @returns null if the transaction is committed */
   async #transact(
-    shares: readonly PartitionShare[],
+    accounts: readonly PartitionAccount[],
     entries: readonly Entry[],
     offsets: GroupOffsets,
   ): Promise<Failure | null> {
     const { cluster, group, onRoom } = this.#options
     const { clock } = cluster.env
     const startMs = clock.monoMs()
-    if (shares.some(({ isRemoved }) => isRemoved))
+    if (accounts.some(({ isRemoved }) => isRemoved))
       throw new MillraceError('PARTITION_LOST', 'a partition was given up during its commit', true)
-    for (const share of shares) share.uncommittedSinceMs = Math.min(share.uncommittedSinceMs, startMs)
+    for (const account of accounts) account.uncommittedSinceMs = Math.min(account.uncommittedSinceMs, startMs)
     let first: { readonly error: unknown } | undefined
     const onFailed = (error: unknown): void => void (first ??= { error })
     try {
@@ -193,7 +193,7 @@ export class TransformCommits {
     } catch (error) {
       return { error, isOfOutput: first !== undefined && first.error === error }
     }
-    for (const share of shares) share.uncommittedSinceMs = Infinity
+    for (const account of accounts) account.uncommittedSinceMs = Infinity
     cluster.warnings.clear(`transform:${group}`)
     this.ledger.onCommitted(entries)
     for (const { copy } of entries) copy?.onStored()
@@ -222,7 +222,7 @@ export class TransformCommits {
           offset: committedOffset,
           leaderEpoch: committedLeaderEpoch,
           metadata: committedMetadata ?? '',
-          signal: this.#shares.get(partitionName({ topic: name!, partition }))!.lost,
+          signal: this.#accounts.get(partitionName({ topic: name!, partition }))!.lost,
         }),
       ),
     )
@@ -238,8 +238,8 @@ export class TransformCommits {
   /** Replaces the entry's output, or stops the run with the partition's commits held at its message. */
   async #onRefused(entry: Entry, error: unknown): Promise<void> {
     const { group, onRoom, stop } = this.#options
-    const { share, source, offset } = entry
-    if (share.isRemoved) return
+    const { account, source, offset } = entry
+    if (account.isRemoved) return
     if (isTooLarge(error) && this.#shorten(entry)) return await this.#renewProducer()
     const reason = `${messageOf(error)}${remedyFor(error, group)}`
     const next =
@@ -248,9 +248,9 @@ export class TransformCommits {
             new MillraceError('OUTPUT_REFUSED', `its output can't be written: ${reason}`, false, error),
           )
         : source.errorAt(`has output that can't be written: ${reason}`, error)
-    if (share.isRemoved) return
+    if (account.isRemoved) return
     if (next instanceof Error) {
-      this.ledger.stopAt(share, offset)
+      this.ledger.stopAt(account, offset)
       stop(next)
       return onRoom()
     }
@@ -261,7 +261,7 @@ export class TransformCommits {
   /** @returns the group's refusal, for the member @throws as `commit` */
   async #onFailed(
     { error, isOfOutput }: Failure,
-    shares: readonly PartitionShare[],
+    accounts: readonly PartitionAccount[],
     entryCount: number,
   ): Promise<number> {
     const { cluster, group, reread } = this.#options
@@ -272,7 +272,7 @@ export class TransformCommits {
     if (verdict.kind === 'reread') {
       const text = `a transform of group ${group} does not know whether its last transaction was committed. It reads again from the group's offsets, so its output stays exact: ${messageOf(error)}`
       cluster.warnings.warn(`transform:${group}`, text, { group, error })
-      reread(shares.filter(({ isRemoved }) => !isRemoved).map(({ cursor }) => cursor))
+      reread(accounts.filter(({ isRemoved }) => !isRemoved).map(({ cursor }) => cursor))
     } else if (this.failingMs > 0) {
       const text = `a transform of group ${group} can't commit its output, and keeps trying: ${messageOf(error)}`
       cluster.warnings.warn(`transform:${group}`, text, { group, error })

@@ -67,8 +67,8 @@ it("a partition that is given up aborts its own attempts, and no other partition
 it.each([true, false])(
   'an overdue attempt that has ended is not blamed for a later loss (succeeded: %s)',
   (hasSucceeded) => {
-    const line = { name: 'flights-0', isClosed: false }
-    const task = { jobs: [{ line, offset: 0, message: { topic: 'flights', partition: 0, offset: 0 } }] }
+    const queue = { name: 'flights-0', isClosed: false }
+    const task = { jobs: [{ queue, offset: 0, message: { topic: 'flights', partition: 0, offset: 0 } }] }
     const attempts = { startedBefore: () => [{ task, startedMs: 0 }], abortTask() {} }
     const overdue = new OverdueAttempts({
       attempts,
@@ -77,8 +77,8 @@ it.each([true, false])(
       stop() {},
     })
     overdue.check(950)
-    expect(overdue.concerns(line)).toBe(true)
+    expect(overdue.concerns(queue)).toBe(true)
     overdue.onSettled(task, hasSucceeded)
-    expect(overdue.concerns(line)).toBe(false)
+    expect(overdue.concerns(queue)).toBe(false)
   },
 )

@@ -1,6 +1,6 @@
 /** Checks the argument of `sendBatch` before anything is sent, and turns its messages into the clients' records. */
 import { isBytes } from '@millrace/base'
-import type { EncodedRecord, RunSettings } from '@millrace/producer-client/run-writer'
+import type { EncodedRecord, RunSettings } from '@millrace/producer-client/record-writer'
 import { ErrorCode } from '@millrace/protocol'
 import {
   compressionProblem,

@@ -1,10 +1,10 @@
 /**
- * A producer from `connect` to `disconnect`: its `RunWriter`, and the calls that wait for the metadata of their topics.
+ * A producer from `connect` to `disconnect`: its `RecordWriter`, and the calls that wait for the metadata of their topics.
  *
  * Invariant: the calls for one topic reach the writer in the order in which they were made.
  */
 import { BrokerError, type TopicMetadata } from '@millrace/client'
-import { RunWriter } from '@millrace/producer-client/run-writer'
+import { RecordWriter } from '@millrace/producer-client/record-writer'
 import { type KafkaContext, limitMs } from '../context.ts'
 import { KafkaJSNumberOfRetriesExceeded } from '../errors/error-classes.ts'
 import { toKafkaJSError } from '../errors/to-kafkajs-error.ts'
@@ -19,7 +19,7 @@ const NEW_TOPIC_MS = 1000
 const IN_FLIGHT_DEFAULT = 5
 
 export class ProducerSession {
-  readonly writer: RunWriter
+  readonly writer: RecordWriter
   readonly #retry: Retry
   readonly #partitioner: Partitioner
   /** For each topic with waiting calls: resolves when the last of them has reached the writer, or has failed. */
@@ -36,7 +36,7 @@ export class ProducerSession {
     const options = context.clientOptions({ retry, metadataMaxAge, instrumentation })
     this.#retry = resolveRetry(context.retry, retry)
     this.#partitioner = partitioner
-    this.writer = new RunWriter({
+    this.writer = new RecordWriter({
       ...options,
       enableIdempotence: Boolean(config.idempotent),
       allowAutoTopicCreation: config.allowAutoTopicCreation ?? true,

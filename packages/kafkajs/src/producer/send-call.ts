@@ -1,6 +1,6 @@
 /** One call of `send` or `sendBatch`: its messages as one run for each partition, and the promise of their results. */
 import type { TopicMetadata } from '@millrace/client'
-import type { Delivered, EncodedRecord, RecordRun } from '@millrace/producer-client/run-writer'
+import type { Delivered, EncodedRecord, RecordRun } from '@millrace/producer-client/record-writer'
 import { ErrorCode } from '@millrace/protocol'
 import { KafkaJSNonRetriableError } from '../errors/error-classes.ts'
 import { toKafkaJSError } from '../errors/to-kafkajs-error.ts'

@@ -3,7 +3,7 @@
  * That function starts with the first send, because Kafka counts the transaction's timeout from there.
  */
 import { MillraceError } from '@millrace/client'
-import type { RunTransaction } from '@millrace/producer-client/run-writer'
+import type { WriterTransaction } from '@millrace/producer-client/record-writer'
 import type { KafkaContext } from '../context.ts'
 import { KafkaJSNonRetriableError } from '../errors/error-classes.ts'
 import { toKafkaJSError } from '../errors/to-kafkajs-error.ts'
@@ -16,7 +16,7 @@ type SentOffsets = Offsets & { consumerGroupId: string }
 
 interface Started {
   /** Rejects if the transaction could not begin. */
-  readonly handle: Promise<RunTransaction>
+  readonly handle: Promise<WriterTransaction>
   /** Ends the function: a resolution commits, and a rejection aborts. */
   readonly decision: PromiseWithResolvers<void>
   /** Null if it was committed, or else why not. Never rejects. */
@@ -121,7 +121,7 @@ export class ProgramTransaction {
   #start(): Started {
     if (this.#started !== null) return this.#started
     const decision = Promise.withResolvers<void>()
-    const handle = Promise.withResolvers<RunTransaction>()
+    const handle = Promise.withResolvers<WriterTransaction>()
     // If the transaction can't begin, nothing else waits for the decision.
     decision.promise.catch(() => undefined)
     const running = this.#session.writer.transaction((transaction) => {

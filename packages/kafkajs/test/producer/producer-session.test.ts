@@ -1,5 +1,5 @@
 /** The producer's connections, and the calls that wait for metadata. */
-import { RunWriter } from '@millrace/producer-client/run-writer'
+import { RecordWriter } from '@millrace/producer-client/record-writer'
 import { describe, expect, test, vi } from 'vitest'
 import { holdRequests, storedValues } from '../../../producer-client/test/producer-rig.ts'
 import { createProducer } from '../../src/producer/producer.ts'
@@ -25,7 +25,7 @@ describe('connections', () => {
   test('a failed connect leaves nothing open, and the next one may succeed', async () => {
     const { cluster, producer, leftovers } = await rig()
     cluster.intercept('Metadata', () => 'drop')
-    using close = vi.spyOn(RunWriter.prototype, 'close')
+    using close = vi.spyOn(RecordWriter.prototype, 'close')
     await expect(cluster.until(producer.connect())).rejects.toMatchObject({
       name: 'KafkaJSNumberOfRetriesExceeded',
     })

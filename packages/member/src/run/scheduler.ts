@@ -8,11 +8,11 @@
  * reported, even after its partition is gone. Partitions take turns, but those that are being handed over come first.
  */
 import { assert, DueHeap } from '@millrace/base'
-import { Line } from './line.ts'
-import type { Feed, Job, LineLimits, WaitingBudget } from './line.ts'
+import { PartitionQueue } from './partition-queue.ts'
+import type { Feed, Job, QueueLimits, WaitingBudget } from './partition-queue.ts'
 import { Task } from './task.ts'
 
-export interface SchedulerConfig extends LineLimits {
+export interface SchedulerConfig extends QueueLimits {
   readonly concurrency: number
   /** The most jobs in one task. */
   readonly batchSize: number
@@ -46,23 +46,23 @@ export class Scheduler<Work extends Job> {
   wakeAtMs = Infinity
   readonly #config: SchedulerConfig
   readonly #budget: WaitingBudget
-  readonly #onDrained: (line: Line) => void
-  readonly #lines = new Set<Line>()
-  /** The lines that may have a job for a task, in the order of their turns. */
-  readonly #awake: Line[] = []
-  /** Closed lines with attempts that are still running. A later line of the same partition waits for them. */
-  readonly #lingering = new Set<Line>()
+  readonly #onDrained: (queue: PartitionQueue) => void
+  readonly #queues = new Set<PartitionQueue>()
+  /** The queues that may have a job for a task, in the order of their turns. */
+  readonly #awake: PartitionQueue[] = []
+  /** Closed queues with attempts that are still running. A later queue of the same partition waits for them. */
+  readonly #lingering = new Set<PartitionQueue>()
   /** The tasks that wait for a backoff, or only for a place. */
   readonly #waiting = new DueHeap<Task<Work>>()
   /** The task that is being filled. */
   #forming: Task<Work>
   /** Whether the running attempt must stay the only one. */
   #isAloneRunning = false
-  #hasLineOverBudget = false
+  #hasQueueOverBudget = false
   #isPaused = false
 
-  /** @param onDrained called when a draining line has closed, because its handover would repeat nothing */
-  constructor(config: SchedulerConfig, onDrained: (line: Line) => void) {
+  /** @param onDrained called when a draining queue has closed, because its handover would repeat nothing */
+  constructor(config: SchedulerConfig, onDrained: (queue: PartitionQueue) => void) {
     this.#config = config
     this.#budget = { bytes: 0, bytesMax: config.waitingBytesMax }
     this.#onDrained = onDrained
@@ -73,7 +73,7 @@ export class Scheduler<Work extends Job> {
     return this.runningCount < this.#config.concurrency && !this.#isAloneRunning && !this.isSuspended
   }
 
-  /** Whether a place is free, and no line has a job for it. */
+  /** Whether a place is free, and no queue has a job for it. */
   get isStarving(): boolean {
     return this.hasPlace && !this.#isPaused && this.#awake.length === 0
   }
@@ -81,27 +81,27 @@ export class Scheduler<Work extends Job> {
   /** Whether the scheduler holds no job, key or waiting task. */
   get isAtRest(): boolean {
     const hasTasks = this.runningCount + this.#waiting.size + this.#forming.jobs.length > 0
-    const hasJobs = [...this.#lines].some((line) => line.unfinishedCount + line.laneCount > 0)
+    const hasJobs = [...this.#queues].some((queue) => queue.unfinishedCount + queue.keyQueueCount > 0)
     return !hasTasks && !hasJobs && this.#budget.bytes === 0
   }
 
-  /** Adds the line of a partition. The feed's jobs must be of the type `Work`. */
-  add(name: string, feed: Feed): Line {
-    const line = new Line(name, feed, this.#budget, this.#config)
-    this.#lines.add(line)
-    return line
+  /** Adds the queue of a partition. The feed's jobs must be of the type `Work`. */
+  add(name: string, feed: Feed): PartitionQueue {
+    const queue = new PartitionQueue(name, feed, this.#budget, this.#config)
+    this.#queues.add(queue)
+    return queue
   }
 
-  /** The line's feed may have a job again. */
-  wake(line: Line): void {
-    if (line.isAwake || line.isClosed) return
-    line.isAwake = true
-    if (line.isDraining) this.#awake.unshift(line)
-    else this.#awake.push(line)
+  /** The queue's feed may have a job again. */
+  wake(queue: PartitionQueue): void {
+    if (queue.isAwake || queue.isClosed) return
+    queue.isAwake = true
+    if (queue.isDraining) this.#awake.unshift(queue)
+    else this.#awake.push(queue)
   }
 
   wakeAll(): void {
-    for (const line of this.#lines) this.wake(line)
+    for (const queue of this.#queues) this.wake(queue)
   }
 
   /** During a pause, only the tasks that a handover needs are started. */
@@ -112,18 +112,18 @@ export class Scheduler<Work extends Job> {
     this.#forming = new Task(this.#config.batchSize)
   }
 
-  /** The partition is being handed over: finishes what lies below its highest finished job, and then closes the line. */
-  drain(line: Line): void {
-    line.isDraining = true
-    this.#onChanged(line)
+  /** The partition is being handed over: finishes what lies below its highest finished job, and then closes the queue. */
+  drain(queue: PartitionQueue): void {
+    queue.isDraining = true
+    this.#onChanged(queue)
   }
 
-  /** Starts no more of the line's jobs, and ignores how its running attempts end. */
-  close(line: Line): void {
-    if (!this.#lines.delete(line)) return
-    line.close()
-    if (line.runningCount > 0) this.#lingering.add(line)
-    if (line.unfinishedCount === 0) return
+  /** Starts no more of the queue's jobs, and ignores how its running attempts end. */
+  close(queue: PartitionQueue): void {
+    if (!this.#queues.delete(queue)) return
+    queue.close()
+    if (queue.runningCount > 0) this.#lingering.add(queue)
+    if (queue.unfinishedCount === 0) return
     if (!this.#forming.prune()) this.#forming = new Task(this.#config.batchSize)
     const waiting = this.#takeWaiting()
     for (const task of waiting) if (task.prune()) this.#waiting.add(task)
@@ -142,7 +142,7 @@ export class Scheduler<Work extends Job> {
     }
     this.#isAloneRunning = task.isAlone
     this.runningCount++
-    for (const job of task.jobs) job.line.onStarted(job)
+    for (const job of task.jobs) job.queue.onStarted(job)
     return task
   }
 
@@ -151,19 +151,19 @@ export class Scheduler<Work extends Job> {
     assert(this.runningCount > 0, 'an attempt was reported without a place')
     this.runningCount--
     this.#isAloneRunning = false
-    for (const job of jobs) job.line.onSettled(job)
+    for (const job of jobs) job.queue.onSettled(job)
     if (outcome.kind === 'finished') this.#finish(task)
     else this.#onUnfinished(task, outcome)
-    for (const { line } of jobs) this.#onChanged(line)
+    for (const { queue } of jobs) this.#onChanged(queue)
   }
 
   /** @param isStored false if the copy could not be written, so that the run stops */
   onCopied(task: Task<Work>, isStored: boolean): void {
     const { jobs } = task
-    for (const { line } of jobs) line.copyingCount--
+    for (const { queue } of jobs) queue.copyingCount--
     if (isStored) this.#finish(task)
     else this.#abandon(task)
-    for (const { line } of jobs) this.#onChanged(line)
+    for (const { queue } of jobs) this.#onChanged(queue)
   }
 
   #onUnfinished(task: Task<Work>, outcome: Exclude<Outcome, { kind: 'finished' }>): void {
@@ -179,7 +179,7 @@ export class Scheduler<Work extends Job> {
         task.halve()
         return this.#wait(task, 0)
       case 'copy':
-        for (const { line } of task.jobs) line.copyingCount++
+        for (const { queue } of task.jobs) queue.copyingCount++
         return
       case 'abandon':
         return this.#abandon(task)
@@ -187,14 +187,14 @@ export class Scheduler<Work extends Job> {
   }
 
   #finish(task: Task<Work>): void {
-    for (const job of task.jobs) job.line.finish(job)
+    for (const job of task.jobs) job.queue.finish(job)
     if (task.advance()) this.#wait(task, 0)
   }
 
   #abandon(task: Task<Work>): void {
-    do for (const job of task.jobs) job.line.abandon(job)
+    do for (const job of task.jobs) job.queue.abandon(job)
     while (task.advance())
-    for (const line of this.#lines) this.#onChanged(line)
+    for (const queue of this.#queues) this.#onChanged(queue)
   }
 
   #wait(task: Task<Work>, dueMs: number): void {
@@ -203,13 +203,13 @@ export class Scheduler<Work extends Job> {
     this.#waiting.add(task)
   }
 
-  #onChanged(line: Line): void {
-    if (line.isClosed) {
-      if (line.runningCount === 0 && this.#lingering.delete(line)) this.wakeAll()
-    } else if (!line.isDraining || line.isHolding) this.wake(line)
+  #onChanged(queue: PartitionQueue): void {
+    if (queue.isClosed) {
+      if (queue.runningCount === 0 && this.#lingering.delete(queue)) this.wakeAll()
+    } else if (!queue.isDraining || queue.isHolding) this.wake(queue)
     else {
-      this.close(line)
-      this.#onDrained(line)
+      this.close(queue)
+      this.#onDrained(queue)
     }
   }
 
@@ -224,9 +224,9 @@ export class Scheduler<Work extends Job> {
     return null
   }
 
-  /** The first waiting task that a draining line needs. */
+  /** The first waiting task that a draining queue needs. */
   #firstForHandover(): Task<Work> | undefined {
-    if (![...this.#lines].some(({ isDraining }) => isDraining)) return undefined
+    if (![...this.#queues].some(({ isDraining }) => isDraining)) return undefined
     const waiting = this.#takeWaiting()
     for (const task of waiting) this.#waiting.add(task)
     return waiting.find(isForHandover)
@@ -259,26 +259,26 @@ export class Scheduler<Work extends Job> {
 
   #fill(task: Task<Work>): void {
     const awake = this.#awake
-    if (this.#hasLineOverBudget && this.#budget.bytes < this.#budget.bytesMax) {
-      this.#hasLineOverBudget = false
+    if (this.#hasQueueOverBudget && this.#budget.bytes < this.#budget.bytesMax) {
+      this.#hasQueueOverBudget = false
       this.wakeAll()
     }
     while (!task.isFull && awake.length > 0) {
-      const line = awake[0]!
-      if ((line.isDraining || !this.#isPaused) && !this.#isBehindLingering(line)) line.fill(task)
-      if (line.isOverBudget) this.#hasLineOverBudget = true
-      if (task.isFull && (awake.length === 1 || line.isDraining)) return
+      const queue = awake[0]!
+      if ((queue.isDraining || !this.#isPaused) && !this.#isBehindLingering(queue)) queue.fill(task)
+      if (queue.isOverBudget) this.#hasQueueOverBudget = true
+      if (task.isFull && (awake.length === 1 || queue.isDraining)) return
       awake.shift()
-      if (task.isFull) awake.push(line)
-      else line.isAwake = false
+      if (task.isFull) awake.push(queue)
+      else queue.isAwake = false
     }
   }
 
-  #isBehindLingering({ name }: Line): boolean {
-    return this.#lingering.size > 0 && [...this.#lingering].some((line) => line.name === name)
+  #isBehindLingering({ name }: PartitionQueue): boolean {
+    return this.#lingering.size > 0 && [...this.#lingering].some((queue) => queue.name === name)
   }
 }
 
 function isForHandover({ jobs, rest }: Task): boolean {
-  return [jobs, ...(rest ?? [])].some((part) => part.some(({ line }) => line.isDraining && !line.isClosed))
+  return [jobs, ...(rest ?? [])].some((part) => part.some(({ queue }) => queue.isDraining && !queue.isClosed))
 }

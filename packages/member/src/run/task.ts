@@ -1,6 +1,6 @@
 /** What one call of a handler works on: one job, or a batch of jobs. It lasts through their retries. */
 import type { DueEntry } from '@millrace/base'
-import type { Job } from './line.ts'
+import type { Job } from './partition-queue.ts'
 
 export class Task<Work extends Job = Job> implements DueEntry {
   /** The jobs of the next or the running attempt. */
@@ -59,7 +59,7 @@ export class Task<Work extends Job = Job> implements DueEntry {
 
   /** Forgets the jobs of partitions that the member has given up. @returns whether any job is left */
   prune(): boolean {
-    do this.jobs = this.jobs.filter(({ line }) => !line.isClosed)
+    do this.jobs = this.jobs.filter(({ queue }) => !queue.isClosed)
     while (this.jobs.length === 0 && this.advance())
     return this.jobs.length > 0
   }

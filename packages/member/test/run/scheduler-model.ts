@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict'
 import { type Rng, seededRng } from '@millrace/base'
-import { Job, type Line } from '../../src/run/line.ts'
+import { Job, type PartitionQueue } from '../../src/run/partition-queue.ts'
 import { type Outcome, Scheduler, type SchedulerConfig } from '../../src/run/scheduler.ts'
 import type { Task } from '../../src/run/task.ts'
 import { judgeFailure, type RetryPolicy } from '../../src/run/verdict.ts'
@@ -25,7 +25,7 @@ class Work extends Job<(typeof KINDS)[number]> {
 /** One ownership of a partition. */
 interface Tenure {
   readonly name: string
-  line: Line
+  queue: PartitionQueue
   readonly backlog: Work[]
   readonly admitted: Work[]
   nextOffset: number
@@ -61,7 +61,7 @@ export class SchedulerModel {
     this.#policy = { attempts: this.#pick([1, 3]), delaysMs: this.#pick([[], [50]]), onFailure }
     this.#keys = this.#pick([1, 3, 20])
     this.#hasOddJobs = this.#oneIn(3)
-    this.#scheduler = new Scheduler(this.#config, (line) => this.#onDrained(line))
+    this.#scheduler = new Scheduler(this.#config, (queue) => this.#onDrained(queue))
     this.#tenures = Array.from({ length: 1 + this.#rng.below(3) }, (_, i) => this.#newTenure(`p${i}`))
   }
 
@@ -74,12 +74,12 @@ export class SchedulerModel {
     }
     this.#scheduler.isSuspended = false
     const isClosing = this.#isStopping || this.#oneIn(2)
-    if (isClosing) for (const { line } of this.#tenures) this.#scheduler.drain(line)
+    if (isClosing) for (const { queue } of this.#tenures) this.#scheduler.drain(queue)
     else this.#setPaused(false)
     this.#finishAll()
-    for (const { line, backlog, admitted } of this.#tenures) {
-      if (isClosing || this.#isStopping) assert(line.isClosed, 'a drain has stalled')
-      else if (!line.isClosed)
+    for (const { queue, backlog, admitted } of this.#tenures) {
+      if (isClosing || this.#isStopping) assert(queue.isClosed, 'a drain has stalled')
+      else if (!queue.isClosed)
         assert(backlog.length === 0 && admitted.every(isFinished), 'a partition has stalled')
     }
     assert(this.#scheduler.isAtRest, 'jobs, keys or bytes are left at rest')
@@ -90,15 +90,15 @@ export class SchedulerModel {
     const index = this.#rng.below(this.#tenures.length)
     const tenure = this.#tenures[index]!
     const roll = this.#rng.below(100)
-    if (tenure.line.isClosed && roll < 30) this.#tenures[index] = this.#newTenure(tenure.name)
+    if (tenure.queue.isClosed && roll < 30) this.#tenures[index] = this.#newTenure(tenure.name)
     else if (roll < 15) this.#arrive(tenure)
     else if (roll < 65) this.#settleOne()
     else if (roll < 75) this.#endCopy()
     else if (roll < 87) this.#nowMs += this.#rng.below(40)
     else if (roll < 92) this.#setPaused(this.#oneIn(3))
     else if (roll < 95) scheduler.isSuspended = this.#oneIn(3)
-    else if (roll < 97) scheduler.drain(tenure.line)
-    else if (roll < 98) scheduler.close(tenure.line)
+    else if (roll < 97) scheduler.drain(tenure.queue)
+    else if (roll < 98) scheduler.close(tenure.queue)
     else tenure.nextOffset = Math.max(0, tenure.nextOffset - this.#rng.below(10))
   }
 
@@ -119,15 +119,15 @@ export class SchedulerModel {
   #newTenure(name: string): Tenure {
     const tenure = { name, backlog: [], admitted: [], nextOffset: this.#rng.below(20) } as unknown as Tenure
     const next = (): Work | null => {
-      assert(!tenure.line.isDraining && !tenure.line.isClosed, 'a line that is given up takes a job')
+      assert(!tenure.queue.isDraining && !tenure.queue.isClosed, 'a queue that is given up takes a job')
       const job = tenure.backlog.shift()
       if (job === undefined) return null
       job.rank = tenure.admitted.push(job) - 1
       const first = tenure.admitted.find((each) => !isFinished(each))!
-      assert(job.rank - first.rank < this.#config.aheadMax, 'a line is more than aheadMax ahead')
+      assert(job.rank - first.rank < this.#config.aheadMax, 'a queue is more than aheadMax ahead')
       return job
     }
-    tenure.line = this.#scheduler.add(name, { next })
+    tenure.queue = this.#scheduler.add(name, { next })
     return tenure
   }
 
@@ -142,7 +142,7 @@ export class SchedulerModel {
       job.isPoison = this.#oneIn(this.#policy.onFailure === 'stop' ? 100 : 12)
       tenure.backlog.push(job)
     }
-    this.#scheduler.wake(tenure.line)
+    this.#scheduler.wake(tenure.queue)
   }
 
   #setPaused(isPaused: boolean): void {
@@ -158,7 +158,7 @@ export class SchedulerModel {
     const states = { finished: 'finished', copy: 'copying', abandon: 'abandoned' } as const
     for (const job of task.jobs) {
       job.state = outcome.kind in states ? states[outcome.kind as keyof typeof states] : 'waiting'
-      if (job.tenure.line.isClosed && job.state === 'finished') job.state = 'abandoned'
+      if (job.tenure.queue.isClosed && job.state === 'finished') job.state = 'abandoned'
       job.notBeforeMs = outcome.kind === 'retry' ? outcome.atMs : 0
     }
     if (outcome.kind === 'copy') this.#copying.push(task)
@@ -170,7 +170,7 @@ export class SchedulerModel {
   #outcomeOf(task: Task<Work>): Outcome {
     const { jobs } = task
     if (!jobs.some(({ isPoison }) => isPoison) && !this.#oneIn(10)) return { kind: 'finished' }
-    const closed = jobs.filter(({ line }) => line.isClosed).length
+    const closed = jobs.filter(({ queue }) => queue.isClosed).length
     if (closed === jobs.length || (closed > 0 && this.#oneIn(2))) return { kind: 'again' }
     const failed = { isRetriable: !this.#oneIn(10), delayCount: jobs[0]!.kind.delayCount }
     const { kind } = judgeFailure(this.#policy, task, failed)
@@ -188,15 +188,15 @@ export class SchedulerModel {
     const task = this.#takeOne(this.#copying)
     if (task === undefined) return
     const job = task.jobs[0]!
-    const isStored = job.line.isClosed || !this.#oneIn(100)
-    job.state = isStored && !job.line.isClosed ? 'finished' : 'abandoned'
+    const isStored = job.queue.isClosed || !this.#oneIn(100)
+    job.state = isStored && !job.queue.isClosed ? 'finished' : 'abandoned'
     if (!isStored) this.#isStopping = true
     this.#scheduler.onCopied(task, isStored)
     if (!isStored) this.#stop()
   }
 
   #stop(): void {
-    for (const { line } of this.#tenures) this.#scheduler.drain(line)
+    for (const { queue } of this.#tenures) this.#scheduler.drain(queue)
   }
 
   /* ------------------------------------------------ invariants */
@@ -224,13 +224,13 @@ export class SchedulerModel {
     assert(all.length === 1 || !all.some(({ isAlone }) => isAlone), 'a suspect job does not run alone')
     const isForDrain = [jobs, ...(task.rest ?? [])]
       .flat()
-      .some(({ line }) => line.isDraining && !line.isClosed)
+      .some(({ queue }) => queue.isDraining && !queue.isClosed)
     assert(!this.#isPaused || isForDrain, 'a task starts during a pause')
     if (this.#isPaused) this.seen.add('drain in a pause')
     for (const [index, job] of jobs.entries()) {
       const { tenure } = job
       assert(job.state === 'waiting' && jobs.indexOf(job) === index, 'a job runs twice')
-      assert(!tenure.line.isClosed, 'a job of a closed line starts')
+      assert(!tenure.queue.isClosed, 'a job of a closed queue starts')
       assert(job.kind === jobs[0]!.kind, 'a batch mixes kinds')
       assert(job.notBeforeMs <= this.#nowMs, 'a retry comes before its backoff has ended')
       const isOld = (other: Work): boolean => other.tenure.name === tenure.name && other.tenure !== tenure
@@ -248,11 +248,11 @@ export class SchedulerModel {
     const { batchSize, aheadMax, isSequential, waitingBytesMax } = this.#config
     if (batchSize > 1 || this.#hasOddJobs || this.#isPaused || !this.#scheduler.hasPlace) return
     for (const tenure of this.#tenures) {
-      const { name, line, admitted, backlog } = tenure
+      const { name, queue, admitted, backlog } = tenure
       const isBehind = this.#running.some(
-        ({ jobs }) => jobs[0]!.tenure.name === name && jobs[0]!.line !== line,
+        ({ jobs }) => jobs[0]!.tenure.name === name && jobs[0]!.queue !== queue,
       )
-      if (line.isClosed || line.isDraining || isBehind) continue
+      if (queue.isClosed || queue.isDraining || isBehind) continue
       const open = admitted.filter((job) => !isFinished(job))
       const isReady = (job: Work): boolean =>
         job.state === 'waiting' && job.notBeforeMs <= this.#nowMs && this.#blockersOf(job).length === 0
@@ -276,18 +276,18 @@ export class SchedulerModel {
   }
 
   #checkOffsets(): void {
-    for (const { line, admitted } of this.#tenures) {
+    for (const { queue, admitted } of this.#tenures) {
       let lowest = Infinity
       for (const job of admitted) if (!isFinished(job)) lowest = Math.min(lowest, job.offset)
-      assert.equal(line.unfinishedOffset, lowest, 'the offset to commit is not the lowest unfinished one')
+      assert.equal(queue.unfinishedOffset, lowest, 'the offset to commit is not the lowest unfinished one')
     }
   }
 
-  #onDrained(line: Line): void {
-    const { admitted } = this.#tenures.find((tenure) => tenure.line === line)!
+  #onDrained(queue: PartitionQueue): void {
+    const { admitted } = this.#tenures.find((tenure) => tenure.queue === queue)!
     this.seen.add('drained')
     const isBusy = admitted.some(({ state }) => state === 'running' || state === 'copying')
-    assert(!isBusy, 'a line is handed over in the middle of an attempt or a copy')
+    assert(!isBusy, 'a queue is handed over in the middle of an attempt or a copy')
     const first = admitted.findIndex((job) => !isFinished(job))
     const isPrefix = first < 0 || first > admitted.findLastIndex(isFinished)
     assert(isPrefix || this.#isStopping, 'a clean handover repeats a finished job')

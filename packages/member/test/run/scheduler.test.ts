@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { Job } from '../../src/run/line.ts'
+import { Job } from '../../src/run/partition-queue.ts'
 import { Scheduler } from '../../src/run/scheduler.ts'
 import { SchedulerModel } from './scheduler-model.ts'
 
@@ -26,9 +26,9 @@ it('a partition that is being handed over gets the free places first, so that th
   const kind = {}
   const add = (name, keys) => {
     const jobs = keys.map((key, offset) => new Job(offset, key, 1, kind))
-    const line = scheduler.add(name, { next: () => jobs.shift() ?? null })
-    scheduler.wake(line)
-    return line
+    const queue = scheduler.add(name, { next: () => jobs.shift() ?? null })
+    scheduler.wake(queue)
+    return queue
   }
   const leaving = add('leaving', ['hot', 'hot', 'hot', 'hot', 'cold'])
   let task = scheduler.next(1)
@@ -38,7 +38,7 @@ it('a partition that is being handed over gets the free places first, so that th
   const started = []
   for (scheduler.onSettled(task, { kind: 'finished' }); !leaving.isClosed;) {
     task = scheduler.next(1)
-    started.push(task.jobs[0].line.name)
+    started.push(task.jobs[0].queue.name)
     scheduler.onSettled(task, { kind: 'finished' })
   }
   expect(started).toEqual(['leaving', 'leaving', 'leaving'])

@@ -2,10 +2,10 @@
  * One partition in the scheduler, for one ownership: which of its jobs are unfinished, and which may run next.
  *
  * Invariants: the jobs of an order key enter tasks in the order of their offsets, and belong to one task at a time.
- * `unfinishedOffset` never passes an unfinished job. A key without unfinished jobs has no lane.
+ * `unfinishedOffset` never passes an unfinished job. A key without unfinished jobs has no key queue.
  */
 import { assert, DueHeap } from '@millrace/base'
-import { Lane } from './lane.ts'
+import { KeyQueue } from './key-queue.ts'
 
 export type OrderKey = string | number
 
@@ -21,14 +21,14 @@ export class Job<Kind extends object = object> {
   /** Whether nothing else may run beside it, because it may be what kills the process. */
   isAlone = false
 
-  /** The remaining fields belong to the job's `Line`. */
-  line!: Line
-  /** Counts the line's jobs. Unlike an offset, it has no gaps and never goes back. */
+  /** The remaining fields belong to the job's `PartitionQueue`. */
+  queue!: PartitionQueue
+  /** Counts the queue's jobs. Unlike an offset, it has no gaps and never goes back. */
   index = -1
-  /** Its neighbours among the line's unfinished jobs. */
+  /** Its neighbours among the queue's unfinished jobs. */
   before: Job | null = null
   after: Job | null = null
-  lane: Lane<Job> | null = null
+  keyQueue: KeyQueue<Job> | null = null
   behind: Job | null = null
 
   constructor(offset: number, key: OrderKey | null, bytes: number, kind: Kind) {
@@ -51,31 +51,31 @@ interface Task {
   add(job: Job): void
 }
 
-/** Where a line gets its jobs. It is asked only when a place is free, so most messages never wait as jobs. */
+/** Where a queue gets its jobs. It is asked only when a place is free, so most messages never wait as jobs. */
 export interface Feed {
   /** The partition's next job; null if there is none now. The driver calls `wake` when there may be one again. */
   next(): Job | null
 }
 
-/** The memory of the jobs that wait, in all lines together. */
+/** The memory of the jobs that wait, in all queues together. */
 export interface WaitingBudget {
   bytes: number
   readonly bytesMax: number
 }
 
-export interface LineLimits {
+export interface QueueLimits {
   readonly aheadMax: number
   /** Whether all jobs have the same order key. */
   readonly isSequential: boolean
 }
 
-/** A line may keep this much waiting even if the budget is used up, so that one stuck partition doesn't stop the others. */
+/** A queue may keep this much waiting even if the budget is used up, so that one stuck partition doesn't stop the others. */
 const OWN_BYTES = 64 * 1024
 const RENEW_AFTER = 4096
 
-export class Line {
+export class PartitionQueue {
   readonly name: string
-  /** Whether it is in the scheduler's list of lines that may have work. */
+  /** Whether it is in the scheduler's list of queues that may have work. */
   isAwake = false
   /** Whether it takes no more jobs from its feed, and only finishes what a clean handover needs. */
   isDraining = false
@@ -91,13 +91,13 @@ export class Line {
   readonly #feed: Feed
   readonly #budget: WaitingBudget
   readonly #aheadMax: number
-  #lanes = new Map<OrderKey, Lane<Job>>()
-  /** How many lanes were added since `#lanes` was made. */
+  #keyQueues = new Map<OrderKey, KeyQueue<Job>>()
+  /** How many key queues were added since `#keyQueues` was made. */
   #addedCount = 0
-  /** The lane of all jobs if the line is sequential. */
-  readonly #only: Lane<Job> | null
-  /** The lanes that have jobs and no holder. */
-  readonly #free = new DueHeap<Lane<Job>>()
+  /** The key queue of all jobs if the queue is sequential. */
+  readonly #only: KeyQueue<Job> | null
+  /** The key queues that have jobs and no holder. */
+  readonly #free = new DueHeap<KeyQueue<Job>>()
   #first: Job | null = null
   #last: Job | null = null
   /** False if an offset has gone back among the unfinished jobs, as after a truncation. */
@@ -110,12 +110,12 @@ export class Line {
   /** The index of the lowest job that will stay unfinished, because the run is stopping. */
   #abandonedIndex = Infinity
 
-  constructor(name: string, feed: Feed, budget: WaitingBudget, { aheadMax, isSequential }: LineLimits) {
+  constructor(name: string, feed: Feed, budget: WaitingBudget, { aheadMax, isSequential }: QueueLimits) {
     this.name = name
     this.#feed = feed
     this.#budget = budget
     this.#aheadMax = aheadMax
-    this.#only = isSequential ? new Lane<Job>() : null
+    this.#only = isSequential ? new KeyQueue<Job>() : null
   }
 
   /** The lowest offset of an unfinished job; Infinity if there is none. */
@@ -139,19 +139,19 @@ export class Line {
   }
 
   /** How many order keys have unfinished jobs. */
-  get laneCount(): number {
-    return this.#lanes.size
+  get keyQueueCount(): number {
+    return this.#keyQueues.size
   }
 
   /** Adds jobs to the task, oldest first, until the task is full or no job may run. */
   fill(task: Task): void {
     while (!task.isFull) {
-      const lane = this.#free.first
-      if (lane !== undefined) {
-        if (!this.#mayJoin(lane.first!, task)) return
-        this.#free.remove(lane)
-        do this.#give(lane.shift(), task)
-        while (lane.first !== null && this.#mayJoin(lane.first, task))
+      const keyQueue = this.#free.first
+      if (keyQueue !== undefined) {
+        if (!this.#mayJoin(keyQueue.first!, task)) return
+        this.#free.remove(keyQueue)
+        do this.#give(keyQueue.shift(), task)
+        while (keyQueue.first !== null && this.#mayJoin(keyQueue.first, task))
         continue
       }
       const job = this.#mayAdmit(task) ? this.#feed.next() : null
@@ -187,7 +187,7 @@ export class Line {
     this.#release(job)
   }
 
-  /** The job stays unfinished and keeps its lane. So no later job can be committed, and a drain need not wait for any. */
+  /** The job stays unfinished and keeps its key queue. So no later job can be committed, and a drain need not wait for any. */
   abandon(job: Job): void {
     this.#abandonedIndex = Math.min(this.#abandonedIndex, job.index)
   }
@@ -196,7 +196,7 @@ export class Line {
   close(): void {
     this.#addWaiting(-this.#waitingBytes)
     this.isClosed = true
-    this.#lanes.clear()
+    this.#keyQueues.clear()
     this.#free.clear()
   }
 
@@ -219,7 +219,7 @@ export class Line {
 
   #admit(job: Job, task: Task): void {
     const last = this.#last
-    job.line = this
+    job.queue = this
     job.index = this.#admittedCount++
     job.before = last
     if (last === null) this.#first = job
@@ -228,43 +228,43 @@ export class Line {
     this.#last = job
     this.unfinishedCount++
     this.#addWaiting(job.bytes)
-    const lane = (job.lane = this.#laneFor(job))
-    const isNext = lane === null || (lane.first === null && (lane.holder ?? task) === task)
+    const keyQueue = (job.keyQueue = this.#keyQueueFor(job))
+    const isNext = keyQueue === null || (keyQueue.first === null && (keyQueue.holder ?? task) === task)
     if (isNext && task.accepts(job)) return this.#give(job, task)
-    // A job without a key gets a lane of its own to wait in.
-    const waitsIn = (job.lane ??= new Lane<Job>())
+    // A job without a key gets a key queue of its own to wait in.
+    const waitsIn = (job.keyQueue ??= new KeyQueue<Job>())
     waitsIn.push(job)
     if (waitsIn.holder === null && waitsIn.position < 0) this.#free.add(waitsIn)
   }
 
-  #laneFor({ key }: Job): Lane<Job> | null {
+  #keyQueueFor({ key }: Job): KeyQueue<Job> | null {
     if (this.#only !== null || key === null) return this.#only
-    const known = this.#lanes.get(key)
+    const known = this.#keyQueues.get(key)
     if (known !== undefined) return known
     // A Map with much turnover keeps rebuilding its table, and V8 links each table to the next. Once one of them is in the
     // old generation, all later ones get there too. A new Map from time to time keeps them young.
-    if (++this.#addedCount > RENEW_AFTER + 16 * this.#lanes.size) {
-      this.#lanes = new Map(this.#lanes)
+    if (++this.#addedCount > RENEW_AFTER + 16 * this.#keyQueues.size) {
+      this.#keyQueues = new Map(this.#keyQueues)
       this.#addedCount = 0
     }
-    const lane = new Lane<Job>()
-    this.#lanes.set(key, lane)
-    return lane
+    const keyQueue = new KeyQueue<Job>()
+    this.#keyQueues.set(key, keyQueue)
+    return keyQueue
   }
 
   #give(job: Job, task: Task): void {
     task.add(job)
-    if (job.lane === null) return
-    assert((job.lane.holder ?? task) === task, 'two tasks hold one order key')
-    job.lane.holder = task
-    job.lane.heldCount++
+    if (job.keyQueue === null) return
+    assert((job.keyQueue.holder ?? task) === task, 'two tasks hold one order key')
+    job.keyQueue.holder = task
+    job.keyQueue.heldCount++
   }
 
-  #release({ lane, key }: Job): void {
-    if (lane === null || --lane.heldCount > 0) return
-    lane.holder = null
-    if (lane.first !== null) this.#free.add(lane)
-    else if (key !== null && lane !== this.#only) this.#lanes.delete(key)
+  #release({ keyQueue, key }: Job): void {
+    if (keyQueue === null || --keyQueue.heldCount > 0) return
+    keyQueue.holder = null
+    if (keyQueue.first !== null) this.#free.add(keyQueue)
+    else if (key !== null && keyQueue !== this.#only) this.#keyQueues.delete(key)
   }
 
   #addWaiting(bytes: number): void {

@@ -20,13 +20,13 @@ export type { Delivered, DeliverySink } from './accumulator/delivery-sink.ts'
 export type { EncodedRecord, RecordRun, RunSettings } from './accumulator/record-run.ts'
 
 /** As `Transaction`, for runs. Their `acks` must be `all`. */
-export interface RunTransaction {
+export interface WriterTransaction {
   readonly signal: AbortSignal
   write(run: RecordRun): void
   addOffsets(offsets: GroupOffsets): void
 }
 
-export class RunWriter {
+export class RecordWriter {
   /** For connecting, and for the metadata of topics. */
   readonly cluster: Cluster
   readonly #intake: Intake
@@ -52,7 +52,7 @@ export class RunWriter {
   }
 
   /** As `Producer.transaction`. */
-  async transaction(body: (transaction: RunTransaction) => unknown): Promise<void> {
+  async transaction(body: (transaction: WriterTransaction) => unknown): Promise<void> {
     if (this.cluster.isClosed) throw new ClosedError('producer')
     this.#transactions ??= this.#createTransactions()
     await this.#transactions.run(({ signal, send, addOffsets }) => {

@@ -1,7 +1,7 @@
 import { ErrorCode } from '@millrace/protocol'
 import { expect, it, vi } from 'vitest'
 import { simulate } from '../../testkit/src/index.ts'
-import { RunWriter } from '../src/run-writer.ts'
+import { RecordWriter } from '../src/record-writer.ts'
 import { Sender } from '../src/sender/sender.ts'
 import { batchSizes, producerRig, produceAnswer, storedValues } from './producer-rig.ts'
 import { scriptedRig } from './transaction/scripted-coordinator.ts'
@@ -21,7 +21,7 @@ function write(target, letters, own = {}) {
 
 async function rig(options = {}) {
   const { cluster } = await producerRig()
-  const writer = new RunWriter({
+  const writer = new RecordWriter({
     bootstrap: cluster.bootstrap,
     env: cluster.env,
     enableIdempotence: false,
@@ -79,7 +79,7 @@ it.each([
 it('a transaction stores its runs only if it commits, and takes none afterwards', () =>
   simulate({ seed: 1, config: { 'transaction.state.log.num.partitions': 1 } }, async (sim) => {
     await sim.createTopic('flights')
-    const writer = new RunWriter({ bootstrap: sim.bootstrap, transactionalId: 'id' })
+    const writer = new RecordWriter({ bootstrap: sim.bootstrap, transactionalId: 'id' })
     await writer.cluster.topic('flights', writer.cluster.scope())
     let late
     await expect(
@@ -94,7 +94,7 @@ it('close waits for an open transaction, and stop aborts it', async () => {
   const outcomes = []
   const { cluster } = await scriptedRig()
   for (const method of ['close', 'stop']) {
-    const writer = new RunWriter({ bootstrap: cluster.bootstrap, env: cluster.env, transactionalId: 'id' })
+    const writer = new RecordWriter({ bootstrap: cluster.bootstrap, env: cluster.env, transactionalId: 'id' })
     await cluster.until(writer.cluster.topic('flights', writer.cluster.scope()))
     const body = Promise.withResolvers()
     const ended = writer

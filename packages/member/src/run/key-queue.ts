@@ -3,19 +3,19 @@ import type { DueEntry } from '@millrace/base'
 
 interface Queued<Job> {
   readonly index: number
-  /** The next job that waits in the same lane. */
+  /** The next job that waits in the same key queue. */
   behind: Job | null
 }
 
-export class Lane<Job extends Queued<Job>> implements DueEntry {
-  /** The task that holds the lane's oldest jobs. No other task gets a job of this lane until these are finished. */
+export class KeyQueue<Job extends Queued<Job>> implements DueEntry {
+  /** The task that holds the key queue's oldest jobs. No other task gets a job of this key queue until these are finished. */
   holder: object | null = null
   heldCount = 0
   first: Job | null = null
   last: Job | null = null
   position = -1
 
-  /** Orders the heap of free lanes. It is not a time: the lane with the oldest job comes first. */
+  /** Orders the heap of free key queues. It is not a time: the key queue with the oldest job comes first. */
   get dueMs(): number {
     return this.first!.index
   }
