@@ -487,7 +487,7 @@ export class Consumer {
       signal: undefined,
     }
     const offsetReset = this.#given.offsetReset ?? (subscribe.from === 'end' ? 'latest' : 'earliest')
-    const isolationLevel = work?.transform ? 'read_committed' : this.#options.isolationLevel
+    const isolationLevel = work?.commitSink ? 'read_committed' : this.#options.isolationLevel
     const reader = this.#open(plan, { offsetReset, isolationLevel })
     for (const [member, earlier] of this.#members) {
       // Ignore the rejection: a callback's error is already logged, and ends the earlier member's loop.

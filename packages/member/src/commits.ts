@@ -1,15 +1,17 @@
 /**
- * Stores the offsets that are due, and answers the application's calls of `commit`.
+ * The member's one queue of commits. It stores the offsets that are due, and answers the application's calls of `commit`.
+ * An application that keeps track of its messages itself gives its offsets by number instead. Such an offset may be lower
+ * than the last one, or belong to a partition of another member.
  *
- * Invariants: only one request is in flight at a time, so an older offset never replaces a newer one. Only the member's
- * own partitions are committed. Every call settles: when its offsets are stored, when one of its partitions is gone, or
- * at its deadline.
+ * Must not know: whether the driver stores a commit by OffsetCommit or in a transaction.
+ * Invariants: only one commit is in flight at a time, so an older offset never replaces a newer one. Only the member's
+ * own partitions become due. Every call settles: when its offsets are stored or refused, when one of its partitions is
+ * gone, or at its deadline.
  */
-import { assert } from '@millrace/base'
+import { assert, NO_LEADER_EPOCH } from '@millrace/base'
 import { ErrorCode } from '@millrace/protocol'
-import { commitRequest, errorCodesOf } from './commit-request.ts'
-import type { MemberIdentity, Problem } from './effect.ts'
-import type { CommitPoint } from './event.ts'
+import type { MemberIdentity, Problem, StoredOffset } from './effect.ts'
+import type { CommitPoint, GivenOffset } from './event.ts'
 import type { JoinProtocol } from './join-protocol.ts'
 import { isRetriableCode, Retry } from './outbox.ts'
 import type { Outbox } from './outbox.ts'
@@ -24,9 +26,13 @@ interface CommitCall {
   readonly askedAtMs: number
   /** The call resolves once each partition's `settledSequence` has reached this number. */
   readonly needs: Map<OwnedPartition, number>
+  /** The offsets that the application gave by number. A call has either these or `needs`. */
+  readonly given?: readonly StoredOffset[]
 }
 
 type Sent = ReadonlyMap<OwnedPartition, OffsetToCommit>
+/** By partition name. */
+type ErrorCodes = ReadonlyMap<string, number>
 
 export class Commits {
   /** The time at which the group last stored offsets of this member; null before the first commit. */
@@ -59,6 +65,10 @@ export class Commits {
     this.#retry = new Retry(outbox, 'commit offsets')
   }
 
+  get isSettled(): boolean {
+    return this.#calls.size === 0
+  }
+
   /** The application commits everything that was handed out, or up to one message. */
   onAsked(commitId: number, upTo: CommitPoint | null): void {
     this.#wasAsked = true
@@ -82,6 +92,35 @@ export class Commits {
       if (sequence <= partition.settledSequence) needs.delete(partition)
     if (needs.size === 0) this.#settle(commitId, null)
     else this.#calls.add({ commitId, askedAtMs: this.#outbox.nowMs, needs })
+  }
+
+  onGiven(commitId: number, offsets: readonly GivenOffset[]): void {
+    if (offsets.length === 0) return this.#settle(commitId, null)
+    const given = offsets.map((each) => {
+      const owned = this.#owned.get(nameOf(each))
+      const topicId = owned?.isStarted === true ? owned.topicId : each.topicId
+      const leaderEpoch = owned?.epochAt(each.offset) ?? NO_LEADER_EPOCH
+      const metadata = each.metadata ?? topicMark(this.#topics.clusterId, topicId)
+      return { ...each, topicId, leaderEpoch, metadata }
+    })
+    this.#calls.add({ commitId, askedAtMs: this.#outbox.nowMs, needs: new Map(), given })
+    this.giveUpGiven(null)
+  }
+
+  /**
+   * Rejects the given offsets that can't be stored any more. A member without a generation has lost its partitions, and a
+   * later commit could undo the progress of their next owner.
+   * @param unreachable the reason to give up on all of them; null to keep trying
+   */
+  giveUpGiven(unreachable: Problem | null): void {
+    for (const call of this.#calls) {
+      if (call.given === undefined) return
+      const lost = { kind: 'partition-lost', partition: placeOf(call.given[0]!) } as const
+      const isOut = this.#protocol.identity.generationId < 0
+      const problem = isOut ? lost : (unreachable ?? this.timeoutAfter(call.askedAtMs))
+      if (problem === null) return
+      this.#end(call, problem)
+    }
   }
 
   /** Cancels the backoff, so that commits refused between two generations are retried at once. */
@@ -111,15 +150,18 @@ export class Commits {
     for (const call of this.#calls) {
       const problem = this.timeoutAfter(call.askedAtMs)
       if (problem === null) break
-      this.#calls.delete(call)
-      this.#settle(call.commitId, problem)
+      this.#end(call, problem)
     }
     this.#markPeriodic()
     if (this.#isSending || !this.#protocol.canCommit) return
     const sent = new Map<OwnedPartition, OffsetToCommit>()
     for (const partition of this.#owned.values())
       if (partition.due !== null) sent.set(partition, partition.due)
-    if (sent.size > 0 && this.#retry.isDue) this.#send(sent)
+    // What is due goes first, because it is older than any given offset.
+    const givers = [...this.#calls].filter(({ given }) => given !== undefined)
+    if (sent.size + givers.length === 0 || !this.#retry.isDue) return
+    if (sent.size > 0) this.#sendDue(sent)
+    else this.#sendGiven(givers)
   }
 
   /**
@@ -174,69 +216,116 @@ export class Commits {
     }
   }
 
-  #send(sent: Sent): void {
-    assert(!this.#isSending, 'two commits are in flight')
-    for (const [{ isStarted, settledSequence }, { sequence }] of sent) {
-      assert(isStarted, 'a commit names a partition that the member does not read')
-      assert(sequence > settledSequence, 'an older commit would replace a newer one')
-    }
-    const { identity } = this.#protocol
-    const offsets = [...sent].map(([{ topic, partition, topicId }, { offset, leaderEpoch, note }]) => {
-      const metadata = withNote(topicMark(this.#topics.clusterId, topicId), note)
-      return { topic, partition, topicId, offset, leaderEpoch, metadata }
+  #sendDue(sent: Sent): void {
+    const offsets = [...sent].map(([owned, { offset, leaderEpoch, note, sequence }]) => {
+      assert(owned.isStarted, 'a commit names a partition that the member does not read')
+      assert(sequence > owned.settledSequence, 'an older commit would replace a newer one')
+      const metadata = withNote(topicMark(this.#topics.clusterId, owned.topicId), note)
+      return { ...placeOf(owned), topicId: owned.topicId, offset, leaderEpoch, metadata }
     })
-    const body = commitRequest(this.#outbox.config.group, identity, offsets)
+    this.#send(
+      offsets,
+      (errorCodes, sentAs) => this.#onDueAnswer(sent, errorCodes, sentAs),
+      (problem) => sent.forEach((due, partition) => this.#fail(partition, due, problem)),
+    )
+  }
+
+  /** Sends all waiting calls in one commit. */
+  #sendGiven(calls: readonly CommitCall[]): void {
+    const latest = new Map(calls.flatMap(({ given }) => given!).map((each) => [nameOf(each), each]))
+    this.#send(
+      [...latest.values()],
+      (errorCodes, sentAs) => this.#onGivenAnswer(calls, errorCodes, sentAs),
+      (problem) => calls.forEach((call) => this.#end(call, problem)),
+    )
+  }
+
+  /** @param onFailed called for a failure that no retry would fix */
+  #send(
+    offsets: readonly StoredOffset[],
+    onAnswer: (errorCodes: ErrorCodes, sentAs: MemberIdentity) => void,
+    onFailed: (problem: Problem) => void,
+  ): void {
+    assert(!this.#isSending, 'two commits are in flight')
+    const commit = { group: this.#outbox.config.group, ...this.#protocol.identity, offsets }
     this.#isSending = true
-    this.#outbox.send('OffsetCommit', body, {
-      onAnswer: (response) => {
+    this.#outbox.commit(commit, {
+      onAnswer: (errorCodes) => {
         this.#isSending = false
-        this.#onAnswer(sent, errorCodesOf(response, body.topics), identity)
+        onAnswer(new Map(offsets.map((each, at) => [nameOf(each), errorCodes[at]!])), commit)
       },
       onFailure: (problem, isRetriable) => {
         this.#isSending = false
-        if (isRetriable) return this.#tryAgain(problem)
-        for (const [partition, due] of sent) this.#fail(partition, due, problem)
+        if (isRetriable) this.#tryAgain(problem)
+        else onFailed(problem)
       },
     })
   }
 
-  #onAnswer(sent: Sent, errorCodes: ReadonlyMap<string, number>, sentAs: MemberIdentity): void {
+  #onGivenAnswer(calls: readonly CommitCall[], errorCodes: ErrorCodes, sentAs: MemberIdentity): void {
+    for (const call of calls) {
+      const refused = call.given!.find((each) => errorCodes.get(nameOf(each)) !== ErrorCode.NONE)
+      if (refused === undefined) {
+        this.#onStored(
+          call.given!.map((each) => ({ ...placeOf(each), offset: each.offset })),
+          true,
+        )
+        this.#end(call, null)
+        continue
+      }
+      const { problem, mayPass } = this.#judge(refused, errorCodes.get(nameOf(refused))!, sentAs)
+      // The later calls are sent again with this one, so that its retry can't overwrite their offsets.
+      if (mayPass) return this.#tryAgain(problem)
+      this.#end(call, problem)
+    }
+    this.#retry.reset()
+  }
+
+  #onDueAnswer(sent: Sent, errorCodes: ErrorCodes, sentAs: MemberIdentity): void {
     const stored = []
     let passing: Problem | null = null
     for (const [partition, due] of sent) {
-      const errorCode = errorCodes.get(nameOf(partition)) ?? ErrorCode.UNKNOWN_SERVER_ERROR
+      const errorCode = errorCodes.get(nameOf(partition))!
       if (errorCode === ErrorCode.NONE) {
         partition.settle(due, true)
         stored.push({ ...placeOf(partition), offset: due.offset })
       } else if (partition.state !== 'gone') {
-        const problem = this.#outbox.refusal(
-          errorCode,
-          `commit the offset of ${nameOf(partition)}`,
-          partition.topic,
-        )
-        if (this.#mayPass(partition, errorCode, sentAs)) passing = problem
+        const { problem, mayPass } = this.#judge(partition, errorCode, sentAs)
+        if (mayPass) passing = problem
         else this.#fail(partition, due, problem)
       }
     }
     if (passing === null) this.#retry.reset()
     else this.#tryAgain(passing)
     if (stored.length === 0) return
-    this.storedAtMs = this.#outbox.nowMs
-    this.#outbox.notice({ name: 'commit', offsets: stored })
-    if (stored.length === sent.size && this.trouble !== null) {
-      this.trouble = null
-      this.#outbox.clear('commit')
-    }
+    this.#onStored(stored, stored.length === sent.size)
     this.#resolveCalls()
   }
 
-  #mayPass(partition: OwnedPartition, errorCode: number, sentAs: MemberIdentity): boolean {
-    if (this.#protocol.onCommitRefused(errorCode, sentAs)) return true
+  #onStored(
+    offsets: readonly Pick<StoredOffset, 'topic' | 'partition' | 'offset'>[],
+    isWhole: boolean,
+  ): void {
+    this.storedAtMs = this.#outbox.nowMs
+    this.#outbox.notice({ name: 'commit', offsets })
+    if (!isWhole || this.trouble === null) return
+    this.trouble = null
+    this.#outbox.clear('commit')
+  }
+
+  #judge(
+    refused: StoredOffset | OwnedPartition,
+    errorCode: number,
+    sentAs: MemberIdentity,
+  ): { readonly problem: Problem; readonly mayPass: boolean } {
+    const { topic, topicId } = refused
+    const problem = this.#outbox.refusal(errorCode, `commit the offset of ${nameOf(refused)}`, topic)
+    if (this.#protocol.onCommitRefused(errorCode, sentAs)) return { problem, mayPass: true }
     if (errorCode !== ErrorCode.UNKNOWN_TOPIC_OR_PARTITION && errorCode !== ErrorCode.UNKNOWN_TOPIC_ID)
-      return isRetriableCode(errorCode)
+      return { problem, mayPass: isRetriableCode(errorCode) }
     // Either the topic was deleted, or the coordinator has not heard of it yet.
     this.#topics.lookSoon()
-    return this.#topics.exists(partition)
+    return { problem, mayPass: this.#topics.exists(refused) && !this.#topics.isReplaced(topic, topicId) }
   }
 
   #tryAgain(problem: Problem): void {
@@ -264,9 +353,7 @@ export class Commits {
     for (const call of this.#calls) {
       for (const [partition, sequence] of call.needs)
         if (sequence <= partition.settledSequence) call.needs.delete(partition)
-      if (call.needs.size > 0) continue
-      this.#calls.delete(call)
-      this.#settle(call.commitId, null)
+      if (call.needs.size === 0 && call.given === undefined) this.#end(call, null)
     }
   }
 
@@ -276,11 +363,15 @@ export class Commits {
     for (const call of this.#calls) {
       const sequence = call.needs.get(partition)
       if (sequence === undefined || sequence > lastSequence) continue
-      this.#calls.delete(call)
-      this.#settle(call.commitId, problem)
+      this.#end(call, problem)
       hasRejected = true
     }
     return hasRejected
+  }
+
+  /** Does nothing if the call has ended while its commit was in flight. */
+  #end(call: CommitCall, problem: Problem | null): void {
+    if (this.#calls.delete(call)) this.#settle(call.commitId, problem)
   }
 
   #settle(commitId: number, problem: Problem | null): void {

@@ -33,10 +33,24 @@ export interface MemberIdentity {
   readonly groupInstanceId: string | null
 }
 
+export interface StoredOffset extends TopicPartition {
+  readonly topicId: Uuid
+  readonly offset: number
+  readonly leaderEpoch: LeaderEpoch
+  readonly metadata: string
+}
+
+export interface Commit extends MemberIdentity {
+  readonly group: string
+  readonly offsets: readonly StoredOffset[]
+}
+
 export type Callback = 'onAssigned' | 'onRevoked' | 'onLost'
 
 export type MemberEffect =
   | { readonly kind: 'send'; readonly requestId: number; readonly request: MemberRequest }
+  /** Store the offsets, by OffsetCommit or in a transaction. The `answer` has an error code for each, in their order. */
+  | { readonly kind: 'commit'; readonly requestId: number; readonly commit: Commit }
   /** Fetch fresh metadata of these topics, and with `withPattern` of all that match. */
   | {
       readonly kind: 'look-up'

@@ -6,7 +6,7 @@ import type { TopicPartition } from './partitions-by-topic.ts'
 export type MemberEvent =
   /** The application wants messages. A second `subscribe` changes nothing. */
   | { readonly kind: 'subscribe' }
-  /** The response to a `send`, whatever error code it holds. Or the result of an `assign`. */
+  /** The response to a `send` or a `commit`, whatever error code it holds. Or the result of an `assign`. */
   | { readonly kind: 'answer'; readonly requestId: number; readonly response: unknown }
   /** The response to a `look-up`. */
   | {
@@ -15,7 +15,7 @@ export type MemberEvent =
       readonly clusterId: string | null
       readonly topics: ReadonlyMap<string, TopicState>
     }
-  /** A `send` or a `look-up` got no response, or an `assign` has thrown. */
+  /** A `send`, a `commit` or a `look-up` got no response, or an `assign` has thrown. */
   | {
       readonly kind: 'failure'
       readonly requestId: number

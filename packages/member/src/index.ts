@@ -4,6 +4,7 @@ export type { AssignorInput, AssignorOffers, MemberAssignment } from './assignor
 export type { MemberConfig } from './config.ts'
 export type {
   Callback,
+  Commit,
   Ending,
   Generation,
   MemberEffect,
@@ -23,4 +24,4 @@ export type { Outcome, SchedulerConfig } from './run/scheduler.ts'
 export type { Task } from './run/task.ts'
 export { judgeFailure } from './run/verdict.ts'
 export type { RetryPolicy, Verdict } from './run/verdict.ts'
-export { isTopicMark, withoutNote } from './topic-mark.ts'
+export { answeredName, isTopicMark, withoutNote } from './topic-mark.ts'

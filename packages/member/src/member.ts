@@ -6,13 +6,12 @@
  * Owns: the member's life from `subscribe` to `closed`, and the decision that its partitions are lost.
  * Must not know: sockets, messages, promises, wall time.
  */
-import type { LeaderEpoch } from '@millrace/base'
+import { assert, type LeaderEpoch } from '@millrace/base'
 import { ClassicProtocol } from './classic/classic-protocol.ts'
 import { Commits } from './commits.ts'
 import type { MemberConfig } from './config.ts'
 import type { MemberEffect, MemberIdentity, Problem } from './effect.ts'
 import type { MemberEvent } from './event.ts'
-import { GivenCommits } from './given-commits.ts'
 import type { JoinHost, JoinProtocol } from './join-protocol.ts'
 import { Outbox } from './outbox.ts'
 import type { OwnedPartition } from './owned-partition.ts'
@@ -65,7 +64,6 @@ export class Member {
   readonly #topics: TopicWatch
   readonly #protocol: JoinProtocol
   readonly #commits: Commits
-  readonly #given: GivenCommits
   readonly #starts: StartOffsets
   readonly #ownership: Ownership
   #phase: Phase = 'new'
@@ -109,7 +107,6 @@ export class Member {
       onFatal,
     })
     const commits = (this.#commits = new Commits(outbox, owned, this.#protocol, topics))
-    this.#given = new GivenCommits(outbox, owned, this.#protocol, topics)
     const starts = (this.#starts = new StartOffsets(outbox, topics, onFatal))
     this.#ownership = new Ownership({ outbox, owned, topics, starts, commits })
   }
@@ -179,7 +176,7 @@ export class Member {
       case 'commit':
         return this.#commits.onAsked(event.commitId, event.upTo)
       case 'commit-given':
-        return this.#given.onAsked(event.commitId, event.offsets)
+        return this.#commits.onGiven(event.commitId, event.offsets)
       case 'reread':
         return this.#ownership.reread(event.partitions)
       case 'returned':
@@ -196,22 +193,21 @@ export class Member {
     this.#commits.resumeDeferred()
     const unreachable = this.#unreachable() ?? this.#silence()
     const ownership = this.#ownership
-    this.#given.giveUp(unreachable)
+    this.#commits.giveUpGiven(unreachable)
     // Run twice, so that ownership and protocol each see what the other did. For example, the protocol asks to release
     // all partitions, and can join only once they are gone.
     for (let round = 0; round < 2; round++) {
       ownership.advance(unreachable)
-      if (this.#phase === 'closing' && ownership.isSettled && this.#given.isSettled)
+      if (this.#phase === 'closing' && ownership.isSettled && this.#commits.isSettled)
         this.#protocol.leave(
           this.#hasFailed ? 'the consumer has failed' : 'the consumer was closed',
           unreachable !== null,
         )
       this.#protocol.advance()
     }
-    this.#given.giveUp(unreachable)
+    this.#commits.giveUpGiven(unreachable)
     if (this.#phase === 'closing' && ownership.isSettled && this.#protocol.hasLeft) return this.#finish()
     this.#commits.advance()
-    this.#given.advance()
     this.#topics.advance()
     if (ownership.call !== null)
       this.#outbox.isDue(ownership.call.sinceMs + this.#outbox.config.maxPollIntervalMs)
@@ -239,6 +235,8 @@ export class Member {
   }
 
   #finish(): void {
+    assert(this.#owned.size === 0, 'a member closed with a partition')
+    assert(this.#commits.isSettled, 'a member closed before a call of commit had settled')
     this.#phase = 'closed'
     this.#outbox.emit({ kind: 'closed', thrown: this.#thrown })
   }

@@ -7,7 +7,7 @@ import { ErrorCode, errorInfo } from '@millrace/protocol'
 import type { RequestInputOf, ResponseOf } from '@millrace/protocol'
 import type { AssignorInput, MemberAssignment } from './assignor/custom-assignors.ts'
 import type { MemberConfig } from './config.ts'
-import type { GroupApi, MemberEffect, MemberNotice, MemberRequest, Problem } from './effect.ts'
+import type { Commit, GroupApi, MemberEffect, MemberNotice, MemberRequest, Problem } from './effect.ts'
 import type { MemberEvent } from './event.ts'
 
 export type Metadata = Extract<MemberEvent, { kind: 'metadata' }>
@@ -34,7 +34,7 @@ export class Outbox {
   #effects: MemberEffect[] = []
   #wakeAtMs = Infinity
   #nextId = 1
-  readonly #pending = new Map<number, Completion<never> & { readonly sentAtMs: number | null }>()
+  readonly #pending = new Map<number, Completion<never> & { readonly isToCoordinator: boolean }>()
 
   constructor(config: MemberConfig) {
     this.config = config
@@ -69,24 +69,30 @@ export class Outbox {
     completion: Completion<ResponseOf<Api>>,
     { timeoutMs = this.config.requestTimeoutMs, isHeld = false }: SendLimits = {},
   ): number {
-    const requestId = this.#nextId++
-    this.#pending.set(requestId, { ...completion, sentAtMs: this.nowMs })
+    const requestId = this.#expect(completion, true)
     this.emit({ kind: 'send', requestId, request: { api, body, timeoutMs, isHeld } as MemberRequest })
     return requestId
   }
 
+  commit(commit: Commit, completion: Completion<readonly number[]>): void {
+    this.emit({ kind: 'commit', requestId: this.#expect(completion, true), commit })
+  }
+
   lookUp(topics: readonly string[], withPattern: boolean, completion: Completion<Metadata>): number {
-    const requestId = this.#nextId++
-    this.#pending.set(requestId, { ...completion, sentAtMs: null })
+    const requestId = this.#expect(completion, false)
     this.emit({ kind: 'look-up', requestId, topics, withPattern })
     return requestId
   }
 
   assign(input: AssignorInput, completion: Completion<MemberAssignment[]>): number {
-    const requestId = this.#nextId++
-    this.#pending.set(requestId, { ...completion, sentAtMs: null })
+    const requestId = this.#expect(completion, false)
     this.emit({ kind: 'assign', requestId, ...input })
     return requestId
+  }
+
+  #expect(completion: Completion<never>, isToCoordinator: boolean): number {
+    this.#pending.set(this.#nextId, { ...completion, isToCoordinator })
+    return this.#nextId++
   }
 
   cancel(requestId: number): void {
@@ -99,7 +105,7 @@ export class Outbox {
     this.#pending.delete(event.requestId)
     if (event.kind === 'metadata') return pending.onAnswer(event as never)
     if (event.kind === 'answer') {
-      if (pending.sentAtMs === null) return pending.onAnswer(event.response as never)
+      if (!pending.isToCoordinator) return pending.onAnswer(event.response as never)
       this.answeredAtMs = this.nowMs
       if (this.outage !== null) {
         this.clear('coordinator')
@@ -109,7 +115,7 @@ export class Outbox {
       return pending.onAnswer(event.response as never)
     }
     const problem: Problem = { kind: 'thrown', error: event.error }
-    if (pending.sentAtMs !== null) this.outage = { sinceMs: this.outage?.sinceMs ?? this.nowMs, problem }
+    if (pending.isToCoordinator) this.outage = { sinceMs: this.outage?.sinceMs ?? this.nowMs, problem }
     pending.onFailure(problem, event.isRetriable)
   }
 

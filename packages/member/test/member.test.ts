@@ -98,11 +98,9 @@ class Rig {
 
   /** Answers the commit that is on its way. @returns its offset */
   store(): number {
-    const { topics } = this.last('send').request.body as unknown as {
-      topics: { partitions: { committedOffset: number }[] }[]
-    }
-    this.answer({ topics: [{ name: 'orders', partitions: [{ partitionIndex: 0, errorCode: 0 }] }] })
-    return topics[0]!.partitions[0]!.committedOffset
+    const { requestId, commit } = this.last('commit')
+    this.step({ kind: 'answer', requestId, response: [0] })
+    return commit.offsets[0]!.offset
   }
 
   last<Kind extends MemberEffect['kind']>(kind: Kind) {

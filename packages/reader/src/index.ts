@@ -26,7 +26,7 @@ export {
   type SubscribeOptions,
 } from './group/group-options.ts'
 export { GroupReader } from './group/group-reader.ts'
-export type { CommitAnswer, CommitRequest, GroupWork, WorkProgress, WorkStart } from './group/group-work.ts'
+export type { CommitSink, GroupWork, WorkProgress, WorkStart } from './group/group-work.ts'
 export { MemberDriver, type CustomAssignors, type MemberDriverOptions } from './group/member-driver.ts'
 export { MessageBatch } from './message-batch.ts'
 export { Message, type MessageHeader, type RawMessage } from './message.ts'

@@ -189,9 +189,9 @@ export const transactionMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'packages/reader/src/group/member-driver.ts',
-        find: 'transform ? transform.commit(request.body as CommitRequest) :',
+        find: '(work?.commitSink ?? this.#link).commit(effect.commit)',
         replace:
-          'transform ? this.#link.request(request).then(() => transform.commit(request.body as CommitRequest)) :',
+          'this.#link.commit(effect.commit).then((codes) => work?.commitSink?.commit(effect.commit) ?? codes)',
       },
     ],
   },

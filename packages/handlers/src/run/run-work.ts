@@ -258,6 +258,10 @@ export class RunWork implements GroupWork {
 
   /* ------------------------------------------------ for the member */
 
+  get commitSink(): TransformCommits | null {
+    return this.transform
+  }
+
   get drainMs(): number {
     return this.#options.route.settings.drainMs
   }

@@ -9,11 +9,11 @@
 import { messageOf } from '@millrace/base'
 import { MillraceError, partitionName } from '@millrace/client'
 import type { ClientOptions, Cluster, GroupOffset, GroupOffsets, TopicPartition } from '@millrace/client'
-import { withoutNote } from '@millrace/member'
+import { type Commit, withoutNote } from '@millrace/member'
 import { Producer } from '@millrace/producer-client'
 import type { Compression } from '@millrace/producer-client'
 import { ErrorCode } from '@millrace/protocol'
-import type { CommitAnswer, CommitRequest, PartitionCursor } from '@millrace/reader'
+import type { CommitSink, PartitionCursor } from '@millrace/reader'
 import { isTooLarge, REQUEST_BYTES_MAX, sharedOptions } from '../failures/copy-writer.ts'
 import type { OutputRecord } from './attempt-output.ts'
 import { CommitPace } from './commit-pace.ts'
@@ -87,7 +87,7 @@ const ID_BYTES = 12
 /** The producer's own time limits are at least this long, and never shorter than a transaction's. */
 const SEND_MS = 120_000
 
-export class TransformCommits {
+export class TransformCommits implements CommitSink {
   readonly ledger: OutputLedger<Entry>
   readonly #options: TransformCommitsOptions
   readonly #transactionalId: string
@@ -147,26 +147,26 @@ export class TransformCommits {
   }
 
   /** Picks the output before it returns, so that it matches the member's state. @throws a retriable error, or the run's last */
-  async commit(request: CommitRequest): Promise<CommitAnswer> {
+  async commit(all: Commit): Promise<number[]> {
     if (this.#fatal !== null) throw this.#fatal
-    const all = this.#offsetsOf(request)
     const accounts = all.offsets.map((each) => this.#accounts.get(partitionName(each))!)
+    const answerWith = (errorCode: number): number[] => accounts.map(() => errorCode)
     let left = this.ledger.below(new Map(accounts.map((account, at) => [account, all.offsets[at]!.offset])))
     for (;;) {
       const { entries, rest, endOffsets } = firstPart(left, this.#pace.entriesMax)
-      const offsets = all.offsets.map((each, at) =>
-        limited(each, endOffsets.get(accounts[at]!) ?? accounts[at]!.stopOffset),
+      const offsets = accounts.map((account, at) =>
+        limited({ ...all.offsets[at]!, signal: account.lost }, endOffsets.get(account) ?? account.stopOffset),
       )
       const failure = await this.#transact(accounts, entries, { ...all, offsets })
       if (failure === null) {
-        if (rest.length === 0) return answerWith(request, ErrorCode.NONE)
+        if (rest.length === 0) return answerWith(ErrorCode.NONE)
         left = rest
       } else if (this.#isClosed) throw failure.error
       else if (failure.isOfOutput && judgeCommit(failure.error, true).kind === 'stop') {
         // A topic refuses a whole batch, so only a transaction with one message shows which message is to blame.
         if (!this.#pace.halve(entries.length)) await this.#onRefused(entries[0]!, failure.error)
         left = left.filter(({ account, offset }) => offset < account.stopOffset)
-      } else return answerWith(request, await this.#onFailed(failure, accounts, entries.length))
+      } else return answerWith(await this.#onFailed(failure, accounts, entries.length))
     }
   }
 
@@ -205,34 +205,6 @@ export class TransformCommits {
   async close(): Promise<void> {
     this.#isClosed = true
     await this.#closeProducer()
-  }
-
-  #offsetsOf({
-    groupId,
-    memberId,
-    generationIdOrMemberEpoch,
-    groupInstanceId,
-    topics,
-  }: CommitRequest): GroupOffsets {
-    const offsets = topics.flatMap(({ name, partitions }) =>
-      partitions.map(
-        ({ partitionIndex: partition, committedOffset, committedLeaderEpoch, committedMetadata }) => ({
-          topic: name!,
-          partition,
-          offset: committedOffset,
-          leaderEpoch: committedLeaderEpoch,
-          metadata: committedMetadata ?? '',
-          signal: this.#accounts.get(partitionName({ topic: name!, partition }))!.lost,
-        }),
-      ),
-    )
-    return {
-      group: groupId,
-      memberId: memberId!,
-      generationId: generationIdOrMemberEpoch!,
-      groupInstanceId: groupInstanceId ?? null,
-      offsets,
-    }
   }
 
   /** Replaces the entry's output, or stops the run with the partition's commits held at its message. */
@@ -347,15 +319,6 @@ export class TransformCommits {
 function limited(given: GroupOffset, endOffset: number): GroupOffset {
   if (given.offset <= endOffset) return given
   return { ...given, offset: endOffset, leaderEpoch: -1, metadata: withoutNote(given.metadata ?? '') }
-}
-
-function answerWith({ topics }: CommitRequest, errorCode: number): CommitAnswer {
-  return {
-    topics: topics.map(({ name, partitions }) => ({
-      name: name!,
-      partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode })),
-    })),
-  }
 }
 
 function remedyFor(error: unknown, group: string): string {

@@ -4,12 +4,14 @@
  * Requests that the coordinator holds, JoinGroup and SyncGroup, have their own connection. Kafka answers the requests
  * of a connection in order, so heartbeats and commits would wait behind a JoinGroup until the rebalance is over.
  */
-import type { Endpoint } from '@millrace/base'
-import { ConnectionError, findCoordinator, TimeoutError } from '@millrace/client'
+import type { Endpoint, Offset } from '@millrace/base'
+import { ConnectionError, findCoordinator, partitionName, TimeoutError } from '@millrace/client'
 import type { Cluster } from '@millrace/client'
-import type { MemberRequest } from '@millrace/member'
+import { answeredName, type Commit, type MemberRequest } from '@millrace/member'
+import { ErrorCode, type ResponseOf } from '@millrace/protocol'
+import type { CommitSink } from './group-work.ts'
 
-export class CoordinatorLink {
+export class CoordinatorLink implements CommitSink {
   readonly #cluster: Cluster
   readonly #group: string
   readonly #lane: string
@@ -42,6 +44,35 @@ export class CoordinatorLink {
       if (isGone && this.#endpoint === endpoint) this.forget()
       throw error
     }
+  }
+
+  async commit({ group, generationId, memberId, groupInstanceId, offsets }: Commit): Promise<number[]> {
+    const topics = [...Map.groupBy(offsets, ({ topic }) => topic)].map(([name, ofTopic]) => ({
+      name,
+      topicId: ofTopic[0]!.topicId,
+      partitions: ofTopic.map(({ partition, offset, leaderEpoch, metadata }) => ({
+        partitionIndex: partition,
+        committedOffset: offset as Offset,
+        committedLeaderEpoch: leaderEpoch,
+        committedMetadata: metadata,
+      })),
+    }))
+    const body = {
+      groupId: group,
+      generationIdOrMemberEpoch: generationId,
+      memberId,
+      groupInstanceId,
+      topics,
+    }
+    const timeoutMs = this.#cluster.options.requestTimeoutMs
+    const response = await this.request({ api: 'OffsetCommit', body, timeoutMs, isHeld: false })
+    const errorCodes = new Map<string, number>()
+    for (const answered of (response as ResponseOf<'OffsetCommit'>).topics) {
+      const topic = answeredName(topics, answered)
+      for (const { partitionIndex: partition, errorCode } of answered.partitions)
+        errorCodes.set(partitionName({ topic, partition }), errorCode)
+    }
+    return offsets.map((each) => errorCodes.get(partitionName(each)) ?? ErrorCode.UNKNOWN_SERVER_ERROR)
   }
 
   forget(): void {

@@ -1,6 +1,5 @@
 /** The interface between a member and a run, which works on the member's messages in place of a loop. */
-import type { Generation, MemberIdentity, Progress } from '@millrace/member'
-import type { RequestInputOf } from '@millrace/protocol'
+import type { Commit, Generation, MemberIdentity, Progress } from '@millrace/member'
 import type { PartitionCursor } from '../fetch/partition-cursor.ts'
 
 export interface WorkStart {
@@ -16,19 +15,15 @@ export interface WorkStart {
 
 export type WorkProgress = Pick<Progress, 'unfinished' | 'isInHand' | 'note'>
 
-export type CommitRequest = RequestInputOf<'OffsetCommit'>
-
-/** The part of OffsetCommit's answer that a member reads. */
-export interface CommitAnswer {
-  readonly topics: readonly {
-    readonly name: string
-    readonly partitions: readonly { readonly partitionIndex: number; readonly errorCode: number }[]
-  }[]
+/** Where a member's commits go. */
+export interface CommitSink {
+  /** Tries once. @returns an error code for each offset, in their order */
+  commit(commit: Commit): Promise<readonly number[]>
 }
 
 export interface GroupWork {
-  /** If set, it stores the member's commits, and the member sends no OffsetCommit. */
-  readonly transform: { commit(request: CommitRequest): Promise<CommitAnswer> } | null
+  /** Default: the group's coordinator, by OffsetCommit. */
+  readonly commitSink?: CommitSink | null
   /** How long a close may take, apart from a few seconds for the last commit. */
   readonly drainMs: number
   /** Whether no message of this topic may be passed over, whatever `from` and `offsetReset` say. */

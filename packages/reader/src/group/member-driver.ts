@@ -25,7 +25,7 @@ import { connectPatiently } from '../patience.ts'
 import type { Patience } from '../patience.ts'
 import { CoordinatorLink } from './coordinator-link.ts'
 import type { ResolvedGroupOptions, SubscribeOptions } from './group-options.ts'
-import type { CommitRequest, GroupWork } from './group-work.ts'
+import type { GroupWork } from './group-work.ts'
 import { errorOf, withCause } from './member-errors.ts'
 import { MemberPulse } from './member-pulse.ts'
 import { RunningCallback } from './running-callback.ts'
@@ -322,10 +322,10 @@ export class MemberDriver implements PartitionSource {
     const cluster = this.#cluster
     switch (effect.kind) {
       case 'send':
+      case 'commit':
       case 'look-up':
-        return void this.#ask(effect)
       case 'assign':
-        return void this.#assign(effect)
+        return void this.#ask(effect)
       case 'joined':
         return this.#options.work?.onJoined?.(effect.generation)
       case 'forget-coordinator':
@@ -378,44 +378,38 @@ export class MemberDriver implements PartitionSource {
     }
   }
 
-  async #ask(effect: Effect<'send' | 'look-up'>): Promise<void> {
+  async #ask(effect: Effect<'send' | 'commit' | 'look-up' | 'assign'>): Promise<void> {
     const { requestId } = effect
     let event: MemberEvent
     try {
-      if (effect.kind === 'send')
-        event = { kind: 'answer', requestId, response: await this.#request(effect.request) }
-      else {
+      if (effect.kind === 'look-up') {
         const pattern = effect.withPattern ? this.#options.subscription.pattern : null
         const topics = await lookUpTopics(this.#cluster, effect.topics, pattern)
         event = { kind: 'metadata', requestId, clusterId: this.#cluster.metadata.clusterId, topics }
+      } else event = { kind: 'answer', requestId, response: await this.#answerTo(effect) }
+    } catch (error) {
+      event = {
+        kind: 'failure',
+        requestId,
+        isRetriable: effect.kind !== 'assign' && isRetriable(error),
+        error,
       }
-    } catch (error) {
-      event = { kind: 'failure', requestId, isRetriable: isRetriable(error), error }
     }
     this.#tell(event)
   }
 
-  async #assign({ requestId, name, topics, members }: Effect<'assign'>): Promise<void> {
-    let event: MemberEvent
-    try {
-      const response = await this.#options.subscription.customAssignors!.assign({ name, topics, members })
-      event = { kind: 'answer', requestId, response }
-    } catch (error) {
-      event = { kind: 'failure', requestId, isRetriable: false, error }
-    }
-    this.#tell(event)
+  #answerTo(effect: Effect<'send' | 'commit' | 'assign'>): Promise<unknown> {
+    const { work, subscription } = this.#options
+    if (effect.kind === 'commit') return (work?.commitSink ?? this.#link).commit(effect.commit)
+    if (effect.kind === 'assign') return subscription.customAssignors!.assign(effect)
+    const { request } = effect
+    return request.api === 'Heartbeat' ? this.#beat(request) : this.#link.request(request)
   }
 
-  #request(request: MemberRequest): Promise<unknown> {
-    const { work } = this.#options
-    if (request.api === 'Heartbeat' && work?.onHeartbeat !== undefined) return this.#beat(request, work)
-    const transform = request.api === 'OffsetCommit' ? work?.transform : null
-    return transform ? transform.commit(request.body as CommitRequest) : this.#link.request(request)
-  }
-
-  async #beat(request: MemberRequest, work: GroupWork): Promise<unknown> {
+  async #beat(request: MemberRequest): Promise<unknown> {
     const response = (await this.#link.request(request)) as { readonly errorCode: number }
-    if (response.errorCode === ErrorCode.NONE) work.onHeartbeat?.(request.body as MemberIdentity)
+    if (response.errorCode === ErrorCode.NONE)
+      this.#options.work?.onHeartbeat?.(request.body as MemberIdentity)
     return response
   }
 

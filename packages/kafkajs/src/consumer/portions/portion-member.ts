@@ -248,7 +248,6 @@ export class PortionMember {
   #newWork(topics: PortionMemberOptions['topics']): GroupWork {
     const listener = this.#listener
     return {
-      transform: null,
       drainMs: CLOSE_MS,
       readsFromBeginning: (topic) => topics.get(topic) === 'beginning',
       onStart: (cursor, start) => this.#onStart(cursor, start),
