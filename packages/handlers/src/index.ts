@@ -17,7 +17,7 @@ export { DeadLetters } from './failures/dead-letters.ts'
 export { readFailure, type Failure, type Origin } from './failures/failure-headers.ts'
 export type { LetterHost } from './failures/letter-call.ts'
 export { deadLetterTopic, redrivenTopic, retryTopic } from './failures/topic-names.ts'
-export { planRoute, requireOneKind, type RunCall } from './run/plan-route.ts'
+export { planRoute, requireOneKind, type RunCall } from './plan-route.ts'
 export { handlesTopic, type Route } from './run/route.ts'
 export type {
   Attempt,

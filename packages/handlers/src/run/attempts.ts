@@ -3,8 +3,6 @@ import type { ClientEnv, TimerId } from '@millrace/base'
 import { TimeoutError } from '@millrace/client'
 import type { PartitionQueue, Task } from '@millrace/member'
 import type { ProcessSpans } from '@millrace/reader'
-import { AttemptOutput } from '../transform/attempt-output.ts'
-import type { TransformHandler } from '../transform/transform-options.ts'
 import type { MessageJob } from './message-job.ts'
 import { RunningAttempt } from './running-attempt.ts'
 
@@ -96,18 +94,10 @@ export class Attempts {
   #call({ jobs }: MessageTask, attempt: RunningAttempt): unknown {
     const { kind, message } = jobs[0]!
     const { handler, isBatch, transform } = kind.route
-    if (transform !== null) return this.#callTransform(jobs[0]!, attempt)
+    if (transform !== null) return this.#callWith(message, transform.call, attempt, jobs[0])
     const { spans } = this.#options
     if (!isBatch && spans === null) return handler(message as never, attempt as never)
     return this.#callWith(isBatch ? jobs.map(messageOfJob) : message, handler, attempt)
-  }
-
-  #callTransform(job: MessageJob, attempt: RunningAttempt): unknown {
-    const { kind, message } = job
-    const handler = kind.route.handler as unknown as TransformHandler<unknown, unknown>
-    const collected = (job.output = new AttemptOutput())
-    const call = (): unknown => collected.collect((output) => handler(message, output, attempt))
-    return this.#callWith(message, call, attempt)
   }
 
   /** Kept out of `#call`, where the closure would cost every message an allocation. */
@@ -115,8 +105,9 @@ export class Attempts {
     input: MessageJob['message'] | MessageJob['message'][],
     handler: (input: never, attempt: never) => unknown,
     attempt: RunningAttempt,
+    argument: unknown = input,
   ): unknown {
-    const call = (): unknown => handler(input as never, attempt as never)
+    const call = (): unknown => handler(argument as never, attempt as never)
     return this.#options.spans === null ? call() : this.#options.spans.run(input, call)
   }
 

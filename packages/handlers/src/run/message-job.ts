@@ -3,7 +3,6 @@ import { ConfigError } from '@millrace/client'
 import { Job } from '@millrace/member'
 import type { OrderKey } from '@millrace/member'
 import { Message } from '@millrace/reader'
-import type { AttemptOutput } from '../transform/attempt-output.ts'
 import type { AnyMessage, Route } from './route.ts'
 import type { RunSettings } from './run-settings.ts'
 
@@ -26,7 +25,7 @@ export class MessageJob extends Job<Treatment> {
   /** The time of its first failure, on the monotonic clock; null if it has not failed. */
   failedAtMs: number | null = null
   /** What the running attempt of a transform's handler has sent. */
-  output: AttemptOutput | null = null
+  output: unknown = null
 
   constructor(offset: number, key: OrderKey | null, bytes: number, kind: Treatment, message: AnyMessage) {
     super(offset, key, bytes, kind)

@@ -12,6 +12,7 @@ import type { PartitionCursor } from '@millrace/reader'
 import { Backlog } from './backlog.ts'
 import { MessageJob, orderKey } from './message-job.ts'
 import type { Treatment } from './message-job.ts'
+import type { PartitionOutcomes } from './outcomes.ts'
 import type { RetryRecords } from './retry-record.ts'
 import type { AnyMessage } from './route.ts'
 
@@ -27,8 +28,6 @@ export interface FeedHost {
   readonly wake: (feed: PartitionFeed) => void
   /** The backlog has shrunk, or the feed has begun or ended a wait for a message's time. */
   readonly onBacklogChanged: (feed: PartitionFeed) => void
-  /** Whether the feed must wait until a transform has committed its output; null for other runs. */
-  readonly isOutputFull: ((feed: PartitionFeed) => boolean) | null
   readonly hasSucceeded: (queue: PartitionQueue, offset: number, message: AnyMessage) => boolean
   readonly onOrderUndefined: (message: AnyMessage) => void
   readonly onUnreadable: (error: unknown) => void
@@ -42,6 +41,7 @@ export class PartitionFeed implements Feed {
   readonly cursor: PartitionCursor
   readonly guard: CrashGuard
   readonly backlog: Backlog
+  readonly outcomes: PartitionOutcomes
   /** Set by the run, right after the construction. */
   queue!: PartitionQueue
   /** The delay of the retry topic that the partition belongs to; null for other topics. */
@@ -59,9 +59,16 @@ export class PartitionFeed implements Feed {
   #dueAtMs: number | null = null
   #timer: TimerId | null = null
 
-  constructor(cursor: PartitionCursor, guard: CrashGuard, delayMs: number | null, host: FeedHost) {
+  constructor(
+    cursor: PartitionCursor,
+    guard: CrashGuard,
+    outcomes: PartitionOutcomes,
+    delayMs: number | null,
+    host: FeedHost,
+  ) {
     this.cursor = cursor
     this.guard = guard
+    this.outcomes = outcomes
     this.#delayMs = delayMs
     this.#host = host
     this.backlog = new Backlog(() => host.onBacklogChanged(this))
@@ -82,7 +89,7 @@ export class PartitionFeed implements Feed {
   }
 
   next(): MessageJob | null {
-    if (this.#isWaiting || this.#host.isOutputFull?.(this) === true) return null
+    if (this.#isWaiting || !this.outcomes.hasRoom()) return null
     const message = this.#held ?? this.#shift()
     if (message === null) return null
     // After the messages that run alone, the guard starts again. Otherwise a crash right behind them would not count.
@@ -184,6 +191,10 @@ export class PartitionFeed implements Feed {
     job.isAlone = isAlone
     return job
   }
+}
+
+export function feedOf({ queue }: MessageJob): PartitionFeed {
+  return queue.feed as PartitionFeed
 }
 
 function fatal(treatment: Treatment, message: AnyMessage): Treatment {

@@ -1,6 +1,6 @@
 /** A handler with its topics and settings. A message from a retry topic finds its route by the topic of its origin. */
 import type { ConsumedTopic, Message } from '@millrace/reader'
-import type { TransformSettings } from '../transform/transform-options.ts'
+import type { Attempt } from './run-options.ts'
 import type { RunSettings } from './run-settings.ts'
 
 export type AnyMessage = Message<unknown, unknown>
@@ -10,8 +10,11 @@ export interface Route {
   /** Whether the handler takes a list of messages. */
   readonly isBatch: boolean
   readonly settings: RunSettings
-  /** Set for a transform. Its handler takes an `Output` as its second argument. */
-  readonly transform: TransformSettings | null
+  /** What a transform does in its own way; null for other runs. */
+  readonly transform: {
+    readonly commitIntervalMs: number
+    readonly call: (job: { readonly message: AnyMessage; output: unknown }, attempt: Attempt) => unknown
+  } | null
   /** The topics that were named. */
   readonly topics: readonly string[]
   /** Selects further topics; null if the run has no patterns. */

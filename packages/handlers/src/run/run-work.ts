@@ -2,13 +2,11 @@
  * Connects a run's scheduler to its group member: takes the member's partitions and batches, and tells the member how far
  * it may commit, and when it may hand a partition over.
  */
-import { messageOf } from '@millrace/base'
 import type { TimerId } from '@millrace/base'
 import { MillraceError, partitionName } from '@millrace/client'
 import type { ClientOptions, Cluster } from '@millrace/client'
 import { CrashGuard, Scheduler } from '@millrace/member'
 import type { PartitionQueue } from '@millrace/member'
-import { Producer } from '@millrace/producer-client'
 import type {
   GroupWork,
   MemberDriver,
@@ -19,20 +17,17 @@ import type {
   WorkProgress,
   WorkStart,
 } from '@millrace/reader'
-import { HandlerError } from '../errors.ts'
 import { retryDelayMs } from '../failures/topic-names.ts'
-import { TransformCommits } from '../transform/transform-commits.ts'
-import type { OutputCopy, OutputSource, PartitionAccount } from '../transform/transform-commits.ts'
 import { Attempts } from './attempts.ts'
 import type { MessageTask, Thrown } from './attempts.ts'
 import { BackPressure } from './back-pressure.ts'
 import { CrashNotes } from './crash-notes.ts'
 import { Dispatcher } from './dispatcher.ts'
 import { FailedAttempts } from './failed-attempts.ts'
-import type { PlannedCopy } from './failed-attempts.ts'
 import type { MessageJob } from './message-job.ts'
+import type { Outcomes, PlannedRoute } from './outcomes.ts'
 import { OverdueAttempts } from './overdue-attempts.ts'
-import { PartitionFeed } from './partition-feed.ts'
+import { feedOf, PartitionFeed } from './partition-feed.ts'
 import type { FeedHost } from './partition-feed.ts'
 import { RetryRecords } from './retry-record.ts'
 import type { Route } from './route.ts'
@@ -43,7 +38,7 @@ export interface RunWorkOptions {
   /** For the producer of a transform. */
   readonly clientOptions: ClientOptions
   readonly group: ResolvedGroupOptions
-  readonly route: Route
+  readonly route: PlannedRoute
   readonly findRoute: (topic: string) => Route | undefined
   readonly topics: RunTopics
   readonly spans: ProcessSpans | null
@@ -56,8 +51,6 @@ interface Holding {
   readonly feed: PartitionFeed
   readonly lost: AbortSignal
   readonly startsAtEnd: boolean
-  /** Its part of a transform's output; null for other runs. */
-  readonly account: PartitionAccount | null
   /** Whether the member has let the partition deliver. Before that it is stopped too, but not for a handover. */
   wasDelivering: boolean
   drainTimer: TimerId | null
@@ -70,7 +63,8 @@ const ROOM_POLL_MS = 20
 export class RunWork implements GroupWork {
   readonly scheduler: Scheduler<MessageJob>
   readonly failures: FailedAttempts
-  readonly transform: TransformCommits | null
+  readonly outcomes: Outcomes
+  readonly transform: Outcomes['commits']
   /** How many messages a handler has finished. */
   handledCount = 0
   readonly #options: RunWorkOptions
@@ -131,7 +125,7 @@ export class RunWork implements GroupWork {
       cluster,
       group: group.group,
       scheduler,
-      writeCopy: (job, planned) => this.#writeCopy(job, planned),
+      writeCopy: (job, planned) => feedOf(job).outcomes.copy(job, planned),
       onCopyEnded: () => this.#dispatcher.dispatch(),
       stop,
     })
@@ -141,17 +135,20 @@ export class RunWork implements GroupWork {
       warnings: cluster.warnings,
       stop,
     })
-    this.transform = this.#newTransform()
+    this.outcomes = this.#newOutcomes()
+    this.transform = this.outcomes.commits
     this.#host = this.#newHost()
   }
 
-  #newTransform(): TransformCommits | null {
+  #newOutcomes(): Outcomes {
     const { route, group } = this.#options
-    if (route.transform === null) return null
-    return new TransformCommits({
+    return route.outcomes({
       ...this.#options,
       group: group.group,
-      settings: route.transform,
+      onRefused: (tried, error) => {
+        this.handledCount--
+        return this.failures.onRefused(tried, error)
+      },
       reread: (partitions) => this.#member.reread(partitions),
       onRoom: () => {
         this.scheduler.wakeAll()
@@ -162,7 +159,6 @@ export class RunWork implements GroupWork {
 
   #newHost(): FeedHost {
     const { cluster, route, findRoute } = this.#options
-    const { transform } = this
     return {
       env: cluster.env,
       treatment: { route, delayCount: 0, problem: null },
@@ -170,10 +166,9 @@ export class RunWork implements GroupWork {
       onFirstMessage: (feed, offset) => this.#notes.onFirstMessage(feed, offset),
       wake: (feed) => this.#wake(feed),
       onBacklogChanged: (feed) => this.#pressure.update(feed),
-      isOutputFull: transform && (({ queue }) => transform.ledger.isFull(this.#byQueue.get(queue)!.account!)),
       // The output of a transform's late success went with its partition, so the handler must run again.
       hasSucceeded: (queue, offset, message) =>
-        transform === null && this.#overdue.hasSucceeded(queue, offset, message),
+        this.outcomes.commits === null && this.#overdue.hasSucceeded(queue, offset, message),
       onOrderUndefined: ({ topic }) => {
         const text = `the function in order has returned undefined for a message of ${topic}, which therefore runs in no order. If that is intended, return null`
         cluster.warnings.warn(`run:order:${topic}`, text)
@@ -199,7 +194,7 @@ export class RunWork implements GroupWork {
     const nowMs = this.#options.cluster.env.clock.monoMs()
     const since = this.#feeds.map(({ queue }) => (queue.first as MessageJob | null)?.failedAtMs ?? nowMs)
     const ofMessagesMs = nowMs - since.reduce((one, other) => Math.min(one, other), nowMs)
-    return Math.max(ofMessagesMs, this.transform?.failingMs ?? 0)
+    return Math.max(ofMessagesMs, this.outcomes.failingMs)
   }
 
   get isSearching(): boolean {
@@ -273,10 +268,10 @@ export class RunWork implements GroupWork {
   onStart(cursor: PartitionCursor, { note, storedOffset, startsAtEnd, lost }: WorkStart): void {
     const delayMs = retryDelayMs(this.#options.group.group, cursor.topic)
     if (delayMs === null) this.#maybeWarnOfCopies(cursor.topic)
-    const feed = new PartitionFeed(cursor, new CrashGuard(note, storedOffset), delayMs, this.#host)
+    const outcomes = this.outcomes.open(cursor, lost)
+    const feed = new PartitionFeed(cursor, new CrashGuard(note, storedOffset), outcomes, delayMs, this.#host)
     feed.queue = this.scheduler.add(partitionName(cursor), feed)
-    const account = this.transform?.onStart(cursor, lost) ?? null
-    const holding = { feed, lost, startsAtEnd, account, wasDelivering: false, drainTimer: null }
+    const holding = { feed, lost, startsAtEnd, wasDelivering: false, drainTimer: null }
     this.#holdings.set(cursor, holding)
     this.#byQueue.set(feed.queue, holding)
     this.#pressure.update(feed)
@@ -287,7 +282,7 @@ export class RunWork implements GroupWork {
     this.scheduler.isSuspended = !mayDeliver
     this.#maybeEndWait()
     this.#overdue.check(this.#options.cluster.env.clock.monoMs())
-    this.transform?.onStep()
+    this.outcomes.onStep?.()
     if (!mayDeliver) return
     for (const holding of this.#holdings.values()) {
       const { cursor, queue } = holding.feed
@@ -308,14 +303,14 @@ export class RunWork implements GroupWork {
         new MillraceError('PARTITION_LOST', `this member no longer has ${partitionName(cursor)}`),
       )
     }
-    if (holding.account !== null) this.transform!.onDrop(holding.account)
+    feed.outcomes.onDrop?.()
     this.#pressure.remove(feed)
     this.#maybeEndWait()
   }
 
   progress(cursor: PartitionCursor): WorkProgress {
-    const { feed, account } = this.#holdings.get(cursor)!
-    const offset = Math.min(feed.unfinishedOffset, account?.stopOffset ?? Infinity)
+    const { feed } = this.#holdings.get(cursor)!
+    const offset = Math.min(feed.unfinishedOffset, feed.outcomes.stopOffset())
     return {
       unfinished: offset === Infinity ? [] : [offset],
       isInHand: feed.queue.isHolding,
@@ -347,27 +342,22 @@ export class RunWork implements GroupWork {
   }
 
   #start(task: MessageTask, nowMs: number): void {
-    const { kind, isAlone, queue } = task.jobs[0]!
+    const { kind, isAlone } = task.jobs[0]!
+    const feed = feedOf(task.jobs[0]!)
     if (kind.hasSucceeded === true) this.scheduler.onSettled(task, FINISHED)
-    else if (this.transform !== null && this.#lacksRoom(task.jobs[0]!, this.transform))
+    else if (!isAlone && !feed.outcomes.hasRoom(task.jobs[0]))
       this.scheduler.onSettled(task, { kind: 'later', atMs: nowMs + ROOM_POLL_MS })
     else if (kind.problem !== null) {
-      const isCrash = isAlone && this.#byQueue.get(queue)!.feed.guard.isFatal(task.jobs[0]!.offset)
-      if (isCrash) this.#notes.onFatal(this.#byQueue.get(queue)!.feed, task.jobs[0]!.offset)
+      const isCrash = isAlone && feed.guard.isFatal(task.jobs[0]!.offset)
+      if (isCrash) this.#notes.onFatal(feed, task.jobs[0]!.offset)
       this.failures.onThrown(task, { error: kind.problem.error, wasInterrupted: false })
     } else if (isAlone) void this.#startAlone(task)
     else this.#attempts.start(task, nowMs)
   }
 
-  #lacksRoom(job: MessageJob, { ledger }: TransformCommits): boolean {
-    const { queue, offset, isAlone } = job
-    return !isAlone && ledger.holdsBack(this.#byQueue.get(queue)!.account!, offset, job === queue.first)
-  }
-
   async #startAlone(task: MessageTask): Promise<void> {
-    const { queue, offset } = task.jobs[0]!
-    const { feed } = this.#byQueue.get(queue)!
-    feed.guard.onBegin(offset)
+    const feed = feedOf(task.jobs[0]!)
+    feed.guard.onBegin(task.jobs[0]!.offset)
     const isStored = await this.#notes.commit(feed)
     if (isStored && !this.scheduler.isSuspended)
       this.#attempts.start(task, this.#options.cluster.env.clock.monoMs())
@@ -382,7 +372,7 @@ export class RunWork implements GroupWork {
 
   /** Withdraws the suspicion before any other attempt starts, because that one's crash would count against this message. */
   async #settleAlone(task: MessageTask, thrown: Thrown | null): Promise<void> {
-    const { feed } = this.#byQueue.get(task.jobs[0]!.queue)!
+    const feed = feedOf(task.jobs[0]!)
     feed.guard.onEnd()
     this.#notes.onRanAlone()
     await this.#notes.commit(feed)
@@ -390,53 +380,14 @@ export class RunWork implements GroupWork {
   }
 
   #report(task: MessageTask, thrown: Thrown | null): void {
-    if (this.transform !== null) this.#takeOutput(task, thrown === null, this.transform)
+    const job = task.jobs[0]!
+    if (thrown === null && !job.queue.isClosed) feedOf(job).outcomes.onFinished?.(task)
+    job.output = null
     if (thrown === null) {
       this.handledCount += task.jobs.length
       this.scheduler.onSettled(task, FINISHED)
     } else this.failures.onThrown(task, thrown)
     this.#dispatcher.dispatch()
-  }
-
-  #takeOutput({ jobs, failures }: MessageTask, hasSucceeded: boolean, transform: TransformCommits): void {
-    const job = jobs[0]!
-    const { output, queue } = job
-    job.output = null
-    if (!hasSucceeded || queue.isClosed) return
-    if (output!.records.length > 0)
-      transform.addOutput(this.#byQueue.get(queue)!.account!, this.#sourceOf(job, failures), output!.records)
-    else if (output!.hasReturnedRecord) {
-      const { cluster, group } = this.#options
-      const text = `a transform's handler of group ${group.group} has returned a record, which is not written: call output.send(topic, record) instead`
-      cluster.warnings.warn(`transform:returned:${group.group}`, text)
-    }
-  }
-
-  #sourceOf(job: MessageJob, failures: number): OutputSource {
-    const errorAt = (what: string, cause: unknown): Error => new HandlerError(job.message, what, cause)
-    const onRefused: OutputSource['onRefused'] = async (error) => {
-      this.handledCount--
-      const next = this.failures.onRefused({ jobs: [job], failures }, error)
-      if (next === 'nothing' || next instanceof Error) return next
-      return await this.#encodeCopy(job, next).catch((cause: unknown) =>
-        errorAt(`has failed: ${messageOf(error)}. It can't be put aside, because ${messageOf(cause)}`, cause),
-      )
-    }
-    return { offset: job.offset, bytes: job.bytes, errorAt, onRefused }
-  }
-
-  async #writeCopy(job: MessageJob, planned: PlannedCopy): Promise<void> {
-    const { lost, account } = this.#byQueue.get(job.queue)!
-    if (account !== null)
-      return this.transform!.addCopy(account, this.#sourceOf(job, 0), await this.#encodeCopy(job, planned))
-    await this.#options.topics.write(planned.to, job.message, planned.failure, lost)
-    planned.onStored()
-  }
-
-  async #encodeCopy(job: MessageJob, { to, failure, onStored }: PlannedCopy): Promise<OutputCopy> {
-    const { lost } = this.#byQueue.get(job.queue)!
-    const [whole, short] = await this.#options.topics.copies(to, job.message, failure, lost)
-    return { whole: Producer.encode(to, whole), short: Producer.encode(to, short), onStored }
   }
 
   /* ------------------------------------------------ handovers */

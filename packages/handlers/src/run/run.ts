@@ -112,7 +112,7 @@ export class Run implements AsyncDisposable {
     const { unfinished, running } = work.counts
     const member = this.#member?.reader.status() ?? null
     const unfetched = member?.lag ?? null
-    const lag = unfetched === null ? null : unfetched + unfinished + (work.transform?.ledger.size ?? 0)
+    const lag = unfetched === null ? null : unfetched + unfinished + work.outcomes.uncommittedCount
     return {
       running,
       waiting: unfinished - running,
@@ -190,7 +190,7 @@ export class Run implements AsyncDisposable {
     }
     // The member's close rejects with what a callback of the application has thrown.
     await this.#member?.driver.closed.catch((error: unknown) => this.#stop(error as Error))
-    await this.#work.transform?.close()
+    await this.#work.outcomes.close?.()
     await this.#topics.close()
     this.#plan.signal?.removeEventListener('abort', this.#onAbort)
     this.#plan.onClosed()

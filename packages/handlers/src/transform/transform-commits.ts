@@ -8,31 +8,20 @@
  */
 import { messageOf } from '@millrace/base'
 import { MillraceError, partitionName } from '@millrace/client'
-import type { ClientOptions, Cluster, GroupOffset, GroupOffsets, TopicPartition } from '@millrace/client'
+import type { GroupOffset, GroupOffsets } from '@millrace/client'
 import { withoutNote } from '@millrace/member'
 import { Producer } from '@millrace/producer-client'
 import type { Compression } from '@millrace/producer-client'
 import { ErrorCode } from '@millrace/protocol'
 import type { CommitAnswer, CommitRequest, PartitionCursor } from '@millrace/reader'
 import { isTooLarge, REQUEST_BYTES_MAX, sharedOptions } from '../failures/copy-writer.ts'
+import type { OutcomesHost } from '../run/outcomes.ts'
 import type { OutputRecord } from './attempt-output.ts'
 import { CommitPace } from './commit-pace.ts'
 import { isFaultOfRecord, isTooSlow, judgeCommit } from './commit-verdict.ts'
 import { firstPart, OutputLedger, LedgerAccount } from './output-ledger.ts'
 import type { LedgerEntry } from './output-ledger.ts'
 import type { TransformSettings } from './transform-options.ts'
-
-export interface TransformCommitsOptions {
-  readonly cluster: Cluster
-  readonly clientOptions: ClientOptions
-  readonly group: string
-  readonly settings: TransformSettings
-  /** Makes the member drop these partitions without a commit, and start them again at the group's offsets. */
-  readonly reread: (partitions: readonly TopicPartition[]) => void
-  /** Called when the ledger has shrunk. */
-  readonly onRoom: () => void
-  readonly stop: (error: Error) => void
-}
 
 /** A failed message's copy for a retry or dead-letter topic. */
 export interface OutputCopy {
@@ -89,7 +78,7 @@ const SEND_MS = 120_000
 
 export class TransformCommits {
   readonly ledger: OutputLedger<Entry>
-  readonly #options: TransformCommitsOptions
+  readonly #options: OutcomesHost & { readonly settings: TransformSettings }
   readonly #transactionalId: string
   readonly #accounts = new Map<string, PartitionAccount>()
   readonly #pace: CommitPace
@@ -99,9 +88,9 @@ export class TransformCommits {
   #isClosed = false
 
   /** @throws ConfigError for options that the producer refuses */
-  constructor(options: TransformCommitsOptions) {
-    const { cluster, group, settings } = options
-    this.#options = options
+  constructor(host: OutcomesHost, settings: TransformSettings) {
+    const { cluster, group } = host
+    this.#options = { ...host, settings }
     this.ledger = new OutputLedger(settings.outputBytesMax)
     this.#transactionalId = `${group}-${Buffer.from(cluster.env.entropy.bytes(ID_BYTES)).toString('hex')}`
     this.#compression = settings.compression

@@ -88,7 +88,7 @@ export class PartitionQueue {
   /** Its jobs that wait for their copy to be acknowledged. */
   copyingCount = 0
   unfinishedCount = 0
-  readonly #feed: Feed
+  readonly feed: Feed
   readonly #budget: WaitingBudget
   readonly #aheadMax: number
   #keyQueues = new Map<OrderKey, KeyQueue<Job>>()
@@ -112,7 +112,7 @@ export class PartitionQueue {
 
   constructor(name: string, feed: Feed, budget: WaitingBudget, { aheadMax, isSequential }: QueueLimits) {
     this.name = name
-    this.#feed = feed
+    this.feed = feed
     this.#budget = budget
     this.#aheadMax = aheadMax
     this.#only = isSequential ? new KeyQueue<Job>() : null
@@ -154,7 +154,7 @@ export class PartitionQueue {
         while (keyQueue.first !== null && this.#mayJoin(keyQueue.first, task))
         continue
       }
-      const job = this.#mayAdmit(task) ? this.#feed.next() : null
+      const job = this.#mayAdmit(task) ? this.feed.next() : null
       if (job === null) return
       this.#admit(job, task)
     }

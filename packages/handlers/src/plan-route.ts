@@ -2,12 +2,15 @@
 import { ConfigError, rawTopic } from '@millrace/client'
 import type { Serde } from '@millrace/client'
 import type { ResolvedGroupOptions, Subscription } from '@millrace/reader'
-import { retryDelayMs } from '../failures/topic-names.ts'
-import { resolveTransformSettings } from '../transform/transform-options.ts'
-import type { TransformOptions } from '../transform/transform-options.ts'
-import type { Route } from './route.ts'
-import { resolveRunSettings } from './run-settings.ts'
-import type { AnyRunOptions } from './run-settings.ts'
+import { retryDelayMs } from './failures/topic-names.ts'
+import { resolveTransformSettings } from './transform/transform-options.ts'
+import type { TransformHandler, TransformOptions } from './transform/transform-options.ts'
+import { transformOf } from './transform/transform-outcomes.ts'
+import { plainOutcomes } from './run/outcomes.ts'
+import type { PlannedRoute } from './run/outcomes.ts'
+import type { Route } from './run/route.ts'
+import { resolveRunSettings } from './run/run-settings.ts'
+import type { AnyRunOptions } from './run/run-settings.ts'
 
 export interface RunCall {
   readonly method: 'run' | 'runBatches' | 'transform'
@@ -20,7 +23,7 @@ export interface RunCall {
 export function planRoute(
   { method, subscription, handler, options }: RunCall,
   group: ResolvedGroupOptions,
-): Route {
+): PlannedRoute {
   if (typeof handler !== 'function')
     throw new ConfigError(
       `${method} takes topics and then a handler: ${method}('orders', async (message) => …)`,
@@ -46,7 +49,9 @@ export function planRoute(
     handler: handler as Route['handler'],
     isBatch,
     settings,
-    transform: method === 'transform' ? resolveTransformSettings(options) : null,
+    ...(method === 'transform'
+      ? transformOf(handler as TransformHandler<unknown, unknown>, resolveTransformSettings(options))
+      : { transform: null, outcomes: plainOutcomes }),
     topics,
     pattern: pattern && ((topic) => pattern(topic) && !isOwn(topic)),
     serdesOf: (topic) => typed.get(topic) ?? untyped,
