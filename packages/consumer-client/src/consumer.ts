@@ -12,8 +12,9 @@ import {
   commitModeOf,
   CONSUMER_OPTION_NAMES,
   GROUP_OPTION_NAMES,
+  GroupMember,
   GroupReader,
-  MemberDriver,
+  LoopWork,
   newCursor,
   Patience,
   planOfRead,
@@ -35,8 +36,8 @@ import type {
   BatchOf,
   ConsumedTopic,
   ConsumerOptions,
+  GroupMemberOptions,
   KeyOf,
-  MemberDriverOptions,
   MessageOf,
   OffsetReset,
   OneOrMore,
@@ -58,7 +59,6 @@ import type {
   Route,
   RunBatchesOptions,
   RunCall,
-  RunMember,
   RunOptions,
   RunPlan,
   TransformHandler,
@@ -80,9 +80,7 @@ import type { TableOptions, TableTopic } from './table.ts'
 
 type AnyTopics = OneOrMore<string | RegExp | ConsumedTopic<unknown, unknown>>
 
-interface MemberPlan extends Pick<MemberDriverOptions, 'group' | 'subscribe' | 'work'> {
-  readonly subscription: Omit<MemberDriverOptions['subscription'], 'rack'>
-}
+type MemberPlan = Omit<GroupMemberOptions, 'cluster' | 'patience' | 'lane' | 'rack' | 'open'>
 
 /**
  * Reads partitions from positions that you choose, with `read` and `assign`. Or reads as a member of a group, with
@@ -103,7 +101,7 @@ export class Consumer {
   /** Aborts when the consumer is closed, which closes its tables. */
   readonly #closing = new AbortController()
   /** Members of groups, which leave when the consumer is closed. */
-  readonly #members = new Map<{ close(): Promise<void> }, MemberDriver>()
+  readonly #members = new Map<{ close(): Promise<void> }, LoopWork>()
   readonly #runs = new Map<Run, Route>()
   /** For the producer and the admin client of a run. */
   readonly #clientOptions: ClientOptions
@@ -279,18 +277,14 @@ export class Consumer {
     requireSubscribeOptions(options)
     this.#checkNames('subscribe', options, SUBSCRIBE_OPTION_NAMES)
     const { serdes, pattern } = subscriptionOf('subscribe', topics)
-    const untyped = rawTopic('') as unknown as ConsumedTopic<Key, Value>
+    const untyped = rawTopic('')
     const subscription = { topics: [...serdes.keys()], pattern, commit: commitModeOf(group, options) }
-    const { driver, reader } = this.#join(
-      { group, subscription, subscribe: options },
-      (topic) => serdes.get(topic) ?? untyped,
-    )
-    const member = new GroupReader(reader, driver, {
-      clock: this.#cluster.env.clock,
-      signal: options.signal,
-      onClosed: () => this.#members.delete(member),
-    })
-    this.#members.set(member, driver)
+    const work = new LoopWork()
+    const onClosed = (): void => void this.#members.delete(member)
+    const plan = { group, subscription, subscribe: options, work, signal: options.signal, onClosed }
+    const joined = this.#join(plan, (topic) => serdes.get(topic) ?? untyped)
+    const member = new GroupReader<Key, Value>(joined, work)
+    this.#members.set(member, work)
     return member
   }
 
@@ -428,7 +422,7 @@ export class Consumer {
    */
   close(): Promise<void> {
     const isInCallback =
-      [...this.#members.values()].some(({ callback }) => callback.isCaller) ||
+      [...this.#members.values()].some(({ member }) => member.callback.isCaller) ||
       [...this.#runs.keys()].some((run) => Run.isInCallback(run))
     const closing = this.#close()
     if (!isInCallback) return closing
@@ -443,9 +437,9 @@ export class Consumer {
 
   async #close(): Promise<void> {
     this.#closing.abort()
-    const leaving = [...this.#members].map(async ([member, driver]) => {
-      await member.close()
-      await driver.closed
+    const leaving = [...this.#members].map(async ([reader, { member }]) => {
+      await reader.close()
+      await member.closed
     })
     await Promise.allSettled([...leaving, ...[...this.#runs.keys()].map((run) => Run.end(run))])
     for (const reader of this.#readers) await reader.deref()?.close()
@@ -459,41 +453,22 @@ export class Consumer {
     throw new ConfigError(`${method} needs a group: new Consumer({ bootstrap, group: 'billing' })`)
   }
 
-  /** Makes a member and its reader. They join when the reader is first asked. */
-  #join<Key, Value>(
-    { group, subscription, subscribe, work }: MemberPlan,
-    serdesOf: NonNullable<ReaderPlan<Key, Value>['serdesOf']>,
-  ): { readonly driver: MemberDriver; readonly reader: Reader<Key, Value> } {
-    const { rack } = this.#options
-    const patience = this.#patience(true)
-    const driver = new MemberDriver({
+  #join(plan: MemberPlan, serdesOf: ReaderPlan<unknown, unknown>['serdesOf']): GroupMember {
+    const offsetReset = this.#given.offsetReset ?? (plan.subscribe.from === 'end' ? 'latest' : 'earliest')
+    const isolationLevel = plan.work.commitSink ? 'read_committed' : this.#options.isolationLevel
+    const joined = new GroupMember({
+      ...plan,
       cluster: this.#cluster,
-      group,
-      subscription: { ...subscription, rack: rack === '' ? null : rack },
-      subscribe,
-      patience,
+      patience: this.#patience(true),
       lane: `group-${this.#nextLane++}`,
-      work,
+      rack: this.#options.rack,
+      open: (ofReader) => this.#open({ ...ofReader, serdesOf }, { offsetReset, isolationLevel }),
     })
-    const plan = {
-      ...(rawTopic('') as unknown as ConsumedTopic<Key, Value>),
-      serdesOf,
-      cursors: [],
-      wholeTopics: null,
-      waitsForTopics: true,
-      patience,
-      unfinished: subscribe.unfinished,
-      source: driver,
-      signal: undefined,
-    }
-    const offsetReset = this.#given.offsetReset ?? (subscribe.from === 'end' ? 'latest' : 'earliest')
-    const isolationLevel = work?.commitSink ? 'read_committed' : this.#options.isolationLevel
-    const reader = this.#open(plan, { offsetReset, isolationLevel })
     for (const [member, earlier] of this.#members) {
       // Ignore the rejection: a callback's error is already logged, and ends the earlier member's loop.
-      if (earlier.giveWay(driver)) member.close().catch(() => undefined)
+      if (earlier.giveWay(joined.driver)) member.close().catch(() => undefined)
     }
-    return { driver, reader }
+    return joined
   }
 
   #run(call: RunCall): Run {
@@ -515,20 +490,10 @@ export class Consumer {
         "a transform reads only committed records, so it ignores isolationLevel: 'read_uncommitted'. Leave that option out, or use run"
       cluster.warnings.warn('transform:isolation', text)
     }
-    const join: RunPlan['join'] = (work, retryTopics, signal): RunMember => {
+    const join: RunPlan['join'] = (work, retryTopics, signal) => {
       const topics = [...route.topics, ...retryTopics]
       const subscription = { topics, pattern: route.pattern, commit: 'processed' as const }
-      const { driver, reader } = this.#join({ group, subscription, subscribe: options, work }, route.serdesOf)
-      work.attach(driver)
-      return {
-        driver,
-        reader: new GroupReader(reader, driver, {
-          clock: cluster.env.clock,
-          signal,
-          onClosed: () => undefined,
-        }),
-        batches: (take) => Reader.handBatches(reader, take),
-      }
+      return this.#join({ group, subscription, subscribe: options, work, signal }, route.serdesOf)
     }
     const isOfSameKind = ({ transform }: Route): boolean =>
       (transform === null) === (route.transform === null)

@@ -32,7 +32,7 @@ export type {
 } from './run/run-options.ts'
 export { RETRY_OPTION_NAMES, RUN_OPTION_NAMES } from './run/run-settings.ts'
 export { RunTopics } from './run/run-topics.ts'
-export { Run, type RunMember, type RunPlan, type RunStatus } from './run/run.ts'
+export { Run, type RunPlan, type RunStatus } from './run/run.ts'
 export {
   TRANSFORM_OPTION_NAMES,
   type Output,

@@ -10,7 +10,6 @@ export {
   type ReadOptions,
   type ResolvedConsumerOptions,
 } from './consumer-options.ts'
-export type { OpenBatch } from './delivery/open-batch.ts'
 export { requireUnfinished, type Unfinished } from './delivery/unfinished.ts'
 export { needsValidation, validatedMessage } from './delivery/validated-messages.ts'
 export { CorruptBatchError, OffsetOutOfRangeError, UnreadableBatchError } from './errors.ts'
@@ -25,9 +24,12 @@ export {
   type ResolvedGroupOptions,
   type SubscribeOptions,
 } from './group/group-options.ts'
+export { GroupMember, type GroupMemberOptions } from './group/group-member.ts'
 export { GroupReader } from './group/group-reader.ts'
-export type { CommitSink, GroupWork, WorkProgress, WorkStart } from './group/group-work.ts'
-export { MemberDriver, type CustomAssignors, type MemberDriverOptions } from './group/member-driver.ts'
+export type { CommitSink, GroupWork, WorkProgress } from './group/group-work.ts'
+export { HeldPartition, HeldPartitions, type AnyBatch, type HeldStart } from './group/held-partition.ts'
+export { LoopWork } from './group/loop-work.ts'
+export type { CustomAssignors, MemberDriver } from './group/member-driver.ts'
 export { MessageBatch } from './message-batch.ts'
 export { Message, type MessageHeader, type RawMessage } from './message.ts'
 export { Patience, connectPatiently } from './patience.ts'

@@ -38,7 +38,7 @@ export interface ReaderControls {
   stop(cursor: PartitionCursor): void
   remove(cursor: PartitionCursor): void
   /** A cursor's `fetchBytesMax` has risen above 0. */
-  fetchMore(): void
+  readonly fetchMore: () => void
   onFirstAssignment(): void
   /** Ends this loop and every later one with the error. */
   fail(error: Error): void

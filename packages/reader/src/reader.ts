@@ -150,11 +150,11 @@ export class Reader<
     reader.#onChanged()
   }
 
-  /** @internal For a run, which keeps track of the batches' messages itself. */
+  /** @internal For a member's work that keeps track of the batches' messages itself. */
   static handBatches(
     reader: Reader<unknown, unknown>,
     take: (batch: OpenBatch<unknown, unknown>) => void,
-    takesAnswers = false,
+    takesAnswers: boolean,
   ): AsyncIterator<unknown> {
     return handingIterator(reader.#delivery, reader.#hooks(), take, takesAnswers)
   }

@@ -75,7 +75,7 @@ export const consumerMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'packages/reader/src/group/group-reader.ts',
-        find: 'if (!this.#member.callback.isCaller) return closing',
+        find: 'if (!this.#member.driver.callback.isCaller) return closing',
         replace: 'if (closing !== null) return closing',
       },
     ],

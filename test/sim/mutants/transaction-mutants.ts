@@ -189,9 +189,9 @@ export const transactionMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'packages/reader/src/group/member-driver.ts',
-        find: '(work?.commitSink ?? this.#link).commit(effect.commit)',
+        find: '(work.commitSink ?? this.#link).commit(effect.commit)',
         replace:
-          'this.#link.commit(effect.commit).then((codes) => work?.commitSink?.commit(effect.commit) ?? codes)',
+          'this.#link.commit(effect.commit).then((codes) => work.commitSink?.commit(effect.commit) ?? codes)',
       },
     ],
   },

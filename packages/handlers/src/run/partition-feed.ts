@@ -1,5 +1,5 @@
 /**
- * One partition of a run, for one ownership. It makes jobs of the partition's backlog when the scheduler asks, and holds
+ * A held partition of a run. It makes jobs of the partition's backlog when the scheduler asks, and holds
  * the next message back while it is not due, not validated, or while the crash guard's note is not committed.
  *
  * Invariant: a message that the reader has handed over is in the backlog, in `#held`, or in the queue, until it is
@@ -7,9 +7,9 @@
  */
 import type { ClientEnv, TimerId } from '@millrace/base'
 import { MillraceError, partitionName } from '@millrace/client'
-import type { CrashGuard, Feed, PartitionQueue, OrderKey } from '@millrace/member'
-import type { PartitionCursor } from '@millrace/reader'
-import { Backlog } from './backlog.ts'
+import { CrashGuard, type Feed, type OrderKey, type PartitionQueue } from '@millrace/member'
+import { type AnyBatch, HeldPartition, type HeldStart } from '@millrace/reader'
+import { fetchLimit } from './fetch-limit.ts'
 import { MessageJob, orderKey } from './message-job.ts'
 import type { Treatment } from './message-job.ts'
 import type { PartitionOutcomes } from './outcomes.ts'
@@ -26,8 +26,6 @@ export interface FeedHost {
   readonly onFirstMessage: (feed: PartitionFeed, offset: number) => Promise<void>
   /** The feed may have a job again. */
   readonly wake: (feed: PartitionFeed) => void
-  /** The backlog has shrunk, or the feed has begun or ended a wait for a message's time. */
-  readonly onBacklogChanged: (feed: PartitionFeed) => void
   readonly hasSucceeded: (queue: PartitionQueue, offset: number, message: AnyMessage) => boolean
   readonly onOrderUndefined: (message: AnyMessage) => void
   readonly onUnreadable: (error: unknown) => void
@@ -36,14 +34,17 @@ export interface FeedHost {
 const TIMER_MS_MAX = 2 ** 31 - 1
 /** How often a retried message looks for its topic's run, if that has not started. */
 const RUN_POLL_MS = 200
+/** Beyond this, batches are kept compressed. A fetch of 1 MB may unpack to a hundred times that. */
+const UNPACKED_BYTES_MAX = 2 * 1024 * 1024
 
-export class PartitionFeed implements Feed {
-  readonly cursor: PartitionCursor
+export class PartitionFeed extends HeldPartition implements Feed {
   readonly guard: CrashGuard
-  readonly backlog: Backlog
   readonly outcomes: PartitionOutcomes
   /** Set by the run, right after the construction. */
   queue!: PartitionQueue
+  /** Whether the member has let the partition deliver. Before that it is stopped too, but not for a handover. */
+  wasDelivering = false
+  drainTimer: TimerId | null = null
   /** The delay of the retry topic that the partition belongs to; null for other topics. */
   readonly #delayMs: number | null
   readonly #host: FeedHost
@@ -59,33 +60,31 @@ export class PartitionFeed implements Feed {
   #dueAtMs: number | null = null
   #timer: TimerId | null = null
 
-  constructor(
-    cursor: PartitionCursor,
-    guard: CrashGuard,
-    outcomes: PartitionOutcomes,
-    delayMs: number | null,
-    host: FeedHost,
-  ) {
-    this.cursor = cursor
-    this.guard = guard
+  constructor(start: HeldStart, outcomes: PartitionOutcomes, delayMs: number | null, host: FeedHost) {
+    super(start)
+    this.guard = new CrashGuard(start.note, start.storedOffset)
     this.outcomes = outcomes
     this.#delayMs = delayMs
     this.#host = host
-    this.backlog = new Backlog(() => host.onBacklogChanged(this))
   }
 
   /** The offset up to which the partition may be committed; Infinity if all that was handed over is finished. */
   get unfinishedOffset(): number {
-    return Math.min(this.queue.unfinishedOffset, this.#held?.offset ?? Infinity, this.backlog.firstOffset)
+    return Math.min(this.queue.unfinishedOffset, this.#held?.offset ?? Infinity, this.lowestOffset)
   }
 
   get unfinishedCount(): number {
-    return this.queue.unfinishedCount + this.backlog.count + (this.#held === null ? 0 : 1)
+    return this.queue.unfinishedCount + this.messageCount + (this.#held === null ? 0 : 1)
   }
 
-  /** Whether its next message waits for the delay of a retry topic. */
-  get isDelayed(): boolean {
-    return this.#timer !== null
+  override push(batch: AnyBatch): void {
+    super.push(batch, this.bytes >= UNPACKED_BYTES_MAX)
+    this.#host.wake(this)
+  }
+
+  /** Nothing is fetched while the next message waits for the delay of a retry topic. */
+  protected override fetchLimit(): number {
+    return this.#timer === null ? fetchLimit(this, this.all) : 0
   }
 
   next(): MessageJob | null {
@@ -109,7 +108,7 @@ export class PartitionFeed implements Feed {
 
   #shift(): AnyMessage | null {
     try {
-      return this.backlog.shift()
+      return this.nextMessage()
     } catch (error) {
       this.#isWaiting = true
       this.#host.onUnreadable(error)
@@ -168,10 +167,10 @@ export class PartitionFeed implements Feed {
     this.#isWaiting = true
     this.#timer = this.#host.env.timers.after(durationMs, () => {
       this.#timer = null
-      this.#host.onBacklogChanged(this)
+      this.limitFetch()
       this.#goOn()
     })
-    this.#host.onBacklogChanged(this)
+    this.limitFetch()
     return null
   }
 
@@ -187,7 +186,7 @@ export class PartitionFeed implements Feed {
       kind = { ...kind, problem: { error, mayBeSkipped: true } }
     }
     if (key === undefined) this.#host.onOrderUndefined(message)
-    const job = new MessageJob(offset, key ?? null, this.backlog.messageBytes, kind, message)
+    const job = new MessageJob(offset, key ?? null, this.messageBytes, kind, message)
     job.isAlone = isAlone
     return job
   }

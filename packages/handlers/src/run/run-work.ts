@@ -2,25 +2,15 @@
  * Connects a run's scheduler to its group member: takes the member's partitions and batches, and tells the member how far
  * it may commit, and when it may hand a partition over.
  */
-import type { TimerId } from '@millrace/base'
-import { MillraceError, partitionName } from '@millrace/client'
-import type { ClientOptions, Cluster } from '@millrace/client'
-import { CrashGuard, Scheduler } from '@millrace/member'
-import type { PartitionQueue } from '@millrace/member'
-import type {
-  GroupWork,
-  MemberDriver,
-  OpenBatch,
-  PartitionCursor,
-  ProcessSpans,
-  ResolvedGroupOptions,
-  WorkProgress,
-  WorkStart,
-} from '@millrace/reader'
+import { MillraceError } from '@millrace/client'
+import type { ClientOptions, Cluster, TopicPartition } from '@millrace/client'
+import { Scheduler } from '@millrace/member'
+import { HeldPartitions } from '@millrace/reader'
+import type { GroupWork, HeldStart, MemberDriver, ProcessSpans } from '@millrace/reader'
+import type { ResolvedGroupOptions, WorkProgress } from '@millrace/reader'
 import { retryDelayMs } from '../failures/topic-names.ts'
 import { Attempts } from './attempts.ts'
 import type { MessageTask, Thrown } from './attempts.ts'
-import { BackPressure } from './back-pressure.ts'
 import { CrashNotes } from './crash-notes.ts'
 import { Dispatcher } from './dispatcher.ts'
 import { FailedAttempts } from './failed-attempts.ts'
@@ -47,20 +37,12 @@ export interface RunWorkOptions {
   readonly stop: (error: Error) => void
 }
 
-interface Holding {
-  readonly feed: PartitionFeed
-  readonly lost: AbortSignal
-  readonly startsAtEnd: boolean
-  /** Whether the member has let the partition deliver. Before that it is stopped too, but not for a handover. */
-  wasDelivering: boolean
-  drainTimer: TimerId | null
-}
-
 const FINISHED = { kind: 'finished' } as const
 /** How often a message that waits for room for its output looks again. */
 const ROOM_POLL_MS = 20
 
-export class RunWork implements GroupWork {
+export class RunWork implements GroupWork<PartitionFeed> {
+  readonly held: HeldPartitions<PartitionFeed>
   readonly scheduler: Scheduler<MessageJob>
   readonly failures: FailedAttempts
   readonly outcomes: Outcomes
@@ -68,11 +50,8 @@ export class RunWork implements GroupWork {
   /** How many messages a handler has finished. */
   handledCount = 0
   readonly #options: RunWorkOptions
-  readonly #holdings = new Map<PartitionCursor, Holding>()
-  readonly #byQueue = new WeakMap<PartitionQueue, Holding>()
   readonly #attempts: Attempts
   readonly #dispatcher: Dispatcher
-  readonly #pressure: BackPressure
   readonly #notes: CrashNotes
   readonly #overdue: OverdueAttempts
   readonly #host: FeedHost
@@ -90,7 +69,7 @@ export class RunWork implements GroupWork {
       waitingBytesMax: prefetchBytes,
     }
     const scheduler = (this.scheduler = new Scheduler(config, (queue) =>
-      this.#onClosed(this.#byQueue.get(queue)!),
+      this.#onClosed(queue.feed as PartitionFeed),
     ))
     this.#attempts = new Attempts({
       timers: env.timers,
@@ -104,19 +83,14 @@ export class RunWork implements GroupWork {
       onTurn: () => this.#member.onTurn(),
       onIdle: () => this.#maybeEndWait(),
     })
-    this.#pressure = new BackPressure(prefetchBytes, env.clock, () => this.#member.fetchMore())
+    this.held = new HeldPartitions(prefetchBytes)
     this.#notes = new CrashNotes({
       env,
       group,
       aheadMax: settings.aheadMax,
       runningMax: settings.concurrency * settings.batchSize,
-      commit: ({ cursor: { topic, partition, position }, queue }) =>
-        this.#member.commit({
-          topic,
-          partition,
-          endOffset: position,
-          signal: this.#byQueue.get(queue)!.lost,
-        }),
+      commit: ({ topic, partition, cursor, ending }) =>
+        this.#member.commit({ topic, partition, endOffset: cursor.position, ending }),
       feeds: () => this.#feeds,
       warn: (cause, text) => cluster.warnings.warn(cause, text),
       stop,
@@ -165,7 +139,6 @@ export class RunWork implements GroupWork {
       retryRecords: new RetryRecords(route, findRoute),
       onFirstMessage: (feed, offset) => this.#notes.onFirstMessage(feed, offset),
       wake: (feed) => this.#wake(feed),
-      onBacklogChanged: (feed) => this.#pressure.update(feed),
       // The output of a transform's late success went with its partition, so the handler must run again.
       hasSucceeded: (queue, offset, message) =>
         this.outcomes.commits === null && this.#overdue.hasSucceeded(queue, offset, message),
@@ -182,7 +155,7 @@ export class RunWork implements GroupWork {
   /** The messages that were fetched and are not finished, and how many of them a handler has. */
   get counts(): { readonly unfinished: number; readonly running: number } {
     let [unfinished, running] = [0, 0]
-    for (const { feed } of this.#holdings.values()) {
+    for (const feed of this.held.values()) {
       unfinished += feed.unfinishedCount
       running += feed.queue.runningCount
     }
@@ -201,33 +174,23 @@ export class RunWork implements GroupWork {
     return this.#notes.isSearching
   }
 
-  onBatch(batch: OpenBatch<unknown, unknown>): void {
-    const { feed } = this.#holdings.get(batch.cursor)!
-    feed.backlog.push(batch)
-    this.#pressure.update(feed)
-    this.#wake(feed)
-  }
-
-  /** Resolves when the run should take the next batch; null if it should now. */
+  /** Resolves when the run should take the next batch; null if it should now. It only waits with many partitions. */
   room(): Promise<void> | null {
-    return this.#until(() => !this.#pressure.isOverfull || this.scheduler.isStarving)
+    return this.#until(() => this.held.bytes < 2 * this.held.bytesMax || this.scheduler.isStarving)
   }
 
   /** Resolves when no partition still has to look up the end at which it starts; null if none has to. */
   endsFound(): Promise<void> | null {
-    const isFound = ({ startsAtEnd, feed }: Holding): boolean => !startsAtEnd || feed.cursor.position >= 0
-    return this.#until(() => [...this.#holdings.values()].every(isFound))
+    const isFound = ({ startsAtEnd, cursor }: PartitionFeed): boolean => !startsAtEnd || cursor.position >= 0
+    return this.#until(() => this.#feeds.every(isFound))
   }
 
   /** Ends the run at a record that can't be read, once the partition's earlier messages are finished and committed. */
   async stopAfterBacklog(error: Error & { readonly offset?: number }): Promise<void> {
     const { cluster, stop } = this.#options
-    const { topic, partition, offset = -1 } = error as Partial<PartitionCursor> & typeof error
-    const holding = [...this.#holdings.values()].find(
-      ({ feed: { cursor } }) => cursor.topic === topic && cursor.partition === partition,
-    )
-    if (holding !== undefined) {
-      const { feed } = holding
+    const { topic, partition, offset = -1 } = error as Partial<TopicPartition> & typeof error
+    const feed = this.#feeds.find((each) => each.topic === topic && each.partition === partition)
+    if (feed !== undefined) {
       cluster.warnings.warn(
         'run:unreadable',
         `a run will stop after its earlier messages: ${error.message}`,
@@ -243,7 +206,7 @@ export class RunWork implements GroupWork {
   setPaused(isPaused: boolean): void {
     this.outsideScheduler(() => {
       this.scheduler.setPaused(isPaused)
-      if (this.#holdings.size > 0) this.#dispatcher.dispatchSoon()
+      if (this.held.size > 0) this.#dispatcher.dispatchSoon()
     })
   }
 
@@ -265,16 +228,13 @@ export class RunWork implements GroupWork {
     return retryDelayMs(this.#options.group.group, topic) !== null
   }
 
-  onStart(cursor: PartitionCursor, { note, storedOffset, startsAtEnd, lost }: WorkStart): void {
+  onStart(start: HeldStart): void {
+    const { cursor, lost } = start
     const delayMs = retryDelayMs(this.#options.group.group, cursor.topic)
     if (delayMs === null) this.#maybeWarnOfCopies(cursor.topic)
-    const outcomes = this.outcomes.open(cursor, lost)
-    const feed = new PartitionFeed(cursor, new CrashGuard(note, storedOffset), outcomes, delayMs, this.#host)
-    feed.queue = this.scheduler.add(partitionName(cursor), feed)
-    const holding = { feed, lost, startsAtEnd, wasDelivering: false, drainTimer: null }
-    this.#holdings.set(cursor, holding)
-    this.#byQueue.set(feed.queue, holding)
-    this.#pressure.update(feed)
+    const feed = new PartitionFeed(start, this.outcomes.open(cursor, lost.signal), delayMs, this.#host)
+    feed.queue = this.scheduler.add(cursor.name, feed)
+    this.held.add(feed)
   }
 
   onStep(mayDeliver: boolean): void {
@@ -284,37 +244,27 @@ export class RunWork implements GroupWork {
     this.#overdue.check(this.#options.cluster.env.clock.monoMs())
     this.outcomes.onStep?.()
     if (!mayDeliver) return
-    for (const holding of this.#holdings.values()) {
-      const { cursor, queue } = holding.feed
-      if (!cursor.isStopped) holding.wasDelivering = true
-      else if (holding.wasDelivering && !queue.isDraining) this.#drain(holding)
+    for (const feed of this.held.values()) {
+      if (!feed.cursor.isStopped) feed.wasDelivering = true
+      else if (feed.wasDelivering && !feed.queue.isDraining) this.#drain(feed)
     }
   }
 
-  onDrop(cursor: PartitionCursor): void {
-    const holding = this.#holdings.get(cursor)!
-    const { feed } = holding
-    this.#holdings.delete(cursor)
+  onDrop(feed: PartitionFeed): void {
     if (!feed.queue.isClosed) {
       // A loss that one of its own messages has caused counts as a crash.
       if (!this.#overdue.concerns(feed.queue)) this.#notes.onLost(feed)
-      this.#giveUp(
-        holding,
-        new MillraceError('PARTITION_LOST', `this member no longer has ${partitionName(cursor)}`),
-      )
+      this.#giveUp(feed, `this member no longer has ${feed.cursor.name}`)
     }
     feed.outcomes.onDrop?.()
-    this.#pressure.remove(feed)
-    this.#maybeEndWait()
   }
 
-  progress(cursor: PartitionCursor): WorkProgress {
-    const { feed } = this.#holdings.get(cursor)!
+  progress(feed: PartitionFeed): WorkProgress {
     const offset = Math.min(feed.unfinishedOffset, feed.outcomes.stopOffset())
     return {
       unfinished: offset === Infinity ? [] : [offset],
       isInHand: feed.queue.isHolding,
-      note: this.#notes.noteFor(feed, Math.min(offset, cursor.position)),
+      note: this.#notes.noteFor(feed, Math.min(offset, feed.cursor.position)),
     }
   }
 
@@ -392,37 +342,31 @@ export class RunWork implements GroupWork {
 
   /* ------------------------------------------------ handovers */
 
-  #drain(holding: Holding): void {
+  #drain(feed: PartitionFeed): void {
     const { cluster, group, route } = this.#options
-    const { queue, cursor } = holding.feed
+    const { queue, cursor } = feed
     const { drainMs } = route.settings
     this.scheduler.drain(queue)
     if (queue.isClosed) return
     this.#dispatcher.dispatchSoon()
-    holding.drainTimer = cluster.env.timers.after(drainMs, () => {
-      holding.drainTimer = null
-      const text = `group ${group.group} gives up ${partitionName(cursor)} after drainMs (${drainMs}), although the message at offset ${queue.unfinishedOffset} is not finished: it will be delivered again, and so will the later ones`
-      cluster.warnings.warn(`run:drain:${partitionName(cursor)}:${queue.unfinishedOffset}`, text)
-      this.#giveUp(
-        holding,
-        new MillraceError(
-          'PARTITION_LOST',
-          `${partitionName(cursor)} is being handed over, and drainMs has passed`,
-        ),
-      )
+    feed.drainTimer = cluster.env.timers.after(drainMs, () => {
+      feed.drainTimer = null
+      const text = `group ${group.group} gives up ${cursor.name} after drainMs (${drainMs}), although the message at offset ${queue.unfinishedOffset} is not finished: it will be delivered again, and so will the later ones`
+      cluster.warnings.warn(`run:drain:${cursor.name}:${queue.unfinishedOffset}`, text)
+      this.#giveUp(feed, `${cursor.name} is being handed over, and drainMs has passed`)
     })
   }
 
-  #giveUp(holding: Holding, reason: Error): void {
-    this.scheduler.close(holding.feed.queue)
-    this.#onClosed(holding)
-    this.#attempts.abort(holding.feed.queue, reason)
+  #giveUp(feed: PartitionFeed, reason: string): void {
+    this.scheduler.close(feed.queue)
+    this.#onClosed(feed)
+    this.#attempts.abort(feed.queue, new MillraceError('PARTITION_LOST', reason))
   }
 
-  #onClosed(holding: Holding): void {
-    if (holding.drainTimer !== null) this.#options.cluster.env.timers.cancel(holding.drainTimer)
-    holding.feed.close()
-    this.#notes.onClosed(holding.feed)
+  #onClosed(feed: PartitionFeed): void {
+    if (feed.drainTimer !== null) this.#options.cluster.env.timers.cancel(feed.drainTimer)
+    feed.close()
+    this.#notes.onClosed(feed)
     this.#member.onProgress()
     // The timer may have been for one of this partition's retries.
     this.#dispatcher.cancelTimer()
@@ -430,7 +374,7 @@ export class RunWork implements GroupWork {
   }
 
   get #feeds(): PartitionFeed[] {
-    return [...this.#holdings.values()].map(({ feed }) => feed)
+    return [...this.held.values()]
   }
 
   #until(holds: () => boolean): Promise<void> | null {

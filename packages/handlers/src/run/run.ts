@@ -1,7 +1,7 @@
 /** What `Consumer.run` and `Consumer.transform` return: a group member that passes its messages to a handler, from its start until it is closed. */
 import { ClosedError } from '@millrace/client'
 import type { Cluster, TopicPartition } from '@millrace/client'
-import type { GroupReader, GroupReaderStatus, MemberDriver, OpenBatch, Patience } from '@millrace/reader'
+import type { GroupMember, GroupReaderStatus, Patience } from '@millrace/reader'
 import { connectPatiently } from '@millrace/reader'
 import type { RunTopics } from './run-topics.ts'
 import { RunWork } from './run-work.ts'
@@ -33,19 +33,11 @@ export interface RunStatus {
   readonly member: GroupReaderStatus | null
 }
 
-/** The group member of a run. */
-export interface RunMember {
-  readonly driver: MemberDriver
-  readonly reader: GroupReader<unknown, unknown>
-  /** Passes the next batch to `take`, at each step of the iteration. */
-  readonly batches: (take: (batch: OpenBatch<unknown, unknown>) => void) => AsyncIterator<unknown>
-}
-
 export interface RunPlan extends Omit<RunWorkOptions, 'stop'> {
   readonly patience: Patience
   readonly signal: AbortSignal | undefined
   /** Makes the member. It leaves its group when `closing` aborts. */
-  readonly join: (work: RunWork, retryTopics: readonly string[], closing: AbortSignal) => RunMember
+  readonly join: (work: RunWork, retryTopics: readonly string[], closing: AbortSignal) => GroupMember
   readonly onClosed: () => void
 }
 
@@ -74,7 +66,7 @@ export class Run implements AsyncDisposable {
   /** Resolves when the member has left and the connections are closed. Never rejects. */
   readonly #ended: Promise<void>
   #ready: Promise<void> | null = null
-  #member: RunMember | null = null
+  #member: GroupMember | null = null
   #failure: Error | null = null
 
   /** @internal Use `Consumer.run`. */
@@ -110,7 +102,7 @@ export class Run implements AsyncDisposable {
   status(): RunStatus {
     const work = this.#work
     const { unfinished, running } = work.counts
-    const member = this.#member?.reader.status() ?? null
+    const member = this.#member?.status() ?? null
     const unfetched = member?.lag ?? null
     const lag = unfetched === null ? null : unfetched + unfinished + work.outcomes.uncommittedCount
     return {
@@ -202,15 +194,15 @@ export class Run implements AsyncDisposable {
     if (!this.#closing.signal.aborted) this.#joined.resolve()
   }
 
-  async #read({ reader, batches }: RunMember): Promise<void> {
+  async #read(member: GroupMember): Promise<void> {
     const work = this.#work
     // If the join fails, the loop below throws the same error.
-    reader.connect().then(
+    member.reader.connect().then(
       () => this.#onJoined(),
       () => undefined,
     )
     try {
-      const steps = batches((batch) => work.onBatch(batch))
+      const steps = member.fill(false)
       while ((await steps.next()).done !== true) {
         const room = work.room()
         if (room !== null) await room

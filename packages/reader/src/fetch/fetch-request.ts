@@ -37,13 +37,13 @@ export interface VersionedFetch {
   readonly body: RequestInputOf<'Fetch'>
 }
 
-const HELD_WAIT_MS_MIN = 5
+const BLOCKED_WAIT_MS_MIN = 5
 
 /**
  * Adapts the options to the state of the reader's partitions.
  *
- * A fetch that waits at the broker blocks its connection, and a held partition may need that connection soon. So the fetch
- * waits only as long as the partition has been held. By then, the run has used at most half of the partition's backlog.
+ * A fetch that waits at the broker occupies its connection, and a blocked partition may need that connection soon. So the fetch
+ * waits only as long as the partition has been blocked. By then, the run has used at most half of the partition's backlog.
  */
 export function currentLimits(
   options: FetchLimits,
@@ -52,9 +52,9 @@ export function currentLimits(
   nowMs: number,
 ): FetchLimits {
   let { maxWaitMs } = options
-  for (const { fetchBytesMax, heldSinceMs } of all)
+  for (const { fetchBytesMax, blockedSinceMs } of all)
     if (fetchBytesMax === 0)
-      maxWaitMs = Math.min(maxWaitMs, Math.max(HELD_WAIT_MS_MIN, Math.floor(nowMs - heldSinceMs)))
+      maxWaitMs = Math.min(maxWaitMs, Math.max(BLOCKED_WAIT_MS_MIN, Math.floor(nowMs - blockedSinceMs)))
   const needsLeader = targets.some(({ cursor }) => cursor.readReplica.isAvoided(nowMs))
   return { ...options, maxWaitMs, rack: needsLeader ? '' : options.rack }
 }

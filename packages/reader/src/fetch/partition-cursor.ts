@@ -7,6 +7,7 @@
  */
 import { NO_LEADER_EPOCH, NO_NODE } from '@millrace/base'
 import type { LeaderEpoch, NodeId, Uuid } from '@millrace/base'
+import { partitionName } from '@millrace/client'
 import type { EpochStart } from '@millrace/member'
 import type { Position } from '../position.ts'
 import { HeldBack } from './held-back.ts'
@@ -23,6 +24,8 @@ const EPOCHS_MAX = 8
 export class PartitionCursor {
   readonly topic: string
   readonly partition: number
+  /** `topic-partition`. */
+  readonly name: string
   readonly readReplica = new ReadReplica()
   readonly heldBack = new HeldBack()
   readonly skippedAhead = new SkippedAhead()
@@ -69,10 +72,10 @@ export class PartitionCursor {
   lastError: Error | null = null
   /** The time since which brokers have reported the partition as missing; Infinity if they don't. */
   missingSinceMs = Infinity
-  /** A run's limit for this partition's bytes in the next fetch. With 0, the partition is held: it is not fetched. */
+  /** A held partition's limit for its bytes in the next fetch. With 0, the partition is blocked: it is not fetched. */
   fetchBytesMax = Infinity
   /** The time at which `fetchBytesMax` last became 0. */
-  heldSinceMs = -Infinity
+  blockedSinceMs = -Infinity
   /** Overrides the reader's `offsetReset`. */
   offsetReset: 'earliest' | null = null
   #start: Position | null
@@ -89,6 +92,7 @@ export class PartitionCursor {
   constructor(topic: string, partition: number, start: Position, until: Position | undefined) {
     this.topic = topic
     this.partition = partition
+    this.name = partitionName(this)
     this.#start = start
     this.#askedUntil = until ?? null
     this.#until = this.#askedUntil

@@ -1,15 +1,13 @@
 /** What `Consumer.subscribe` returns: the messages of this member's share of a group's partitions. */
-import type { Clock } from '@millrace/base'
 import { ConfigError } from '@millrace/client'
 import type { GroupOffsets, TopicPartition } from '@millrace/client'
 import type { Position } from '../position.ts'
 import type { MessageBatch } from '../message-batch.ts'
 import type { Message } from '../message.ts'
-import { wallTimeOf } from '../reader-status.ts'
 import type { GroupReaderStatus } from '../reader-status.ts'
 import type { Reader } from '../reader.ts'
-import type { CommitTarget, MemberDriver } from './member-driver.ts'
-import { withCause } from './member-errors.ts'
+import type { GroupMember } from './group-member.ts'
+import type { CommitTarget, LoopWork } from './loop-work.ts'
 
 /** What `commit` commits up to: a message, or a batch, which stands for its last message. */
 type Processed<Key, Value> = Message<Key, Value> | MessageBatch<Key, Value>
@@ -19,12 +17,6 @@ type Processed<Key, Value> = Message<Key, Value> | MessageBatch<Key, Value>
  * would then never finish.
  */
 const CLOSE_WAIT_MS = 5_000
-
-interface GroupReaderOptions {
-  readonly clock: Clock
-  readonly signal: AbortSignal | undefined
-  readonly onClosed: () => void
-}
 
 /**
  * Iterate over it for messages, or over `batches()`; several loops share the work. A message counts as processed when
@@ -47,25 +39,14 @@ export class GroupReader<
   Batch = MessageBatch<Key, Value>,
 > implements AsyncIterable<Item> {
   readonly #reader: Reader<Key, Value, Item, Batch>
-  readonly #member: MemberDriver
-  readonly #clock: Clock
-  readonly #onClosed: () => void
-  readonly #signal: AbortSignal | undefined
-  #closing: Promise<void> | null = null
+  readonly #member: GroupMember
+  readonly #loops: LoopWork
 
   /** @internal Use `Consumer.subscribe`. */
-  constructor(
-    reader: Reader<Key, Value, Item, Batch>,
-    member: MemberDriver,
-    { clock, signal, onClosed }: GroupReaderOptions,
-  ) {
-    this.#reader = reader
+  constructor(member: GroupMember, loops: LoopWork) {
+    this.#reader = member.reader as Reader<Key, Value, Item, Batch>
     this.#member = member
-    this.#clock = clock
-    this.#onClosed = onClosed
-    this.#signal = signal
-    if (signal?.aborted === true) this.#onAbort()
-    else signal?.addEventListener('abort', this.#onAbort, { once: true })
+    this.#loops = loops
   }
 
   /** What this member reads at the moment. */
@@ -78,7 +59,7 @@ export class GroupReader<
    * partitions then miss no later record.
    */
   connect(): Promise<void> {
-    return this.#member.callback.isCaller ? Promise.resolve() : this.#reader.connect()
+    return this.#member.driver.callback.isCaller ? Promise.resolve() : this.#reader.connect()
   }
 
   /** The same as iterating over the reader. */
@@ -105,9 +86,9 @@ export class GroupReader<
    * member still has the partition
    */
   commit(upTo?: Processed<Key, Value>): Promise<void> {
-    if (upTo === undefined) return this.#member.commit(null)
+    if (upTo === undefined) return this.#loops.commit(null)
     const target = targetOf('commit', upTo)
-    return target instanceof Error ? Promise.reject(target) : this.#member.commit(target)
+    return target instanceof Error ? Promise.reject(target) : this.#loops.commit(target)
   }
 
   /**
@@ -119,7 +100,7 @@ export class GroupReader<
   offsets(upTo?: Processed<Key, Value>): GroupOffsets {
     const target = upTo === undefined ? null : targetOf('offsets', upTo)
     if (target instanceof Error) throw target
-    return this.#member.offsets(target)
+    return this.#loops.offsets(target)
   }
 
   /** Stops delivering these partitions (default: all) until `resume`. The member keeps them, and a pause outlives rebalances. */
@@ -134,7 +115,7 @@ export class GroupReader<
 
   /** Continues from another position, and drops the partition's prefetched records. Ignored for another member's partition. */
   seek(partition: TopicPartition, to: Position): void {
-    this.#member.report()
+    this.#member.driver.report()
     this.#reader.seek(partition, to)
   }
 
@@ -145,35 +126,12 @@ export class GroupReader<
 
   /** Messages left in one or all of this member's partitions; null unless brokers reported the ends in the last few seconds. */
   lag(partition?: TopicPartition): number | null {
-    const lag = this.#reader.lag(partition)
-    if (this.#reader.partitions.length > 0) return lag
-    const { isJoined, waits } = this.#member.status()
-    return isJoined && !waits.some((wait) => wait.for === 'rebalance' || wait.for === 'coordinator')
-      ? lag
-      : null
+    return this.#member.lag(partition)
   }
 
   /** The member's state, for a health check. Sends no request. */
   status(): GroupReaderStatus {
-    const reading = this.#reader.status()
-    const { isJoined, identity, answeredAtMs, committedAtMs, waits } = this.#member.status()
-    const wall = (monoMs: number | null): number | null =>
-      monoMs === null ? null : wallTimeOf(this.#clock, monoMs)
-    const waiting = waits.map(({ sinceMs, message, problem, ...wait }) => ({
-      ...wait,
-      since: wallTimeOf(this.#clock, sinceMs),
-      message: withCause(message, problem),
-    }))
-    const answers = [reading.lastAnswerAt, wall(answeredAtMs)].filter((at) => at !== null)
-    return {
-      joined: isJoined,
-      memberId: identity.memberId === '' ? null : identity.memberId,
-      lastAnswerAt: answers.length === 0 ? null : Math.max(...answers),
-      lastCommitAt: wall(committedAtMs),
-      lag: this.lag(),
-      waiting: [...waiting, ...reading.waiting],
-      lastReset: reading.lastReset,
-    }
+    return this.#member.status()
   }
 
   /**
@@ -182,8 +140,8 @@ export class GroupReader<
    * starts the close and returns at once, because the close has to wait for that callback.
    */
   close(): Promise<void> {
-    const closing = this.#close(CLOSE_WAIT_MS)
-    if (!this.#member.callback.isCaller) return closing
+    const closing = this.#member.close(CLOSE_WAIT_MS)
+    if (!this.#member.driver.callback.isCaller) return closing
     // Ignore the rejection: if a callback fails, the reader's loop throws that error.
     closing.catch(() => undefined)
     return Promise.resolve()
@@ -191,28 +149,6 @@ export class GroupReader<
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close()
-  }
-
-  /** No time limit for the current message, because the loop is not waiting for this close. */
-  readonly #onAbort = (): void => {
-    // Ignore the rejection: the reader's loop throws the error, and so does `close`.
-    this.#close(Infinity).catch(() => undefined)
-  }
-
-  #close(waitMs: number): Promise<void> {
-    const leaving = this.#member.close(waitMs)
-    this.#closing ??= this.#closeAfter(leaving)
-    return this.#closing
-  }
-
-  async #closeAfter(leaving: Promise<void>): Promise<void> {
-    try {
-      await leaving
-    } finally {
-      this.#signal?.removeEventListener('abort', this.#onAbort)
-      this.#onClosed()
-      await this.#reader.close()
-    }
   }
 }
 

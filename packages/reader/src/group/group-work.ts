@@ -1,17 +1,8 @@
-/** The interface between a member and a run, which works on the member's messages in place of a loop. */
+/** The interface between a member and what works on its messages: the application's loops, a run, or kafkajs's handlers. */
 import type { Commit, Generation, MemberIdentity, Progress } from '@millrace/member'
-import type { PartitionCursor } from '../fetch/partition-cursor.ts'
-
-export interface WorkStart {
-  /** The note in the metadata of the group's offset; empty if there is none. */
-  readonly note: string
-  /** The group's offset; −1 if it has none. */
-  readonly storedOffset: number
-  /** Whether the partition starts at its end, which the reader has yet to look up. */
-  readonly startsAtEnd: boolean
-  /** Aborts when the member no longer has the partition. */
-  readonly lost: AbortSignal
-}
+import type { ReaderControls } from '../partition-source.ts'
+import type { HeldPartition, HeldPartitions, HeldStart } from './held-partition.ts'
+import type { MemberDriver } from './member-driver.ts'
 
 export type WorkProgress = Pick<Progress, 'unfinished' | 'isInHand' | 'note'>
 
@@ -21,19 +12,24 @@ export interface CommitSink {
   commit(commit: Commit): Promise<readonly number[]>
 }
 
-export interface GroupWork {
+export interface GroupWork<Held extends HeldPartition = HeldPartition> {
+  readonly held: HeldPartitions<Held>
   /** Default: the group's coordinator, by OffsetCommit. */
   readonly commitSink?: CommitSink | null
   /** How long a close may take, apart from a few seconds for the last commit. */
-  readonly drainMs: number
+  readonly drainMs?: number
+  /** Called once, before anything else. */
+  attach?(member: MemberDriver, reader: ReaderControls): void
   /** Whether no message of this topic may be passed over, whatever `from` and `offsetReset` say. */
-  readsFromBeginning(topic: string): boolean
-  onStart(cursor: PartitionCursor, start: WorkStart): void
+  readsFromBeginning?(topic: string): boolean
+  /** Adds the partition to `held`. */
+  onStart(start: HeldStart): void
   /** Called after each step of the member. A cursor that is stopped while `mayDeliver` is true is being handed over. */
-  onStep(mayDeliver: boolean): void
-  onDrop(cursor: PartitionCursor): void
-  progress(cursor: PartitionCursor): WorkProgress
-  /** How long the oldest running attempt has taken so far. */
+  onStep?(mayDeliver: boolean): void
+  /** The partition has left `held`. Its batches are dropped after this call. */
+  onDrop(held: Held): void
+  progress(held: Held): WorkProgress
+  /** How long the application has been busy with one message. */
   busyMs(): number
   onRebalance?(): void
   onJoined?(generation: Generation): void

@@ -6,23 +6,15 @@
  * code.
  */
 import { backoffMs, type TimerId } from '@millrace/base'
-import { ClosedError, ConfigError, isRetriable, MillraceError, partitionName } from '@millrace/client'
-import type { Cluster, GroupOffsets, TopicPartition } from '@millrace/client'
+import { ClosedError, isRetriable, partitionName } from '@millrace/client'
+import type { Cluster, TopicPartition } from '@millrace/client'
 import { Member } from '@millrace/member'
-import type { Callback, CommitPoint, Ending, MemberConfig, MemberEffect } from '@millrace/member'
-import type {
-  AssignorInput,
-  AssignorOffers,
-  GivenOffset,
-  MemberAssignment,
-  MemberIdentity,
-} from '@millrace/member'
-import type { MemberEvent, MemberNotice, MemberRequest, MemberStatus } from '@millrace/member'
+import type { Callback, CommitPoint, MemberConfig, MemberEffect } from '@millrace/member'
+import type { AssignorInput, AssignorOffers, GivenOffset, MemberAssignment } from '@millrace/member'
+import type { MemberEvent, MemberIdentity, MemberNotice, MemberRequest, MemberStatus } from '@millrace/member'
 import { ErrorCode } from '@millrace/protocol'
 import type { PartitionSource, ReaderControls } from '../partition-source.ts'
-import type { PartitionCursor } from '../fetch/partition-cursor.ts'
-import { connectPatiently } from '../patience.ts'
-import type { Patience } from '../patience.ts'
+import { connectPatiently, type Patience } from '../patience.ts'
 import { CoordinatorLink } from './coordinator-link.ts'
 import type { ResolvedGroupOptions, SubscribeOptions } from './group-options.ts'
 import type { GroupWork } from './group-work.ts'
@@ -38,53 +30,27 @@ export interface CustomAssignors extends AssignorOffers {
 export interface MemberDriverOptions {
   readonly cluster: Cluster
   readonly group: ResolvedGroupOptions
-  readonly subscription: Pick<
-    MemberConfig,
-    'topics' | 'pattern' | 'rack' | 'commit' | 'rebalanceTimeoutMs'
-  > & {
+  readonly subscription: Pick<MemberConfig, 'topics' | 'pattern' | 'commit' | 'rebalanceTimeoutMs'> & {
     readonly customAssignors?: CustomAssignors | undefined
   }
   readonly subscribe: SubscribeOptions
   readonly patience: Patience
   readonly lane: string
-  /** The run that works on the messages; undefined if the application's loops do. */
-  readonly work?: GroupWork | undefined
-}
-
-/**
- * A position to commit. `signal` is the message's own signal, if known. It identifies the period in which the member
- * owned the partition.
- */
-export interface CommitTarget extends TopicPartition {
-  readonly endOffset: number
-  readonly signal: AbortSignal | undefined
-}
-
-interface Holding {
-  readonly cursor: PartitionCursor
-  readonly lost: AbortController
+  /** Empty: none. */
+  readonly rack: string
+  readonly work: GroupWork
 }
 
 type Effect<Kind> = Extract<MemberEffect, { kind: Kind }>
 
-const SUPERSEDED =
-  'this loop was left, and a later subscription of the same consumer has its partitions now: to go on after a `break`, iterate over what the first `subscribe` returned'
-
 export class MemberDriver implements PartitionSource {
   readonly callback = new RunningCallback()
+  readonly options: MemberDriverOptions
   readonly #cluster: Cluster
-  readonly #options: MemberDriverOptions
+  readonly #work: GroupWork
   readonly #member: Member
   readonly #link: CoordinatorLink
   readonly #pulse: MemberPulse
-  readonly #holdings = new Map<string, Holding>()
-  /** How each earlier period of owning a partition ended. The key is the `signal` of the messages from that period. */
-  readonly #endings = new WeakMap<AbortSignal, Ending>()
-  /**
-   * The position of a partition that was released during the close, although some of its delivered messages were not
-   * committed.
-   */
-  #uncommitted: CommitTarget | null = null
   readonly #commits = new Map<number, PromiseWithResolvers<void>>()
   readonly #events: MemberEvent[] = []
   readonly #closing = new AbortController()
@@ -98,7 +64,7 @@ export class MemberDriver implements PartitionSource {
   #timerAtMs = Infinity
 
   constructor(options: MemberDriverOptions) {
-    const { cluster, group, subscription, patience, lane } = options
+    const { cluster, group, subscription, patience, lane, rack, work } = options
     const {
       requestTimeoutMs,
       apiTimeoutMs,
@@ -106,15 +72,17 @@ export class MemberDriver implements PartitionSource {
       retryBackoffMaxMs: maxMs,
     } = cluster.options
     this.#cluster = cluster
-    this.#options = options
+    this.options = options
+    this.#work = work
     this.#link = new CoordinatorLink(cluster, group.group, lane)
     this.#pulse = new MemberPulse(cluster, this.#link, group)
     this.#member = new Member({
       ...group,
       ...subscription,
+      rack: rack === '' ? null : rack,
       requestTimeoutMs,
       commitTimeoutMs: apiTimeoutMs,
-      closeTimeoutMs: options.work?.drainMs,
+      closeTimeoutMs: work.drainMs,
       outageTimeoutMs: patience.giveUpMs,
       backoffMs: (failures) => backoffMs({ initialMs, maxMs }, failures, cluster.env.rng.u32()),
     })
@@ -126,20 +94,25 @@ export class MemberDriver implements PartitionSource {
     return this.#closed.promise
   }
 
+  get isClosing(): boolean {
+    return this.#closing.signal.aborted
+  }
+
   /* ------------------------------------------------ for the reader */
 
   attach(reader: ReaderControls): void {
     this.#reader = reader
+    this.#work.attach?.(this, reader)
   }
 
   includes(topic: string): boolean {
-    const { topics, pattern } = this.#options.subscription
+    const { topics, pattern } = this.options.subscription
     return topics.includes(topic) || pattern?.(topic) === true
   }
 
   /** Resolves with the first assignment, which may be empty. */
   async join(): Promise<void> {
-    await connectPatiently(this.#cluster, this.#options.patience, this.#closing.signal)
+    await connectPatiently(this.#cluster, this.options.patience, this.#closing.signal)
     this.#tell({ kind: 'subscribe' })
     await this.#ready.promise
   }
@@ -156,32 +129,10 @@ export class MemberDriver implements PartitionSource {
     this.#tellSoon({ kind: 'timer' })
   }
 
-  /* ------------------------------------------------ for a run */
-
-  fetchMore(): void {
-    this.#reader.fetchMore()
-  }
+  /* ------------------------------------------------ for the work */
 
   reread(partitions: readonly TopicPartition[]): void {
     this.#tell({ kind: 'reread', partitions })
-  }
-
-  /* ------------------------------------------------ for the application */
-
-  /**
-   * Gives way to a later subscription to the same topics by the same consumer, if this reader's loops have exited.
-   * Otherwise the later subscription would wait forever for this member's partitions.
-   * @returns whether the caller should close this member; if so, iterating again throws
-   */
-  giveWay(later: MemberDriver): boolean {
-    const [mine, theirs] = [this.#options.subscription, later.#options.subscription]
-    const held = [...this.#holdings.values()].map(({ cursor }) => cursor.topic)
-    const overlaps =
-      [...mine.topics, ...held].some((topic) => later.includes(topic)) ||
-      theirs.topics.some((topic) => this.includes(topic))
-    if (!overlaps || !this.#reader.inHand.isLeft) return false
-    this.#reader.fail(new MillraceError('SUPERSEDED', SUPERSEDED))
-    return true
   }
 
   /** Tells the member how far the application has got, before a seek changes that. */
@@ -193,53 +144,13 @@ export class MemberDriver implements PartitionSource {
     return this.#member.status(this.#cluster.env.clock.monoMs())
   }
 
-  /** @param upTo null: everything that was handed out */
-  async commit(upTo: CommitTarget | null): Promise<void> {
-    // In a callback, `commit()` covers only the member's current partitions, not a message that a loop still works on.
-    const stranded = upTo === null && !this.callback.isCaller ? this.#stranded() : null
-    if (stranded === null) await this.#commit(upTo)
-    else await Promise.all([this.#commit(stranded), this.#commit(null)])
+  marksAt(partition: TopicPartition, offset: number): ReturnType<Member['marksAt']> {
+    return this.#member.marksAt(partition, offset)
   }
 
   /** @param upTo null: everything that was handed out */
-  offsets(upTo: CommitTarget | null): GroupOffsets {
-    const { group, subscription } = this.#options
-    const { inHand } = this.#reader
-    if (subscription.commit !== 'manual')
-      throw new ConfigError(
-        "offsets needs subscribe(topics, { commit: 'manual' }): otherwise the reader also commits outside the transaction",
-      )
-    if (inHand.loopCount > 1)
-      throw new ConfigError(
-        "offsets can't pass a message that another loop works on: use one loop, or consumer.transform",
-      )
-    this.report()
-    const target = upTo ?? (this.callback.isCaller ? null : this.#stranded())
-    const holding = target && this.#holdings.get(partitionName(target))
-    if (target !== null && (holding === undefined || target.signal?.aborted === true))
-      throw new MillraceError(
-        'PARTITION_LOST',
-        `this member no longer has ${partitionName(target)}, and its next owner gets the message again`,
-      )
-    const offsets = (holding ? [holding] : [...this.#holdings.values()]).flatMap(({ cursor, lost }) => {
-      const offset = upTo?.endOffset ?? inHand.handedOutEnd(cursor)
-      const { topic, partition } = cursor
-      return offset < 0
-        ? []
-        : { topic, partition, offset, ...this.#member.marksAt(cursor, offset), signal: lost.signal }
-    })
-    return { group: group.group, ...this.status().identity, offsets }
-  }
-
-  #commit(upTo: CommitTarget | null): Promise<void> {
-    const point = this.#pointOf(upTo)
-    if (point === null) this.#reader.inHand.confirmAll()
-    else {
-      const holding = this.#holdings.get(partitionName(point))
-      if (holding !== undefined)
-        this.#reader.inHand.confirm(holding.cursor, point.endOffset, point.ending === null)
-    }
-    return this.#askToCommit((commitId) => ({ kind: 'commit', commitId, upTo: point }))
+  commit(upTo: CommitPoint | null): Promise<void> {
+    return this.#askToCommit((commitId) => ({ kind: 'commit', commitId, upTo }))
   }
 
   /** For work that keeps track of its offsets itself. */
@@ -266,20 +177,6 @@ export class MemberDriver implements PartitionSource {
     return this.#closed.promise
   }
 
-  /** The position that `commit()` without an argument should store, if its partition has already gone. */
-  #stranded(): CommitTarget | null {
-    if (this.#uncommitted !== null && this.#holdings.size === 0) return this.#uncommitted
-    const held = this.#reader.inHand.only
-    if (held?.signal?.aborted !== true) return null
-    return held
-  }
-
-  #pointOf(target: CommitTarget | null): CommitPoint | null {
-    if (target === null) return null
-    const { topic, partition, endOffset, signal } = target
-    return { topic, partition, endOffset, ending: (signal && this.#endings.get(signal)) ?? null }
-  }
-
   /* ------------------------------------------------ events */
 
   /** Defers an event that is raised in the middle of the reader's own work. */
@@ -295,7 +192,7 @@ export class MemberDriver implements PartitionSource {
       for (let next = this.#events.shift(); next !== undefined; next = this.#events.shift()) {
         const effects = this.#member.step(this.#cluster.env.clock.monoMs(), this.#progress(), next)
         for (const effect of effects) this.#run(effect)
-        this.#options.work?.onStep(this.#member.mayDeliver)
+        this.#work.onStep?.(this.#member.mayDeliver)
       }
     } finally {
       this.#isStepping = false
@@ -303,17 +200,12 @@ export class MemberDriver implements PartitionSource {
   }
 
   #progress(): MemberEvent {
-    const { inHand } = this.#reader
-    const { work } = this.#options
-    const partitions = [...this.#holdings.values()].map(({ cursor }) => {
-      const { topic, partition, position, startOffset, seekCount, epochs } = cursor
-      const held = work?.progress(cursor) ?? {
-        unfinished: inHand.unfinished(cursor),
-        isInHand: inHand.isHolding(cursor),
-      }
-      return { topic, partition, position, startOffset, seekCount, epochs, ...held }
+    const work = this.#work
+    const partitions = [...work.held.values()].map((held) => {
+      const { topic, partition, position, startOffset, seekCount, epochs } = held.cursor
+      return { topic, partition, position, startOffset, seekCount, epochs, ...work.progress(held) }
     })
-    return { kind: 'progress', partitions, busyMs: (work ?? this.#reader).busyMs() }
+    return { kind: 'progress', partitions, busyMs: work.busyMs() }
   }
 
   /* ------------------------------------------------ effects */
@@ -327,7 +219,7 @@ export class MemberDriver implements PartitionSource {
       case 'assign':
         return void this.#ask(effect)
       case 'joined':
-        return this.#options.work?.onJoined?.(effect.generation)
+        return this.#work.onJoined?.(effect.generation)
       case 'forget-coordinator':
         if (effect.distrust) cluster.doubtLastAnswer()
         return this.#link.forget()
@@ -338,9 +230,9 @@ export class MemberDriver implements PartitionSource {
       case 'start':
         return this.#start(effect)
       case 'go':
-        return this.#reader.go(this.#holdings.get(partitionName(effect.partition))!.cursor)
+        return this.#reader.go(this.#work.held.get(partitionName(effect.partition))!.cursor)
       case 'stop':
-        this.#reader.stop(this.#holdings.get(partitionName(effect.partition))!.cursor)
+        this.#reader.stop(this.#work.held.get(partitionName(effect.partition))!.cursor)
         // Queue an event, so that the member takes another step and learns whether a loop still works on this
         // partition.
         if (this.#events.length === 0) this.#events.push({ kind: 'timer' })
@@ -366,7 +258,7 @@ export class MemberDriver implements PartitionSource {
           : this.#closed.reject(errorOf(effect.thrown, this.#cluster))
       case 'warn': {
         const fields = {
-          group: this.#options.group.group,
+          group: this.options.group.group,
           error: effect.problem ? errorOf(effect.problem, this.#cluster) : undefined,
         }
         return cluster.warnings.warn(effect.cause, withCause(effect.message, effect.problem), fields)
@@ -383,7 +275,7 @@ export class MemberDriver implements PartitionSource {
     let event: MemberEvent
     try {
       if (effect.kind === 'look-up') {
-        const pattern = effect.withPattern ? this.#options.subscription.pattern : null
+        const pattern = effect.withPattern ? this.options.subscription.pattern : null
         const topics = await lookUpTopics(this.#cluster, effect.topics, pattern)
         event = { kind: 'metadata', requestId, clusterId: this.#cluster.metadata.clusterId, topics }
       } else event = { kind: 'answer', requestId, response: await this.#answerTo(effect) }
@@ -399,8 +291,8 @@ export class MemberDriver implements PartitionSource {
   }
 
   #answerTo(effect: Effect<'send' | 'commit' | 'assign'>): Promise<unknown> {
-    const { work, subscription } = this.#options
-    if (effect.kind === 'commit') return (work?.commitSink ?? this.#link).commit(effect.commit)
+    const { work, subscription } = this.options
+    if (effect.kind === 'commit') return (work.commitSink ?? this.#link).commit(effect.commit)
     if (effect.kind === 'assign') return subscription.customAssignors!.assign(effect)
     const { request } = effect
     return request.api === 'Heartbeat' ? this.#beat(request) : this.#link.request(request)
@@ -408,8 +300,7 @@ export class MemberDriver implements PartitionSource {
 
   async #beat(request: MemberRequest): Promise<unknown> {
     const response = (await this.#link.request(request)) as { readonly errorCode: number }
-    if (response.errorCode === ErrorCode.NONE)
-      this.#options.work?.onHeartbeat?.(request.body as MemberIdentity)
+    if (response.errorCode === ErrorCode.NONE) this.#work.onHeartbeat?.(request.body as MemberIdentity)
     return response
   }
 
@@ -427,39 +318,29 @@ export class MemberDriver implements PartitionSource {
 
   #start({ partition, topicId, at, note }: Effect<'start'>): void {
     const lost = new AbortController()
-    const { subscribe, work } = this.#options
-    const isWhole = work?.readsFromBeginning(partition.topic) === true
-    const from = isWhole ? 'beginning' : (subscribe.from ?? 'beginning')
+    const isWhole = this.#work.readsFromBeginning?.(partition.topic) === true
+    const from = isWhole ? 'beginning' : (this.options.subscribe.from ?? 'beginning')
     // A newly created partition also starts at `from`, unless `from` is `end`. Starting at the end would skip the
     // records written since the subscription began.
     const start = at === 'default' || (at === 'beginning' && from !== 'end') ? from : at
-    const isLoose = this.#options.subscription.commit === 'manual' && work === undefined
-    if (start === 'end' && isLoose) this.#warnOfLooseEnd(partition)
     const cursor = this.#reader.add(partition, { start, topicId, lost: lost.signal })
-    this.#holdings.set(partitionName(partition), { cursor, lost })
     if (isWhole) cursor.offsetReset = 'earliest'
     const storedOffset = typeof at === 'object' ? at.offset : -1
-    work?.onStart(cursor, { note, storedOffset, startsAtEnd: start === 'end', lost: lost.signal })
-  }
-
-  #warnOfLooseEnd({ topic }: TopicPartition): void {
-    const message = `the group has no offset for a partition of ${topic} and starts at its end. Until the first commit, a restart skips what is written in between: call reader.commit() early, or leave out commit: 'manual'`
-    this.#cluster.warnings.warn(`loose-end:${topic}`, message, { topic })
+    const shared = { all: this.#work.held, clock: this.#cluster.env.clock, fetchMore: this.#reader.fetchMore }
+    this.#work.onStart({ cursor, note, storedOffset, startsAtEnd: start === 'end', lost, ...shared })
   }
 
   #drop({ partition, ending }: Effect<'drop'>): void {
-    const { cursor, lost } = this.#holdings.get(partitionName(partition))!
-    this.#holdings.delete(partitionName(partition))
-    this.#endings.set(lost.signal, ending)
-    if (this.#closing.signal.aborted && cursor.hasDelivered && cursor.position > ending.storedOffset)
-      this.#uncommitted = { ...partition, endOffset: cursor.position, signal: lost.signal }
-    this.#reader.remove(cursor)
-    this.#options.work?.onDrop(cursor)
-    lost.abort()
+    const held = this.#work.held.get(partitionName(partition))!
+    this.#work.held.delete(held.cursor.name)
+    held.ending = ending
+    this.#reader.remove(held.cursor)
+    this.#work.onDrop(held)
+    held.release()
   }
 
   async #call(callId: number, name: Callback, partitions: readonly TopicPartition[]): Promise<void> {
-    const { subscribe } = this.#options
+    const { subscribe } = this.options
     if (subscribe[name] === undefined) return this.#tell({ kind: 'returned', callId, thrown: null })
     let thrown: { error: unknown } | null = null
     try {
@@ -488,9 +369,9 @@ export class MemberDriver implements PartitionSource {
 
   #publish(notice: MemberNotice): void {
     const { events } = this.#cluster
-    if (notice.name === 'rebalance') this.#options.work?.onRebalance?.()
+    if (notice.name === 'rebalance') this.#work.onRebalance?.()
     if (!events.hasSubscribers(notice.name)) return
-    const { group } = this.#options.group
+    const { group } = this.options.group
     if (notice.name === 'commit-error')
       return events.publish(notice.name, { group, error: errorOf(notice.problem, this.#cluster) })
     if (notice.name !== 'retry') return events.publish(notice.name, { group, ...notice })

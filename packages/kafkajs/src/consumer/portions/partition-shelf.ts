@@ -1,23 +1,16 @@
 /**
- * The fetched batches of one partition that wait for the application, and the portion of them that it has in hand.
+ * A held partition that hands its batches to the application in portions.
  *
  * Invariants: at most one portion is in hand. Every record below `finishedOffset` was finished, or passed by a seek. What a
  * portion leaves unfinished is fetched again.
  */
-import type { RecordBatchView, RecordView } from '@millrace/record'
-import type { OpenBatch, PartitionCursor, Position } from '@millrace/reader'
-
-/** One batch as it was stored. Its memory is never reused, so the application may keep the records' bytes. */
-interface PortionBatch {
-  readonly header: RecordBatchView
-  /** @returns null after the last record @throws CorruptBatchError */
-  nextRecord(): RecordView | null
-}
+import { type AnyBatch, HeldPartition, type HeldStart, type Position } from '@millrace/reader'
 
 /** Consecutive batches of one partition. */
 export interface Portion {
   readonly shelf: PartitionShelf
-  readonly batches: readonly PortionBatch[]
+  /** Their memory is never reused, so the application may keep the records' bytes. */
+  readonly batches: readonly AnyBatch[]
   readonly firstOffset: number
   /** The offset after the portion, including the transaction markers that follow its last record. */
   readonly endOffset: number
@@ -33,99 +26,68 @@ export interface Portion {
 export interface ShelfHost {
   /** A portion has at most this many stored bytes, unless it is a single batch. */
   readonly portionBytes: number
-  /** How much one fetch may bring for a shelf. At least `portionBytes`. */
-  fetchBytes(): number
   seek(shelf: PartitionShelf, to: Position): void
   setPaused(shelf: PartitionShelf, isPaused: boolean): void
-  /** @param unpackedBytes how much the shelf's memory has grown; negative if it has shrunk */
-  onChanged(shelf: PartitionShelf, unpackedBytes: number): void
-  fetchMore(): void
-  nowMs(): number
+  /** The shelf has got or lost batches. */
+  onChanged(shelf: PartitionShelf): void
 }
 
-interface Shelved {
-  readonly batch: OpenBatch<unknown, unknown>
-  /** Differs between two batches if the position was reset between them. */
-  readonly seekCount: number
-}
-
-export class PartitionShelf {
-  readonly topic: string
-  readonly partition: number
-  /** The group's offset when the member got the partition; −1 if it had none. */
-  readonly storedOffset: number
-  readonly startsAtEnd: boolean
+export class PartitionShelf extends HeldPartition {
   /** Rises with each `seek`, and when the partition is dropped. A portion of an earlier era is stale. */
   era = 0
-  readonly #cursor: PartitionCursor
   readonly #host: ShelfHost
-  readonly #shelved: Shelved[] = []
-  #storedBytes = 0
   #inHand: Portion | null = null
   #isPaused = false
   #startOffset: number | null = null
 
-  constructor(
-    cursor: PartitionCursor,
-    start: { storedOffset: number; startsAtEnd: boolean },
-    host: ShelfHost,
-  ) {
-    this.topic = cursor.topic
-    this.partition = cursor.partition
-    this.storedOffset = start.storedOffset
-    this.startsAtEnd = start.startsAtEnd
-    this.#cursor = cursor
+  constructor(start: HeldStart, host: ShelfHost) {
+    super(start)
     this.#host = host
-    cursor.fetchBytesMax = host.portionBytes
   }
 
   /** The offset to commit; −1 while the position is looked up. */
   get finishedOffset(): number {
     if (this.#inHand?.era === this.era) return this.#inHand.nextOffset
-    return this.#shelved[0]?.batch.firstOffset ?? this.#cursor.position
+    return this.first?.firstOffset ?? this.cursor.position
   }
 
   /** The offset at which reading began; −1 while it is looked up, and after a seek. */
   get startOffset(): number {
-    return this.#startOffset ?? this.#cursor.position
+    return this.#startOffset ?? this.cursor.position
   }
 
   /** Null if brokers report no topic ids. */
   get topicId(): string | null {
-    return this.#cursor.topicId
+    return this.cursor.topicId
   }
 
   get isInHand(): boolean {
     return this.#inHand !== null
   }
 
-  get isEmpty(): boolean {
-    return this.#shelved.length === 0
-  }
-
   /** True also until a fetch has shown where the partition ends. While it is paused, only a portion in hand counts. */
   get isBehind(): boolean {
     if (this.#inHand !== null) return true
-    const { readableEnd } = this.#cursor
+    const { readableEnd } = this.cursor
     return !this.#isPaused && (readableEnd < 0 || this.finishedOffset < readableEnd)
   }
 
   get isHalfFull(): boolean {
-    return 2 * this.#storedBytes >= this.#host.portionBytes
+    return 2 * this.storedBytes >= this.#host.portionBytes
   }
 
   /** False while the partition is paused or being handed over, and while the member's session is in doubt. */
   get mayRun(): boolean {
-    return !this.#cursor.isPaused
+    return !this.cursor.isPaused
   }
 
   /** Whether the member has stopped the partition, whatever the application's pauses say. */
   get isStopped(): boolean {
-    return this.#cursor.isStopped
+    return this.cursor.isStopped
   }
 
   get isDropped(): boolean {
-    return this.#cursor.isRemoved
+    return this.cursor.isRemoved
   }
 
   seek(to: Position): void {
@@ -151,30 +113,21 @@ export class PartitionShelf {
 
   /* ------------------------------------------------ for the member */
 
-  add(batch: OpenBatch<unknown, unknown>): void {
+  override push(batch: AnyBatch): void {
     this.#startOffset ??= batch.firstOffset
-    this.#shelved.push({ batch, seekCount: this.#cursor.seekCount })
-    this.#count([batch], 1)
+    super.push(batch)
   }
 
   /** The shelf must have batches, and no portion in hand. */
   take(): Portion {
-    const cursor = this.#cursor
-    const { seekCount } = this.#shelved[0]!
-    let bytes = 0
-    const count = this.#shelved.findIndex((each, index) => {
-      bytes += each.batch.sizeInBytes
-      return index > 0 && (each.seekCount !== seekCount || bytes > this.#host.portionBytes)
-    })
-    const batches = this.#shelved.splice(0, count < 0 ? Infinity : count).map(({ batch }) => batch)
-    const { firstOffset } = batches[0]!
-    const reachesPosition = this.isEmpty && cursor.seekCount === seekCount
+    const { cursor } = this
+    const batches = this.takeBatches(this.#host.portionBytes)
+    const { firstOffset, isSuperseded } = batches[0]!
+    const reachesPosition = this.isEmpty && !isSuperseded
     const endOffset = reachesPosition ? cursor.position : batches.at(-1)!.endOffset
     const highWatermark = Math.max(endOffset, cursor.readableEnd + Math.max(0, cursor.heldBack.count))
     const range = { firstOffset, endOffset, highWatermark, nextOffset: firstOffset }
-    const portion = (this.#inHand = { shelf: this, batches, ...range, beats: 0, era: this.era })
-    this.#count(batches, -1)
-    return portion
+    return (this.#inHand = { shelf: this, batches, ...range, beats: 0, era: this.era })
   }
 
   putDown({ nextOffset, endOffset, era }: Portion): void {
@@ -184,9 +137,23 @@ export class PartitionShelf {
     this.#maybeFree()
   }
 
-  drop(): void {
+  override release(): void {
     this.era++
-    this.#clear()
+    super.release()
+  }
+
+  /** A partition with a whole portion on its shelf is not fetched, so that it can't fill the memory of the others. */
+  protected override fetchLimit(): number {
+    const { portionBytes } = this.#host
+    if (this.storedBytes >= portionBytes) return 0
+    // With more than its share, one partition's backlog would keep the others waiting for longer.
+    const share = this.packedShare === null ? 0 : Math.floor(this.all.bytesMax / Math.max(1, this.all.size))
+    return Math.max(portionBytes, share)
+  }
+
+  protected override resize(bytes: number, storedBytes: number): void {
+    super.resize(bytes, storedBytes)
+    this.#host.onChanged(this)
   }
 
   /** A paused partition holds no memory. */
@@ -196,37 +163,12 @@ export class PartitionShelf {
 
   /** If the log was truncated meanwhile, later batches have lower offsets, and those must not be passed. */
   #goBack(offset: number): void {
-    const { position } = this.#cursor
-    let lowest = position < 0 ? offset : Math.min(offset, position)
-    for (const { batch } of this.#shelved) lowest = Math.min(lowest, batch.firstOffset)
-    this.#restart({ offset: lowest })
+    const { position } = this.cursor
+    this.#restart({ offset: Math.min(offset, position < 0 ? offset : position, this.lowestOffset) })
   }
 
   #restart(to: Position): void {
     this.#host.seek(this, to)
-    this.#clear()
-  }
-
-  #clear(): void {
-    this.#count(
-      this.#shelved.splice(0).map(({ batch }) => batch),
-      -1,
-    )
-  }
-
-  /** A partition with a whole portion on its shelf is not fetched, so that it can't fill the memory of the others. */
-  #count(batches: readonly OpenBatch<unknown, unknown>[], sign: 1 | -1): void {
-    const cursor = this.#cursor
-    let unpackedBytes = 0
-    for (const batch of batches) {
-      this.#storedBytes += sign * batch.sizeInBytes
-      unpackedBytes += sign * batch.unpackedBytes
-    }
-    const wasHeld = cursor.fetchBytesMax === 0
-    const isHeld = this.#storedBytes >= this.#host.portionBytes
-    cursor.fetchBytesMax = isHeld ? 0 : this.#host.fetchBytes()
-    if (isHeld && !wasHeld) cursor.heldSinceMs = this.#host.nowMs()
-    if (wasHeld && !isHeld) this.#host.fetchMore()
-    this.#host.onChanged(this, unpackedBytes)
+    this.clear()
   }
 }

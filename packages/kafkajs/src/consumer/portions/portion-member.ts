@@ -2,22 +2,23 @@
  * A group member for a library that schedules and commits by its own rules, such as `@millrace/kafkajs`. It hands out each
  * partition's records in portions, and keeps a partition until its portion is put down. It commits only what it is given.
  *
- * Owns: the shelves, and the memory limit of all of them. Must not know: handlers, retries, when to commit.
+ * Owns: the shelves' turns. Must not know: handlers, retries, when to commit.
  */
 import { ZERO_UUID } from '@millrace/base'
-import { LoopTurn, partitionName, rawTopic } from '@millrace/client'
+import { LoopTurn, partitionName } from '@millrace/client'
 import type { Cluster, TopicPartition } from '@millrace/client'
 import type { GivenOffset, MemberIdentity } from '@millrace/member'
 import {
   CorruptBatchError,
-  MemberDriver,
+  GroupMember,
+  HeldPartitions,
   Patience,
   Reader,
   resolveConsumerOptions,
   resolveGroupOptions,
   UnreadableBatchError,
 } from '@millrace/reader'
-import type { GroupWork, PartitionCursor, WorkStart } from '@millrace/reader'
+import type { GroupWork } from '@millrace/reader'
 import { PartitionShelf } from './partition-shelf.ts'
 import type { Portion, ShelfHost } from './partition-shelf.ts'
 import type { PortionListener, PortionMemberOptions } from './portion-options.ts'
@@ -42,15 +43,11 @@ export class PortionMember {
   readonly turn: LoopTurn
   readonly #cluster: Cluster
   readonly #listener: PortionListener
-  readonly #driver: MemberDriver
-  readonly #reader: Reader<unknown, unknown>
-  readonly #host: ShelfHost
-  readonly #bytesMax: number
-  readonly #shelves = new Map<string, PartitionShelf>()
+  readonly #member: GroupMember
+  readonly #held: HeldPartitions<PartitionShelf>
   /** The shelves that have batches, in the order of their turns. */
   readonly #filled = new Set<PartitionShelf>()
   readonly #inHand = new Map<Portion, Sighting>()
-  #unpackedBytes = 0
   /** The last `take` found nothing, so more is read whatever the shelves hold. */
   #isHungry = false
   #mayDeliver = true
@@ -60,45 +57,34 @@ export class PortionMember {
   /** @throws ConfigError for options that cannot work */
   constructor(cluster: Cluster, { consumer, topics, listener, ...joining }: PortionMemberOptions) {
     const options = resolveConsumerOptions({ ...consumer, bootstrap: [], offsetReset: 'latest' })
-    const patience = new Patience(Infinity)
     const lane = `portions-${nextLane++}`
-    const rack = options.rack === '' ? null : options.rack
+    const portionBytes = Math.min(options.partitionMaxBytes, options.maxBytes)
+    const partitionMaxBytes = Math.min(PORTIONS_PER_FETCH * portionBytes, options.maxBytes)
+    const context = { cluster, options: { ...options, partitionMaxBytes }, lane, spans: null, onClosed() {} }
+    const onFetch: PortionListener['onFetch'] = (leader) => listener.onFetch(leader)
     this.turn = new LoopTurn(cluster.env.clock)
     this.#cluster = cluster
     this.#listener = listener
-    this.#bytesMax = options.prefetchBytes
-    this.#host = this.#newHost(Math.min(options.partitionMaxBytes, options.maxBytes))
-    this.#driver = new MemberDriver({
+    this.#held = new HeldPartitions(options.prefetchBytes)
+    this.#member = new GroupMember({
       cluster,
       group: resolveGroupOptions(consumer),
-      subscription: { ...joining, topics: [...topics.keys()], pattern: null, commit: 'manual', rack },
+      subscription: { ...joining, topics: [...topics.keys()], pattern: null, commit: 'manual' },
       subscribe: { from: 'end', onRevoked: (partitions) => listener.onRevoked(partitions) },
-      patience,
+      patience: new Patience(Infinity),
       lane: `${lane}-group`,
-      work: this.#newWork(topics),
+      rack: options.rack,
+      work: this.#newWork(topics, this.#newHost(portionBytes)),
+      open: (plan) => new Reader({ ...plan, onFetch, sharesAnswers: true }, context),
     })
-    const plan = { ...rawTopic(''), cursors: [], wholeTopics: null, waitsForTopics: true, patience }
-    const onFetch: PortionListener['onFetch'] = (leader) => listener.onFetch(leader)
-    const partitionMaxBytes = Math.min(PORTIONS_PER_FETCH * this.#host.portionBytes, options.maxBytes)
-    this.#reader = new Reader<unknown, unknown>(
-      {
-        ...plan,
-        unfinished: undefined,
-        signal: undefined,
-        source: this.#driver,
-        onFetch,
-        sharesAnswers: true,
-      },
-      { cluster, options: { ...options, partitionMaxBytes }, lane, spans: null, onClosed: () => undefined },
-    )
   }
 
   get shelves(): Iterable<PartitionShelf> {
-    return this.#shelves.values()
+    return this.#held.values()
   }
 
   get identity(): MemberIdentity {
-    return this.#driver.status().identity
+    return this.#member.driver.status().identity
   }
 
   /** How long the slowest portion in hand has shown no sign of life. It is only as precise as the interval between calls. */
@@ -115,12 +101,12 @@ export class PortionMember {
 
   /** Whether every record that the member knows of is finished, except in partitions that the application has paused. */
   get isCaughtUp(): boolean {
-    for (const shelf of this.#shelves.values()) if (shelf.isBehind) return false
+    for (const shelf of this.#held.values()) if (shelf.isBehind) return false
     return true
   }
 
   shelfOf(partition: TopicPartition): PartitionShelf | undefined {
-    return this.#shelves.get(partitionName(partition))
+    return this.#held.get(partitionName(partition))
   }
 
   /** Whether a rebalance waits for this partition's portion. */
@@ -130,12 +116,12 @@ export class PortionMember {
 
   /** Resolves with the first assignment. Partitions that start at their end then miss no later record. */
   join(): Promise<void> {
-    return this.#reader.connect()
+    return this.#member.reader.connect()
   }
 
   /** Fills the shelves. Resolves after `close`, and rejects with an error that waiting would not fix. */
   async read(): Promise<void> {
-    const steps = Reader.handBatches(this.#reader, (batch) => this.shelfOf(batch.cursor)!.add(batch), true)
+    const steps = this.#member.fill(true)
     try {
       while ((await steps.next()).done !== true) {
         this.#listener.onReady()
@@ -171,14 +157,14 @@ export class PortionMember {
     this.#inHand.delete(portion)
     shelf.putDown(portion)
     if (this.#filled.delete(shelf)) this.#filled.add(shelf)
-    if (shelf.isStopped) this.#driver.onProgress()
+    if (shelf.isStopped) this.#member.driver.onProgress()
     this.#wake?.()
   }
 
   /** Lets the event loop run. Afterwards, `mayRun` is false if the process has stalled for longer than the session. */
   async nextTurn(): Promise<void> {
     await new Promise<void>((resolve) => this.#cluster.env.timers.endOfTurn(resolve))
-    this.#driver.onTurn()
+    this.#member.driver.onTurn()
     this.turn.begin()
   }
 
@@ -191,21 +177,17 @@ export class PortionMember {
     for (const each of offsets)
       if (this.shelfOf(each) === undefined && cluster.metadata.topic(each.topic) === undefined)
         await cluster.topic(each.topic, cluster.scope())
-    await this.#driver.commitGiven(
+    await this.#member.driver.commitGiven(
       offsets.map((each) => ({ ...each, topicId: cluster.metadata.topic(each.topic)?.topicId ?? ZERO_UUID })),
     )
   }
 
   /** Leaves the group, without waiting for portions that are still in hand. */
-  async close(): Promise<void> {
+  close(): Promise<void> {
     this.#isClosed = true
     this.#wake?.()
-    try {
-      // Not 0: the member takes a second step to learn that no portion is in hand, and would warn in the first.
-      await this.#driver.close(1)
-    } finally {
-      await this.#reader.close()
-    }
+    // Not 0: the member takes a second step to learn that no portion is in hand, and would warn in the first.
+    return this.#member.close(1)
   }
 
   #change(): Promise<void> {
@@ -217,7 +199,7 @@ export class PortionMember {
    * a shelf outlive the young generation, and cost full garbage collections.
    */
   #isStocked(): boolean {
-    if (this.#unpackedBytes >= this.#bytesMax) return true
+    if (this.#held.isFull) return true
     for (const shelf of this.#filled) if (shelf.isHalfFull) return true
     return false
   }
@@ -230,48 +212,34 @@ export class PortionMember {
   #newHost(portionBytes: number): ShelfHost {
     return {
       portionBytes,
-      // With more than its share, one partition's backlog would keep the others waiting for longer.
-      fetchBytes: () => Math.max(portionBytes, Math.floor(this.#bytesMax / Math.max(1, this.#shelves.size))),
-      seek: (shelf, to) => this.#reader.seek(shelf, to),
-      setPaused: (shelf, isPaused) => (isPaused ? this.#reader.pause([shelf]) : this.#reader.resume([shelf])),
-      fetchMore: () => this.#driver.fetchMore(),
-      nowMs: () => this.#cluster.env.clock.monoMs(),
-      onChanged: (shelf, unpackedBytes) => {
-        this.#unpackedBytes += unpackedBytes
+      seek: (shelf, to) => this.#member.reader.seek(shelf, to),
+      setPaused: (shelf, isPaused) =>
+        isPaused ? this.#member.reader.pause([shelf]) : this.#member.reader.resume([shelf]),
+      onChanged: (shelf) => {
         if (shelf.isEmpty) this.#filled.delete(shelf)
         else this.#filled.add(shelf)
-        if (unpackedBytes < 0) this.#wake?.()
+        this.#wake?.()
       },
     }
   }
 
-  #newWork(topics: PortionMemberOptions['topics']): GroupWork {
+  #newWork(topics: PortionMemberOptions['topics'], host: ShelfHost): GroupWork<PartitionShelf> {
     const listener = this.#listener
     return {
+      held: this.#held,
       drainMs: CLOSE_MS,
       readsFromBeginning: (topic) => topics.get(topic) === 'beginning',
-      onStart: (cursor, start) => this.#onStart(cursor, start),
+      onStart: (start) => listener.onStart(this.#held.add(new PartitionShelf(start, host))),
       onStep: (mayDeliver) => {
         this.#mayDeliver = mayDeliver
         if (this.#filled.size > 0) listener.onReady()
       },
-      onDrop: (cursor) => {
-        const shelf = this.shelfOf(cursor)!
-        this.#shelves.delete(partitionName(cursor))
-        listener.onDrop(shelf)
-        shelf.drop()
-      },
-      progress: (cursor) => ({ unfinished: [], isInHand: this.shelfOf(cursor)!.isInHand }),
+      onDrop: (shelf) => listener.onDrop(shelf),
+      progress: ({ isInHand }) => ({ unfinished: [], isInHand }),
       busyMs: () => this.busyMs,
       onRebalance: () => listener.onRebalance(),
       onJoined: (generation) => listener.onJoined(generation),
       onHeartbeat: (identity) => listener.onHeartbeat(identity),
     }
-  }
-
-  #onStart(cursor: PartitionCursor, start: WorkStart): void {
-    const shelf = new PartitionShelf(cursor, start, this.#host)
-    this.#shelves.set(partitionName(cursor), shelf)
-    this.#listener.onStart(shelf)
   }
 }

@@ -1,0 +1,22 @@
+/** How much of a partition a run fetches, so that the backlogs stay within `prefetchBytes`. */
+import type { HeldPartition, HeldPartitions } from '@millrace/reader'
+
+/** One partition's backlog may take this fraction of `prefetchBytes`, and one more fetch. */
+const PARTITION_SHARE = 0.25
+/** What a partition without a backlog may fetch while the others' backlogs fill `prefetchBytes`. */
+const TRICKLE_BYTES = 128 * 1024
+
+/** One fetch of a partition may unpack to this fraction of `prefetchBytes`. */
+const FETCH_SHARE = 0.5
+/** A partition's first fetch is small, because it is not known yet how well its records are compressed. */
+const FIRST_BYTES = 64 * 1024
+
+export function fetchLimit(
+  { bytes, packedShare }: HeldPartition,
+  { bytesMax, isFull }: HeldPartitions,
+): number {
+  if (bytes >= bytesMax * PARTITION_SHARE || (isFull && bytes > 0)) return 0
+  if (packedShare === null) return FIRST_BYTES
+  // The limits count decompressed bytes, because every fetched batch is decompressed once on its arrival.
+  return Math.ceil((isFull ? TRICKLE_BYTES : bytesMax * FETCH_SHARE) * packedShare)
+}

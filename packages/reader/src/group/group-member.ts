@@ -1,0 +1,85 @@
+/** The one way into a group: a member together with the reader of its partitions. They join when the reader is first asked. */
+import { rawTopic, type TopicPartition } from '@millrace/client'
+import type { ReaderPlan } from '../read-plan.ts'
+import { type GroupReaderStatus, wallTimeOf } from '../reader-status.ts'
+import { Reader } from '../reader.ts'
+import { MemberDriver, type MemberDriverOptions } from './member-driver.ts'
+import { withCause } from './member-errors.ts'
+
+export interface GroupMemberOptions extends MemberDriverOptions {
+  readonly open: (plan: ReaderPlan<unknown, unknown>) => Reader<unknown, unknown>
+  /** Aborting closes the member. */
+  readonly signal?: AbortSignal | undefined
+  readonly onClosed?: () => void
+}
+
+export class GroupMember {
+  readonly driver: MemberDriver
+  readonly reader: Reader<unknown, unknown>
+  readonly #options: GroupMemberOptions
+  #closing: Promise<void> | null = null
+
+  constructor(options: GroupMemberOptions) {
+    const { open, patience, subscribe, signal } = options
+    this.#options = options
+    const source = (this.driver = new MemberDriver(options))
+    const plan = { ...rawTopic(''), cursors: [], wholeTopics: null, waitsForTopics: true, signal: undefined }
+    this.reader = open({ ...plan, patience, unfinished: subscribe.unfinished, source })
+    if (signal?.aborted === true) this.#onAbort()
+    else signal?.addEventListener('abort', this.#onAbort, { once: true })
+  }
+
+  /** Each step moves one batch from the reader to its held partition; with `takesAnswers`, all that one answer had for it. */
+  fill(takesAnswers: boolean): AsyncIterator<unknown> {
+    const { held } = this.#options.work
+    return Reader.handBatches(this.reader, (batch) => held.get(batch.cursor.name)!.push(batch), takesAnswers)
+  }
+
+  lag(partition?: TopicPartition): number | null {
+    const lag = this.reader.lag(partition)
+    if (this.reader.partitions.length > 0) return lag
+    const { isJoined, waits } = this.driver.status()
+    return isJoined && !waits.some((wait) => wait.for === 'rebalance' || wait.for === 'coordinator')
+      ? lag
+      : null
+  }
+
+  status(): GroupReaderStatus {
+    const { clock } = this.driver.options.cluster.env
+    const reading = this.reader.status()
+    const { isJoined, identity, answeredAtMs, committedAtMs, waits } = this.driver.status()
+    const wall = (monoMs: number | null): number | null =>
+      monoMs === null ? null : wallTimeOf(clock, monoMs)
+    const waiting = waits.map(({ sinceMs, message, problem, ...wait }) => ({
+      ...wait,
+      since: wallTimeOf(clock, sinceMs),
+      message: withCause(message, problem),
+    }))
+    const answers = [reading.lastAnswerAt, wall(answeredAtMs)].filter((at) => at !== null)
+    return {
+      joined: isJoined,
+      memberId: identity.memberId === '' ? null : identity.memberId,
+      lastAnswerAt: answers.length === 0 ? null : Math.max(...answers),
+      lastCommitAt: wall(committedAtMs),
+      lag: this.lag(),
+      waiting: [...waiting, ...reading.waiting],
+      lastReset: reading.lastReset,
+    }
+  }
+
+  /** @param waitMs as for the driver's `close` */
+  close(waitMs: number): Promise<void> {
+    const leaving = this.driver.close(waitMs)
+    return (this.#closing ??= leaving.finally(() => {
+      this.#options.signal?.removeEventListener('abort', this.#onAbort)
+      this.#options.onClosed?.()
+      return this.reader.close()
+    }))
+  }
+
+  /** No time limit for the current message, because the loop is not waiting for this close. */
+  readonly #onAbort = (): void => {
+    // Ignore the rejection: the reader's loop throws the error, and so does `close`.
+    this.close(Infinity).catch(() => undefined)
+  }
+}

@@ -1,0 +1,230 @@
+/**
+ * A partition that a member has, from its start until it is dropped, with the fetched batches that wait for the member's
+ * work. Work that takes every batch from the reader keeps them here, so that a partition with a backlog never stands before
+ * another. The backlog then decides how much of the partition is fetched, and nothing is fetched twice.
+ *
+ * Invariants: only this class writes the cursor's `fetchBytesMax`. `lowestOffset` is at or below every message in here.
+ */
+import type { Clock } from '@millrace/base'
+import type { Ending } from '@millrace/member'
+import type { OpenBatch } from '../delivery/open-batch.ts'
+import type { PartitionCursor } from '../fetch/partition-cursor.ts'
+import type { Message } from '../message.ts'
+
+export type AnyBatch = OpenBatch<unknown, unknown>
+
+export interface HeldStart {
+  readonly cursor: PartitionCursor
+  /** The note in the metadata of the group's offset; empty if there is none. */
+  readonly note: string
+  readonly storedOffset: number
+  readonly startsAtEnd: boolean
+  readonly lost: AbortController
+  readonly all: HeldPartitions
+  readonly clock: Clock
+  readonly fetchMore: () => void
+}
+
+interface Waiting {
+  /** A function if the batch is kept compressed. */
+  readonly batch: AnyBatch | (() => AnyBatch)
+  readonly firstOffset: number
+  readonly count: number
+  readonly bytes: number
+  readonly storedBytes: number
+  /** Differs between two batches if the position was reset between them. */
+  readonly seekCount: number
+}
+
+/** The objects around a batch's bytes take about this much. */
+const BATCH_OVERHEAD_BYTES = 600
+
+/** A member's partitions by name, and the memory that they share. */
+export class HeldPartitions<Held extends HeldPartition = HeldPartition> extends Map<string, Held> {
+  /** The sum of the partitions' `bytes`. */
+  bytes = 0
+  readonly bytesMax: number
+
+  constructor(bytesMax: number) {
+    super()
+    this.bytesMax = bytesMax
+  }
+
+  get isFull(): boolean {
+    return this.bytes >= this.bytesMax
+  }
+
+  add(held: Held): Held {
+    this.set(held.cursor.name, held)
+    held.limitFetch()
+    return held
+  }
+}
+
+export class HeldPartition {
+  readonly topic: string
+  readonly partition: number
+  readonly cursor: PartitionCursor
+  /** The group's offset when the member got the partition; −1 if it had none. */
+  readonly storedOffset: number
+  /** Whether the partition starts at its end, which the reader has to look up. */
+  readonly startsAtEnd: boolean
+  /** Aborts when the member no longer has the partition. */
+  readonly lost: AbortSignal
+  /** How the ownership ended; null while it lasts. */
+  ending: Ending | null = null
+  /** The size of its batches after decompression, including the one that is being read. */
+  bytes = 0
+  /** The size of the same batches as the broker stores them. */
+  storedBytes = 0
+  /** The average size of a message in the batch that is being read. */
+  messageBytes = 0
+  /** The latest batch's stored size divided by its size after decompression; null before the first batch. */
+  packedShare: number | null = null
+  protected readonly all: HeldPartitions
+  readonly #start: HeldStart
+  /** The batches that wait: new ones are pushed onto `#newer`, and `#older` is popped, oldest first. */
+  #older: Waiting[] = []
+  #newer: Waiting[] = []
+  #waitingCount = 0
+  /** The batch that `nextMessage` reads. */
+  #current: AnyBatch | null = null
+  #currentSize: Waiting | null = null
+
+  constructor(start: HeldStart) {
+    this.topic = start.cursor.topic
+    this.partition = start.cursor.partition
+    this.cursor = start.cursor
+    this.storedOffset = start.storedOffset
+    this.startsAtEnd = start.startsAtEnd
+    this.lost = start.lost.signal
+    this.all = start.all
+    this.#start = start
+  }
+
+  get isEmpty(): boolean {
+    return this.bytes === 0
+  }
+
+  /** Infinity if it is empty. After a truncation, a later batch may have a lower offset. */
+  get lowestOffset(): number {
+    let offset = this.#current?.nextOffset ?? Infinity
+    for (const batches of [this.#older, this.#newer])
+      for (const { firstOffset } of batches) offset = Math.min(offset, firstOffset)
+    return offset
+  }
+
+  /** Counts offsets, so in a compacted topic there may be fewer messages. */
+  get messageCount(): number {
+    const current = this.#current
+    return this.#waitingCount + (current === null ? 0 : current.endOffset - current.nextOffset)
+  }
+
+  /** @param mayPack whether to keep only the compressed bytes, and decompress them again later */
+  push(batch: AnyBatch, mayPack = false): void {
+    const { nextOffset: firstOffset, endOffset, sizeInBytes: storedBytes, unpackedBytes } = batch
+    const isPacked = mayPack && unpackedBytes > storedBytes && !batch.isBegun
+    const [count, bytes] = [endOffset - firstOffset, unpackedBytes + BATCH_OVERHEAD_BYTES]
+    const { seekCount } = this.cursor
+    this.#newer.push({
+      batch: isPacked ? batch.packed() : batch,
+      firstOffset,
+      count,
+      bytes,
+      storedBytes,
+      seekCount,
+    })
+    this.packedShare = storedBytes / Math.max(1, unpackedBytes)
+    this.#waitingCount += count
+    this.resize(bytes, storedBytes)
+  }
+
+  /** Applies `fetchLimit`. It happens by itself whenever the batches change. */
+  limitFetch(): void {
+    const { cursor } = this
+    const wasBlocked = cursor.fetchBytesMax === 0
+    cursor.fetchBytesMax = this.fetchLimit()
+    if (wasBlocked === (cursor.fetchBytesMax === 0)) return
+    if (wasBlocked) this.#start.fetchMore()
+    else cursor.blockedSinceMs = this.#start.clock.monoMs()
+  }
+
+  /** The member no longer has the partition. */
+  release(): void {
+    this.clear()
+    this.#start.lost.abort()
+  }
+
+  /** How many stored bytes the next fetch may bring. With 0, the partition is not fetched. */
+  protected fetchLimit(): number {
+    return Infinity
+  }
+
+  /** The oldest batch that has not been opened. */
+  protected get first(): Waiting | undefined {
+    return this.#older.at(-1) ?? this.#newer[0]
+  }
+
+  /** @returns null if it is empty @throws CorruptBatchError */
+  protected nextMessage(): Message<unknown, unknown> | null {
+    for (;;) {
+      const batch = this.#current ?? this.#begin()
+      if (batch === null) return null
+      const message = batch.next()
+      if (batch.nextOffset >= batch.endOffset) {
+        const { bytes, storedBytes } = this.#currentSize!
+        this.#current = this.#currentSize = null
+        this.resize(-bytes, -storedBytes)
+      }
+      if (message !== null) return message
+    }
+  }
+
+  /** Takes out the first batch, and as many of those that follow it without a reset as fit into `storedBytesMax`. */
+  protected takeBatches(storedBytesMax: number): AnyBatch[] {
+    const { seekCount } = this.first!
+    const batches = []
+    let [bytes, storedBytes] = [0, 0]
+    for (let next = this.first; next?.seekCount === seekCount; next = this.first) {
+      if (batches.length > 0 && storedBytes + next.storedBytes > storedBytesMax) break
+      batches.push(this.#shift())
+      bytes += next.bytes
+      storedBytes += next.storedBytes
+    }
+    this.resize(-bytes, -storedBytes)
+    return batches
+  }
+
+  protected clear(): void {
+    this.#older = []
+    this.#newer = []
+    this.#current = this.#currentSize = null
+    this.#waitingCount = 0
+    this.resize(-this.bytes, -this.storedBytes)
+  }
+
+  protected resize(bytes: number, storedBytes: number): void {
+    const { all } = this
+    const wasFull = all.isFull
+    this.bytes += bytes
+    this.storedBytes += storedBytes
+    all.bytes += bytes
+    if (all.isFull === wasFull) this.limitFetch()
+    else for (const held of all.values()) held.limitFetch()
+  }
+
+  #begin(): AnyBatch | null {
+    this.#currentSize = this.first ?? null
+    if (this.#currentSize === null) return null
+    const batch = (this.#current = this.#shift())
+    this.messageBytes = Math.ceil(batch.unpackedBytes / Math.max(1, batch.recordCount))
+    return batch
+  }
+
+  #shift(): AnyBatch {
+    if (this.#older.length === 0) this.#older = this.#newer.splice(0).toReversed()
+    const { batch, count } = this.#older.pop()!
+    this.#waitingCount -= count
+    return typeof batch === 'function' ? batch() : batch
+  }
+}

@@ -1,0 +1,138 @@
+/** A member's work if the application iterates over the messages. The batches stay with the reader until a loop asks. */
+import { ConfigError, MillraceError, partitionName } from '@millrace/client'
+import type { GroupOffsets, TopicPartition } from '@millrace/client'
+import type { Ending } from '@millrace/member'
+import type { ReaderControls } from '../partition-source.ts'
+import type { GroupWork, WorkProgress } from './group-work.ts'
+import { HeldPartition, HeldPartitions, type HeldStart } from './held-partition.ts'
+import type { MemberDriver } from './member-driver.ts'
+
+/**
+ * A position to commit. `signal` is the message's own signal, if known. It identifies the period in which the member
+ * owned the partition.
+ */
+export interface CommitTarget extends TopicPartition {
+  readonly endOffset: number
+  readonly signal: AbortSignal | undefined
+}
+
+const SUPERSEDED =
+  'this loop was left, and a later subscription of the same consumer has its partitions now: to go on after a `break`, iterate over what the first `subscribe` returned'
+
+export class LoopWork implements GroupWork {
+  readonly held = new HeldPartitions(Infinity)
+  member!: MemberDriver
+  #reader!: ReaderControls
+  /** How each earlier period of owning a partition ended. The key is the `signal` of the messages from that period. */
+  readonly #endings = new WeakMap<AbortSignal, Ending>()
+  /** The position of a partition that the close has released, although some of its delivered messages were not committed. */
+  #uncommitted: CommitTarget | null = null
+
+  /* ------------------------------------------------ for the member */
+
+  attach(member: MemberDriver, reader: ReaderControls): void {
+    this.member = member
+    this.#reader = reader
+  }
+
+  onStart(start: HeldStart): void {
+    const { topic } = this.held.add(new HeldPartition(start))
+    const { cluster, subscription } = this.member.options
+    if (!start.startsAtEnd || subscription.commit !== 'manual') return
+    const message = `the group has no offset for a partition of ${topic} and starts at its end. Until the first commit, a restart skips what is written in between: call reader.commit() early, or leave out commit: 'manual'`
+    cluster.warnings.warn(`loose-end:${topic}`, message, { topic })
+  }
+
+  onDrop({ topic, partition, cursor, lost, ending }: HeldPartition): void {
+    this.#endings.set(lost, ending!)
+    if (this.member.isClosing && cursor.hasDelivered && cursor.position > ending!.storedOffset)
+      this.#uncommitted = { topic, partition, endOffset: cursor.position, signal: lost }
+  }
+
+  progress({ cursor }: HeldPartition): WorkProgress {
+    const { inHand } = this.#reader
+    return { unfinished: inHand.unfinished(cursor), isInHand: inHand.isHolding(cursor) }
+  }
+
+  busyMs(): number {
+    return this.#reader.busyMs()
+  }
+
+  /* ------------------------------------------------ for the application */
+
+  /**
+   * Gives way to a later subscription to the same topics by the same consumer, if this reader's loops have exited.
+   * Otherwise the later subscription would wait forever for this member's partitions.
+   * @returns whether the caller should close this member; if so, iterating again throws
+   */
+  giveWay(later: MemberDriver): boolean {
+    const mine = [
+      ...this.member.options.subscription.topics,
+      ...[...this.held.values()].map(({ topic }) => topic),
+    ]
+    const overlaps =
+      mine.some((topic) => later.includes(topic)) ||
+      later.options.subscription.topics.some((topic) => this.member.includes(topic))
+    if (!overlaps || !this.#reader.inHand.isLeft) return false
+    this.#reader.fail(new MillraceError('SUPERSEDED', SUPERSEDED))
+    return true
+  }
+
+  /** @param upTo null: everything that was handed out */
+  async commit(upTo: CommitTarget | null): Promise<void> {
+    const stranded = upTo === null ? this.#stranded() : null
+    if (stranded === null) await this.#commit(upTo)
+    else await Promise.all([this.#commit(stranded), this.#commit(null)])
+  }
+
+  /** @param upTo null: everything that was handed out */
+  offsets(upTo: CommitTarget | null): GroupOffsets {
+    const { member } = this
+    const { group, subscription } = member.options
+    const { inHand } = this.#reader
+    if (subscription.commit !== 'manual')
+      throw new ConfigError(
+        "offsets needs subscribe(topics, { commit: 'manual' }): otherwise the reader also commits outside the transaction",
+      )
+    if (inHand.loopCount > 1)
+      throw new ConfigError(
+        "offsets can't pass a message that another loop works on: use one loop, or consumer.transform",
+      )
+    member.report()
+    const target = upTo ?? this.#stranded()
+    const held = target && this.held.get(partitionName(target))
+    if (target !== null && (held === undefined || target.signal?.aborted === true))
+      throw new MillraceError(
+        'PARTITION_LOST',
+        `this member no longer has ${partitionName(target)}, and its next owner gets the message again`,
+      )
+    const offsets = (held ? [held] : [...this.held.values()]).flatMap(
+      ({ topic, partition, cursor, lost }) => {
+        const offset = upTo?.endOffset ?? inHand.handedOutEnd(cursor)
+        return offset < 0 ? [] : { topic, partition, offset, ...member.marksAt(cursor, offset), signal: lost }
+      },
+    )
+    return { group: group.group, ...member.status().identity, offsets }
+  }
+
+  #commit(upTo: CommitTarget | null): Promise<void> {
+    if (upTo === null) {
+      this.#reader.inHand.confirmAll()
+      return this.member.commit(null)
+    }
+    const { topic, partition, endOffset, signal } = upTo
+    const ending = (signal && this.#endings.get(signal)) ?? null
+    const held = this.held.get(partitionName(upTo))
+    if (held !== undefined) this.#reader.inHand.confirm(held.cursor, endOffset, ending === null)
+    return this.member.commit({ topic, partition, endOffset, ending })
+  }
+
+  /** The position that `commit()` without an argument should store, if its partition has already gone. */
+  #stranded(): CommitTarget | null {
+    // In a callback, `commit()` covers only the member's current partitions, not a message that a loop still works on.
+    if (this.member.callback.isCaller) return null
+    if (this.#uncommitted !== null && this.held.size === 0) return this.#uncommitted
+    const { only } = this.#reader.inHand
+    return only?.signal?.aborted === true ? only : null
+  }
+}
