@@ -16,6 +16,7 @@ export type { CommitPoint, EpochStart, GivenOffset, MemberEvent, Progress, Topic
 export { Member } from './member.ts'
 export type { MemberStatus, MemberWait } from './member.ts'
 export { CrashGuard } from './run/crash-guard.ts'
+export { fieldIn, hasStoppedAt, joinFields, stoppedField } from './run/note-fields.ts'
 export { Job } from './run/partition-queue.ts'
 export type { Feed, PartitionQueue, OrderKey } from './run/partition-queue.ts'
 export { Scheduler } from './run/scheduler.ts'

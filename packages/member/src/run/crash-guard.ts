@@ -42,7 +42,7 @@ export class CrashGuard {
   constructor(note: string, offset: number) {
     this.#suspectOffset = offset
     const [, tries, endOffset, crashes] =
-      /^(?:tries:(\d{1,3})|alone:(\d{1,15}) crashes:(\d{1,3}))$/.exec(note) ?? []
+      /^(?:tries:(\d{1,3})|alone:(\d{1,15}) crashes:(\d{1,3}))(?:;|$)/.exec(note) ?? []
     if (tries !== undefined) this.#tries = Number(tries)
     if (endOffset === undefined) return
     this.#aloneEndOffset = Number(endOffset)
