@@ -1,3 +1,4 @@
+export { CallerContext } from './caller-context.ts'
 export {
   CONSUMER_OPTION_NAMES,
   READ_OPTION_NAMES,

@@ -2,6 +2,7 @@
 import type { ClientEnv, TimerId } from '@millrace/base'
 import { TimeoutError } from '@millrace/client'
 import type { PartitionQueue, Task } from '@millrace/member'
+import { CallerContext } from '@millrace/reader'
 import type { ProcessSpans } from '@millrace/reader'
 import { AttemptOutput } from '../transform/attempt-output.ts'
 import type { TransformHandler } from '../transform/transform-options.ts'
@@ -45,6 +46,8 @@ export function attemptNumber({ jobs, failures }: Tried): number {
 
 export class Attempts {
   readonly #options: AttemptsOptions
+  /** The run makes this object in the application's call. */
+  readonly #context = new CallerContext()
   /** In no order. */
   readonly #running: Running[] = []
 
@@ -64,7 +67,7 @@ export class Attempts {
     this.#running.push(running)
     let result: unknown
     try {
-      result = this.#call(task, attempt)
+      result = this.#context.call(this.#call, task, attempt)
       if (typeof (result as PromiseLike<unknown> | null | undefined)?.then !== 'function') result = undefined
     } catch (error) {
       return this.#onThrown(running, error)
@@ -93,7 +96,7 @@ export class Attempts {
     }
   }
 
-  #call({ jobs }: MessageTask, attempt: RunningAttempt): unknown {
+  readonly #call = ({ jobs }: MessageTask, attempt: RunningAttempt): unknown => {
     const { kind, message } = jobs[0]!
     const { handler, isBatch, transform } = kind.route
     if (transform !== null) return this.#callTransform(jobs[0]!, attempt)

@@ -1,0 +1,30 @@
+/** The async context of a call such as `run`, in which each of its handlers starts. */
+import { AsyncLocalStorage, AsyncResource } from 'node:async_hooks'
+
+const TYPE = 'MillraceHandler'
+let keepsStores: boolean | undefined
+
+/** Before Node 24, `enterWith` writes to the current resource, so that the next call in its scope would see the store. */
+function resourcesKeepStores(): boolean {
+  const [storage, resource] = [new AsyncLocalStorage<true>(), new AsyncResource(TYPE)]
+  resource.runInAsyncScope(() => storage.enterWith(true))
+  const isKept = resource.runInAsyncScope(() => storage.getStore() === true)
+  storage.disable()
+  return isKept
+}
+
+function callInNewResource<A, B, Result>(handler: (a: A, b: B) => Result, a: A, b: B): Result {
+  return new AsyncResource(TYPE).runInAsyncScope(handler, undefined, a, b)
+}
+
+export class CallerContext {
+  readonly #resource = new AsyncResource(TYPE)
+  readonly #needsOwnResource = (keepsStores ??= resourcesKeepStores())
+
+  /** Neither the caller nor a later call sees what the handler stores with `enterWith`. */
+  call<A, B, Result>(handler: (a: A, b: B) => Result, a: A, b: B): Result {
+    return this.#needsOwnResource
+      ? this.#resource.runInAsyncScope(callInNewResource<A, B, Result>, undefined, handler, a, b)
+      : this.#resource.runInAsyncScope(handler, undefined, a, b)
+  }
+}
