@@ -6,6 +6,7 @@ import { clientEventListener, clientLog } from './client-observers.ts'
 import { KafkaJSNonRetriableError, KafkaJSNotImplemented } from './errors/error-classes.ts'
 import type { Instrumentation } from './instrumentation.ts'
 import { createLogger } from './logger.ts'
+import { numberOr } from './number-or.ts'
 import { LONGEST_MS, pausesMs, resolveRetry, type Retry, retryPauseOf } from './retry.ts'
 import { saslOption, sslOption } from './security-options.ts'
 import type { BrokersFunction, KafkaConfig, Logger, RetryOptions, TopicOffsets } from './types/client.ts'
@@ -88,7 +89,7 @@ export class KafkaContext {
 
 /** A duration of kafkajs's config as the clients take it. kafkajs also accepts the text of an environment variable. */
 export function limitMs(given: number | undefined, defaultMs: number): number {
-  return Math.min(LONGEST_MS, Math.max(1, Math.ceil(given ?? defaultMs)))
+  return Math.min(LONGEST_MS, Math.max(1, Math.ceil(numberOr(given, defaultMs))))
 }
 
 async function askForBrokers(brokers: BrokersFunction): Promise<string[]> {

@@ -1,6 +1,7 @@
 /** kafkajs's retry options: their defaults, and the pauses that follow from them. */
 import type { Rng } from '@millrace/base'
 import type { RetryPause } from '@millrace/client'
+import { numberOr } from './number-or.ts'
 import type { RetryOptions } from './types/client.ts'
 import type { KafkaJSNumberOfRetriesExceededMetadata } from './types/errors.ts'
 
@@ -22,7 +23,12 @@ export function resolveRetry(...options: readonly (RetryOptions | undefined)[]):
   const given = options
     .flatMap((each) => Object.entries(each ?? {}))
     .filter(([, value]) => value !== undefined)
-  return { ...DEFAULTS, ...Object.fromEntries(given) }
+  const retry = { ...DEFAULTS }
+  for (const [name, value] of given) {
+    const known = name !== 'restartOnFailure' && Object.hasOwn(DEFAULTS, name)
+    Object.assign(retry, { [name]: known ? Math.max(0, numberOr(value, retry[name as 'retries'])) : value })
+  }
+  return retry
 }
 
 /**

@@ -4,6 +4,7 @@ import type { PortionMemberOptions } from './portions/portion-options.ts'
 import type { KafkaContext } from '../context.ts'
 import { KafkaJSNonRetriableError } from '../errors/error-classes.ts'
 import type { Instrumentation } from '../instrumentation.ts'
+import { numberOr } from '../number-or.ts'
 import type { Retry } from '../retry.ts'
 import type { Logger } from '../types/client.ts'
 import type { ConsumerConfig, ConsumerRunConfig, EachBatchHandler } from '../types/consumer.ts'
@@ -55,8 +56,13 @@ const SHORT_WAIT_MS = 500
 
 /** @throws KafkaJSNonRetriableError */
 export function memberSettings(config: ConsumerConfig): MemberSettings {
-  const { groupId, sessionTimeout = 30_000, rebalanceTimeout = 60_000, heartbeatInterval = 3000 } = config
-  const { minBytes = 1, maxBytesPerPartition = MIB, maxWaitTimeInMs = 5000 } = config
+  const { groupId } = config
+  const sessionTimeout = numberOr(config.sessionTimeout, 30_000)
+  const rebalanceTimeout = numberOr(config.rebalanceTimeout, 60_000)
+  const heartbeatInterval = numberOr(config.heartbeatInterval, 3000)
+  const minBytes = numberOr(config.minBytes, 1)
+  const maxBytesPerPartition = numberOr(config.maxBytesPerPartition, MIB)
+  const maxWaitTimeInMs = numberOr(config.maxWaitTimeInMs, 5000)
   if (!groupId) throw new KafkaJSNonRetriableError('Consumer groupId must be a non-empty string.')
   if (whole(heartbeatInterval) >= whole(sessionTimeout))
     throw new KafkaJSNonRetriableError(
@@ -64,7 +70,7 @@ export function memberSettings(config: ConsumerConfig): MemberSettings {
     )
   const stopWaitMs = Math.max(whole(sessionTimeout), whole(rebalanceTimeout))
   const wantsLargeAnswers = minBytes > 1 || maxBytesPerPartition > MIB
-  const maxBytes = config.maxBytes ?? (wantsLargeAnswers ? 10 * MIB : ANSWER_BYTES)
+  const maxBytes = numberOr(config.maxBytes, wantsLargeAnswers ? 10 * MIB : ANSWER_BYTES)
   const consumer = {
     group: groupId,
     assignors: ['RoundRobinAssigner' as const],
@@ -103,8 +109,8 @@ export function runSettings(
     ...consumer,
     topics,
     autoCommit,
-    autoCommitInterval: whole(config.autoCommitInterval ?? Infinity),
-    autoCommitThreshold: whole(config.autoCommitThreshold ?? Infinity),
+    autoCommitInterval: whole(numberOr(config.autoCommitInterval, Infinity)),
+    autoCommitThreshold: whole(numberOr(config.autoCommitThreshold, Infinity)),
     eachBatchAutoResolve,
     concurrency,
     eachMessage: config.eachMessage ?? null,
