@@ -50,8 +50,6 @@ export function checkedBatch(batch: ProducerBatch, isIdempotent: boolean): Check
   const problem = compression === 0 ? null : compressionProblem(compression)
   if (problem !== null) throw new KafkaJSNotImplemented(`${problem}: use one of CompressionTypes`)
   const replicationTimeoutMs = limitMs(timeout, 30_000)
-  if (Number.isNaN(replicationTimeoutMs))
-    throw new KafkaJSNonRetriableError(`timeout must be a number of ms, not ${timeout}`)
   return {
     topicMessages: merged(topicMessages),
     settings: { acks: ownAcks, compression, replicationTimeoutMs },

@@ -145,7 +145,6 @@ test('finds a partition that was added, and asks the partitioner only once more 
 })
 
 test.each([
-  [{ timeout: 'soon' }, {}, 'timeout must be a number'],
   [{ compression: 9 }, {}, 'use one of CompressionTypes'],
   [{ topic: 7 }, {}, 'Invalid topic'],
   [{}, { timestamp: '1.5' }, 'whole milliseconds'],
