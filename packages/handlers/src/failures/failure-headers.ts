@@ -27,7 +27,7 @@ export interface Failure {
   readonly delayCount: number
   /** The error's message. */
   readonly message: string
-  /** The error's name, such as `TypeError`. */
+  /** The error's name, such as `TypeError`, or the name of its class if that sets none. */
   readonly exception: string
   readonly stacktrace: string
 }
@@ -49,17 +49,28 @@ type Field = (typeof FIELDS)[number]
 
 const TEXT_BYTES_MAX = { message: 1024, exception: 256, stacktrace: 4096 }
 const CAUSES_MAX = 4
+const BUILT_IN_NAME = /^(?:Aggregate|Eval|Range|Reference|Syntax|Type|URI)?Error$/
 
 /** The fields of a `Failure` that describe an error. Anything can be thrown, so this accepts any value. */
 export function describeError(error: unknown): Pick<Failure, 'message' | 'exception' | 'stacktrace'> {
   try {
-    const exception = isError(error) ? error.name : typeof error
+    const exception = classOf(error)
     const stacktrace = isError(error) ? stackText(error, CAUSES_MAX) : ''
     return { message: `${messageText(error)}`, exception: `${exception}`, stacktrace }
   } catch {
     // A getter or `toString` of the thrown value has thrown. The copy must be written all the same.
     return { message: 'the thrown value has no text', exception: typeof error, stacktrace: '' }
   }
+}
+
+/** `class Declined extends Error {}` inherits the name `Error`, which tells nothing. A name that somebody chose stays. */
+function classOf(error: unknown): string {
+  if (typeof error !== 'object' || error === null) return typeof error
+  const name: unknown = (Object.getPrototypeOf(error) as object | null)?.constructor?.name
+  const className = typeof name === 'string' && name !== '' && name !== 'Object' ? name : null
+  if (!isError(error)) return className ?? 'object'
+  const isChosen = Object.hasOwn(error, 'name') || !BUILT_IN_NAME.test(error.name)
+  return isChosen ? error.name : (className ?? error.name)
 }
 
 function messageText(error: unknown): string {

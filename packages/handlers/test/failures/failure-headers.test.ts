@@ -82,3 +82,26 @@ test('whatever is thrown has a description that fits into headers', () => {
   }
   expect(describeError('text')).toEqual({ message: 'text', exception: 'string', stacktrace: '' })
 })
+
+test('a letter names the class of its error, unless the error has a name of its own', () => {
+  class PaymentDeclined extends Error {}
+  class BadAmount extends RangeError {}
+  class Named extends Error {
+    override name = 'Chosen'
+  }
+  class NoError {
+    code = 7
+  }
+  const thrown = [
+    [new PaymentDeclined(), 'PaymentDeclined'],
+    [new BadAmount(), 'BadAmount'],
+    [new Named(), 'Chosen'],
+    [new NoError(), 'NoError'],
+    [new (class extends TypeError {})(), 'TypeError'],
+    [Object.assign(new Error(), { name: 'TypeError' }), 'TypeError'],
+    [new DOMException('late', 'TimeoutError'), 'TimeoutError'],
+    [{ code: 7 }, 'object'],
+    [Object.create(null), 'object'],
+  ]
+  expect(thrown.map(([error]) => describeError(error).exception)).toEqual(thrown.map(([, name]) => name))
+})
