@@ -7,6 +7,7 @@ import type { Attempt, ConsumerOptions, Message, Run, RunOptions } from '@millra
 import { Server } from '@nestjs/microservices'
 import type { CustomTransportStrategy, MessageHandler } from '@nestjs/microservices'
 import { isObservable, lastValueFrom } from 'rxjs'
+import { drainFirst } from './drain-first.ts'
 import { HandlerTable } from './handler-table.ts'
 import type { Call, Registration } from './handler-table.ts'
 import { problemOf } from './health.ts'
@@ -117,6 +118,7 @@ export class MillraceTransport
         "MillraceTransport needs a group: pass group: 'billing' to it, or consumer: { group: 'billing' } to MillraceModule",
       )
     keepRealErrors()
+    drainFirst(this)
     const run = this.unwrap().run(
       // The overloads of `run` have no list that mixes names and typed topics, although it takes one.
       table.topics as readonly string[],

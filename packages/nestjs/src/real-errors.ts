@@ -5,7 +5,9 @@
  * filter resolves to as a success. Retries and dead letters need the error itself. No public hook sees it for guards, pipes
  * and handlers alike, so this file wraps one method of NestJS. Calls of other transports pass through unchanged.
  */
+import { inspect } from 'node:util'
 import { type ArgumentsHost, HttpException } from '@nestjs/common'
+import { RpcException } from '@nestjs/microservices'
 import { RpcExceptionsHandler } from '@nestjs/microservices/exceptions/rpc-exceptions-handler.js'
 import { defer, isObservable, lastValueFrom } from 'rxjs'
 import { MillraceContext } from './millrace-context.ts'
@@ -48,10 +50,19 @@ async function isForgiven(
   )
 }
 
-/** `ValidationPipe` says only "Bad Request Exception". As the cause, its findings reach the dead letter's stack trace. */
+/**
+ * These exceptions keep their details in an object, and `ValidationPipe` says only "Bad Request Exception". As the cause, the
+ * object reaches the dead letter's stack trace. NestJS would send it to a remote caller, so it is not meant to be secret.
+ */
 function withDetails(error: unknown): unknown {
-  if (!(error instanceof HttpException)) return error
-  const { message } = error.getResponse() as { message?: unknown }
-  if (Array.isArray(message)) error.cause ??= message.join('; ')
+  if (!(error instanceof HttpException || error instanceof RpcException)) return error
+  const details: unknown = error instanceof HttpException ? error.getResponse() : error.getError()
+  if (typeof details !== 'object' || details === null || error.cause !== undefined) return error
+  const { message } = details as { message?: unknown }
+  const isFindings = Array.isArray(message) && message.every((each) => typeof each === 'string')
+  const text = inspect(details, { depth: 6, breakLength: Infinity, compact: true })
+  const described = isFindings ? `${message.join('; ')}\n${text}` : text
+  // A frozen error stays as it is.
+  Reflect.set(error, 'cause', details instanceof Error ? details : described)
   return error
 }

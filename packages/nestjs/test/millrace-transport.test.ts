@@ -280,3 +280,43 @@ it.each([
   await expect(app.listen()).rejects.toThrow(remedy)
   expect(transport.health()).toMatchObject({ status: 'down', state: 'failed' })
 })
+
+it("a dead letter keeps the object of NestJS's exceptions", async () => {
+  const details = { code: 7, card: { limits: { daily: 500 } } }
+  const controllers = [
+    controller([EventPattern(await filled('rpc'))], () => fail(new RpcException(details))),
+    controller([EventPattern(await filled('http'))], () => fail(new BadRequestException(details))),
+  ]
+  const { app, transport } = await application('details', controllers, DEAD_LETTERS)
+  await app.listen()
+  await expect.poll(() => transport.health().deadLettered).toBe(2)
+  const kept = { stacktrace: expect.stringContaining('{ code: 7, card: { limits: { daily: 500 } } }') }
+  expect(Object.fromEntries(await lettersOf(transport))).toMatchObject({ rpc: kept, http: kept })
+})
+
+it.each(['signal', 'close', 'hybrid'])('handlers end before providers are destroyed: %s', async (way) => {
+  const group = await filled('1', '2', '3')
+  const events: string[] = []
+  const strategy = new MillraceTransport({ bootstrap: cluster.bootstrap, group })
+  const handlers = controller([EventPattern(group)], async () => {
+    events.push('start')
+    while (strategy.health().state !== 'closing') await nextTurn()
+    events.push('end')
+  })
+  class Root {
+    onModuleDestroy = () => void events.push('destroy')
+  }
+  Module({ controllers: [handlers] })(Root)
+  const service = await NestFactory.createMicroservice(Root, { strategy, logger: false })
+  await service.listen()
+  await expect.poll(() => events).toEqual(['start'])
+  if (way === 'close') await service.close()
+  // What NestJS's signal listener calls, before it raises the signal again.
+  else if (way === 'signal') await service.shutdown('SIGTERM')
+  else {
+    // An HTTP application needs a platform package, so a context with its list of microservices stands in.
+    const parent = await NestFactory.createApplicationContext(Root, { logger: false })
+    await Object.assign(parent, { microservices: [service] }).close()
+  }
+  expect(events).toEqual(['start', 'end', 'destroy'])
+})
