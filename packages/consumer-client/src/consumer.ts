@@ -515,9 +515,8 @@ export class Consumer {
         "a transform reads only committed records, so it ignores isolationLevel: 'read_uncommitted'. Leave that option out, or use run"
       cluster.warnings.warn('transform:isolation', text)
     }
-    const join: RunPlan['join'] = (work, retryTopics, signal): RunMember => {
-      const topics = [...route.topics, ...retryTopics]
-      const subscription = { topics, pattern: route.pattern, commit: 'processed' as const }
+    const join: RunPlan['join'] = (work, topics, signal): RunMember => {
+      const subscription = { ...topics, commit: 'processed' as const }
       const { driver, reader } = this.#join({ group, subscription, subscribe: options, work }, route.serdesOf)
       work.attach(driver)
       return {

@@ -11,6 +11,8 @@ export interface MemberConfig {
   readonly topics: readonly string[]
   /** Selects further topics for the subscription; null for none. */
   readonly pattern: ((topic: string) => boolean) | null
+  /** The least time between two listings of all topics for `pattern`. Default: each refresh lists them. */
+  readonly listMs?: number | undefined
   readonly assignors: readonly AssignorName[]
   /** If set, they replace `assignors`. */
   readonly customAssignors?: AssignorOffers | undefined

@@ -42,6 +42,7 @@ export class TopicWatch {
   #isLooking = false
   #isUrgent = true
   #lookAtMs = -Infinity
+  #listAtMs = -Infinity
 
   constructor(outbox: Outbox, onFatal: (problem: Problem) => void) {
     this.#outbox = outbox
@@ -109,8 +110,10 @@ export class TopicWatch {
     this.#isLooking = true
     this.#isUrgent = false
     const topics = [...new Set([...this.subscribed, ...this.#others])]
-    outbox.lookUp(topics, outbox.config.pattern !== null, {
+    const isListing = outbox.config.pattern !== null && outbox.nowMs >= this.#listAtMs
+    outbox.lookUp(topics, isListing, {
       onAnswer: (metadata) => {
+        if (isListing) this.#listAtMs = outbox.nowMs + (outbox.config.listMs ?? 0)
         this.#isLooking = false
         this.#retry.reset()
         this.#onMetadata(metadata)
@@ -146,7 +149,8 @@ export class TopicWatch {
     if (this.subscribed.length === 0) this.#onMissing('', 'no topic matches its pattern')
     else this.#onPresent('')
     const lacksTopic = [...states.values()].some(({ partitionCount }) => partitionCount === 0)
-    this.#lookAtMs = nowMs + (lacksTopic && config.pattern === null ? LOOK_FOR_MISSING_MS : LOOK_MS)
+    const isCheap = config.pattern === null || config.listMs !== undefined
+    this.#lookAtMs = nowMs + (lacksTopic && isCheap ? LOOK_FOR_MISSING_MS : LOOK_MS)
   }
 
   #newer(known: TopicState | undefined, told: TopicState): TopicState {

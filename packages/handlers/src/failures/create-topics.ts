@@ -76,7 +76,8 @@ async function create(
     // A broker lists only the topics that the client may describe.
     const hidden = error.code.endsWith('AUTHORIZATION_FAILED') ? ' or is hidden from this client' : ''
     const text = `the ${kind} topic ${topic.name} does not exist${hidden}, and can't be created: ${messageOf(error)}. ${remedy}`
-    throw new MillraceError('CREATE_FAILED', text, false, error)
+    // Brokers that are down don't count as places for replicas, so this refusal ends with the outage.
+    throw new MillraceError('CREATE_FAILED', text, error.code === 'INVALID_REPLICATION_FACTOR', error)
   }
 }
 
@@ -116,6 +117,9 @@ async function unlessRefused<Item>(asking: Promise<Item[]>): Promise<Item[]> {
   try {
     return await asking
   } catch (error) {
+    // Defaults that were chosen during an outage would stay for ever.
+    if (error instanceof BrokerError && isRetriable(error) && error.code !== 'UNKNOWN_TOPIC_OR_PARTITION')
+      throw error
     if (error instanceof BrokerError || error instanceof PartialFailureError) return []
     throw error
   }

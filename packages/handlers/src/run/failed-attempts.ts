@@ -7,15 +7,12 @@ import type { Scheduler, Verdict } from '@millrace/member'
 import { Message } from '@millrace/reader'
 import { HandlerError } from '../errors.ts'
 import { describeError } from '../failures/failure-headers.ts'
-import type { Failure } from '../failures/failure-headers.ts'
 import { retryTopic } from '../failures/topic-names.ts'
 import { attemptNumber } from './attempts.ts'
 import type { MessageTask, Thrown, Tried } from './attempts.ts'
-import type { MessageJob } from './message-job.ts'
+import type { CopyPlan, MessageJob } from './message-job.ts'
 
-export interface PlannedCopy {
-  readonly to: string
-  readonly failure: Failure
+export interface PlannedCopy extends CopyPlan {
   readonly onStored: () => void
 }
 
@@ -51,6 +48,12 @@ export class FailedAttempts {
     }
     if (wasInterrupted || task.jobs.every(({ queue }) => queue.isClosed))
       return scheduler.onSettled(task, { kind: 'again' })
+    const { passOn } = task.jobs[0]!.kind
+    if (passOn !== undefined) {
+      const onStored = (): void =>
+        cluster.warnings.warn(`run:pass:${passOn.failure.origin.topic}`, messageOf(error))
+      return void this.#copy(task, { ...passOn, onStored }, error)
+    }
     const verdict = this.#judge(task, error)
     this.#count(task, verdict.kind, error)
     this.#carryOut(task, verdict, error)
@@ -121,9 +124,9 @@ export class FailedAttempts {
         this.#skip(task, error)
         return scheduler.onSettled(task, { kind: 'finished' })
       case 'delay':
-        return void this.#copy(task, retryTopic(group, verdict.delayMs), error)
+        return void this.#copy(task, this.#planCopy(task, retryTopic(group, verdict.delayMs), error), error)
       case 'dead-letter':
-        return void this.#copy(task, deadLetterTopic!, error)
+        return void this.#copy(task, this.#planCopy(task, deadLetterTopic!, error), error)
       case 'stop': {
         const failure = stopError(task, error)
         scheduler.onSettled(task, { kind: 'abandon' })
@@ -154,10 +157,9 @@ export class FailedAttempts {
     return { to, failure, onStored }
   }
 
-  async #copy(task: MessageTask, to: string, error: unknown): Promise<void> {
+  async #copy(task: MessageTask, planned: PlannedCopy, error: unknown): Promise<void> {
     const { scheduler, writeCopy, onCopyEnded, stop } = this.#options
     const job = task.jobs[0]!
-    const planned = this.#planCopy(task, to, error)
     scheduler.onSettled(task, { kind: 'copy' })
     try {
       await writeCopy(job, planned)

@@ -3,9 +3,21 @@ import { ConfigError } from '@millrace/client'
 import { Job } from '@millrace/member'
 import type { OrderKey } from '@millrace/member'
 import { Message } from '@millrace/reader'
+import type { MessageHeader } from '@millrace/reader'
+import type { Failure } from '../failures/failure-headers.ts'
 import type { AttemptOutput } from '../transform/attempt-output.ts'
 import type { AnyMessage, Route } from './route.ts'
 import type { RunSettings } from './run-settings.ts'
+
+/** A copy of a message, for a retry or dead-letter topic. */
+export interface CopyPlan {
+  readonly to: string
+  readonly failure: Failure
+  /** Default: the message's own. */
+  readonly partition?: number
+  /** Headers to add between the message's own and those of the failure. */
+  readonly headers?: readonly MessageHeader[]
+}
 
 /** How a job is handled. Jobs share a batch only if they have the same `Treatment` object. */
 export interface Treatment {
@@ -16,6 +28,8 @@ export interface Treatment {
   readonly problem: { readonly error: unknown; readonly mayBeSkipped: boolean } | null
   /** If true, an earlier attempt has succeeded after the partition was lost, and the job is finished without another. */
   readonly hasSucceeded?: true
+  /** If set with `problem`, the message has not failed: this copy passes it on to another member. */
+  readonly passOn?: CopyPlan
 }
 
 export class MessageJob extends Job<Treatment> {

@@ -118,7 +118,8 @@ export class PartitionFeed implements Feed {
     }
     if (this.#heldJob === null) {
       const { env, retryRecords } = this.#host
-      const found = retryRecords.restore(message, this.#delayMs === 0, env.clock.monoMs())
+      const waitedMs = env.clock.monoMs() - this.#dueAtMs!
+      const found = retryRecords.restore(message, this.#delayMs!, waitedMs, env.clock.wallMs())
       if (found === null) return this.#sleep(RUN_POLL_MS)
       const { message: restored, kind, deliveryCount } = found
       const hold = (ready: AnyMessage): void => {

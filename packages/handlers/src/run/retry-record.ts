@@ -1,8 +1,14 @@
-/** Turns a record of a retry topic back into the message that it is a copy of. */
+/**
+ * Turns a record of a retry topic back into the message that it is a copy of.
+ *
+ * During a deploy, a member can get the retry of a topic that only newer members read. It passes the record on: it writes it
+ * to the topic's next partition, which another member may have. So the record neither fails nor blocks those behind it.
+ */
 import type { Offset, TimestampMs } from '@millrace/base'
 import { MillraceError, partitionName, rawTopic } from '@millrace/client'
 import { Message, needsValidation, validatedMessage } from '@millrace/reader'
 import { readFailure } from '../failures/failure-headers.ts'
+import type { Failure } from '../failures/failure-headers.ts'
 import type { Treatment } from './message-job.ts'
 import type { AnyMessage, Route } from './route.ts'
 
@@ -13,13 +19,17 @@ export interface Restored {
   readonly deliveryCount: number
 }
 
-/** How long a message waits for its topic's run. A program starts and closes its runs one after another. */
-const RUN_WAIT_MS = 60_000
-const MISSING_TOPICS_MAX = 100
+/**
+ * The age that a record must have before it is passed on. This limits how fast it circles, and how long it holds up the
+ * records behind it. It also covers a program that starts its runs one after another.
+ */
+const PASS_AFTER_MS = 30_000
+/** A record that no member has taken for this long fails. */
+const PASS_FOR_MS = 24 * 3_600_000
+/** The time at which a record was first passed on. */
+const PASSED_HEADER = '__dlq.errors.passed.since'
 
 export class RetryRecords {
-  /** The time at which each topic without a run was first met. */
-  readonly #missingSinceMs = new Map<string, number>()
   readonly #own: Route
   readonly #find: (topic: string) => Route | undefined
   /** One object for each route and `delayCount`, so that such messages can share a batch. */
@@ -32,11 +42,13 @@ export class RetryRecords {
   }
 
   /**
-   * @param isRedriven whether it was a dead letter, which starts again with its first attempt
+   * @param delayMs the delay of the copy's topic; 0 for a redriven letter, which starts again with its first attempt
+   * @param waitedMs how long the copy has been due
    * @returns null if the consumer has no run for the message's topic now, but may still start one
    */
-  restore(copy: AnyMessage, isRedriven: boolean, nowMs: number): Restored | null {
-    const { failure, headers } = readFailure(copy.headers)
+  restore(copy: AnyMessage, delayMs: number, waitedMs: number, wallMs: number): Restored | null {
+    const isRedriven = delayMs === 0
+    const { failure, headers: all } = readFailure(copy.headers)
     if (failure === null)
       return this.#refused(
         copy,
@@ -44,8 +56,8 @@ export class RetryRecords {
       )
     const { topic, partition, offset } = failure.origin
     const route = this.#find(topic)
-    if (route !== undefined) this.#missingSinceMs.delete(topic)
-    else if (this.#isAwaited(topic, nowMs)) return null
+    if (route === undefined && delayMs + waitedMs < PASS_AFTER_MS) return null
+    const headers = all.filter(({ key }) => key !== PASSED_HEADER)
     const { key, value } = route?.serdesOf(topic) ?? rawTopic(topic)
     const source = { topic, partition, key, value, lost: copy.signal }
     const { raw } = copy
@@ -58,8 +70,9 @@ export class RetryRecords {
       valueBuffer: () => raw.value,
     }
     if (route === undefined) {
-      const reason = `comes from topic ${topic}, for which this consumer has had no run for a minute. All members of a group share its retry topics: start the same runs in each, or give each service a group of its own`
-      return { ...this.#refused(copy, reason), message: new Message<unknown, unknown>(source, record) }
+      const message = new Message<unknown, unknown>(source, record)
+      const noted = Number(all.findLast(({ key }) => key === PASSED_HEADER)?.value?.toString())
+      return { ...this.#unknown(copy, failure, noted <= wallMs ? noted : wallMs, wallMs), message }
     }
     return {
       message: needsValidation(source)
@@ -70,11 +83,17 @@ export class RetryRecords {
     }
   }
 
-  /** Each topic is waited for once, not once for each of its messages. */
-  #isAwaited(topic: string, nowMs: number): boolean {
-    const missing = this.#missingSinceMs
-    if (!missing.has(topic) && missing.size < MISSING_TOPICS_MAX) missing.set(topic, nowMs)
-    return nowMs - (missing.get(topic) ?? -Infinity) < RUN_WAIT_MS
+  #unknown(copy: AnyMessage, failure: Failure, sinceMs: number, wallMs: number): Restored {
+    const from = `comes from topic ${failure.origin.topic}, for which`
+    const remedy =
+      'All members of a group share its retry topics: start the same runs in each, or give each service a group of its own'
+    if (wallMs - sinceMs >= PASS_FOR_MS)
+      return this.#refused(copy, `${from} no member that got it has had a run for a day. ${remedy}`)
+    const reason = `${from} this consumer has no run. It is passed on for another member, and fails if none takes it within a day. That is normal during a deploy. ${remedy}`
+    const refused = this.#refused(copy, reason)
+    const headers = [{ key: PASSED_HEADER, value: Buffer.from(String(Math.floor(sinceMs))) }]
+    const passOn = { to: copy.topic, partition: copy.partition + 1, headers, failure }
+    return { ...refused, kind: { ...refused.kind, passOn } }
   }
 
   /** Such a message is never skipped, because no handler has seen it. */

@@ -7,14 +7,20 @@ import type { Copy } from '../failures/copy-writer.ts'
 import { createCopyTopics } from '../failures/create-topics.ts'
 import type { CopyTopic } from '../failures/create-topics.ts'
 import { failureHeaders } from '../failures/failure-headers.ts'
-import type { Failure } from '../failures/failure-headers.ts'
 import { retryDelayMs } from '../failures/topic-names.ts'
+import type { CopyPlan } from './message-job.ts'
 import { handlesTopic } from './route.ts'
 import type { AnyMessage, Route } from './route.ts'
 
 const AGAIN_MS = 1000
+/** How often a run looks for the retry topics of other members. The list of all topics can be large. */
+const LIST_MS = 15_000
 /** How much of an error's message stays in a copy that was too large with all of it. */
 const SHORT_MESSAGE_LENGTH = 100
+
+export interface RunSubscription extends Pick<Route, 'topics' | 'pattern'> {
+  readonly listMs?: number
+}
 
 export class RunTopics {
   readonly #cluster: Cluster
@@ -31,49 +37,52 @@ export class RunTopics {
 
   /**
    * Creates the missing topics.
-   * @returns the retry topics to read, including those of delays that the run no longer has. A run without retry and
-   * dead-letter topics reads none, because they may serve another run of the group.
+   * @returns what to read: the run's topics and all retry topics of the group, including those that other members create
+   * later. A run without retry and dead-letter topics reads none, because they may serve another run of the group.
    * @throws MillraceError `CREATE_FAILED`
    */
-  async prepare(signal: AbortSignal): Promise<string[]> {
-    const needed = this.#route.settings.copyTopics
+  async prepare(signal: AbortSignal): Promise<RunSubscription> {
+    const { topics, pattern, settings } = this.#route
+    const needed = settings.copyTopics
     const names = await this.#outlast('find its retry and dead-letter topics', signal, () =>
       this.#create(needed, signal),
     )
-    const all = [...new Set([...needed.map(({ name }) => name), ...names])]
-    const retryTopics = all.filter((name) => retryDelayMs(this.#group, name) !== null)
-    if (needed.length > 0 || retryTopics.length === 0) return retryTopics
+    const isRetryTopic = (name: string): boolean => retryDelayMs(this.#group, name) !== null
+    const retryTopics = [...new Set([...needed.map(({ name }) => name), ...names])].filter(isRetryTopic)
+    if (needed.length > 0) {
+      const all = [...topics, ...retryTopics]
+      if (pattern === null) return { topics: all, pattern: isRetryTopic, listMs: LIST_MS }
+      return { topics: all, pattern: (name) => pattern(name) || isRetryTopic(name) }
+    }
+    if (retryTopics.length === 0) return { topics, pattern }
     const text = `the run of ${this.#route.topics.join(', ') || 'a pattern'} has neither retry.delaysMs nor dead letters, so it does not read the retry topics of group ${this.#group} (${retryTopics.join(', ')}). Unless another run does, the messages in them stay there`
     this.#cluster.warnings.warn('run:unread', text)
-    return []
+    return { topics, pattern }
   }
 
   /**
    * Resolves when the copy is stored.
    * @throws MillraceError `WRITE_FAILED` or `CREATE_FAILED`, with the remedy; the signal's reason
    */
-  async write(topic: string, message: AnyMessage, failure: Failure, signal: AbortSignal): Promise<void> {
+  async write(planned: CopyPlan, message: AnyMessage, signal: AbortSignal): Promise<void> {
+    const { to: topic } = planned
     await this.#toTopic(topic, signal, async () => {
       try {
-        await this.#writer.write(topic, copyOf(message, failure))
+        await this.#writer.write(topic, copyOf(message, planned))
       } catch (error) {
         if (!isTooLarge(error)) throw error
-        await this.#writer.write(topic, copyOf(message, shortened(failure)))
+        await this.#writer.write(topic, copyOf(message, shortened(planned)))
       }
     })
   }
 
   /** The copy that `write` would write, and the shorter one that it would try next. @throws as `write` */
-  async copies(
-    topic: string,
-    message: AnyMessage,
-    failure: Failure,
-    signal: AbortSignal,
-  ): Promise<[Copy, Copy]> {
+  async copies(planned: CopyPlan, message: AnyMessage, signal: AbortSignal): Promise<[Copy, Copy]> {
+    const { to: topic } = planned
     const whole = await this.#toTopic(topic, signal, () =>
-      this.#writer.place(topic, copyOf(message, failure), signal),
+      this.#writer.place(topic, copyOf(message, planned), signal),
     )
-    return [whole, { ...copyOf(message, shortened(failure)), partition: whole.partition }]
+    return [whole, { ...copyOf(message, shortened(planned)), partition: whole.partition }]
   }
 
   close(): Promise<void> {
@@ -121,14 +130,15 @@ export class RunTopics {
   }
 }
 
-function copyOf(message: AnyMessage, failure: Failure): Copy {
+function copyOf(message: AnyMessage, { failure, partition, headers }: CopyPlan): Copy {
   return {
     ...message.raw,
-    headers: [...message.headers, ...failureHeaders(failure)],
-    partition: message.partition,
+    headers: [...message.headers, ...(headers ?? []), ...failureHeaders(failure)],
+    partition: partition ?? message.partition,
   }
 }
 
-function shortened(failure: Failure): Failure {
-  return { ...failure, stacktrace: '', message: failure.message.slice(0, SHORT_MESSAGE_LENGTH) }
+function shortened(planned: CopyPlan): CopyPlan {
+  const message = planned.failure.message.slice(0, SHORT_MESSAGE_LENGTH)
+  return { ...planned, failure: { ...planned.failure, stacktrace: '', message } }
 }

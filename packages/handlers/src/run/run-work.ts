@@ -429,13 +429,14 @@ export class RunWork implements GroupWork {
     const { lost, account } = this.#byQueue.get(job.queue)!
     if (account !== null)
       return this.transform!.addCopy(account, this.#sourceOf(job, 0), await this.#encodeCopy(job, planned))
-    await this.#options.topics.write(planned.to, job.message, planned.failure, lost)
+    await this.#options.topics.write(planned, job.message, lost)
     planned.onStored()
   }
 
-  async #encodeCopy(job: MessageJob, { to, failure, onStored }: PlannedCopy): Promise<OutputCopy> {
+  async #encodeCopy(job: MessageJob, planned: PlannedCopy): Promise<OutputCopy> {
+    const { to, onStored } = planned
     const { lost } = this.#byQueue.get(job.queue)!
-    const [whole, short] = await this.#options.topics.copies(to, job.message, failure, lost)
+    const [whole, short] = await this.#options.topics.copies(planned, job.message, lost)
     return { whole: Producer.encode(to, whole), short: Producer.encode(to, short), onStored }
   }
 

@@ -3,7 +3,7 @@ import { ClosedError } from '@millrace/client'
 import type { Cluster, TopicPartition } from '@millrace/client'
 import type { GroupReader, GroupReaderStatus, MemberDriver, OpenBatch, Patience } from '@millrace/reader'
 import { connectPatiently } from '@millrace/reader'
-import type { RunTopics } from './run-topics.ts'
+import type { RunSubscription, RunTopics } from './run-topics.ts'
 import { RunWork } from './run-work.ts'
 import type { RunWorkOptions } from './run-work.ts'
 
@@ -45,7 +45,7 @@ export interface RunPlan extends Omit<RunWorkOptions, 'stop'> {
   readonly patience: Patience
   readonly signal: AbortSignal | undefined
   /** Makes the member. It leaves its group when `closing` aborts. */
-  readonly join: (work: RunWork, retryTopics: readonly string[], closing: AbortSignal) => RunMember
+  readonly join: (work: RunWork, subscription: RunSubscription, closing: AbortSignal) => RunMember
   readonly onClosed: () => void
 }
 
@@ -181,9 +181,9 @@ export class Run implements AsyncDisposable {
     const { signal } = this.#closing
     try {
       await connectPatiently(this.#cluster, this.#plan.patience, signal)
-      const retryTopics = await this.#topics.prepare(signal)
+      const subscription = await this.#topics.prepare(signal)
       signal.throwIfAborted()
-      this.#member = this.#plan.join(this.#work, retryTopics, signal)
+      this.#member = this.#plan.join(this.#work, subscription, signal)
       await this.#read(this.#member)
     } catch (error) {
       if (error !== signal.reason) this.#stop(error as Error)

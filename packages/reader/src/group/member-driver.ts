@@ -40,7 +40,7 @@ export interface MemberDriverOptions {
   readonly group: ResolvedGroupOptions
   readonly subscription: Pick<
     MemberConfig,
-    'topics' | 'pattern' | 'rack' | 'commit' | 'rebalanceTimeoutMs'
+    'topics' | 'pattern' | 'listMs' | 'rack' | 'commit' | 'rebalanceTimeoutMs'
   > & {
     readonly customAssignors?: CustomAssignors | undefined
   }

@@ -1,0 +1,84 @@
+import { describe, expect, it } from 'vitest'
+import { inSimulation } from './run-rig.ts'
+
+const delayed = (delayMs) => ({ retry: { attempts: 1, delaysMs: [delayMs] }, onFailure: 'dead-letter' })
+const fail = () => Promise.reject(new Error('down'))
+
+describe.each(['run', 'runBatches', 'transform'])('%s', (method) => {
+  const valuesTo = (seen) => (given) => void seen.push(...[given].flat().map(({ value }) => String(value)))
+
+  it('takes over the retry topic of a canary with another delay, and no topic of a group whose name begins with its own', () =>
+    inSimulation(async ({ sim, consumer }) => {
+      const old = consumer()[method]('orders', fail, delayed(5000))
+      await old.ready
+      await sim.createTopic('retry.billing.2.1000')
+      await sim.createTopic('refunds')
+      const canary = consumer()[method]('refunds', fail, delayed(60_000))
+      await canary.ready
+      await canary.close()
+      await sim.waitFor(() => old.partitions.some(({ topic }) => topic === 'retry.billing.60000'))
+      expect(old.partitions.map(({ topic }) => topic)).not.toContain('retry.billing.2.1000')
+    }))
+
+  it('passes on the retry of an unknown topic until a member reads that topic, and handles those behind it', () =>
+    inSimulation(async ({ sim, consumer, producer, send, letters, warnings }) => {
+      await sim.createTopic('refunds')
+      await producer.send('refunds', { value: 'refund' })
+      const canary = consumer()[method](['orders', 'refunds'], fail, delayed(10_000))
+      await sim.waitFor(() => canary.status().delayed === 1)
+      await send(1)
+      await sim.waitFor(() => canary.status().delayed === 2)
+      await canary.close()
+      const seen = []
+      const old = consumer()[method]('orders', valuesTo(seen), delayed(5000))
+      await sim.sleep(100_000)
+      expect(seen).toEqual(['0'])
+      expect(old.status()).toMatchObject({ failed: 0, deadLettered: 0 })
+      expect(warnings).toContainEqual(expect.stringMatching(/topic refunds.*passed on/))
+      await old.close()
+      const next = consumer()[method](['orders', 'refunds'], fail, delayed(10_000))
+      await sim.waitFor(() => next.status().deadLettered === 1)
+      const origin = { topic: 'refunds', partition: 0, offset: 0 }
+      expect(await letters()).toMatchObject([{ headers: [], failure: { origin, deliveryCount: 2 } }])
+    }))
+})
+
+it('a retry that no member has taken for a day becomes a dead letter', () =>
+  inSimulation(async ({ sim, consumer, producer, letters }) => {
+    const run = consumer().run('orders', () => undefined, delayed(5000))
+    await run.ready
+    const fields = { 'passed.since': '0', topic: 'refunds', partition: '0', offset: '3' }
+    const headers = Object.entries(fields).map(([name, value]) => [`__dlq.errors.${name}`, value])
+    await producer.send('retry.billing.5000', { value: 'refund', headers: Object.fromEntries(headers) })
+    await sim.waitFor(() => run.status().deadLettered === 1)
+    expect(await letters()).toMatchObject([{ failure: { message: expect.stringContaining('for a day') } }])
+  }))
+
+it('a first start waits while the broker is fenced', () =>
+  inSimulation(
+    async ({ sim, consumer, send }) => {
+      await send(1)
+      await sim.cutOff(1)
+      await sim.sleep(12_000)
+      const run = consumer({ noBrokerTimeoutMs: 60_000 }).run('orders', () => undefined, delayed(5000))
+      await sim.sleep(3000)
+      await sim.heal(1)
+      await run.ready
+      await sim.waitFor(() => run.status().handled === 1)
+    },
+    { controllers: 1 },
+  ))
+
+it('the first copy waits for the end of a long outage', () =>
+  inSimulation(async ({ sim, consumer, send }) => {
+    await send(1)
+    const cut = Promise.withResolvers()
+    const handler = () => cut.promise.then(fail)
+    const run = consumer({ sessionTimeoutMs: 300_000 }).run('orders', handler, delayed(600_000))
+    await sim.waitFor(() => run.status().running === 1)
+    await sim.cutOff(1)
+    cut.resolve()
+    await sim.sleep(200_000)
+    await sim.heal(1)
+    await Promise.race([run.done, sim.waitFor(() => run.status().delayed > 0)])
+  }))
