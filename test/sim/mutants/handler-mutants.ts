@@ -3,6 +3,7 @@ import type { Mutant } from './mutant.ts'
 
 const QUEUE = 'packages/member/src/run/partition-queue.ts'
 const SCHEDULER = 'packages/member/src/run/scheduler.ts'
+const NOTE = 'packages/member/src/run/progress-note.ts'
 const ATTEMPTS = 'packages/handlers/src/run/attempts.ts'
 
 export const handlerMutants: readonly Mutant[] = [
@@ -42,20 +43,9 @@ export const handlerMutants: readonly Mutant[] = [
     id: 'timeout-frees-key',
     trap: 58,
     foundBy: 'handlers seed 1',
-    title: 'H2: An attempt that has timed out gives up its key, although its handler still runs',
-    edits: [
-      {
-        file: ATTEMPTS,
-        find: '(timeoutMs)`),\n      )',
-        replace:
-          '(timeoutMs)`),\n      )\n      this.#onThrown(running, RunningAttempt.reason(running.attempt))',
-      },
-      {
-        file: ATTEMPTS,
-        find: 'const last = this.#running.pop()!',
-        replace: 'if (!this.#running.includes(running)) return\n    const last = this.#running.pop()!',
-      },
-    ],
+    title:
+      'H2: An attempt that has timed out gives up its key at once, although its handler may be about to end',
+    edits: [{ file: ATTEMPTS, find: 'const GRACE_MS = 1000', replace: 'const GRACE_MS = 0' }],
   },
   {
     id: 'retry-goes-to-back',
@@ -77,7 +67,7 @@ export const handlerMutants: readonly Mutant[] = [
     ],
   },
   {
-    id: 'empty-keyQueues-stay',
+    id: 'empty-key-queues-stay',
     trap: 60,
     foundBy: 'handlers seed 1',
     title: 'H3: The queue of a key stays when its last message is finished',
@@ -87,14 +77,34 @@ export const handlerMutants: readonly Mutant[] = [
     id: 'handover-leaves-gaps',
     trap: 61,
     foundBy: 'handlers seed 4',
-    title:
-      'C2: A handover waits only for running attempts, so finished messages above a waiting one come again',
+    title: 'C2: A handover notes no finished messages, so those above a waiting one come again',
     edits: [
-      {
-        file: QUEUE,
-        find: 'return this.#first !== null && this.#first.index < Math.min(this.#finishedEnd, this.#abandonedIndex)',
-        replace: 'return false',
-      },
+      { file: NOTE, find: 'if (notesFinished) this.#inherited', replace: 'if (false) this.#inherited' },
+    ],
+  },
+  {
+    id: 'note-names-unfinished',
+    trap: 62,
+    foundBy: 'handlers seed 4',
+    title: 'H1: The finished offsets in a note include an unfinished one',
+    edits: [
+      { file: NOTE, find: 'Math.max(start, each.offset + 1)', replace: 'Math.max(start, each.offset)' },
+    ],
+  },
+  {
+    id: 'note-outlives-reset',
+    trap: 63,
+    foundBy: 'handlers seed 1',
+    title: 'H1: A note counts although somebody has moved the offset',
+    edits: [{ file: NOTE, find: 'validAt !== storedOffset ||', replace: 'Number.isNaN(validAt) ||' }],
+  },
+  {
+    id: 'foreign-note-is-read',
+    trap: 64,
+    foundBy: 'handlers seed 1',
+    title: 'H1: Metadata in an unknown form is read as finished offsets',
+    edits: [
+      { file: 'packages/member/src/run/offset-ranges.ts', find: '/^b[\\w-]*$/.test(text)', replace: 'true' },
     ],
   },
 ]

@@ -25,6 +25,8 @@ export class Backlog {
   bytes = 0
   /** The average size of a message in the batch that is being read. */
   messageBytes = 0
+  /** The leader epoch of the batch that is being read. */
+  leaderEpoch = -1
   /** The latest batch's stored size divided by its size after decompression; null before the first batch. */
   packedShare: number | null = null
   readonly #onBatchRead: () => void
@@ -93,6 +95,7 @@ export class Backlog {
     const { open, bytes, count } = this.#older.pop()!
     const batch = (this.#current = open())
     this.#currentBytes = bytes
+    this.leaderEpoch = batch.leaderEpoch
     this.#waitingCount -= count
     this.messageBytes = Math.ceil(batch.unpackedBytes / Math.max(1, batch.recordCount))
     return batch

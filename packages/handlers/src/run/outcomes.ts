@@ -52,7 +52,7 @@ export function plainOutcomes({ topics }: OutcomesHost): Outcomes {
   const open: Outcomes['open'] = (_cursor, lost) => ({
     hasRoom: () => true,
     stopOffset: () => Infinity,
-    copy: (job, { to, failure, onStored }) => topics.write(to, job.message, failure, lost).then(onStored),
+    copy: (job, planned) => topics.write(planned, job.message, lost).then(planned.onStored),
   })
   return { commits: null, uncommittedCount: 0, failingMs: 0, open }
 }

@@ -7,7 +7,7 @@
  */
 import type { ClientEnv, TimerId } from '@millrace/base'
 import { MillraceError, partitionName } from '@millrace/client'
-import type { CrashGuard, Feed, PartitionQueue, OrderKey } from '@millrace/member'
+import type { CrashGuard, Feed, PartitionQueue, OrderKey, ProgressNote } from '@millrace/member'
 import type { PartitionCursor } from '@millrace/reader'
 import { Backlog } from './backlog.ts'
 import { MessageJob, orderKey } from './message-job.ts'
@@ -40,6 +40,7 @@ const RUN_POLL_MS = 200
 export class PartitionFeed implements Feed {
   readonly cursor: PartitionCursor
   readonly guard: CrashGuard
+  readonly progress: ProgressNote
   readonly backlog: Backlog
   readonly outcomes: PartitionOutcomes
   /** Set by the run, right after the construction. */
@@ -49,6 +50,8 @@ export class PartitionFeed implements Feed {
   readonly #host: FeedHost
   /** The message that was taken from the backlog, and is not a job of the queue yet. */
   #held: AnyMessage | null = null
+  /** How often the latest message has failed under earlier owners. */
+  #failures = 0
   /** The job for `#held`, once it has been made. */
   #heldJob: MessageJob | null = null
   #isWaiting = false
@@ -61,13 +64,14 @@ export class PartitionFeed implements Feed {
 
   constructor(
     cursor: PartitionCursor,
-    guard: CrashGuard,
+    { guard, progress }: Pick<PartitionFeed, 'guard' | 'progress'>,
     outcomes: PartitionOutcomes,
     delayMs: number | null,
     host: FeedHost,
   ) {
     this.cursor = cursor
     this.guard = guard
+    this.progress = progress
     this.outcomes = outcomes
     this.#delayMs = delayMs
     this.#host = host
@@ -88,10 +92,21 @@ export class PartitionFeed implements Feed {
     return this.#timer !== null
   }
 
-  next(): MessageJob | null {
+  /** The messages that were read and are not finished. */
+  get unfinished(): readonly { readonly offset: number; readonly failures: number }[] {
+    const jobs = this.queue.unfinished
+    return this.#held === null ? jobs : [...jobs, { offset: this.#held.offset, failures: this.#failures }]
+  }
+
+  next(): MessageJob | 'finished' | null {
     if (this.#isWaiting || !this.outcomes.hasRoom()) return null
     const message = this.#held ?? this.#shift()
     if (message === null) return null
+    if (this.#held === null) {
+      const earlier = this.progress.onRead(message.offset, this.backlog.leaderEpoch)
+      if (earlier === 'finished') return earlier
+      this.#failures = earlier
+    }
     // After the messages that run alone, the guard starts again. Otherwise a crash right behind them would not count.
     if (this.#wasAlone && !this.guard.isAlone(message.offset)) this.#wasAlone = this.#hasBegun = false
     if (this.#hasBegun && this.#delayMs === null) {
@@ -125,7 +140,8 @@ export class PartitionFeed implements Feed {
     }
     if (this.#heldJob === null) {
       const { env, retryRecords } = this.#host
-      const found = retryRecords.restore(message, this.#delayMs === 0, env.clock.monoMs())
+      const waitedMs = env.clock.monoMs() - this.#dueAtMs!
+      const found = retryRecords.restore(message, this.#delayMs!, waitedMs, env.clock.wallMs())
       if (found === null) return this.#sleep(RUN_POLL_MS)
       const { message: restored, kind, deliveryCount } = found
       const hold = (ready: AnyMessage): void => {
@@ -189,6 +205,7 @@ export class PartitionFeed implements Feed {
     if (key === undefined) this.#host.onOrderUndefined(message)
     const job = new MessageJob(offset, key ?? null, this.backlog.messageBytes, kind, message)
     job.isAlone = isAlone
+    job.failures = this.#failures
     return job
   }
 }

@@ -17,7 +17,7 @@ export interface BatchAttempt {
   readonly number: number
   /**
    * Aborts after `timeoutMs`, after `drainMs` of a handover or a close, and when the partition is lost. Pass it to slow
-   * calls: an attempt keeps its order key and its place until its promise settles.
+   * calls: an attempt that still runs a second after `timeoutMs` counts as failed, and is left behind.
    */
   readonly signal: AbortSignal
 }
@@ -75,8 +75,7 @@ export interface RunOptions<Key, Value, Item = Message<Key, Value>>
    */
   readonly onFailure?: 'stop' | Disposal | undefined
   /**
-   * How many messages of a partition may be begun, counted from its first unfinished one. After a crash, the finished
-   * ones among them come again. Default 10,000.
+   * How many messages of a partition may be begun, counted from its first unfinished one. Default 10,000.
    */
   readonly aheadMax?: number | undefined
 }

@@ -5,7 +5,7 @@
 import type { TimerId } from '@millrace/base'
 import { MillraceError, partitionName } from '@millrace/client'
 import type { ClientOptions, Cluster } from '@millrace/client'
-import { CrashGuard, Scheduler } from '@millrace/member'
+import { CrashGuard, joinFields, ProgressNote, Scheduler, stoppedField } from '@millrace/member'
 import type { PartitionQueue } from '@millrace/member'
 import type {
   GroupWork,
@@ -59,9 +59,12 @@ interface Holding {
 const FINISHED = { kind: 'finished' } as const
 /** How often a message that waits for room for its output looks again. */
 const ROOM_POLL_MS = 20
+/** How long a drain tries to finish the messages before the running ones. */
+const SETTLE_AFTER_MS = 1000
 
 export class RunWork implements GroupWork {
   readonly scheduler: Scheduler<MessageJob>
+  readonly attempts: Attempts
   readonly failures: FailedAttempts
   readonly outcomes: Outcomes
   readonly transform: Outcomes['commits']
@@ -70,7 +73,6 @@ export class RunWork implements GroupWork {
   readonly #options: RunWorkOptions
   readonly #holdings = new Map<PartitionCursor, Holding>()
   readonly #byQueue = new WeakMap<PartitionQueue, Holding>()
-  readonly #attempts: Attempts
   readonly #dispatcher: Dispatcher
   readonly #pressure: BackPressure
   readonly #notes: CrashNotes
@@ -92,8 +94,10 @@ export class RunWork implements GroupWork {
     const scheduler = (this.scheduler = new Scheduler(config, (queue) =>
       this.#onClosed(this.#byQueue.get(queue)!),
     ))
-    this.#attempts = new Attempts({
+    this.attempts = new Attempts({
       timers: env.timers,
+      warnings: cluster.warnings,
+      concurrency: settings.concurrency,
       spans,
       onSettled: (task, thrown) => this.#onSettled(task, thrown),
     })
@@ -131,7 +135,7 @@ export class RunWork implements GroupWork {
     })
     this.#overdue = new OverdueAttempts({
       ...group,
-      attempts: this.#attempts,
+      attempts: this.attempts,
       warnings: cluster.warnings,
       stop,
     })
@@ -269,7 +273,9 @@ export class RunWork implements GroupWork {
     const delayMs = retryDelayMs(this.#options.group.group, cursor.topic)
     if (delayMs === null) this.#maybeWarnOfCopies(cursor.topic)
     const outcomes = this.outcomes.open(cursor, lost)
-    const feed = new PartitionFeed(cursor, new CrashGuard(note, storedOffset), outcomes, delayMs, this.#host)
+    const guard = new CrashGuard(note, storedOffset)
+    const progress = new ProgressNote(note, storedOffset, cursor.topicId, this.outcomes.commits === null)
+    const feed = new PartitionFeed(cursor, { guard, progress }, outcomes, delayMs, this.#host)
     feed.queue = this.scheduler.add(partitionName(cursor), feed)
     const holding = { feed, lost, startsAtEnd, wasDelivering: false, drainTimer: null }
     this.#holdings.set(cursor, holding)
@@ -311,15 +317,21 @@ export class RunWork implements GroupWork {
   progress(cursor: PartitionCursor): WorkProgress {
     const { feed } = this.#holdings.get(cursor)!
     const offset = Math.min(feed.unfinishedOffset, feed.outcomes.stopOffset())
+    const at = Math.min(offset, cursor.position)
+    const hasStopped = at === Math.min(feed.queue.stoppedOffset, feed.outcomes.stopOffset())
     return {
       unfinished: offset === Infinity ? [] : [offset],
       isInHand: feed.queue.isHolding,
-      note: this.#notes.noteFor(feed, Math.min(offset, cursor.position)),
+      note: joinFields(
+        this.#notes.noteFor(feed, at),
+        hasStopped ? stoppedField(at) : '',
+        feed.progress.noteAt(at, feed.unfinished),
+      ),
     }
   }
 
   busyMs(): number {
-    return Math.max(0, this.#options.cluster.env.clock.monoMs() - this.#attempts.oldestStartMs)
+    return Math.max(0, this.#options.cluster.env.clock.monoMs() - this.attempts.oldestStartMs)
   }
 
   #maybeWarnOfCopies(topic: string): void {
@@ -352,7 +364,7 @@ export class RunWork implements GroupWork {
       if (isCrash) this.#notes.onFatal(feed, task.jobs[0]!.offset)
       this.failures.onThrown(task, { error: kind.problem.error, wasInterrupted: false })
     } else if (isAlone) void this.#startAlone(task)
-    else this.#attempts.start(task, nowMs)
+    else this.attempts.start(task, nowMs)
   }
 
   async #startAlone(task: MessageTask): Promise<void> {
@@ -360,7 +372,7 @@ export class RunWork implements GroupWork {
     feed.guard.onBegin(task.jobs[0]!.offset)
     const isStored = await this.#notes.commit(feed)
     if (isStored && !this.scheduler.isSuspended)
-      this.#attempts.start(task, this.#options.cluster.env.clock.monoMs())
+      this.attempts.start(task, this.#options.cluster.env.clock.monoMs())
     else this.#onSettled(task, { error: null, wasInterrupted: true })
   }
 
@@ -393,30 +405,46 @@ export class RunWork implements GroupWork {
   /* ------------------------------------------------ handovers */
 
   #drain(holding: Holding): void {
-    const { cluster, group, route } = this.#options
-    const { queue, cursor } = holding.feed
-    const { drainMs } = route.settings
+    const { queue } = holding.feed
     this.scheduler.drain(queue)
     if (queue.isClosed) return
     this.#dispatcher.dispatchSoon()
-    holding.drainTimer = cluster.env.timers.after(drainMs, () => {
+    this.#watchDrain(holding, this.drainMs)
+  }
+
+  /** A drain that finishes everything needs no note, so any Kafka client can take over. It gets a moment for that. */
+  #watchDrain(holding: Holding, restMs: number): void {
+    const { feed } = holding
+    const { queue } = feed
+    const waitMs = queue.isSettling ? restMs : Math.min(restMs, SETTLE_AFTER_MS, Math.ceil(this.drainMs / 2))
+    holding.drainTimer = this.#options.cluster.env.timers.after(waitMs, () => {
       holding.drainTimer = null
-      const text = `group ${group.group} gives up ${partitionName(cursor)} after drainMs (${drainMs}), although the message at offset ${queue.unfinishedOffset} is not finished: it will be delivered again, and so will the later ones`
-      cluster.warnings.warn(`run:drain:${partitionName(cursor)}:${queue.unfinishedOffset}`, text)
-      this.#giveUp(
-        holding,
-        new MillraceError(
-          'PARTITION_LOST',
-          `${partitionName(cursor)} is being handed over, and drainMs has passed`,
-        ),
-      )
+      const activeCount = queue.runningCount + queue.copyingCount
+      const isNoted = feed.progress.hasRoom(feed.unfinishedOffset, feed.unfinished, activeCount)
+      if (isNoted) this.scheduler.settle(queue)
+      if (queue.isClosed) return
+      if (waitMs < restMs) this.#watchDrain(holding, restMs - waitMs)
+      else this.#endDrain(holding, isNoted)
     })
+  }
+
+  #endDrain(holding: Holding, isNoted: boolean): void {
+    const { cluster, group } = this.#options
+    const { queue, cursor } = holding.feed
+    const name = partitionName(cursor)
+    const repeated = isNoted ? 'those that are still running' : 'the later ones'
+    const text = `group ${group.group} gives up ${name} after drainMs (${this.drainMs}), although the message at offset ${queue.unfinishedOffset} is not finished: it will be delivered again, and so will ${repeated}`
+    cluster.warnings.warn(`run:drain:${name}:${queue.unfinishedOffset}`, text)
+    this.#giveUp(
+      holding,
+      new MillraceError('PARTITION_LOST', `${name} is being handed over, and drainMs has passed`),
+    )
   }
 
   #giveUp(holding: Holding, reason: Error): void {
     this.scheduler.close(holding.feed.queue)
     this.#onClosed(holding)
-    this.#attempts.abort(holding.feed.queue, reason)
+    this.attempts.abort(holding.feed.queue, reason)
   }
 
   #onClosed(holding: Holding): void {

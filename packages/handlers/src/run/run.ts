@@ -3,7 +3,7 @@ import { ClosedError } from '@millrace/client'
 import type { Cluster, TopicPartition } from '@millrace/client'
 import type { GroupReader, GroupReaderStatus, MemberDriver, OpenBatch, Patience } from '@millrace/reader'
 import { connectPatiently } from '@millrace/reader'
-import type { RunTopics } from './run-topics.ts'
+import type { RunSubscription, RunTopics } from './run-topics.ts'
 import { RunWork } from './run-work.ts'
 import type { RunWorkOptions } from './run-work.ts'
 
@@ -19,6 +19,8 @@ export interface RunStatus {
   readonly failingMs: number
   /** Whether messages run one at a time, to find one that kills the process. */
   readonly isSearching: boolean
+  /** The attempts that have ignored their signal after `timeoutMs`, count as failed, and have still not ended. */
+  readonly leftBehind: number
   /** The unfinished messages in this member's partitions, including retry topics and uncommitted output; null if that is not known now. */
   readonly lag: number | null
   /** The messages that a handler has finished since the start. */
@@ -45,7 +47,7 @@ export interface RunPlan extends Omit<RunWorkOptions, 'stop'> {
   readonly patience: Patience
   readonly signal: AbortSignal | undefined
   /** Makes the member. It leaves its group when `closing` aborts. */
-  readonly join: (work: RunWork, retryTopics: readonly string[], closing: AbortSignal) => RunMember
+  readonly join: (work: RunWork, subscription: RunSubscription, closing: AbortSignal) => RunMember
   readonly onClosed: () => void
 }
 
@@ -119,6 +121,7 @@ export class Run implements AsyncDisposable {
       oldestMs: Math.round(work.busyMs()),
       failingMs: Math.round(work.failingMs),
       isSearching: work.isSearching,
+      leftBehind: work.attempts.leftBehindCount,
       lag,
       handled: work.handledCount,
       ...work.failures.counts,
@@ -137,8 +140,8 @@ export class Run implements AsyncDisposable {
   }
 
   /**
-   * Finishes the messages that are running, and all unfinished ones before them. Then commits and leaves the group, so that
-   * the next member repeats nothing. After `drainMs` it aborts the signals and leaves anyway, but the last commit always
+   * Finishes the messages that are running. Then commits and leaves the group, so that
+   * the next member repeats nothing that is finished. After `drainMs` it aborts the signals and leaves anyway, but the last commit always
    * gets 5 s. Never rejects: `done` has the error. Don't await it in a handler, because it waits for that handler.
    */
   close(): Promise<void> {
@@ -181,15 +184,16 @@ export class Run implements AsyncDisposable {
     const { signal } = this.#closing
     try {
       await connectPatiently(this.#cluster, this.#plan.patience, signal)
-      const retryTopics = await this.#topics.prepare(signal)
+      const subscription = await this.#topics.prepare(signal)
       signal.throwIfAborted()
-      this.#member = this.#plan.join(this.#work, retryTopics, signal)
+      this.#member = this.#plan.join(this.#work, subscription, signal)
       await this.#read(this.#member)
     } catch (error) {
       if (error !== signal.reason) this.#stop(error as Error)
     }
     // The member's close rejects with what a callback of the application has thrown.
     await this.#member?.driver.closed.catch((error: unknown) => this.#stop(error as Error))
+    this.#work.attempts.close()
     await this.#work.outcomes.close?.()
     await this.#topics.close()
     this.#plan.signal?.removeEventListener('abort', this.#onAbort)

@@ -212,14 +212,14 @@ describe('failures', () => {
       expect((await committed()).offset).toBe(3)
     }))
 
-  it('an attempt that has timed out keeps its key until it settles', () =>
+  it('an attempt that has timed out keeps its key for a second, in which it may settle', () =>
     inSimulation(async ({ sim, consumer, send }) => {
       await send(2, { keys: 1 })
       const steps = []
       const handler = async ({ offset }, { number, signal }) => {
         steps.push(`${offset}#${number}`)
         if (steps.length > 1) return
-        await sim.sleep(3000)
+        await sim.sleep(1050)
         steps.push(signal.reason.code)
         signal.throwIfAborted()
       }

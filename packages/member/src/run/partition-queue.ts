@@ -20,6 +20,8 @@ export class Job<Kind extends object = object> {
   readonly kind: Kind
   /** Whether nothing else may run beside it, because it may be what kills the process. */
   isAlone = false
+  /** How many attempts with this job alone have failed, including those of earlier owners. */
+  failures = 0
 
   /** The remaining fields belong to the job's `PartitionQueue`. */
   queue!: PartitionQueue
@@ -53,8 +55,11 @@ interface Task {
 
 /** Where a queue gets its jobs. It is asked only when a place is free, so most messages never wait as jobs. */
 export interface Feed {
-  /** The partition's next job; null if there is none now. The driver calls `wake` when there may be one again. */
-  next(): Job | null
+  /**
+   * The partition's next job, or `finished` for a message that an earlier owner has finished. Null if there is none now;
+   * the driver calls `wake` when there may be one again.
+   */
+  next(): Job | 'finished' | null
 }
 
 /** The memory of the jobs that wait, in all queues together. */
@@ -79,6 +84,10 @@ export class PartitionQueue {
   isAwake = false
   /** Whether it takes no more jobs from its feed, and only finishes what a clean handover needs. */
   isDraining = false
+  /** Whether the drain only waits for running jobs, because the commit's note can name the finished ones. */
+  isSettling = false
+  /** The offset of the message whose failure has stopped the run; Infinity if there is none. */
+  stoppedOffset = Infinity
   /** Whether its unfinished jobs are left to the partition's next owner. */
   isClosed = false
   /** Whether it last stopped admitting jobs because the budget was used up. */
@@ -131,10 +140,17 @@ export class PartitionQueue {
     return this.#first
   }
 
+  get unfinished(): Job[] {
+    const jobs: Job[] = []
+    for (let job = this.#first; job !== null; job = job.after) jobs.push(job)
+    return jobs
+  }
+
   /** Whether a handover now would repeat a message: one is being worked on, or a finished one lies above an unfinished one. */
   get isHolding(): boolean {
     if (this.isClosed) return false
     if (this.runningCount + this.copyingCount > 0) return true
+    if (this.isSettling) return false
     return this.#first !== null && this.#first.index < Math.min(this.#finishedEnd, this.#abandonedIndex)
   }
 
@@ -156,7 +172,8 @@ export class PartitionQueue {
       }
       const job = this.#mayAdmit(task) ? this.feed.next() : null
       if (job === null) return
-      this.#admit(job, task)
+      if (job === 'finished') this.#admittedCount++
+      else this.#admit(job, task)
     }
   }
 
@@ -189,6 +206,8 @@ export class PartitionQueue {
 
   /** The job stays unfinished and keeps its key queue. So no later job can be committed, and a drain need not wait for any. */
   abandon(job: Job): void {
+    // The next run, perhaps with a mended handler, gets all attempts again.
+    job.failures = 0
     this.#abandonedIndex = Math.min(this.#abandonedIndex, job.index)
   }
 
@@ -202,6 +221,7 @@ export class PartitionQueue {
 
   #mayJoin(job: Job, task: Task): boolean {
     if (!this.isDraining) return task.accepts(job)
+    if (this.isSettling) return false
     const end = this.runningCount + this.copyingCount > 0 ? this.#startedEnd : this.#finishedEnd
     return job.index < Math.min(end, this.#abandonedIndex) && task.accepts(job)
   }

@@ -118,12 +118,22 @@ export class Scheduler<Work extends Job> {
     this.#onChanged(queue)
   }
 
+  /** Ends a drain as soon as the running jobs have ended. The driver must be able to note all that is finished by then. */
+  settle(queue: PartitionQueue): void {
+    queue.isSettling = true
+    this.#prune()
+    this.#onChanged(queue)
+  }
+
   /** Starts no more of the queue's jobs, and ignores how its running attempts end. */
   close(queue: PartitionQueue): void {
     if (!this.#queues.delete(queue)) return
     queue.close()
     if (queue.runningCount > 0) this.#lingering.add(queue)
-    if (queue.unfinishedCount === 0) return
+    if (queue.unfinishedCount > 0) this.#prune()
+  }
+
+  #prune(): void {
     if (!this.#forming.prune()) this.#forming = new Task(this.#config.batchSize)
     const waiting = this.#takeWaiting()
     for (const task of waiting) if (task.prune()) this.#waiting.add(task)
@@ -170,6 +180,7 @@ export class Scheduler<Work extends Job> {
     switch (outcome.kind) {
       case 'retry':
         task.failures++
+        if (task.jobs.length === 1) task.jobs[0]!.failures = task.failures
         return this.#wait(task, outcome.atMs)
       case 'again':
         return this.#wait(task, 0)
@@ -182,6 +193,7 @@ export class Scheduler<Work extends Job> {
         for (const { queue } of task.jobs) queue.copyingCount++
         return
       case 'abandon':
+        for (const { queue, offset } of task.jobs) queue.stoppedOffset = Math.min(queue.stoppedOffset, offset)
         return this.#abandon(task)
     }
   }

@@ -28,7 +28,8 @@ export class Task<Work extends Job = Job> implements DueEntry {
   accepts(job: Job): boolean {
     if (this.isFull) return false
     const first = this.jobs[0]
-    if (first !== undefined && (job.isAlone || job.kind !== first.kind)) this.isFull = true
+    if (first !== undefined && (job.isAlone || job.failures > 0 || job.kind !== first.kind))
+      this.isFull = true
     return !this.isFull
   }
 
@@ -36,7 +37,12 @@ export class Task<Work extends Job = Job> implements DueEntry {
     // An array literal has room for one job, whereas `push` makes room for 17.
     if (this.jobs.length === 0) this.jobs = [job]
     else this.jobs.push(job)
-    this.isFull = job.isAlone || this.jobs.length >= this.#jobsMax || this.jobs.length >= job.batchSize
+    this.failures = job.failures
+    this.isFull =
+      job.isAlone ||
+      job.failures > 0 ||
+      this.jobs.length >= this.#jobsMax ||
+      this.jobs.length >= job.batchSize
   }
 
   /** Goes on with the first half of `jobs`. The second half follows when the first is finished. */
@@ -57,9 +63,9 @@ export class Task<Work extends Job = Job> implements DueEntry {
     return true
   }
 
-  /** Forgets the jobs of partitions that the member has given up. @returns whether any job is left */
+  /** Forgets the jobs of partitions that the member has given up, or leaves to their next owner. @returns whether any job is left */
   prune(): boolean {
-    do this.jobs = this.jobs.filter(({ queue }) => !queue.isClosed)
+    do this.jobs = this.jobs.filter(({ queue }) => !queue.isClosed && !queue.isSettling)
     while (this.jobs.length === 0 && this.advance())
     return this.jobs.length > 0
   }

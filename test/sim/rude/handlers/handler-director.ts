@@ -10,6 +10,7 @@ import { codeOf, nameOf } from '../judge.ts'
 import { SLOTS } from '../plan.ts'
 import { quietLog } from '../rude-member.ts'
 import { sleep, slotMachine, type Stage, within } from '../stage.ts'
+import { maybeLeaveForeignNote } from './foreign-note.ts'
 import { type Fate, HandlerJudge, type Worker } from './handler-judge.ts'
 import { type HandlerLife, type HandlerPlan, keyOf } from './handler-plan.ts'
 import { RudeService, type Scene } from './rude-service.ts'
@@ -97,6 +98,7 @@ class HandlerDirector {
 
   async play(): Promise<HandlerJudge> {
     await this.#createTopic()
+    await maybeLeaveForeignNote(this.#admin, this.#scene)
     const slots = Array.from({ length: SLOTS }, (_, slot) => this.#live(slot))
     await Promise.all([...slots, this.#writeAndChange(), this.#strike(), this.#redriveNowAndThen()])
     if (this.#scene.judge.violations.size === 0) await this.#finish()

@@ -25,6 +25,8 @@ type RawMessage = Message<Buffer | null, Buffer | null>
 class Refused extends Error {}
 
 const SLOW_MS = 500
+/** A run leaves an attempt behind this long after `timeoutMs`. */
+const GRACE_MS = 1000
 /** A closed client lets the rate limit of two metadata refreshes run out, 100 ms each. */
 const LAST_REFRESH_MS = 210
 /** Connections need a moment to close. */
@@ -46,6 +48,8 @@ export class RudeService {
   readonly #abort = new AbortController()
   #isClosing = false
   #isDone = false
+  /** A run that has ended sets no timers, so it never leaves its last hanging attempts behind. */
+  #mayHoldPlace = false
 
   constructor(scene: Scene, env: Env, life: HandlerLife, name: string) {
     const { plan, stage, topic } = scene
@@ -147,10 +151,24 @@ export class RudeService {
     const longMs = isFirstOf('hanging') ? HANG_LIMIT_MS + 5000 : isFirstOf('slow') ? SLOW_MS : 0
     if (longMs + workMsMax === 0) return this.#end(call, attempt, false)
     const heedsSignal = this.#rng.below(2) === 0
+    if (!heedsSignal && isFirstOf('hanging') && this.#life.timeoutMs !== undefined)
+      return this.#hang(call, attempt, this.#life.timeoutMs)
     return new Promise<boolean>((resolve) => {
       this.#env.timers.after(longMs + this.#rng.below(workMsMax + 1), () => resolve(false))
       if (heedsSignal) attempt.signal.addEventListener('abort', () => resolve(true))
     }).then((isAborted) => this.#end(call, attempt, isAborted))
+  }
+
+  /** Never settles. The run's timers are set after these, so the judge knows first that the attempt is left behind. */
+  #hang(call: Call, { signal }: BatchAttempt, timeoutMs: number): Promise<void> {
+    const { timers } = this.#env
+    const onLeft = (): void => {
+      const isInterrupted = codeOf(signal.reason) === 'PARTITION_LOST'
+      this.#scene.judge.onEnd(call, isInterrupted ? 'interrupted' : 'failed')
+      this.#mayHoldPlace ||= this.#isDone
+    }
+    timers.after(timeoutMs, () => timers.after(GRACE_MS, onLeft))
+    return new Promise(() => {})
   }
 
   #end(call: Call, { signal }: BatchAttempt, isAborted: boolean): void {
@@ -233,7 +251,7 @@ export class RudeService {
       judge.violate('H3', `${name} is closed, and has timers of ${[...timers.values()].join()} ms`)
     if (!(await within(this.#env, AFTER_CLOSE_MS, () => connections.size === 0)))
       judge.violate('H3', `${name} is closed, and has ${connections.size} connections`)
-    if (this.worker.runningCount === 0) this.checkRest()
+    if (this.worker.runningCount === 0 && !this.#mayHoldPlace) this.checkRest()
     this.hasEnded = true
   }
 

@@ -1,0 +1,146 @@
+import { describe, expect, it } from 'vitest'
+import { inSimulation, orders, range, sorted } from './run-rig.ts'
+
+const never = () => new Promise(() => {})
+const BY_KEY = { order: 'key', concurrency: 8 }
+const METHODS = ['run', 'runBatches', 'transform']
+const offsetsOf = (input) => [input].flat().map(({ offset }) => offset)
+
+describe('an attempt that ignores its timeout', () => {
+  const options = { timeoutMs: 100, retry: { attempts: 3 }, onFailure: 'dead-letter' }
+
+  it.each(METHODS)('is left behind by %s, and only its message becomes a dead letter', (method) =>
+    inSimulation(async ({ sim, consumer, send, letters, warnings, committed }) => {
+      await send(4, { keys: 2 })
+      const run = consumer()[method](orders, (input) => offsetsOf(input).includes(1) && never(), options)
+      await sim.waitFor(() => run.status().handled === 3)
+      await run.close()
+      expect(run.status().leftBehind).toBe(run.status().failed)
+      expect((await letters()).map(({ failure }) => [failure.origin.offset, failure.message])).toEqual([
+        [1, expect.stringContaining('ignored its signal')],
+      ])
+      expect(warnings).toContainEqual(expect.stringContaining('is left behind'))
+      expect((await committed()).offset).toBe(4)
+    }),
+  )
+
+  it.each(['run', 'transform'])('keeps its count through clean restarts of %s', (method) =>
+    inSimulation(async ({ sim, consumer, send, letters }) => {
+      await send(1)
+      const numbers = []
+      const handler = (...args) => numbers.push(args.at(-1).number) && never()
+      for (const life of [1, 2, 3]) {
+        const run = consumer()[method](orders, handler, options)
+        await sim.waitFor(() => numbers.length === life)
+        await run.close()
+      }
+      expect(numbers).toEqual([1, 2, 3])
+      expect(await letters()).toHaveLength(1)
+    }),
+  )
+
+  it('keeps its place at the bound, until another one ends', () =>
+    inSimulation(async ({ sim, consumer, send, warnings }) => {
+      await send(1200)
+      const gate = Promise.withResolvers()
+      const many = {
+        timeoutMs: 100,
+        order: 'none',
+        concurrency: 100,
+        retry: { attempts: 1 },
+        onFailure: 'skip',
+      }
+      const run = consumer().run(orders, () => gate.promise, many)
+      await sim.sleep(30_000)
+      expect(run.status()).toMatchObject({ leftBehind: 1000, running: 100, skipped: 1000 })
+      expect(warnings).toContainEqual(expect.stringContaining('1000 attempts are left behind already'))
+      gate.resolve()
+      await sim.waitFor(() => run.status().handled === 200)
+      expect(run.status()).toMatchObject({ leftBehind: 0, skipped: 1000 })
+    }))
+})
+
+describe('a clean restart', () => {
+  const FOR_EVER = { ...BY_KEY, retry: { attempts: Infinity } }
+  const failsAtFirst = (handled) => (input) => {
+    if (offsetsOf(input).includes(0)) throw new Error('the bank is down')
+    handled.push(...offsetsOf(input))
+  }
+
+  async function live({ sim, consumer }, handled, method = 'run') {
+    const run = consumer()[method](orders, failsAtFirst(handled), FOR_EVER)
+    await sim.sleep(20_000)
+    await run.close()
+  }
+
+  it.each(['run', 'runBatches'])('of %s repeats nothing behind a failing key', (method) =>
+    inSimulation(async (rig) => {
+      const handled = []
+      await rig.send(1)
+      const run = rig.consumer()[method](orders, failsAtFirst(handled), FOR_EVER)
+      await rig.sim.waitFor(() => run.status().failed > 0)
+      await rig.send(99, { keys: 10, from: 1 })
+      await rig.sim.waitFor(() => handled.length === 90)
+      await run.close()
+      await live(rig, handled, method)
+      expect((await rig.committed()).offset).toBe(0)
+      rig.consumer()[method](orders, (input) => handled.push(...offsetsOf(input)), FOR_EVER)
+      await rig.sim.sleep(10_000)
+      expect(sorted(handled)).toEqual(range(100))
+      expect((await rig.committed()).offset).toBe(100)
+      expect(rig.warnings.filter((text) => text.includes('drainMs'))).toEqual([])
+    }),
+  )
+
+  it('does not wait for the queue of a busy key, and repeats nothing', () =>
+    inSimulation(async ({ sim, consumer, producer }) => {
+      const records = range(1000).map((i) => ({ key: i % 2 === 0 ? 'busy' : `k${i}`, value: '' }))
+      await producer.sendMany(orders, records)
+      const handled = []
+      const handler = ({ key, offset }) =>
+        sim.sleep(key === 'busy' ? 100 : 1).then(() => handled.push(offset))
+      const first = consumer().run(orders, handler, BY_KEY)
+      await sim.waitFor(() => handled.length > 500)
+      await first.close()
+      expect(handled.length).toBeLessThan(530)
+      consumer().run(orders, handler, BY_KEY)
+      await sim.sleep(70_000)
+      expect(sorted(handled)).toEqual(range(1000))
+    }))
+
+  it('runs everything again after somebody has moved the offset, even with its metadata', () =>
+    inSimulation(async (rig) => {
+      await rig.send(10)
+      await live(rig, [])
+      await rig.admin.alterGroupOffsets('billing', [{ ...(await rig.committed()), offset: 1 }])
+      const handled = []
+      await live(rig, handled)
+      expect(sorted(handled)).toEqual(range(9, 1))
+    }))
+
+  it("commits without the note if the broker's limit on metadata is too low, and says so", () =>
+    inSimulation(
+      async (rig) => {
+        await rig.send(2000, { keys: 2 })
+        await live(rig, [])
+        expect(rig.warnings).toContainEqual(expect.stringContaining('offset.metadata.max.bytes'))
+        const run = rig.consumer().run(orders, () => {}, BY_KEY)
+        await rig.sim.waitFor(() => run.status().handled === 2000)
+      },
+      { config: { 'offsets.topic.num.partitions': 1, 'offset.metadata.max.bytes': 100 } },
+    ))
+})
+
+it('a run says in its commit at which message it has stopped, until another gets past it', () =>
+  inSimulation(async ({ sim, consumer, send, committed }) => {
+    await send(5)
+    const handler = ({ offset }) => offset === 2 && Promise.reject(new Error('no'))
+    await expect(consumer().run(orders, handler, BY_KEY).done).rejects.toThrow('offset 2')
+    expect(await committed()).toMatchObject({ offset: 2, metadata: expect.stringContaining(';stopped:2') })
+    const numbers = []
+    const run = consumer().run(orders, (_, { number }) => numbers.push(number), BY_KEY)
+    await sim.waitFor(() => run.status().handled === 1)
+    await run.close()
+    expect(numbers).toEqual([1])
+    expect(await committed()).toMatchObject({ offset: 5, metadata: expect.not.stringContaining(';') })
+  }))

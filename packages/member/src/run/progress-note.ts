@@ -1,0 +1,117 @@
+/**
+ * What a partition's owner has done above the committed offset, for the next owner: which messages are finished, and how
+ * often the others have failed. It travels in the commit's note, as `at:OFFSET,EPOCH,TOPIC;done:RANGES;failed:COUNTS`.
+ *
+ * The committed offset is still the first unfinished one, so a reader that ignores the note only repeats messages.
+ * Invariant: the note never names a record that is not finished. So it is void if somebody has moved the offset or
+ * copied the note to another topic, and from the first record on that a later leader has written in place of a noted one.
+ */
+import { fieldIn, joinFields } from './note-fields.ts'
+import { addRange, OFFSETS_PER_CHARACTER, readRanges, writeRanges } from './offset-ranges.ts'
+import type { OffsetRange } from './offset-ranges.ts'
+
+/** Brokers take 4,096 characters of metadata by default. This much holds any 16,800 offsets. */
+const DONE_LENGTH_MAX = 2800
+/** About the most that one more finished message adds to a list of ranges. */
+const RANGE_LENGTH = 8
+const FAILED_COUNT_MAX = 48
+const TOPIC_CHARACTERS = 8
+
+export interface UnfinishedMessage {
+  readonly offset: number
+  readonly failures: number
+}
+
+export class ProgressNote {
+  readonly #topic: string
+  readonly #notesFinished: boolean
+  /** What earlier owners have finished and this one has not read yet, highest first. */
+  #inherited: OffsetRange[] = []
+  /** Their failures of the messages that this owner has not read yet, by ascending offset. */
+  readonly #failures = new Map<number, number>()
+  /** The leader epoch of the last record that the note speaks of. */
+  #leaderEpoch = -1
+  /** This owner has read all records from `#startOffset` up to `#endOffset`. */
+  #startOffset = Infinity
+  #endOffset = -1
+
+  /** @param notesFinished false if a message that is finished but not committed must run again, as in a transform */
+  constructor(note: string, storedOffset: number, topicId: string | null, notesFinished: boolean) {
+    this.#topic = (topicId ?? '').slice(0, TOPIC_CHARACTERS)
+    this.#notesFinished = notesFinished
+    const [, at, epoch, topic] = /^(\d{1,15}),(-1|\d{1,10}),(.*)$/.exec(fieldIn(note, 'at') ?? '') ?? []
+    const base = Number(at)
+    // The dashboard's "Skip it" moves the offset by one, and says so.
+    const validAt = fieldIn(note, 'skipped') === at ? base + 1 : base
+    if (validAt !== storedOffset || topic !== this.#topic) return
+    this.#leaderEpoch = Number(epoch)
+    if (notesFinished) this.#inherited = readRanges(fieldIn(note, 'done') ?? '', base).toReversed()
+    for (const [, distance, count] of (fieldIn(note, 'failed') ?? '').matchAll(/(\d{1,10})x(\d{1,9})/g))
+      this.#failures.set(base + Number(distance), Number(count))
+  }
+
+  /** Call it for each record, as it enters the queue. @returns how often it has failed before, or that it is finished */
+  onRead(offset: number, leaderEpoch: number): number | 'finished' {
+    if (this.#endOffset < 0) this.#startOffset = offset
+    this.#endOffset = offset + 1
+    if (leaderEpoch > this.#leaderEpoch) {
+      this.#leaderEpoch = leaderEpoch
+      this.#inherited = []
+      this.#failures.clear()
+    }
+    return this.#inherited.length + this.#failures.size === 0 ? 0 : this.#inheritedAt(offset)
+  }
+
+  /** @param unfinished the messages that were read and are not finished, in any order */
+  noteAt(offset: number, unfinished: readonly UnfinishedMessage[]): string {
+    const sorted = byOffset(unfinished)
+    const ranges = this.#notesFinished ? this.#finishedAbove(offset, sorted) : []
+    const failed = [...sorted, ...[...this.#failures].map(([at, failures]) => ({ offset: at, failures }))]
+      .filter((each) => each.failures > 0 && each.offset >= offset)
+      .slice(0, FAILED_COUNT_MAX)
+      .map((each) => `${each.offset - offset}x${each.failures}`)
+    if (offset < 0 || ranges.length + failed.length === 0) return ''
+    return joinFields(
+      `at:${offset},${this.#leaderEpoch},${this.#topic}`,
+      ranges.length === 0 ? '' : `done:${writeRanges(ranges, offset, DONE_LENGTH_MAX).text}`,
+      failed.length === 0 ? '' : `failed:${failed.join()}`,
+    )
+  }
+
+  /** Whether the note can name all finished messages, even after `runningCount` more have finished. */
+  hasRoom(offset: number, unfinished: readonly UnfinishedMessage[], runningCount: number): boolean {
+    if (!this.#notesFinished) return false
+    const ranges = this.#finishedAbove(offset, byOffset(unfinished))
+    if (
+      Math.max(this.#endOffset, ranges.at(-1)?.[1] ?? 0) - offset <=
+      DONE_LENGTH_MAX * OFFSETS_PER_CHARACTER
+    )
+      return true
+    const { text, isWhole } = writeRanges(ranges, offset, DONE_LENGTH_MAX)
+    return isWhole && text.startsWith('r') && text.length + runningCount * RANGE_LENGTH <= DONE_LENGTH_MAX
+  }
+
+  #inheritedAt(offset: number): number | 'finished' {
+    const failures = this.#failures.get(offset) ?? 0
+    for (const at of this.#failures.keys()) if (at <= offset) this.#failures.delete(at)
+    while ((this.#inherited.at(-1)?.[1] ?? Infinity) <= offset) this.#inherited.pop()
+    return (this.#inherited.at(-1)?.[0] ?? Infinity) <= offset ? 'finished' : failures
+  }
+
+  #finishedAbove(offset: number, unfinished: readonly UnfinishedMessage[]): OffsetRange[] {
+    const ranges: OffsetRange[] = []
+    let start = Math.max(offset + 1, this.#startOffset)
+    for (const each of unfinished) {
+      addRange(ranges, start, Math.min(each.offset, this.#endOffset))
+      start = Math.max(start, each.offset + 1)
+    }
+    addRange(ranges, start, this.#endOffset)
+    for (const [first, end] of this.#inherited.toReversed())
+      addRange(ranges, Math.max(first, offset, this.#endOffset), end)
+    return ranges
+  }
+}
+
+function byOffset(messages: readonly UnfinishedMessage[]): UnfinishedMessage[] {
+  return messages.toSorted((one, other) => one.offset - other.offset)
+}
