@@ -69,6 +69,8 @@ import {
   handlesTopic,
   planRoute,
   requireOneKind,
+  BREAKER_OPTION_NAMES,
+  RATE_LIMIT_OPTION_NAMES,
   RETRY_OPTION_NAMES,
   Run,
   RUN_OPTION_NAMES,
@@ -509,6 +511,9 @@ export class Consumer {
       ...(route.transform === null ? [] : TRANSFORM_OPTION_NAMES),
     ])
     this.#checkNames('retry', options.retry ?? {}, RETRY_OPTION_NAMES)
+    this.#checkNames('rateLimit', options.rateLimit ?? {}, RATE_LIMIT_OPTION_NAMES)
+    if (typeof options.breaker === 'object')
+      this.#checkNames('breaker', options.breaker, BREAKER_OPTION_NAMES)
     const cluster = this.#cluster
     if (route.transform !== null && this.#options.isolationLevel !== 'read_committed') {
       const text =

@@ -23,13 +23,17 @@ export type {
   Attempt,
   BatchAttempt,
   BatchHandler,
+  BreakerOptions,
   Disposal,
   Handler,
   HandlerOptions,
+  RateLimitOptions,
   RetryOptions,
   RunBatchesOptions,
   RunOptions,
 } from './run/run-options.ts'
+export { BREAKER_OPTION_NAMES, RATE_LIMIT_OPTION_NAMES } from './run/brake-settings.ts'
+export type { BrakeStatus } from './run/run-brake.ts'
 export { RETRY_OPTION_NAMES, RUN_OPTION_NAMES } from './run/run-settings.ts'
 export { RunTopics } from './run/run-topics.ts'
 export { Run, type RunMember, type RunPlan, type RunStatus } from './run/run.ts'

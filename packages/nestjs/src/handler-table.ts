@@ -22,7 +22,7 @@ export interface Call {
   readonly payload: unknown
 }
 
-const RUN_OPTIONS = ['concurrency', 'order', 'retry', 'onFailure', 'timeoutMs']
+const RUN_OPTIONS = ['concurrency', 'order', 'retry', 'onFailure', 'timeoutMs', 'rateLimit', 'breaker']
 
 export class HandlerTable {
   /** What the run subscribes to. */

@@ -104,6 +104,11 @@ export interface ClientEventFields {
   }
   /** A message's copy was stored in a dead-letter topic. */
   readonly 'dead-letter': MessageFields & { readonly deadLetterTopic: string }
+  /** What holds a run back has changed. `reason` is null when nothing does, and `error` when no error is behind it. */
+  readonly brake: GroupFields & {
+    readonly reason: 'breaker' | 'retry-after' | 'rate-limit' | null
+    readonly error: unknown
+  }
   /** The member stopped taking part in its group. */
   readonly leave: GroupFields & { readonly reason: string }
   /** The client was closed. */

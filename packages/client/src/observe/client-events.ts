@@ -25,6 +25,7 @@ const CHANNELS = {
   'commit-error': channel('millrace:client:commit-error'),
   'handler-error': channel('millrace:client:handler-error'),
   'dead-letter': channel('millrace:client:dead-letter'),
+  brake: channel('millrace:client:brake'),
   leave: channel('millrace:client:leave'),
   close: channel('millrace:client:close'),
 } satisfies Record<ClientEventName, unknown>

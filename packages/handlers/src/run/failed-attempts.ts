@@ -11,6 +11,7 @@ import { retryTopic } from '../failures/topic-names.ts'
 import { attemptNumber } from './attempts.ts'
 import type { MessageTask, Thrown, Tried } from './attempts.ts'
 import type { CopyPlan, MessageJob } from './message-job.ts'
+import type { RunBrake } from './run-brake.ts'
 
 export interface PlannedCopy extends CopyPlan {
   readonly onStored: () => void
@@ -20,6 +21,7 @@ export interface FailedAttemptsOptions {
   readonly cluster: Cluster
   readonly group: string
   readonly scheduler: Scheduler<MessageJob>
+  readonly brake: RunBrake | null
   /** Resolves when the job may count as finished. A transform calls `onStored` later, when it has committed the copy. */
   readonly writeCopy: (job: MessageJob, planned: PlannedCopy) => Promise<void>
   /** Called after the scheduler was told of a copy's result. */
@@ -54,7 +56,14 @@ export class FailedAttempts {
         cluster.warnings.warn(`run:pass:${passOn.failure.origin.topic}`, messageOf(error))
       return void this.#copy(task, { ...passOn, onStored }, error)
     }
-    const verdict = this.#judge(task, error)
+    const { brake } = this.#options
+    const mayPass = task.jobs[0]!.kind.problem === null && !(error instanceof SerdeError)
+    const askedAtMs = mayPass ? (brake?.onRefused(task, error) ?? null) : null
+    if (askedAtMs !== null) return this.#excuse(task, error, askedAtMs)
+    const isRetriable = mayPass && this.#isWanted(task, error)
+    if (isRetriable && brake?.onFailed(task, error) === false)
+      return this.#excuse(task, error, this.#retryAtMs(task))
+    const verdict = this.#judge(task, isRetriable)
     this.#count(task, verdict.kind, error)
     this.#carryOut(task, verdict, error)
   }
@@ -88,9 +97,20 @@ export class FailedAttempts {
     else this.#warn(task, 'is skipped', error)
   }
 
-  #judge(task: MessageTask, error: unknown): Verdict {
+  /** The failure is not the message's fault, so it uses up no attempt. */
+  #excuse(task: MessageTask, error: unknown, atMs: number): void {
+    this.#count(task, 'retry', error)
+    this.#options.scheduler.onSettled(task, { kind: 'later', atMs })
+  }
+
+  #retryAtMs({ jobs, failures }: MessageTask): number {
+    const { cluster, brake } = this.#options
+    const waitMs = backoffMs(jobs[0]!.kind.route.settings.backoff, failures + 1, cluster.env.rng.u32())
+    return cluster.env.clock.monoMs() + Math.max(waitMs, brake?.core.breaker?.retryWaitMs ?? 0)
+  }
+
+  #judge(task: MessageTask, isRetriable: boolean): Verdict {
     const { route, delayCount, problem } = task.jobs[0]!.kind
-    const isRetriable = problem === null && !(error instanceof SerdeError) && this.#isWanted(task, error)
     const verdict = judgeFailure(route.settings, task, { isRetriable, delayCount })
     return verdict.kind === 'skip' && problem?.mayBeSkipped === false ? { kind: 'stop' } : verdict
   }
@@ -108,16 +128,13 @@ export class FailedAttempts {
   }
 
   #carryOut(task: MessageTask, verdict: Verdict, error: unknown): void {
-    const { cluster, scheduler, group, stop } = this.#options
+    const { scheduler, group, stop } = this.#options
     const { kind } = task.jobs[0]!
-    const { backoff, deadLetterTopic } = kind.route.settings
+    const { deadLetterTopic } = kind.route.settings
     switch (verdict.kind) {
-      case 'retry': {
-        const { clock, rng } = cluster.env
+      case 'retry':
         if (task.failures + 1 === WARN_AFTER_FAILURES) this.#warn(task, 'is still being retried', error)
-        const atMs = clock.monoMs() + backoffMs(backoff, task.failures + 1, rng.u32())
-        return scheduler.onSettled(task, { kind: 'retry', atMs })
-      }
+        return scheduler.onSettled(task, { kind: 'retry', atMs: this.#retryAtMs(task) })
       case 'halve':
         return scheduler.onSettled(task, { kind: 'halve' })
       case 'skip':

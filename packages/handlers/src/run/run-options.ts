@@ -46,6 +46,36 @@ export interface RetryOptions {
    * of the same key don't wait for it, so this gives up their order. Default: none.
    */
   readonly delaysMs?: readonly number[] | undefined
+  /**
+   * The delay that an error asks for, as with HTTP's `Retry-After`, or undefined. The whole run starts nothing for that
+   * long, and the failure uses up no attempt. It is asked before `when`.
+   */
+  readonly afterMs?: ((error: unknown) => number | undefined) | undefined
+  /** The longest delay from `afterMs`. A message that is still refused after this long uses up its attempts. Default 3,600,000. */
+  readonly afterMaxMs?: number | undefined
+}
+
+/** How many messages a run may start. Retries count, and so does each message of a batch. */
+export interface RateLimitOptions {
+  /** The most messages in any span of `perMs`. No batch is larger. */
+  readonly max: number
+  /** The length of that span. */
+  readonly perMs: number
+}
+
+/** When a run's breaker opens, and how it finds out that an outage is over. */
+export interface BreakerOptions {
+  /** How many failures in a row open the breaker. Default 5. */
+  readonly failures?: number | undefined
+  /** The longest wait between probes. It doubles from 100. Default 5,000. */
+  readonly probeMaxMs?: number | undefined
+  /**
+   * Tests what the handler depends on. It fails by throwing, by returning false or by taking 10 s. Default: none, and
+   * other messages are the test.
+   */
+  readonly check?: ((context: { readonly signal: AbortSignal }) => unknown) | undefined
+  /** Without `check`: each time nothing has succeeded for this long, one message uses up its attempts. Default 7,200,000. */
+  readonly outageMaxMs?: number | undefined
 }
 
 /** The options that all kinds of run share. */
@@ -56,6 +86,10 @@ export interface HandlerOptions {
   readonly timeoutMs?: number | undefined
   /** How often and when a failed message is tried again. Default: three attempts in place. */
   readonly retry?: RetryOptions | undefined
+  /** At most `max` messages start in any `perMs`, in this run. Default: no limit. */
+  readonly rateLimit?: RateLimitOptions | undefined
+  /** Pauses the run while everything fails. Failures during such an outage use up no attempts. Default false. */
+  readonly breaker?: boolean | BreakerOptions | undefined
   /** How long a handover or a close waits for the messages that it has to finish. Default 25,000. */
   readonly drainMs?: number | undefined
 }

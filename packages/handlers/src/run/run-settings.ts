@@ -13,6 +13,8 @@ import {
   retryTopic,
   topicNameProblem,
 } from '../failures/topic-names.ts'
+import { resolveBrake } from './brake-settings.ts'
+import type { BrakeSettings } from './brake-settings.ts'
 import type { RetryOptions, RunBatchesOptions } from './run-options.ts'
 
 export type AnyRunOptions = RunBatchesOptions<unknown, unknown>
@@ -28,6 +30,7 @@ export interface RunSettings extends RetryPolicy {
   readonly drainMs: number
   readonly backoff: BackoffOptions
   readonly when: RetryOptions['when']
+  readonly brake: BrakeSettings | null
   /** Null unless `onFailure` is `dead-letter`. */
   readonly deadLetterTopic: string | null
   /** The retry and dead-letter topics that the run needs. */
@@ -38,6 +41,8 @@ export const RUN_OPTION_NAMES: readonly string[] = Object.keys({
   concurrency: true,
   timeoutMs: true,
   retry: true,
+  rateLimit: true,
+  breaker: true,
   drainMs: true,
   order: true,
   onFailure: true,
@@ -55,6 +60,8 @@ export const RETRY_OPTION_NAMES: readonly string[] = Object.keys({
   backoffMaxMs: true,
   when: true,
   delaysMs: true,
+  afterMs: true,
+  afterMaxMs: true,
 } satisfies Record<keyof RetryOptions, true>)
 
 const INT32_MAX = 2 ** 31 - 1
@@ -79,8 +86,11 @@ export function resolveRunSettings(
     )
   const retry = resolveRetry(options.retry ?? {})
   const disposal = resolveDisposal(options.onFailure ?? 'stop', group.group)
+  const brake = resolveBrake(options)
   return {
     ...sizes,
+    batchSize: Math.min(sizes.batchSize, brake?.rateLimit?.max ?? Infinity),
+    brake,
     ...resolveTimes(options, group),
     ...retry,
     ...disposal,

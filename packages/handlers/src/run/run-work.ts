@@ -6,7 +6,7 @@ import { messageOf } from '@millrace/base'
 import type { TimerId } from '@millrace/base'
 import { MillraceError, partitionName } from '@millrace/client'
 import type { ClientOptions, Cluster } from '@millrace/client'
-import { CrashGuard, Scheduler } from '@millrace/member'
+import { brakeField, CrashGuard, joinFields, Scheduler } from '@millrace/member'
 import type { PartitionQueue } from '@millrace/member'
 import { Producer } from '@millrace/producer-client'
 import type {
@@ -36,6 +36,7 @@ import { PartitionFeed } from './partition-feed.ts'
 import type { FeedHost } from './partition-feed.ts'
 import { RetryRecords } from './retry-record.ts'
 import type { Route } from './route.ts'
+import { RunBrake } from './run-brake.ts'
 import type { RunTopics } from './run-topics.ts'
 
 export interface RunWorkOptions {
@@ -70,6 +71,7 @@ const ROOM_POLL_MS = 20
 export class RunWork implements GroupWork {
   readonly scheduler: Scheduler<MessageJob>
   readonly failures: FailedAttempts
+  readonly brake: RunBrake | null
   readonly transform: TransformCommits | null
   /** How many messages a handler has finished. */
   handledCount = 0
@@ -90,8 +92,10 @@ export class RunWork implements GroupWork {
     const { env } = cluster
     const { settings } = route
     this.#options = options
+    const brake = (this.brake = this.#newBrake())
     const config = {
       ...settings,
+      brake: brake?.core,
       isSequential: settings.order === 'partition',
       waitingBytesMax: prefetchBytes,
     }
@@ -108,7 +112,7 @@ export class RunWork implements GroupWork {
       scheduler,
       start: (task, nowMs) => this.#start(task, nowMs),
       onTurn: () => this.#member.onTurn(),
-      onIdle: () => this.#maybeEndWait(),
+      onIdle: () => this.#onIdle(),
     })
     this.#pressure = new BackPressure(prefetchBytes, env.clock, () => this.#member.fetchMore())
     this.#notes = new CrashNotes({
@@ -131,6 +135,7 @@ export class RunWork implements GroupWork {
       cluster,
       group: group.group,
       scheduler,
+      brake,
       writeCopy: (job, planned) => this.#writeCopy(job, planned),
       onCopyEnded: () => this.#dispatcher.dispatch(),
       stop,
@@ -143,6 +148,13 @@ export class RunWork implements GroupWork {
     })
     this.transform = this.#newTransform()
     this.#host = this.#newHost()
+  }
+
+  #newBrake(): RunBrake | null {
+    const { cluster, group, route } = this.#options
+    const settings = route.settings.brake
+    const onChecked = (): void => this.#dispatcher.dispatch()
+    return settings && new RunBrake({ cluster, group: group.group, settings, onChecked })
   }
 
   #newTransform(): TransformCommits | null {
@@ -319,7 +331,10 @@ export class RunWork implements GroupWork {
     return {
       unfinished: offset === Infinity ? [] : [offset],
       isInHand: feed.queue.isHolding,
-      note: this.#notes.noteFor(feed, Math.min(offset, cursor.position)),
+      note: joinFields(
+        this.#notes.noteFor(feed, Math.min(offset, cursor.position)),
+        brakeField(feed.queue.isClosed ? null : (this.brake?.reason ?? null)),
+      ),
     }
   }
 
@@ -356,7 +371,19 @@ export class RunWork implements GroupWork {
       if (isCrash) this.#notes.onFatal(this.#byQueue.get(queue)!.feed, task.jobs[0]!.offset)
       this.failures.onThrown(task, { error: kind.problem.error, wasInterrupted: false })
     } else if (isAlone) void this.#startAlone(task)
-    else this.#attempts.start(task, nowMs)
+    else this.#begin(task, nowMs)
+  }
+
+  #begin(task: MessageTask, nowMs: number): void {
+    this.brake?.core.onStarted(task, nowMs)
+    this.#attempts.start(task, nowMs)
+  }
+
+  #onIdle(): void {
+    this.brake?.update()
+    if (this.brake?.core.isStalled === true)
+      for (const { queue } of this.#feeds) if (queue.isDraining) this.scheduler.drain(queue)
+    this.#maybeEndWait()
   }
 
   #lacksRoom(job: MessageJob, { ledger }: TransformCommits): boolean {
@@ -369,8 +396,7 @@ export class RunWork implements GroupWork {
     const { feed } = this.#byQueue.get(queue)!
     feed.guard.onBegin(offset)
     const isStored = await this.#notes.commit(feed)
-    if (isStored && !this.scheduler.isSuspended)
-      this.#attempts.start(task, this.#options.cluster.env.clock.monoMs())
+    if (isStored && !this.scheduler.isSuspended) this.#begin(task, this.#options.cluster.env.clock.monoMs())
     else this.#onSettled(task, { error: null, wasInterrupted: true })
   }
 
@@ -393,6 +419,7 @@ export class RunWork implements GroupWork {
     if (this.transform !== null) this.#takeOutput(task, thrown === null, this.transform)
     if (thrown === null) {
       this.handledCount += task.jobs.length
+      this.brake?.core.breaker?.onSucceeded(task)
       this.scheduler.onSettled(task, FINISHED)
     } else this.failures.onThrown(task, thrown)
     this.#dispatcher.dispatch()

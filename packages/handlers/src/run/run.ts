@@ -4,6 +4,7 @@ import type { Cluster, TopicPartition } from '@millrace/client'
 import type { GroupReader, GroupReaderStatus, MemberDriver, OpenBatch, Patience } from '@millrace/reader'
 import { connectPatiently } from '@millrace/reader'
 import type { RunSubscription, RunTopics } from './run-topics.ts'
+import type { BrakeStatus } from './run-brake.ts'
 import { RunWork } from './run-work.ts'
 import type { RunWorkOptions } from './run-work.ts'
 
@@ -19,6 +20,8 @@ export interface RunStatus {
   readonly failingMs: number
   /** Whether messages run one at a time, to find one that kills the process. */
   readonly isSearching: boolean
+  /** What holds the run back: its breaker, a delay that an error has asked for, or its rate limit; otherwise null. */
+  readonly brake: BrakeStatus | null
   /** The unfinished messages in this member's partitions, including retry topics and uncommitted output; null if that is not known now. */
   readonly lag: number | null
   /** The messages that a handler has finished since the start. */
@@ -119,6 +122,7 @@ export class Run implements AsyncDisposable {
       oldestMs: Math.round(work.busyMs()),
       failingMs: Math.round(work.failingMs),
       isSearching: work.isSearching,
+      brake: work.brake?.status ?? null,
       lag,
       handled: work.handledCount,
       ...work.failures.counts,
@@ -191,6 +195,7 @@ export class Run implements AsyncDisposable {
     // The member's close rejects with what a callback of the application has thrown.
     await this.#member?.driver.closed.catch((error: unknown) => this.#stop(error as Error))
     await this.#work.transform?.close()
+    this.#work.brake?.close()
     await this.#topics.close()
     this.#plan.signal?.removeEventListener('abort', this.#onAbort)
     this.#plan.onClosed()

@@ -23,3 +23,8 @@ export function stoppedField(offset: number): string {
 export function hasStoppedAt(note: string, committedOffset: number): boolean {
   return fieldIn(note, 'stopped') === String(committedOffset)
 }
+
+/** The field by which a run says what holds it back; empty if nothing does. */
+export function brakeField(reason: string | null): string {
+  return reason === null ? '' : `brake:${reason}`
+}

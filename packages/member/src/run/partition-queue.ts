@@ -46,6 +46,7 @@ export class Job<Kind extends object = object> {
 
 /** A task that is being filled. */
 interface Task {
+  readonly jobs: readonly Job[]
   readonly isFull: boolean
   accepts(job: Job): boolean
   add(job: Job): void
@@ -61,6 +62,10 @@ export interface Feed {
 export interface WaitingBudget {
   bytes: number
   readonly bytesMax: number
+  /** The share of `bytesMax` and `aheadMax` that is in use. A breaker keeps the rest, so that it can still try another message. */
+  readonly share: number
+  /** Whether the breaker needs such a message now. */
+  wantsWitness: boolean
 }
 
 export interface QueueLimits {
@@ -211,9 +216,11 @@ export class PartitionQueue {
     if (this.isDraining || this.isClosed) return false
     const first = this.#first
     if (first === null) return true
-    if (first.isAlone || this.#admittedCount - first.index >= this.#aheadMax) return false
+    const budget = this.#budget
+    const share = budget.wantsWitness && task.jobs.length === 0 ? 1 : budget.share
+    if (first.isAlone || this.#admittedCount - first.index >= this.#aheadMax * share) return false
     if (this.#only !== null && this.#only.holder !== task) return false
-    this.isOverBudget = this.#budget.bytes >= this.#budget.bytesMax && this.#waitingBytes >= OWN_BYTES
+    this.isOverBudget = budget.bytes >= budget.bytesMax * share && this.#waitingBytes >= OWN_BYTES * share
     return !this.isOverBudget
   }
 

@@ -8,6 +8,7 @@
  * reported, even after its partition is gone. Partitions take turns, but those that are being handed over come first.
  */
 import { assert, DueHeap } from '@millrace/base'
+import type { Brake } from './brake.ts'
 import { PartitionQueue } from './partition-queue.ts'
 import type { Feed, Job, QueueLimits, WaitingBudget } from './partition-queue.ts'
 import { Task } from './task.ts'
@@ -20,6 +21,7 @@ export interface SchedulerConfig extends QueueLimits {
   readonly batchWaitMs: number
   /** The memory limit for jobs that wait for their key or for a retry. */
   readonly waitingBytesMax: number
+  readonly brake?: Brake | undefined
 }
 
 /** What follows an attempt. */
@@ -29,7 +31,7 @@ export type Outcome =
   | { readonly kind: 'retry'; readonly atMs: number }
   /** The attempt was interrupted, and does not count. */
   | { readonly kind: 'again' }
-  /** The driver has not begun the attempt, and wants the task again at `atMs`. */
+  /** The attempt was not begun, or its failure does not count. The driver wants the task again at `atMs`. */
   | { readonly kind: 'later'; readonly atMs: number }
   | { readonly kind: 'halve' }
   /** The driver writes a copy, and calls `onCopied`. Meanwhile the task keeps its keys, but not its place. */
@@ -64,7 +66,8 @@ export class Scheduler<Work extends Job> {
   /** @param onDrained called when a draining queue has closed, because its handover would repeat nothing */
   constructor(config: SchedulerConfig, onDrained: (queue: PartitionQueue) => void) {
     this.#config = config
-    this.#budget = { bytes: 0, bytesMax: config.waitingBytesMax }
+    const share = config.brake?.breaker?.share ?? 1
+    this.#budget = { bytes: 0, bytesMax: config.waitingBytesMax, share, wantsWitness: false }
     this.#onDrained = onDrained
     this.#forming = new Task(config.batchSize)
   }
@@ -133,7 +136,8 @@ export class Scheduler<Work extends Job> {
   next(nowMs: number): Task<Work> | null {
     this.wakeAtMs = Infinity
     if (!this.hasPlace) return null
-    const task = this.#dueTask(nowMs) ?? this.#formedTask(nowMs)
+    const { brake } = this.#config
+    const task = brake ? this.#releasedTask(brake, nowMs) : (this.#dueTask(nowMs) ?? this.#formedTask(nowMs))
     if (task === null) return null
     if (task.isAlone && this.runningCount > 0) {
       // First in the heap, it keeps other tasks from starting until the running ones have settled.
@@ -206,11 +210,32 @@ export class Scheduler<Work extends Job> {
   #onChanged(queue: PartitionQueue): void {
     if (queue.isClosed) {
       if (queue.runningCount === 0 && this.#lingering.delete(queue)) this.wakeAll()
-    } else if (!queue.isDraining || queue.isHolding) this.wake(queue)
+    } else if (!queue.isDraining || (queue.isHolding && !this.#isStalled(queue))) this.wake(queue)
     else {
       this.close(queue)
       this.#onDrained(queue)
     }
+  }
+
+  /** Whether a drain could only wait for the brake. */
+  #isStalled({ runningCount, copyingCount }: PartitionQueue): boolean {
+    return this.#config.brake?.isStalled === true && runningCount + copyingCount === 0
+  }
+
+  /** The next task, if the brake lets it start. */
+  #releasedTask(brake: Brake, nowMs: number): Task<Work> | null {
+    if (this.#queues.size === 0) return null
+    if (brake.heldUntilMs <= nowMs) {
+      const wantsWitness = brake.breaker?.wantsWitness === true
+      if (wantsWitness && !this.#budget.wantsWitness) this.wakeAll()
+      this.#budget.wantsWitness = wantsWitness
+      const untried = brake.breaker?.prefersUntried === true ? this.#formedTask(nowMs) : null
+      const task = untried ?? this.#dueTask(nowMs) ?? this.#formedTask(nowMs)
+      if (task === null || brake.admits(task, nowMs)) return task
+      this.#wait(task, -Infinity)
+    }
+    this.wakeAtMs = brake.heldUntilMs
+    return null
   }
 
   #dueTask(nowMs: number): Task<Work> | null {
@@ -259,7 +284,7 @@ export class Scheduler<Work extends Job> {
 
   #fill(task: Task<Work>): void {
     const awake = this.#awake
-    if (this.#hasQueueOverBudget && this.#budget.bytes < this.#budget.bytesMax) {
+    if (this.#hasQueueOverBudget && this.#budget.bytes < this.#budget.bytesMax * this.#budget.share) {
       this.#hasQueueOverBudget = false
       this.wakeAll()
     }

@@ -14,6 +14,8 @@ export class Task<Work extends Job = Job> implements DueEntry {
   /** The time at which its backoff ends, or when it stops waiting for more jobs. */
   dueMs = Infinity
   position = -1
+  /** When its latest attempt began, in the ticks of the run's breaker. */
+  startTick = 0
   readonly #jobsMax: number
 
   constructor(jobsMax: number) {

@@ -1,0 +1,72 @@
+/** Checks the options that slow a run down, and fills in their defaults. */
+import { isAsyncFunction } from 'node:util/types'
+import { ConfigError, requireBetween, withDefaults } from '@millrace/client'
+import type { BrakeConfig } from '@millrace/member'
+import type { BreakerOptions, HandlerOptions, RateLimitOptions, RetryOptions } from './run-options.ts'
+
+export interface BrakeSettings extends BrakeConfig {
+  readonly afterMs: RetryOptions['afterMs']
+  readonly check: BreakerOptions['check']
+}
+
+const INT32_MAX = 2 ** 31 - 1
+const HOUR_MS = 3_600_000
+const BREAKER_DEFAULTS = { failures: 5, probeMaxMs: 5000, outageMaxMs: 2 * HOUR_MS }
+
+export const BREAKER_OPTION_NAMES: readonly string[] = [...Object.keys(BREAKER_DEFAULTS), 'check']
+export const RATE_LIMIT_OPTION_NAMES: readonly string[] = ['max', 'perMs']
+
+/** @returns null if the run has no brake @throws ConfigError that names the option and the remedy */
+export function resolveBrake({ rateLimit, breaker = false, retry }: HandlerOptions): BrakeSettings | null {
+  const { afterMs, afterMaxMs = HOUR_MS } = retry ?? {}
+  requireBetween('retry.afterMaxMs', afterMaxMs, 1, INT32_MAX)
+  if (afterMs !== undefined && typeof afterMs !== 'function')
+    throw new ConfigError(
+      'retry.afterMs must be a function, such as (error) => error.retryAfterMs. For a fixed wait, set retry.backoffMs',
+    )
+  if (isAsyncFunction(afterMs))
+    throw new ConfigError('retry.afterMs must not be async: return the number itself')
+  if (rateLimit === undefined && breaker === false && afterMs === undefined) return null
+  return {
+    rateLimit: rateLimit === undefined ? null : resolveRateLimit(rateLimit),
+    ...resolveBreaker(breaker),
+    afterMs,
+    afterMaxMs,
+  }
+}
+
+function resolveRateLimit(limit: RateLimitOptions): RateLimitOptions {
+  if (!isObject(limit) || !('max' in limit && 'perMs' in limit))
+    throw new ConfigError(
+      `rateLimit must have max and perMs, such as { max: 100, perMs: 1000 }, not ${JSON.stringify(limit)}`,
+    )
+  const { max, perMs } = limit
+  requireBetween('rateLimit.max', max, 1, INT32_MAX)
+  requireBetween('rateLimit.perMs', perMs, 1, 24 * 24 * HOUR_MS)
+  return { max, perMs }
+}
+
+function resolveBreaker(breaker: boolean | BreakerOptions): Pick<BrakeSettings, 'breaker' | 'check'> {
+  if (breaker === false) return { breaker: null, check: undefined }
+  const options = breaker === true ? {} : breaker
+  if (!isObject(options))
+    throw new ConfigError(
+      `breaker must be true, false or an object such as { failures: 10 }, not ${typeof breaker === 'function' ? 'a function' : JSON.stringify(breaker)}`,
+    )
+  const { failures, probeMaxMs, outageMaxMs } = withDefaults(BREAKER_DEFAULTS, options)
+  const { check } = options
+  requireBetween('breaker.failures', failures, 1, 10_000)
+  requireBetween('breaker.probeMaxMs', probeMaxMs, 1, INT32_MAX)
+  if (outageMaxMs !== Infinity) requireBetween('breaker.outageMaxMs', outageMaxMs, 1, INT32_MAX)
+  if (check !== undefined && typeof check !== 'function')
+    throw new ConfigError("breaker.check must be a function, such as () => pool.query('select 1')")
+  if (check !== undefined && options.outageMaxMs !== undefined)
+    throw new ConfigError(
+      'with breaker.check, an outage lasts until the check passes: leave out breaker.outageMaxMs',
+    )
+  return { breaker: { failures, probeMaxMs, outageMaxMs, hasCheck: check !== undefined }, check }
+}
+
+function isObject(value: unknown): boolean {
+  return typeof value === 'object' && value !== null && !Array.isArray(value)
+}

@@ -1,0 +1,183 @@
+/** Drives a run's brake: calls the application's `retry.afterMs` and `breaker.check`, and reports when the brake goes on or off. */
+import { inspect } from 'node:util'
+import type { TimerId } from '@millrace/base'
+import { ClosedError, TimeoutError } from '@millrace/client'
+import type { Cluster } from '@millrace/client'
+import { Brake } from '@millrace/member'
+import type { Breaker, BrakeReason } from '@millrace/member'
+import { CallerContext } from '@millrace/reader'
+import { describeError } from '../failures/failure-headers.ts'
+import type { MessageTask } from './attempts.ts'
+import type { BrakeSettings } from './brake-settings.ts'
+
+/** What holds a run back. */
+export interface BrakeStatus {
+  /** If several apply, the first of these: the open `breaker`, a delay from `retry.afterMs`, the `rateLimit`. */
+  readonly reason: 'breaker' | 'retry-after' | 'rate-limit'
+  /** How long this reason has applied so far. */
+  readonly forMs: number
+  /** The message of the latest error behind it; null for the rate limit. */
+  readonly error: string | null
+}
+
+export interface RunBrakeOptions {
+  readonly cluster: Cluster
+  readonly group: string
+  readonly settings: BrakeSettings
+  /** Called when a check has ended, so that attempts may start again. */
+  readonly onChecked: () => void
+}
+
+const CHECK_TIMEOUT_MS = 10_000
+
+export class RunBrake {
+  readonly core: Brake
+  readonly #options: RunBrakeOptions
+  /** The run makes this object in the application's call. */
+  readonly #context = new CallerContext()
+  readonly #errors = new Map<BrakeReason, unknown>()
+  #reason: BrakeReason | null = null
+  #sinceMs = 0
+  #timer: TimerId | null = null
+  #timerAtMs = Infinity
+  /** Ends the running check as failed. */
+  #abortCheck: ((reason: Error) => void) | null = null
+  #isClosed = false
+
+  constructor(options: RunBrakeOptions) {
+    this.#options = options
+    this.core = new Brake(options.settings)
+  }
+
+  get reason(): BrakeReason | null {
+    return this.#reason
+  }
+
+  get status(): BrakeStatus | null {
+    const reason = this.#reason
+    if (reason === null) return null
+    const error = this.#errors.has(reason) ? describeError(this.#errors.get(reason)).message : null
+    return { reason, forMs: Math.round(this.#nowMs - this.#sinceMs), error }
+  }
+
+  /** @returns when to try the task again, if its error asks for a delay that costs no attempt; otherwise null */
+  onRefused(task: MessageTask, error: unknown): number | null {
+    const delayMs = this.#delayOf(task, error)
+    if (delayMs === null) return null
+    this.#errors.set('retry-after', error)
+    const atMs = this.core.onRefused(task, delayMs, this.#nowMs)
+    this.core.update(this.#nowMs)
+    return atMs
+  }
+
+  /** @returns whether the failure counts against the task's attempts */
+  onFailed(task: MessageTask, error: unknown): boolean {
+    const { breaker } = this.core
+    if (breaker === null) return true
+    this.#errors.set('breaker', error)
+    const counts = breaker.onFailed(task, this.#nowMs)
+    this.core.update(this.#nowMs)
+    return counts
+  }
+
+  /** Reports a change, and arranges for the next check. The run calls this whenever it has started what it can. */
+  update(): void {
+    if (this.#isClosed) return
+    const { core } = this
+    const nowMs = this.#nowMs
+    core.update(nowMs)
+    const reason = core.reasonAt(nowMs)
+    if (reason !== this.#reason) this.#report(reason, nowMs)
+    const atMs = Math.min(core.changeAtMs(nowMs), core.breaker?.checkAtMs ?? Infinity)
+    if (atMs < this.#timerAtMs) this.#setTimer(atMs, nowMs)
+  }
+
+  close(): void {
+    this.#isClosed = true
+    if (this.#timer !== null) this.#options.cluster.env.timers.cancel(this.#timer)
+    this.#abortCheck?.(new ClosedError('reader'))
+    if (this.#reason !== null) this.#report(null, this.#nowMs)
+  }
+
+  get #nowMs(): number {
+    return this.#options.cluster.env.clock.monoMs()
+  }
+
+  #setTimer(atMs: number, nowMs: number): void {
+    const { timers } = this.#options.cluster.env
+    if (this.#timer !== null) timers.cancel(this.#timer)
+    this.#timerAtMs = atMs
+    this.#timer = timers.after(Math.max(1, Math.ceil(atMs - nowMs)), () => {
+      this.#timer = null
+      this.#timerAtMs = Infinity
+      const { breaker } = this.core
+      if (breaker !== null && breaker.checkAtMs <= this.#nowMs) void this.#check(breaker)
+      this.update()
+    })
+  }
+
+  #report(reason: BrakeReason | null, nowMs: number): void {
+    const { cluster, group, settings } = this.#options
+    const cause = `run:breaker:${group}`
+    if (this.#reason === 'breaker') cluster.warnings.clear(cause)
+    this.#reason = reason
+    this.#sinceMs = nowMs
+    const error = reason === null ? null : (this.#errors.get(reason) ?? null)
+    cluster.events.publish('brake', { group, reason, error })
+    if (reason !== 'breaker') return
+    const until =
+      settings.check === undefined
+        ? 'an attempt succeeds. If a bad message has no other beside it, this looks the same: set breaker.check to tell them apart'
+        : 'breaker.check passes'
+    const text = `the breaker of group ${group} is open: ${describeError(error).message}. The run waits until ${until}`
+    cluster.warnings.warn(cause, text, { group, error })
+  }
+
+  /** Asks the application's `afterMs`. If its answer is of no use, the failure is an ordinary one. */
+  #delayOf(task: MessageTask, error: unknown): number | null {
+    const { warnings } = this.#options.cluster
+    const afterMs = task.jobs[0]!.kind.route.settings.brake?.afterMs
+    try {
+      const delayMs: unknown = afterMs?.(error) ?? null
+      if (delayMs === null || (typeof delayMs === 'number' && !Number.isNaN(delayMs))) return delayMs
+      const text = `retry.afterMs has returned ${inspect(delayMs)}, so the failure is an ordinary one: return milliseconds as a number, or undefined`
+      warnings.warn('run:afterMs:value', text)
+    } catch (thrown) {
+      const text = `retry.afterMs has thrown, so the failure is an ordinary one: ${describeError(thrown).message}`
+      warnings.warn('run:afterMs', text, { error: thrown })
+    }
+    return null
+  }
+
+  async #check(breaker: Breaker): Promise<void> {
+    const { cluster, settings, onChecked } = this.#options
+    const { timers } = cluster.env
+    const tick = breaker.onCheckStarted()
+    const [abort, aborted] = [new AbortController(), Promise.withResolvers<never>()]
+    const giveUp = (this.#abortCheck = (reason): void => {
+      aborted.reject(reason)
+      abort.abort(reason)
+    })
+    const timer = timers.after(CHECK_TIMEOUT_MS, () =>
+      giveUp(new TimeoutError(`breaker.check did not finish in ${CHECK_TIMEOUT_MS} ms`)),
+    )
+    const call = async (): Promise<void> => {
+      if ((await this.#context.call(settings.check!, { signal: abort.signal }, undefined)) === false)
+        throw new Error('breaker.check has returned false')
+    }
+    let hasPassed = true
+    try {
+      await Promise.race([call(), aborted.promise])
+    } catch (error) {
+      // This is how a check says that the outage goes on.
+      this.#errors.set('breaker', error)
+      hasPassed = false
+    }
+    timers.cancel(timer)
+    this.#abortCheck = null
+    if (this.#isClosed) return
+    breaker.onChecked(tick, hasPassed, this.#nowMs)
+    this.update()
+    onChecked()
+  }
+}

@@ -1,0 +1,95 @@
+/**
+ * Decides when a run's next attempt may start: under its rate limit, after a delay that an error has asked for, and
+ * while its breaker is open. The scheduler asks, and the driver reports each attempt.
+ *
+ * Must not know: messages, errors, timers, the group.
+ */
+import { backoffMs } from '@millrace/base'
+import { Breaker } from './breaker.ts'
+import type { BreakerConfig } from './breaker.ts'
+import type { Job } from './partition-queue.ts'
+import { RateWindow } from './rate-window.ts'
+import type { RateLimit } from './rate-window.ts'
+import type { Task } from './task.ts'
+
+export type BrakeReason = 'breaker' | 'retry-after' | 'rate-limit'
+
+export interface BrakeConfig {
+  readonly rateLimit: RateLimit | null
+  readonly breaker: BreakerConfig | null
+  /** The longest delay that an error can ask for, and for how long such errors cost a message no attempts. */
+  readonly afterMaxMs: number
+}
+
+/** A run at its limit is held for many short moments. It shows as limited until this long after the last one. */
+const LIMITED_MS = 1000
+/** A handover does not wait for a hold that is longer than this. */
+const HANDOVER_WAIT_MS = 1000
+/** A message that is refused again steps back, so that others get a turn after the delay. */
+const STEP_BACK = { initialMs: 100, maxMs: 5000 }
+
+export class Brake {
+  readonly breaker: Breaker | null
+  /** Whether a handover should let go instead of waiting for more attempts, as of the latest `update`. */
+  isStalled = false
+  readonly #config: BrakeConfig
+  readonly #window: RateWindow | null
+  readonly #refusals = new WeakMap<Job, { readonly sinceMs: number; count: number }>()
+  #delayedUntilMs = -Infinity
+  #limitedUntilMs = -Infinity
+
+  constructor(config: BrakeConfig) {
+    this.#config = config
+    this.#window = config.rateLimit && new RateWindow(config.rateLimit)
+    this.breaker = config.breaker && new Breaker(config.breaker)
+  }
+
+  /** No attempt may start before this time; Infinity while only the breaker's check can end the wait. */
+  get heldUntilMs(): number {
+    return Math.max(this.#delayedUntilMs, this.#limitedUntilMs, this.breaker?.heldUntilMs ?? -Infinity)
+  }
+
+  /** When `reasonAt` changes without any event; Infinity if it won't. */
+  changeAtMs(nowMs: number): number {
+    const reason = this.reasonAt(nowMs)
+    if (reason === 'retry-after') return this.#delayedUntilMs
+    return reason === 'rate-limit' ? this.#limitedUntilMs + LIMITED_MS : Infinity
+  }
+
+  reasonAt(nowMs: number): BrakeReason | null {
+    if (this.breaker?.isOpen === true) return 'breaker'
+    if (nowMs < this.#delayedUntilMs) return 'retry-after'
+    return nowMs < this.#limitedUntilMs + LIMITED_MS ? 'rate-limit' : null
+  }
+
+  update(nowMs: number): void {
+    this.isStalled = this.breaker?.isOpen === true || this.heldUntilMs - nowMs > HANDOVER_WAIT_MS
+  }
+
+  /** Whether the rate limit has room for the task. If not, `heldUntilMs` says when it has. */
+  admits({ jobs }: Task, nowMs: number): boolean {
+    const atMs = this.#window?.roomAtMs(jobs.length, nowMs) ?? nowMs
+    if (atMs > nowMs) this.#limitedUntilMs = atMs
+    return atMs <= nowMs
+  }
+
+  /** The handler is called for a task that `admits` has let through. */
+  onStarted(task: Task, nowMs: number): void {
+    this.#window?.add(task.jobs.length, nowMs)
+    this.breaker?.onStarted(task, nowMs)
+  }
+
+  /**
+   * The task's error asks for a delay, which holds back the whole run.
+   * @returns when to try the task again; null if it has been refused for so long that this is an ordinary failure
+   */
+  onRefused({ jobs }: Task, delayMs: number, nowMs: number): number | null {
+    const { afterMaxMs } = this.#config
+    const untilMs = nowMs + Math.min(Math.max(0, delayMs), afterMaxMs)
+    this.#delayedUntilMs = Math.max(this.#delayedUntilMs, untilMs)
+    const refusals = this.#refusals.get(jobs[0]!) ?? { sinceMs: nowMs, count: 0 }
+    this.#refusals.set(jobs[0]!, refusals)
+    if (nowMs - refusals.sinceMs >= afterMaxMs) return null
+    return refusals.count++ === 0 ? untilMs : untilMs + backoffMs(STEP_BACK, refusals.count - 1)
+  }
+}
