@@ -6,7 +6,7 @@ import { clientEventListener, clientLog } from './client-observers.ts'
 import { KafkaJSNonRetriableError, KafkaJSNotImplemented } from './errors/error-classes.ts'
 import type { Instrumentation } from './instrumentation.ts'
 import { createLogger } from './logger.ts'
-import { numberOr } from './number-or.ts'
+import { int32Or, positiveOr, requireText } from './number-or.ts'
 import { LONGEST_MS, pausesMs, resolveRetry, type Retry, retryPauseOf } from './retry.ts'
 import { saslOption, sslOption } from './security-options.ts'
 import type { BrokersFunction, KafkaConfig, Logger, RetryOptions, TopicOffsets } from './types/client.ts'
@@ -61,6 +61,7 @@ export class KafkaContext {
    */
   clientOptions(own: OwnOptions = {}): ClientOptions {
     const { brokers, clientId = 'kafkajs', enforceRequestTimeout = true, ...config } = this.#config
+    requireText('clientId', clientId)
     const retry = resolveRetry(this.retry, own.retry)
     const requestTimeoutMs = enforceRequestTimeout ? limitMs(config.requestTimeout, 30_000) : LONGEST_MS
     const loginMs = this.#sasl === undefined ? 0 : limitMs(config.authenticationTimeout, 10_000)
@@ -80,7 +81,7 @@ export class KafkaContext {
       apiTimeoutMs: callMs,
       noBrokerTimeoutMs: callMs,
       retryPause: retryPauseOf(retry, this.env.rng),
-      metadataMaxAgeMs: limitMs(own.metadataMaxAge, 300_000),
+      metadataMaxAgeMs: Math.min(LONGEST_MS, int32Or(own.metadataMaxAge, 300_000, 1)),
       log: clientLog(logger),
       onEvent: clientEventListener(logger, own.instrumentation),
     }
@@ -89,7 +90,7 @@ export class KafkaContext {
 
 /** A duration of kafkajs's config as the clients take it. kafkajs also accepts the text of an environment variable. */
 export function limitMs(given: number | undefined, defaultMs: number): number {
-  return Math.min(LONGEST_MS, Math.max(1, Math.ceil(numberOr(given, defaultMs))))
+  return Math.min(LONGEST_MS, positiveOr(given, defaultMs))
 }
 
 async function askForBrokers(brokers: BrokersFunction): Promise<string[]> {

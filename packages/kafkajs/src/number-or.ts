@@ -1,5 +1,24 @@
+/** Reads options as leniently as kafkajs does. */
+import { KafkaJSNonRetriableError } from './errors/error-classes.ts'
+
 /** A numeric option. Programs pass the text of an environment variable, or the NaN that an unset one turns into. */
 export function numberOr(given: unknown, fallback: number): number {
   const value = Number(given ?? fallback)
   return Number.isNaN(value) ? fallback : value
+}
+
+/** The same as a whole number from `min` to the largest that the protocol's fields and Node's timers take. */
+export function int32Or(given: unknown, fallback: number, min: number): number {
+  return Math.min(2 ** 31 - 1, Math.max(min, Math.floor(numberOr(given, fallback))))
+}
+
+/** The same for an option with which nothing could work at 0 or below. */
+export function positiveOr(given: unknown, fallback: number): number {
+  return Number(given) > 0 ? int32Or(given, fallback, 1) : fallback
+}
+
+/** @throws KafkaJSNonRetriableError */
+export function requireText(option: string, given: unknown): void {
+  if (given !== undefined && given !== null && typeof given !== 'string')
+    throw new KafkaJSNonRetriableError(`${option} must be a string, but its type is ${typeof given}`)
 }

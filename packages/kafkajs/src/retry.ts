@@ -28,6 +28,10 @@ export function resolveRetry(...options: readonly (RetryOptions | undefined)[]):
     const known = name !== 'restartOnFailure' && Object.hasOwn(DEFAULTS, name)
     Object.assign(retry, { [name]: known ? Math.max(0, numberOr(value, retry[name as 'retries'])) : value })
   }
+  // Infinity would make NaN of a product with 0, and is no delay for a timer.
+  for (const name of ['initialRetryTime', 'maxRetryTime', 'multiplier', 'factor'] as const)
+    retry[name] = Math.min(LONGEST_MS, retry[name])
+  retry.retries = Math.min(Number.MAX_SAFE_INTEGER, retry.retries)
   return retry
 }
 
@@ -37,9 +41,9 @@ export function resolveRetry(...options: readonly (RetryOptions | undefined)[]):
  * @param random uniform in 0 … 2^32 − 1
  */
 export function retryTimeMs(retry: Retry, retryCount: number, random: number): number {
-  const jitter = 1 + retry.factor * (random / 2 ** 31 - 1)
+  const jitter = Math.max(0, 1 + retry.factor * (random / 2 ** 31 - 1))
   return Math.ceil(
-    Math.min(retry.maxRetryTime, retry.initialRetryTime * retry.multiplier ** retryCount * jitter),
+    Math.min(retry.maxRetryTime, retry.initialRetryTime * retry.multiplier ** retryCount * jitter || 0),
   )
 }
 
@@ -49,7 +53,7 @@ export function pausesMs({ retries, initialRetryTime, multiplier, maxRetryTime }
   let count = 0
   // From the 64th pause on, take the longest, so that an unlimited number of retries needs no loop.
   for (; count < Math.min(retries, 64); count++)
-    sumMs += Math.min(maxRetryTime, initialRetryTime * multiplier ** count)
+    sumMs += Math.min(maxRetryTime, initialRetryTime * multiplier ** count || 0)
   return Math.ceil(Math.min(LONGEST_MS, sumMs + Math.max(0, retries - count) * maxRetryTime))
 }
 

@@ -45,7 +45,10 @@ export async function describeConfigs(
   const groups = Map.groupBy(resources, ({ configNames }) => JSON.stringify(configNames ?? []))
   for (const group of groups.values()) {
     const names = group[0]!.configNames?.length ? group[0]!.configNames : undefined
-    const described = await client.describeConfigs(group.map(resourceOf), { names, includeSynonyms })
+    const described = await client.describeConfigs(group.map(resourceOf), {
+      names,
+      includeSynonyms: Boolean(includeSynonyms),
+    })
     const byKey = new Map(described.map((each) => [`${each.type} ${each.name}`, each]))
     for (const resource of group)
       found.set(resource, byKey.get(`${TYPES.get(resource.type)} ${resource.name}`)!)
@@ -72,7 +75,7 @@ export async function alterConfigs(
     ...resourceOf(resource),
     configs: Object.fromEntries(resource.configEntries.map(({ name, value }) => [name, value])),
   }))
-  await client.replaceConfigs(replacements, { validateOnly })
+  await client.replaceConfigs(replacements, { validateOnly: Boolean(validateOnly) })
   return { resources: resources.map(successOf) }
 }
 

@@ -1,5 +1,6 @@
 /** The admin's methods for the cluster, topics and partitions. */
 import { NO_NODE } from '@millrace/base'
+import { numberOr } from '../number-or.ts'
 import type { Admin as Client, NewTopic, TopicDescription } from '@millrace/client'
 import { PartialFailureError } from '@millrace/client'
 import { ErrorCode } from '@millrace/protocol'
@@ -73,12 +74,14 @@ export async function createTopics(
   checkTopicList('topics', topics)
   const wanted = topics.map(newTopicOf)
   const names = wanted.map(({ name }) => name)
-  const failures = [...(await failuresOf(client.createTopics(wanted, { validateOnly }), names))]
+  const failures = [
+    ...(await failuresOf(client.createTopics(wanted, { validateOnly: Boolean(validateOnly) }), names)),
+  ]
   if (failures.length === 0) return true
   if (!failures.every(([, error]) => hasCode(error, ErrorCode.TOPIC_ALREADY_EXISTS)))
     throw creationError(failures.map(([name, error]) => [name, protocolError(error.errorCode, error)]))
   // A call that fails doesn't wait until the brokers know the topics. This one does.
-  if (validateOnly !== true) await client.createTopics(wanted, { ifNotExists: true })
+  if (!validateOnly) await client.createTopics(wanted, { ifNotExists: true })
   return false
 }
 
@@ -90,7 +93,8 @@ function creationError(failures: readonly (readonly [string, Error])[]): Error {
 }
 
 function newTopicOf(config: ITopicConfig): NewTopic {
-  const { topic: name, numPartitions: partitions, replicationFactor } = config
+  const { topic: name } = config
+  const [partitions, replicationFactor] = [config.numPartitions, config.replicationFactor].map(countOf)
   const placed = (config.replicaAssignment ?? []).toSorted((one, other) => one.partition - other.partition)
   if (placed.some(({ partition }, index) => partition !== index)) {
     const cause = new Error('replicaAssignment must name each partition once, from 0 on')
@@ -98,6 +102,12 @@ function newTopicOf(config: ITopicConfig): NewTopic {
   }
   const assignments = placed.map(({ replicas }) => replicas)
   return { name, partitions, replicationFactor, assignments, configs: configsOf(config) }
+}
+
+/** Without a number, the broker's default applies. */
+function countOf(given: unknown): number | undefined {
+  const count = Math.trunc(numberOr(given, NaN))
+  return Number.isNaN(count) ? undefined : count
 }
 
 function configsOf({ topic, configEntries }: ITopicConfig): Record<string, string> {
@@ -132,9 +142,9 @@ export async function createPartitions(
   check(topicPartitions.length > 0, 'Empty topic partitions array')
   const wanted = topicPartitions.map(({ topic, count, assignments }) => ({
     name: topic,
-    totalPartitions: count,
+    totalPartitions: countOf(count) ?? count,
     assignments: assignments?.length === 0 ? undefined : assignments,
   }))
-  await client.createPartitions(wanted, { validateOnly })
+  await client.createPartitions(wanted, { validateOnly: Boolean(validateOnly) })
   return undefined as never
 }

@@ -50,6 +50,10 @@ export function customAssignorsOf(
   factories: readonly PartitionAssigner[] | undefined,
   { groupId, logger, connection }: { groupId: string; logger: Logger; connection: Connection },
 ): CustomAssignors | undefined {
+  if (factories !== undefined && !Array.isArray(factories))
+    throw new KafkaJSNonRetriableError(
+      'partitionAssigners must be an array, such as [PartitionAssigners.roundRobin]',
+    )
   if (factories === undefined || (factories.length === 1 && factories[0] === roundRobin)) return undefined
   if (factories.length === 0)
     throw new KafkaJSNonRetriableError(

@@ -44,7 +44,7 @@ export function checkedBatch(batch: ProducerBatch, isIdempotent: boolean): Check
         `Invalid message without value for topic "${topic}": ${JSON.stringify(empty)}`,
       )
   }
-  const ownAcks = ACKS.get(Number(acks))
+  const ownAcks = ACKS.get(Math.trunc(Number(acks)))
   if (ownAcks === undefined) throw protocolError(ErrorCode.INVALID_REQUIRED_ACKS)
   const compression = Number(batch.compression ?? 0) as CompressionType
   const problem = compression === 0 ? null : compressionProblem(compression)

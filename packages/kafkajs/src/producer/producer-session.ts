@@ -9,6 +9,7 @@ import { type KafkaContext, limitMs } from '../context.ts'
 import { KafkaJSNumberOfRetriesExceeded } from '../errors/error-classes.ts'
 import { toKafkaJSError } from '../errors/to-kafkajs-error.ts'
 import type { Instrumentation } from '../instrumentation.ts'
+import { positiveOr } from '../number-or.ts'
 import { pausesMs, resolveRetry, type Retry, retryTimeMs } from '../retry.ts'
 import type { ProducerConfig, RecordMetadata } from '../types/producer.ts'
 import type { CheckedBatch } from './checked-batch.ts'
@@ -40,7 +41,7 @@ export class ProducerSession {
       ...options,
       enableIdempotence: Boolean(config.idempotent),
       allowAutoTopicCreation: config.allowAutoTopicCreation ?? true,
-      inFlightMax: Math.min(1000, maxInFlightRequests || IN_FLIGHT_DEFAULT),
+      inFlightMax: Math.min(1000, positiveOr(maxInFlightRequests, IN_FLIGHT_DEFAULT)),
       // Calls of the same turn of the event loop still share a batch, and so do those made while one is in flight.
       lingerMs: 0,
       deliveryTimeoutMs: options.apiTimeoutMs,
