@@ -20,7 +20,7 @@ export interface MemberConfig {
   readonly sessionTimeoutMs: number
   readonly heartbeatIntervalMs: number
   readonly maxPollIntervalMs: number
-  /** How long the group waits for this member in a rebalance. Default and at most: `maxPollIntervalMs`. */
+  /** How long the group waits for this member in a rebalance. Default, at most, and once it was too short: `maxPollIntervalMs`. */
   readonly rebalanceTimeoutMs?: number | undefined
   readonly commitIntervalMs: number
   readonly requestTimeoutMs: number

@@ -38,6 +38,8 @@ export interface JoinHost {
   owned(): readonly TopicPartition[]
   /** Whether the member still has partitions that are not in its assignment. */
   isReleasing(): boolean
+  /** How long the group is to wait for its members in a rebalance. */
+  rebalanceTimeoutMs(): number
   /** The group has decided what the member reads. */
   onAssignment(partitions: readonly TopicPartition[]): void
   /** The member must hand over all partitions before it can join again. */

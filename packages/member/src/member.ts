@@ -72,6 +72,11 @@ export class Member {
   #hasAssignment = false
   /** Whether the member has lost its partitions since its last assignment. */
   #hasLost = false
+  /**
+   * Whether a rebalance has ended before this member's handlers did. The other members run the same handlers, so its return
+   * would push them out in turn, for ever, unless it asks the group to wait longer.
+   */
+  #wasLeftBehind = false
   #isReady = false
   #busyMs = 0
   #timerAtMs = Infinity
@@ -105,7 +110,14 @@ export class Member {
         this.#ownership.assign(partitions)
       },
       releaseAll: () => this.#ownership.assign([]),
-      onLost: () => this.#lose('the group has gone on without this member'),
+      rebalanceTimeoutMs: () =>
+        this.#wasLeftBehind
+          ? config.maxPollIntervalMs
+          : (config.rebalanceTimeoutMs ?? config.maxPollIntervalMs),
+      onLost: () => {
+        this.#wasLeftBehind ||= this.#ownership.isReleasing
+        this.#lose('the group has gone on without this member')
+      },
       onFatal,
     })
     const commits = (this.#commits = new Commits(outbox, owned, this.#protocol, topics))

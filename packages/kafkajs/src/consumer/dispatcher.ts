@@ -13,10 +13,12 @@ import { asError, crashAfter, isAboutMembership } from './failure-rules.ts'
 import { decode } from './fetched-batch.ts'
 import { PortionHandler } from './portion-handler.ts'
 import type { HandlerHost } from './portion-handler.ts'
+import { SilenceWatch } from './silence-watch.ts'
 
 export interface DispatcherHost extends HandlerHost {
   readonly env: ClientEnv
   onDelivery(shelf: PartitionShelf): void
+  onPutDown(portion: Portion): void
   onFatal(error: Error): void
 }
 
@@ -24,6 +26,7 @@ export interface DispatcherHost extends HandlerHost {
 const DRAIN_POLL_MS = 1000
 
 export class Dispatcher {
+  readonly silence: SilenceWatch
   readonly #host: DispatcherHost
   /** The names of the partitions that have a handler running. */
   readonly #running = new Set<string>()
@@ -37,6 +40,7 @@ export class Dispatcher {
 
   constructor(host: DispatcherHost) {
     this.#host = host
+    this.silence = new SilenceWatch(host.settings, host.env)
   }
 
   open(): void {
@@ -63,6 +67,7 @@ export class Dispatcher {
     const { env, member, settings } = this.#host
     const { stopWaitMs } = settings.member
     const sinceMs = env.clock.monoMs()
+    this.silence.clear()
     for (const timer of this.#delayed.values()) env.timers.cancel(timer)
     while (this.#running.size > 0) {
       if (Math.min(member.busyMs, env.clock.monoMs() - sinceMs) >= stopWaitMs) {
@@ -99,6 +104,7 @@ export class Dispatcher {
     const name = partitionName(portion.shelf)
     this.#running.add(name)
     host.onDelivery(portion.shelf)
+    this.silence.add(portion)
     try {
       const handler = new PortionHandler(host, portion, decode(portion))
       await handler.run().then(
@@ -109,7 +115,9 @@ export class Dispatcher {
       // A record is broken.
       host.onFatal(toKafkaJSError(error))
     }
+    this.silence.delete(portion)
     host.member.putDown(portion)
+    host.onPutDown(portion)
     host.commits.onBatchEnd()
     this.#running.delete(name)
     this.#onIdle?.()

@@ -9,7 +9,7 @@ import type { PortionMember } from './portions/portion-member.ts'
 import { ErrorCode } from '@millrace/protocol'
 import { protocolError } from '../errors/protocol-error.ts'
 import type { Offsets } from '../types/client.ts'
-import type { EachBatchHandler, EachMessageHandler } from '../types/consumer.ts'
+import type { EachBatchHandler, EachBatchPayload, EachMessageHandler } from '../types/consumer.ts'
 import { offsetNumber, offsetToCommit } from './arguments.ts'
 import type { TopicSelection } from './arguments.ts'
 import { EVENTS } from './events.ts'
@@ -34,7 +34,7 @@ export class PortionHandler {
   readonly #portion: Portion
   readonly #decoded: Decoded
   #isOver = false
-  /** The handler was told to stop, so its return does not mean that it has finished the batch. */
+  /** The handler was told to stop, so it may have returned in the middle of the batch. */
   #wasInterrupted = false
 
   constructor(host: HandlerHost, portion: Portion, decoded: Decoded) {
@@ -71,12 +71,14 @@ export class PortionHandler {
     const { shelf, era } = portion
     const { topic, partition } = shelf
     const { messages, offsets, endOffset } = this.#decoded
+    const { callerContext } = host.settings
     const heartbeat = this.#heartbeat
     const pause = this.#pause
     const isPaced = commits.isPaced && host.settings.autoCommit
     for (let index = 0; index < messages.length; index++) {
       if (!host.isRunning || shelf.era !== era || !shelf.mayRun) return
-      await handler({ topic, partition, message: messages[index]!, heartbeat, pause })
+      const payload = { topic, partition, message: messages[index]!, heartbeat, pause }
+      await callerContext.call(callWith, handler, payload)
       portion.nextOffset = index + 1 === messages.length ? endOffset : offsets[index]! + 1
       commits.finishedCount++
       if (isPaced && commits.isDue) await commits.autoCommit()
@@ -86,7 +88,9 @@ export class PortionHandler {
 
   async #eachBatch(handler: EachBatchHandler, batch: FetchedBatch): Promise<void> {
     const host = this.#host
-    await handler({
+    const { eachBatchAutoResolve, habits, callerContext } = host.settings
+    const seemsLeft = eachBatchAutoResolve ? habits.watch(batch.messages) : null
+    const payload: EachBatchPayload = {
       batch,
       resolveOffset: (offset) => this.#resolve(offsetNumber(offset)),
       heartbeat: this.#heartbeat,
@@ -98,8 +102,9 @@ export class PortionHandler {
         return host.isRunning
       },
       isStale: () => this.#isStale,
-    })
-    if (host.settings.eachBatchAutoResolve && !this.#wasInterrupted)
+    }
+    await callerContext.call(callWith, handler, payload)
+    if (seemsLeft !== null && !(this.#wasInterrupted && seemsLeft()))
       this.#portion.nextOffset = this.#decoded.endOffset
   }
 
@@ -109,6 +114,7 @@ export class PortionHandler {
 
   /** The last message also finishes the transaction markers after it, which a handler never sees. */
   #resolve(offset: number): void {
+    this.#host.settings.habits.resolvesOffsets = true
     if (this.#isStale) return
     const portion = this.#portion
     const { offsets, endOffset } = this.#decoded
@@ -132,9 +138,11 @@ export class PortionHandler {
   readonly #heartbeat = async (): Promise<void> => {
     const { member } = this.#host
     const { shelf } = this.#portion
-    this.#portion.beats++
+    const isGoing = (): boolean => shelf.isDropped || member.isHandingOver(shelf)
+    // A timer that ignores the rejections must not make a stuck handler look alive.
+    if (!isGoing()) this.#portion.beats++
     if (member.turn.isOverAfterItem()) await member.nextTurn()
-    if (this.#isOver || !(shelf.isDropped || member.isHandingOver(shelf))) return
+    if (this.#isOver || !isGoing()) return
     this.#wasInterrupted = true
     throw protocolError(shelf.isDropped ? ErrorCode.UNKNOWN_MEMBER_ID : ErrorCode.REBALANCE_IN_PROGRESS)
   }
@@ -145,6 +153,11 @@ export class PortionHandler {
     this.#host.setPaused(selections, true)
     return () => this.#host.setPaused(selections, false)
   }
+}
+
+/** A handler gets exactly one argument, which a program's mocks may check. */
+function callWith<Payload>(handler: (payload: Payload) => Promise<void>, payload: Payload): Promise<void> {
+  return handler(payload)
 }
 
 function summaryOf(batch: FetchedBatch): object {

@@ -1,10 +1,12 @@
 /** The options of a consumer and of its `run`, with kafkajs's defaults, and in the terms of Millrace's member. */
+import { CallerContext } from '@millrace/reader'
 import type { CustomAssignors } from '@millrace/reader'
+import { BatchHabits } from './batch-habits.ts'
 import type { PortionMemberOptions } from './portions/portion-options.ts'
 import type { KafkaContext } from '../context.ts'
 import { KafkaJSNonRetriableError } from '../errors/error-classes.ts'
 import type { Instrumentation } from '../instrumentation.ts'
-import { numberOr } from '../number-or.ts'
+import { int32Or, numberOr, positiveOr, requireText } from '../number-or.ts'
 import type { Retry } from '../retry.ts'
 import type { Logger } from '../types/client.ts'
 import type { ConsumerConfig, ConsumerRunConfig, EachBatchHandler } from '../types/consumer.ts'
@@ -24,6 +26,10 @@ export interface ConsumerSettings {
 }
 
 export interface MemberSettings extends Pick<PortionMemberOptions, 'consumer' | 'rebalanceTimeoutMs'> {
+  /** How long a handler may be silent before kafkajs's member would be out of its group. */
+  readonly silenceMs: number
+  /** How long a handler may be silent before this member leaves. */
+  readonly limitMs: number
   /** How long `stop` waits for a handler that shows no sign of life. */
   readonly stopWaitMs: number
   /** How long kafkajs's fetch would wait for records. */
@@ -32,6 +38,9 @@ export interface MemberSettings extends Pick<PortionMemberOptions, 'consumer' | 
 
 export interface RunSettings extends ConsumerSettings {
   readonly topics: PortionMemberOptions['topics']
+  /** The async context of the call of `run`. */
+  readonly callerContext: CallerContext
+  readonly habits: BatchHabits
   readonly autoCommit: boolean
   /** In ms; Infinity if not set. */
   readonly autoCommitInterval: number
@@ -57,39 +66,42 @@ const SHORT_WAIT_MS = 500
 /** @throws KafkaJSNonRetriableError */
 export function memberSettings(config: ConsumerConfig): MemberSettings {
   const { groupId } = config
-  const sessionTimeout = numberOr(config.sessionTimeout, 30_000)
-  const rebalanceTimeout = numberOr(config.rebalanceTimeout, 60_000)
-  const heartbeatInterval = numberOr(config.heartbeatInterval, 3000)
-  const minBytes = numberOr(config.minBytes, 1)
-  const maxBytesPerPartition = numberOr(config.maxBytesPerPartition, MIB)
-  const maxWaitTimeInMs = numberOr(config.maxWaitTimeInMs, 5000)
+  const sessionTimeout = int32Or(config.sessionTimeout, 30_000, 0)
+  const rebalanceTimeout = positiveOr(config.rebalanceTimeout, 60_000)
+  const heartbeatInterval = int32Or(config.heartbeatInterval, 3000, 1)
+  const minBytes = int32Or(config.minBytes, 1, 0)
+  const maxBytesPerPartition = int32Or(config.maxBytesPerPartition, MIB, 1)
+  const maxWaitTimeInMs = int32Or(config.maxWaitTimeInMs, 5000, 0)
   if (!groupId) throw new KafkaJSNonRetriableError('Consumer groupId must be a non-empty string.')
-  if (whole(heartbeatInterval) >= whole(sessionTimeout))
+  requireText('rackId', config.rackId)
+  if (heartbeatInterval >= sessionTimeout)
     throw new KafkaJSNonRetriableError(
       `Consumer heartbeatInterval (${heartbeatInterval}) must be lower than sessionTimeout (${sessionTimeout}). It is recommended to set heartbeatInterval to approximately a third of the sessionTimeout.`,
     )
-  const stopWaitMs = Math.max(whole(sessionTimeout), whole(rebalanceTimeout))
+  const stopWaitMs = Math.max(sessionTimeout, rebalanceTimeout)
   const wantsLargeAnswers = minBytes > 1 || maxBytesPerPartition > MIB
-  const maxBytes = numberOr(config.maxBytes, wantsLargeAnswers ? 10 * MIB : ANSWER_BYTES)
+  const maxBytes = int32Or(config.maxBytes, wantsLargeAnswers ? 10 * MIB : ANSWER_BYTES, 1)
   const consumer = {
     group: groupId,
     assignors: ['RoundRobinAssigner' as const],
-    sessionTimeoutMs: whole(sessionTimeout),
-    heartbeatIntervalMs: Math.max(1, whole(heartbeatInterval)),
+    sessionTimeoutMs: sessionTimeout,
+    heartbeatIntervalMs: heartbeatInterval,
     maxPollIntervalMs: Math.max(HANDLER_MS, stopWaitMs),
-    minBytes: whole(minBytes),
-    maxBytes: whole(maxBytes),
-    partitionMaxBytes: whole(maxBytesPerPartition),
+    minBytes: minBytes,
+    maxBytes: maxBytes,
+    partitionMaxBytes: maxBytesPerPartition,
     prefetchBytes: Math.max(16 * MIB, 4 * Math.min(Math.max(minBytes, maxBytesPerPartition), maxBytes)),
-    maxWaitMs: whole(minBytes > 1 ? maxWaitTimeInMs : Math.min(maxWaitTimeInMs, SHORT_WAIT_MS)),
+    maxWaitMs: minBytes > 1 ? maxWaitTimeInMs : Math.min(maxWaitTimeInMs, SHORT_WAIT_MS),
     isolationLevel: config.readUncommitted ? ('read_uncommitted' as const) : ('read_committed' as const),
     rack: config.rackId ?? '',
   }
   return {
     consumer,
-    rebalanceTimeoutMs: whole(rebalanceTimeout),
+    rebalanceTimeoutMs: rebalanceTimeout,
+    silenceMs: sessionTimeout,
+    limitMs: consumer.maxPollIntervalMs,
     stopWaitMs,
-    roundWaitMs: whole(maxWaitTimeInMs),
+    roundWaitMs: maxWaitTimeInMs,
   }
 }
 
@@ -99,8 +111,8 @@ export function runSettings(
   topics: RunSettings['topics'],
   config: ConsumerRunConfig,
 ): RunSettings {
-  const { autoCommit = true, eachBatchAutoResolve = true, partitionsConsumedConcurrently = 1 } = config
-  const concurrency = whole(partitionsConsumedConcurrently)
+  const { autoCommit = true, eachBatchAutoResolve = true, partitionsConsumedConcurrently } = config
+  const concurrency = Math.floor(numberOr(partitionsConsumedConcurrently, 1))
   if (!(concurrency >= 1))
     throw new KafkaJSNonRetriableError(
       `partitionsConsumedConcurrently must be 1 or more, not ${partitionsConsumedConcurrently}`,
@@ -108,17 +120,14 @@ export function runSettings(
   return {
     ...consumer,
     topics,
+    callerContext: new CallerContext(),
+    habits: new BatchHabits(),
     autoCommit,
-    autoCommitInterval: whole(numberOr(config.autoCommitInterval, Infinity)),
-    autoCommitThreshold: whole(numberOr(config.autoCommitThreshold, Infinity)),
+    autoCommitInterval: Math.floor(numberOr(config.autoCommitInterval, Infinity)),
+    autoCommitThreshold: Math.floor(numberOr(config.autoCommitThreshold, Infinity)),
     eachBatchAutoResolve,
     concurrency,
     eachMessage: config.eachMessage ?? null,
     eachBatch: config.eachBatch ?? null,
   }
-}
-
-/** kafkajs also takes fractions, and the strings of environment variables. */
-function whole(value: number | string): number {
-  return Math.floor(Number(value))
 }

@@ -7,13 +7,14 @@ import type { Cluster } from '@millrace/client'
 import { PortionMember } from './portions/portion-member.ts'
 import type { Position } from '@millrace/reader'
 import type { Generation } from '@millrace/member'
-import type { PartitionShelf } from './portions/partition-shelf.ts'
+import type { PartitionShelf, Portion } from './portions/partition-shelf.ts'
 import type { PortionListener } from './portions/portion-options.ts'
 import { toKafkaJSError } from '../errors/to-kafkajs-error.ts'
 import type { TopicOffsets, TopicPartition, TopicPartitions } from '../types/client.ts'
 import type { OffsetToCommit, TopicSelection } from './arguments.ts'
 import { Dispatcher } from './dispatcher.ts'
 import type { DispatcherHost } from './dispatcher.ts'
+import { EmptyBatches } from './empty-batches.ts'
 import { EVENTS } from './events.ts'
 import { FetchRounds } from './fetch-rounds.ts'
 import { OffsetCommits } from './offset-commits.ts'
@@ -31,6 +32,7 @@ export class Session implements DispatcherHost {
   isRunning = true
   readonly #onCrash: (error: Error) => void
   readonly #dispatcher: Dispatcher
+  readonly #emptyBatches: EmptyBatches
   readonly #paused = new PausedPartitions()
   readonly #seeks: PendingSeeks
   /** Resolves when the member has joined, or never will. */
@@ -48,6 +50,7 @@ export class Session implements DispatcherHost {
     this.env = cluster.env
     this.clock = cluster.env.clock
     this.#onCrash = onCrash
+    this.#emptyBatches = new EmptyBatches(settings)
     this.#seeks = new PendingSeeks((name) =>
       logger.warn(`A seek of ${name} is ignored: this member does not have the partition`, { groupId }),
     )
@@ -123,6 +126,11 @@ export class Session implements DispatcherHost {
     this.#seeks.onDelivery(shelf)
   }
 
+  onPutDown(portion: Portion): void {
+    this.#emptyBatches.onPutDown(portion)
+    if (this.isRunning) this.#emptyBatches.maybeReport(portion.shelf)
+  }
+
   /** Only the first failure counts. Failures after `stop` come from the stop itself. */
   onFatal(error: Error): void {
     if (!this.isRunning) return
@@ -134,20 +142,33 @@ export class Session implements DispatcherHost {
     if (groupId === this.settings.groupId) this.commits.onTransaction(topics)
   }
 
+  #onFetch(nodeId: number): (hasRecords: boolean) => void {
+    this.commits.onTick()
+    this.#emptyBatches.onFetch(this.member.shelves)
+    const onAnswer = this.rounds.onFetch(nodeId)
+    return (hasRecords) => {
+      onAnswer(hasRecords)
+      // The reader passes the answer's markers later in this turn.
+      this.env.timers.endOfTurn(this.#reportEmptyBatches)
+    }
+  }
+
+  readonly #reportEmptyBatches = (): void => {
+    for (const shelf of this.member.shelves) if (this.isRunning) this.#emptyBatches.maybeReport(shelf)
+  }
+
   #newListener(): PortionListener {
     const { groupId, instrumentation } = this.settings
     return {
       onRebalance: () => this.#onRebalance(),
       onJoined: (generation) => this.#onJoined(generation),
       onHeartbeat: ({ memberId, generationId: groupGenerationId }) => {
-        if (groupGenerationId >= 0)
+        // Health checks watch this event to notice a handler that hangs.
+        if (groupGenerationId >= 0 && !this.#dispatcher.silence.isBlocked)
           instrumentation.emit(EVENTS.HEARTBEAT, { groupId, memberId, groupGenerationId })
         this.commits.onTick()
       },
-      onFetch: (nodeId) => {
-        this.commits.onTick()
-        return this.rounds.onFetch(nodeId)
-      },
+      onFetch: (nodeId) => this.#onFetch(nodeId),
       onStart: (shelf) => {
         shelf.setPaused(this.#paused.has(shelf))
         this.#seeks.onStart(shelf)

@@ -27,6 +27,7 @@ function rigOf(sim, partitions) {
   })
   return {
     sim,
+    kafka,
     admin,
     producer,
     logged,

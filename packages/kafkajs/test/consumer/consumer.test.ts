@@ -238,7 +238,8 @@ describe('inside a handler', () => {
         },
       })
       await sim.sleep(335_000)
-      expect([seen, await committed(), logged]).toEqual([[0, 1], 2, []])
+      const slow = expect.stringContaining('If the work is just slow')
+      expect([seen, await committed(), logged]).toEqual([[0, 1], 2, [slow, slow, slow]])
     }))
 
   test('a member that a rebalance has left behind takes no partitions until its handler returns', () =>

@@ -55,6 +55,7 @@ function rig(config, offsets = [0], isOpen = true) {
     rounds: { onBatch: () => () => {} },
     isRunning: true,
     onDelivery() {},
+    onPutDown() {},
     onFatal: ({ name }) => ((host.isRunning = false), told.push(name)),
   }
   const dispatcher = new Dispatcher(host)

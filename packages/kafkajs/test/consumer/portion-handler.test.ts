@@ -1,3 +1,4 @@
+import { AsyncLocalStorage } from 'node:async_hooks'
 import { describe, expect, test } from 'vitest'
 import { inSimulation, numberOf } from './consumer-rig.ts'
 
@@ -24,7 +25,78 @@ describe.each([
       ])
       expect(await committed()).toBe(1)
     }))
+
+  test('starts in the async context of run, whatever the call before has entered', () =>
+    inSimulation(async ({ sim, consumer, send }) => {
+      const tenant = new AsyncLocalStorage()
+      const seen = []
+      const one = await tenant.run('the consumer', consumer)
+      const work = async () => {
+        seen.push(tenant.getStore())
+        tenant.enterWith('another message')
+      }
+      await tenant.run('the run', () => one.run(handlers(work)))
+      for (const from of [0, 2, 4]) await send(2, from).then(() => sim.sleep(1000))
+      expect(seen.length).toBeGreaterThan(2)
+      expect(new Set(seen)).toEqual(new Set(['the run']))
+    }))
 })
+
+test.each([
+  ['a rebalance', ({ heartbeat }) => heartbeat().catch(() => {}), () => {}],
+  ['a stop', ({ isRunning }) => isRunning(), (first) => first.stop()],
+])('a batch that has learned of %s after its work is not repeated', (_, look, interrupt) =>
+  inSimulation(async ({ sim, consumer, send, committed }) => {
+    await send(5)
+    let calls = 0
+    const eachBatch = async (payload) => (calls++, await sim.sleep(3000), await look(payload))
+    const first = await consumer()
+    await first.run({ eachBatch })
+    await sim.waitFor(() => calls === 1)
+    await interrupt(first)
+    await (await consumer()).run({ eachBatch })
+    await sim.sleep(5000)
+    expect([calls, await committed()]).toEqual([1, 5])
+  }),
+)
+
+test('a handler that resolves its offsets may leave a later batch before its first message', () =>
+  inSimulation(async ({ sim, consumer, send, committed }) => {
+    const one = await consumer()
+    await one.run({
+      async eachBatch({ batch, isRunning, resolveOffset }) {
+        await sim.sleep(2000)
+        if (isRunning()) resolveOffset(batch.lastOffset())
+      },
+    })
+    await send(1)
+    await sim.waitFor(committed)
+    await send(1, 1)
+    await sim.sleep(1000)
+    await one.stop()
+    expect(await committed()).toBe(1)
+  }))
+
+test.each([
+  ['is silent', 'eachMessage', () => {}],
+  ['ignores what heartbeat() says', 'eachBatch', ({ heartbeat }) => heartbeat().catch(() => {})],
+])('members with a handler that outlasts rebalanceTimeout and %s make progress', (_, kind, beat) =>
+  inSimulation(
+    async ({ sim, consumer, send, committed }) => {
+      await send(4)
+      const handler = async (payload) => {
+        for (let second = 0; second < 12; second++) await sim.sleep(1000).then(() => beat(payload))
+      }
+      for (let count = 0; count < 2; count++) {
+        await (await consumer({ rebalanceTimeout: 4000 })).run({ [kind]: handler })
+        await sim.sleep(500)
+      }
+      await sim.sleep(60_000)
+      expect([await committed(0), await committed(1)]).toEqual([2, 2])
+    },
+    { partitions: 2 },
+  ),
+)
 
 test('commitOffsetsIfNecessary commits each time that the threshold of offsets is resolved', () =>
   inSimulation(async ({ sim, consumer, send, committed }) => {

@@ -196,7 +196,7 @@ export class ClassicProtocol implements JoinProtocol {
     if (!this.#isCooperative) this.#host.releaseAll()
     if (this.#host.isReleasing() || this.#topics.answeredLook === 0 || !this.#retry.isDue) return
     const { config } = this.#outbox
-    const { group: groupId, groupInstanceId, sessionTimeoutMs, maxPollIntervalMs } = config
+    const { group: groupId, groupInstanceId, sessionTimeoutMs } = config
     this.#joinedTopics = this.#topics.subscribed
     let protocols
     try {
@@ -208,7 +208,7 @@ export class ClassicProtocol implements JoinProtocol {
     const body = {
       groupId,
       sessionTimeoutMs,
-      rebalanceTimeoutMs: config.rebalanceTimeoutMs ?? maxPollIntervalMs,
+      rebalanceTimeoutMs: this.#host.rebalanceTimeoutMs(),
       memberId: this.#memberId,
       groupInstanceId,
       protocolType: PROTOCOL_TYPE,

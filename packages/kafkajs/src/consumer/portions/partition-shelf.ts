@@ -95,6 +95,15 @@ export class PartitionShelf {
     return this.#cursor.topicId
   }
 
+  get highWatermark(): number {
+    return this.#cursor.readableEnd + Math.max(0, this.#cursor.heldBack.count)
+  }
+
+  /** Rises whenever the position is set, for whatever reason. */
+  get seekCount(): number {
+    return this.#cursor.seekCount
+  }
+
   get isInHand(): boolean {
     return this.#inHand !== null
   }
@@ -170,7 +179,7 @@ export class PartitionShelf {
     const { firstOffset } = batches[0]!
     const reachesPosition = this.isEmpty && cursor.seekCount === seekCount
     const endOffset = reachesPosition ? cursor.position : batches.at(-1)!.endOffset
-    const highWatermark = Math.max(endOffset, cursor.readableEnd + Math.max(0, cursor.heldBack.count))
+    const highWatermark = Math.max(endOffset, this.highWatermark)
     const range = { firstOffset, endOffset, highWatermark, nextOffset: firstOffset }
     const portion = (this.#inHand = { shelf: this, batches, ...range, beats: 0, era: this.era })
     this.#count(batches, -1)
