@@ -208,6 +208,9 @@ export class Commits {
       if (errorCode === ErrorCode.NONE) {
         partition.settle(due, true)
         stored.push({ ...placeOf(partition), offset: due.offset })
+      } else if (errorCode === ErrorCode.OFFSET_METADATA_TOO_LARGE && partition.shortenNote(due)) {
+        const message = `group ${this.#outbox.config.group} can't note its finished messages in a commit, so a handover may repeat them: raise the brokers' offset.metadata.max.bytes to its default of 4096`
+        this.#outbox.warn('note-too-long', message)
       } else if (partition.state !== 'gone') {
         const problem = this.#outbox.refusal(
           errorCode,

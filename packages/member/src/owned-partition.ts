@@ -8,6 +8,7 @@ import type { LeaderEpoch, Uuid } from '@millrace/base'
 import type { Ending } from './effect.ts'
 import type { Progress } from './event.ts'
 import type { TopicPartition } from './partitions-by-topic.ts'
+import { withoutProgress } from './run/note-fields.ts'
 
 /**
  * assigned (its offset is being fetched) → announcing (`onAssigned`) → reading → draining (a message is in hand) →
@@ -65,6 +66,8 @@ export class OwnedPartition implements TopicPartition {
   isSeeking = false
   #sequence = 0
   #storedNote = ''
+  /** False once the brokers have refused a note as too long. */
+  #mayNoteProgress = true
   #progress: Progress | null = null
   #seekCount = 0
   /** The offset that the application asked to commit; −1 if it has not asked since the last seek. */
@@ -136,7 +139,8 @@ export class OwnedPartition implements TopicPartition {
   markDue(isAutomatic: boolean): number {
     const wanted = isAutomatic ? Math.max(this.position, this.#askedOffset) : this.#askedOffset
     const offset = Math.min(wanted, this.#unfinishedOffset)
-    const note = this.#progress?.note
+    const whole = this.#progress?.note
+    const note = whole === undefined || this.#mayNoteProgress ? whole : withoutProgress(whole)
     const isNewNote = note !== undefined && note !== (this.due?.note ?? this.#storedNote)
     if (offset >= 0 && (isNewNote || offset !== (this.due?.offset ?? this.storedOffset)))
       this.due = { offset, leaderEpoch: this.epochAt(offset), note: note ?? '', sequence: ++this.#sequence }
@@ -149,6 +153,14 @@ export class OwnedPartition implements TopicPartition {
     this.storedOffset = isStored ? offset : -1
     this.settledSequence = Math.max(this.settledSequence, sequence)
     if (this.due?.sequence === sequence) this.due = null
+  }
+
+  /** The brokers refuse the metadata of `refused` as too long. @returns whether a shorter one is due now */
+  shortenNote(refused: OffsetToCommit): boolean {
+    if (this.due === null || withoutProgress(refused.note) === refused.note) return false
+    this.#mayNoteProgress = false
+    this.due = { ...this.due, note: withoutProgress(this.due.note) }
+    return true
   }
 
   /** The leader epoch of the message before `offset`. The next owner uses it to detect a truncated log (KIP-320). */

@@ -5,7 +5,7 @@
 import type { TimerId } from '@millrace/base'
 import { MillraceError, partitionName } from '@millrace/client'
 import type { ClientOptions, Cluster } from '@millrace/client'
-import { CrashGuard, joinFields, ProgressNote, Scheduler, stoppedField } from '@millrace/member'
+import { brakeField, CrashGuard, joinFields, ProgressNote, Scheduler, stoppedField } from '@millrace/member'
 import type { PartitionQueue } from '@millrace/member'
 import type {
   GroupWork,
@@ -31,6 +31,7 @@ import { feedOf, PartitionFeed } from './partition-feed.ts'
 import type { FeedHost } from './partition-feed.ts'
 import { RetryRecords } from './retry-record.ts'
 import type { Route } from './route.ts'
+import { RunBrake } from './run-brake.ts'
 import type { RunTopics } from './run-topics.ts'
 
 export interface RunWorkOptions {
@@ -68,6 +69,7 @@ export class RunWork implements GroupWork {
   readonly failures: FailedAttempts
   readonly outcomes: Outcomes
   readonly transform: Outcomes['commits']
+  readonly brake: RunBrake | null
   /** How many messages a handler has finished. */
   handledCount = 0
   readonly #options: RunWorkOptions
@@ -86,8 +88,10 @@ export class RunWork implements GroupWork {
     const { env } = cluster
     const { settings } = route
     this.#options = options
+    const brake = (this.brake = this.#newBrake())
     const config = {
       ...settings,
+      brake: brake?.core,
       isSequential: settings.order === 'partition',
       waitingBytesMax: prefetchBytes,
     }
@@ -106,7 +110,7 @@ export class RunWork implements GroupWork {
       scheduler,
       start: (task, nowMs) => this.#start(task, nowMs),
       onTurn: () => this.#member.onTurn(),
-      onIdle: () => this.#maybeEndWait(),
+      onIdle: () => this.#onIdle(),
     })
     this.#pressure = new BackPressure(prefetchBytes, env.clock, () => this.#member.fetchMore())
     this.#notes = new CrashNotes({
@@ -129,6 +133,7 @@ export class RunWork implements GroupWork {
       cluster,
       group: group.group,
       scheduler,
+      brake,
       writeCopy: (job, planned) => feedOf(job).outcomes.copy(job, planned),
       onCopyEnded: () => this.#dispatcher.dispatch(),
       stop,
@@ -142,6 +147,13 @@ export class RunWork implements GroupWork {
     this.outcomes = this.#newOutcomes()
     this.transform = this.outcomes.commits
     this.#host = this.#newHost()
+  }
+
+  #newBrake(): RunBrake | null {
+    const { cluster, group, route } = this.#options
+    const settings = route.settings.brake
+    const onChecked = (): void => this.#dispatcher.dispatch()
+    return settings && new RunBrake({ cluster, group: group.group, settings, onChecked })
   }
 
   #newOutcomes(): Outcomes {
@@ -324,6 +336,7 @@ export class RunWork implements GroupWork {
       isInHand: feed.queue.isHolding,
       note: joinFields(
         this.#notes.noteFor(feed, at),
+        brakeField(feed.queue.isClosed ? null : (this.brake?.reason ?? null)),
         hasStopped ? stoppedField(at) : '',
         feed.progress.noteAt(at, feed.unfinished),
       ),
@@ -364,15 +377,26 @@ export class RunWork implements GroupWork {
       if (isCrash) this.#notes.onFatal(feed, task.jobs[0]!.offset)
       this.failures.onThrown(task, { error: kind.problem.error, wasInterrupted: false })
     } else if (isAlone) void this.#startAlone(task)
-    else this.attempts.start(task, nowMs)
+    else this.#begin(task, nowMs)
+  }
+
+  #begin(task: MessageTask, nowMs: number): void {
+    this.brake?.core.onStarted(task, nowMs)
+    this.attempts.start(task, nowMs)
+  }
+
+  #onIdle(): void {
+    this.brake?.update()
+    if (this.brake?.core.isStalled === true)
+      for (const { queue } of this.#feeds) if (queue.isDraining) this.scheduler.drain(queue)
+    this.#maybeEndWait()
   }
 
   async #startAlone(task: MessageTask): Promise<void> {
     const feed = feedOf(task.jobs[0]!)
     feed.guard.onBegin(task.jobs[0]!.offset)
     const isStored = await this.#notes.commit(feed)
-    if (isStored && !this.scheduler.isSuspended)
-      this.attempts.start(task, this.#options.cluster.env.clock.monoMs())
+    if (isStored && !this.scheduler.isSuspended) this.#begin(task, this.#options.cluster.env.clock.monoMs())
     else this.#onSettled(task, { error: null, wasInterrupted: true })
   }
 
@@ -397,6 +421,7 @@ export class RunWork implements GroupWork {
     job.output = null
     if (thrown === null) {
       this.handledCount += task.jobs.length
+      this.brake?.core.breaker?.onSucceeded(task)
       this.scheduler.onSettled(task, FINISHED)
     } else this.failures.onThrown(task, thrown)
     this.#dispatcher.dispatch()

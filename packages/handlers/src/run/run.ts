@@ -4,6 +4,7 @@ import type { Cluster, TopicPartition } from '@millrace/client'
 import type { GroupReader, GroupReaderStatus, MemberDriver, OpenBatch, Patience } from '@millrace/reader'
 import { connectPatiently } from '@millrace/reader'
 import type { RunSubscription, RunTopics } from './run-topics.ts'
+import type { BrakeStatus } from './run-brake.ts'
 import { RunWork } from './run-work.ts'
 import type { RunWorkOptions } from './run-work.ts'
 
@@ -21,6 +22,8 @@ export interface RunStatus {
   readonly isSearching: boolean
   /** The attempts that have ignored their signal after `timeoutMs`, count as failed, and have still not ended. */
   readonly leftBehind: number
+  /** What holds the run back: its breaker, a delay that an error has asked for, or its rate limit; otherwise null. */
+  readonly brake: BrakeStatus | null
   /** The unfinished messages in this member's partitions, including retry topics and uncommitted output; null if that is not known now. */
   readonly lag: number | null
   /** The messages that a handler has finished since the start. */
@@ -122,6 +125,7 @@ export class Run implements AsyncDisposable {
       failingMs: Math.round(work.failingMs),
       isSearching: work.isSearching,
       leftBehind: work.attempts.leftBehindCount,
+      brake: work.brake?.status ?? null,
       lag,
       handled: work.handledCount,
       ...work.failures.counts,
@@ -195,6 +199,7 @@ export class Run implements AsyncDisposable {
     await this.#member?.driver.closed.catch((error: unknown) => this.#stop(error as Error))
     this.#work.attempts.close()
     await this.#work.outcomes.close?.()
+    this.#work.brake?.close()
     await this.#topics.close()
     this.#plan.signal?.removeEventListener('abort', this.#onAbort)
     this.#plan.onClosed()

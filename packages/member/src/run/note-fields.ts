@@ -23,3 +23,13 @@ export function stoppedField(offset: number): string {
 export function hasStoppedAt(note: string, committedOffset: number): boolean {
   return fieldIn(note, 'stopped') === String(committedOffset)
 }
+
+/** The field by which a run says what holds it back; empty if nothing does. */
+export function brakeField(reason: string | null): string {
+  return reason === null ? '' : `brake:${reason}`
+}
+
+/** The note without the long fields of a `ProgressNote`. */
+export function withoutProgress(note: string): string {
+  return joinFields(...note.split(';').filter((field) => !/^(at|done|failed):/.test(field)))
+}
