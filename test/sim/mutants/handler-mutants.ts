@@ -85,7 +85,7 @@ export const handlerMutants: readonly Mutant[] = [
   {
     id: 'note-names-unfinished',
     trap: 62,
-    foundBy: 'handlers seed 4',
+    foundBy: 'handlers seed 1',
     title: 'H1: The finished offsets in a note include an unfinished one',
     edits: [
       { file: NOTE, find: 'Math.max(start, each.offset + 1)', replace: 'Math.max(start, each.offset)' },
@@ -94,14 +94,14 @@ export const handlerMutants: readonly Mutant[] = [
   {
     id: 'note-outlives-reset',
     trap: 63,
-    foundBy: 'handlers seed 1',
+    foundBy: 'handlers seed 2',
     title: 'H1: A note counts although somebody has moved the offset',
     edits: [{ file: NOTE, find: 'validAt !== storedOffset ||', replace: 'Number.isNaN(validAt) ||' }],
   },
   {
     id: 'foreign-note-is-read',
     trap: 64,
-    foundBy: 'handlers seed 1',
+    foundBy: 'handlers seed 3',
     title: 'H1: Metadata in an unknown form is read as finished offsets',
     edits: [
       { file: 'packages/member/src/run/offset-ranges.ts', find: '/^b[\\w-]*$/.test(text)', replace: 'true' },

@@ -411,6 +411,12 @@ export class RunWork implements GroupWork {
     const feed = feedOf(task.jobs[0]!)
     feed.guard.onEnd()
     this.#notes.onRanAlone()
+    const breaker = this.brake?.core.breaker
+    // An open breaker waits for another message to succeed, and the search would let none begin.
+    if (thrown !== null && breaker?.isOpen === true && breaker.wantsWitness) {
+      feed.guard.onCleared()
+      task.jobs[0]!.isAlone = false
+    }
     await this.#notes.commit(feed)
     this.#report(task, thrown)
   }
