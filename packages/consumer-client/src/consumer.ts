@@ -69,6 +69,8 @@ import {
   handlesTopic,
   planRoute,
   requireOneKind,
+  BREAKER_OPTION_NAMES,
+  RATE_LIMIT_OPTION_NAMES,
   RETRY_OPTION_NAMES,
   Run,
   RUN_OPTION_NAMES,
@@ -484,15 +486,17 @@ export class Consumer {
       ...(route.transform === null ? [] : TRANSFORM_OPTION_NAMES),
     ])
     this.#checkNames('retry', options.retry ?? {}, RETRY_OPTION_NAMES)
+    this.#checkNames('rateLimit', options.rateLimit ?? {}, RATE_LIMIT_OPTION_NAMES)
+    if (typeof options.breaker === 'object')
+      this.#checkNames('breaker', options.breaker, BREAKER_OPTION_NAMES)
     const cluster = this.#cluster
     if (route.transform !== null && this.#options.isolationLevel !== 'read_committed') {
       const text =
         "a transform reads only committed records, so it ignores isolationLevel: 'read_uncommitted'. Leave that option out, or use run"
       cluster.warnings.warn('transform:isolation', text)
     }
-    const join: RunPlan['join'] = (work, retryTopics, signal) => {
-      const topics = [...route.topics, ...retryTopics]
-      const subscription = { topics, pattern: route.pattern, commit: 'processed' as const }
+    const join: RunPlan['join'] = (work, topics, signal) => {
+      const subscription = { ...topics, commit: 'processed' as const }
       return this.#join({ group, subscription, subscribe: options, work, signal }, route.serdesOf)
     }
     const isOfSameKind = ({ transform }: Route): boolean =>

@@ -11,6 +11,8 @@ export interface MemberConfig {
   readonly topics: readonly string[]
   /** Selects further topics for the subscription; null for none. */
   readonly pattern: ((topic: string) => boolean) | null
+  /** The least time between two listings of all topics for `pattern`. Default: each refresh lists them. */
+  readonly listMs?: number | undefined
   readonly assignors: readonly AssignorName[]
   /** If set, they replace `assignors`. */
   readonly customAssignors?: AssignorOffers | undefined
@@ -18,7 +20,7 @@ export interface MemberConfig {
   readonly sessionTimeoutMs: number
   readonly heartbeatIntervalMs: number
   readonly maxPollIntervalMs: number
-  /** How long the group waits for this member in a rebalance. Default and at most: `maxPollIntervalMs`. */
+  /** How long the group waits for this member in a rebalance. Default, at most, and once it was too short: `maxPollIntervalMs`. */
   readonly rebalanceTimeoutMs?: number | undefined
   readonly commitIntervalMs: number
   readonly requestTimeoutMs: number

@@ -1,7 +1,9 @@
 /** Calls handlers for the tasks that the scheduler hands out, and knows which attempts are running. */
 import type { ClientEnv, TimerId } from '@millrace/base'
-import { TimeoutError } from '@millrace/client'
+import { partitionName, TimeoutError } from '@millrace/client'
+import type { Warnings } from '@millrace/client'
 import type { PartitionQueue, Task } from '@millrace/member'
+import { CallerContext } from '@millrace/reader'
 import type { ProcessSpans } from '@millrace/reader'
 import type { MessageJob } from './message-job.ts'
 import { RunningAttempt } from './running-attempt.ts'
@@ -25,16 +27,23 @@ interface Running {
   readonly attempt: RunningAttempt
   readonly startedMs: number
   timer: TimerId | null
-  /** Its index in the list of running attempts. */
+  /** Its index in the list of running attempts; −1 once it is reported. */
   index: number
 }
 
 export interface AttemptsOptions {
   readonly timers: ClientEnv['timers']
+  readonly warnings: Warnings
+  readonly concurrency: number
   readonly spans: ProcessSpans | null
-  /** Called once for each attempt, perhaps before `start` returns. `thrown` is null if the handler has returned. */
+  /** Called once for each attempt, perhaps before `start` returns. `thrown` is null if the handler has returned in time. */
   readonly onSettled: (task: MessageTask, thrown: Thrown | null) => void
 }
+
+/** How long a handler has to end after `timeoutMs`, before it is left behind. */
+const GRACE_MS = 1000
+/** Each attempt that is left behind may hold memory and a connection. A higher `concurrency` raises this limit. */
+const LEFT_BEHIND_MAX = 1000
 
 /** The number of the task's current attempt, counted from 1 through all retry topics. */
 export function attemptNumber({ jobs, failures }: Tried): number {
@@ -42,7 +51,11 @@ export function attemptNumber({ jobs, failures }: Tried): number {
 }
 
 export class Attempts {
+  /** How many attempts were left behind, and have not ended yet. */
+  leftBehindCount = 0
   readonly #options: AttemptsOptions
+  /** The run makes this object in the application's call. */
+  readonly #context = new CallerContext()
   /** In no order. */
   readonly #running: Running[] = []
 
@@ -62,7 +75,7 @@ export class Attempts {
     this.#running.push(running)
     let result: unknown
     try {
-      result = this.#call(task, attempt)
+      result = this.#context.call(this.#call, task, attempt)
       if (typeof (result as PromiseLike<unknown> | null | undefined)?.then !== 'function') result = undefined
     } catch (error) {
       return this.#onThrown(running, error)
@@ -85,13 +98,15 @@ export class Attempts {
   /** Aborts the attempts that have a message of this queue. */
   abort(queue: PartitionQueue, reason: Error): void {
     const affected = this.#running.filter(({ task }) => task.jobs.some((job) => job.queue === queue))
-    for (const running of affected) {
-      this.#cancelTimer(running)
-      RunningAttempt.abort(running.attempt, reason)
-    }
+    for (const { attempt } of affected) RunningAttempt.abort(attempt, reason)
   }
 
-  #call({ jobs }: MessageTask, attempt: RunningAttempt): unknown {
+  /** The run has ended. Until then even an aborted attempt keeps its timer, because its partition may come back. */
+  close(): void {
+    for (const running of this.#running) this.#cancelTimer(running)
+  }
+
+  readonly #call = ({ jobs }: MessageTask, attempt: RunningAttempt): unknown => {
     const { kind, message } = jobs[0]!
     const { handler, isBatch, transform } = kind.route
     if (transform !== null) return this.#callWith(message, transform.call, attempt, jobs[0])
@@ -119,13 +134,35 @@ export class Attempts {
   }
 
   #limit(running: Running, timeoutMs: number): void {
-    if (RunningAttempt.reason(running.attempt) !== null) return
     running.timer = this.#options.timers.after(timeoutMs, () => {
-      running.timer = null
+      this.#awaitEnd(running, timeoutMs)
       RunningAttempt.abort(
         running.attempt,
         new TimeoutError(`the handler did not finish in ${timeoutMs} ms (timeoutMs)`),
       )
+    })
+  }
+
+  /** JavaScript can't stop a handler. One that ignores its signal counts as failed, and gives up its place and its key. */
+  #awaitEnd(running: Running, timeoutMs: number): void {
+    const { timers, warnings, concurrency } = this.#options
+    running.timer = timers.after(GRACE_MS, () => {
+      running.timer = null
+      const { message } = running.task.jobs[0]!
+      const { topic, partition, offset } = message
+      const what = `the handler of the message at offset ${offset} of ${partitionName(message)} ignores its signal after timeoutMs (${timeoutMs})`
+      if (this.leftBehindCount >= Math.max(LEFT_BEHIND_MAX, concurrency)) {
+        const text = `${what}, and keeps its place, because ${this.leftBehindCount} attempts are left behind already. Pass the signal to slow calls, and restart the process`
+        warnings.warn('run:left-behind-max', text)
+        return this.#awaitEnd(running, timeoutMs)
+      }
+      const text = `${what}. It counts as failed and is left behind, so it may still act beside later messages of its key. Pass the signal to slow calls`
+      warnings.warn(`run:left-behind:${topic}`, text, { topic, partition, offset })
+      this.leftBehindCount++
+      const error = new TimeoutError(
+        `the handler did not finish in ${timeoutMs} ms (timeoutMs), and ignored its signal`,
+      )
+      this.#settle(running, { error, wasInterrupted: false })
     })
   }
 
@@ -138,8 +175,10 @@ export class Attempts {
   }
 
   #settle(running: Running, thrown: Thrown | null): void {
+    if (running.index < 0) return void this.leftBehindCount--
     const last = this.#running.pop()!
     if (last !== running) this.#running[(last.index = running.index)] = last
+    running.index = -1
     this.#cancelTimer(running)
     this.#options.onSettled(running.task, thrown)
   }

@@ -7,7 +7,7 @@
  */
 import type { ClientEnv, TimerId } from '@millrace/base'
 import { MillraceError, partitionName } from '@millrace/client'
-import { CrashGuard, type Feed, type OrderKey, type PartitionQueue } from '@millrace/member'
+import { CrashGuard, type Feed, type OrderKey, type PartitionQueue, ProgressNote } from '@millrace/member'
 import { type AnyBatch, HeldPartition, type HeldStart } from '@millrace/reader'
 import { fetchLimit } from './fetch-limit.ts'
 import { MessageJob, orderKey } from './message-job.ts'
@@ -22,6 +22,8 @@ export interface FeedHost {
   /** For messages of the run's own topics. */
   readonly treatment: Treatment
   readonly retryRecords: RetryRecords
+  /** False in a transform, where a message has to run again unless it is committed. */
+  readonly isSuccessFinal: boolean
   /** Commits the guard's first note, and resolves when it is stored or the partition is gone. */
   readonly onFirstMessage: (feed: PartitionFeed, offset: number) => Promise<void>
   /** The feed may have a job again. */
@@ -39,6 +41,7 @@ const UNPACKED_BYTES_MAX = 2 * 1024 * 1024
 
 export class PartitionFeed extends HeldPartition implements Feed {
   readonly guard: CrashGuard
+  readonly progress: ProgressNote
   readonly outcomes: PartitionOutcomes
   /** Set by the run, right after the construction. */
   queue!: PartitionQueue
@@ -50,6 +53,8 @@ export class PartitionFeed extends HeldPartition implements Feed {
   readonly #host: FeedHost
   /** The message that was taken from the backlog, and is not a job of the queue yet. */
   #held: AnyMessage | null = null
+  /** How often the latest message has failed under earlier owners. */
+  #failures = 0
   /** The job for `#held`, once it has been made. */
   #heldJob: MessageJob | null = null
   #isWaiting = false
@@ -63,6 +68,12 @@ export class PartitionFeed extends HeldPartition implements Feed {
   constructor(start: HeldStart, outcomes: PartitionOutcomes, delayMs: number | null, host: FeedHost) {
     super(start)
     this.guard = new CrashGuard(start.note, start.storedOffset)
+    this.progress = new ProgressNote(
+      start.note,
+      start.storedOffset,
+      start.cursor.topicId,
+      host.isSuccessFinal,
+    )
     this.outcomes = outcomes
     this.#delayMs = delayMs
     this.#host = host
@@ -87,10 +98,21 @@ export class PartitionFeed extends HeldPartition implements Feed {
     return this.#timer === null ? fetchLimit(this, this.all) : 0
   }
 
-  next(): MessageJob | null {
+  /** The messages that were read and are not finished. */
+  get unfinished(): readonly { readonly offset: number; readonly failures: number }[] {
+    const jobs = this.queue.unfinished
+    return this.#held === null ? jobs : [...jobs, { offset: this.#held.offset, failures: this.#failures }]
+  }
+
+  next(): MessageJob | 'finished' | null {
     if (this.#isWaiting || !this.outcomes.hasRoom()) return null
     const message = this.#held ?? this.#shift()
     if (message === null) return null
+    if (this.#held === null) {
+      const earlier = this.progress.onRead(message.offset, this.leaderEpoch)
+      if (earlier === 'finished') return earlier
+      this.#failures = earlier
+    }
     // After the messages that run alone, the guard starts again. Otherwise a crash right behind them would not count.
     if (this.#wasAlone && !this.guard.isAlone(message.offset)) this.#wasAlone = this.#hasBegun = false
     if (this.#hasBegun && this.#delayMs === null) {
@@ -124,7 +146,8 @@ export class PartitionFeed extends HeldPartition implements Feed {
     }
     if (this.#heldJob === null) {
       const { env, retryRecords } = this.#host
-      const found = retryRecords.restore(message, this.#delayMs === 0, env.clock.monoMs())
+      const waitedMs = env.clock.monoMs() - this.#dueAtMs!
+      const found = retryRecords.restore(message, this.#delayMs!, waitedMs, env.clock.wallMs())
       if (found === null) return this.#sleep(RUN_POLL_MS)
       const { message: restored, kind, deliveryCount } = found
       const hold = (ready: AnyMessage): void => {
@@ -188,6 +211,7 @@ export class PartitionFeed extends HeldPartition implements Feed {
     if (key === undefined) this.#host.onOrderUndefined(message)
     const job = new MessageJob(offset, key ?? null, this.messageBytes, kind, message)
     job.isAlone = isAlone
+    job.failures = this.#failures
     return job
   }
 }

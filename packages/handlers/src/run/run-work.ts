@@ -4,7 +4,7 @@
  */
 import { MillraceError } from '@millrace/client'
 import type { ClientOptions, Cluster, TopicPartition } from '@millrace/client'
-import { Scheduler } from '@millrace/member'
+import { brakeField, joinFields, Scheduler, stoppedField } from '@millrace/member'
 import { HeldPartitions } from '@millrace/reader'
 import type { GroupWork, HeldStart, MemberDriver, ProcessSpans } from '@millrace/reader'
 import type { ResolvedGroupOptions, WorkProgress } from '@millrace/reader'
@@ -21,6 +21,7 @@ import { feedOf, PartitionFeed } from './partition-feed.ts'
 import type { FeedHost } from './partition-feed.ts'
 import { RetryRecords } from './retry-record.ts'
 import type { Route } from './route.ts'
+import { RunBrake } from './run-brake.ts'
 import type { RunTopics } from './run-topics.ts'
 
 export interface RunWorkOptions {
@@ -40,17 +41,20 @@ export interface RunWorkOptions {
 const FINISHED = { kind: 'finished' } as const
 /** How often a message that waits for room for its output looks again. */
 const ROOM_POLL_MS = 20
+/** How long a drain tries to finish the messages before the running ones. */
+const SETTLE_AFTER_MS = 1000
 
 export class RunWork implements GroupWork<PartitionFeed> {
   readonly held: HeldPartitions<PartitionFeed>
   readonly scheduler: Scheduler<MessageJob>
+  readonly attempts: Attempts
   readonly failures: FailedAttempts
   readonly outcomes: Outcomes
+  readonly brake: RunBrake | null
   readonly commitSink: Outcomes['commits']
   /** How many messages a handler has finished. */
   handledCount = 0
   readonly #options: RunWorkOptions
-  readonly #attempts: Attempts
   readonly #dispatcher: Dispatcher
   readonly #notes: CrashNotes
   readonly #overdue: OverdueAttempts
@@ -63,16 +67,20 @@ export class RunWork implements GroupWork<PartitionFeed> {
     const { env } = cluster
     const { settings } = route
     this.#options = options
+    const brake = (this.brake = this.#newBrake())
     const config = {
       ...settings,
+      brake: brake?.core,
       isSequential: settings.order === 'partition',
       waitingBytesMax: prefetchBytes,
     }
     const scheduler = (this.scheduler = new Scheduler(config, (queue) =>
       this.#onClosed(queue.feed as PartitionFeed),
     ))
-    this.#attempts = new Attempts({
+    this.attempts = new Attempts({
       timers: env.timers,
+      warnings: cluster.warnings,
+      concurrency: settings.concurrency,
       spans,
       onSettled: (task, thrown) => this.#onSettled(task, thrown),
     })
@@ -81,7 +89,7 @@ export class RunWork implements GroupWork<PartitionFeed> {
       scheduler,
       start: (task, nowMs) => this.#start(task, nowMs),
       onTurn: () => this.#member.onTurn(),
-      onIdle: () => this.#maybeEndWait(),
+      onIdle: () => this.#onIdle(),
     })
     this.held = new HeldPartitions(prefetchBytes)
     this.#notes = new CrashNotes({
@@ -99,19 +107,27 @@ export class RunWork implements GroupWork<PartitionFeed> {
       cluster,
       group: group.group,
       scheduler,
+      brake,
       writeCopy: (job, planned) => feedOf(job).outcomes.copy(job, planned),
       onCopyEnded: () => this.#dispatcher.dispatch(),
       stop,
     })
     this.#overdue = new OverdueAttempts({
       ...group,
-      attempts: this.#attempts,
+      attempts: this.attempts,
       warnings: cluster.warnings,
       stop,
     })
     this.outcomes = this.#newOutcomes()
     this.commitSink = this.outcomes.commits
     this.#host = this.#newHost()
+  }
+
+  #newBrake(): RunBrake | null {
+    const { cluster, group, route } = this.#options
+    const settings = route.settings.brake
+    const onChecked = (): void => this.#dispatcher.dispatch()
+    return settings && new RunBrake({ cluster, group: group.group, settings, onChecked })
   }
 
   #newOutcomes(): Outcomes {
@@ -137,6 +153,7 @@ export class RunWork implements GroupWork<PartitionFeed> {
       env: cluster.env,
       treatment: { route, delayCount: 0, problem: null },
       retryRecords: new RetryRecords(route, findRoute),
+      isSuccessFinal: this.outcomes.commits === null,
       onFirstMessage: (feed, offset) => this.#notes.onFirstMessage(feed, offset),
       wake: (feed) => this.#wake(feed),
       // The output of a transform's late success went with its partition, so the handler must run again.
@@ -261,15 +278,22 @@ export class RunWork implements GroupWork<PartitionFeed> {
 
   progress(feed: PartitionFeed): WorkProgress {
     const offset = Math.min(feed.unfinishedOffset, feed.outcomes.stopOffset())
+    const at = Math.min(offset, feed.cursor.position)
+    const hasStopped = at === Math.min(feed.queue.stoppedOffset, feed.outcomes.stopOffset())
     return {
       unfinished: offset === Infinity ? [] : [offset],
       isInHand: feed.queue.isHolding,
-      note: this.#notes.noteFor(feed, Math.min(offset, feed.cursor.position)),
+      note: joinFields(
+        this.#notes.noteFor(feed, at),
+        brakeField(feed.queue.isClosed ? null : (this.brake?.reason ?? null)),
+        hasStopped ? stoppedField(at) : '',
+        feed.progress.noteAt(at, feed.unfinished),
+      ),
     }
   }
 
   busyMs(): number {
-    return Math.max(0, this.#options.cluster.env.clock.monoMs() - this.#attempts.oldestStartMs)
+    return Math.max(0, this.#options.cluster.env.clock.monoMs() - this.attempts.oldestStartMs)
   }
 
   #maybeWarnOfCopies(topic: string): void {
@@ -302,15 +326,26 @@ export class RunWork implements GroupWork<PartitionFeed> {
       if (isCrash) this.#notes.onFatal(feed, task.jobs[0]!.offset)
       this.failures.onThrown(task, { error: kind.problem.error, wasInterrupted: false })
     } else if (isAlone) void this.#startAlone(task)
-    else this.#attempts.start(task, nowMs)
+    else this.#begin(task, nowMs)
+  }
+
+  #begin(task: MessageTask, nowMs: number): void {
+    this.brake?.core.onStarted(task, nowMs)
+    this.attempts.start(task, nowMs)
+  }
+
+  #onIdle(): void {
+    this.brake?.update()
+    if (this.brake?.core.isStalled === true)
+      for (const { queue } of this.#feeds) if (queue.isDraining) this.scheduler.drain(queue)
+    this.#maybeEndWait()
   }
 
   async #startAlone(task: MessageTask): Promise<void> {
     const feed = feedOf(task.jobs[0]!)
     feed.guard.onBegin(task.jobs[0]!.offset)
     const isStored = await this.#notes.commit(feed)
-    if (isStored && !this.scheduler.isSuspended)
-      this.#attempts.start(task, this.#options.cluster.env.clock.monoMs())
+    if (isStored && !this.scheduler.isSuspended) this.#begin(task, this.#options.cluster.env.clock.monoMs())
     else this.#onSettled(task, { error: null, wasInterrupted: true })
   }
 
@@ -325,6 +360,12 @@ export class RunWork implements GroupWork<PartitionFeed> {
     const feed = feedOf(task.jobs[0]!)
     feed.guard.onEnd()
     this.#notes.onRanAlone()
+    const breaker = this.brake?.core.breaker
+    // An open breaker waits for another message to succeed, and the search would let none begin.
+    if (thrown !== null && breaker?.isOpen === true && breaker.wantsWitness) {
+      feed.guard.onCleared()
+      task.jobs[0]!.isAlone = false
+    }
     await this.#notes.commit(feed)
     this.#report(task, thrown)
   }
@@ -335,6 +376,7 @@ export class RunWork implements GroupWork<PartitionFeed> {
     job.output = null
     if (thrown === null) {
       this.handledCount += task.jobs.length
+      this.brake?.core.breaker?.onSucceeded(task)
       this.scheduler.onSettled(task, FINISHED)
     } else this.failures.onThrown(task, thrown)
     this.#dispatcher.dispatch()
@@ -343,24 +385,42 @@ export class RunWork implements GroupWork<PartitionFeed> {
   /* ------------------------------------------------ handovers */
 
   #drain(feed: PartitionFeed): void {
-    const { cluster, group, route } = this.#options
-    const { queue, cursor } = feed
-    const { drainMs } = route.settings
+    const { queue } = feed
     this.scheduler.drain(queue)
     if (queue.isClosed) return
     this.#dispatcher.dispatchSoon()
-    feed.drainTimer = cluster.env.timers.after(drainMs, () => {
+    this.#watchDrain(feed, this.drainMs)
+  }
+
+  /** A drain that finishes everything needs no note, so any Kafka client can take over. It gets a moment for that. */
+  #watchDrain(feed: PartitionFeed, restMs: number): void {
+    const { queue } = feed
+    const waitMs = queue.isSettling ? restMs : Math.min(restMs, SETTLE_AFTER_MS, Math.ceil(this.drainMs / 2))
+    feed.drainTimer = this.#options.cluster.env.timers.after(waitMs, () => {
       feed.drainTimer = null
-      const text = `group ${group.group} gives up ${cursor.name} after drainMs (${drainMs}), although the message at offset ${queue.unfinishedOffset} is not finished: it will be delivered again, and so will the later ones`
-      cluster.warnings.warn(`run:drain:${cursor.name}:${queue.unfinishedOffset}`, text)
-      this.#giveUp(feed, `${cursor.name} is being handed over, and drainMs has passed`)
+      const activeCount = queue.runningCount + queue.copyingCount
+      const isNoted = feed.progress.hasRoom(feed.unfinishedOffset, feed.unfinished, activeCount)
+      if (isNoted) this.scheduler.settle(queue)
+      if (queue.isClosed) return
+      if (waitMs < restMs) this.#watchDrain(feed, restMs - waitMs)
+      else this.#endDrain(feed, isNoted)
     })
+  }
+
+  #endDrain(feed: PartitionFeed, isNoted: boolean): void {
+    const { cluster, group } = this.#options
+    const { queue, cursor } = feed
+    const name = cursor.name
+    const repeated = isNoted ? 'those that are still running' : 'the later ones'
+    const text = `group ${group.group} gives up ${name} after drainMs (${this.drainMs}), although the message at offset ${queue.unfinishedOffset} is not finished: it will be delivered again, and so will ${repeated}`
+    cluster.warnings.warn(`run:drain:${name}:${queue.unfinishedOffset}`, text)
+    this.#giveUp(feed, `${name} is being handed over, and drainMs has passed`)
   }
 
   #giveUp(feed: PartitionFeed, reason: string): void {
     this.scheduler.close(feed.queue)
     this.#onClosed(feed)
-    this.#attempts.abort(feed.queue, new MillraceError('PARTITION_LOST', reason))
+    this.attempts.abort(feed.queue, new MillraceError('PARTITION_LOST', reason))
   }
 
   #onClosed(feed: PartitionFeed): void {

@@ -3,7 +3,8 @@ import { ClosedError } from '@millrace/client'
 import type { Cluster, TopicPartition } from '@millrace/client'
 import type { GroupMember, GroupReaderStatus, Patience } from '@millrace/reader'
 import { connectPatiently } from '@millrace/reader'
-import type { RunTopics } from './run-topics.ts'
+import type { RunSubscription, RunTopics } from './run-topics.ts'
+import type { BrakeStatus } from './run-brake.ts'
 import { RunWork } from './run-work.ts'
 import type { RunWorkOptions } from './run-work.ts'
 
@@ -19,6 +20,10 @@ export interface RunStatus {
   readonly failingMs: number
   /** Whether messages run one at a time, to find one that kills the process. */
   readonly isSearching: boolean
+  /** The attempts that have ignored their signal after `timeoutMs`, count as failed, and have still not ended. */
+  readonly leftBehind: number
+  /** What holds the run back: its breaker, a delay that an error has asked for, or its rate limit; otherwise null. */
+  readonly brake: BrakeStatus | null
   /** The unfinished messages in this member's partitions, including retry topics and uncommitted output; null if that is not known now. */
   readonly lag: number | null
   /** The messages that a handler has finished since the start. */
@@ -37,7 +42,7 @@ export interface RunPlan extends Omit<RunWorkOptions, 'stop'> {
   readonly patience: Patience
   readonly signal: AbortSignal | undefined
   /** Makes the member. It leaves its group when `closing` aborts. */
-  readonly join: (work: RunWork, retryTopics: readonly string[], closing: AbortSignal) => GroupMember
+  readonly join: (work: RunWork, subscription: RunSubscription, closing: AbortSignal) => GroupMember
   readonly onClosed: () => void
 }
 
@@ -111,6 +116,8 @@ export class Run implements AsyncDisposable {
       oldestMs: Math.round(work.busyMs()),
       failingMs: Math.round(work.failingMs),
       isSearching: work.isSearching,
+      leftBehind: work.attempts.leftBehindCount,
+      brake: work.brake?.status ?? null,
       lag,
       handled: work.handledCount,
       ...work.failures.counts,
@@ -129,8 +136,8 @@ export class Run implements AsyncDisposable {
   }
 
   /**
-   * Finishes the messages that are running, and all unfinished ones before them. Then commits and leaves the group, so that
-   * the next member repeats nothing. After `drainMs` it aborts the signals and leaves anyway, but the last commit always
+   * Finishes the messages that are running. Then commits and leaves the group, so that
+   * the next member repeats nothing that is finished. After `drainMs` it aborts the signals and leaves anyway, but the last commit always
    * gets 5 s. Never rejects: `done` has the error. Don't await it in a handler, because it waits for that handler.
    */
   close(): Promise<void> {
@@ -173,16 +180,18 @@ export class Run implements AsyncDisposable {
     const { signal } = this.#closing
     try {
       await connectPatiently(this.#cluster, this.#plan.patience, signal)
-      const retryTopics = await this.#topics.prepare(signal)
+      const subscription = await this.#topics.prepare(signal)
       signal.throwIfAborted()
-      this.#member = this.#plan.join(this.#work, retryTopics, signal)
+      this.#member = this.#plan.join(this.#work, subscription, signal)
       await this.#read(this.#member)
     } catch (error) {
       if (error !== signal.reason) this.#stop(error as Error)
     }
     // The member's close rejects with what a callback of the application has thrown.
     await this.#member?.driver.closed.catch((error: unknown) => this.#stop(error as Error))
+    this.#work.attempts.close()
     await this.#work.outcomes.close?.()
+    this.#work.brake?.close()
     await this.#topics.close()
     this.#plan.signal?.removeEventListener('abort', this.#onAbort)
     this.#plan.onClosed()

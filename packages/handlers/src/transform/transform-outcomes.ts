@@ -27,12 +27,9 @@ export function transformOf(
 
 function transformOutcomes(host: OutcomesHost, commits: TransformCommits): Outcomes {
   const { ledger } = commits
-  const encode = async (
-    job: MessageJob,
-    { to, failure, onStored }: PlannedCopy,
-    lost: AbortSignal,
-  ): Promise<OutputCopy> => {
-    const [whole, short] = await host.topics.copies(to, job.message, failure, lost)
+  const encode = async (job: MessageJob, planned: PlannedCopy, lost: AbortSignal): Promise<OutputCopy> => {
+    const { to, onStored } = planned
+    const [whole, short] = await host.topics.copies(planned, job.message, lost)
     return { whole: Producer.encode(to, whole), short: Producer.encode(to, short), onStored }
   }
   const sourceOf = (job: MessageJob, failures: number, lost: AbortSignal): OutputSource => {

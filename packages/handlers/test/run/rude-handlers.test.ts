@@ -86,7 +86,7 @@ describe('an attempt that outlasts maxPollIntervalMs', () => {
       const handler = ({ offset }) => (offset === 1 ? new Promise(() => {}) : done.add(offset))
       const main = () =>
         consumer(IMPATIENT)
-          .run(orders, handler, { ...ONCE, timeoutMs: 1000 })
+          .run(orders, handler, ONCE)
           .done.catch((error) => errors.push(error) && Promise.reject(error))
       sim.start('app', main, { restartOnError: true })
       await sim.waitFor(() => done.has(2), { timeoutMs: 400_000 })

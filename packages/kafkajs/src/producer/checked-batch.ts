@@ -44,14 +44,12 @@ export function checkedBatch(batch: ProducerBatch, isIdempotent: boolean): Check
         `Invalid message without value for topic "${topic}": ${JSON.stringify(empty)}`,
       )
   }
-  const ownAcks = ACKS.get(Number(acks))
+  const ownAcks = ACKS.get(Math.trunc(Number(acks)))
   if (ownAcks === undefined) throw protocolError(ErrorCode.INVALID_REQUIRED_ACKS)
   const compression = Number(batch.compression ?? 0) as CompressionType
   const problem = compression === 0 ? null : compressionProblem(compression)
   if (problem !== null) throw new KafkaJSNotImplemented(`${problem}: use one of CompressionTypes`)
   const replicationTimeoutMs = limitMs(timeout, 30_000)
-  if (Number.isNaN(replicationTimeoutMs))
-    throw new KafkaJSNonRetriableError(`timeout must be a number of ms, not ${timeout}`)
   return {
     topicMessages: merged(topicMessages),
     settings: { acks: ownAcks, compression, replicationTimeoutMs },

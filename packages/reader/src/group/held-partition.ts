@@ -79,6 +79,8 @@ export class HeldPartition {
   storedBytes = 0
   /** The average size of a message in the batch that is being read. */
   messageBytes = 0
+  /** The leader epoch of the batch that is being read. */
+  leaderEpoch = -1
   /** The latest batch's stored size divided by its size after decompression; null before the first batch. */
   packedShare: number | null = null
   protected readonly all: HeldPartitions
@@ -217,6 +219,7 @@ export class HeldPartition {
     this.#currentSize = this.first ?? null
     if (this.#currentSize === null) return null
     const batch = (this.#current = this.#shift())
+    this.leaderEpoch = batch.leaderEpoch
     this.messageBytes = Math.ceil(batch.unpackedBytes / Math.max(1, batch.recordCount))
     return batch
   }

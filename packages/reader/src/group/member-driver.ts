@@ -30,7 +30,10 @@ export interface CustomAssignors extends AssignorOffers {
 export interface MemberDriverOptions {
   readonly cluster: Cluster
   readonly group: ResolvedGroupOptions
-  readonly subscription: Pick<MemberConfig, 'topics' | 'pattern' | 'commit' | 'rebalanceTimeoutMs'> & {
+  readonly subscription: Pick<
+    MemberConfig,
+    'topics' | 'pattern' | 'listMs' | 'commit' | 'rebalanceTimeoutMs'
+  > & {
     readonly customAssignors?: CustomAssignors | undefined
   }
   readonly subscribe: SubscribeOptions

@@ -61,6 +61,15 @@ export class PartitionShelf extends HeldPartition {
     return this.cursor.topicId
   }
 
+  get highWatermark(): number {
+    return this.#cursor.readableEnd + Math.max(0, this.#cursor.heldBack.count)
+  }
+
+  /** Rises whenever the position is set, for whatever reason. */
+  get seekCount(): number {
+    return this.#cursor.seekCount
+  }
+
   get isInHand(): boolean {
     return this.#inHand !== null
   }
@@ -125,7 +134,7 @@ export class PartitionShelf extends HeldPartition {
     const { firstOffset, isSuperseded } = batches[0]!
     const reachesPosition = this.isEmpty && !isSuperseded
     const endOffset = reachesPosition ? cursor.position : batches.at(-1)!.endOffset
-    const highWatermark = Math.max(endOffset, cursor.readableEnd + Math.max(0, cursor.heldBack.count))
+    const highWatermark = Math.max(endOffset, this.highWatermark)
     const range = { firstOffset, endOffset, highWatermark, nextOffset: firstOffset }
     return (this.#inHand = { shelf: this, batches, ...range, beats: 0, era: this.era })
   }

@@ -1,0 +1,60 @@
+/** Writes ascending ranges of offsets as a short text, and reads them back. All offsets count from a base. */
+
+/** Half-open. Ranges in a list neither touch nor overlap, and begin at or above the base. */
+export type OffsetRange = readonly [start: number, end: number]
+
+const DIGITS = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_'
+const BITS = 6
+export const OFFSETS_PER_CHARACTER = BITS
+
+/**
+ * Few ranges become `r` and the lengths of gaps and ranges in turn, in base 36. Many become `b` and one bit for each offset.
+ * @returns `isWhole` is false if the text has no room for the highest offsets
+ */
+export function writeRanges(
+  ranges: readonly OffsetRange[],
+  base: number,
+  lengthMax: number,
+): { readonly text: string; readonly isWhole: boolean } {
+  const bitsLength = Math.ceil(((ranges.at(-1)?.[1] ?? base) - base) / BITS)
+  let [text, endOffset] = ['', base]
+  for (const [start, end] of ranges) {
+    const part = `${(start - endOffset).toString(36)}.${(end - start).toString(36)}.`
+    if (text.length + part.length > Math.min(lengthMax, bitsLength)) break
+    text += part
+    endOffset = end
+  }
+  const isWhole = endOffset === (ranges.at(-1)?.[1] ?? base)
+  if (isWhole || endOffset - base >= lengthMax * BITS) return { text: `r${text}`, isWhole }
+  const digits = new Uint8Array(Math.min(lengthMax, bitsLength))
+  for (const [start, end] of ranges)
+    for (let bit = start - base; bit < Math.min(end - base, digits.length * BITS); bit++)
+      digits[Math.floor(bit / BITS)]! |= 1 << (bit % BITS)
+  return {
+    text: `b${Array.from(digits, (digit) => DIGITS[digit]).join('')}`,
+    isWhole: bitsLength <= lengthMax,
+  }
+}
+
+/** @returns no ranges for a text that `writeRanges` can't have written */
+export function readRanges(text: string, base: number): OffsetRange[] {
+  const ranges: OffsetRange[] = []
+  if (/^r([\da-z]{1,9}\.[\da-z]{1,9}\.)*$/.test(text)) {
+    const lengths = text.slice(1).split('.')
+    for (let at = 0, end = base; at + 1 < lengths.length; at += 2) {
+      const start = end + Number.parseInt(lengths[at]!, 36)
+      end = start + Number.parseInt(lengths[at + 1]!, 36)
+      addRange(ranges, start, end)
+    }
+  } else if (/^b[\w-]*$/.test(text))
+    for (let bit = 0; bit < (text.length - 1) * BITS; bit++)
+      if ((DIGITS.indexOf(text[1 + Math.floor(bit / BITS)]!) >> (bit % BITS)) & 1)
+        addRange(ranges, base + bit, base + bit + 1)
+  return ranges
+}
+
+/** Appends a range that begins at or above the end of the last one. An empty range adds nothing. */
+export function addRange(ranges: OffsetRange[], start: number, end: number): void {
+  if (start >= end) return
+  ranges.push([ranges.at(-1)?.[1] === start ? ranges.pop()![0] : start, end])
+}
