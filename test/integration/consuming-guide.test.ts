@@ -176,6 +176,24 @@ example('Retries', 0, 'an outage keeps the order, and other errors are not retri
   expect(await valuesOf('dlq.billing')).toEqual(['2', '{broken'])
 })
 
+example('The breaker', 0, 'an outage makes no dead letter, and a bad message does', async (code) => {
+  let checks = 0
+  const pool = { query: () => (++checks < 4 ? Promise.reject(new Error('away')) : Promise.resolve()) }
+  const bill = (value: number): void => {
+    if (checks < 4 || value === 2) throw new Error('not billed')
+    billed.push(value)
+  }
+  await stopWhen(run(code, { bill, pool }), hasBilled(1, 3))
+  expect(await valuesOf('dlq.billing')).toEqual(['2'])
+})
+
+example('Rate limits and Retry-After', 0, 'refusals use up no attempts', async (code) => {
+  const bill = (value: number): void => {
+    if (billed.push(value) < 4) throw Object.assign(new Error('wait'), { status: 429, retryAfter: 0 })
+  }
+  await stopWhen(run(code, { bill }), hasBilled(1, 1, 1, 1, 2, 3))
+})
+
 example('Timeouts', 0, 'a call that hangs is aborted and retried', async (code) => {
   const bill = async (value: number, { signal }: { signal: AbortSignal }): Promise<void> => {
     if (billed.push(value) === 1) await once(new EventEmitter(), 'never', { signal })

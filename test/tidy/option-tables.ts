@@ -24,6 +24,8 @@ const TABLES = [
   ['`new Consumer`, in a group', 'GroupOptions', 'reader/src/group/group-options.ts'],
   ['`consumer.run`', 'HandlerOptions RunOptions', RUN_OPTIONS],
   ['`retry` of a run', 'RetryOptions', RUN_OPTIONS],
+  ['`rateLimit` of a run', 'RateLimitOptions', RUN_OPTIONS],
+  ['`breaker` of a run', 'BreakerOptions', RUN_OPTIONS],
   ['`consumer.runBatches`, besides those of `run`', 'RunBatchesOptions', RUN_OPTIONS],
   [
     '`consumer.transform`, besides those of `run`',

@@ -16,7 +16,7 @@ export type { CommitPoint, EpochStart, GivenOffset, MemberEvent, Progress, Topic
 export { Member } from './member.ts'
 export type { MemberStatus, MemberWait } from './member.ts'
 export { Brake } from './run/brake.ts'
-export type { BrakeConfig, BrakeReason } from './run/brake.ts'
+export type { BrakeConfig } from './run/brake.ts'
 export type { Breaker } from './run/breaker.ts'
 export { CrashGuard } from './run/crash-guard.ts'
 export { ProgressNote } from './run/progress-note.ts'

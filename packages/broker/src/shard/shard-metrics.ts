@@ -2,7 +2,7 @@
  * A shard's counters, and the state of its partitions and groups, gathered on request. They are kept in columns, because
  * thousands of objects take longer to clone than to create.
  */
-import type { DurationCounts, Timers } from '@millrace/base'
+import { brakeIn, type BrakeReason, type DurationCounts, type Timers } from '@millrace/base'
 import type { StoredGroup } from '@millrace/coordinator'
 import type { ListenerLogins } from '@millrace/login'
 import type { ApiMetrics, SentBytes } from '@millrace/net'
@@ -79,8 +79,17 @@ export interface CommitTable {
   /** The member count of each group. */
   readonly members: readonly number[]
   readonly topics: readonly string[]
+  /** What holds back the runs of groups that have members, and in how many partitions of a topic. */
+  readonly brakes: readonly GroupBrake[]
   /** `COMMIT_COLUMNS` numbers per committed offset. */
   readonly cells: Float64Array
+}
+
+interface GroupBrake {
+  readonly group: string
+  readonly topic: string
+  readonly reason: BrakeReason
+  readonly partitions: number
 }
 
 /** Group and topic (indexes into `groups` and `topics`), partition, committed offset. */
@@ -120,19 +129,26 @@ export async function commitTable(groups: Iterable<StoredGroup>, timers: Timers)
   const topics = new Names()
   const names: string[] = []
   const members: number[] = []
+  const brakes: GroupBrake[] = []
   const cells: number[] = []
   for (const { groupId, metadata, offsets } of groups) {
     const group = names.push(groupId) - 1
     members.push(metadata?.members.length ?? 0)
     for (const [name, partitions] of offsets) {
       const topic = topics.place(name)
-      for (const [partition, { offset }] of partitions) {
+      const counts = new Map<BrakeReason, number>()
+      for (const [partition, { offset, metadata: note }] of partitions) {
+        // A member that has died leaves its note behind.
+        const reason = members[group] === 0 ? null : brakeIn(note)
+        if (reason !== null) counts.set(reason, (counts.get(reason) ?? 0) + 1)
         cells.push(group, topic, partition, offset)
         if (cells.length % (ROWS_PER_TURN * COMMIT_COLUMNS) === 0) await nextTurn(timers)
       }
+      for (const [reason, count] of counts)
+        brakes.push({ group: groupId, topic: name, reason, partitions: count })
     }
   }
-  return { groups: names, members, topics: topics.all, cells: Float64Array.from(cells) }
+  return { groups: names, members, brakes, topics: topics.all, cells: Float64Array.from(cells) }
 }
 
 class Names {

@@ -178,6 +178,8 @@ export interface ReadingView {
   readonly lagPerSecond: number | null
   /** Null if commits advance, no records wait, or the group has not been watched for long enough. */
   readonly standstill: StandstillView | null
+  /** What holds back the group's members, by their latest commits. If they differ, this is the most serious reason. */
+  readonly brake: 'breaker' | 'retry-after' | 'rate-limit' | null
   readonly partitions: readonly ReadPartitionView[]
 }
 

@@ -258,8 +258,16 @@ function unseenGroups(failures: Facts['groupFailures']): Problem[] {
   ]
 }
 
+/** Why a braked group stands still or falls behind. More members or a skipped record would rarely help. */
+const BRAKE_HELP = {
+  breaker:
+    'Its breaker is open, because its handler keeps failing. Its log has the error. It goes on by itself when what it depends on is back.',
+  'retry-after': 'Its handler gets errors that ask it to wait (Retry-After). It goes on by itself.',
+  'rate-limit': 'It is at its rateLimit, which applies to each member.',
+} as const
+
 function standingStill(reading: ReadingView, standstill: StandstillView): Problem {
-  const { group, topic, lag, members } = reading
+  const { group, topic, lag, members, brake } = reading
   const { partition, offset, since, isSinceExact, partitions } = standstill
   const waiting = `${plural(lag ?? 0, 'record')} wait${lag === 1 ? 's' : ''}`
   const what =
@@ -274,7 +282,9 @@ function standingStill(reading: ReadingView, standstill: StandstillView): Proble
     help:
       members === 0
         ? 'Start its consumers, or delete the group if it is no longer needed.'
-        : `Its committed offset has not moved in ${where}. A consumer may hang at a record, or fail on it again and again.`,
+        : brake !== null
+          ? BRAKE_HELP[brake]
+          : `Its committed offset has not moved in ${where}. A consumer may hang at a record, or fail on it again and again.`,
     command: `millrace group describe ${shellWord(group)} --watch`,
     topic,
     record: { group, partition, offset },
@@ -282,7 +292,7 @@ function standingStill(reading: ReadingView, standstill: StandstillView): Proble
 }
 
 function fallingBehind(reading: ReadingView, { topics }: Facts): Problem[] {
-  const { group, topic, lag, lagPerSecond, members } = reading
+  const { group, topic, lag, lagPerSecond, members, brake } = reading
   if (lag === null || lag < LAG_MIN || lagPerSecond === null || lagPerSecond < GROWTH_MIN_PER_SECOND)
     return []
   const partitions = topics.get(topic)?.partitions.length ?? 0
@@ -297,7 +307,11 @@ function fallingBehind(reading: ReadingView, { topics }: Facts): Problem[] {
       ...problem(`reading ${topic} ${group}`, 'warning', what),
       // The start time is inexact, because a trend becomes visible only some time after it began.
       isSinceExact: false,
-      help: isIdle ? 'Start its consumers.' : helpForSlow(working, partitions),
+      help: isIdle
+        ? 'Start its consumers.'
+        : brake !== null
+          ? BRAKE_HELP[brake]
+          : helpForSlow(working, partitions),
       command: `millrace group describe ${shellWord(group)} --watch`,
       topic,
     },

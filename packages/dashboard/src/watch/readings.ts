@@ -1,4 +1,5 @@
 /** Each group's offsets and lag in the topics that it reads. Pure. */
+import { BRAKE_REASONS, brakeIn } from '@millrace/base'
 import type { TopicDescription } from '@millrace/client'
 import type { ReadingView, TopicOwner } from '../shared/cluster-view.ts'
 import { commitKey, type GroupSeen, type Offsets, placeKey, type Skipped } from './cluster-reader.ts'
@@ -56,7 +57,14 @@ export function readingsOf(
     })
     const lags = partitions.flatMap(({ lag }) => (lag === null ? [] : [lag]))
     const lag = lags.length === 0 ? null : lags.reduce((total, one) => total + one, 0)
-    return [{ group, topic, state, members: members.length, lag, delayed, partitions }]
+    // A member that has died leaves its note behind.
+    const brakes = offsets.flatMap((each) =>
+      each.topic === topic && owners.has(placeKey(topic, each.partition))
+        ? (brakeIn(each.metadata) ?? [])
+        : [],
+    )
+    const brake = BRAKE_REASONS.find((reason) => brakes.includes(reason)) ?? null
+    return [{ group, topic, state, members: members.length, lag, delayed, brake, partitions }]
   })
 }
 

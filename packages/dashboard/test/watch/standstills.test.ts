@@ -13,14 +13,14 @@ class Watched {
 
   look(
     seconds: number,
-    at: (second: number) => { committed: number; end: number; start?: number },
+    at: (second: number) => { committed: number; end: number; start?: number; metadata?: string },
     members = 1,
   ) {
     const { memory } = this
     memory.resume(this.now)
     for (let second = 0; second < seconds; second += 4, this.now += 4000) {
-      const { committed, end, start = 0 } = at(second)
-      const offsets = [{ topic: 'orders', partition: 0, offset: committed }]
+      const { committed, end, start = 0, metadata = '' } = at(second)
+      const offsets = [{ topic: 'orders', partition: 0, offset: committed, metadata }]
       const member = { memberId: 'm', clientId: 'app', host: 'h', partitions: offsets }
       const group = { group: 'billing', members: members === 0 ? [] : [member], offsets }
       const ends = new Map([['orders 0', end]])
@@ -83,4 +83,16 @@ it('records that came while nobody looked did not come now', () => {
   watched.now += 3_600_000
   watched.look(4, hung)
   expect(watched.memory.topicsWithoutTime()).toHaveLength(1)
+})
+
+it.each([
+  ['topic:c:id;tries:1;brake:breaker', 1, 'Its breaker is open'],
+  [';brake:retry-after;other:1', 1, 'Retry-After'],
+  ['topic:c:id;brake:rate-limit', 1, 'rateLimit'],
+  ['topic:c:id;brake:unknown', 1, 'may hang'],
+  ['my own;brake:breaker', 1, 'may hang'],
+  ['topic:c:id;brake:breaker', 0, 'Start its consumers'],
+])('a standstill with the note %s and %i members is explained by "%s"', (metadata, members, help) => {
+  const { problems } = new Watched().look(40, () => ({ ...hung(), metadata }), members)
+  expect(problems).toMatchObject([{ help: expect.stringContaining(help) }])
 })

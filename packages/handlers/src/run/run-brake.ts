@@ -1,10 +1,10 @@
 /** Drives a run's brake: calls the application's `retry.afterMs` and `breaker.check`, and reports when the brake goes on or off. */
 import { inspect } from 'node:util'
-import type { TimerId } from '@millrace/base'
+import type { BrakeReason, TimerId } from '@millrace/base'
 import { ClosedError, TimeoutError } from '@millrace/client'
 import type { Cluster } from '@millrace/client'
 import { Brake } from '@millrace/member'
-import type { Breaker, BrakeReason } from '@millrace/member'
+import type { Breaker } from '@millrace/member'
 import { CallerContext } from '@millrace/reader'
 import { describeError } from '../failures/failure-headers.ts'
 import type { MessageTask } from './attempts.ts'

@@ -5,14 +5,13 @@
  * Must not know: messages, errors, timers, the group.
  */
 import { backoffMs } from '@millrace/base'
+import type { BrakeReason } from '@millrace/base'
 import { Breaker } from './breaker.ts'
 import type { BreakerConfig } from './breaker.ts'
 import type { Job } from './partition-queue.ts'
 import { RateWindow } from './rate-window.ts'
 import type { RateLimit } from './rate-window.ts'
 import type { Task } from './task.ts'
-
-export type BrakeReason = 'breaker' | 'retry-after' | 'rate-limit'
 
 export interface BrakeConfig {
   readonly rateLimit: RateLimit | null

@@ -23,6 +23,8 @@ export interface BreakerConfig {
 interface Doubt {
   /** The tick of the message's first failure that has not counted. */
   tick: number
+  /** The time of its first failure. */
+  readonly sinceMs: number
   /** Whether its running attempt began after a witness. */
   isWitnessed: boolean
   /** Whether a witnessed failure was let off, because the outage may have come back. That happens once. */
@@ -134,10 +136,17 @@ export class Breaker {
   }
 
   #judge(job: Job, tick: number, nowMs: number): boolean {
-    const doubt = this.#doubts.get(job) ?? { tick, isWitnessed: false, wasLetOff: false, isOverdue: false }
+    const doubt = this.#doubts.get(job) ?? {
+      tick,
+      sinceMs: nowMs,
+      isWitnessed: false,
+      wasLetOff: false,
+      isOverdue: false,
+    }
     this.#doubts.set(job, doubt)
     const { hasCheck, outageMaxMs } = this.#config
-    if (!doubt.isOverdue && !hasCheck && this.isOpen && nowMs - this.#sinceMs >= outageMaxMs) {
+    const failingMs = nowMs - Math.max(this.#sinceMs, doubt.sinceMs)
+    if (!doubt.isOverdue && !hasCheck && this.isOpen && failingMs >= outageMaxMs) {
       doubt.isOverdue = true
       this.#sinceMs = nowMs
     }

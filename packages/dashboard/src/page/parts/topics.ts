@@ -128,6 +128,8 @@ function groupItem(context: PageContext, reading: ReadingView): Description {
       h('span', { class: 'direction' }, text),
       h('span', { class: 'members' }, who),
     ),
+    reading.brake !== null &&
+      h('p', { key: 'brake', class: `failures ${reading.brake}` }, BRAKES[reading.brake]),
     groupFailures(context, group),
     isOpen && partitionTable(reading),
     isOpen && groupTopics(context, group),
@@ -143,6 +145,12 @@ function groupActions(context: PageContext, { group, topic }: ReadingView): Desc
     button('Reset offsets', () => context.open(offsetDialog(context, reset))),
   )
 }
+
+const BRAKES = {
+  breaker: 'Paused by its breaker: everything fails',
+  'retry-after': 'Waiting as an error has asked (Retry-After)',
+  'rate-limit': 'At its rate limit',
+} as const
 
 type Direction = 'growing' | 'shrinking' | 'steady' | 'standing'
 const ARROWS = { growing: '↗', shrinking: '↘', steady: '→', standing: '!' } as const

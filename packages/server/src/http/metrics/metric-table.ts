@@ -213,6 +213,11 @@ export const groupMetrics = {
     'Records after the committed offsets of a group, summed over all partitions in which the group has committed. Records before the start of a log do not count, nor do the markers of transactions and aborted records.',
     ['consumergroup', 'topic'],
   ),
+  braked: gauge(
+    'millrace_consumergroup_braked_partitions',
+    'Partitions in which the latest commit says that a run is held back. The reason is `breaker`, `retry-after` or `rate-limit`. Absent if there are none, or the group has no members.',
+    ['consumergroup', 'topic', 'reason'],
+  ),
 } as const
 
 export const transactionMetrics = {

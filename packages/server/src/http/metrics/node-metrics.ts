@@ -214,6 +214,9 @@ export class NodeMetrics {
         await out.breathe()
       }
     }
+    out.begin(groupMetrics.braked)
+    for (const { group, topic, reason, partitions } of all.flatMap(({ commits }) => commits.brakes))
+      out.add(groupMetrics.braked, partitions, labelText({ consumergroup: group, topic, reason }))
     const ranges = localRanges(all)
     await this.#ranges.complete(ranges, missingRanges(all, ranges))
     out.begin(groupMetrics.lag)

@@ -105,6 +105,33 @@ test('a cluster tells who wrote and read how much, how far groups are behind, an
   }, 60_000)
 })
 
+test('a broker shows the brake of a run, but not one that a dead member has left behind', async () => {
+  await using server = await startEmbeddedServer({
+    settings: { 'http.listeners': '127.0.0.1:0', 'group.initial.rebalance.delay.ms': '0' },
+  })
+  const { bootstrap, httpListener } = server
+  await using producer = new Producer({ bootstrap })
+  await using admin = new Admin({ bootstrap })
+  await producer.sendMany(
+    'orders',
+    [{ value: '1' }, { value: '2' }].map((each) => ({ ...each, partition: 0 })),
+  )
+  await admin.alterGroupOffsets('dead', [
+    { topic: 'orders', partition: 0, offset: 0, metadata: ';brake:breaker' },
+  ])
+  await using consumer = new Consumer({ bootstrap, group: 'billing', commitIntervalMs: 50 })
+  const run = consumer.run('orders', () => {}, { rateLimit: { max: 1, perMs: 3_600_000 } })
+  const braked = async () =>
+    [...(await scrape(httpListener)).keys()].filter((name) => name.includes('braked'))
+  await expect
+    .poll(braked)
+    .toEqual([
+      'millrace_consumergroup_braked_partitions{consumergroup="billing",topic="orders",reason="rate-limit"}',
+    ])
+  await run.close()
+  expect(await braked()).toEqual([])
+})
+
 test('a broker names the transaction that holds readers up, and counts no markers as lag', async () => {
   await using server = await startEmbeddedServer({ settings: { 'http.listeners': '127.0.0.1:0' } })
   const { bootstrap, httpListener } = server
