@@ -62,12 +62,12 @@ export class PartitionShelf extends HeldPartition {
   }
 
   get highWatermark(): number {
-    return this.#cursor.readableEnd + Math.max(0, this.#cursor.heldBack.count)
+    return this.cursor.readableEnd + Math.max(0, this.cursor.heldBack.count)
   }
 
   /** Rises whenever the position is set, for whatever reason. */
   get seekCount(): number {
-    return this.#cursor.seekCount
+    return this.cursor.seekCount
   }
 
   get isInHand(): boolean {
