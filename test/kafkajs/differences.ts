@@ -16,14 +16,6 @@ export interface Difference {
 
 const PRODUCER: readonly Difference[] = [
   {
-    what: '`new Kafka` throws for `socketFactory`, for the SASL mechanism `aws` and for an `authenticationProvider`.',
-    why: 'The clients and their heartbeat thread open their own connections. Amazon MSK takes IAM logins through `oauthbearer`.',
-    at: [
-      'producer-client: finds its brokers: socketFactory',
-      'producer-client: uses TLS and logs in: own mechanism',
-    ],
-  },
-  {
     what: 'An untrusted certificate fails at once with `KafkaJSConnectionError`, and not after the retries.',
     why: 'Another try would get the same certificate.',
     at: ['producer-client: uses TLS and logs in: untrusted'],

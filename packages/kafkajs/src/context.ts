@@ -3,12 +3,13 @@ import { type ClientEnv, messageOf } from '@millrace/base'
 import { nodeClientEnv } from '@millrace/base/node'
 import { type ClientOptions, ConfigError } from '@millrace/client'
 import { clientEventListener, clientLog } from './client-observers.ts'
-import { KafkaJSNonRetriableError, KafkaJSNotImplemented } from './errors/error-classes.ts'
+import { KafkaJSNonRetriableError } from './errors/error-classes.ts'
 import type { Instrumentation } from './instrumentation.ts'
 import { createLogger } from './logger.ts'
 import { numberOr } from './number-or.ts'
 import { LONGEST_MS, pausesMs, resolveRetry, type Retry, retryPauseOf } from './retry.ts'
 import { saslOption, sslOption } from './security-options.ts'
+import { withSocketFactory } from './socket-factory.ts'
 import type { BrokersFunction, KafkaConfig, Logger, RetryOptions, TopicOffsets } from './types/client.ts'
 
 /** What one producer, consumer or admin client adds to the config of its `Kafka`. */
@@ -32,14 +33,11 @@ export class KafkaContext {
 
   /** @throws KafkaJSNotImplemented */
   constructor(config: KafkaConfig) {
-    if (config.socketFactory)
-      throw new KafkaJSNotImplemented(
-        "socketFactory is not supported, because Millrace's clients open their own sockets. They turn on keep-alive by themselves, and take TLS settings from ssl",
-      )
     this.#config = { ...config }
-    this.#ssl = sslOption(config.ssl)
-    this.#sasl = saslOption(config.sasl)
     this.logger = createLogger(config, () => this.wallMs())
+    // A factory gets `ssl` as it is, and does the TLS itself.
+    this.#ssl = config.socketFactory ? false : sslOption(config.ssl)
+    this.#sasl = saslOption(config.sasl, this.logger)
     this.retry = resolveRetry(config.retry)
   }
 
@@ -73,6 +71,7 @@ export class KafkaContext {
       bootstrap: typeof brokers === 'function' ? [] : checkedBrokers(brokers),
       findBrokers: typeof brokers === 'function' ? () => askForBrokers(brokers) : undefined,
       clientId,
+      env: config.socketFactory ? withSocketFactory(this.env, config.socketFactory, config.ssl) : undefined,
       ssl: this.#ssl,
       sasl: this.#sasl,
       connectTimeoutMs,

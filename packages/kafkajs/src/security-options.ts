@@ -1,8 +1,9 @@
 /** kafkajs's `ssl` and `sasl` as the clients take them. A setting that can't be honoured is refused, and never ignored. */
 import { TLS_OPTION_NAMES } from '@millrace/base'
 import type { ClientOptions, PasswordLogin } from '@millrace/client'
+import { awsMechanism, providerLogin } from './authentication-provider.ts'
 import { KafkaJSNotImplemented } from './errors/error-classes.ts'
-import type { KafkaConfig, OauthbearerProviderResponse } from './types/client.ts'
+import type { KafkaConfig, Logger, Mechanism, OauthbearerProviderResponse } from './types/client.ts'
 
 /** Options of `tls.connect` that change nothing about which servers a client trusts, or that only servers use. */
 const WITHOUT_EFFECT = [
@@ -40,15 +41,18 @@ export function sslOption(ssl: KafkaConfig['ssl']): ClientOptions['ssl'] {
 }
 
 /** @throws KafkaJSNotImplemented */
-export function saslOption(sasl: KafkaConfig['sasl']): ClientOptions['sasl'] {
+export function saslOption(sasl: KafkaConfig['sasl'], logger: Logger): ClientOptions['sasl'] {
   if (!sasl) return undefined
   const mechanism = String(sasl.mechanism).toLowerCase()
-  const isBuiltIn = !('authenticationProvider' in sasl && sasl.authenticationProvider)
-  if (isBuiltIn && PASSWORD_MECHANISMS.includes(mechanism)) {
+  // The clients take such a login, but their public types don't offer it.
+  const custom = (own: Mechanism) => providerLogin(own, logger) as unknown as ClientOptions['sasl']
+  if ('authenticationProvider' in sasl && Boolean(sasl.authenticationProvider)) return custom(sasl)
+  if (mechanism === 'aws') return custom(awsMechanism(sasl as Parameters<typeof awsMechanism>[0]))
+  if (PASSWORD_MECHANISMS.includes(mechanism)) {
     const { username, password } = sasl as PasswordLogin
     return { mechanism: mechanism as PasswordLogin['mechanism'], username, password }
   }
-  if (isBuiltIn && mechanism === 'oauthbearer') {
+  if (mechanism === 'oauthbearer') {
     type Answer = OauthbearerProviderResponse & { extensions?: Record<string, string> }
     const login = sasl as { oauthBearerProvider(): Promise<Answer> }
     const token = async () => {
@@ -57,8 +61,7 @@ export function saslOption(sasl: KafkaConfig['sasl']): ClientOptions['sasl'] {
     }
     return { mechanism, token }
   }
-  const what = isBuiltIn ? `the SASL mechanism ${mechanism}` : 'sasl.authenticationProvider'
   throw new KafkaJSNotImplemented(
-    `${what} is not supported, because the heartbeat thread must be able to log in by itself. Use ${PASSWORD_MECHANISMS.join(', ')} or oauthbearer. Amazon MSK takes IAM logins through oauthbearer`,
+    `the SASL mechanism ${mechanism} needs sasl.authenticationProvider. These are built in: ${PASSWORD_MECHANISMS.join(', ')}, oauthbearer, aws`,
   )
 }

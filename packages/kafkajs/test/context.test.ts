@@ -10,9 +10,7 @@ afterEach(() => {
 })
 
 it.each([
-  [{ socketFactory: () => null }, 'socketFactory is not supported'],
-  [{ sasl: { mechanism: 'aws' } }, 'mechanism aws is not supported'],
-  [{ sasl: { mechanism: 'plain', authenticationProvider() {} } }, 'authenticationProvider is not supported'],
+  [{ sasl: { mechanism: 'gssapi' } }, 'mechanism gssapi needs sasl.authenticationProvider'],
   [{ ssl: { crl: 'revoked' } }, 'ssl.crl is not supported'],
   [{ ssl: { secureProtocol: 'TLSv1_method' } }, 'ssl.secureProtocol is not supported'],
 ])('%j is refused at construction', (config, reason) => {
@@ -51,4 +49,13 @@ it('the function for brokers is asked again after it failed or hung, and not whi
       retriable: false,
     })
     await expect(connect([`SSL://${sim.bootstrap}`])).rejects.toThrow('set tls and sasl to match')
+  }))
+
+it('a simulation uses its own network, and not the socketFactory', () =>
+  simulate({ seed: 1 }, async ({ bootstrap }) => {
+    const socketFactory = vi.fn()
+    const admin = new Kafka({ ...silent, brokers: bootstrap.split(','), socketFactory }).admin()
+    await admin.connect()
+    await admin.disconnect()
+    expect(socketFactory).not.toHaveBeenCalled()
   }))

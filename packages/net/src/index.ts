@@ -12,6 +12,7 @@ export {
   type LoginAttempt,
   offeredMechanisms,
   passwordCredential,
+  shakeHands,
 } from './log-in.ts'
 export { mapAnswer } from './map-answer.ts'
 export { type DialNode, nodeDialler, routeDialler } from './node-dialler.ts'

@@ -63,7 +63,7 @@ export function passwordCredential(mechanism: string, username: string, password
  * @throws LoginRefusal, or what the link throws
  */
 export async function logIn(attempt: LoginAttempt): Promise<number> {
-  await shakeHands(attempt)
+  await shakeHands(attempt.link, attempt.credential.secret.mechanism, attempt.limits)
   return await authenticate(attempt)
 }
 
@@ -73,10 +73,10 @@ export async function offeredMechanisms(link: LoginLink, limits: LoginLimits): P
   return errorCode === ErrorCode.UNSUPPORTED_SASL_MECHANISM ? listed(mechanisms) : null
 }
 
-async function shakeHands({ link, credential, limits }: LoginAttempt): Promise<void> {
+/** The first step of a login. @throws LoginRefusal, or what the link throws */
+export async function shakeHands(link: LoginLink, mechanism: string, limits: LoginLimits): Promise<void> {
   const noLogin = 'this port has no login: leave out the option sasl, or give the port that has one'
   if (link.versionOf?.('SaslHandshake') === null) throw new LoginRefusal(noLogin)
-  const { mechanism } = credential.secret
   const { errorCode, mechanisms } = await link.request('SaslHandshake', { mechanism }, limits)
   if (errorCode === ErrorCode.NONE) return
   if (errorCode === ErrorCode.ILLEGAL_SASL_STATE) throw new LoginRefusal(noLogin)

@@ -212,7 +212,7 @@ function endpointOf(address: string | undefined, port: number | undefined): Endp
   return { host: address.startsWith('::ffff:') ? address.slice('::ffff:'.length) : address, port }
 }
 
-function reasonOf(error: NodeJS.ErrnoException, open: boolean): CloseReason {
+export function reasonOf(error: NodeJS.ErrnoException, open: boolean): CloseReason {
   if (isNoTls(error)) return 'reset'
   switch (error.code) {
     case 'ECONNREFUSED':

@@ -5,12 +5,13 @@ import { type Credential, passwordCredential } from '@millrace/net'
 import { AuthenticationError } from '../errors.ts'
 import { abortable } from '../retry/call-scope.ts'
 import { bearerMessage, checkedToken, tokenAdvice } from './bearer-token.ts'
+import { type CustomLogin, isCustomLogin } from './custom-login.ts'
 import { checkedSaslOptions } from './sasl-options.ts'
 import type { BearerToken, SaslOptions, TokenLogin } from './sasl-options.ts'
 
 export class Credentials {
   readonly #env: Pick<ClientEnv, 'clock' | 'timers'>
-  readonly #options: SaslOptions
+  readonly #options: SaslOptions | CustomLogin
   readonly #timeoutMs: number
   /** The call of `token` that is under way: connections that open together share it. */
   #asking: Promise<BearerToken> | null = null
@@ -18,12 +19,13 @@ export class Credentials {
   /** @param timeoutMs for a call of `token` @throws ConfigError */
   constructor(env: Pick<ClientEnv, 'clock' | 'timers'>, options: SaslOptions, timeoutMs: number) {
     this.#env = env
-    this.#options = checkedSaslOptions(options)
+    this.#options = isCustomLogin(options) ? options : checkedSaslOptions(options)
     this.#timeoutMs = timeoutMs
   }
 
   /** @throws AuthenticationError when the callback gives no token, or the signal's reason */
-  async next(signal: AbortSignal | undefined): Promise<Credential> {
+  async next(signal: AbortSignal | undefined): Promise<Credential | CustomLogin> {
+    if (isCustomLogin(this.#options)) return this.#options
     if (this.#options.mechanism !== 'oauthbearer') {
       const { mechanism, username, password } = this.#options
       return passwordCredential(mechanism.toUpperCase(), username, password)

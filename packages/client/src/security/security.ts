@@ -19,6 +19,7 @@ import { AuthenticationError, ConfigError, ConnectionError } from '../errors.ts'
 import type { Warnings } from '../observe/warnings.ts'
 import { isRetriable } from '../retry/retry-policy.ts'
 import { Credentials } from './credentials.ts'
+import { type CustomLogin, isCustomLogin, logInCustom } from './custom-login.ts'
 import { logIn } from './log-in.ts'
 import { SessionLink } from './session-link.ts'
 import { tlsOption } from './ssl-option.ts'
@@ -41,6 +42,8 @@ export class Security {
   /** The secret of the newest login that succeeded. */
   #accepted: SaslSecret | undefined
   #hasBegunLogin = false
+  readonly #hasCustomLogin: boolean
+  #hasCustomLoginWorked = false
 
   /** @throws ConfigError */
   constructor(env: ClientEnv, options: ClientOptions, timeouts: Timeouts, warnings: Warnings) {
@@ -56,6 +59,7 @@ export class Security {
     this.#timeouts = timeouts
     this.hasTls = tls !== false
     this.hasLogin = sasl !== undefined
+    this.#hasCustomLogin = sasl !== undefined && isCustomLogin(sasl)
     this.username =
       sasl !== undefined && 'username' in sasl && typeof sasl.username === 'string' ? sasl.username : null
     this.#hasOwnDial = options.dial !== undefined
@@ -77,9 +81,10 @@ export class Security {
   securedEnv(): ClientEnv {
     const { pulse } = this.#env
     if (pulse === undefined || (!this.hasTls && !this.hasLogin)) return this.#env
-    // No heartbeat thread if the application has its own `dial` or `checkServerIdentity`. The thread can't call these
-    // functions, and must not send secrets without them.
-    const needsFunction = this.#hasOwnDial || this.#tls?.options().checkServerIdentity !== undefined
+    // No heartbeat thread if the application has its own `dial`, login or `checkServerIdentity`. The thread can't call
+    // these functions, and must not send secrets without them.
+    const needsFunction =
+      this.#hasOwnDial || this.#hasCustomLogin || this.#tls?.options().checkServerIdentity !== undefined
     return { ...this.#env, pulse: needsFunction ? undefined : () => this.#secured(pulse()) }
   }
 
@@ -91,8 +96,17 @@ export class Security {
   ): Promise<Link> {
     this.#hasBegunLogin = true
     const { connectTimeoutMs, requestTimeoutMs } = this.#timeouts
-    const logInWith = async (credential: Credential, limits: RequestOptions): Promise<number> => {
-      const { entropy, saltPassword = saltOnThisThread } = this.#env
+    const logInWith = async (
+      credential: Credential | CustomLogin,
+      limits: RequestOptions,
+    ): Promise<number> => {
+      const { entropy, timers, saltPassword = saltOnThisThread } = this.#env
+      if (isCustomLogin(credential)) {
+        const hasWorked = this.#hasCustomLoginWorked
+        const lifetimeMs = await logInCustom(credential, { link, endpoint, timers, limits, hasWorked })
+        this.#hasCustomLoginWorked = true
+        return lifetimeMs
+      }
       const lifetimeMs = await logIn({ link, endpoint, entropy, saltPassword, credential, limits })
       this.#accepted = credential.secret
       return lifetimeMs
@@ -126,7 +140,10 @@ export class Security {
    * Gets the credential for a login. If the token callback has worked before, its failure is retriable, so that a short
    * outage of the issuer does not end a consumer.
    */
-  async #nextCredential(credentials: Credentials, signal: AbortSignal | undefined): Promise<Credential> {
+  async #nextCredential(
+    credentials: Credentials,
+    signal: AbortSignal | undefined,
+  ): Promise<Credential | CustomLogin> {
     try {
       return await credentials.next(signal)
     } catch (error) {

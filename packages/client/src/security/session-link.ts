@@ -13,6 +13,7 @@ import type { Link, RequestOptions, SendOptions, Wire } from '../cluster/link.ts
 import { ConnectionError } from '../errors.ts'
 import { abortable, delay } from '../retry/call-scope.ts'
 import type { Warnings } from '../observe/warnings.ts'
+import type { CustomLogin } from './custom-login.ts'
 
 /**
  * A session is renewed at a random point within these percentages of its lifetime, so that many clients don't all ask
@@ -28,9 +29,9 @@ interface SessionOptions {
   readonly warnings: Warnings
   /** Length of the session that has just begun. */
   readonly lifetimeMs: number
-  readonly nextCredential: (signal: AbortSignal) => Promise<Credential>
+  readonly nextCredential: (signal: AbortSignal) => Promise<Credential | CustomLogin>
   /** Resolves with the length of the new session. */
-  readonly logIn: (credential: Credential) => Promise<number>
+  readonly logIn: (credential: Credential | CustomLogin) => Promise<number>
 }
 
 interface HeldRequest {
@@ -114,7 +115,7 @@ export class SessionLink implements Link {
     const { signal } = this.#closing
     const waitMs = this.#renewedAtMs + RENEWAL_INTERVAL_MS_MIN - env.clock.monoMs()
     if (waitMs > 0) await delay(env.timers, waitMs, signal)
-    let credential: Credential
+    let credential: Credential | CustomLogin
     try {
       credential = await nextCredential(signal)
     } catch (error) {

@@ -1,5 +1,5 @@
 /** Turns the errors of Millrace's clients into those that kafkajs throws in the same situation. */
-import { type Endpoint, formatEndpoint, isError } from '@millrace/base'
+import { type Endpoint, formatEndpoint, isError, messageOf } from '@millrace/base'
 import {
   AuthenticationError,
   BrokerError,
@@ -20,9 +20,17 @@ import {
 } from './error-classes.ts'
 import { protocolError } from './protocol-error.ts'
 
+/** Carries the error of a program's `authenticationProvider` through the clients. */
+export class ProviderFailure extends Error {
+  constructor(cause: unknown) {
+    super(messageOf(cause), { cause })
+  }
+}
+
 /** The original error becomes the `cause`. An error that does not come from the clients is returned as it is. */
 export function toKafkaJSError(error: unknown): Error {
   if (!(error instanceof MillraceError)) return error as Error
+  if (error.cause instanceof ProviderFailure && isError(error.cause.cause)) return error.cause.cause
   const cause = error
   const retries = error instanceof TimeoutError ? exhaustedBy(error.cause) : undefined
   if (retries !== undefined) return new KafkaJSNumberOfRetriesExceeded(toKafkaJSError(error.cause), retries)

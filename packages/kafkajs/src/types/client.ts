@@ -21,7 +21,7 @@ export interface KafkaConfig {
   /** Default true. */
   enforceRequestTimeout?: boolean
   retry?: RetryOptions
-  /** Not supported. */
+  /** Opens every connection, with TLS if it wants any. */
   socketFactory?: ISocketFactory
   /** Default `INFO`. The variable `KAFKAJS_LOG_LEVEL` overrides it. */
   logLevel?: logLevel
@@ -79,7 +79,7 @@ export interface OauthbearerProviderResponse {
   value: string
 }
 
-/** A SASL mechanism of the program's own. Not supported. */
+/** A SASL mechanism of the program's own. */
 export type Mechanism = {
   mechanism: string
   authenticationProvider: (args: AuthenticationProviderArgs) => Authenticator

@@ -1,0 +1,126 @@
+/**
+ * A dialled connection over a stream that the application makes, such as a tunnel through a proxy. Unlike `NodeConn`, it
+ * relies only on the public behaviour of a `Duplex`.
+ *
+ * Invariants: no event before the constructor returns; `onClose` runs exactly once and last; every `onWritten` runs once.
+ */
+import { Socket } from 'node:net'
+import type { Duplex } from 'node:stream'
+import { messageOf } from '../any-realm.ts'
+import type { CloseReason, Conn, ConnEvents, Endpoint } from '../env.ts'
+import { queueMicrotask } from '../microtask.ts'
+import { reasonOf } from './conn.ts'
+import { nodeTimers } from './timers.ts'
+import { tlsTrouble } from './tls-trouble.ts'
+
+/** How long a stream gets to pass its end on to the tunnel behind it. */
+const END_MS = 1000
+
+export class StreamConn implements Conn {
+  readonly remote: Endpoint
+  readonly #stream: Duplex
+  readonly #events: ConnEvents
+  /** The `onWritten` callbacks that have not run yet. A stream that is destroyed may forget its write. */
+  readonly #unwritten = new Set<() => void>()
+  #state: 'opening' | 'open' | 'closed' = 'opening'
+
+  /** @param open makes the stream, and calls `onConnect` once it reaches the server. @throws what `open` throws */
+  constructor(remote: Endpoint, events: ConnEvents, open: (onConnect: () => void) => Duplex) {
+    this.remote = remote
+    this.#events = events
+    let isMade = false
+    const stream = open(() => queueMicrotask(() => isMade && this.#onConnect()))
+    this.#stream = stream
+    isMade = true
+    // Servers never speak first, so earlier bytes are a proxy's, and meant for the application.
+    stream.on('data', (chunk: Buffer) => this.#state === 'open' && events.onData(chunk))
+    stream.on('drain', () => this.#state === 'open' && events.onDrain?.())
+    stream.on('error', (error) => this.#onError(error))
+    stream.on('timeout', () => this.#close('timeout', 'the socket timed out'))
+    stream.on('end', () => this.#onEnd('eof'))
+    stream.on('close', () => this.#onEnd('reset'))
+  }
+
+  get local(): Endpoint {
+    const { localAddress = '', localPort = 0 } = this.#stream as Partial<Socket>
+    return { host: localAddress, port: localPort }
+  }
+
+  get pendingBytes(): number {
+    return this.#stream.writableLength
+  }
+
+  write(chunks: readonly Uint8Array[], onWritten?: () => void): boolean {
+    if (this.#state === 'closed') {
+      if (onWritten !== undefined) queueMicrotask(onWritten)
+      return false
+    }
+    // Always a copy: a stream may call back while it still holds the bytes, and the caller then reuses their memory.
+    const bytes = Buffer.concat(chunks)
+    if (onWritten === undefined) return this.#stream.write(bytes)
+    const written = (): void => onWritten()
+    this.#unwritten.add(written)
+    return this.#stream.write(bytes, (error) => {
+      if (error) this.#onError(error)
+      else if (this.#unwritten.delete(written)) written()
+    })
+  }
+
+  pause(): void {
+    this.#stream.pause()
+  }
+
+  resume(): void {
+    this.#stream.resume()
+  }
+
+  end(): void {
+    if (this.#state !== 'closed') this.#stream.end(() => this.destroy())
+  }
+
+  destroy(): void {
+    this.#close('local')
+  }
+
+  #onConnect(): void {
+    // `connect` revives a destroyed socket, so an application that was slow to call it leaves one open.
+    if (this.#state === 'closed') return this.#release()
+    if (this.#state === 'open') return
+    this.#state = 'open'
+    if (this.#stream instanceof Socket) this.#stream.setNoDelay(true)
+    this.#events.onOpen?.()
+  }
+
+  #onError(error: NodeJS.ErrnoException): void {
+    const isOpen = this.#state === 'open'
+    // The errors of proxy libraries may have any `code`.
+    const trouble = typeof error.code === 'string' ? tlsTrouble(error, isOpen) : null
+    this.#close(trouble === null ? reasonOf(error, isOpen) : 'untrusted', trouble ?? messageOf(error))
+  }
+
+  #onEnd(reason: CloseReason): void {
+    if (this.#state === 'open') this.#close(reason)
+    else this.#close('unreachable', 'the socket closed before it was connected')
+  }
+
+  #close(reason: CloseReason, detail?: string): void {
+    if (this.#state === 'closed') return
+    this.#state = 'closed'
+    this.#release()
+    const unwritten = [...this.#unwritten]
+    this.#unwritten.clear()
+    queueMicrotask(() => {
+      for (const written of unwritten) written()
+      this.#events.onClose(reason, detail)
+    })
+  }
+
+  #release(): void {
+    const stream = this.#stream
+    if (stream instanceof Socket || stream.destroyed) return void stream.destroy()
+    // `pipe` passes on an end but not a `destroy`, which would leave the tunnel open.
+    const timer = nodeTimers.after(END_MS, () => stream.destroy())
+    stream.once('close', () => nodeTimers.cancel(timer))
+    stream.end()
+  }
+}

@@ -1,0 +1,95 @@
+/** A login whose messages the application makes. Only `@millrace/kafkajs` offers it, so this module is not published. */
+import { type ClientEnv, type Endpoint, formatEndpoint, messageOf } from '@millrace/base'
+import { LoginRefusal } from '@millrace/credentials'
+import { type LoginAttempt, shakeHands } from '@millrace/net'
+import { ErrorCode, errorInfo, type ResponseOf } from '@millrace/protocol'
+import { AuthenticationError, ConnectionError } from '../errors.ts'
+import { abortable } from '../retry/call-scope.ts'
+
+/** Sends one message of the mechanism. A refusal is an answer too. */
+export type Exchange = (message: Buffer) => Promise<ResponseOf<'SaslAuthenticate'>>
+
+export interface CustomLogin {
+  /** Kafka's name, in capitals. */
+  readonly mechanism: string
+  /** Called for each new connection, and again before its session ends. */
+  authenticate(endpoint: Endpoint, exchange: Exchange): Promise<void>
+}
+
+export function isCustomLogin(login: object): login is CustomLogin {
+  return 'authenticate' in login && typeof login.authenticate === 'function'
+}
+
+interface CustomAttempt extends Pick<LoginAttempt, 'link' | 'limits'> {
+  readonly endpoint: Endpoint
+  readonly timers: ClientEnv['timers']
+  /** If so, a failure of the application's own code is retriable, like that of a token callback. */
+  readonly hasWorked: boolean
+}
+
+/**
+ * @returns how long the session lasts, in milliseconds; Infinity when the broker sets no end
+ * @throws AuthenticationError, whose `cause` is what `authenticate` threw; or what the link throws
+ */
+export async function logInCustom(login: CustomLogin, attempt: CustomAttempt): Promise<number> {
+  const { link, limits, endpoint, hasWorked } = attempt
+  const address = formatEndpoint(endpoint)
+  await shakeHands(link, login.mechanism, limits).catch((error: unknown) => {
+    throw error instanceof LoginRefusal
+      ? new AuthenticationError('SASL', `${address}: ${error.message}`)
+      : error
+  })
+  const { answer, thrown } = await converse(login, attempt)
+  const what = `${address}: the ${login.mechanism} login`
+  if (answer !== null && answer.errorCode !== ErrorCode.NONE) {
+    const { retriable, text } = errorInfo(answer.errorCode)
+    if (retriable) throw new ConnectionError(`${address}: ${text}`)
+    throw new AuthenticationError('SASL', `${what} is refused: ${answer.errorMessage || text}`, thrown?.error)
+  }
+  if (thrown !== null) {
+    const text = `${what} failed: ${messageOf(thrown.error)}`
+    throw hasWorked ? new ConnectionError(text) : new AuthenticationError('SASL', text, thrown.error)
+  }
+  if (answer === null) throw new AuthenticationError('SASL', `${what} ended without a message to the broker`)
+  return answer.sessionLifetimeMs > 0 ? answer.sessionLifetimeMs : Infinity
+}
+
+interface Outcome {
+  /** The broker's last answer. */
+  readonly answer: ResponseOf<'SaslAuthenticate'> | null
+  readonly thrown: { readonly error: unknown } | null
+}
+
+/** @throws what the link throws, even if `authenticate` wraps or swallows it; ConnectionError after the time limit */
+async function converse(
+  login: CustomLogin,
+  { link, limits, endpoint, timers }: CustomAttempt,
+): Promise<Outcome> {
+  const broken = Promise.withResolvers<never>()
+  let last: ReturnType<Exchange> | null = null
+  let isOver = false
+  const exchange: Exchange = (authBytes) => {
+    // The connection may carry other requests by now.
+    if (isOver) return Promise.reject(new ConnectionError('this login is over'))
+    last = link.request('SaslAuthenticate', { authBytes }, limits)
+    last.catch(broken.reject)
+    return last
+  }
+  const run = async (): Promise<Outcome> => {
+    const thrown = await login.authenticate(endpoint, exchange).then(
+      () => null,
+      (error: unknown) => ({ error }),
+    )
+    isOver = true
+    return { answer: await last, thrown }
+  }
+  const timer = timers.after(limits.timeoutMs, () =>
+    broken.reject(new ConnectionError(`the ${login.mechanism} login took more than ${limits.timeoutMs} ms`)),
+  )
+  try {
+    return await abortable(Promise.race([broken.promise, run()]), limits.signal)
+  } finally {
+    isOver = true
+    timers.cancel(timer)
+  }
+}
