@@ -12,14 +12,23 @@ export interface Bundle {
   readonly output?: OutputOptions
 }
 
+const STAND_INS = join(import.meta.dirname, 'node-20-stand-ins.ts')
+/** test/integration/node-20.test.ts fails if a client uses anything else that Node 20 lacks. */
+const FOR_NODE_20: Record<string, [file: string, name: string]> = {
+  'Promise.withResolvers': [STAND_INS, 'withResolvers'],
+  'Map.groupBy': [STAND_INS, 'mapGroupBy'],
+  'Object.groupBy': [STAND_INS, 'objectGroupBy'],
+  'Array.fromAsync': [STAND_INS, 'fromAsync'],
+}
+
 /** @returns text by file name */
 export async function bundle({ input, ours, output }: Bundle): Promise<Map<string, string>> {
   const isBundled = (id: string): boolean => id.startsWith('.') || id.startsWith('/') || ours.has(id)
   const options: InputOptions = {
     input,
     platform: 'node',
-    // Node 18 and 20 must get as far as saying that they are too old.
-    transform: { target: 'es2022' },
+    // Node 20 runs the clients, and Node 18 must get as far as saying that it is too old.
+    transform: { target: 'es2022', inject: FOR_NODE_20 },
     plugins: [
       { name: 'our-packages', resolveId: (id) => ours.get(id) ?? null },
       msgpackrWhenNeeded,
@@ -63,13 +72,20 @@ function inLatin1(code: string): string {
 export function nodeCheck(folder: string): string {
   const manifest = manifestOf(folder)
   const name = publishedName(manifest)
-  const { engines } = manifest
-  const [, needed, major, minor] = /^>=((\d+)\.(\d+))$/.exec(engines.node) ?? []
-  if (needed === undefined) throw new Error(`${name}: engines.node is not of the form >=MAJOR.MINOR`)
-  const message = JSON.stringify(`${name} needs Node ${needed} or newer; this is `)
+  const ranges = manifest.engines.node.split(' || ').map((range) => {
+    const [, operator, major, minor] = /^(\^|>=)(\d+)\.(\d+)$/.exec(range) ?? []
+    if (operator === undefined) throw new Error(`${name}: ${range} is neither ^MAJOR.MINOR nor >=MAJOR.MINOR`)
+    const ofMajor = `(major === ${major} && minor >= ${minor})`
+    return operator === '^'
+      ? { test: ofMajor, text: `${major}.${minor} or a newer ${major}` }
+      : { test: `${ofMajor} || major > ${major}`, text: `${major}.${minor} or newer` }
+  })
+  const message = JSON.stringify(
+    `${name} needs Node ${ranges.map(({ text }) => text).join(', or ')}; this is `,
+  )
   return `{
   const [major, minor] = process.versions.node.split('.').map(Number)
-  if (major < ${major} || (major === ${major} && minor < ${minor})) {
+  if (!(${ranges.map(({ test }) => test).join(' || ')})) {
     const error = new Error(${message} + process.versions.node)
     error.stack = error.message
     throw error

@@ -10,9 +10,9 @@ import { freePort } from '../rig/free-port.ts'
 import { compile, install, managers, npmEnv, pack, run } from '../rig/installed-packages.ts'
 import { QUICK_COORDINATORS } from '../rig/quick-coordinators.ts'
 
-/** Pinned versions of third-party tools, and the oldest Node that the clients support. */
+/** Pinned versions of third-party tools, and the oldest Node that has zstd. */
 const TOOLS = ['esbuild@0.28.2', 'webpack@5.114.1', 'jest@30.5.2']
-const OLDEST_NODE = '22.15.0'
+const ZSTD_NODE = '22.15.0'
 const ALL = 'none gzip snappy lz4 zstd OFFSET_OUT_OF_RANGE'
 /** Downloads and a busy machine: it is for what hangs. */
 const TIMEOUT_MS = 360_000
@@ -199,14 +199,14 @@ describe('with other tools', () => {
 })
 
 describe('on another Node', () => {
-  it('the clients run from the version on that they promise', { timeout: TIMEOUT_MS }, async () => {
+  it('zstd works from the version on that the clients promise', { timeout: TIMEOUT_MS }, async () => {
     const folder = join(work, 'oldest')
     const node = `node-${process.platform}-${process.arch}`
-    await install(folder, 'npm', [tarball('@millrace/producer-client'), `${node}@${OLDEST_NODE}`])
+    await install(folder, 'npm', [tarball('@millrace/producer-client'), `${node}@${ZSTD_NODE}`])
     await using broker = await BrokerProcess.start({ config: QUICK_COORDINATORS })
     const oldest = join(folder, 'node_modules', node, 'bin/node')
     const { stdout } = await run(oldest, ['producer.cjs', broker.bootstrap], { cwd: folder })
-    expect(stdout).toBe(`flights ${OLDEST_NODE}\n`)
+    expect(stdout).toBe(`flights ${ZSTD_NODE}\n`)
   })
 
   it.each(['npm', 'git-npm'])('one line says which is needed: %s', async (installed) => {

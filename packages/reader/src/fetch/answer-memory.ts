@@ -43,5 +43,7 @@ export class AnswerMemory {
  */
 function teachMalloc(): void {
   isMallocTaught = true
-  new ArrayBuffer(LESSON_BYTES).transfer(0)
+  // Node 20 lacks `transfer`, and frees the block at its next garbage collection.
+  const block: Partial<ArrayBuffer> = new ArrayBuffer(LESSON_BYTES)
+  block.transfer?.(0)
 }
