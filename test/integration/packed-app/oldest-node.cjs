@@ -4,6 +4,7 @@ const [way, bootstrap, ca] = process.argv.slice(2)
 const load = async (name) => (way === 'import' ? await import(name) : require(name))
 const sasl = { mechanism: 'scram-sha-512', username: 'ada', password: 'analytical engine' }
 const options = { bootstrap, tls: { ca }, sasl }
+const from = 'beginning'
 const named = (name) => `${way}-${name}`
 const failureOf = (work) => work().then(String, ({ message }) => message)
 const until = async (isMet) => {
@@ -19,7 +20,7 @@ async function valuesOf({ Consumer }, topic) {
   const consumer = new Consumer(options)
   const values = []
   try {
-    for await (const { value } of consumer.read(topic, { from: 'beginning', until: 'end' }))
+    for await (const { value } of consumer.read(topic, { from, until: 'end' }))
       values.push(String(value))
   } finally {
     await consumer.close()
@@ -42,12 +43,12 @@ async function handlers(lib) {
     for (const key of ['tea', 'bad', 'milk']) tx.send(named('orders'), { key, value: key })
   })
   await producer.close()
-  const consumer = new lib.Consumer({ ...options, group: named('shout'), from: 'beginning' })
+  const consumer = new lib.Consumer({ ...options, group: named('shout') })
   const shout = ({ key, value }, output) => {
     if (String(value) === 'bad') throw new RangeError('not for sale')
     output.send(named('shouts'), { key, value: String(value).toUpperCase() })
   }
-  consumer.transform(named('orders'), shout, { retry: { attempts: 1 }, onFailure: 'dead-letter' })
+  consumer.transform(named('orders'), shout, { from, retry: { attempts: 1 }, onFailure: 'dead-letter' })
   const table = consumer.table(lib.topic(named('shouts'), { key: lib.string(), value: lib.string() }))
   await until(() => table.size === 2)
   const seen = { table: Object.fromEntries(table), letters: [] }
@@ -61,7 +62,7 @@ async function handlers(lib) {
 async function busyRun({ Consumer }, admin) {
   const group = named('busy')
   const timing = { sessionTimeoutMs: 2000, heartbeatIntervalMs: 100 }
-  const consumer = new Consumer({ ...options, ...timing, group, from: 'beginning' })
+  const consumer = new Consumer({ ...options, ...timing, group })
   const memberIds = async () => (await admin.describeGroups([group]))[0].members.map((m) => m.memberId).join()
   let verdict
   consumer.run(named('codecs'), async () => {
@@ -69,7 +70,7 @@ async function busyRun({ Consumer }, admin) {
     const before = await memberIds()
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 3000)
     verdict = (await memberIds()) === before ? 'kept' : 'dropped'
-  })
+  }, { from })
   await until(() => verdict)
   await consumer.close()
   return verdict
@@ -98,11 +99,11 @@ async function kafkajs() {
 }
 
 async function zstd(lib) {
-  const consumer = new lib.Consumer({ ...options, group: named('zstd'), from: 'beginning' })
+  const consumer = new lib.Consumer({ ...options, group: named('zstd') })
   const seen = {
     send: await failureOf(async () => new lib.Producer({ ...options, compression: 'zstd' })),
     read: await failureOf(() => valuesOf(lib, 'zstd')),
-    run: await failureOf(() => consumer.run('zstd', () => {}, { onFailure: 'skip' }).done),
+    run: await failureOf(() => consumer.run('zstd', () => {}, { from, onFailure: 'skip' }).done),
   }
   await consumer.close()
   return seen
