@@ -10,6 +10,7 @@
  *   pnpm sim --check --seeds 1..500    for the long check: 50 seeds twice, planted bugs, handlers, transactions, security, and then these seeds
  *   with --rude                        runs misbehaving applications against the consumer (with --seed, --seeds or --minutes)
  *   with --handlers                    the same for applications that use run and runBatches
+ *   with --kafkajs                     the same for kafkajs programs
  *   with --transactions                whole clusters with transactional clients (with --seed, --seeds or --minutes)
  *   with --security                    the same for clusters with logins and ACLs that keep changing
  *   with --workers N (2)               worker processes for many seeds
@@ -30,7 +31,14 @@ import { combinedHash, lineOf, runBatch, type SeedLine, summary } from './sim/ba
 import { checkKnown, checkRepeatable } from './sim/check-parts.ts'
 import { huntSample } from './sim/hunt.ts'
 import { keepShrunk, printViolation, readScenario, REGRESSIONS, regressions } from './sim/report.ts'
-import { type Cast, huntRude, KNOWN_HANDLER_SEEDS, KNOWN_RUDE_SEEDS, seedsOf } from './sim/rude.ts'
+import {
+  type Cast,
+  huntRude,
+  KNOWN_HANDLER_SEEDS,
+  KNOWN_KAFKAJS_SEEDS,
+  KNOWN_RUDE_SEEDS,
+  seedsOf,
+} from './sim/rude.ts'
 
 const SEED_LIMIT = 2 ** 31
 const KNOWN_SEEDS: SeedRange = { from: 6000, to: 6029 }
@@ -57,6 +65,7 @@ const { values, positionals } = scriptArguments(import.meta.filename, {
     scripted: { type: 'boolean', default: false },
     rude: { type: 'boolean', default: false },
     handlers: { type: 'boolean', default: false },
+    kafkajs: { type: 'boolean', default: false },
     transactions: { type: 'boolean', default: false },
     security: { type: 'boolean', default: false },
     'no-shrink': { type: 'boolean', default: false },
@@ -74,12 +83,15 @@ async function main(): Promise<boolean> {
     usageError(`only one of ${asked.map((mode) => `--${mode}`).join(' and ')} can be done`)
   if (positionals.length > 0 && !values.scripted) usageError(`what is ${positionals.join(' ')}?`)
   const range = values.seeds === undefined ? null : seedRangeOf('--seeds', values.seeds)
-  const casts = (['rude', 'handlers', 'transactions', 'security'] as const).filter((cast) => values[cast])
+  const casts = (['rude', 'handlers', 'kafkajs', 'transactions', 'security'] as const).filter(
+    (cast) => values[cast],
+  )
   if (casts.length > 1)
     usageError(`only one of ${casts.map((cast) => `--${cast}`).join(' and ')} can be done`)
   if (casts.length > 0 && (values.check || values.known || values.scripted || values.replay !== undefined))
     usageError(`--${casts[0]} goes with --seed, --seeds or --minutes`)
   const kind = values.transactions ? 'transactions' : values.security ? 'security' : 'seeds'
+  if (values.kafkajs) return await rude('kafkajs', range)
   if (values.rude || values.handlers) return await rude(values.rude ? 'rude' : 'handlers', range)
   if (values.check) return await check(range ?? usageError('--check needs --seeds'))
   if (values.known) return await checkAllKnown()
@@ -203,6 +215,7 @@ async function checkAllKnown(): Promise<boolean> {
     await checkKnown('security', drawn('security', KNOWN_SECURITY_SEEDS)),
     await huntRude('rude', KNOWN_RUDE_SEEDS),
     await huntRude('handlers', KNOWN_HANDLER_SEEDS),
+    await huntRude('kafkajs', KNOWN_KAFKAJS_SEEDS),
   ].every(Boolean)
 }
 

@@ -33,11 +33,20 @@ export interface SeedLine {
  * - `scripted`: whole clusters in hand-written scenarios.
  * - `rude`: applications that misbehave, by seed.
  * - `handlers`: the same with `run` and `runBatches`.
+ * - `kafkajs`: the same with the kafkajs API.
  * - `transactions`: whole clusters with transactional clients, by seed.
  * - `security`: whole clusters with logins and ACLs, by seed.
  * - A core's name: that core alone, in text scenarios and by seed.
  */
-export type RunKind = 'seeds' | 'scripted' | 'rude' | 'handlers' | 'transactions' | 'security' | CoreName
+export type RunKind =
+  | 'seeds'
+  | 'scripted'
+  | 'rude'
+  | 'handlers'
+  | 'kafkajs'
+  | 'transactions'
+  | 'security'
+  | CoreName
 
 export function lineOf({ seed, config }: Scenario, result: RunResult): SeedLine {
   const { hash, events, virtualMs, faults, violation, outcomes } = result

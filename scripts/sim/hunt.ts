@@ -4,6 +4,7 @@ import {
   catalogue,
   consumerMutants,
   handlerMutants,
+  kafkajsMutants,
   securityMutants,
   transactionMutants,
 } from '../../test/sim/mutants/catalogue.ts'
@@ -61,7 +62,7 @@ export function hunt(mutant: Mutant, { counted, seeds }: HuntLimits): Promise<Fi
 export function huntQuickly(mutant: Mutant, { counted, seeds }: HuntLimits): Promise<Finding> {
   const kind = seedKindOf(mutant)
   // A change of the code usually only moves the bug to a nearby seed.
-  const nearby = /^(rude |handlers |transactions |security )?seed/.test(mutant.foundBy)
+  const nearby = /^(rude |handlers |kafkajs |transactions |security )?seed/.test(mutant.foundBy)
     ? Math.min(counted, seeds)
     : 0
   return search(mutant, [
@@ -89,6 +90,7 @@ export function coreOf({ edits }: Mutant): CoreName | undefined {
 function seedKindOf(mutant: Mutant): RunKind {
   if (transactionMutants.includes(mutant)) return 'transactions'
   if (securityMutants.includes(mutant)) return 'security'
+  if (kafkajsMutants.includes(mutant)) return 'kafkajs'
   if (handlerMutants.includes(mutant)) return 'handlers'
   return consumerMutants.includes(mutant) ? 'rude' : 'seeds'
 }
@@ -185,7 +187,13 @@ function firstFailure(kind: RunKind, lines: readonly SeedLine[]): Finding['found
 }
 
 function nameOf(kind: RunKind, { seed, name }: SeedLine): RunName {
-  if (kind === 'rude' || kind === 'handlers' || kind === 'transactions' || kind === 'security')
+  if (
+    kind === 'rude' ||
+    kind === 'handlers' ||
+    kind === 'kafkajs' ||
+    kind === 'transactions' ||
+    kind === 'security'
+  )
     return `${kind} seed ${seed}`
   const prefix = kind === 'seeds' || kind === 'scripted' ? '' : 'core '
   return name === undefined ? `${prefix}seed ${seed}` : `${prefix}scenario ${name}`
@@ -193,9 +201,8 @@ function nameOf(kind: RunKind, { seed, name }: SeedLine): RunName {
 
 /** The inverse of `nameOf`. */
 function runsOf(mutant: Mutant, name: RunName): Runs {
-  const [, prefix, type, id] = /^(?:(core|rude|handlers|transactions|security) )?(seed|scenario) (.*)$/.exec(
-    name,
-  )!
+  const [, prefix, type, id] =
+    /^(?:(core|rude|handlers|kafkajs|transactions|security) )?(seed|scenario) (.*)$/.exec(name)!
   const clusterKind = type === 'seed' ? 'seeds' : 'scripted'
   const kind = prefix === 'core' ? coreOf(mutant) : ((prefix as RunKind | undefined) ?? clusterKind)
   if (kind === undefined) throw new Error(`${mutant.id} names ${name}, but its edits are not all in one core`)

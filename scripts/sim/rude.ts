@@ -1,14 +1,15 @@
 /** Seeds of applications that misbehave, one after the other in this process. */
 import { drawHandlerPlan } from '../../test/sim/rude/handlers/handler-plan.ts'
-import { drawRudePlan } from '../../test/sim/rude/plan.ts'
-import { runHandlerSeed, runRudeSeed } from '../../test/sim/rude/simulated-stage.ts'
+import { drawKafkajsPlan, drawRudePlan } from '../../test/sim/rude/plan.ts'
+import { runHandlerSeed, runKafkajsSeed, runRudeSeed } from '../../test/sim/rude/simulated-stage.ts'
 
 const monoMs = performance.now.bind(performance)
 
-/** `rude` applications use loops, and `handlers` use `run` and `runBatches`. Each has plans of its own for a seed. */
+/** `rude` applications use loops, `handlers` use `run` and `runBatches`, and `kafkajs` that library's API. */
 export const CASTS = {
   rude: { draw: drawRudePlan, run: runRudeSeed },
   handlers: { draw: drawHandlerPlan, run: runHandlerSeed },
+  kafkajs: { draw: drawKafkajsPlan, run: runKafkajsSeed },
 }
 export type Cast = keyof typeof CASTS
 
@@ -24,6 +25,9 @@ export const KNOWN_RUDE_SEEDS: readonly number[] = [1, 3, 8, 10, 19, 24, 67, 421
 
 /** The same for `run` and `runBatches`. In 333 and 449, messages kill the process. */
 export const KNOWN_HANDLER_SEEDS: readonly number[] = [1, 4, 5, 333, 449, 1917141201]
+
+/** The same for kafkajs programs. */
+export const KNOWN_KAFKAJS_SEEDS: readonly number[] = [1]
 
 export function* seedsOf(
   cast: Cast,

@@ -20,8 +20,7 @@ async function valuesOf({ Consumer }, topic) {
   const consumer = new Consumer(options)
   const values = []
   try {
-    for await (const { value } of consumer.read(topic, { from, until: 'end' }))
-      values.push(String(value))
+    for await (const { value } of consumer.read(topic, { from, until: 'end' })) values.push(String(value))
   } finally {
     await consumer.close()
   }
@@ -65,12 +64,16 @@ async function busyRun({ Consumer }, admin) {
   const consumer = new Consumer({ ...options, ...timing, group })
   const memberIds = async () => (await admin.describeGroups([group]))[0].members.map((m) => m.memberId).join()
   let verdict
-  consumer.run(named('codecs'), async () => {
-    if (verdict !== undefined) return
-    const before = await memberIds()
-    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 3000)
-    verdict = (await memberIds()) === before ? 'kept' : 'dropped'
-  }, { from })
+  consumer.run(
+    named('codecs'),
+    async () => {
+      if (verdict !== undefined) return
+      const before = await memberIds()
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 3000)
+      verdict = (await memberIds()) === before ? 'kept' : 'dropped'
+    },
+    { from },
+  )
   await until(() => verdict)
   await consumer.close()
   return verdict

@@ -10,6 +10,7 @@ import { driverMutants } from './driver-mutants.ts'
 import { groupMutants } from './group-mutants.ts'
 import { handlerMutants } from './handler-mutants.ts'
 import { journalMutants } from './journal-mutants.ts'
+import { kafkajsMutants } from './kafkajs-mutants.ts'
 import { producerMutants } from './producer-mutants.ts'
 import { raftMutants } from './raft-mutants.ts'
 import { replicationMutants } from './replication-mutants.ts'
@@ -17,7 +18,7 @@ import { securityMutants } from './security-mutants.ts'
 import { topicMutants } from './topic-mutants.ts'
 import { transactionMutants } from './transaction-mutants.ts'
 
-export { consumerMutants, handlerMutants, securityMutants, transactionMutants }
+export { consumerMutants, handlerMutants, kafkajsMutants, securityMutants, transactionMutants }
 
 export const catalogue: readonly Mutant[] = [
   ...raftMutants,
@@ -31,5 +32,6 @@ export const catalogue: readonly Mutant[] = [
   ...groupMutants,
   ...consumerMutants,
   ...handlerMutants,
+  ...kafkajsMutants,
   ...transactionMutants,
 ]

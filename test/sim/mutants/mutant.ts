@@ -9,6 +9,7 @@
  * - `seed`: a whole cluster with random faults.
  * - `rude seed`: applications that misuse the consumer.
  * - `handlers seed`: applications that misuse `run` and `runBatches`.
+ * - `kafkajs seed`: kafkajs programs that misbehave.
  * - `transactions seed`: a whole cluster with random faults and transactional clients.
  * - `security seed`: a whole cluster with random faults, and users and ACLs that keep changing.
  * - `core seed`: the random test of the one core that the bug patches: `raft`, `replication` or `coordinator`.
@@ -16,7 +17,7 @@
  * - `core scenario`: a core, scripted in `test/sim/core` or `test/scenario`.
  */
 export type RunName =
-  | `${'' | 'rude ' | 'handlers ' | 'transactions ' | 'security ' | 'core '}seed ${number}`
+  | `${'' | 'rude ' | 'handlers ' | 'kafkajs ' | 'transactions ' | 'security ' | 'core '}seed ${number}`
   | `${'' | 'core '}scenario ${string}`
 
 interface Edit {

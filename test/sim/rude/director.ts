@@ -7,6 +7,7 @@ import { Admin, MillraceError } from '@millrace/client'
 import { Producer } from '@millrace/producer-client'
 import { Bystander } from './bystander.ts'
 import { Judge, nameOf } from './judge.ts'
+import { KafkajsMember } from './kafkajs/kafkajs-member.ts'
 import { HANG_LIMIT_MS, type Life, type RudePlan, SESSION_MS, SLOTS } from './plan.ts'
 import { quietLog, RudeMember, type Run } from './rude-member.ts'
 import { sleep, slotMachine, type Stage, within } from './stage.ts'
@@ -83,11 +84,15 @@ class Director {
     await this.#admin.close()
   }
 
+  #newMember(env: Env, life: Life, name: string): RudeMember | KafkajsMember {
+    return new (this.#run.plan.isKafkajs === true ? KafkajsMember : RudeMember)(this.#run, env, life, name)
+  }
+
   async #live(slot: number, env: Env): Promise<void> {
     for (const [index, life] of this.#run.plan.lives.entries()) {
       if (life.slot !== slot) continue
       await sleep(env, life.pauseBeforeMs)
-      const member = new RudeMember(this.#run, env, life, `life${index}`)
+      const member = this.#newMember(env, life, `life${index}`)
       await sleep(env, life.durationMs)
       await member.stop()
     }
@@ -172,7 +177,7 @@ class Director {
 
   async #finish(): Promise<void> {
     const { judge, plan, stage } = this.#run
-    const member = new RudeMember(this.#run, this.#env, POLITE, 'the last member')
+    const member = this.#newMember(this.#env, POLITE, 'the last member')
     let isWhole = await this.#checkOwners()
     if (isWhole && plan.topicChange === 'grow') {
       // Grow it again, now that no join or stop can trigger the discovery of the new partitions.
@@ -182,7 +187,8 @@ class Director {
     }
     if (isWhole && !(await within(this.#env, stage.patienceMs, () => judge.unhandled.length === 0)))
       judge.violate('C1', `${judge.unhandled.length} were skipped, first ${nameOf(judge.unhandled[0]!)}`)
-    else if (isWhole && plan.faults.length === 0) await this.#checkPausedLag(member)
+    else if (isWhole && plan.faults.length === 0 && member instanceof RudeMember)
+      await this.#checkPausedLag(member)
     void judge.call('the stop of the last member', member.stop())
   }
 

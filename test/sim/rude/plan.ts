@@ -31,6 +31,8 @@ export interface RudeFault {
 
 export interface RudePlan {
   readonly seed: number
+  /** The applications use the kafkajs API, which has no static members and ignores `assignor`. */
+  readonly isKafkajs?: boolean
   readonly assignor: AssignorName
   readonly commit: 'processed' | 'manual'
   readonly unfinished: 'done' | 'again'
@@ -74,6 +76,13 @@ export function drawRudePlan(seed: number, isBrief = false): RudePlan {
     ),
     faults: Array.from({ length: hasFaults ? 1 + rng.below(3) : 0 }, () => drawFault(rng)),
   }
+}
+
+/** The same plan for kafkajs programs. Half of them use `eachBatch`, which has more ways to go wrong. */
+export function drawKafkajsPlan(seed: number): RudePlan {
+  const plan = drawRudePlan(seed)
+  const lives = plan.lives.map((life) => ({ ...life, byBatches: life.seed % 2 === 0 }))
+  return { ...plan, isKafkajs: true, lives }
 }
 
 function drawLife(rng: Rng, slot: number, durationMsMax: number): Life {

@@ -7,7 +7,7 @@ import { playRudePlan } from './director.ts'
 import { playHandlerPlan } from './handlers/handler-director.ts'
 import { drawHandlerPlan } from './handlers/handler-plan.ts'
 import type { Judge } from './judge.ts'
-import { drawRudePlan, type RudeFault, type RudePlan, SLOTS } from './plan.ts'
+import { drawKafkajsPlan, drawRudePlan, type RudeFault, type RudePlan, SLOTS } from './plan.ts'
 import { slotMachine, type Stage } from './stage.ts'
 
 const RUN_MS_MAX = 1_800_000
@@ -20,6 +20,11 @@ export function runRudeSeed(seed: number): Promise<Judge> {
 /** Like `runRudeSeed`, for services that use `run` and `runBatches`. */
 export function runHandlerSeed(seed: number): Promise<Judge> {
   return runPlan(drawHandlerPlan(seed), playHandlerPlan)
+}
+
+/** Like `runRudeSeed`, for kafkajs programs. */
+export function runKafkajsSeed(seed: number): Promise<Judge> {
+  return runPlan(drawKafkajsPlan(seed), playRudePlan)
 }
 
 async function runPlan<Plan extends Pick<RudePlan, 'seed' | 'faults'>>(
