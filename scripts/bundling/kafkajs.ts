@@ -2,7 +2,7 @@
  * Gives `@millrace/kafkajs` the shape of the package that it replaces: CommonJS, without an `exports` map. So `require` and
  * `import` get the same classes, instrumentation and mocks can patch them, and deep imports resolve as they did.
  */
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { bundle, nodeCheck } from './code.ts'
 import { librariesOf, manifestOf, withoutBundled, workspaceExportsOf } from './packages.ts'
@@ -17,13 +17,41 @@ const DEEP_MODULES = {
   'src/consumer/assignerProtocol.js': 'kafkajs.AssignerProtocol',
 }
 
+/**
+ * Tracers hook files of kafkajs by their paths, and take the package's name from the folder after the last `node_modules`.
+ * pnpm names that folder after the real package, not after its alias, so the hook files get such a folder of their own.
+ */
+const HOOKS = 'node_modules/kafkajs'
+
+/** Adds the hook files, and a main file that exports their `Kafka` with the rest of the bundle. */
+function addHookFiles(files: Map<string, string>, version: string): void {
+  const sources = join(import.meta.dirname, 'kafkajs-hooks')
+  for (const file of globSync('**/*.cjs', { cwd: sources }))
+    files.set(`dist/${HOOKS}/${file.replace(/cjs$/, 'js')}`, readFileSync(join(sources, file), 'utf8'))
+  // Tracers read the version here. With a `main`, attw would take the folder for an entry point without types.
+  const manifest = { name: '@millrace/kafkajs-hooks', version, private: true, type: 'commonjs' }
+  files.set(`dist/${HOOKS}/package.json`, JSON.stringify(manifest, null, 2))
+  const names = [...files.get('dist/bundle.js')!.matchAll(/^exports\.(\w+) = /gm)].map(([, name]) => name)
+  if (!names.includes('Kafka')) throw new Error('the bundle of kafkajs does not assign its exports as it did')
+  // `import` finds only names that are assigned one by one. `Kafka` does not come from the hooks' main file: a tracer that
+  // replaces the export of every main file would wrap it twice.
+  const valueOf = (name?: string): string =>
+    name === 'Kafka' ? `require('./${HOOKS}/src/index.js')` : `bundle.${name}`
+  const lines = [
+    "const bundle = require('./bundle.js')",
+    `require('./${HOOKS}/index.js')`,
+    ...names.map((name) => `exports.${name} = ${valueOf(name)}`),
+  ]
+  files.set('dist/index.js', `${lines.join('\n')}\n`)
+}
+
 /** @returns what writes the result, once the other packages have been bundled too */
 export async function bundleKafkajs(folder: string): Promise<() => void> {
   const libraries = librariesOf(folder)
   const ours = new Map(libraries.flatMap((library) => [...workspaceExportsOf(library)]))
   const entry = join(folder, 'dist/index.js')
   const files = await bundle({
-    input: { index: entry },
+    input: { bundle: entry },
     ours,
     output: {
       format: 'cjs',
@@ -36,6 +64,7 @@ export async function bundleKafkajs(folder: string): Promise<() => void> {
       banner: nodeCheck(folder),
     },
   })
+  addHookFiles(files, manifestOf(folder).version)
   files.set('types/index.d.ts', await rollUpTypes(entry, ours))
   for (const [path, value] of Object.entries(DEEP_MODULES)) {
     const main = `${'../'.repeat(path.split('/').length - 1)}dist/index.js`

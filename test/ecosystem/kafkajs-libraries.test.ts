@@ -15,7 +15,7 @@ const TRACING = [
 ]
 const KEYS = ['send', 'sendBatch', 'transaction.send', 'transaction.sendBatch']
 const KEY = 'messaging.kafka.message.key'
-/** The instrumentation reads it from kafkajs's internals. */
+/** kafkajs learns it only during the first send. */
 const CLUSTER_ID = 'messaging.kafka.cluster.id'
 
 /** `flat` is npm's layout, which pnpm makes faster. `linked` is pnpm's own. */
@@ -127,14 +127,25 @@ describe("OpenTelemetry's instrumentation for kafkajs", () => {
     expect(shapeOf(ours, 'with-ours')).toEqual(shapeOf(theirs, 'with-theirs'))
   })
 
-  it("finds the package in pnpm's layout only with the line from docs/build/kafkajs.md", async () => {
-    const [hidden, patched] = await Promise.all([
-      traced('linked', 'kafkajs', 'hidden'),
+  it("finds the package in pnpm's layout, also in a program that patches it by hand", async () => {
+    const [found, patched] = await Promise.all([
+      traced('linked', 'kafkajs', 'found'),
       traced('linked', 'kafkajs', 'patched', 'patch'),
     ])
-    expect(hidden.spans.map(({ name }) => name)).toEqual(['checkout'])
-    expectTraces(patched)
+    for (const each of [found, patched]) expectTraces(each)
+    for (const { kind, attributes } of found.spans)
+      if (kind !== 'INTERNAL') expect(attributes[CLUSTER_ID]).toEqual(expect.any(String))
   })
+})
+
+it('calls pass the files and functions that Datadog, Sentry and New Relic hook', async () => {
+  expect(await resultOf('linked', 'hooked', 'kafkajs-hooked.cjs')).toEqual([
+    'Client',
+    'src/producer/index.js',
+    ...Array(4).fill('sendBatch'),
+    'src/consumer/index.js',
+    'run',
+  ])
 })
 
 it('the client for the schema registry decodes keys and values that it has encoded', async () => {

@@ -44,6 +44,18 @@ describe('one command installs `millrace`, and a typed program runs', () => {
   })
 })
 
+it.each(managers)(
+  "%s keeps the node_modules folder in kafkajs's tarball",
+  { timeout: TIMEOUT_MS },
+  async (manager) => {
+    const folder = join(work, `kafkajs-${manager}`)
+    await install(folder, manager, [`kafkajs@${tarball('@millrace/kafkajs')}`])
+    const { stdout } = await run(process.execPath, ['-p', "require('kafkajs').Kafka.name"], { cwd: folder })
+    // The class of the hook files, which has the name of kafkajs's own.
+    expect(stdout).toBe('Client\n')
+  },
+)
+
 describe('from git, without a build', () => {
   let url: string
 

@@ -1,5 +1,5 @@
 // Sends and reads under OpenTelemetry's instrumentation for kafkajs, and prints the spans.
-// Arguments: the broker, the library's name, a name for topics and groups, and `patch` to apply the remedy for pnpm.
+// Arguments: the broker, the library's name, a name for topics and groups, and `patch` to patch the library by hand.
 const { SpanKind, SpanStatusCode, trace } = require('@opentelemetry/api')
 const { KafkaJsInstrumentation } = require('@opentelemetry/instrumentation-kafkajs')
 const {

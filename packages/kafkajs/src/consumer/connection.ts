@@ -21,6 +21,10 @@ export class Connection {
     return this.#cluster !== null
   }
 
+  get clusterId(): string | null {
+    return this.#cluster?.metadata.clusterId ?? null
+  }
+
   /** @throws ConfigError for options that cannot work */
   get cluster(): Cluster {
     const allowAutoTopicCreation = this.#allowAutoTopicCreation

@@ -1,4 +1,5 @@
 /** kafkajs's consumer: a plain object. Its functions need no `this`, because instrumentation replaces them. */
+import { withClusterId } from '../cluster-id.ts'
 import type { KafkaContext } from '../context.ts'
 import { KafkaJSNonRetriableError } from '../errors/error-classes.ts'
 import { Instrumentation } from '../instrumentation.ts'
@@ -44,7 +45,7 @@ export function createConsumer(context: KafkaContext, config: ConsumerConfig): C
     requireSelections(verb, selections)
     lifecycle.requireSession().setPaused(selections, verb === 'pause')
   }
-  return {
+  const consumer: Consumer = {
     async connect() {
       maybeForget()
       await connection.connect()
@@ -87,6 +88,7 @@ export function createConsumer(context: KafkaContext, config: ConsumerConfig): C
     events: EVENTS,
     logger: () => logger,
   }
+  return withClusterId(() => connection.clusterId, consumer)
 }
 
 /** As in kafkajs, a pattern stands for the topics that match it now. */

@@ -1,5 +1,6 @@
 /** kafkajs's producer. It is a plain object of functions that need no `this`, because instrumentation replaces them. */
 import type { ClientEnv } from '@millrace/base'
+import { withClusterId } from '../cluster-id.ts'
 import type { KafkaContext } from '../context.ts'
 import { KafkaJSError, KafkaJSNonRetriableError } from '../errors/error-classes.ts'
 import { toKafkaJSError } from '../errors/to-kafkajs-error.ts'
@@ -40,7 +41,7 @@ export function createProducer(context: KafkaContext, config: ProducerConfig): P
   const logger = context.logger.namespace('Producer')
   const instrumentation = new Instrumentation({ kind: 'producer', events: EVENTS, logger, context })
   const state = new ProducerState(context, { ...config }, instrumentation)
-  return {
+  const producer: Producer = {
     connect: () => state.connect(),
     disconnect: () => state.disconnect(),
     isIdempotent: () => idempotent,
@@ -52,6 +53,7 @@ export function createProducer(context: KafkaContext, config: ProducerConfig): P
     transaction: () => state.transaction(),
     logger: () => logger,
   }
+  return withClusterId(() => state.clusterId, producer)
 }
 
 class ProducerState {
@@ -74,6 +76,10 @@ class ProducerState {
     this.#config = config
     this.#instrumentation = instrumentation
     this.#ownPartitioner = config.createPartitioner?.()
+  }
+
+  get clusterId(): string | null {
+    return this.#session?.writer.cluster.metadata.clusterId ?? null
   }
 
   async connect(): Promise<void> {
