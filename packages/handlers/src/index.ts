@@ -3,8 +3,11 @@ export { aclPresets } from './failures/acl-presets.ts'
 export type {
   DeadLetter,
   DeadLettersOptions,
+  DiscardOptions,
+  DiscardPlan,
   HeldLetters,
   LetterCount,
+  LetterEdit,
   LetterPlace,
   LetterSelection,
   ListLettersOptions,

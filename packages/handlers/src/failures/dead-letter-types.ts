@@ -11,6 +11,8 @@ export interface DeadLetter extends Message<Buffer | null, Buffer | null> {
   readonly originalHeaders: readonly MessageHeader[]
   /** Whether a redrive has sent it. If its message fails again, that makes a new letter. */
   readonly isRedriven: boolean
+  /** Whether it was discarded, so that no redrive sends it. */
+  readonly isDiscarded: boolean
 }
 
 /** A place in the dead-letter topic. */
@@ -42,6 +44,27 @@ export interface LetterSelection extends CallOptions {
 export interface ListLettersOptions extends LetterSelection {
   /** Continues after this letter, for the next page. */
   readonly after?: LetterPlace | undefined
+  /** Also letters that were discarded. Default false. */
+  readonly includeDiscarded?: boolean | undefined
+}
+
+/** Which of the waiting letters to discard. By default, all. */
+export type DiscardOptions = Omit<LetterSelection, 'includeRedriven'>
+
+/** What a discard with the same options would close. */
+export type DiscardPlan = Pick<
+  RedrivePlan,
+  'group' | 'topic' | 'letters' | 'errors' | 'otherErrors' | 'unreadable' | 'until'
+>
+
+/** What a redrive sends instead of a letter's own fields. A missing field keeps its bytes. Text is sent as UTF-8. */
+export interface LetterEdit {
+  readonly key?: string | Uint8Array | null | undefined
+  readonly value?: string | Uint8Array | null | undefined
+  /** Takes the place of all `originalHeaders`. */
+  readonly headers?:
+    | readonly { readonly key: string; readonly value: string | Uint8Array | null }[]
+    | undefined
 }
 
 export interface RedriveOptions extends LetterSelection {
@@ -55,6 +78,11 @@ export interface RedriveOptions extends LetterSelection {
    * Name a topic here if the group's offsets have expired.
    */
   readonly allowSources?: readonly string[] | undefined
+  /**
+   * Changes each message before it is sent to the group. The origin and the stored letter stay as they are. It must not
+   * be async, and does not go with `to: 'source'`. A plan calls it too, to find its errors before anything is sent.
+   */
+  readonly edit?: ((letter: DeadLetter) => LetterEdit) | undefined
 }
 
 /** Letters that a redrive to the source leaves, because their headers name a topic that the group is not known to read. */
@@ -108,6 +136,6 @@ export interface PlannedError {
 export interface LetterCount {
   /** Records in the dead-letter topic. */
   readonly total: number
-  /** Those of them that no redrive has dealt with. */
+  /** Those of them that were neither redriven nor discarded. */
   readonly waiting: number
 }

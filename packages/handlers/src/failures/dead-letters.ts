@@ -4,6 +4,8 @@ import type { CallOptions } from '@millrace/client'
 import type {
   DeadLetter,
   DeadLettersOptions,
+  DiscardOptions,
+  DiscardPlan,
   LetterCount,
   LetterPlace,
   ListLettersOptions,
@@ -11,9 +13,11 @@ import type {
   RedrivePlan,
   RedriveResult,
 } from './dead-letter-types.ts'
+import { discard } from './discard.ts'
 import { LetterCall } from './letter-call.ts'
 import type { LetterHost } from './letter-call.ts'
 import { countLetters } from './letter-count.ts'
+import { requireEdit } from './letter-edit.ts'
 import { LetterScan, requirePlace, requireSelection } from './letter-scan.ts'
 import { takeSnapshot } from './redrive-notes.ts'
 import { planRedrive } from './redrive-plan.ts'
@@ -21,13 +25,15 @@ import { redrive } from './redrive.ts'
 import { requireAllowSources } from './source-guard.ts'
 import { deadLetterTopic, redrivenTopic, requireTopicName } from './topic-names.ts'
 
-const SELECTION_NAMES = ['filter', 'at', 'includeRedriven', 'until', 'timeoutMs', 'signal']
+const DISCARD_NAMES = ['filter', 'at', 'until', 'timeoutMs', 'signal']
+const SELECTION_NAMES = [...DISCARD_NAMES, 'includeRedriven']
+const REDRIVE_NAMES = [...SELECTION_NAMES, 'to', 'allowSources', 'edit']
 
-/** Each consumer's latest redrive by group, until it ends. The next one waits for it, and so sees its notes. */
+/** Each consumer's latest redrive or discard by group, until it ends. The next one waits for it, and so sees its notes. */
 const redrives = new WeakMap<LetterHost, Map<string, Promise<unknown>>>()
 
 /**
- * Looks at a group's dead letters, and sends them back. It does not join the group, so it works whether or not the group
+ * Looks at a group's dead letters, and sends them back or discards them. It does not join the group, so it works whether or not the group
  * runs. Each call ends where the topic ended at its start. Letters of other groups in the same topic are left out.
  *
  * Calls reject with a `MillraceError` that has one of these codes, apart from the errors of readers and producers:
@@ -78,7 +84,7 @@ export class DeadLetters {
   /** The letters by partition, and within a partition by offset. Leave the loop when you have enough. */
   async *list(options: ListLettersOptions = {}): AsyncGenerator<DeadLetter, void> {
     requireSelection(options)
-    this.#checkNames('list', options, [...SELECTION_NAMES, 'after'])
+    this.#checkNames('list', options, [...SELECTION_NAMES, 'after', 'includeDiscarded'])
     const call = new LetterCall(this.#host, this.group, this.topic, options)
     try {
       const scan = await LetterScan.start(call, options)
@@ -89,17 +95,24 @@ export class DeadLetters {
     }
   }
 
-  /** One letter, whether it waits or was redriven. The rest of the topic is not read. */
+  /** One letter, whether it waits, was redriven or was discarded. The rest of the topic is not read. */
   async get(at: LetterPlace, { timeoutMs, signal }: CallOptions = {}): Promise<DeadLetter> {
     requirePlace('the place of a letter', at)
-    for await (const letter of this.list({ at, includeRedriven: true, timeoutMs, signal })) return letter
+    for await (const letter of this.list({
+      at,
+      includeRedriven: true,
+      includeDiscarded: true,
+      timeoutMs,
+      signal,
+    }))
+      return letter
     // The letter was deleted a moment ago. The next try says so.
     return await this.get(at, { timeoutMs, signal })
   }
 
   /** What `redrive` would send, and where. Sends nothing and creates no topic. */
   async plan(options: RedriveOptions = {}): Promise<RedrivePlan> {
-    const selection = this.#checked('plan', options)
+    const selection = checked('plan', options, REDRIVE_NAMES)
     return await this.#call(options, async (call) =>
       planRedrive(await LetterScan.start(call, selection), selection),
     )
@@ -114,35 +127,45 @@ export class DeadLetters {
    * @throws HeldLettersError after the other letters are sent, if some name a source that the group is not known to read
    */
   async redrive(options: RedriveOptions = {}): Promise<RedriveResult> {
-    const selection = this.#checked('redrive', options)
+    const selection = checked('redrive', options, REDRIVE_NAMES)
+    return await this.#inTurn(options, (call) => redrive(call, selection))
+  }
+
+  /** What `discard` would close. Changes nothing. */
+  async planDiscard(options: DiscardOptions = {}): Promise<DiscardPlan> {
+    const plan = await this.plan(checked('planDiscard', options, DISCARD_NAMES))
+    const { group, topic, letters, errors, otherErrors, unreadable, until } = plan
+    return { group, topic, letters, errors, otherErrors, unreadable, until }
+  }
+
+  /**
+   * Closes waiting letters for good: they no longer count as waiting, and no redrive sends them. The records stay in the
+   * topic. Without a `filter`, it also closes the unreadable records. After an error, call it again for the rest.
+   *
+   * @throws MillraceError `CREATE_FAILED` or `WRITE_FAILED`, with the remedy
+   */
+  async discard(options: DiscardOptions = {}): Promise<{ readonly discarded: number }> {
+    const selection = checked('discard', options, DISCARD_NAMES)
+    return { discarded: await this.#inTurn(options, (call) => discard(call, selection)) }
+  }
+
+  /** Runs a call that writes notes, after the earlier ones of this consumer and group. */
+  async #inTurn<Result>(options: CallOptions, work: (call: LetterCall) => Promise<Result>): Promise<Result> {
     const { group } = this
-    const remedy = 'Without it, a redrive could not remember what it has sent: give the group another name'
+    const remedy = 'Without it, nothing remembers which letters are closed: give the group another name'
     requireTopicName('the topic', redrivenTopic(group), remedy)
     const latest = redrives.get(this.#host) ?? new Map<string, Promise<unknown>>()
     redrives.set(this.#host, latest)
     const earlier = latest.get(group) ?? Promise.resolve()
     const result = this.#call(options, async (call) => {
       await abortable(earlier, call.signal)
-      return await redrive(call, selection)
+      return await work(call)
     })
     const ended: Promise<unknown> = Promise.allSettled([earlier, result]).then(
       () => latest.get(group) === ended && latest.delete(group),
     )
     latest.set(group, ended)
     return await result
-  }
-
-  /** A misspelled `filter` would send every letter, so an unknown option is an error here. */
-  #checked(what: string, options: RedriveOptions): RedriveOptions {
-    const known = [...SELECTION_NAMES, 'to', 'allowSources']
-    const unknown = Object.keys(options).find((name) => !known.includes(name))
-    if (unknown !== undefined)
-      throw new ConfigError(`${what} has no option ${unknown}: it has ${known.join(', ')}`)
-    if (options.to !== undefined && options.to !== 'group' && options.to !== 'source')
-      throw new ConfigError(`to must be 'group' or 'source', not ${JSON.stringify(options.to)}`)
-    requireSelection(options)
-    requireAllowSources(options)
-    return { ...options }
   }
 
   #checkNames(what: string, options: object, known: readonly string[]): void {
@@ -157,4 +180,20 @@ export class DeadLetters {
       call.end()
     }
   }
+}
+
+/** A misspelled `filter` would select every letter, so an unknown option is an error here. */
+function checked(what: string, options: RedriveOptions, known: readonly string[]): RedriveOptions {
+  // A filter in place of the options has no keys, and would select every letter too.
+  if (typeof options !== 'object' || options === null)
+    throw new ConfigError(`${what} takes an object of options, such as { filter } or { at }`)
+  const unknown = Object.keys(options).find((name) => !known.includes(name))
+  if (unknown !== undefined)
+    throw new ConfigError(`${what} has no option ${unknown}: it has ${known.join(', ')}`)
+  if (options.to !== undefined && options.to !== 'group' && options.to !== 'source')
+    throw new ConfigError(`to must be 'group' or 'source', not ${JSON.stringify(options.to)}`)
+  requireSelection(options)
+  requireAllowSources(options)
+  requireEdit(options)
+  return { ...options }
 }

@@ -1,4 +1,4 @@
-/** Finds the letters that a selection means. Lists, plans and redrives all use it, so they agree. */
+/** Finds the letters that a selection means. Lists, plans, redrives and discards all use it, so they agree. */
 import { ConfigError, MillraceError } from '@millrace/client'
 import type { DeadLetter, LetterPlace, ListLettersOptions } from './dead-letter-types.ts'
 import { readFailure } from './failure-headers.ts'
@@ -8,7 +8,7 @@ import { isIndex, requireSameRecords, takeSnapshot } from './redrive-notes.ts'
 import type { LetterSnapshot } from './redrive-notes.ts'
 
 /**
- * A selected letter, or why a record is none. `left`: the selection leaves the letter out. `done`: an earlier redrive has
+ * A selected letter, or why a record is none. `left`: the selection leaves the letter out. `done`: a redrive or discard has
  * dealt with the record. `foreign`: it is another group's. `unreadable`: nobody can tell where to send it.
  */
 export type Verdict = DeadLetter | 'left' | 'done' | 'foreign' | 'unreadable'
@@ -59,10 +59,12 @@ export class LetterScan {
   }
 
   judge(record: StoredRecord): Verdict {
-    const { filter, includeRedriven } = this.#selection
-    const isRedriven = this.snapshot.progress.get(record.partition)?.done.has(record.offset) ?? false
-    if (isRedriven && includeRedriven !== true) return 'done'
-    const letter = letterOf(record, this.call.group, isRedriven)
+    const { filter, includeRedriven, includeDiscarded } = this.#selection
+    const progress = this.snapshot.progress.get(record.partition)
+    const isDiscarded = progress?.discarded.has(record.offset) ?? false
+    const isRedriven = !isDiscarded && (progress?.done.has(record.offset) ?? false)
+    if ((isRedriven && includeRedriven !== true) || (isDiscarded && includeDiscarded !== true)) return 'done'
+    const letter = letterOf(record, this.call.group, { isRedriven, isDiscarded })
     if (typeof letter === 'string' || filter === undefined) return letter
     const answer: unknown = filter(letter)
     // A promise would select every letter.
@@ -72,13 +74,16 @@ export class LetterScan {
   }
 
   #narrowed(partition: number, [start, end]: OffsetRange): OffsetRange {
-    const { at, after, until, includeRedriven } = this.#selection
+    const { at, after, until, includeRedriven, includeDiscarded } = this.#selection
     if (at !== undefined) [start, end] = at.partition === partition ? [at.offset, at.offset + 1] : [0, 0]
     if (after !== undefined && partition <= after.partition)
       start = partition < after.partition ? end : Math.max(start, after.offset + 1)
     if (until !== undefined)
       end = Math.min(end, until.find((place) => place.partition === partition)?.offset ?? 0)
-    const done = includeRedriven === true ? undefined : this.snapshot.progress.get(partition)?.done
+    const done =
+      includeRedriven === true || includeDiscarded === true
+        ? undefined
+        : this.snapshot.progress.get(partition)?.done
     return done?.trim([start, end]) ?? [start, end]
   }
 }
@@ -104,14 +109,14 @@ export function requirePlace(what: string, place: LetterPlace): void {
 function letterOf(
   record: StoredRecord,
   group: string,
-  isRedriven: boolean,
+  state: Pick<DeadLetter, 'isRedriven' | 'isDiscarded'>,
 ): DeadLetter | 'foreign' | 'unreadable' {
   const { failure, headers } = readFailure(record.headers)
   if (failure === null || failure.group === '') return 'unreadable'
   if (failure.group !== group) return 'foreign'
   // By default, Kafka's own dead letters (KIP-1191) only point to their record. Sent on, they would be empty messages.
   if (failure.exception === '' && record.key === null && record.value === null) return 'unreadable'
-  return Object.assign(record, { failure, originalHeaders: headers, isRedriven })
+  return Object.assign(record, { failure, originalHeaders: headers }, state)
 }
 
 async function requireLetter(call: LetterCall, { ranges }: LetterSnapshot, at: LetterPlace): Promise<void> {
@@ -128,7 +133,7 @@ async function requireLetter(call: LetterCall, { ranges }: LetterSnapshot, at: L
   if (at.offset < start || at.offset >= end) throw none(`the partition has offsets ${start} to ${end - 1}`)
   const record = await call.recordAt(at.partition, at.offset)
   if (record === null) throw none('no record has this offset')
-  const letter = letterOf(record, call.group, false)
+  const letter = letterOf(record, call.group, { isRedriven: false, isDiscarded: false })
   if (letter === 'foreign') throw none('the record is a letter of another group')
   if (letter === 'unreadable') throw none("the record lacks a dead letter's headers, or its message")
 }

@@ -1,5 +1,5 @@
 /**
- * What a group's redrives have dealt with. Each redrive appends notes to the topic `retry.<group>.redriven`, which keeps
+ * What a group's redrives and discards have dealt with. Each appends notes to `retry.<group>.redriven`, which keeps
  * them for ever. Committed offsets would not do: they expire while the letters stay, and they can't have holes.
  *
  * Invariants: a note is written only after the copies of its letters are acknowledged. Notes only add offsets, so
@@ -22,11 +22,15 @@ export interface RedriveNote {
   readonly ranges: readonly OffsetRange[]
   /** The last record that the redrive had read. If it has changed, the offsets now belong to other records. */
   readonly last: { readonly offset: number; readonly timestamp: number }
+  /** The letters in `ranges` were discarded, not sent. Earlier releases ignore this, and take them as redriven. */
+  readonly discarded?: true
 }
 
 /** The progress in one partition of a dead-letter topic. */
 interface PartitionProgress {
   readonly done: OffsetSet
+  /** A part of `done`. */
+  readonly discarded: OffsetSet
   last: RedriveNote['last']
 }
 
@@ -71,9 +75,14 @@ async function readProgress(call: LetterCall, topicId: string): Promise<Map<numb
     for await (const records of call.read(notes, notesPartition, range)) {
       for (const note of records.map((record) => noteOf(call, record))) {
         if (note.topic !== call.topic || note.topicId !== topicId || note.ranges.length === 0) continue
-        const known = progress.get(note.partition) ?? { done: new OffsetSet(), last: note.last }
+        const known = progress.get(note.partition) ?? {
+          done: new OffsetSet(),
+          discarded: new OffsetSet(),
+          last: note.last,
+        }
         progress.set(note.partition, known)
         for (const done of note.ranges) known.done.add(done)
+        if (note.discarded === true) for (const done of note.ranges) known.discarded.add(done)
         if (note.last.offset > known.last.offset) known.last = note.last
       }
     }

@@ -1,5 +1,6 @@
 /** Counts what a redrive would send, in bounded memory. */
 import type { PlannedError, RedriveOptions, RedrivePlan } from './dead-letter-types.ts'
+import { editedCopy } from './letter-edit.ts'
 import type { LetterScan } from './letter-scan.ts'
 import { SourceGuard } from './source-guard.ts'
 import { retryTopic } from './topic-names.ts'
@@ -18,6 +19,7 @@ export async function planRedrive(scan: LetterScan, options: RedriveOptions): Pr
     for (const verdict of verdicts) {
       if (verdict === 'unreadable') counts.unreadable++
       if (typeof verdict === 'string' || !guard.admit(verdict)) continue
+      if (options.edit !== undefined) editedCopy(verdict, options.edit)
       const { origin, exception, message } = verdict.failure
       counts.letters++
       if (verdict.isRedriven) counts.redriven++

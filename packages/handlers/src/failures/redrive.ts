@@ -10,94 +10,34 @@ import { hashPartition } from '@millrace/producer-client'
 import { HeldLettersError } from '../errors.ts'
 import { CopyWriter } from './copy-writer.ts'
 import type { Copy } from './copy-writer.ts'
-import { createCopyTopics, createRedrivenTopic } from './create-topics.ts'
+import { createCopyTopics } from './create-topics.ts'
 import type { DeadLetter, RedriveOptions, RedriveResult } from './dead-letter-types.ts'
-import type { LetterCall, StoredRecord } from './letter-call.ts'
+import type { LetterCall } from './letter-call.ts'
+import { editedCopy } from './letter-edit.ts'
+import { prepareNotes, Round, writeNote } from './letter-round.ts'
 import { LetterScan } from './letter-scan.ts'
 import type { Stretch } from './letter-scan.ts'
 import type { OffsetRange } from './offset-set.ts'
-import { NOTE_OFFSETS_MAX } from './redrive-notes.ts'
 import type { RedriveNote } from './redrive-notes.ts'
 import { SourceGuard } from './source-guard.ts'
-import { redrivenTopic, retryTopic } from './topic-names.ts'
+import { retryTopic } from './topic-names.ts'
 
-const ROUND_LETTERS_MAX = 2000
-const ROUND_BYTES_MAX = 4 * 1024 * 1024
-/** Limits the size of a note, which has a range after each letter that the filter leaves out. */
-const ROUND_RECORDS_MAX = 10_000
 /** A larger copy may be refused and sent again compressed. It is sent alone, so that no other copy overtakes it. */
 const SHARED_BYTES_MAX = 500_000
 /** After an abort, the copies in flight get this long to be acknowledged and noted. */
 const STOP_GRACE_MS = 5000
 
-/** Consecutive offsets of one partition. */
-class Round {
-  readonly partition: number
-  readonly start: number
-  end: number
-  last: RedriveNote['last'] | null = null
-  /** Letters that were left out, or could not be sent. */
-  readonly holes: number[] = []
-  /** They never reject. */
-  readonly writes: Promise<void>[] = []
-  records = 0
-  bytes = 0
-
-  constructor(partition: number, start: number) {
-    this.partition = partition
-    this.start = start
-    this.end = start
-  }
-
-  get isFull(): boolean {
-    return (
-      this.writes.length >= ROUND_LETTERS_MAX ||
-      this.bytes >= ROUND_BYTES_MAX ||
-      this.records >= ROUND_RECORDS_MAX
-    )
-  }
-
-  pass({ offset, timestamp }: StoredRecord): void {
-    this.last = { offset, timestamp }
-    this.end = offset + 1
-    this.records++
-  }
-
-  /** The round without its holes. */
-  ranges(): OffsetRange[] {
-    const ranges: OffsetRange[] = []
-    let start = this.start
-    for (const hole of [...this.holes.toSorted((one, other) => one - other), this.end]) {
-      for (; start < hole; start += NOTE_OFFSETS_MAX)
-        ranges.push([start, Math.min(hole, start + NOTE_OFFSETS_MAX)])
-      start = hole + 1
-    }
-    return ranges
-  }
-}
-
 export async function redrive(call: LetterCall, options: RedriveOptions): Promise<RedriveResult> {
   const { cluster, options: clientOptions } = call.host
   const writer = new CopyWriter(cluster, clientOptions)
   try {
-    let scan = await LetterScan.start(call, options)
+    const scan = await LetterScan.start(call, options)
     if (scan.stretches.length === 0) return { sent: 0 }
     const guard = await SourceGuard.start(call, options)
-    const notes = redrivenTopic(call.group)
-    if (scan.snapshot.progress.size === 0) {
-      if ((await call.describe(notes)) === null)
-        await createRedrivenTopic(writer.admin, call.topic, notes, { signal: call.signal })
-      // The topic may have existed all along, unknown to a broker that was behind.
-      scan = await LetterScan.start(call, { ...options, until: options.until ?? endsOf(scan) })
-    }
-    return await new Redrive(scan, writer, guard, options).run()
+    return await new Redrive(await prepareNotes(scan, writer, options), writer, guard, options).run()
   } finally {
     await writer.close()
   }
-}
-
-function endsOf({ stretches }: LetterScan): RedriveOptions['until'] {
-  return stretches.map(({ partition, range: [, offset] }) => ({ partition, offset }))
 }
 
 class Redrive {
@@ -184,7 +124,9 @@ class Redrive {
     const isToSource = this.#options.to === 'source'
     const target = isToSource ? origin.topic : retryTopic(this.#call.group, 0)
     const headers = isToSource ? letter.originalHeaders : letter.headers
-    const copy = { key: letter.key, value: letter.value, headers }
+    const { edit } = this.#options
+    const copy =
+      edit === undefined ? { key: letter.key, value: letter.value, headers } : editedCopy(letter, edit)
     const bytes = sizeOf(copy)
     const write = (): void => {
       const round = this.#round
@@ -259,9 +201,7 @@ class Redrive {
   }
 
   #note(progress: Omit<RedriveNote, 'topic' | 'topicId'>): Promise<void> {
-    const note: RedriveNote = { topic: this.#call.topic, topicId: this.#scan.snapshot.topicId, ...progress }
-    const record = { key: null, value: Buffer.from(JSON.stringify(note)), headers: [], partition: 0 }
-    return this.#writer.write(redrivenTopic(this.#call.group), record, { signal: this.#givingUp.signal })
+    return writeNote(this.#scan, this.#writer, progress, this.#givingUp.signal)
   }
 }
 

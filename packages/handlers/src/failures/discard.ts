@@ -1,0 +1,59 @@
+/**
+ * Closes dead letters without sending them. It writes the notes of a redrive, so earlier releases pass over these letters too.
+ *
+ * Invariant: a note covers no letter that was redriven before, so such a letter never reads as discarded.
+ */
+import { CopyWriter } from './copy-writer.ts'
+import type { DiscardOptions } from './dead-letter-types.ts'
+import type { LetterCall } from './letter-call.ts'
+import { prepareNotes, Round, writeNote } from './letter-round.ts'
+import { LetterScan } from './letter-scan.ts'
+import type { Stretch } from './letter-scan.ts'
+
+/** @returns the number of letters */
+export async function discard(call: LetterCall, options: DiscardOptions): Promise<number> {
+  const writer = new CopyWriter(call.host.cluster, call.host.options)
+  try {
+    const first = await LetterScan.start(call, options)
+    if (first.stretches.length === 0) return 0
+    const scan = await prepareNotes(first, writer, options)
+    let letters = 0
+    for (const stretch of scan.stretches)
+      letters += await discardStretch(scan, writer, stretch, options.filter === undefined)
+    return letters
+  } finally {
+    await writer.close()
+  }
+}
+
+/** @param isAll whether unreadable records are closed too, which no filter can judge */
+async function discardStretch(
+  scan: LetterScan,
+  writer: CopyWriter,
+  { partition, range }: Stretch,
+  isAll: boolean,
+): Promise<number> {
+  const { call } = scan
+  let round = new Round(partition, range[0])
+  let letters = 0
+  const endRound = async (): Promise<void> => {
+    const [ranges, last] = [round.ranges(), round.last]
+    round = new Round(partition, round.end)
+    if (last !== null && ranges.length > 0)
+      await writeNote(scan, writer, { partition, ranges, last, discarded: true }, call.signal)
+  }
+  // Markers of transactions may follow the last record.
+  const onEnd = (offset: number): void => void (round.end = Math.max(round.end, offset))
+  for await (const records of call.read(call.topic, partition, range, onEnd)) {
+    for (const record of records) {
+      if (round.isFull) await endRound()
+      const verdict = scan.judge(record)
+      if (typeof verdict !== 'string') letters++
+      else if (verdict === 'left' || verdict === 'done' || (verdict === 'unreadable' && !isAll))
+        round.holes.push(record.offset)
+      round.pass(record)
+    }
+  }
+  await endRound()
+  return letters
+}

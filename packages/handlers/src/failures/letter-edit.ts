@@ -1,0 +1,60 @@
+/** Applies an application's edit to a letter. Pure. */
+import { isUint8Array } from 'node:util/types'
+import { ConfigError } from '@millrace/client'
+import type { MessageHeader } from '@millrace/reader'
+import type { Copy } from './copy-writer.ts'
+import type { DeadLetter, LetterEdit, RedriveOptions } from './dead-letter-types.ts'
+import { failureHeaders } from './failure-headers.ts'
+
+const FIELDS = ['key', 'value', 'headers']
+const EXAMPLE = "edit: (letter) => ({ value: '…' })"
+
+/** @throws ConfigError */
+export function requireEdit({ edit, to }: RedriveOptions): void {
+  if (edit === undefined) return
+  if (typeof edit !== 'function') throw new ConfigError(`edit must be a function, such as ${EXAMPLE}`)
+  if (to === 'source')
+    throw new ConfigError(
+      "an edited letter goes only to its group: leave out to: 'source', or send a new record with a producer",
+    )
+}
+
+/** The failure's headers come last, so an edit can't change the origin. @throws ConfigError, or what `edit` throws */
+export function editedCopy(
+  letter: DeadLetter,
+  edit: (letter: DeadLetter) => LetterEdit,
+): Omit<Copy, 'partition'> {
+  const changes = edit(letter)
+  if (Object.prototype.toString.call(changes) !== '[object Object]')
+    throw new ConfigError(`edit must not be async, and must return the fields to change, such as ${EXAMPLE}`)
+  const unknown = Object.keys(changes).find((name) => !FIELDS.includes(name))
+  if (unknown !== undefined)
+    throw new ConfigError(
+      `edit can't change ${unknown}: return only key, value or headers, such as ${EXAMPLE}`,
+    )
+  const { key = letter.key, value = letter.value, headers = letter.originalHeaders } = changes
+  return {
+    key: bytesOf('key', key),
+    value: bytesOf('value', value),
+    headers: [...headersOf(headers), ...failureHeaders(letter.failure)],
+  }
+}
+
+function headersOf(headers: NonNullable<LetterEdit['headers']>): MessageHeader[] {
+  const isList: boolean = Array.isArray(headers)
+  if (!isList || headers.some((header) => typeof header?.key !== 'string'))
+    throw new ConfigError(
+      "edited headers must be a list of { key, value }, like the letter's originalHeaders",
+    )
+  return headers.map(({ key, value }) => ({ key, value: bytesOf(`header ${key}`, value) }))
+}
+
+/** Bytes are copied, because the application may use its buffer again for the next letter. */
+function bytesOf(what: string, field: unknown): Buffer | null {
+  if (field === null) return null
+  if (typeof field === 'string') return Buffer.from(field)
+  if (isUint8Array(field)) return Buffer.from(field)
+  throw new ConfigError(
+    `the edited ${what} must be text, bytes or null: encode it, such as with JSON.stringify`,
+  )
+}

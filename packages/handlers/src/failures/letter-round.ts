@@ -1,0 +1,88 @@
+/** What redrives and discards share: the rounds in which they read letters, and how they write a round's note. */
+import type { CopyWriter } from './copy-writer.ts'
+import { createRedrivenTopic } from './create-topics.ts'
+import type { LetterSelection } from './dead-letter-types.ts'
+import type { StoredRecord } from './letter-call.ts'
+import { LetterScan } from './letter-scan.ts'
+import type { OffsetRange } from './offset-set.ts'
+import { NOTE_OFFSETS_MAX } from './redrive-notes.ts'
+import type { RedriveNote } from './redrive-notes.ts'
+import { redrivenTopic } from './topic-names.ts'
+
+const ROUND_LETTERS_MAX = 2000
+const ROUND_BYTES_MAX = 4 * 1024 * 1024
+/** Limits the size of a note, which has a range after each letter that the filter leaves out. */
+const ROUND_RECORDS_MAX = 10_000
+
+/** Consecutive offsets of one partition. */
+export class Round {
+  readonly partition: number
+  readonly start: number
+  end: number
+  last: RedriveNote['last'] | null = null
+  /** Letters that were left out, or could not be sent. */
+  readonly holes: number[] = []
+  /** They never reject. */
+  readonly writes: Promise<void>[] = []
+  records = 0
+  bytes = 0
+
+  constructor(partition: number, start: number) {
+    this.partition = partition
+    this.start = start
+    this.end = start
+  }
+
+  get isFull(): boolean {
+    return (
+      this.writes.length >= ROUND_LETTERS_MAX ||
+      this.bytes >= ROUND_BYTES_MAX ||
+      this.records >= ROUND_RECORDS_MAX
+    )
+  }
+
+  pass({ offset, timestamp }: StoredRecord): void {
+    this.last = { offset, timestamp }
+    this.end = offset + 1
+    this.records++
+  }
+
+  /** The round without its holes. */
+  ranges(): OffsetRange[] {
+    const ranges: OffsetRange[] = []
+    let start = this.start
+    for (const hole of [...this.holes.toSorted((one, other) => one - other), this.end]) {
+      for (; start < hole; start += NOTE_OFFSETS_MAX)
+        ranges.push([start, Math.min(hole, start + NOTE_OFFSETS_MAX)])
+      start = hole + 1
+    }
+    return ranges
+  }
+}
+
+/** Creates the topic for notes if it is missing. @returns the scan to go on with */
+export async function prepareNotes(
+  scan: LetterScan,
+  writer: CopyWriter,
+  selection: LetterSelection,
+): Promise<LetterScan> {
+  if (scan.snapshot.progress.size > 0) return scan
+  const { call, stretches } = scan
+  const notes = redrivenTopic(call.group)
+  if ((await call.describe(notes)) === null)
+    await createRedrivenTopic(writer.admin, call.topic, notes, { signal: call.signal })
+  const ends = stretches.map(({ partition, range: [, offset] }) => ({ partition, offset }))
+  // The topic may have existed all along, unknown to a broker that was behind.
+  return await LetterScan.start(call, { ...selection, until: selection.until ?? ends })
+}
+
+export function writeNote(
+  { call, snapshot }: LetterScan,
+  writer: CopyWriter,
+  progress: Omit<RedriveNote, 'topic' | 'topicId'>,
+  signal: AbortSignal,
+): Promise<void> {
+  const note: RedriveNote = { topic: call.topic, topicId: snapshot.topicId, ...progress }
+  const record = { key: null, value: Buffer.from(JSON.stringify(note)), headers: [], partition: 0 }
+  return writer.write(redrivenTopic(call.group), record, { signal })
+}
