@@ -511,6 +511,9 @@ importers:
       '@millrace/http':
         specifier: workspace:*
         version: link:../http
+      '@millrace/member':
+        specifier: workspace:*
+        version: link:../member
       '@millrace/producer-client':
         specifier: workspace:*
         version: link:../producer-client

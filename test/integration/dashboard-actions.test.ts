@@ -190,7 +190,9 @@ describe.skipIf(browser === null)('offsets in the dashboard', () => {
 
   it('skips the record at which a group stands, once its consumers have stopped', async () => {
     await filled('orders', 5)
-    await commit('hung', 'orders', 2)
+    await admin.alterGroupOffsets('hung', [{ topic: 'orders', partition: 0, offset: 2 }], {
+      metadata: ';stopped:2',
+    })
     await using consumer = new Consumer({ bootstrap, group: 'hung', clientId: 'worker' })
     await consumer.subscribe('orders', { commit: 'manual' }).messages().next()
     const page = await open('/')

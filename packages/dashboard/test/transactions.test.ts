@@ -3,7 +3,7 @@ import type { OpenTransaction } from '@millrace/client'
 import { afterAll, expect, test, vi } from 'vitest'
 import { openTransaction, transactionalTopic } from '../../cli/test/transaction-rig.ts'
 import { startEmbeddedServer } from '../../server/src/index.ts'
-import { planOffsets } from '../src/actions/offset-actions.ts'
+import { alterOffsets, planOffsets } from '../src/actions/offset-actions.ts'
 import { Clients } from '../src/clients.ts'
 import type { LineStream } from '../src/http/line-stream.ts'
 import { readRecord } from '../src/records/one-record.ts'
@@ -63,7 +63,7 @@ test('viewers get lag without markers and aborted records, and the transaction t
   }
 })
 
-test('a group that stands still before a marker is shown at its next record, which can be skipped', async () => {
+test('a group that stands still before a marker is shown at its next record, which may be healthy', async () => {
   const [reader, memory] = [new ClusterReader(clients), newMemory()]
   const [topics, groups] = [
     await reader.describeTopics(signal),
@@ -82,15 +82,28 @@ test('a group that stands still before a marker is shown at its next record, whi
       beforeDueEnd: new Map(),
     })
   expect(memory.clusterView(40_000).problems.map(({ record }) => record)).toEqual([
-    { group: 'waiting', partition: 0, offset: 6 },
+    { group: 'waiting', partition: 0, offset: 6, isStopped: false },
   ])
-  const plan = await planOffsets(clients, {
-    group: 'waiting',
-    topic: 'paid',
-    partition: 0,
-    to: { kind: 'skip', offset: 6 },
-  })
-  expect(plan.changes).toMatchObject([{ from: 2, to: 7, lag: 0 }])
+})
+
+test('only the record at which a run has stopped can be skipped, and the skip keeps its note', async () => {
+  const { topicId } = (await clients.admin.describeTopics(['paid']))[0]!
+  const where = { group: 'stopped', topic: 'paid', partition: 0 }
+  const stand = (metadata: string) =>
+    clients.admin.alterGroupOffsets('stopped', [{ ...where, offset: 1 }], { metadata })
+  const plan = () => planOffsets(clients, { ...where, to: { kind: 'skip', offset: 1 } })
+  const body = { ...where, topicId, kind: 'skip', changes: [{ partition: 0, from: 1, to: 2 }] }
+  const skip = () => alterOffsets.run(clients, alterOffsets.parse(body))
+  for (const metadata of ['', ';stopped:0']) {
+    await stand(metadata)
+    for (const step of [plan, skip]) await expect(step()).rejects.toThrow('may be healthy')
+  }
+  await stand(';at:1;stopped:1;done:x')
+  expect((await plan()).changes).toMatchObject(body.changes)
+  await skip()
+  expect(await clients.admin.listGroupOffsets('stopped')).toMatchObject([
+    { offset: 2, metadata: ';at:1;skipped:1;done:x' },
+  ])
 })
 
 test('a transaction that has been open for long is named, with its start', async () => {

@@ -289,6 +289,7 @@ export class Admin {
   /**
    * Sets a group's committed offsets. The group must have no members. The offsets −1 and −2, which kafkajs commits,
    * leave the group without an offset. They cause a warning unless you pass `allowNegative`.
+   * The option `metadata` is stored with each offset; it is empty by default.
    *
    * @example
    * ```ts
@@ -299,10 +300,19 @@ export class Admin {
   alterGroupOffsets(
     group: string,
     offsets: readonly (TopicPartition & { readonly offset: number })[],
-    options: CallOptions & { readonly allowNegative?: boolean | undefined } = {},
+    options: CallOptions & {
+      readonly allowNegative?: boolean | undefined
+      readonly metadata?: string | undefined
+    } = {},
   ): Promise<void> {
-    const { allowNegative = false } = options
-    return alterGroupOffsets(this.#cluster, group, offsets, allowNegative, this.#cluster.scope(options))
+    const { allowNegative = false, metadata = '' } = options
+    return alterGroupOffsets(
+      this.#cluster,
+      group,
+      offsets,
+      { allowNegative, metadata },
+      this.#cluster.scope(options),
+    )
   }
 
   /** Deletes a group's offsets for partitions that no member reads. @throws BrokerError GROUP_SUBSCRIBED_TO_TOPIC */

@@ -216,7 +216,7 @@ export async function alterGroupOffsets(
   cluster: Cluster,
   group: string,
   offsets: readonly (TopicPartition & { readonly offset: number })[],
-  allowNegative: boolean,
+  { allowNegative, metadata }: { readonly allowNegative: boolean; readonly metadata: string },
   scope: CallScope,
 ): Promise<void> {
   requireList('alterGroupOffsets', offsets, { topic: 'orders', partition: 0, offset: 42 })
@@ -235,7 +235,7 @@ export async function alterGroupOffsets(
         partitionIndex: partition,
         committedOffset: offset as Offset,
         committedLeaderEpoch: NO_LEADER_EPOCH,
-        committedMetadata: '',
+        committedMetadata: metadata,
       })),
     }))
     const response = await askCoordinator(cluster, group, 'OffsetCommit', { groupId: group, topics }, signal)

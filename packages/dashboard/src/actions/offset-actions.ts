@@ -11,10 +11,17 @@ import {
   planOffsetChanges,
   type ResetTarget,
 } from '@millrace/client/offset-plan'
+import { hasStoppedAt, noteIn, stoppedField } from '@millrace/member'
 import type { Clients } from '../clients.ts'
 import { firstRecord } from '../records/one-record.ts'
 import { type RawRecord, recordPreview } from '../records/record-fields.ts'
-import type { OffsetPlan, OffsetRequest, OffsetTarget, PlanQuestion } from '../shared/action-view.ts'
+import type {
+  OffsetPlan,
+  OffsetRequest,
+  OffsetTarget,
+  PlanQuestion,
+  RecordPlace,
+} from '../shared/action-view.ts'
 import { nameIn } from '../shared/plain-text.ts'
 import { plural } from '../shared/quantities.ts'
 import type { Action } from './action.ts'
@@ -30,7 +37,10 @@ export const alterOffsets: Action<OffsetRequest> = {
     }))
     if (new Set(changes.map(({ partition }) => partition)).size < changes.length)
       throw new HttpError(400, 'changes must name each partition once')
-    return { ...parseIdentity(fields), group: fields.text('group'), changes }
+    const kind = (body as OffsetRequest).kind === 'skip' ? 'skip' : 'reset'
+    if (kind === 'skip' && (changes.length !== 1 || changes[0]!.from !== changes[0]!.to - 1))
+      throw new HttpError(400, 'a skip moves one partition by one offset')
+    return { ...parseIdentity(fields), group: fields.text('group'), changes, kind }
   },
   async run({ admin }, request) {
     const { group, topic, changes } = request
@@ -48,11 +58,14 @@ export const alterOffsets: Action<OffsetRequest> = {
       if (committed !== from) throw stale(`the group’s offset in partition ${partition} has changed`)
       if (to < startOffset || to > endOffset) throw stale(`partition ${partition} has no offset ${to}`)
     }
+    const { partition, to } = changes[0]!
+    const metadata =
+      request.kind === 'skip' ? await skipMetadata(admin, group, { topic, partition, offset: to - 1 }) : ''
     await admin.alterGroupOffsets(
       group,
-      changes.map(({ partition, to }) => ({ topic, partition, offset: to })),
+      changes.map((change) => ({ topic, partition: change.partition, offset: change.to })),
+      { metadata },
     )
-    const { partition, to } = changes[0]!
     const where =
       changes.length === 1
         ? `to offset ${to} of ${topic}-${partition}`
@@ -77,6 +90,7 @@ export async function planOffsets(clients: Clients, question: PlanQuestion): Pro
   const members = await membersOf(admin, group)
   const positions = await positionsOf(admin, group, topic, partitions)
   const skipped = target.kind === 'skip' ? await waitingRecord(clients, positions[0]!, target.offset) : null
+  if (skipped !== null) await skipMetadata(admin, group, { topic, partition: only!, offset: skipped.offset })
   const wanted = skipped === null ? resetTargetOf(target) : { offset: skipped.offset + 1 }
   const changes = await changesOf(admin, positions, wanted)
   const { topicId } = described
@@ -139,6 +153,30 @@ async function positionsOf(
 ): Promise<GroupPosition[]> {
   const places = partitions.map((partition) => ({ topic, partition }))
   return await groupPositions(admin, places, await admin.listGroupOffsets(group))
+}
+
+/**
+ * The metadata to commit with a skip. It keeps the run's note, so that messages which are finished don't run again.
+ * @throws HttpError unless a run says that it has stopped at this record
+ */
+async function skipMetadata(
+  admin: Admin,
+  group: string,
+  { topic, partition, offset }: RecordPlace,
+): Promise<string> {
+  const commit = (await admin.listGroupOffsets(group)).find(
+    (each) => each.topic === topic && each.partition === partition,
+  )
+  const metadata = commit?.metadata ?? ''
+  if (commit?.offset !== offset || !hasStoppedAt(noteIn(metadata), offset))
+    throw new HttpError(
+      409,
+      `no consumer says that it has stopped at offset ${offset}, so the record may be healthy. To pass it anyway, reset the offsets`,
+    )
+  return metadata
+    .split(';')
+    .map((field) => (field === stoppedField(offset) ? `skipped:${offset}` : field))
+    .join(';')
 }
 
 /** The group's next record. @throws HttpError unless the group still waits at `offset` */

@@ -77,7 +77,7 @@ export interface ConfigChange {
   readonly to: string | null
 }
 
-/** `skip` passes the first record at or after `offset`, if the group still waits there. */
+/** `skip` passes the record at `offset`, if a run of the group says that it has stopped there. */
 export type OffsetTarget =
   | { readonly kind: 'earliest' | 'latest' }
   | { readonly kind: 'time'; readonly time: number }
@@ -101,6 +101,8 @@ interface OffsetChange {
 export interface OffsetRequest extends TopicIdentity {
   readonly group: string
   readonly changes: readonly OffsetChange[]
+  /** `skip`: the one change passes the record at which a run has stopped. Default `reset`. */
+  readonly kind?: 'skip' | 'reset'
 }
 
 export interface OffsetPlan extends OffsetRequest {

@@ -100,7 +100,12 @@ export interface ProblemView {
   readonly command: string | null
   readonly topic: string | null
   /** The record of `topic` at which a group is stuck. */
-  readonly record: { readonly group: string; readonly partition: number; readonly offset: number } | null
+  readonly record: {
+    readonly group: string
+    readonly partition: number
+    readonly offset: number
+    readonly isStopped: boolean
+  } | null
 }
 
 export interface BrokerView {
@@ -183,7 +188,7 @@ export interface ReadingView {
 
 /**
  * A group is stuck: records are waiting, but its committed offset does not move. If several partitions are
- * stuck, this describes the one that has been stuck longest.
+ * stuck, this describes one at which a run has stopped, or else the one that has been stuck longest.
  */
 export interface StandstillView {
   readonly partition: number
@@ -192,11 +197,15 @@ export interface StandstillView {
   readonly since: number
   /** False if it was already stuck when the dashboard started watching. */
   readonly isSinceExact: boolean
+  /** Whether a run says that it has stopped at this record. Only then may it be skipped. */
+  readonly isStopped: boolean
   /** How many partitions stand still. */
   readonly partitions: number
 }
 
 interface ReadPartitionView {
+  /** Whether a run says that it has stopped at the committed offset. */
+  readonly isStopped?: boolean
   readonly partition: number
   /** Null: the group has committed nothing here. */
   readonly offset: number | null

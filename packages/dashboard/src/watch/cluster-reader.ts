@@ -35,7 +35,12 @@ export interface WatchClients {
 }
 
 export interface GroupSeen extends GroupDescription {
-  readonly offsets: readonly { readonly topic: string; readonly partition: number; readonly offset: number }[]
+  readonly offsets: readonly {
+    readonly topic: string
+    readonly partition: number
+    readonly offset: number
+    readonly metadata?: string | null
+  }[]
 }
 
 /** Offsets by `placeKey`. */

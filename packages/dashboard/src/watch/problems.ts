@@ -260,7 +260,7 @@ function unseenGroups(failures: Facts['groupFailures']): Problem[] {
 
 function standingStill(reading: ReadingView, standstill: StandstillView): Problem {
   const { group, topic, lag, members } = reading
-  const { partition, offset, since, isSinceExact, partitions } = standstill
+  const { partition, offset, since, isSinceExact, isStopped, partitions } = standstill
   const waiting = `${plural(lag ?? 0, 'record')} wait${lag === 1 ? 's' : ''}`
   const what =
     members === 0
@@ -277,7 +277,7 @@ function standingStill(reading: ReadingView, standstill: StandstillView): Proble
         : `Its committed offset has not moved in ${where}. A consumer may hang at a record, or fail on it again and again.`,
     command: `millrace group describe ${shellWord(group)} --watch`,
     topic,
-    record: { group, partition, offset },
+    record: { group, partition, offset, isStopped },
   }
 }
 

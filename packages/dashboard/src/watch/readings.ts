@@ -1,5 +1,6 @@
 /** Each group's offsets and lag in the topics that it reads. Pure. */
 import type { TopicDescription } from '@millrace/client'
+import { hasStoppedAt, noteIn } from '@millrace/member'
 import type { ReadingView, TopicOwner } from '../shared/cluster-view.ts'
 import { commitKey, type GroupSeen, type Offsets, placeKey, type Skipped } from './cluster-reader.ts'
 
@@ -31,6 +32,11 @@ export function readingsOf(
   const committed = new Map(
     offsets.map(({ topic, partition, offset }) => [placeKey(topic, partition), offset]),
   )
+  const stopped = new Set(
+    offsets
+      .filter(({ metadata = null, offset }) => hasStoppedAt(noteIn(metadata), offset))
+      .map(({ topic, partition }) => placeKey(topic, partition)),
+  )
   const places = [...offsets, ...members.flatMap(({ partitions }) => partitions)]
   return [...new Set(places.map(({ topic }) => topic))].flatMap((topic) => {
     const described = topics.get(topic)
@@ -52,7 +58,15 @@ export function readingsOf(
       const all = recordsBefore(end, skipped.beforeEnd)
       const due = hasDelay ? recordsBefore(dueEnd, skipped.beforeDueEnd) : all
       delayed += Math.max(0, all - due)
-      return [{ partition, offset, member, lag: offset === null ? null : due }]
+      return [
+        {
+          partition,
+          offset,
+          member,
+          lag: offset === null ? null : due,
+          ...(stopped.has(key) && { isStopped: true }),
+        },
+      ]
     })
     const lags = partitions.flatMap(({ lag }) => (lag === null ? [] : [lag]))
     const lag = lags.length === 0 ? null : lags.reduce((total, one) => total + one, 0)

@@ -50,9 +50,19 @@ export class Standstills {
       .filter(({ since }) => this.#lastLook - since >= STANDSTILL_MIN_MS)
       .toSorted((one, other) => one.since - other.since)
     if (long.length === 0) return null
-    const { partition, committed, since, isSinceExact } = long[0]!
+    const stopped = long.find((wait) =>
+      reading.partitions.some((each) => each.partition === wait.partition && each.isStopped === true),
+    )
+    const { partition, committed, since, isSinceExact } = stopped ?? long[0]!
     const first = skipped.get(commitKey(reading.topic, partition, committed))?.nextOffset ?? committed
     const offset = Math.max(first, starts.get(placeKey(reading.topic, partition)) ?? 0)
-    return { partition, offset, since, isSinceExact, partitions: long.length }
+    return {
+      partition,
+      offset,
+      since,
+      isSinceExact,
+      isStopped: stopped !== undefined && offset === committed,
+      partitions: long.length,
+    }
   }
 }

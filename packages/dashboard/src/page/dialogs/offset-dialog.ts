@@ -51,9 +51,11 @@ class Planner {
           h('p', { class: 'none' }, to.kind === 'time' ? 'Enter a time.' : 'Enter an offset.'),
         this.#isValid && (plan === null ? unanswered(this.#plan) : planView(plan)),
       ],
-      command:
-        plan &&
-        resetCommand({ ...this.#question, to: commandTarget(to, plan) }, this.#context.store.addresses),
+      // A reset would drop the run's note of what it has finished.
+      command: isSkip
+        ? null
+        : plan &&
+          resetCommand({ ...this.#question, to: commandTarget(to, plan) }, this.#context.store.addresses),
       button: {
         label: isSkip ? 'Skip the record' : 'Reset offsets',
         isHarmful: true,
@@ -64,8 +66,9 @@ class Planner {
   }
 
   async #carryOut({ group, topic, topicId, changes }: OffsetPlan): Promise<string> {
+    const kind = this.#question.to.kind === 'skip' ? 'skip' : 'reset'
     try {
-      return await act('alter-offsets', { group, topic, topicId, changes })
+      return await act('alter-offsets', { group, topic, topicId, changes, kind })
     } catch (error) {
       this.#replan()
       throw error

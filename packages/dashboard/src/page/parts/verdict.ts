@@ -94,14 +94,14 @@ function recordLink(
   topic: string,
   record: NonNullable<ProblemView['record']>,
 ): Description {
-  const { group, partition, offset } = record
+  const { group, partition, offset, isStopped } = record
   const skip = { group, topic, partition, to: { kind: 'skip', offset } } as const
   const place = recordPlace({ topic, partition, offset })
-  const text = `Open the first record that waits: partition ${partition}, offset ${offset}`
+  const text = `Open the ${isStopped ? 'record at which the consumer stopped' : 'first record that waits'}: partition ${partition}, offset ${offset}`
   return h(
     'p',
     { class: 'waiting' },
     link(context, place, {}, text),
-    context.store.canAct && button('Skip it', () => context.open(offsetDialog(context, skip))),
+    isStopped && context.store.canAct && button('Skip it', () => context.open(offsetDialog(context, skip))),
   )
 }
