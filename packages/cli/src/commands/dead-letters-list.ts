@@ -18,6 +18,7 @@ import { formatCount, plural } from '../terminal/units.ts'
 
 interface Options extends LetterOptions {
   readonly max?: number
+  readonly includeDiscarded?: true
 }
 
 const ROWS_DEFAULT = 50
@@ -39,7 +40,10 @@ export default defineCommand<Options>({
         `stop after this many (default: ${ROWS_DEFAULT}; all in JSON, one on each line)`,
         integer(1),
       )
-    addLetterOptions(command, 'also list letters that were redriven')
+    addLetterOptions(command, 'also list letters that were redriven').option(
+      '--include-discarded',
+      'also list letters that were discarded',
+    )
     addConnectionOptions(command)
   },
 
@@ -50,7 +54,7 @@ export default defineCommand<Options>({
         `a table has at most ${formatCount(ROWS_MAX)} letters`,
         'Add --output json to get more.',
       )
-    const selection = selectionOf(options)
+    const selection = { ...selectionOf(options), includeDiscarded: options.includeDiscarded }
     const { withDeadLetters } = await import('../dead-letters/letter-session.ts')
     await withDeadLetters(group, options, output, (letters) =>
       output.format === 'json'
@@ -99,7 +103,7 @@ async function printTable(
 
 async function listGroups(options: Options, output: Output): Promise<void> {
   const { at, max, includeRedriven, topic } = options
-  if (isFiltered(options) || (at ?? max ?? includeRedriven) !== undefined)
+  if (isFiltered(options) || (at ?? max ?? includeRedriven ?? options.includeDiscarded) !== undefined)
     throw usageError('filters and --max need a group', 'Name one: `millrace dead-letters list GROUP`.')
   const [{ withAdmin }, { withConsumer }, { letterGroups }] = await Promise.all([
     import('../connection/client-session.ts'),

@@ -1,4 +1,4 @@
-/** The options with which `dead-letters list` and `dead-letters redrive` choose letters. */
+/** The options with which the `dead-letters` commands choose letters. */
 import type { DeadLetter, LetterPlace, LetterSelection } from '@millrace/consumer-client'
 import { type Command, InvalidArgumentError } from 'commander'
 import type { ConnectionOptions } from '../options/options.ts'
@@ -25,9 +25,9 @@ export function addTopicOption(command: Command): Command {
   return command.option('--topic <name>', 'the dead-letter topic (default: dlq.GROUP)')
 }
 
-/** @param redriven the help text of `--include-redriven` */
-export function addLetterOptions(command: Command, redriven: string): Command {
-  return addTopicOption(command)
+/** @param redriven the help text of `--include-redriven`; null leaves that option out */
+export function addLetterOptions(command: Command, redriven: string | null): Command {
+  addTopicOption(command)
     .optionsGroup('Filters (a letter must match all):')
     .option('--error <text>', "the error's name or message contains this text, in any case", once(someText))
     .option('--key <key>', 'the key is exactly this text', once(String))
@@ -39,7 +39,7 @@ export function addLetterOptions(command: Command, redriven: string): Command {
     )
     .option('--before <time>', 'it failed before this time', once(parseTime))
     .option('--at <partition:offset>', 'one letter, as `dead-letters list` names it', once(parsePlace))
-    .option('--include-redriven', redriven)
+  return redriven === null ? command : command.option('--include-redriven', redriven)
 }
 
 /** @throws CliError for filters that nothing can match */

@@ -1,5 +1,5 @@
 /** Dead letters and plans as they are printed. Whatever comes from a record is escaped. Pure. */
-import type { DeadLetter, RedrivePlan } from '@millrace/consumer-client'
+import type { DeadLetter, DiscardPlan, RedrivePlan } from '@millrace/consumer-client'
 import { printedRecord, timestampText, visibleText } from '../records/record-format.ts'
 import { plainLines, plainText } from '../terminal/plain-text.ts'
 import { table } from '../terminal/table.ts'
@@ -9,20 +9,21 @@ import { errorText, placeText } from './letter-options.ts'
 const KEY_CHARACTERS_MAX = 24
 const ERROR_CHARACTERS_MAX = 80
 const PLAN_ERRORS_MAX = 10
+const ERROR_COLUMNS = [{ title: 'LETTERS', align: 'right' }, { title: 'SOURCE' }, { title: 'ERROR' }] as const
 
 /** `key`, `value` and `headers` are the original record's, in the form that `consume` prints. */
 export function letterJson(letter: DeadLetter): object {
-  const { topic, partition, isRedriven, failure } = letter
-  return { topic, partition, ...original(letter), isRedriven, failure }
+  const { topic, partition, isRedriven, isDiscarded, failure } = letter
+  return { topic, partition, ...original(letter), isRedriven, isDiscarded, failure }
 }
 
 /** A row of `letterTable`. It does not keep the letter's batch in memory. */
 export function letterRow(letter: DeadLetter): string[] {
-  const { failure, isRedriven } = letter
+  const { failure } = letter
   return [
     placeText(letter),
     timestampText(letter.timestamp).replace(/\.\d+Z$/, 'Z'),
-    isRedriven ? 'redriven' : 'waiting',
+    stateOf(letter),
     originText(letter),
     shortened(visibleText(original(letter).key), KEY_CHARACTERS_MAX),
     shortened(errorText(failure), ERROR_CHARACTERS_MAX),
@@ -37,11 +38,11 @@ export function letterTable(rows: readonly (readonly string[])[]): string {
 }
 
 export function letterText(letter: DeadLetter): string {
-  const { failure, isRedriven } = letter
+  const { failure } = letter
   const { key, value, headers } = original(letter)
   const written = failure.timestamp === null ? '' : `, written ${timestampText(failure.timestamp)}`
   const fields: (readonly [name: string, text: string])[] = [
-    ['letter', `${placeText(letter)} of ${letter.topic}, ${isRedriven ? 'redriven' : 'waiting'}`],
+    ['letter', `${placeText(letter)} of ${letter.topic}, ${stateOf(letter)}`],
     ['source', plainText(originText(letter)) + written],
     ['failed', `${timestampText(letter.timestamp)}, after ${plural(failure.deliveryCount, 'attempt')}`],
     ['error', plainLines(errorText(failure))],
@@ -63,18 +64,30 @@ export function planText({ group, topic, to, letters, redriven, sources, errors 
   const again = redriven === 0 ? '' : `\n${formatCount(redriven)} of them were redriven before`
   const head = `${plural(letters, 'dead letter')} from ${topic} to ${plainText(targets)}, ${readers}`
   const shown = errors.slice(0, PLAN_ERRORS_MAX)
-  const rows = shown.map((error) => [
-    formatCount(error.letters),
-    error.topic,
-    shortened(errorText(error), ERROR_CHARACTERS_MAX),
-  ])
+  const rows = shown.map(errorRow)
   for (const source of sources) {
     const listed = shown.reduce((sum, error) => sum + (error.topic === source.topic ? error.letters : 0), 0)
     if (listed < source.letters)
       rows.push([formatCount(source.letters - listed), source.topic, '(other errors)'])
   }
-  const columns = [{ title: 'LETTERS', align: 'right' }, { title: 'SOURCE' }, { title: 'ERROR' }] as const
-  return `${plainLines(head + again)}\n${table(columns, rows)}`
+  return `${plainLines(head + again)}\n${table(ERROR_COLUMNS, rows)}`
+}
+
+export function discardText({ group, topic, letters, errors }: DiscardPlan): string {
+  const shown = errors.slice(0, PLAN_ERRORS_MAX)
+  const rows = shown.map(errorRow)
+  const others = shown.reduce((rest, error) => rest - error.letters, letters)
+  if (others > 0) rows.push([formatCount(others), '', '(other errors)'])
+  const head = `${plural(letters, 'dead letter')} of group ${group} in ${topic} to discard, for good`
+  return `${plainLines(head)}\n${table(ERROR_COLUMNS, rows)}`
+}
+
+function errorRow(error: RedrivePlan['errors'][number]): string[] {
+  return [formatCount(error.letters), error.topic, shortened(errorText(error), ERROR_CHARACTERS_MAX)]
+}
+
+function stateOf({ isRedriven, isDiscarded }: DeadLetter): string {
+  return isDiscarded ? 'discarded' : isRedriven ? 'redriven' : 'waiting'
 }
 
 function original({

@@ -206,7 +206,7 @@ export const commandTable: readonly (CommandEntry | CommandGroup | CommandFamily
   },
   {
     name: 'dead-letters',
-    summary: 'look at the messages that a group could not handle, and send them back',
+    summary: 'look at the messages that a group could not handle, and send them back or discard them',
     examples: ['millrace dead-letters list billing', 'millrace dead-letters redrive billing'],
     commands: [
       {
@@ -223,6 +223,16 @@ export const commandTable: readonly (CommandEntry | CommandGroup | CommandFamily
         name: 'redrive',
         summary: 'send dead letters back to be handled',
         load: () => import('../commands/dead-letters-redrive.ts'),
+      },
+      {
+        name: 'edit',
+        summary: 'send one dead letter back with a new key, value or headers',
+        load: () => import('../commands/dead-letters-edit.ts'),
+      },
+      {
+        name: 'discard',
+        summary: 'close dead letters without sending them',
+        load: () => import('../commands/dead-letters-discard.ts'),
       },
     ],
   },

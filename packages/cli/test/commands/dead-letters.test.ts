@@ -253,3 +253,20 @@ test('group describe still works if the letters cannot be counted, and says why'
   })
   expect(await cli('dead-letters redrive lost --execute')).toMatchObject({ code: 1, stdout: '' })
 })
+
+test('letters are discarded or edited only with --execute, and then no longer wait', async () => {
+  await failing('closing')
+  expect((await cli('dead-letters discard closing')).stdout).toMatch(/^3 dead letters of group closing/)
+  expect(await json('dead-letters discard closing --error TypeError --execute')).toMatchObject([
+    { discarded: 1 },
+  ])
+  expect((await cli('dead-letters list closing --include-discarded')).stdout).toMatch(/^0:1 .* discarded /m)
+  expect(await cli('dead-letters edit closing 0:1 --value x --execute')).toMatchObject({ code: 1 })
+  expect(await cli('dead-letters edit closing 0:0')).toMatchObject({ code: 2 })
+  expect((await cli('dead-letters edit closing 0:0 --value draft')).stdout).toContain('draft')
+  await json('dead-letters edit closing 0:0 --value good --header v=2 --execute')
+  const sent = await json('consume retry.closing.0 --exit-at-end')
+  expect(sent).toMatchObject([{ key: 'a', value: 'good' }])
+  expect(sent[0]!['headers']).toContainEqual({ key: 'v', value: '2' })
+  expect(await json('dead-letters list closing')).toMatchObject([{ offset: 2 }])
+})

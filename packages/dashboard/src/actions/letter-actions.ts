@@ -43,7 +43,7 @@ export const redrive: Action<RedriveRequest> = {
     if (sent === 0)
       throw new HttpError(
         409,
-        held?.text ?? 'nothing was sent, because the letters were redriven in the meantime',
+        held?.text ?? 'nothing was sent, because the letters were redriven or discarded in the meantime',
       )
     const done = `Redrove ${plural(sent, 'dead letter')} of group ${nameIn(group)}`
     return held === null ? done : `${done}. ${held.text}`
@@ -79,6 +79,7 @@ export async function readLetter(consumer: Consumer, fields: RequestFields): Pro
     attempts: failure.deliveryCount,
     stacktrace: failure.stacktrace,
     isRedriven,
+    isDiscarded: letter.isDiscarded,
     record: recordView({ partition, offset, timestamp, key, value, headers }),
   }
 }

@@ -26,6 +26,7 @@ export interface LetterDetails extends LetterLine {
   readonly attempts: number
   readonly stacktrace: string
   readonly isRedriven: boolean
+  readonly isDiscarded: boolean
   /** The message as the handler got it. */
   readonly record: RecordView
 }

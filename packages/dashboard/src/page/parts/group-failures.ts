@@ -67,7 +67,7 @@ export function groupTopics(context: PageContext, group: string): Description | 
 
 function purposeOf(context: PageContext, topic: string, { group, role, delayMs }: TopicOwner): Child {
   if (role === 'dead-letters') return ['holds its ', link(context, lettersPlace(group), {}, 'dead letters')]
-  if (role === 'redriven') return 'remembers which letters were redriven'
+  if (role === 'redriven') return 'remembers which letters were redriven or discarded'
   const reading = context.store.readings.get(readingKey({ group, topic }))
   const [due, delayed] = [reading?.lag ?? 0, reading?.delayed ?? 0]
   const counts = [due > 0 && `${count(due)} due`, delayed > 0 && `${count(delayed)} not due yet`].filter(

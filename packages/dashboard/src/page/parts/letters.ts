@@ -128,8 +128,8 @@ function view(context: PageContext, group: string, letter: LetterDetails): Child
     h(
       'p',
       { class: 'actions' },
-      isRedriven
-        ? h('strong', null, 'This letter was redriven.')
+      isRedriven || letter.isDiscarded
+        ? h('strong', null, `This letter was ${isRedriven ? 'redriven' : 'discarded'}.`)
         : context.store.canAct && button('Redrive', redrive),
     ),
     stacktrace !== '' &&

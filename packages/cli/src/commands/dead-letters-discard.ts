@@ -1,0 +1,53 @@
+import {
+  addLetterOptions,
+  isFiltered,
+  type LetterOptions,
+  selectionOf,
+} from '../dead-letters/letter-options.ts'
+import { discardText } from '../dead-letters/letter-text.ts'
+import { addConnectionOptions } from '../options/options.ts'
+import { defineCommand } from '../program/command.ts'
+import { plural } from '../terminal/units.ts'
+
+export default defineCommand<LetterOptions & { readonly execute?: true }>({
+  examples: [
+    'millrace dead-letters discard billing --error PaymentDeclined',
+    'millrace dead-letters discard billing --at 0:17 --execute',
+  ],
+
+  interruptible: true,
+
+  configure(command) {
+    command
+      .argument('<group>', 'name of the group, which may be running')
+      .option('--execute', 'discard the letters for good; without this option, only show the plan')
+    addLetterOptions(command, null)
+    addConnectionOptions(command)
+  },
+
+  async run({ args: [group = ''], options, output, signal }) {
+    const { filter, at } = selectionOf(options)
+    const selection = { filter: isFiltered(options) ? filter : undefined, at, signal }
+    const executed = options.execute === true
+    const { withDeadLetters } = await import('../dead-letters/letter-session.ts')
+    await withDeadLetters(group, options, output, async (letters) => {
+      const plan = await letters.planDiscard(selection)
+      const unreadable = selection.filter === undefined ? plan.unreadable : 0
+      const hasWork = plan.letters + unreadable > 0
+      if (output.format === 'text' && plan.letters > 0) output.result(plan, () => discardText(plan))
+      if (unreadable > 0)
+        output.note(
+          `this includes ${plural(unreadable, 'record')} without a dead letter's headers or its message`,
+        )
+      const { discarded } =
+        executed && hasWork ? await letters.discard({ ...selection, until: plan.until }) : { discarded: 0 }
+      if (output.format === 'json') output.result({ ...plan, executed, discarded }, String)
+      if (!hasWork)
+        output.note(`nothing to discard: no such dead letter of group ${group} waits in ${plan.topic}`)
+      else
+        output.note(
+          executed ? `discarded ${plural(discarded, 'dead letter')}` : 'nothing was discarded: add --execute',
+        )
+    })
+  },
+})

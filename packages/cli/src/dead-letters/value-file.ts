@@ -1,0 +1,34 @@
+/** Reads a letter's new value from a file, as editors and shells save it. */
+import { isUtf8 } from 'node:buffer'
+import { readFile } from 'node:fs/promises'
+import { Readable } from 'node:stream'
+import { buffer } from 'node:stream/consumers'
+import { messageOf, withoutUtf8Mark } from '@millrace/base'
+import { CliError, usageError } from '../program/cli-error.ts'
+import { AUTO, BINARY, NO_CHARACTER, utf8Stream } from '../records/text-stream.ts'
+
+/** Text loses its byte order mark, and its last line break unless the old value ends with one. @throws CliError */
+export async function readValueFile(path: string, encoding: string, old: Buffer | null): Promise<Buffer> {
+  const bytes = await readFile(path).catch((error: unknown) => {
+    throw new CliError('FILE', `${path} can't be read: ${messageOf(error)}`)
+  })
+  if (encoding === BINARY) return bytes
+  if (encoding === AUTO && old !== null && (!isUtf8(old) || old.some((byte) => byte < 0x09)))
+    throw usageError(
+      "the letter's value is binary",
+      'Add --encoding binary for raw bytes, or --encoding utf-8 for text.',
+    )
+  let isConverted = false
+  const text = await buffer(utf8Stream(Readable.from([bytes]), encoding, () => (isConverted = true)))
+  if (!isUtf8(text) || (isConverted && text.includes(NO_CHARACTER)))
+    throw new CliError(
+      'INVALID_FILE',
+      `${path} is not valid text`,
+      'Name its --encoding, such as windows-1252, or binary.',
+    )
+  const whole = withoutUtf8Mark(text).toString()
+  const value = old?.at(-1) === 0x0a ? whole : whole.replace(/\r?\n$/, '')
+  if (value === '')
+    throw new CliError('INVALID_FILE', `${path} is empty`, "For an empty value, give --value ''.")
+  return Buffer.from(value)
+}
