@@ -405,6 +405,9 @@ importers:
       '@millrace/credentials':
         specifier: workspace:*
         version: link:../credentials
+      '@millrace/dashboard':
+        specifier: workspace:*
+        version: link:../dashboard
       '@millrace/producer-client':
         specifier: workspace:*
         version: link:../producer-client

@@ -160,6 +160,11 @@ export const commandTable: readonly (CommandEntry | CommandGroup | CommandFamily
     load: () => import('../commands/consume.ts'),
   },
   {
+    name: 'find',
+    summary: 'search a topic by text, key, header or JSON field',
+    load: () => import('../commands/find.ts'),
+  },
+  {
     name: 'group',
     summary: 'look at consumer groups, reset their offsets, delete them',
     examples: ['millrace group describe billing', 'millrace group reset-offsets billing --to earliest'],

@@ -23,7 +23,10 @@ export interface PrinterOptions {
   readonly isTerminal: boolean
 }
 
-export type RawMessage = Message<Buffer | null, Buffer | null>
+export type RawMessage = Pick<
+  Message<Buffer | null, Buffer | null>,
+  'topic' | 'partition' | 'key' | 'value' | 'headers'
+> & { readonly offset: number; readonly timestamp: number }
 
 const NEWLINE = Buffer.from('\n')
 const NULL = Buffer.from('null')

@@ -270,3 +270,20 @@ test('letters are discarded or edited only with --execute, and then no longer wa
   expect(sent[0]!['headers']).toContainEqual({ key: 'v', value: '2' })
   expect(await json('dead-letters list closing')).toMatchObject([{ offset: 2 }])
 })
+
+test('find searches with the filters of the dashboard, in both directions, and prints whole records', async () => {
+  await using admin = new Admin({ bootstrap: server.bootstrap })
+  await admin.createTopics([{ name: 'sought', partitions: 1 }])
+  await using producer = new Producer({ bootstrap: server.bootstrap })
+  const values = [0, 1, 2, 3].map((n) => JSON.stringify({ n, text: 'x'.repeat(1000) }))
+  await producer.sendMany(
+    'sought',
+    values.map((value) => ({ value })),
+  )
+  expect(await json('find sought $.n>0 --max 2')).toMatchObject([{ value: values[3] }, { offset: 2 }])
+  expect(await json('find sought $.n>1 --from beginning')).toMatchObject([{ offset: 2 }, { offset: 3 }])
+  expect((await cli('find sought xxx --max 1')).stderr).toContain('raise --max')
+  expect(await cli('find sought absent')).toEqual({ code: 0, stdout: '', stderr: '0 found in 4 records\n' })
+  expect(await cli('find sought $.n>')).toMatchObject({ code: 2 })
+  expect((await cli('find sought x --partition 5')).stderr).toContain('no partition 5')
+})

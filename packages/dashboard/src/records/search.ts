@@ -5,10 +5,10 @@
  * broker's own work runs in between.
  */
 import { setImmediate as endOfTurn } from 'node:timers/promises'
-import type { Admin } from '@millrace/client'
+import { type Admin, ConfigError } from '@millrace/client'
 import type { Consumer, Reader } from '@millrace/consumer-client'
 import type { LineStream } from '../http/line-stream.ts'
-import type { SearchRequest, StartPoint } from '../shared/record-view.ts'
+import type { RecordPreview, SearchRequest, StartPoint } from '../shared/record-view.ts'
 import { type Filter, parseFilter } from './filter.ts'
 import { NewestMatches } from './newest-matches.ts'
 import { type RawRecord, recordPreview } from './record-fields.ts'
@@ -59,15 +59,36 @@ export async function search(
   }
 }
 
-class Search {
+export type SearchSink = Omit<SearchReport, 'tell' | 'close' | 'isCrowded'>
+
+interface SearchScope {
+  /** The most matches among the existing records. */
+  readonly limit: number
+  /** What is kept of a match. */
+  readonly view: (record: RawRecord) => RecordPreview
+  /** Whether new records are searched after the existing ones. */
+  readonly isLive: boolean
+}
+
+const PAGE: SearchScope = { limit: PAGE_RECORDS, view: recordPreview, isLive: true }
+
+export class Search {
+  readonly #scope: SearchScope
   readonly #clients: SearchClients
   readonly #request: SearchRequest
-  readonly #report: SearchReport
+  readonly #report: SearchSink
   readonly #signal: AbortSignal
   readonly #filter: Filter | null
   #turnBegan = performance.now()
 
-  constructor(clients: SearchClients, request: SearchRequest, report: SearchReport, signal: AbortSignal) {
+  constructor(
+    clients: SearchClients,
+    request: SearchRequest,
+    report: SearchSink,
+    signal: AbortSignal,
+    scope = PAGE,
+  ) {
+    this.#scope = scope
     this.#clients = clients
     this.#request = request
     this.#report = report
@@ -82,7 +103,8 @@ class Search {
     const known = new Map(positions)
     const older = ranges.map((range) => ({ ...range, end: known.get(range.partition) ?? range.end }))
     const left = await this.#backwards(older)
-    if (positions !== null) return this.#report.become(left === null ? 'end' : 'paused', left)
+    if (positions !== null || !this.#scope.isLive)
+      return this.#report.become(left === null ? 'end' : 'paused', left)
     this.#report.become('live', left)
     await this.#follow(ranges.map(({ partition, end }) => ({ partition, from: end, end })))
   }
@@ -92,6 +114,7 @@ class Search {
     const { topic, partition: only, positions } = this.#request
     const [described] = await this.#clients.admin.describeTopics([topic], { signal: this.#signal })
     const partitions = described!.partitions.filter(({ partition }) => only === null || partition === only)
+    if (partitions.length === 0) throw new ConfigError(`${topic} has no partition ${only}`)
     const offsets = async (at: 'beginning' | 'end' | { readonly timestamp: number }): Promise<number[]> => {
       const queries = partitions.map(({ partition }) => ({ topic, partition, at }))
       const found = await this.#clients.admin.listOffsets(queries, { signal: this.#signal })
@@ -126,14 +149,14 @@ class Search {
     let open = ranges.filter(({ from, end }) => from < end)
     let found = 0
     for (
-      let step = this.#filter === null ? PAGE_RECORDS : STEP_MIN;
+      let step = this.#filter === null ? this.#scope.limit : STEP_MIN;
       open.length > 0;
       step = Math.min(STEP_MAX, step * 2)
     ) {
       const size = this.#filter === null ? step : Math.ceil(step / open.length)
       const windows = open.map((range) => ({ ...range, from: Math.max(range.from, range.end - size) }))
-      const newest = new NewestMatches(PAGE_RECORDS - found)
-      await this.#read(windows, (record) => newest.add(recordPreview(record)))
+      const newest = new NewestMatches(this.#scope.limit - found)
+      await this.#read(windows, (record) => newest.add(this.#scope.view(record)))
       const matches = newest.take()
       found += matches.length
       this.#report.found(matches)
@@ -141,7 +164,7 @@ class Search {
         const end = newest.endOf(range.partition) ?? windows[index]!.from
         return end > range.from ? [{ ...range, end }] : []
       })
-      if (found >= PAGE_RECORDS) break
+      if (found >= this.#scope.limit) break
     }
     return open.length === 0 ? null : open.map(({ partition, end }) => [partition, end])
   }
@@ -181,14 +204,15 @@ class Search {
         open,
         (record) => {
           next.set(record.partition, record.offset + 1)
-          this.#report.found([recordPreview(record)])
+          this.#report.found([this.#scope.view(record)])
           found += 1
-          return found < PAGE_RECORDS
+          return found < this.#scope.limit
         },
         (partition, endOffset) => next.set(partition, endOffset),
       )
     }
-    if (found >= PAGE_RECORDS) return this.#report.become('paused', [...next])
+    if (found >= this.#scope.limit) return this.#report.become('paused', [...next])
+    if (!this.#scope.isLive) return this.#report.become('end', null)
     this.#report.become('live', null)
     await this.#follow(ranges.map(({ partition, end }) => ({ partition, from: end, end })))
   }

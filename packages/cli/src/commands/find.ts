@@ -1,0 +1,105 @@
+import { addConnectionOptions, type ConnectionOptions, integer } from '../options/options.ts'
+import { usageError } from '../program/cli-error.ts'
+import { defineCommand } from '../program/command.ts'
+import { MessagePrinter } from '../records/message-printer.ts'
+import { parseStartPosition, type StartPosition } from '../records/start-position.ts'
+import { ProgressBar } from '../terminal/progress-bar.ts'
+import { formatCount, plural } from '../terminal/units.ts'
+
+interface Options extends ConnectionOptions {
+  readonly from?: StartPosition
+  readonly partition?: number
+  readonly max: number
+}
+
+/** Matches are sorted in memory. */
+const MATCHES_MAX = 10_000
+
+export default defineCommand<Options>({
+  examples: [
+    'millrace find flights key:SFO',
+    "millrace find flights '$.to.city = BOS' --from -1h --output json",
+  ],
+
+  interruptible: true,
+
+  configure(command) {
+    command
+      .argument('<topic>', 'topic to search')
+      .argument('<filter>', 'text, key:SFO, header:trace=ab12 or $.price > 10, as in the dashboard')
+      .option(
+        '--from <position>',
+        'search forwards from beginning, an offset, a time, or how long ago (-15m) (default: backwards from the end)',
+        parseStartPosition,
+      )
+      .option('--partition <number>', 'only this partition', integer(0, 0x7fffffff))
+      .option('--max <count>', 'stop after this many matches', integer(1, MATCHES_MAX), 100)
+    addConnectionOptions(command)
+  },
+
+  async run({ args: [topic = '', filter = ''], options, output, signal }) {
+    const [{ FilterError, findRecords, parseFilter }, { withAdmin }, { withConsumer }] = await Promise.all([
+      import('@millrace/dashboard/find'),
+      import('../connection/client-session.ts'),
+      import('../connection/consumer-session.ts'),
+    ])
+    try {
+      if (parseFilter(filter) === null)
+        throw usageError('the filter is empty', '`millrace consume` prints all records.')
+    } catch (error) {
+      throw error instanceof FilterError ? usageError(error.message) : error
+    }
+    const format = output.format === 'json' ? 'json' : 'full'
+    const printer = new MessagePrinter({
+      format,
+      keySeparator: '',
+      valueFormat: 'string',
+      isTerminal: process.stdout.isTTY,
+    })
+    using bar = new ProgressBar('searching', output.format === 'text')
+    let [matches, searched] = [0, 0]
+    let written = Promise.resolve()
+    let isCut: boolean
+    try {
+      isCut = await withAdmin(options, (admin) =>
+        withConsumer(options, (consumer) =>
+          findRecords(
+            { admin, consumer },
+            {
+              topic,
+              filter,
+              signal,
+              partition: options.partition ?? null,
+              from: startOf(options.from),
+              limit: options.max,
+              onMatch(record) {
+                matches += 1
+                printer.add({ ...record, topic, headers: [...record.headers] })
+                const line = printer.take()
+                written = written.then(() => (bar.clear(), output.write(line)))
+              },
+              onProgress(fraction, records) {
+                searched = records
+                bar.update(fraction, () => `${formatCount(matches)} found`)
+              },
+            },
+          ),
+        ),
+      )
+    } finally {
+      await written
+    }
+    bar.clear()
+    output.note(
+      `${formatCount(matches)} found in ${plural(searched, 'record')}${isCut ? '; raise --max to search on' : ''}`,
+    )
+  },
+})
+
+function startOf(
+  from: StartPosition = 'end',
+): { kind: 'newest' } | { kind: 'offset'; offset: number } | { kind: 'time'; time: number } {
+  if (from === 'end') return { kind: 'newest' }
+  if (from === 'beginning') return { kind: 'offset', offset: 0 }
+  return 'offset' in from ? { kind: 'offset', offset: from.offset } : { kind: 'time', time: from.timestamp }
+}
