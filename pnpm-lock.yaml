@@ -405,6 +405,9 @@ importers:
       '@millrace/credentials':
         specifier: workspace:*
         version: link:../credentials
+      '@millrace/dashboard':
+        specifier: workspace:*
+        version: link:../dashboard
       '@millrace/producer-client':
         specifier: workspace:*
         version: link:../producer-client
@@ -511,6 +514,9 @@ importers:
       '@millrace/http':
         specifier: workspace:*
         version: link:../http
+      '@millrace/member':
+        specifier: workspace:*
+        version: link:../member
       '@millrace/producer-client':
         specifier: workspace:*
         version: link:../producer-client

@@ -1,5 +1,5 @@
 /** The published clients on the oldest Node that they promise. Their sources are written for a newer one. */
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Admin } from '@millrace/client'
@@ -14,7 +14,6 @@ import { QUICK_COORDINATORS } from '../rig/quick-coordinators.ts'
 const OLDEST = '20.18.0'
 const NODE = `node-${process.platform}-${process.arch}`
 const CLIENTS = ['client', 'producer-client', 'consumer-client', 'nestjs'].map((name) => `@millrace/${name}`)
-const BUNDLES = [...CLIENTS.map((name) => `${name}/dist/index.cjs`), 'kafkajs/dist/index.js']
 /** Newer names that the bundles may use, because they first check that Node has them. */
 const GUARDED = /^(node:zlib:zstd\w+|SuppressedError)$/
 /** Arrays have most of the names of the iterator helpers, so only the call before one gives it away. */
@@ -37,7 +36,7 @@ afterAll(() => rmSync(cwd, { recursive: true }))
 
 async function printed(node: string, ...args: string[]) {
   const env = { ...process.env, KAFKAJS_NO_PARTITIONER_WARNING: '1' }
-  return JSON.parse((await run(node, args, { cwd, env, timeout: 120_000 })).stdout)
+  return JSON.parse((await run(node, args, { cwd, env, timeout: 90_000 })).stdout)
 }
 
 /** @returns the built-in names in `code` that the Node of this test has, and the oldest lacks */
@@ -64,11 +63,15 @@ async function tooNew(code: string): Promise<string[]> {
 }
 
 describe('a bundle uses nothing that Node 20 lacks', () => {
-  it.each(BUNDLES)('%s', async (bundle) => {
-    const path = join(cwd, 'node_modules', bundle)
-    await run(oldest, ['--check', path])
+  it.each([...CLIENTS, 'kafkajs'])('%s', async (name) => {
+    const dist = join(cwd, 'node_modules', name, 'dist')
+    const files = readdirSync(dist, { recursive: true }).filter((file) => /\.c?js$/.test(file))
+    const paths = files.map((file) => join(dist, file))
+    for (const path of paths) await run(oldest, ['--check', path])
+    const code = paths.map((path) => readFileSync(path, 'utf8')).join('\n')
+    expect(code).toContain('withResolvers')
     const advice = 'avoid these, or add them to scripts/bundling/node-20-stand-ins.ts'
-    expect(await tooNew(readFileSync(path, 'utf8')), advice).toEqual([])
+    expect(await tooNew(code), advice).toEqual([])
   })
 
   it('the search finds each kind of newer name', async () => {

@@ -4,7 +4,6 @@ const [way, bootstrap, ca] = process.argv.slice(2)
 const load = async (name) => (way === 'import' ? await import(name) : require(name))
 const sasl = { mechanism: 'scram-sha-512', username: 'ada', password: 'analytical engine' }
 const options = { bootstrap, tls: { ca }, sasl }
-const from = 'beginning'
 const named = (name) => `${way}-${name}`
 const failureOf = (work) => work().then(String, ({ message }) => message)
 const until = async (isMet) => {
@@ -20,7 +19,8 @@ async function valuesOf({ Consumer }, topic) {
   const consumer = new Consumer(options)
   const values = []
   try {
-    for await (const { value } of consumer.read(topic, { from, until: 'end' })) values.push(String(value))
+    for await (const { value } of consumer.read(topic, { from: 'beginning', until: 'end' }))
+      values.push(String(value))
   } finally {
     await consumer.close()
   }
@@ -47,11 +47,11 @@ async function handlers(lib) {
     if (String(value) === 'bad') throw new RangeError('not for sale')
     output.send(named('shouts'), { key, value: String(value).toUpperCase() })
   }
-  consumer.transform(named('orders'), shout, { from, retry: { attempts: 1 }, onFailure: 'dead-letter' })
+  consumer.transform(named('orders'), shout, { retry: { attempts: 1 }, onFailure: 'dead-letter' })
   const table = consumer.table(lib.topic(named('shouts'), { key: lib.string(), value: lib.string() }))
   await until(() => table.size === 2)
   const seen = { table: Object.fromEntries(table), letters: [] }
-  await until(async () => (await consumer.deadLetters().count()) > 0)
+  await until(async () => (await consumer.deadLetters().count()).total > 0)
   for await (const { failure } of consumer.deadLetters().list()) seen.letters.push(failure.message)
   await consumer.close()
   return seen
@@ -64,16 +64,12 @@ async function busyRun({ Consumer }, admin) {
   const consumer = new Consumer({ ...options, ...timing, group })
   const memberIds = async () => (await admin.describeGroups([group]))[0].members.map((m) => m.memberId).join()
   let verdict
-  consumer.run(
-    named('codecs'),
-    async () => {
-      if (verdict !== undefined) return
-      const before = await memberIds()
-      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 3000)
-      verdict = (await memberIds()) === before ? 'kept' : 'dropped'
-    },
-    { from },
-  )
+  consumer.run(named('codecs'), async () => {
+    if (verdict !== undefined) return
+    const before = await memberIds()
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 3000)
+    verdict = (await memberIds()) === before ? 'kept' : 'dropped'
+  })
   await until(() => verdict)
   await consumer.close()
   return verdict
@@ -106,7 +102,7 @@ async function zstd(lib) {
   const seen = {
     send: await failureOf(async () => new lib.Producer({ ...options, compression: 'zstd' })),
     read: await failureOf(() => valuesOf(lib, 'zstd')),
-    run: await failureOf(() => consumer.run('zstd', () => {}, { from, onFailure: 'skip' }).done),
+    run: await failureOf(() => consumer.run('zstd', () => {}, { onFailure: 'skip' }).done),
   }
   await consumer.close()
   return seen

@@ -160,6 +160,11 @@ export const commandTable: readonly (CommandEntry | CommandGroup | CommandFamily
     load: () => import('../commands/consume.ts'),
   },
   {
+    name: 'find',
+    summary: 'search a topic by text, key, header or JSON field',
+    load: () => import('../commands/find.ts'),
+  },
+  {
     name: 'group',
     summary: 'look at consumer groups, reset their offsets, delete them',
     examples: ['millrace group describe billing', 'millrace group reset-offsets billing --to earliest'],
@@ -206,7 +211,7 @@ export const commandTable: readonly (CommandEntry | CommandGroup | CommandFamily
   },
   {
     name: 'dead-letters',
-    summary: 'look at the messages that a group could not handle, and send them back',
+    summary: 'look at the messages that a group could not handle, and send them back or discard them',
     examples: ['millrace dead-letters list billing', 'millrace dead-letters redrive billing'],
     commands: [
       {
@@ -223,6 +228,16 @@ export const commandTable: readonly (CommandEntry | CommandGroup | CommandFamily
         name: 'redrive',
         summary: 'send dead letters back to be handled',
         load: () => import('../commands/dead-letters-redrive.ts'),
+      },
+      {
+        name: 'edit',
+        summary: 'send one dead letter back with a new key, value or headers',
+        load: () => import('../commands/dead-letters-edit.ts'),
+      },
+      {
+        name: 'discard',
+        summary: 'close dead letters without sending them',
+        load: () => import('../commands/dead-letters-discard.ts'),
       },
     ],
   },

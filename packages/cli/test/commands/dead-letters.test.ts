@@ -253,3 +253,37 @@ test('group describe still works if the letters cannot be counted, and says why'
   })
   expect(await cli('dead-letters redrive lost --execute')).toMatchObject({ code: 1, stdout: '' })
 })
+
+test('letters are discarded or edited only with --execute, and then no longer wait', async () => {
+  await failing('closing')
+  expect((await cli('dead-letters discard closing')).stdout).toMatch(/^3 dead letters of group closing/)
+  expect(await json('dead-letters discard closing --error TypeError --execute')).toMatchObject([
+    { discarded: 1 },
+  ])
+  expect((await cli('dead-letters list closing --include-discarded')).stdout).toMatch(/^0:1 .* discarded /m)
+  expect(await cli('dead-letters edit closing 0:1 --value x --execute')).toMatchObject({ code: 1 })
+  expect(await cli('dead-letters edit closing 0:0')).toMatchObject({ code: 2 })
+  expect((await cli('dead-letters edit closing 0:0 --value draft')).stdout).toContain('draft')
+  await json('dead-letters edit closing 0:0 --value good --header v=2 --execute')
+  const sent = await json('consume retry.closing.0 --exit-at-end')
+  expect(sent).toMatchObject([{ key: 'a', value: 'good' }])
+  expect(sent[0]!['headers']).toContainEqual({ key: 'v', value: '2' })
+  expect(await json('dead-letters list closing')).toMatchObject([{ offset: 2 }])
+})
+
+test('find searches with the filters of the dashboard, in both directions, and prints whole records', async () => {
+  await using admin = new Admin({ bootstrap: server.bootstrap })
+  await admin.createTopics([{ name: 'sought', partitions: 1 }])
+  await using producer = new Producer({ bootstrap: server.bootstrap })
+  const values = [0, 1, 2, 3].map((n) => JSON.stringify({ n, text: 'x'.repeat(1000) }))
+  await producer.sendMany(
+    'sought',
+    values.map((value) => ({ value })),
+  )
+  expect(await json('find sought $.n>0 --max 2')).toMatchObject([{ value: values[3] }, { offset: 2 }])
+  expect(await json('find sought $.n>1 --from beginning')).toMatchObject([{ offset: 2 }, { offset: 3 }])
+  expect((await cli('find sought xxx --max 1')).stderr).toContain('raise --max')
+  expect(await cli('find sought absent')).toEqual({ code: 0, stdout: '', stderr: '0 found in 4 records\n' })
+  expect(await cli('find sought $.n>')).toMatchObject({ code: 2 })
+  expect((await cli('find sought x --partition 5')).stderr).toContain('no partition 5')
+})

@@ -1,4 +1,4 @@
-/** A login whose messages the application makes. Only `@millrace/kafkajs` offers it, so this module is not published. */
+/** A login with messages that the application makes. Only `@millrace/kafkajs` offers it, so this module is not published. */
 import { type ClientEnv, type Endpoint, formatEndpoint, messageOf } from '@millrace/base'
 import { LoginRefusal } from '@millrace/credentials'
 import { type LoginAttempt, shakeHands } from '@millrace/net'
@@ -29,7 +29,7 @@ interface CustomAttempt extends Pick<LoginAttempt, 'link' | 'limits'> {
 
 /**
  * @returns how long the session lasts, in milliseconds; Infinity when the broker sets no end
- * @throws AuthenticationError, whose `cause` is what `authenticate` threw; or what the link throws
+ * @throws AuthenticationError, with the error of `authenticate` as its `cause`; or what the link throws
  */
 export async function logInCustom(login: CustomLogin, attempt: CustomAttempt): Promise<number> {
   const { link, limits, endpoint, hasWorked } = attempt

@@ -268,7 +268,7 @@ const BRAKE_HELP = {
 
 function standingStill(reading: ReadingView, standstill: StandstillView): Problem {
   const { group, topic, lag, members, brake } = reading
-  const { partition, offset, since, isSinceExact, partitions } = standstill
+  const { partition, offset, since, isSinceExact, isStopped, partitions } = standstill
   const waiting = `${plural(lag ?? 0, 'record')} wait${lag === 1 ? 's' : ''}`
   const what =
     members === 0
@@ -287,7 +287,7 @@ function standingStill(reading: ReadingView, standstill: StandstillView): Proble
           : `Its committed offset has not moved in ${where}. A consumer may hang at a record, or fail on it again and again.`,
     command: `millrace group describe ${shellWord(group)} --watch`,
     topic,
-    record: { group, partition, offset },
+    record: { group, partition, offset, isStopped },
   }
 }
 

@@ -91,7 +91,7 @@ export class PartitionQueue {
   isDraining = false
   /** Whether the drain only waits for running jobs, because the commit's note can name the finished ones. */
   isSettling = false
-  /** The offset of the message whose failure has stopped the run; Infinity if there is none. */
+  /** The offset of the failed message at which the run has stopped; Infinity if there is none. */
   stoppedOffset = Infinity
   /** Whether its unfinished jobs are left to the partition's next owner. */
   isClosed = false
