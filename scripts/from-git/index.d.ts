@@ -131,6 +131,10 @@ interface BackoffOptions {
   /** Waits double up to this. */
   readonly maxMs: number;
 }
+/** What can hold back a consumer's run. The run notes it in its commits, where brokers and the dashboard read it. */
+/** The most serious comes first. */
+declare const BRAKE_REASONS: readonly ['breaker', 'retry-after', 'rate-limit'];
+type BrakeReason = (typeof BRAKE_REASONS)[number];
 /** The key is a string, not a symbol, so that the type is the same in every copy of this package in an application. */
 type Brand<T, Name extends string> = T & {
   readonly '~brand': Name;
@@ -3913,6 +3917,11 @@ interface ClientEventFields {
   readonly 'dead-letter': MessageFields & {
     readonly deadLetterTopic: string;
   };
+  /** What holds a run back has changed. `reason` is null when nothing does, and `error` when no error is behind it. */
+  readonly brake: GroupFields & {
+    readonly reason: 'breaker' | 'retry-after' | 'rate-limit' | null;
+    readonly error: unknown;
+  };
   /** The member stopped taking part in its group. */
   readonly leave: GroupFields & {
     readonly reason: string;
@@ -4806,6 +4815,7 @@ export declare class Admin {
   /**
    * Sets a group's committed offsets. The group must have no members. The offsets −1 and −2, which kafkajs commits,
    * leave the group without an offset. They cause a warning unless you pass `allowNegative`.
+   * The option `metadata` is stored with each offset; it is empty by default.
    *
    * @example
    * ```ts
@@ -4817,6 +4827,7 @@ export declare class Admin {
     readonly offset: number;
   })[], options?: CallOptions & {
     readonly allowNegative?: boolean | undefined;
+    readonly metadata?: string | undefined;
   }): Promise<void>;
   /** Deletes a group's offsets for partitions that no member reads. @throws BrokerError GROUP_SUBSCRIBED_TO_TOPIC */
   deleteGroupOffsets(group: string, partitions: readonly TopicPartition[], options?: CallOptions): Promise<void>;
@@ -5317,6 +5328,8 @@ interface MemberConfig {
   readonly topics: readonly string[];
   /** Selects further topics for the subscription; null for none. */
   readonly pattern: ((topic: string) => boolean) | null;
+  /** The least time between two listings of all topics for `pattern`. Default: each refresh lists them. */
+  readonly listMs?: number | undefined;
   readonly assignors: readonly AssignorName[];
   /** If set, they replace `assignors`. */
   readonly customAssignors?: AssignorOffers | undefined;
@@ -5324,7 +5337,7 @@ interface MemberConfig {
   readonly sessionTimeoutMs: number;
   readonly heartbeatIntervalMs: number;
   readonly maxPollIntervalMs: number;
-  /** How long the group waits for this member in a rebalance. Default and at most: `maxPollIntervalMs`. */
+  /** How long the group waits for this member in a rebalance. Default, at most, and once it was too short: `maxPollIntervalMs`. */
   readonly rebalanceTimeoutMs?: number | undefined;
   readonly commitIntervalMs: number;
   readonly requestTimeoutMs: number;
@@ -5341,6 +5354,18 @@ interface TopicPartition$1 {
   readonly topic: string;
   readonly partition: number;
 }
+type GroupApi = 'DescribeGroups' | 'JoinGroup' | 'SyncGroup' | 'Heartbeat' | 'LeaveGroup' | 'OffsetCommit' | 'OffsetFetch';
+/** A request to the group's coordinator. The driver sends it once, without retries. */
+interface MemberRequest<Api extends GroupApi = GroupApi> {
+  readonly api: Api;
+  readonly body: RequestInputOf<Api>;
+  readonly timeoutMs: number;
+  /**
+   * Whether the coordinator holds the request until other members have joined. Heartbeats and commits must not wait
+   * behind it.
+   */
+  readonly isHeld: boolean;
+}
 /** The identity that commits carry. */
 interface MemberIdentity {
   readonly memberId: string;
@@ -5348,6 +5373,128 @@ interface MemberIdentity {
   readonly generationId: number;
   readonly groupInstanceId: string | null;
 }
+interface StoredOffset extends TopicPartition$1 {
+  readonly topicId: Uuid;
+  readonly offset: number;
+  readonly leaderEpoch: LeaderEpoch;
+  readonly metadata: string;
+}
+interface Commit extends MemberIdentity {
+  readonly group: string;
+  readonly offsets: readonly StoredOffset[];
+}
+type Callback = 'onAssigned' | 'onRevoked' | 'onLost';
+type MemberEffect = {
+  readonly kind: 'send';
+  readonly requestId: number;
+  readonly request: MemberRequest;
+} |
+/** Store the offsets, by OffsetCommit or in a transaction. The `answer` has an error code for each, in their order. */
+{
+  readonly kind: 'commit';
+  readonly requestId: number;
+  readonly commit: Commit;
+} |
+/** Fetch fresh metadata of these topics, and with `withPattern` of all that match. */
+{
+  readonly kind: 'look-up';
+  readonly requestId: number;
+  readonly topics: readonly string[];
+  readonly withPattern: boolean;
+} |
+/** Call the application's assignor of this name. The `answer` is a list of `MemberAssignment`. */
+({
+  readonly kind: 'assign';
+  readonly requestId: number;
+} & AssignorInput) |
+/**
+ * The next request looks for the coordinator again. With `distrust`, the driver first asks a different broker than
+ * last time.
+ */
+{
+  readonly kind: 'forget-coordinator';
+  readonly distrust: boolean;
+} |
+/** The pending JoinGroup or SyncGroup is no longer needed: close its connection. */
+{
+  readonly kind: 'hang-up';
+} |
+/** Replaces the previous timer; Infinity cancels it. */
+{
+  readonly kind: 'timer';
+  readonly atMs: number;
+} |
+/** Add the partition to the reader. It delivers no messages of the partition before `go`. */
+{
+  readonly kind: 'start';
+  readonly partition: TopicPartition$1;
+  readonly topicId: Uuid;
+  /** `default`: at the subscription's `from`. `beginning`: the partition is newer than the subscription. */
+  readonly at: 'default' | 'beginning' | {
+    readonly offset: number;
+    readonly leaderEpoch: LeaderEpoch;
+  };
+  /** The note that was committed with the offset; empty if there is none. */
+  readonly note: string;
+} | {
+  readonly kind: 'go' | 'stop';
+  readonly partition: TopicPartition$1;
+} |
+/** The reader forgets the partition, and aborts its signal. */
+{
+  readonly kind: 'drop';
+  readonly partition: TopicPartition$1;
+  readonly ending: Ending;
+} | {
+  readonly kind: 'call';
+  readonly callId: number;
+  readonly callback: Callback;
+  readonly partitions: readonly TopicPartition$1[];
+} |
+/** `problem` is null when the commit is stored. */
+{
+  readonly kind: 'settle';
+  readonly commitId: number;
+  readonly problem: Problem | null;
+} |
+/** The member is ready to read its first assignment. */
+{
+  readonly kind: 'ready';
+} |
+/** The identity for the heartbeat thread, which sends while this thread is busy; null stops it. */
+{
+  readonly kind: 'pulse';
+  readonly identity: MemberIdentity | null;
+} |
+/** The application's loops throw this problem. Unless `isFinal` is set, a new loop can continue reading. */
+{
+  readonly kind: 'throw';
+  readonly problem: Problem;
+  readonly isFinal: boolean;
+} |
+/** The last effect, except for `settle`. `thrown` is what a callback threw while the member was closing. */
+{
+  readonly kind: 'closed';
+  readonly thrown: Problem | null;
+} |
+/** `cause` identifies the warning. Each is reported once until it is cleared. */
+{
+  readonly kind: 'warn';
+  readonly cause: string;
+  readonly message: string;
+  readonly problem: Problem | null;
+} | {
+  readonly kind: 'clear';
+  readonly cause: string;
+} | {
+  readonly kind: 'notice';
+  readonly notice: MemberNotice;
+} |
+/** The member has its assignment for a generation. None of the new partitions is started yet. */
+{
+  readonly kind: 'joined';
+  readonly generation: Generation;
+};
 interface Generation {
   readonly identity: MemberIdentity;
   readonly leaderId: string;
@@ -5356,6 +5503,14 @@ interface Generation {
   readonly partitions: readonly TopicPartition$1[];
   /** Partitions that the leader gave this member although it does not subscribe to their topics. It does not read them. */
   readonly unsubscribed: readonly TopicPartition$1[];
+}
+/** How a member's ownership of a partition ended. It decides whether a later commit of its messages is accepted. */
+interface Ending {
+  readonly topicId: Uuid;
+  /** The group's committed offset; −1 if none, or unknown. */
+  readonly storedOffset: number;
+  /** The first offset that was handed out and not finished; Infinity: none. */
+  readonly unfinishedOffset: number;
 }
 /** Why something failed. The driver makes an error of it. */
 type Problem = {
@@ -5393,6 +5548,117 @@ type Problem = {
   readonly kind: 'bad-answer';
   readonly message: string;
 };
+/** The payloads of the client's group events. */
+type MemberNotice = {
+  readonly name: 'rebalance';
+} | {
+  readonly name: 'join';
+  readonly memberId: string;
+  readonly generationId: number;
+} | {
+  readonly name: 'assign' | 'revoke' | 'lose';
+  readonly partitions: readonly TopicPartition$1[];
+} | {
+  readonly name: 'commit';
+  readonly offsets: readonly (TopicPartition$1 & {
+    readonly offset: number;
+  })[];
+} | {
+  readonly name: 'commit-error';
+  readonly problem: Problem;
+} | {
+  readonly name: 'leave';
+  readonly reason: string;
+} | {
+  readonly name: 'retry';
+  readonly operation: string;
+  readonly attempts: number;
+  readonly delayMs: number;
+  readonly problem: Problem;
+};
+type MemberEvent =
+/** The application wants messages. A second `subscribe` changes nothing. */
+{
+  readonly kind: 'subscribe';
+} |
+/** The response to a `send` or a `commit`, whatever error code it holds. Or the result of an `assign`. */
+{
+  readonly kind: 'answer';
+  readonly requestId: number;
+  readonly response: unknown;
+} |
+/** The response to a `look-up`. */
+{
+  readonly kind: 'metadata';
+  readonly requestId: number;
+  readonly clusterId: string | null;
+  readonly topics: ReadonlyMap<string, TopicState>;
+} |
+/** A `send`, a `commit` or a `look-up` got no response, or an `assign` has thrown. */
+{
+  readonly kind: 'failure';
+  readonly requestId: number;
+  readonly isRetriable: boolean;
+  readonly error: unknown;
+} |
+/** The last `timer` is due. An early `timer` event does no harm. */
+{
+  readonly kind: 'timer';
+} |
+/** A fetch found that a topic has a new id. */
+{
+  readonly kind: 'metadata-changed';
+} |
+/**
+ * Reports the application's progress. The driver sends it before any other event, and after a `stop` effect. It also
+ * sends it when a loop finishes a message of a stopped partition.
+ */
+{
+  readonly kind: 'progress';
+  readonly partitions: readonly Progress[];
+  /** How long the application has been busy with one message; 0 while it waits for more. */
+  readonly busyMs: number;
+} |
+/** The application asks for a commit. `upTo` is null for all partitions. */
+{
+  readonly kind: 'commit';
+  readonly commitId: number;
+  readonly upTo: CommitPoint | null;
+} |
+/** The application asks to store these offsets as they are. Only for `commit: 'manual'`, and never mixed with `commit`. */
+{
+  readonly kind: 'commit-given';
+  readonly commitId: number;
+  readonly offsets: readonly GivenOffset[];
+} |
+/** The member drops these partitions as if they were lost, and starts them again at the group's offsets. */
+{
+  readonly kind: 'reread';
+  readonly partitions: readonly TopicPartition$1[];
+} |
+/** A `call` has ended. `thrown` is null when it returned. */
+{
+  readonly kind: 'returned';
+  readonly callId: number;
+  readonly thrown: {
+    readonly error: unknown;
+  } | null;
+} |
+/**
+ * `waitMs` is how long the application may still take for the messages that it is working on. A later event may
+ * shorten it.
+ */
+{
+  readonly kind: 'close';
+  readonly waitMs: number;
+};
+interface TopicState {
+  /** Zero if brokers report no topic ids, or the topic does not exist. */
+  readonly topicId: Uuid;
+  /** 0: the topic does not exist, or can't be seen. */
+  readonly partitionCount: number;
+  readonly errorCode: number;
+}
 interface Progress extends TopicPartition$1 {
   /** The offset of the next message to hand out; −1 while it is being looked up. */
   readonly position: number;
@@ -5421,6 +5687,141 @@ interface GivenOffset extends TopicPartition$1 {
   /** Used if the partition is not the member's. */
   readonly topicId: Uuid;
 }
+interface CommitPoint extends TopicPartition$1 {
+  readonly endOffset: number;
+  /** How the member's ownership of the partition ended after this message was delivered; null if it has not ended. */
+  readonly ending: Ending | null;
+}
+interface JoinProtocol {
+  readonly identity: MemberIdentity;
+  /** Whether the coordinator may take a commit with `identity` now. */
+  readonly canCommit: boolean;
+  /** The member's session lasts for at least `sessionTimeoutMs` from this time. */
+  readonly renewedAtMs: number;
+  /** The time since which the member has been waiting for an assignment; null: it has one, or wants none. */
+  readonly rebalancingSinceMs: number | null;
+  /** Whether the member is out of the group: it has not entered yet, or `leave` has finished. */
+  readonly hasLeft: boolean;
+  /** Sends what is due. It is called at the end of every step. */
+  advance(): void;
+  /** Starts taking part in the group, also after having left it. */
+  enter(): void;
+  /** The member begins no more joins. It stays in the group while it gives its partitions up. */
+  windDown(): void;
+  /** The member has released all partitions, and leaves the group. With `isUnreachable` it sends no request. */
+  leave(reason: string, isUnreachable: boolean): void;
+  /** The member considers its partitions lost, and needs a new assignment. */
+  onExpired(): void;
+  /**
+   * @returns whether the error is about group membership. If so, the commit waits for the rebalance, or its partition
+   * is lost
+   */
+  onCommitRefused(errorCode: number, sentAs: MemberIdentity): boolean;
+}
+/** The rest of the member, as a join protocol sees it. */
+interface JoinHost {
+  /** The partitions that the member has, in any state. */
+  owned(): readonly TopicPartition$1[];
+  /** Whether the member still has partitions that are not in its assignment. */
+  isReleasing(): boolean;
+  /** How long the group is to wait for its members in a rebalance. */
+  rebalanceTimeoutMs(): number;
+  /** The group has decided what the member reads. */
+  onAssignment(partitions: readonly TopicPartition$1[]): void;
+  /** The member must hand over all partitions before it can join again. */
+  releaseAll(): void;
+  /** All partitions may already belong to other members. */
+  onLost(): void;
+  /** The protocol has failed with an error that no retry would fix. */
+  onFatal(problem: Problem): void;
+}
+type Metadata = Extract<MemberEvent, {
+  kind: 'metadata';
+}>;
+interface Completion<Response> {
+  onAnswer(response: Response): void;
+  onFailure(problem: Problem, isRetriable: boolean): void;
+}
+interface SendLimits {
+  readonly timeoutMs?: number;
+  readonly isHeld?: boolean;
+}
+declare class Outbox {
+  #private;
+  readonly config: MemberConfig;
+  nowMs: number;
+  /** The time at which the coordinator last answered; null before its first answer. */
+  answeredAtMs: number | null;
+  /** The time since which requests to the coordinator have failed without an answer; null if the last request was answered. */
+  outage: {
+    readonly sinceMs: number;
+    readonly problem: Problem;
+  } | null;
+  /** The latest time at which the coordinator was known to be away or not ready. */
+  awayAtMs: number;
+  constructor(config: MemberConfig);
+  emit(effect: MemberEffect): void;
+  notice(notice: MemberNotice): void;
+  warn(cause: string, message: string, problem?: Problem | null): void;
+  clear(cause: string): void;
+  /** Whether `atMs` has passed. If not, sets the member's timer to fire by then. */
+  isDue(atMs: number): boolean;
+  send<Api extends GroupApi>(api: Api, body: RequestInputOf<Api>, completion: Completion<ResponseOf<Api>>, { timeoutMs, isHeld }?: SendLimits): number;
+  commit(commit: Commit, completion: Completion<readonly number[]>): void;
+  lookUp(topics: readonly string[], withPattern: boolean, completion: Completion<Metadata>): number;
+  assign(input: AssignorInput, completion: Completion<MemberAssignment[]>): number;
+  cancel(requestId: number): void;
+  complete(event: Extract<MemberEvent, {
+    requestId: number;
+  }>): void;
+  /**
+   * Turns the coordinator's error into a problem. If that broker is no longer the coordinator, the next request looks
+   * for the new one.
+   */
+  refusal(errorCode: number, what: string, topic?: string): Problem;
+  /** Ends a step. */
+  take(): {
+    readonly effects: MemberEffect[];
+    readonly wakeAtMs: number;
+  };
+}
+declare class TopicWatch {
+  #private;
+  /** The topics of the subscription, in a stable order. */
+  subscribed: readonly string[];
+  clusterId: string | null;
+  /** Number of the last metadata refresh ("look") that was answered; 0 before the first answer. */
+  answeredLook: number;
+  /** Number of the last metadata refresh ("look") that no broker answered. */
+  failedLook: number;
+  /** The time since which each named topic has been missing. */
+  readonly missingSinceMs: Map<string, number>;
+  constructor(outbox: Outbox, onFatal: (problem: Problem) => void);
+  partitionCount(topic: string): number;
+  /** Zero if the topic is missing, or brokers report no topic ids. */
+  topicId(topic: string): Uuid;
+  exists({ topic, partition }: TopicPartition$1): boolean;
+  /** Whether the topic with this id was deleted and created again. */
+  isReplaced(topic: string, topicId: Uuid): boolean;
+  /**
+   * Whether the partition appeared after the subscription began, so that all its records are newer than the
+   * subscription.
+   */
+  isNew({ topic, partition }: TopicPartition$1): boolean;
+  /**
+   * Records the partitions that the leader marked as new. The leader may have been in the group longer than this
+   * member, and have seen them appear.
+   */
+  onToldNew(partitions: readonly TopicPartition$1[]): void;
+  /**
+   * Requests a metadata refresh ("look") at once.
+   * @returns the look's number; once `answeredLook` reaches it, the metadata is newer than this call
+   */
+  lookSoon(others?: readonly string[]): number;
+  /** The member does not lead the group any more. */
+  forgetOthers(): void;
+  advance(): void;
+}
 interface MemberWait {
   readonly for: 'coordinator' | 'rebalance' | 'topic' | 'handler' | 'callback' | 'commit';
   readonly sinceMs: number;
@@ -5436,19 +5837,34 @@ interface MemberStatus {
   readonly committedAtMs: number | null;
   readonly waits: readonly MemberWait[];
 }
+type MakeProtocol = (outbox: Outbox, topics: TopicWatch, host: JoinHost) => JoinProtocol;
+declare class Member {
+  #private;
+  constructor(config: MemberConfig, makeProtocol?: MakeProtocol);
+  /** @param events happened at the same moment, in this order */
+  step(nowMs: number, ...events: readonly MemberEvent[]): MemberEffect[];
+  /** False while the session is in doubt. A partition that is stopped while this is true is being handed over. */
+  get mayDeliver(): boolean;
+  status(nowMs: number): MemberStatus;
+  /** What to store with an offset of one of the member's partitions, if a transaction commits it instead of the member. */
+  marksAt(place: TopicPartition$1, offset: number): {
+    readonly leaderEpoch: LeaderEpoch;
+    readonly metadata: string;
+  };
+}
 interface Queued<Job> {
   readonly index: number;
-  /** The next job that waits in the same lane. */
+  /** The next job that waits in the same key queue. */
   behind: Job | null;
 }
-declare class Lane<Job extends Queued<Job>> implements DueEntry {
-  /** The task that holds the lane's oldest jobs. No other task gets a job of this lane until these are finished. */
+declare class KeyQueue<Job extends Queued<Job>> implements DueEntry {
+  /** The task that holds the key queue's oldest jobs. No other task gets a job of this key queue until these are finished. */
   holder: object | null;
   heldCount: number;
   first: Job | null;
   last: Job | null;
   position: number;
-  /** Orders the heap of free lanes. It is not a time: the lane with the oldest job comes first. */
+  /** Orders the heap of free key queues. It is not a time: the key queue with the oldest job comes first. */
   get dueMs(): number;
   push(job: Job): void;
   shift(): Job;
@@ -5465,14 +5881,16 @@ declare class Job<Kind extends object = object> {
   readonly kind: Kind;
   /** Whether nothing else may run beside it, because it may be what kills the process. */
   isAlone: boolean;
-  /** The remaining fields belong to the job's `Line`. */
-  line: Line;
-  /** Counts the line's jobs. Unlike an offset, it has no gaps and never goes back. */
+  /** How many attempts with this job alone have failed, including those of earlier owners. */
+  failures: number;
+  /** The remaining fields belong to the job's `PartitionQueue`. */
+  queue: PartitionQueue;
+  /** Counts the queue's jobs. Unlike an offset, it has no gaps and never goes back. */
   index: number;
-  /** Its neighbours among the line's unfinished jobs. */
+  /** Its neighbours among the queue's unfinished jobs. */
   before: Job | null;
   after: Job | null;
-  lane: Lane<Job> | null;
+  keyQueue: KeyQueue<Job> | null;
   behind: Job | null;
   constructor(offset: number, key: OrderKey | null, bytes: number, kind: Kind);
   /** The most jobs of its kind in one task, if that is fewer than the scheduler's `batchSize`. */
@@ -5480,32 +5898,44 @@ declare class Job<Kind extends object = object> {
 }
 /** A task that is being filled. */
 interface Task$1 {
+  readonly jobs: readonly Job[];
   readonly isFull: boolean;
   accepts(job: Job): boolean;
   add(job: Job): void;
 }
-/** Where a line gets its jobs. It is asked only when a place is free, so most messages never wait as jobs. */
+/** Where a queue gets its jobs. It is asked only when a place is free, so most messages never wait as jobs. */
 interface Feed {
-  /** The partition's next job; null if there is none now. The driver calls `wake` when there may be one again. */
-  next(): Job | null;
+  /**
+   * The partition's next job, or `finished` for a message that an earlier owner has finished. Null if there is none now;
+   * the driver calls `wake` when there may be one again.
+   */
+  next(): Job | 'finished' | null;
 }
-/** The memory of the jobs that wait, in all lines together. */
+/** The memory of the jobs that wait, in all queues together. */
 interface WaitingBudget {
   bytes: number;
   readonly bytesMax: number;
+  /** The share of `bytesMax` and `aheadMax` that is in use. A breaker keeps the rest, so that it can still try another message. */
+  readonly share: number;
+  /** Whether the breaker needs such a message now. */
+  wantsWitness: boolean;
 }
-interface LineLimits {
+interface QueueLimits {
   readonly aheadMax: number;
   /** Whether all jobs have the same order key. */
   readonly isSequential: boolean;
 }
-declare class Line {
+declare class PartitionQueue {
   #private;
   readonly name: string;
-  /** Whether it is in the scheduler's list of lines that may have work. */
+  /** Whether it is in the scheduler's list of queues that may have work. */
   isAwake: boolean;
   /** Whether it takes no more jobs from its feed, and only finishes what a clean handover needs. */
   isDraining: boolean;
+  /** Whether the drain only waits for running jobs, because the commit's note can name the finished ones. */
+  isSettling: boolean;
+  /** The offset of the failed message at which the run has stopped; Infinity if there is none. */
+  stoppedOffset: number;
   /** Whether its unfinished jobs are left to the partition's next owner. */
   isClosed: boolean;
   /** Whether it last stopped admitting jobs because the budget was used up. */
@@ -5515,22 +5945,24 @@ declare class Line {
   /** Its jobs that wait for their copy to be acknowledged. */
   copyingCount: number;
   unfinishedCount: number;
-  constructor(name: string, feed: Feed, budget: WaitingBudget, { aheadMax, isSequential }: LineLimits);
+  readonly feed: Feed;
+  constructor(name: string, feed: Feed, budget: WaitingBudget, { aheadMax, isSequential }: QueueLimits);
   /** The lowest offset of an unfinished job; Infinity if there is none. */
   get unfinishedOffset(): number;
   /** The first of its unfinished jobs; null if it has none. */
   get first(): Job | null;
+  get unfinished(): Job[];
   /** Whether a handover now would repeat a message: one is being worked on, or a finished one lies above an unfinished one. */
   get isHolding(): boolean;
   /** How many order keys have unfinished jobs. */
-  get laneCount(): number;
+  get keyQueueCount(): number;
   /** Adds jobs to the task, oldest first, until the task is full or no job may run. */
   fill(task: Task$1): void;
   onStarted(job: Job): void;
   /** The job's attempt has settled, whatever its result. */
   onSettled(job: Job): void;
   finish(job: Job): void;
-  /** The job stays unfinished and keeps its lane. So no later job can be committed, and a drain need not wait for any. */
+  /** The job stays unfinished and keeps its key queue. So no later job can be committed, and a drain need not wait for any. */
   abandon(job: Job): void;
   /** `unfinishedOffset` stays as it is, for the last commit. */
   close(): void;
@@ -5548,6 +5980,8 @@ declare class Task<Work extends Job = Job> implements DueEntry {
   /** The time at which its backoff ends, or when it stops waiting for more jobs. */
   dueMs: number;
   position: number;
+  /** When its latest attempt began, in the ticks of the run's breaker. */
+  startTick: number;
   constructor(jobsMax: number);
   get isAlone(): boolean;
   /** Whether the job may join. If its kind differs, the task becomes full, so that the job need not wait for long. */
@@ -5557,10 +5991,148 @@ declare class Task<Work extends Job = Job> implements DueEntry {
   halve(): void;
   /** Goes on with the next half. @returns false if there is none */
   advance(): boolean;
-  /** Forgets the jobs of partitions that the member has given up. @returns whether any job is left */
+  /** Forgets the jobs of partitions that the member has given up, or leaves to their next owner. @returns whether any job is left */
   prune(): boolean;
 }
-interface SchedulerConfig extends LineLimits {
+interface BreakerConfig {
+  /** How many failures in a row open the breaker. */
+  readonly failures: number;
+  readonly probeMaxMs: number;
+  /** Without a check: after this long without any success, one message's failures count without a witness. */
+  readonly outageMaxMs: number;
+  readonly hasCheck: boolean;
+}
+declare class Breaker {
+  #private;
+  isOpen: boolean;
+  constructor(config: BreakerConfig);
+  /** The share of the scheduler's limits that ordinary messages may use. The rest is kept for witnesses. */
+  get share(): number;
+  /** No attempt may start before this time. */
+  get heldUntilMs(): number;
+  get prefersUntried(): boolean;
+  /** Whether a message is in doubt, and no other has begun since it failed. */
+  get wantsWitness(): boolean;
+  /** When the application's check should be called; Infinity if it isn't needed, or is running. */
+  get checkAtMs(): number;
+  /** The shortest wait before a failed message's next attempt. While the breaker holds, the probes set the pace. */
+  get retryWaitMs(): number;
+  onStarted(task: Task, nowMs: number): void;
+  onSucceeded({ startTick }: Task): void;
+  /** @returns whether the failure counts against the task's attempts */
+  onFailed(task: Task, nowMs: number): boolean;
+  /** @returns the tick for `onChecked` */
+  onCheckStarted(): number;
+  onChecked(startTick: number, hasPassed: boolean, nowMs: number): void;
+}
+/**
+ * Counts the messages that were started lately.
+ *
+ * Invariant: if the caller starts only what `roomAtMs` allows, no span of `perMs` has more than `max` starts.
+ */
+interface RateLimit {
+  readonly max: number;
+  readonly perMs: number;
+}
+interface BrakeConfig {
+  readonly rateLimit: RateLimit | null;
+  readonly breaker: BreakerConfig | null;
+  /** The longest delay that an error can ask for, and for how long such errors cost a message no attempts. */
+  readonly afterMaxMs: number;
+}
+declare class Brake {
+  #private;
+  readonly breaker: Breaker | null;
+  /** Whether a handover should let go instead of waiting for more attempts, as of the latest `update`. */
+  isStalled: boolean;
+  constructor(config: BrakeConfig);
+  /** No attempt may start before this time; Infinity while only the breaker's check can end the wait. */
+  get heldUntilMs(): number;
+  /** When `reasonAt` changes without any event; Infinity if it won't. */
+  changeAtMs(nowMs: number): number;
+  reasonAt(nowMs: number): BrakeReason | null;
+  update(nowMs: number): void;
+  /** Whether the rate limit has room for the task. If not, `heldUntilMs` says when it has. */
+  admits({ jobs }: Task, nowMs: number): boolean;
+  /** The handler is called for a task that `admits` has let through. */
+  onStarted(task: Task, nowMs: number): void;
+  /**
+   * The task's error asks for a delay, which holds back the whole run.
+   * @returns when to try the task again; null if it has been refused for so long that this is an ordinary failure
+   */
+  onRefused({ jobs }: Task, delayMs: number, nowMs: number): number | null;
+}
+/**
+ * Finds a message that kills the process. A dead process remembers nothing, so the guard keeps its state as a note in
+ * the metadata of the partition's committed offset.
+ *
+ * 1. Before its first attempt, each owner commits `tries:N`, one more than it found. Progress or a clean handover
+ *    removes the note.
+ * 2. The third owner in a row runs the next messages alone. Before each attempt it commits `alone:END crashes:N`, and
+ *    afterwards `crashes:0`. So a later owner reads how often the process died with the message at the committed offset.
+ * 3. A message with two such crashes is not run again.
+ * 4. The driver ends the search when such a message is put aside, or when many have run alone without a crash.
+ * 5. After the last message that runs alone, the owner begins again with step 1.
+ *
+ * Any other metadata counts as no note.
+ */
+interface GuardStart {
+  /** The offset of the first message that this owner will run. */
+  readonly offset: number;
+  /** The offset after the last message that an earlier owner can have begun. */
+  readonly suspectEndOffset: number;
+  /** Whether this process was the previous owner, and lost the partition without crashing. */
+  readonly hasSurvived: boolean;
+}
+declare class CrashGuard {
+  #private;
+  /** @param offset the committed offset that came with the note; −1 if the group has none */
+  constructor(note: string, offset: number);
+  /**
+   * Whether the previous owner died soon after its start. Frequent commits then bring the next owner close to the cause,
+   * so that it has few messages to run alone.
+   */
+  get isSuspicious(): boolean;
+  /** Whether this owner has started, and some messages have to run alone. */
+  get isSearching(): boolean;
+  /** The note to commit with this offset. */
+  noteAt(offset: number): string;
+  isAlone(offset: number): boolean;
+  /** Whether the message must not be run again. */
+  isFatal(offset: number): boolean;
+  /** The owner is about to run its first message. The driver commits the note before that. */
+  onStart({ offset, suspectEndOffset, hasSurvived }: GuardStart): void;
+  /** The owner has lived for a while, and everything below `offset` is finished. */
+  onSurvived(offset: number): void;
+  /** A message is about to run alone. The driver commits the note before that. */
+  onBegin(offset: number): void;
+  /** The attempt has ended, and the process lives. */
+  onEnd(): void;
+  /** The fatal message goes to `onFailure`. Its count stays until the commit has passed it, in case of another crash. */
+  onFatal(): void;
+  /** The search is over, so later messages need not run alone. Does nothing while a message is under suspicion. */
+  onCleared(): void;
+  /** Whether this owner has finished a message, if everything below `offset` is finished. */
+  hasAdvanced(offset: number): boolean;
+  /** The process lives, so an attempt that is still running has not been a crash. */
+  onCleanHandover(): void;
+}
+interface UnfinishedMessage {
+  readonly offset: number;
+  readonly failures: number;
+}
+declare class ProgressNote {
+  #private;
+  /** @param notesFinished false if a message that is finished but not committed must run again, as in a transform */
+  constructor(note: string, storedOffset: number, topicId: string | null, notesFinished: boolean);
+  /** Call it for each record, as it enters the queue. @returns how often it has failed before, or that it is finished */
+  onRead(offset: number, leaderEpoch: number): number | 'finished';
+  /** @param unfinished the messages that were read and are not finished, in any order */
+  noteAt(offset: number, unfinished: readonly UnfinishedMessage[]): string;
+  /** Whether the note can name all finished messages, even after `runningCount` more have finished. */
+  hasRoom(offset: number, unfinished: readonly UnfinishedMessage[], runningCount: number): boolean;
+}
+interface SchedulerConfig extends QueueLimits {
   readonly concurrency: number;
   /** The most jobs in one task. */
   readonly batchSize: number;
@@ -5568,6 +6140,7 @@ interface SchedulerConfig extends LineLimits {
   readonly batchWaitMs: number;
   /** The memory limit for jobs that wait for their key or for a retry. */
   readonly waitingBytesMax: number;
+  readonly brake?: Brake | undefined;
 }
 /** What follows an attempt. */
 type Outcome =
@@ -5582,7 +6155,7 @@ type Outcome =
 {
   readonly kind: 'again';
 } |
-/** The driver has not begun the attempt, and wants the task again at `atMs`. */
+/** The attempt was not begun, or its failure does not count. The driver wants the task again at `atMs`. */
 {
   readonly kind: 'later';
   readonly atMs: number;
@@ -5605,24 +6178,26 @@ declare class Scheduler<Work extends Job> {
   runningCount: number;
   /** After `next` has returned null: when it may have a task without any other event; Infinity if it won't. */
   wakeAtMs: number;
-  /** @param onDrained called when a draining line has closed, because its handover would repeat nothing */
-  constructor(config: SchedulerConfig, onDrained: (line: Line) => void);
+  /** @param onDrained called when a draining queue has closed, because its handover would repeat nothing */
+  constructor(config: SchedulerConfig, onDrained: (queue: PartitionQueue) => void);
   get hasPlace(): boolean;
-  /** Whether a place is free, and no line has a job for it. */
+  /** Whether a place is free, and no queue has a job for it. */
   get isStarving(): boolean;
   /** Whether the scheduler holds no job, key or waiting task. */
   get isAtRest(): boolean;
-  /** Adds the line of a partition. The feed's jobs must be of the type `Work`. */
-  add(name: string, feed: Feed): Line;
-  /** The line's feed may have a job again. */
-  wake(line: Line): void;
+  /** Adds the queue of a partition. The feed's jobs must be of the type `Work`. */
+  add(name: string, feed: Feed): PartitionQueue;
+  /** The queue's feed may have a job again. */
+  wake(queue: PartitionQueue): void;
   wakeAll(): void;
   /** During a pause, only the tasks that a handover needs are started. */
   setPaused(isPaused: boolean): void;
-  /** The partition is being handed over: finishes what lies below its highest finished job, and then closes the line. */
-  drain(line: Line): void;
-  /** Starts no more of the line's jobs, and ignores how its running attempts end. */
-  close(line: Line): void;
+  /** The partition is being handed over: finishes what lies below its highest finished job, and then closes the queue. */
+  drain(queue: PartitionQueue): void;
+  /** Ends a drain as soon as the running jobs have ended. The driver must be able to note all that is finished by then. */
+  settle(queue: PartitionQueue): void;
+  /** Starts no more of the queue's jobs, and ignores how its running attempts end. */
+  close(queue: PartitionQueue): void;
   /** Gives a place to a task. The driver must run it, and call `onSettled`. @returns null if nothing may start now */
   next(nowMs: number): Task<Work> | null;
   onSettled(task: Task<Work>, outcome: Outcome): void;
@@ -5982,6 +6557,61 @@ declare class RecordView {
   /** In the producer's order; keys may repeat. */
   get headers(): RecordHeader[];
 }
+/** What the messages of a partition share. */
+interface MessageSource<Key, Value> {
+  readonly topic: string;
+  readonly partition: number;
+  readonly key: Serde<Key, never>;
+  readonly value: Serde<Value, never>;
+  /** Aborts when the partition may be another group member's. */
+  readonly lost?: AbortSignal | undefined;
+}
+/** The parts of a stored record that a message reads. */
+type MessageRecord = Pick<RecordView, 'offset' | 'timestamp' | 'headers' | 'keyBuffer' | 'keyLatin1' | 'valueBuffer'>;
+/** One header of a consumed record. */
+interface MessageHeader {
+  readonly key: string;
+  readonly value: Buffer | null;
+}
+/** Key and value as they are stored. */
+interface RawMessage {
+  readonly key: Buffer | null;
+  readonly value: Buffer | null;
+}
+/** A consumed record. Its key and value are decoded when you first read them. */
+export declare class Message<Key, Value, Name extends string = string> {
+  #private;
+  constructor(source: MessageSource<Key, Value>, record: MessageRecord);
+  /** @internal The key as a string with one character for each byte, to compare keys by; null if there is no key. */
+  static keyBytes(message: Message<unknown, unknown>): string | null;
+  /** @internal The same record, to be decoded again. */
+  static fresh(message: Message<unknown, unknown>): Message<unknown, unknown>;
+  get topic(): Name;
+  get partition(): number;
+  get offset(): Offset;
+  /** Milliseconds since 1970: the producer's time, or the broker's if the topic stores append times. */
+  get timestamp(): TimestampMs;
+  /**
+   * Aborts when the member no longer has the message's partition, after a loss or a handover. Pass it to long-running
+   * work. Never aborts outside a group.
+   */
+  get signal(): AbortSignal;
+  /** @throws SerdeError naming topic, partition and offset */
+  get key(): Key;
+  /** @throws SerdeError naming topic, partition and offset */
+  get value(): Value;
+  /** The bytes of key and value, also when they can't be decoded. */
+  get raw(): RawMessage;
+  /** In the producer's order; keys may repeat. */
+  get headers(): MessageHeader[];
+  /** The value of the first header with this key, as text; undefined if there is none, null if its value is null. */
+  header(key: string): string | null | undefined;
+  /**
+   * A plain object with everything decoded. Never throws: bigints become strings, and a field that can't be decoded or
+   * expressed in JSON becomes `{ error, base64 }`.
+   */
+  toJSON(): object;
+}
 /** The next record to read is not there: it was deleted by retention, or never written. */
 export declare class OffsetOutOfRangeError extends MillraceError {
   static readonly [KIND] = "OffsetOutOfRangeError";
@@ -6015,21 +6645,6 @@ export declare class CorruptBatchError extends MillraceError {
   /** The offset after the batch, as far as its header can be trusted. */
   readonly nextOffset: number;
   constructor({ topic, partition }: TopicPartition, offset: number, nextOffset: number, reason: string);
-}
-/**
- * The memory of one answer, shared by the chunks in it and recycled when the last one is released. Leaving it to the
- * garbage collector costs a full collection every few answers, and lets the heap grow.
- *
- * Invariant: each holder releases it once, and does not read it afterwards unless it has called `keep`.
- */
-declare class AnswerMemory {
-  #private;
-  /** @param recycle is called once */
-  readonly onPooled: (recycle: () => void) => void;
-  hold(): this;
-  release(): void;
-  /** The memory is never recycled, so views of it stay valid. The garbage collector frees it. */
-  keep(): void;
 }
 /** Tracks how long one open transaction has kept a partition's readable end in place. Pure. */
 declare class HeldBack {
@@ -6067,6 +6682,8 @@ declare class PartitionCursor {
   #private;
   readonly topic: string;
   readonly partition: number;
+  /** `topic-partition`. */
+  readonly name: string;
   readonly readReplica: ReadReplica;
   readonly heldBack: HeldBack;
   readonly skippedAhead: SkippedAhead;
@@ -6113,10 +6730,10 @@ declare class PartitionCursor {
   lastError: Error | null;
   /** The time since which brokers have reported the partition as missing; Infinity if they don't. */
   missingSinceMs: number;
-  /** A run's limit for this partition's bytes in the next fetch. With 0, the partition is held: it is not fetched. */
+  /** A held partition's limit for its bytes in the next fetch. With 0, the partition is blocked: it is not fetched. */
   fetchBytesMax: number;
   /** The time at which `fetchBytesMax` last became 0. */
-  heldSinceMs: number;
+  blockedSinceMs: number;
   /** Overrides the reader's `offsetReset`. */
   offsetReset: 'earliest' | null;
   constructor(topic: string, partition: number, start: Position, until: Position | undefined);
@@ -6186,6 +6803,76 @@ declare class PartitionCursor {
   onRetry(nowMs: number): void;
   onFailure(nowMs: number): void;
 }
+/** The result of a reader's `status()`. */
+interface ReaderStatus {
+  /**
+   * The time at which a broker last answered a fetch, or the coordinator last answered a request; null before the
+   * first answer.
+   */
+  readonly lastAnswerAt: number | null;
+  /** The same as `lag()`. */
+  readonly lag: number | null;
+  /** What the reader is waiting for, other than new records. Empty when all is well. */
+  readonly waiting: readonly ReaderWait[];
+  /** The last reset, in which the position was no longer in the log and reading continued elsewhere; null if none. */
+  readonly lastReset: ReaderReset | null;
+}
+/** The result of `status()` for a reader in a group. */
+interface GroupReaderStatus extends ReaderStatus {
+  /** Whether the member is in a generation of its group, with a session that is known to be alive. */
+  readonly joined: boolean;
+  /** Null while the member has no id. */
+  readonly memberId: string | null;
+  /** The time at which the group last stored offsets of this member; null before the first commit. */
+  readonly lastCommitAt: number | null;
+}
+/** What a reader waits for, and since when. */
+interface ReaderWait {
+  readonly for: 'broker' | 'leader' | 'topic' | 'coordinator' | 'rebalance' | 'handler' | 'callback' | 'commit' | 'transaction';
+  readonly since: number;
+  readonly message: string;
+  readonly topic?: string | undefined;
+  readonly partition?: number | undefined;
+}
+/** A jump that a reader made because its offset was no longer in the log. */
+interface ReaderReset {
+  readonly at: number;
+  readonly topic: string;
+  readonly partition: number;
+  /** The offset that was no longer in the log. */
+  readonly offset: number;
+  /** Where reading continued: an end of the log, or the offset at which the log was truncated. */
+  readonly to: 'earliest' | 'latest' | number;
+}
+declare class FetchTroubles {
+  #private;
+  /** The time at which a broker last answered a fetch; null before the first answer. */
+  answeredAtMs: number | null;
+  lastReset: ReaderReset | null;
+  constructor(cluster: Cluster, isInGroup: boolean);
+  /** Records a failure that will be retried. */
+  onFailure(cursor: PartitionCursor, error: Error, nowMs: number): void;
+  /** Call it before the cursor forgets its failures. */
+  onSuccess(cursor: PartitionCursor): void;
+  /** @param reason why the position is gone */
+  onReset(cursor: PartitionCursor, to: ReaderReset['to'], reason: string): void;
+  waits(cursors: Iterable<PartitionCursor>): ReaderWait[];
+}
+/**
+ * The memory of one answer, shared by the chunks in it and recycled when the last one is released. Leaving it to the
+ * garbage collector costs a full collection every few answers, and lets the heap grow.
+ *
+ * Invariant: each holder releases it once, and does not read it afterwards unless it has called `keep`.
+ */
+declare class AnswerMemory {
+  #private;
+  /** @param recycle is called once */
+  readonly onPooled: (recycle: () => void) => void;
+  hold(): this;
+  release(): void;
+  /** The memory is never recycled, so views of it stay valid. The garbage collector frees it. */
+  keep(): void;
+}
 /** Records of one partition from one answer. */
 interface FetchedChunk {
   readonly kind: 'chunk';
@@ -6217,13 +6904,13 @@ interface FetchReset {
   readonly generation: number;
   readonly to: Position;
 }
-type Entry$1 = FetchedChunk | FetchFailure | FetchReset;
+type Entry = FetchedChunk | FetchFailure | FetchReset;
 declare class PrefetchQueue {
   #private;
   get bytes(): number;
-  push(entry: Entry$1): void;
+  push(entry: Entry): void;
   /** The first entry that is still wanted; those before it are dropped. */
-  peek(): Entry$1 | null;
+  peek(): Entry | null;
   /** Removes the first entry. */
   shift(): void;
   /** Moves a partition's entries behind all others. */
@@ -6232,60 +6919,25 @@ declare class PrefetchQueue {
   prune(): void;
   clear(): void;
 }
-/** What the messages of a partition share. */
-interface MessageSource<Key, Value> {
-  readonly topic: string;
-  readonly partition: number;
-  readonly key: Serde<Key, never>;
-  readonly value: Serde<Value, never>;
-  /** Aborts when the partition may be another group member's. */
-  readonly lost?: AbortSignal | undefined;
-}
-/** The parts of a stored record that a message reads. */
-type MessageRecord = Pick<RecordView, 'offset' | 'timestamp' | 'headers' | 'keyBuffer' | 'keyLatin1' | 'valueBuffer'>;
-/** One header of a consumed record. */
-interface MessageHeader {
-  readonly key: string;
-  readonly value: Buffer | null;
-}
-/** Key and value as they are stored. */
-interface RawMessage {
-  readonly key: Buffer | null;
-  readonly value: Buffer | null;
-}
-/** A consumed record. Its key and value are decoded when you first read them. */
-export declare class Message<Key, Value, Name extends string = string> {
-  #private;
-  constructor(source: MessageSource<Key, Value>, record: MessageRecord);
-  /** @internal The key as a string with one character for each byte, to compare keys by; null if there is no key. */
-  static keyBytes(message: Message<unknown, unknown>): string | null;
-  /** @internal The same record, to be decoded again. */
-  static fresh(message: Message<unknown, unknown>): Message<unknown, unknown>;
-  get topic(): Name;
-  get partition(): number;
-  get offset(): Offset;
-  /** Milliseconds since 1970: the producer's time, or the broker's if the topic stores append times. */
-  get timestamp(): TimestampMs;
-  /**
-   * Aborts when the member no longer has the message's partition, after a loss or a handover. Pass it to long-running
-   * work. Never aborts outside a group.
-   */
-  get signal(): AbortSignal;
-  /** @throws SerdeError naming topic, partition and offset */
-  get key(): Key;
-  /** @throws SerdeError naming topic, partition and offset */
-  get value(): Value;
-  /** The bytes of key and value, also when they can't be decoded. */
-  get raw(): RawMessage;
-  /** In the producer's order; keys may repeat. */
-  get headers(): MessageHeader[];
-  /** The value of the first header with this key, as text; undefined if there is none, null if its value is null. */
-  header(key: string): string | null | undefined;
-  /**
-   * A plain object with everything decoded. Never throws: bigints become strings, and a field that can't be decoded or
-   * expressed in JSON becomes `{ error, base64 }`.
-   */
-  toJSON(): object;
+interface FetcherOptions {
+  readonly cluster: Cluster;
+  readonly options: ResolvedConsumerOptions;
+  readonly queue: PrefetchQueue;
+  /** The fetcher's own connection lane, so that a parked fetch delays no other request. */
+  readonly lane: string;
+  /** All partitions of the reader, as of now. */
+  readonly cursors: () => Iterable<PartitionCursor>;
+  /** Called when the queue got something, or a partition turned out to be finished. */
+  readonly onArrival: () => void;
+  readonly troubles: FetchTroubles;
+  /** How long a partition may fail before the application gets the error; Infinity: for ever. */
+  readonly giveUpMs: number;
+  /** Whether a topic that was deleted is waited for. */
+  readonly waitsForTopics: boolean;
+  /** Called when a topic was recreated, to replace its partitions; null if the fetcher handles that itself. */
+  readonly onOtherTopic: (() => void) | null;
+  /** Called before each fetch. What it returns is called with the answer. */
+  readonly onFetch?: ((leader: number) => (hasRecords: boolean) => void) | undefined;
 }
 /** What it takes to read a batch again. */
 interface StoredBatch {
@@ -6333,117 +6985,14 @@ declare class OpenBatch<Key, Value> {
   /** Decodes all messages before the first `next`, and stops early if `isNeeded` returns false. Never rejects. */
   validate(isNeeded: () => boolean): Promise<void>;
 }
-/** @example `for await (const batch of reader.batches()) for (const { value } of batch) sum += value.delay` */
-export declare class MessageBatch<Key, Value, Name extends string = string> implements Iterable<Message<Key, Value, Name>> {
-  #private;
-  readonly topic: Name;
-  readonly partition: number;
-  /** The offset of the first message; offsets may have gaps in compacted topics. */
-  readonly firstOffset: Offset;
-  /** The offset after the last message, where reading continues. */
-  readonly endOffset: Offset;
-  /** The batch's stored size, with its header and after any compression. */
-  readonly sizeInBytes: number;
-  /** End of what consumers may read of the partition, as of the fetch. */
-  readonly highWatermark: Offset;
-  constructor(batch: OpenBatch<Key, Value>);
-  /** The same as its messages' `signal`. */
-  get signal(): AbortSignal;
-  /** @internal The batch's messages once more, without taking them out of it. */
-  static peek(batch: MessageBatch<unknown, unknown>): MessageBatch<unknown, unknown>;
-  /** @throws CorruptBatchError when a record turns out to be broken */
-  [Symbol.iterator](): Iterator<Message<Key, Value, Name>, undefined>;
-}
-/** The result of a reader's `status()`. */
-interface ReaderStatus {
-  /**
-   * The time at which a broker last answered a fetch, or the coordinator last answered a request; null before the
-   * first answer.
-   */
-  readonly lastAnswerAt: number | null;
-  /** The same as `lag()`. */
-  readonly lag: number | null;
-  /** What the reader is waiting for, other than new records. Empty when all is well. */
-  readonly waiting: readonly ReaderWait[];
-  /** The last reset, in which the position was no longer in the log and reading continued elsewhere; null if none. */
-  readonly lastReset: ReaderReset | null;
-}
-/** The result of `status()` for a reader in a group. */
-interface GroupReaderStatus extends ReaderStatus {
-  /** Whether the member is in a generation of its group, with a session that is known to be alive. */
-  readonly joined: boolean;
-  /** Null while the member has no id. */
-  readonly memberId: string | null;
-  /** The time at which the group last stored offsets of this member; null before the first commit. */
-  readonly lastCommitAt: number | null;
-}
-/** What a reader waits for, and since when. */
-interface ReaderWait {
-  readonly for: 'broker' | 'leader' | 'topic' | 'coordinator' | 'rebalance' | 'handler' | 'callback' | 'commit' | 'transaction';
-  readonly since: number;
-  readonly message: string;
-  readonly topic?: string | undefined;
-  readonly partition?: number | undefined;
-}
-/** A jump that a reader made because its offset was no longer in the log. */
-interface ReaderReset {
-  readonly at: number;
-  readonly topic: string;
-  readonly partition: number;
-  /** The offset that was no longer in the log. */
-  readonly offset: number;
-  /** Where reading continued: an end of the log, or the offset at which the log was truncated. */
-  readonly to: 'earliest' | 'latest' | number;
-}
-type Processable = Message<unknown, unknown> | MessageBatch<unknown, unknown>;
-declare class ProcessSpans {
-  #private;
-  constructor(tracer: MessagingTracer, group: string | undefined);
-  around<Item extends Processable>(items: AsyncIterableIterator<Item>): AsyncIterableIterator<Item>;
-  run<Result>(item: Processable | Message<unknown, unknown>[], work: () => Result): Promise<Awaited<Result>>;
-}
-declare class FetchTroubles {
-  #private;
-  /** The time at which a broker last answered a fetch; null before the first answer. */
-  answeredAtMs: number | null;
-  lastReset: ReaderReset | null;
-  constructor(cluster: Cluster, isInGroup: boolean);
-  /** Records a failure that will be retried. */
-  onFailure(cursor: PartitionCursor, error: Error, nowMs: number): void;
-  /** Call it before the cursor forgets its failures. */
-  onSuccess(cursor: PartitionCursor): void;
-  /** @param reason why the position is gone */
-  onReset(cursor: PartitionCursor, to: ReaderReset['to'], reason: string): void;
-  waits(cursors: Iterable<PartitionCursor>): ReaderWait[];
-}
-interface FetcherOptions {
-  readonly cluster: Cluster;
-  readonly options: ResolvedConsumerOptions;
-  readonly queue: PrefetchQueue;
-  /** The fetcher's own connection lane, so that a parked fetch delays no other request. */
-  readonly lane: string;
-  /** All partitions of the reader, as of now. */
-  readonly cursors: () => Iterable<PartitionCursor>;
-  /** Called when the queue got something, or a partition turned out to be finished. */
-  readonly onArrival: () => void;
-  readonly troubles: FetchTroubles;
-  /** How long a partition may fail before the application gets the error; Infinity: for ever. */
-  readonly giveUpMs: number;
-  /** Whether a topic that was deleted is waited for. */
-  readonly waitsForTopics: boolean;
-  /** Called when a topic was recreated, to replace its partitions; null if the fetcher handles that itself. */
-  readonly onOtherTopic: (() => void) | null;
-  /** Called before each fetch. What it returns is called with the answer. */
-  readonly onFetch?: ((leader: number) => (hasRecords: boolean) => void) | undefined;
-}
-type AnyBatch = OpenBatch<unknown, unknown>;
+type AnyBatch$1 = OpenBatch<unknown, unknown>;
 /**
  * The message or batch that one loop is working on. It is updated for each message, so it has plain fields and no
  * methods.
  */
 interface Hand {
   /** The batch of the message that the loop is working on; null if it has none. */
-  batch: AnyBatch | null;
+  batch: AnyBatch$1 | null;
   /** The first unfinished offset. A manual commit advances it. */
   offset: number;
   endOffset: number;
@@ -6459,7 +7008,7 @@ interface InHandOptions {
   /** Whether an exiting loop's message goes to another running loop, even with `unfinished: 'done'`. */
   readonly isShared: boolean;
   /** Delivers this part of a batch again. */
-  readonly repeat: (batch: AnyBatch, offset: number, endOffset: number) => void;
+  readonly repeat: (batch: AnyBatch$1, offset: number, endOffset: number) => void;
   /** The first offset of each range that awaits redelivery. */
   readonly repeatsOf: (cursor: PartitionCursor) => number[];
   /** Called when a later loop skips an unfinished message and continues after it. */
@@ -6542,7 +7091,7 @@ interface ReaderControls {
   stop(cursor: PartitionCursor): void;
   remove(cursor: PartitionCursor): void;
   /** A cursor's `fetchBytesMax` has risen above 0. */
-  fetchMore(): void;
+  readonly fetchMore: () => void;
   onFirstAssignment(): void;
   /** Ends this loop and every later one with the error. */
   fail(error: Error): void;
@@ -6561,6 +7110,27 @@ declare class Patience {
   constructor(giveUpMs: number);
   /** Runs a call during the reader's start. If the reader may wait forever, retries the call after each timeout. */
   outlast<T>(cluster: Cluster, signal: AbortSignal, call: (scope: CallScope) => Promise<T>): Promise<T>;
+}
+/** @example `for await (const batch of reader.batches()) for (const { value } of batch) sum += value.delay` */
+export declare class MessageBatch<Key, Value, Name extends string = string> implements Iterable<Message<Key, Value, Name>> {
+  #private;
+  readonly topic: Name;
+  readonly partition: number;
+  /** The offset of the first message; offsets may have gaps in compacted topics. */
+  readonly firstOffset: Offset;
+  /** The offset after the last message, where reading continues. */
+  readonly endOffset: Offset;
+  /** The batch's stored size, with its header and after any compression. */
+  readonly sizeInBytes: number;
+  /** End of what consumers may read of the partition, as of the fetch. */
+  readonly highWatermark: Offset;
+  constructor(batch: OpenBatch<Key, Value>);
+  /** The same as its messages' `signal`. */
+  get signal(): AbortSignal;
+  /** @internal The batch's messages once more, without taking them out of it. */
+  static peek(batch: MessageBatch<unknown, unknown>): MessageBatch<unknown, unknown>;
+  /** @throws CorruptBatchError when a record turns out to be broken */
+  [Symbol.iterator](): Iterator<Message<Key, Value, Name>, undefined>;
 }
 /** A topic to read. The input types of its serdes don't matter here. */
 type ConsumedTopic<Key, Value, Name extends string = string> = Topic<Key, Value, never, never, Name>;
@@ -6603,6 +7173,13 @@ interface ReaderPlan<Key, Value> {
   /** See `OpenOptions`. */
   readonly sharesAnswers?: boolean;
 }
+type Processable = Message<unknown, unknown> | MessageBatch<unknown, unknown>;
+declare class ProcessSpans {
+  #private;
+  constructor(tracer: MessagingTracer, group: string | undefined);
+  around<Item extends Processable>(items: AsyncIterableIterator<Item>): AsyncIterableIterator<Item>;
+  run<Result>(item: Processable | Message<unknown, unknown>[], work: () => Result): Promise<Awaited<Result>>;
+}
 /** A partition: its number if the reader has one topic, else topic and number. */
 type PartitionRef = number | TopicPartition;
 interface ReaderContext {
@@ -6635,8 +7212,8 @@ export declare class Reader<Key, Value, Item = Message<Key, Value>, Batch = Mess
   constructor(plan: ReaderPlan<Key, Value>, { cluster, options, lane, spans, onClosed }: ReaderContext);
   /** @internal Lets a reader of whole topics continue without an end, after it has reached its `until`. */
   static readOn(reader: Reader<unknown, unknown>): void;
-  /** @internal For a run, which keeps track of the batches' messages itself. */
-  static handBatches(reader: Reader<unknown, unknown>, take: (batch: OpenBatch<unknown, unknown>) => void, takesAnswers?: boolean): AsyncIterator<unknown>;
+  /** @internal For a member's work that keeps track of the batches' messages itself. */
+  static handBatches(reader: Reader<unknown, unknown>, take: (batch: OpenBatch<unknown, unknown>) => void, takesAnswers: boolean): AsyncIterator<unknown>;
   /** Partitions as known so far: all of them after `connect` or the first message. */
   get partitions(): readonly TopicPartition[];
   /** Bytes that were fetched and not delivered yet. */
@@ -6676,43 +7253,106 @@ export declare class Reader<Key, Value, Item = Message<Key, Value>, Batch = Mess
   close(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
 }
-interface WorkStart {
+type AnyBatch = OpenBatch<unknown, unknown>;
+interface HeldStart {
+  readonly cursor: PartitionCursor;
   /** The note in the metadata of the group's offset; empty if there is none. */
   readonly note: string;
-  /** The group's offset; −1 if it has none. */
   readonly storedOffset: number;
-  /** Whether the partition starts at its end, which the reader has yet to look up. */
+  readonly startsAtEnd: boolean;
+  readonly lost: AbortController;
+  readonly all: HeldPartitions;
+  readonly clock: Clock;
+  readonly fetchMore: () => void;
+}
+interface Waiting {
+  /** A function if the batch is kept compressed. */
+  readonly batch: AnyBatch | (() => AnyBatch);
+  readonly firstOffset: number;
+  readonly count: number;
+  readonly bytes: number;
+  readonly storedBytes: number;
+  /** Differs between two batches if the position was reset between them. */
+  readonly seekCount: number;
+}
+/** A member's partitions by name, and the memory that they share. */
+declare class HeldPartitions<Held extends HeldPartition = HeldPartition> extends Map<string, Held> {
+  /** The sum of the partitions' `bytes`. */
+  bytes: number;
+  readonly bytesMax: number;
+  constructor(bytesMax: number);
+  get isFull(): boolean;
+  add(held: Held): Held;
+}
+declare class HeldPartition {
+  #private;
+  readonly topic: string;
+  readonly partition: number;
+  readonly cursor: PartitionCursor;
+  /** The group's offset when the member got the partition; −1 if it had none. */
+  readonly storedOffset: number;
+  /** Whether the partition starts at its end, which the reader has to look up. */
   readonly startsAtEnd: boolean;
   /** Aborts when the member no longer has the partition. */
   readonly lost: AbortSignal;
+  /** How the ownership ended; null while it lasts. */
+  ending: Ending | null;
+  /** The size of its batches after decompression, including the one that is being read. */
+  bytes: number;
+  /** The size of the same batches as the broker stores them. */
+  storedBytes: number;
+  /** The average size of a message in the batch that is being read. */
+  messageBytes: number;
+  /** The leader epoch of the batch that is being read. */
+  leaderEpoch: number;
+  /** The latest batch's stored size divided by its size after decompression; null before the first batch. */
+  packedShare: number | null;
+  protected readonly all: HeldPartitions;
+  constructor(start: HeldStart);
+  get isEmpty(): boolean;
+  /** Infinity if it is empty. After a truncation, a later batch may have a lower offset. */
+  get lowestOffset(): number;
+  /** Counts offsets, so in a compacted topic there may be fewer messages. */
+  get messageCount(): number;
+  /** @param mayPack whether to keep only the compressed bytes, and decompress them again later */
+  push(batch: AnyBatch, mayPack?: boolean): void;
+  /** Applies `fetchLimit`. It happens by itself whenever the batches change. */
+  limitFetch(): void;
+  /** The member no longer has the partition. */
+  release(): void;
+  /** How many stored bytes the next fetch may bring. With 0, the partition is not fetched. */
+  protected fetchLimit(): number;
+  /** The oldest batch that has not been opened. */
+  protected get first(): Waiting | undefined;
+  /** @returns null if it is empty @throws CorruptBatchError */
+  protected nextMessage(): Message<unknown, unknown> | null;
+  /** Takes out the first batch, and as many of those that follow it without a reset as fit into `storedBytesMax`. */
+  protected takeBatches(storedBytesMax: number): AnyBatch[];
+  protected clear(): void;
+  protected resize(bytes: number, storedBytes: number): void;
 }
 type WorkProgress = Pick<Progress, 'unfinished' | 'isInHand' | 'note'>;
-type CommitRequest = RequestInputOf<'OffsetCommit'>;
-/** The part of OffsetCommit's answer that a member reads. */
-interface CommitAnswer {
-  readonly topics: readonly {
-    readonly name: string;
-    readonly partitions: readonly {
-      readonly partitionIndex: number;
-      readonly errorCode: number;
-    }[];
-  }[];
+/** Where a member's commits go. */
+interface CommitSink {
+  /** Tries once. @returns an error code for each offset, in their order */
+  commit(commit: Commit): Promise<readonly number[]>;
 }
-interface GroupWork {
-  /** If set, it stores the member's commits, and the member sends no OffsetCommit. */
-  readonly transform: {
-    commit(request: CommitRequest): Promise<CommitAnswer>;
-  } | null;
+interface GroupWork<Held extends HeldPartition = HeldPartition> {
+  readonly held: HeldPartitions<Held>;
+  /** Default: the group's coordinator, by OffsetCommit. */
+  readonly commitSink?: CommitSink | null;
   /** How long a close may take, apart from a few seconds for the last commit. */
-  readonly drainMs: number;
+  readonly drainMs?: number;
   /** Whether no message of this topic may be passed over, whatever `from` and `offsetReset` say. */
-  readsFromBeginning(topic: string): boolean;
-  onStart(cursor: PartitionCursor, start: WorkStart): void;
+  readsFromBeginning?(topic: string): boolean;
+  /** Adds the partition to `held`. */
+  onStart(start: HeldStart): void;
   /** Called after each step of the member. A cursor that is stopped while `mayDeliver` is true is being handed over. */
-  onStep(mayDeliver: boolean): void;
-  onDrop(cursor: PartitionCursor): void;
-  progress(cursor: PartitionCursor): WorkProgress;
-  /** How long the oldest running attempt has taken so far. */
+  onStep?(mayDeliver: boolean): void;
+  /** The partition has left `held`. Its batches are dropped after this call. */
+  onDrop(held: Held): void;
+  progress(held: Held): WorkProgress;
+  /** How long the application has been busy with one message. */
   busyMs(): number;
   onRebalance?(): void;
   onJoined?(generation: Generation): void;
@@ -6730,14 +7370,66 @@ interface CustomAssignors extends AssignorOffers {
 interface MemberDriverOptions {
   readonly cluster: Cluster;
   readonly group: ResolvedGroupOptions;
-  readonly subscription: Pick<MemberConfig, 'topics' | 'pattern' | 'rack' | 'commit' | 'rebalanceTimeoutMs'> & {
+  readonly subscription: Pick<MemberConfig, 'topics' | 'pattern' | 'listMs' | 'commit' | 'rebalanceTimeoutMs'> & {
     readonly customAssignors?: CustomAssignors | undefined;
   };
   readonly subscribe: SubscribeOptions;
   readonly patience: Patience;
   readonly lane: string;
-  /** The run that works on the messages; undefined if the application's loops do. */
-  readonly work?: GroupWork | undefined;
+  /** Empty: none. */
+  readonly rack: string;
+  /** Its `attach` is called once, before anything else. */
+  readonly work: GroupWork & {
+    attach?(member: MemberDriver, reader: ReaderControls): void;
+  };
+}
+declare class MemberDriver implements PartitionSource {
+  #private;
+  readonly callback: RunningCallback;
+  readonly options: MemberDriverOptions;
+  constructor(options: MemberDriverOptions);
+  /** Settles when the member has left its group. */
+  get closed(): Promise<void>;
+  get isClosing(): boolean;
+  attach(reader: ReaderControls): void;
+  includes(topic: string): boolean;
+  /** Resolves with the first assignment, which may be empty. */
+  join(): Promise<void>;
+  onTurn(): void;
+  onOtherTopic(): void;
+  onProgress(): void;
+  reread(partitions: readonly TopicPartition[]): void;
+  /** Tells the member how far the application has got, before a seek changes that. */
+  report(): void;
+  status(): MemberStatus;
+  marksAt(partition: TopicPartition, offset: number): ReturnType<Member['marksAt']>;
+  /** @param upTo null: everything that was handed out */
+  commit(upTo: CommitPoint | null): Promise<void>;
+  /** For work that keeps track of its offsets itself. */
+  commitGiven(offsets: readonly GivenOffset[]): Promise<void>;
+  /**
+   * @param waitMs how long the message in hand may take from now on; a later call may shorten it
+   * @throws what a callback of the application has thrown; the member has left all the same
+   */
+  close(waitMs: number): Promise<void>;
+}
+interface GroupMemberOptions extends MemberDriverOptions {
+  readonly open: (plan: ReaderPlan<unknown, unknown>) => Reader<unknown, unknown>;
+  /** Aborting closes the member. */
+  readonly signal?: AbortSignal | undefined;
+  readonly onClosed?: () => void;
+}
+declare class GroupMember {
+  #private;
+  readonly driver: MemberDriver;
+  readonly reader: Reader<unknown, unknown>;
+  constructor(options: GroupMemberOptions);
+  /** Each step moves one batch from the reader to its held partition; with `takesAnswers`, all that one answer had for it. */
+  fill(takesAnswers: boolean): AsyncIterator<unknown>;
+  lag(partition?: TopicPartition): number | null;
+  status(): GroupReaderStatus;
+  /** @param waitMs as for the driver's `close` */
+  close(waitMs: number): Promise<void>;
 }
 /**
  * A position to commit. `signal` is the message's own signal, if known. It identifies the period in which the member
@@ -6747,49 +7439,28 @@ interface CommitTarget extends TopicPartition {
   readonly endOffset: number;
   readonly signal: AbortSignal | undefined;
 }
-declare class MemberDriver implements PartitionSource {
+declare class LoopWork implements GroupWork {
   #private;
-  readonly callback: RunningCallback;
-  constructor(options: MemberDriverOptions);
-  /** Settles when the member has left its group. */
-  get closed(): Promise<void>;
-  attach(reader: ReaderControls): void;
-  includes(topic: string): boolean;
-  /** Resolves with the first assignment, which may be empty. */
-  join(): Promise<void>;
-  onTurn(): void;
-  onOtherTopic(): void;
-  onProgress(): void;
-  fetchMore(): void;
-  reread(partitions: readonly TopicPartition[]): void;
+  readonly held: HeldPartitions<HeldPartition>;
+  member: MemberDriver;
+  attach(member: MemberDriver, reader: ReaderControls): void;
+  onStart(start: HeldStart): void;
+  onDrop({ topic, partition, cursor, lost, ending }: HeldPartition): void;
+  progress({ cursor }: HeldPartition): WorkProgress;
+  busyMs(): number;
   /**
    * Gives way to a later subscription to the same topics by the same consumer, if this reader's loops have exited.
    * Otherwise the later subscription would wait forever for this member's partitions.
    * @returns whether the caller should close this member; if so, iterating again throws
    */
   giveWay(later: MemberDriver): boolean;
-  /** Tells the member how far the application has got, before a seek changes that. */
-  report(): void;
-  status(): MemberStatus;
   /** @param upTo null: everything that was handed out */
   commit(upTo: CommitTarget | null): Promise<void>;
   /** @param upTo null: everything that was handed out */
   offsets(upTo: CommitTarget | null): GroupOffsets;
-  /** For work that keeps track of its offsets itself. */
-  commitGiven(offsets: readonly GivenOffset[]): Promise<void>;
-  /**
-   * @param waitMs how long the message in hand may take from now on; a later call may shorten it
-   * @throws what a callback of the application has thrown; the member has left all the same
-   */
-  close(waitMs: number): Promise<void>;
 }
 /** What `commit` commits up to: a message, or a batch, which stands for its last message. */
 type Processed<Key, Value> = Message<Key, Value> | MessageBatch<Key, Value>;
-interface GroupReaderOptions {
-  readonly clock: Clock;
-  readonly signal: AbortSignal | undefined;
-  readonly onClosed: () => void;
-}
 /**
  * Iterate over it for messages, or over `batches()`; several loops share the work. A message counts as processed when
  * its loop asks for the next one. If a loop exits by `break` or an error, its message goes to another loop if there is
@@ -6807,7 +7478,7 @@ interface GroupReaderOptions {
 export declare class GroupReader<Key, Value, Item = Message<Key, Value>, Batch = MessageBatch<Key, Value>> implements AsyncIterable<Item> {
   #private;
   /** @internal Use `Consumer.subscribe`. */
-  constructor(reader: Reader<Key, Value, Item, Batch>, member: MemberDriver, { clock, signal, onClosed }: GroupReaderOptions);
+  constructor(member: GroupMember, loops: LoopWork);
   /** What this member reads at the moment. */
   get partitions(): readonly TopicPartition[];
   /**
@@ -6873,7 +7544,7 @@ interface Failure {
   readonly delayCount: number;
   /** The error's message. */
   readonly message: string;
-  /** The error's name, such as `TypeError`. */
+  /** The error's name, such as `TypeError`, or the name of its class if that sets none. */
   readonly exception: string;
   readonly stacktrace: string;
 }
@@ -6894,6 +7565,8 @@ interface DeadLetter extends Message<Buffer | null, Buffer | null> {
   readonly originalHeaders: readonly MessageHeader[];
   /** Whether a redrive has sent it. If its message fails again, that makes a new letter. */
   readonly isRedriven: boolean;
+  /** Whether it was discarded, so that no redrive sends it. */
+  readonly isDiscarded: boolean;
 }
 /** A place in the dead-letter topic. */
 interface LetterPlace {
@@ -6921,6 +7594,22 @@ interface LetterSelection extends CallOptions {
 interface ListLettersOptions extends LetterSelection {
   /** Continues after this letter, for the next page. */
   readonly after?: LetterPlace | undefined;
+  /** Also letters that were discarded. Default false. */
+  readonly includeDiscarded?: boolean | undefined;
+}
+/** Which of the waiting letters to discard. By default, all. */
+type DiscardOptions = Omit<LetterSelection, 'includeRedriven'>;
+/** What a discard with the same options would close. */
+type DiscardPlan = Pick<RedrivePlan, 'group' | 'topic' | 'letters' | 'errors' | 'otherErrors' | 'unreadable' | 'until'>;
+/** What a redrive sends instead of a letter's own fields. A missing field keeps its bytes. Text is sent as UTF-8. */
+interface LetterEdit {
+  readonly key?: string | Uint8Array | null | undefined;
+  readonly value?: string | Uint8Array | null | undefined;
+  /** Takes the place of all `originalHeaders`. */
+  readonly headers?: readonly {
+    readonly key: string;
+    readonly value: string | Uint8Array | null;
+  }[] | undefined;
 }
 interface RedriveOptions extends LetterSelection {
   /**
@@ -6933,6 +7622,11 @@ interface RedriveOptions extends LetterSelection {
    * Name a topic here if the group's offsets have expired.
    */
   readonly allowSources?: readonly string[] | undefined;
+  /**
+   * Changes each message before it is sent to the group. The origin and the stored letter stay as they are. It must not
+   * be async, and does not go with `to: 'source'`. A plan calls it too, to find its errors before anything is sent.
+   */
+  readonly edit?: ((letter: DeadLetter) => LetterEdit) | undefined;
 }
 /** Letters that a redrive to the source leaves, because their headers name a topic that the group is not known to read. */
 interface HeldLetters {
@@ -6985,7 +7679,7 @@ interface PlannedError {
 interface LetterCount {
   /** Records in the dead-letter topic. */
   readonly total: number;
-  /** Those of them that no redrive has dealt with. */
+  /** Those of them that were neither redriven nor discarded. */
   readonly waiting: number;
 }
 /**
@@ -7062,7 +7756,7 @@ interface LetterHost {
   readonly read: (topic: string, options: ReadOptions, own: Partial<ResolvedConsumerOptions>) => Reader<Buffer | null, Buffer | null>;
 }
 /**
- * Looks at a group's dead letters, and sends them back. It does not join the group, so it works whether or not the group
+ * Looks at a group's dead letters, and sends them back or discards them. It does not join the group, so it works whether or not the group
  * runs. Each call ends where the topic ended at its start. Letters of other groups in the same topic are left out.
  *
  * Calls reject with a `MillraceError` that has one of these codes, apart from the errors of readers and producers:
@@ -7093,7 +7787,7 @@ export declare class DeadLetters {
   count(options?: CallOptions): Promise<LetterCount | null>;
   /** The letters by partition, and within a partition by offset. Leave the loop when you have enough. */
   list(options?: ListLettersOptions): AsyncGenerator<DeadLetter, void>;
-  /** One letter, whether it waits or was redriven. The rest of the topic is not read. */
+  /** One letter, whether it waits, was redriven or was discarded. The rest of the topic is not read. */
   get(at: LetterPlace, { timeoutMs, signal }?: CallOptions): Promise<DeadLetter>;
   /** What `redrive` would send, and where. Sends nothing and creates no topic. */
   plan(options?: RedriveOptions): Promise<RedrivePlan>;
@@ -7106,6 +7800,17 @@ export declare class DeadLetters {
    * @throws HeldLettersError after the other letters are sent, if some name a source that the group is not known to read
    */
   redrive(options?: RedriveOptions): Promise<RedriveResult>;
+  /** What `discard` would close. Changes nothing. */
+  planDiscard(options?: DiscardOptions): Promise<DiscardPlan>;
+  /**
+   * Closes waiting letters for good: they no longer count as waiting, and no redrive sends them. The records stay in the
+   * topic. Without a `filter`, it also closes the unreadable records. After an error, call it again for the rest.
+   *
+   * @throws MillraceError `CREATE_FAILED` or `WRITE_FAILED`, with the remedy
+   */
+  discard(options?: DiscardOptions): Promise<{
+    readonly discarded: number;
+  }>;
 }
 /** The default topic for a group's dead letters. */
 export declare function deadLetterTopic(group: string): string;
@@ -7386,7 +8091,7 @@ interface BatchAttempt {
   readonly number: number;
   /**
    * Aborts after `timeoutMs`, after `drainMs` of a handover or a close, and when the partition is lost. Pass it to slow
-   * calls: an attempt keeps its order key and its place until its promise settles.
+   * calls: an attempt that still runs a second after `timeoutMs` counts as failed, and is left behind.
    */
   readonly signal: AbortSignal;
 }
@@ -7414,6 +8119,36 @@ interface RetryOptions {
    * of the same key don't wait for it, so this gives up their order. Default: none.
    */
   readonly delaysMs?: readonly number[] | undefined;
+  /**
+   * The delay that an error asks for, as with HTTP's `Retry-After`, or undefined. The whole run starts nothing for that
+   * long, and the failure uses up no attempt. It is asked before `when`.
+   */
+  readonly afterMs?: ((error: unknown) => number | undefined) | undefined;
+  /** The longest delay from `afterMs`. A message that is still refused after this long uses up its attempts. Default 3,600,000. */
+  readonly afterMaxMs?: number | undefined;
+}
+/** How many messages a run may start. Retries count, and so does each message of a batch. */
+interface RateLimitOptions {
+  /** The most messages in any span of `perMs`. No batch is larger. */
+  readonly max: number;
+  /** The length of that span. */
+  readonly perMs: number;
+}
+/** When a run's breaker opens, and how it finds out that an outage is over. */
+interface BreakerOptions {
+  /** How many failures in a row open the breaker. Default 5. */
+  readonly failures?: number | undefined;
+  /** The longest wait between probes. It doubles from 100. Default 5,000. */
+  readonly probeMaxMs?: number | undefined;
+  /**
+   * Tests what the handler depends on. It fails by throwing, by returning false or by taking 10 s. Default: none, and
+   * other messages are the test.
+   */
+  readonly check?: ((context: {
+    readonly signal: AbortSignal;
+  }) => unknown) | undefined;
+  /** Without `check`: each time nothing has succeeded for this long, one message uses up its attempts. Default 7,200,000. */
+  readonly outageMaxMs?: number | undefined;
 }
 /** The options that all kinds of run share. */
 interface HandlerOptions {
@@ -7423,6 +8158,10 @@ interface HandlerOptions {
   readonly timeoutMs?: number | undefined;
   /** How often and when a failed message is tried again. Default: three attempts in place. */
   readonly retry?: RetryOptions | undefined;
+  /** At most `max` messages start in any `perMs`, in this run. Default: no limit. */
+  readonly rateLimit?: RateLimitOptions | undefined;
+  /** Pauses the run while everything fails. Failures during such an outage use up no attempts. Default false. */
+  readonly breaker?: boolean | BreakerOptions | undefined;
   /** How long a handover or a close waits for the messages that it has to finish. Default 25,000. */
   readonly drainMs?: number | undefined;
 }
@@ -7440,8 +8179,7 @@ interface RunOptions<Key, Value, Item = Message<Key, Value>> extends HandlerOpti
    */
   readonly onFailure?: 'stop' | Disposal | undefined;
   /**
-   * How many messages of a partition may be begun, counted from its first unfinished one. After a crash, the finished
-   * ones among them come again. Default 10,000.
+   * How many messages of a partition may be begun, counted from its first unfinished one. Default 10,000.
    */
   readonly aheadMax?: number | undefined;
 }
@@ -7479,16 +8217,14 @@ interface OutputOptions {
 }
 /** Options of `consumer.transform`. */
 interface TransformOptions<Key, Value, Item = Message<Key, Value>> extends RunOptions<Key, Value, Item>, OutputOptions {}
-type TransformSettings = Pick<OutputOptions, 'compression' | 'partitioner' | 'allowAutoTopicCreation'> & typeof DEFAULTS;
-declare const DEFAULTS: {
-  commitIntervalMs: number;
-  transactionTimeoutMs: number;
-  outputBytesMax: number;
-};
 interface CopyTopic {
   readonly name: string;
   /** How long its messages wait before they are read; null for dead letters. */
   readonly delayMs: number | null;
+}
+interface BrakeSettings extends BrakeConfig {
+  readonly afterMs: RetryOptions['afterMs'];
+  readonly check: BreakerOptions['check'];
 }
 type AnyRunOptions = RunBatchesOptions<unknown, unknown>;
 interface RunSettings extends RetryPolicy {
@@ -7502,6 +8238,7 @@ interface RunSettings extends RetryPolicy {
   readonly drainMs: number;
   readonly backoff: BackoffOptions;
   readonly when: RetryOptions['when'];
+  readonly brake: BrakeSettings | null;
   /** Null unless `onFailure` is `dead-letter`. */
   readonly deadLetterTopic: string | null;
   /** The retry and dead-letter topics that the run needs. */
@@ -7513,147 +8250,28 @@ interface Route {
   /** Whether the handler takes a list of messages. */
   readonly isBatch: boolean;
   readonly settings: RunSettings;
-  /** Set for a transform. Its handler takes an `Output` as its second argument. */
-  readonly transform: TransformSettings | null;
+  /** What a transform does in its own way; null for other runs. */
+  readonly transform: {
+    readonly commitIntervalMs: number;
+    readonly call: (job: {
+      readonly message: AnyMessage;
+      output: unknown;
+    }, attempt: Attempt) => unknown;
+  } | null;
   /** The topics that were named. */
   readonly topics: readonly string[];
   /** Selects further topics; null if the run has no patterns. */
   readonly pattern: ((topic: string) => boolean) | null;
   readonly serdesOf: (topic: string) => Pick<ConsumedTopic<unknown, unknown>, 'key' | 'value'>;
 }
-interface Copy extends RawMessage {
-  readonly headers: readonly MessageHeader[];
-  /** The original record's partition. The copy goes to this number modulo the topic's partition count. */
-  readonly partition: number;
-}
-declare class RunTopics {
-  #private;
-  constructor(cluster: Cluster, options: ClientOptions, group: string, route: Route);
-  /**
-   * Creates the missing topics.
-   * @returns the retry topics to read, including those of delays that the run no longer has. A run without retry and
-   * dead-letter topics reads none, because they may serve another run of the group.
-   * @throws MillraceError `CREATE_FAILED`
-   */
-  prepare(signal: AbortSignal): Promise<string[]>;
-  /**
-   * Resolves when the copy is stored.
-   * @throws MillraceError `WRITE_FAILED` or `CREATE_FAILED`, with the remedy; the signal's reason
-   */
-  write(topic: string, message: AnyMessage, failure: Failure, signal: AbortSignal): Promise<void>;
-  /** The copy that `write` would write, and the shorter one that it would try next. @throws as `write` */
-  copies(topic: string, message: AnyMessage, failure: Failure, signal: AbortSignal): Promise<[Copy, Copy]>;
-  close(): Promise<void>;
-}
-interface OutputRecord {
-  readonly topic: string;
-  readonly record: ProducerRecord<RawInput, RawInput>;
-  /** About how much memory it takes. */
-  readonly bytes: number;
-}
-declare class AttemptOutput {
-  #private;
-  readonly records: OutputRecord[];
-  /** Whether the handler has sent nothing, and returned what looks like a record. */
-  hasReturnedRecord: boolean;
-  /** Calls the handler. The attempt fails if the handler does, or if a validator refuses one of its records. */
-  collect(handler: (output: Output) => unknown): unknown;
-}
-/**
- * The output of finished messages, until a transaction has committed it together with their offsets. Pure.
- *
- * Invariants: an entry is in the ledger before its message counts as finished. It leaves only with a commit that passes
- * its offset, with its partition, or when no commit may pass it any more. Entries keep the order in which their messages finished.
- */
-/** One partition, for one ownership. */
-declare class Share {
-  /** The memory of its entries. */
-  bytes: number;
-  /** The lowest and the highest offset of its entries. */
-  lowestOffset: number;
-  highestOffset: number;
-  /** The offset of the message at which the run stops. No commit passes it. */
-  stopOffset: number;
-  isRemoved: boolean;
-}
-interface LedgerEntry {
-  readonly share: Share;
-  /** The offset of the message that this is the output of. */
-  readonly offset: number;
-  readonly bytes: number;
-}
-declare class OutputLedger<Entry extends LedgerEntry> {
-  #private;
-  constructor(bytesMax: number);
-  get size(): number;
-  add(entry: Entry): void;
-  /** Whether the partition should begin no further messages. */
-  isFull({ bytes }: Share): boolean;
-  /** Whether a message must wait for a commit. The one that all entries of its partition wait for never does. */
-  holdsBack(share: Share, offset: number, isFirstUnfinished: boolean): boolean;
-  /** The entries that belong to a commit of these offsets. */
-  below(endOffsets: ReadonlyMap<Share, number>): Entry[];
-  onCommitted(entries: readonly Entry[]): void;
-  stopAt(share: Share, offset: number): void;
-  remove(share: Share): void;
-}
-interface TransformCommitsOptions {
-  readonly cluster: Cluster;
-  readonly clientOptions: ClientOptions;
-  readonly group: string;
-  readonly settings: TransformSettings;
-  /** Makes the member drop these partitions without a commit, and start them again at the group's offsets. */
-  readonly reread: (partitions: readonly TopicPartition[]) => void;
-  /** Called when the ledger has shrunk. */
-  readonly onRoom: () => void;
-  readonly stop: (error: Error) => void;
-}
-/** A failed message's copy for a retry or dead-letter topic. */
-interface OutputCopy {
-  readonly whole: OutputRecord;
-  /** The same without the long parts of the error, for a topic that refuses the whole copy. */
-  readonly short: OutputRecord;
-  readonly onStored: () => void;
-}
-declare class PartitionShare extends Share {
-  readonly cursor: PartitionCursor;
-  readonly lost: AbortSignal;
-  /** The start of its first transaction that was not committed; Infinity after a commit. */
-  uncommittedSinceMs: number;
-  constructor(cursor: PartitionCursor, lost: AbortSignal);
-}
-/** The message that an entry belongs to. */
-interface OutputSource {
-  readonly offset: number;
-  /** About how much memory the message takes. */
-  readonly bytes: number;
-  /** Follows `onFailure`. @returns what to write in place of the output, or the error that stops the run */
-  onRefused(error: unknown): Promise<OutputCopy | 'nothing' | Error>;
-  /** The error that stops the run at this message. */
-  errorAt(what: string, cause: unknown): Error;
-}
-interface Entry extends LedgerEntry {
-  readonly share: PartitionShare;
-  readonly source: OutputSource;
-  records: readonly OutputRecord[];
-  copy: OutputCopy | null;
-}
-declare class TransformCommits {
-  #private;
-  readonly ledger: OutputLedger<Entry>;
-  /** @throws ConfigError for options that the producer refuses */
-  constructor(options: TransformCommitsOptions);
-  /** How long a partition's commits have been failing or hanging; 0 for the first few seconds. */
-  get failingMs(): number;
-  onStart(cursor: PartitionCursor, lost: AbortSignal): PartitionShare;
-  onDrop(share: PartitionShare): void;
-  /** If a log was cut back below messages with output, no commit would pass them, so that output is dropped. */
-  onStep(): void;
-  addOutput(share: PartitionShare, source: OutputSource, records: readonly OutputRecord[]): void;
-  addCopy(share: PartitionShare, source: OutputSource, copy: OutputCopy): void;
-  /** Picks the output before it returns, so that it matches the member's state. @throws a retriable error, or the run's last */
-  commit(request: CommitRequest): Promise<CommitAnswer>;
-  close(): Promise<void>;
+/** A copy of a message, for a retry or dead-letter topic. */
+interface CopyPlan {
+  readonly to: string;
+  readonly failure: Failure;
+  /** Default: the message's own. */
+  readonly partition?: number;
+  /** Headers to add between the message's own and those of the failure. */
+  readonly headers?: readonly MessageHeader[];
 }
 /** How a job is handled. Jobs share a batch only if they have the same `Treatment` object. */
 interface Treatment {
@@ -7667,6 +8285,8 @@ interface Treatment {
   } | null;
   /** If true, an earlier attempt has succeeded after the partition was lost, and the job is finished without another. */
   readonly hasSucceeded?: true;
+  /** If set with `problem`, the message has not failed: this copy passes it on to another member. */
+  readonly passOn?: CopyPlan;
 }
 declare class MessageJob extends Job<Treatment> {
   /** The message as it was first stored, even if it comes from a retry topic. */
@@ -7676,10 +8296,21 @@ declare class MessageJob extends Job<Treatment> {
   /** The time of its first failure, on the monotonic clock; null if it has not failed. */
   failedAtMs: number | null;
   /** What the running attempt of a transform's handler has sent. */
-  output: AttemptOutput | null;
+  output: unknown;
   constructor(offset: number, key: OrderKey | null, bytes: number, kind: Treatment, message: AnyMessage);
   /** A message from a retry topic may be for another run's handler, which takes fewer messages or only one. */
   get batchSize(): number;
+}
+declare class RunningAttempt implements Attempt {
+  #private;
+  readonly number: number;
+  constructor(number: number, message: AnyMessage);
+  /** Does nothing if the attempt has been aborted already. */
+  static abort(attempt: RunningAttempt, reason: Error): void;
+  /** Null unless the attempt was aborted. */
+  static reason(attempt: RunningAttempt): Error | null;
+  get origin(): Origin;
+  get signal(): AbortSignal;
 }
 type MessageTask = Task<MessageJob>;
 /** The messages of an attempt, and how many attempts have failed before it. */
@@ -7692,15 +8323,75 @@ interface Thrown {
   /** Whether the attempt was aborted because one of its partitions was given up. */
   readonly wasInterrupted: boolean;
 }
-interface PlannedCopy {
-  readonly to: string;
-  readonly failure: Failure;
+interface Running {
+  readonly task: MessageTask;
+  readonly attempt: RunningAttempt;
+  readonly startedMs: number;
+  timer: TimerId | null;
+  /** Its index in the list of running attempts; −1 once it is reported. */
+  index: number;
+}
+interface AttemptsOptions {
+  readonly timers: ClientEnv['timers'];
+  readonly warnings: Warnings;
+  readonly concurrency: number;
+  readonly spans: ProcessSpans | null;
+  /** Called once for each attempt, perhaps before `start` returns. `thrown` is null if the handler has returned in time. */
+  readonly onSettled: (task: MessageTask, thrown: Thrown | null) => void;
+}
+declare class Attempts {
+  #private;
+  /** How many attempts were left behind, and have not ended yet. */
+  leftBehindCount: number;
+  constructor(options: AttemptsOptions);
+  /** The time at which the oldest running attempt began; Infinity if none runs. */
+  get oldestStartMs(): number;
+  start(task: MessageTask, nowMs: number): void;
+  startedBefore(ms: number): readonly Pick<Running, 'task' | 'startedMs'>[];
+  abortTask(task: MessageTask, reason: Error): void;
+  /** Aborts the attempts that have a message of this queue. */
+  abort(queue: PartitionQueue, reason: Error): void;
+  /** The run has ended. Until then even an aborted attempt keeps its timer, because its partition may come back. */
+  close(): void;
+}
+/** What holds a run back. */
+interface BrakeStatus {
+  /** If several apply, the first of these: the open `breaker`, a delay from `retry.afterMs`, the `rateLimit`. */
+  readonly reason: 'breaker' | 'retry-after' | 'rate-limit';
+  /** How long this reason has applied so far. */
+  readonly forMs: number;
+  /** The message of the latest error behind it; null for the rate limit. */
+  readonly error: string | null;
+}
+interface RunBrakeOptions {
+  readonly cluster: Cluster;
+  readonly group: string;
+  readonly settings: BrakeSettings;
+  /** Called when a check has ended, so that attempts may start again. */
+  readonly onChecked: () => void;
+}
+declare class RunBrake {
+  #private;
+  readonly core: Brake;
+  constructor(options: RunBrakeOptions);
+  get reason(): BrakeReason | null;
+  get status(): BrakeStatus | null;
+  /** @returns when to try the task again, if its error asks for a delay that costs no attempt; otherwise null */
+  onRefused(task: MessageTask, error: unknown): number | null;
+  /** @returns whether the failure counts against the task's attempts */
+  onFailed(task: MessageTask, error: unknown): boolean;
+  /** Reports a change, and arranges for the next check. The run calls this whenever it has started what it can. */
+  update(): void;
+  close(): void;
+}
+interface PlannedCopy extends CopyPlan {
   readonly onStored: () => void;
 }
 interface FailedAttemptsOptions {
   readonly cluster: Cluster;
   readonly group: string;
   readonly scheduler: Scheduler<MessageJob>;
+  readonly brake: RunBrake | null;
   /** Resolves when the job may count as finished. A transform calls `onStored` later, when it has committed the copy. */
   readonly writeCopy: (job: MessageJob, planned: PlannedCopy) => Promise<void>;
   /** Called after the scheduler was told of a copy's result. */
@@ -7724,12 +8415,134 @@ declare class FailedAttempts {
    */
   onRefused(tried: Tried, error: unknown): PlannedCopy | 'nothing' | HandlerError;
 }
+interface Copy extends RawMessage {
+  readonly headers: readonly MessageHeader[];
+  /** The original record's partition. The copy goes to this number modulo the topic's partition count. */
+  readonly partition: number;
+}
+interface RunSubscription extends Pick<Route, 'topics' | 'pattern'> {
+  readonly listMs?: number;
+}
+declare class RunTopics {
+  #private;
+  constructor(cluster: Cluster, options: ClientOptions, group: string, route: Route);
+  /**
+   * Creates the missing topics.
+   * @returns what to read: the run's topics and all retry topics of the group, including those that other members create
+   * later. A run without retry and dead-letter topics reads none, because they may serve another run of the group.
+   * @throws MillraceError `CREATE_FAILED`
+   */
+  prepare(signal: AbortSignal): Promise<RunSubscription>;
+  /**
+   * Resolves when the copy is stored.
+   * @throws MillraceError `WRITE_FAILED` or `CREATE_FAILED`, with the remedy; the signal's reason
+   */
+  write(planned: CopyPlan, message: AnyMessage, signal: AbortSignal): Promise<void>;
+  /** The copy that `write` would write, and the shorter one that it would try next. @throws as `write` */
+  copies(planned: CopyPlan, message: AnyMessage, signal: AbortSignal): Promise<[Copy, Copy]>;
+  close(): Promise<void>;
+}
+interface Outcomes {
+  /** Null if a handler's success is final, and the member commits as usual. */
+  readonly commits: CommitSink | null;
+  /** How many finished messages have output that is not committed yet. */
+  readonly uncommittedCount: number;
+  /** How long the commits have been failing. */
+  readonly failingMs: number;
+  open(cursor: PartitionCursor, lost: AbortSignal): PartitionOutcomes;
+  onStep?(): void;
+  close?(): Promise<void>;
+}
+/** The outcomes of one partition, for one ownership. */
+interface PartitionOutcomes {
+  /** Whether a further message may begin; with `job`, whether that one may. */
+  hasRoom(job?: MessageJob): boolean;
+  /** The offset that no commit may pass, because the run has stopped there; otherwise Infinity. */
+  stopOffset(): number;
+  onFinished?(tried: Tried): void;
+  /** Resolves when the job may count as finished. */
+  copy(job: MessageJob, planned: PlannedCopy): Promise<void>;
+  onDrop?(): void;
+}
+interface OutcomesHost {
+  readonly cluster: Cluster;
+  readonly clientOptions: ClientOptions;
+  readonly group: string;
+  readonly topics: RunTopics;
+  /** A message that had counted as handled has failed after all. */
+  readonly onRefused: FailedAttempts['onRefused'];
+  /** Makes the member drop these partitions without a commit, and start them again at the group's offsets. */
+  readonly reread: (partitions: readonly TopicPartition[]) => void;
+  readonly onRoom: () => void;
+  readonly stop: (error: Error) => void;
+}
+interface PlannedRoute extends Route {
+  readonly outcomes: (host: OutcomesHost) => Outcomes;
+}
+interface Restored {
+  /** A promise while an asynchronous validator runs. It never rejects. */
+  readonly message: AnyMessage | Promise<AnyMessage>;
+  readonly kind: Treatment;
+  readonly deliveryCount: number;
+}
+declare class RetryRecords {
+  #private;
+  /** @param find the route for a topic, among all runs of the consumer */
+  constructor(own: Route, find: (topic: string) => Route | undefined);
+  /**
+   * @param delayMs the delay of the copy's topic; 0 for a redriven letter, which starts again with its first attempt
+   * @param waitedMs how long the copy has been due
+   * @returns null if the consumer has no run for the message's topic now, but may still start one
+   */
+  restore(copy: AnyMessage, delayMs: number, waitedMs: number, wallMs: number): Restored | null;
+}
+/** What the feeds of one run share. */
+interface FeedHost {
+  readonly env: Pick<ClientEnv, 'clock' | 'timers'>;
+  /** For messages of the run's own topics. */
+  readonly treatment: Treatment;
+  readonly retryRecords: RetryRecords;
+  /** False in a transform, where a message has to run again unless it is committed. */
+  readonly isSuccessFinal: boolean;
+  /** Commits the guard's first note, and resolves when it is stored or the partition is gone. */
+  readonly onFirstMessage: (feed: PartitionFeed, offset: number) => Promise<void>;
+  /** The feed may have a job again. */
+  readonly wake: (feed: PartitionFeed) => void;
+  readonly hasSucceeded: (queue: PartitionQueue, offset: number, message: AnyMessage) => boolean;
+  readonly onOrderUndefined: (message: AnyMessage) => void;
+  readonly onUnreadable: (error: unknown) => void;
+}
+declare class PartitionFeed extends HeldPartition implements Feed {
+  #private;
+  readonly guard: CrashGuard;
+  readonly progress: ProgressNote;
+  readonly outcomes: PartitionOutcomes;
+  /** Set by the run, right after the construction. */
+  queue: PartitionQueue;
+  /** Whether the member has let the partition deliver. Before that it is stopped too, but not for a handover. */
+  wasDelivering: boolean;
+  drainTimer: TimerId | null;
+  constructor(start: HeldStart, outcomes: PartitionOutcomes, delayMs: number | null, host: FeedHost);
+  /** The offset up to which the partition may be committed; Infinity if all that was handed over is finished. */
+  get unfinishedOffset(): number;
+  get unfinishedCount(): number;
+  push(batch: AnyBatch): void;
+  /** Nothing is fetched while the next message waits for the delay of a retry topic. */
+  protected fetchLimit(): number;
+  /** The messages that were read and are not finished. */
+  get unfinished(): readonly {
+    readonly offset: number;
+    readonly failures: number;
+  }[];
+  next(): MessageJob | 'finished' | null;
+  close(): void;
+}
 interface RunWorkOptions {
   readonly cluster: Cluster;
   /** For the producer of a transform. */
   readonly clientOptions: ClientOptions;
   readonly group: ResolvedGroupOptions;
-  readonly route: Route;
+  readonly route: PlannedRoute;
   readonly findRoute: (topic: string) => Route | undefined;
   readonly topics: RunTopics;
   readonly spans: ProcessSpans | null;
@@ -7737,11 +8550,15 @@ interface RunWorkOptions {
   /** Ends the run with an error, after a drain. */
   readonly stop: (error: Error) => void;
 }
-declare class RunWork implements GroupWork {
+declare class RunWork implements GroupWork<PartitionFeed> {
   #private;
+  readonly held: HeldPartitions<PartitionFeed>;
   readonly scheduler: Scheduler<MessageJob>;
+  readonly attempts: Attempts;
   readonly failures: FailedAttempts;
-  readonly transform: TransformCommits | null;
+  readonly outcomes: Outcomes;
+  readonly brake: RunBrake | null;
+  readonly commitSink: Outcomes['commits'];
   /** How many messages a handler has finished. */
   handledCount: number;
   constructor(options: RunWorkOptions);
@@ -7753,8 +8570,7 @@ declare class RunWork implements GroupWork {
   /** The longest time for which a partition's first unfinished message or a transform's commit has been failing; 0 if none has. */
   get failingMs(): number;
   get isSearching(): boolean;
-  onBatch(batch: OpenBatch<unknown, unknown>): void;
-  /** Resolves when the run should take the next batch; null if it should now. */
+  /** Resolves when the run should take the next batch; null if it should now. It only waits with many partitions. */
   room(): Promise<void> | null;
   /** Resolves when no partition still has to look up the end at which it starts; null if none has to. */
   endsFound(): Promise<void> | null;
@@ -7767,10 +8583,10 @@ declare class RunWork implements GroupWork {
   get drainMs(): number;
   attach(member: MemberDriver): void;
   readsFromBeginning(topic: string): boolean;
-  onStart(cursor: PartitionCursor, { note, storedOffset, startsAtEnd, lost }: WorkStart): void;
+  onStart(start: HeldStart): void;
   onStep(mayDeliver: boolean): void;
-  onDrop(cursor: PartitionCursor): void;
-  progress(cursor: PartitionCursor): WorkProgress;
+  onDrop(feed: PartitionFeed): void;
+  progress(feed: PartitionFeed): WorkProgress;
   busyMs(): number;
 }
 /** The result of a run's `status()`. */
@@ -7785,6 +8601,10 @@ interface RunStatus {
   readonly failingMs: number;
   /** Whether messages run one at a time, to find one that kills the process. */
   readonly isSearching: boolean;
+  /** The attempts that have ignored their signal after `timeoutMs`, count as failed, and have still not ended. */
+  readonly leftBehind: number;
+  /** What holds the run back: its breaker, a delay that an error has asked for, or its rate limit; otherwise null. */
+  readonly brake: BrakeStatus | null;
   /** The unfinished messages in this member's partitions, including retry topics and uncommitted output; null if that is not known now. */
   readonly lag: number | null;
   /** The messages that a handler has finished since the start. */
@@ -7798,18 +8618,11 @@ interface RunStatus {
   /** The state of the group member, as `subscribe` reports it; null before the run begins to join. */
   readonly member: GroupReaderStatus | null;
 }
-/** The group member of a run. */
-interface RunMember {
-  readonly driver: MemberDriver;
-  readonly reader: GroupReader<unknown, unknown>;
-  /** Passes the next batch to `take`, at each step of the iteration. */
-  readonly batches: (take: (batch: OpenBatch<unknown, unknown>) => void) => AsyncIterator<unknown>;
-}
 interface RunPlan extends Omit<RunWorkOptions, 'stop'> {
   readonly patience: Patience;
   readonly signal: AbortSignal | undefined;
   /** Makes the member. It leaves its group when `closing` aborts. */
-  readonly join: (work: RunWork, retryTopics: readonly string[], closing: AbortSignal) => RunMember;
+  readonly join: (work: RunWork, subscription: RunSubscription, closing: AbortSignal) => GroupMember;
   readonly onClosed: () => void;
 }
 /**
@@ -7846,8 +8659,8 @@ export declare class Run implements AsyncDisposable {
   /** Undoes `pause`. */
   resume(): void;
   /**
-   * Finishes the messages that are running, and all unfinished ones before them. Then commits and leaves the group, so that
-   * the next member repeats nothing. After `drainMs` it aborts the signals and leaves anyway, but the last commit always
+   * Finishes the messages that are running. Then commits and leaves the group, so that
+   * the next member repeats nothing that is finished. After `drainMs` it aborts the signals and leaves anyway, but the last commit always
    * gets 5 s. Never rejects: `done` has the error. Don't await it in a handler, because it waits for that handler.
    */
   close(): Promise<void>;
@@ -8743,4 +9556,4 @@ export declare function startServer(options: ServerOptions): Promise<RunningServ
  * ```
  */
 export declare function startEmbeddedServer(options?: ServerOptions): Promise<RunningServer>;
-export type { Acks, Acl, AclFilter, AclOperation, AclPatternType, AclPermission, AclResourceType, Assignment, AssignorName, Attempt, BatchAttempt, BatchHandler, BatchOf, BearerToken, BrokerDescription, BulkRecords, CallOptions, ClientEvent, ClientEventName, ClientIdentity, ClientOptions, ClientQuotas, ClusterDescription, ClusterNode, ClusterOptions, CommittedOffset, Compression, ConfigAlteration, ConfigDescription, ConfigEntry, ConfigResource, ConfigSource, ConfigType, ConsumerOptions, CreateTopicsOptions, CreatedTopic, DeadLetter, DeadLettersOptions, DeleteRecordsTarget, DeletedRecords, DescribeClusterOptions, DescribeConfigsOptions, Disposal, ElectionOutcome, ElectionType, EncodedField, Failure, FencedProducer, FoundOffset, GroupDescription, GroupListing, GroupMemberDescription, GroupOffset, GroupOffsets, GroupOptions, GroupReaderStatus, Handler, HandlerOptions, HeaderEntry, HeaderValue, HeadersInput, HeldLetters, IsolationLevel, LetterCount, LetterPlace, LetterSelection, ListLettersOptions, ListTransactionsOptions, Logger, MessageHeader, MessageOf, MillraceErrorCode, MissingTopic, NewAcl, NewPartitions, NewTopic, NewVoter, OffsetQuery, OffsetReset, OffsetSpec, OngoingReassignment, OpenTelemetryApi, Origin, Output, PartitionDescription, PartitionFunction, PartitionOffset, PartitionOffsets, PartitionReassignment, PartitionRef, PartitionRequest, PartitionerOption, PasswordLogin, PlannedError, Position, ProducerDescription, ProducerOptions, ProducerRecord, QuorumDescription, QuorumEndpoint, QuorumReplica, QuotaAlteration, QuotaEntity, QuotaKey, RawInput, RawMessage, RawTopic, ReadOptions, ReaderReset, ReaderStatus, ReaderWait, RecordResult, RedriveOptions, RedrivePlan, RedriveResult, ReplicaCompaction, ReplicaDescription, ReplicaDescriptions, RetryOptions, RunBatchesOptions, RunOptions, RunStatus, RunningCluster, RunningNode, RunningServer, SaslOptions, SchemaInput, SchemaIssue, SchemaOutput, SchemaResult, ScramMechanism, ScramPassword, ScramUser, SendManyResult, Serde, ServerOptions, StandardSchema, StartupErrorCode, StoredRange, SubscribeOptions, TableChange, TableOptions, TlsOptions, TokenLogin, Topic, TopicDescription, TopicListing, TopicPartition, TopicSerdes, Transaction, TransactionDescription, TransactionListing, TransactionToAbort, TransformHandler, TransformOptions, Unfinished, ValidateOptions, VoterKey };
+export type { Acks, Acl, AclFilter, AclOperation, AclPatternType, AclPermission, AclResourceType, Assignment, AssignorName, Attempt, BatchAttempt, BatchHandler, BatchOf, BearerToken, BrakeStatus, BreakerOptions, BrokerDescription, BulkRecords, CallOptions, ClientEvent, ClientEventName, ClientIdentity, ClientOptions, ClientQuotas, ClusterDescription, ClusterNode, ClusterOptions, CommittedOffset, Compression, ConfigAlteration, ConfigDescription, ConfigEntry, ConfigResource, ConfigSource, ConfigType, ConsumerOptions, CreateTopicsOptions, CreatedTopic, DeadLetter, DeadLettersOptions, DeleteRecordsTarget, DeletedRecords, DescribeClusterOptions, DescribeConfigsOptions, DiscardOptions, DiscardPlan, Disposal, ElectionOutcome, ElectionType, EncodedField, Failure, FencedProducer, FoundOffset, GroupDescription, GroupListing, GroupMemberDescription, GroupOffset, GroupOffsets, GroupOptions, GroupReaderStatus, Handler, HandlerOptions, HeaderEntry, HeaderValue, HeadersInput, HeldLetters, IsolationLevel, LetterCount, LetterEdit, LetterPlace, LetterSelection, ListLettersOptions, ListTransactionsOptions, Logger, MessageHeader, MessageOf, MillraceErrorCode, MissingTopic, NewAcl, NewPartitions, NewTopic, NewVoter, OffsetQuery, OffsetReset, OffsetSpec, OngoingReassignment, OpenTelemetryApi, Origin, Output, PartitionDescription, PartitionFunction, PartitionOffset, PartitionOffsets, PartitionReassignment, PartitionRef, PartitionRequest, PartitionerOption, PasswordLogin, PlannedError, Position, ProducerDescription, ProducerOptions, ProducerRecord, QuorumDescription, QuorumEndpoint, QuorumReplica, QuotaAlteration, QuotaEntity, QuotaKey, RateLimitOptions, RawInput, RawMessage, RawTopic, ReadOptions, ReaderReset, ReaderStatus, ReaderWait, RecordResult, RedriveOptions, RedrivePlan, RedriveResult, ReplicaCompaction, ReplicaDescription, ReplicaDescriptions, RetryOptions, RunBatchesOptions, RunOptions, RunStatus, RunningCluster, RunningNode, RunningServer, SaslOptions, SchemaInput, SchemaIssue, SchemaOutput, SchemaResult, ScramMechanism, ScramPassword, ScramUser, SendManyResult, Serde, ServerOptions, StandardSchema, StartupErrorCode, StoredRange, SubscribeOptions, TableChange, TableOptions, TlsOptions, TokenLogin, Topic, TopicDescription, TopicListing, TopicPartition, TopicSerdes, Transaction, TransactionDescription, TransactionListing, TransactionToAbort, TransformHandler, TransformOptions, Unfinished, ValidateOptions, VoterKey };

@@ -180,8 +180,11 @@ describe('socketFactory', () => {
 })
 
 describe('authenticationProvider', () => {
-  const gate = (options: Omit<GateOptions, 'port' | 'brokerPort'>) =>
-    openLoginGate({ port, brokerPort: broker.port, ...options })
+  async function gate(options: Omit<GateOptions, 'port' | 'brokerPort'>) {
+    const server = await openLoginGate({ port, brokerPort: broker.port, ...options })
+    onTestFinished(() => server.close())
+    return server
+  }
   const msk = (accessKeyId: string) =>
     createRequire(join(work, 'package.json'))(MSK).createMechanism({
       region: 'eu-west-1',
@@ -212,14 +215,14 @@ describe('authenticationProvider', () => {
   })
 
   it("the package for Amazon MSK logs in on every connection, also a factory's", async () => {
-    await using server = await gate(MSK_GATE)
+    const server = await gate(MSK_GATE)
     await roundTrip({ sasl: msk('MADEUP') })
     await roundTrip({ sasl: msk('MADEUP'), socketFactory: ({ onConnect }) => connect(port, host, onConnect) })
     expect(server.seen.withoutLogin).toEqual([])
   })
 
   it('a login of several messages is renewed on the live connection', async () => {
-    await using server = await gate({ ...ECHO_GATE, sessionMs: 400 })
+    const server = await gate({ ...ECHO_GATE, sessionMs: 400 })
     await roundTrip({ sasl: own(echo) })
     expect(server.seen.renewals).toBeGreaterThan(0)
     expect(server.seen.withoutLogin).toEqual([])
@@ -230,7 +233,7 @@ describe('authenticationProvider', () => {
     ['kafkajs', original],
   ])('in %s', (_, lib) => {
     it("a refusal is the broker's error", async () => {
-      await using _server = await gate(MSK_GATE)
+      await gate(MSK_GATE)
       expect(await failureOf({ sasl: msk('UNKNOWN') }, lib)).toMatchObject({
         name: 'KafkaJSProtocolError',
         type: 'SASL_AUTHENTICATION_FAILED',
@@ -239,7 +242,7 @@ describe('authenticationProvider', () => {
     })
 
     it("the provider's error reaches the program as it is, without a retry", async () => {
-      await using _server = await gate(ECHO_GATE)
+      await gate(ECHO_GATE)
       const error = new RangeError('no ticket')
       const authenticate = vi.fn().mockRejectedValue(error)
       expect(await failureOf({ sasl: own(authenticate), retry: { retries: 3 } }, lib)).toBe(error)
@@ -248,7 +251,7 @@ describe('authenticationProvider', () => {
 
     it('the mechanism aws sends its four fields', async () => {
       const judge = vi.fn(() => 'refuse')
-      await using _server = await gate({ mechanism: 'AWS', judge })
+      await gate({ mechanism: 'AWS', judge })
       const sasl = {
         mechanism: 'aws',
         authorizationIdentity: 'me',
@@ -266,14 +269,14 @@ describe('authenticationProvider', () => {
     ['swallows a refusal', (ask) => ask(say('wrong')).catch(() => {}), 'is refused: Access denied'],
     ['forgets the length', (ask) => ask({ request: { encode: () => Buffer.from('hello') } }), 'four bytes'],
   ])('a provider that %s fails the call with the reason', async (_, authenticate, reason) => {
-    await using _server = await gate(ECHO_GATE)
+    await gate(ECHO_GATE)
     const limits = reason.includes('took') ? { connectionTimeout: 1500, authenticationTimeout: 1 } : {}
     expect((await failureOf({ sasl: own(authenticate), ...limits })).message).toContain(reason)
   })
 
   it('a lost connection is retried although the provider wraps its error, and so is a provider that has worked', async () => {
     const judge = vi.fn(ECHO_GATE.judge).mockReturnValueOnce('hang up')
-    await using server = await gate({ ...ECHO_GATE, judge })
+    const server = await gate({ ...ECHO_GATE, judge })
     const authenticate = vi.fn((ask) => echo(ask).catch(() => Promise.reject(new Error('wrapped'))))
     const admin = kafkaOf({ sasl: own(authenticate), retry: { retries: 10, initialRetryTime: 10 } }).admin()
     onTestFinished(() => admin.disconnect())

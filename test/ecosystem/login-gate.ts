@@ -4,10 +4,7 @@ import { connect, createServer, type Socket } from 'node:net'
 import { decodeKafkaRequest, encodeKafkaResponse, ErrorCode, NATIVE_CLIENT_NAME } from '@millrace/protocol'
 
 /** The answer to one message. `step` counts the messages of a login from 0. */
-export type Judge = (
-  message: string,
-  step: number,
-) => { answer: string; isDone: boolean } | 'refuse' | 'hang up'
+type Judge = (message: string, step: number) => { answer: string; isDone: boolean } | 'refuse' | 'hang up'
 
 export interface GateOptions {
   readonly port: number
@@ -68,7 +65,7 @@ export async function openLoginGate({ port, brokerPort, mechanism, judge, sessio
   return {
     seen,
     dropAll,
-    async [Symbol.asyncDispose]() {
+    async close() {
       dropAll()
       await once(server.close(), 'close')
     },

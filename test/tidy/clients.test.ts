@@ -19,8 +19,11 @@ it('a number that a comment calls the default is the default', () => {
   const group = resolveGroupOptions(given)!
   const run = resolveRunSettings({}, group, false)
   const { batchSize, batchWaitMs } = resolveRunSettings({}, group, true)
+  const { brake } = resolveRunSettings({ breaker: true }, group, false)
   const defaults = {
     ...run,
+    ...brake,
+    ...brake!.breaker,
     batchSize,
     batchWaitMs,
     backoffMs: run.backoff.initialMs,

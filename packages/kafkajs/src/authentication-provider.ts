@@ -29,7 +29,7 @@ export function providerLogin(sasl: Mechanism, logger: Logger): CustomLogin {
   }
 }
 
-/** kafkajs's own mechanism `aws`, for brokers with a plugin that asks AWS who the caller is. Amazon MSK has another. */
+/** kafkajs's own mechanism `aws`, for brokers with a plugin that has AWS identify the caller. Amazon MSK has another. */
 export function awsMechanism(sasl: Extract<SASLOptions, { mechanism: 'aws' }>): Mechanism {
   const required = ['authorizationIdentity', 'accessKeyId', 'secretAccessKey'] as const
   const encode = (): Buffer => {

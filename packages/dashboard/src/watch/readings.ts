@@ -74,7 +74,7 @@ export function readingsOf(
     // A member that has died leaves its note behind.
     const brakes = offsets.flatMap((each) =>
       each.topic === topic && owners.has(placeKey(topic, each.partition))
-        ? (brakeIn(each.metadata) ?? [])
+        ? (brakeIn(each.metadata ?? null) ?? [])
         : [],
     )
     const brake = BRAKE_REASONS.find((reason) => brakes.includes(reason)) ?? null

@@ -70,11 +70,17 @@ export class GroupMember {
   /** @param waitMs as for the driver's `close` */
   close(waitMs: number): Promise<void> {
     const leaving = this.driver.close(waitMs)
-    return (this.#closing ??= leaving.finally(() => {
+    return (this.#closing ??= this.#closeAfter(leaving))
+  }
+
+  async #closeAfter(leaving: Promise<void>): Promise<void> {
+    try {
+      await leaving
+    } finally {
       this.#options.signal?.removeEventListener('abort', this.#onAbort)
       this.#options.onClosed?.()
-      return this.reader.close()
-    }))
+      await this.reader.close()
+    }
   }
 
   /** No time limit for the current message, because the loop is not waiting for this close. */

@@ -1,8 +1,6 @@
 /** The interface between a member and what works on its messages: the application's loops, a run, or kafkajs's handlers. */
 import type { Commit, Generation, MemberIdentity, Progress } from '@millrace/member'
-import type { ReaderControls } from '../partition-source.ts'
 import type { HeldPartition, HeldPartitions, HeldStart } from './held-partition.ts'
-import type { MemberDriver } from './member-driver.ts'
 
 export type WorkProgress = Pick<Progress, 'unfinished' | 'isInHand' | 'note'>
 
@@ -18,8 +16,6 @@ export interface GroupWork<Held extends HeldPartition = HeldPartition> {
   readonly commitSink?: CommitSink | null
   /** How long a close may take, apart from a few seconds for the last commit. */
   readonly drainMs?: number
-  /** Called once, before anything else. */
-  attach?(member: MemberDriver, reader: ReaderControls): void
   /** Whether no message of this topic may be passed over, whatever `from` and `offsetReset` say. */
   readsFromBeginning?(topic: string): boolean
   /** Adds the partition to `held`. */

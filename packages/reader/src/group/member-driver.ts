@@ -41,7 +41,8 @@ export interface MemberDriverOptions {
   readonly lane: string
   /** Empty: none. */
   readonly rack: string
-  readonly work: GroupWork
+  /** Its `attach` is called once, before anything else. */
+  readonly work: GroupWork & { attach?(member: MemberDriver, reader: ReaderControls): void }
 }
 
 type Effect<Kind> = Extract<MemberEffect, { kind: Kind }>
@@ -105,7 +106,7 @@ export class MemberDriver implements PartitionSource {
 
   attach(reader: ReaderControls): void {
     this.#reader = reader
-    this.#work.attach?.(this, reader)
+    this.options.work.attach?.(this, reader)
   }
 
   includes(topic: string): boolean {
