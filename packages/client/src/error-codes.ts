@@ -71,8 +71,8 @@ export const CLIENT_ERROR_CODES = {
     "Check the group's name, or name the topic if the group uses another one.",
   ],
   NO_HANDLER: [
-    'A retry topic holds a message for which this consumer has no run. It is reported like `HANDLER_CRASHED`, but never skipped.',
-    'Give each service a group of its own.',
+    'A retry topic holds a message for which this consumer has no run. No other member has taken it within a day, or it cannot be passed on. It is reported like `HANDLER_CRASHED`, but never skipped.',
+    'Start the same runs in all members, or give each service a group of its own.',
   ],
   OFFSET_OUT_OF_RANGE: [
     'The offset is before the start or after the end of the partition.',

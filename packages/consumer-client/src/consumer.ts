@@ -543,7 +543,7 @@ export class Consumer {
       route,
       findRoute: (topic) =>
         [route, ...this.#runs.values()].find((each) => isOfSameKind(each) && handlesTopic(each, topic)),
-      topics: new RunTopics(cluster, this.#clientOptions, group.group, route),
+      topics: new RunTopics(cluster, this.#clientOptions, group.group, route, () => [...this.#runs.values()]),
       spans: this.#spans,
       prefetchBytes: this.#options.prefetchBytes,
       patience: this.#patience(true),

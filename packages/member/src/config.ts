@@ -11,8 +11,8 @@ export interface MemberConfig {
   readonly topics: readonly string[]
   /** Selects further topics for the subscription; null for none. */
   readonly pattern: ((topic: string) => boolean) | null
-  /** The least time between two listings of all topics for `pattern`. Default: each refresh lists them. */
-  readonly listMs?: number | undefined
+  /** Further topics, which may change. Each refresh of the metadata asks for them, and subscribes to those that exist. */
+  readonly foundTopics?: (() => readonly string[]) | undefined
   readonly assignors: readonly AssignorName[]
   /** If set, they replace `assignors`. */
   readonly customAssignors?: AssignorOffers | undefined

@@ -42,7 +42,6 @@ export class TopicWatch {
   #isLooking = false
   #isUrgent = true
   #lookAtMs = -Infinity
-  #listAtMs = -Infinity
 
   constructor(outbox: Outbox, onFatal: (problem: Problem) => void) {
     this.#outbox = outbox
@@ -109,14 +108,13 @@ export class TopicWatch {
     const look = ++this.#sentLooks
     this.#isLooking = true
     this.#isUrgent = false
-    const topics = [...new Set([...this.subscribed, ...this.#others])]
-    const isListing = outbox.config.pattern !== null && outbox.nowMs >= this.#listAtMs
-    outbox.lookUp(topics, isListing, {
+    const found = outbox.config.foundTopics?.() ?? []
+    const topics = [...new Set([...this.subscribed, ...found, ...this.#others])]
+    outbox.lookUp(topics, outbox.config.pattern !== null, {
       onAnswer: (metadata) => {
-        if (isListing) this.#listAtMs = outbox.nowMs + (outbox.config.listMs ?? 0)
         this.#isLooking = false
         this.#retry.reset()
-        this.#onMetadata(metadata)
+        this.#onMetadata(metadata, found)
         this.answeredLook = look
       },
       onFailure: (problem, isRetriable) => {
@@ -129,7 +127,7 @@ export class TopicWatch {
     })
   }
 
-  #onMetadata({ topics, clusterId }: Metadata): void {
+  #onMetadata({ topics, clusterId }: Metadata, found: readonly string[]): void {
     const { config, nowMs } = this.#outbox
     const states = new Map<string, TopicState>()
     for (const [topic, state] of topics) states.set(topic, this.#newer(this.#states.get(topic), state))
@@ -141,16 +139,16 @@ export class TopicWatch {
       if (!this.#first.has(topic) && config.pattern?.(topic) !== true) this.#first.set(topic, state)
     this.clusterId = clusterId
     const named = new Set(config.topics)
+    const isSelected = (topic: string): boolean => found.includes(topic) || config.pattern?.(topic) === true
     const matching = [...states.keys()].filter(
-      (topic) => !named.has(topic) && this.partitionCount(topic) > 0 && config.pattern?.(topic) === true,
+      (topic) => !named.has(topic) && this.partitionCount(topic) > 0 && isSelected(topic),
     )
     this.subscribed = [...named, ...matching.sort()]
     for (const topic of named) this.#checkNamed(topic)
     if (this.subscribed.length === 0) this.#onMissing('', 'no topic matches its pattern')
     else this.#onPresent('')
     const lacksTopic = [...states.values()].some(({ partitionCount }) => partitionCount === 0)
-    const isCheap = config.pattern === null || config.listMs !== undefined
-    this.#lookAtMs = nowMs + (lacksTopic && isCheap ? LOOK_FOR_MISSING_MS : LOOK_MS)
+    this.#lookAtMs = nowMs + (lacksTopic && config.pattern === null ? LOOK_FOR_MISSING_MS : LOOK_MS)
   }
 
   #newer(known: TopicState | undefined, told: TopicState): TopicState {

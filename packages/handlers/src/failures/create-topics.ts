@@ -71,14 +71,27 @@ async function create(
     await admin.createTopics([topic], { ...options, ifNotExists: true })
   } catch (error) {
     if (!(error instanceof BrokerError) || isRetriable(error)) throw error
+    if (error.code === 'INVALID_REPLICATION_FACTOR') throw tooFewBrokers(kind, topic, error)
     const yourself = kind === 'progress' ? 'Create it yourself with retention.ms=-1' : 'Create it yourself'
     const remedy = `${yourself}, or allow this client to create it. It also needs to ${kind === 'dead-letter' ? 'write to' : 'read and write'} it`
     // A broker lists only the topics that the client may describe.
     const hidden = error.code.endsWith('AUTHORIZATION_FAILED') ? ' or is hidden from this client' : ''
     const text = `the ${kind} topic ${topic.name} does not exist${hidden}, and can't be created: ${messageOf(error)}. ${remedy}`
-    // Brokers that are down don't count as places for replicas, so this refusal ends with the outage.
-    throw new MillraceError('CREATE_FAILED', text, error.code === 'INVALID_REPLICATION_FACTOR', error)
+    throw new MillraceError('CREATE_FAILED', text, false, error)
   }
+}
+
+/**
+ * The error is retriable if brokers that come back would help. Only the broker's text tells: Kafka and Millrace count
+ * registered brokers, of which one must be live. Other brokers count live ones, and a source topic shows that there were enough.
+ */
+function tooFewBrokers(kind: string, topic: NewTopic, error: BrokerError): MillraceError {
+  const isOutage =
+    !error.message.includes('are registered') &&
+    (topic.replicationFactor !== undefined || /fenced|is live/.test(error.message))
+  const remedy = `${isOutage ? 'Start the brokers that are down' : 'Add brokers'}, or create it yourself with fewer replicas`
+  const text = `the ${kind} topic ${topic.name} does not exist, and can't be created: ${messageOf(error)}. ${remedy}`
+  return new MillraceError('CREATE_FAILED', text, isOutage, error)
 }
 
 /** The size and the settings that suit all source topics. What is unknown is left to the cluster's defaults. */

@@ -10,6 +10,7 @@ import { Message, needsValidation, validatedMessage } from '@millrace/reader'
 import { readFailure } from '../failures/failure-headers.ts'
 import type { Failure } from '../failures/failure-headers.ts'
 import type { Treatment } from './message-job.ts'
+import { isPlain } from './retry-topic-watch.ts'
 import type { AnyMessage, Route } from './route.ts'
 
 export interface Restored {
@@ -24,19 +25,27 @@ export interface Restored {
  * records behind it. It also covers a program that starts its runs one after another.
  */
 const PASS_AFTER_MS = 30_000
-/** A record that no member has taken for this long fails. */
+/** A record that no member has taken for this long fails, except in a plain run, which has only adopted its topic. */
 const PASS_FOR_MS = 24 * 3_600_000
+/** How long a run that may not pass records on waits for the program's other runs, before such records fail. */
+const RUN_WAIT_MS = 60_000
+const REMEDY =
+  'All members of a group share its retry topics: start the same runs in each, or give each service a group of its own'
 /** The time at which a record was first passed on. */
 const PASSED_HEADER = '__dlq.errors.passed.since'
 
 export class RetryRecords {
   readonly #own: Route
   readonly #find: (topic: string) => Route | undefined
+  readonly #mayWrite: (topic: string) => boolean
+  /** The time at which the run first met a record that it can neither handle nor pass on. */
+  #stuckSinceMs: number | null = null
   /** One object for each route and `delayCount`, so that such messages can share a batch. */
   readonly #treatments = new WeakMap<Route, Map<number, Treatment>>()
 
   /** @param find the route for a topic, among all runs of the consumer */
-  constructor(own: Route, find: (topic: string) => Route | undefined) {
+  constructor(own: Route, find: (topic: string) => Route | undefined, mayWrite: (topic: string) => boolean) {
+    this.#mayWrite = mayWrite
     this.#own = own
     this.#find = find
   }
@@ -56,7 +65,7 @@ export class RetryRecords {
       )
     const { topic, partition, offset } = failure.origin
     const route = this.#find(topic)
-    if (route === undefined && delayMs + waitedMs < PASS_AFTER_MS) return null
+    if (route === undefined && this.#mustWait(copy, delayMs + waitedMs, wallMs)) return null
     const headers = all.filter(({ key }) => key !== PASSED_HEADER)
     const { key, value } = route?.serdesOf(topic) ?? rawTopic(topic)
     const source = { topic, partition, key, value, lost: copy.signal }
@@ -74,22 +83,35 @@ export class RetryRecords {
       const noted = Number(all.findLast(({ key }) => key === PASSED_HEADER)?.value?.toString())
       return { ...this.#unknown(copy, failure, noted <= wallMs ? noted : wallMs, wallMs), message }
     }
+    // A plain run has no later delay and no dead letter, so the message gets all of its attempts in place.
     return {
       message: needsValidation(source)
         ? validatedMessage<unknown, unknown>(source, record)
         : new Message<unknown, unknown>(source, record),
-      kind: this.#treatment(route, isRedriven ? 0 : Math.max(1, failure.delayCount)),
+      kind: this.#treatment(route, isRedriven || isPlain(route) ? 0 : Math.max(1, failure.delayCount)),
       deliveryCount: isRedriven ? 0 : failure.deliveryCount,
     }
   }
 
+  #mustWait(copy: AnyMessage, ageMs: number, wallMs: number): boolean {
+    if (ageMs < PASS_AFTER_MS) return true
+    if (this.#mayWrite(copy.topic)) return false
+    // A plain run is about to give up the topic.
+    return isPlain(this.#own) || wallMs - (this.#stuckSinceMs ??= wallMs) < RUN_WAIT_MS
+  }
+
   #unknown(copy: AnyMessage, failure: Failure, sinceMs: number, wallMs: number): Restored {
     const from = `comes from topic ${failure.origin.topic}, for which`
-    const remedy =
-      'All members of a group share its retry topics: start the same runs in each, or give each service a group of its own'
-    if (wallMs - sinceMs >= PASS_FOR_MS)
-      return this.#refused(copy, `${from} no member that got it has had a run for a day. ${remedy}`)
-    const reason = `${from} this consumer has no run. It is passed on for another member, and fails if none takes it within a day. That is normal during a deploy. ${remedy}`
+    if (!this.#mayWrite(copy.topic))
+      return this.#refused(
+        copy,
+        `${from} this consumer has no run. It can't be passed on to another member, because this client may not write to ${copy.topic}. ${REMEDY}`,
+      )
+    const isLimited = !isPlain(this.#own)
+    if (isLimited && wallMs - sinceMs >= PASS_FOR_MS)
+      return this.#refused(copy, `${from} no member that got it has had a run for a day. ${REMEDY}`)
+    const limit = isLimited ? ', and fails if none takes it within a day' : ''
+    const reason = `${from} this consumer has no run. It is passed on for another member${limit}. That is normal during a deploy. ${REMEDY}`
     const refused = this.#refused(copy, reason)
     const headers = [{ key: PASSED_HEADER, value: Buffer.from(String(Math.floor(sinceMs))) }]
     const passOn = { to: copy.topic, partition: copy.partition + 1, headers, failure }

@@ -9,17 +9,16 @@ import type { CopyTopic } from '../failures/create-topics.ts'
 import { failureHeaders } from '../failures/failure-headers.ts'
 import { retryDelayMs } from '../failures/topic-names.ts'
 import type { CopyPlan } from './message-job.ts'
+import { RetryTopicWatch } from './retry-topic-watch.ts'
 import { handlesTopic } from './route.ts'
 import type { AnyMessage, Route } from './route.ts'
 
 const AGAIN_MS = 1000
-/** How often a run looks for the retry topics of other members. The list of all topics can be large. */
-const LIST_MS = 15_000
 /** How much of an error's message stays in a copy that was too large with all of it. */
 const SHORT_MESSAGE_LENGTH = 100
 
 export interface RunSubscription extends Pick<Route, 'topics' | 'pattern'> {
-  readonly listMs?: number
+  readonly foundTopics: () => readonly string[]
 }
 
 export class RunTopics {
@@ -27,37 +26,41 @@ export class RunTopics {
   readonly #group: string
   readonly #route: Route
   readonly #writer: CopyWriter
+  readonly #watch: RetryTopicWatch
 
-  constructor(cluster: Cluster, options: ClientOptions, group: string, route: Route) {
+  /** @param routes those of all runs of the consumer */
+  constructor(
+    cluster: Cluster,
+    options: ClientOptions,
+    group: string,
+    route: Route,
+    routes: () => readonly Route[],
+  ) {
     this.#cluster = cluster
     this.#group = group
     this.#route = route
     this.#writer = new CopyWriter(cluster, options)
+    this.#watch = new RetryTopicWatch({ cluster, admin: () => this.#writer.admin, group, route, routes })
   }
 
   /**
    * Creates the missing topics.
-   * @returns what to read: the run's topics and all retry topics of the group, including those that other members create
-   * later. A run without retry and dead-letter topics reads none, because they may serve another run of the group.
+   * @returns what to read: the run's topics, its retry topics, and those that `RetryTopicWatch` finds
    * @throws MillraceError `CREATE_FAILED`
    */
   async prepare(signal: AbortSignal): Promise<RunSubscription> {
     const { topics, pattern, settings } = this.#route
     const needed = settings.copyTopics
-    const names = await this.#outlast('find its retry and dead-letter topics', signal, () =>
-      this.#create(needed, signal),
+    await this.#outlast('find its retry and dead-letter topics', signal, async () =>
+      this.#watch.update(await this.#create(needed, signal), signal),
     )
-    const isRetryTopic = (name: string): boolean => retryDelayMs(this.#group, name) !== null
-    const retryTopics = [...new Set([...needed.map(({ name }) => name), ...names])].filter(isRetryTopic)
-    if (needed.length > 0) {
-      const all = [...topics, ...retryTopics]
-      if (pattern === null) return { topics: all, pattern: isRetryTopic, listMs: LIST_MS }
-      return { topics: all, pattern: (name) => pattern(name) || isRetryTopic(name) }
-    }
-    if (retryTopics.length === 0) return { topics, pattern }
-    const text = `the run of ${this.#route.topics.join(', ') || 'a pattern'} has neither retry.delaysMs nor dead letters, so it does not read the retry topics of group ${this.#group} (${retryTopics.join(', ')}). Unless another run does, the messages in them stay there`
-    this.#cluster.warnings.warn('run:unread', text)
-    return { topics, pattern }
+    this.#watch.start()
+    const own = needed.flatMap(({ name, delayMs }) => (delayMs === null ? [] : name))
+    return { topics: [...topics, ...own], pattern, foundTopics: () => this.#watch.found }
+  }
+
+  mayWrite(retryTopic: string): boolean {
+    return this.#watch.mayWrite(retryTopic)
   }
 
   /**
@@ -85,8 +88,9 @@ export class RunTopics {
     return [whole, { ...copyOf(message, shortened(planned)), partition: whole.partition }]
   }
 
-  close(): Promise<void> {
-    return this.#writer.close()
+  async close(): Promise<void> {
+    await this.#watch.close()
+    await this.#writer.close()
   }
 
   #toTopic<Result>(topic: string, signal: AbortSignal, call: () => Promise<Result>): Promise<Result> {

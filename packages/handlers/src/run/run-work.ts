@@ -178,7 +178,7 @@ export class RunWork implements GroupWork {
     return {
       env: cluster.env,
       treatment: { route, delayCount: 0, problem: null },
-      retryRecords: new RetryRecords(route, findRoute),
+      retryRecords: new RetryRecords(route, findRoute, (topic) => this.#options.topics.mayWrite(topic)),
       onFirstMessage: (feed, offset) => this.#notes.onFirstMessage(feed, offset),
       wake: (feed) => this.#wake(feed),
       onBacklogChanged: (feed) => this.#pressure.update(feed),

@@ -93,3 +93,24 @@ test('a refusal names the topic and the remedy', async () => {
     message: expect.stringMatching(/^the dead-letter topic dlq.billing does not exist.*Create it yourself/),
   })
 })
+
+test.each([
+  ['All brokers are currently fenced.', [], true],
+  ['none of 3 registered broker(s) is live', [], true],
+  ['Replication factor: 3 larger than available brokers: 2', ['orders'], true],
+  ['Replication factor: 3 larger than available brokers: 1', [], false],
+  ['only 1 broker(s) are registered', ['orders'], false],
+])(
+  'too few brokers are waited for only if they can come back: %s',
+  async (errorMessage, sources, retriable) => {
+    const { cluster, create } = await rig({ orders: [] })
+    const errorCode = ErrorCode.INVALID_REPLICATION_FACTOR
+    cluster.intercept('CreateTopics', ({ topics }) => ({
+      topics: topics.map(({ name }) => ({ name, errorCode, errorMessage })),
+    }))
+    const message = expect.stringContaining(
+      retriable ? 'Start the brokers that are down, or' : 'Add brokers, or',
+    )
+    await expect(create(sources)).rejects.toMatchObject({ code: 'CREATE_FAILED', retriable, message })
+  },
+)

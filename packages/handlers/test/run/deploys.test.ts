@@ -1,8 +1,14 @@
 import { describe, expect, it } from 'vitest'
-import { inSimulation } from './run-rig.ts'
+import { inSimulation, sorted } from './run-rig.ts'
 
 const delayed = (delayMs) => ({ retry: { attempts: 1, delaysMs: [delayMs] }, onFailure: 'dead-letter' })
+const topicsOf = (run) => run.partitions.map(({ topic }) => topic)
 const fail = () => Promise.reject(new Error('down'))
+
+function copyHeaders(more = {}) {
+  const fields = Object.entries({ topic: 'refunds', partition: '0', offset: '3', ...more })
+  return Object.fromEntries(fields.map(([name, value]) => [`__dlq.errors.${name}`, value]))
+}
 
 describe.each(['run', 'runBatches', 'transform'])('%s', (method) => {
   const valuesTo = (seen) => (given) => void seen.push(...[given].flat().map(({ value }) => String(value)))
@@ -18,6 +24,19 @@ describe.each(['run', 'runBatches', 'transform'])('%s', (method) => {
       await canary.close()
       await sim.waitFor(() => old.partitions.some(({ topic }) => topic === 'retry.billing.60000'))
       expect(old.partitions.map(({ topic }) => topic)).not.toContain('retry.billing.2.1000')
+    }))
+
+  it("adopts the retries of a canary with the group's first delays once it is gone, and gives them all attempts", () =>
+    inSimulation(async ({ sim, consumer, send }) => {
+      await send(1)
+      const canary = consumer()[method]('orders', fail, delayed(200_000))
+      await sim.waitFor(() => canary.status().delayed === 1)
+      let calls = 0
+      const old = consumer()[method]('orders', () => (++calls < 3 ? fail() : undefined))
+      await sim.sleep(40_000)
+      expect(topicsOf(old).filter((topic) => topic !== 'orders')).toEqual([])
+      await canary.close()
+      await Promise.race([old.done, sim.waitFor(() => old.status().handled === 1, { timeoutMs: 200_000 })])
     }))
 
   it('passes on the retry of an unknown topic until a member reads that topic, and handles those behind it', () =>
@@ -43,13 +62,51 @@ describe.each(['run', 'runBatches', 'transform'])('%s', (method) => {
     }))
 })
 
+it("a plain run gives another service's retry topic back, and warns if nobody reads it", () =>
+  inSimulation(async ({ sim, consumer, warnings }) => {
+    for (const name of ['refunds', 'retry.billing.5000']) await sim.createTopic(name)
+    const run = consumer().run('orders', () => undefined)
+    await sim.waitFor(() => topicsOf(run).includes('retry.billing.5000'))
+    consumer().run('refunds', () => undefined)
+    await sim.sleep(60_000)
+    expect(topicsOf(run)).toEqual(['orders'])
+    expect(warnings).toContainEqual(
+      expect.stringMatching(/no member of group billing reads retry.billing.5000/),
+    )
+  }))
+
+it('a passed-on retry visits each partition, and so reaches the only member that reads its topic', () =>
+  inSimulation(
+    async ({ sim, consumer, producer }) => {
+      await sim.createTopic('refunds')
+      const seen = []
+      const canary = consumer().run(
+        ['orders', 'refunds'],
+        ({ value }) => seen.push(String(value)),
+        delayed(5000),
+      )
+      const olds = [1, 2].map(() => consumer().run('orders', fail, delayed(5000)))
+      await sim.waitFor(() => [canary, ...olds].every((run) => topicsOf(run).includes('retry.billing.5000')))
+      for (const partition of [0, 1, 2])
+        await producer.send('retry.billing.5000', {
+          value: `${partition}`,
+          partition,
+          headers: copyHeaders(),
+        })
+      await sim.sleep(80_000)
+      expect(sorted(seen.map(Number))).toEqual([0, 1, 2])
+    },
+    { partitions: 3 },
+  ))
+
 it('a retry that no member has taken for a day becomes a dead letter', () =>
   inSimulation(async ({ sim, consumer, producer, letters }) => {
     const run = consumer().run('orders', () => undefined, delayed(5000))
     await run.ready
-    const fields = { 'passed.since': '0', topic: 'refunds', partition: '0', offset: '3' }
-    const headers = Object.entries(fields).map(([name, value]) => [`__dlq.errors.${name}`, value])
-    await producer.send('retry.billing.5000', { value: 'refund', headers: Object.fromEntries(headers) })
+    await producer.send('retry.billing.5000', {
+      value: 'refund',
+      headers: copyHeaders({ 'passed.since': '0' }),
+    })
     await sim.waitFor(() => run.status().deadLettered === 1)
     expect(await letters()).toMatchObject([{ failure: { message: expect.stringContaining('for a day') } }])
   }))

@@ -137,13 +137,12 @@ it('a retry topic is read from its beginning, whatever `from` and `offsetReset` 
     expectWarnings('has no offset 1')
   }))
 
-it('a run without retry topics says that it leaves those of its group unread', () =>
-  watched(async ({ consumer, cluster, until, expectWarnings }) => {
+it('a run without retry topics starts without those of its group', () =>
+  watched(async ({ consumer, cluster, until }) => {
     for (const name of [RETRY.topic, 'dlq.audit']) cluster.createTopic(name)
     const plain = consumer().run([/^dlq/, 'flights'], () => {})
     await until(plain.ready)
     expect(plain.partitions.map(({ topic }) => topic).toSorted()).toEqual(['dlq.audit', 'flights'])
-    expectWarnings('does not read the retry topics of group billing \\(retry.billing.1000\\)')
     await until(plain.close())
     await until(consumer().run('dlq.audit', () => {}, ONCE).ready)
   }))

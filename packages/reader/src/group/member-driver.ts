@@ -40,7 +40,7 @@ export interface MemberDriverOptions {
   readonly group: ResolvedGroupOptions
   readonly subscription: Pick<
     MemberConfig,
-    'topics' | 'pattern' | 'listMs' | 'rack' | 'commit' | 'rebalanceTimeoutMs'
+    'topics' | 'pattern' | 'foundTopics' | 'rack' | 'commit' | 'rebalanceTimeoutMs'
   > & {
     readonly customAssignors?: CustomAssignors | undefined
   }

@@ -1,0 +1,145 @@
+/**
+ * Finds the retry topics that a run reads besides its own: those of other members, and those that earlier versions of the
+ * program have left behind. It leaves out a topic that the client may not read, because a fetch would end the run.
+ *
+ * A run with delays or dead letters reads all of them. A plain run, which has neither, may share its group with another
+ * service, and must not take its retries. So it adopts a retry topic only if no member reads that topic, and only while the
+ * group reads nothing that this consumer can't handle.
+ */
+import { messageOf } from '@millrace/base'
+import { delay, isRetriable } from '@millrace/client'
+import type { Admin, Cluster } from '@millrace/client'
+import { retryDelayMs } from '../failures/topic-names.ts'
+import { handlesTopic } from './route.ts'
+import type { Route } from './route.ts'
+
+export interface RetryTopicWatchOptions {
+  readonly cluster: Cluster
+  readonly admin: () => Admin
+  readonly group: string
+  readonly route: Route
+  /** The routes of all runs of the consumer. */
+  readonly routes: () => readonly Route[]
+}
+
+/** The time between two listings of all topics, which can be large. */
+const LIST_MS = 15_000
+/** The same for a plain run in a group without retry topics. Most such groups never get any. */
+const IDLE_LIST_MS = 60_000
+/** The bits of Metadata's `topicAuthorizedOperations` (KIP-430). */
+const [READ, WRITE, DESCRIBE] = [1 << 3, 1 << 4, 1 << 8]
+
+export class RetryTopicWatch {
+  /** The retry topics to read now. */
+  found: readonly string[] = []
+  readonly #options: RetryTopicWatchOptions
+  readonly #closing = new AbortController()
+  /** What the client may do with each retry topic of the group. */
+  #rights: ReadonlyMap<string, number> = new Map()
+  #watching: Promise<void> | null = null
+
+  constructor(options: RetryTopicWatchOptions) {
+    this.#options = options
+  }
+
+  /** True unless the broker has said otherwise. */
+  mayWrite(topic: string): boolean {
+    return ((this.#rights.get(topic) ?? WRITE) & WRITE) !== 0
+  }
+
+  /** @param names all topics of the cluster */
+  async update(names: readonly string[], signal: AbortSignal): Promise<void> {
+    const { cluster, group, route } = this.#options
+    const topics = names.filter((name) => retryDelayMs(group, name) !== null)
+    this.#rights = await rightsOn(cluster, topics, signal)
+    if (!isPlain(route)) this.found = this.#permitted(topics, READ)
+    // Before the run has joined, the group's assignment does not show which topics are unread.
+    else if (this.#watching !== null) this.found = await this.#adopted(topics, signal)
+  }
+
+  start(): void {
+    this.#watching = this.#watch(this.#closing.signal)
+  }
+
+  async close(): Promise<void> {
+    this.#closing.abort()
+    await this.#watching
+  }
+
+  async #watch(signal: AbortSignal): Promise<void> {
+    const { cluster, admin, group, route } = this.#options
+    while (!signal.aborted) {
+      try {
+        const isIdle = isPlain(route) && this.#rights.size === 0
+        await delay(cluster.env.timers, isIdle ? IDLE_LIST_MS : LIST_MS, signal)
+        const names = (await admin().listTopics({ signal })).map(({ name }) => name)
+        await this.update(names, signal)
+      } catch (error) {
+        // The member reports outages. The run goes on with the topics that it has, and the next round tries again.
+        if (signal.aborted || isRetriable(error)) continue
+        const text = `a run of group ${group} can't look for the retry topics of other members, and keeps trying: ${messageOf(error)}`
+        cluster.warnings.warn('run:watch', text, { error })
+      }
+    }
+  }
+
+  async #adopted(topics: readonly string[], signal: AbortSignal): Promise<readonly string[]> {
+    const { cluster, admin, group, route } = this.#options
+    const routes = this.#options.routes()
+    if (topics.length === 0 || !routes.every(isPlain)) return []
+    const { state, members } = (await admin().describeGroups([group], { signal }))[0]!
+    // Only a stable group shows its assignment.
+    if (state !== 'Stable') return this.found
+    const read = new Set(members.flatMap(({ partitions }) => partitions.map(({ topic }) => topic)))
+    const unread = topics.filter((topic) => this.found.includes(topic) || !read.has(topic))
+    const kin = routes.filter(({ transform }) => (transform === null) === (route.transform === null))
+    const foreign = [...read].find(
+      (topic) => retryDelayMs(group, topic) === null && !kin.some((each) => handlesTopic(each, topic)),
+    )
+    // It needs to write, in order to pass on the retries of topics that it does not read.
+    if (foreign === undefined) return this.#permitted(unread, READ | WRITE)
+    for (const topic of unread.filter((each) => !read.has(each))) {
+      const text = `no member of group ${group} reads ${topic}, so the messages in it stay there. This run has neither retry.delaysMs nor dead letters, and leaves it alone because another run of the group reads ${foreign}. Give a run one of these options, or delete ${topic}`
+      cluster.warnings.warn(`run:unread:${topic}`, text)
+    }
+    return []
+  }
+
+  /** Warns of the topics that it leaves out. */
+  #permitted(topics: readonly string[], needed: number): string[] {
+    const { cluster, group, route } = this.#options
+    const others = topics.filter((topic) => !route.settings.copyTopics.some(({ name }) => name === topic))
+    const refused = others.filter((topic) => (this.#rights.get(topic)! & needed) !== needed)
+    for (const topic of refused) {
+      const text = `a run of group ${group} does not read the retry topic ${topic}. Unless another member does, the messages in it stay there: allow this client to read and write it`
+      cluster.warnings.warn(`run:unread:${topic}`, text)
+    }
+    return others.filter((topic) => !refused.includes(topic))
+  }
+}
+
+/** Whether the run has neither delays nor dead letters. */
+export function isPlain({ settings }: Route): boolean {
+  return settings.copyTopics.length === 0
+}
+
+async function rightsOn(
+  cluster: Cluster,
+  names: readonly string[],
+  signal: AbortSignal,
+): Promise<Map<string, number>> {
+  const rights = new Map(names.map((name) => [name, READ | WRITE]))
+  if (names.length === 0) return rights
+  const request = {
+    topics: names.map((name) => ({ name })),
+    allowAutoTopicCreation: false,
+    includeTopicAuthorizedOperations: true,
+  }
+  const { topics } = await cluster.retrying('describe retry topics', cluster.scope({ signal }), (each) =>
+    cluster.requestAny('Metadata', request, { signal: each }),
+  )
+  // A client may describe what it has listed. Without that bit, the broker has not reported any rights.
+  for (const { name, topicAuthorizedOperations: bits } of topics)
+    if (name !== null && (bits & DESCRIBE) !== 0) rights.set(name, bits)
+  return rights
+}
