@@ -5328,8 +5328,8 @@ interface MemberConfig {
   readonly topics: readonly string[];
   /** Selects further topics for the subscription; null for none. */
   readonly pattern: ((topic: string) => boolean) | null;
-  /** The least time between two listings of all topics for `pattern`. Default: each refresh lists them. */
-  readonly listMs?: number | undefined;
+  /** Further topics, which may change. Each refresh of the metadata asks for them, and subscribes to those that exist. */
+  readonly foundTopics?: (() => readonly string[]) | undefined;
   readonly assignors: readonly AssignorName[];
   /** If set, they replace `assignors`. */
   readonly customAssignors?: AssignorOffers | undefined;
@@ -7370,7 +7370,7 @@ interface CustomAssignors extends AssignorOffers {
 interface MemberDriverOptions {
   readonly cluster: Cluster;
   readonly group: ResolvedGroupOptions;
-  readonly subscription: Pick<MemberConfig, 'topics' | 'pattern' | 'listMs' | 'commit' | 'rebalanceTimeoutMs'> & {
+  readonly subscription: Pick<MemberConfig, 'topics' | 'pattern' | 'foundTopics' | 'commit' | 'rebalanceTimeoutMs'> & {
     readonly customAssignors?: CustomAssignors | undefined;
   };
   readonly subscribe: SubscribeOptions;
@@ -8421,18 +8421,19 @@ interface Copy extends RawMessage {
   readonly partition: number;
 }
 interface RunSubscription extends Pick<Route, 'topics' | 'pattern'> {
-  readonly listMs?: number;
+  readonly foundTopics: () => readonly string[];
 }
 declare class RunTopics {
   #private;
-  constructor(cluster: Cluster, options: ClientOptions, group: string, route: Route);
+  /** @param routes those of all runs of the consumer */
+  constructor(cluster: Cluster, options: ClientOptions, group: string, route: Route, routes: () => readonly Route[]);
   /**
    * Creates the missing topics.
-   * @returns what to read: the run's topics and all retry topics of the group, including those that other members create
-   * later. A run without retry and dead-letter topics reads none, because they may serve another run of the group.
+   * @returns what to read: the run's topics, its retry topics, and those that `RetryTopicWatch` finds
    * @throws MillraceError `CREATE_FAILED`
    */
   prepare(signal: AbortSignal): Promise<RunSubscription>;
+  mayWrite(retryTopic: string): boolean;
   /**
    * Resolves when the copy is stored.
    * @throws MillraceError `WRITE_FAILED` or `CREATE_FAILED`, with the remedy; the signal's reason
@@ -8488,7 +8489,7 @@ interface Restored {
 declare class RetryRecords {
   #private;
   /** @param find the route for a topic, among all runs of the consumer */
-  constructor(own: Route, find: (topic: string) => Route | undefined);
+  constructor(own: Route, find: (topic: string) => Route | undefined, mayWrite: (topic: string) => boolean);
   /**
    * @param delayMs the delay of the copy's topic; 0 for a redriven letter, which starts again with its first attempt
    * @param waitedMs how long the copy has been due

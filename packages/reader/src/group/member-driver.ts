@@ -32,7 +32,7 @@ export interface MemberDriverOptions {
   readonly group: ResolvedGroupOptions
   readonly subscription: Pick<
     MemberConfig,
-    'topics' | 'pattern' | 'listMs' | 'commit' | 'rebalanceTimeoutMs'
+    'topics' | 'pattern' | 'foundTopics' | 'commit' | 'rebalanceTimeoutMs'
   > & {
     readonly customAssignors?: CustomAssignors | undefined
   }

@@ -91,6 +91,7 @@ test('a cluster tells who wrote and read how much, how far groups are behind, an
   const { stableLag, holderAge, openAge } = transactionMetrics
   expect(declared.filter((name) => !told.includes(name))).toEqual([
     ...Object.values(securityMetrics).map(({ name }) => name),
+    'millrace_consumergroup_braked_partitions',
     stableLag.name,
     holderAge.name,
     openAge.name,
