@@ -45,6 +45,7 @@ const NOTHING: Facts = {
 }
 
 const reading: ReadingView = {
+  brake: null,
   group: 'billing',
   topic: 'flights',
   state: 'Stable',
