@@ -104,8 +104,18 @@ export class PortionHandler {
       isStale: () => this.#isStale,
     }
     await callerContext.call(callWith, handler, payload)
-    if (seemsLeft !== null && !(this.#wasInterrupted && seemsLeft()))
-      this.#portion.nextOffset = this.#decoded.endOffset
+    if (seemsLeft === null || (this.#wasInterrupted && seemsLeft())) return
+    if (this.#wasInterrupted && !this.#isStale) this.#warnOfGuess(batch)
+    this.#portion.nextOffset = this.#decoded.endOffset
+  }
+
+  #warnOfGuess(batch: FetchedBatch): void {
+    const { logger, groupId } = this.#host.settings
+    const { topic, partition } = batch
+    logger.warn(
+      'eachBatch returned after isRunning() was false or heartbeat() had rejected. As in kafkajs, its whole batch counts as finished. If it can return early, call resolveOffset for each message, or the rest is skipped',
+      { groupId, topic, partition, firstOffset: batch.firstOffset(), lastOffset: batch.lastOffset() },
+    )
   }
 
   get #isStale(): boolean {

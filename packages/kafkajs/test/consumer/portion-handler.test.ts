@@ -1,6 +1,6 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { describe, expect, test } from 'vitest'
-import { inSimulation, numberOf } from './consumer-rig.ts'
+import { inSimulation, numberOf, range } from './consumer-rig.ts'
 
 describe.each([
   ['eachMessage', (work) => ({ eachMessage: ({ message }) => work(numberOf(message)) })],
@@ -45,8 +45,8 @@ describe.each([
 test.each([
   ['a rebalance', ({ heartbeat }) => heartbeat().catch(() => {}), () => {}],
   ['a stop', ({ isRunning }) => isRunning(), (first) => first.stop()],
-])('a batch that has learned of %s after its work is not repeated', (_, look, interrupt) =>
-  inSimulation(async ({ sim, consumer, send, committed }) => {
+])('a batch that has learned of %s after its work is not repeated, and is warned of', (_, look, interrupt) =>
+  inSimulation(async ({ sim, consumer, send, committed, logged }) => {
     await send(5)
     let calls = 0
     const eachBatch = async (payload) => (calls++, await sim.sleep(3000), await look(payload))
@@ -57,6 +57,7 @@ test.each([
     await (await consumer()).run({ eachBatch })
     await sim.sleep(5000)
     expect([calls, await committed()]).toEqual([1, 5])
+    expect(logged).toContainEqual(expect.stringContaining('its whole batch counts as finished'))
   }),
 )
 
@@ -164,4 +165,26 @@ test('a header may have the name of a property of every object', () =>
       ['__proto__', plain('a')],
       ['constructor', plain('b')],
     ])
+  }))
+
+test('a handler that pauses at every message fetches about one portion for each, and then goes on at full speed', () =>
+  inSimulation(async ({ sim, consumer, send }) => {
+    for (let from = 0; from < 400; from += 2) await send(2, from, ' '.repeat(1000))
+    const one = await consumer({ maxBytesPerPartition: 20_000 })
+    const sizes = []
+    one.on(one.events.REQUEST, ({ payload }) => payload.apiName === 'Fetch' && sizes.push(payload.size))
+    const seen = []
+    await one.run({
+      async eachMessage({ message, pause }) {
+        seen.push(numberOf(message))
+        await sim.sleep(20)
+        if (seen.length === 2) sizes.length = 0
+        if (seen.length <= 12) void sim.sleep(50).then(pause())
+      },
+    })
+    await sim.waitFor(() => seen.length === 12)
+    expect(sizes.reduce((sum, size) => sum + size)).toBeLessThan(10 * 22_000)
+    await sim.waitFor(() => seen.length === 400)
+    expect(seen).toEqual(range(400))
+    expect(Math.max(...sizes)).toBeGreaterThan(60_000)
   }))

@@ -178,6 +178,7 @@ export class Fetcher {
         this.#cluster.metadata.partition(cursor.topic, cursor.partition) ?? NOBODY
       cursor.onLeader(leader, leaderEpoch, nowMs)
       if (!cursor.canFetch(nowMs) || this.#outcomes.isAnotherTopic(cursor)) continue
+      if (cursor.isSparing && this.#queue.holds(cursor)) continue
       cursor.leader = leader
       cursor.leaderEpoch = leaderEpoch
       cursor.onRetry(nowMs)

@@ -76,6 +76,8 @@ export class PartitionCursor {
   fetchBytesMax = Infinity
   /** The time at which `fetchBytesMax` last became 0. */
   blockedSinceMs = -Infinity
+  /** True from a pause until a whole answer has been read. It is not fetched ahead then, because the next pause would drop that. */
+  isSparing = false
   /** Overrides the reader's `offsetReset`. */
   offsetReset: 'earliest' | null = null
   #start: Position | null
@@ -251,6 +253,7 @@ export class PartitionCursor {
 
   /** Drops the fetched records, to free their memory for other partitions. Resuming fetches them again. */
   pause(): void {
+    this.isSparing = true
     this.#rest(true, this.#isStopped)
   }
 

@@ -70,11 +70,16 @@ export class PrefetchQueue {
     }
   }
 
+  holds(cursor: PartitionCursor): boolean {
+    return this.#entries.some((entry) => entry?.cursor === cursor && entry.generation === cursor.generation)
+  }
+
   /** Removes the first entry. */
   shift(): void {
     const entry = this.#entries[this.#head]
     if (entry === undefined) return
     if (entry.kind === 'chunk') this.#drop(entry)
+    if (entry.generation === entry.cursor.generation) entry.cursor.isSparing = false
     this.#entries[this.#head++] = undefined
     // Compact once half of the slots are free, which costs one move per entry on average.
     if (this.#head * 2 < this.#entries.length) return

@@ -91,3 +91,20 @@ it("while a run's partition is held back, the other fetches wait briefly at firs
     },
     { partitions: 2 },
   ))
+
+it('a loop that pauses at every message costs one fetch for each, and fetches ahead again when it stops pausing', () =>
+  watched(async ({ consumer, cluster, put, advance, sleep }) => {
+    for (const _ of range(100)) put(['x'.repeat(1000)])
+    const reader = consumer({ partitionMaxBytes: 5000 }).read('flights', START)
+    const counts = []
+    looping(reader, async () => {
+      await sleep(100)
+      if (counts.push(cluster.requests('Fetch').length) > 10) return
+      reader.pause()
+      await sleep(50)
+      reader.resume()
+    })
+    await advance(3000)
+    expect(counts[10] - counts[1]).toBe(9)
+    expect(counts[16] - counts[10]).toBeGreaterThan(15)
+  }))

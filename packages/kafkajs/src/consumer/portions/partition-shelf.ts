@@ -38,6 +38,8 @@ export class PartitionShelf extends HeldPartition {
   readonly #host: ShelfHost
   #inHand: Portion | null = null
   #isPaused = false
+  /** True from a pause until a whole portion is finished. */
+  #isSparing = false
   #startOffset: number | null = null
 
   constructor(start: HeldStart, host: ShelfHost) {
@@ -116,6 +118,8 @@ export class PartitionShelf extends HeldPartition {
 
   setPaused(isPaused: boolean): void {
     this.#isPaused = isPaused
+    this.#isSparing ||= isPaused
+    this.limitFetch()
     this.#host.setPaused(this, isPaused)
     this.#maybeFree()
   }
@@ -136,14 +140,18 @@ export class PartitionShelf extends HeldPartition {
     const endOffset = reachesPosition ? cursor.position : batches.at(-1)!.endOffset
     const highWatermark = Math.max(endOffset, this.highWatermark)
     const range = { firstOffset, endOffset, highWatermark, nextOffset: firstOffset }
-    return (this.#inHand = { shelf: this, batches, ...range, beats: 0, era: this.era })
+    this.#inHand = { shelf: this, batches, ...range, beats: 0, era: this.era }
+    this.limitFetch()
+    return this.#inHand
   }
 
   putDown({ nextOffset, endOffset, era }: Portion): void {
     this.#inHand = null
     if (era === this.era && nextOffset > endOffset) this.#restart({ offset: nextOffset })
     else if (era === this.era && nextOffset < endOffset) this.#goBack(nextOffset)
+    else this.#isSparing &&= this.#isPaused
     this.#maybeFree()
+    this.limitFetch()
   }
 
   override release(): void {
@@ -155,6 +163,8 @@ export class PartitionShelf extends HeldPartition {
   protected override fetchLimit(): number {
     const { portionBytes } = this.#host
     if (this.storedBytes >= portionBytes) return 0
+    // A handler that paces itself with pauses would drop whatever is fetched ahead.
+    if (this.#isSparing) return this.isEmpty && this.#inHand === null ? portionBytes : 0
     // With more than its share, one partition's backlog would keep the others waiting for longer.
     const share = this.packedShare === null ? 0 : Math.floor(this.all.bytesMax / Math.max(1, this.all.size))
     return Math.max(portionBytes, share)
