@@ -56,7 +56,12 @@ export function permissions(current: () => Deployment): void {
 
       await current().allowGuest('write', { topics: [`dlq.${name}`] })
       const allowed = consumer.run(name, refuseBad, DEAD_AT_ONCE)
-      await Promise.race([allowed.done, vi.waitUntil(() => allowed.status().handled === 1, WAIT)])
+      await Promise.race([
+        allowed.done,
+        vi.waitUntil(async () => (await current().committed(name)) === 3, WAIT),
+      ])
+      // The first run had finished the message behind the bad one, and has noted that in its commit.
+      expect(allowed.status()).toMatchObject({ handled: 0, deadLettered: 1 })
       expect(await current().copies(`dlq.${name}`)).toMatchObject([{ value: Buffer.from('bad') }])
     })
   })
