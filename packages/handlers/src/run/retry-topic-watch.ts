@@ -27,7 +27,7 @@ const LIST_MS = 15_000
 /** The same for a plain run in a group without retry topics. Most such groups never get any. */
 const IDLE_LIST_MS = 60_000
 /** The bits of Metadata's `topicAuthorizedOperations` (KIP-430). */
-const [READ, WRITE, DESCRIBE] = [1 << 3, 1 << 4, 1 << 8]
+const [READ, WRITE, DELETE, DESCRIBE] = [1 << 3, 1 << 4, 1 << 6, 1 << 8]
 
 export class RetryTopicWatch {
   /** The retry topics to read now. */
@@ -74,12 +74,31 @@ export class RetryTopicWatch {
         await delay(cluster.env.timers, isIdle ? IDLE_LIST_MS : LIST_MS, signal)
         const names = (await admin().listTopics({ signal })).map(({ name }) => name)
         await this.update(names, signal)
+        await this.#warnOfHidden(signal)
       } catch (error) {
         // The member reports outages. The run goes on with the topics that it has, and the next round tries again.
         if (signal.aborted || isRetriable(error)) continue
         const text = `a run of group ${group} can't look for the retry topics of other members, and keeps trying: ${messageOf(error)}`
         cluster.warnings.warn('run:watch', text, { error })
       }
+    }
+  }
+
+  /** A broker lists only the topics that the client may describe, but the group's assignment names the others too. */
+  async #warnOfHidden(signal: AbortSignal): Promise<void> {
+    const { cluster, admin, group } = this.#options
+    // A client that may even delete its retry topics is taken to see them all. That spares most clusters the request.
+    if ([...this.#rights.values()].every((bits) => (bits & DELETE) !== 0)) return
+    const { members } = (await admin().describeGroups([group], { signal }))[0]!
+    const unknown = members
+      .flatMap(({ partitions }) => partitions.map(({ topic }) => topic))
+      .filter((topic) => retryDelayMs(group, topic) !== null && !this.#rights.has(topic))
+    if (unknown.length === 0) return
+    // They may have been created since the last listing.
+    const listed = (await admin().listTopics({ signal })).map(({ name }) => name)
+    for (const topic of new Set(unknown.filter((each) => !listed.includes(each)))) {
+      const text = `another member of group ${group} reads the retry topic ${topic}, which is hidden from this client. If that member leaves, the messages in it stay there: allow this client to read and write it`
+      cluster.warnings.warn(`run:unread:${topic}`, text)
     }
   }
 

@@ -74,8 +74,8 @@ export class RunWork implements GroupWork<PartitionFeed> {
       isSequential: settings.order === 'partition',
       waitingBytesMax: prefetchBytes,
     }
-    const scheduler = (this.scheduler = new Scheduler(config, (queue) =>
-      this.#onClosed(queue.feed as PartitionFeed),
+    const scheduler = (this.scheduler = new Scheduler(config, (queue, hasGaps) =>
+      this.#onDrained(queue.feed as PartitionFeed, hasGaps),
     ))
     this.attempts = new Attempts({
       timers: env.timers,
@@ -405,6 +405,16 @@ export class RunWork implements GroupWork<PartitionFeed> {
       if (waitMs < restMs) this.#watchDrain(feed, restMs - waitMs)
       else this.#endDrain(feed, isNoted)
     })
+  }
+
+  #onDrained(feed: PartitionFeed, hasGaps: boolean): void {
+    const { cluster, group } = this.#options
+    const { unfinishedOffset: offset, cursor } = feed
+    if (hasGaps && !feed.progress.hasRoom(offset, feed.unfinished, 0)) {
+      const text = `group ${group.group} gives up ${cursor.name} while its brake holds the message at offset ${offset} back. The commit can't name all later ones that are finished, so some of those will be delivered again`
+      cluster.warnings.warn(`run:drain:${cursor.name}:${offset}`, text)
+    }
+    this.#onClosed(feed)
   }
 
   #endDrain(feed: PartitionFeed, isNoted: boolean): void {

@@ -44,3 +44,13 @@ it('a run leaves out a retry topic that it may see but not read, and warns', asy
   expect(run.partitions.map(({ topic }) => topic).toSorted()).toEqual(['orders', 'retry.audit.1000'])
   expect(warnings).toContainEqual(expect.stringMatching(/retry.audit.2000.*allow this client to read/))
 })
+
+it("a run warns of a canary's retry topic that is hidden from it", { timeout: 40_000 }, async () => {
+  const { consumer, warnings } = await memberOf('mail', { retryDelaysMs: [1000] })
+  await using canary = new Consumer({ ...cluster.admin, group: 'mail' })
+  await canary.run('orders', () => undefined, DELAYED).ready
+  await consumer.run('orders', () => undefined, DELAYED).ready
+  await expect
+    .poll(() => warnings, PATIENTLY)
+    .toContainEqual(expect.stringMatching(/retry.mail.2000.*hidden/))
+})

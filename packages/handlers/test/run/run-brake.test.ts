@@ -272,3 +272,19 @@ it.each([
 ])('a run refuses %j', (options, text) => {
   expect(() => resolveBrake(options)).toThrow(text)
 })
+
+it.each([
+  ['run', 0],
+  ['transform', 1],
+])('a %s that is closed under its brake gives %i warnings of repeats', (method, count) =>
+  simulated(async ({ sim, consumer, send, warnings }) => {
+    await send(3)
+    const handle = ([{ offset }]) =>
+      sim.sleep(10).then(() => (offset === 0 ? Promise.reject(new Error('no')) : undefined))
+    const options = { order: 'key', concurrency: 3, retry: { afterMs: () => 600_000 } }
+    const run = start(consumer(), method, handle, options)
+    await sim.sleep(7000)
+    await run.close()
+    expect(warnings.filter((text) => text.includes('will be delivered again'))).toHaveLength(count)
+  }),
+)

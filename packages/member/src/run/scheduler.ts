@@ -39,6 +39,9 @@ export type Outcome =
   /** The jobs stay unfinished, and the run stops. */
   | { readonly kind: 'abandon' }
 
+/** A draining queue has closed. @param hasGaps whether the brake has left unfinished jobs below finished ones */
+type OnDrained = (queue: PartitionQueue, hasGaps: boolean) => void
+
 export class Scheduler<Work extends Job> {
   /** While the member's session is in doubt, nothing is started. */
   isSuspended = false
@@ -48,7 +51,7 @@ export class Scheduler<Work extends Job> {
   wakeAtMs = Infinity
   readonly #config: SchedulerConfig
   readonly #budget: WaitingBudget
-  readonly #onDrained: (queue: PartitionQueue) => void
+  readonly #onDrained: OnDrained
   readonly #queues = new Set<PartitionQueue>()
   /** The queues that may have a job for a task, in the order of their turns. */
   readonly #awake: PartitionQueue[] = []
@@ -63,8 +66,7 @@ export class Scheduler<Work extends Job> {
   #hasQueueOverBudget = false
   #isPaused = false
 
-  /** @param onDrained called when a draining queue has closed, because its handover would repeat nothing */
-  constructor(config: SchedulerConfig, onDrained: (queue: PartitionQueue) => void) {
+  constructor(config: SchedulerConfig, onDrained: OnDrained) {
     this.#config = config
     const share = config.brake?.breaker?.share ?? 1
     this.#budget = { bytes: 0, bytesMax: config.waitingBytesMax, share, wantsWitness: false }
@@ -224,8 +226,9 @@ export class Scheduler<Work extends Job> {
       if (queue.runningCount === 0 && this.#lingering.delete(queue)) this.wakeAll()
     } else if (!queue.isDraining || (queue.isHolding && !this.#isStalled(queue))) this.wake(queue)
     else {
+      const hasGaps = queue.isHolding
       this.close(queue)
-      this.#onDrained(queue)
+      this.#onDrained(queue, hasGaps)
     }
   }
 
