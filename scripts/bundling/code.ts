@@ -12,6 +12,8 @@ export interface Bundle {
   readonly output?: OutputOptions
 }
 
+/** The comment that the bundler writes above each module names the folder in which it was built. */
+const BUILD_PATH = /^\/\/ \S*packages\/\S+\.c?js\n/gm
 const STAND_INS = join(import.meta.dirname, 'node-20-stand-ins.ts')
 /** test/integration/node-20.test.ts fails if a client uses anything else that Node 20 lacks. */
 const FOR_NODE_20: Record<string, [file: string, name: string]> = {
@@ -47,7 +49,9 @@ export async function bundle({ input, ours, output }: Bundle): Promise<Map<strin
   })
   await build.close()
   return new Map(
-    files.flatMap((file) => (file.type === 'chunk' ? [[file.fileName, inLatin1(file.code)]] : [])),
+    files.flatMap((file) =>
+      file.type === 'chunk' ? [[file.fileName, inLatin1(file.code.replaceAll(BUILD_PATH, ''))]] : [],
+    ),
   )
 }
 

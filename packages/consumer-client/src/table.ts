@@ -66,7 +66,7 @@ export class Table<Key, Value, KeyInput = Key> implements Iterable<[Key, Value]>
   /** What `status` says once an error has ended the updates. */
   #ended: ReaderWait | null = null
 
-  /** @internal Use `Consumer.table`. */
+  /** @internal Use `Consumer.table`. @unpublished */
   constructor(topic: TableTopic<Key, Value, KeyInput>, context: TableContext, { signal }: TableOptions) {
     this.#context = context
     this.#topic = topic

@@ -85,7 +85,7 @@ export class Reader<
   /** An error that ends iteration although no partition has failed. If it is not final, it ends only one loop. */
   #failure: { readonly error: Error; readonly isFinal: boolean } | null = null
 
-  /** @internal Use `Consumer.read` or `Consumer.assign`. */
+  /** @internal Use `Consumer.read` or `Consumer.assign`. @unpublished */
   constructor(plan: ReaderPlan<Key, Value>, { cluster, options, lane, spans, onClosed }: ReaderContext) {
     const { source } = plan
     this.#cluster = cluster
@@ -144,13 +144,13 @@ export class Reader<
     source?.attach(this.#controls())
   }
 
-  /** @internal Lets a reader of whole topics continue without an end, after it has reached its `until`. */
+  /** @internal Lets a reader of whole topics continue without an end, after it has reached its `until`. @unpublished */
   static readOn(reader: Reader<unknown, unknown>): void {
     reader.#finder.readOn()
     reader.#onChanged()
   }
 
-  /** @internal For a member's work that keeps track of the batches' messages itself. */
+  /** @internal For a member's work that keeps track of the batches' messages itself. @unpublished */
   static handBatches(
     reader: Reader<unknown, unknown>,
     take: (batch: OpenBatch<unknown, unknown>) => void,

@@ -54,7 +54,7 @@ export class DeadLetters {
   readonly topic: string
   readonly #host: LetterHost
 
-  /** @internal Use `Consumer.deadLetters`. */
+  /** @internal Use `Consumer.deadLetters`. @unpublished */
   constructor(host: LetterHost, options: DeadLettersOptions) {
     const { group = host.options.group, topic } = options
     if (typeof group !== 'string' || group === '')

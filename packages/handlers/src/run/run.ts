@@ -74,7 +74,7 @@ export class Run implements AsyncDisposable {
   #member: GroupMember | null = null
   #failure: Error | null = null
 
-  /** @internal Use `Consumer.run`. */
+  /** @internal Use `Consumer.run`. @unpublished */
   constructor(plan: RunPlan) {
     this.#plan = plan
     this.#cluster = plan.cluster

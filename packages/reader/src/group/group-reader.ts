@@ -42,7 +42,7 @@ export class GroupReader<
   readonly #member: GroupMember
   readonly #loops: LoopWork
 
-  /** @internal Use `Consumer.subscribe`. */
+  /** @internal Use `Consumer.subscribe`. @unpublished */
   constructor(member: GroupMember, loops: LoopWork) {
     this.#reader = member.reader as Reader<Key, Value, Item, Batch>
     this.#member = member
