@@ -87,7 +87,7 @@ export function memberSettings(config: ConsumerConfig): MemberSettings {
     sessionTimeoutMs: sessionTimeout,
     heartbeatIntervalMs: heartbeatInterval,
     maxPollIntervalMs: Math.max(HANDLER_MS, stopWaitMs),
-    minBytes: minBytes,
+    minBytes,
     maxBytes: maxBytes,
     partitionMaxBytes: maxBytesPerPartition,
     prefetchBytes: Math.max(16 * MIB, 4 * Math.min(Math.max(minBytes, maxBytesPerPartition), maxBytes)),
