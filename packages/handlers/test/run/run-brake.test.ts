@@ -288,3 +288,25 @@ it.each([
     expect(warnings.filter((text) => text.includes('will be delivered again'))).toHaveLength(count)
   }),
 )
+
+it.each([
+  [30, 4],
+  [1000, 64],
+])(
+  '%i bad messages in a row hold the healthy ones behind them back for seconds, with %i places',
+  (count, concurrency) =>
+    simulated(async ({ sim, consumer, send }) => {
+      await send(count + 200)
+      const db = database(range(count, 24))
+      const handler = (message) => sim.sleep(5).then(() => db.save([message]))
+      const run = consumer(QUIET).run(orders, handler, {
+        order: 'key',
+        concurrency,
+        breaker: true,
+        onFailure: 'dead-letter',
+      })
+      await run.ready
+      await sim.sleep(30_000)
+      expect(db.stored).toHaveLength(200)
+    }),
+)

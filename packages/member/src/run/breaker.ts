@@ -35,6 +35,7 @@ interface Doubt {
 const PROBE_MS = 100
 /** Probes prefer untried messages, because the failed ones may all be bad. Every so many probes, it is the other way. */
 const RETRY_PROBE_EVERY = 4
+const STRIDE_FACTOR = 4
 
 export class Breaker {
   isOpen = false
@@ -80,6 +81,11 @@ export class Breaker {
 
   get prefersUntried(): boolean {
     return this.#isHolding && this.#probes % RETRY_PROBE_EVERY !== RETRY_PROBE_EVERY - 1
+  }
+
+  /** How far ahead the next probe looks. Bad messages often come in a row, and only one behind them can be a witness. */
+  get stride(): number {
+    return STRIDE_FACTOR ** this.#probes
   }
 
   /** Whether a message is in doubt, and no other has begun since it failed. */

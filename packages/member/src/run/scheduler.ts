@@ -59,6 +59,8 @@ export class Scheduler<Work extends Job> {
   readonly #lingering = new Set<PartitionQueue>()
   /** The tasks that wait for a backoff, or only for a place. */
   readonly #waiting = new DueHeap<Task<Work>>()
+  /** The waiting tasks that the breaker's probes have passed over, oldest first. Some may have begun since. */
+  readonly #passedOver: Task<Work>[] = []
   /** The task that is being filled. */
   #forming: Task<Work>
   /** Whether the running attempt must stay the only one. */
@@ -244,13 +246,33 @@ export class Scheduler<Work extends Job> {
       const wantsWitness = brake.breaker?.wantsWitness === true
       if (wantsWitness && !this.#budget.wantsWitness) this.wakeAll()
       this.#budget.wantsWitness = wantsWitness
-      const untried = brake.breaker?.prefersUntried === true ? this.#formedTask(nowMs) : null
+      while (this.#passedOver.length > 0 && !isUntried(this.#passedOver.at(-1)!)) this.#passedOver.pop()
+      const untried = brake.breaker?.prefersUntried === true ? this.#probe(brake.breaker.stride, nowMs) : null
       const task = untried ?? this.#dueTask(nowMs) ?? this.#formedTask(nowMs)
       if (task === null || brake.admits(task, nowMs)) return task
       this.#wait(task, -Infinity)
     }
     this.wakeAtMs = brake.heldUntilMs
     return null
+  }
+
+  /** The untried task `stride` tasks ahead, or the farthest one. The others keep their order. */
+  #probe(stride: number, nowMs: number): Task<Work> | null {
+    if (this.#isPaused) return this.#formedTask(nowMs)
+    const { wantsWitness } = this.#budget
+    // Only the probe itself may use the room that is kept for witnesses.
+    this.#budget.wantsWitness = false
+    for (let count = 1; count < stride; count++) {
+      const task = this.#formedTask(nowMs)
+      if (task === null) break
+      this.#wait(task, nowMs - 1 / count)
+      this.#passedOver.push(task)
+    }
+    this.#budget.wantsWitness = wantsWitness
+    if (wantsWitness) this.wakeAll()
+    const task = this.#formedTask(nowMs) ?? this.#passedOver.pop() ?? null
+    if (task !== null) this.#waiting.remove(task)
+    return task
   }
 
   #dueTask(nowMs: number): Task<Work> | null {
@@ -317,6 +339,10 @@ export class Scheduler<Work extends Job> {
   #isBehindLingering({ name }: PartitionQueue): boolean {
     return this.#lingering.size > 0 && [...this.#lingering].some((queue) => queue.name === name)
   }
+}
+
+function isUntried({ position, startTick }: Task): boolean {
+  return position >= 0 && startTick === 0
 }
 
 function isForHandover({ jobs, rest }: Task): boolean {
