@@ -13,6 +13,8 @@ type Step = string | number | typeof EVERY
 
 const STEP = /^(?:\.([\p{L}\p{N}_$-]+)|\[(\d+)\]|\[(\*)\]|\[(?:'([^']*)'|"([^"]*)")\])/u
 const COMPARISON = /^\s*(==|=|!=|<=|>=|<|>|~)\s*(.+)$/s
+/** It would otherwise be taken as part of the wanted text. */
+const SECOND_TEST = /^[^'"].*(?:\sand\s|\sor\s|&&|\|\|) ?\$[.[]/is
 
 /** @throws FilterError */
 export function parseJsonTest(text: string): JsonTest {
@@ -28,6 +30,10 @@ export function parseJsonTest(text: string): JsonTest {
   if (steps.length === 0 || operator === undefined || wanted === undefined)
     throw new FilterError(
       `“${rest.trim() || text}” is not understood. Examples: $.to = BOS, $.items[0].price > 10`,
+    )
+  if (SECOND_TEST.test(wanted))
+    throw new FilterError(
+      'A filter takes one test, without “and” or “or”. To search for this text, put it in quotes',
     )
   const compare = comparison(operator, literal(wanted.trim()))
   return (value) => valuesAt(value, steps).some(compare)

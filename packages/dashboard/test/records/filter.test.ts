@@ -81,4 +81,9 @@ describe('a filter', () => {
     expect(() => parseFilter(filter)).toThrow(FilterError)
     expect(() => parseFilter(filter)).toThrow(/\$\.to = BOS/)
   })
+
+  it.each(['and', 'OR', '&&'])('with a second test after %s is refused, unless that is in quotes', (word) => {
+    expect(() => parseFilter(`$.delay > 10 ${word} $.late = false`)).toThrow(/takes one test/)
+    expect(matches(`$.to.city != 'a ${word} $.b'`)).toBe(true)
+  })
 })
