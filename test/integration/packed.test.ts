@@ -207,6 +207,13 @@ describe('@millrace/kafkajs, installed alone as kafkajs', { timeout: 360_000 }, 
     writeFileSync(join(folder, file), typeProgram(specifier))
     await compile(folder, file)
   })
+
+  it('still links an import of a name that the third build exported by accident', async () => {
+    const program =
+      "import { Kafka, Packr, useRecords } from 'kafkajs'; console.log(typeof Kafka, Packr, useRecords)"
+    const { stdout } = await run(process.execPath, ['--input-type=module', '-e', program], { cwd: folder })
+    expect(stdout).toBe('function undefined undefined\n')
+  })
 })
 
 describe('each package', () => {
