@@ -1,6 +1,6 @@
 /** The page's search for the command line: whole records, and no waiting for new ones. */
-import type { RecordPreview, SearchRequest } from '../shared/record-view.ts'
-import { fieldBytes, type RawRecord, recordView } from './record-fields.ts'
+import type { SearchRequest } from '../shared/record-view.ts'
+import type { RawRecord } from './record-fields.ts'
 import { Search, type SearchClients, type SearchSink } from './search.ts'
 
 export { parseFilter } from './filter.ts'
@@ -18,7 +18,7 @@ interface FindOptions extends Omit<SearchRequest, 'positions'> {
 export async function findRecords(clients: SearchClients, options: FindOptions): Promise<boolean> {
   const counts = { total: 0, searched: 0, gaps: 0 }
   let isCut = false
-  const sink: SearchSink = {
+  const sink: SearchSink<RawRecord> = {
     expect: (records) => void (counts.total += records),
     passGaps: (offsets) => void (counts.gaps += offsets),
     look(records) {
@@ -26,28 +26,26 @@ export async function findRecords(clients: SearchClients, options: FindOptions):
       options.onProgress((counts.searched + counts.gaps) / counts.total, counts.searched)
     },
     found(records) {
-      for (const record of records) options.onMatch(rawRecord(record))
+      for (const record of records) options.onMatch(record)
     },
     become: (state) => void (isCut = state === 'paused'),
     foundLive: (record) => options.onMatch(record),
     passOver: () => undefined,
     room: () => Promise.resolve(),
   }
-  const scope = { limit: options.limit, view: wholeRecord, isLive: false }
+  const scope = { limit: options.limit, view: copyOf, isLive: false }
   await new Search(clients, { ...options, positions: null }, sink, options.signal, scope).run()
   return isCut
 }
 
-/** A copy, so that a match does not keep its batch in memory. */
-function wholeRecord(record: RawRecord): RecordPreview {
+/** Copies the bytes, so that a match does not keep its batch in memory. */
+function copyOf({ partition, offset, timestamp, key, value, headers }: RawRecord): RawRecord {
   return {
-    ...recordView(record),
-    sizeBytes: (record.key?.length ?? 0) + (record.value?.length ?? 0),
-    isCut: false,
+    partition,
+    offset,
+    timestamp,
+    key: key && Buffer.from(key),
+    value: value && Buffer.from(value),
+    headers: headers.map((header) => ({ key: header.key, value: header.value && Buffer.from(header.value) })),
   }
-}
-
-function rawRecord({ partition, offset, timestamp, key, value, headers }: RecordPreview): RawRecord {
-  const raw = headers.map((header) => ({ key: header.key, value: fieldBytes(header.value) }))
-  return { partition, offset, timestamp, key: fieldBytes(key), value: fieldBytes(value), headers: raw }
 }

@@ -5,11 +5,13 @@
  * Invariant: a partition's kept records have no gap: all matches after the first kept record are kept too. So
  * a later search can continue below that record's offset.
  */
-import type { RecordPreview } from '../shared/record-view.ts'
+import type { RawRecord } from './record-fields.ts'
 
-export class NewestMatches {
+export type PlacedRecord = Pick<RawRecord, 'partition' | 'offset' | 'timestamp'>
+
+export class NewestMatches<Match extends PlacedRecord> {
   readonly #limit: number
-  #kept = new Map<number, RecordPreview[]>()
+  #kept = new Map<number, Match[]>()
   #count = 0
   /** For each partition that had matches dropped, the end offset (exclusive) for the next search. */
   readonly #cut = new Map<number, number>()
@@ -18,7 +20,7 @@ export class NewestMatches {
     this.#limit = limit
   }
 
-  add(record: RecordPreview): void {
+  add(record: Match): void {
     const kept = this.#kept.get(record.partition)
     if (kept === undefined) this.#kept.set(record.partition, [record])
     else kept.push(record)
@@ -27,7 +29,7 @@ export class NewestMatches {
   }
 
   /** @returns newest first */
-  take(): RecordPreview[] {
+  take(): Match[] {
     return this.#drop()
   }
 
@@ -39,11 +41,11 @@ export class NewestMatches {
     return this.#cut.get(partition) ?? null
   }
 
-  #drop(): RecordPreview[] {
-    const newest: RecordPreview[] = []
+  #drop(): Match[] {
+    const newest: Match[] = []
     const rest = new Map([...this.#kept].map(([partition, records]) => [partition, [...records]]))
     while (newest.length < this.#limit) {
-      let next: RecordPreview[] | null = null
+      let next: Match[] | null = null
       for (const records of rest.values()) {
         if (records.length === 0) continue
         if (next === null || records.at(-1)!.timestamp > next.at(-1)!.timestamp) next = records

@@ -10,7 +10,7 @@ import type { Consumer, Reader } from '@millrace/consumer-client'
 import type { LineStream } from '../http/line-stream.ts'
 import type { RecordPreview, SearchRequest, StartPoint } from '../shared/record-view.ts'
 import { type Filter, parseFilter } from './filter.ts'
-import { NewestMatches } from './newest-matches.ts'
+import { NewestMatches, type PlacedRecord } from './newest-matches.ts'
 import { type RawRecord, recordPreview } from './record-fields.ts'
 import { SearchReport } from './search-report.ts'
 
@@ -50,7 +50,7 @@ export async function search(
 ): Promise<void> {
   const report = new SearchReport(stream, request.from.kind === 'newest')
   try {
-    await new Search(clients, request, report, stream.closed).run()
+    await new Search(clients, request, report, stream.closed, PAGE).run()
   } catch (error) {
     if (!stream.closed.aborted) report.tell((error as Error).message)
   } finally {
@@ -59,24 +59,26 @@ export async function search(
   }
 }
 
-export type SearchSink = Omit<SearchReport, 'tell' | 'close' | 'isCrowded'>
+export interface SearchSink<Match> extends Omit<SearchReport, 'tell' | 'close' | 'isCrowded' | 'found'> {
+  found(records: readonly Match[]): void
+}
 
-interface SearchScope {
+interface SearchScope<Match> {
   /** The most matches among the existing records. */
   readonly limit: number
   /** What is kept of a match. */
-  readonly view: (record: RawRecord) => RecordPreview
+  readonly view: (record: RawRecord) => Match
   /** Whether new records are searched after the existing ones. */
   readonly isLive: boolean
 }
 
-const PAGE: SearchScope = { limit: PAGE_RECORDS, view: recordPreview, isLive: true }
+const PAGE: SearchScope<RecordPreview> = { limit: PAGE_RECORDS, view: recordPreview, isLive: true }
 
-export class Search {
-  readonly #scope: SearchScope
+export class Search<Match extends PlacedRecord> {
+  readonly #scope: SearchScope<Match>
   readonly #clients: SearchClients
   readonly #request: SearchRequest
-  readonly #report: SearchSink
+  readonly #report: SearchSink<Match>
   readonly #signal: AbortSignal
   readonly #filter: Filter | null
   #turnBegan = performance.now()
@@ -84,9 +86,9 @@ export class Search {
   constructor(
     clients: SearchClients,
     request: SearchRequest,
-    report: SearchSink,
+    report: SearchSink<Match>,
     signal: AbortSignal,
-    scope = PAGE,
+    scope: SearchScope<Match>,
   ) {
     this.#scope = scope
     this.#clients = clients
@@ -155,7 +157,7 @@ export class Search {
     ) {
       const size = this.#filter === null ? step : Math.ceil(step / open.length)
       const windows = open.map((range) => ({ ...range, from: Math.max(range.from, range.end - size) }))
-      const newest = new NewestMatches(this.#scope.limit - found)
+      const newest = new NewestMatches<Match>(this.#scope.limit - found)
       await this.#read(windows, (record) => newest.add(this.#scope.view(record)))
       const matches = newest.take()
       found += matches.length
