@@ -1,9 +1,7 @@
 /** The dashboard's actions in a real browser, as a node serves them, and the guards around them. */
-import { execFile } from 'node:child_process'
 import { once } from 'node:events'
 import { createServer, request as httpRequest, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { promisify } from 'node:util'
 import { Admin } from '@millrace/client'
 import { Consumer } from '@millrace/consumer-client'
 import { Producer } from '@millrace/producer-client'
@@ -11,8 +9,8 @@ import type { Browser, Locator, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { ACTIONS } from '../../packages/dashboard/src/actions/action-table.ts'
 import { type RunningServer, startEmbeddedServer } from '../../packages/server/src/index.ts'
-import { installedMain } from '../rig/installed-main.ts'
-import { noticesShown, openBrowser, openPage } from '../rig/dashboard-page.ts'
+import { notice, ready, runCommand } from '../rig/dashboard-dialog.ts'
+import { openBrowser, openPage } from '../rig/dashboard-page.ts'
 
 const browser = await openBrowser()
 const HTTP = { 'http.listeners': '127.0.0.1:0' }
@@ -377,23 +375,6 @@ function hasFocus(element: Locator): Promise<void> {
   return element.and(element.page().locator(':focus')).waitFor()
 }
 
-function ready(page: Page, name: string): Locator {
-  return page.getByRole('dialog').getByRole('button', { name, disabled: false })
-}
-
-async function notice(page: Page, text: string): Promise<void> {
-  await expect.poll(() => noticesShown(page)).toContain(text)
-}
-
-/** Runs the command that the dialog shows, in a shell. */
-async function runCommand(page: Page): Promise<void> {
-  const command = await page.getByRole('dialog').locator('code').textContent()
-  const script = `millrace() { "$0" "$MAIN" "$@"; }; ${command}`
-  await promisify(execFile)('sh', ['-c', script, process.execPath], {
-    env: { ...process.env, MAIN: installedMain() },
-  })
-}
-
 /** The node runs in this process, so its dashboard sees this time pass at once. */
 function moveClock(aheadMs: number): void {
   const now = Date.now.bind(Date)
@@ -448,7 +429,8 @@ async function everyAction(node: RunningServer, topic: string) {
   await writer.send(topic, { value: 'a' })
   const origin = Object.entries({ group: topic, topic, partition: '0', offset: '0' })
   const headers = origin.map(([key, value]) => ({ key: `__dlq.errors.${key}`, value }))
-  await writer.send(`dlq.${topic}`, { value: 'a', headers })
+  const letter = { value: 'a', headers, timestamp: Date.now() }
+  await writer.sendMany(`dlq.${topic}`, [letter, letter, letter])
   await client.alterGroupOffsets(topic, [{ topic, partition: 0, offset: 1 }])
   const { topicId } = kept!
   const bodies = {
@@ -459,15 +441,24 @@ async function everyAction(node: RunningServer, topic: string) {
     'alter-topic': { topic, topicId, changes: [{ name: 'retention.ms', from: '-1', to: '86400000' }] },
     'alter-offsets': { group: topic, topic, topicId, changes: [{ partition: 0, from: 1, to: 0 }] },
     redrive: { group: topic, at: null, to: 'source', until: [{ partition: 0, offset: 1 }] },
+    'edit-letter': {
+      group: topic,
+      at: { partition: 0, offset: 1 },
+      timestamp: letter.timestamp,
+      changes: { value: 'b' },
+    },
+    discard: { group: topic, at: null, until: [{ partition: 0, offset: 3 }] },
   }
   expect(Object.keys(bodies)).toEqual(Object.keys(ACTIONS))
   const state = async (): Promise<unknown> => {
     await using reader = new Admin(options)
+    await using consumer = new Consumer({ ...options, group: topic })
     return await Promise.all([
       reader.listTopics(),
       reader.listOffsets([{ topic, partition: 0, at: 'end' }]),
       reader.listGroupOffsets(topic),
       ownConfigs(reader, topic),
+      consumer.deadLetters().count(),
     ])
   }
   const entries = Object.entries(bodies).map(([name, body]) => [`/dashboard/actions/${name}`, body])

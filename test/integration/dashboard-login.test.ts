@@ -3,7 +3,8 @@ import { Admin } from '@millrace/client'
 import { Producer } from '@millrace/producer-client'
 import { startEmbeddedServer } from '@millrace/server'
 import { afterAll, expect, it } from 'vitest'
-import { SSL_NODE } from '../../packages/server/test/security/secured-node.ts'
+import { keptLog, SSL_NODE } from '../../packages/server/test/security/secured-node.ts'
+import { ready } from '../rig/dashboard-dialog.ts'
 import { openBrowser, openPage } from '../rig/dashboard-page.ts'
 
 const browser = await openBrowser()
@@ -82,3 +83,43 @@ it.skipIf(browser === null)(
     expect(failures.filter((failure) => !failure.includes('401'))).toEqual([])
   },
 )
+
+it.skipIf(browser === null)('edits and discards need the user’s own rights, and are logged', async () => {
+  const log = keptLog()
+  await using server = await startEmbeddedServer({ settings: SETTINGS, log })
+  const sasl = { mechanism: 'scram-sha-512', username: 'admin', password: PASSWORD } as const
+  await using admin = new Admin({ bootstrap: server.bootstrap, sasl })
+  await using producer = new Producer({ bootstrap: server.bootstrap, sasl })
+  await admin.createTopics([{ name: 'dlq.billing', partitions: 1 }])
+  const origin = Object.entries({ group: 'billing', topic: 'orders', partition: '0', offset: '0' })
+  const headers = origin.map(([key, value]) => ({ key: `__dlq.errors.${key}`, value }))
+  await producer.send('dlq.billing', { value: 'a', headers })
+  await admin.setScramUsers([{ name: 'ann', password: PASSWORD }])
+  const ofAnn = { principal: 'User:ann', resourceType: 'topic' } as const
+  const ofRetries = { ...ofAnn, resourceName: 'retry.billing.', patternType: 'prefixed' } as const
+  await admin.createAcls([
+    { ...ofAnn, operation: 'read', resourceName: 'dlq.billing' },
+    { ...ofRetries, operation: 'read' },
+  ])
+
+  const { page } = await openPage(browser!, `${server.httpUrl}/?letters=billing&record=0-0`)
+  await page.getByLabel('User').fill('ann')
+  await page.getByLabel('Password').fill(PASSWORD)
+  await page.keyboard.press('Enter')
+  await page.getByRole('button', { name: 'Edit and redrive' }).click()
+  await page.getByLabel('Value', { exact: true }).fill('private')
+  await ready(page, 'Review changes').click()
+  await ready(page, 'Redrive').click()
+  await page.getByRole('alert').getByText('That failed').waitFor()
+  await page.keyboard.press('Escape')
+  await page.getByRole('button', { name: 'Discard', exact: true }).click()
+  await ready(page, 'Discard').click()
+  await page.getByRole('alert').getByText('That failed').waitFor()
+  await admin.createAcls([{ ...ofRetries, operation: 'all' }])
+  await ready(page, 'Discard').click()
+  await page.getByText('This letter was discarded.').waitFor()
+  expect(log.text()).toMatch(/dashboard failed .*User:ann.*edit-letter/)
+  expect(log.text()).toMatch(/dashboard failed .*User:ann.*discard/)
+  expect(log.text()).toMatch(/made a change .*User:ann.*Discarded dead letter 0:0/)
+  expect(log.text()).not.toContain('private')
+})

@@ -1,6 +1,6 @@
 /** The page's questions that get a single answer. None changes the cluster, so a read-only dashboard answers them too. */
 import { type HttpRoute, parseJsonBody, RequestFields } from '@millrace/http'
-import { listLetters, planRedrive, readLetter } from './actions/letter-actions.ts'
+import { listLetters, planDiscard, planRedrive, readLetter } from './actions/letter-actions.ts'
 import { parsePlanQuestion, planOffsets } from './actions/offset-actions.ts'
 import { topicDetails } from './actions/topic-actions.ts'
 import type { Clients } from './clients.ts'
@@ -20,6 +20,7 @@ const QUESTIONS: Readonly<Record<string, Question>> = {
   '/dashboard/letters': ({ consumer }, fields, signal) => listLetters(consumer, fields, signal),
   '/dashboard/letter': ({ consumer }, fields) => readLetter(consumer, fields),
   '/dashboard/redrive-plan': ({ consumer }, fields, signal) => planRedrive(consumer, fields, signal),
+  '/dashboard/discard-plan': ({ consumer }, fields, signal) => planDiscard(consumer, fields, signal),
 }
 
 export function questionRoutes(clients: Clients): HttpRoute[] {

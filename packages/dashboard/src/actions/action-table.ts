@@ -11,7 +11,8 @@ import { answerJson } from '../http/answer.ts'
 import { REQUEST_BYTES_MAX } from '../http/page-request.ts'
 import { type ActionAnswer, type ActionName, actionPath, type ActionRequests } from '../shared/action-view.ts'
 import type { Action } from './action.ts'
-import { redrive } from './letter-actions.ts'
+import { editLetter } from './edit-letter.ts'
+import { discard, redrive } from './letter-actions.ts'
 import { alterOffsets } from './offset-actions.ts'
 import { copyRecord, sendRecord } from './record-actions.ts'
 import { alterTopic, createTopic, deleteTopic } from './topic-actions.ts'
@@ -24,6 +25,8 @@ export const ACTIONS: { readonly [Name in ActionName]: Action<ActionRequests[Nam
   'alter-topic': alterTopic,
   'alter-offsets': alterOffsets,
   redrive,
+  'edit-letter': editLetter,
+  discard,
 }
 
 /** An error may quote a name from the request, which can be long. */

@@ -1,12 +1,15 @@
-/** Lists a group's dead letters, plans a redrive, and carries it out. The consumer client does the work. */
+/** Lists a group's dead letters, plans a redrive or a discard, and carries it out. The consumer client does the work. */
 import { HttpError, RequestFields } from '@millrace/http'
 import { type Consumer, type DeadLetter, HeldLettersError } from '@millrace/consumer-client'
 import { recordPreview, recordView } from '../records/record-fields.ts'
 import type {
+  DiscardRequest,
   LetterDetails,
   LetterLine,
   LetterPage,
   LetterPlace,
+  LetterPlanView,
+  LetterSelection,
   RedrivePlanView,
   RedriveQuestion,
   RedriveRequest,
@@ -19,8 +22,8 @@ const PAGE_LETTERS = 50
 const ERRORS_SHOWN = 5
 /** Other programs may write longer error messages than `consumer.run` does. */
 const MESSAGE_CHARACTERS = 1024
-/** A redrive reports its failure after this long, and can be repeated for the rest. */
-const REDRIVE_TIMEOUT_MS = 10 * 60_000
+/** A redrive or discard reports its failure after this long, and can be repeated for the rest. */
+export const REDRIVE_TIMEOUT_MS = 10 * 60_000
 const READ_TIMEOUT_MS = 60_000
 
 export const redrive: Action<RedriveRequest> = {
@@ -47,6 +50,28 @@ export const redrive: Action<RedriveRequest> = {
       )
     const done = `Redrove ${plural(sent, 'dead letter')} of group ${nameIn(group)}`
     return held === null ? done : `${done}. ${held.text}`
+  },
+}
+
+export const discard: Action<DiscardRequest> = {
+  parse(body) {
+    const fields = new RequestFields(body)
+    return { ...parseSelection(fields), until: fields.list('until').map(parsePlace) }
+  },
+  async run({ consumer }, { group, at, until }) {
+    const letters = consumer.deadLetters({ group })
+    const options = { at: at ?? undefined, until, timeoutMs: REDRIVE_TIMEOUT_MS }
+    // A discard closes unreadable records too, but only its plan counts them.
+    const { unreadable } = await letters.planDiscard(options)
+    const { discarded } = await letters.discard(options)
+    if (discarded + unreadable === 0)
+      throw new HttpError(
+        409,
+        'nothing was discarded, because the letters were redriven or discarded in the meantime',
+      )
+    const which = at === null ? plural(discarded, 'dead letter') : `dead letter ${at.partition}:${at.offset}`
+    const others = unreadable === 0 ? '' : ` and ${plural(unreadable, 'unreadable record')}`
+    return `Discarded ${which}${others} of group ${nameIn(group)}`
   },
 }
 
@@ -100,13 +125,30 @@ export async function planRedrive(
   return { ...question, until, letters, unreadable, targets, errors, heldText: plan.held?.text ?? null }
 }
 
-function parseRedriveQuestion(fields: RequestFields): RedriveQuestion {
-  const [group, at, to] = [fields.text('group'), fields.objectOrNull('at'), fields.text('to')]
-  if (to !== 'group' && to !== 'source') throw new HttpError(400, 'to must be group or source')
-  return { group, at: at && parsePlace(at), to }
+export async function planDiscard(
+  consumer: Consumer,
+  fields: RequestFields,
+  signal: AbortSignal,
+): Promise<LetterPlanView> {
+  const { group, at } = parseSelection(fields)
+  const { letters, unreadable, until, errors } = await consumer
+    .deadLetters({ group })
+    .planDiscard({ at: at ?? undefined, timeoutMs: READ_TIMEOUT_MS, signal })
+  return { group, at, until, letters, unreadable, errors: errors.slice(0, ERRORS_SHOWN) }
 }
 
-function parsePlace(fields: RequestFields): LetterPlace {
+function parseSelection(fields: RequestFields): LetterSelection {
+  const [group, at] = [fields.text('group'), fields.objectOrNull('at')]
+  return { group, at: at && parsePlace(at) }
+}
+
+function parseRedriveQuestion(fields: RequestFields): RedriveQuestion {
+  const [selection, to] = [parseSelection(fields), fields.text('to')]
+  if (to !== 'group' && to !== 'source') throw new HttpError(400, 'to must be group or source')
+  return { ...selection, to }
+}
+
+export function parsePlace(fields: RequestFields): LetterPlace {
   return { partition: fields.integer('partition'), offset: fields.integer('offset') }
 }
 

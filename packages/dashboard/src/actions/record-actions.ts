@@ -2,9 +2,9 @@
 import { HttpError, RequestFields } from '@millrace/http'
 import { type Clients, RECORD_BYTES_MAX } from '../clients.ts'
 import { parseRecordPlace, readRecord } from '../records/one-record.ts'
-import { fieldBytes, type RawRecord } from '../records/record-fields.ts'
+import { fieldBytes, isField, isHeader, type RawRecord } from '../records/record-fields.ts'
 import type { CopyRequest } from '../shared/action-view.ts'
-import type { FieldView, HeaderView, SendRequest } from '../shared/record-view.ts'
+import type { SendRequest } from '../shared/record-view.ts'
 import type { Action } from './action.ts'
 import { describeTopic, requireOrdinary } from './known-topic.ts'
 
@@ -62,14 +62,4 @@ function parseSendRequest(body: unknown): SendRequest {
   if (typeof topic !== 'string' || !isPartition || !isRecord)
     throw new HttpError(400, 'a record needs a topic, a key, a value and headers; the partition is optional')
   return { topic, partition: partition as number | null, key, value, headers }
-}
-
-function isField(field: unknown): field is FieldView {
-  if (field === null || typeof field === 'string') return true
-  return typeof field === 'object' && typeof (field as { base64?: unknown }).base64 === 'string'
-}
-
-function isHeader(header: unknown): header is HeaderView {
-  const { key, value } = (header ?? {}) as { key?: unknown; value?: unknown }
-  return typeof key === 'string' && isField(value)
 }

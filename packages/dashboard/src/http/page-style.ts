@@ -226,6 +226,7 @@ summary { cursor: pointer; color: var(--soft); }
 .pages:not(:empty) { margin-top: 10px; }
 .pages { margin-bottom: 0; }
 .failure { font-weight: 600; overflow-wrap: anywhere; }
+.cause { margin: 2px 0 4px; white-space: pre-wrap; overflow-wrap: anywhere; max-height: 20vh; overflow-y: auto; }
 .stack pre { margin-top: 6px; padding: 8px 10px; border-radius: 6px; background: var(--sunk); overflow: auto; max-height: 40vh; }
 .empty { display: grid; justify-items: center; gap: 12px; padding: 32px 16px; color: var(--soft); border: 1px dashed var(--line); border-radius: 10px; }
 .record dt button.quiet { margin-left: 4px; padding-block: 0; }
@@ -262,6 +263,17 @@ dialog p .named { font-weight: 600; }
 .plan th, .plan td { padding: 4px 10px 4px 0; border-bottom: 1px solid var(--line); vertical-align: top; }
 .plan td:first-child { overflow-wrap: normal; }
 .plan .note { white-space: nowrap; }
+.edited { display: grid; gap: 4px; }
+.edited > header { display: flex; align-items: center; gap: 8px; font-size: 13px; }
+.edited > header > :first-child { margin-right: auto; }
+.edited > header :is(select, input) { padding: 2px 6px; }
+.edited > header input { margin-left: 6px; }
+.edited textarea { font: 12.5px/1.5 var(--mono); resize: vertical; }
+.edited > p { font-size: 12.5px; }
+.changes { font-size: 13px; }
+.changes dt { color: var(--soft); }
+.changes dd { margin-bottom: 6px; }
+.changes pre { padding: 6px 10px; border: 1px solid var(--line); border-radius: 6px; white-space: pre-wrap; max-height: 24vh; overflow: auto; }
 .configs li { display: grid; grid-template-columns: minmax(0, 1fr) 170px 132px; gap: 2px 10px; align-items: center; padding: 3px 0; font-size: 13px; }
 .configs .own label { font-weight: 650; }
 .configs input { font: 12.5px/1.5 var(--mono); padding: 3px 8px; }

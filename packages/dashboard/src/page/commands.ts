@@ -11,10 +11,10 @@ interface LineRecord extends Omit<SendRequest, 'topic'> {
   readonly timestamp?: number
 }
 
-/** A `millrace` command about one topic or group. */
+/** A `millrace` command about one topic or group. @param names its name, and any further arguments */
 export function millrace(
   command: string,
-  name: string,
+  names: string | readonly string[],
   options: Readonly<Record<string, OptionValue>>,
   addresses: readonly string[],
 ): string {
@@ -26,7 +26,11 @@ export function millrace(
     }),
   )
   // A name that begins with a dash would be read as an option.
-  const words = name.startsWith('-') ? [...flags, '--', shellWord(name)] : [shellWord(name), ...flags]
+  const given = [names].flat()
+  const quoted = given.map(shellWord)
+  const words = given.some((name) => name.startsWith('-'))
+    ? [...flags, '--', ...quoted]
+    : [...quoted, ...flags]
   return ['millrace', command, ...words].join(' ')
 }
 

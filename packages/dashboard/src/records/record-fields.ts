@@ -1,6 +1,6 @@
 /** Records as the page gets them, and as it sends them back. Pure. */
 import { isUtf8 } from 'node:buffer'
-import type { FieldView, RecordPreview, RecordView } from '../shared/record-view.ts'
+import type { FieldView, HeaderView, RecordPreview, RecordView } from '../shared/record-view.ts'
 
 export interface RawRecord {
   readonly partition: number
@@ -62,4 +62,17 @@ function beginning(bytes: Buffer | null): FieldView {
 export function fieldBytes(field: FieldView): Buffer | null {
   if (field === null) return null
   return typeof field === 'string' ? Buffer.from(field) : Buffer.from(field.base64, 'base64')
+}
+
+/** Refuses what `fieldBytes` would change silently: half of a surrogate pair, or damaged base64. */
+export function isField(field: unknown): field is FieldView {
+  if (field === null) return true
+  if (typeof field === 'string') return field.isWellFormed()
+  const base64 = (field as { base64?: unknown } | undefined)?.base64
+  return typeof base64 === 'string' && Buffer.from(base64, 'base64').toString('base64') === base64
+}
+
+export function isHeader(header: unknown): header is HeaderView {
+  const { key, value } = (header ?? {}) as { key?: unknown; value?: unknown }
+  return typeof key === 'string' && key.isWellFormed() && isField(value)
 }

@@ -1,5 +1,5 @@
 /** The JSON messages about actions between page and server. An action changes the cluster; a question only reads it. */
-import type { RedriveRequest } from './letter-view.ts'
+import type { DiscardRequest, EditRequest, RedriveRequest } from './letter-view.ts'
 import type { RecordPreview, SendRequest } from './record-view.ts'
 
 /** The request of each action, by its name. The page posts it to `actionPath(name)`. */
@@ -11,6 +11,8 @@ export interface ActionRequests {
   readonly 'alter-topic': ConfigRequest
   readonly 'alter-offsets': OffsetRequest
   readonly redrive: RedriveRequest
+  readonly 'edit-letter': EditRequest
+  readonly discard: DiscardRequest
 }
 
 export type ActionName = keyof ActionRequests

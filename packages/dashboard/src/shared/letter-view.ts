@@ -1,5 +1,5 @@
 /** The JSON messages about dead letters between page and server. */
-import type { RecordView } from './record-view.ts'
+import type { FieldView, HeaderView, RecordView } from './record-view.ts'
 
 /** A place in the group's dead-letter topic. */
 export interface LetterPlace {
@@ -31,10 +31,31 @@ export interface LetterDetails extends LetterLine {
   readonly record: RecordView
 }
 
-export interface RedriveQuestion {
+export interface LetterSelection {
   readonly group: string
   /** Null: all letters that wait. */
   readonly at: LetterPlace | null
+}
+
+export interface DiscardRequest extends LetterSelection {
+  /** The plan's ends, so that a letter that arrived after the plan stays. */
+  readonly until: readonly LetterPlace[]
+}
+
+/** What the plans of a discard and of a redrive have in common. */
+export interface LetterPlanView extends DiscardRequest {
+  readonly letters: number
+  /** The most frequent ones. */
+  readonly errors: readonly {
+    readonly exception: string
+    readonly message: string
+    readonly letters: number
+  }[]
+  /** Records of the topic that aren't whole dead letters. A redrive leaves them, and a discard closes them. */
+  readonly unreadable: number
+}
+
+export interface RedriveQuestion extends LetterSelection {
   readonly to: 'group' | 'source'
 }
 
@@ -43,18 +64,25 @@ export interface RedriveRequest extends RedriveQuestion {
   readonly until: readonly LetterPlace[]
 }
 
-export interface RedrivePlanView extends RedriveRequest {
-  readonly letters: number
+export interface RedrivePlanView extends RedriveRequest, LetterPlanView {
   /** The topics that get the letters. */
   readonly targets: readonly string[]
-  /** The most frequent ones. */
-  readonly errors: readonly {
-    readonly exception: string
-    readonly message: string
-    readonly letters: number
-  }[]
-  /** Records of the topic that can't be sent, because they aren't whole dead letters. */
-  readonly unreadable: number
   /** Says which letters stay, because their headers name a topic that the group is not known to read. Null if none do. */
   readonly heldText: string | null
+}
+
+/** A field that is missing keeps its bytes. */
+export interface LetterChanges {
+  readonly key?: FieldView
+  readonly value?: FieldView
+  /** Replaces all of the message's headers. */
+  readonly headers?: readonly HeaderView[]
+}
+
+export interface EditRequest {
+  readonly group: string
+  readonly at: LetterPlace
+  /** The letter's timestamp tells it from a letter at the same place of a recreated topic. */
+  readonly timestamp: number
+  readonly changes: LetterChanges
 }

@@ -1,10 +1,15 @@
 /** Sends one dead letter back, or all that wait. The plan comes first. */
-import type { LetterPlace, RedrivePlanView, RedriveQuestion } from '../../shared/letter-view.ts'
+import type {
+  LetterPlace,
+  LetterPlanView,
+  RedrivePlanView,
+  RedriveQuestion,
+} from '../../shared/letter-view.ts'
 import { count, plural } from '../../shared/quantities.ts'
 import { millrace } from '../commands.ts'
 import type { Dialog } from '../dialog-view.ts'
 import { act } from '../dialog.ts'
-import { type Child, h } from '../element.ts'
+import { type Child, type Description, h } from '../element.ts'
 import type { PageContext } from '../page-context.ts'
 import { Question } from '../question.ts'
 import { caution, errorText, labelled, name, select, table, unanswered } from './dialog-parts.ts'
@@ -51,8 +56,8 @@ export function redriveDialog(context: PageContext, group: string, at: LetterPla
   }
 }
 
-function planView({ store }: PageContext, plan: RedrivePlanView): Child {
-  const { group, to, letters, targets, errors, unreadable, heldText } = plan
+export function planView({ store }: PageContext, plan: RedrivePlanView): Child {
+  const { group, to, letters, targets, unreadable, heldText } = plan
   const leftOut =
     unreadable > 0 &&
     caution(`Left out: ${plural(unreadable, 'record')} without a dead letter’s headers or its message.`)
@@ -60,13 +65,11 @@ function planView({ store }: PageContext, plan: RedrivePlanView): Child {
     heldText !== null &&
     caution(`${heldText}. To send genuine letters, add --source TOPIC to the command below.`)
   if (letters === 0) return [held || h('p', { key: 'summary' }, 'No letter waits here any more.'), leftOut]
-  const others = errors.reduce((rest, error) => rest - error.letters, letters)
-  const rows = errors.map((error): Child[] => [count(error.letters), errorText(error)])
   const isIdle = [...store.readings.values()].some(
     (reading) => reading.group === group && reading.members === 0,
   )
   return [
-    table(['Letters', 'Error'], others > 0 ? [...rows, [count(others), 'other errors']] : rows),
+    errorTable(plan),
     h(
       'p',
       { key: 'summary', 'aria-live': 'polite' },
@@ -79,4 +82,10 @@ function planView({ store }: PageContext, plan: RedrivePlanView): Child {
     held,
     leftOut,
   ]
+}
+
+export function errorTable({ letters, errors }: LetterPlanView): Description {
+  const others = errors.reduce((rest, error) => rest - error.letters, letters)
+  const rows = errors.map((error): Child[] => [count(error.letters), errorText(error)])
+  return table(['Letters', 'Error'], others > 0 ? [...rows, [count(others), 'other errors']] : rows)
 }

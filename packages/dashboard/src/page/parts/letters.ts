@@ -4,11 +4,14 @@ import { plainLines, plainText } from '../../shared/plain-text.ts'
 import { ago, clockTime, fullTime, plural } from '../../shared/quantities.ts'
 import { millrace } from '../commands.ts'
 import { errorText, name, unanswered } from '../dialogs/dialog-parts.ts'
+import { discardDialog } from '../dialogs/discard-dialog.ts'
+import { editDialog } from '../dialogs/edit-dialog.ts'
 import { redriveDialog } from '../dialogs/redrive-dialog.ts'
 import { type Child, type Description, h } from '../element.ts'
 import type { LetterBrowser } from '../letter-browser.ts'
 import { button, copyButton, link, type PageContext } from '../page-context.ts'
 import { recordPlace, topicPlace } from '../place.ts'
+import { causes } from './error-causes.ts'
 import { oneLine } from './field-text.ts'
 import { recordFields } from './record-detail.ts'
 import { moveFocus } from './records.ts'
@@ -47,6 +50,10 @@ export function letters(context: PageContext, browser: LetterBrowser): Descripti
       store.canAct &&
         hasLetters &&
         button('Redrive all', () => context.open(redriveDialog(context, group, null))),
+      // Unreadable records count as waiting, but are not in the list.
+      store.canAct &&
+        (hasLetters || (waiting ?? 0) > 0) &&
+        button('Discard all', () => context.open(discardDialog(context, group, null))),
     ),
     list(context, browser),
     place.record !== null && detail(context, browser),
@@ -112,10 +119,11 @@ function detail(context: PageContext, { group, letter }: LetterBrowser): Descrip
 
 function view(context: PageContext, group: string, letter: LetterDetails): Child {
   const { partition, offset, timestamp, origin, attempts, stacktrace, isRedriven, record } = letter
-  const redrive = (): void => context.open(redriveDialog(context, group, { partition, offset }))
+  const at = { partition, offset }
   const source = `${plainText(origin.topic)}, partition ${origin.partition}, offset ${origin.offset}`
   return [
     h('p', { class: 'failure' }, errorText(letter)),
+    causes(letter),
     h(
       'p',
       { class: 'when' },
@@ -130,7 +138,11 @@ function view(context: PageContext, group: string, letter: LetterDetails): Child
       { class: 'actions' },
       isRedriven || letter.isDiscarded
         ? h('strong', null, `This letter was ${isRedriven ? 'redriven' : 'discarded'}.`)
-        : context.store.canAct && button('Redrive', redrive),
+        : context.store.canAct && [
+            button('Redrive', () => context.open(redriveDialog(context, group, at))),
+            button('Edit and redrive', () => context.open(editDialog(context, group, letter))),
+            button('Discard', () => context.open(discardDialog(context, group, at))),
+          ],
     ),
     stacktrace !== '' &&
       h(

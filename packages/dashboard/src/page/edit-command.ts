@@ -1,0 +1,71 @@
+/** The `millrace dead-letters edit` command that sends the same message as an edit in the page. Pure. */
+import type { EditRequest } from '../shared/letter-view.ts'
+import { plainText } from '../shared/plain-text.ts'
+import type { FieldView, HeaderView } from '../shared/record-view.ts'
+import { shellWord } from '../shared/shell-word.ts'
+import { millrace } from './commands.ts'
+import { isSameField } from './field-draft.ts'
+import { byteLength, firstBytes } from './hex-text.ts'
+
+const ESCAPES: Readonly<Record<string, string>> = { '\\': '\\\\', '\n': '\\n', '\r': '\\r', '\t': '\\t' }
+
+/**
+ * @param stored the letter's own headers
+ * @returns null if the command's options can't express the changes, as for a binary key or a null
+ */
+export function editCommand(
+  { group, at, changes }: Omit<EditRequest, 'timestamp'>,
+  stored: readonly HeaderView[],
+  addresses: readonly string[],
+): string | null {
+  const { key, value, headers = stored } = changes
+  const headerFlags = headerOptions(stored, headers)
+  if (headerFlags === null || value === null || (key !== undefined && !isWord(key))) return null
+  const isPiped = value !== undefined && !isWord(value)
+  const options = {
+    key: typeof key === 'string' ? key : null,
+    ...(isPiped
+      ? { 'value-file': '/dev/stdin', encoding: 'binary' }
+      : { value: typeof value === 'string' ? value : null }),
+    ...headerFlags,
+    execute: true,
+  } as const
+  const command = millrace('dead-letters edit', [group, `${at.partition}:${at.offset}`], options, addresses)
+  return isPiped ? `printf %b ${shellWord(printfText(value))} | ${command}` : command
+}
+
+/** `--header` replaces all headers of its name by one, and moves that to the end. */
+function headerOptions(
+  stored: readonly HeaderView[],
+  edited: readonly HeaderView[],
+): Readonly<Record<'header' | 'remove-header', readonly string[]>> | null {
+  const options = { header: [] as string[], 'remove-header': [] as string[] }
+  const before = Map.groupBy(stored, ({ key }) => key)
+  const after = Map.groupBy(edited, ({ key }) => key)
+  for (const name of new Set([...before.keys(), ...after.keys()])) {
+    const [old, now] = [before.get(name) ?? [], after.get(name) ?? []]
+    if (old.length === now.length && old.every(({ value }, index) => isSameField(value, now[index]!.value)))
+      continue
+    if (!isWord(name) || now.length > 1) return null
+    const value = now[0]?.value
+    if (value === undefined) options['remove-header'].push(name)
+    else if (typeof value === 'string' && isWord(value) && /^[^=]+$/.test(name))
+      options.header.push(`${name}=${value}`)
+    else return null
+  }
+  return options
+}
+
+/** Whether `shellWord` keeps it as it is. It would turn a line break into a backslash and an n. */
+function isWord(field: FieldView | undefined): boolean {
+  return typeof field === 'string' && plainText(field) === field
+}
+
+/** The argument from which POSIX `printf %b` writes these bytes. */
+function printfText(field: NonNullable<FieldView>): string {
+  return Array.from(firstBytes(field, byteLength(field)), (byte) => {
+    const character = String.fromCharCode(byte)
+    const isPrintable = byte >= 0x20 && byte < 0x7f
+    return ESCAPES[character] ?? (isPrintable ? character : `\\0${byte.toString(8).padStart(3, '0')}`)
+  }).join('')
+}

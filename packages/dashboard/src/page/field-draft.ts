@@ -1,0 +1,133 @@
+/**
+ * A key, value or header's value while the user edits it. Pure.
+ *
+ * Invariant: a field is offered as text only if a text area shows all of it and gives the same bytes back. Browsers turn
+ * each CR into LF, and hide control characters.
+ */
+import { plainLines } from '../shared/plain-text.ts'
+import type { FieldView } from '../shared/record-view.ts'
+import { byteLength, firstBytes, hexPairs } from './hex-text.ts'
+
+export type FieldFormat = 'text' | 'hex' | 'null'
+
+/** A text area with more would react slowly to each key. */
+const TEXT_CHARACTERS_MAX = 100_000
+const HEX_BYTES_MAX = 16_384
+
+interface Typing {
+  readonly format: 'text' | 'hex'
+  readonly text: string
+  /** Whether each line break of the text stands for CR and LF. */
+  readonly isCrlf: boolean
+}
+
+export class FieldDraft {
+  readonly original: FieldView
+  /** Why the last change of the format was refused. */
+  refusal: string | null = null
+  /** Null: the field is too long to edit. It outlasts the format `null`, so that the user can go back. */
+  #typing: Typing | null
+  #isNull: boolean
+  #field: FieldView | undefined
+
+  constructor(original: FieldView) {
+    this.original = this.#field = original
+    this.#isNull = original === null
+    this.#typing = asText(original ?? '') ?? asHex(original ?? '')
+  }
+
+  get isTooLong(): boolean {
+    return this.#typing === null
+  }
+
+  get format(): FieldFormat {
+    return this.#isNull ? 'null' : (this.#typing?.format ?? 'text')
+  }
+
+  get text(): string {
+    return this.#typing?.text ?? ''
+  }
+
+  get isCrlf(): boolean {
+    return this.#typing?.isCrlf === true
+  }
+
+  /** What would be sent; undefined while there is a `problem`. */
+  get field(): FieldView | undefined {
+    return this.#isNull ? null : this.#field
+  }
+
+  get problem(): string | null {
+    if (this.field !== undefined) return null
+    return this.format === 'hex'
+      ? 'Hex needs two digits for each byte, such as 0d 0a.'
+      : 'The text has half of a character, which UTF-8 can’t encode.'
+  }
+
+  get isChanged(): boolean {
+    return this.field === undefined || !isSameField(this.field, this.original)
+  }
+
+  type(text: string): void {
+    if (this.#typing === null) return
+    this.refusal = null
+    this.#typing = { ...this.#typing, text }
+    this.#field = fieldOf(this.#typing)
+  }
+
+  /** A change between text and hex keeps the bytes, or is refused. */
+  choose(format: FieldFormat): void {
+    if (this.#typing === null) return
+    this.refusal = null
+    const field = fieldOf(this.#typing)
+    // What is not valid stays in its format, where `problem` explains it.
+    if (format !== 'null' && format !== this.#typing.format && field !== undefined) {
+      const typing = format === 'text' ? asText(field) : asHex(field)
+      if (typing === null) {
+        this.refusal =
+          format === 'text'
+            ? 'These bytes can’t be edited as text without changing them.'
+            : 'This is too long to edit as hex.'
+        return
+      }
+      this.#typing = typing
+    }
+    this.#isNull = format === 'null'
+    this.#field = field
+  }
+}
+
+/** Bytes that are UTF-8 are always text, so equal bytes have the same form. */
+export function isSameField(one: FieldView, other: FieldView): boolean {
+  if (one === null || other === null || typeof one === 'string' || typeof other === 'string')
+    return one === other
+  return one.base64 === other.base64
+}
+
+function asText(field: NonNullable<FieldView>): Typing | null {
+  if (typeof field !== 'string' || field.length > TEXT_CHARACTERS_MAX) return null
+  const isCrlf = field.includes('\r\n') && !/(?<!\r)\n/.test(field)
+  const text = isCrlf ? field.replaceAll('\r\n', '\n') : field
+  return plainLines(text) === text ? { format: 'text', text, isCrlf } : null
+}
+
+function asHex(field: NonNullable<FieldView>): Typing | null {
+  if (byteLength(field) > HEX_BYTES_MAX) return null
+  return { format: 'hex', text: hexPairs(firstBytes(field, HEX_BYTES_MAX)), isCrlf: false }
+}
+
+function fieldOf({ format, text, isCrlf }: Typing): NonNullable<FieldView> | undefined {
+  if (format === 'text') {
+    if (!text.isWellFormed()) return undefined
+    return isCrlf ? text.replaceAll('\n', '\r\n') : text
+  }
+  // A lone digit between spaces is a slip, and must not pair up with the next one.
+  if (text.split(/\s+/).some((word) => word.length % 2 === 1 || /[^\da-f]/i.test(word))) return undefined
+  const bytes = Uint8Array.from(text.match(/\S\S/g) ?? [], (pair) => Number.parseInt(pair, 16))
+  try {
+    return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes)
+  } catch {
+    // The bytes are not UTF-8.
+    return { base64: btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join('')) }
+  }
+}

@@ -1,0 +1,63 @@
+/** A dead letter's message while the user edits it. Pure. */
+import type { LetterChanges } from '../shared/letter-view.ts'
+import type { RecordView } from '../shared/record-view.ts'
+import { FieldDraft } from './field-draft.ts'
+
+export interface HeaderDraft {
+  /** Stays the same when another header is removed. */
+  readonly id: number
+  /** Only a new header's name can be typed, because an input would drop the line breaks of a stored one. */
+  readonly isNew: boolean
+  name: string
+  readonly value: FieldDraft
+}
+
+export class LetterDraft {
+  readonly key: FieldDraft
+  readonly value: FieldDraft
+  headers: readonly HeaderDraft[]
+  readonly #storedHeaders: number
+  #nextId = 0
+
+  constructor({ key, value, headers }: Pick<RecordView, 'key' | 'value' | 'headers'>) {
+    this.key = new FieldDraft(key)
+    this.value = new FieldDraft(value)
+    this.headers = headers.map((header) => ({
+      id: this.#nextId++,
+      isNew: false,
+      name: header.key,
+      value: new FieldDraft(header.value),
+    }))
+    this.#storedHeaders = headers.length
+  }
+
+  addHeader(): void {
+    this.headers = [...this.headers, { id: this.#nextId++, isNew: true, name: '', value: new FieldDraft('') }]
+  }
+
+  removeHeader(id: number): void {
+    this.headers = this.headers.filter((header) => header.id !== id)
+  }
+
+  /** @returns only the fields that differ from the letter; null if none does, or if something typed is not valid */
+  changes(): LetterChanges | null {
+    const { key, value, headers } = this
+    const fields = [key, value, ...headers.map((header) => header.value)]
+    if (fields.some(({ problem }) => problem !== null) || headers.some(lacksName)) return null
+    const areHeadersChanged =
+      headers.length !== this.#storedHeaders ||
+      headers.some((header) => header.isNew || header.value.isChanged)
+    if (!key.isChanged && !value.isChanged && !areHeadersChanged) return null
+    return {
+      ...(key.isChanged && { key: key.field! }),
+      ...(value.isChanged && { value: value.field! }),
+      ...(areHeadersChanged && {
+        headers: headers.map((header) => ({ key: header.name, value: header.value.field! })),
+      }),
+    }
+  }
+}
+
+export function lacksName({ isNew, name }: HeaderDraft): boolean {
+  return isNew && name === ''
+}
