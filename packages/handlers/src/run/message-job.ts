@@ -31,6 +31,9 @@ export interface Treatment {
   readonly passOn?: CopyPlan
 }
 
+/** The objects of a job and its message take about this much, which is far more than a small record. */
+const OVERHEAD_BYTES = 300
+
 export class MessageJob extends Job<Treatment> {
   /** The message as it was first stored, even if it comes from a retry topic. */
   message: AnyMessage
@@ -42,7 +45,7 @@ export class MessageJob extends Job<Treatment> {
   output: unknown = null
 
   constructor(offset: number, key: OrderKey | null, bytes: number, kind: Treatment, message: AnyMessage) {
-    super(offset, key, bytes, kind)
+    super(offset, key, bytes + OVERHEAD_BYTES, kind)
     this.message = message
   }
 

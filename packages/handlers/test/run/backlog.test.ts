@@ -31,3 +31,14 @@ it('with many backlogs, a paused run stays within its memory, and finishes them 
     },
     { partitions: 8 },
   ))
+
+it('small messages that wait behind a failing key count with the objects around them', () =>
+  watched(async ({ consumer, put, advance }) => {
+    put(range(9000).map(() => 'x'))
+    let admitted = 0
+    const options = { order: () => (admitted++, 'same'), concurrency: 2, retry: { attempts: 50 } }
+    consumer({ prefetchBytes: 300_000 }).run('flights', () => Promise.reject(new Error('down')), options)
+    await advance(1000)
+    expect(admitted).toBeGreaterThan(500)
+    expect(admitted).toBeLessThan(1100)
+  }))
