@@ -27,7 +27,7 @@ const LIST_MS = 15_000
 /** The same for a plain run in a group without retry topics. Most such groups never get any. */
 const IDLE_LIST_MS = 60_000
 /** The bits of Metadata's `topicAuthorizedOperations` (KIP-430). */
-const [READ, WRITE, DELETE, DESCRIBE] = [1 << 3, 1 << 4, 1 << 6, 1 << 8]
+const [READ, WRITE, DESCRIBE] = [1 << 3, 1 << 4, 1 << 8]
 
 export class RetryTopicWatch {
   /** The retry topics to read now. */
@@ -36,6 +36,8 @@ export class RetryTopicWatch {
   readonly #closing = new AbortController()
   /** What the client may do with each retry topic of the group. */
   #rights: ReadonlyMap<string, number> = new Map()
+  /** The topics that the run asks for, and that no member had at the last look. */
+  #unassigned: readonly string[] = []
   #watching: Promise<void> | null = null
 
   constructor(options: RetryTopicWatchOptions) {
@@ -72,9 +74,10 @@ export class RetryTopicWatch {
       try {
         const isIdle = isPlain(route) && this.#rights.size === 0
         await delay(cluster.env.timers, isIdle ? IDLE_LIST_MS : LIST_MS, signal)
+        const assigned = isIdle ? null : await this.#assigned(signal)
         const names = (await admin().listTopics({ signal })).map(({ name }) => name)
+        if (assigned !== null) this.#warnOfStranding(assigned, names)
         await this.update(names, signal)
-        await this.#warnOfHidden(signal)
       } catch (error) {
         // The member reports outages. The run goes on with the topics that it has, and the next round tries again.
         if (signal.aborted || isRetriable(error)) continue
@@ -84,32 +87,40 @@ export class RetryTopicWatch {
     }
   }
 
-  /** A broker lists only the topics that the client may describe, but the group's assignment names the others too. */
-  async #warnOfHidden(signal: AbortSignal): Promise<void> {
-    const { cluster, admin, group } = this.#options
-    // A client that may even delete its retry topics is taken to see them all. That spares most clusters the request.
-    if ([...this.#rights.values()].every((bits) => (bits & DELETE) !== 0)) return
-    const { members } = (await admin().describeGroups([group], { signal }))[0]!
-    const unknown = members
-      .flatMap(({ partitions }) => partitions.map(({ topic }) => topic))
-      .filter((topic) => retryDelayMs(group, topic) !== null && !this.#rights.has(topic))
-    if (unknown.length === 0) return
-    // They may have been created since the last listing.
-    const listed = (await admin().listTopics({ signal })).map(({ name }) => name)
-    for (const topic of new Set(unknown.filter((each) => !listed.includes(each)))) {
+  /** The topics that the group's members read; null during a rebalance, because only a stable group shows its assignment. */
+  async #assigned(signal: AbortSignal): Promise<ReadonlySet<string> | null> {
+    const { admin, group } = this.#options
+    const { state, members } = (await admin().describeGroups([group], { signal }))[0]!
+    if (state !== 'Stable') return null
+    return new Set(members.flatMap(({ partitions }) => partitions.map(({ topic }) => topic)))
+  }
+
+  /** @param names all topics that the client may describe, listed after `assigned` */
+  #warnOfStranding(assigned: ReadonlySet<string>, names: readonly string[]): void {
+    const { cluster, group, route } = this.#options
+    for (const topic of assigned) {
+      if (retryDelayMs(group, topic) === null || names.includes(topic)) continue
       const text = `another member of group ${group} reads the retry topic ${topic}, which is hidden from this client. If that member leaves, the messages in it stay there: allow this client to read and write it`
       cluster.warnings.warn(`run:unread:${topic}`, text)
     }
+    const own = route.settings.copyTopics.flatMap(({ name, delayMs }) => (delayMs === null ? [] : name))
+    const unassigned = [...own, ...this.found].filter(
+      (topic) => !assigned.has(topic) && names.includes(topic),
+    )
+    // Once is no proof: the topic may just have been found, or be on its way between two members.
+    for (const topic of unassigned.filter((each) => this.#unassigned.includes(each))) {
+      const text = `the leader of group ${group} assigns ${topic} to nobody, so the messages in it wait. A kafkajs member assigns only the topics that it reads itself: stop it, or move it to @millrace/kafkajs`
+      cluster.warnings.warn(`run:unread:${topic}`, text)
+    }
+    this.#unassigned = unassigned
   }
 
   async #adopted(topics: readonly string[], signal: AbortSignal): Promise<readonly string[]> {
-    const { cluster, admin, group, route } = this.#options
+    const { cluster, group, route } = this.#options
     const routes = this.#options.routes()
     if (topics.length === 0 || !routes.every(isPlain)) return []
-    const { state, members } = (await admin().describeGroups([group], { signal }))[0]!
-    // Only a stable group shows its assignment.
-    if (state !== 'Stable') return this.found
-    const read = new Set(members.flatMap(({ partitions }) => partitions.map(({ topic }) => topic)))
+    const read = await this.#assigned(signal)
+    if (read === null) return this.found
     const unread = topics.filter((topic) => this.found.includes(topic) || !read.has(topic))
     const kin = routes.filter(({ transform }) => (transform === null) === (route.transform === null))
     const foreign = [...read].find(

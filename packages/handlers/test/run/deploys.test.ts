@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { AssignerProtocol, Kafka } from '../../../kafkajs/src/index.ts'
 import { inSimulation, sorted } from './run-rig.ts'
 
 const delayed = (delayMs) => ({ retry: { attempts: 1, delaysMs: [delayMs] }, onFailure: 'dead-letter' })
@@ -138,4 +139,35 @@ it('the first copy waits for the end of a long outage', () =>
     await sim.sleep(200_000)
     await sim.heal(1)
     await Promise.race([run.done, sim.waitFor(() => run.status().delayed > 0)])
+  }))
+
+it("warns if the group's leader assigns only its own topics, as kafkajs does", () =>
+  inSimulation(async ({ sim, consumer, warnings }) => {
+    const name = 'RoundRobinAssigner'
+    const assigner = () => ({
+      name,
+      version: 0,
+      protocol: ({ topics }) => ({
+        name,
+        metadata: AssignerProtocol.MemberMetadata.encode({ version: 0, topics }),
+      }),
+      assign: async ({ members }) =>
+        members.map(({ memberId }, at) => ({
+          memberId,
+          memberAssignment: AssignerProtocol.MemberAssignment.encode({
+            version: 0,
+            assignment: at === 0 ? { orders: [0] } : {},
+          }),
+        })),
+    })
+    const kafka = new Kafka({ brokers: sim.bootstrap.split(','), logLevel: 0 })
+    const leader = kafka.consumer({ groupId: 'billing', partitionAssigners: [assigner] })
+    await leader.subscribe({ topic: 'orders' })
+    await leader.run({ eachMessage: async () => {} })
+    const run = consumer({ assignors: [name] }).run('orders', fail, delayed(5000))
+    await run.ready
+    await sim.sleep(50_000)
+    expect(warnings).toContainEqual(expect.stringMatching(/assigns retry.billing.5000 to nobody/))
+    await leader.disconnect()
+    await sim.waitFor(() => topicsOf(run).includes('retry.billing.5000'))
   }))
