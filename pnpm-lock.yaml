@@ -553,6 +553,9 @@ importers:
       '@millrace/reader':
         specifier: workspace:*
         version: link:../reader
+      '@millrace/record':
+        specifier: workspace:*
+        version: link:../record
 
   packages/http:
     dependencies:

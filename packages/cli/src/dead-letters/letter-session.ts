@@ -11,7 +11,10 @@ const HINTS: ReadonlyMap<CliErrorCode, string> = new Map([
     'NO_DEAD_LETTER_TOPIC',
     '`millrace dead-letters list` shows the groups that have dead letters; --topic names another topic.',
   ],
-  ['NO_DEAD_LETTER', '`millrace dead-letters list GROUP --include-redriven` shows where the letters are.'],
+  [
+    'NO_DEAD_LETTER',
+    '`millrace dead-letters list GROUP --include-redriven --include-discarded` shows where the letters are.',
+  ],
 ])
 
 /** @throws CliError */

@@ -11,8 +11,10 @@ import {
 } from '@millrace/client'
 import type { CallOptions, ClientOptions, Cluster, TopicMetadata } from '@millrace/client'
 import { Producer } from '@millrace/producer-client'
-import type { ProducerOptions } from '@millrace/producer-client'
 import type { MessageHeader, RawMessage } from '@millrace/reader'
+import { compressionProblem, CompressionType } from '@millrace/record'
+
+type Compression = 'none' | 'gzip' | 'zstd'
 
 export interface Copy extends RawMessage {
   readonly headers: readonly MessageHeader[]
@@ -28,9 +30,7 @@ export class CopyWriter {
   readonly #cluster: Cluster
   readonly #options: ClientOptions
   #admin: Admin | null = null
-  #producer: Producer | null = null
-  /** For records that were too large: it compresses, and sends each record in a batch of its own. */
-  #squeezer: Producer | null = null
+  readonly #producers = new Map<Compression, Producer>()
   /** Look-ups in progress, by topic. Later copies wait for the same one, so that they don't overtake earlier copies. */
   readonly #lookUps = new Map<string, Promise<TopicMetadata>>()
   readonly #closing = new AbortController()
@@ -54,15 +54,12 @@ export class CopyWriter {
   async write(topic: string, copy: Copy, { signal }: Pick<CallOptions, 'signal'> = {}): Promise<void> {
     const known = this.#lookUps.has(topic) ? undefined : this.#cluster.metadata.topic(topic)
     const record = placed(copy, known ?? (await abortable(this.#lookUp(topic), signal)))
-    this.#producer ??= this.#newProducer({})
-    await this.#producer
-      .send(topic, record, signal && { signal })
-      .catch((error: unknown) => {
-        if (!isTooLarge(error)) throw error
-        // The original may have fitted only because it was compressed.
-        this.#squeezer ??= this.#newProducer({ compression: 'gzip', batchBytesMax: 1 })
-        return this.#squeezer.send(topic, record, { signal })
-      })
+    const send = (compression: Compression): Promise<unknown> =>
+      this.#producerFor(compression).send(topic, record, signal && { signal })
+    await send('none')
+      // The original may have fitted only because it was compressed. More readers know gzip, but zstd can be far smaller.
+      .catch((error: unknown) => (isTooLarge(error) ? send('gzip') : Promise.reject(error)))
+      .catch((error: unknown) => (isTooLarge(error) && hasZstd() ? send('zstd') : Promise.reject(error)))
       .catch(refusal(topic))
   }
 
@@ -74,7 +71,7 @@ export class CopyWriter {
   /** Abandons the copies that are not acknowledged yet. */
   async close(): Promise<void> {
     this.#closing.abort(new ClosedError('producer'))
-    const producers = [this.#producer, this.#squeezer].filter((producer) => producer !== null)
+    const producers = [...this.#producers.values()]
     // A failed flush is no news: the callers of `write` get the error.
     await Promise.allSettled(producers.map((producer) => producer.close({ timeoutMs: 1 })))
     await this.#admin?.close()
@@ -91,18 +88,27 @@ export class CopyWriter {
     return lookUp
   }
 
-  #newProducer(options: Partial<ProducerOptions>): Producer {
+  #producerFor(compression: Compression): Producer {
+    const known = this.#producers.get(compression)
+    if (known !== undefined) return known
     // Nobody would close it.
     this.#closing.signal.throwIfAborted()
     // A topic that the broker creates by itself would not keep dead letters for ever.
-    return new Producer({
+    const producer = new Producer({
       ...this.#options,
       allowAutoTopicCreation: false,
       lingerMs: 0,
       requestBytesMax: REQUEST_BYTES_MAX,
-      ...options,
+      // A record that was too large gets a batch of its own.
+      ...(compression !== 'none' && { compression, batchBytesMax: 1 }),
     })
+    this.#producers.set(compression, producer)
+    return producer
   }
+}
+
+function hasZstd(): boolean {
+  return compressionProblem(CompressionType.zstd) === null
 }
 
 /** The options of a consumer that a producer or an admin client has too. */

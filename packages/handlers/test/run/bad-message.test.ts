@@ -1,3 +1,5 @@
+import { randomBytes } from 'node:crypto'
+import { Producer } from '@millrace/producer-client'
 import { describe, expect, it } from 'vitest'
 import { commitWithMetadata } from '../../../../test/rig/commit-with-metadata.ts'
 import { inSimulation, orders, range, sorted } from './run-rig.ts'
@@ -164,4 +166,20 @@ it('a failing message does not stall a run with a breaker that searches for a cr
     const run = consumer().run(orders, handler, { order: 'key', breaker: true, onFailure: 'dead-letter' })
     await sim.waitFor(() => run.status().handled === 49 && run.status().deadLettered === 1)
     expect(await letters()).toHaveLength(1)
+  }))
+
+it('a message that fits its topic only with zstd becomes a dead letter', () =>
+  inSimulation(async ({ sim, consumer, letters }) => {
+    // The repeats are further apart than gzip looks.
+    const value = randomBytes(100_000).toString('base64').repeat(15)
+    await using producer = new Producer({
+      bootstrap: sim.bootstrap,
+      compression: 'zstd',
+      requestBytesMax: 4e6,
+    })
+    await producer.send('orders', { value })
+    const options = { retry: { attempts: 1 }, onFailure: 'dead-letter' }
+    const run = consumer().run('orders', () => Promise.reject(new Error('bad')), options)
+    await Promise.race([run.done, sim.waitFor(() => run.status().deadLettered === 1)])
+    expect((await letters()).map((letter) => String(letter.value) === value)).toEqual([true])
   }))
