@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest'
-import { commitWithMetadata } from '../../../../test/rig/commit-with-metadata.ts'
 import { inSimulation, orders, range, sorted } from './run-rig.ts'
 
 const never = () => new Promise(() => {})
@@ -113,9 +112,9 @@ describe('a clean restart', () => {
     inSimulation(async (rig) => {
       await rig.send(10)
       await live(rig, [])
-      await commitWithMetadata({ bootstrap: rig.sim.bootstrap }, 'billing', {
-        ...(await rig.committed()),
-        offset: 1,
+      const { metadata } = await rig.committed()
+      await rig.admin.alterGroupOffsets('billing', [{ topic: 'orders', partition: 0, offset: 1 }], {
+        metadata,
       })
       expect((await rig.committed()).metadata).toContain(';done:')
       const handled = []
@@ -151,15 +150,10 @@ it('a run says in its commit at which message it has stopped, until another gets
   }))
 
 it('a failing message does not stall a run with a breaker that searches for a crash', () =>
-  inSimulation(async ({ sim, consumer, send, letters }) => {
+  inSimulation(async ({ sim, admin, consumer, send, letters }) => {
     await send(50)
     const metadata = ';alone:50 crashes:0'
-    await commitWithMetadata({ bootstrap: sim.bootstrap }, 'billing', {
-      topic: 'orders',
-      partition: 0,
-      offset: 0,
-      metadata,
-    })
+    await admin.alterGroupOffsets('billing', [{ topic: 'orders', partition: 0, offset: 0 }], { metadata })
     const handler = ({ offset }) => sim.sleep(200).then(() => offset === 0 && Promise.reject(new Error('no')))
     const run = consumer().run(orders, handler, { order: 'key', breaker: true, onFailure: 'dead-letter' })
     await sim.waitFor(() => run.status().handled === 49 && run.status().deadLettered === 1)

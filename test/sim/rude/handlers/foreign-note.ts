@@ -1,15 +1,10 @@
 /** Before the members start, an operator or another program may have left metadata that looks like a run's note. */
 import { seededRng } from '@millrace/base'
-import type { Admin, ClientOptions } from '@millrace/client'
-import { commitWithMetadata } from '../../../rig/commit-with-metadata.ts'
+import type { Admin } from '@millrace/client'
 import { pick } from '../plan.ts'
 import type { Scene } from './rude-service.ts'
 
-export async function maybeLeaveForeignNote(
-  admin: Admin,
-  client: ClientOptions,
-  { plan, topic }: Scene,
-): Promise<void> {
+export async function maybeLeaveForeignNote(admin: Admin, { plan, topic }: Scene): Promise<void> {
   const rng = seededRng(plan.seed).fork('foreign note')
   if (rng.below(3) !== 0) return
   const [described] = await admin.describeTopics([topic])
@@ -22,7 +17,5 @@ export async function maybeLeaveForeignNote(
     ';at:0,99,mirrored;done:r1.k.',
     '{"owner":"another program"};done:r1.k.',
   ])
-  // A first commit of the usual kind waits until the group's coordinator is ready.
-  await admin.alterGroupOffsets(topic, [{ topic, partition: 0, offset: 0 }])
-  await commitWithMetadata(client, topic, { topic, partition: 0, offset: 0, metadata })
+  await admin.alterGroupOffsets(topic, [{ topic, partition: 0, offset: 0 }], { metadata })
 }

@@ -98,8 +98,7 @@ class HandlerDirector {
 
   async play(): Promise<HandlerJudge> {
     await this.#createTopic()
-    const client = { bootstrap: this.#scene.stage.bootstrap, env: this.#env, log: quietLog(() => {}) }
-    await maybeLeaveForeignNote(this.#admin, client, this.#scene)
+    await maybeLeaveForeignNote(this.#admin, this.#scene)
     const slots = Array.from({ length: SLOTS }, (_, slot) => this.#live(slot))
     await Promise.all([...slots, this.#writeAndChange(), this.#strike(), this.#redriveNowAndThen()])
     if (this.#scene.judge.violations.size === 0) await this.#finish()
