@@ -9,7 +9,9 @@
  */
 import type { RudePlan } from './plan.ts'
 
-export type ConsumerPromise = `C${1 | 2 | 3 | 4 | 5 | 6 | 7 | 8 | 9}` | `H${1 | 2 | 3 | 4 | 5}`
+export type ConsumerPromise =
+  | `C${1 | 2 | 3 | 4 | 5 | 6 | 7 | 8 | 9}`
+  | `H${1 | 2 | 3 | 4 | 5 | 6 | 7 | 8 | 9 | 10 | 11}`
 
 /** A record. Its value is unique, and begins with the generation of its topic. */
 export interface Place {
@@ -44,6 +46,11 @@ export class Judge {
     this.isStrict = plan.faults.length === 0 && !plan.hangs
     this.keepsPartitions = this.isStrict && plan.topicChange !== 'recreate'
     this.#nowMs = nowMs
+  }
+
+  /** The time since the start, on the director's clock. */
+  get nowMs(): number {
+    return this.#nowMs()
   }
 
   get handledCount(): number {

@@ -6,14 +6,16 @@ import type { Env } from '@millrace/base'
 import { Admin, MillraceError, onClientEvent } from '@millrace/client'
 import { Consumer } from '@millrace/consumer-client'
 import { Producer } from '@millrace/producer-client'
-import { codeOf, nameOf } from '../judge.ts'
+import { codeOf, type ConsumerPromise, nameOf } from '../judge.ts'
 import { SLOTS } from '../plan.ts'
 import { quietLog } from '../rude-member.ts'
 import { sleep, slotMachine, type Stage, within } from '../stage.ts'
+import { Database } from './database.ts'
 import { maybeLeaveForeignNote } from './foreign-note.ts'
 import { type Fate, HandlerJudge, type Worker } from './handler-judge.ts'
 import { type HandlerLife, type HandlerPlan, keyOf } from './handler-plan.ts'
 import { RudeService, type Scene } from './rude-service.ts'
+import { EXTRA_FROM, EXTRA_PARTITIONS, SourceTopics } from './source-topics.ts'
 
 const POLITE: HandlerLife = {
   slot: 0,
@@ -21,6 +23,7 @@ const POLITE: HandlerLife = {
   durationMs: 0,
   stop: 'run',
   isStatic: false,
+  isCanary: false,
   order: 'key',
   concurrency: 16,
   batchSize: null,
@@ -37,6 +40,8 @@ const POLITE: HandlerLife = {
 const WRITE_EVERY_MS = 300
 const RECORDS_MAX = 700
 const RESTART_MS = 300
+/** Within this time, a member finds a retry topic and passes on the records that it does not know. */
+const PASS_ON_MS = 50_000
 
 /** One process of a slot. `service` is null until its machine has started it. */
 interface Process {
@@ -63,6 +68,8 @@ class HandlerDirector {
   readonly #processes = new Map<number, Process>()
   readonly #workers = new Map<string, Worker>()
   readonly #stopListening: (() => void)[]
+  /** The service that must finish everything. */
+  #last: HandlerLife
   #partitions: number
   #written = 0
   #started = 0
@@ -73,7 +80,17 @@ class HandlerDirector {
     const startMs = env.clock.monoMs()
     const judge = new HandlerJudge(plan, () => env.clock.monoMs() - startMs)
     const topic = `handlers-${plan.seed}`
-    this.#scene = { plan, stage, judge, topic, kill: (slot) => this.#kill(slot) }
+    const sources = new SourceTopics(topic)
+    this.#last = lastLifeOf(plan)
+    this.#scene = {
+      plan,
+      stage,
+      judge,
+      topic,
+      sources,
+      database: new Database(),
+      kill: (slot) => this.#kill(slot),
+    }
     this.#env = env
     const client = { bootstrap: stage.bootstrap, env, log: quietLog(() => {}) }
     this.#admin = new Admin(client)
@@ -83,24 +100,37 @@ class HandlerDirector {
     this.#stopListening = [
       onClientEvent('commit', ({ client: { clientId }, offsets }) => {
         const worker = this.#workers.get(clientId)
-        for (const place of offsets)
-          if (worker && place.topic === topic) judge.onCommitted(worker, place.partition, place.offset)
+        for (const place of offsets) {
+          const partition = sources.numberOf(place)
+          if (worker && partition !== null) judge.onCommitted(worker, partition, place.offset)
+        }
       }),
-      onClientEvent('dead-letter', ({ group, partition, offset }) => {
-        if (group === topic) judge.onDeadLetter(partition, offset)
+      onClientEvent('dead-letter', (event) => {
+        const partition = sources.numberOf(event)
+        if (partition !== null) judge.onDeadLetter(partition, event.offset)
       }),
-      onClientEvent('handler-error', ({ client: { clientId }, partition, offset, error }) => {
-        const worker = this.#workers.get(clientId)
-        if (worker && codeOf(error) === 'HANDLER_CRASHED') judge.onBlamed(worker, partition, offset)
+      onClientEvent('handler-error', (event) => {
+        const { client, offset, error, next } = event
+        const [worker, partition] = [this.#workers.get(client.clientId), sources.numberOf(event)]
+        if (worker === undefined) return
+        if (partition === null || (partition >= EXTRA_FROM && !worker.life.isCanary))
+          judge.violate(
+            'H7',
+            `${worker.name} chose ${next} for offset ${offset} of ${event.topic}: ${String(error)}`,
+          )
+        else if (codeOf(error) === 'HANDLER_CRASHED') judge.onBlamed(worker, partition, offset)
+        else judge.onVerdict(worker, partition, offset, next)
       }),
     ]
   }
 
   async play(): Promise<HandlerJudge> {
     await this.#createTopic()
+    if (this.#hasExtraTopic) await this.#createTopic(this.#scene.sources.extra, EXTRA_PARTITIONS)
     await maybeLeaveForeignNote(this.#admin, this.#scene)
     const slots = Array.from({ length: SLOTS }, (_, slot) => this.#live(slot))
-    await Promise.all([...slots, this.#writeAndChange(), this.#strike(), this.#redriveNowAndThen()])
+    const troubles = [this.#strike(), this.#failDatabase()]
+    await Promise.all([...slots, this.#writeAndChange(), ...troubles, this.#redriveNowAndThen()])
     if (this.#scene.judge.violations.size === 0) await this.#finish()
     return this.#scene.judge
   }
@@ -110,6 +140,16 @@ class HandlerDirector {
     await this.#redriver.close()
     await this.#producer.close()
     await this.#admin.close()
+  }
+
+  get #hasExtraTopic(): boolean {
+    return this.#scene.plan.canary?.readsExtraTopic === true
+  }
+
+  /** The partitions of the source topics, in the judge's numbers. */
+  get #allPartitions(): number[] {
+    const extra = Array.from({ length: this.#hasExtraTopic ? EXTRA_PARTITIONS : 0 }, (_, i) => EXTRA_FROM + i)
+    return [...Array.from({ length: this.#partitions }, (_, i) => i), ...extra]
   }
 
   /* ------------------------------------------------ services */
@@ -182,7 +222,7 @@ class HandlerDirector {
       const process = this.#processes.get(slot)
       if (process === undefined) return
       process.isDead = true
-      for (let partition = 0; partition < this.#partitions; partition++)
+      for (const partition of this.#allPartitions)
         judge.ownersOf(partition).delete(process.service?.worker.name ?? '')
     })
   }
@@ -207,12 +247,13 @@ class HandlerDirector {
 
   /** @param count records for each partition */
   async #write(count: number): Promise<void> {
-    const { judge, topic, plan } = this.#scene
+    const { judge, sources, plan } = this.#scene
     const send = async (partition: number): Promise<void> => {
       const number = this.#written++
       const value = `${judge.generation}/${number}`
       try {
-        const record = { key: keyOf(plan, number), value: value.padEnd(plan.valueBytes), partition }
+        const { topic, partition: index } = sources.placeOf(partition)
+        const record = { key: keyOf(plan, number), value: value.padEnd(plan.valueBytes), partition: index }
         const { offset } = await this.#producer.send(topic, record)
         judge.onAcknowledged({ partition, offset, value })
       } catch (error) {
@@ -221,13 +262,13 @@ class HandlerDirector {
           throw error
       }
     }
-    await Promise.all(Array.from({ length: count * this.#partitions }, (_, i) => send(i % this.#partitions)))
+    await Promise.all(Array.from({ length: count }, () => this.#allPartitions.map(send)).flat())
   }
 
-  async #createTopic(): Promise<void> {
-    const { topic: name, stage } = this.#scene
+  async #createTopic(name = this.#scene.topic, partitions = this.#partitions): Promise<void> {
+    const { stage } = this.#scene
     const { replicationFactor } = stage
-    await this.#admin.createTopics([{ name, partitions: this.#partitions, replicationFactor }])
+    await this.#admin.createTopics([{ name, partitions, replicationFactor }])
     await stage.awaitTopic?.(name, true)
   }
 
@@ -264,6 +305,16 @@ class HandlerDirector {
     this.#isStriking = false
   }
 
+  async #failDatabase(): Promise<void> {
+    const { plan, database } = this.#scene
+    for (const { pauseBeforeMs, durationMs } of plan.brake?.outages ?? []) {
+      await sleep(this.#env, pauseBeforeMs)
+      database.goDown()
+      await sleep(this.#env, durationMs)
+      database.comeBack()
+    }
+  }
+
   async #redriveNowAndThen(): Promise<void> {
     const { plan, judge } = this.#scene
     if (!plan.redrives || plan.onFailure !== 'dead-letter') return
@@ -284,8 +335,11 @@ class HandlerDirector {
     const { judge, plan } = this.#scene
     // Killers and poison stay as they are if the run can put them aside.
     judge.isMended = plan.onFailure === 'stop'
-    this.#start(POLITE)
-    let service = await this.#awaitRest('were never finished', ({ isGivenUp }) => !isGivenUp)
+    this.#start(this.#last)
+    if (this.#hasExtraTopic && !(await this.#deployAgain())) return
+    let service = await this.#awaitRest('were never finished', isOpen)
+    if (service !== null && plan.brake !== null && plan.brake.breaker !== null)
+      service = await this.#checkOutage(plan.brake.lastOutageMs)
     judge.isMended = true
     if (service !== null && plan.onFailure === 'dead-letter') {
       judge.hasRedriven = true
@@ -296,22 +350,69 @@ class HandlerDirector {
     if ((await this.#stop(POLITE.slot)) && service !== null) await this.#checkCommits()
   }
 
+  /**
+   * The old version must finish its own topic, and keep the retries of the canary's topic. Then the new version comes back
+   * for those. @returns whether it has started
+   */
+  async #deployAgain(): Promise<boolean> {
+    const { judge } = this.#scene
+    const isMissing = (fate: Fate): boolean => fate.partition < EXTRA_FROM && isOpen(fate)
+    const isDone = (): boolean => !judge.unfinished.some(isMissing)
+    if ((await this.#superviseLast('were never finished', isMissing, isDone)) === null) return false
+    if (judge.unfinished.some((fate) => fate.isPutAside && isOpen(fate)))
+      await this.#supervise(this.#last, PASS_ON_MS, () => false)
+    if (!(await this.#stop(POLITE.slot))) return false
+    this.#last = { ...this.#last, isCanary: true }
+    this.#start(this.#last)
+    return true
+  }
+
+  /** The same run must go on after an outage. A fresh one would hide a stall. */
+  async #checkOutage(durationMs: number): Promise<RudeService | null> {
+    const { database } = this.#scene
+    database.goDown()
+    await this.#write(10)
+    await this.#supervise(this.#last, durationMs, () => false)
+    database.comeBack()
+    return await this.#awaitRest('were not finished after an outage', isOpen)
+  }
+
   /** Waits until the last service is idle, and no unfinished message is `isMissing`. */
-  async #awaitRest(complaint: string, isMissing: (fate: Fate) => boolean): Promise<RudeService | null> {
-    const { judge, stage } = this.#scene
+  #awaitRest(complaint: string, isMissing: (fate: Fate) => boolean): Promise<RudeService | null> {
+    const { judge } = this.#scene
     const isAtRest = (service: RudeService): boolean => {
-      const hasAll = Array.from({ length: this.#partitions }).every((_, i) => judge.ownersOf(i).size > 0)
+      const hasAll = this.#allPartitions.every((partition) => judge.ownersOf(partition).size > 0)
       return hasAll && service.isIdle && !judge.unfinished.some(isMissing)
     }
-    const service = await this.#supervise(POLITE, stage.patienceMs, (each) => {
+    return this.#superviseLast(complaint, isMissing, (each) => {
       if (!isAtRest(each)) return false
       each.checkRest()
       return true
     })
-    if (service !== null) return service
-    const missing = judge.unfinished.filter(isMissing)
+  }
+
+  /** Supervises the last service until `holds`, or reports the messages that are missing. */
+  async #superviseLast(
+    complaint: string,
+    isMissing: (fate: Fate) => boolean,
+    holds: (service: RudeService) => boolean,
+  ): Promise<RudeService | null> {
+    const { judge, stage, plan } = this.#scene
+    let missing = judge.unfinished.filter(isMissing)
+    // A brake may slow the run down for longer than the judge's patience, but must not stop it.
+    for (let isMoving = true; isMoving;) {
+      const service = await this.#supervise(this.#last, stage.patienceMs, holds)
+      if (service !== null) return service
+      const before = missing.length
+      missing = judge.unfinished.filter(isMissing)
+      isMoving = plan.brake !== null && missing.length < before
+    }
     if (missing.length === 0) judge.violate('C5', 'the last service never came to rest with all partitions')
-    else judge.violate('H1', `${missing.length} messages ${complaint}, first ${nameOf(missing[0]!)}`)
+    else
+      judge.violate(
+        promiseFor(plan, missing),
+        `${missing.length} messages ${complaint}, first ${nameOf(missing[0]!)}`,
+      )
     return null
   }
 
@@ -325,16 +426,35 @@ class HandlerDirector {
     const begun = judge.acknowledged.slice(known).find((place) => judge.fateOf(place).attempts > 0)
     if (begun !== undefined) judge.violate('H4', `${nameOf(begun)} was begun during a pause`)
     stage.run(slotMachine(POLITE.slot), () => run.resume())
-    await this.#awaitRest('were not handled after a resume', ({ isGivenUp }) => !isGivenUp)
+    await this.#awaitRest('were not handled after a resume', isOpen)
   }
 
   /** After the last close, the group has stored that everything is finished. */
   async #checkCommits(): Promise<void> {
-    const { judge, topic } = this.#scene
-    const stored = (await this.#admin.listGroupOffsets(topic)).filter((place) => place.topic === topic)
+    const { judge, topic, sources } = this.#scene
+    const stored = await this.#admin.listGroupOffsets(topic)
     const uncommitted = judge.acknowledged.find(
-      ({ partition, offset }) => (stored.find((one) => one.partition === partition)?.offset ?? 0) <= offset,
+      ({ partition, offset }) =>
+        (stored.find((one) => sources.numberOf(one) === partition)?.offset ?? 0) <= offset,
     )
     if (uncommitted !== undefined) judge.violate('C3', `the last close did not commit ${nameOf(uncommitted)}`)
   }
+}
+
+/** With a brake, the last service has the limits of a drawn one, because small limits make a stall more likely. */
+function lastLifeOf({ brake, lives }: HandlerPlan): HandlerLife {
+  if (brake === null) return POLITE
+  const { order, concurrency, batchSize, aheadMax, prefetchBytes } = lives.at(-1)!
+  return { ...POLITE, order, concurrency, batchSize, aheadMax, prefetchBytes }
+}
+
+function isOpen({ isGivenUp }: Fate): boolean {
+  return !isGivenUp
+}
+
+/** The promise that is broken if these messages are never finished. */
+function promiseFor({ canary, brake }: HandlerPlan, missing: readonly Fate[]): ConsumerPromise {
+  if (missing.some(({ isGivenUp }) => isGivenUp)) return 'H1'
+  if (canary !== null && missing.every(({ isPutAside }) => isPutAside)) return 'H6'
+  return brake === null ? 'H1' : 'H11'
 }

@@ -7,12 +7,24 @@
  *   H3 at rest a run holds no keys, and after its close no timers or connections
  *   H4 a run keeps its limits: concurrency, batchSize, aheadMax, attempts, a pause
  *   H5 only a message that kills the process is blamed for it
+ *   H6 after a rollback, the members that remain finish every retry
+ *   H7 an old member never fails the retry of a topic that it does not know
+ *   H8, H9 and H10 are in `brake-judge.ts`
+ *   H11 a run with a brake goes on after an outage, and its bad messages still reach `onFailure`
  *
  * Whether a copy exists shows at the end: then every dead letter is redriven, and every message must be handled.
  * Must not know: the simulator, or the inside of the consumer.
  */
 import { Judge, nameOf, type Place } from '../judge.ts'
-import { type HandlerLife, type HandlerPlan, orderKeyOf, type Temper, temperOf } from './handler-plan.ts'
+import { BrakeJudge } from './brake-judge.ts'
+import {
+  type HandlerLife,
+  type HandlerPlan,
+  orderKeyOf,
+  type Temper,
+  temperOf,
+  versionOf,
+} from './handler-plan.ts'
 
 export interface Fate extends Place {
   readonly generation: number
@@ -22,6 +34,8 @@ export interface Fate extends Place {
   attempts: number
   /** How often it made an attempt fail. */
   failures: number
+  /** How often it was given an error that asks for a delay. */
+  throttles: number
   isHandled: boolean
   /** Its attempts in place are used up, so it may come again from a retry topic, out of order. */
   isPutAside: boolean
@@ -34,6 +48,8 @@ export interface Fate extends Place {
 export class Worker {
   readonly name: string
   readonly life: HandlerLife
+  /** The clock of its machine. */
+  readonly nowMs: () => number
   runningCount = 0
   /** It has stopped at a failure or run out of `drainMs`, so what it has finished may come again. */
   isExcused = false
@@ -41,8 +57,11 @@ export class Worker {
   readonly busyKeys = new Set<string>()
   /** By partition, for the latest ownership. */
   readonly tenures = new Map<number, Tenure>()
+  /** The single messages that have failed, by `partition/offset`, until the run says what follows. */
+  readonly failedCalls = new Map<string, Call>()
 
-  constructor(name: string, life: HandlerLife) {
+  constructor(name: string, life: HandlerLife, nowMs: () => number) {
+    this.nowMs = nowMs
     this.name = name
     this.life = life
   }
@@ -63,7 +82,11 @@ export interface Call {
   readonly keys: ReadonlySet<string>
 }
 
+/** `interrupted`: it threw after its partition was given up. `throttled`: its error asks for a delay. */
+export type Result = 'handled' | 'failed' | 'refused' | 'throttled' | 'interrupted'
+
 export class HandlerJudge extends Judge {
+  readonly brake: BrakeJudge
   /** From now on no message fails. */
   isMended = false
   isRecreating = false
@@ -80,6 +103,7 @@ export class HandlerJudge extends Judge {
   constructor(plan: HandlerPlan, nowMs: () => number) {
     super({ ...plan, hangs: plan.hangs || plan.killers.length > 0 }, nowMs)
     this.#plan = plan
+    this.brake = new BrakeJudge(plan.brake, this)
   }
 
   override get handledCount(): number {
@@ -97,7 +121,7 @@ export class HandlerJudge extends Judge {
     const [generation, number] = place.value.split('/').map(Number) as [number, number]
     const flags = { isHandled: false, isPutAside: false, isGivenUp: false, mayRepeat: false }
     const temper = temperOf(this.#plan, number)
-    fate = { ...place, generation, number, temper, attempts: 0, failures: 0, ...flags }
+    fate = { ...place, generation, number, temper, attempts: 0, failures: 0, throttles: 0, ...flags }
     this.#fates.set(place.value, fate)
     return fate
   }
@@ -136,24 +160,34 @@ export class HandlerJudge extends Judge {
       if (key !== null) keys.add(key)
     }
     for (const key of keys) worker.busyKeys.add(key)
-    return { worker, fates, number, keys }
+    const call = { worker, fates, number, keys }
+    this.brake.onBegin(call)
+    return call
   }
 
-  /** @param result `interrupted`: it threw after its partition was given up */
-  onEnd(
-    { worker, fates, number, keys }: Call,
-    result: 'handled' | 'failed' | 'refused' | 'interrupted',
-  ): void {
-    const { attempts, delaysMs } = this.#plan
+  /** @param outage the outage of the database that made it fail, if any */
+  onEnd(call: Call, result: Result, outage: number | null = null): void {
+    const { worker, fates, keys } = call
     worker.runningCount -= 1
     for (const key of keys) worker.busyKeys.delete(key)
     if (result === 'handled') {
       for (const fate of fates) fate.isHandled = true
       for (const fate of fates) this.#open.delete(fate)
       for (const fate of fates) this.#uncopied.delete(fate)
-    } else if (result === 'interrupted' || fates.length > 1) return
-    else if (result === 'refused' || number >= attempts + delaysMs.length) this.#giveUp(worker, fates[0]!)
-    else if (number >= attempts) this.#putAside(fates[0]!)
+    } else if (result !== 'interrupted' && fates.length === 1) this.#onFailed(call, result, outage)
+  }
+
+  /** The run says what follows a failed attempt. */
+  onVerdict(worker: Worker, partition: number, offset: number, next: string): void {
+    const call = worker.failedCalls.get(`${partition}/${offset}`)
+    worker.failedCalls.delete(`${partition}/${offset}`)
+    if (call === undefined || next === 'retry') return
+    const fate = call.fates[0]!
+    this.brake.onPutAside(worker, fate, next)
+    if (call.number < (next === 'delay' ? this.#plan.attempts : this.#lastNumberOf(call)))
+      this.violate('H4', `${worker.name} chose ${next} for ${nameOf(fate)} after attempt ${call.number}`)
+    if (next === 'delay') this.#putAside(fate)
+    else this.#giveUp(worker, fate)
   }
 
   /** The run says that this message has killed the process. */
@@ -181,6 +215,36 @@ export class HandlerJudge extends Judge {
     for (const fate of this.#fates.values()) if (fate.attempts > 0) fate.mayRepeat = true
   }
 
+  #onFailed(call: Call, result: Result, outage: number | null): void {
+    const { attempts, canary, brake } = this.#plan
+    const { worker, number } = call
+    const fate = call.fates[0]!
+    if (result === 'throttled') this.brake.onThrottled(fate, number)
+    else this.brake.onFailed(fate, number, outage)
+    // A breaker excuses some failures, and a deploy changes the count. The number then only says what may follow.
+    const isOpen = result === 'throttled' || canary !== null || (brake !== null && brake.breaker !== null)
+    if (result === 'refused') this.#giveUp(worker, fate)
+    else if (isOpen) worker.failedCalls.set(`${fate.partition}/${fate.offset}`, call)
+    else if (number >= this.#lastNumberOf(call)) this.#giveUp(worker, fate)
+    else if (number >= attempts) this.#putAside(fate)
+  }
+
+  /** The number of the first attempt after which the worker may give up the message. */
+  #lastNumberOf({ worker, number }: Call): number {
+    const { attempts, onFailure } = this.#plan
+    const { delaysMs } = versionOf(this.#plan, worker.life)
+    const isAdopted = delaysMs.length === 0 && onFailure !== 'dead-letter' && number > attempts
+    return attempts + (isAdopted ? attempts : delaysMs.length)
+  }
+
+  /** The highest number of any attempt. A run that has adopted a retry topic gives its messages all attempts again. */
+  get #numberMax(): number {
+    const { attempts, delaysMs, canary, onFailure } = this.#plan
+    const counts = [delaysMs.length, (canary?.delaysMs ?? delaysMs).length]
+    const adopts = Math.min(...counts) === 0 && onFailure !== 'dead-letter'
+    return attempts + Math.max(...counts) * (adopts ? attempts : 1)
+  }
+
   #giveUp(worker: Worker, fate: Fate): void {
     if (this.#plan.onFailure === 'stop') return this.excuse(worker)
     const isDirect = this.#open.has(fate) || this.#uncopied.has(fate)
@@ -196,8 +260,8 @@ export class HandlerJudge extends Judge {
   }
 
   #checkRepeat({ name }: Worker, fate: Fate, number: number): void {
-    const { attempts, delaysMs } = this.#plan
-    if (number > attempts + delaysMs.length) this.violate('H4', `${nameOf(fate)} got attempt ${number}`)
+    const { attempts } = this.#plan
+    if (number > this.#numberMax) this.violate('H4', `${nameOf(fate)} got attempt ${number}`)
     if (!this.isStrict || fate.mayRepeat || fate.generation !== this.generation) return
     const isBack = !this.hasRedriven && (fate.isGivenUp || (fate.isPutAside && number <= attempts))
     if (fate.isHandled || isBack) this.violate('C2', `${name} got ${nameOf(fate)} again`)

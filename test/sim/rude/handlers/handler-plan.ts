@@ -2,6 +2,7 @@
 import { type Rng, seededRng } from '@millrace/base'
 import type { AssignorName } from '@millrace/consumer-client'
 import { ASSIGNORS, pick, type RudeFault, SLOTS } from '../plan.ts'
+import { type BrakePlan, drawBrake } from './brake-plan.ts'
 
 export type Order = 'partition' | 'key' | 'none' | 'function'
 
@@ -13,6 +14,8 @@ export interface HandlerLife {
   /** How the run is closed. The last four are the application's functions that a run calls. */
   readonly stop: 'signal' | 'run' | 'consumer' | 'twice' | 'callback' | 'handler' | 'when' | 'order'
   readonly isStatic: boolean
+  /** It runs the plan's `canary` instead of the old version. */
+  readonly isCanary: boolean
   readonly order: Order
   readonly concurrency: number
   /** Null for `run`. */
@@ -27,6 +30,12 @@ export interface HandlerLife {
   /** It calls the run's methods from timers, and from each function that the run calls. */
   readonly meddles: boolean
   readonly seed: number
+}
+
+/** What the services' versions differ in. */
+export interface Version {
+  readonly delaysMs: readonly number[]
+  readonly readsExtraTopic: boolean
 }
 
 export interface HandlerPlan {
@@ -51,6 +60,9 @@ export interface HandlerPlan {
   readonly killers: readonly number[]
   readonly lives: readonly HandlerLife[]
   readonly faults: readonly RudeFault[]
+  /** A new version that joins beside the old one, and is rolled back. */
+  readonly canary: Version | null
+  readonly brake: BrakePlan | null
 }
 
 /**
@@ -63,10 +75,25 @@ export type Temper = 'good' | 'flaky' | 'poison' | 'refused' | 'slow' | 'hanging
 /** A handover with this much time must finish its messages. */
 export const PATIENT_DRAIN_MS = 200_000
 
+const DELAYS_MS = [[], [], [400], [100, 2000], [300, 300]]
+const CANARY_DELAYS_MS = [[700], [5000], [400, 9000], [200, 600, 3000]]
 const FAULTS = ['kill', 'kill', 'pause', 'cut-off', 'cut-link', 'broker-crash', 'outage'] as const
 
-/** @param isBrief for runs in real time: about ten seconds long, without faults, deaths or hanging handlers */
+/** @param isBrief for runs in real time: about ten seconds long, without faults, deaths, hanging handlers, deploys or brakes */
 export function drawHandlerPlan(seed: number, isBrief = false): HandlerPlan {
+  let plan = drawSteadyPlan(seed, isBrief)
+  if (isBrief) return plan
+  const [deploys, brakes] = [seededRng(seed).fork('deploy'), seededRng(seed).fork('brake')]
+  if (deploys.below(4) === 0) plan = withCanary(plan, deploys)
+  if (brakes.below(3) === 0) plan = withBrake(plan, drawBrake(brakes))
+  return plan
+}
+
+export function versionOf({ canary, delaysMs }: HandlerPlan, { isCanary }: HandlerLife): Version {
+  return isCanary ? canary! : { delaysMs, readsExtraTopic: false }
+}
+
+function drawSteadyPlan(seed: number, isBrief: boolean): HandlerPlan {
   const rng = seededRng(seed).fork('handlers')
   const oneIn = (count: number): boolean => rng.below(count) === 0 && !isBrief
   const [hasFaults, hangs, hasKillers] = [oneIn(3), oneIn(8), oneIn(6)]
@@ -82,7 +109,7 @@ export function drawHandlerPlan(seed: number, isBrief = false): HandlerPlan {
     changeAtMs: 1000 + rng.below(isBrief ? 4000 : 10_000),
     attempts: pick(rng, [1, 2, 4]),
     backoffMs: pick(rng, [0, 20, 200]),
-    delaysMs: pick(rng, [[], [], [400], [100, 2000], [300, 300]]),
+    delaysMs: pick(rng, DELAYS_MS),
     onFailure: pick(rng, ['stop', 'skip', 'dead-letter', 'dead-letter'] as const),
     troubleOneIn: pick(rng, [4, 12, 50]),
     redrives: rng.below(3) === 0,
@@ -90,7 +117,33 @@ export function drawHandlerPlan(seed: number, isBrief = false): HandlerPlan {
     killers: Array.from({ length: hasKillers ? 1 + rng.below(2) : 0 }, () => rng.below(150)),
     lives: Array.from({ length: SLOTS * 2 }, (_, i) => drawLife(rng, i % SLOTS, lifeMsMax, isHasty)),
     faults: Array.from({ length: hasFaults ? 1 + rng.below(4) : 0 }, () => drawFault(rng)),
+    canary: null,
+    brake: null,
   }
+}
+
+/** The first life of the first slot becomes a canary, and its second life the rollback. */
+function withCanary(plan: HandlerPlan, rng: Rng): HandlerPlan {
+  const readsExtraTopic = rng.below(2) === 0
+  // With old delays, a canary may also have none, or differ only in its topics.
+  const others = plan.delaysMs.length === 0 ? [] : [readsExtraTopic ? plan.delaysMs : []]
+  const canary = { delaysMs: pick(rng, [...CANARY_DELAYS_MS, ...others, ...others]), readsExtraTopic }
+  // A run finds a retry topic after 15 s or 60 s, and passes on a record after 30 s.
+  const longerMsMax = pick(rng, [5000, 25_000, 45_000])
+  const lives = plan.lives.map((life, index) => ({
+    ...life,
+    isCanary: index === 0,
+    durationMs: life.durationMs + 3000 + rng.below(longerMsMax),
+  }))
+  // The judge forgets all messages when the topic is deleted, also those of the canary's topic.
+  const topicChange = readsExtraTopic && plan.topicChange === 'recreate' ? 'none' : plan.topicChange
+  return { ...plan, canary, lives, topicChange }
+}
+
+function withBrake(plan: HandlerPlan, brake: BrakePlan): HandlerPlan {
+  // Without a check, each bad message may cost `OUTAGE_MAX_MS` for each of its delays.
+  const troubleOneIn = Math.max(plan.troubleOneIn, brake.breaker === 'probes' ? 12 : 0)
+  return { ...plan, brake, troubleOneIn }
 }
 
 /** @param number counts the records that were written */
@@ -126,6 +179,7 @@ function drawLife(rng: Rng, slot: number, durationMsMax: number, isHasty: boolea
     durationMs: rng.below(rng.below(4) === 0 ? 700 : durationMsMax),
     stop: order === 'function' && rng.below(3) === 0 ? 'order' : stop,
     isStatic: rng.below(6) === 0,
+    isCanary: false,
     order,
     concurrency: pick(rng, [1, 2, 8, 64]),
     batchSize,

@@ -1,13 +1,28 @@
 /** One process with a `run` or `runBatches`. Its handler fails, hangs, computes, ignores its signal or dies. */
 import { type Env, type Rng, seededRng } from '@millrace/base'
 import type { TopicPartition } from '@millrace/client'
-import { type BatchAttempt, Consumer, type Message, Run } from '@millrace/consumer-client'
+import {
+  type BatchAttempt,
+  type BreakerOptions,
+  Consumer,
+  type Message,
+  Run,
+} from '@millrace/consumer-client'
 import { codeOf } from '../judge.ts'
 import { HANG_LIMIT_MS, pick, SESSION_MS } from '../plan.ts'
 import { quietLog } from '../rude-member.ts'
 import { sleep, slotMachine, type Stage, within } from '../stage.ts'
+import { askedDelaysMs, OUTAGE_MAX_MS } from './brake-plan.ts'
+import { type Database, Throttled } from './database.ts'
 import { type Call, type Fate, type HandlerJudge, Worker } from './handler-judge.ts'
-import { type HandlerLife, type HandlerPlan, orderKeyOf, PATIENT_DRAIN_MS } from './handler-plan.ts'
+import {
+  type HandlerLife,
+  type HandlerPlan,
+  orderKeyOf,
+  PATIENT_DRAIN_MS,
+  versionOf,
+} from './handler-plan.ts'
+import type { SourceTopics } from './source-topics.ts'
 import { type WatchedEnv, watchedEnv } from './watched-env.ts'
 
 /** What all services of a run share. The group has the topic's name. */
@@ -16,6 +31,8 @@ export interface Scene {
   readonly stage: Stage
   readonly judge: HandlerJudge
   readonly topic: string
+  readonly sources: SourceTopics
+  readonly database: Database
   /** Kills the slot's process. */
   readonly kill: (slot: number) => void
 }
@@ -58,7 +75,7 @@ export class RudeService {
     this.#watched = watchedEnv(env)
     this.#life = life
     this.#rng = seededRng(life.seed).fork(name)
-    this.worker = new Worker(name, life)
+    this.worker = new Worker(name, life, () => env.clock.monoMs())
     this.#consumer = new Consumer({
       bootstrap: stage.bootstrap,
       env: this.#watched.env,
@@ -87,11 +104,11 @@ export class RudeService {
   }
 
   #start(): Run {
-    const { plan, topic, judge } = this.#scene
+    const { plan, sources, judge } = this.#scene
     const { order, concurrency, aheadMax, timeoutMs, drainMs, batchSize, batchWaitMs } = this.#life
     const { name } = this.worker
     const own = (partitions: readonly TopicPartition[]): number[] =>
-      partitions.flatMap((place) => (place.topic === topic ? place.partition : []))
+      partitions.flatMap((place) => sources.numberOf(place) ?? [])
     const orderOf = (message: RawMessage): string | null => {
       this.#inFunction('order')
       return orderKeyOf(plan, 'function', this.#fateOf(message).number)
@@ -100,14 +117,19 @@ export class RudeService {
       this.#inFunction('when')
       return !(error instanceof Refused)
     }
-    const { attempts, backoffMs, delaysMs, onFailure } = plan
+    const { attempts, backoffMs, onFailure, brake } = plan
+    const { delaysMs, readsExtraTopic } = versionOf(plan, this.#life)
+    const topics = readsExtraTopic ? [sources.main, sources.extra] : [sources.main]
+    const isThrottled = brake !== null && brake.throttledOneIn !== null
     const options = {
       order: order === 'function' ? orderOf : order,
       concurrency,
       aheadMax,
       timeoutMs,
       drainMs,
-      retry: { attempts, backoffMs, delaysMs, when },
+      retry: { attempts, backoffMs, delaysMs, when, afterMs: isThrottled ? this.#afterMs : undefined },
+      rateLimit: brake?.rateLimit,
+      breaker: this.#breaker(),
       onFailure,
       signal: this.#abort.signal,
       onAssigned: (partitions: readonly TopicPartition[]) => {
@@ -126,13 +148,39 @@ export class RudeService {
       },
     }
     if (batchSize === null)
-      return this.#consumer.run(topic, (message, attempt) => this.#handle([message], attempt), options)
+      return this.#consumer.run(topics, (message, attempt) => this.#handle([message], attempt), options)
     const batches = { ...options, batchSize, batchWaitMs }
-    return this.#consumer.runBatches(topic, (messages, attempt) => this.#handle(messages, attempt), batches)
+    return this.#consumer.runBatches(topics, (messages, attempt) => this.#handle(messages, attempt), batches)
   }
 
-  #fateOf({ partition, offset, value }: RawMessage): Fate {
-    return this.#scene.judge.fateOf({ partition, offset, value: String(value).trimEnd() })
+  readonly #afterMs = (error: unknown): number | undefined => {
+    if (!(error instanceof Throttled)) return undefined
+    this.#scene.judge.brake.onDelayAsked(this.worker, error.delayMs)
+    return error.delayMs
+  }
+
+  #breaker(): BreakerOptions | false {
+    const { brake } = this.#scene.plan
+    if (brake === null || brake.breaker === null) return false
+    const { failures, probeMaxMs } = brake
+    if (brake.breaker === 'probes') return { failures, probeMaxMs, outageMaxMs: OUTAGE_MAX_MS }
+    return { failures, probeMaxMs, check: () => this.#check() }
+  }
+
+  /** The answer takes a while, so it may be out of date. */
+  async #check(): Promise<boolean> {
+    const { plan, database } = this.#scene
+    const isUp = database.outage === null
+    await sleep(this.#env, this.#rng.below(this.#life.workMsMax + 1))
+    if (isUp || plan.brake!.checkFailure === 'false') return isUp
+    if (plan.brake!.checkFailure === 'hangs') await new Promise(() => {})
+    throw new Error('the database is down')
+  }
+
+  #fateOf(message: RawMessage): Fate {
+    const { judge, sources } = this.#scene
+    const { offset, value } = message
+    return judge.fateOf({ partition: sources.numberOf(message)!, offset, value: String(value).trimEnd() })
   }
 
   /** Returns or throws at once if it has no reason to wait, as a handler that is not async does. */
@@ -172,12 +220,23 @@ export class RudeService {
   }
 
   #end(call: Call, { signal }: BatchAttempt, isAborted: boolean): void {
-    const { judge } = this.#scene
+    const { judge, database, plan } = this.#scene
+    const isInterrupted = signal.aborted && codeOf(signal.reason) === 'PARTITION_LOST'
+    if (database.outage !== null) {
+      judge.onEnd(call, isInterrupted ? 'interrupted' : 'failed', database.outage)
+      throw new Error('the database is down')
+    }
+    for (const fate of call.fates) {
+      const delayMs = askedDelaysMs(plan.seed, plan.brake, fate.number)[fate.throttles]
+      if (delayMs === undefined) continue
+      fate.throttles += 1
+      judge.onEnd(call, isInterrupted ? 'interrupted' : 'throttled')
+      throw new Throttled(delayMs)
+    }
     const bad = judge.isMended ? undefined : call.fates.find(isFailing)
     if (bad === undefined && !isAborted) return judge.onEnd(call, 'handled')
     if (bad !== undefined) bad.failures += 1
     const isRefused = bad?.temper === 'refused'
-    const isInterrupted = signal.aborted && codeOf(signal.reason) === 'PARTITION_LOST'
     judge.onEnd(call, isInterrupted ? 'interrupted' : isRefused ? 'refused' : 'failed')
     throw isRefused ? new Refused() : isAborted ? signal.reason : new Error('the handler fails')
   }
