@@ -159,3 +159,27 @@ it('a failing message does not stall a run with a breaker that searches for a cr
     await sim.waitFor(() => run.status().handled === 49 && run.status().deadLettered === 1)
     expect(await letters()).toHaveLength(1)
   }))
+
+it('a run with a breaker finds a message that kills the process, although a failing one lies before it', () =>
+  inSimulation(async ({ sim, admin, consumer, send, committed, letters }) => {
+    await send(10)
+    const options = { order: 'key', breaker: { outageMaxMs: 20_000 }, onFailure: 'dead-letter', drainMs: 0 }
+    let crashes = 0
+    for (; crashes < 20; crashes++) {
+      let isDead = false
+      const handler = ({ offset }) => {
+        if (offset === 0) throw new Error('no')
+        isDead ||= offset === 1
+        return isDead ? never() : undefined
+      }
+      const run = consumer({ commitIntervalMs: 60_000 }).run(orders, handler, options)
+      await sim.waitFor(() => isDead || run.status().handled === 8)
+      // A dead process leaves its latest commit as it is.
+      const { offset, metadata } = await committed()
+      await run.close()
+      if (!isDead) break
+      await admin.alterGroupOffsets('billing', [{ topic: 'orders', partition: 0, offset }], { metadata })
+    }
+    expect(crashes).toBeLessThan(20)
+    expect((await letters()).map(({ failure }) => failure.origin.offset)).toEqual([0, 1])
+  }))

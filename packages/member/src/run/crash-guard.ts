@@ -9,9 +9,12 @@
  * 3. A message with two such crashes is not run again.
  * 4. The driver ends the search when such a message is put aside, or when many have run alone without a crash.
  * 5. After the last message that runs alone, the owner begins again with step 1.
+ * 6. A breaker may end the search at a failing message, to try others beside it. The note then says `yielded:OFFSET`, and
+ *    no later search ends at that message. Otherwise a fatal message behind it would kill every owner.
  *
  * Any other metadata counts as no note.
  */
+import { fieldIn, joinFields } from './note-fields.ts'
 
 const TRIES_MAX = 3
 const CRASHES_MAX = 2
@@ -37,10 +40,13 @@ export class CrashGuard {
   #isConvicted = false
   #suspectOffset: number
   #startOffset = Infinity
+  /** The offset of the failing message at which a search has ended for a breaker; −1 if there is none. */
+  #yieldedOffset = -1
 
   /** @param offset the committed offset that came with the note; −1 if the group has none */
   constructor(note: string, offset: number) {
     this.#suspectOffset = offset
+    if (fieldIn(note, 'yielded') === String(offset)) this.#yieldedOffset = offset
     const [, tries, endOffset, crashes] =
       /^(?:tries:(\d{1,3})|alone:(\d{1,15}) crashes:(\d{1,3}))(?:;|$)/.exec(note) ?? []
     if (tries !== undefined) this.#tries = Number(tries)
@@ -64,6 +70,10 @@ export class CrashGuard {
 
   /** The note to commit with this offset. */
   noteAt(offset: number): string {
+    return joinFields(this.#countAt(offset), offset === this.#yieldedOffset ? `yielded:${offset}` : '')
+  }
+
+  #countAt(offset: number): string {
     if (offset >= this.#aloneEndOffset) return this.#tries === 0 ? '' : `tries:${this.#tries}`
     return `alone:${this.#aloneEndOffset} crashes:${offset === this.#suspectOffset ? this.#crashes : 0}`
   }
@@ -113,6 +123,15 @@ export class CrashGuard {
   /** The search is over, so later messages need not run alone. Does nothing while a message is under suspicion. */
   onCleared(): void {
     if (this.#crashes === 0) this.#aloneEndOffset = -1
+  }
+
+  /** Ends the search at this failing message, unless one has ended there before. @returns whether others may run beside it */
+  maybeYield(offset: number): boolean {
+    if (!this.isAlone(offset)) return true
+    if (offset === this.#yieldedOffset) return false
+    this.#yieldedOffset = offset
+    this.onCleared()
+    return true
   }
 
   /** Whether this owner has finished a message, if everything below `offset` is finished. */
