@@ -5,6 +5,11 @@ const QUEUE = 'packages/member/src/run/partition-queue.ts'
 const SCHEDULER = 'packages/member/src/run/scheduler.ts'
 const NOTE = 'packages/member/src/run/progress-note.ts'
 const ATTEMPTS = 'packages/handlers/src/run/attempts.ts'
+const FAILED = 'packages/handlers/src/run/failed-attempts.ts'
+const WATCH = 'packages/handlers/src/run/retry-topic-watch.ts'
+const BRAKE = 'packages/member/src/run/brake.ts'
+const BREAKER = 'packages/member/src/run/breaker.ts'
+const RUN_BRAKE = 'packages/handlers/src/run/run-brake.ts'
 
 export const handlerMutants: readonly Mutant[] = [
   {
@@ -50,7 +55,7 @@ export const handlerMutants: readonly Mutant[] = [
   {
     id: 'retry-goes-to-back',
     trap: 59,
-    foundBy: 'handlers seed 4',
+    foundBy: 'handlers seed 6',
     title: "H2: A message that is to be retried goes to the back of its key's queue",
     edits: [
       {
@@ -105,6 +110,140 @@ export const handlerMutants: readonly Mutant[] = [
     title: 'H1: Metadata in an unknown form is read as finished offsets',
     edits: [
       { file: 'packages/member/src/run/offset-ranges.ts', find: '/^b[\\w-]*$/.test(text)', replace: 'true' },
+    ],
+  },
+  {
+    id: 'retry-topic-not-adopted',
+    trap: 0,
+    foundBy: 'handlers seed 62',
+    title: 'H6: A run without delays or dead letters adopts no retry topic',
+    edits: [{ file: WATCH, find: 'else if (this.#watching !== null)', replace: 'else if (false)' }],
+  },
+  {
+    id: 'canary-retries-unread',
+    trap: 0,
+    foundBy: 'handlers seed 37',
+    title: 'H6: A run with delays or dead letters reads only its own retry topics',
+    edits: [{ file: WATCH, find: 'this.found = this.#permitted(topics, READ)', replace: 'this.found = []' }],
+  },
+  {
+    id: 'unknown-retry-fails',
+    trap: 0,
+    foundBy: 'handlers seed 11',
+    title: 'H7: The retry of a topic that the member does not know goes to onFailure',
+    edits: [
+      {
+        file: 'packages/handlers/src/run/retry-record.ts',
+        find: 'isLimited && wallMs - sinceMs >= PASS_FOR_MS',
+        replace: 'true',
+      },
+    ],
+  },
+  {
+    id: 'unknown-retry-dropped',
+    trap: 0,
+    foundBy: 'handlers seed 11',
+    title: 'H6: The retry of a topic that the member does not know is finished without a copy',
+    edits: [
+      {
+        file: FAILED,
+        find: 'return void this.#copy(task, { ...passOn, onStored }, error)',
+        replace: "return scheduler.onSettled(task, { kind: 'finished' })",
+      },
+    ],
+  },
+  {
+    id: 'batch-counts-as-one',
+    trap: 0,
+    foundBy: 'handlers seed 40',
+    title: 'H8: The rate limit counts a batch as one message',
+    edits: [
+      {
+        file: BRAKE,
+        find: 'this.#window?.add(task.jobs.length, nowMs)',
+        replace: 'this.#window?.add(1, nowMs)',
+      },
+    ],
+  },
+  {
+    id: 'rate-slot-ends-early',
+    trap: 0,
+    foundBy: 'handlers seed 40',
+    title: 'H8: Later starts of a slot leave the window together with its first',
+    edits: [
+      {
+        file: 'packages/member/src/run/rate-window.ts',
+        find: 'last.endMs >= nowMs + perMs',
+        replace: 'last.endMs > nowMs',
+      },
+    ],
+  },
+  {
+    id: 'shorter-delay-wins',
+    trap: 0,
+    foundBy: 'handlers seed 30',
+    title: 'H9: A short delay from an error replaces a longer one',
+    edits: [{ file: BRAKE, find: 'Math.max(this.#delayedUntilMs, untilMs)', replace: 'untilMs' }],
+  },
+  {
+    id: 'delay-costs-attempt',
+    trap: 0,
+    foundBy: 'handlers seed 30',
+    title: 'H9: An error that asks for a delay uses up an attempt',
+    edits: [
+      {
+        file: FAILED,
+        find: 'if (askedAtMs !== null) return this.#excuse(task, error, askedAtMs)',
+        replace:
+          "if (askedAtMs !== null) return scheduler.onSettled(task, { kind: 'retry', atMs: askedAtMs })",
+      },
+    ],
+  },
+  {
+    id: 'old-success-is-witness',
+    trap: 0,
+    foundBy: 'handlers seed 4',
+    title: 'H10: A success from before an outage makes the failures in it count',
+    edits: [{ file: BREAKER, find: 'this.#witnessTick > doubt.tick', replace: 'this.#witnessTick > 0' }],
+  },
+  {
+    id: 'failed-check-is-witness',
+    trap: 0,
+    foundBy: 'handlers seed 17',
+    title: 'H10: A check that returns false counts as passed',
+    edits: [{ file: RUN_BRAKE, find: 'undefined)) === false)', replace: 'undefined)) === null)' }],
+  },
+  {
+    id: 'breaker-excuses-all',
+    trap: 0,
+    foundBy: 'handlers seed 17',
+    title: 'H11: With a breaker, no failure counts, so a bad message is retried for ever',
+    edits: [{ file: BREAKER, find: 'doubt.isWitnessed && !isLetOff)', replace: 'false)' }],
+  },
+  {
+    id: 'check-is-not-repeated',
+    trap: 0,
+    foundBy: 'handlers seed 17',
+    title: 'H11: An open breaker does not repeat its check',
+    edits: [
+      {
+        file: BREAKER,
+        find: 'return this.isOpen || this.#doubtTick > this.#witnessTick ?',
+        replace: 'return !this.isOpen && this.#doubtTick > this.#witnessTick ?',
+      },
+    ],
+  },
+  {
+    id: 'search-always-yields',
+    trap: 0,
+    foundBy: 'handlers seed 139',
+    title: 'H11: A breaker ends every search for a fatal message at the same failing message',
+    edits: [
+      {
+        file: 'packages/member/src/run/crash-guard.ts',
+        find: 'if (offset === this.#yieldedOffset) return false',
+        replace: '',
+      },
     ],
   },
 ]

@@ -18,7 +18,7 @@ export const kafkajsMutants: readonly Mutant[] = [
   {
     id: 'kafkajs-finished-batch-repeated',
     trap: 0,
-    foundBy: 'kafkajs seed 1',
+    foundBy: 'kafkajs seed 23',
     title: 'C2: A finished batch comes again because its handler has heard of a stop',
     edits: [
       {

@@ -43,7 +43,7 @@ export function drawBrake(rng: Rng): BrakePlan {
   })
   return {
     rateLimit: breaker === null || rng.below(3) === 0 ? pick(rng, RATE_LIMITS) : undefined,
-    throttledOneIn: pick(rng, [null, null, 30, 100]),
+    throttledOneIn: pick(rng, [null, null, 30, 8]),
     breaker,
     checkFailure: pick(rng, ['throws', 'false', 'hangs'] as const),
     failures: pick(rng, [1, 5, 5]),

@@ -76,7 +76,8 @@ export type Temper = 'good' | 'flaky' | 'poison' | 'refused' | 'slow' | 'hanging
 export const PATIENT_DRAIN_MS = 200_000
 
 const DELAYS_MS = [[], [], [400], [100, 2000], [300, 300]]
-const CANARY_DELAYS_MS = [[700], [5000], [400, 9000], [200, 600, 3000]]
+/** With a long delay, a rollback leaves many retries behind. */
+const CANARY_DELAYS_MS = [[700], [20_000], [400, 15_000], [9000, 600, 3000]]
 const FAULTS = ['kill', 'kill', 'pause', 'cut-off', 'cut-link', 'broker-crash', 'outage'] as const
 
 /** @param isBrief for runs in real time: about ten seconds long, without faults, deaths, hanging handlers, deploys or brakes */
