@@ -27,7 +27,7 @@ export class BrakeJudge {
   readonly #heldUntilMs = new Map<Worker, number>()
   /** The outage in which a message has failed first, and when; null once it has failed for any other reason. */
   readonly #firstOutages = new Map<Fate, { readonly outage: number; readonly atMs: number } | null>()
-  /** For each message whose latest attempt has failed through no fault of its own. */
+  /** The messages that have failed their latest attempt through no fault of their own. */
   readonly #pardons = new Map<Fate, Pardon>()
 
   constructor(plan: BrakePlan | null, judge: Judge) {

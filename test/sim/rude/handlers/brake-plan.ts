@@ -3,7 +3,7 @@ import { type Rng, seededRng } from '@millrace/base'
 import { pick } from '../plan.ts'
 
 /** While it lasts, every attempt and every check fails. */
-export interface DatabaseOutage {
+interface DatabaseOutage {
   readonly pauseBeforeMs: number
   readonly durationMs: number
 }
