@@ -1,7 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import { Producer } from '@millrace/producer-client'
 import { describe, expect, it } from 'vitest'
-import { commitWithMetadata } from '../../../../test/rig/commit-with-metadata.ts'
 import { inSimulation, orders, range, sorted } from './run-rig.ts'
 
 const never = () => new Promise(() => {})
@@ -115,9 +114,9 @@ describe('a clean restart', () => {
     inSimulation(async (rig) => {
       await rig.send(10)
       await live(rig, [])
-      await commitWithMetadata({ bootstrap: rig.sim.bootstrap }, 'billing', {
-        ...(await rig.committed()),
-        offset: 1,
+      const { metadata } = await rig.committed()
+      await rig.admin.alterGroupOffsets('billing', [{ topic: 'orders', partition: 0, offset: 1 }], {
+        metadata,
       })
       expect((await rig.committed()).metadata).toContain(';done:')
       const handled = []
@@ -153,15 +152,10 @@ it('a run says in its commit at which message it has stopped, until another gets
   }))
 
 it('a failing message does not stall a run with a breaker that searches for a crash', () =>
-  inSimulation(async ({ sim, consumer, send, letters }) => {
+  inSimulation(async ({ sim, admin, consumer, send, letters }) => {
     await send(50)
     const metadata = ';alone:50 crashes:0'
-    await commitWithMetadata({ bootstrap: sim.bootstrap }, 'billing', {
-      topic: 'orders',
-      partition: 0,
-      offset: 0,
-      metadata,
-    })
+    await admin.alterGroupOffsets('billing', [{ topic: 'orders', partition: 0, offset: 0 }], { metadata })
     const handler = ({ offset }) => sim.sleep(200).then(() => offset === 0 && Promise.reject(new Error('no')))
     const run = consumer().run(orders, handler, { order: 'key', breaker: true, onFailure: 'dead-letter' })
     await sim.waitFor(() => run.status().handled === 49 && run.status().deadLettered === 1)
@@ -182,4 +176,28 @@ it('a message that fits its topic only with zstd becomes a dead letter', () =>
     const run = consumer().run('orders', () => Promise.reject(new Error('bad')), options)
     await Promise.race([run.done, sim.waitFor(() => run.status().deadLettered === 1)])
     expect((await letters()).map((letter) => String(letter.value) === value)).toEqual([true])
+  }))
+
+it('a run with a breaker finds a message that kills the process, although a failing one lies before it', () =>
+  inSimulation(async ({ sim, admin, consumer, send, committed, letters }) => {
+    await send(10)
+    const options = { order: 'key', breaker: { outageMaxMs: 20_000 }, onFailure: 'dead-letter', drainMs: 0 }
+    let crashes = 0
+    for (; crashes < 20; crashes++) {
+      let isDead = false
+      const handler = ({ offset }) => {
+        if (offset === 0) throw new Error('no')
+        isDead ||= offset === 1
+        return isDead ? never() : undefined
+      }
+      const run = consumer({ commitIntervalMs: 60_000 }).run(orders, handler, options)
+      await sim.waitFor(() => isDead || run.status().handled === 8)
+      // A dead process leaves its latest commit as it is.
+      const { offset, metadata } = await committed()
+      await run.close()
+      if (!isDead) break
+      await admin.alterGroupOffsets('billing', [{ topic: 'orders', partition: 0, offset }], { metadata })
+    }
+    expect(crashes).toBeLessThan(20)
+    expect((await letters()).map(({ failure }) => failure.origin.offset)).toEqual([0, 1])
   }))
