@@ -94,7 +94,7 @@ it("while a run's partition is held back, the other fetches wait briefly at firs
 
 it('a loop that pauses at every message costs one fetch for each, and fetches ahead again when it stops pausing', () =>
   watched(async ({ consumer, cluster, put, advance, sleep }) => {
-    for (const _ of range(100)) put(['x'.repeat(1000)])
+    for (let count = 0; count < 100; count++) put(['x'.repeat(1000)])
     const reader = consumer({ partitionMaxBytes: 5000 }).read('flights', START)
     const counts = []
     looping(reader, async () => {
