@@ -22,6 +22,12 @@ const BLOCKS = Math.floor((LAST + 1) / BLOCK_PORTS) - FIRST_BLOCK
 /** A process gives up its oldest claims, so that it leaves blocks for the others. */
 const CLAIMS_MAX = BLOCKS / 4
 
+/** The "bad ports" of the Fetch Standard above 1023. Neither `fetch` nor a browser connects to them. */
+const BAD_PORTS = [
+  1719, 1720, 1723, 2049, 3659, 4045, 4190, 5060, 5061, 6000, 6566, 6665, 6666, 6667, 6668, 6669, 6679, 6697,
+  10_080,
+]
+
 const claims: Server[] = []
 /** Each process starts at a different block. */
 let turn = process.pid * 7
@@ -29,6 +35,7 @@ let turn = process.pid * 7
 export async function freePort(): Promise<number> {
   for (let tries = 0; tries < BLOCKS; tries += 1) {
     const port = (FIRST_BLOCK + (turn++ % BLOCKS)) * BLOCK_PORTS
+    if (BAD_PORTS.some((bad) => bad >= port && bad < port + BLOCK_PORTS)) continue
     const claim = await listen(port + BLOCK_PORTS - 1)
     if (claim === null) continue
     if (await isFree(port)) {
