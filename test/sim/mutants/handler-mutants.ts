@@ -234,15 +234,15 @@ export const handlerMutants: readonly Mutant[] = [
     ],
   },
   {
-    id: 'search-always-yields',
+    id: 'search-forgets-later-suspects',
     trap: 0,
     foundBy: 'handlers seed 139',
-    title: 'H11: A breaker ends every search for a fatal message at the same failing message',
+    title: 'H11: A search does not note the crashes of a message behind a failing one',
     edits: [
       {
         file: 'packages/member/src/run/crash-guard.ts',
-        find: 'if (offset === this.#yieldedOffset) return false',
-        replace: '',
+        find: 'return joinFields(this.#countAt(offset), field)',
+        replace: 'return this.#countAt(offset)',
       },
     ],
   },

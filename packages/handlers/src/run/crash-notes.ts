@@ -48,7 +48,7 @@ export class CrashNotes {
   get isSearching(): boolean {
     return this.#options
       .feeds()
-      .some((feed) => feed.guard.isSearching && feed.guard.isAlone(nextOffset(feed)))
+      .some((feed) => feed.guard.isSearching && feed.guard.isSearched(nextOffset(feed)))
   }
 
   /** Resolves when the partition's first message may run. */
@@ -59,7 +59,7 @@ export class CrashNotes {
     const wasSearching = this.isSearching
     const suspectEndOffset = Math.min(offset + aheadMax, cursor.readableEnd)
     guard.onStart({ offset, suspectEndOffset, hasSurvived: this.#lost.delete(name) })
-    if (guard.isAlone(offset)) {
+    if (guard.isSearched(offset)) {
       const text = `members of group ${group.group} keep dying after offset ${offset} of ${name}. To find the message that kills them, this one runs the next messages one at a time`
       warn(`run:alone:${name}`, text)
       if (!wasSearching) this.#search = { sinceMs: env.clock.monoMs(), attempts: 0, hasFound: false }
@@ -102,7 +102,7 @@ export class CrashNotes {
 
   /** A message of this partition has killed the process, and goes to `onFailure`. */
   onFatal(feed: PartitionFeed, offset: number): void {
-    feed.guard.onFatal()
+    feed.guard.onFatal(offset)
     this.#fatal.set(feed, offset)
   }
 

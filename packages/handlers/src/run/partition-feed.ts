@@ -59,8 +59,8 @@ export class PartitionFeed extends HeldPartition implements Feed {
   #heldJob: MessageJob | null = null
   #isWaiting = false
   #hasBegun = false
-  /** Whether the latest job runs alone. */
-  #wasAlone = false
+  /** Whether the crash guard's search covers the latest job. */
+  #wasSearched = false
   /** The time at which `#held` is due, on the monotonic clock; null until that is worked out. */
   #dueAtMs: number | null = null
   #timer: TimerId | null = null
@@ -113,8 +113,9 @@ export class PartitionFeed extends HeldPartition implements Feed {
       if (earlier === 'finished') return earlier
       this.#failures = earlier
     }
-    // After the messages that run alone, the guard starts again. Otherwise a crash right behind them would not count.
-    if (this.#wasAlone && !this.guard.isAlone(message.offset)) this.#wasAlone = this.#hasBegun = false
+    // After a search, the guard starts again. Otherwise a crash right behind it would not count.
+    if (this.#wasSearched && !this.guard.isSearched(message.offset))
+      this.#wasSearched = this.#hasBegun = false
     if (this.#hasBegun && this.#delayMs === null) {
       this.#held = null
       return this.#jobFor(message.offset, message, this.#host.treatment)
@@ -199,7 +200,8 @@ export class PartitionFeed extends HeldPartition implements Feed {
 
   /** @param offset the offset in this partition, which differs from the message's if this is a retry topic */
   #jobFor(offset: number, message: AnyMessage, treatment: Treatment): MessageJob {
-    const isAlone = (this.#wasAlone = this.guard.isAlone(offset))
+    this.#wasSearched = this.guard.isSearched(offset)
+    const isAlone = this.guard.isAlone(offset)
     let kind = isAlone && this.guard.isFatal(offset) ? fatal(treatment, message) : treatment
     if (this.#host.hasSucceeded(this.queue, offset, message)) kind = { ...treatment, hasSucceeded: true }
     let key: OrderKey | null | undefined = null

@@ -360,10 +360,6 @@ export class RunWork implements GroupWork<PartitionFeed> {
     const feed = feedOf(task.jobs[0]!)
     feed.guard.onEnd()
     this.#notes.onRanAlone()
-    const breaker = this.brake?.core.breaker
-    // An open breaker waits for another message to succeed, and the search would let none begin.
-    const wantsOthers = thrown !== null && breaker?.isOpen === true && breaker.wantsWitness
-    if (wantsOthers && feed.guard.maybeYield(task.jobs[0]!.offset)) task.jobs[0]!.isAlone = false
     await this.#notes.commit(feed)
     this.#report(task, thrown)
   }

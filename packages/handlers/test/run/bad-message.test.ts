@@ -178,26 +178,42 @@ it('a message that fits its topic only with zstd becomes a dead letter', () =>
     expect((await letters()).map((letter) => String(letter.value) === value)).toEqual([true])
   }))
 
-it('a run with a breaker finds a message that kills the process, although a failing one lies before it', () =>
-  inSimulation(async ({ sim, admin, consumer, send, committed, letters }) => {
+describe.each(['run', 'transform'])('a %s finds fatal messages behind a failing one', (kind) => {
+  /** Offset 0 always fails. @returns the run that has handled all healthy messages */
+  async function survivor({ sim, admin, consumer, send, committed }, killers, options) {
     await send(10)
-    const options = { order: 'key', breaker: { outageMaxMs: 20_000 }, onFailure: 'dead-letter', drainMs: 0 }
-    let crashes = 0
-    for (; crashes < 20; crashes++) {
+    const handled = new Set()
+    for (let crashes = 0; crashes < 30; crashes++) {
       let isDead = false
       const handler = ({ offset }) => {
         if (offset === 0) throw new Error('no')
-        isDead ||= offset === 1
-        return isDead ? never() : undefined
+        isDead ||= killers.includes(offset)
+        return isDead ? never() : void handled.add(offset)
       }
-      const run = consumer({ commitIntervalMs: 60_000 }).run(orders, handler, options)
-      await sim.waitFor(() => isDead || run.status().handled === 8)
+      const all = { order: 'key', onFailure: 'dead-letter', drainMs: 0, ...options }
+      const run = consumer({ commitIntervalMs: 60_000 })[kind](orders, handler, all)
+      await sim.waitFor(() => isDead || handled.size === 9 - killers.length)
+      if (!isDead) return run
       // A dead process leaves its latest commit as it is.
       const { offset, metadata } = await committed()
       await run.close()
-      if (!isDead) break
       await admin.alterGroupOffsets('billing', [{ topic: 'orders', partition: 0, offset }], { metadata })
     }
-    expect(crashes).toBeLessThan(20)
-    expect((await letters()).map(({ failure }) => failure.origin.offset)).toEqual([0, 1])
-  }))
+    throw new Error('the crashes do not end')
+  }
+
+  it.each([[[1]], [[1, 2, 7]]])('while a breaker waits for another message to succeed: %j', (killers) =>
+    inSimulation(async (rig) => {
+      await survivor(rig, killers, { breaker: true })
+      await rig.sim.sleep(20_000)
+      const offsets = (await rig.letters()).map(({ failure }) => failure.origin.offset)
+      expect(sorted([...new Set(offsets)])).toEqual([0, ...killers])
+    }),
+  )
+
+  it('while it is retried for ever', () =>
+    inSimulation(async (rig) => {
+      await survivor(rig, [3, 4], { retry: { attempts: Infinity } })
+      expect(await rig.committed()).toMatchObject({ offset: 0 })
+    }))
+})

@@ -6,11 +6,10 @@
  *    removes the note.
  * 2. The third owner in a row runs the next messages alone. Before each attempt it commits `alone:END crashes:N`, and
  *    afterwards `crashes:0`. So a later owner reads how often the process died with the message at the committed offset.
- * 3. A message with two such crashes is not run again.
+ *    The search goes on past a message that waits for a retry. The counts of later ones are in `suspects:OFFSETxN,…`.
+ * 3. A message with one such crash only runs alone. With two, it is not run again.
  * 4. The driver ends the search when such a message is put aside, or when many have run alone without a crash.
  * 5. After the last message that runs alone, the owner begins again with step 1.
- * 6. A breaker may end the search at a failing message, to try others beside it. The note then says `yielded:OFFSET`, and
- *    no later search ends at that message. Otherwise a fatal message behind it would kill every owner.
  *
  * Any other metadata counts as no note.
  */
@@ -18,6 +17,7 @@ import { fieldIn, joinFields } from './note-fields.ts'
 
 const TRIES_MAX = 3
 const CRASHES_MAX = 2
+const SUSPECTS_MAX = 16
 
 export interface GuardStart {
   /** The offset of the first message that this owner will run. */
@@ -32,27 +32,24 @@ export class CrashGuard {
   #tries = 0
   /** Messages below this offset run alone. */
   #aloneEndOffset = -1
-  /** How often the message at `#suspectOffset` was begun without an end. */
-  #crashes = 0
-  /** Whether `#crashes` counts an attempt of this owner, which is still running. */
-  #isBegun = false
-  /** Whether this owner has passed the message at `#suspectOffset` to `onFailure`. */
-  #isConvicted = false
-  #suspectOffset: number
+  /** By offset, how often a message was begun without an end. The latest to begin is last. */
+  readonly #crashes = new Map<number, number>()
+  /** The offset of this owner's attempt that `#crashes` counts, because it is still running. */
+  #begunOffset: number | null = null
+  /** The offsets of the fatal messages that this owner has passed to `onFailure`. */
+  readonly #convicted: number[] = []
   #startOffset = Infinity
-  /** The offset of the failing message at which a search has ended for a breaker; −1 if there is none. */
-  #yieldedOffset = -1
 
   /** @param offset the committed offset that came with the note; −1 if the group has none */
   constructor(note: string, offset: number) {
-    this.#suspectOffset = offset
-    if (fieldIn(note, 'yielded') === String(offset)) this.#yieldedOffset = offset
+    for (const [, at, count] of (fieldIn(note, 'suspects') ?? '').matchAll(/(\d{1,15})x(\d{1,3})/g))
+      this.#setCrashes(Number(at), Number(count))
     const [, tries, endOffset, crashes] =
       /^(?:tries:(\d{1,3})|alone:(\d{1,15}) crashes:(\d{1,3}))(?:;|$)/.exec(note) ?? []
     if (tries !== undefined) this.#tries = Number(tries)
     if (endOffset === undefined) return
     this.#aloneEndOffset = Number(endOffset)
-    this.#crashes = Number(crashes)
+    if (crashes !== '0') this.#setCrashes(offset, Number(crashes))
   }
 
   /**
@@ -70,28 +67,41 @@ export class CrashGuard {
 
   /** The note to commit with this offset. */
   noteAt(offset: number): string {
-    return joinFields(this.#countAt(offset), offset === this.#yieldedOffset ? `yielded:${offset}` : '')
+    const lowest = this.isSearched(offset) ? offset + 1 : offset
+    const suspects = [...this.#crashes].flatMap(([at, count]) => (at < lowest ? [] : `${at}x${count}`))
+    const field = suspects.length === 0 ? '' : `suspects:${suspects.slice(-SUSPECTS_MAX).join()}`
+    return joinFields(this.#countAt(offset), field)
   }
 
   #countAt(offset: number): string {
-    if (offset >= this.#aloneEndOffset) return this.#tries === 0 ? '' : `tries:${this.#tries}`
-    return `alone:${this.#aloneEndOffset} crashes:${offset === this.#suspectOffset ? this.#crashes : 0}`
+    if (!this.isSearched(offset)) return this.#tries === 0 ? '' : `tries:${this.#tries}`
+    return `alone:${this.#aloneEndOffset} crashes:${this.#crashesAt(offset)}`
+  }
+
+  /** Whether the search covers this offset. */
+  isSearched(offset: number): boolean {
+    return offset < this.#aloneEndOffset
   }
 
   isAlone(offset: number): boolean {
-    return offset < this.#aloneEndOffset
+    return this.isSearched(offset) || (this.#crashes.size > 0 && this.#crashes.has(offset))
   }
 
   /** Whether the message must not be run again. */
   isFatal(offset: number): boolean {
-    return this.isAlone(offset) && offset === this.#suspectOffset && this.#crashes >= CRASHES_MAX
+    return this.#crashesAt(offset) >= CRASHES_MAX
   }
 
-  /** The owner is about to run its first message. The driver commits the note before that. */
+  /** The owner is about to run its first message, or the first after a search. The driver commits the note before that. */
   onStart({ offset, suspectEndOffset, hasSurvived }: GuardStart): void {
     this.#startOffset = offset
-    if (hasSurvived) this.#tries = this.#crashes = 0
-    if (this.isAlone(offset) || ++this.#tries < TRIES_MAX) return
+    if (hasSurvived) {
+      this.#tries = 0
+      this.#crashes.clear()
+    }
+    if (this.isSearched(offset)) return
+    this.#aloneEndOffset = -1
+    if (++this.#tries < TRIES_MAX) return
     this.#tries = 0
     this.#aloneEndOffset = Math.max(suspectEndOffset, offset + 1)
   }
@@ -103,35 +113,24 @@ export class CrashGuard {
 
   /** A message is about to run alone. The driver commits the note before that. */
   onBegin(offset: number): void {
-    this.#crashes = (offset === this.#suspectOffset ? this.#crashes : 0) + 1
-    this.#suspectOffset = offset
-    this.#isBegun = true
-    this.#isConvicted = false
+    this.#setCrashes(offset, this.#crashesAt(offset) + 1)
+    this.#begunOffset = offset
   }
 
   /** The attempt has ended, and the process lives. */
   onEnd(): void {
-    this.#crashes = 0
-    this.#isBegun = false
+    if (this.#begunOffset !== null) this.#crashes.delete(this.#begunOffset)
+    this.#begunOffset = null
   }
 
   /** The fatal message goes to `onFailure`. Its count stays until the commit has passed it, in case of another crash. */
-  onFatal(): void {
-    this.#isConvicted = true
+  onFatal(offset: number): void {
+    this.#convicted.push(offset)
   }
 
-  /** The search is over, so later messages need not run alone. Does nothing while a message is under suspicion. */
+  /** The search is over, so later messages need not run alone, unless they have a count. */
   onCleared(): void {
-    if (this.#crashes === 0) this.#aloneEndOffset = -1
-  }
-
-  /** Ends the search at this failing message, unless one has ended there before. @returns whether others may run beside it */
-  maybeYield(offset: number): boolean {
-    if (!this.isAlone(offset)) return true
-    if (offset === this.#yieldedOffset) return false
-    this.#yieldedOffset = offset
-    this.onCleared()
-    return true
+    this.#aloneEndOffset = -1
   }
 
   /** Whether this owner has finished a message, if everything below `offset` is finished. */
@@ -141,10 +140,20 @@ export class CrashGuard {
 
   /** The process lives, so an attempt that is still running has not been a crash. */
   onCleanHandover(): void {
-    if (this.#isBegun) this.#crashes--
-    this.#isBegun = false
+    const begun = this.#begunOffset
+    if (begun !== null) this.#setCrashes(begun, this.#crashesAt(begun) - 1)
+    this.#begunOffset = null
     // If the run has stopped at the fatal message, a mended handler must get it again.
-    if (this.#isConvicted) this.#crashes = 0
+    for (const offset of this.#convicted) this.#crashes.delete(offset)
     if (this.#startOffset !== Infinity) this.#tries = 0
+  }
+
+  #crashesAt(offset: number): number {
+    return this.#crashes.get(offset) ?? 0
+  }
+
+  #setCrashes(offset: number, count: number): void {
+    this.#crashes.delete(offset)
+    if (count > 0) this.#crashes.set(offset, count)
   }
 }

@@ -238,7 +238,9 @@ export class PartitionQueue {
     if (first === null) return true
     const budget = this.#budget
     const share = budget.wantsWitness && task.jobs.length === 0 ? 1 : budget.share
-    if (first.isAlone || this.#admittedCount - first.index >= this.#aheadMax * share) return false
+    // The next message may kill the process, and the copy would then be written twice.
+    if (first.isAlone && this.copyingCount > 0) return false
+    if (this.#admittedCount - first.index >= this.#aheadMax * share) return false
     if (this.#only !== null && this.#only.holder !== task) return false
     this.isOverBudget = budget.bytes >= budget.bytesMax * share && this.#waitingBytes >= OWN_BYTES * share
     return !this.isOverBudget

@@ -26,7 +26,7 @@ class Partition {
     commit(this.offset)
     for (let offset = this.offset; offset < END; offset++) {
       if (guard.isFatal(offset)) {
-        guard.onFatal()
+        guard.onFatal(offset)
         this.blamed.push(offset)
         commit(offset + 1)
         continue
@@ -91,10 +91,46 @@ describe('the crash guard', () => {
   it('keeps the count of a fatal message through a crash, and forgets it when the run stops there', () => {
     const guard = new CrashGuard('alone:20 crashes:2', 7)
     guard.onStart({ offset: 7, suspectEndOffset: 17, hasSurvived: false })
-    guard.onFatal()
+    guard.onFatal(7)
     expect(guard.noteAt(7)).toBe('alone:20 crashes:2')
     guard.onCleanHandover()
     expect(guard.noteAt(7)).toBe('alone:20 crashes:0')
+  })
+
+  it('counts the crashes of a later message, while the one at the committed offset keeps failing', () => {
+    let note = 'alone:20 crashes:0'
+    const own = () => {
+      const guard = new CrashGuard(note, 7)
+      guard.onStart({ offset: 7, suspectEndOffset: 17, hasSurvived: false })
+      guard.onBegin(7)
+      guard.onEnd()
+      return guard
+    }
+    for (const expected of ['alone:20 crashes:0;suspects:9x1', 'alone:20 crashes:0;suspects:9x2']) {
+      const guard = own()
+      guard.onBegin(9)
+      note = guard.noteAt(7)
+      expect(note).toBe(expected)
+    }
+    const guard = own()
+    expect([7, 8, 9].map((offset) => guard.isFatal(offset))).toEqual([false, false, true])
+    expect(guard.noteAt(9)).toBe('alone:20 crashes:2')
+    guard.onCleared()
+    expect([8, 9].map((offset) => guard.isAlone(offset))).toEqual([false, true])
+    expect([guard.noteAt(9), guard.noteAt(10)]).toEqual(['suspects:9x2', ''])
+  })
+
+  it('counts crashes behind the end of a search, while a message before that end is unfinished', () => {
+    const guard = new CrashGuard('alone:20 crashes:0', 7)
+    guard.onStart({ offset: 7, suspectEndOffset: 17, hasSurvived: false })
+    guard.onStart({ offset: 20, suspectEndOffset: 30, hasSurvived: false })
+    expect(guard.noteAt(7)).toBe('tries:1')
+  })
+
+  it('keeps the note short, and the running message in it', () => {
+    const guard = new CrashGuard('alone:200 crashes:0', 7)
+    for (let offset = 100; offset >= 8; offset--) guard.onBegin(offset)
+    expect(guard.noteAt(7)).toMatch(/;suspects:(\d+x1,){15}8x1$/)
   })
 
   it.each(['', 'checkpoint', 'tries:', 'tries:-1', 'tries:2 ', 'alone:9', '{"tries":2}'])(
