@@ -121,6 +121,36 @@ describe('the breaker', () => {
       expect(numbersOf(await letters())).toEqual([0])
     }))
 
+  it('puts aside the bad messages of a backlog that ends before their retries', () =>
+    simulated(async ({ sim, consumer, send, letters }) => {
+      await send(100)
+      const options = { onFailure: 'dead-letter', order: 'key', breaker: true, retry: { attempts: 5 } }
+      start(consumer(QUIET), 'run', database([10, 90]).save, options)
+      await sim.sleep(15_000)
+      expect(numbersOf(await letters())).toEqual([10, 90])
+    }))
+
+  it('spares a message that has failed by itself, once others begin to fail', () =>
+    simulated(async ({ sim, consumer, send, letters }) => {
+      await send(3)
+      const bad = [0]
+      const db = database(bad)
+      const retry = { attempts: 2, backoffMs: 2000 }
+      const run = start(consumer(QUIET), 'run', db.save, {
+        onFailure: 'dead-letter',
+        order: 'key',
+        breaker: true,
+        retry,
+      })
+      await sim.waitFor(() => run.status().failed === 2)
+      db.isAway = bad.pop() === 0
+      await send(1, { from: 3, keys: 10 })
+      await sim.sleep(60_000)
+      db.isAway = false
+      await sim.waitFor(() => db.stored.length === 4)
+      expect(await letters()).toEqual([])
+    }))
+
   it('waits for outageMaxMs at a bad message that has no other beside it', () =>
     simulated(async ({ sim, consumer, send, letters }) => {
       await send(3)

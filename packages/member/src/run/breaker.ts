@@ -5,6 +5,9 @@
  * the two: another attempt that began after the first failure, and succeeded before the second attempt began. Nothing
  * succeeds during an outage, so no failure counts. If the application has a check, only that is a witness.
  *
+ * Without a check, witnesses run out at the end of a backlog. So after one failure has counted, the message needs no more of
+ * them, unless another message has come into doubt since the last one.
+ *
  * Events are ordered by ticks, because many happen within one millisecond.
  */
 import { backoffMs } from '@millrace/base'
@@ -29,6 +32,8 @@ interface Doubt {
   isWitnessed: boolean
   /** Whether a witnessed failure was let off, because the outage may have come back. That happens once. */
   wasLetOff: boolean
+  /** Whether a witnessed failure has counted. */
+  isProven: boolean
   isOverdue: boolean
 }
 
@@ -50,6 +55,8 @@ export class Breaker {
   #successTick = 0
   /** The tick of the latest failure that needs a witness. */
   #doubtTick = 0
+  /** The tick of the latest failure of a message that is not proven to be bad. */
+  #unprovenTick = 0
   /** The tick at which the latest candidate for a witness began. */
   #candidateTick = 0
   /** The tick at which the breaker last stopped holding. */
@@ -147,6 +154,7 @@ export class Breaker {
       sinceMs: nowMs,
       isWitnessed: false,
       wasLetOff: false,
+      isProven: false,
       isOverdue: false,
     }
     this.#doubts.set(job, doubt)
@@ -158,7 +166,11 @@ export class Breaker {
     }
     // The waiting messages all come at once after an outage, and may bring the database down again.
     const isLetOff = doubt.isWitnessed && !doubt.wasLetOff && doubt.tick < this.#recoveryTick
-    const counts = doubt.isOverdue || (doubt.isWitnessed && !isLetOff)
+    const isWitnessed = doubt.isWitnessed && !isLetOff
+    doubt.isProven ||= isWitnessed
+    if (!doubt.isProven) this.#unprovenTick = tick
+    const isOnlySign = !hasCheck && this.#unprovenTick < this.#witnessTick
+    const counts = doubt.isOverdue || isWitnessed || (doubt.isProven && isOnlySign)
     if (isLetOff) doubt.wasLetOff = true
     if (doubt.isWitnessed) doubt.tick = tick
     doubt.isWitnessed = false
