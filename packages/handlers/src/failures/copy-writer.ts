@@ -11,10 +11,9 @@ import {
 } from '@millrace/client'
 import type { CallOptions, ClientOptions, Cluster, TopicMetadata } from '@millrace/client'
 import { Producer } from '@millrace/producer-client'
+import type { Compression } from '@millrace/producer-client'
 import type { MessageHeader, RawMessage } from '@millrace/reader'
 import { compressionProblem, CompressionType } from '@millrace/record'
-
-type Compression = 'none' | 'gzip' | 'zstd'
 
 export interface Copy extends RawMessage {
   readonly headers: readonly MessageHeader[]
@@ -55,12 +54,13 @@ export class CopyWriter {
     const known = this.#lookUps.has(topic) ? undefined : this.#cluster.metadata.topic(topic)
     const record = placed(copy, known ?? (await abortable(this.#lookUp(topic), signal)))
     const send = (compression: Compression): Promise<unknown> =>
-      this.#producerFor(compression).send(topic, record, signal && { signal })
-    await send('none')
-      // The original may have fitted only because it was compressed. More readers know gzip, but zstd can be far smaller.
-      .catch((error: unknown) => (isTooLarge(error) ? send('gzip') : Promise.reject(error)))
-      .catch((error: unknown) => (isTooLarge(error) && hasZstd() ? send('zstd') : Promise.reject(error)))
-      .catch(refusal(topic))
+      this.#producerFor(compression)
+        .send(topic, record, signal && { signal })
+        .catch((error: unknown) => {
+          const stronger = isTooLarge(error) ? compressionAfter(compression) : null
+          return stronger === null ? Promise.reject(error) : send(stronger)
+        })
+    await send('none').catch(refusal(topic))
   }
 
   /** The copy with the partition that `write` would choose, for a transaction to write. @throws as `write` */
@@ -107,8 +107,13 @@ export class CopyWriter {
   }
 }
 
-function hasZstd(): boolean {
-  return compressionProblem(CompressionType.zstd) === null
+/**
+ * What to try for a copy that is too large; null if nothing is left. The original may have fitted only because it was
+ * compressed. More readers know gzip, but zstd can be far smaller.
+ */
+export function compressionAfter(tried: Compression): Compression | null {
+  if (tried === 'none') return 'gzip'
+  return tried === 'gzip' && compressionProblem(CompressionType.zstd) === null ? 'zstd' : null
 }
 
 /** The options of a consumer that a producer or an admin client has too. */

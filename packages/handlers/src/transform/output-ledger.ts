@@ -22,6 +22,8 @@ export interface LedgerEntry {
   /** The offset of the message that this is the output of. */
   readonly offset: number
   readonly bytes: number
+  /** Whether it needs a transaction of its own. */
+  isApart?: boolean
 }
 
 /** A partition may keep this much even if the ledger is full, so that one stuck partition doesn't stop the others. */
@@ -37,11 +39,14 @@ export interface Part<Entry> {
 /** Takes the lowest offsets of each partition, which keeps the order of each key. */
 export function firstPart<Entry extends LedgerEntry>(all: Entry[], entriesMax: number): Part<Entry> {
   const endOffsets = new Map<LedgerAccount, number>()
-  if (all.length <= entriesMax) return { entries: all, rest: [], endOffsets }
+  const isApart = (entry: Entry): boolean => entry.isApart === true
+  if (all.length <= entriesMax && !all.some(isApart)) return { entries: all, rest: [], endOffsets }
   const sorted = all.toSorted((one, other) => one.offset - other.offset)
-  const rest = sorted.slice(entriesMax)
+  const apartAt = sorted.findIndex(isApart)
+  const count = apartAt < 0 ? entriesMax : Math.min(entriesMax, Math.max(1, apartAt))
+  const rest = sorted.slice(count)
   for (const { account, offset } of rest) if (!endOffsets.has(account)) endOffsets.set(account, offset)
-  return { entries: sorted.slice(0, entriesMax), rest, endOffsets }
+  return { entries: sorted.slice(0, count), rest, endOffsets }
 }
 
 export class OutputLedger<Entry extends LedgerEntry> {

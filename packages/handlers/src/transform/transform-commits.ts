@@ -14,7 +14,7 @@ import { Producer } from '@millrace/producer-client'
 import type { Compression } from '@millrace/producer-client'
 import { ErrorCode } from '@millrace/protocol'
 import type { CommitSink, PartitionCursor } from '@millrace/reader'
-import { isTooLarge, REQUEST_BYTES_MAX, sharedOptions } from '../failures/copy-writer.ts'
+import { compressionAfter, isTooLarge, REQUEST_BYTES_MAX, sharedOptions } from '../failures/copy-writer.ts'
 import type { OutcomesHost } from '../run/outcomes.ts'
 import type { OutputRecord } from './attempt-output.ts'
 import { CommitPace } from './commit-pace.ts'
@@ -60,6 +60,8 @@ interface Entry extends LedgerEntry {
   readonly source: OutputSource
   records: readonly OutputRecord[]
   copy: OutputCopy | null
+  /** What a copy needs in order to fit. */
+  compression?: Compression
 }
 
 interface Failure {
@@ -143,6 +145,11 @@ export class TransformCommits implements CommitSink {
     let left = this.ledger.below(new Map(accounts.map((account, at) => [account, all.offsets[at]!.offset])))
     for (;;) {
       const { entries, rest, endOffsets } = firstPart(left, this.#pace.entriesMax)
+      const compression = entries[0]?.compression ?? this.#options.settings.compression
+      if (compression !== this.#compression) {
+        this.#compression = compression
+        await this.#renewProducer()
+      }
       const offsets = accounts.map((account, at) =>
         limited({ ...all.offsets[at]!, signal: account.lost }, endOffsets.get(account) ?? account.stopOffset),
       )
@@ -201,7 +208,7 @@ export class TransformCommits implements CommitSink {
     const { group, onRoom, stop } = this.#options
     const { account, source, offset } = entry
     if (account.isRemoved) return
-    if (isTooLarge(error) && this.#shorten(entry)) return await this.#renewProducer()
+    if (isTooLarge(error) && shrink(entry)) return
     const reason = `${messageOf(error)}${remedyFor(error, group)}`
     const next =
       entry.copy === null && isFaultOfRecord(error)
@@ -260,14 +267,6 @@ export class TransformCommits implements CommitSink {
     return true
   }
 
-  /** The original of a copy may have fitted only because it was compressed. @returns whether another try may succeed */
-  #shorten(entry: Entry): boolean {
-    if (entry.copy === null || entry.records[0] === entry.copy.short) return false
-    entry.records = [entry.copy.short]
-    if ((this.#compression ?? 'none') === 'none') this.#compression = 'gzip'
-    return true
-  }
-
   #stop(error: unknown): Error {
     const { group, stop } = this.#options
     const code = error instanceof MillraceError ? error.code : 'WRITE_FAILED'
@@ -302,6 +301,17 @@ export class TransformCommits implements CommitSink {
       requestBytesMax: REQUEST_BYTES_MAX,
     })
   }
+}
+
+/** Makes a copy smaller. @returns whether another try may succeed */
+function shrink(entry: Entry): boolean {
+  const compression = compressionAfter(entry.compression ?? 'none')
+  if (entry.copy === null || compression === null) return false
+  entry.records = [entry.copy.short]
+  entry.compression = compression
+  // Other output keeps its compression, because its readers may not know this one.
+  entry.isApart = true
+  return true
 }
 
 /** The leader epoch and the crash guard's note belong to the member's offset, so a lower offset gets neither. */

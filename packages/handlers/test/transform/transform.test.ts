@@ -1,4 +1,6 @@
+import { randomBytes } from 'node:crypto'
 import { json, string, topic } from '@millrace/consumer-client'
+import { Producer } from '@millrace/producer-client'
 import { expect, it } from 'vitest'
 import { loseAnswer, loseRequest } from '../../../producer-client/test/transaction/request-tap.ts'
 import { orders } from '../run/run-rig.ts'
@@ -177,6 +179,33 @@ it('compresses a dead letter that is too large otherwise', () =>
     await Promise.race([sim.waitFor(() => run.status().deadLettered === 1), run.done])
     await sim.sleep(100)
     expect(values(await letters())).toEqual(['0'])
+  }))
+
+it('writes a dead letter that fits only with zstd, and leaves other output uncompressed', () =>
+  withInvoices(async ({ sim, send, consumer, letters, invoices, tap }) => {
+    // The repeats are further apart than gzip looks.
+    const large = randomBytes(100_000).toString('base64').repeat(15)
+    await using producer = new Producer({
+      bootstrap: sim.bootstrap,
+      compression: 'zstd',
+      requestBytesMax: 4e6,
+    })
+    await send(3)
+    await producer.send('orders', { value: large })
+    await send(3, { from: 3 })
+    const handler = (message, output) =>
+      message.offset === 3 ? Promise.reject(new Error('bad')) : copy(message, output)
+    const run = consumer().transform(orders, handler, { retry: { attempts: 1 }, onFailure: 'dead-letter' })
+    await Promise.race([sim.waitFor(() => run.status().deadLettered === 1), run.done])
+    await send(3, { from: 6 })
+    expect(await invoices(9)).toHaveLength(9)
+    expect((await letters()).map(({ value }) => String(value) === large)).toEqual([true])
+    const batches = tap
+      .bodies('Produce')
+      .flatMap(({ topicData }) => topicData.filter(({ name }) => name === 'invoices'))
+      .flatMap(({ partitionData }) => partitionData.map(({ records }) => Buffer.concat([records].flat())))
+    // The low bits of a batch's attributes name its compression.
+    expect(new Set(batches.map((batch) => batch.readInt16BE(21) & 7))).toEqual(new Set([0]))
   }))
 
 it('checks and copies a record when the handler sends it', () =>
