@@ -95,11 +95,22 @@ function heldText(progress: GroupProgress): string {
     .join('')
 }
 
+/** Only a stable group shows its assignment. */
+function strandedText({ state, partitions }: GroupProgress): string {
+  const stranded = partitions.filter(
+    ({ isRetry, member, lag }) => isRetry && member === null && (lag ?? 0) > 0,
+  )
+  if (state !== 'Stable' || stranded.length === 0) return ''
+  const topics = [...new Set(stranded.map(({ topic }) => topic))].join(', ')
+  const count = stranded.reduce((sum, { lag }) => sum + lag!, 0)
+  return `\n${plural(count, 'retry waits', 'retries wait')} in ${topics}, which no member reads: if that lasts, check that the members are runs that may read and write there, and that kafkajs does not lead the group`
+}
+
 function text(progress: GroupProgress, before: GroupProgress | null): string {
   const { group, state, members, assignor, waitingFor, partitions } = progress
   const dealt = assignor === '' ? '' : `, partitions assigned by ${assignor}`
   const waits = waitingFor === null ? '' : `\n${waitingFor}`
-  const head = `${group} is ${words(state)}, with ${plural(members, 'member')}${dealt}; ${lagText(progress, before)}${waits}${heldText(progress)}`
+  const head = `${group} is ${words(state)}, with ${plural(members, 'member')}${dealt}; ${lagText(progress, before)}${waits}${heldText(progress)}${strandedText(progress)}`
   if (partitions.length === 0) return head
   const nameOf = memberNames(partitions.flatMap(({ member }) => member ?? []))
   const rows = partitions.map(({ topic, partition, offset, endOffset, lag, member }) => [

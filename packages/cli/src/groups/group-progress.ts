@@ -1,6 +1,7 @@
 /** A group's offset and lag in each partition, and the member that reads it. */
 import type { Admin, GroupDescription, GroupMemberDescription, TopicPartition } from '@millrace/client'
 import { partitionName } from '@millrace/client'
+import { retryTopic } from '@millrace/consumer-client'
 import { partitionRanges, type PlacedPartition } from '../partitions/partition-ranges.ts'
 
 interface PartitionProgress extends TopicPartition {
@@ -16,6 +17,8 @@ interface PartitionProgress extends TopicPartition {
   readonly held: number
   /** An open transaction has an offset of the group here. A member that starts to read waits for it. */
   readonly isPending: boolean
+  /** Whether it is in one of the group's retry topics. */
+  readonly isRetry: boolean
   /** Null: no member reads it at the moment. */
   readonly member: Pick<GroupMemberDescription, 'memberId' | 'groupInstanceId' | 'clientId' | 'host'> | null
 }
@@ -36,33 +39,39 @@ export async function groupProgress(admin: Admin, group: string, timeoutMs: numb
   const places = new Map<string, TopicPartition>(committed.map((place) => [partitionName(place), place]))
   for (const [name, { place }] of owners) places.set(name, place)
   const offsets = new Map(committed.map((place) => [partitionName(place), place.offset]))
-  const existing = await placed(admin, places)
+  const existing = await placed(admin, group, places)
   const found = existing.length === 0 ? [] : await admin.findPendingOffsets(group, existing)
   const pending = new Map(found.map((place) => [partitionName(place), place]))
   for (const [name, place] of pending) places.set(name, place)
+  // A run reads its retry topics from their beginning, so their records wait for the group even without an offset.
+  const unread = new Map(
+    existing
+      .filter((place) => isRetryTopic(group, place.topic) && !places.has(partitionName(place)))
+      .map((place) => [partitionName(place), place]),
+  )
+  const readOffsetOf = (name: string): number | undefined => (unread.has(name) ? 0 : offsets.get(name))
   const read = existing
-    .filter((place) => places.has(partitionName(place)))
-    .map((place) => ({
-      ...place,
-      readOffset: offsets.get(partitionName(place)),
-    }))
+    .filter((place) => places.has(partitionName(place)) || unread.has(partitionName(place)))
+    .map((place) => ({ ...place, readOffset: readOffsetOf(partitionName(place)) }))
   const ranges = await partitionRanges(admin, read, timeoutMs)
-  const partitions = [...places].map(([name, { topic, partition }]) => {
-    const offset = offsets.get(name) ?? null
+  const partitions = [...places, ...unread].flatMap(([name, { topic, partition }]) => {
+    const readOffset = readOffsetOf(name)
     const { startOffset = 0, endOffset = null, skipped = 0, held = 0 } = ranges.get(name) ?? {}
     const lag =
-      offset === null || endOffset === null
+      readOffset === undefined || endOffset === null
         ? null
-        : Math.max(0, endOffset - Math.max(offset, startOffset) - skipped)
+        : Math.max(0, endOffset - Math.max(readOffset, startOffset) - skipped)
+    if (unread.has(name) && (lag ?? 0) === 0) return []
     return {
       topic,
       partition,
-      offset,
+      offset: offsets.get(name) ?? null,
       endOffset,
       lag,
       skipped,
       held,
       isPending: pending.has(name),
+      isRetry: isRetryTopic(group, topic),
       member: memberOf(owners.get(name)?.member),
     }
   })
@@ -72,6 +81,10 @@ export async function groupProgress(admin: Admin, group: string, timeoutMs: numb
   return { group, state, assignor, waitingFor, members: members.length, partitions }
 }
 
+function isRetryTopic(group: string, topic: string): boolean {
+  return topic === retryTopic(group, Number(/\d+$/.exec(topic)?.[0] ?? 0))
+}
+
 function memberOf(member: GroupMemberDescription | undefined): PartitionProgress['member'] {
   if (member === undefined) return null
   const { memberId, groupInstanceId, clientId, host } = member
@@ -79,14 +92,18 @@ function memberOf(member: GroupMemberDescription | undefined): PartitionProgress
 }
 
 /**
- * All partitions of those topics that still exist. Without `places`, it takes all topics, because the group's first
- * offsets may be in an open transaction.
+ * All partitions of those topics that still exist, and of the group's retry topics. Without `places`, it takes all
+ * topics, because the group's first offsets may be in an open transaction.
  */
-async function placed(admin: Admin, places: ReadonlyMap<string, TopicPartition>): Promise<PlacedPartition[]> {
+async function placed(
+  admin: Admin,
+  group: string,
+  places: ReadonlyMap<string, TopicPartition>,
+): Promise<PlacedPartition[]> {
   const read = new Set([...places.values()].map(({ topic }) => topic))
   const names = (await admin.listTopics())
     .map(({ name }) => name)
-    .filter((name) => read.size === 0 || read.has(name))
+    .filter((name) => read.size === 0 || read.has(name) || isRetryTopic(group, name))
   const topics = names.length === 0 ? [] : await admin.describeTopics(names)
   return topics.flatMap(({ name, partitions }) =>
     partitions.map((partition) => ({ ...partition, topic: name })),

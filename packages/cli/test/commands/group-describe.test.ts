@@ -32,6 +32,26 @@ test('group describe tells members apart that have the same client id', async ()
   expect(new Set(names).size).toBe(2)
 })
 
+test('group describe counts the retries that no member reads, with or without an offset', async () => {
+  await using server = await startEmbeddedServer()
+  const { bootstrap } = server
+  await using admin = new Admin({ bootstrap })
+  const filled = ['retry.billing.0', 'retry.billing.5000', 'retry.billing.redriven', 'retry.billing.eu.5000']
+  const names = ['orders', 'retry.billing.9000', ...filled]
+  await admin.createTopics(names.map((name) => ({ name, partitions: 1 })))
+  await using producer = new Producer({ bootstrap })
+  for (const name of filled) await producer.sendMany(name, [{ value: 'one' }, { value: 'two' }])
+  await admin.alterGroupOffsets('billing', [{ topic: 'retry.billing.0', partition: 0, offset: 1 }])
+  await using consumer = new Consumer({ bootstrap, group: 'billing' })
+  await consumer.subscribe('orders').connect()
+  const { stdout } = await callCli(['group', 'describe', 'billing', '--bootstrap', bootstrap])
+  expect(stdout).toContain(
+    '3 records behind\n3 retries wait in retry.billing.0, retry.billing.5000, which no',
+  )
+  expect(stdout).toMatch(/^retry.billing.5000 +0 +- +2 +2 +nobody/m)
+  expect(stdout).not.toMatch(/9000|redriven|billing.eu/)
+})
+
 test('groups and topics are described while partitions have no leader, or one that knows no end', async () => {
   await using cluster = await startCluster({ controllers: 1, brokers: 3, settings: PATIENT_WITH_BROKERS })
   const { bootstrap } = cluster

@@ -38,6 +38,8 @@ export class RetryTopicWatch {
   #rights: ReadonlyMap<string, number> = new Map()
   /** The topics that the run asks for, and that no member had at the last look. */
   #unassigned: readonly string[] = []
+  /** The retry topics that other members have read, and that the client may not describe. */
+  readonly #hidden = new Set<string>()
   #watching: Promise<void> | null = null
 
   constructor(options: RetryTopicWatchOptions) {
@@ -72,7 +74,7 @@ export class RetryTopicWatch {
     const { cluster, admin, group, route } = this.#options
     while (!signal.aborted) {
       try {
-        const isIdle = isPlain(route) && this.#rights.size === 0
+        const isIdle = isPlain(route) && this.#rights.size + this.#hidden.size === 0
         await delay(cluster.env.timers, isIdle ? IDLE_LIST_MS : LIST_MS, signal)
         const assigned = isIdle ? null : await this.#assigned(signal)
         const names = (await admin().listTopics({ signal })).map(({ name }) => name)
@@ -100,8 +102,16 @@ export class RetryTopicWatch {
     const { cluster, group, route } = this.#options
     for (const topic of assigned) {
       if (retryDelayMs(group, topic) === null || names.includes(topic)) continue
+      this.#hidden.add(topic)
       const text = `another member of group ${group} reads the retry topic ${topic}, which is hidden from this client. If that member leaves, the messages in it stay there: allow this client to read and write it`
       cluster.warnings.warn(`run:unread:${topic}`, text)
+    }
+    for (const topic of this.#hidden) {
+      if (assigned.has(topic)) continue
+      this.#hidden.delete(topic)
+      if (names.includes(topic)) continue
+      const text = `no member of group ${group} reads the retry topic ${topic} any more, and it is hidden from this client. Its messages wait until you allow this client to read and write it; \`millrace group describe\` counts them`
+      cluster.warnings.warn(`run:stranded:${topic}`, text)
     }
     const own = route.settings.copyTopics.flatMap(({ name, delayMs }) => (delayMs === null ? [] : name))
     const unassigned = [...own, ...this.found].filter(

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
 import { startCluster } from '../../../testkit/src/index.ts'
 
 const DELAYED = { retry: { attempts: 1, delaysMs: [1000] } }
-const PATIENTLY = { timeout: 30_000 }
+const PATIENTLY = { timeout: 90_000 }
 let cluster
 
 beforeAll(async () => {
@@ -45,7 +45,7 @@ it('a run leaves out a retry topic that it may see but not read, and warns', asy
   expect(warnings).toContainEqual(expect.stringMatching(/retry.audit.2000.*allow this client to read/))
 })
 
-it("a run warns of a canary's retry topic that is hidden from it", { timeout: 40_000 }, async () => {
+it("a run warns of a canary's retry topic that is hidden from it, and again after the rollback", async () => {
   const { consumer, warnings } = await memberOf('mail', { retryDelaysMs: [1000] })
   await using canary = new Consumer({ ...cluster.admin, group: 'mail' })
   await canary.run('orders', () => undefined, DELAYED).ready
@@ -53,4 +53,8 @@ it("a run warns of a canary's retry topic that is hidden from it", { timeout: 40
   await expect
     .poll(() => warnings, PATIENTLY)
     .toContainEqual(expect.stringMatching(/retry.mail.2000.*hidden/))
+  await canary.close()
+  await expect
+    .poll(() => warnings, PATIENTLY)
+    .toContainEqual(expect.stringMatching(/no member.*retry.mail.2000 any more/))
 })
