@@ -1,41 +1,51 @@
 /**
  * Tells whether an `eachBatch` that was told to stop, and then returned, had finished its batch. kafkajs assumes so, and skips
  * the rest if it had not. A handler shows that it left early by not doing what it does otherwise: resolving its offsets, or
- * reading the last message's value.
+ * reading the last message's value. Until it has finished a batch, that is not known, so weaker signs count too.
  */
-import type { KafkaMessage } from '../types/consumer.ts'
+import type { EachBatchPayload } from '../types/consumer.ts'
 
 const INSPECT = Symbol.for('nodejs.util.inspect.custom')
 
 export class BatchHabits {
   /** The handler has called `resolveOffset`, so it says itself how far it has come. */
   resolvesOffsets = false
+  /** The handler has returned without having been told to stop. */
+  hasFinished = false
   #readsValues = false
 
-  /** @param messages at least one @returns a function that says whether the handler seems to have left them early */
-  watch(messages: readonly KafkaMessage[]): () => boolean {
+  /** @param payload with at least one message @returns a function that says whether the handler seems to have left early */
+  watch(payload: EachBatchPayload): () => boolean {
     if (this.resolvesOffsets) return () => true
+    const { messages } = payload.batch
     let hasReadLast = false
-    if (!this.#readsValues && messages.length > 1) onValueRead(messages[0]!, () => (this.#readsValues = true))
-    onValueRead(messages.at(-1)!, () => (this.#readsValues = hasReadLast = true))
-    return () => this.resolvesOffsets || (this.#readsValues && !hasReadLast)
+    if (!this.#readsValues && messages.length > 1)
+      onRead(messages[0]!, 'value', () => (this.#readsValues = true))
+    onRead(messages.at(-1)!, 'value', () => (this.#readsValues = hasReadLast = true))
+    const seemsLeft = (): boolean => this.resolvesOffsets || (this.#readsValues && !hasReadLast)
+    if (this.hasFinished) return seemsLeft
+    let [mayResolve, hasLooked, hasBegun] = [false, false, false]
+    onRead(payload, 'resolveOffset', () => (mayResolve = true))
+    onRead(payload.batch, 'messages', () => (hasLooked = true))
+    onRead(messages, 0, () => (hasBegun = true))
+    return () => seemsLeft() || mayResolve || !hasLooked || (hasBegun && !hasReadLast)
   }
 }
 
-function onValueRead(message: KafkaMessage, onRead: () => void): void {
-  let { value } = message
-  const get = (): Buffer | null => {
-    onRead()
+function onRead<Target extends object>(target: Target, key: keyof Target, report: () => void): void {
+  let value = target[key]
+  const get = (): typeof value => {
+    report()
     return value
   }
-  const set = (given: Buffer | null): void => {
+  const set = (given: typeof value): void => {
     value = given
   }
-  Object.defineProperty(message, 'value', { get, set })
-  // Otherwise `console.log` would show the accessor instead of the bytes.
-  Object.defineProperty(message, INSPECT, { value: plainCopy })
+  Object.defineProperty(target, key, { get, set })
+  // Otherwise `console.log` would show the accessor instead of the value.
+  Object.defineProperty(target, INSPECT, { value: plainCopy })
 }
 
-function plainCopy(this: KafkaMessage): KafkaMessage {
-  return { ...this }
+function plainCopy(this: object): object {
+  return Array.isArray(this) ? [...this] : { ...this }
 }

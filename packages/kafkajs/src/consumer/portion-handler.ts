@@ -89,7 +89,6 @@ export class PortionHandler {
   async #eachBatch(handler: EachBatchHandler, batch: FetchedBatch): Promise<void> {
     const host = this.#host
     const { eachBatchAutoResolve, habits, callerContext } = host.settings
-    const seemsLeft = eachBatchAutoResolve ? habits.watch(batch.messages) : null
     const payload: EachBatchPayload = {
       batch,
       resolveOffset: (offset) => this.#resolve(offsetNumber(offset)),
@@ -103,7 +102,9 @@ export class PortionHandler {
       },
       isStale: () => this.#isStale,
     }
+    const seemsLeft = eachBatchAutoResolve ? habits.watch(payload) : null
     await callerContext.call(callWith, handler, payload)
+    habits.hasFinished ||= !this.#wasInterrupted
     if (seemsLeft === null || (this.#wasInterrupted && seemsLeft())) return
     if (this.#wasInterrupted && !this.#isStale) this.#warnOfGuess(batch)
     this.#portion.nextOffset = this.#decoded.endOffset

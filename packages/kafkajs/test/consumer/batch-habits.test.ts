@@ -13,20 +13,23 @@ test.each([
   [[3, 2], true],
   [[1, 3], false],
 ])('a handler that has read %j values of its batches of 3 seems to have left the last: %s', (counts, is) => {
-  const habits = new BatchHabits()
+  const habits = Object.assign(new BatchHabits(), { hasFinished: true })
   const verdicts = counts.map((count) => {
     const messages = messagesOf(3)
-    const seemsLeft = habits.watch(messages)
+    const seemsLeft = habits.watch({ batch: { messages } })
     for (const { value } of messages.slice(0, count)) expect(value).toHaveLength(1)
     return seemsLeft()
   })
   expect(verdicts.at(-1)).toBe(is)
 })
 
-test('a watched message prints, clones, compares and changes like any other', () => {
-  const [watched, plain] = [messagesOf(2), messagesOf(2)]
+test('a watched payload prints, clones, compares and changes like any other', () => {
+  const [watched, plain] = [2, 2].map((count) => ({
+    batch: { messages: messagesOf(count) },
+    resolveOffset: null,
+  }))
   new BatchHabits().watch(watched)
-  for (const messages of [watched, plain]) messages[1].value = Buffer.from('decoded')
-  for (const view of [inspect, structuredClone, JSON.stringify, (same) => same])
+  for (const { batch } of [watched, plain]) batch.messages.reverse()[0].value = Buffer.from('decoded')
+  for (const view of [(each) => inspect(each, { depth: 9 }), structuredClone, JSON.stringify, (same) => same])
     expect(view(watched)).toStrictEqual(view(plain))
 })

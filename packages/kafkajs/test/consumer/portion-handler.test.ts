@@ -48,16 +48,47 @@ test.each([
 ])('a batch that has learned of %s after its work is not repeated, and is warned of', (_, look, interrupt) =>
   inSimulation(async ({ sim, consumer, send, committed, logged }) => {
     await send(5)
-    let calls = 0
-    const eachBatch = async (payload) => (calls++, await sim.sleep(3000), await look(payload))
+    let count = 0
+    const eachBatch = async (payload) => {
+      count += payload.batch.messages.length
+      await sim.sleep(3000)
+      await look(payload)
+    }
     const first = await consumer()
     await first.run({ eachBatch })
-    await sim.waitFor(() => calls === 1)
+    await sim.waitFor(() => count === 5)
     await interrupt(first)
     await (await consumer()).run({ eachBatch })
     await sim.sleep(5000)
-    expect([calls, await committed()]).toEqual([1, 5])
+    expect([count, await committed()]).toEqual([5, 5])
     expect(logged).toContainEqual(expect.stringContaining('its whole batch counts as finished'))
+  }),
+)
+
+test.each([
+  ['without a look at it', (payload) => payload.isRunning()],
+  [
+    'in its loop',
+    (payload) => {
+      for (const message of payload.batch.messages) if (!payload.isRunning() || numberOf(message) < 0) break
+    },
+  ],
+  [
+    'after decoding it, if it has taken resolveOffset',
+    ({ batch, isRunning, resolveOffset }) => {
+      const decoded = batch.messages.map(({ offset, value }) => ({ offset, text: String(value) }))
+      for (const { offset } of decoded) if (isRunning()) resolveOffset(offset)
+    },
+  ],
+])('a handler may leave its first batch before the first message: %s', (_, leave) =>
+  inSimulation(async ({ sim, consumer, send, committed }) => {
+    await send(5)
+    let hasBegun = false
+    const one = await consumer()
+    await one.run({ eachBatch: (payload) => ((hasBegun = true), sim.sleep(2000).then(() => leave(payload))) })
+    await sim.waitFor(() => hasBegun)
+    await one.stop()
+    expect((await committed()) ?? 0).toBe(0)
   }),
 )
 
