@@ -11,6 +11,7 @@ import {
 import { limitMs } from '../context.ts'
 import { KafkaJSNonRetriableError, KafkaJSNotImplemented } from '../errors/error-classes.ts'
 import { protocolError } from '../errors/protocol-error.ts'
+import { numberOr } from '../number-or.ts'
 import type { IHeaders } from '../types/client.ts'
 import type { Message, ProducerBatch, TopicMessages } from '../types/producer.ts'
 
@@ -28,7 +29,8 @@ const ACKS = new Map<number, RunSettings['acks']>([
 
 /** @throws what kafkajs throws for the same mistake */
 export function checkedBatch(batch: ProducerBatch, isIdempotent: boolean): CheckedBatch {
-  const { acks = -1, timeout, topicMessages = [] } = batch
+  const { timeout, topicMessages = [] } = batch
+  const acks = Math.trunc(numberOr(batch.acks, -1))
   if (topicMessages.some(({ topic }) => !topic || typeof topic !== 'string'))
     throw new KafkaJSNonRetriableError('Invalid topic')
   if (isIdempotent && acks !== -1)
@@ -44,9 +46,9 @@ export function checkedBatch(batch: ProducerBatch, isIdempotent: boolean): Check
         `Invalid message without value for topic "${topic}": ${JSON.stringify(empty)}`,
       )
   }
-  const ownAcks = ACKS.get(Math.trunc(Number(acks)))
+  const ownAcks = ACKS.get(acks)
   if (ownAcks === undefined) throw protocolError(ErrorCode.INVALID_REQUIRED_ACKS)
-  const compression = Number(batch.compression ?? 0) as CompressionType
+  const compression = numberOr(batch.compression, 0) as CompressionType
   const problem = compression === 0 ? null : compressionProblem(compression)
   if (problem !== null) throw new KafkaJSNotImplemented(`${problem}: use one of CompressionTypes`)
   const replicationTimeoutMs = limitMs(timeout, 30_000)

@@ -25,6 +25,8 @@ it('calls are stored in their order, whatever their settings, and disconnect wai
       {},
       { acks: 1 },
       { acks: 0 },
+      { acks: null },
+      { acks: NaN, compression: NaN },
       ...Object.values(CompressionTypes).map((compression) => ({ compression })),
     ]
     const sent = Array.from({ length: 24 }, (_, index) => String(index))
