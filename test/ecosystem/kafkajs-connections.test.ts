@@ -270,7 +270,7 @@ describe('authenticationProvider', () => {
     ['forgets the length', (ask) => ask({ request: { encode: () => Buffer.from('hello') } }), 'four bytes'],
   ])('a provider that %s fails the call with the reason', async (_, authenticate, reason) => {
     await gate(ECHO_GATE)
-    const limits = reason.includes('took') ? { connectionTimeout: 1500, authenticationTimeout: 1 } : {}
+    const limits = reason.includes('took') ? { connectionTimeout: 5000, authenticationTimeout: 1 } : {}
     expect((await failureOf({ sasl: own(authenticate), ...limits })).message).toContain(reason)
   })
 

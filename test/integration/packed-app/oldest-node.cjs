@@ -60,14 +60,14 @@ async function handlers(lib) {
 /** A handler blocks the thread for longer than a session. */
 async function busyRun({ Consumer }, admin) {
   const group = named('busy')
-  const timing = { sessionTimeoutMs: 2000, heartbeatIntervalMs: 100 }
+  const timing = { sessionTimeoutMs: 6000, heartbeatIntervalMs: 100 }
   const consumer = new Consumer({ ...options, ...timing, group })
   const memberIds = async () => (await admin.describeGroups([group]))[0].members.map((m) => m.memberId).join()
   let verdict
   consumer.run(named('codecs'), async () => {
     if (verdict !== undefined) return
     const before = await memberIds()
-    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 3000)
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 7500)
     verdict = (await memberIds()) === before ? 'kept' : 'dropped'
   })
   await until(() => verdict)

@@ -117,9 +117,9 @@ test('a broker shows the brake of a run, but not one that a dead member has left
     'orders',
     [{ value: '1' }, { value: '2' }].map((each) => ({ ...each, partition: 0 })),
   )
-  await admin.alterGroupOffsets('dead', [
-    { topic: 'orders', partition: 0, offset: 0, metadata: ';brake:breaker' },
-  ])
+  await admin.alterGroupOffsets('dead', [{ topic: 'orders', partition: 0, offset: 0 }], {
+    metadata: ';brake:breaker',
+  })
   await using consumer = new Consumer({ bootstrap, group: 'billing', commitIntervalMs: 50 })
   const run = consumer.run('orders', () => {}, { rateLimit: { max: 1, perMs: 3_600_000 } })
   const braked = async () =>
