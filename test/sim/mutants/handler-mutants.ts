@@ -207,6 +207,13 @@ export const handlerMutants: readonly Mutant[] = [
     edits: [{ file: BREAKER, find: 'this.#witnessTick > doubt.tick', replace: 'this.#witnessTick > 0' }],
   },
   {
+    id: 'proven-without-witness',
+    trap: 0,
+    foundBy: 'handlers seed 4',
+    title: 'H10: A message counts as bad without a witness, so an outage uses up its attempts',
+    edits: [{ file: BREAKER, find: 'doubt.isProven ||= isWitnessed', replace: 'doubt.isProven = true' }],
+  },
+  {
     id: 'failed-check-is-witness',
     trap: 0,
     foundBy: 'handlers seed 17',
@@ -218,7 +225,7 @@ export const handlerMutants: readonly Mutant[] = [
     trap: 0,
     foundBy: 'handlers seed 17',
     title: 'H11: With a breaker, no failure counts, so a bad message is retried for ever',
-    edits: [{ file: BREAKER, find: 'doubt.isWitnessed && !isLetOff)', replace: 'false)' }],
+    edits: [{ file: BREAKER, find: 'doubt.isWitnessed && !isLetOff', replace: 'false' }],
   },
   {
     id: 'check-is-not-repeated',
@@ -234,15 +241,15 @@ export const handlerMutants: readonly Mutant[] = [
     ],
   },
   {
-    id: 'search-forgets-later-suspects',
+    id: 'crash-blames-committed-offset',
     trap: 0,
-    foundBy: 'handlers seed 139',
-    title: 'H11: A search does not note the crashes of a message behind a failing one',
+    foundBy: 'handlers seed 5',
+    title: 'H5: A search blames the message at the committed offset for the crashes of a later one',
     edits: [
       {
         file: 'packages/member/src/run/crash-guard.ts',
-        find: 'return joinFields(this.#countAt(offset), field)',
-        replace: 'return this.#countAt(offset)',
+        find: 'crashes:${this.#crashesAt(offset)}',
+        replace: 'crashes:${Math.max(0, ...this.#crashes.values())}',
       },
     ],
   },
