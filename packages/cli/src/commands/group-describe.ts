@@ -12,6 +12,11 @@ interface Options extends ConnectionOptions {
 
 type Member = NonNullable<GroupProgress['partitions'][number]['member']>
 
+const BRAKE_TEXTS = {
+  breaker: 'its breaker is open, because its handler keeps failing: the error is in its log',
+  'retry-after': 'it waits because an error has asked it to (retry.afterMs)',
+  'rate-limit': 'it is at its rateLimit',
+} as const
 const WATCH_SECONDS = 2
 /** Characters of a random id that are enough to tell the members of one group apart. */
 const DISTINCT_CHARACTERS = 8
@@ -110,7 +115,8 @@ function text(progress: GroupProgress, before: GroupProgress | null): string {
   const { group, state, members, assignor, waitingFor, partitions } = progress
   const dealt = assignor === '' ? '' : `, partitions assigned by ${assignor}`
   const waits = waitingFor === null ? '' : `\n${waitingFor}`
-  const head = `${group} is ${words(state)}, with ${plural(members, 'member')}${dealt}; ${lagText(progress, before)}${waits}${heldText(progress)}${strandedText(progress)}`
+  const brakes = progress.brakes.map((reason) => `\n${BRAKE_TEXTS[reason]}`).join('')
+  const head = `${group} is ${words(state)}, with ${plural(members, 'member')}${dealt}; ${lagText(progress, before)}${waits}${brakes}${heldText(progress)}${strandedText(progress)}`
   if (partitions.length === 0) return head
   const nameOf = memberNames(partitions.flatMap(({ member }) => member ?? []))
   const rows = partitions.map(({ topic, partition, offset, endOffset, lag, member }) => [

@@ -1,4 +1,5 @@
 /** A group's offset and lag in each partition, and the member that reads it. */
+import { brakeIn, type BrakeReason } from '@millrace/base'
 import type { Admin, GroupDescription, GroupMemberDescription, TopicPartition } from '@millrace/client'
 import { partitionName } from '@millrace/client'
 import { retryTopic } from '@millrace/consumer-client'
@@ -25,6 +26,8 @@ interface PartitionProgress extends TopicPartition {
 
 export interface GroupProgress extends Pick<GroupDescription, 'group' | 'state' | 'assignor' | 'waitingFor'> {
   readonly members: number
+  /** What holds back its runs, according to their latest commits. */
+  readonly brakes: readonly BrakeReason[]
   readonly partitions: readonly PartitionProgress[]
 }
 
@@ -78,7 +81,10 @@ export async function groupProgress(admin: Admin, group: string, timeoutMs: numb
   partitions.sort((one, other) =>
     one.topic === other.topic ? one.partition - other.partition : one.topic < other.topic ? -1 : 1,
   )
-  return { group, state, assignor, waitingFor, members: members.length, partitions }
+  // A member that has died leaves its note behind.
+  const owned = committed.filter((place) => owners.has(partitionName(place)))
+  const brakes = [...new Set(owned.flatMap(({ metadata }) => brakeIn(metadata ?? null) ?? []))]
+  return { group, state, assignor, waitingFor, members: members.length, brakes, partitions }
 }
 
 function isRetryTopic(group: string, topic: string): boolean {

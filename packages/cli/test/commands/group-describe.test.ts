@@ -52,6 +52,23 @@ test('group describe counts the retries that no member reads, with or without an
   expect(stdout).not.toMatch(/9000|redriven|billing.eu/)
 })
 
+test('group describe names the brake of a run, but not one that a dead member has left behind', async () => {
+  await using server = await startEmbeddedServer()
+  const { bootstrap } = server
+  await using producer = new Producer({ bootstrap })
+  await using admin = new Admin({ bootstrap })
+  await producer.send('orders', { value: 'one' })
+  const describe = async (group: string) =>
+    (await callCli(['group', 'describe', group, '--bootstrap', bootstrap])).stdout
+  await admin.alterGroupOffsets('dead', [{ topic: 'orders', partition: 0, offset: 0 }], {
+    metadata: ';brake:breaker',
+  })
+  expect(await describe('dead')).toMatch(/^dead is empty.*\nTOPIC/)
+  await using consumer = new Consumer({ bootstrap, group: 'billing', commitIntervalMs: 50 })
+  consumer.run('orders', () => Promise.reject(new Error('away')), { breaker: { check: () => false } })
+  await expect.poll(() => describe('billing')).toContain('\nits breaker is open')
+})
+
 test('groups and topics are described while partitions have no leader, or one that knows no end', async () => {
   await using cluster = await startCluster({ controllers: 1, brokers: 3, settings: PATIENT_WITH_BROKERS })
   const { bootstrap } = cluster
