@@ -29,6 +29,8 @@ export interface RunBrakeOptions {
 }
 
 const CHECK_TIMEOUT_MS = 10_000
+/** An open breaker is warned of again after this long. */
+const REMIND_MS = 60_000
 
 export class RunBrake {
   readonly core: Brake
@@ -38,6 +40,7 @@ export class RunBrake {
   readonly #errors = new Map<BrakeReason, unknown>()
   #reason: BrakeReason | null = null
   #sinceMs = 0
+  #warnedAtMs = -Infinity
   #timer: TimerId | null = null
   #timerAtMs = Infinity
   /** Ends the running check as failed. */
@@ -88,6 +91,7 @@ export class RunBrake {
     core.update(nowMs)
     const reason = core.reasonAt(nowMs)
     if (reason !== this.#reason) this.#report(reason, nowMs)
+    if (reason === 'breaker' && nowMs - this.#warnedAtMs >= REMIND_MS) this.#warnOfBreaker(nowMs)
     const atMs = Math.min(core.changeAtMs(nowMs), core.breaker?.checkAtMs ?? Infinity)
     if (atMs < this.#timerAtMs) this.#setTimer(atMs, nowMs)
   }
@@ -117,20 +121,26 @@ export class RunBrake {
   }
 
   #report(reason: BrakeReason | null, nowMs: number): void {
-    const { cluster, group, settings } = this.#options
-    const cause = `run:breaker:${group}`
-    if (this.#reason === 'breaker') cluster.warnings.clear(cause)
+    const { cluster, group } = this.#options
     this.#reason = reason
     this.#sinceMs = nowMs
     const error = reason === null ? null : (this.#errors.get(reason) ?? null)
     cluster.events.publish('brake', { group, reason, error })
-    if (reason !== 'breaker') return
+  }
+
+  #warnOfBreaker(nowMs: number): void {
+    const { cluster, group, settings } = this.#options
+    const error = this.#errors.get('breaker')
+    const seconds = Math.round((nowMs - this.#sinceMs) / 1000)
+    const state = seconds === 0 ? 'is open' : `has been open for ${seconds} s`
     const until =
       settings.check === undefined
         ? 'an attempt succeeds. If a bad message has no other beside it, this looks the same: set breaker.check to tell them apart'
         : 'breaker.check passes'
-    const text = `the breaker of group ${group} is open: ${describeError(error).message}. The run waits until ${until}`
-    cluster.warnings.warn(cause, text, { group, error })
+    const text = `the breaker of group ${group} ${state}: ${describeError(error).message}. The run waits until ${until}`
+    this.#warnedAtMs = nowMs
+    // Each warning has a cause of its own, or a program without a logger would see only the first.
+    cluster.warnings.warn(`run:breaker:${group}:${nowMs}`, text, { group, error })
   }
 
   /** Asks the application's `afterMs`. If its answer is of no use, the failure is an ordinary one. */
