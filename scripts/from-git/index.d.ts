@@ -6535,7 +6535,7 @@ interface RateLimitOptions {
   /** The length of that span. */
   readonly perMs: number;
 }
-/** When a run's breaker opens, and how it finds out that an outage is over. */
+/** When a run's breaker opens, and how it finds out that an outage is over. Give either `check` or `outageMaxMs`. */
 interface BreakerOptions {
   /** How many failures in a row open the breaker. Default 5. */
   readonly failures?: number | undefined;
@@ -6548,7 +6548,7 @@ interface BreakerOptions {
   readonly check?: ((context: {
     readonly signal: AbortSignal;
   }) => unknown) | undefined;
-  /** Without `check`: each time nothing has succeeded for this long, one message uses up its attempts. Default 7,200,000. */
+  /** Without `check`: each time nothing has succeeded for this long, one message uses up its attempts. No default. */
   readonly outageMaxMs?: number | undefined;
 }
 /** The options that all kinds of run share. */
@@ -6562,7 +6562,7 @@ interface HandlerOptions {
   /** At most `max` messages start in any `perMs`, in this run. Default: no limit. */
   readonly rateLimit?: RateLimitOptions | undefined;
   /** Pauses the run while everything fails. Failures during such an outage use up no attempts. Default false. */
-  readonly breaker?: boolean | BreakerOptions | undefined;
+  readonly breaker?: false | BreakerOptions | undefined;
   /** How long a handover or a close waits for the messages that it has to finish. Default 25,000. */
   readonly drainMs?: number | undefined;
 }

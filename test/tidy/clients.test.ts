@@ -19,7 +19,7 @@ it('a number that a comment calls the default is the default', () => {
   const group = resolveGroupOptions(given)!
   const run = resolveRunSettings({}, group, false)
   const { batchSize, batchWaitMs } = resolveRunSettings({}, group, true)
-  const { brake } = resolveRunSettings({ breaker: true }, group, false)
+  const { brake } = resolveRunSettings({ breaker: { outageMaxMs: 7_200_000 } }, group, false)
   const defaults = {
     ...run,
     ...brake,

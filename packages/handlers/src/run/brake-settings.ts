@@ -11,7 +11,7 @@ export interface BrakeSettings extends BrakeConfig {
 
 const INT32_MAX = 2 ** 31 - 1
 const HOUR_MS = 3_600_000
-const BREAKER_DEFAULTS = { failures: 5, probeMaxMs: 5000, outageMaxMs: 2 * HOUR_MS }
+const BREAKER_DEFAULTS = { failures: 5, probeMaxMs: 5000, outageMaxMs: Infinity }
 
 export const BREAKER_OPTION_NAMES: readonly string[] = [...Object.keys(BREAKER_DEFAULTS), 'check']
 export const RATE_LIMIT_OPTION_NAMES: readonly string[] = ['max', 'perMs']
@@ -46,12 +46,12 @@ function resolveRateLimit(limit: RateLimitOptions): RateLimitOptions {
   return { max, perMs }
 }
 
-function resolveBreaker(breaker: boolean | BreakerOptions): Pick<BrakeSettings, 'breaker' | 'check'> {
-  if (breaker === false) return { breaker: null, check: undefined }
-  const options = breaker === true ? {} : breaker
-  if (!isObject(options))
+function resolveBreaker(options: false | BreakerOptions): Pick<BrakeSettings, 'breaker' | 'check'> {
+  if (options === false) return { breaker: null, check: undefined }
+  // Without a check, a bad message can hold others up for `outageMaxMs`, so that time has no default.
+  if (!isObject(options) || (options.check ?? options.outageMaxMs) === undefined)
     throw new ConfigError(
-      `breaker must be true, false or an object such as { failures: 10 }, not ${typeof breaker === 'function' ? 'a function' : JSON.stringify(breaker)}`,
+      "breaker needs a check to tell an outage from a bad message, such as { check: () => pool.query('select 1') }. If you have none, say how long the run may wait while it can't tell: { outageMaxMs: 600_000 }",
     )
   const { failures, probeMaxMs, outageMaxMs } = withDefaults(BREAKER_DEFAULTS, options)
   const { check } = options

@@ -157,7 +157,11 @@ it('a failing message does not stall a run with a breaker that searches for a cr
     const metadata = ';alone:50 crashes:0'
     await admin.alterGroupOffsets('billing', [{ topic: 'orders', partition: 0, offset: 0 }], { metadata })
     const handler = ({ offset }) => sim.sleep(200).then(() => offset === 0 && Promise.reject(new Error('no')))
-    const run = consumer().run(orders, handler, { order: 'key', breaker: true, onFailure: 'dead-letter' })
+    const run = consumer().run(orders, handler, {
+      order: 'key',
+      breaker: { outageMaxMs: 7_200_000 },
+      onFailure: 'dead-letter',
+    })
     await sim.waitFor(() => run.status().handled === 49 && run.status().deadLettered === 1)
     expect(await letters()).toHaveLength(1)
   }))
@@ -204,7 +208,7 @@ describe.each(['run', 'transform'])('a %s finds fatal messages behind a failing 
 
   it.each([[[1]], [[1, 2, 7]]])('while a breaker waits for another message to succeed: %j', (killers) =>
     inSimulation(async (rig) => {
-      await survivor(rig, killers, { breaker: true })
+      await survivor(rig, killers, { breaker: { outageMaxMs: 7_200_000 } })
       await rig.sim.sleep(20_000)
       const offsets = (await rig.letters()).map(({ failure }) => failure.origin.offset)
       expect(sorted([...new Set(offsets)])).toEqual([0, ...killers])

@@ -7,6 +7,7 @@ const config = { 'offsets.topic.num.partitions': 1, 'group.initial.rebalance.del
 const simulated = (test, options) => inSimulation(test, { config, ...options })
 /** Few heartbeats and fetches, so that a long outage takes little real time. */
 const QUIET = { sessionTimeoutMs: 45_000, heartbeatIntervalMs: 10_000 }
+const NO_CHECK = { outageMaxMs: 7_200_000 }
 const HASTY = { retry: { attempts: 1, backoffMs: 0 }, onFailure: 'dead-letter' }
 
 function start(client, method, handle, options) {
@@ -65,7 +66,7 @@ describe.each(['run', 'runBatches', 'transform'])('%s', (method) => {
   ])('gives up no message in an outage, with %s', (_, options) =>
     simulated(async ({ sim, consumer, send, committed, warnings }) => {
       const db = database()
-      const run = start(consumer(QUIET), method, db.save, { ...HASTY, ...options, breaker: true })
+      const run = start(consumer(QUIET), method, db.save, { ...HASTY, ...options, breaker: NO_CHECK })
       await send(10)
       await sim.waitFor(() => db.stored.length === 10)
       db.isAway = true
@@ -91,7 +92,7 @@ describe('the breaker', () => {
     simulated(async ({ sim, consumer, send, letters }) => {
       const bad = [...range(8, 3), ...range(8, 40)]
       const db = database(bad)
-      const options = { onFailure: 'dead-letter', order: 'key', breaker: true }
+      const options = { onFailure: 'dead-letter', order: 'key', breaker: NO_CHECK }
       const run = start(consumer(QUIET), 'run', db.save, options)
       for (let from = 0; from < 120; from += 2) {
         db.isAway = from >= 40 && from < 70
@@ -115,7 +116,7 @@ describe('the breaker', () => {
         timeoutMs: 1000,
         onFailure: 'dead-letter',
       }
-      const run = consumer().run(orders, handler, { ...options, breaker: true })
+      const run = consumer().run(orders, handler, { ...options, breaker: NO_CHECK })
       await sim.sleep(8000)
       expect(run.status().handled).toBe(299)
       expect(numbersOf(await letters())).toEqual([0])
@@ -124,7 +125,7 @@ describe('the breaker', () => {
   it('puts aside the bad messages of a backlog that ends before their retries', () =>
     simulated(async ({ sim, consumer, send, letters }) => {
       await send(100)
-      const options = { onFailure: 'dead-letter', order: 'key', breaker: true, retry: { attempts: 5 } }
+      const options = { onFailure: 'dead-letter', order: 'key', breaker: NO_CHECK, retry: { attempts: 5 } }
       start(consumer(QUIET), 'run', database([10, 90]).save, options)
       await sim.sleep(15_000)
       expect(numbersOf(await letters())).toEqual([10, 90])
@@ -139,7 +140,7 @@ describe('the breaker', () => {
       const run = start(consumer(QUIET), 'run', db.save, {
         onFailure: 'dead-letter',
         order: 'key',
-        breaker: true,
+        breaker: NO_CHECK,
         retry,
       })
       await sim.waitFor(() => run.status().failed === 2)
@@ -150,6 +151,36 @@ describe('the breaker', () => {
       await sim.waitFor(() => db.stored.length === 4)
       expect(await letters()).toEqual([])
     }))
+
+  it.each([NO_CHECK, { check: () => false }])('warns every minute while it is open: %j', (breaker) =>
+    simulated(async ({ sim, consumer, send, warnings }) => {
+      await send(1)
+      start(consumer(QUIET), 'run', database([0]).save, { breaker })
+      await sim.sleep(150_000)
+      expect(warnings).toEqual(
+        [/is open/, /open for 6\d s/, /open for 1[23]\d s/].map((text) => expect.stringMatching(text)),
+      )
+    }),
+  )
+
+  it.each([
+    [{ check() {} }, 5000],
+    [{ outageMaxMs: 30_000 }, 60_000],
+  ])('with %j, gets past a bad message within %i ms, although its key fills the memory', (breaker, limitMs) =>
+    simulated(async ({ sim, consumer, send, letters }) => {
+      await send(200, { keys: 1 })
+      await send(10, { from: 200, keys: 1000 })
+      const db = database([0])
+      start(consumer(QUIET), 'run', db.save, {
+        onFailure: 'dead-letter',
+        order: 'key',
+        aheadMax: 50,
+        breaker,
+      })
+      await sim.sleep(limitMs)
+      expect([db.stored.length, numbersOf(await letters())]).toEqual([209, [0]])
+    }),
+  )
 
   it('waits for outageMaxMs at a bad message that has no other beside it', () =>
     simulated(async ({ sim, consumer, send, letters }) => {
@@ -197,7 +228,7 @@ describe('the breaker', () => {
   it('leaves an error that retry.when refuses to onFailure', () =>
     simulated(async ({ sim, consumer, send }) => {
       await send(8)
-      const options = { retry: { when: () => false }, onFailure: 'skip', breaker: true }
+      const options = { retry: { when: () => false }, onFailure: 'skip', breaker: NO_CHECK }
       const run = start(consumer(), 'run', database(range(8)).save, options)
       await sim.sleep(1000)
       expect(run.status()).toMatchObject({ skipped: 8, failed: 8, brake: null })
@@ -269,7 +300,7 @@ describe('retry.afterMs', () => {
 })
 
 it.each([
-  ['breaker', { breaker: true }],
+  ['breaker', { breaker: NO_CHECK }],
   ['retry-after', { retry: { afterMs: () => 600_000 } }],
   ['rate-limit', { rateLimit: { max: 3, perMs: 600_000 } }],
 ])('a close does not wait for %s, and leaves no brake in the commit', (reason, options) =>
@@ -294,9 +325,11 @@ it.each([
   [{ retry: { afterMs: 500 } }, 'For a fixed wait, set retry.backoffMs'],
   [{ retry: { afterMs: async () => 1 } }, 'must not be async'],
   [{ retry: { afterMaxMs: -1 } }, 'retry.afterMaxMs must be'],
-  [{ breaker: 'on' }, 'breaker must be true, false or an object'],
-  [{ breaker: null }, 'breaker must be true, false or an object'],
-  [{ breaker: { failures: 0 } }, 'breaker.failures must be'],
+  [{ breaker: 'on' }, 'breaker needs a check'],
+  [{ breaker: null }, 'breaker needs a check'],
+  [{ breaker: true }, 'breaker needs a check'],
+  [{ breaker: { failures: 3 } }, 'breaker needs a check'],
+  [{ breaker: { ...NO_CHECK, failures: 0 } }, 'breaker.failures must be'],
   [{ breaker: { check: true } }, 'breaker.check must be a function'],
   [{ breaker: { check() {}, outageMaxMs: 5 } }, 'leave out breaker.outageMaxMs'],
 ])('a run refuses %j', (options, text) => {
@@ -332,7 +365,7 @@ it.each([
       const run = consumer(QUIET).run(orders, handler, {
         order: 'key',
         concurrency,
-        breaker: true,
+        breaker: NO_CHECK,
         onFailure: 'dead-letter',
       })
       await run.ready
