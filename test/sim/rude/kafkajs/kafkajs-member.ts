@@ -144,7 +144,8 @@ export class KafkajsMember {
   }
 
   readonly #eachBatch = async (payload: EachBatchPayload): Promise<void> => {
-    const { batch, resolveOffset, isRunning, heartbeat } = payload
+    // A handler that takes `resolveOffset` is expected to call it.
+    const { batch, isRunning, heartbeat } = payload
     const { judge } = this.#run
     const seeks = this.#seeks
     const taken: Place[] = []
@@ -161,7 +162,7 @@ export class KafkajsMember {
         if (taken.length === 0 || this.#style === 'resolves') this.#maybeThrow()
         taken.push(place)
         await this.#handle(place, Math.min(this.#life.workMsMax, 40), seeks)
-        if (this.#style === 'resolves') resolveOffset(offset)
+        if (this.#style === 'resolves') payload.resolveOffset(offset)
         if ((await isWanted()) || this.#style === 'finishes') continue
         if (this.#style === 'leaves' && taken.length < batch.messages.length)
           for (const left of taken) judge.allowRepeat(left)
