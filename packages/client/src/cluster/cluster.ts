@@ -362,19 +362,20 @@ export class Cluster {
     const { timers } = this.env
     const limit = new AbortController()
     const stopWaiting = signal && whenAborted(signal, () => limit.abort(signal.reason))
-    const { noBrokerTimeoutMs } = this.options
-    const arm = (): TimerId => {
-      const dueAtMs = this.env.clock.monoMs() + noBrokerTimeoutMs
-      return timers.after(noBrokerTimeoutMs, () => {
-        // A late timer means that the process was stalled, and had less time to reach a broker. Start the wait again.
-        if (this.env.clock.monoMs() - dueAtMs > STALL_MS) timer = arm()
+    const arm = (restMs: number): TimerId => {
+      const stepMs = Math.min(restMs, STALL_MS)
+      const dueAtMs = this.env.clock.monoMs() + stepMs
+      return timers.after(stepMs, () => {
+        // A late timer means that the process was stalled, and could not reach a broker. Only short steps show every stall.
+        if (this.env.clock.monoMs() - dueAtMs > STALL_MS) timer = arm(restMs)
+        else if (restMs > stepMs) timer = arm(restMs - stepMs)
         else
           timers.endOfTurn(() => {
             if (!this.#pool.hasConnected && !this.#security.hasBegunLogin) limit.abort(noBroker())
           })
       })
     }
-    let timer = arm()
+    let timer = arm(this.options.noBrokerTimeoutMs)
     try {
       return await run({ ...scope, signal: limit.signal })
     } finally {

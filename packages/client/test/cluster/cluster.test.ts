@@ -28,26 +28,30 @@ describe('cluster', () => {
     cluster.close()
   })
 
-  it('does not count the time in which its process stood still against the first answer', async () => {
-    const fake = await FakeCluster.start()
-    await fake.killBroker(1)
-    let stoodMs = 0
-    const clock = { wallMs: () => fake.env.clock.wallMs(), monoMs: () => fake.env.clock.monoMs() + stoodMs }
-    const env = { ...fake.env, clock }
-    const cluster = new Cluster({
-      bootstrap: '127.0.0.1:9001',
-      env,
-      allowAutoTopicCreation: false,
-      noBrokerTimeoutMs: 3000,
-    })
-    const connected = cluster.connect(cluster.scope())
-    stoodMs = 2000
-    await fake.advance(3500)
-    await fake.startBroker(1)
-    await fake.until(connected)
-    expect(cluster.metadata.clusterId).toBe('fake')
-    cluster.close()
-  })
+  it.each([2900, 5000])(
+    'does not count %i ms in which its process stood still against the first answer',
+    async (stoodMs) => {
+      const fake = await FakeCluster.start()
+      await fake.killBroker(1)
+      const { clock, timers } = fake.env
+      const wakesAtMs = clock.monoMs() + stoodMs
+      const after = (ms, fire) => timers.after(Math.max(ms, wakesAtMs - clock.monoMs()), fire)
+      const stalled = { after, cancel: (id) => timers.cancel(id), endOfTurn: (run) => timers.endOfTurn(run) }
+      const env = { ...fake.env, timers: stalled }
+      const cluster = new Cluster({
+        bootstrap: '127.0.0.1:9001',
+        env,
+        allowAutoTopicCreation: false,
+        noBrokerTimeoutMs: 3000,
+      })
+      const connected = cluster.connect(cluster.scope())
+      await fake.advance(stoodMs + 1600)
+      await fake.startBroker(1)
+      await fake.until(connected)
+      expect(cluster.metadata.clusterId).toBe('fake')
+      cluster.close()
+    },
+  )
 
   it.each([
     ['auto', NATIVE_WIRE_VERSION, 'native'],
