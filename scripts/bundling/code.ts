@@ -14,6 +14,8 @@ export interface Bundle {
 
 /** The comment that the bundler writes above each module names the folder in which it was built. */
 const BUILD_PATH = /^\/\/ \S*packages\/\S+\.c?js\n/gm
+/** It lets an application's bundler drop the exports that are not used, which it can't do in CommonJS. */
+const PURE = '/* @__PURE__ */ '
 const STAND_INS = join(import.meta.dirname, 'node-20-stand-ins.ts')
 /** test/integration/node-20.test.ts fails if a client uses anything else that Node 20 lacks. */
 const FOR_NODE_20: Record<string, [file: string, name: string]> = {
@@ -48,10 +50,10 @@ export async function bundle({ input, ours, output }: Bundle): Promise<Map<strin
     ...output,
   })
   await build.close()
+  const trimmed = (code: string): string =>
+    (output?.format === 'cjs' ? code.replaceAll(PURE, '') : code).replaceAll(BUILD_PATH, '')
   return new Map(
-    files.flatMap((file) =>
-      file.type === 'chunk' ? [[file.fileName, inLatin1(file.code.replaceAll(BUILD_PATH, ''))]] : [],
-    ),
+    files.flatMap((file) => (file.type === 'chunk' ? [[file.fileName, inLatin1(trimmed(file.code))]] : [])),
   )
 }
 
