@@ -44,6 +44,8 @@ export class DevScreen {
   }
 
   nodeExit(node: PlannedNode, exit: NodeExit): void {
+    // The node may be back before the next poll, which then has to say so.
+    this.#summary = ''
     this.#event({ event: 'node-exited', id: node.id, ...exit }, exitLines(node, exit))
   }
 
