@@ -48,7 +48,7 @@ export function checkedBatch(batch: ProducerBatch, isIdempotent: boolean): Check
   }
   const ownAcks = ACKS.get(acks)
   if (ownAcks === undefined) throw protocolError(ErrorCode.INVALID_REQUIRED_ACKS)
-  const compression = numberOr(batch.compression, 0) as CompressionType
+  const compression = Number(batch.compression || 0) as CompressionType
   const problem = compression === 0 ? null : compressionProblem(compression)
   if (problem !== null) throw new KafkaJSNotImplemented(`${problem}: use one of CompressionTypes`)
   const replicationTimeoutMs = limitMs(timeout, 30_000)

@@ -41,6 +41,14 @@ it('calls are stored in their order, whatever their settings, and disconnect wai
     expect(await producer.send(order('again'))).toMatchObject([{ baseOffset: '24' }])
   }))
 
+it("a compression's name is refused, and not taken for none", () =>
+  simulate({ seed: 1 }, async (sim) => {
+    const producer = await connected(sim)
+    await expect(producer.send({ ...order(1), compression: 'gzip' })).rejects.toThrow(
+      'use one of CompressionTypes',
+    )
+  }))
+
 it('an awaited send leaves at once, and concurrent sends share a request', () =>
   simulate({ seed: 1 }, async (sim) => {
     await sim.createTopic('orders', { partitions: 1 })
