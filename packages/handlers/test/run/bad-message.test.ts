@@ -211,7 +211,7 @@ describe.each(['run', 'transform'])('a %s finds fatal messages behind a failing 
       await survivor(rig, killers, { breaker: { outageMaxMs: 7_200_000 } })
       await rig.sim.sleep(20_000)
       const offsets = (await rig.letters()).map(({ failure }) => failure.origin.offset)
-      expect(sorted([...new Set(offsets)])).toEqual([0, ...killers])
+      expect(sorted(offsets)).toEqual([0, ...killers])
     }),
   )
 
