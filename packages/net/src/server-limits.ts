@@ -47,7 +47,7 @@ export const serverLimitsArea = configArea(
       default: 134_217_728,
       min: 65_536,
       unit: 'bytes',
-      text: 'The maximum number of bytes of partly received requests per shard. Above this limit, the shard pauses reading from connections until other requests have arrived completely.',
+      text: 'The maximum number of bytes of partly received requests per shard. Above this limit, the shard pauses reading from connections until other requests have arrived completely. The default shrinks if a shard has less than 2 GiB of memory.',
     }),
     'connection.requests.max': intKey({
       default: 256,

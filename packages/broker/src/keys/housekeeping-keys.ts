@@ -38,7 +38,7 @@ export const housekeepingArea = configArea(
       min: 2 ** 20,
       max: INT_MAX,
       unit: 'bytes',
-      text: 'Memory for the keys of the log that is being compacted. Each key takes 30 bytes. If the new keys of a log do not fit, its compaction takes several runs.',
+      text: 'Memory for the keys of the log that is being compacted. Each key takes 30 bytes. If the new keys of a log do not fit, its compaction takes several runs. The default shrinks if a shard has less than 2 GiB of memory.',
     }),
     'log.cleaner.io.max.bytes.per.second': doubleKey({
       default: Number.MAX_VALUE,

@@ -8,7 +8,7 @@ export const requestArea = configArea(
       min: 1024,
       max: INT_MAX,
       unit: 'bytes',
-      text: 'Upper bound of the records in one fetch response, whatever the client asks for. A single batch that is larger is still sent. Each shard holds at most eight full responses plus one batch. As unread responses pile up, new ones get smaller and large batches wait for their turn.',
+      text: 'Upper bound of the records in one fetch response, whatever the client asks for. A single batch that is larger is still sent. Each shard holds at most eight full responses plus one batch. As unread responses pile up, new ones get smaller and large batches wait for their turn. The default shrinks if a shard has less than 2 GiB of memory.',
     }),
     'sendfile.min.bytes': intKey({
       default: 262_144,

@@ -1,14 +1,19 @@
 /** Builds a broker's config from its own keys, the node's keys, and values that depend on this machine. */
-import { availableParallelism } from 'node:os'
 import { resolve } from 'node:path'
 import { nodeId } from '@millrace/base'
 import { brokerArea, type BrokerConfig } from '@millrace/broker'
 import { invalidConfig, type LoadedConfig } from './load-config.ts'
 import type { BrokerListeners } from './node-listeners.ts'
 import { configTable } from './server-config.ts'
-import { defaultShardHeapBytes, mainHeapBytes } from './shard-heap.ts'
+import {
+  defaultShardHeapBytes,
+  fittedBufferBytes,
+  mainHeapBytes,
+  SHARD_HEAP_BYTES_MIN,
+  shardCount,
+} from './shard-sizes.ts'
 
-const SHARD_HEAP_BYTES_MIN = 64 * 1024 * 1024
+const BUFFER_KEYS = ['fetch.max.bytes', 'queued.max.request.bytes', 'log.cleaner.dedupe.buffer.size'] as const
 
 /**
  * @param clusterId the cluster id stored in the data folder
@@ -21,7 +26,7 @@ export function brokerConfig(
 ): BrokerConfig {
   const { values } = loaded
   return {
-    ...brokerArea.read(values),
+    ...brokerArea.read(withFittedBuffers(loaded)),
     nodeId: nodeId(values['node.id']),
     clusterId,
     rack: values['broker.rack'],
@@ -51,6 +56,9 @@ function shardHeapBytes({ values }: LoadedConfig): number {
   return configured > 0 ? Math.max(configured, SHARD_HEAP_BYTES_MIN) : defaultShardHeapBytes(values.shards)
 }
 
-function shardCount(configured: number): number {
-  return configured >= 0 ? configured : Math.max(1, availableParallelism() - 1)
+function withFittedBuffers({ values, explicit }: LoadedConfig): LoadedConfig['values'] {
+  const fitted = { ...values }
+  for (const key of BUFFER_KEYS)
+    if (!explicit.has(key)) fitted[key] = fittedBufferBytes(values[key], values.shards)
+  return fitted
 }

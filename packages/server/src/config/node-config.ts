@@ -21,7 +21,7 @@ import { nodeSecurity } from './node-security.ts'
 import { requirePrincipals } from './permission-checks.ts'
 import { type FirstUser, firstUser } from './sasl-settings.ts'
 import { configTable } from './server-config.ts'
-import { mainHeapBytes } from './shard-heap.ts'
+import { mainHeapBytes } from './shard-sizes.ts'
 
 export interface NodeConfig {
   readonly nodeId: NodeId

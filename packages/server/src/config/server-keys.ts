@@ -70,13 +70,13 @@ export const shardKeys = {
     default: -1,
     min: -1,
     max: 1024,
-    text: 'Worker threads that own connections and partitions. -1 means the number of cores minus one, but at least one. With 0, everything runs on the main thread. (ours)',
+    text: 'Worker threads that own connections and partitions. -1 means the number of cores minus one, but at most one for each GiB of memory, and at least one. The CPU and memory limits of a container count. With 0, everything runs on the main thread. (ours)',
   }),
   'shard.heap.max.bytes': longKey({
     default: -1,
     min: -1,
     unit: 'bytes',
-    text: "Limit of each shard's heap, 64 MiB at least. -1: the shards share half of the container's or machine's memory, with at least 512 MiB each. Groups (with their offsets) may fill 40 % of the heap, idempotent producers 40 % and transactional ids 35 %; together they may fill 55 %. These shares include the state that the shard would take over in a failover. When a share is full, the oldest idle transactional ids are dropped, and new groups and producers are refused. With `shards=0` Node's `--max-old-space-size` counts instead. (ours)",
+    text: "Limit of each shard's heap, 64 MiB at least. -1: the shards share half of the container's or machine's memory. Groups (with their offsets) may fill 40 % of the heap, idempotent producers 40 % and transactional ids 35 %; together they may fill 55 %. These shares include the state that the shard would take over in a failover. When a share is full, the oldest idle transactional ids are dropped, and new groups and producers are refused. With `shards=0` Node's `--max-old-space-size` counts instead. (ours)",
   }),
 }
 

@@ -10,6 +10,7 @@ import type { LoadedConfig } from '../config/load-config.ts'
 import { roleWarnings } from '../config/node-roles.ts'
 import { loginWarnings } from '../config/login-checks.ts'
 import { permissionWarnings, subjectWarnings } from '../config/permission-checks.ts'
+import { memoryWarning } from '../config/shard-sizes.ts'
 import type { NodeCertificates } from './node-certificates.ts'
 
 const HOUR_MS = 3_600_000
@@ -19,14 +20,15 @@ export function configWarnings(
   loaded: LoadedConfig,
   { config, warnings, lockouts }: NodeCertificates,
 ): string[] {
-  const { roles, quorum, permissions, security } = config
+  const { roles, quorum, permissions, security, broker } = config
   const ofNodes = roleWarnings(roles, quorum.autoJoin).concat(
     anonymousNodesWarning(permissions, security) ?? [],
+    (broker && memoryWarning(broker.shards, broker.shardHeapBytes ?? 0)) ?? [],
   )
   const ofUsers = [
     ...permissionWarnings(loaded, permissions, listenersOf(config)),
     ...subjectWarnings(loaded, permissions),
-    ...loginWarnings(loaded, config.broker),
+    ...loginWarnings(loaded, broker),
   ]
   return [...loaded.warnings, ...ofNodes, ...ofUsers, ...lockouts, ...warnings]
 }

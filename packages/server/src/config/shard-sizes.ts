@@ -1,0 +1,52 @@
+/** Fits the number of shards, their heaps and their buffers into the process's limits. */
+import { getHeapStatistics } from 'node:v8'
+import { type ProcessLimits, processLimits } from './process-limits.ts'
+
+const MIB = 2 ** 20
+export const SHARD_HEAP_BYTES_MIN = 64 * MIB
+/** By default, a broker has at most one shard for this much memory. */
+const SHARD_BYTES = 1024 * MIB
+/** With this much memory for each shard, the default buffers fit beside the heap. */
+const FULL_BUFFERS_BYTES = 2048 * MIB
+/** The process's code and its main thread. */
+const PROCESS_BYTES = 96 * MIB
+
+/** @param shards the key's value: a negative number asks for the default */
+export function shardCount(shards: number, { cores, memoryBytes }: ProcessLimits = processLimits()): number {
+  return shards >= 0 ? shards : Math.max(1, Math.floor(Math.min(cores - 1, memoryBytes / SHARD_BYTES)))
+}
+
+/** The shards share half of the memory. The other half is for buffers and the page cache. */
+export function defaultShardHeapBytes(shards = -1, limits = processLimits()): number {
+  return Math.max(SHARD_HEAP_BYTES_MIN, Math.floor(bytesPerShard(shards, limits) / 2))
+}
+
+/** Shrinks the default size of a buffer outside the heap, to a sixteenth at most, if a shard has little memory. */
+export function fittedBufferBytes(defaultBytes: number, shards: number, limits = processLimits()): number {
+  const share = Math.min(1, Math.max(1 / 16, bytesPerShard(shards, limits) / FULL_BUFFERS_BYTES))
+  return Math.floor(defaultBytes * share)
+}
+
+function bytesPerShard(shards: number, limits: ProcessLimits): number {
+  return limits.memoryBytes / Math.max(1, shardCount(shards, limits))
+}
+
+/** @returns null if the heaps of this many shards fit into the memory */
+export function memoryWarning(shards: number, heapBytes: number, limits = processLimits()): string | null {
+  const neededBytes = shards * heapBytes + PROCESS_BYTES
+  if (neededBytes <= limits.memoryBytes) return null
+  return (
+    `with full heaps this broker needs ${Math.ceil(neededBytes / MIB)} MiB, but it may use only ` +
+    `${Math.floor(limits.memoryBytes / MIB)} MiB, so the kernel may kill it: give it more memory, or lower shards or shard.heap.max.bytes`
+  )
+}
+
+/** The young generation and the other parts of the node. They matter only in a small heap. */
+const OTHERS_BYTES = 24 * MIB
+const SMALL_HEAP_BYTES = 512 * MIB
+
+/** The heap of the main thread, for a controller or a shard that runs on it. */
+export function mainHeapBytes(): number {
+  const { heap_size_limit: limit } = getHeapStatistics()
+  return limit >= SMALL_HEAP_BYTES ? limit : Math.max(OTHERS_BYTES, limit - OTHERS_BYTES)
+}

@@ -1,0 +1,41 @@
+import { expect, test } from 'vitest'
+import { loadSettings } from '../../src/embedded-server.ts'
+import { nodeConfig } from '../../src/config/node-config.ts'
+import {
+  defaultShardHeapBytes,
+  fittedBufferBytes,
+  memoryWarning,
+  shardCount,
+} from '../../src/config/shard-sizes.ts'
+
+const MIB = 2 ** 20
+
+test.each([
+  [64, 512, 1, 256],
+  [64, 4096, 4, 512],
+  [5, 16_384, 4, 2048],
+  [2.5, 16_384, 1, 8192],
+  [0.5, 256, 1, 128],
+])('%d cores and %d MiB give %d shards with heaps of %d MiB', (cores, memory, shards, heap) => {
+  const limits = { cores, memoryBytes: memory * MIB }
+  expect([shardCount(-1, limits), defaultShardHeapBytes(-1, limits)]).toEqual([shards, heap * MIB])
+  expect(memoryWarning(shards, heap * MIB, limits)).toBeNull()
+})
+
+test('a configured number of shards stays, with a warning if their smallest heaps do not fit', () => {
+  const limits = { cores: 2, memoryBytes: 512 * MIB }
+  expect([shardCount(8, limits), defaultShardHeapBytes(8, limits)]).toEqual([8, 64 * MIB])
+  expect(memoryWarning(8, 64 * MIB, limits)).toContain('needs 608 MiB, but it may use only 512 MiB')
+})
+
+test('buffers shrink with the memory of a shard, unless their size is configured', async () => {
+  const sizes = [8192, 512, 16].map((memory) =>
+    fittedBufferBytes(160, -1, { cores: 2, memoryBytes: memory * MIB }),
+  )
+  expect(sizes).toEqual([160, 40, 10])
+  const { broker } = nodeConfig(
+    await loadSettings({ settings: { shards: 1024, 'fetch.max.bytes': 50 * MIB } }),
+  )
+  expect(broker.fetchResponseBytesMax).toBe(50 * MIB)
+  expect(broker.limits.requestMemoryBytesMax).toBeLessThan(128 * MIB)
+})
