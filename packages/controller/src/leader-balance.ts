@@ -20,15 +20,17 @@ const ELECTIONS_MAX = 1000
 /**
  * @param imbalancePercentage `leader.imbalance.per.broker.percentage`: the share of a broker's preferred partitions
  * that other brokers may lead. The default, 0, moves every leadership that can be moved, as Kafka 4 does.
+ * @param brokers only these get leaderships back; by default all do
  */
 export function balanceLeaders(
   context: Pick<DecisionContext, 'image' | 'config'>,
   imbalancePercentage: number,
+  brokers?: ReadonlySet<NodeId>,
 ): Decision<LeaderBalance> {
   const changes = new PartitionChanges(context)
   let isCutShort = false
-  for (const { preferred, strayed } of preferences(context.image).values()) {
-    if (strayed.length * 100 <= preferred * imbalancePercentage) continue
+  for (const [id, { preferred, strayed }] of preferences(context.image)) {
+    if (brokers?.has(id) === false || strayed.length * 100 <= preferred * imbalancePercentage) continue
     for (const located of strayed) {
       isCutShort = changes.records.length === ELECTIONS_MAX
       if (isCutShort) break

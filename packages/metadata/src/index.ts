@@ -76,6 +76,7 @@ export {
   TRANSACTIONS_LEVEL,
   transactionVersion,
 } from './transactions-level.ts'
+export { laggingReplicas } from './lagging-replicas.ts'
 export { describeFeatures } from './describe-features.ts'
 export { type ListenerKey, parseListenerKey } from './config/listener-key.ts'
 export { describeAcls, NO_AUTHORIZER } from './describe-acls.ts'

@@ -37,7 +37,7 @@ export const leaderBalanceArea = configArea(
       default: 300,
       min: 1,
       max: DAY_MS / 1000,
-      text: 'How often the controller checks for leaderships to give back, in seconds.',
+      text: 'How often the controller checks for leaderships to give back, in seconds. A broker whose replicas are all back in sync does not wait for this check.',
     }),
     'leader.imbalance.per.broker.percentage': intKey({
       default: 0,

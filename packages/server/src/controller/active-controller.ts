@@ -13,7 +13,6 @@ import { DiskError, type Env, type NodeId, type Offset, randomUuid, type Rng } f
 import type { ControllerApi, ControllerChannel } from '@millrace/broker'
 import {
   aclIdsNeeded,
-  balanceLeaders,
   type BrokerProcess,
   type ControllerConfig,
   controllerHandlers,
@@ -104,11 +103,12 @@ export class ActiveController implements ControllerChannel {
   readonly #rng: Rng
   readonly #watch: BrokerWatch
   readonly #applies: PendingApplies
-  readonly #balancer: LeaderBalancer
   readonly #handlers: Handlers
   /** Quorum epoch in which this node is active. */
   #activeEpoch = NO_ACTIVE_EPOCH
   #uncleanElections = 0
+  /** Null unless this node is active, and gives leaderships back by itself. */
+  #balancer: LeaderBalancer | null = null
   #unsubscribe: () => void = () => {}
 
   constructor(options: ActiveControllerOptions) {
@@ -123,7 +123,6 @@ export class ActiveController implements ControllerChannel {
       image: () => (this.#mayDecide ? quorum.latestImage : null),
       fence: (broker) => void this.#fence(broker),
     })
-    this.#balancer = new LeaderBalancer(env, options.leaderBalance, (imbalance) => this.#balance(imbalance))
     this.#handlers = this.#makeHandlers()
   }
 
@@ -167,14 +166,33 @@ export class ActiveController implements ControllerChannel {
     this.#options.env.log.info({ epoch: leader.epoch }, 'this node is the active controller')
     this.#writeFirstRecords()
     this.#watch.start()
-    this.#balancer.start()
+    this.#startBalancer()
+  }
+
+  #startBalancer(): void {
+    const { env, quorum, decisions, leaderBalance } = this.#options
+    this.#balancer?.stop()
+    if (!leaderBalance.isEnabled || !this.#mayDecide) return
+    this.#balancer = new LeaderBalancer(
+      {
+        env,
+        config: leaderBalance,
+        context: () =>
+          this.#mayDecide
+            ? { image: quorum.latestImage, config: decisions, sessions: this.#watch.live }
+            : null,
+        append: (elections) => void this.#electPreferred(elections),
+      },
+      quorum.latestImage,
+    )
   }
 
   #resign(): void {
     if (this.#activeEpoch === NO_ACTIVE_EPOCH) return
     this.#activeEpoch = NO_ACTIVE_EPOCH
     this.#watch.stop()
-    this.#balancer.stop()
+    this.#balancer?.stop()
+    this.#balancer = null
     this.#applies.releaseAll()
   }
 
@@ -350,22 +368,16 @@ export class ActiveController implements ControllerChannel {
     }
   }
 
-  /** @returns whether more partitions need an election, so that another round should follow soon */
-  async #balance(imbalancePercentage: number): Promise<boolean> {
-    const { quorum, env, decisions: config } = this.#options
-    if (!this.#mayDecide) return false
-    const decision = balanceLeaders({ image: quorum.latestImage, config }, imbalancePercentage)
-    const { elections, isCutShort } = decision.response
-    if (elections === 0) return false
+  async #electPreferred(elections: DecidedChanges): Promise<void> {
+    const { log } = this.#options.env
     try {
-      await this.#append(decision)
+      await this.#append(elections)
+      log.info({ partitions: elections.records.length }, 'preferred replicas lead again')
     } catch (error) {
       if (!isForeseen(error)) throw error
-      env.log.warn({ reason: error.message }, 'preferred replicas could not be elected')
-      return false
+      // The next periodic check tries again, and so does the next active controller.
+      log.warn({ reason: error.message }, 'preferred replicas could not be elected')
     }
-    env.log.info({ partitions: elections }, 'preferred replicas lead again')
-    return isCutShort
   }
 
   /** Adds replicas to internal topics after a new broker or topic appears. Runs after every change; most are no-ops. */
@@ -447,7 +459,9 @@ export class ActiveController implements ControllerChannel {
 
   /** Must be called in the same turn as the decision. Resolves once the records are committed. */
   async #append({ records, uncleanElections = [] }: DecidedChanges): Promise<Offset> {
-    const lastOffset = await this.#options.quorum.append(records)
+    const { quorum } = this.#options
+    this.#balancer?.onRecords(records, quorum.latestImage)
+    const lastOffset = await quorum.append(records)
     this.#uncleanElections += uncleanElections.length
     for (const election of uncleanElections) {
       this.#options.env.log.error(election, 'unclean leader election: acknowledged records may be lost')

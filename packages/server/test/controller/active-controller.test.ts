@@ -529,16 +529,58 @@ describe('leaders', () => {
     return controller.request('AlterPartition', request, context)
   }
 
-  test('go back to preferred replicas that are in sync again, when it is time to look', async () => {
-    await createReplicated()
+  async function dropOut(): Promise<void> {
     await controller.request('BrokerHeartbeat', { ...heartbeat(1), wantFence: true }, context)
     await beat(1)
     expect(partition()).toMatchObject({ leader: 2, isr: [2] })
+  }
+
+  async function secondsUntilReturn(): Promise<number> {
+    let ms = 0
+    for (; partition().leader !== 1 && ms < 2 * BALANCE_MS; ms += 400) await beatFor(400, 1, 2)
+    return Math.floor(ms / 1000)
+  }
+
+  test('go back to a broker as soon as it is in sync again', async () => {
+    await createReplicated()
+    await dropOut()
     await beatFor(BALANCE_MS, 1, 2)
     expect(partition(), 'it is not in sync').toMatchObject({ leader: 2 })
     await alter(2, 2, 1)
-    await beatFor(BALANCE_MS, 1, 2)
+    expect(await secondsUntilReturn()).toBe(1)
     expect(partition()).toMatchObject({ leader: 1, leaderEpoch: 2, isr: [2, 1] })
+  })
+
+  test('go back ever later to a process that keeps dropping out, and at once to a new one', async () => {
+    await createReplicated()
+    const waits = []
+    for (const isRestart of [false, false, false, true]) {
+      if (isRestart) {
+        await controller.request('BrokerHeartbeat', { ...heartbeat(1), wantFence: true }, context)
+        await controller.request('BrokerRegistration', registration(1, 'second'), context)
+      }
+      await dropOut()
+      await alter(2, 2, 1)
+      waits.push(await secondsUntilReturn())
+    }
+    expect(waits).toEqual([1, 10, 20, 1])
+  })
+
+  test('wait for the periodic check while another replica of the broker lags', async () => {
+    await createReplicated()
+    const topic = { name: 'u', numPartitions: 1, replicationFactor: 2, assignments: [], configs: [] }
+    await controller.request('CreateTopics', { topics: [topic], timeoutMs: 0, validateOnly: false }, context)
+    await dropOut()
+    await alter(2, 2, 1)
+    expect(await secondsUntilReturn()).toBe(BALANCE_MS / 1000)
+  })
+
+  test('go back at once under a new controller, too', async () => {
+    await createReplicated()
+    await dropOut()
+    await alter(2, 2, 1)
+    quorum.elect()
+    expect(await secondsUntilReturn()).toBe(1)
   })
 
   test('that an operator lets lead although they may lack records are counted and logged', async () => {

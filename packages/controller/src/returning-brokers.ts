@@ -1,0 +1,81 @@
+/**
+ * Tracks the brokers that have rejoined an ISR, and says when each may have its leaderships back: once all its replicas
+ * are in sync. A process that keeps dropping out waits longer each time, because every failure of a leader pauses clients.
+ *
+ * Must not know: timers, how leaders are elected.
+ */
+import type { NodeId } from '@millrace/base'
+import {
+  type BrokerImage,
+  isAvailable,
+  laggingReplicas,
+  type MetadataImage,
+  type MetadataRecord,
+} from '@millrace/metadata'
+import type { LiveSessions } from './decision.ts'
+
+const FIRST_HOLD_MS = 10_000
+/** A process that has needed no return for this long starts again with the shortest hold. */
+const STEADY_MS = 600_000
+
+interface LastReturn {
+  readonly brokerEpoch: number
+  readonly atMs: number
+  /** The least time until the same process gets leaderships back again. */
+  readonly holdMs: number
+}
+
+export class ReturningBrokers {
+  readonly #waiting: Set<NodeId>
+  readonly #lastReturns = new Map<NodeId, LastReturn>()
+
+  /** Starts with all brokers, because any of them may have caught up just before the previous controller stopped. */
+  constructor({ brokers }: MetadataImage) {
+    this.#waiting = new Set(brokers.keys())
+  }
+
+  get isEmpty(): boolean {
+    return this.#waiting.size === 0
+  }
+
+  /** @param image the one that the records were decided on */
+  onRecords(records: readonly MetadataRecord[], { topics }: MetadataImage): void {
+    for (const record of records) {
+      if (record.type !== 'PartitionChangeRecord' || record.isr === null) continue
+      const before = topics.byId(record.topicId)?.partitions[record.partitionId]
+      if (before === undefined) continue
+      for (const id of record.isr)
+        if (!before.isr.includes(id) && !before.addingReplicas.includes(id)) this.#waiting.add(id)
+    }
+  }
+
+  /** @returns the brokers that may lead now. One that is down or lags is forgotten until it joins another ISR. */
+  takeDue(image: MetadataImage, sessions: Pick<LiveSessions, 'isHeard'>, nowMs: number): NodeId[] {
+    const due: NodeId[] = []
+    for (const id of this.#waiting) {
+      const broker = image.brokers.get(id)
+      if (broker !== undefined && isAvailable(broker) && !broker.isDiskFull) {
+        const last = this.#lastReturn(broker, nowMs)
+        if (!sessions.isHeard(id, broker.epoch) || (last !== null && nowMs < last.atMs + last.holdMs))
+          continue
+        due.push(id)
+      }
+      this.#waiting.delete(id)
+    }
+    if (due.length === 0) return due
+    const lagging = laggingReplicas(image)
+    return due.filter((id) => !lagging.has(id))
+  }
+
+  /** The broker has got leaderships back. */
+  onReturned(broker: BrokerImage, nowMs: number): void {
+    const last = this.#lastReturn(broker, nowMs)
+    const holdMs = last === null ? FIRST_HOLD_MS : 2 * last.holdMs
+    this.#lastReturns.set(broker.id, { brokerEpoch: broker.epoch, atMs: nowMs, holdMs })
+  }
+
+  #lastReturn({ id, epoch }: BrokerImage, nowMs: number): LastReturn | null {
+    const last = this.#lastReturns.get(id)
+    return last?.brokerEpoch === epoch && nowMs - last.atMs < STEADY_MS ? last : null
+  }
+}
