@@ -208,6 +208,22 @@ export class MetadataQuorum {
     return this.#node.voters
   }
 
+  /**
+   * One line that says why the quorum can't rely on this replica's vote yet; null if it can.
+   * @unpublished
+   */
+  get voteObstacle(): string | null {
+    if (this.isActive) return null
+    const { id, epoch } = this.leader
+    if (id === NO_NODE) return 'catching up: this controller has found no active controller yet'
+    // A new leader knows its high watermark only after it has committed a record of its own epoch.
+    if (!this.#imageAge.hasCaughtUp || this.image.position.epoch !== epoch)
+      return 'catching up: this controller is still reading the metadata'
+    const { nodeId, directoryId } = this.#options
+    const isCommitted = this.#applier.voters?.has({ id: nodeId, directoryId }) ?? true
+    return this.#node.isVoter && isCommitted ? null : 'this controller is not a voter yet'
+  }
+
   /** Whether this replica leads and has applied all records of earlier leaders, so that it may decide. */
   get isActive(): boolean {
     const { role, epochStartOffset } = this.#leadership

@@ -15,6 +15,7 @@ type FetchOutcome = Pick<
 export class ImageAge {
   readonly #clock: Pick<Clock, 'monoMs'>
   #confirmedAtMs: number | null = null
+  #hasCaughtUp = false
   /** The oldest high watermark that the image has yet to reach. */
   #goal: { readonly highWatermark: Offset; readonly namedAtMs: number } | null = null
 
@@ -27,9 +28,15 @@ export class ImageAge {
     return this.#confirmedAtMs === null ? 0 : this.#clock.monoMs() - this.#confirmedAtMs
   }
 
+  /** Whether the image has ever reached a high watermark that a leader has named. */
+  get hasCaughtUp(): boolean {
+    return this.#hasCaughtUp
+  }
+
   /** The image has all committed records now. */
   confirm(): void {
     this.#confirmedAtMs = this.#clock.monoMs()
+    this.#hasCaughtUp = true
     this.#goal = null
   }
 
@@ -40,6 +47,7 @@ export class ImageAge {
     const nowMs = this.#clock.monoMs()
     this.#confirmedAtMs ??= nowMs
     if (this.#goal !== null && endOffset < this.#goal.highWatermark) return
+    this.#hasCaughtUp ||= this.#goal !== null
     this.#confirmedAtMs = this.#goal?.namedAtMs ?? this.#confirmedAtMs
     this.#goal = { highWatermark, namedAtMs: nowMs }
   }

@@ -156,8 +156,15 @@ export class HttpServer {
 }
 
 /** A route that answers GET and HEAD with text. */
-export function textRoute(path: string, answer: () => HttpAnswer | Promise<HttpAnswer>): HttpRoute {
-  return { methods: ['GET', 'HEAD'], path, answer: async ({ response }) => send(response, await answer()) }
+export function textRoute(
+  path: string,
+  answer: (request: IncomingMessage) => HttpAnswer | Promise<HttpAnswer>,
+): HttpRoute {
+  return {
+    methods: ['GET', 'HEAD'],
+    path,
+    answer: async ({ request, response }) => send(response, await answer(request)),
+  }
 }
 
 /**

@@ -33,7 +33,7 @@ export class NodeHttp {
       logger: env.log,
       routes: ({ host }) => [
         textRoute('/healthz', () => ({ status: 200, body: 'alive' })),
-        textRoute('/readyz', () => readiness(state)),
+        textRoute('/readyz', ({ url = '' }) => readiness(state, url)),
         metricsRoute(state, access, host),
       ],
       pages: async () => state.node && (await nodeDashboard(env, access, state.node, state.bootstrap)),
@@ -116,7 +116,11 @@ async function metrics({ metrics }: NodeState): Promise<HttpAnswer> {
   return { status: 200, body: await metrics.text(), type: EXPOSITION_TYPE }
 }
 
-function readiness({ node, isStopping }: NodeState): HttpAnswer {
-  const obstacle = isStopping ? 'stopping' : node === null ? 'starting' : node.obstacle()
+/** `in-sync` is a parameter, and not a path, so that one probe also works during an update from a release without it. */
+function readiness({ node, isStopping }: NodeState, url: string): HttpAnswer {
+  if (isStopping || node === null) return { status: 503, body: isStopping ? 'stopping' : 'starting' }
+  const obstacle = new URLSearchParams(url.split('?')[1]).has('in-sync')
+    ? node.syncObstacle()
+    : node.obstacle()
   return obstacle === null ? { status: 200, body: 'ready' } : { status: 503, body: obstacle }
 }

@@ -22,6 +22,7 @@ import { nodeSpace } from './node-space.ts'
 import { QuorumWatch } from './quorum-watch.ts'
 import { RightsWatch } from './rights-watch.ts'
 import { SecurityReport } from './security-report.ts'
+import { syncProbe } from './sync-probe.ts'
 import { StartupError } from '../startup/startup-error.ts'
 import { asStartupError } from '../startup/startup-failure.ts'
 
@@ -76,6 +77,8 @@ export interface NodeView {
   readonly security: SecurityReport
   /** One line that says why the node is not serving; null while it serves. */
   obstacle(): string | null
+  /** One line that says why the node has not caught up since its start; null ever after it has. */
+  syncObstacle(): string | null
   /** The metrics of each shard, by shard number. */
   shardMetrics(): Promise<ReadonlyMap<number, ShardMetrics>>
   /** Asks this node's broker without a connection. Null unless it has one that serves. */
@@ -150,6 +153,7 @@ export async function startNode(
       staticEntries: loaded.explicit,
       security,
       obstacle: () => space.obstacle ?? broker?.obstacle ?? null,
+      syncObstacle: syncProbe({ nodeId: config.nodeId, isController: controller !== null, quorum, broker }),
       shardMetrics: async () => (await broker?.metrics()) ?? new Map<number, ShardMetrics>(),
       listOffsets: async (request) => (await broker?.listOffsets(request)) ?? null,
       uncleanElections: () => controller?.active.uncleanElections ?? 0,

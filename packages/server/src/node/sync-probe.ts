@@ -1,0 +1,36 @@
+/**
+ * Says whether a node has caught up since its start, so that a rolling restart may stop the next one.
+ *
+ * Invariant: after its first yes, the answer stays yes. Otherwise one node's failure could make all nodes unready, and a
+ * load balancer would cut their clients off.
+ */
+import type { NodeId } from '@millrace/base'
+import { laggingReplicas, type MetadataImage } from '@millrace/metadata'
+import type { MetadataQuorum } from '@millrace/metadata-log'
+
+interface ProbedNode {
+  readonly nodeId: NodeId
+  readonly isController: boolean
+  readonly quorum: Pick<MetadataQuorum, 'image' | 'voteObstacle'>
+  readonly broker: { readonly obstacle: string | null } | null
+}
+
+/** @returns a function that says in one line what the node still lacks; null once it has caught up */
+export function syncProbe({ nodeId, isController, quorum, broker }: ProbedNode): () => string | null {
+  let hasCaughtUp = false
+  return () => {
+    if (hasCaughtUp) return null
+    // The ISRs count only once the broker serves. Until then, they may still list its previous process.
+    const ofBroker = broker === null ? null : (broker.obstacle ?? replicaObstacle(quorum.image, nodeId))
+    const obstacle = ofBroker ?? (isController ? quorum.voteObstacle : null)
+    hasCaughtUp = obstacle === null
+    return obstacle
+  }
+}
+
+/** The text names no topic, because the probe needs no login. */
+function replicaObstacle(image: MetadataImage, nodeId: NodeId): string | null {
+  const count = laggingReplicas(image).get(nodeId)
+  if (count === undefined) return null
+  return `catching up: ${count === 1 ? '1 replica is' : `${count} replicas are`} not in sync yet`
+}
