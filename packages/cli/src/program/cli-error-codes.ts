@@ -63,6 +63,10 @@ export const CLI_ERROR_CODES = {
   ],
   UNKNOWN_ENDPOINT: ["The quorum does not know the new voter's address.", 'Name it, as the hint shows.'],
   UNKNOWN_OBSERVER: ['No such node follows the quorum.', 'Start the controller first.'],
+  UNSAFE_TO_STOP: [
+    'Without this node, a partition would have too few in-sync replicas, or the controllers no majority.',
+    'Let the other nodes catch up, or add replicas.',
+  ],
   USAGE: ['The command was called wrongly.', 'See its `--help`.'],
   USER_ALREADY_EXISTS: ['The user exists.', 'Use `millrace user set-password`.'],
 } satisfies Record<string, [meaning: string, remedy: string]>

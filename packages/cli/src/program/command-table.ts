@@ -38,6 +38,11 @@ export const commandTable: readonly (CommandEntry | CommandGroup | CommandFamily
         load: () => import('../commands/broker-list.ts'),
       },
       {
+        name: 'can-stop',
+        summary: 'check, or wait until, a node can stop without an outage',
+        load: () => import('../commands/broker-can-stop.ts'),
+      },
+      {
         name: 'decommission',
         summary: 'move the replicas of a broker to others, then unregister it',
         load: () => import('../commands/broker-decommission.ts'),

@@ -1,5 +1,6 @@
 /** Where reading starts, as people say it: `beginning`, `end`, an offset, a time, or how long ago. */
 import { InvalidArgumentError } from 'commander'
+import { parseDuration } from '../options/duration.ts'
 import { parseMoment } from './moment.ts'
 
 export type StartPosition = 'beginning' | 'end' | { readonly offset: number } | { readonly timestamp: number }
@@ -9,12 +10,6 @@ const NAMES: ReadonlyMap<string, StartPosition> = new Map([
   ['earliest', 'beginning'],
   ['end', 'end'],
   ['latest', 'end'],
-])
-const UNIT_MS: ReadonlyMap<string, number> = new Map([
-  ['s', 1000],
-  ['m', 60_000],
-  ['h', 3_600_000],
-  ['d', 86_400_000],
 ])
 /**
  * Numbers from this value up are read as timestamps, not offsets. In milliseconds it is September 2001, and no
@@ -30,8 +25,8 @@ export function parseStartPosition(text: string): StartPosition {
     const number = Number(text)
     return number < TIMESTAMP_MIN ? { offset: number } : { timestamp: number }
   }
-  const ago = /^-(\d{1,9})([smhd])$/.exec(text)
-  if (ago !== null) return { timestamp: Date.now() - Number(ago[1]) * UNIT_MS.get(ago[2]!)! }
+  const agoMs = text.startsWith('-') ? parseDuration(text.slice(1)) : null
+  if (agoMs !== null) return { timestamp: Date.now() - agoMs }
   const timestamp = parseMoment(text)
   if (timestamp !== null) return { timestamp }
   throw new InvalidArgumentError(

@@ -1,0 +1,52 @@
+import { Admin } from '@millrace/client'
+import { startCluster, startEmbeddedServer } from '@millrace/server'
+import { expect, test, vi } from 'vitest'
+import { PATIENT_WITH_BROKERS } from '../../../../test/rig/patient-settings.ts'
+import { callCli } from '../run-cli.ts'
+
+const canStop = ({ bootstrap }, ...args) => callCli(['broker', 'can-stop', ...args, '--bootstrap', bootstrap])
+const failure = (text, code = 1) => ({ code, stderr: expect.stringContaining(text) })
+
+test('a broker waits for the one before it, and a controller counts no voter that has just stopped', async () => {
+  await using cluster = await startCluster({ settings: PATIENT_WITH_BROKERS })
+  await using admin = new Admin({ bootstrap: cluster.bootstrap })
+  await admin.createTopics([
+    { name: 't', partitions: 1, replicationFactor: 3, configs: { 'min.insync.replicas': '2' } },
+  ])
+  await cluster.stop(3)
+  const waiting = canStop(cluster, '1', '--wait')
+  const stderr = vi.spyOn(process.stderr, 'write')
+  await expect
+    .poll(() => stderr.mock.calls.join(), { timeout: 60_000 })
+    .toContain('broker 3 is down or behind')
+  await cluster.restart(3)
+  expect(await waiting).toMatchObject({ code: 0, stdout: 'node 1 can stop\n' })
+  expect((await admin.describeTopics(['t']))[0].partitions[0].isr).toHaveLength(3)
+
+  const { leaderId } = await admin.describeQuorum()
+  const [stopped, next] = [101, 102, 103].filter((id) => id !== leaderId)
+  await cluster.stop(stopped)
+  expect(await canStop(cluster, String(next), '--wait-timeout', '1s')).toMatchObject(
+    failure(`controller ${stopped} is down or behind`),
+  )
+}, 120_000)
+
+test('a single node does not wait for what never comes, and bad input is refused', async () => {
+  await using server = await startEmbeddedServer()
+  const id = String(server.nodeId)
+  expect(await canStop(server, id, '--wait')).toMatchObject(failure('--ignore-unavoidable'))
+  const accepted = await canStop(server, id, '--ignore-unavoidable', '--output', 'json')
+  expect(JSON.parse(accepted.stdout)).toMatchObject({
+    canStop: true,
+    warnings: [expect.stringContaining('1 voter')],
+  })
+  expect(await canStop(server, '77', '--wait')).toMatchObject(failure('no broker or controller 77'))
+  expect(await canStop(server, id, '--wait-timeout', '90')).toMatchObject(failure('with its unit', 2))
+})
+
+test('a user who sees only some topics gets no verdict', async () => {
+  await using server = await startEmbeddedServer({
+    settings: { 'authorizer.class.name': 'StandardAuthorizer' },
+  })
+  expect(await canStop(server, '1', '--wait')).toMatchObject(failure('may not describe all topics'))
+})
