@@ -1,0 +1,116 @@
+{{/*
+How a node is started. Nothing here may depend on brokers, topics or users, or changing them would restart the pods.
+Settings are flags, because the command line in the pod would take MILLRACE_SSL_… variables for its own.
+*/}}
+
+{{/* The keys that `config` can't set. Kubernetes fills in $(NAME), and the node fills in ${…}. */}}
+{{- define "millrace.ownSettings" -}}
+{{- $host := include "millrace.podHost" (list . "$(NODE_ID)") }}
+{{- $voters := list }}
+{{- range until (include "millrace.controllers" . | int) }}
+  {{- $voters = append $voters (printf "%d@%s:9093" . (include "millrace.podHost" (list $ .))) }}
+{{- end }}
+{{- $protocol := .Values.insecure | ternary "PLAINTEXT" "SASL_SSL" }}
+{{- $listeners := "INTERNAL://:9091,CLIENT://:9092" }}
+{{- $advertised := printf "INTERNAL://%s:9091,CLIENT://%s:9092" $host $host }}
+{{- $protocols := printf "INTERNAL:%s,CLIENT:%s,CONTROLLER:%s" $protocol $protocol $protocol }}
+{{- if .Values.external.enabled }}
+  {{- $outside := .Values.external.host | replace "{id}" "$(NODE_ID)" | replace "{nodeIP}" "$(NODE_IP)" }}
+  {{- $listeners = print $listeners ",EXTERNAL://:9094" }}
+  {{- $advertised = print $advertised ",EXTERNAL://" $outside ":${env:EXTERNAL_PORT}" }}
+  {{- $protocols = print $protocols ",EXTERNAL:" $protocol }}
+{{- end -}}
+node.id: $(NODE_ID)
+process.roles: ${env:ROLES}
+log.dirs: /var/lib/millrace
+controller.quorum.voters: {{ join "," $voters }}
+controller.listener.names: CONTROLLER
+inter.broker.listener.name: INTERNAL
+listeners: {{ $listeners }}${env:CONTROLLER_LISTENER}
+advertised.listeners: {{ $advertised }}${env:CONTROLLER_ADVERTISED}
+listener.security.protocol.map: {{ $protocols }}
+allow.insecure: {{ .Values.insecure | quote }}
+{{- if .Values.insecure }}
+http.listeners: 0.0.0.0:8092
+{{- else }}
+http.listeners: HTTPS://0.0.0.0:8092
+http.metrics.token: ${file:/etc/millrace/auth/metrics-token}
+ssl.keystore.key: /etc/millrace/tls/tls.key
+ssl.keystore.certificate.chain: /etc/millrace/tls/tls.crt
+ssl.truststore.location: /etc/millrace/tls/ca.crt
+sasl.mechanism.inter.broker.protocol: SCRAM-SHA-512
+{{- range list "internal" "controller" }}
+listener.name.{{ . }}.sasl.enabled.mechanisms: SCRAM-SHA-512
+listener.name.{{ . }}.sasl.node.username: node
+listener.name.{{ . }}.sasl.node.password: ${file:/etc/millrace/auth/node-password}
+{{- end }}
+initial.user.name: admin
+initial.user.password: ${file:/etc/millrace/auth/admin-password}
+authorizer.class.name: StandardAuthorizer
+{{- end }}
+{{- end }}
+
+{{- define "millrace.settings" -}}
+{{- $settings := include "millrace.ownSettings" . | fromYaml }}
+{{- if eq (include "millrace.controllers" .) "3" }}
+  {{- $settings = merge $settings (dict "default.replication.factor" "3" "min.insync.replicas" "2") }}
+{{- end }}
+{{- if .Values.rackLabel }}{{ $_ := set $settings "broker.rack" "$(RACK)" }}{{ end }}
+{{- /* Volumes and images can keep the other pods away for minutes. */}}
+{{- $_ := set $settings "initial.broker.registration.timeout.ms" "600000" }}
+{{- range $key, $value := .Values.config }}
+  {{- if not (kindIs "invalid" $value) }}
+    {{- /* Kubernetes turns $$ into $, so it expands nothing in the user's text. */}}
+    {{- $_ := set $settings $key (include "millrace.text" $value | replace "$" "$$") }}
+  {{- end }}
+{{- end }}
+{{- if not .Values.insecure }}
+  {{- $_ := set $settings "super.users" (list "User:admin" (get $settings "super.users") | compact | join ";") }}
+{{- end }}
+{{- toYaml $settings }}
+{{- end }}
+
+{{/* Takes the root, the command of `millrace`, and the source of the variable NODE_ID. */}}
+{{- define "millrace.nodeProcess" -}}
+{{- $command := index . 1 }}
+{{- $id := index . 2 }}
+{{- with first . -}}
+image: {{ include "millrace.image" . | quote }}
+imagePullPolicy: {{ .Values.image.pullPolicy }}
+securityContext: {{- toYaml .Values.containerSecurityContext | nindent 2 }}
+terminationMessagePolicy: FallbackToLogsOnError
+command:
+  - sh
+  - -ec
+  - |
+    export ROLES=broker CONTROLLER_LISTENER= CONTROLLER_ADVERTISED=
+    if [ "$NODE_ID" -lt {{ include "millrace.controllers" . }} ]; then
+      ROLES=broker,controller
+      CONTROLLER_LISTENER=,CONTROLLER://:9093
+      CONTROLLER_ADVERTISED=,CONTROLLER://{{ include "millrace.podHost" (list . "$NODE_ID") }}:9093
+    fi
+    {{- with .Values.external }}
+    {{- if .enabled }}
+    export EXTERNAL_PORT={{ if eq .type "NodePort" }}$$(({{ .firstNodePort }} + NODE_ID)){{ else }}{{ .port }}{{ end }}
+    {{- end }}
+    {{- end }}
+    exec millrace {{ $command }} "$@"
+  - sh
+args:
+  {{- range $key, $value := include "millrace.settings" . | fromYaml }}
+  - {{ printf "--set=%s=%s" $key $value | toJson }}
+  {{- end }}
+env:
+  - { name: NODE_ID, {{ $id }} }
+  - { name: NODE_IP, valueFrom: { fieldRef: { fieldPath: status.hostIP } } }
+  {{- with .Values.rackLabel }}
+  - { name: RACK, valueFrom: { fieldRef: { fieldPath: "metadata.labels['{{ . }}']" } } }
+  {{- end }}
+  {{- include "millrace.nodeLogin" . | nindent 2 }}
+  {{- with .Values.extraEnv }}{{ toYaml . | nindent 2 }}{{ end }}
+volumeMounts:
+  - { name: data, mountPath: /var/lib/millrace }
+  {{- include "millrace.mounts" . | nindent 2 }}
+  {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 2 }}{{ end }}
+{{- end }}
+{{- end }}

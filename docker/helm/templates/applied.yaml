@@ -1,0 +1,17 @@
+{{- /* The values in force. A hook that runs before an upgrade or rollback still finds the old ones here. */}}
+{{- $users := list }}
+{{- range $index, $user := .Values.users }}
+  {{- $entry := omit $user "passwordSecret" }}
+  {{- if $user.passwordSecret }}{{ $_ := set $entry "passwordFile" (printf "passwords/%d" $index) }}{{ end }}
+  {{- $users = append $users $entry }}
+{{- end -}}
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  {{- include "millrace.metadata" (list . (include "millrace.appliedName" .)) | nindent 2 }}
+data:
+  revision: {{ include "millrace.revision" . | quote }}
+  brokers: {{ quote .Values.brokers }}
+  fixed: {{ include "millrace.fixedValues" . | quote }}
+  values.json: |
+    {{- dict "topics" .Values.topics "users" $users | toPrettyJson | nindent 4 }}

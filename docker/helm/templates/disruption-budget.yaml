@@ -1,0 +1,10 @@
+{{- if .Values.podDisruptionBudget.enabled -}}
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  {{- include "millrace.metadata" (list . (include "millrace.name" .)) | nindent 2 }}
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {{- include "millrace.selector" . | nindent 6 }}
+{{- end }}

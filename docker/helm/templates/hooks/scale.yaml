@@ -1,0 +1,58 @@
+{{- /*
+Drains brokers before they go, and spreads the replicas afterwards.
+
+The Job decides when it runs, because a rollback renders nothing anew and `helm template` can look nothing up. It dials
+the cluster only if the size changes, so that a broken cluster can be repaired. One Job serves both steps: Helm then
+replaces a run that has outlived its timeout, and two runs never move replicas against each other.
+*/}}
+{{- $applied := include "millrace.appliedName" . }}
+{{- $settled := print (include "millrace.name" .) "-settled" }}
+{{- $after := "post-install,post-upgrade,post-rollback" }}
+{{- include "millrace.job" (dict "root" . "name" "scale" "hooks" (print "pre-upgrade,pre-rollback," $after) "weight" 2 "retries" 2) }}
+      containers:
+        - name: scale
+          {{- include "millrace.jobContainer" . | nindent 10 }}
+          command:
+            - sh
+            - -ec
+            - |
+              if [ "${APPLIED_FIXED:-$FIXED}" != "$FIXED" ]; then
+                echo "These values can't change in a cluster. Keep $APPLIED_FIXED, or install a second release." >&2
+                exit 2
+              elif [ "$APPLIED_REVISION" = "$REVISION" ]; then
+                [ "${SETTLED_BROKERS:-$BROKERS}" = "$BROKERS" ] || exec millrace cluster resize finish "$@"
+              # The name finds pods that `kubectl scale` has added.
+              elif [ "${APPLIED_BROKERS:-0}" -gt "$BROKERS" ] || getent hosts "$FIRST_SURPLUS_POD"; then
+                exec millrace cluster resize prepare "$@"
+              fi
+              echo 'no replica has to move'
+            - sh
+          args:
+            - --brokers={{ until (int .Values.brokers) | join "," }}
+            {{- with .Values.jobs.throttle }}
+            - --throttle={{ . }}
+            {{- end }}
+          env:
+            - { name: BROKERS, value: {{ quote .Values.brokers }} }
+            - { name: FIXED, value: {{ include "millrace.fixedValues" . | quote }} }
+            - { name: REVISION, value: {{ include "millrace.revision" . | quote }} }
+            - { name: FIRST_SURPLUS_POD, value: {{ include "millrace.podHost" (list . .Values.brokers) }}. }
+            {{- range list "brokers" "fixed" "revision" }}
+            {{- include "millrace.recorded" (list (print "APPLIED_" (upper .)) $applied .) | nindent 12 }}
+            {{- end }}
+            {{- include "millrace.recorded" (list "SETTLED_BROKERS" $settled "brokers") | nindent 12 }}
+            {{- include "millrace.nodeLogin" . | nindent 12 }}
+          volumeMounts: {{- include "millrace.mounts" . | nindent 12 }}
+      volumes: {{- include "millrace.volumes" (list . true) | nindent 8 }}
+---
+{{- /* The size that the replicas are spread for. It is written after the Job has succeeded, so unfinished work is resumed. */}}
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  {{- include "millrace.metadata" (list . $settled) | nindent 2 }}
+  annotations:
+    helm.sh/hook: {{ $after }}
+    helm.sh/hook-weight: "3"
+    helm.sh/hook-delete-policy: before-hook-creation
+data:
+  brokers: {{ quote .Values.brokers }}

@@ -1,0 +1,141 @@
+# docs/operate/kubernetes.md explains how these values work together.
+
+image:
+  # Build docker/Dockerfile, and push it to a registry that your cluster can read.
+  repository: millrace
+  tag: local
+  pullPolicy: IfNotPresent
+# Such as [{ name: my-registry }].
+imagePullSecrets: []
+
+# Number of pods. If you change it, the chart moves the replicas.
+brokers: 3
+# The first 1 or 3 pods are also controllers. By default 3, or 1 with fewer than three brokers. It can't change later.
+controllers: null
+
+# No TLS and no logins: whoever reaches a pod may do everything. It can't change later.
+insecure: false
+
+tls:
+  # A Secret with tls.key, tls.crt and ca.crt.
+  existingSecret: ''
+  certManager:
+    # Instead of that Secret, such as { name: my-ca, kind: ClusterIssuer }. The issuer must supply ca.crt.
+    issuerRef: {}
+    # Besides the names of the Services, the pods and external.host.
+    extraDnsNames: []
+    ipAddresses: []
+
+auth:
+  # A Secret with node-password, admin-password and metrics-token.
+  existingSecret: ''
+
+# Keys of docs/reference/config.md, such as `log.retention.ms: 604800000`. A change restarts the pods, one at a time.
+config: {}
+
+# - name: orders
+#   partitions: 6
+#   replicationFactor: 3
+#   config: { retention.ms: 604800000 }
+topics: []
+
+# - name: billing
+#   passwordSecret: { name: billing-login, key: password }
+#   acls:
+#     - { consumer: true, topics: [orders], groups: [billing] }
+users: []
+
+# Shards and heaps follow the limits. Set no CPU limit: a broker that is throttled for seconds loses its leaderships.
+resources:
+  requests: { cpu: 250m }
+  limits: { memory: 1Gi }
+
+persistence:
+  size: 20Gi
+  # Empty for the cluster's default class.
+  storageClass: ''
+
+# The pod's label that names its rack. Empty for no racks.
+rackLabel: topology.kubernetes.io/zone
+
+# The Service that clients in the cluster ask first.
+service:
+  annotations: {}
+
+# One more Service for each broker, for clients outside the cluster.
+external:
+  enabled: false
+  # LoadBalancer, NodePort, or ClusterIP behind a proxy of your own.
+  type: LoadBalancer
+  # The name that clients dial. {id} is the broker's id, and {nodeIP} is the address of its machine.
+  host: ''
+  # For LoadBalancer and ClusterIP.
+  port: 9094
+  # For NodePort. Broker 0 gets this port, broker 1 the next, and so on.
+  firstNodePort: 30094
+  # {id} works in the annotations' values too.
+  annotations: {}
+  loadBalancerSourceRanges: []
+
+# Evictions take one pod at a time.
+podDisruptionBudget:
+  enabled: true
+
+metrics:
+  # For the Prometheus Operator. Add the labels by which your Prometheus selects them.
+  serviceMonitor: { enabled: false, interval: 30s, labels: {} }
+  prometheusRule: { enabled: false, labels: {}, alertLabels: {}, disabledAlerts: [] }
+  # A ConfigMap for Grafana's sidecar.
+  grafanaDashboard: { enabled: false, labels: { grafana_dashboard: '1' } }
+
+# The hooks, and the pod of `helm test`.
+jobs:
+  # A full name with its tag. Empty for the nodes' image.
+  image: ''
+  # Whether `millrace config check` runs before an install or upgrade. It needs the Secrets to exist by then.
+  checkConfig: true
+  # Bytes a second for the moves of scaling, such as 50MB. It must exceed what producers write. Empty for no limit.
+  throttle: ''
+  podAnnotations: {}
+  podLabels: {}
+  resources:
+    requests: { cpu: 10m, memory: 128Mi }
+    limits: { memory: 512Mi }
+
+# A stopping pod waits until the cluster can spare it, but keeps the last 30 seconds for its shutdown.
+terminationGracePeriodSeconds: 120
+startupProbe: { periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 900 }
+livenessProbe: { periodSeconds: 10, timeoutSeconds: 10, failureThreshold: 6 }
+readinessProbe: { periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 5 }
+
+# On OpenShift the chart leaves out the three ids, because the platform assigns them.
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 1000
+  runAsGroup: 1000
+  fsGroup: 1000
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: { type: RuntimeDefault }
+containerSecurityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: { drop: [ALL] }
+
+# If it is empty, pods spread over machines and zones where they can.
+topologySpreadConstraints: []
+affinity: {}
+nodeSelector: {}
+tolerations: []
+priorityClassName: ''
+# An existing account. No pod calls the Kubernetes API.
+serviceAccountName: ''
+podAnnotations: {}
+podLabels: {}
+commonLabels: {}
+extraEnv: []
+extraVolumes: []
+extraVolumeMounts: []
+
+# These two can't change later.
+clusterDomain: cluster.local
+fullnameOverride: ''
