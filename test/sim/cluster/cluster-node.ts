@@ -33,6 +33,7 @@ export class ClusterNode {
   readonly machine: SimNode
   readonly #options: ClusterNodeOptions
   #files: MetadataFiles
+  #syncObstacle: () => string | null = () => 'starting'
   #running: RunningNode | null = null
   #quorum: MetadataQuorum | null = null
   #abort = new AbortController()
@@ -190,6 +191,11 @@ export class ClusterNode {
     })
   }
 
+  /** What `/readyz?in-sync` would say. */
+  get hasCaughtUp(): boolean {
+    return this.#syncObstacle() === null
+  }
+
   async #main(env: Env, life: number): Promise<void> {
     const disk = new ObservedDisk(env.disk, this.#files, this.machine.disk)
     try {
@@ -198,6 +204,8 @@ export class ClusterNode {
         signal: this.#abort.signal,
         shardHeapBytes: this.plan.shardHeapBytes,
         onQuorum: (quorum) => this.#onQuorum(quorum),
+        onParts: (view) =>
+          (this.#syncObstacle = () => (this.#life === life ? view.syncObstacle() : 'stopped')),
       })
       if (this.#life !== life) return
       this.#running = running

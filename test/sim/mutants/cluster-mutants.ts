@@ -30,6 +30,32 @@ export const clusterMutants: readonly Mutant[] = [
     ],
   },
   {
+    id: 'probe-ignores-replicas',
+    trap: 0,
+    foundBy: 'scenario rolling-restart',
+    title: 'The probe passes while replicas are still out of sync',
+    edits: [
+      {
+        file: 'packages/server/src/node/sync-probe.ts',
+        find: 'if (count === undefined) return null',
+        replace: 'if (count !== 0) return null',
+      },
+    ],
+  },
+  {
+    id: 'leaderships-stay-away',
+    trap: 0,
+    foundBy: 'scenario rolling-restart',
+    title: 'A broker that is back in sync waits for the periodic check to lead again',
+    edits: [
+      {
+        file: 'packages/server/src/controller/leader-balancer.ts',
+        find: 'this.#returning.onRecords(records, image)',
+        replace: '',
+      },
+    ],
+  },
+  {
     id: 'fenced-broker-leads',
     trap: 21,
     foundBy: 'seed 1',

@@ -5,7 +5,7 @@
 import { assert } from '@millrace/base'
 import type { ClusterNode } from '../cluster/cluster-node.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
-import { leaderOf, requireAllInSync } from './replicated-topic.ts'
+import { CHANGE_MS, leaderOf, partitionOf, requireAllInSync } from './replicated-topic.ts'
 import { ScriptedClient } from './scripted-client.ts'
 import { cutOff, reconnect, restart, type ScriptedScenario } from './scripted-cluster.ts'
 import { SteadyWriter } from './steady-writer.ts'
@@ -26,7 +26,9 @@ const rolling: ScriptedScenario = {
     for (let round = 0; round < ROUNDS; round += 1) {
       for (const broker of cluster.brokers) {
         restart(cluster, broker)
-        requireAllInSync(cluster)
+        cluster.world.runUntil(() => broker.hasCaughtUp, CHANGE_MS, 'the probe')
+        assert(partitionOf(cluster).isr.length === 3, `the probe of broker ${broker.id} passed out of sync`)
+        requirePreferredLeader(cluster, 1500)
         writer.waitForNext()
         requireStall(writer, 50, `broker ${broker.id} was restarted`)
       }
@@ -141,10 +143,17 @@ function faultsOfLeaders(cluster: SimCluster, stallMsMax: number, { begin, end }
     requireStall(writer, stallMsMax, `of the fault of broker ${leader.id}`)
     end(leader)
     requireAllInSync(cluster)
+    requirePreferredLeader(cluster, CHANGE_MS)
     writer.waitForNext()
     requireStall(writer, 50, `broker ${leader.id} came back`)
   }
   requireNoErrors(writer)
+}
+
+function requirePreferredLeader(cluster: SimCluster, limitMs: number): void {
+  const isBack = (): boolean => partitionOf(cluster).leader === partitionOf(cluster).replicas[0]
+  cluster.world.runUntil(isBack, limitMs, 'the return of the leadership')
+  cluster.world.runFor(SETTLE_MS)
 }
 
 function startWriting(cluster: SimCluster): SteadyWriter {

@@ -31,7 +31,7 @@ const ROUND_MS = 1000
 export class LeaderBalancer {
   readonly #options: LeaderBalancerOptions
   readonly #returning: ReturningBrokers
-  /** The brokers whose leaderships are being given back. That takes several rounds if they have very many. */
+  /** The brokers that are getting their leaderships back. That takes several rounds if they have very many. */
   readonly #due = new Set<NodeId>()
   #checkTimer: TimerId
   #roundTimer: TimerId | null = null

@@ -168,8 +168,7 @@ export async function startNode(
       if (warning !== null) env.log.warn({}, warning)
     }
     opened.defer(warnHourly(env, openDoors(loaded, config)))
-    const parts = { config, folder, quorum, refused, controllerEndpoint, brokerEndpoint }
-    return runningNode(env, parts, opened)
+    return runningNode(env, { config, folder, quorum, refused, controllerEndpoint, brokerEndpoint }, opened)
   } catch (error) {
     await closeAfterFailure(env, opened)
     throw asStartupError(error, config.dataDirectory, config.broker?.listener ?? config.controllerListener!)
