@@ -1,17 +1,15 @@
-import { type Acl, aclText } from '@millrace/client'
+import { aclText } from '@millrace/client'
 import { withAdmin } from '../connection/client-session.ts'
-import { addConnectionOptions } from '../options/options.ts'
+import { addConnectionOptions, type ConnectionOptions } from '../options/options.ts'
 import { defineCommand } from '../program/command.ts'
-import { type ChangeOptions, hostAddresses, permissionOf } from '../security/acl-change.ts'
+import { type ChangeOptions, hostAddresses, newAcls, permissionOf } from '../security/acl-change.ts'
 import { addMatchOption, listNotes, type MatchOptions } from '../security/acl-mistakes.ts'
-import { requireMatchableAcls, requireMatchableUser } from '../security/acl-mistakes.ts'
 import { requireSeparateRetries, unknownUserNotes } from '../security/acl-mistakes.ts'
 import { addResourceOptions, addRightOptions, principalOf, USER_HELP } from '../security/acl-options.ts'
-import { rightsOf } from '../security/acl-rights.ts'
 import { aclTable } from '../security/acl-table.ts'
 import { plural } from '../terminal/units.ts'
 
-interface Options extends ChangeOptions, MatchOptions {
+interface Options extends ConnectionOptions, ChangeOptions, MatchOptions {
   readonly dryRun?: true
 }
 
@@ -38,11 +36,7 @@ export default defineCommand<Options>({
 
   async run({ args: [user = ''], options, output }) {
     const subject = { principal: principalOf(user), permission: permissionOf(options) }
-    const { rights, warnings: ofRights } = rightsOf(options)
-    requireMatchableUser(user, options)
-    const hosts = [...new Set(options.host ?? ['*'])]
-    const acls = hosts.flatMap((host) => rights.map((right): Acl => ({ ...subject, ...right, host })))
-    requireMatchableAcls(acls, options)
+    const { acls, warnings: ofRights } = newAcls(user, options)
     const executed = options.dryRun === undefined
     const { added, warnings } = await withAdmin(options, async (admin) => {
       await requireSeparateRetries(admin, acls)

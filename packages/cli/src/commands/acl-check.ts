@@ -1,7 +1,7 @@
 import { type Acl, aclText, decodeAcl, encodeAcl, principalMismatch } from '@millrace/client'
 import { type AccessDecision, AclIndex, decideAccess } from '@millrace/protocol'
 import { withAdmin } from '../connection/client-session.ts'
-import { addConnectionOptions } from '../options/options.ts'
+import { addConnectionOptions, type ConnectionOptions } from '../options/options.ts'
 import { CliError, usageError } from '../program/cli-error.ts'
 import { defineCommand } from '../program/command.ts'
 import { accessPolicy } from '../security/access-policy.ts'
@@ -15,7 +15,7 @@ import {
 import { type Right, rightsOf } from '../security/acl-rights.ts'
 import { table } from '../terminal/table.ts'
 
-interface Options extends RightOptions {
+interface Options extends ConnectionOptions, RightOptions {
   readonly host?: string
 }
 

@@ -2,7 +2,7 @@ import type { Acl } from '@millrace/client'
 import { retryTopic } from '@millrace/consumer-client'
 import { canonicalHost } from '@millrace/protocol'
 import { withAdmin } from '../connection/client-session.ts'
-import { addConnectionOptions, collect } from '../options/options.ts'
+import { addConnectionOptions, type ConnectionOptions, collect } from '../options/options.ts'
 import { defineCommand } from '../program/command.ts'
 import { type ChangeOptions, permissionOf } from '../security/acl-change.ts'
 import { keptLetterNotes, openedNotes } from '../security/acl-leftovers.ts'
@@ -13,7 +13,7 @@ import { aclTable } from '../security/acl-table.ts'
 import { plainText } from '../terminal/plain-text.ts'
 import { plural } from '../terminal/units.ts'
 
-interface Options extends ChangeOptions {
+interface Options extends ConnectionOptions, ChangeOptions {
   readonly execute?: true
 }
 

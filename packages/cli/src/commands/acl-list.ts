@@ -1,13 +1,13 @@
 import { type Acl, neverMatches } from '@millrace/client'
 import { withAdmin } from '../connection/client-session.ts'
-import { addConnectionOptions } from '../options/options.ts'
+import { addConnectionOptions, type ConnectionOptions } from '../options/options.ts'
 import { defineCommand } from '../program/command.ts'
 import { type AclResource, addResourceOptions, coversResource, principalOf } from '../security/acl-options.ts'
 import { type ResourceOptions, resourcesOf } from '../security/acl-options.ts'
 import { aclTable } from '../security/acl-table.ts'
 import { plainText } from '../terminal/plain-text.ts'
 
-export default defineCommand<ResourceOptions>({
+export default defineCommand<ResourceOptions & ConnectionOptions>({
   examples: ['millrace acl list', 'millrace acl list billing', 'millrace acl list --topic orders'],
 
   configure(command) {

@@ -1,5 +1,5 @@
-import type { Admin } from '@millrace/client'
-import { CliError, usageError } from '../program/cli-error.ts'
+import { KEYLESS_GO, requireConfigs } from '../cluster/topic-configs.ts'
+import { usageError } from '../program/cli-error.ts'
 import { defineCommand } from '../program/command.ts'
 import {
   addConnectionOptions,
@@ -9,9 +9,6 @@ import {
   keyValue,
 } from '../options/options.ts'
 import { plural } from '../terminal/units.ts'
-
-/** The note that is shown when compaction is turned on. It is true of Apache Kafka too. */
-const KEYLESS_GO = 'a compacted topic refuses records without keys, and compaction removes the existing ones'
 
 interface Options extends ConnectionOptions {
   readonly partitions?: number
@@ -67,16 +64,3 @@ export default defineCommand<Options>({
     )
   },
 })
-
-/** Brokers silently accept unsetting an unknown key, so a misspelt one would seem to work. */
-async function requireConfigs(admin: Admin, topic: string, keys: readonly string[]): Promise<void> {
-  const [description] = await admin.describeConfigs([{ type: 'topic', name: topic }], { names: keys })
-  const known = new Set(description!.configs.map(({ name }) => name))
-  const unknown = keys.find((key) => !known.has(key))
-  if (unknown === undefined) return
-  throw new CliError(
-    'INVALID_CONFIG',
-    `topic ${topic} has no configuration ${unknown}`,
-    '`millrace topic describe NAME --configs` shows the names and values of a topic.',
-  )
-}

@@ -2,10 +2,10 @@ import { SCRAM_MECHANISMS, type ScramMechanism } from '@millrace/client'
 import { Option } from 'commander'
 import { withAdmin } from '../connection/client-session.ts'
 import { addConnectionOptions } from '../options/options.ts'
-import { CliError, usageError } from '../program/cli-error.ts'
+import { CliError } from '../program/cli-error.ts'
 import { defineCommand } from '../program/command.ts'
 import { addPasswordOptions, type PasswordOptions } from '../security/password-source.ts'
-import { findUser, storePassword } from '../security/scram-user.ts'
+import { findUser, requireStorableName, storePassword } from '../security/scram-user.ts'
 
 interface Options extends PasswordOptions {
   readonly mechanism?: ScramMechanism
@@ -29,12 +29,7 @@ export default defineCommand<Options>({
   },
 
   async run({ args: [name = ''], options, output }) {
-    // An ACL for either name would be about other users.
-    if (name === '' || name === '*' || name.startsWith('User:'))
-      throw usageError(
-        "a user's name can't be empty or *, or start with User:",
-        'Give a name such as billing.',
-      )
+    requireStorableName(name)
     const mechanisms = options.mechanism === undefined ? SCRAM_MECHANISMS : [options.mechanism]
     await withAdmin(options, async (admin) => {
       if ((await findUser(admin, name)) !== null)

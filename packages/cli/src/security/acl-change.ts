@@ -1,8 +1,11 @@
 /** The options of `acl add` and `acl delete` that go beyond the rights: permission and host. */
 import { isIP } from 'node:net'
+import type { Acl } from '@millrace/client'
 import { InvalidArgumentError } from 'commander'
 import { usageError } from '../program/cli-error.ts'
-import type { RightOptions } from './acl-options.ts'
+import { type MatchOptions, requireMatchableAcls, requireMatchableUser } from './acl-mistakes.ts'
+import { principalOf, type RightOptions } from './acl-options.ts'
+import { rightsOf } from './acl-rights.ts'
 
 export interface ChangeOptions extends RightOptions {
   readonly deny?: true
@@ -28,4 +31,18 @@ export function permissionOf({ deny, producer, consumer }: ChangeOptions): 'allo
     '--deny does not go with --producer or --consumer, because it would also hide the topics',
     'Name what to deny, such as --operation write.',
   )
+}
+
+/** The ACLs that the options give to a user. @throws CliError */
+export function newAcls(
+  user: string,
+  options: ChangeOptions & MatchOptions,
+): { acls: Acl[]; warnings: readonly string[] } {
+  const subject = { principal: principalOf(user), permission: permissionOf(options) }
+  const { rights, warnings } = rightsOf(options)
+  requireMatchableUser(user, options)
+  const hosts = [...new Set(options.host ?? ['*'])]
+  const acls = hosts.flatMap((host) => rights.map((right): Acl => ({ ...subject, ...right, host })))
+  requireMatchableAcls(acls, options)
+  return { acls, warnings }
 }

@@ -60,16 +60,25 @@ function requireNoWildcard({ resourceType, resourceName, patternType }: Acl): vo
   )
 }
 
-/** @throws CliError if the ACLs would let one group's user into the retry topics of another group */
-export async function requireSeparateRetries(admin: Admin, adding: readonly Acl[]): Promise<void> {
+/** @param stays whether an existing ACL is going to be kept */
+export async function retryOverlaps(
+  admin: Admin,
+  adding: readonly Acl[],
+  stays: (acl: Acl) => boolean = () => true,
+): Promise<ReturnType<typeof aclPresets.overlaps>> {
   if (
     !adding.some(
       ({ permission, resourceName }) => permission === 'allow' && resourceName.startsWith('retry.'),
     )
   )
-    return
+    return []
   const [acls, topics] = await Promise.all([admin.describeAcls(), admin.listTopics()])
-  const overlaps = aclPresets.overlaps(adding, { acls, topics: topics.map(({ name }) => name) })
+  return aclPresets.overlaps(adding, { acls: acls.filter(stays), topics: topics.map(({ name }) => name) })
+}
+
+/** @throws CliError if the ACLs would let one group's user into the retry topics of another group */
+export async function requireSeparateRetries(admin: Admin, adding: readonly Acl[]): Promise<void> {
+  const overlaps = await retryOverlaps(admin, adding)
   if (overlaps.length === 0) return
   const remedies = overlaps.map(({ principal, deny }) => {
     if (deny === null) return `Give ${principal} its groups by name, with --group, instead of a prefix.`

@@ -1,12 +1,12 @@
 /** The options that the `acl` commands share: the user, the rights and the resources. */
 import type { Acl, AclOperation } from '@millrace/client'
 import { type Command, InvalidArgumentError } from 'commander'
-import { collect, type ConnectionOptions } from '../options/options.ts'
+import { collect } from '../options/options.ts'
 import { usageError } from '../program/cli-error.ts'
 
 export type AclResource = Pick<Acl, 'resourceType' | 'resourceName' | 'patternType'>
 
-export interface ResourceOptions extends ConnectionOptions {
+export interface ResourceOptions {
   readonly topic?: readonly string[]
   readonly topicPrefix?: readonly string[]
   readonly group?: readonly string[]
@@ -88,7 +88,7 @@ function delayList(text: string, before: readonly number[] = []): number[] {
 }
 
 /** Also takes the spellings of Kafka's tools, such as `DescribeConfigs` and `DESCRIBE_CONFIGS`. */
-function operationList(text: string, before: readonly AclOperation[] = []): AclOperation[] {
+export function operationList(text: string, before: readonly AclOperation[] = []): AclOperation[] {
   const letters = (word: string): string => word.toLowerCase().replace(/[-_ ]/g, '')
   const listed = text.split(',').map((word) => {
     const operation = ALL_OPERATIONS.find((known) => letters(known) === letters(word))

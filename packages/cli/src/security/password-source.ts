@@ -13,11 +13,14 @@ import { CliError, usageError } from '../program/cli-error.ts'
 import { isInteractive } from '../terminal/confirm.ts'
 import { secretText } from './secret-text.ts'
 
-export interface PasswordOptions extends ConnectionOptions {
+interface PasswordSource {
   readonly generate?: true
   readonly passwordStdin?: true
   readonly passwordFile?: string
   readonly passwordEnv?: string
+}
+
+export interface PasswordOptions extends PasswordSource, ConnectionOptions {
   readonly iterations?: number
 }
 
@@ -45,7 +48,7 @@ export function addPasswordOptions(command: Command): void {
 }
 
 /** A byte order mark and a final line break are not part of the password. @throws CliError */
-export async function newPassword(options: PasswordOptions): Promise<string> {
+export async function newPassword(options: PasswordSource): Promise<string> {
   const password = withoutMark(await givenPassword(options)).replace(/\r?\n?$/, '')
   if (password === '') throw usageError('the password is empty')
   if (/[\r\n]/.test(password))
@@ -58,7 +61,7 @@ async function givenPassword({
   passwordStdin,
   passwordFile,
   passwordEnv,
-}: PasswordOptions): Promise<string> {
+}: PasswordSource): Promise<string> {
   // Hexadecimal needs no quoting in a shell, a URL or a JAAS line.
   if (generate === true) return randomBytes(GENERATED_BYTES).toString('hex')
   if (passwordFile !== undefined) {

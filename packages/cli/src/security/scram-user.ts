@@ -1,8 +1,16 @@
-/** What `user add` and `user set-password` share. */
+/** What the commands that store users share. */
 import { type Admin, BrokerError, type ScramMechanism, type ScramUser } from '@millrace/client'
+import { usageError } from '../program/cli-error.ts'
 import type { Output } from '../terminal/output.ts'
 import { plainText } from '../terminal/plain-text.ts'
 import { newPassword, type PasswordOptions } from './password-source.ts'
+
+/** @throws CliError */
+export function requireStorableName(name: string): void {
+  // An ACL for either name would be about other users.
+  if (name === '' || name === '*' || name.startsWith('User:'))
+    throw usageError("a user's name can't be empty or *, or start with User:", 'Give a name such as billing.')
+}
 
 export async function findUser(admin: Admin, name: string): Promise<ScramUser | null> {
   try {

@@ -1,0 +1,65 @@
+/** Gives each user of the file exactly the file's ACLs. Other users' ACLs stay. */
+import { type Acl, aclText, type Admin, BrokerError } from '@millrace/client'
+import { canonicalHost } from '@millrace/protocol'
+import { CliError, ExitCode } from '../program/cli-error.ts'
+import { openedNotes } from '../security/acl-leftovers.ts'
+import { retryOverlaps } from '../security/acl-mistakes.ts'
+import type { WantedUser } from './cluster-file.ts'
+import type { Plan, Step } from './plan.ts'
+
+export async function planAcls(admin: Admin, users: readonly WantedUser[]): Promise<Plan> {
+  const wanted = byText(users.flatMap(({ acls }) => acls))
+  const principals = new Set(users.map(({ principal }) => principal))
+  const all = await admin.describeAcls().catch((error: unknown) => {
+    // A cluster without an authorizer can still have users.
+    if (wanted.size === 0 && error instanceof BrokerError && error.code === 'SECURITY_DISABLED') return []
+    throw error
+  })
+  const existing = byText(all)
+  const adding = [...wanted.values()].filter((acl) => !existing.has(textOf(acl)))
+  const isLeaving = (acl: Acl): boolean => principals.has(acl.principal) && !wanted.has(textOf(acl))
+  const leaving = all.filter(isLeaving)
+  await refuseOverlaps(admin, [...wanted.values()], (acl) => !isLeaving(acl))
+
+  const step = (verb: 'add' | 'delete', permission: Acl['permission']): Step => {
+    const acls = (verb === 'add' ? adding : leaving).filter((acl) => acl.permission === permission)
+    return {
+      changes: acls.map((acl) => ({
+        kind: 'acl',
+        name: acl.principal,
+        text: `${verb} the ACL to ${aclText(acl)}`,
+      })),
+      // The names were checked when the file was read.
+      run: () =>
+        verb === 'add' ? admin.createAcls(acls, { allowUnmatchable: true }) : admin.deleteAcls(acls),
+    }
+  }
+  return {
+    // In this order, whatever both the old and the new ACLs allow or refuse stays so in between.
+    steps: [step('add', 'deny'), step('add', 'allow'), step('delete', 'allow'), step('delete', 'deny')],
+    warnings: [...users.flatMap(({ warnings }) => warnings), ...(await openedNotes(admin, leaving))],
+  }
+}
+
+async function refuseOverlaps(
+  admin: Admin,
+  wanted: readonly Acl[],
+  stays: (acl: Acl) => boolean,
+): Promise<void> {
+  const overlaps = await retryOverlaps(admin, wanted, stays)
+  if (overlaps.length === 0) return
+  throw new CliError(
+    'RETRY_TOPICS_OVERLAP',
+    `nothing was changed: ${overlaps.map(({ text }) => text).join('; ')}`,
+    'Name the groups in full and list their `retryDelays`, or add a rule that denies those topics.',
+    ExitCode.usage,
+  )
+}
+
+function byText(acls: readonly Acl[]): Map<string, Acl> {
+  return new Map(acls.map((acl) => [textOf(acl), acl]))
+}
+
+function textOf(acl: Acl): string {
+  return aclText({ ...acl, host: canonicalHost(acl.host) })
+}

@@ -1,0 +1,49 @@
+/**
+ * Stores the passwords that are new. Storing one again would make brokers close its user's connections. Brokers never
+ * reveal a hash, so the only way to compare a password is to log in with it.
+ */
+import { type Admin, SCRAM_MECHANISMS } from '@millrace/client'
+import { withAdmin } from '../connection/client-session.ts'
+import type { ConnectionOptions } from '../options/options.ts'
+import { CliError } from '../program/cli-error.ts'
+import { findUser } from '../security/scram-user.ts'
+import type { WantedUser } from './cluster-file.ts'
+import type { Change, Plan } from './plan.ts'
+
+export async function planPasswords(
+  admin: Admin,
+  users: readonly WantedUser[],
+  connection: ConnectionOptions,
+): Promise<Plan> {
+  const storing: { name: string; password: string }[] = []
+  const changes: Change[] = []
+  const warnings: string[] = []
+  for (const { name, password } of users) {
+    if (password === null) continue
+    const exists = (await findUser(admin, name)) !== null
+    if (exists && connection.sasl === undefined)
+      warnings.push(
+        `the password of ${name} is stored again, because only a listener with logins can compare it`,
+      )
+    else if (exists && (await logsIn(connection, name, password))) continue
+    storing.push({ name, password })
+    changes.push({ kind: 'user', name, text: exists ? 'change the password' : 'add' })
+  }
+  const run = (): Promise<void> =>
+    admin.setScramUsers(storing.map((user) => ({ ...user, mechanisms: SCRAM_MECHANISMS })))
+  return { steps: [{ changes, run }], warnings }
+}
+
+async function logsIn(connection: ConnectionOptions, username: string, password: string): Promise<boolean> {
+  // The listener certainly offers the caller's own mechanism. PLAIN sends the password, so it is never a guess.
+  const own = (['plain', ...SCRAM_MECHANISMS] as const).filter((name) => name === connection.sasl?.mechanism)
+  for (const mechanism of own.length > 0 ? own : SCRAM_MECHANISMS) {
+    try {
+      return await withAdmin({ ...connection, sasl: { mechanism, username, password } }, async () => true)
+    } catch (error) {
+      // A refused login is the answer.
+      if (!(error instanceof CliError) || error.code !== 'SASL') throw error
+    }
+  }
+  return false
+}

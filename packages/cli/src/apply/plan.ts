@@ -1,0 +1,20 @@
+/** What `cluster apply` is going to do. Making a plan changes nothing. */
+
+export interface Change {
+  readonly kind: 'topic' | 'user' | 'acl'
+  /** The topic, user or principal. */
+  readonly name: string
+  readonly text: string
+}
+
+/** Changes that one request makes. A step without changes is not run. */
+export interface Step {
+  readonly changes: readonly Change[]
+  readonly run: () => Promise<unknown>
+}
+
+export interface Plan {
+  /** In the order in which they must run. */
+  readonly steps: readonly Step[]
+  readonly warnings: readonly string[]
+}

@@ -1,0 +1,91 @@
+/**
+ * Compares the file's topics with the cluster's, and lets the cluster validate each change.
+ * A difference that can't be applied is a warning, so that an older file can be applied again.
+ */
+import type { Admin, ConfigEntry, TopicDescription } from '@millrace/client'
+import { KEYLESS_GO, requireConfigs } from '../cluster/topic-configs.ts'
+import { plural } from '../terminal/units.ts'
+import type { WantedTopic } from './cluster-file.ts'
+import type { Change, Plan } from './plan.ts'
+
+export async function planTopics(admin: Admin, topics: readonly WantedTopic[]): Promise<Plan[]> {
+  const existing = new Set((await admin.listTopics()).map(({ name }) => name))
+  const missing = topics.filter(({ name }) => !existing.has(name))
+  const plans = missing.length === 0 ? [] : [await planCreation(admin, missing)]
+  for (const topic of topics.filter(({ name }) => existing.has(name))) {
+    const [[found], [described]] = await Promise.all([
+      admin.describeTopics([topic.name]),
+      admin.describeConfigs([{ type: 'topic', name: topic.name }]),
+    ])
+    plans.push(await planConfigs(admin, topic, described!.configs), await planSize(admin, topic, found!))
+  }
+  return plans
+}
+
+async function planCreation(admin: Admin, wanted: readonly WantedTopic[]): Promise<Plan> {
+  const topics = wanted.map((topic) => ({ ...topic, configs: Object.fromEntries(settingsOf(topic)) }))
+  const changes = (await admin.createTopics(topics, { validateOnly: true })).map(
+    ({ name, partitions, replicationFactor }) =>
+      change(
+        name,
+        `create with ${plural(partitions, 'partition')}, ${plural(replicationFactor, 'replica')} each`,
+      ),
+  )
+  return { steps: [{ changes, run: () => admin.createTopics(topics) }], warnings: [] }
+}
+
+async function planConfigs(admin: Admin, topic: WantedTopic, found: readonly ConfigEntry[]): Promise<Plan> {
+  const { name, configs } = topic
+  const own = new Map(
+    found.filter(({ source }) => source === 'dynamic-topic').map((entry) => [entry.name, entry]),
+  )
+  const set = settingsOf(topic).filter(([key, value]) => !hasValue(own.get(key), value))
+  const unset = Object.keys(configs).filter((key) => configs[key] === null)
+  if (unset.length > 0) await requireConfigs(admin, name, unset)
+  const remove = unset.filter((key) => own.has(key))
+  const alteration = { type: 'topic', name, set: Object.fromEntries(set), remove } as const
+  const changes = [
+    ...set.map(([key, value]) => change(name, `set ${key} to ${value}`)),
+    ...remove.map((key) => change(name, `return ${key} to its default`)),
+  ]
+  if (changes.length > 0) await admin.alterConfigs([alteration], { validateOnly: true })
+  // Dropping a key such as retention.ms could delete records, so that must be asked for.
+  const warnings = [...own.keys()]
+    .filter((key) => !Object.hasOwn(configs, key) && !key.endsWith('.throttled.replicas'))
+    .map((key) => `topic ${name} keeps its own ${key}; for the default, set it to null`)
+  if (alteration.set['cleanup.policy']?.includes('compact')) warnings.push(`topic ${name}: ${KEYLESS_GO}`)
+  return { steps: [{ changes, run: () => admin.alterConfigs([alteration]) }], warnings }
+}
+
+async function planSize(admin: Admin, topic: WantedTopic, found: TopicDescription): Promise<Plan> {
+  const count = found.partitions.length
+  const { name, partitions = count, replicationFactor } = topic
+  const warnings: string[] = []
+  const other = found.partitions.find(({ replicas }) => replicas.length !== replicationFactor)
+  if (replicationFactor !== undefined && other !== undefined)
+    warnings.push(
+      `topic ${name} keeps ${plural(other.replicas.length, 'replica')}; \`millrace partition reassign\` changes that`,
+    )
+  if (partitions < count)
+    warnings.push(`topic ${name} keeps ${count} partitions, because none can be removed`)
+  if (partitions <= count) return { steps: [], warnings }
+  const growth = [{ name, totalPartitions: partitions }]
+  await admin.createPartitions(growth, { validateOnly: true })
+  const changes = [change(name, `grow from ${count} to ${partitions} partitions`)]
+  return { steps: [{ changes, run: () => admin.createPartitions(growth) }], warnings }
+}
+
+function settingsOf({ configs }: WantedTopic): [key: string, value: string][] {
+  return Object.entries(configs).filter((entry): entry is [string, string] => entry[1] !== null)
+}
+
+/** Brokers describe a value in their own spelling, such as 1.0 for 1. */
+function hasValue(entry: ConfigEntry | undefined, value: string): boolean {
+  if (entry === undefined || entry.value === null) return false
+  if (entry.type === 'double') return Number(entry.value) === Number(value)
+  return entry.value.replaceAll(', ', ',') === value.trim().replaceAll(', ', ',')
+}
+
+function change(name: string, text: string): Change {
+  return { kind: 'topic', name, text }
+}

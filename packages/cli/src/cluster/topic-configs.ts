@@ -1,0 +1,20 @@
+/** What the commands that change a topic's configuration share. */
+import type { Admin } from '@millrace/client'
+import { CliError } from '../program/cli-error.ts'
+
+/** The note that is shown when compaction is turned on. It is true of Apache Kafka too. */
+export const KEYLESS_GO =
+  'a compacted topic refuses records without keys, and compaction removes the existing ones'
+
+/** Brokers silently accept unsetting an unknown key, so a misspelt one would seem to work. */
+export async function requireConfigs(admin: Admin, topic: string, keys: readonly string[]): Promise<void> {
+  const [description] = await admin.describeConfigs([{ type: 'topic', name: topic }], { names: keys })
+  const known = new Set(description!.configs.map(({ name }) => name))
+  const unknown = keys.find((key) => !known.has(key))
+  if (unknown === undefined) return
+  throw new CliError(
+    'INVALID_CONFIG',
+    `topic ${topic} has no configuration ${unknown}`,
+    '`millrace topic describe NAME --configs` shows the names and values of a topic.',
+  )
+}

@@ -1,0 +1,71 @@
+import { planAcls } from '../apply/acl-plan.ts'
+import { readClusterFile } from '../apply/cluster-file.ts'
+import { planPasswords } from '../apply/password-plan.ts'
+import type { Change } from '../apply/plan.ts'
+import { planTopics } from '../apply/topic-plan.ts'
+import { addWaitOption, awaitBrokers, type WaitOptions } from '../cluster/broker-wait.ts'
+import { withAdmin } from '../connection/client-session.ts'
+import { addConnectionOptions, integer } from '../options/options.ts'
+import { defineCommand } from '../program/command.ts'
+import { plainText } from '../terminal/plain-text.ts'
+import { plural } from '../terminal/units.ts'
+
+interface Options extends WaitOptions {
+  readonly dryRun?: true
+  readonly waitForBrokers?: number
+}
+
+const HELP = `
+The file has two lists. A topic has name, partitions, replicationFactor and config. A user has name, passwordFile or passwordEnv, and acls, such as \`{ consumer: true, topics: [orders], groups: [billing] }\`.
+
+Everything is checked before the first change. A listed user loses the ACLs that the file does not give. No topic or user is deleted.`
+
+export default defineCommand<Options>({
+  examples: ['millrace cluster apply cluster.yaml --dry-run', 'millrace cluster apply cluster.yaml'],
+
+  configure(command) {
+    command
+      .argument('<file>', 'YAML or JSON with `topics` and `users`')
+      .option('--dry-run', 'show the changes, and make none')
+      .option('--wait-for-brokers <count>', 'first wait until this many brokers are up', integer(1))
+      .addHelpText('after', HELP)
+    addWaitOption(command)
+    addConnectionOptions(command)
+  },
+
+  async run(invocation) {
+    const { args, options, output } = invocation
+    const { topics, users } = await readClusterFile(args[0]!)
+    const needed = options.waitForBrokers
+    if (needed !== undefined)
+      await awaitBrokers(invocation, ({ length }) =>
+        length < needed ? `${length} of ${needed} brokers are up` : null,
+      )
+
+    await withAdmin(options, async (admin) => {
+      const plans = await planTopics(admin, topics)
+      // Passwords come last, because the caller's own may be among them.
+      if (users.length > 0)
+        plans.push(await planAcls(admin, users), await planPasswords(admin, users, options))
+      const steps = plans.flatMap((plan) => plan.steps).filter(({ changes }) => changes.length > 0)
+      const warnings = plans.flatMap((plan) => plan.warnings)
+      const executed = options.dryRun === undefined
+      for (const warning of warnings) output.note(`warning: ${plainText(warning)}`)
+      for (const { run, changes } of steps) {
+        if (executed) await run()
+        // Printed step by step, so that the output shows how far a failed run came.
+        if (output.format !== 'json') output.result({}, () => changes.map(lineOf).join('\n'))
+      }
+      const changes = steps.flatMap((step) => step.changes)
+      output.result({ changes, warnings, executed }, () =>
+        changes.length === 0
+          ? 'there is nothing to change'
+          : `${executed ? 'made' : 'nothing was changed: this would make'} ${plural(changes.length, 'change')}`,
+      )
+    })
+  },
+})
+
+function lineOf({ kind, name, text }: Change): string {
+  return plainText(kind === 'acl' ? text : `${kind} ${name}: ${text}`)
+}
