@@ -7,6 +7,8 @@ interface Alert {
   /** How long the expression must be true before the alert fires. */
   readonly lasts: string
   readonly text: string
+  /** Whether requests fail already. The Helm chart gives such an alert the severity `critical`. */
+  readonly isOutage?: true
 }
 
 /** Expressions name metrics of the table, or Prometheus' own `up`. */
@@ -19,12 +21,14 @@ export const alerts: readonly Alert[] = [
   },
   {
     name: 'OfflinePartitions',
+    isOutage: true,
     expression: 'max(kafka_controller_kafkacontroller_offlinepartitionscount) > 0',
     lasts: '1m',
     text: 'Partitions have no leader: nobody can write or read them. Start the brokers that hold them.',
   },
   {
     name: 'NoActiveController',
+    isOutage: true,
     // When no controller is up there are no samples, and their sum is empty, not 0.
     expression: '(sum(kafka_controller_kafkacontroller_activecontrollercount) or vector(0)) != 1',
     lasts: '1m',
@@ -32,6 +36,7 @@ export const alerts: readonly Alert[] = [
   },
   {
     name: 'WritesRefused',
+    isOutage: true,
     expression: 'sum(kafka_server_replicamanager_underminisrpartitioncount) > 0',
     lasts: '1m',
     text: 'Partitions have too few replicas in sync, and refuse writes with acks=all. Start the brokers that hold them.',

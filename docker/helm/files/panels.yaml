@@ -1,0 +1,64 @@
+# The Grafana dashboard: one row of figures, then three graphs in each row. An alarm turns red above 0.
+figures:
+  - title: Brokers up
+    query: max(kafka_controller_kafkacontroller_activebrokercount)
+  - title: Brokers down
+    query: max(kafka_controller_kafkacontroller_fencedbrokercount)
+    isAlarm: true
+  - title: Active controllers
+    query: sum(kafka_controller_kafkacontroller_activecontrollercount)
+  - title: Offline partitions
+    query: max(kafka_controller_kafkacontroller_offlinepartitionscount)
+    isAlarm: true
+  - title: Partitions that refuse writes
+    query: sum(kafka_server_replicamanager_underminisrpartitioncount)
+    isAlarm: true
+  - title: Under-replicated partitions
+    query: sum(kafka_server_replicamanager_underreplicatedpartitions)
+    isAlarm: true
+graphs:
+  - title: Records in
+    unit: cps
+    query: sum by (topic) (rate(kafka_server_brokertopicmetrics_messagesin_total{topic!=""}[$__rate_interval]))
+  - title: Bytes in
+    unit: Bps
+    query: sum by (topic) (rate(kafka_server_brokertopicmetrics_bytesin_total{topic!=""}[$__rate_interval]))
+  - title: Bytes out
+    unit: Bps
+    query: sum by (topic) (rate(kafka_server_brokertopicmetrics_bytesout_total{topic!=""}[$__rate_interval]))
+  - title: Consumer lag
+    unit: short
+    query: sum by (consumergroup, topic) (kafka_consumergroup_lag)
+  - title: Produce time, 99th percentile
+    unit: ms
+    query: max by (pod) (kafka_network_requestmetrics_totaltimems{request="Produce",quantile="0.99"})
+  - title: Flush time, 99th percentile
+    unit: ms
+    query: max by (pod) (kafka_log_logflushstats_logflushrateandtimems{quantile="0.99"})
+  - title: Stored bytes
+    unit: bytes
+    query: sum by (pod) (kafka_log_log_size)
+  - title: Leaders
+    unit: short
+    query: sum by (pod) (kafka_server_replicamanager_leadercount)
+  - title: Replication in
+    unit: Bps
+    query: sum by (pod) (rate(kafka_server_brokertopicmetrics_replicationbytesin_total{topic=""}[$__rate_interval]))
+  - title: Requests
+    unit: reqps
+    query: sum by (request) (rate(kafka_network_requestmetrics_requests_total[$__rate_interval]))
+  - title: Connections
+    unit: short
+    query: sum by (pod) (kafka_server_socketservermetrics_connection_count)
+  - title: Failed logins
+    unit: cps
+    query: sum by (listener) (rate(kafka_server_socketservermetrics_failed_authentication_total[$__rate_interval]))
+  - title: CPU cores
+    unit: short
+    query: sum by (pod) (rate(process_cpu_seconds_total[$__rate_interval]))
+  - title: Memory
+    unit: bytes
+    query: sum by (pod) (process_resident_memory_bytes)
+  - title: Event loop delay, 99th percentile
+    unit: s
+    query: max by (pod) (nodejs_eventloop_lag_seconds{quantile="0.99"})
