@@ -64,6 +64,11 @@ export const commandTable: readonly (CommandEntry | CommandGroup | CommandFamily
         summary: 'show brokers, controllers and topics of a cluster',
         load: () => import('../commands/cluster-describe.ts'),
       },
+      {
+        name: 'apply',
+        summary: 'create and update the topics, users and ACLs of a file',
+        load: () => import('../commands/cluster-apply.ts'),
+      },
     ],
   },
   {
