@@ -1,4 +1,4 @@
-/** Prometheus' own tool judges what nodes export, and the alert rules as docs/reference/metrics.md prints them. */
+/** Prometheus' own tool judges what nodes export, and the alert rules of docs/reference/metrics.md and of the chart. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -6,7 +6,9 @@ import { Admin } from '@millrace/client'
 import { Producer } from '@millrace/producer-client'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { startEmbeddedServer } from '../../packages/server/src/index.ts'
+import { alerts } from '../../packages/server/src/http/metrics/reference.ts'
 import { root } from '../rig/broker-process.ts'
+import { renderChart } from '../rig/helm.ts'
 import { findTool, runTool } from '../rig/tool.ts'
 
 const promtool = findTool('promtool', 'prometheus')
@@ -15,17 +17,105 @@ const ACTIVE = 'kafka_controller_kafkacontroller_activecontrollercount'
 const LAST_SEEN = 'millrace_security_transition_client_last_seen_timestamp_seconds'
 const LAG = 'kafka_consumergroup_lag{consumergroup="billing",topic="orders"}'
 const MEMBERS = 'kafka_consumergroup_members{consumergroup="billing"}'
-const UP = 'up{job="millrace",instance="a"}'
+const UP = 'up{instance="a"}'
 /** One sample a minute, in promtool's notation: `1+2x40` begins at 1 and grows by 2, 40 times. */
 const HEALTHY = { [ACTIVE]: '1+0x40', [UP]: '1+0x40', [LAG]: '0+0x40', [MEMBERS]: '1+0x40' }
+const OF_RELEASE = 'namespace="shop",job="millrace-headless"'
+
+const CASES: [when: string, changes: Record<string, string>, firing: string[], time?: string][] = [
+  ['all is well', {}, []],
+  [
+    'all controllers are down',
+    { [ACTIVE]: '1 1 stale', [UP]: '1 1 0+0x40' },
+    ['NoActiveController', 'NodeDown'],
+  ],
+  ['the controllers have no leader', { [ACTIVE]: '0+0x40' }, ['NoActiveController']],
+  ['a group hangs', { [LAG]: '2993+0x40' }, ['ConsumerStandsStill']],
+  ['a group falls behind', { [LAG]: '2000+100x40' }, ['ConsumerFallsBehind']],
+  ['a group catches up', { [LAG]: '9000-100x40' }, []],
+  [
+    'writes are refused',
+    { kafka_server_replicamanager_underminisrpartitioncount: '1+0x40' },
+    ['WritesRefused'],
+  ],
+  [
+    'producers fill their share of the heap',
+    { millrace_shard_producer_state_bytes: '90+0x40', millrace_shard_producer_state_max_bytes: '100+0x40' },
+    ['ProducersFillHeap'],
+  ],
+  [
+    'a certificate is due',
+    { millrace_certificate_renewal_due_timestamp_seconds: '600+0x40' },
+    ['CertificateExpires'],
+  ],
+  [
+    'a certificate was renewed',
+    { millrace_certificate_renewal_due_timestamp_seconds: '600+0x20 9000+0x20' },
+    [],
+  ],
+  ['a client comes without a login', { [LAST_SEEN]: '0+60x40' }, ['ClientNeedsTransition']],
+  ['such a client came hours ago', { [LAST_SEEN]: '-9000+0x40' }, []],
+  [
+    'partitions have no leader',
+    { kafka_controller_kafkacontroller_offlinepartitionscount: '1+0x40' },
+    ['OfflinePartitions'],
+  ],
+  [
+    'replicas stay behind',
+    { kafka_server_replicamanager_underreplicatedpartitions: '1+0x40' },
+    ['UnderReplicated'],
+  ],
+  [
+    'a transaction stays open',
+    { millrace_partition_open_transaction_seconds: '0+60x40' },
+    ['TransactionHoldsReadersUp'],
+  ],
+  [
+    'a disk is slow',
+    { 'kafka_log_logflushstats_logflushrateandtimems{quantile="0.99"}': '300+0x40' },
+    ['SlowDisk'],
+  ],
+  [
+    'the transition is forgotten',
+    { [ACTIVE]: '1+0x1500', millrace_security_transition: '1+0x1500' },
+    ['TransitionLeftOn'],
+    '25h',
+  ],
+]
+
+/** The healthy series with some changes, under the labels that a scrape adds. */
+function scraped(changes: Record<string, string>, labels: string): object[] {
+  return Object.entries({ ...HEALTHY, ...changes }).map(([series, values]) => ({
+    series: `${series}{${labels}}`.replace('}{', ','),
+    values,
+  }))
+}
 
 describe.skipIf(promtool === null)('promtool', () => {
   let folder: string
 
-  beforeAll(() => {
+  /** JSON is YAML. */
+  function save(file: string, content: object): string {
+    writeFileSync(join(folder, file), JSON.stringify(content))
+    return join(folder, file)
+  }
+
+  beforeAll(async () => {
     folder = mkdtempSync(join(tmpdir(), 'millrace-prometheus-'))
     const page = readFileSync(join(root, 'docs/reference/metrics.md'), 'utf8')
     writeFileSync(join(folder, 'rules.yaml'), /```yaml\n(groups:[^`]*)```/.exec(page)![1]!)
+    const on = { enabled: true }
+    const objects = await renderChart({
+      insecure: true,
+      metrics: { serviceMonitor: on, prometheusRule: on, grafanaDashboard: on },
+    })
+    save('chart.yaml', objects['PrometheusRule/millrace'].spec)
+    const { panels } = JSON.parse(objects['ConfigMap/millrace-dashboard'].data['shop-millrace.json'])
+    const rules = panels.map(({ id, targets }) => ({
+      record: `panel_${id}`,
+      expr: targets[0].expr.replace('$__rate_interval', '5m'),
+    }))
+    save('dashboard.yaml', { groups: [{ name: 'panels', rules }] })
   })
   afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
@@ -50,58 +140,46 @@ describe.skipIf(promtool === null)('promtool', () => {
     await expectAccepted(['check', 'metrics'], Buffer.from(metrics.replaceAll(released, '')))
   })
 
-  it('accepts the alert rules', () => expectAccepted(['check', 'rules', join(folder, 'rules.yaml')]))
+  it.each(['rules.yaml', 'chart.yaml', 'dashboard.yaml'])('accepts the queries of %s', (file) =>
+    expectAccepted(['check', 'rules', join(folder, file)]),
+  )
 
-  it.each<[string, Record<string, string>, string[]]>([
-    ['all is well', {}, []],
-    [
-      'all controllers are down',
-      { [ACTIVE]: '1 1 stale', [UP]: '1 1 0+0x40' },
-      ['NoActiveController', 'NodeDown'],
-    ],
-    ['the controllers have no leader', { [ACTIVE]: '0+0x40' }, ['NoActiveController']],
-    ['a group hangs', { [LAG]: '2993+0x40' }, ['ConsumerStandsStill']],
-    ['a group falls behind', { [LAG]: '2000+100x40' }, ['ConsumerFallsBehind']],
-    ['a group catches up', { [LAG]: '9000-100x40' }, []],
-    [
-      'writes are refused',
-      { kafka_server_replicamanager_underminisrpartitioncount: '1+0x40' },
-      ['WritesRefused'],
-    ],
-    [
-      'producers fill their share of the heap',
-      { millrace_shard_producer_state_bytes: '90+0x40', millrace_shard_producer_state_max_bytes: '100+0x40' },
-      ['ProducersFillHeap'],
-    ],
-    [
-      'a certificate is due',
-      { millrace_certificate_renewal_due_timestamp_seconds: '600+0x40' },
-      ['CertificateExpires'],
-    ],
-    [
-      'a certificate was renewed',
-      { millrace_certificate_renewal_due_timestamp_seconds: '600+0x20 9000+0x20' },
-      [],
-    ],
-    ['a client comes without a login', { [LAST_SEEN]: '0+60x40' }, ['ClientNeedsTransition']],
-    ['such a client came hours ago', { [LAST_SEEN]: '-9000+0x40' }, []],
-  ])('fires the right alerts when %s', async (_, changes, firing) => {
+  it('has a case for each alert', () => {
+    expect(new Set(CASES.flatMap(([, , firing]) => firing))).toEqual(new Set(alerts.map(({ name }) => name)))
+  })
+
+  async function expectFiring(file: string, series: object[], firing: string[], time = '30m'): Promise<void> {
     const test = {
       interval: '1m',
-      input_series: Object.entries({ ...HEALTHY, ...changes }).map(([series, values]) => ({
-        series,
-        values,
-      })),
+      input_series: series,
       promql_expr_test: [
         {
           expr: 'count by (alertname) (ALERTS{alertstate="firing"})',
-          eval_time: '30m',
+          eval_time: time,
           exp_samples: firing.map((name) => ({ labels: `{alertname="${name}"}`, value: 1 })),
         },
       ],
     }
-    // JSON is YAML.
-    writeFileSync(join(folder, 'test.yaml'), JSON.stringify({ rule_files: ['rules.yaml'], tests: [test] }))
-    await expectAccepted(['test', 'rules', join(folder, 'test.yaml')])
+    await expectAccepted([
+      'test',
+      'rules',
+      save('test.yaml', {
+        rule_files: [file],
+        evaluation_interval: time === '30m' ? '1m' : '1h',
+        tests: [test],
+      }),
+    ])
+  }
+
+  it.each(CASES)('fires the right alerts when %s', async (_, changes, firing, time) => {
+    await expectFiring('rules.yaml', scraped(changes, 'job="millrace"'), firing, time)
+    await expectFiring('chart.yaml', scraped(changes, OF_RELEASE), firing, time)
+  })
+
+  it("the chart's alerts ignore another release", () => {
+    const others = CASES.flatMap(([, changes], at) =>
+      scraped(changes, OF_RELEASE.replace('shop', `other-${at}`)),
+    )
+    return expectFiring('chart.yaml', [...scraped({}, OF_RELEASE), ...others], [])
   })
 })

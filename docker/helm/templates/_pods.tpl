@@ -90,7 +90,7 @@ spec:
       annotations: {{ toJson .root.Values.jobs.podAnnotations }}
     spec:
       restartPolicy: Never
-      terminationGracePeriodSeconds: 2
+      terminationGracePeriodSeconds: 5
       {{- include "millrace.podSpec" .root | nindent 6 }}
 {{- end }}
 

@@ -1,7 +1,7 @@
 {{- /*
 Drains brokers before they go, and spreads the replicas afterwards.
 
-The Job decides when it runs, because a rollback renders nothing anew and `helm template` can look nothing up. It dials
+The Job decides when it runs, because a rollback renders nothing anew and `helm template` can look nothing up. It needs
 the cluster only if the size changes, so that a broken cluster can be repaired. One Job serves both steps: Helm then
 replaces a run that has outlived its timeout, and two runs never move replicas against each other.
 */}}
@@ -19,13 +19,18 @@ replaces a run that has outlived its timeout, and two runs never move replicas a
               if [ "${APPLIED_FIXED:-$FIXED}" != "$FIXED" ]; then
                 echo "These values can't change in a cluster. Keep $APPLIED_FIXED, or install a second release." >&2
                 exit 2
-              elif [ "$APPLIED_REVISION" = "$REVISION" ]; then
-                [ "${SETTLED_BROKERS:-$BROKERS}" = "$BROKERS" ] || exec millrace cluster resize finish "$@"
-              # The name finds pods that `kubectl scale` has added.
-              elif [ "${APPLIED_BROKERS:-0}" -gt "$BROKERS" ] || getent hosts "$FIRST_SURPLUS_POD"; then
-                exec millrace cluster resize prepare "$@"
+              elif [ "$APPLIED_REVISION" != "$REVISION" ]; then
+                # Before the change. The name finds pods that `kubectl scale` has added.
+                if [ "${APPLIED_BROKERS:-0}" -gt "$BROKERS" ] || getent hosts "$FIRST_SURPLUS_POD"; then
+                  exec millrace cluster resize prepare "$@"
+                fi
+              elif [ "$SETTLED_BROKERS" = "$BROKERS" ]; then
+                # An attempt to grow may have been rolled back. This moves nothing, and must not fail a repair.
+                millrace cluster resize forget "$@" --timeout 10000 --wait-timeout 30s ||
+                  echo 'warning: removed brokers may still be registered; the next upgrade tries again' >&2
+              elif [ -n "$SETTLED_BROKERS" ]; then
+                exec millrace cluster resize finish "$@"
               fi
-              echo 'no replica has to move'
             - sh
           args:
             - --brokers={{ until (int .Values.brokers) | join "," }}

@@ -1,0 +1,212 @@
+/** The Helm chart without a cluster: what it renders, what it refuses, and what its containers' commands do. */
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { afterAll, describe, expect, it } from 'vitest'
+import { parse } from 'yaml'
+import { readClusterFile } from '../../packages/cli/src/apply/cluster-file.ts'
+import { root } from '../rig/broker-process.ts'
+import { Authority } from '../rig/certificates.ts'
+import { FROM_SOURCES } from '../rig/from-sources.ts'
+import { renderChart } from '../rig/helm.ts'
+import { runTool, type ToolResult } from '../rig/tool.ts'
+
+const OPEN = { insecure: true }
+const SECURED = { tls: { existingSecret: 'tls' }, auth: { existingSecret: 'auth' } }
+const ISSUED = { ...SECURED, tls: { certManager: { issuerRef: { name: 'ca' } } } }
+const OUTSIDE = { external: { enabled: true, type: 'NodePort', host: 'b{id}.example.com' } }
+const CONTENT = {
+  topics: [{ name: 'orders', config: { 'retention.ms': 604_800_000, 'segment.ms': null } }],
+  users: [
+    { name: 'a "b" {{ c }}', passwordSecret: { name: 'login' }, acls: [{ producer: true, topics: ['*'] }] },
+  ],
+}
+
+const folder = mkdtempSync(join(tmpdir(), 'millrace-chart-'))
+afterAll(() => rmSync(folder, { recursive: true }))
+
+function save(name: string, text: string): string {
+  const path = join(folder, name)
+  mkdirSync(dirname(path), { recursive: true })
+  writeFileSync(path, text, { mode: 0o700 })
+  return path
+}
+
+/** Runs a workload's command as the kubelet would. @param given the variables that come from the cluster */
+function runContainer(workload, given: Record<string, string>): Promise<ToolResult> {
+  const { command, args = [], env } = workload.spec.template.spec.containers[0]
+  const variables = new Map<string, string>(env.map(({ name, value }) => [name, value ?? given[name] ?? '']))
+  const words = [...command, ...args].map((word) =>
+    word
+      .replace(/\$\$|\$\((\w+)\)/g, (all, name) => (name === undefined ? '$' : (variables.get(name) ?? all)))
+      .replace(/\/(etc|var\/lib)\/millrace/g, folder),
+  )
+  const assignments = [...variables].map((variable) => variable.join('='))
+  return runTool('env', [`PATH=${folder}/bin:${process.env.PATH}`, ...assignments, ...words])
+}
+
+describe('the nodes', () => {
+  async function checkedConfig(objects, id: number) {
+    const main = [process.execPath, ...FROM_SOURCES, join(root, 'packages/cli/src/main.ts')].join("' '")
+    save('bin/millrace', `#!/bin/sh\nshift\nexec '${main}' config check --output json "$@"`)
+    const { code, stdout, stderr } = await runContainer(objects['StatefulSet/millrace'], {
+      NODE_ID: String(id),
+      RACK: 'east',
+    })
+    expect(code, stderr).toBe(0)
+    const { settings, warnings } = JSON.parse(stdout.toString())
+    return { warnings, ...Object.fromEntries(settings.map(({ key, value }) => [key, value])) }
+  }
+
+  it.each([
+    [2, 'broker,controller'],
+    [3, 'broker'],
+  ])('pod %i is a %s, and accepts the certificate that the chart orders', async (id, roles) => {
+    const objects = await renderChart({
+      ...ISSUED,
+      ...OUTSIDE,
+      brokers: 4,
+      config: { 'super.users': 'User:ann' },
+    })
+    const authority = await Authority.create()
+    const { key, cert } = await authority.issue(objects['Certificate/millrace'].spec.dnsNames, {
+      daysLeft: 90,
+    })
+    save('tls/tls.key', key)
+    save('tls/tls.crt', cert)
+    save('tls/ca.crt', authority.cert)
+    for (const name of ['node-password', 'admin-password', 'metrics-token'])
+      save(`auth/${name}`, `${name}-0123456789`)
+    const { nodePort } = objects[`Service/millrace-${id}-external`].spec.ports[0]
+    expect(await checkedConfig(objects, id)).toMatchObject({
+      warnings: [],
+      'process.roles': roles,
+      'advertised.listeners': expect.stringContaining(`EXTERNAL://b${id}.example.com:${nodePort}`),
+      'broker.rack': 'east',
+      'min.insync.replicas': '2',
+      'super.users': 'User:admin;User:ann',
+    })
+  })
+
+  it('get numbers, lists and texts as they were written', async () => {
+    const rack = `a $(NODE_ID) $$ \`id\` "b" {{ c }}: #d`
+    const config = {
+      'log.retention.ms': 604_800_000,
+      'log.cleanup.policy': ['compact', 'delete'],
+      'delete.topic.enable': false,
+      'broker.rack': rack,
+    }
+    expect(await checkedConfig(await renderChart({ ...OPEN, brokers: 1, config }), 0)).toMatchObject({
+      'log.retention.ms': '604800000',
+      'log.cleanup.policy': 'compact,delete',
+      'delete.topic.enable': 'false',
+      'broker.rack': rack,
+    })
+  })
+
+  it.each([1, 3])('do not restart for brokers, topics or users, with %i controllers', async (controllers) => {
+    const values = { ...SECURED, ...OUTSIDE, controllers, brokers: controllers }
+    const before = await renderChart(values)
+    const after = await renderChart({ ...values, ...CONTENT, brokers: 5 }, '--is-upgrade')
+    expect(after['StatefulSet/millrace'].spec).toEqual({
+      ...before['StatefulSet/millrace'].spec,
+      replicas: 5,
+    })
+    expect(await renderChart(values)).toEqual(before)
+  })
+})
+
+it('every pod is restricted, has no fixed user on OpenShift, and only brokers get traffic', async () => {
+  const objects = await renderChart({ ...SECURED, ...CONTENT }, '--api-versions', 'security.openshift.io/v1')
+  const pods = Object.values(objects).flatMap((object) =>
+    object.kind === 'Pod' ? object : (object.spec?.template ?? []),
+  )
+  expect(pods).toHaveLength(5)
+  for (const { spec } of pods) {
+    expect(spec.securityContext).not.toHaveProperty('runAsUser')
+    expect(spec).toMatchObject({
+      securityContext: { runAsNonRoot: true, seccompProfile: { type: 'RuntimeDefault' } },
+      containers: [{ securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } } }],
+    })
+  }
+  const selector = Object.entries(objects['Service/millrace'].spec.selector)
+  expect(
+    pods.filter(({ metadata }) => selector.every(([key, value]) => metadata.labels[key] === value)),
+  ).toHaveLength(1)
+})
+
+it('`cluster apply` reads the topics and users of the values', async () => {
+  const objects = await renderChart({ ...SECURED, ...CONTENT })
+  const { sources } = objects['Job/millrace-apply'].spec.template.spec.volumes.at(-1).projected
+  save(sources[1].secret.items[0].path, 'secret')
+  expect(
+    await readClusterFile(save('values.json', objects['ConfigMap/millrace-applied'].data['values.json'])),
+  ).toMatchObject({
+    topics: [{ name: 'orders', configs: { 'retention.ms': '604800000', 'segment.ms': null } }],
+    users: [{ name: CONTENT.users[0].name, password: 'secret', acls: { length: 3 } }],
+  })
+})
+
+it.each([
+  { when: 'before the first sync', applied: null, step: '', code: 0 },
+  { when: 'after an install', applied: {}, step: '', code: 0 },
+  { when: 'before growing', applied: { brokers: 3 }, settled: '3', step: '', code: 0 },
+  { when: 'after growing', applied: {}, settled: '3', step: 'finish', code: 1 },
+  { when: 'before shrinking', applied: { brokers: 5 }, settled: '5', step: 'prepare', code: 1 },
+  { when: 'after shrinking', applied: {}, settled: '5', step: 'finish', code: 1 },
+  { when: 'before a repair', applied: OUTSIDE, settled: '3', step: '', code: 0 },
+  { when: 'after a repair', applied: {}, settled: '4', step: 'forget', code: 0 },
+  { when: 'after kubectl scale', applied: OUTSIDE, hasMorePods: true, step: 'prepare', code: 1 },
+  { when: 'before a change of controllers', applied: { controllers: 1 }, step: '', code: 2 },
+])('$when, the scaling hook of a broken cluster tries "$step" and exits with $code', async (row) => {
+  save('bin/millrace', '#!/bin/sh\nprintf %s "$3 $4"\nexit 1')
+  save('bin/getent', `#!/bin/sh\nexit ${row.hasMorePods ? 0 : 2}`)
+  const values = { ...OPEN, brokers: 4 }
+  const applied =
+    row.applied && (await renderChart({ ...values, ...row.applied }))['ConfigMap/millrace-applied'].data
+  const { code, stdout } = await runContainer((await renderChart(values))['Job/millrace-scale'], {
+    APPLIED_BROKERS: applied?.brokers,
+    APPLIED_FIXED: applied?.fixed,
+    APPLIED_REVISION: applied?.revision,
+    SETTLED_BROKERS: row.settled,
+  })
+  expect([stdout.toString(), code]).toEqual([row.step && `${row.step} --brokers=0,1,2,3`, row.code])
+})
+
+it.each<[object, string]>([
+  [{ tls: {}, auth: {} }, 'set insecure=true'],
+  [{ auth: {} }, 'Set auth.existingSecret'],
+  [OPEN, 'Remove it, or remove tls'],
+  [{ insecure: 'false' }, 'boolean'],
+  [{ replicas: 3 }, 'replicas'],
+  [{ controllers: 2 }, '1, 3'],
+  [{ controllers: 3, brokers: 2 }, 'Set brokers to 3 or more'],
+  [{ fullnameOverride: 'a.b' }, 'small letters'],
+  [{ image: { repository: 'registry:5000/millrace:1' } }, 'Move it to image.tag'],
+  [{ persistence: { size: '20GB' } }, 'such as 20Gi'],
+  [{ jobs: { throttle: 'slow' } }, 'such as 50MB'],
+  [{ external: { enabled: true } }, 'Set external.host'],
+  [{ external: { enabled: true, host: 'example.com' } }, 'Put {id} into external.host'],
+  [{ config: { 'log.retension.ms': 1 } }, 'Did you mean log.retention.ms?'],
+  [{ config: { log: { retention: { ms: 1 } } } }, 'Write each key with its dots'],
+  [{ config: { 'log.retention.ms': '7d' } }, 'type long (ms)'],
+  [{ config: { 'log.retention.ms': 2 ** 63 } }, 'Put it in quotes'],
+  [{ config: { 'num.partitions': 0 } }, `can't be "0"`],
+  [{ config: { 'logging.level': 'loud' } }, 'one of debug'],
+  [{ config: { 'allow.insecure': true } }, 'the chart decides allow.insecure'],
+  [{ config: { 'ssl.key.password': 'secret' } }, 'Load a Secret with extraEnv'],
+  [{ topics: [{ name: 'a', config: { 'retention.mss': 1 } }] }, 'Did you mean retention.ms?'],
+  [{ topics: [{ name: 'a', replicationFactor: 4 }] }, 'raise brokers'],
+  [{ topics: [{ name: 'a' }, { name: 'a' }] }, 'listed twice'],
+  [{ users: [{ name: 'node' }] }, 'Choose another name'],
+  [{ users: [{ name: 'a', acls: [{ consumer: true, topics: ['a'] }] }] }, 'needs topics and groups'],
+  [{ users: [{ name: 'a', acls: [{ producer: true, topics: ['a*'] }] }] }, 'Use topicPrefixes'],
+  [{ metrics: { prometheusRule: { disabledAlerts: ['Slow'] } } }, 'SlowDisk'],
+])('refuses %j', (values, remedy) => expect(renderChart({ ...SECURED, ...values })).rejects.toThrow(remedy))
+
+it("accepts the manual's values", async () => {
+  const page = readFileSync(join(root, 'docs/operate/kubernetes.md'), 'utf8')
+  const blocks = [...page.matchAll(/```yaml\n([^`]*)```/g)].map(([, text]) => parse(text))
+  expect(blocks.length).toBeGreaterThan(3)
+  for (const values of blocks) await renderChart({ ...blocks[0], ...values })
+})
