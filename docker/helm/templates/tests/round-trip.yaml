@@ -19,10 +19,9 @@ spec:
           topic=helm-test-$POD_UID
           millrace topic create $topic --partitions {{ .Values.brokers }}
           trap 'millrace topic delete $topic --yes' EXIT
-          seq 1000 >/tmp/written
-          sed 's/.*/&:&/' /tmp/written | millrace produce $topic --key-separator :
+          seq 1000 | sed 's/.*/&:&/' | millrace produce $topic --key-separator :
           timeout 120 millrace consume $topic --max 1000 >/tmp/read
-          sort -n /tmp/read | cmp - /tmp/written
+          [ "$(sort -n /tmp/read)" = "$(seq 1000)" ] || { echo 'other records came back than were written' >&2; exit 1; }
           echo 'read all 1000 records back'
       env:
         - { name: POD_UID, valueFrom: { fieldRef: { fieldPath: metadata.uid } } }
