@@ -408,6 +408,9 @@ importers:
       '@millrace/dashboard':
         specifier: workspace:*
         version: link:../dashboard
+      '@millrace/placement':
+        specifier: workspace:*
+        version: link:../placement
       '@millrace/producer-client':
         specifier: workspace:*
         version: link:../producer-client
@@ -517,6 +520,9 @@ importers:
       '@millrace/member':
         specifier: workspace:*
         version: link:../member
+      '@millrace/placement':
+        specifier: workspace:*
+        version: link:../placement
       '@millrace/producer-client':
         specifier: workspace:*
         version: link:../producer-client
@@ -733,6 +739,8 @@ importers:
       '@millrace/storage':
         specifier: workspace:*
         version: link:../storage
+
+  packages/placement: {}
 
   packages/producer-client:
     dependencies:

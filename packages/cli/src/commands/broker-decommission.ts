@@ -1,27 +1,33 @@
-import { type Admin, BrokerError, PartialFailureError, type TopicDescription } from '@millrace/client'
+import { type Admin, BrokerError, PartialFailureError } from '@millrace/client'
+import { homelessPartition, planDrain } from '@millrace/placement'
 import { CliError } from '../program/cli-error.ts'
 import { defineCommand } from '../program/command.ts'
-import { describeAllTopics } from '../cluster/hosted-partitions.ts'
 import { takeVote, type Vote, voteOf } from '../cluster/leaving-vote.ts'
 import { addConnectionOptions, type ConnectionOptions, integer } from '../options/options.ts'
 import type { Output } from '../terminal/output.ts'
-import { nameOf, planDrain } from '../partitions/drain-plan.ts'
+import { addMoveOptions, type MoveOptions } from '../options/move-options.ts'
 import type { Reassignment } from '../partitions/reassignment-file.ts'
-import { watchReassignments } from '../partitions/watched-run.ts'
+import { MOVES_CONTINUE } from '../partitions/watched-run.ts'
+import {
+  afterMoves,
+  partitionNames,
+  type PartitionState,
+  placedBroker,
+  readClusterState,
+} from '../rebalance/cluster-state.ts'
+import { MoveBatches, removeThrottles } from '../rebalance/move-batches.ts'
 import { plural } from '../terminal/units.ts'
 
-interface Options extends ConnectionOptions {
+interface Options extends ConnectionOptions, MoveOptions {
   readonly force?: true
   readonly dryRun?: true
-  readonly concurrency: number
 }
-
-const NAMED_PARTITIONS_MAX = 5
 
 export default defineCommand<Options>({
   examples: [
     'millrace broker decommission 3',
     'millrace broker decommission 3 --dry-run',
+    'millrace broker decommission 3 --throttle 50MB',
     'millrace broker decommission 3 --force',
   ],
 
@@ -29,7 +35,7 @@ export default defineCommand<Options>({
     command
       .argument('<id>', 'number of the broker', (text) => String(integer(0, 0x7fffffff)(text)))
       .option('--dry-run', 'show where its replicas would go, and change nothing')
-      .option('--concurrency <n>', 'partitions that move at a time', integer(1, 100_000), 50)
+    addMoveOptions(command)
       .option(
         '--force',
         'unregister it at once, even if it runs or has replicas; partitions with no other replica are lost with it',
@@ -48,15 +54,15 @@ export default defineCommand<Options>({
     const { withAdmin } = await import('../connection/client-session.ts')
     await withAdmin(options, async (admin) => {
       if (options.dryRun === true) {
-        const moves = await drainMoves(admin, id)
+        const moves = await drainMoves(admin, id, signal)
         if (moves.length === 0) await requireRegistered(admin, id)
         const vote = await voteOf(admin, id)
         if (vote !== 'none') output.note(voteText(id, vote, 'would lose'))
         output.result({ nodeId: id, moves, ...voteField(vote) }, () => movesText(id, moves))
         return
       }
-      const { concurrency, force = false } = options
-      const hasMoved = !force && (await drain(admin, id, { concurrency, output, signal }))
+      const { concurrency, throttle, force = false } = options
+      const hasMoved = !force && (await drain(admin, id, { concurrency, throttle, output, signal }))
       const address = await runningAt(admin, id)
       // The vote goes while the node still runs: with two voters, its stop would end the quorum.
       const vote = await takeVote(admin, id)
@@ -88,8 +94,27 @@ export default defineCommand<Options>({
 
 interface DrainOptions {
   readonly concurrency: number
+  readonly throttle: number | undefined
   readonly output: Output
   readonly signal: AbortSignal
+}
+
+/**
+ * After a failure or Ctrl-C, throttled moves are cancelled, because nothing would remove their throttle later.
+ * @returns whether the broker had any replicas
+ */
+async function drain(admin: Admin, id: number, options: DrainOptions): Promise<boolean> {
+  const { throttle, output, signal } = options
+  const batches = new MoveBatches(admin, { label: `drain broker ${id}`, ...options })
+  try {
+    const hadReplicas = await moveAll(admin, id, batches, options)
+    if (throttle !== undefined) await removeThrottles(admin, output)
+    return hadReplicas
+  } catch (error) {
+    if (throttle !== undefined) await batches.abandon()
+    else if (signal.aborted) output.note(MOVES_CONTINUE)
+    throw error
+  }
 }
 
 /**
@@ -97,17 +122,21 @@ interface DrainOptions {
  * on the broker, or deleted, during a move.
  * @returns whether the broker had any replicas
  */
-async function drain(admin: Admin, id: number, options: DrainOptions): Promise<boolean> {
-  const { output } = options
+async function moveAll(
+  admin: Admin,
+  id: number,
+  batches: MoveBatches,
+  { output, signal }: DrainOptions,
+): Promise<boolean> {
   for (let hadReplicas = false; ; hadReplicas = true) {
-    const moves = await drainMoves(admin, id)
+    const moves = await drainMoves(admin, id, signal)
     if (moves.length === 0) {
       if (hadReplicas) output.note(`broker ${id} has no replicas any more`)
       return hadReplicas
     }
     output.note(`moving ${plural(moves.length, 'replica')} from broker ${id} to others`)
     try {
-      await watchReassignments(admin, moves, { label: `drain broker ${id}`, ...options })
+      await batches.run(moves)
     } catch (error) {
       if (!isTopicGone(error)) throw error
     }
@@ -123,45 +152,37 @@ function isTopicGone(error: unknown): boolean {
 /**
  * @throws CliError if there are too few brokers for its replicas, or a partition has no leader to copy from
  */
-async function drainMoves(admin: Admin, id: number): Promise<readonly Reassignment[]> {
-  // List the ongoing reassignments before the topics. Otherwise a replica that leaves the broker between the
-  // two requests would be replaced a second time.
-  const ongoing = await admin.listPartitionReassignments()
-  const [brokers, topics, { replicas }] = await Promise.all([
-    admin.listBrokers(),
-    describeAllTopics(admin),
-    admin.describeReplicas(null),
-  ])
-  requireLeaders(topics, id)
-  const live = brokers.filter(({ isFenced }) => !isFenced)
-  const sizes = new Map<string, number>()
-  for (const { topic, partition, sizeBytes } of replicas) {
-    const name = nameOf(topic, partition)
-    sizes.set(name, Math.max(sizes.get(name) ?? 0, sizeBytes ?? 0))
+async function drainMoves(admin: Admin, id: number, signal: AbortSignal): Promise<readonly Reassignment[]> {
+  const state = await readClusterState(admin, signal)
+  const { partitions } = state
+  // Ongoing moves off the broker count too, because they must finish before it can leave.
+  const hosted = partitions.filter(({ before, replicas }) => before.includes(id) || replicas.includes(id))
+  requireLeaders(hosted, id)
+  // Other brokers keep their replicas, even if the cluster does not list them.
+  const listed = new Map(state.brokers.map((broker) => [broker.nodeId as number, placedBroker(broker)]))
+  const brokers = [...new Set([...listed.keys(), ...partitions.flatMap(({ replicas }) => replicas)])]
+    .filter((other) => other !== id)
+    .map((other) => listed.get(other) ?? { id: other, rack: null, isClosed: true })
+  const homeless = homelessPartition({ brokers, partitions })
+  if (homeless === undefined) {
+    const moves = afterMoves(hosted, planDrain({ brokers, partitions }))
+    return moves.map(({ topic, partition, replicas }) => ({ topic, partition, replicas }))
   }
-  const plan = planDrain({ leaving: id, brokers: live, topics, ongoing, sizes })
-  if (plan.kind === 'moves') return plan.moves
-  const others = live.filter(({ nodeId }) => nodeId !== id).length
+  const others = brokers.filter(({ isClosed }) => !isClosed).length
   throw new CliError(
     'TOO_FEW_BROKERS',
-    `topic ${plan.topic} has ${plural(plan.replicas, 'replica')}, and without broker ${id} there ${others === 1 ? 'is' : 'are'} only ${plural(others, 'live broker')}`,
+    `topic ${homeless.topic} has ${plural(homeless.replicas.length, 'replica')}, and without broker ${id} there ${others === 1 ? 'is' : 'are'} only ${plural(others, 'live broker')}${state.brokers.some(({ isDiskFull }) => isDiskFull) ? ' with free disk space' : ''}`,
     'Start another broker, or give the topic fewer replicas with `millrace partition reassign`. --force gives up its replicas.',
   )
 }
 
 /** A partition can only be copied from its leader. */
-function requireLeaders(topics: readonly TopicDescription[], id: number): void {
-  const stuck = topics.flatMap(({ name, partitions }) =>
-    partitions
-      .filter(({ leader, replicas }) => leader < 0 && replicas.some((replica) => replica === id))
-      .map(({ partition }) => nameOf(name, partition)),
-  )
+function requireLeaders(hosted: readonly PartitionState[], id: number): void {
+  const stuck = hosted.filter(({ leader }) => leader < 0)
   if (stuck.length === 0) return
-  const named = stuck.slice(0, NAMED_PARTITIONS_MAX).join(', ')
-  const others = stuck.length - NAMED_PARTITIONS_MAX
   throw new CliError(
     'PARTITIONS_WITHOUT_LEADER',
-    `${plural(stuck.length, 'partition')} of broker ${id} can't be copied without a leader: ${others > 0 ? `${named} and ${others} more` : named}`,
+    `${plural(stuck.length, 'partition')} of broker ${id} can't be copied without a leader: ${partitionNames(stuck)}`,
     `Start broker ${id} again, or another broker that has them. \`millrace partition elect --unclean\` or --force gives up the records that only this broker has.`,
   )
 }

@@ -1,13 +1,15 @@
-import { type Command, InvalidArgumentError } from 'commander'
+import type { Command } from 'commander'
 import type { Admin } from '@millrace/client'
 import { usageError } from '../program/cli-error.ts'
 import { defineCommand } from '../program/command.ts'
-import { addConnectionOptions, byteRate, type ConnectionOptions, integer } from '../options/options.ts'
+import { addMoveOptions, brokerIds, type MoveOptions } from '../options/move-options.ts'
+import { addConnectionOptions, type ConnectionOptions } from '../options/options.ts'
 import type { Output } from '../terminal/output.ts'
 import { readReassignments, type Reassignment } from '../partitions/reassignment-file.ts'
 import {
   reassignmentStates,
   statesText,
+  throttledText,
   throttlesText,
   type VerifiedPlace,
 } from '../partitions/reassignment-state.ts'
@@ -19,17 +21,15 @@ import {
   selectedPartitions,
   type SelectionOptions,
 } from '../partitions/selection.ts'
-import { watchReassignments } from '../partitions/watched-run.ts'
-import { formatBytes, idList, plural } from '../terminal/units.ts'
+import { MOVES_CONTINUE, watchReassignments } from '../partitions/watched-run.ts'
+import { plural } from '../terminal/units.ts'
 
-interface Options extends ConnectionOptions, SelectionOptions {
+interface Options extends ConnectionOptions, SelectionOptions, MoveOptions {
   readonly replicas?: readonly number[]
   readonly file?: string
   readonly cancel?: true
   readonly verify?: true
   readonly wait?: true
-  readonly concurrency: number
-  readonly throttle?: number
 }
 
 const THROTTLE = `--throttle slows only the replicas that are being copied. In-sync replication of the same partitions counts against the limit, so choose a rate above their produce rate. Call the command again to change the rate. The throttle is removed when --wait finishes, and by --cancel and --verify.`
@@ -52,9 +52,10 @@ export default defineCommand<Options>({
       .option('--cancel', 'cancel ongoing moves: the partitions stay where they were')
       .option('--verify', 'show the state of the moves, and remove the throttles of finished ones')
       .option('--wait', 'show the progress, and end when all is copied')
-      .option('--concurrency <n>', 'partitions that move at a time with --wait', integer(1, 100_000), 50)
-      .option('--throttle <bytes>', 'limit for copying, in bytes a second per broker, such as 20MB', byteRate)
-      .addHelpText('after', `\n${THROTTLE}`)
+    addMoveOptions(command, 'partitions that move at a time with --wait').addHelpText(
+      'after',
+      `\n${THROTTLE}`,
+    )
     addSelectionOptions(command, 'with --cancel: all that are moving; with --verify: all partitions')
     addConnectionOptions(command)
   },
@@ -71,13 +72,6 @@ export default defineCommand<Options>({
     })
   },
 })
-
-function brokerIds(text: string): number[] {
-  const ids = text.split(',').map(Number)
-  if (!/^\d+(,\d+)*$/.test(text)) throw new InvalidArgumentError('Give broker ids as 1,2,3.')
-  if (new Set(ids).size < ids.length) throw new InvalidArgumentError('Name each broker once.')
-  return ids
-}
 
 function checkOptions(options: Options): void {
   const { file, topic, replicas, cancel: cancels, verify: verifies, all } = options
@@ -116,6 +110,7 @@ async function reassign(admin: Admin, options: Options, output: Output, signal: 
     if (completed) await watchReassignments(admin, moves, { label: 'reassign', concurrency, output, signal })
     else await admin.alterPartitionReassignments(moves)
   } catch (error) {
+    if (signal.aborted) output.note(MOVES_CONTINUE)
     if (throttled.length > 0) output.note(THROTTLE_STAYS)
     throw error
   }
@@ -130,11 +125,6 @@ async function reassign(admin: Admin, options: Options, output: Output, signal: 
 
 const THROTTLE_STAYS =
   'The throttle stays after the copy is done, until `millrace partition reassign --verify --all` removes it.'
-
-function throttledText(brokers: readonly number[], bytesPerSecond: number): string {
-  if (brokers.length === 0) return 'nothing has to be copied, so nothing is throttled'
-  return `${brokers.length === 1 ? 'broker' : 'brokers'} ${idList(brokers)} copy at most ${formatBytes(bytesPerSecond)} a second`
-}
 
 function noteThrottles(cleared: ClearedThrottles, output: Output): void {
   const text = throttlesText(cleared)

@@ -2,20 +2,26 @@
  * Runs reassignments to completion, a limited number at a time. Copying continues in the cluster if the command stops.
  */
 import { setTimeout as delay } from 'node:timers/promises'
-import type { Admin, OngoingReassignment } from '@millrace/client'
+import { type Admin, MillraceError, partitionName } from '@millrace/client'
 import { CliError } from '../program/cli-error.ts'
 import { plural } from '../terminal/units.ts'
-import { nameOf } from './drain-plan.ts'
 import type { Reassignment } from './reassignment-file.ts'
 
 const POLL_MS = 500
-const ARRIVAL_TIMEOUT_MS = 5000
+const ARRIVAL_POLL_MS = 100
+const ARRIVAL_TIMEOUT_MS = 15_000
+/** In the progress, a move counts like this many bytes on top of its data. */
+const MOVE_BYTES = 10_000
 
 export interface RunProgress {
   readonly done: number
   readonly total: number
   /** Records that the new replicas lack; null while not known. */
   readonly lag: number | null
+  /** Bytes that the new replicas lack, including those that have not started. */
+  readonly bytesLeft: number
+  /** The part of the work that is done, from 0 to 1. */
+  readonly fraction: number
 }
 
 export interface RunOptions {
@@ -25,6 +31,8 @@ export interface RunOptions {
   readonly onProgress: (progress: RunProgress) => void
   /** How long brokers may take to learn that a reassignment has ended. */
   readonly arrivalTimeoutMs?: number
+  /** Whether the cluster shall refuse a move that changes the replication factor, if it can check that. */
+  readonly keepsFactor?: boolean
 }
 
 type RunAdmin = Pick<
@@ -39,44 +47,80 @@ type RunAdmin = Pick<
 export async function runReassignments(
   admin: RunAdmin,
   moves: readonly Reassignment[],
-  { concurrency, signal, onProgress, arrivalTimeoutMs = ARRIVAL_TIMEOUT_MS }: RunOptions,
+  { concurrency, signal, onProgress, keepsFactor = false, arrivalTimeoutMs = ARRIVAL_TIMEOUT_MS }: RunOptions,
 ): Promise<void> {
   const waiting = [...moves]
   let moving: Reassignment[] = []
+  const planned = await copyStates(admin, moves, signal)
+  const work = bytesLeftOf(planned) + moves.length * MOVE_BYTES
   for (;;) {
     const started = waiting.splice(0, concurrency - moving.length)
-    if (started.length > 0) await admin.alterPartitionReassignments(started, { signal })
+    if (started.length > 0) await start(admin, started, keepsFactor, signal)
     moving.push(...started)
     const ongoing = await admin.listPartitionReassignments(moving, { signal })
-    const going = new Set(ongoing.map(({ topic, partition }) => nameOf(topic, partition)))
-    moving = moving.filter(({ topic, partition }) => going.has(nameOf(topic, partition)))
+    const going = new Set(ongoing.map(partitionName))
+    const ended = moving.filter((move) => !going.has(partitionName(move)))
+    moving = moving.filter((move) => going.has(partitionName(move)))
     const done = moves.length - waiting.length - moving.length
-    onProgress({ done, total: moves.length, lag: await lagOf(admin, ongoing, signal) })
+    const copies = await copyStates(admin, moving, signal)
+    const bytesLeft = bytesLeftOf(copies) + bytesLeftOf(planned.slice(moves.length - waiting.length))
+    const fraction = Math.max(0, 1 - (bytesLeft + (moves.length - done) * MOVE_BYTES) / work)
+    onProgress({ done, total: moves.length, lag: lagOf(copies), bytesLeft, fraction })
+    // If somebody has cancelled these moves, the throttle is gone too, and no more may start.
+    if (ended.length > 0) await awaitArrival(admin, ended, arrivalTimeoutMs, signal)
     if (moving.length === 0 && waiting.length === 0) break
     if (moving.length > 0) await delay(POLL_MS, undefined, { signal })
   }
-  await awaitArrival(admin, moves, arrivalTimeoutMs, signal)
 }
 
-/** What the replicas that are being added still have to copy. */
-async function lagOf(
+/** The request takes no signal: if it were still on its way, it could start moves after the caller has cancelled all. */
+async function start(
   admin: RunAdmin,
-  ongoing: readonly OngoingReassignment[],
+  moves: readonly Reassignment[],
+  keepsFactor: boolean,
   signal: AbortSignal,
-): Promise<number | null> {
-  if (ongoing.length === 0) return 0
-  const topics = [...new Set(ongoing.map(({ topic }) => topic))]
-  const { replicas } = await admin.describeReplicas(topics, { signal })
-  const adding = new Map(
-    ongoing.map((move): [string, readonly number[]] => [
-      nameOf(move.topic, move.partition),
-      move.addingReplicas,
-    ]),
-  )
-  const lags = replicas.flatMap(({ topic, partition, broker, lag }) =>
-    lag !== null && adding.get(nameOf(topic, partition))?.includes(broker) === true ? [lag] : [],
-  )
-  return lags.length === 0 ? null : lags.reduce((sum, lag) => sum + lag, 0)
+): Promise<void> {
+  signal.throwIfAborted()
+  try {
+    await admin.alterPartitionReassignments(moves, { allowReplicationFactorChange: !keepsFactor })
+  } catch (error) {
+    // Kafka before 4.1 can't check the factor.
+    if (!keepsFactor || !(error instanceof MillraceError) || error.code !== 'UNSUPPORTED_VERSION') throw error
+    await admin.alterPartitionReassignments(moves)
+  }
+}
+
+/** What the target replicas of one move still have to copy. */
+interface CopyState {
+  readonly bytesLeft: number
+  /** In records, for each replica with a known lag. */
+  readonly lags: readonly number[]
+}
+
+async function copyStates(
+  admin: RunAdmin,
+  moves: readonly Reassignment[],
+  signal: AbortSignal,
+): Promise<CopyState[]> {
+  if (moves.length === 0) return []
+  const topics = [...new Set(moves.map(({ topic }) => topic))]
+  const described = Map.groupBy((await admin.describeReplicas(topics, { signal })).replicas, partitionName)
+  return moves.map((move) => {
+    const all = described.get(partitionName(move)) ?? []
+    const bytes = Math.max(0, ...all.map(({ sizeBytes }) => sizeBytes ?? 0))
+    const targets = all.filter(({ broker }) => move.replicas.includes(broker))
+    const copied = targets.reduce((sum, { sizeBytes }) => sum + (sizeBytes ?? 0), 0)
+    return { bytesLeft: bytes * move.replicas.length - copied, lags: targets.flatMap(({ lag }) => lag ?? []) }
+  })
+}
+
+function bytesLeftOf(copies: readonly CopyState[]): number {
+  return copies.reduce((sum, { bytesLeft }) => sum + bytesLeft, 0)
+}
+
+function lagOf(copies: readonly CopyState[]): number | null {
+  const lags = copies.flatMap((copy) => copy.lags)
+  return copies.length > 0 && lags.length === 0 ? null : lags.reduce((sum, lag) => sum + lag, 0)
 }
 
 /**
@@ -97,11 +141,11 @@ async function awaitArrival(
     if (performance.now() >= giveUpMs) {
       throw new CliError(
         'REASSIGNMENT_CANCELLED',
-        `${plural(elsewhere.length, 'partition')} ended elsewhere, ${nameOf(first.topic, first.partition)} among them`,
+        `${plural(elsewhere.length, 'partition')} ended elsewhere, ${partitionName(first)} among them`,
         'Somebody else has cancelled or replaced the reassignment. `millrace partition list` shows where they are.',
       )
     }
-    await delay(POLL_MS, undefined, { signal })
+    await delay(ARRIVAL_POLL_MS, undefined, { signal })
   }
 }
 

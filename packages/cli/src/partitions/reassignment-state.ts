@@ -1,7 +1,6 @@
 /** The state of earlier reassignments, and of their throttles. */
-import type { Admin } from '@millrace/client'
-import { idList, plural } from '../terminal/units.ts'
-import { nameOf } from './drain-plan.ts'
+import { type Admin, partitionName } from '@millrace/client'
+import { brokerList, formatBytes, plural } from '../terminal/units.ts'
 import type { ClearedThrottles } from './reassignment-throttle.ts'
 import type { Place } from './selection.ts'
 
@@ -30,11 +29,11 @@ export async function reassignmentStates(
     admin.listPartitionReassignments(places),
   ])
   const partitions = new Map(topics.map((topic) => [topic.name, topic.partitions]))
-  const moving = new Set(ongoing.map(({ topic, partition }) => nameOf(topic, partition)))
+  const moving = new Set(ongoing.map(partitionName))
   return places.map(({ topic, partition, replicas: wanted }) => {
     const replicas: readonly number[] = partitions.get(topic)?.[partition]?.replicas ?? []
     const isThere = wanted === undefined || hasSame(replicas, wanted)
-    const state = moving.has(nameOf(topic, partition)) ? 'moving' : isThere ? 'done' : 'elsewhere'
+    const state = moving.has(partitionName({ topic, partition })) ? 'moving' : isThere ? 'done' : 'elsewhere'
     return { topic, partition, state, replicas }
   })
 }
@@ -54,16 +53,21 @@ export function statesText(states: readonly PlaceState[]): string {
   return states
     .map(
       ({ topic, partition, state, replicas }) =>
-        `${nameOf(topic, partition)} ${STATE_TEXT[state]} ${replicas.join(', ')}`,
+        `${partitionName({ topic, partition })} ${STATE_TEXT[state]} ${replicas.join(', ')}`,
     )
     .join('\n')
+}
+
+export function throttledText(brokers: readonly number[], bytesPerSecond: number): string {
+  if (brokers.length === 0) return 'nothing has to be copied, so nothing is throttled'
+  return `${brokerList(brokers)} copy at most ${formatBytes(bytesPerSecond)} a second`
 }
 
 /** @returns a sentence about removed and remaining throttles; null if there are none */
 export function throttlesText({ topics, brokers, moving }: ClearedThrottles): string | null {
   const gone = [
     ...(topics.length === 0 ? [] : [`of ${plural(topics.length, 'topic')}`]),
-    ...(brokers.length === 0 ? [] : [`of ${brokers.length === 1 ? 'broker' : 'brokers'} ${idList(brokers)}`]),
+    ...(brokers.length === 0 ? [] : [`of ${brokerList(brokers)}`]),
   ]
   const removed = gone.length === 0 ? [] : [`throttles ${gone.join(' and ')} removed`]
   const left =

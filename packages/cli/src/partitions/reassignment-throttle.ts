@@ -6,8 +6,7 @@
  * Invariants: a topic's lists only grow while any of its partitions moves; rates are removed only when nothing in the
  * cluster moves.
  */
-import type { Admin, ConfigAlteration, OngoingReassignment } from '@millrace/client'
-import { nameOf } from './drain-plan.ts'
+import { type Admin, type ConfigAlteration, type OngoingReassignment, partitionName } from '@millrace/client'
 import type { Reassignment } from './reassignment-file.ts'
 
 export type ThrottleAdmin = Pick<
@@ -118,7 +117,7 @@ async function throttledBy(
   const brokers = new Set<number>()
   for (const { topic, partition, replicas } of moves) {
     const assigned: readonly number[] = topics.get(topic)?.partitions[partition]?.replicas ?? []
-    const underWay = coming.get(nameOf(topic, partition)) ?? []
+    const underWay = coming.get(partitionName({ topic, partition })) ?? []
     const having = assigned.filter((id) => !underWay.includes(id))
     const getting = replicas.filter((id) => !having.includes(id))
     if (getting.length === 0) continue
@@ -132,7 +131,7 @@ async function throttledBy(
 }
 
 function addingReplicas(ongoing: readonly OngoingReassignment[]): Map<string, readonly number[]> {
-  return new Map(ongoing.map((move) => [nameOf(move.topic, move.partition), move.addingReplicas]))
+  return new Map(ongoing.map((move) => [partitionName(move), move.addingReplicas]))
 }
 
 /** The throttle lists that are set on each topic itself. */

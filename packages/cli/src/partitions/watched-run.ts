@@ -1,43 +1,54 @@
-/** A run of reassignments with its progress on the terminal. */
+/** A run of reassignments with its progress: a bar on a terminal, lines in a log, and a warning when it stalls. */
 import type { Admin } from '@millrace/client'
+import { CliError } from '../program/cli-error.ts'
 import type { Output } from '../terminal/output.ts'
 import { ProgressBar } from '../terminal/progress-bar.ts'
-import { formatCount, plural } from '../terminal/units.ts'
+import { formatAge, formatBytes, formatCount, plural } from '../terminal/units.ts'
+import { ProgressReports } from './progress-reports.ts'
 import type { Reassignment } from './reassignment-file.ts'
-import { runReassignments, type RunProgress } from './reassignment-run.ts'
+import { type RunOptions, runReassignments, type RunProgress } from './reassignment-run.ts'
 
-const INTERRUPTED =
+export const MOVES_CONTINUE =
   'Moves that have started continue: `millrace partition list --moving` shows them, `partition reassign --cancel` cancels them.'
+const STALL_HINT =
+  'A throttle must be above the write rate of the moving partitions: raise --throttle. `millrace broker list` shows whether a broker is down or its disk is full.'
 
-export interface WatchOptions {
+export interface WatchOptions extends Omit<RunOptions, 'onProgress'> {
   readonly label: string
-  readonly concurrency: number
   readonly output: Output
-  readonly signal: AbortSignal
+  /** How long a stall may last; for ever if left out. */
+  readonly stallMs?: number
+  /** Called whenever the cluster has reported on the moves. */
+  readonly onPoll?: (() => void) | undefined
 }
 
-/** @throws like `runReassignments`. After Ctrl-C, moves that have started continue, and a note says so. */
+/** @throws like `runReassignments`, and CliError REASSIGNMENT_STALLED. Moves that have started continue. */
 export async function watchReassignments(
   admin: Admin,
   moves: readonly Reassignment[],
-  { label, concurrency, output, signal }: WatchOptions,
+  { label, output, stallMs = Infinity, onPoll, ...run }: WatchOptions,
 ): Promise<void> {
   using bar = new ProgressBar(label, output.format === 'text')
-  try {
-    await runReassignments(admin, moves, {
-      concurrency,
-      signal,
-      onProgress: (progress) => bar.update(progress.done / progress.total, () => progressText(progress)),
-    })
-  } catch (error) {
-    if (!signal.aborted) throw error
+  const reports = new ProgressReports(stallMs)
+  const onProgress = (progress: RunProgress): void => {
+    onPoll?.()
+    bar.update(progress.fraction, () => progressText(progress))
+    const stalledMs = reports.stalledMs(performance.now(), progress)
+    if (stalledMs === 0 && !process.stderr.isTTY) output.note(`${label}: ${progressText(progress)}`)
+    if (stalledMs === null || stalledMs === 0) return
+    const message = `copying has come no closer to its end for ${formatAge(stalledMs)}: ${progressText(progress)}`
+    if (stalledMs >= stallMs) throw new CliError('REASSIGNMENT_STALLED', message, STALL_HINT)
     bar.clear()
-    output.note(INTERRUPTED)
-    throw signal.reason
+    output.note(`warning: ${message}. ${STALL_HINT}`)
+  }
+  try {
+    await runReassignments(admin, moves, { ...run, onProgress })
+  } catch (error) {
+    throw run.signal.aborted ? run.signal.reason : error
   }
 }
 
-function progressText({ done, total, lag }: RunProgress): string {
-  const copying = lag === null || lag === 0 ? '' : `, ${plural(lag, 'record')} to copy`
+function progressText({ done, total, bytesLeft }: RunProgress): string {
+  const copying = bytesLeft === 0 ? '' : `, ${formatBytes(bytesLeft)} left`
   return `${formatCount(done)} of ${plural(total, 'partition')}${copying}`
 }

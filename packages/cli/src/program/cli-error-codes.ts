@@ -12,6 +12,11 @@ export const CLI_ERROR_CODES = {
   BAD_ENCODING: ["The input's text encoding is not supported.", 'Convert it to UTF-8.'],
   BAD_LINE: ['A line of the input is not a valid record.', 'Correct the line that the message names.'],
   BROKER_RUNNING: ['The broker to unregister is still running.', 'Stop it, and repeat the command.'],
+  BROKERS_DOWN: ['A broker that shall hold replicas is not up.', 'Start it, or leave it out of `--brokers`.'],
+  CLEAN_UP_FAILED: [
+    'A command that ended early could not cancel its moves or remove its throttles.',
+    'Run `millrace cluster rebalance --cancel`.',
+  ],
   CONFIRMATION_REQUIRED: ['An unclean election loses records.', 'Add `--yes` to accept that.'],
   DAMAGED: ['The check has found damaged files.', 'Look into a segment with `millrace log dump`.'],
   DATA_FOLDER_GONE: ['The folder of `millrace dev` was removed while it ran.', 'Start a new cluster.'],
@@ -48,6 +53,10 @@ export const CLI_ERROR_CODES = {
     'Partitions ended on other brokers than the move asked for.',
     'Check `millrace partition list`, and move them again.',
   ],
+  REASSIGNMENT_STALLED: [
+    'New replicas do not catch up.',
+    'Raise `--throttle` above the write rate, and check that all brokers are up and have room.',
+  ],
   RECORDS_MISSING: [
     'Records of a latency measurement did not arrive in time.',
     'Check the cluster, or lower the rate.',
@@ -57,10 +66,7 @@ export const CLI_ERROR_CODES = {
     'Follow the hint, and repeat the command.',
   ],
   SECRETS_UNWRITABLE: ["The generated secrets can't be stored.", 'Choose a folder that you may write to.'],
-  TOO_FEW_BROKERS: [
-    'Without this broker, a topic has more replicas than there are brokers.',
-    'Add a broker first.',
-  ],
+  TOO_FEW_BROKERS: ['A topic has more replicas than there would be brokers left.', 'Add a broker first.'],
   UNKNOWN_ENDPOINT: ["The quorum does not know the new voter's address.", 'Name it, as the hint shows.'],
   UNKNOWN_OBSERVER: ['No such node follows the quorum.', 'Start the controller first.'],
   UNSAFE_TO_STOP: [

@@ -65,6 +65,11 @@ export const commandTable: readonly (CommandEntry | CommandGroup | CommandFamily
         load: () => import('../commands/cluster-describe.ts'),
       },
       {
+        name: 'rebalance',
+        summary: 'spread replicas and leaders evenly over brokers and racks',
+        load: () => import('../commands/cluster-rebalance.ts'),
+      },
+      {
         name: 'apply',
         summary: 'create and update the topics, users and ACLs of a file',
         load: () => import('../commands/cluster-apply.ts'),

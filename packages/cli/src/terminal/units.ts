@@ -35,6 +35,11 @@ export function idList(ids: readonly number[]): string {
   return ids.toSorted((left, right) => left - right).join(', ')
 }
 
+/** `broker 1`, `brokers 1, 2` */
+export function brokerList(ids: readonly number[]): string {
+  return `${ids.length === 1 ? 'broker' : 'brokers'} ${idList(ids)}`
+}
+
 /** `45 s`, `12 min`, `3 h`, `9 days`. A negative time, which a wrong clock can cause, is `0 s`. */
 export function formatAge(ms: number): string {
   const seconds = Math.max(0, Math.floor(ms / 1000))

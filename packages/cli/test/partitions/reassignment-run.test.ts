@@ -44,9 +44,9 @@ class FakeAdmin implements RunAdmin {
   }
 
   describeReplicas(): ReturnType<RunAdmin['describeReplicas']> {
-    const replica = { topic: 't', partition: 0, sizeBytes: 1, compaction: null }
+    const replica = { topic: 't', partition: 0, sizeBytes: 700, compaction: null }
     const replicas = [
-      { ...replica, broker: nodeId(2), lag: 10 },
+      { ...replica, broker: nodeId(2), sizeBytes: 200, lag: 10 },
       { ...replica, broker: nodeId(3), lag: 99 },
     ]
     return Promise.resolve({ replicas, unreachable: [] })
@@ -75,10 +75,10 @@ describe('a run of reassignments', () => {
       onProgress: (progress) => seen.push(progress),
     })
     expect(admin.started).toEqual([['0', '1'], ['2', '3'], ['4']])
-    expect(seen.at(-1)).toEqual({ done: 5, total: 5, lag: 0 })
+    expect(seen.at(-1)).toEqual({ done: 5, total: 5, lag: 0, bytesLeft: 0, fraction: 1 })
   })
 
-  test('tells how many records the new replicas lack', async () => {
+  test('tells how many records and bytes the new replicas lack', async () => {
     const seen: RunProgress[] = []
     await runReassignments(new FakeAdmin(1), moves(1), {
       concurrency: 2,
@@ -86,15 +86,15 @@ describe('a run of reassignments', () => {
       onProgress: (progress) => seen.push(progress),
     })
     expect(seen).toEqual([
-      { done: 0, total: 1, lag: 10 },
-      { done: 1, total: 1, lag: 0 },
+      { done: 0, total: 1, lag: 10, bytesLeft: 500, fraction: 0 },
+      { done: 1, total: 1, lag: 0, bytesLeft: 0, fraction: 1 },
     ])
   })
 
-  test('fails when somebody has cancelled one of them', async () => {
+  test('fails when somebody has cancelled one of them, and starts no more', async () => {
     const admin = new FakeAdmin(3, 0)
     const run = runReassignments(admin, moves(3), {
-      concurrency: 3,
+      concurrency: 2,
       signal,
       onProgress: () => admin.cancel(1),
       arrivalTimeoutMs: 0,
@@ -103,6 +103,7 @@ describe('a run of reassignments', () => {
       code: 'REASSIGNMENT_CANCELLED',
       message: '1 partition ended elsewhere, t-1 among them',
     })
+    expect(admin.started).toEqual([['0', '1']])
   })
 
   test('waits for a broker that has not heard yet where a partition is', async () => {

@@ -177,13 +177,20 @@ export class Admin {
    * ```ts
    * await admin.alterPartitionReassignments([{ topic: 'flights', partition: 0, replicas: [2, 3, 4] }])
    * ```
-   * @throws BrokerError INVALID_REPLICA_ASSIGNMENT, NO_REASSIGNMENT_IN_PROGRESS, UNKNOWN_TOPIC_OR_PARTITION
+   * @throws BrokerError INVALID_REPLICA_ASSIGNMENT, NO_REASSIGNMENT_IN_PROGRESS, UNKNOWN_TOPIC_OR_PARTITION. With
+   * `allowReplicationFactorChange: false` also INVALID_REPLICATION_FACTOR, or UNSUPPORTED_VERSION before Kafka 4.1.
    */
   alterPartitionReassignments(
     reassignments: readonly PartitionReassignment[],
-    options: CallOptions = {},
+    options: CallOptions & { readonly allowReplicationFactorChange?: boolean } = {},
   ): Promise<void> {
-    return alterPartitionReassignments(this.#cluster, reassignments, this.#cluster.scope(options))
+    const { allowReplicationFactorChange = true } = options
+    return alterPartitionReassignments(
+      this.#cluster,
+      reassignments,
+      allowReplicationFactorChange,
+      this.#cluster.scope(options),
+    )
   }
 
   /** Reassignments in progress, sorted by topic and partition. `partitions`: null for all. */

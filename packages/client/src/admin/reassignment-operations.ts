@@ -37,6 +37,7 @@ export interface OngoingReassignment extends TopicPartition {
 export async function alterPartitionReassignments(
   cluster: Cluster,
   reassignments: readonly PartitionReassignment[],
+  allowReplicationFactorChange: boolean,
   scope: CallScope,
 ): Promise<void> {
   const what = 'reassign partitions'
@@ -53,6 +54,7 @@ export async function alterPartitionReassignments(
   const ask = async (pending: readonly string[], signal: AbortSignal) => {
     const request = {
       timeoutMs: brokerTimeoutMs(cluster.options.requestTimeoutMs),
+      allowReplicationFactorChange,
       topics: byTopic(pending.map((name) => byName.get(name)!)).map(([name, asked]) => ({
         name,
         partitions: asked.map(({ partition, replicas }) => ({

@@ -23,12 +23,13 @@ import type {
   TopicView,
 } from '../shared/cluster-view.ts'
 import { readingKey } from '../shared/cluster-view.ts'
+import { balanceProblems } from './balance-problems.ts'
 import { brokerChanges, type Change, controllerChange, groupChanges, topicChanges } from './changes.ts'
 import { type GroupSeen, type Offsets, placeKey, type SizesSeen } from './cluster-reader.ts'
 import { topicOwners } from './group-topics.ts'
 import { nodeSecurityView, type SecurityReports } from './node-security.ts'
 import { ProblemDates } from './problem-dates.ts'
-import { type Facts, problemsOf, silentControllers } from './problems.ts'
+import { type Facts, type Problem, problemsOf, silentControllers } from './problems.ts'
 import { NOTHING_SKIPPED, type Reading, readingsOf, type SkippedSeen } from './readings.ts'
 import { Rights } from './rights.ts'
 import { Series } from './series.ts'
@@ -87,6 +88,8 @@ export class ClusterMemory {
   /** Consecutive failed polls of the groups. */
   #groupFailures: Facts['groupFailures'] = null
   #sizes: SizesSeen | null = null
+  /** Null until the first view after each poll of the sizes. */
+  #balance: readonly Problem[] | null = null
   #nodeSecurity: NodeSecurityView | null = null
   #transactions: readonly OpenTransaction[] = []
   readonly #events: EventView[] = []
@@ -264,6 +267,7 @@ export class ClusterMemory {
 
   seeSizes(sizes: SizesSeen): void {
     this.#sizes = sizes
+    this.#balance = null
   }
 
   /** @param after an event's id; 0 returns all remembered events */
@@ -289,6 +293,7 @@ export class ClusterMemory {
       faults: this.#sizes?.faults ?? new Map(),
       transactions: this.#transactions,
       nodeSecurity: this.#nodeSecurity,
+      balance: this.#balanceProblems(),
       isRestricted: !this.#rights.onCluster('Alter'),
     })
     const isComplete =
@@ -365,6 +370,16 @@ export class ClusterMemory {
         lagPerSecond: this.#trendOf(reading),
         standstill: this.#standstills.of(reading, this.#starts, this.#skipped.beforeEnd),
       }))
+  }
+
+  #balanceProblems(): readonly Problem[] {
+    if (this.#cluster === null || this.#topics === null || this.#sizes === null) return []
+    const facts = {
+      brokers: this.#cluster.brokers,
+      topics: this.#topics,
+      isRestricted: !this.#rights.onCluster('Alter'),
+    }
+    return (this.#balance ??= balanceProblems(facts, this.#sizes.ofPartitions))
   }
 
   #leftOut(): string[] {

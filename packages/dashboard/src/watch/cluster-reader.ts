@@ -65,6 +65,8 @@ export interface SizesSeen {
   /** Total bytes of all replicas, by broker and by topic. A broker that did not answer is missing. */
   readonly ofBrokers: ReadonlyMap<number, number>
   readonly ofTopics: ReadonlyMap<string, number>
+  /** Bytes of the largest replica, by `placeKey`. */
+  readonly ofPartitions: ReadonlyMap<string, number>
   /** Why replicas can't be compacted. */
   readonly faults: ReadonlyMap<string, string>
 }
@@ -240,22 +242,25 @@ export class ClusterReader {
   async sizes(signal: AbortSignal): Promise<SizesSeen> {
     await this.#rights.refresh()
     if (!this.#rights.onCluster('Describe'))
-      return { ofBrokers: new Map(), ofTopics: new Map(), faults: new Map() }
+      return { ofBrokers: new Map(), ofTopics: new Map(), ofPartitions: new Map(), faults: new Map() }
     const { replicas } = await this.#clients.admin.describeReplicas(null, {
       timeoutMs: SIZES_TIMEOUT_MS,
       signal,
     })
     const ofBrokers = new Map<number, number>()
     const ofTopics = new Map<string, number>()
+    const ofPartitions = new Map<string, number>()
     const faults = new Map<string, string>()
     for (const { topic, partition, broker, sizeBytes, compaction } of replicas) {
       if (sizeBytes !== null) {
         ofBrokers.set(broker, (ofBrokers.get(broker) ?? 0) + sizeBytes)
+        const key = placeKey(topic, partition)
+        ofPartitions.set(key, Math.max(ofPartitions.get(key) ?? 0, sizeBytes))
         ofTopics.set(topic, (ofTopics.get(topic) ?? 0) + sizeBytes)
       }
       if (compaction?.fault) faults.set(`${topic}-${partition} on broker ${broker}`, compaction.fault)
     }
-    return { ofBrokers, ofTopics, faults }
+    return { ofBrokers, ofTopics, ofPartitions, faults }
   }
 
   /** Asks each broker, because each knows only its own certificates and clients. Kafka's brokers report nothing. */

@@ -32,6 +32,8 @@ export interface Facts {
   readonly faults: ReadonlyMap<string, string>
   readonly transactions: readonly OpenTransaction[]
   readonly nodeSecurity?: NodeSecurityView | null
+  /** The result of `balanceProblems`, which costs too much to repeat for each view. */
+  readonly balance?: readonly Problem[]
   /** Whether the user is no administrator, so that brokers may hide transactional ids. */
   readonly isRestricted: boolean
 }
@@ -70,6 +72,7 @@ export function problemsOf(facts: Facts): Problem[] {
           : [standingStill(reading, reading.standstill)],
       ),
     ...securityProblems(facts.nodeSecurity ?? null, facts.now),
+    ...(facts.balance ?? []),
   ]
   return problems.toSorted((one, other) => Number(other.level === 'bad') - Number(one.level === 'bad'))
 }

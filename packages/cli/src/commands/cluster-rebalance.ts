@@ -1,0 +1,101 @@
+import type { Admin } from '@millrace/client'
+import { Option } from 'commander'
+import { requireAllTopicsVisible } from '../cluster/topic-visibility.ts'
+import { duration } from '../options/duration.ts'
+import { addMoveOptions, brokerIds, CONCURRENCY, type MoveOptions } from '../options/move-options.ts'
+import { addConnectionOptions, type ConnectionOptions } from '../options/options.ts'
+import { defineCommand } from '../program/command.ts'
+import { readClusterState } from '../rebalance/cluster-state.ts'
+import { cancelMoves } from '../rebalance/move-batches.ts'
+import { patiently } from '../rebalance/patience.ts'
+import { planText } from '../rebalance/plan-text.ts'
+import { rebalancePlan } from '../rebalance/rebalance-plan.ts'
+import { runRebalance } from '../rebalance/rebalance-run.ts'
+import type { Output } from '../terminal/output.ts'
+import { formatAge, plural } from '../terminal/units.ts'
+
+interface Options extends ConnectionOptions, Partial<MoveOptions> {
+  readonly brokers?: readonly number[]
+  readonly dryRun?: true
+  readonly cancel?: true
+  /** Milliseconds. */
+  readonly waitTimeout?: number
+}
+
+const WAIT_MS = 300_000
+
+export default defineCommand<Options>({
+  examples: [
+    'millrace cluster rebalance --dry-run',
+    'millrace cluster rebalance --throttle 50MB',
+    'millrace cluster rebalance --brokers 0,1,2',
+    'millrace cluster rebalance --cancel',
+  ],
+
+  configure(command) {
+    command
+      .option('--dry-run', 'print the plan, and change nothing')
+      .option('--brokers <ids>', 'the brokers that shall hold replicas; all others are emptied', brokerIds)
+    addMoveOptions(command)
+      .addOption(
+        new Option('--wait-timeout <time>', 'how long a broker may be down, or copying may gain nothing')
+          .argParser(duration)
+          .default(WAIT_MS, '5m'),
+      )
+      .addOption(
+        new Option('--cancel', 'cancel all moves in the cluster, and remove their throttles').conflicts([
+          'dryRun',
+          'brokers',
+          'throttle',
+        ]),
+      )
+      .addHelpText(
+        'after',
+        '\nPrints its plan, and runs it without asking. Choose a throttle above the rate at which a broker is written to. Ctrl-C cancels the unfinished moves and removes the throttle. If the command is killed, call it again: it continues.',
+      )
+    addConnectionOptions(command)
+  },
+
+  interruptible: true,
+
+  async run({ options, output, signal }) {
+    const { withAdmin } = await import('../connection/client-session.ts')
+    await withAdmin(options, async (admin) => {
+      if (options.cancel !== true) return await rebalance(admin, options, output, signal)
+      const cancelled = await cancelMoves(admin, output)
+      output.result({ cancelled }, () =>
+        cancelled.length === 0 ? 'no partition is moving' : `${plural(cancelled.length, 'move')} cancelled`,
+      )
+    })
+  },
+})
+
+export async function rebalance(
+  admin: Admin,
+  options: Options,
+  output: Output,
+  signal: AbortSignal,
+): Promise<void> {
+  const { brokers, throttle, concurrency = CONCURRENCY, waitTimeout = WAIT_MS, dryRun = false } = options
+  const startMs = performance.now()
+  const patience = { waitMs: dryRun ? 0 : waitTimeout, output, signal }
+  const plan = await patiently(patience, async () => {
+    await requireAllTopicsVisible(admin, { signal })
+    return rebalancePlan(await readClusterState(admin, signal), brokers)
+  })
+  if (dryRun || output.format === 'text') output.result({ ...plan, completed: false }, () => planText(plan))
+  for (const warning of plan.warnings) output.note(`warning: ${warning}`)
+  if (plan.alreadyMoving > 0) {
+    const rate =
+      throttle === undefined ? '. An earlier throttle holds until the end, unless --throttle changes it' : ''
+    output.note(`the plan takes over ${plural(plan.alreadyMoving, 'move')} in progress${rate}`)
+  }
+  if (dryRun) return
+  const { warnings } = await runRebalance(admin, plan, { ...patience, brokers, throttle, concurrency })
+  for (const warning of warnings) if (!plan.warnings.includes(warning)) output.note(`warning: ${warning}`)
+  if (output.format === 'text' && plan.moves.length + plan.leaderChanges === 0) return
+  output.result(
+    { ...plan, warnings, completed: true },
+    () => `rebalanced in ${formatAge(performance.now() - startMs)}`,
+  )
+}

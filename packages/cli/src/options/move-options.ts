@@ -1,0 +1,24 @@
+/** The options of commands that move replicas. */
+import { type Command, InvalidArgumentError } from 'commander'
+import { byteRate, integer } from './options.ts'
+
+export interface MoveOptions {
+  readonly concurrency: number
+  /** Bytes a second for each broker. */
+  readonly throttle?: number
+}
+
+export const CONCURRENCY = 50
+
+export function addMoveOptions(command: Command, concurrency = 'partitions that move at a time'): Command {
+  return command
+    .option('--concurrency <n>', concurrency, integer(1, 100_000), CONCURRENCY)
+    .option('--throttle <bytes>', 'limit for copying, in bytes a second per broker, such as 20MB', byteRate)
+}
+
+export function brokerIds(text: string): number[] {
+  const ids = text.split(',').map(Number)
+  if (!/^\d+(, ?\d+)*$/.test(text)) throw new InvalidArgumentError('Give broker ids as 1,2,3.')
+  if (new Set(ids).size < ids.length) throw new InvalidArgumentError('Name each broker once.')
+  return ids
+}

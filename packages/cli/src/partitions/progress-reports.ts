@@ -1,0 +1,31 @@
+/**
+ * Judges a run of reassignments at intervals. It compares whole intervals, because a throttled copy advances in bursts
+ * even while it falls behind. Pure.
+ */
+import type { RunProgress } from './reassignment-run.ts'
+
+const INTERVAL_MS = 30_000
+const INTERVAL_MS_MIN = 1000
+
+export class ProgressReports {
+  readonly #intervalMs: number
+  #last: { readonly atMs: number; readonly progress: RunProgress } | null = null
+  #stalledMs = 0
+
+  /** @param stallMs the shortest stall that must be noticed */
+  constructor(stallMs: number) {
+    this.#intervalMs = Math.max(INTERVAL_MS_MIN, Math.min(INTERVAL_MS, stallMs))
+  }
+
+  /** @returns at the end of an interval, for how long the run has come no closer to its end; otherwise null */
+  stalledMs(nowMs: number, progress: RunProgress): number | null {
+    this.#last ??= { atMs: nowMs, progress }
+    const { atMs, progress: before } = this.#last
+    if (nowMs - atMs < this.#intervalMs) return null
+    const hasLessLag = progress.lag !== null && before.lag !== null && progress.lag < before.lag
+    const hasGained = progress.done > before.done || progress.bytesLeft < before.bytesLeft || hasLessLag
+    this.#stalledMs = hasGained ? 0 : this.#stalledMs + nowMs - atMs
+    this.#last = { atMs: nowMs, progress }
+    return this.#stalledMs
+  }
+}

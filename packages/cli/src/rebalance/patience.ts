@@ -1,0 +1,49 @@
+/** Repeats a step through trouble that passes, such as a restart or a deleted topic, and says what it waits for. */
+import { setTimeout as delay } from 'node:timers/promises'
+import { MillraceError, PartialFailureError } from '@millrace/client'
+import { CliError } from '../program/cli-error.ts'
+import type { Output } from '../terminal/output.ts'
+import { formatAge } from '../terminal/units.ts'
+
+const PAUSE_MS = 500
+const PASSING: ReadonlySet<string> = new Set([
+  'BROKERS_DOWN',
+  'PARTITIONS_WITHOUT_LEADER',
+  'PREFERRED_LEADER_NOT_AVAILABLE',
+  // The plan was made from the metadata of a broker that lags.
+  'INVALID_REPLICATION_FACTOR',
+  // A move ended just before it was cancelled.
+  'NO_REASSIGNMENT_IN_PROGRESS',
+])
+
+export interface Patience {
+  /** How long trouble may last. */
+  readonly waitMs: number
+  readonly output: Output
+  readonly signal?: AbortSignal
+}
+
+/** @param step calls `onProgress` when earlier trouble is over, so that the next gets the whole time again */
+export async function patiently<Result>(
+  { waitMs, output, signal }: Patience,
+  step: (onProgress: () => void) => Promise<Result>,
+): Promise<Result> {
+  let giveUpMs = Infinity
+  for (let told = ''; ; await delay(PAUSE_MS, undefined, { signal })) {
+    try {
+      return await step(() => void (giveUpMs = Infinity))
+    } catch (error) {
+      giveUpMs = Math.min(giveUpMs, performance.now() + waitMs)
+      if (!mayPass(error) || performance.now() >= giveUpMs) throw error
+      const { message } = error instanceof PartialFailureError ? [...error.failures.values()][0]! : error
+      if (message !== told) output.note(`waiting up to ${formatAge(waitMs)}: ${message}`)
+      told = message
+    }
+  }
+}
+
+function mayPass(error: unknown): error is Error {
+  if (error instanceof PartialFailureError) return [...error.failures.values()].every(mayPass)
+  if (error instanceof MillraceError) return error.retriable || PASSING.has(error.code)
+  return error instanceof CliError && PASSING.has(error.code)
+}

@@ -1,0 +1,86 @@
+/** Carries out a plan, and plans again until nothing is left: topics come, go and grow while replicas are copied. */
+import { setTimeout as delay } from 'node:timers/promises'
+import type { Admin } from '@millrace/client'
+import { planDrain, planRebalance } from '@millrace/placement'
+import { CliError } from '../program/cli-error.ts'
+import { plural } from '../terminal/units.ts'
+import { partitionNames, type PartitionState, readClusterState } from './cluster-state.ts'
+import { MoveBatches, removeThrottles } from './move-batches.ts'
+import { type Patience, patiently } from './patience.ts'
+import { summaryText } from './plan-text.ts'
+import { awaitingElection, type RebalancePlan, rebalancePlan } from './rebalance-plan.ts'
+
+interface RunOptions extends Patience {
+  readonly brokers: readonly number[] | undefined
+  readonly throttle: number | undefined
+  readonly concurrency: number
+  readonly signal: AbortSignal
+}
+
+/** Later batches only empty the leaving brokers, so that the command ends on a cluster that never stops changing. */
+const BALANCING_BATCHES_MAX = 4
+/** Brokers learn of a change a moment after the controller. */
+const SETTLE_MS = 250
+/** Kafka's controller limits the changes that one request may make. */
+const ELECTIONS_AT_ONCE = 1000
+
+/** @returns the last plan, which has no moves and describes the result */
+export async function runRebalance(
+  admin: Admin,
+  first: RebalancePlan,
+  options: RunOptions,
+): Promise<RebalancePlan> {
+  const { output, signal, waitMs } = options
+  // A user who may not read the throttles learns it here, before anything moves.
+  if (first.alreadyMoving === 0) await patiently(options, () => removeThrottles(admin, output))
+  if (first.moves.length + first.leaderChanges === 0) return first
+  const batches = new MoveBatches(admin, { ...options, label: 'rebalance', stallMs: waitMs })
+  const printed = [first]
+  let finished = 0
+  const nextPlan = async (): Promise<RebalancePlan> => {
+    const state = await readClusterState(admin, signal)
+    const plan = rebalancePlan(
+      state,
+      options.brokers,
+      finished < BALANCING_BATCHES_MAX ? planRebalance : planDrain,
+    )
+    if (plan.moves.length > 0) output.note(`planned again: ${summaryText(plan)}`)
+    return plan
+  }
+  try {
+    return await patiently(options, async (onProgress) => {
+      for (let plan = printed.pop() ?? (await nextPlan()); ; plan = await nextPlan()) {
+        if (plan.moves.length > 0) {
+          await batches.run(plan.moves, onProgress)
+          finished++
+          await delay(SETTLE_MS, undefined, { signal })
+          continue
+        }
+        // A throttle would also slow a preferred leader that has to catch up.
+        await removeThrottles(admin, output)
+        if (plan.leaderChanges > 0) await electLeaders(admin, signal)
+        return plan
+      }
+    })
+  } catch (error) {
+    await batches.abandon()
+    throw signal.aborted ? signal.reason : error
+  }
+}
+
+/** @throws CliError unless the brokers show the new leaders afterwards */
+async function electLeaders(admin: Admin, signal: AbortSignal): Promise<void> {
+  const waiting = async (): Promise<PartitionState[]> =>
+    awaitingElection(await readClusterState(admin, signal))
+  const ready = (await waiting()).filter(({ replicas, isr }) => isr.includes(replicas[0]!))
+  while (ready.length > 0)
+    await admin.electLeaders('preferred', ready.splice(0, ELECTIONS_AT_ONCE), { signal })
+  await delay(SETTLE_MS, undefined, { signal })
+  const left = await waiting()
+  if (left.length === 0) return
+  throw new CliError(
+    'PREFERRED_LEADER_NOT_AVAILABLE',
+    `the planned leader has not taken over in ${plural(left.length, 'partition')}: ${partitionNames(left)}`,
+    'It must be in sync first: check with `millrace partition list`, and repeat the command.',
+  )
+}

@@ -1,0 +1,55 @@
+/** Names an uneven cluster, but only when `millrace cluster rebalance` could run and would move something. Pure. */
+import { type Unevenness, unevennessOf } from '@millrace/placement'
+import { count, plural, size } from '../shared/quantities.ts'
+import { placeKey } from './cluster-reader.ts'
+import type { Facts, Problem } from './problems.ts'
+
+/** @param sizes the bytes of one replica, by `placeKey` */
+export function balanceProblems(
+  { brokers, topics, isRestricted }: Pick<Facts, 'brokers' | 'topics' | 'isRestricted'>,
+  sizes: ReadonlyMap<string, number>,
+): Problem[] {
+  // A restricted user may see only some of the topics.
+  if (isRestricted || brokers.some(({ isFenced, isDiskFull }) => isFenced || isDiskFull)) return []
+  const partitions = [...topics.values()].flatMap(({ name: topic, partitions: all }) =>
+    all.map(({ partition, replicas, isr }) => ({
+      topic,
+      partition,
+      replicas,
+      isr,
+      bytes: sizes.get(placeKey(topic, partition)) ?? -1,
+    })),
+  )
+  // A replica that is out of sync may be a rebalance at work.
+  if (partitions.some((each) => each.bytes < 0 || each.isr.length < each.replicas.length)) return []
+  const found = unevennessOf({
+    brokers: brokers.map(({ nodeId, rack }) => ({ id: nodeId, rack: rack || null, isClosed: false })),
+    partitions,
+  })
+  if (found === null) return []
+  return [
+    {
+      id: 'uneven',
+      level: 'warning',
+      what: `The cluster is uneven: ${textOf(found)}`,
+      since: null,
+      isSinceExact: false,
+      help: 'Partitions don’t move by themselves. This command spreads them while clients go on; add --dry-run to see its plan, or --throttle to limit the copying:',
+      command: 'millrace cluster rebalance',
+      topic: null,
+      record: null,
+    },
+  ]
+}
+
+function textOf(found: Unevenness): string {
+  if (found.kind === 'racks')
+    return `the copies of ${plural(found.partitions, 'partition')} share a rack without need`
+  const { kind, most, least } = found
+  const verb = kind === 'leaders' ? 'leads' : 'holds'
+  const [much, little] =
+    kind === 'bytes'
+      ? [size(most.value), size(least.value)]
+      : [plural(most.value, 'partition'), count(least.value)]
+  return `broker ${most.id} ${verb} ${much}, and broker ${least.id} ${least.value === 0 ? 'none' : `only ${little}`}`
+}

@@ -1,0 +1,51 @@
+/** The moves that a plan can't do without: off leaving brokers, and out of shared racks. */
+import { type Broker, inRack, type Layout, type Partition } from './layout.ts'
+
+export function emptyLeavingBrokers(layout: Layout): void {
+  for (const partition of layout.partitions) {
+    for (const from of partition.replicas) {
+      if (from.isLeaving) layout.move(partition, from, bestHome(layout, partition)!)
+    }
+  }
+}
+
+export function separateRacks(layout: Layout): void {
+  for (const partition of layout.partitions) {
+    for (let move = rackMove(layout, partition); move !== null; move = rackMove(layout, partition))
+      layout.move(partition, ...move)
+  }
+}
+
+/** @returns a move that spreads the partition better over the racks; null if there is none */
+export function rackMove(layout: Layout, partition: Partition): [from: Broker, to: Broker] | null {
+  if (!layout.hasRacks) return null
+  const [from] = partition.replicas
+    .filter((broker) => inRack(partition, broker) > 1)
+    .toSorted((a, b) => compareHomes(layout, partition, b, a))
+  if (from === undefined) return null
+  const to = bestHome(layout, partition)
+  return to !== null && inRack(partition, to) + 1 < inRack(partition, from) ? [from, to] : null
+}
+
+function bestHome(layout: Layout, partition: Partition): Broker | null {
+  let best: Broker | null = null
+  for (const broker of layout.open) {
+    if (partition.replicas.includes(broker)) continue
+    if (best === null || compareHomes(layout, partition, broker, best) < 0) best = broker
+  }
+  return best
+}
+
+/** Negative if `a` suits the partition better than `b`. */
+function compareHomes(layout: Layout, partition: Partition, a: Broker, b: Broker): number {
+  const byLoad = partition.weight === 0 ? 0 : a.load - b.load
+  const haveRoom = Math.max(a.load, b.load) + partition.weight <= layout.meanLoad
+  return (
+    inRack(partition, a) - inRack(partition, b) ||
+    (haveRoom ? 0 : byLoad) ||
+    layout.topicReplicas(partition, a) - layout.topicReplicas(partition, b) ||
+    byLoad ||
+    a.partitions.size - b.partitions.size ||
+    a.leaders - b.leaders
+  )
+}

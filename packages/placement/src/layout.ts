@@ -1,0 +1,175 @@
+/**
+ * The planner's working copy of a cluster: where each replica is, and what each broker carries.
+ *
+ * Invariants: a partition keeps its number of replicas, and the brokers' totals follow every move.
+ */
+
+export interface PlacedBroker {
+  readonly id: number
+  /** Brokers without a rack count as one rack. */
+  readonly rack: string | null
+  /** A closed broker may keep its replicas, but takes no new replica or leadership. */
+  readonly isClosed: boolean
+}
+
+export interface PlacedPartition {
+  readonly topic: string
+  readonly partition: number
+  /** The preferred leader first. */
+  readonly replicas: readonly number[]
+  /** The size of one replica. */
+  readonly bytes: number
+}
+
+export interface Placement {
+  /** The brokers that may hold replicas. A plan empties all others. */
+  readonly brokers: readonly PlacedBroker[]
+  readonly partitions: readonly PlacedPartition[]
+}
+
+export interface Broker {
+  readonly id: number
+  readonly index: number
+  readonly rack: number
+  readonly isOpen: boolean
+  readonly isLeaving: boolean
+  /** The sum of its partitions' weights. */
+  load: number
+  leaders: number
+  readonly partitions: Set<Partition>
+}
+
+export interface Partition {
+  readonly placed: PlacedPartition
+  /** Its bytes, or 0 if it is so small that it is spread by count. */
+  readonly weight: number
+  /** Where its topic's counts start in the tables of counts. */
+  readonly row: number
+  readonly replicas: Broker[]
+}
+
+/** A partition counts as empty up to this size, or up to this share of the mean size. */
+const EMPTY_BYTES = 4096
+const EMPTY_SHARE = 0.01
+/** The rack of leaving brokers, so that their replicas keep no other out of a rack. */
+const NO_RACK = -1
+
+export class Layout {
+  /** The brokers that stay, by id. */
+  readonly brokers: readonly Broker[]
+  readonly open: readonly Broker[]
+  /** The heaviest first, so that light ones can even out the rest. */
+  readonly partitions: readonly Partition[]
+  readonly meanLoad: number
+  readonly hasRacks: boolean
+  readonly #topicReplicas: Int32Array
+  readonly #topicLeaders: Int32Array
+
+  constructor(placement: Placement) {
+    const byId = brokersOf(placement)
+    this.brokers = [...byId.values()].filter(({ isLeaving }) => !isLeaving)
+    this.open = this.brokers.filter(({ isOpen }) => isOpen)
+    this.hasRacks = new Set(this.brokers.map(({ rack }) => rack)).size > 1
+    const { partitions } = placement
+    const meanBytes = partitions.reduce((sum, { bytes }) => sum + bytes, 0) / partitions.length
+    const emptyBytes = Math.max(EMPTY_BYTES, meanBytes * EMPTY_SHARE)
+    const topics = [...new Set(partitions.map(({ topic }) => topic))].toSorted()
+    const rows = new Map(topics.map((topic, index) => [topic, index * byId.size]))
+    this.partitions = partitions
+      .map((placed) => ({
+        placed,
+        weight: placed.bytes > emptyBytes ? placed.bytes : 0,
+        row: rows.get(placed.topic)!,
+        replicas: placed.replicas.map((id) => byId.get(id)!),
+      }))
+      .toSorted((a, b) => b.weight - a.weight || byName(a, b))
+    this.#topicReplicas = new Int32Array(topics.length * byId.size)
+    this.#topicLeaders = new Int32Array(topics.length * byId.size)
+    for (const partition of this.partitions) {
+      for (const broker of partition.replicas) this.#countReplica(partition, broker, 1)
+      this.#countLeader(partition, 1)
+    }
+    this.meanLoad = [...byId.values()].reduce((sum, { load }) => sum + load, 0) / this.brokers.length
+  }
+
+  /** How many replicas of the partition's topic the broker has. */
+  topicReplicas({ row }: Partition, { index }: Broker): number {
+    return this.#topicReplicas[row + index]!
+  }
+
+  topicLeaders({ row }: Partition, { index }: Broker): number {
+    return this.#topicLeaders[row + index]!
+  }
+
+  /** The new replica takes the position of the old one. */
+  move(partition: Partition, from: Broker, to: Broker): void {
+    this.#countLeader(partition, -1)
+    this.#countReplica(partition, from, -1)
+    partition.replicas[partition.replicas.indexOf(from)] = to
+    this.#countReplica(partition, to, 1)
+    this.#countLeader(partition, 1)
+  }
+
+  lead(partition: Partition, leader: Broker): void {
+    const { replicas } = partition
+    this.#countLeader(partition, -1)
+    replicas[replicas.indexOf(leader)] = replicas[0]!
+    replicas[0] = leader
+    this.#countLeader(partition, 1)
+  }
+
+  #countReplica(partition: Partition, broker: Broker, change: 1 | -1): void {
+    if (change > 0) broker.partitions.add(partition)
+    else broker.partitions.delete(partition)
+    broker.load += change * partition.weight
+    this.#topicReplicas[partition.row + broker.index]! += change
+  }
+
+  #countLeader({ row, replicas }: Partition, change: 1 | -1): void {
+    const leader = replicas[0]!
+    leader.leaders += change
+    this.#topicLeaders[row + leader.index]! += change
+  }
+}
+
+/** Whether `to` may take the replica of `from`. */
+export function mayMove(partition: Partition, from: Broker, to: Broker): boolean {
+  return to.isOpen && keepsRacksApart(partition, from, to) && !partition.replicas.includes(to)
+}
+
+export function keepsRacksApart(partition: Partition, from: Broker, to: Broker): boolean {
+  return from.rack === to.rack || inRack(partition, to) < inRack(partition, from)
+}
+
+/** The number of the partition's replicas in the broker's rack. */
+export function inRack({ replicas }: Partition, { rack }: Broker): number {
+  let count = 0
+  for (const replica of replicas) if (replica.rack === rack) count++
+  return count
+}
+
+/** The copies that a move adds to the plan: none if it redirects an earlier move, and −1 if it undoes one. */
+export function addedCopies({ placed }: Partition, from: Broker, to: Broker): number {
+  return Number(placed.replicas.includes(from.id)) - Number(placed.replicas.includes(to.id))
+}
+
+export function byName(a: Partition, b: Partition): number {
+  return a.row - b.row || a.placed.partition - b.placed.partition
+}
+
+function brokersOf({ brokers, partitions }: Placement): Map<number, Broker> {
+  const staying = new Map(brokers.map((broker) => [broker.id, broker]))
+  const racks = brokers.map(({ rack }) => rack)
+  const ids = new Set(staying.keys())
+  for (const { replicas } of partitions) for (const id of replicas) ids.add(id)
+  const entries = [...ids]
+    .toSorted((a, b) => a - b)
+    .map((id, index): [number, Broker] => {
+      const placed = staying.get(id)
+      const isLeaving = placed === undefined
+      const rack = isLeaving ? NO_RACK : racks.indexOf(placed.rack)
+      const isOpen = !isLeaving && !placed.isClosed
+      return [id, { id, index, rack, isOpen, isLeaving, load: 0, leaders: 0, partitions: new Set() }]
+    })
+  return new Map(entries)
+}

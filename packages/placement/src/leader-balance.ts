@@ -1,0 +1,93 @@
+/**
+ * Evens out preferred leaders by reordering replicas, which copies nothing. A leadership may pass along a chain of
+ * brokers. When no chain leads to a broker with two fewer, no order of these replicas is more even.
+ */
+import type { Broker, Layout, Partition } from './layout.ts'
+
+const TOPIC_SWEEPS = 4
+/** How many partitions a handover compares, to find the one that keeps its topic most even. */
+const CHOICES_MAX = 256
+
+export function needsLeaderBalance(layout: Layout): boolean {
+  return new Handovers(layout).chain() !== null
+}
+
+export function balanceLeaders(layout: Layout): void {
+  for (let sweep = 0; sweep < TOPIC_SWEEPS; sweep++) spreadTopics(layout)
+  const handovers = new Handovers(layout)
+  for (let chain = handovers.chain(); chain !== null; chain = handovers.chain())
+    for (const [from, to] of chain) handovers.pass(from, to)
+}
+
+function spreadTopics(layout: Layout): void {
+  for (const partition of layout.partitions) {
+    for (const to of partition.replicas) {
+      const from = partition.replicas[0]!
+      const gain = topicGap(layout, partition, from, to) - 1 || from.leaders - to.leaders - 1
+      if (to.isOpen && gain > 0) layout.lead(partition, to)
+    }
+  }
+}
+
+function topicGap(layout: Layout, partition: Partition, from: Broker, to: Broker): number {
+  return layout.topicLeaders(partition, from) - layout.topicLeaders(partition, to)
+}
+
+type Chain = readonly (readonly [from: Broker, to: Broker])[]
+
+class Handovers {
+  readonly #layout: Layout
+  /** Partitions by their leader, and then by each follower that could lead them. */
+  readonly #offers: ReadonlyMap<Broker, Map<Broker, Set<Partition>>>
+
+  constructor(layout: Layout) {
+    this.#layout = layout
+    this.#offers = new Map(layout.brokers.map((broker) => [broker, new Map()]))
+    for (const partition of layout.partitions) this.#offer(partition)
+  }
+
+  /** The shortest chain from the busiest broker that has one. */
+  chain(): Chain | null {
+    // A broker that a busier one has reached in vain is of no use to the next.
+    const reached = new Set<Broker>()
+    for (const start of this.#layout.brokers.toSorted((a, b) => b.leaders - a.leaders)) {
+      if (reached.has(start)) continue
+      reached.add(start)
+      const queue: [Broker, Chain][] = [[start, []]]
+      for (const [from, chain] of queue) {
+        const next = [...this.#offers.get(from)!]
+          .flatMap(([to, partitions]) => (partitions.size > 0 && !reached.has(to) ? [to] : []))
+          .toSorted((a, b) => a.leaders - b.leaders)
+        for (const to of next) {
+          const longer: Chain = [...chain, [from, to]]
+          if (to.leaders + 1 < start.leaders) return longer
+          reached.add(to)
+          queue.push([to, longer])
+        }
+      }
+    }
+    return null
+  }
+
+  pass(from: Broker, to: Broker): void {
+    const offers = this.#offers.get(from)!
+    const gap = (partition: Partition): number => topicGap(this.#layout, partition, from, to)
+    let best: Partition | null = null
+    let left = CHOICES_MAX
+    for (const partition of offers.get(to)!) {
+      if (best === null || gap(partition) > gap(best)) best = partition
+      if (--left === 0) break
+    }
+    const chosen = best!
+    for (const follower of chosen.replicas) offers.get(follower)?.delete(chosen)
+    this.#layout.lead(chosen, to)
+    this.#offer(chosen)
+  }
+
+  #offer(partition: Partition): void {
+    const [leader, ...followers] = partition.replicas
+    const offers = this.#offers.get(leader!)!
+    for (const to of followers)
+      if (to.isOpen) offers.set(to, (offers.get(to) ?? new Set<Partition>()).add(partition))
+  }
+}

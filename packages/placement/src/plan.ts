@@ -1,0 +1,69 @@
+/** Plans where replicas go. A plan does not depend on the order of its input, and a plan of its result is empty. */
+import { balanceBytes, needsByteBalance } from './byte-balance.ts'
+import { balanceCounts } from './count-balance.ts'
+import { emptyLeavingBrokers, separateRacks } from './forced-moves.ts'
+import { byName, Layout, type Partition, type PlacedPartition, type Placement } from './layout.ts'
+import { balanceLeaders, needsLeaderBalance } from './leader-balance.ts'
+import { moveForLeaders } from './leader-moves.ts'
+
+/** A partition with its new replicas. */
+export interface PlannedMove extends PlacedPartition {
+  readonly before: readonly number[]
+}
+
+const LEADER_MOVE_ROUNDS = 3
+
+/** A partition that has more replicas than there are brokers for them. With one, there is no plan. */
+export function homelessPartition({ brokers, partitions }: Placement): PlacedPartition | undefined {
+  const closed = new Set(brokers.filter(({ isClosed }) => isClosed).map(({ id }) => id))
+  const open = brokers.length - closed.size
+  return partitions.find(({ replicas }) => replicas.filter((id) => !closed.has(id)).length > open)
+}
+
+/** Moves only the replicas of leaving brokers. @throws RangeError if there is a `homelessPartition` */
+export function planDrain(placement: Placement): PlannedMove[] {
+  return movesOf(drained(placement))
+}
+
+/**
+ * The goals, most important first: empty leaving brokers, separate racks, even bytes, even counts, even leaders.
+ * @throws RangeError if there is a `homelessPartition`
+ */
+export function planRebalance(placement: Placement): PlannedMove[] {
+  const layout = drained(placement)
+  separateRacks(layout)
+  if (needsByteBalance(layout)) balanceBytes(layout)
+  const copiesData = layout.partitions.some((partition) => partition.weight > 0 && hasChanged(partition))
+  let rounds = copiesData ? LEADER_MOVE_ROUNDS : 0
+  do {
+    balanceCounts(layout)
+    if (layout.partitions.some(hasChanged) || needsLeaderBalance(layout)) balanceLeaders(layout)
+  } while (rounds-- > 0 && moveForLeaders(layout))
+  return movesOf(layout)
+}
+
+function drained(placement: Placement): Layout {
+  const homeless = homelessPartition(placement)
+  if (homeless !== undefined) throw new RangeError(`too few brokers for the topic ${homeless.topic}`)
+  const layout = new Layout(placement)
+  emptyLeavingBrokers(layout)
+  return layout
+}
+
+/** The order of followers does not count. */
+function hasChanged({ placed, replicas }: Partition): boolean {
+  return replicas[0]!.id !== placed.replicas[0] || replicas.some(({ id }) => !placed.replicas.includes(id))
+}
+
+function movesOf({ partitions }: Layout): PlannedMove[] {
+  return partitions
+    .filter(hasChanged)
+    .toSorted(byName)
+    .map(({ placed: { topic, partition, bytes, replicas: before }, replicas }) => ({
+      topic,
+      partition,
+      replicas: replicas.map(({ id }) => id),
+      before,
+      bytes,
+    }))
+}

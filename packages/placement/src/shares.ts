@@ -1,0 +1,31 @@
+/** What each broker carries. */
+import type { Placement } from './layout.ts'
+
+export interface BrokerShare {
+  readonly replicas: number
+  /** The partitions that have it as their preferred leader. */
+  readonly leaders: number
+  readonly bytes: number
+}
+
+/** @returns the shares by broker id, also of leaving brokers that have replicas */
+export function sharesOf({ brokers, partitions }: Placement): Map<number, BrokerShare> {
+  const none = { replicas: 0, leaders: 0, bytes: 0 }
+  const shares = new Map(brokers.map(({ id }) => [id, { ...none }]))
+  for (const { replicas, bytes } of partitions) {
+    for (const id of replicas) {
+      const share = shares.get(id) ?? { ...none }
+      shares.set(id, share)
+      share.replicas++
+      share.bytes += bytes
+      if (id === replicas[0]) share.leaders++
+    }
+  }
+  return shares
+}
+
+/** How far the smallest value lies below the largest, as a share of the largest. */
+export function spreadOf(values: readonly number[]): number {
+  const largest = Math.max(0, ...values)
+  return largest === 0 ? 0 : 1 - Math.min(...values) / largest
+}

@@ -1,0 +1,65 @@
+/** Finds the best way to bring the loads of two brokers closer: one replica moves, or two change places. */
+import { addedCopies, type Broker, type Layout, mayMove, type Partition } from './layout.ts'
+
+export interface Trade {
+  readonly from: Broker
+  readonly to: Broker
+  readonly given: Partition
+  /** The lighter partition that goes the other way. */
+  readonly taken: Partition | null
+}
+
+/**
+ * A swap tries about this many of the giver's partitions. When no single move helps, each of them is about as large as
+ * the gap, so there are fewer.
+ */
+const GIVEN_MAX = 32
+
+/** @param worth the least gain for each byte that moves */
+export function bestMove(from: Broker, to: Broker, worth: number): Trade | null {
+  return bestOf(from, to, movable(from, to), [null], worth)
+}
+
+export function bestSwap(from: Broker, to: Broker, worth: number): Trade | null {
+  const all = movable(from, to)
+  if (all.length === 0) return null
+  const stride = Math.ceil(all.length / GIVEN_MAX)
+  const givable = all.filter((_, index) => index % stride === 0)
+  return bestOf(from, to, givable, movable(to, from), worth)
+}
+
+export function applyTrade(layout: Layout, { from, to, given, taken }: Trade): void {
+  layout.move(given, from, to)
+  if (taken !== null) layout.move(taken, to, from)
+}
+
+export function movable(from: Broker, to: Broker): Partition[] {
+  const found: Partition[] = []
+  for (const partition of from.partitions)
+    if (partition.weight > 0 && mayMove(partition, from, to)) found.push(partition)
+  return found
+}
+
+/** The trade that adds the fewest copies to the plan, and then gains the most. */
+function bestOf(
+  from: Broker,
+  to: Broker,
+  givable: readonly Partition[],
+  takable: readonly (Partition | null)[],
+  worth: number,
+): Trade | null {
+  const gap = from.load - to.load
+  let best: (Trade & { copies: number; gain: number }) | null = null
+  for (const given of givable) {
+    for (const taken of takable) {
+      const returned = taken?.weight ?? 0
+      const shifted = given.weight - returned
+      const gain = Math.min(shifted, gap - shifted)
+      if (gain < worth * (given.weight + returned)) continue
+      const copies = addedCopies(given, from, to) + (taken === null ? 0 : addedCopies(taken, to, from))
+      if (best === null || (copies - best.copies || best.gain - gain) < 0)
+        best = { from, to, given, taken, copies, gain }
+    }
+  }
+  return best
+}

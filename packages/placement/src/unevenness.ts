@@ -1,0 +1,58 @@
+/** Says whether a cluster is uneven enough to tell somebody. It looks only for a first step, so it is cheaper than a plan. */
+import { needsByteBalance } from './byte-balance.ts'
+import { needsCountBalance } from './count-balance.ts'
+import { rackMove } from './forced-moves.ts'
+import { Layout, type Placement } from './layout.ts'
+import { needsLeaderBalance } from './leader-balance.ts'
+import { type BrokerShare, sharesOf, spreadOf } from './shares.ts'
+
+interface Extreme {
+  readonly id: number
+  readonly value: number
+}
+
+export type Unevenness =
+  | { readonly kind: 'racks'; readonly partitions: number }
+  | { readonly kind: keyof BrokerShare; readonly most: Extreme; readonly least: Extreme }
+
+const SPREAD_MIN = 0.3
+/** Smaller differences come about by chance, and do no harm. */
+const DIFFERENCE_MIN: BrokerShare = { bytes: 100e6, replicas: 10, leaders: 10 }
+
+/** @returns null if the cluster is nearly even, if `planRebalance` can't improve it, or if a broker is leaving */
+export function unevennessOf(placement: Placement): Unevenness | null {
+  const shares = [...sharesOf(placement)]
+  if (shares.length < 2 || shares.length > placement.brokers.length) return null
+  let built: Layout | undefined
+  const layout = (): Layout => (built ??= new Layout(placement))
+  const canImprove = {
+    bytes: () => needsByteBalance(layout(), SPREAD_MIN),
+    replicas: () => needsByteBalance(layout(), SPREAD_MIN) || needsCountBalance(layout()),
+    leaders: () => needsLeaderBalance(layout()),
+  }
+  for (const kind of ['bytes', 'replicas', 'leaders'] as const) {
+    const sorted = shares
+      .map(([id, share]) => ({ id, value: share[kind] }))
+      .toSorted((a, b) => a.value - b.value)
+    const [least, most] = [sorted[0]!, sorted.at(-1)!]
+    const isWide =
+      most.value - least.value >= DIFFERENCE_MIN[kind] && spreadOf([least.value, most.value]) > SPREAD_MIN
+    if (isWide && canImprove[kind]()) return { kind, most, least }
+  }
+  if (!mayShareRacks(placement)) return null
+  const partitions = layout().partitions.filter((partition) => rackMove(layout(), partition) !== null).length
+  return partitions === 0 ? null : { kind: 'racks', partitions }
+}
+
+/** A quick test, so that an even cluster needs no layout. It is false while a broker has no rack. */
+function mayShareRacks({ brokers, partitions }: Placement): boolean {
+  const rackOf = new Map(brokers.map(({ id, rack }) => [id, rack]))
+  const racks = new Set(rackOf.values())
+  return (
+    !racks.has(null) &&
+    partitions.some(
+      ({ replicas }) =>
+        new Set(replicas.map((id) => rackOf.get(id))).size < Math.min(replicas.length, racks.size),
+    )
+  )
+}
