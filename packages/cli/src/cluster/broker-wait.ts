@@ -5,7 +5,7 @@ import { withAdmin } from '../connection/client-session.ts'
 import { duration } from '../options/duration.ts'
 import type { ConnectionOptions } from '../options/options.ts'
 import { CliError } from '../program/cli-error.ts'
-import type { Output } from '../terminal/output.ts'
+import type { Invocation } from '../program/command.ts'
 
 export interface WaitOptions extends ConnectionOptions {
   /** Milliseconds. */
@@ -28,11 +28,7 @@ export function addWaitOption(command: Command): void {
  * @throws CliError TIMEOUT
  */
 export async function awaitBrokers(
-  {
-    options,
-    output,
-    signal,
-  }: { readonly options: WaitOptions; readonly output: Output; readonly signal: AbortSignal },
+  { options, output, signal }: Invocation<WaitOptions>,
   obstacle: (up: readonly number[]) => string | null,
 ): Promise<void> {
   const endMs = performance.now() + options.waitTimeout

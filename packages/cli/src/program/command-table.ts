@@ -70,6 +70,11 @@ export const commandTable: readonly (CommandEntry | CommandGroup | CommandFamily
         load: () => import('../commands/cluster-rebalance.ts'),
       },
       {
+        name: 'resize',
+        summary: 'move replicas before and after a tool changes the number of brokers',
+        load: () => import('../commands/cluster-resize.ts'),
+      },
+      {
         name: 'apply',
         summary: 'create and update the topics, users and ACLs of a file',
         load: () => import('../commands/cluster-apply.ts'),

@@ -5,7 +5,7 @@
 import type { Command } from 'commander'
 import type { Output } from '../terminal/output.ts'
 
-interface Invocation<Options> {
+export interface Invocation<Options> {
   /** Positional arguments, in the order declared. A variadic one is an array. */
   readonly args: readonly string[]
   readonly options: Options
