@@ -48,7 +48,7 @@ interface Preference {
   readonly strayed: LocatedPartition[]
 }
 
-function preferences({ topics }: MetadataImage): ReadonlyMap<NodeId, Preference> {
+export function preferences({ topics }: MetadataImage): ReadonlyMap<NodeId, Preference> {
   const byBroker = new Map<NodeId, Preference>()
   for (const topic of topics.values()) {
     for (const [partitionId, partition] of topic.partitions.entries()) {

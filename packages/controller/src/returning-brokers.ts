@@ -13,6 +13,7 @@ import {
   type MetadataRecord,
 } from '@millrace/metadata'
 import type { LiveSessions } from './decision.ts'
+import { preferences } from './leader-balance.ts'
 
 const FIRST_HOLD_MS = 10_000
 /** A process that has needed no return for this long starts again with the shortest hold. */
@@ -49,7 +50,7 @@ export class ReturningBrokers {
     }
   }
 
-  /** @returns the brokers that may lead now. One that is down or lags is forgotten until it joins another ISR. */
+  /** @returns the brokers that lack leaderships, and may get them. One that is down or lags is forgotten until it joins another ISR. */
   takeDue(image: MetadataImage, sessions: Pick<LiveSessions, 'isHeard'>, nowMs: number): NodeId[] {
     const due: NodeId[] = []
     for (const id of this.#waiting) {
@@ -64,7 +65,13 @@ export class ReturningBrokers {
     }
     if (due.length === 0) return due
     const lagging = laggingReplicas(image)
-    return due.filter((id) => !lagging.has(id))
+    const preferred = preferences(image)
+    return due.filter((id) => !lagging.has(id) && (preferred.get(id)?.strayed.length ?? 0) > 0)
+  }
+
+  /** The broker was due, but must wait. */
+  onPutOff(id: NodeId): void {
+    this.#waiting.add(id)
   }
 
   /** The broker has got leaderships back. */

@@ -21,7 +21,15 @@ export async function readStopFacts(admin: Admin, id: number, call: CallOptions)
     )
   }
   const serving = brokers.filter(({ isFenced }) => !isFenced).map(({ nodeId }) => nodeId)
-  const live = await watchFetches(admin, first, serving, call)
+  const [live, { unreachable }] = await Promise.all([
+    watchFetches(admin, first, serving, call),
+    // A restarted broker can be in sync while its name still resolves to its old address. It could not lead yet.
+    admin.describeReplicas([], call),
+  ])
+  for (const silent of unreachable) {
+    live.liveNodes.delete(silent)
+    live.liveVoters.delete(silent)
+  }
   // The ISRs are read after the wait, so that they are as new as possible.
   const topics = await describeAllTopics(admin, call)
   const resources = topics.map(({ name }) => ({ type: 'topic', name }) as const)
@@ -36,7 +44,7 @@ async function watchFetches(
   first: QuorumDescription,
   brokers: readonly number[],
   call: CallOptions,
-): Promise<Pick<StopFacts, 'voters' | 'liveVoters' | 'liveNodes'>> {
+): Promise<{ voters: number[]; liveVoters: Set<number>; liveNodes: Set<number> }> {
   const keyOf = ({ id, directoryId }: QuorumReplica): string => `${id} ${directoryId}`
   const before = new Map(replicasOf(first).map((node) => [keyOf(node), node.lastFetchTimestamp]))
   for (let polls = 1; ; polls++) {

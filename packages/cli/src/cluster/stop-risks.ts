@@ -9,7 +9,7 @@ export interface StopFacts {
   readonly voters: readonly number[]
   /** The voters that run, and have all committed metadata. */
   readonly liveVoters: ReadonlySet<number>
-  /** The nodes that run. An ISR lists a dead broker until its session ends. */
+  /** The nodes that run, and can be dialled. An ISR lists a dead broker until its session ends. */
   readonly liveNodes: ReadonlySet<number>
 }
 
@@ -67,5 +67,5 @@ function belowMinimum(names: readonly string[], cause: string, isUnavoidable: bo
 
 function behind(role: string, ids: readonly number[]): string {
   const list = idList(ids)
-  return `${ids.length === 1 ? `${role} ${list} is` : `${role}s ${list} are`} down or behind`
+  return `${ids.length === 1 ? `${role} ${list} is` : `${role}s ${list} are`} unreachable or behind`
 }

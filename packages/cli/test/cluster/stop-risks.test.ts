@@ -29,14 +29,14 @@ test.each([
 })
 
 test.each([
-  [{ isr: [1, 2] }, 'broker 3 is down or behind', false],
-  [{ isr: [1] }, 'brokers 2, 3 are down or behind', false],
-  [{ live: [1, 2] }, 'broker 3 is down or behind', false],
-  [{ replicas: [1, 2], isr: [1] }, 'broker 2 is down or behind', false],
+  [{ isr: [1, 2] }, 'broker 3 is unreachable or behind', false],
+  [{ isr: [1] }, 'brokers 2, 3 are unreachable or behind', false],
+  [{ live: [1, 2] }, 'broker 3 is unreachable or behind', false],
+  [{ replicas: [1, 2], isr: [1] }, 'broker 2 is unreachable or behind', false],
   [{ replicas: [1, 2] }, 'no replica to spare', true],
   [{ replicas: [1], minimum: 1, count: 7 }, '7 partitions (t-0, t-1, t-2, t-3, t-4, …)', true],
-  [{ voters: [1, 2, 6] }, 'controller 6 is down or behind', false],
-  [{ voters: [1, 2, 3, 6] }, 'controller 6 is down or behind', false],
+  [{ voters: [1, 2, 6] }, 'controller 6 is unreachable or behind', false],
+  [{ voters: [1, 2, 3, 6] }, 'controller 6 is unreachable or behind', false],
   [{ voters: [1, 2] }, 'only 2 voters', true],
 ])('%j is a risk: %s', (cluster, text, isUnavoidable) => {
   expect(risksOf(cluster)).toEqual([{ text: expect.stringContaining(text), isUnavoidable }])

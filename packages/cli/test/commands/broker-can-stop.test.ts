@@ -18,7 +18,7 @@ test('a broker waits for the one before it, and a controller counts no voter tha
   const stderr = vi.spyOn(process.stderr, 'write')
   await expect
     .poll(() => stderr.mock.calls.join(), { timeout: 60_000 })
-    .toContain('broker 3 is down or behind')
+    .toContain('broker 3 is unreachable or behind')
   await cluster.restart(3)
   expect(await waiting).toMatchObject({ code: 0, stdout: 'node 1 can stop\n' })
   expect((await admin.describeTopics(['t']))[0].partitions[0].isr).toHaveLength(3)
@@ -27,7 +27,7 @@ test('a broker waits for the one before it, and a controller counts no voter tha
   const [stopped, next] = [101, 102, 103].filter((id) => id !== leaderId)
   await cluster.stop(stopped)
   expect(await canStop(cluster, String(next), '--wait-timeout', '1s')).toMatchObject(
-    failure(`controller ${stopped} is down or behind`),
+    failure(`controller ${stopped} is unreachable or behind`),
   )
 }, 120_000)
 

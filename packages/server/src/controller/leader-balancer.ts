@@ -12,13 +12,14 @@ import {
   type DecisionContext,
   ReturningBrokers,
 } from '@millrace/controller'
-import type { MetadataImage, MetadataRecord } from '@millrace/metadata'
+import type { BrokerImage, MetadataImage, MetadataRecord } from '@millrace/metadata'
 import type { leaderBalanceArea } from '../config/cluster-keys.ts'
+import { trialDial } from './trial-dial.ts'
 
 export type LeaderBalanceConfig = ConfigOf<typeof leaderBalanceArea>
 
 interface LeaderBalancerOptions {
-  readonly env: Pick<Env, 'timers' | 'clock'>
+  readonly env: Pick<Env, 'timers' | 'clock' | 'net' | 'log'>
   readonly config: LeaderBalanceConfig
   /** Null once this node may no longer decide. */
   readonly context: () => Pick<DecisionContext, 'image' | 'config' | 'sessions'> | null
@@ -27,12 +28,18 @@ interface LeaderBalancerOptions {
 
 /** Pause before a round, so that clients find the new leaders before more partitions move. */
 const ROUND_MS = 1000
+const DIAL_TIMEOUT_MS = 2000
+/** Twice as long as Kubernetes caches a name. After that, a firewall may be all that keeps the controller from the broker. */
+const DIALS_MS_MAX = 60_000
 
 export class LeaderBalancer {
   readonly #options: LeaderBalancerOptions
   readonly #returning: ReturningBrokers
   /** The brokers that are getting their leaderships back. That takes several rounds if they have very many. */
   readonly #due = new Set<NodeId>()
+  /** When the dials began, for each returning broker that has not answered one yet. */
+  readonly #firstDials = new Map<NodeId, { readonly epoch: number; readonly atMs: number }>()
+  #isStopped = false
   #checkTimer: TimerId
   #roundTimer: TimerId | null = null
 
@@ -51,6 +58,7 @@ export class LeaderBalancer {
 
   stop(): void {
     const { timers } = this.#options.env
+    this.#isStopped = true
     timers.cancel(this.#checkTimer)
     if (this.#roundTimer !== null) timers.cancel(this.#roundTimer)
   }
@@ -59,7 +67,8 @@ export class LeaderBalancer {
     const { env, config, context } = this.#options
     return env.timers.after(config.intervalMs, () => {
       this.#checkTimer = this.#armCheck()
-      for (const id of context()?.image.brokers.keys() ?? []) this.#due.add(id)
+      for (const broker of context()?.image.brokers.values() ?? [])
+        if (!this.#isBeingDialled(broker)) this.#due.add(broker.id)
       if (this.#roundTimer === null) this.#runRound()
     })
   }
@@ -73,21 +82,50 @@ export class LeaderBalancer {
   }
 
   #runRound(): void {
-    const { env, config, append } = this.#options
     const context = this.#options.context()
     if (context === null) return
     const { image, sessions } = context
-    const nowMs = env.clock.monoMs()
-    const returned = this.#returning.takeDue(image, sessions, nowMs)
-    for (const id of returned) this.#due.add(id)
+    for (const id of this.#returning.takeDue(image, sessions, this.#options.env.clock.monoMs()))
+      void this.#returnIfReachable(image.brokers.get(id)!)
+    this.#electDue()
+  }
+
+  /**
+   * A broker catches up over connections that it has dialled itself. After a restart in a container, caches may still
+   * resolve its name to the old address, so neither followers nor clients would find it as a leader.
+   */
+  async #returnIfReachable(broker: BrokerImage): Promise<void> {
+    const { env } = this.#options
+    const { id, epoch } = broker
+    const endpoint = broker.endpoints[0]!
+    if (this.#firstDials.get(id)?.epoch !== epoch) this.#firstDials.set(id, { epoch, atMs: env.clock.monoMs() })
+    const outcome = await trialDial(env, endpoint, DIAL_TIMEOUT_MS)
+    if (this.#isStopped) return
+    if (outcome !== 'open' && this.#isBeingDialled(broker)) {
+      this.#returning.onPutOff(id)
+      return this.#maybeArmRound()
+    }
+    this.#firstDials.delete(id)
+    if (outcome !== 'open')
+      return env.log.warn({ broker: id, endpoint }, "this broker can't be dialled, so its leaderships wait for the periodic check")
+    this.#returning.onReturned(broker, env.clock.monoMs())
+    this.#due.add(id)
+    this.#electDue()
+  }
+
+  #isBeingDialled({ id, epoch }: BrokerImage): boolean {
+    const first = this.#firstDials.get(id)
+    return first?.epoch === epoch && this.#options.env.clock.monoMs() - first.atMs < DIALS_MS_MAX
+  }
+
+  #electDue(): void {
+    const { config, append } = this.#options
+    const context = this.#options.context()
+    if (context === null) return
     if (this.#due.size === 0) return this.#maybeArmRound()
     const decision = balanceLeaders(context, config.imbalancePercentage, this.#due)
-    const { records, response } = decision
-    for (const id of returned)
-      if (records.some((record) => record.type === 'PartitionChangeRecord' && record.leader === id))
-        this.#returning.onReturned(image.brokers.get(id)!, nowMs)
-    if (!response.isCutShort) this.#due.clear()
+    if (!decision.response.isCutShort) this.#due.clear()
     this.#maybeArmRound()
-    if (records.length > 0) append(decision)
+    if (decision.records.length > 0) append(decision)
   }
 }

@@ -3,6 +3,7 @@
  * refusal counts. Silence, an unreachable host or a slow answer may be the network's fault.
  */
 import type { Endpoint, Net, Timers } from '@millrace/base'
+import { trialDial } from './trial-dial.ts'
 
 interface GoneCheckEnv {
   readonly net: Net
@@ -27,22 +28,8 @@ export async function isProcessGone(
   let refusals = 0
   for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
     if (attempt > 0) await new Promise<void>((resolve) => env.timers.after(pauseMs, resolve))
-    refusals = (await isRefused(env, endpoint)) ? refusals + 1 : 0
+    refusals = (await trialDial(env, endpoint, DIAL_TIMEOUT_MS)) === 'refused' ? refusals + 1 : 0
     if (refusals === REFUSALS_NEEDED) return true
   }
   return false
-}
-
-function isRefused({ net, timers }: GoneCheckEnv, endpoint: Endpoint): Promise<boolean> {
-  return new Promise((resolve) => {
-    const conn = net.dial(endpoint, {
-      onOpen: () => conn.destroy(),
-      onData() {},
-      onClose(reason) {
-        timers.cancel(timer)
-        resolve(reason === 'refused')
-      },
-    })
-    const timer = timers.after(DIAL_TIMEOUT_MS, () => conn.destroy())
-  })
 }

@@ -529,6 +529,22 @@ describe('leaders', () => {
     return controller.request('AlterPartition', request, context)
   }
 
+  beforeEach(() => listenAs(1))
+
+  test.each([
+    [20_000, 0],
+    [100_000, 200],
+  ])('wait while the broker cannot be dialled for %d ms, and %d s more', async (ms, seconds) => {
+    await createReplicated()
+    await dropOut()
+    silence = 'unreachable'
+    await alter(2, 2, 1)
+    await beatFor(ms, 1, 2)
+    expect(partition().leader).toBe(2)
+    silence = null
+    expect(await secondsUntilReturn()).toBeOneOf([seconds, seconds + 1])
+  })
+
   async function dropOut(): Promise<void> {
     await controller.request('BrokerHeartbeat', { ...heartbeat(1), wantFence: true }, context)
     await beat(1)
