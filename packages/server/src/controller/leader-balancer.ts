@@ -98,7 +98,8 @@ export class LeaderBalancer {
     const { env } = this.#options
     const { id, epoch } = broker
     const endpoint = broker.endpoints[0]!
-    if (this.#firstDials.get(id)?.epoch !== epoch) this.#firstDials.set(id, { epoch, atMs: env.clock.monoMs() })
+    if (this.#firstDials.get(id)?.epoch !== epoch)
+      this.#firstDials.set(id, { epoch, atMs: env.clock.monoMs() })
     const outcome = await trialDial(env, endpoint, DIAL_TIMEOUT_MS)
     if (this.#isStopped) return
     if (outcome !== 'open' && this.#isBeingDialled(broker)) {
@@ -107,7 +108,10 @@ export class LeaderBalancer {
     }
     this.#firstDials.delete(id)
     if (outcome !== 'open')
-      return env.log.warn({ broker: id, endpoint }, "this broker can't be dialled, so its leaderships wait for the periodic check")
+      return env.log.warn(
+        { broker: id, endpoint },
+        "this broker can't be dialled, so its leaderships wait for the periodic check",
+      )
     this.#returning.onReturned(broker, env.clock.monoMs())
     this.#due.add(id)
     this.#electDue()
