@@ -59,6 +59,12 @@ export default defineConfig({
       project('systems', { ...withProcesses, maxWorkers: 3, sequence: { groupOrder: 2 } }),
       project('browser', { ...withProcesses, fileParallelism: false }),
       project('compose', { testTimeout: 300_000, hookTimeout: 600_000 }),
+      project('kubernetes', {
+        ...native,
+        testTimeout: 900_000,
+        hookTimeout: 1_200_000,
+        fileParallelism: false,
+      }),
     ],
   },
 })

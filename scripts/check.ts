@@ -4,7 +4,7 @@
  *
  *   pnpm test                  every package's own behaviour: types, format, lint, tidy, unit, simulation
  *   pnpm test --long           processes and other people's clients: integration, compose, chaos, browser, hunt
- *   pnpm test --systems        other people's servers, such as Apache Kafka
+ *   pnpm test --systems        other people's servers: systems (such as Apache Kafka), kubernetes
  *   pnpm test --only unit      one step
  *   pnpm test --changed [REF]  what the changes since REF (by default, HEAD) can reach in the first two tiers
  *   pnpm test --verbose        with the output of the steps, which then run one after another
@@ -85,7 +85,7 @@ function changes(): Affected | null {
   const unknown = values.changed ? other : positionals[0]
   if (unknown !== undefined) refuse(`what is '${unknown}'?`)
   if (!values.changed) return null
-  if (values.long || values.systems || values.only === 'systems')
+  if (values.long || values.systems || values.only === 'systems' || values.only === 'kubernetes')
     refuse('--changed chooses among the steps of the first two tiers; narrow it with --only STEP')
   let changed: string[]
   try {

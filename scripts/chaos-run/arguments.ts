@@ -6,7 +6,7 @@ export class UsageError extends Error {
   override readonly name = 'UsageError'
 }
 
-const TARGETS = ['local', 'compose'] as const
+const TARGETS = ['local', 'compose', 'kubernetes'] as const
 export type TargetName = (typeof TARGETS)[number]
 
 export interface RunArguments {
@@ -82,8 +82,7 @@ function parse<T extends ParseArgsOptionsConfig>(args: readonly string[], option
 
 function targetNamed(name: string): TargetName {
   const found = TARGETS.find((target) => target === name)
-  if (found === undefined)
-    throw new UsageError(`--target: there is no '${name}', only ${TARGETS.join(' and ')}`)
+  if (found === undefined) throw new UsageError(`--target: there is no '${name}', only ${TARGETS.join(', ')}`)
   return found
 }
 

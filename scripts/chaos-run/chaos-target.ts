@@ -1,7 +1,4 @@
-/**
- * A cluster to inject faults into, made of processes or containers. Every call resolves when its work is
- * done.
- */
+/** A cluster to inject faults into, made of processes, containers or pods. Every call resolves when its work is done. */
 import type { FaultKind } from './fault.ts'
 
 export type NodeState = 'running' | 'paused' | 'down'
@@ -9,6 +6,8 @@ export type NodeState = 'running' | 'paused' | 'down'
 export interface ChaosTarget extends AsyncDisposable {
   /** Addresses of all brokers, as `host:port,…`. */
   readonly bootstrap: string
+  /** The command that a client must run under, if it can't reach those addresses otherwise. */
+  readonly clientPrefix?: string
   /** Names of all nodes, `broker-1`, `controller-101`, … */
   readonly nodes: readonly string[]
   /** What can't be done to this target, with the reason. */

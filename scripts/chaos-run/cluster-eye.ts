@@ -29,11 +29,13 @@ export class ClusterEye implements AsyncDisposable {
   async nodeOf(aim: string): Promise<string> {
     const role = ROLES.find((name) => name === aim)
     if (role === undefined) return aim
+    const { nodes } = this.#options
     try {
-      return role === 'leader' ? `broker-${await this.#leader()}` : `controller-${await this.#controller()}`
+      const id = await (role === 'leader' ? this.#leader() : this.#controller())
+      return nodes.find((name) => name.endsWith(`-${id}`)) ?? firstWith(role, nodes)
     } catch (error) {
       if (!(error instanceof MillraceError)) throw error
-      return this.#options.nodes.find((name) => name.startsWith(prefixOf(role)))!
+      return firstWith(role, nodes)
     }
   }
 
@@ -85,6 +87,7 @@ export class ClusterEye implements AsyncDisposable {
   }
 }
 
-function prefixOf(role: Role): string {
-  return role === 'leader' ? 'broker' : 'controller'
+/** Without nodes that are only controllers, the brokers have both roles. */
+function firstWith(role: Role, nodes: readonly string[]): string {
+  return nodes.find((name) => name.startsWith(role === 'leader' ? 'broker' : 'controller')) ?? nodes[0]!
 }

@@ -1,11 +1,11 @@
 /** Reads one partition from start to end with a fresh client. The verdict is based on this read. */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { HistoryRecorder, Value } from '@millrace/checker'
-import { Admin, MillraceError } from '@millrace/client'
+import { Admin, type ClientOptions, MillraceError } from '@millrace/client'
 import { Consumer } from '@millrace/consumer-client'
 import type { Place } from './place.ts'
 
-export interface FinalReadOptions {
+export interface FinalReadOptions extends Pick<ClientOptions, 'tls' | 'sasl'> {
   readonly bootstrap: string
   readonly place: Place
   readonly recorder: HistoryRecorder
@@ -22,14 +22,14 @@ const POLL_RECORDS = 500
 
 /** Never throws because of the cluster: the history says why it could not be read. */
 export async function finalRead(options: FinalReadOptions): Promise<void> {
-  const { bootstrap, place, recorder } = options
+  const { bootstrap, tls, sasl, place, recorder } = options
   const { key, topic, partition } = place
   const proc = `final-${key}`
   recorder.record({ proc, f: 'final', type: 'invoke', mops: [['e', key, 0]] })
   const signal = AbortSignal.timeout(TIMEOUT_MS)
   try {
     const endOffset = await endOf(options, signal)
-    await using consumer = new Consumer({ bootstrap })
+    await using consumer = new Consumer({ bootstrap, tls, sasl })
     let polled: [number, Value][] = []
     const poll = (): void => {
       if (polled.length > 0)
@@ -50,11 +50,11 @@ export async function finalRead(options: FinalReadOptions): Promise<void> {
 }
 
 async function endOf(
-  { bootstrap, place, endOffsetMin }: FinalReadOptions,
+  { bootstrap, tls, sasl, place, endOffsetMin }: FinalReadOptions,
   signal: AbortSignal,
 ): Promise<number> {
   const { topic, partition } = place
-  await using admin = new Admin({ bootstrap })
+  await using admin = new Admin({ bootstrap, tls, sasl })
   const deadline = performance.now() + END_WAIT_MS
   for (;;) {
     const [end] = await admin.listOffsets([{ topic, partition, at: 'end' }], { signal })

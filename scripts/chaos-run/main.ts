@@ -1,7 +1,7 @@
 /**
  * Breaks a cluster on purpose, and says what was lost.
  *
- *   scripts/chaos run [--target local|compose] [--minutes 1] [--seed N] [--faults kill,pause,…|all|none]
+ *   scripts/chaos run [--target local|compose|kubernetes] [--minutes 1] [--seed N] [--faults kill,pause,…|all|none]
  *                     [--replication-factor 3] [--topics 1] [--partitions 3] [--history FILE]
  *                     [--kcat] a Kafka client writes, too      [--plain-producers] without idempotence
  *                     [--transactions] transactional clients write, too
@@ -13,9 +13,11 @@
  *
  * HAND COMMANDS
  *
- * A run starts three controllers and three brokers, and stops them at the end. Exit code: 0 nothing is wrong; 1 an
- * acknowledged record was lost, duplicated or reordered, a transaction was torn or did not end, or a node exited by
- * itself; 2 undecided, or invalid arguments; 3 this machine can't run the chosen target.
+ * A run starts three controllers and three brokers, and stops them at the end. The target kubernetes has three pods with
+ * both roles, always in the cluster of scripts/kubernetes.
+ *
+ * Exit code: 0 nothing is wrong; 1 an acknowledged record was lost, duplicated or reordered, a transaction was torn or did
+ * not end, or a node exited by itself; 2 undecided, or invalid arguments; 3 this machine can't run the chosen target.
  */
 import { createReadStream, createWriteStream, existsSync, mkdtempSync } from 'node:fs'
 import { once } from 'node:events'
@@ -31,10 +33,13 @@ import { type FaultKind, FAULTS } from './fault.ts'
 import { HAND_COMMANDS, HandError, isHandCommand, requireArguments } from './hand.ts'
 import { View } from './view.ts'
 
+const SIGNALS = ['SIGINT', 'SIGTERM'] as const
 const SEED_LIMIT = 2 ** 31
 /** What a shell says of a program that Ctrl-C ended. */
 const INTERRUPTED = 130
 const NOT_TESTED = 3
+/** Set only in the copy of this script that `repeatInKubernetes` starts. */
+const LOADED_IMAGE = process.env['CHAOS_LOADED_IMAGE']
 
 /** What a target needs is missing on this machine. */
 class TargetMissing extends Error {
@@ -42,6 +47,9 @@ class TargetMissing extends Error {
 }
 
 const view = new View()
+
+// That copy must not outlive the original, and their channel must not keep it alive.
+process.once('disconnect', () => process.exit(INTERRUPTED)).channel?.unref()
 
 process.exitCode = await main(process.argv.slice(2))
 
@@ -67,6 +75,10 @@ async function main([name, ...args]: string[]): Promise<number> {
 }
 
 async function run(options: RunArguments): Promise<number> {
+  if (options.target === 'kubernetes' && LOADED_IMAGE === undefined) {
+    possibleFaults((await import('./kubernetes-target.ts')).NOT_ON_KUBERNETES, options)
+    return await repeatInKubernetes()
+  }
   const seed = options.seed ?? Math.floor(Math.random() * SEED_LIMIT)
   const historyFile =
     options.history ?? join(mkdtempSync(join(tmpdir(), 'millrace-chaos-')), 'history.ndjson')
@@ -78,7 +90,7 @@ async function run(options: RunArguments): Promise<number> {
   let problems: readonly string[]
   {
     await using target = await bringUp(options.target, options.faults)
-    const faults = possibleFaults(target, options)
+    const faults = possibleFaults(target.missing, options)
     view.say(`${target.nodes.join(', ')} at ${target.bootstrap}`)
     const durationMs = options.minutes * 60_000
     const how = { ...options, faults, target, seed, durationMs, kcat, historyFile, view, signal }
@@ -93,6 +105,7 @@ async function run(options: RunArguments): Promise<number> {
 
 async function up(args: readonly string[]): Promise<number> {
   const { target: name } = upArguments(args)
+  if (name === 'kubernetes' && LOADED_IMAGE === undefined) return await repeatInKubernetes()
   const signal = interruption()
   const { holdUp } = await import('./up.ts')
   await using target = await bringUp(name, Object.keys(FAULTS) as FaultKind[])
@@ -133,15 +146,35 @@ async function judge(file: string): Promise<number> {
 async function bringUp(name: TargetName, faults: readonly FaultKind[]): Promise<ChaosTarget> {
   view.say(`bringing up a cluster (${name})`)
   if (name === 'local') return await (await import('./local-target.ts')).startLocal(faults)
+  if (name === 'kubernetes')
+    return await (await import('./kubernetes-target.ts')).startKubernetes(LOADED_IMAGE!)
   const compose = await (await import('./compose-target.ts')).startCompose()
   if (typeof compose === 'string') throw new TargetMissing(`--target compose: ${compose}`)
   return compose
 }
 
+/** Clients reach pods only from the cluster's network, so the same command runs again in there. @returns its exit code */
+async function repeatInKubernetes(): Promise<number> {
+  const { forkInKubernetes, openKubernetes } = await import('../../test/rig/kubernetes.ts')
+  view.say('preparing Kubernetes and the image')
+  const found = await openKubernetes()
+  if (typeof found === 'string') throw new TargetMissing(`--target kubernetes: ${found}`)
+  await using cluster = found
+  const env = { ...process.env, CHAOS_LOADED_IMAGE: cluster.images[0] }
+  // In a session of its own, or it would get each Ctrl-C twice.
+  const copy = forkInKubernetes(import.meta.filename, process.argv.slice(2), { env, detached: true })
+  for (const signal of SIGNALS) process.on(signal, () => copy.kill(signal))
+  const [code] = (await once(copy, 'exit')) as [number | null]
+  return code ?? INTERRUPTED
+}
+
 /** Reports unsupported faults before anything is broken. It is an error if the user named one explicitly. */
-function possibleFaults(target: ChaosTarget, { faults, areFaultsChosen }: RunArguments): FaultKind[] {
+function possibleFaults(
+  missing: ChaosTarget['missing'],
+  { faults, areFaultsChosen }: RunArguments,
+): FaultKind[] {
   return faults.filter((kind) => {
-    const reason = target.missing.get(kind)
+    const reason = missing.get(kind)
     if (reason === undefined) return true
     if (areFaultsChosen) throw new UsageError(`--faults: ${kind} can't be done here: ${reason}`)
     view.say(`NOT TESTED: ${kind}: ${reason}`)
@@ -162,7 +195,7 @@ async function requireWritable(file: string): Promise<void> {
 /** The first Ctrl-C shuts down cleanly. The second exits at once. */
 function interruption(): AbortSignal {
   const abort = new AbortController()
-  for (const signal of ['SIGINT', 'SIGTERM'] as const)
+  for (const signal of SIGNALS)
     process.on(signal, () => {
       if (abort.signal.aborted) process.exit(INTERRUPTED)
       view.say(`${signal}: ending; what was acknowledged until now is judged`)

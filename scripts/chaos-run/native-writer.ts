@@ -2,7 +2,7 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import type { HistoryRecorder } from '@millrace/checker'
 import { MillraceError, type MillraceErrorCode } from '@millrace/client'
-import { Producer } from '@millrace/producer-client'
+import { Producer, type ProducerOptions } from '@millrace/producer-client'
 import type { Progress } from './progress.ts'
 import type { Place } from './place.ts'
 import type { Writer } from './writer.ts'
@@ -13,6 +13,10 @@ export interface WriterOptions {
   readonly recorder: HistoryRecorder
   readonly progress: Progress
   readonly idempotent: boolean
+  /** These win over the writer's own options. */
+  readonly producer?: Partial<ProducerOptions>
+  /** The pause between two bursts. */
+  readonly pauseMs?: number
 }
 
 const BURST = 5
@@ -36,19 +40,20 @@ export class NativeWriter implements Writer {
   }
 
   async run(): Promise<void> {
-    const { bootstrap, idempotent: enableIdempotence } = this.#options
+    const { bootstrap, idempotent: enableIdempotence, pauseMs = PAUSE_MS } = this.#options
     await using producer = new Producer({
       bootstrap,
       enableIdempotence,
       deliveryTimeoutMs: DELIVERY_MS,
       lingerMs: 0,
+      ...this.#options.producer,
     })
     let next = 0
     while (this.#isRunning) {
       const values = Array.from({ length: BURST }, (_, index) => next + index)
       next += BURST
       await Promise.all(values.map((value) => this.#send(producer, value)))
-      await delay(PAUSE_MS)
+      await delay(pauseMs)
     }
   }
 

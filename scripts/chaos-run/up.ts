@@ -21,6 +21,8 @@ export async function holdUp(target: ChaosTarget, view: View, signal: AbortSigna
     return false
   }
   view.say(`export MILLRACE_BOOTSTRAP=${target.bootstrap}`)
+  if (target.clientPrefix !== undefined)
+    view.say(`run clients like this: ${target.clientPrefix} scripts/millrace cluster describe`)
   view.say('takes commands, such as: scripts/chaos kill broker-2; ends by Ctrl-C or: scripts/chaos down')
   const ending = AbortSignal.any([signal, down.signal])
   if (!ending.aborted) await once(ending, 'abort')

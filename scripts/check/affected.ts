@@ -29,7 +29,7 @@ export function affectedBy(changed: readonly string[], imports: Imports): Affect
   if (parts.some((part) => !isTest(part) && !part.startsWith('packages/')))
     whole.push('unit', ...WHOLE_PRODUCT)
   if ([...reached].some((part) => !isTest(part) && !part.endsWith('/test'))) whole.push(...WHOLE_PRODUCT)
-  const tests = [...reached].filter((part) => isTest(part) && projectOf(part) !== 'systems')
+  const tests = [...reached].filter((part) => isTest(part) && !part.endsWith('.systems.test.ts'))
   return new Map([...Map.groupBy(tests, stepOf), ...whole.map((step): [string, string[]] => [step, []])])
 }
 

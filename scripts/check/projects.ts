@@ -8,6 +8,8 @@ interface Files {
 
 /** A file belongs to the first project that matches it. */
 const PATTERNS = {
+  /** A Kubernetes cluster. */
+  kubernetes: ['test/kubernetes/*.systems.test.ts'],
   /** Other people's servers, such as Apache Kafka. */
   systems: ['test/**/*.systems.test.ts'],
   /** A Docker engine. */

@@ -57,7 +57,8 @@ export const TIERS: Readonly<Record<'test' | 'long' | 'systems', readonly Stage[
       background: [command('hunt', simulator('--check', '--seeds', '9000..9099'))],
     },
   ],
-  systems: [TYPES, { lanes: [[vitest('systems')]] }],
+  // The chart is tested with its default timeouts, so it gets the machine to itself.
+  systems: [TYPES, { lanes: [[vitest('systems'), vitest('kubernetes')]] }],
 }
 
 export function stepsOf(stages: readonly Stage[]): Step[] {

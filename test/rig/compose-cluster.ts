@@ -2,17 +2,15 @@
  * The cluster of docker/compose.yaml, under a name and on ports of its own, with its containers killed and started at will,
  * and its links cut. Goes away with its volumes when it is disposed of.
  */
-import { execFile, spawnSync } from 'node:child_process'
+import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import { promisify } from 'node:util'
 import { Admin } from '@millrace/client'
 import { root } from './broker-process.ts'
+import { ContainerLinks } from './container-links.ts'
 import { freePort } from './free-port.ts'
 import type { DockerEngine } from './docker.ts'
-
-const run = promisify(execFile)
 
 const FILE = join(root, 'docker/compose.yaml')
 const CHAOS_FILE = join(root, 'docker/compose.chaos.yaml')
@@ -33,9 +31,6 @@ done`
 /** Sets the clock $0 to be ahead by $1 ms, in one step: the node reads it at any time. */
 const SET_CLOCK = 'echo "$1" > "/clocks/$0.new" && mv "/clocks/$0.new" "/clocks/$0"'
 
-/** What a container's links are reduced to, in each direction. */
-const SLOW_LINK = ['rate', '2mbit', 'burst', '16kb', 'latency', '400ms']
-
 /** Kills the containers first. They are thrown away, so a clean shutdown would waste time. */
 const TAKE_DOWN = [['kill'], ['down', '--volumes']]
 
@@ -51,8 +46,7 @@ export class ComposeCluster implements AsyncDisposable {
   readonly #variables: Readonly<Record<string, string>>
   readonly #containers = new Map<string, string>()
   readonly #attachments = new Map<string, Attachment>()
-  /** Network namespaces with cut or slowed traffic, each by the id of a process in it. */
-  readonly #spoiled = new Set<number>()
+  readonly #links = new ContainerLinks()
   /** One address for each broker, from this machine. */
   readonly bootstraps: readonly string[]
   /** Without it, all goes away when this process is gone. */
@@ -222,30 +216,23 @@ export class ComposeCluster implements AsyncDisposable {
   }
 
   /** Drops every packet that `from` sends to any of these. Clients on this machine still reach all of them. */
-  cut(from: string, ...to: readonly string[]): Promise<void> {
-    return this.#drop(from, 'OUTPUT', '--destination', to)
+  async cut(from: string, ...to: readonly string[]): Promise<void> {
+    await this.#links.cut(await this.#pid(from), await this.#addresses(to))
   }
 
   /** Nothing passes between it and any other node. */
   async isolate(service: string): Promise<void> {
     const others = this.services.filter((other) => other !== service)
-    await this.#drop(service, 'OUTPUT', '--destination', others)
-    await this.#drop(service, 'INPUT', '--source', others)
+    await this.#links.isolate(await this.#pid(service), await this.#addresses(others))
   }
 
   /** All that it sends, to clients on this machine as well. */
   async slow(service: string): Promise<void> {
-    await this.#inNetworkOf(service, 'tc', 'qdisc', 'replace', 'dev', 'eth0', 'root', 'tbf', ...SLOW_LINK)
+    await this.#links.slow(await this.#pid(service))
   }
 
-  /** No link is cut or slow any more. The rules of dead containers have already gone with them. */
-  async heal(): Promise<void> {
-    for (const pid of this.#spoiled) {
-      if (!existsSync(`/proc/${pid}/ns/net`)) continue
-      await enter(pid, 'iptables', '--flush')
-      await enter(pid, 'tc', 'qdisc', 'replace', 'dev', 'eth0', 'root', 'pfifo')
-    }
-    this.#spoiled.clear()
+  heal(): Promise<void> {
+    return this.#links.heal()
   }
 
   async isRunning(service: string): Promise<boolean> {
@@ -311,16 +298,8 @@ export class ComposeCluster implements AsyncDisposable {
     return Number(pid)
   }
 
-  async #drop(service: string, chain: string, side: string, others: readonly string[]): Promise<void> {
-    const attachments = await Promise.all(others.map((other) => this.#attachment(other)))
-    const addresses = attachments.map(({ address }) => address).join(',')
-    await this.#inNetworkOf(service, 'iptables', '--append', chain, side, addresses, '--jump', 'DROP')
-  }
-
-  async #inNetworkOf(service: string, ...command: readonly string[]): Promise<void> {
-    const pid = await this.#pid(service)
-    this.#spoiled.add(pid)
-    await enter(pid, ...command)
+  #addresses(services: readonly string[]): Promise<string[]> {
+    return Promise.all(services.map(async (service) => (await this.#attachment(service)).address))
   }
 
   /** The address is cached, because a container that is off the network has none. */
@@ -344,9 +323,4 @@ export class ComposeCluster implements AsyncDisposable {
   #compose(...args: string[]): Promise<string> {
     return this.#engine.compose(this.#variables, ...args)
   }
-}
-
-/** Runs a program of this machine in the network of a container. */
-async function enter(pid: number, ...command: readonly string[]): Promise<void> {
-  await run('nsenter', ['--target', String(pid), '--net', ...command])
 }

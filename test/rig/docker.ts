@@ -15,6 +15,7 @@ import {
   existsSync,
   globSync,
   mkdirSync,
+  mkdtempDisposableSync,
   openSync,
   readdirSync,
   readFileSync,
@@ -31,7 +32,7 @@ const run = promisify(execFile)
 
 const CACHE = join(root, '.cache/docker')
 const IMAGE = 'millrace-test'
-const BUILD_STAGE = 'millrace-test-build'
+const RELEASED_IMAGE = 'millrace-test-released'
 const OFFICIAL_BASE = 'node:24-bookworm-slim'
 const LOCAL_BASE = 'local/node:24-bookworm-slim'
 const INSTALL = 'Debian: apt-get install docker.io docker-compose'
@@ -134,19 +135,35 @@ export class DockerEngine implements AsyncDisposable {
   async image(): Promise<{ readonly tag: string } | string> {
     const tag = `${IMAGE}:${sourceHash()}`
     if (await this.#has(tag)) return { tag }
+    const built = await this.#build(root, tag, `${IMAGE}-build`)
+    if (typeof built !== 'string') await this.#removeOlder(tag)
+    return built
+  }
+
+  /** The same for an earlier commit, from the history of this clone. */
+  async imageOf(commit: string): Promise<{ readonly tag: string } | string> {
+    const tag = `${RELEASED_IMAGE}:${commit}`
+    if (await this.#has(tag)) return { tag }
+    using folder = mkdtempDisposableSync(join(tmpdir(), 'millrace-image-'))
+    const unpack = 'set -o pipefail; git -C "$0" archive "$1" | tar -x -C "$2"'
+    await this.#run(['bash', '-c', unpack, root, commit, folder.path], this.#env)
+    return await this.#build(folder.path, tag, `${RELEASED_IMAGE}-build`)
+  }
+
+  async #build(sources: string, tag: string, stageTag: string): Promise<{ readonly tag: string } | string> {
     // Otherwise the build would fail minutes later, and look like a broken build.
     if (!works('npm', NPM_ANSWERS)) return 'the image can not be built: the npm registry does not answer'
     const chosen = process.env['BASE_IMAGE'] ?? ((await this.#has(OFFICIAL_BASE)) ? OFFICIAL_BASE : null)
     const base = chosen ?? (await this.#makeBase())
     if (typeof base !== 'string') return base.problem
-    const build = ['build', '-f', join(root, 'docker/Dockerfile'), '--build-arg', `BASE_IMAGE=${base}`]
-    // Our own engine has no bridge, so downloads go through this machine's network.
-    const forDownloads = this.#own === null ? [] : ['--network', 'host']
+    const build = ['build', '-f', join(sources, 'docker/Dockerfile'), '--build-arg', `BASE_IMAGE=${base}`]
+    // Without a default bridge, as in our own engine, downloads go through this machine's network.
+    const networks = (await this.docker('network', 'ls', '--format', '{{.Name}}')).split('\n')
+    const forDownloads = networks.includes('bridge') ? [] : ['--network', 'host']
     // A tag keeps its layers, so the next build can reuse them.
-    await this.docker(...build, ...forDownloads, '--target', 'build', '-t', BUILD_STAGE, root)
+    await this.docker(...build, ...forDownloads, '--target', 'build', '-t', stageTag, sources)
     // The last stage runs a broker on the default ports, which other tests may use on this machine.
-    await this.docker(...build, '--network', 'none', '-t', tag, root)
-    await this.#removeOlder(tag)
+    await this.docker(...build, '--network', 'none', '-t', tag, sources)
     return { tag }
   }
 

@@ -1,0 +1,148 @@
+/** A secured release with its clients, and what must hold after each change to it. */
+import assert from 'node:assert/strict'
+import { randomUUID, X509Certificate } from 'node:crypto'
+import { Admin, type PartitionDescription } from '@millrace/client'
+import type { Authority } from '../rig/certificates.ts'
+import { type ChartRelease, imageValue, type Pod } from '../rig/chart-release.ts'
+import { BULK, Bulk } from './bulk.ts'
+import { eventually } from './eventually.ts'
+import { type IsrChange, isrChanges } from './isr-changes.ts'
+import { GROUP, type Login, ORDERS, Traffic } from './traffic.ts'
+
+interface Images {
+  /** The image that is installed. */
+  readonly first: string
+  readonly current: string
+}
+
+interface Expectation {
+  /** The pods that the change replaces. All others must keep running. */
+  readonly replaces: readonly number[]
+  /** Only then may an ISR fall below 2, and the group read a record again. */
+  readonly isOutage?: boolean
+}
+
+export const CONTROLLERS = [0, 1, 2]
+
+export class Installation {
+  readonly release: ChartRelease
+  readonly authority: Authority
+  readonly images: Images
+  readonly admin: Admin
+  readonly traffic: Traffic
+  readonly bulk: Bulk
+  readonly #passwords = { admin: randomUUID(), shop: randomUUID() }
+
+  constructor(release: ChartRelease, authority: Authority, images: Images) {
+    this.release = release
+    this.authority = authority
+    this.images = images
+    this.admin = new Admin(this.#login('admin'))
+    this.bulk = new Bulk(this.#login('admin'))
+    this.traffic = new Traffic(this.#login('shop'))
+  }
+
+  /** The traffic's topic, user and permissions all come from the values. */
+  async install(): Promise<void> {
+    const { admin, shop } = this.#passwords
+    await this.issueCertificate()
+    await this.release.setSecret('auth', {
+      'node-password': randomUUID(),
+      'admin-password': admin,
+      'metrics-token': randomUUID(),
+    })
+    await this.release.setSecret('shop', { password: shop })
+    const acls = [
+      { producer: true, topics: [ORDERS.name] },
+      { consumer: true, topics: [ORDERS.name], groups: [GROUP] },
+    ]
+    await this.release.upgrade({
+      image: imageValue(this.images.first),
+      jobs: { image: this.images.current },
+      tls: { existingSecret: 'tls' },
+      auth: { existingSecret: 'auth' },
+      topics: [ORDERS, BULK],
+      users: [{ name: 'shop', passwordSecret: { name: 'shop', key: 'password' }, acls }],
+    })
+    this.traffic.start()
+    assert.deepEqual((await this.traffic.takeTally()).errors, [])
+  }
+
+  /** Puts a new certificate into the Secret. @returns its fingerprint */
+  async issueCertificate(): Promise<string> {
+    const { cert, key } = await this.authority.issue([
+      this.release.serviceHost,
+      `*.${this.release.podDomain}`,
+    ])
+    await this.release.setSecret('tls', { 'tls.crt': cert, 'tls.key': key, 'ca.crt': this.authority.cert })
+    return new X509Certificate(cert).fingerprint256
+  }
+
+  /** Makes a change, waits until the cluster is whole again, and checks what happened meanwhile. @returns the figures */
+  async change({ replaces, isOutage = false }: Expectation, act: () => Promise<unknown>): Promise<string[]> {
+    const before = await this.#whole()
+    const { highWatermark } = await this.admin.describeQuorum()
+    await act()
+    const after = await this.#whole()
+    const { acknowledged, repeated, pauseMs, errors } = await this.traffic.takeTally()
+    assert.deepEqual(errors, [])
+
+    const replaced = after.filter(({ id, uid }) => before.some((old) => old.id === id && old.uid !== uid))
+    assert.deepEqual({ replaced: replaced.map(({ id }) => id) }, { replaced: replaces })
+    for (const { id, restarts } of after)
+      assert.equal(restarts, 0, `the container of pod ${id} has restarted`)
+
+    const changes = (await this.#isrChanges()).filter(({ offset }) => offset >= highWatermark)
+    const smallest = Math.min(3, ...changes.map(({ isr }) => isr.length))
+    if (replaces.length > 0) assert.ok(smallest < 3, 'the metadata log does not show the restart')
+    if (!isOutage) {
+      const small = changes.filter(({ isr }) => isr.length < 2)
+      assert.equal(small.length, 0, `${small.length} ISRs fell below 2, first ${JSON.stringify(small[0])}`)
+      assert.equal(repeated, 0, `the group has read ${repeated} records twice`)
+    }
+    return [
+      `${acknowledged} records, ${repeated} read twice`,
+      `longest pause ${(pauseMs / 1000).toFixed(1)} s`,
+      `smallest ISR ${smallest} in ${changes.length} changes`,
+    ]
+  }
+
+  async #isrChanges(): Promise<IsrChange[]> {
+    const { leaderId, highWatermark } = await this.admin.describeQuorum()
+    return isrChanges(await this.release.volumeOf(leaderId), highWatermark)
+  }
+
+  /** The partitions of all topics, internal ones too. */
+  async partitions(): Promise<PartitionDescription[]> {
+    const names = (await this.admin.listTopics()).map(({ name }) => name)
+    return (await this.admin.describeTopics(names)).flatMap(({ partitions }) => partitions)
+  }
+
+  /** Waits until all pods are ready, and each partition has three replicas in sync. */
+  async #whole(): Promise<Pod[]> {
+    const count = Number(
+      await this.release.kubectl('get', 'statefulset/millrace', '--output=jsonpath={.spec.replicas}'),
+    )
+    return await eventually(async () => {
+      const pods = await this.release.pods()
+      assert.ok(
+        pods.length === count && pods.every(({ isReady }) => isReady),
+        `there are not ${count} ready pods`,
+      )
+      for (const partition of await this.partitions())
+        assert.ok(
+          partition.isr.length === 3 && partition.replicas.length === 3,
+          `not in sync: ${JSON.stringify(partition)}`,
+        )
+      return pods
+    })
+  }
+
+  #login(username: 'admin' | 'shop'): Login {
+    return {
+      bootstrap: `${this.release.serviceHost}:9092`,
+      tls: { ca: this.authority.cert },
+      sasl: { mechanism: 'scram-sha-512', username, password: this.#passwords[username] },
+    }
+  }
+}

@@ -1,0 +1,195 @@
+/** What an operator does to a release. Each step returns its figures, or throws. */
+import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { globSync, statSync } from 'node:fs'
+import { join } from 'node:path'
+import { connect } from 'node:tls'
+import { BROKER_PODS, imageValue, PATIENTLY } from '../rig/chart-release.ts'
+import { BULK, BULK_BYTES } from './bulk.ts'
+import { eventually } from './eventually.ts'
+import { CONTROLLERS, type Installation } from './installation.ts'
+
+export const STEPS = {
+  install,
+  validate,
+  'helm test': (on) => on.change({ replaces: [] }, () => on.release.helm('test', 'millrace', PATIENTLY)),
+  'same values': (on) => on.change({ replaces: [] }, () => on.release.upgrade({})),
+  'new certificate': changeCertificate,
+  update,
+  rollback,
+  backlog: restartBehindBacklog,
+  'delete all pods': deleteAllPods,
+  'empty a volume': emptyVolume,
+  'scale to 5': (on) => scale(on, [0, 1, 2, 3, 4]),
+  'scale to 3': (on) => scale(on, [0, 1, 2]),
+  verdict: async ({ bulk, traffic }) => [
+    `${megabytes(await bulk.verify())} MB of bulk intact\n${await traffic.verdict()}`,
+  ],
+} satisfies Record<string, (on: Installation) => Promise<string[]>>
+
+export type StepName = keyof typeof STEPS
+
+const TLS_PORTS = [9091, 9092, 9093, 8092]
+/** Much less than the 300 s of the periodic election, which must not be what passes the test. */
+const LEADERS_RETURN_MS = 60_000
+
+async function install(on: Installation): Promise<string[]> {
+  await on.install()
+  return [await runsImage(on, on.images.first)]
+}
+
+async function validate({ release }: Installation): Promise<string[]> {
+  const variants = [
+    {},
+    { brokers: 1, insecure: true, tls: {}, auth: {}, users: [] },
+    { brokers: 5, external: { enabled: true, host: 'broker-{id}.example.com' } },
+    { external: { enabled: true, type: 'NodePort', host: '{nodeIP}', firstNodePort: 30_010 } },
+    { metrics: { grafanaDashboard: { enabled: true } } },
+  ]
+  let objects = 0
+  for (const values of variants) objects += (await release.validate(values)).length
+  await assert.rejects(release.validate({ affinity: { nodeAffinity: { misspelt: {} } } }), /unknown field/)
+  await assert.rejects(
+    release.validate({ containerSecurityContext: { allowPrivilegeEscalation: true } }),
+    /PodSecurity/,
+  )
+  return [`${objects} objects from ${variants.length} sets of values`]
+}
+
+function changeCertificate(on: Installation): Promise<string[]> {
+  return on.change({ replaces: [] }, async () => {
+    const fingerprint = await on.issueCertificate()
+    for (const host of CONTROLLERS.map((id) => on.release.hostOf(id)))
+      for (const port of TLS_PORTS)
+        await eventually(async () => {
+          await using socket = connect({ host, port, ca: on.authority.cert })
+          await once(socket, 'secureConnect')
+          assert.equal(
+            socket.getPeerCertificate().fingerprint256,
+            fingerprint,
+            `${host}:${port} has the old certificate`,
+          )
+        })
+  })
+}
+
+async function update(on: Installation): Promise<string[]> {
+  const figures = await on.change({ replaces: CONTROLLERS }, () =>
+    on.release.upgrade({ image: imageValue(on.images.current) }),
+  )
+  return [...figures, await leadersReturn(on), await runsImage(on, on.images.current)]
+}
+
+async function rollback(on: Installation): Promise<string[]> {
+  const figures = await on.change({ replaces: CONTROLLERS }, () =>
+    on.release.helm('rollback', 'millrace', '--wait', PATIENTLY),
+  )
+  return [...figures, await runsImage(on, on.images.first)]
+}
+
+/** The pod that a restart takes first stays away while the bulk is written. Nothing but the chart holds the next one back. */
+async function restartBehindBacklog(on: Installation): Promise<string[]> {
+  const { release } = on
+  const volume = await release.volumeOf(2)
+  let catchUpMs = 0
+  const figures = await on.change({ replaces: CONTROLLERS }, async () => {
+    await release.holdNewPods()
+    await release.kubectl('delete', 'pod/millrace-2')
+    await on.bulk.fill()
+    assert.equal(bulkBytesIn(volume), 0)
+    const startMs = performance.now()
+    await release.restart()
+    await release.kubectl(
+      'wait',
+      'statefulset/millrace',
+      '--for=jsonpath={.status.readyReplicas}=3',
+      PATIENTLY,
+    )
+    assert.ok(bulkBytesIn(volume) >= BULK_BYTES, 'the pod was ready before it had copied its backlog')
+    catchUpMs = performance.now() - startMs
+    await release.kubectl('rollout', 'status', 'statefulset/millrace', PATIENTLY)
+  })
+  const backlog = `ready with ${megabytes(bulkBytesIn(volume))} MB copied after ${Math.round(catchUpMs / 1000)} s`
+  return [...figures, backlog, await leadersReturn(on)]
+}
+
+async function deleteAllPods(on: Installation): Promise<string[]> {
+  const figures = await on.change({ replaces: CONTROLLERS, isOutage: true }, () =>
+    on.release.kubectl('delete', 'pods', BROKER_PODS),
+  )
+  return [...figures, await leadersReturn(on)]
+}
+
+/** Takes the active controller's volume, as an operator replaces a disk. */
+async function emptyVolume(on: Installation): Promise<string[]> {
+  const { release, admin } = on
+  await on.bulk.fill()
+  const { leaderId, voters: before } = await admin.describeQuorum()
+  const figures = await on.change({ replaces: [leaderId] }, () =>
+    release.kubectl('delete', `pvc/data-millrace-${leaderId}`, `pod/millrace-${leaderId}`, PATIENTLY),
+  )
+  const { voters } = await admin.describeQuorum()
+  assert.deepEqual(idsOf(voters), CONTROLLERS)
+  const fresh = voters.filter(({ directoryId }) => before.every((old) => old.directoryId !== directoryId))
+  assert.deepEqual(idsOf(fresh), [leaderId], 'the pod is ready, but its new volume has no vote')
+  const bytes = bulkBytesIn(await release.volumeOf(leaderId))
+  assert.ok(bytes >= BULK_BYTES, `the new volume has only ${bytes} bytes`)
+  return [...figures, `${megabytes(bytes)} MB copied`, await leadersReturn(on)]
+}
+
+async function scale(on: Installation, ids: readonly number[]): Promise<string[]> {
+  const { release, admin } = on
+  await on.bulk.fill()
+  const figures = await on.change({ replaces: [] }, async () => {
+    await release.upgrade({ brokers: ids.length })
+    assert.deepEqual(await admin.listPartitionReassignments(), [])
+  })
+  assert.deepEqual(idsOf(await admin.listBrokers()), ids)
+  assert.deepEqual(idsOf((await admin.describeQuorum()).voters), CONTROLLERS)
+  const { replicas } = await admin.describeReplicas(null)
+  const bytes = ids.map((id) =>
+    sum(replicas.filter(({ broker }) => broker === id).map(({ sizeBytes }) => sizeBytes!)),
+  )
+  const leaders = await leaderCounts(on, ids)
+  const spread = `${bytes.map(megabytes).join('/')} MB; leaders ${leaders.join('/')}`
+  assert.ok(sum(bytes) >= 3 * BULK_BYTES, `bytes are missing: ${spread}`)
+  assert.ok(Math.max(...bytes) <= 1.1 * Math.min(...bytes), `bytes are uneven: ${spread}`)
+  assert.ok(Math.max(...leaders) - Math.min(...leaders) <= 1, `leaders are uneven: ${spread}`)
+  return [...figures, spread]
+}
+
+async function leadersReturn(on: Installation): Promise<string> {
+  await eventually(async () => {
+    const astray = (await on.partitions()).filter(({ leader, replicas }) => leader !== replicas[0])
+    assert.equal(astray.length, 0, `${astray.length} partitions are not led by their first replica`)
+  }, LEADERS_RETURN_MS)
+  return `leaders ${(await leaderCounts(on, CONTROLLERS)).join('/')}`
+}
+
+async function leaderCounts(on: Installation, ids: readonly number[]): Promise<number[]> {
+  const partitions = await on.partitions()
+  return ids.map((id) => partitions.filter(({ leader }) => leader === id).length)
+}
+
+async function runsImage({ release }: Installation, expected: string): Promise<string> {
+  for (const { image } of await release.pods()) assert.equal(image, expected)
+  return expected
+}
+
+function bulkBytesIn(volume: string): number {
+  return sum(
+    globSync(`${BULK.name}-*/*.log`, { cwd: volume }).map((path) => statSync(join(volume, path)).size),
+  )
+}
+
+function idsOf(nodes: readonly { readonly id: number }[]): number[] {
+  return nodes.map(({ id }) => id).toSorted((a, b) => a - b)
+}
+
+function sum(numbers: readonly number[]): number {
+  return numbers.reduce((total, each) => total + each, 0)
+}
+
+function megabytes(bytes: number): number {
+  return Math.round(bytes / 1e6)
+}
