@@ -4,7 +4,7 @@ import { CliError, ExitCode } from '../program/cli-error.ts'
 import type { ClientOptions } from '@millrace/client'
 import { type Command, InvalidArgumentError, Option } from 'commander'
 
-const DEFAULT_BOOTSTRAP = '127.0.0.1:9092'
+export const DEFAULT_BOOTSTRAP = '127.0.0.1:9092'
 const SECURITY_VARIABLE = /^MILLRACE_(?:SECURITY|SASL|SSL|ENABLE_SSL)_/
 
 /** `tls` and `sasl` have no flags: every user of a machine can read the arguments of its processes. */
@@ -49,9 +49,7 @@ async function applySettings(command: Command): Promise<void> {
   // Include the parents' options, because `millrace broker` captures the --config of `millrace broker list`.
   const { config, commandConfig } = command.optsWithGlobals<{ config?: unknown; commandConfig?: string }>()
   const file = typeof config === 'string' ? config : commandConfig || undefined
-  const variables = Object.entries(process.env).flatMap(([name, value]) =>
-    SECURITY_VARIABLE.test(name) && value ? [[name, value] as const] : [],
-  )
+  const variables = securityVariables()
   if (file === undefined && variables.length === 0) return
   if (file !== undefined && file === process.env['MILLRACE_COMMAND_CONFIG'] && !existsSync(file)) {
     throw new CliError(
@@ -68,6 +66,13 @@ async function applySettings(command: Command): Promise<void> {
   // meant for the cluster that the file names.
   if (bootstrap !== undefined && command.getOptionValueSource('bootstrap') !== 'cli')
     command.setOptionValue('bootstrap', bootstrap)
+}
+
+/** The names and values of the variables for a client's TLS and login. */
+export function securityVariables(): (readonly [string, string])[] {
+  return Object.entries(process.env).flatMap(([name, value]) =>
+    SECURITY_VARIABLE.test(name) && value ? [[name, value] as const] : [],
+  )
 }
 
 /** A parser of whole numbers within bounds. */

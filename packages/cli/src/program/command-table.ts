@@ -361,6 +361,11 @@ export const commandTable: readonly (CommandEntry | CommandGroup | CommandFamily
     ],
   },
   {
+    name: 'kafka-tool',
+    summary: "stand in for one of Kafka's scripts, such as kafka-topics",
+    load: () => import('../commands/kafka-tool.ts'),
+  },
+  {
     name: 'config',
     summary: 'the configuration of a broker or controller',
     examples: ['millrace config docs', 'millrace config check --config server.properties'],

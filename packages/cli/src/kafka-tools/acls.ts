@@ -1,0 +1,86 @@
+/** `kafka-acls`, as far as set-up containers need it: it adds and lists. */
+import type { Acl, AclOperation } from '@millrace/client'
+import { InvalidArgumentError } from 'commander'
+import { type AclResource, isSameResource, operationList, resourcesOf } from '../security/acl-options.ts'
+import { connectionOf, type KafkaTool, print, withCluster } from './kafka-tool.ts'
+import { choiceOf, refusal, type ToolArguments } from './tool-arguments.ts'
+
+const ROLES: Readonly<Record<string, Partial<Record<Acl['resourceType'], readonly AclOperation[]>>>> = {
+  producer: { topic: ['write', 'describe', 'create'], 'transactional-id': ['write', 'describe'] },
+  consumer: { topic: ['read', 'describe'], group: ['read'] },
+}
+
+export const acls: KafkaTool = {
+  options: `add list topic= group= transactional-id= cluster resource-pattern-type= operation= producer consumer
+    allow-principal= allow-host= deny-principal= deny-host= force`,
+
+  async run(args, output) {
+    const patternType = choiceOf(
+      args.value('resource-pattern-type') ?? 'literal',
+      '--resource-pattern-type',
+      ['literal', 'prefixed'],
+    )
+    const named = resourcesOf({
+      topic: args.all('topic'),
+      group: args.all('group'),
+      transactionalId: args.all('transactional-id'),
+    })
+    const resources = [
+      ...named.map((one) => ({ ...one, patternType })),
+      ...resourcesOf(args.has('cluster') ? { cluster: true } : {}),
+    ]
+    const added =
+      args.oneOf('add', 'list') === 'add' ? resources.flatMap((resource) => aclsFor(resource, args)) : null
+    if (added?.length === 0)
+      throw refusal('--add needs a resource, and --allow-principal or --deny-principal')
+    await withCluster(connectionOf(args), output, async (admin) => {
+      if (added !== null) {
+        await admin.createAcls(added)
+        return printAcls('Adding', added)
+      }
+      const isWanted = (acl: Acl): boolean =>
+        resources.length === 0 || resources.some((one) => isSameResource(one, acl))
+      printAcls('Current', (await admin.describeAcls()).filter(isWanted))
+    })
+  },
+}
+
+function aclsFor(resource: AclResource, args: ToolArguments): Acl[] {
+  const operations = [...new Set(operationsOn(resource, args))]
+  return (['allow', 'deny'] as const).flatMap((permission) => {
+    const hosts = args.has(`${permission}-host`) ? args.all(`${permission}-host`) : ['*']
+    const subjects = args
+      .all(`${permission}-principal`)
+      .flatMap((principal) => hosts.map((host) => ({ principal, host })))
+    return subjects.flatMap((subject) =>
+      operations.map((operation) => ({ ...resource, ...subject, permission, operation })),
+    )
+  })
+}
+
+function operationsOn({ resourceType }: AclResource, args: ToolArguments): AclOperation[] {
+  const roles = Object.entries(ROLES).filter(([role]) => args.has(role))
+  if (roles.length > 0 && args.has('operation'))
+    throw refusal('--operation excludes --producer and --consumer')
+  if (roles.length > 0) return roles.flatMap(([, rights]) => rights[resourceType] ?? [])
+  try {
+    return args.has('operation') ? operationList(args.all('operation').join()) : ['all']
+  } catch (error) {
+    throw error instanceof InvalidArgumentError
+      ? refusal('--operation is not understood', error.message)
+      : error
+  }
+}
+
+function printAcls(title: string, all: readonly Acl[]): void {
+  const java = (word: string): string => word.toUpperCase().replaceAll('-', '_')
+  const patternOf = (acl: Acl): string =>
+    `resourceType=${java(acl.resourceType)}, name=${acl.resourceName}, patternType=${java(acl.patternType)}`
+  for (const [pattern, entries] of Map.groupBy(all, patternOf)) {
+    const lines = entries.map(
+      (acl) =>
+        `\t(principal=${acl.principal}, host=${acl.host}, operation=${java(acl.operation)}, permissionType=${java(acl.permission)})`,
+    )
+    print([`${title} ACLs for resource \`ResourcePattern(${pattern})\`:`, ...lines, ''])
+  }
+}

@@ -1,0 +1,181 @@
+/** `kafka-configs`: the keys of topics and brokers, the quotas of users and clients, and SCRAM passwords. */
+import {
+  type Admin,
+  type ConfigEntry,
+  type ConfigSource,
+  type QuotaEntity,
+  SCRAM_MECHANISMS,
+} from '@millrace/client'
+import { connectionOf, type KafkaTool, print, withCluster } from './kafka-tool.ts'
+import {
+  choiceOf,
+  pairsOf,
+  refusal,
+  requireKnownKeys,
+  type ToolArguments,
+  wholeNumber,
+} from './tool-arguments.ts'
+
+const TYPES = ['topic', 'broker', 'user', 'client'] as const
+
+interface Entity {
+  readonly type: (typeof TYPES)[number]
+  /** Null: the default. Undefined: all. */
+  readonly name: string | null | undefined
+}
+
+interface Change {
+  readonly set: ReadonlyMap<string, string>
+  readonly remove: readonly string[]
+}
+
+export const configs: KafkaTool = {
+  options: `describe alter all entity-type= entity-name= entity-default topic= broker= user= client= broker-defaults
+    user-defaults client-defaults add-config= delete-config=`,
+
+  async run(args, output) {
+    const change = args.oneOf('describe', 'alter') === 'alter' ? changeOf(args) : null
+    const entities = entitiesOf(args)
+    const { type, name } = entities[0]!
+    if (change !== null && entities.some((entity) => entity.name === undefined))
+      throw refusal('--alter needs --entity-name or --entity-default')
+    await withCluster(connectionOf(args), output, async (admin) => {
+      if (type === 'topic' || type === 'broker') {
+        if (change === null) return await describeKeys(admin, type, name, args.has('all'))
+        await admin.alterConfigs([
+          { type, name: name ?? '', set: Object.fromEntries(change.set), remove: change.remove },
+        ])
+      } else if (change === null) return await describeClients(admin, entities)
+      else await alterClients(admin, quotaEntity(entities), change)
+      print(
+        name === null
+          ? `Completed updating default config for ${type}s in the cluster.`
+          : `Completed updating config for ${type} ${name}.`,
+      )
+    })
+  },
+}
+
+function entitiesOf(args: ToolArguments): Entity[] {
+  const [types, names] = [args.all('entity-type'), args.all('entity-name')]
+  const defaults = args.all('entity-default').map(() => null)
+  if ((names.length > 0 && defaults.length > 0) || names.length > types.length)
+    throw refusal(
+      'give one --entity-name for each --entity-type',
+      'To mix names and defaults, use --user NAME --client-defaults.',
+    )
+  const entities: Entity[] = [
+    ...types.map((text, at) => ({
+      type: choiceOf(text.replace(/s$/, ''), '--entity-type', TYPES),
+      name: [...names, ...defaults][at],
+    })),
+    ...TYPES.filter((type) => args.has(type) || args.has(`${type}-defaults`)).map((type) => ({
+      type,
+      name: args.value(type) ?? null,
+    })),
+  ]
+  if (
+    entities.length !== 1 &&
+    entities
+      .map(({ type }) => type)
+      .toSorted()
+      .join() !== 'client,user'
+  )
+    throw refusal('give one --entity-type, or users and clients together')
+  if (entities.some(({ name }) => name === '')) throw refusal('the name of the entity is empty')
+  return entities
+}
+
+function changeOf(args: ToolArguments): Change {
+  // Brackets protect the commas of a value.
+  const pairs = pairsOf(
+    args.all('add-config').flatMap((text) => text.split(/,(?![^[]*\])/)),
+    '--add-config',
+  )
+  const set = new Map([...pairs].map(([key, value]) => [key, value.trim().replace(/^\[(.*)\]$/s, '$1')]))
+  const remove = args.all('delete-config').flatMap((text) => text.trim().split(/\s*,\s*/))
+  if (set.size + remove.length === 0) throw refusal('--alter needs --add-config or --delete-config')
+  return { set, remove }
+}
+
+async function describeKeys(
+  admin: Admin,
+  type: 'topic' | 'broker',
+  wanted: Entity['name'],
+  all: boolean,
+): Promise<void> {
+  const everyName = async (): Promise<string[]> =>
+    type === 'topic'
+      ? (await admin.listTopics()).map(({ name }) => name)
+      : [...(await admin.describeCluster()).brokers.map(({ nodeId }) => String(nodeId)), '']
+  for (const name of wanted === undefined ? await everyName() : [wanted ?? '']) {
+    const [described] = await admin.describeConfigs([{ type, name }], { includeSynonyms: true })
+    const own: ConfigSource = name === '' ? 'dynamic-default-broker' : `dynamic-${type}`
+    const entries = described!.configs.filter(({ source }) => all || source === own)
+    print(
+      name === ''
+        ? 'Default configs for brokers in the cluster are:'
+        : `${all ? 'All' : 'Dynamic'} configs for ${type} ${name} are:`,
+    )
+    print(entries.map(entryLine).toSorted())
+  }
+}
+
+function entryLine({ name, value, isSensitive, synonyms = [] }: ConfigEntry): string {
+  const sources = synonyms.map(
+    (one) => `${one.source.toUpperCase().replaceAll('-', '_')}_CONFIG:${one.name}=${one.value}`,
+  )
+  return `  ${name}=${value} sensitive=${isSensitive} synonyms={${sources.join(', ')}}`
+}
+
+function quotaEntity(entities: readonly Entity[]): QuotaEntity {
+  return Object.fromEntries(entities.map(({ type, name }) => [type === 'user' ? 'user' : 'clientId', name]))
+}
+
+async function describeClients(admin: Admin, entities: readonly Entity[]): Promise<void> {
+  const filter = quotaEntity(entities)
+  const named = (kind: string, name: Entity['name']): string[] =>
+    name === undefined ? [] : [name === null ? `the default ${kind}` : `${kind} '${name}'`]
+  for (const { entity, quotas } of await admin.describeClientQuotas(filter)) {
+    if ((['user', 'clientId'] as const).some((part) => part in filter !== (entity[part] !== undefined)))
+      continue
+    const subject = [...named('user-principal', entity.user), ...named('client-id', entity.clientId)]
+    const values = Object.entries(quotas).map(
+      ([key, value]) => `${key}=${value}${Number.isInteger(value) ? '.0' : ''}`,
+    )
+    print(`Quota configs for ${subject.join(', ')} are ${values.join(', ')}`)
+  }
+  if ('clientId' in filter) return
+  for (const { name, credentials } of await admin.describeScramUsers()) {
+    if (filter.user !== undefined && filter.user !== name) continue
+    const values = credentials.map(
+      ({ mechanism, iterations }) => `${mechanism.toUpperCase()}=iterations=${iterations}`,
+    )
+    print(`SCRAM credential configs for user-principal '${name}' are ${values.join(', ')}`)
+  }
+}
+
+async function alterClients(admin: Admin, entity: QuotaEntity, { set, remove }: Change): Promise<void> {
+  const keys = [...set.keys(), ...remove]
+  const mechanisms = SCRAM_MECHANISMS.filter((mechanism) => keys.includes(mechanism.toUpperCase()))
+  if (mechanisms.length === 0) {
+    const quotas = Object.fromEntries(keys.map((key) => [key, set.has(key) ? Number(set.get(key)) : null]))
+    return await admin.alterClientQuotas([{ entity, quotas }])
+  }
+  const { user: name } = entity
+  if (typeof name !== 'string' || 'clientId' in entity || mechanisms.length < keys.length)
+    throw refusal('change the passwords of one user, and quotas in another call')
+  for (const mechanism of mechanisms) {
+    const text = set.get(mechanism.toUpperCase())
+    if (text === undefined) {
+      await admin.deleteScramUsers([name], { mechanisms: [mechanism] })
+      continue
+    }
+    const parts = pairsOf(text.split(/,\s*(?=password=|iterations=)/), mechanism.toUpperCase())
+    requireKnownKeys(parts, ['password', 'iterations'])
+    const iterations = wholeNumber(parts.get('iterations') ?? '4096', 'iterations')
+    await admin.setScramUsers([
+      { name, password: parts.get('password') ?? '', mechanisms: [mechanism], iterations },
+    ])
+  }
+}

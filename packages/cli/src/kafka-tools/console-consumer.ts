@@ -1,0 +1,111 @@
+/**
+ * `kafka-console-consumer`.
+ *
+ * Invariant: a group commits only what was printed.
+ */
+import { randomInt } from 'node:crypto'
+import type { Consumer, GroupReader, Reader } from '@millrace/consumer-client'
+import { withConsumer } from '../connection/consumer-session.ts'
+import { interruptSignal } from '../program/interrupt.ts'
+import type { StartPosition } from '../records/start-position.ts'
+import { consoleFormat } from './console-format.ts'
+import { awaitBrokers, connectionOf, type KafkaTool, type ToolConnection } from './kafka-tool.ts'
+import { choiceOf, refusal, type ToolArguments, topicPattern, wholeNumber } from './tool-arguments.ts'
+
+type Bytes = Buffer | null
+
+interface Source {
+  readonly topic: string | RegExp
+  readonly partition: number | undefined
+  readonly from: StartPosition
+  readonly group: string | undefined
+  readonly commits: boolean
+}
+
+export const consoleConsumer: KafkaTool = {
+  options: `topic= include= whitelist= from-beginning group= partition= offset= max-messages= timeout-ms= isolation-level=
+    property= formatter-property= formatter= key-deserializer= value-deserializer= consumer-property= command-property=
+    consumer.config=`,
+
+  async run(args, output) {
+    const connection = connectionOf(args, 'consumer.config')
+    const source = sourceOf(args, connection)
+    const format = consoleFormat(args)
+    const [max, idleMs] = [args.integer('max-messages'), args.integer('timeout-ms') ?? -1]
+    const level =
+      args.value('isolation-level') ?? connection.properties.value('isolation.level') ?? 'read_uncommitted'
+    const isolationLevel = choiceOf(level, '--isolation-level', ['read_committed', 'read_uncommitted'])
+    await awaitBrokers(connection, output)
+
+    const idle = new AbortController()
+    const signal = AbortSignal.any([interruptSignal(), idle.signal])
+    let timer: NodeJS.Timeout | undefined
+    const startTimer = (): void => {
+      if (idleMs >= 0) timer = setTimeout(() => idle.abort(), Math.min(idleMs, 0x7fffffff))
+    }
+    let total = 0
+    const consume = async (consumer: Consumer): Promise<void> => {
+      const reader = open(consumer, source, signal)
+      startTimer()
+      for await (const batch of reader.batches()) {
+        // A slow reader of the output is no silence of the topic.
+        clearTimeout(timer)
+        const messages = [...batch].slice(0, max === undefined || max < 0 ? undefined : max - total)
+        await output.write(Buffer.concat(messages.map(format)))
+        total += messages.length
+        if (source.commits && 'commit' in reader && messages.length > 0) await reader.commit(messages.at(-1)!)
+        if (total === max) return
+        startTimer()
+      }
+    }
+    try {
+      if (max !== 0) await withConsumer(connection, consume, { group: source.group, isolationLevel })
+    } finally {
+      clearTimeout(timer)
+      if (idle.signal.aborted)
+        output.note(`org.apache.kafka.common.errors.TimeoutException: no record for ${idleMs} ms`)
+      output.note(`Processed a total of ${total} messages`)
+    }
+  },
+}
+
+function sourceOf(args: ToolArguments, { properties }: ToolConnection): Source {
+  const option = args.oneOf('topic', 'include', 'whitelist')
+  const partition = args.integer('partition')
+  if (partition !== undefined && (option !== 'topic' || args.has('group')))
+    throw refusal('--partition needs --topic, and excludes --group')
+  if (args.has('offset') && (partition === undefined || args.has('from-beginning')))
+    throw refusal('--offset needs --partition, and excludes --from-beginning')
+  const start = args.has('from-beginning')
+    ? 'earliest'
+    : (args.value('offset') ?? properties.value('auto.offset.reset') ?? 'latest')
+  const named = partition === undefined ? (args.value('group') ?? properties.value('group.id')) : undefined
+  return {
+    topic: option === 'topic' ? args.required(option) : topicPattern(args.required(option)),
+    partition,
+    from:
+      start === 'earliest'
+        ? 'beginning'
+        : start === 'latest'
+          ? 'end'
+          : { offset: wholeNumber(start, 'a start other than earliest and latest') },
+    // Only a group can follow a pattern.
+    group: named ?? (option === 'topic' ? undefined : `console-consumer-${randomInt(1e9)}`),
+    commits: named !== undefined && properties.value('enable.auto.commit') !== 'false',
+  }
+}
+
+function open(
+  consumer: Consumer,
+  { topic, partition, from, group, commits }: Source,
+  signal: AbortSignal,
+): Reader<Bytes, Bytes> | GroupReader<Bytes, Bytes> {
+  if (group !== undefined || typeof topic !== 'string')
+    return consumer.subscribe(topic, { from, signal, commit: commits ? 'processed' : 'manual' })
+  return consumer.read(topic, {
+    from,
+    signal,
+    missingTopic: 'wait',
+    partitions: partition === undefined ? undefined : [partition],
+  })
+}

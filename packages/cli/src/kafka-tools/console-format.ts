@@ -1,0 +1,73 @@
+/** Prints a record as Kafka's DefaultMessageFormatter does. */
+import type { RawMessage } from '../records/message-printer.ts'
+import { plainLines } from '../terminal/plain-text.ts'
+import { refusal, requireKnownKeys, type ToolArguments } from './tool-arguments.ts'
+
+type Deserializer = (bytes: Buffer) => Buffer
+
+const FIELDS = ['timestamp', 'partition', 'offset', 'headers', 'key', 'value'] as const
+const PROPERTIES = [
+  ...FIELDS.map((field) => `print.${field}`),
+  'key.separator',
+  'line.separator',
+  'headers.separator',
+  'null.literal',
+  'key.deserializer',
+  'value.deserializer',
+]
+const DESERIALIZERS: ReadonlyMap<string, Deserializer> = new Map([
+  ['String', (bytes) => (process.stdout.isTTY ? Buffer.from(plainLines(bytes.toString())) : bytes)],
+  ['Integer', number(4, (bytes) => String(bytes.readInt32BE()))],
+  ['Long', number(8, (bytes) => String(bytes.readBigInt64BE()))],
+  ['Double', number(8, (bytes) => String(bytes.readDoubleBE()).replace(/^-?\d+$/, '$&.0'))],
+])
+
+/** @throws CliError */
+export function consoleFormat(args: ToolArguments): (message: RawMessage) => Buffer {
+  if (args.value('formatter')?.endsWith('.DefaultMessageFormatter') === false)
+    throw refusal("Java classes can't be run: leave out --formatter")
+  const given = new Map([['print.value', 'true'], ...args.pairs('property', 'formatter-property')])
+  requireKnownKeys(given, PROPERTIES)
+  const nothing = Buffer.from(given.get('null.literal') ?? 'null')
+  const reader = (part: string): ((bytes: Buffer | null) => Buffer) => {
+    const name = args.value(`${part}-deserializer`) ?? given.get(`${part}.deserializer`) ?? 'String'
+    const read = DESERIALIZERS.get(
+      name.replace(/^org\.apache\.kafka\.common\.serialization\.(\w+)Deserializer$/, '$1'),
+    )
+    if (read === undefined)
+      throw refusal(
+        `${name} is not supported`,
+        `Use Kafka's deserializer for ${[...DESERIALIZERS.keys()].join(', ')}.`,
+      )
+    return (bytes) => (bytes === null ? nothing : read(bytes))
+  }
+  const [readKey, readValue, readHeaders] = [reader('key'), reader('value'), reader('headers')]
+  const printers: Record<(typeof FIELDS)[number], (message: RawMessage) => Buffer> = {
+    timestamp: ({ timestamp }) => Buffer.from(`CreateTime:${timestamp}`),
+    partition: ({ partition }) => Buffer.from(`Partition:${partition}`),
+    offset: ({ offset }) => Buffer.from(`Offset:${offset}`),
+    headers: ({ headers }) => {
+      const pairs = headers.map(({ key, value }) => `${key}:${(value ?? nothing).toString()}`)
+      return readHeaders(Buffer.from(pairs.join(given.get('headers.separator') ?? ',') || 'NO_HEADERS'))
+    },
+    key: ({ key }) => readKey(key),
+    value: ({ value }) => readValue(value),
+  }
+  const shown = FIELDS.filter((field) => given.get(`print.${field}`)?.trim().toLowerCase() === 'true')
+  const [between, end] = [
+    Buffer.from(given.get('key.separator') ?? '\t'),
+    Buffer.from(given.get('line.separator') ?? '\n'),
+  ]
+  return (message) =>
+    Buffer.concat(
+      shown.flatMap((field, at) => [printers[field](message), at < shown.length - 1 ? between : end]),
+    )
+}
+
+function number(sizeBytes: number, text: (bytes: Buffer) => string): Deserializer {
+  return (bytes) => {
+    if (bytes.length !== sizeBytes)
+      throw refusal(`the deserializer needs ${sizeBytes} bytes, but a record has ${bytes.length}`)
+    return Buffer.from(text(bytes))
+  }
+}

@@ -1,0 +1,87 @@
+/** `kafka-console-producer`: each line of standard input is `[HEADERS\t][KEY\t]VALUE`. */
+import { withoutUtf8Mark } from '@millrace/base'
+import { type ProducerCommandOptions, withProducer } from '../connection/producer-session.ts'
+import { CliError } from '../program/cli-error.ts'
+import { interruptSignal } from '../program/interrupt.ts'
+import { lines } from '../records/line-reader.ts'
+import { RECORD_BYTES_MAX } from '../records/record-input.ts'
+import type { LineRecord } from '../records/record-line.ts'
+import { AUTO, utf8Stream } from '../records/text-stream.ts'
+import { awaitBrokers, connectionOf, type KafkaTool } from './kafka-tool.ts'
+import { choiceOf, requireKnownKeys, type ToolArguments } from './tool-arguments.ts'
+
+const DEFAULTS = {
+  'parse.key': 'false',
+  'key.separator': '\t',
+  'parse.headers': 'false',
+  'headers.delimiter': '\t',
+  'headers.separator': ',',
+  'headers.key.separator': ':',
+  'ignore.error': 'false',
+}
+
+type Format = typeof DEFAULTS & { readonly 'null.marker'?: string }
+
+export const consoleProducer: KafkaTool = {
+  options: `broker-list= topic= property= reader-property= producer-property= command-property= producer.config=
+    request-required-acks= compression-codec? timeout= sync`,
+
+  async run(args, output) {
+    const topic = args.required('topic')
+    const given = args.pairs('property', 'reader-property')
+    requireKnownKeys(given, [...Object.keys(DEFAULTS), 'null.marker'])
+    const options = producerOptions(args)
+    await awaitBrokers(options, output)
+    const signal = interruptSignal()
+    const input = records({ ...DEFAULTS, ...Object.fromEntries(given) })
+    await withProducer(options, RECORD_BYTES_MAX, async (producer) => {
+      await producer.sendMany(topic, input, { signal })
+    }).finally(() => process.stdin.destroy())
+  },
+}
+
+function producerOptions(args: ToolArguments): ProducerCommandOptions {
+  const connection = connectionOf(args, 'producer.config')
+  const acks = args.value('request-required-acks') ?? connection.properties.value('acks') ?? 'all'
+  const codec = args.value('compression-codec') ?? connection.properties.value('compression.type') ?? 'none'
+  return {
+    ...connection,
+    acks: acks === '-1' ? 'all' : choiceOf(acks, 'acks', ['all', '1', '0']),
+    compression: choiceOf(codec || 'gzip', 'the codec', ['none', 'gzip', 'snappy', 'lz4', 'zstd']),
+    lingerMs: args.has('sync') ? 0 : (args.integer('timeout') ?? 5),
+  }
+}
+
+async function* records(format: Format): AsyncGenerator<LineRecord> {
+  const prompt = (): boolean => process.stdin.isTTY && process.stdout.write('>')
+  let lineNumber = 0
+  prompt()
+  for await (const group of lines(
+    utf8Stream(process.stdin, AUTO, () => {}),
+    RECORD_BYTES_MAX,
+  )) {
+    for (const line of group)
+      yield recordOf(lineNumber === 0 ? withoutUtf8Mark(line) : line, ++lineNumber, format)
+    prompt()
+  }
+}
+
+function recordOf(line: Buffer, lineNumber: number, format: Format): LineRecord {
+  const isOn = (key: keyof typeof DEFAULTS): boolean => format[key].trim().toLowerCase() === 'true'
+  const marker = format['null.marker']
+  const orNull = (bytes: Buffer | null): Buffer | null =>
+    marker !== undefined && bytes?.toString() === marker ? null : bytes
+  const split = (bytes: Buffer, separator: keyof typeof DEFAULTS): [Buffer | null, Buffer] => {
+    const at = bytes.indexOf(format[separator])
+    if (at >= 0) return [bytes.subarray(0, at), bytes.subarray(at + Buffer.byteLength(format[separator]))]
+    if (isOn('ignore.error')) return [null, bytes]
+    throw new CliError('BAD_LINE', `No ${separator.replaceAll('.', ' ')} found on line number ${lineNumber}`)
+  }
+  const [head, rest] = isOn('parse.headers') ? split(line, 'headers.delimiter') : [null, line]
+  const [key, value] = isOn('parse.key') ? split(rest, 'key.separator') : [null, rest]
+  const headers = (orNull(head)?.toString().split(format['headers.separator']) ?? []).map((pair) => {
+    const [name, content] = split(Buffer.from(pair), 'headers.key.separator')
+    return name === null ? ([pair, null] as const) : ([name.toString(), orNull(content)] as const)
+  })
+  return { key: orNull(key), value: orNull(value), headers }
+}

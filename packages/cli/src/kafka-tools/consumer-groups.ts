@@ -1,0 +1,209 @@
+/** `kafka-consumer-groups`. */
+import {
+  type Admin,
+  type Cluster,
+  findCoordinator,
+  formatEndpoint,
+  type GroupDescription,
+  MillraceError,
+} from '@millrace/client'
+import { groupProgress } from '../groups/group-progress.ts'
+import { type PlanOptions, planReset } from '../groups/reset-plan.ts'
+import { topicChoices } from '../groups/topic-choice.ts'
+import { CliError } from '../program/cli-error.ts'
+import { parseMoment } from '../records/moment.ts'
+import type { Output } from '../terminal/output.ts'
+import { connectionOf, type KafkaTool, print, withCluster } from './kafka-tool.ts'
+import { refusal, type ToolArguments } from './tool-arguments.ts'
+
+type Row = readonly (string | number | null | undefined)[]
+
+const DURATION = /^P(?=.*\d)(?:(\d+)D)?(?:T(?:(\d+)H)?(?:(\d+)M)?(?:(\d+(?:\.\d+)?)S)?)?$/i
+const DURATION_UNITS_MS = [86_400_000, 3_600_000, 60_000, 1000]
+
+export const consumerGroups: KafkaTool = {
+  options: `list describe delete reset-offsets group= all-groups offsets members state? topic= all-topics to-earliest
+    to-latest to-current to-offset= to-datetime= by-duration= shift-by= dry-run execute timeout=`,
+
+  async run(args, output) {
+    const action = args.oneOf('list', 'describe', 'delete', 'reset-offsets')
+    if (action !== 'list') args.oneOf('group', 'all-groups')
+    if (action === 'delete' && args.has('topic'))
+      throw refusal('--delete removes the whole group, and takes no --topic')
+    const plan = action === 'reset-offsets' ? resetOptions(args, output) : null
+    const connection = connectionOf(args)
+    const timeout = args.integer('timeout') ?? connection.timeout
+    await withCluster({ ...connection, timeout }, output, async (admin, cluster) => {
+      if (action === 'list') return await list(admin, args)
+      const groups = args.has('group')
+        ? args.all('group')
+        : (await admin.listGroups()).map(({ group }) => group).toSorted()
+      if (plan !== null) return await reset(admin, groups, plan, args.has('execute'))
+      if (action === 'delete') {
+        if (groups.length > 0) await admin.deleteGroups(groups)
+        return print(`Deletion of requested consumer groups ('${groups.join("', '")}') was successful.`)
+      }
+      for (const group of groups) {
+        const found = await find(admin, group)
+        if (found === null) {
+          print(`\nError: Consumer group '${group}' does not exist.`)
+          continue
+        }
+        if (found.members.length === 0) output.note(`\nConsumer group '${group}' has no active members.`)
+        if (args.has('state')) await printState(cluster, found)
+        else if (args.has('members')) printMembers(found)
+        else await printOffsets(admin, group, timeout)
+      }
+    })
+  },
+}
+
+async function list(admin: Admin, args: ToolArguments): Promise<void> {
+  const wanted = args.value('state')?.toLowerCase()
+  const groups = (await admin.listGroups())
+    .filter(({ protocolType }) => protocolType === 'consumer' || protocolType === '')
+    .filter(({ state }) => !wanted || wanted.split(',').includes(state.toLowerCase()))
+  if (wanted === undefined) print(groups.map(({ group }) => group))
+  else
+    print(
+      table(
+        { GROUP: 25, STATE: 20 },
+        groups.map(({ group, state }) => [group, state]),
+      ),
+    )
+}
+
+async function find(admin: Admin, group: string): Promise<GroupDescription | null> {
+  try {
+    return (await admin.describeGroups([group]))[0]!
+  } catch (error) {
+    if (error instanceof MillraceError && error.code === 'GROUP_ID_NOT_FOUND') return null
+    throw error
+  }
+}
+
+async function printOffsets(admin: Admin, group: string, timeoutMs: number): Promise<void> {
+  const { partitions } = await groupProgress(admin, group, timeoutMs)
+  const widths = {
+    GROUP: 15,
+    TOPIC: 15,
+    PARTITION: 10,
+    'CURRENT-OFFSET': 15,
+    'LOG-END-OFFSET': 15,
+    LAG: 15,
+    'CONSUMER-ID': 15,
+    HOST: 15,
+    'CLIENT-ID': 0,
+  }
+  const rows = partitions.map(({ topic, partition, offset, endOffset, lag, member }) => {
+    const reader = [member?.memberId, member && `/${member.host}`, member?.clientId]
+    return [group, topic, partition, offset, endOffset, lag, ...reader]
+  })
+  if (rows.length > 0) print(['', ...table(widths, rows)])
+}
+
+function printMembers({ group, members }: GroupDescription): void {
+  const rows = members.map((one) => [
+    group,
+    one.memberId,
+    `/${one.host}`,
+    one.clientId,
+    one.partitions.length,
+  ])
+  if (rows.length > 0)
+    print([
+      '',
+      ...table({ GROUP: 15, 'CONSUMER-ID': 15, HOST: 15, 'CLIENT-ID': 15, '#PARTITIONS': 15 }, rows),
+    ])
+}
+
+async function printState(
+  cluster: Cluster,
+  { group, assignor, state, members }: GroupDescription,
+): Promise<void> {
+  const broker = await findCoordinator(cluster, group, undefined)
+  const row = [
+    group,
+    `${formatEndpoint(broker)}  (${broker.nodeId})`,
+    assignor || null,
+    state,
+    members.length,
+  ]
+  print([
+    '',
+    ...table({ GROUP: 15, 'COORDINATOR (ID)': 25, 'ASSIGNMENT-STRATEGY': 20, STATE: 20, '#MEMBERS': 0 }, [
+      row,
+    ]),
+  ])
+}
+
+function resetOptions(args: ToolArguments, output: Output): PlanOptions {
+  args.oneOf('topic', 'all-topics')
+  if (args.has('execute')) args.oneOf('execute', 'dry-run')
+  else if (!args.has('dry-run')) output.note('WARN: nothing is changed without --execute.')
+  const topics = topicChoices(args.all('topic'), undefined)
+  const target = args.oneOf(
+    'to-earliest',
+    'to-latest',
+    'to-current',
+    'to-offset',
+    'to-datetime',
+    'by-duration',
+    'shift-by',
+  )
+  if (target === 'to-earliest') return { topics, to: 'beginning' }
+  if (target === 'to-latest') return { topics, to: 'end' }
+  if (target === 'to-offset') return { topics, to: { offset: args.integer(target)! } }
+  if (target === 'to-current' || target === 'shift-by')
+    return { topics, shiftBy: args.integer('shift-by') ?? 0 }
+  const timestamp = (target === 'to-datetime' ? parseMoment : momentBefore)(args.required(target))
+  if (timestamp === null)
+    throw refusal(
+      `write --${target} as ${target === 'to-datetime' ? '2026-11-23T08:00:00.000' : 'P1DT2H30M'}`,
+    )
+  return { topics, to: { timestamp } }
+}
+
+function momentBefore(duration: string): number | null {
+  const parts = DURATION.exec(duration)
+  return (
+    parts &&
+    DURATION_UNITS_MS.reduce(
+      (ms, unitMs, at) => ms - Math.round(Number(parts[at + 1] ?? 0) * unitMs),
+      Date.now(),
+    )
+  )
+}
+
+async function reset(
+  admin: Admin,
+  groups: readonly string[],
+  options: PlanOptions,
+  executes: boolean,
+): Promise<void> {
+  for (const group of groups) {
+    const found = await find(admin, group)
+    if (found !== null && found.members.length > 0)
+      throw new CliError(
+        'NON_EMPTY_GROUP',
+        `Assignments can only be reset if the group '${group}' is inactive, but the current state is ${found.state}.`,
+      )
+    const offsets = (await planReset(admin, group, options)).map(({ topic, partition, to }) => ({
+      topic,
+      partition,
+      offset: to,
+    }))
+    if (executes) await admin.alterGroupOffsets(group, offsets)
+    const rows = offsets.map(({ topic, partition, offset }) => [group, topic, partition, offset])
+    print(['', ...table({ GROUP: 15, TOPIC: 15, PARTITION: 10, 'NEW-OFFSET': 0 }, rows)])
+  }
+}
+
+/** @param columns the title and the least width of each; 0 for no padding */
+function table(columns: Readonly<Record<string, number>>, rows: readonly Row[]): string[] {
+  const cells = [Object.keys(columns), ...rows.map((row) => row.map((cell) => String(cell ?? '-')))]
+  const widths = Object.values(columns).map(
+    (least, at) => least && cells.reduce((width, row) => Math.max(width, row[at]!.length), least),
+  )
+  return cells.map((row) => row.map((cell, at) => cell.padEnd(widths[at]!)).join(' '))
+}

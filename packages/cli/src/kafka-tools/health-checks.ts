@@ -1,0 +1,84 @@
+/** The tools that compose files call to see whether a broker is up. */
+import { formatEndpoint, type QuorumReplica } from '@millrace/client'
+import { apiNameOf } from '@millrace/protocol'
+import { awaitBrokers, connectionOf, type KafkaTool, print, withCluster } from './kafka-tool.ts'
+import { refusal, wholeNumber } from './tool-arguments.ts'
+
+export const apiVersions: KafkaTool = {
+  options: '',
+
+  run: (args, output) =>
+    withCluster(connectionOf(args), output, async (admin, cluster) => {
+      const request = { clientSoftwareName: 'millrace-cli', clientSoftwareVersion: '1' }
+      for (const broker of (await admin.describeCluster()).brokers) {
+        const head = `${formatEndpoint(broker)} (id: ${broker.nodeId} rack: ${broker.rack} isFenced: false) ->`
+        const answer = await cluster.request(broker, 'ApiVersions', request).then(
+          ({ apiKeys }) => {
+            const lines = apiKeys.map(({ apiKey, minVersion, maxVersion }) => {
+              const range = minVersion === maxVersion ? maxVersion : `${minVersion} to ${maxVersion}`
+              return `\t${apiNameOf(apiKey) ?? 'UNKNOWN'}(${apiKey}): ${range} [usable: ${maxVersion}]`
+            })
+            return `(\n${lines.join(',\n')}\n)`
+          },
+          // As in Kafka, this is no failure: the advertised address may be one that only the host can reach.
+          (error: Error) => `ERROR: ${error.message}`,
+        )
+        print(`${head} ${answer}`)
+      }
+    }),
+}
+
+export const clusterId: KafkaTool = {
+  options: 'config= c=',
+  usage: 'cluster-id',
+
+  async run(args, output) {
+    if (args.words[0] !== 'cluster-id')
+      throw refusal('only cluster-id is supported', 'See `millrace broker --help`.')
+    await withCluster(connectionOf(args, 'config', 'c'), output, async (admin) =>
+      print(`Cluster ID: ${(await admin.describeCluster()).clusterId}`),
+    )
+  },
+}
+
+export const metadataQuorum: KafkaTool = {
+  options: 'status',
+  usage: 'describe --status',
+
+  async run(args, output) {
+    if (args.words[0] !== 'describe' || !args.has('status'))
+      throw refusal('only describe --status is supported', 'See `millrace quorum --help`.')
+    await withCluster(connectionOf(args), output, async (admin) => {
+      const { leaderId, leaderEpoch, highWatermark, voters, observers } = await admin.describeQuorum()
+      const listed = (replicas: readonly QuorumReplica[]): string =>
+        `[${replicas.map(({ id, directoryId }) => `{"id": ${id}, "directoryId": "${directoryId}"}`).join(', ')}]`
+      const facts = {
+        ClusterId: (await admin.describeCluster()).clusterId,
+        LeaderId: leaderId,
+        LeaderEpoch: leaderEpoch,
+        HighWatermark: highWatermark,
+        MaxFollowerLag: Math.max(...voters.map(({ lag }) => lag ?? highWatermark)),
+        CurrentVoters: listed(voters),
+        CurrentObservers: listed(observers),
+      }
+      print(Object.entries(facts).map(([name, value]) => `${name}:`.padEnd(24) + value))
+    })
+  },
+}
+
+/** Confluent's. */
+export const cub: KafkaTool = {
+  options: 'config= c=',
+  usage: 'kafka-ready -b HOST:PORT BROKERS SECONDS',
+
+  async run(args, output) {
+    const [command, brokers = '', seconds = ''] = args.words
+    if (command !== 'kafka-ready') throw refusal('only kafka-ready is supported')
+    const timeout = wholeNumber(seconds, 'the time to wait') * 1000
+    await awaitBrokers(
+      { ...connectionOf(args, 'config', 'c'), timeout },
+      output,
+      wholeNumber(brokers, 'the number of brokers'),
+    )
+  },
+}

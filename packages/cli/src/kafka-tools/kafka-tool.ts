@@ -1,0 +1,144 @@
+/** What the stand-ins for Kafka's scripts share: help, the connection, and errors under the names that scripts look for. */
+import { setTimeout } from 'node:timers/promises'
+import { Admin, Cluster, MillraceError } from '@millrace/client'
+import { ClientProperties } from '../connection/client-properties.ts'
+import { clientOptions, withClientErrors, withClusterErrors } from '../connection/client-session.ts'
+import { connectionSettings } from '../connection/connection-settings.ts'
+import { type ConnectionOptions, DEFAULT_BOOTSTRAP, securityVariables } from '../options/options.ts'
+import { CliError } from '../program/cli-error.ts'
+import type { Output } from '../terminal/output.ts'
+import { plainLines } from '../terminal/plain-text.ts'
+import { versionLine } from '../version.ts'
+import { ToolArguments, wholeNumber } from './tool-arguments.ts'
+
+export interface KafkaTool {
+  /** Separated by spaces, in the notation of `ToolArguments`. */
+  readonly options: string
+  /** The words that the tool takes besides options, for its help. */
+  readonly usage?: string
+  readonly run: (args: ToolArguments, output: Output) => Promise<void>
+}
+
+export interface ToolConnection extends ConnectionOptions {
+  readonly properties: ClientProperties
+}
+
+/** Kafka's `default.api.timeout.ms`. Set-up containers rely on it to wait for a broker that is still starting. */
+const TIMEOUT_MS = '60000'
+const RETRY_MS = 250
+
+const JAVA_NAMES: ReadonlyMap<string, string> = new Map([
+  ['CLUSTER_AUTHORIZATION_FAILED', 'ClusterAuthorization'],
+  ['CONNECTION', 'Timeout'],
+  ['GROUP_AUTHORIZATION_FAILED', 'GroupAuthorization'],
+  ['GROUP_ID_NOT_FOUND', 'GroupIdNotFound'],
+  ['INVALID_CONFIG', 'InvalidConfiguration'],
+  ['INVALID_PARTITIONS', 'InvalidPartitions'],
+  ['INVALID_REPLICATION_FACTOR', 'InvalidReplicationFactor'],
+  ['NON_EMPTY_GROUP', 'GroupNotEmpty'],
+  ['TIMEOUT', 'Timeout'],
+  ['TOPIC_ALREADY_EXISTS', 'TopicExists'],
+  ['TOPIC_AUTHORIZATION_FAILED', 'TopicAuthorization'],
+  ['UNKNOWN_TOPIC_OR_PARTITION', 'UnknownTopicOrPartition'],
+])
+
+/** @throws CliError with the exit code 1 */
+export async function runTool(
+  name: string,
+  tool: KafkaTool,
+  argv: readonly string[],
+  output: Output,
+): Promise<void> {
+  const declared = `bootstrap-server= command-config= ${tool.options} help version`.split(/\s+/)
+  const args = new ToolArguments(declared, argv)
+  if (args.has('version')) return print(versionLine('text'))
+  if (args.has('help')) {
+    const options = declared.map((option) => `  --${option.replace('=', ' VALUE').replace('?', ' [VALUE]')}`)
+    return print([
+      `Usage: ${name} ${tool.usage ?? 'OPTION…'}`,
+      "Millrace supports these of Kafka's options:",
+      ...options,
+    ])
+  }
+  // Kafka ignores them too, and health checks without a shell pass words such as `||`. They may be parts of a secret.
+  if (tool.usage === undefined && args.words.some((word) => word.trim() !== ''))
+    output.note('warning: words that belong to no option are ignored')
+  try {
+    await tool.run(args, output)
+  } catch (error) {
+    if (!(error instanceof CliError)) throw error
+    const java = JAVA_NAMES.get(error.code)
+    const prefix = java === undefined ? '' : `org.apache.kafka.common.errors.${java}Exception: `
+    throw new CliError(error.code, prefix + error.message, error.hint)
+  }
+}
+
+export function print(lines: string | readonly string[]): void {
+  for (const line of typeof lines === 'string' ? [lines] : lines)
+    process.stdout.write(`${plainLines(line)}\n`)
+}
+
+/** @param fileOptions the tool's other names for --command-config @throws CliError */
+export function connectionOf(args: ToolArguments, ...fileOptions: readonly string[]): ToolConnection {
+  const file =
+    args.value('command-config', ...fileOptions) ?? (process.env['MILLRACE_COMMAND_CONFIG'] || undefined)
+  const given = [
+    ...securityVariables(),
+    ...args.pairs('command-property', 'producer-property', 'consumer-property'),
+  ]
+  const { bootstrap, ...security } = connectionSettings(file, given)
+  const properties = new ClientProperties(file, given)
+  const servers =
+    args.value('bootstrap-server', 'broker-list') ?? bootstrap ?? process.env['MILLRACE_BOOTSTRAP']
+  return {
+    ...security,
+    bootstrap: (servers ?? DEFAULT_BOOTSTRAP)
+      .replaceAll(/[\w-]+:\/\//g, '')
+      .replaceAll(/(?<=^|,):/g, 'localhost:'),
+    wire: 'auto',
+    timeout: wholeNumber(properties.value('default.api.timeout.ms') ?? TIMEOUT_MS, 'default.api.timeout.ms'),
+    properties,
+  }
+}
+
+/** Waits until the cluster lists this many brokers. @throws CliError */
+export async function awaitBrokers(
+  connection: ConnectionOptions,
+  output: Output,
+  count: number = 1,
+): Promise<void> {
+  const deadlineMs = performance.now() + connection.timeout
+  const client = clientOptions(connection)
+  await withClientErrors(connection, async () => {
+    for (let attempt = 0; ; attempt++) {
+      await using admin = new Admin(client)
+      const problem = await admin.listBrokers({ timeoutMs: client.connectTimeoutMs }).then(
+        (brokers) => {
+          const { length } = brokers.filter(({ isFenced }) => !isFenced)
+          return length >= count ? null : `expected ${count} brokers but found only ${length}`
+        },
+        (error: unknown) => {
+          if (error instanceof MillraceError && ['CONNECTION', 'TIMEOUT'].includes(error.code))
+            return error.message
+          throw error
+        },
+      )
+      if (problem === null) return
+      if (performance.now() >= deadlineMs) throw new CliError('TIMEOUT', problem)
+      if (attempt === 0) output.note(`waiting for ${connection.bootstrap}: ${problem}`)
+      await setTimeout(RETRY_MS)
+    }
+  })
+}
+
+/** @param work gets `cluster` for the requests that `Admin` lacks. It connects only if it is used. @throws CliError */
+export async function withCluster(
+  connection: ConnectionOptions,
+  output: Output,
+  work: (admin: Admin, cluster: Cluster) => Promise<void>,
+): Promise<void> {
+  await awaitBrokers(connection, output)
+  await using admin = new Admin(clientOptions(connection))
+  const cluster = new Cluster({ ...clientOptions(connection), wire: 'kafka', allowAutoTopicCreation: false })
+  await withClusterErrors(connection, () => work(admin, cluster)).finally(() => cluster.close())
+}

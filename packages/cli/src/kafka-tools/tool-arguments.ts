@@ -1,0 +1,123 @@
+/** Reads a command line as Kafka's tools do: an option has one dash or two, and may be shortened while it is unique. */
+import { CliError } from '../program/cli-error.ts'
+
+/** Kafka's tools exit with 1 if they are called wrongly. */
+export function refusal(message: string, hint: string | null = null): CliError {
+  return new CliError('USAGE', message, hint)
+}
+
+export class ToolArguments {
+  /** The words that belong to no option. */
+  readonly words: string[] = []
+  readonly #values = new Map<string, string[]>()
+
+  /** @param declared `name` for a flag, `name=` if it takes a value, `name?` if it may take one @throws CliError */
+  constructor(declared: readonly string[], argv: readonly string[]) {
+    const rest = [...argv]
+    for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
+      const [, written, attached] = /^--?([a-z][^=]*)(?:=(.*))?$/is.exec(word) ?? []
+      if (written === undefined) {
+        this.words.push(word)
+        continue
+      }
+      const exact = declared.find((entry) => nameOf(entry) === written)
+      const [option, other] =
+        exact === undefined ? declared.filter((entry) => entry.startsWith(written)) : [exact]
+      if (option === undefined || other !== undefined) {
+        const hint =
+          written === 'zookeeper'
+            ? 'Name a broker with --bootstrap-server.'
+            : '--help lists the options that Millrace supports.'
+        throw refusal(`${written} is not a recognized option`, hint)
+      }
+      const name = nameOf(option)
+      const value = attached ?? (name !== option && !rest[0]?.startsWith('--') ? rest.shift() : undefined)
+      if (value === undefined && option.endsWith('=')) throw refusal(`Option ${name} requires an argument`)
+      if (value !== undefined && name === option) throw refusal(`Option ${name} takes no argument`)
+      this.#values.set(name, [...this.all(name), value ?? ''])
+    }
+  }
+
+  has(name: string): boolean {
+    return this.#values.has(name)
+  }
+
+  /** The values of all these options. */
+  all(...names: readonly string[]): string[] {
+    return names.flatMap((name) => this.#values.get(name) ?? [])
+  }
+
+  /** @param names the spellings of one option */
+  value(...names: readonly string[]): string | undefined {
+    const [value, other] = new Set(this.all(...names))
+    if (other !== undefined) throw refusal(`Option ${names[0]} takes only one value`)
+    return value
+  }
+
+  required(...names: readonly string[]): string {
+    const value = this.value(...names)
+    if (value === undefined) throw refusal(`Missing required argument "[${names[0]}]"`)
+    return value
+  }
+
+  integer(name: string): number | undefined {
+    return this.has(name) ? wholeNumber(this.required(name), `--${name}`) : undefined
+  }
+
+  pairs(...names: readonly string[]): Map<string, string> {
+    return pairsOf(this.all(...names), `--${names[0]}`)
+  }
+
+  /** The only one of these options that is given. */
+  oneOf<Name extends string>(...names: readonly Name[]): Name {
+    const [name, other] = names.filter((each) => this.has(each))
+    if (name === undefined || other !== undefined)
+      throw refusal(`Command must include exactly one of --${names.join(', --')}`)
+    return name
+  }
+}
+
+export function wholeNumber(text: string, subject: string): number {
+  if (!/^[-+]?\d{1,15}$/.test(text.trim())) throw refusal(`${subject} must be a whole number`)
+  return Number(text)
+}
+
+export function choiceOf<Choice extends string>(
+  text: string,
+  subject: string,
+  choices: readonly Choice[],
+): Choice {
+  const choice = choices.find((each) => each === text.toLowerCase())
+  if (choice === undefined) throw refusal(`${subject} must be one of ${choices.join(', ')}`)
+  return choice
+}
+
+export function pairsOf(texts: readonly string[], subject: string): Map<string, string> {
+  return new Map(
+    texts.map((text) => {
+      const at = text.indexOf('=')
+      if (at <= 0) throw refusal(`${subject} takes KEY=VALUE`)
+      return [text.slice(0, at).trim(), text.slice(at + 1)]
+    }),
+  )
+}
+
+export function requireKnownKeys(pairs: ReadonlyMap<string, string>, known: readonly string[]): void {
+  const unknown = [...pairs.keys()].find((key) => !known.includes(key))
+  if (unknown !== undefined)
+    throw refusal(`the property ${unknown} is not supported`, `Use ${known.join(', ')}.`)
+}
+
+/** As in Kafka, the expression must match a whole name, and a comma separates alternatives. */
+export function topicPattern(text: string): RegExp {
+  try {
+    return new RegExp(`^(?:${text.replaceAll(',', '|').replaceAll(/^["']+|["']+$| /g, '')})$`)
+  } catch {
+    // The SyntaxError would quote the changed text.
+    throw refusal(`${text} is an invalid regex`)
+  }
+}
+
+function nameOf(option: string): string {
+  return option.replace(/[=?]$/, '')
+}

@@ -1,0 +1,168 @@
+/** `kafka-topics` and `kafka-get-offsets`. */
+import {
+  type Admin,
+  type ConfigEntry,
+  isUnderReplicated,
+  MillraceError,
+  type OffsetSpec,
+} from '@millrace/client'
+import type { PartitionDescription, TopicDescription, TopicListing } from '@millrace/client'
+import { CliError } from '../program/cli-error.ts'
+import { connectionOf, type KafkaTool, print, withCluster } from './kafka-tool.ts'
+import { refusal, type ToolArguments, topicPattern, wholeNumber } from './tool-arguments.ts'
+
+const FILTERS: Readonly<Record<string, (partition: PartitionDescription, isrMin: number) => boolean>> = {
+  'under-replicated-partitions': (partition) => isUnderReplicated(partition),
+  'unavailable-partitions': ({ leader }) => leader < 0,
+  'under-min-isr-partitions': ({ leader, isr }, isrMin) => leader < 0 || isr.length < isrMin,
+  'at-min-isr-partitions': ({ isr }, isrMin) => isr.length === isrMin,
+}
+const ACTIONS = { list, create, describe, alter, delete: remove }
+const TIMES: ReadonlyMap<string, OffsetSpec> = new Map([
+  ['-1', 'end'],
+  ['latest', 'end'],
+  ['-2', 'beginning'],
+  ['earliest', 'beginning'],
+  ['-3', 'maxTimestamp'],
+  ['max-timestamp', 'maxTimestamp'],
+])
+
+export const topics: KafkaTool = {
+  options: `list create describe alter delete topic= partitions= replication-factor= replica-assignment= config=
+    if-exists if-not-exists exclude-internal topics-with-overrides ${Object.keys(FILTERS).join(' ')}`,
+
+  async run(args, output) {
+    const action = args.oneOf('list', 'create', 'describe', 'alter', 'delete')
+    if (action !== 'list' && action !== 'describe') args.required('topic')
+    if (action !== 'create' && (args.has('config') || args.has('replication-factor')))
+      throw refusal(
+        '--config and --replication-factor are only for --create',
+        'Use kafka-configs or `millrace partition reassign`.',
+      )
+    if (action === 'alter') args.required('partitions')
+    try {
+      await withCluster(connectionOf(args), output, (admin) => ACTIONS[action](admin, args))
+    } catch (error) {
+      // Scripts look for this line on standard output. It must not name an address, which they might take for a topic.
+      if (error instanceof CliError)
+        print(
+          `Error while executing topic command : ${error.code === 'TIMEOUT' ? 'Timed out.' : error.message}`,
+        )
+      throw error
+    }
+  },
+}
+
+export const getOffsets: KafkaTool = {
+  options: 'broker-list= topic= partitions= time= exclude-internal-topics',
+
+  async run(args, output) {
+    const time = args.value('time') ?? 'latest'
+    const at = TIMES.get(time) ?? { timestamp: wholeNumber(time, '--time') }
+    const wanted = args
+      .value('partitions')
+      ?.split(',')
+      .map((text) => wholeNumber(text, '--partitions'))
+    await withCluster(connectionOf(args), output, async (admin) => {
+      const queries = (await existing(admin, args))
+        .flatMap(({ name, partitions }) =>
+          Array.from({ length: partitions }, (_, partition) => ({ topic: name, partition, at })),
+        )
+        .filter(({ partition }) => wanted?.includes(partition) ?? true)
+      for (const { topic, partition, offset } of await admin.listOffsets(queries, {
+        isolationLevel: 'read_uncommitted',
+      }))
+        if (offset >= 0) print(`${topic}:${partition}:${offset}`)
+    })
+  },
+}
+
+async function list(admin: Admin, args: ToolArguments): Promise<void> {
+  print((await matching(admin, args)).map(({ name }) => name).join('\n'))
+}
+
+async function create(admin: Admin, args: ToolArguments): Promise<void> {
+  const name = args.required('topic')
+  const [partitions, replicationFactor] = [args.integer('partitions'), args.integer('replication-factor')]
+  const configs = Object.fromEntries(args.pairs('config'))
+  try {
+    await admin.createTopics([
+      { name, partitions, replicationFactor, assignments: assignments(args), configs },
+    ])
+    print(`Created topic ${name}.`)
+  } catch (error) {
+    if (!(error instanceof MillraceError) || error.code !== 'TOPIC_ALREADY_EXISTS') throw error
+    if (!args.has('if-not-exists')) throw new CliError(error.code, `Topic '${name}' already exists.`)
+  }
+}
+
+async function describe(admin: Admin, args: ToolArguments): Promise<void> {
+  const names = (await existing(admin, args)).map(({ name }) => name)
+  if (names.length === 0) return
+  const described = await admin.describeConfigs(names.map((name) => ({ type: 'topic', name })))
+  const configs = new Map(described.map((topic) => [topic.name, topic.configs]))
+  for (const topic of await admin.describeTopics(names))
+    print(topicLines(topic, configs.get(topic.name)!, args))
+}
+
+function topicLines(
+  { name, topicId, partitions }: TopicDescription,
+  configs: readonly ConfigEntry[],
+  args: ToolArguments,
+): string[] {
+  const overrides = configs
+    .filter(({ source }) => source !== 'default')
+    .map((entry) => `${entry.name}=${entry.value}`)
+  const head = `Topic: ${name}\tTopicId: ${topicId}\tPartitionCount: ${partitions.length}\tReplicationFactor: ${partitions[0]!.replicas.length}\tConfigs: ${overrides.join()}`
+  if (args.has('topics-with-overrides')) return overrides.length > 0 ? [head] : []
+  const line = ({
+    partition,
+    leader,
+    replicas,
+    isr,
+    eligibleLeaderReplicas,
+    lastKnownElr,
+  }: PartitionDescription): string =>
+    `\tTopic: ${name}\tPartition: ${partition}\tLeader: ${leader < 0 ? 'none' : leader}\tReplicas: ${replicas.join()}\tIsr: ${isr.join()}\tElr: ${eligibleLeaderReplicas?.join() ?? 'N/A'}\tLastKnownElr: ${lastKnownElr?.join() ?? 'N/A'}`
+  const filters = Object.entries(FILTERS).filter(([option]) => args.has(option))
+  if (filters.length === 0) return [head, ...partitions.map(line)]
+  const isrMin = Number(configs.find((entry) => entry.name === 'min.insync.replicas')?.value)
+  return partitions.filter((partition) => filters.some(([, fits]) => fits(partition, isrMin))).map(line)
+}
+
+async function alter(admin: Admin, args: ToolArguments): Promise<void> {
+  const totalPartitions = args.integer('partitions')!
+  for (const { name, partitions } of await existing(admin, args))
+    await admin.createPartitions([
+      { name, totalPartitions, assignments: assignments(args)?.slice(partitions) },
+    ])
+}
+
+async function remove(admin: Admin, args: ToolArguments): Promise<void> {
+  const names = (await existing(admin, args)).map(({ name }) => name)
+  if (names.length > 0) await admin.deleteTopics(names)
+}
+
+function assignments(args: ToolArguments): number[][] | undefined {
+  const lists = args.value('replica-assignment')?.split(',')
+  return lists?.map((ids) =>
+    ids.split(':').map((id) => wholeNumber(id, 'each broker of --replica-assignment')),
+  )
+}
+
+async function matching(admin: Admin, args: ToolArguments): Promise<TopicListing[]> {
+  const pattern = topicPattern(args.value('topic') ?? '.*')
+  const hidesInternal = args.has('exclude-internal') || args.has('exclude-internal-topics')
+  return (await admin.listTopics())
+    .filter(({ name, isInternal }) => pattern.test(name) && !(isInternal && hidesInternal))
+    .toSorted((one, other) => (one.name < other.name ? -1 : 1))
+}
+
+async function existing(admin: Admin, args: ToolArguments): Promise<TopicListing[]> {
+  const found = await matching(admin, args)
+  if (found.length > 0 || !args.has('topic') || args.has('if-exists')) return found
+  throw new CliError(
+    'UNKNOWN_TOPIC_OR_PARTITION',
+    `Topic '${args.value('topic')}' does not exist as expected`,
+  )
+}
