@@ -104,6 +104,8 @@ jobs:
 
 # A stopping pod waits until the cluster can spare it, but keeps the last 30 seconds for its shutdown.
 terminationGracePeriodSeconds: 120
+# The pause between two pods of an update. It must outlast DNS caches, which keep a pod's old address for 30 seconds.
+minReadySeconds: 45
 startupProbe: { periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 900 }
 livenessProbe: { periodSeconds: 10, timeoutSeconds: 10, failureThreshold: 6 }
 readinessProbe: { periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 5 }

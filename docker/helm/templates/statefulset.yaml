@@ -9,6 +9,7 @@ spec:
   serviceName: {{ $name }}-headless
   {{- /* The first pod can't get ready without a quorum. Updates still take one pod at a time. */}}
   podManagementPolicy: Parallel
+  minReadySeconds: {{ int .Values.minReadySeconds }}
   selector:
     matchLabels: {{- toYaml $selector | nindent 6 }}
   template:

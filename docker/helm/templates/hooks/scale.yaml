@@ -16,6 +16,10 @@ replaces a run that has outlived its timeout, and two runs never move replicas a
             - sh
             - -ec
             - |
+              {{- with lookup "v1" "ConfigMap" .Release.Namespace $applied }}
+              # An install that has timed out has recorded no size.
+              SETTLED_BROKERS=${SETTLED_BROKERS:-{{ int .data.brokers }}}
+              {{- end }}
               if [ "${APPLIED_FIXED:-$FIXED}" != "$FIXED" ]; then
                 echo "These values can't change in a cluster. Keep $APPLIED_FIXED, or install a second release." >&2
                 exit 2
