@@ -7,14 +7,7 @@ import {
   SCRAM_MECHANISMS,
 } from '@millrace/client'
 import { connectionOf, type KafkaTool, print, withCluster } from './kafka-tool.ts'
-import {
-  choiceOf,
-  pairsOf,
-  refusal,
-  requireKnownKeys,
-  type ToolArguments,
-  wholeNumber,
-} from './tool-arguments.ts'
+import { choiceOf, pairsOf, refusal, type ToolArguments, wholeNumber } from './tool-arguments.ts'
 
 const TYPES = ['topic', 'broker', 'user', 'client'] as const
 
@@ -172,10 +165,11 @@ async function alterClients(admin: Admin, entity: QuotaEntity, { set, remove }: 
       continue
     }
     const parts = pairsOf(text.split(/,\s*(?=password=|iterations=)/), mechanism.toUpperCase())
-    requireKnownKeys(parts, ['password', 'iterations'])
+    if (!parts.has('password') || parts.size > (parts.has('iterations') ? 2 : 1))
+      throw refusal(`write ${mechanism.toUpperCase()}=[iterations=NUMBER,password=PASSWORD]`)
     const iterations = wholeNumber(parts.get('iterations') ?? '4096', 'iterations')
     await admin.setScramUsers([
-      { name, password: parts.get('password') ?? '', mechanisms: [mechanism], iterations },
+      { name, password: parts.get('password')!, mechanisms: [mechanism], iterations },
     ])
   }
 }

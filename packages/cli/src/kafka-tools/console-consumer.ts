@@ -30,7 +30,7 @@ export const consoleConsumer: KafkaTool = {
   async run(args, output) {
     const connection = connectionOf(args, 'consumer.config')
     const source = sourceOf(args, connection)
-    const format = consoleFormat(args)
+    const format = consoleFormat(args, output)
     const [max, idleMs] = [args.integer('max-messages'), args.integer('timeout-ms') ?? -1]
     const level =
       args.value('isolation-level') ?? connection.properties.value('isolation.level') ?? 'read_uncommitted'

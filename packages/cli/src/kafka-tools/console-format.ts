@@ -1,7 +1,8 @@
 /** Prints a record as Kafka's DefaultMessageFormatter does. */
 import type { RawMessage } from '../records/message-printer.ts'
+import type { Output } from '../terminal/output.ts'
 import { plainLines } from '../terminal/plain-text.ts'
-import { refusal, requireKnownKeys, type ToolArguments } from './tool-arguments.ts'
+import { refusal, warnOfUnknownProperties, type ToolArguments } from './tool-arguments.ts'
 
 type Deserializer = (bytes: Buffer) => Buffer
 
@@ -23,11 +24,11 @@ const DESERIALIZERS: ReadonlyMap<string, Deserializer> = new Map([
 ])
 
 /** @throws CliError */
-export function consoleFormat(args: ToolArguments): (message: RawMessage) => Buffer {
+export function consoleFormat(args: ToolArguments, output: Output): (message: RawMessage) => Buffer {
   if (args.value('formatter')?.endsWith('.DefaultMessageFormatter') === false)
     throw refusal("Java classes can't be run: leave out --formatter")
   const given = new Map([['print.value', 'true'], ...args.pairs('property', 'formatter-property')])
-  requireKnownKeys(given, PROPERTIES)
+  warnOfUnknownProperties(given, PROPERTIES, output)
   const nothing = Buffer.from(given.get('null.literal') ?? 'null')
   const reader = (part: string): ((bytes: Buffer | null) => Buffer) => {
     const name = args.value(`${part}-deserializer`) ?? given.get(`${part}.deserializer`) ?? 'String'

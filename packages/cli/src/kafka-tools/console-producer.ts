@@ -8,7 +8,7 @@ import { RECORD_BYTES_MAX } from '../records/record-input.ts'
 import type { LineRecord } from '../records/record-line.ts'
 import { AUTO, utf8Stream } from '../records/text-stream.ts'
 import { awaitBrokers, connectionOf, type KafkaTool } from './kafka-tool.ts'
-import { choiceOf, requireKnownKeys, type ToolArguments } from './tool-arguments.ts'
+import { choiceOf, warnOfUnknownProperties, type ToolArguments } from './tool-arguments.ts'
 
 const DEFAULTS = {
   'parse.key': 'false',
@@ -29,7 +29,7 @@ export const consoleProducer: KafkaTool = {
   async run(args, output) {
     const topic = args.required('topic')
     const given = args.pairs('property', 'reader-property')
-    requireKnownKeys(given, [...Object.keys(DEFAULTS), 'null.marker'])
+    warnOfUnknownProperties(given, [...Object.keys(DEFAULTS), 'null.marker'], output)
     const options = producerOptions(args)
     await awaitBrokers(options, output)
     const signal = interruptSignal()

@@ -1,7 +1,8 @@
 /** What the stand-ins for Kafka's scripts share: help, the connection, and errors under the names that scripts look for. */
 import { setTimeout } from 'node:timers/promises'
 import { Admin, Cluster, MillraceError } from '@millrace/client'
-import { ClientProperties } from '../connection/client-properties.ts'
+import { jaasSections } from '@millrace/credentials'
+import { ClientProperties, readNamedFile } from '../connection/client-properties.ts'
 import { clientOptions, withClientErrors, withClusterErrors } from '../connection/client-session.ts'
 import { connectionSettings } from '../connection/connection-settings.ts'
 import { type ConnectionOptions, DEFAULT_BOOTSTRAP, securityVariables } from '../options/options.ts'
@@ -86,8 +87,8 @@ export function connectionOf(args: ToolArguments, ...fileOptions: readonly strin
     ...securityVariables(),
     ...args.pairs('command-property', 'producer-property', 'consumer-property'),
   ]
-  const { bootstrap, ...security } = connectionSettings(file, given)
   const properties = new ClientProperties(file, given)
+  const { bootstrap, ...security } = connectionSettings(file, [...given, ...loginOfJaasFile(properties)])
   const servers =
     args.value('bootstrap-server', 'broker-list') ?? bootstrap ?? process.env['MILLRACE_BOOTSTRAP']
   return {
@@ -99,6 +100,16 @@ export function connectionOf(args: ToolArguments, ...fileOptions: readonly strin
     timeout: wholeNumber(properties.value('default.api.timeout.ms') ?? TIMEOUT_MS, 'default.api.timeout.ms'),
     properties,
   }
+}
+
+/** As in Java, the section KafkaClient counts if the properties ask for a login and have none. */
+function loginOfJaasFile(properties: ClientProperties): [key: string, value: string][] {
+  const path = /-Djava\.security\.auth\.login\.config=+([^\s"']+)/.exec(process.env['KAFKA_OPTS'] ?? '')?.[1]
+  const wantsLogin = /^sasl/i.test(properties.value('security.protocol') ?? '')
+  if (path === undefined || !wantsLogin || properties.find('sasl.jaas.config', 'sasl.username')) return []
+  const sections = jaasSections(readNamedFile({ value: path, origin: 'KAFKA_OPTS' }).toString())
+  const section = sections?.find(({ name }) => name === 'KafkaClient')
+  return section === undefined ? [] : [['sasl.jaas.config', section.body]]
 }
 
 /** Waits until the cluster lists this many brokers. @throws CliError */

@@ -1,5 +1,6 @@
 /** Reads a command line as Kafka's tools do: an option has one dash or two, and may be shortened while it is unique. */
 import { CliError } from '../program/cli-error.ts'
+import type { Output } from '../terminal/output.ts'
 
 /** Kafka's tools exit with 1 if they are called wrongly. */
 export function refusal(message: string, hint: string | null = null): CliError {
@@ -102,10 +103,15 @@ export function pairsOf(texts: readonly string[], subject: string): Map<string, 
   )
 }
 
-export function requireKnownKeys(pairs: ReadonlyMap<string, string>, known: readonly string[]): void {
-  const unknown = [...pairs.keys()].find((key) => !known.includes(key))
-  if (unknown !== undefined)
-    throw refusal(`the property ${unknown} is not supported`, `Use ${known.join(', ')}.`)
+/** Kafka ignores them, so instructions often give the consumer those of the producer. */
+export function warnOfUnknownProperties(
+  pairs: ReadonlyMap<string, string>,
+  known: readonly string[],
+  output: Output,
+): void {
+  for (const key of pairs.keys())
+    if (!known.includes(key))
+      output.note(`warning: the property ${key} is ignored. This tool has ${known.join(', ')}`)
 }
 
 /** As in Kafka, the expression must match a whole name, and a comma separates alternatives. */

@@ -1,3 +1,6 @@
+import { mkdtempDisposableSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { type RunningServer, startEmbeddedServer } from '@millrace/server'
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
@@ -134,6 +137,26 @@ test.each([
   ['topics --help', /--replication-factor VALUE/],
 ])('kafka-%s answers', async (line, expected) => {
   expect(await printed(line)).toMatch(expected)
+})
+
+test('a tool logs in with the JAAS file of KAFKA_OPTS', async () => {
+  const login = 'PlainLoginModule required username="ann" password="one" user_ann="one";'
+  await using secured = await startEmbeddedServer({
+    settings: {
+      listeners: 'SASL_PLAINTEXT://127.0.0.1:0',
+      'sasl.enabled.mechanisms': 'PLAIN',
+      'sasl.jaas.config': login,
+    },
+  })
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'millrace-tool-'))
+  const [jaas, config] = [join(folder.path, 'jaas'), join(folder.path, 'config')]
+  writeFileSync(jaas, `KafkaClient { ${login} };`)
+  writeFileSync(config, `bootstrap.servers=${secured.bootstrap}\nsecurity.protocol=SASL_PLAINTEXT`)
+  vi.stubEnv('KAFKA_OPTS', `-Djava.security.auth.login.config=${jaas}`)
+  onTestFinished(() => void vi.unstubAllEnvs())
+  expect(await callCli(['kafka-tool', 'kafka-topics', '--list', '--command-config', config])).toMatchObject({
+    code: 0,
+  })
 })
 
 test('a tool waits for a broker that starts later, but not for ever', async () => {
