@@ -1,5 +1,5 @@
 # The image of every node; what it is, is the command: `broker` or `controller`. Every configuration key can be given
-# as an environment variable (docs/reference/config.md). Without a command it stands in for apache/kafka (README.md).
+# as an environment variable (docs/reference/config.md). Without a command it stands in for Kafka's images (README.md).
 # Only what the classic builder understands, so that no buildx is needed:
 #
 #   docker build -f docker/Dockerfile -t millrace:local .
@@ -37,19 +37,14 @@ RUN ln -s /app/dist/main.js /usr/local/bin/millrace \
  && install -d -o 1000 -g 1000 /var/lib/millrace .compile-cache
 USER 1000:1000
 ENV NODE_ENV=production NODE_COMPILE_CACHE=/app/.compile-cache MILLRACE_LOG_DIRS=/var/lib/millrace \
-    MILLRACE_HTTP_LISTENERS=127.0.0.1:8092
+    MILLRACE_HTTP_LISTENERS=127.0.0.1:8092-8191
 # The compiled code of a broker that ran, and of a client: a third of what a start costs, six times in compose.yaml.
 RUN MILLRACE_LOG_DIRS=/tmp/warm-up millrace broker & \
   for i in $(seq 60); do millrace cluster describe && break; sleep 0.5; done \
  && kill $! && wait $! && rm -r /tmp/warm-up
 USER 0
-# The paths of apache/kafka. A new volume takes its owner from the folder that it is mounted on.
 COPY docker/bin /app/bin
-RUN chmod 755 /app/bin/* && ln -s /app/bin/millrace-* /usr/local/bin/ \
- && install -d /opt/kafka/bin /etc/kafka/docker /etc/kafka/secrets /mnt/shared/config \
- && install -d -o 1000 -g 0 -m 775 /var/lib/kafka /var/lib/kafka/data /tmp/kafka-logs /tmp/kraft-combined-logs \
- && ln -s /app/bin/kafka-run /etc/kafka/docker/run \
- && for tool in topics cluster broker-api-versions; do ln -s /app/bin/kafka-tool /opt/kafka/bin/kafka-$tool.sh; done
+RUN chmod 755 /app/bin/* && /app/bin/install-paths && chmod 777 /var/lib/millrace
 USER 1000:1000
 VOLUME /var/lib/millrace
 EXPOSE 9092

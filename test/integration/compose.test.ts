@@ -117,9 +117,9 @@ describe.skipIf(kcat === null)('the image in place of apache/kafka', () => {
     const tool = (name: string, ...args: string[]): Promise<string> =>
       engine!.docker('exec', broker, `/opt/kafka/bin/${name}`, ...args, '--bootstrap-server=broker:19092')
     expect(await tool('kafka-topics.sh', '--list')).toBe('orders\n')
-    expect(await tool('kafka-topics.sh', '--describe', '--topic', 'orders')).toMatch(/retention\.ms +-1/)
+    expect(await tool('kafka-topics.sh', '--describe', '--topic', 'orders')).toMatch(/retention\.ms=-1/)
     expect(await tool('kafka-cluster.sh', 'cluster-id')).toBe('Cluster ID: q1Sh-9_ISia_zwGINzRvyQ\n')
-    await expect(tool('kafka-topics.sh', '--alter')).rejects.toThrow('--alter is not supported')
+    await expect(tool('kafka-topics.sh', '--wipe')).rejects.toThrow('wipe is not a recognized option')
     expect((await engine!.docker('logs', broker)).match(/KAFKA_\w+/g)).toEqual([
       'KAFKA_HEAP_OPTS',
       'KAFKA_SHARE_COORDINATOR_STATE_TOPIC_MIN_ISR',
@@ -127,6 +127,27 @@ describe.skipIf(kcat === null)('the image in place of apache/kafka', () => {
     await kcatReadsWhatItWrote(project.bootstrap)
     await project.up(['broker'], '--force-recreate', '--renew-anon-volumes', 'broker')
     expect(await kcatReads(project.bootstrap)).toEqual(values('orders', 60))
+  })
+
+  it("runs files for Bitnami's and Confluent's images, side by side in one network namespace", async () => {
+    await using project = await KafkaCompose.of(engine!, 'other-images.yaml', { IMAGE: imageTag })
+    await project.up(['bitnami', 'confluent'])
+    const client = await project.container('client')
+    expect(await engine!.docker('wait', client)).toBe('0\n')
+    expect(await engine!.docker('logs', client)).toMatch(/^ann\t42\nno node listens in this container$/m)
+    expect(await engine!.docker('exec', await project.container('confluent'), 'millrace-ready')).toBe(
+      'ready\n',
+    )
+    expect(await engine!.docker('logs', await project.container('bitnami'))).toContain(
+      '"data":"/bitnami/kafka/data"',
+    )
+    const login = [
+      'security.protocol=sasl_plaintext',
+      'sasl.mechanism=PLAIN',
+      'sasl.username=bob',
+      'sasl.password=two',
+    ]
+    await kcatReadsWhatItWrote(project.bootstrap, ...login.flatMap((setting) => ['-X', setting]))
   })
 
   it('runs three nodes with both roles', async () => {

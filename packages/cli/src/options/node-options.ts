@@ -70,7 +70,7 @@ export function addSourceOptions(command: Command): Command {
     .option('--config <file>', "YAML file with keys and values, or Kafka's server.properties")
     .option(
       '--kafka-image',
-      'act as the image apache/kafka: read KAFKA_… variables, and allow listeners that are open to other machines',
+      "act as Kafka's images: read KAFKA_… variables, and allow listeners that are open to other machines",
     )
     .option(
       '--set <key=value>',

@@ -34,8 +34,8 @@ export interface ConfigSources {
   /** Settings that replace the keys' built-in defaults. Every other source overrides them. */
   readonly defaults?: readonly Setting[]
   /**
-   * If it is set, the node also takes the `KAFKA_…` variables, the files and the open listeners of the image
-   * `apache/kafka`. `root` is the folder that stands for `/`.
+   * If it is set, the node also takes the `KAFKA_…` variables, the files and the open listeners of Kafka's
+   * images. `root` is the folder that stands for `/`.
    */
   readonly kafkaImage?: { readonly root: string } | null
 }
@@ -71,7 +71,7 @@ export async function loadConfig(sources: ConfigSources): Promise<LoadedConfig> 
   const refused = refusedSettings(chosen, values)
   if (refused.length > 0) throw invalidConfig(refused)
 
-  const jaas = await jaasSettings(sources.environment ?? {}, values, references, found.isForKafka)
+  const jaas = await jaasSettings(found.environment, values, references, found.isForKafka)
   const replaced = jaas.used.filter(({ key }) => chosen.used.some((other) => other.key === key))
   const used = [...jaas.used.filter((setting) => !replaced.includes(setting)), ...chosen.used]
   const secretFiles = used.flatMap(({ key, value, origin, files, written: before }) => {
@@ -142,8 +142,16 @@ function ignoredWarning(
 async function layersOf(sources: ConfigSources): Promise<ImageSettings> {
   const { configFile = null, environment = {}, flags = [], defaults = [], kafkaImage = null } = sources
   const later = [environmentSettings(environment), flags]
-  const given = { configFile, defaults: [], later, warnings: [], problems: [], isForKafka: false }
-  const layers = kafkaImage === null ? given : await imageSettings(given, environment, kafkaImage.root)
+  const given = {
+    configFile,
+    defaults: [],
+    later,
+    warnings: [],
+    problems: [],
+    isForKafka: false,
+    environment,
+  }
+  const layers = kafkaImage === null ? given : await imageSettings(given, kafkaImage.root)
   return { ...layers, defaults: [...defaults, ...layers.defaults] }
 }
 

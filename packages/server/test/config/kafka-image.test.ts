@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { checkConfig } from '../../src/config/check-config.ts'
 import { type ConfigSources, loadConfig } from '../../src/config/load-config.ts'
-import { nodeConfig } from '../../src/config/node-config.ts'
+import { listenersOf, nodeConfig } from '../../src/config/node-config.ts'
 import { store, temporaryFolder } from '../security/secured-node.ts'
 
 let root: ReturnType<typeof temporaryFolder>
@@ -12,7 +12,10 @@ afterEach(() => root[Symbol.dispose]())
 
 type Variables = Record<string, string>
 
-const OF_THE_IMAGE = { MILLRACE_LOG_DIRS: '/var/lib/millrace', MILLRACE_HTTP_LISTENERS: '127.0.0.1:8092' }
+const OF_THE_IMAGE = {
+  MILLRACE_LOG_DIRS: '/var/lib/millrace',
+  MILLRACE_HTTP_LISTENERS: '127.0.0.1:8092-8191',
+}
 const NODE = { KAFKA_NODE_ID: '4' }
 const OF_KUBERNETES = {
   KAFKA_PORT: 'tcp://10.0.0.7:9092',
@@ -109,6 +112,7 @@ test('the listeners default to the advertised ones, on all addresses', async () 
 test('without log.dirs, the folder that has data is used', async () => {
   const folder = dirname(write('tmp/kraft-combined-logs/meta.properties', ''))
   expect((await settingsOf(inImage(NODE)))['log.dirs']).toBe(folder)
+  await expect(loadConfig(inImage({ ...NODE, KAFKA_CFG_LOG_DIRS: '/unused' }))).rejects.toThrow(folder)
 })
 
 test('variables without a meaning are named in one warning', async () => {
@@ -133,6 +137,9 @@ test.each([
   ['KAFKA_CREATE_TOPIC_POLICY_CLASS_NAME', 'hunter2', "can't run Java classes"],
   ['KAFKA_SSL_KEYSTORE_PASWORD', 'hunter2', 'could weaken security'],
   ['KAFKA_OPTS', '-Djavax.net.ssl.keyStorePassword=hunter2', 'could weaken security'],
+  ['KAFKA_CFG_SSL_KEYSTORE_PASWORD', 'hunter2', 'could weaken security'],
+  ['KAFKA_LISTENER_SECURITY_PROTOCOL', 'SASL_SSL', 'could weaken security'],
+  ['KAFKA_ADVERTISED_LISTENERS', 'PLAINTEXT://_{HOSTNAME_COMMAND}:9092', 'is not filled in'],
   ['KAFKA_ZOOKEEPER_CONNECT', 'hunter2:2181', 'list the controllers'],
   ['KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS', 'hunter2:9093', 'list the controllers'],
   ['KAFKA_SSL_KEY_CREDENTIALS', 'missing', 'etc/kafka/secrets/missing, which does not exist'],
@@ -185,5 +192,112 @@ describe('the JAAS file of KAFKA_OPTS', () => {
     const refusal = await loadConfig(withFile(text)).then(() => 'accepted', String)
     expect(refusal).toMatch(/KAFKA_OPTS refers to the file .*(unusable section|not a list of sections)/)
     expect(refusal).not.toContain('hunter2')
+  })
+})
+
+/** @param text `NAME=VALUE …`, without the prefix `KAFKA_` */
+function kafka(text: string, more: Variables = {}): ConfigSources {
+  const pairs = text.split(/\s+/).map((pair) => `KAFKA_${pair}`.split('='))
+  return inImage({ ...Object.fromEntries(pairs), ...more })
+}
+
+test.each([
+  ['CFG_ZOOKEEPER_CONNECT=zk:2181', '9092'],
+  ['CFG_ADVERTISED_LISTENERS=PLAINTEXT://localhost:29092', '9092 as localhost:29092'],
+  ['ADVERTISED_LISTENERS=PLAINTEXT://a:1 CFG_ADVERTISED_LISTENERS=PLAINTEXT://b:2', '1 as a:1'],
+  ['CFG_NODE_ID=0 CFG_CONTROLLER_QUORUM_VOTERS=0@:9093', '9092, 9093'],
+  ['CFG_NODE_ID=2 INITIAL_CONTROLLERS=1@a:7:q1Sh-9_ISia_zwGINzRvyQ,2@b:8:r1Sh-9_ISia_zwGINzRvyQ', '9092, 8'],
+  ['ADVERTISED_HOST_NAME=kafka ADVERTISED_PORT=9 ZOOKEEPER_CONNECT=zk', '9092 as kafka:9'],
+  ['ADVERTISED_LISTENERS=PLAINTEXT://a:1,PLAINTEXT_HOST://b:2, LISTENER_NAME=X', '1 as a:1, 2 as b:2'],
+  [
+    'LISTENERS=PLAINTEXT://:1,CONTROLLER://:2 ADVERTISED_LISTENERS=PLAINTEXT://a:1 CONTROLLER_QUORUM_BOOTSTRAP_SERVERS=a:2',
+    '1 as a:1, 2',
+  ],
+])('%s opens the ports %s', async (variables, expected) => {
+  const listeners = listenersOf(nodeConfig(await loadConfig(kafka(variables))))
+  const texts = listeners.map(({ port, advertisedHost, advertisedPort }) =>
+    advertisedHost === null ? port : `${port} as ${advertisedHost}:${advertisedPort}`,
+  )
+  expect(texts.join(', ')).toBe(expected)
+  expect(new Set(listeners.map(({ host }) => host))).toEqual(new Set(['0.0.0.0']))
+})
+
+describe("with ZooKeeper's address", () => {
+  test.each([-1, 0, 1, 1001])('broker %i runs alone, and says so', async (id) => {
+    const { warnings, values } = await loadConfig(
+      kafka(`ZOOKEEPER_CONNECT=zk BROKER_ID=${id} LOG4J_ROOT_LOGLEVEL=OFF`),
+    )
+    expect(values['logging.level']).toBe('warn')
+    expect(warnings.join()).toContain('KAFKA_ZOOKEEPER_CONNECT: ZooKeeper is ignored')
+  })
+
+  test.each([
+    'BROKER_ID=2',
+    'CFG_BROKER_ID=1002',
+    'OFFSETS_TOPIC_REPLICATION_FACTOR=3',
+    'ADVERTISED_HOST_NAME=kafka-2',
+  ])('a broker with %s founds no cluster of its own', async (sign) => {
+    await expect(loadConfig(kafka(`CFG_ZOOKEEPER_CONNECT=zk ${sign}`))).rejects.toThrow('one of several')
+  })
+})
+
+describe("Bitnami's security", () => {
+  const WITH_LOGIN = 'CFG_LISTENERS=SASL_PLAINTEXT://:9092'
+
+  test('gives each user its password, also from a file', async () => {
+    const file = write('passwords', '\ufeffo"ne\\;two\r\n')
+    const config = nodeConfig(
+      await loadConfig(kafka(`${WITH_LOGIN} CLIENT_USERS=ann,bob CLIENT_PASSWORDS_FILE=${file}`)),
+    )
+    expect(Object.fromEntries(config.broker!.listener.security!.sasl!.plainUsers)).toEqual({
+      ann: 'o"ne\\',
+      bob: 'two',
+    })
+    expect(config.firstUser).toEqual({ name: 'ann', password: 'o"ne\\' })
+  })
+
+  test('takes the users of a mounted JAAS file', async () => {
+    write(
+      'opt/bitnami/kafka/config/kafka_jaas.conf',
+      'KafkaServer { PlainLoginModule required user_a="b"; };',
+    )
+    const { broker } = nodeConfig(await loadConfig(kafka(WITH_LOGIN)))
+    expect(broker?.listener.security?.sasl?.plainUsers).toEqual(new Map([['a', 'b']]))
+  })
+
+  test('lets nodes log in to each other without sending their passwords', async () => {
+    const sources =
+      kafka(`${WITH_LOGIN},CONTROLLER://:1 CFG_CONTROLLER_QUORUM_VOTERS=1@a:1,2@b:1 CLIENT_PASSWORDS=x
+      CFG_LISTENER_SECURITY_PROTOCOL_MAP=CONTROLLER:SASL_PLAINTEXT CFG_SASL_MECHANISM_CONTROLLER_PROTOCOL=PLAIN
+      CONTROLLER_USER=c CONTROLLER_PASSWORD=one INTER_BROKER_USER=b INTER_BROKER_PASSWORD=two`)
+    expect(nodeConfig(await loadConfig(sources)).security).toMatchObject({
+      controllers: { login: { mechanism: 'SCRAM-SHA-512', username: 'c', password: 'one' } },
+      brokers: { login: { mechanism: 'SCRAM-SHA-512', username: 'b', password: 'two' } },
+    })
+  })
+
+  test.each([
+    ['TLS_TYPE=JKS', 'keystore.jks', 'truststore.jks', 'required'],
+    ['TLS_TYPE=PEM TLS_SSL_CLIENT_AUTH=none', 'keystore.pem', 'truststore.pem', 'none'],
+  ])('finds the certificates for %s', async (variables, own, trusted, clientAuth) => {
+    const paths = [own, trusted, 'keystore.key'].map((name) =>
+      write(`bitnami/kafka/config/certs/kafka.${name}`, ''),
+    )
+    const { broker } = nodeConfig(
+      await loadConfig(kafka(`CFG_LISTENERS=SSL://:1 CERTIFICATE_PASSWORD=x ${variables}`)),
+    )
+    const tls = broker!.listener.security!.tls!
+    expect(tls).toMatchObject({ clientAuth, stores: { truststore: paths[1], keyPassword: 'x' } })
+    expect(tls.stores.keystore ?? tls.stores.certificateChain).toBe(paths[0])
+  })
+
+  test.each<[string, Variables, string]>([
+    [WITH_LOGIN, {}, 'no default password'],
+    [`${WITH_LOGIN} CLIENT_USERS=a,b CLIENT_PASSWORDS=x`, {}, 'one password for each name'],
+    ['CLIENT_USERS=a CLIENT_PASSWORDS=x', {}, 'no listener has TLS or a login'],
+    ['CFG_SASL_ENABLED_MECHANISMS=PLAIN', {}, 'no listener has TLS or a login'],
+    ['CFG_LISTENERS=PLAINTEXT://:1', { ALLOW_PLAINTEXT_LISTENER: 'no' }, 'no listener has TLS or a login'],
+  ])('refuses %s %o', async (variables, more, reason) => {
+    await expect(loadConfig(kafka(variables, more))).rejects.toThrow(reason)
   })
 })

@@ -1,6 +1,6 @@
 /**
- * Configures a node in a container that was set up for `apache/kafka`: from variables, from a mounted file, and with that
- * image's defaults.
+ * Configures a node in a container that was set up for one of Kafka's images: from variables, from a mounted file, and
+ * with that image's defaults.
  *
  * Invariant: only settings that describe a Kafka node switch this on. Variables of clients and of Kubernetes never do,
  * and never stop a start.
@@ -12,17 +12,45 @@ import type { Environment } from '../environment.ts'
 import { JAAS_PROPERTY } from '../java-properties.ts'
 import { propertiesSettings } from '../properties-file.ts'
 import type { Setting } from '../setting.ts'
+import {
+  BITNAMI_FOLDERS,
+  BITNAMI_SECURITY,
+  bitnamiSecurity,
+  scramBetweenNodes,
+  withBitnamiJaas,
+} from './bitnami-security.ts'
 import { requireNoJavaSecurity } from './java-options.ts'
-import { asksForSecurity, type KafkaVariable, kafkaVariables, sortVariables } from './kafka-variables.ts'
+import {
+  asksForSecurity,
+  BITNAMI_PREFIX,
+  type KafkaVariable,
+  kafkaVariables,
+  sortVariables,
+} from './kafka-variables.ts'
+import { imageMade, NOTHING, shapeDefaults, singleNode, valuesIn } from './node-shape.ts'
 
-const MOUNTED_FILE = 'mnt/shared/config/server.properties'
+const CONFIG_FOLDERS = [
+  'mnt/shared/config',
+  ...BITNAMI_FOLDERS.flatMap((folder) => [folder, `${folder}/kraft`]),
+]
 const OWN_DATA_FOLDER = 'var/lib/millrace'
-/** Where compose files for Kafka mount their volumes. */
-const KAFKA_DATA_FOLDERS = ['tmp/kafka-logs', 'tmp/kraft-combined-logs', 'var/lib/kafka/data']
+/** Where compose files for Kafka mount their volumes, and the data folder in each. */
+const VOLUMES: readonly (readonly [mount: string, below: string])[] = [
+  ['tmp/kafka-logs', ''],
+  ['tmp/kraft-combined-logs', ''],
+  ['var/lib/kafka/data', ''],
+  ['var/lib/kafka', 'data'],
+  ['bitnami/kafka/data', ''],
+  ['bitnami/kafka', 'data'],
+  ['bitnami', 'kafka/data'],
+  ['kafka', 'data'],
+]
+/** Variables that the image uses, although they are no keys of Millrace's. */
+const USED_ELSEWHERE = /^KAFKA_(?:CONF_FILE|(?:CFG_)?ADVERTISED_(?:HOST_NAME|PORT))$/
 /** The settings that docker/Dockerfile makes itself. */
 const OF_THE_IMAGE: ReadonlyMap<string, string> = new Map([
   ['log.dirs', `/${OWN_DATA_FOLDER}`],
-  ['http.listeners', '127.0.0.1:8092'],
+  ['http.listeners', '127.0.0.1:8092-8191'],
 ])
 /** Every Kafka node has some of these keys, and no client has any. */
 const NODE_KEYS: ReadonlySet<string> = new Set([
@@ -31,6 +59,7 @@ const NODE_KEYS: ReadonlySet<string> = new Set([
   'process.roles',
   'listeners',
   'advertised.listeners',
+  'advertised.host.name',
   'controller.quorum.voters',
 ])
 
@@ -45,6 +74,8 @@ export interface ImageSettings {
   readonly problems: readonly string[]
   /** Whether the variables or the mounted file describe a Kafka node. */
   readonly isForKafka: boolean
+  /** The variables, which may name a JAAS file. */
+  readonly environment: Environment
 }
 
 /**
@@ -52,48 +83,71 @@ export interface ImageSettings {
  * @param root the folder that stands for `/`
  * @throws StartupError CONFIG_INVALID, CONFIG_UNREADABLE
  */
-export async function imageSettings(
-  given: ImageSettings,
-  environment: Environment,
-  root: string,
-): Promise<ImageSettings> {
+export async function imageSettings(given: ImageSettings, root: string): Promise<ImageSettings> {
+  const environment = withBitnamiJaas(given.environment, root)
   const variables = kafkaVariables(environment)
   const own = given.later.flat().filter((setting) => !isOfTheImage(setting))
   if (given.configFile !== null || own.some(({ key }) => key === 'listeners'))
     return { ...given, warnings: unread(variables, 'this node has its own listeners or --config') }
 
-  const mounted = join(root, MOUNTED_FILE)
-  const configFile = existsSync(mounted) ? mounted : null
+  const mounted = CONFIG_FOLDERS.map((folder) => join(root, folder, 'server.properties'))
+  const configFile = environment['KAFKA_CONF_FILE'] || (mounted.find((path) => existsSync(path)) ?? null)
+  const describing = variables.filter(({ key, value }) => NODE_KEYS.has(key) && value.trim() !== '')
+  // Files for the other images often have a stray variable of Bitnami's, which must not bring in its defaults.
+  const isBitnami =
+    variables.some(({ name }) => BITNAMI_SECURITY.test(name)) ||
+    (describing.length > 0 ? describing : variables).some(({ name }) => name.startsWith(BITNAMI_PREFIX)) ||
+    (describing.length === 0 && environment['ALLOW_PLAINTEXT_LISTENER'] !== undefined)
   // The image's data folder is only a default, so that KAFKA_LOG_DIRS and the file can choose another one.
   const later = given.later.map((layer) =>
     layer.filter((setting) => setting.key !== 'log.dirs' || !isOfTheImage(setting)),
   )
-  if (configFile === null && !variables.some(({ key, value }) => NODE_KEYS.has(key) && value.trim() !== '')) {
+  if (configFile === null && describing.length === 0 && !isBitnami) {
     const warnings = unread(variables, 'none of them describes a node. Add KAFKA_NODE_ID to use them')
     // The port is opened to other machines only if nothing hints that the user wants something else.
     if (own.length > 0 || variables.some(asksForSecurity)) return { ...given, warnings }
-    return { ...given, defaults: imageDefaults([], root), later, warnings }
+    return { ...given, defaults: imageDefaults([], false, root), later, warnings }
   }
 
   const written = configFile === null ? [] : await propertiesSettings(configFile, readConfigFile(configFile))
-  const sorted = sortVariables(variables, root)
+  const sorted = sortVariables(
+    variables.filter(({ name }) => !BITNAMI_SECURITY.test(name) && !USED_ELSEWHERE.test(name)),
+    root,
+  )
   requireNoJavaSecurity(environment)
   const ignored = variables.filter(({ name }) => sorted.ignored.includes(name))
   const settings = [
     ...sorted.settings.filter(({ key, value }) => !NODE_KEYS.has(key) || value.trim() !== ''),
     ...clusterId(environment),
   ]
+  const chosen = [...written, ...variables.filter(({ value }) => value.trim() !== ''), ...settings, ...own]
+  const hasFixedPort = isBitnami && !environment['KAFKA_ADVERTISED_LISTENERS']
+  const defaults = imageDefaults(chosen, hasFixedPort, root)
+  const single = singleNode(chosen)
+  const security = isBitnami ? bitnamiSecurity(environment, [...defaults, ...chosen], root) : NOTHING
+  const meaningless = `these variables have no meaning for Millrace, and are ignored: ${namesOf(ignored)}`
   return {
     configFile,
-    defaults: imageDefaults([...written, ...settings, ...own], root),
-    later: [settings, ...later],
-    warnings:
-      ignored.length === 0
-        ? []
-        : [`these variables have no meaning for Millrace, and are ignored: ${namesOf(ignored)}`],
-    problems: sorted.problems,
+    defaults: [...defaults, ...security.settings],
+    later: [settings, single.settings, scramBetweenNodes(environment, chosen), ...later],
+    warnings: [...single.warnings, ...security.warnings, ...(ignored.length === 0 ? [] : [meaningless])],
+    problems: [
+      ...sorted.problems,
+      ...single.problems,
+      ...security.problems,
+      ...unfilled(describing),
+      ...leftBehind(chosen, root),
+    ],
     isForKafka: true,
+    environment,
   }
+}
+
+/** wurstmeister/kafka fills these in by running Docker's command line, which this image lacks. */
+function unfilled(variables: readonly KafkaVariable[]): string[] {
+  return variables
+    .filter(({ value }) => /_\{\w+_COMMAND\}/.test(value))
+    .map(({ origin }) => `${origin}: _{…_COMMAND} is not filled in. Write the host or the port itself`)
 }
 
 function isOfTheImage({ key, value, origin }: Setting): boolean {
@@ -116,38 +170,40 @@ function clusterId({ CLUSTER_ID: value = '' }: Environment): Setting[] {
 }
 
 /** @param chosen the settings of all other sources */
-function imageDefaults(chosen: readonly Setting[], root: string): Setting[] {
-  const defaults = {
+function imageDefaults(chosen: readonly Setting[], hasFixedPort: boolean, root: string): Setting[] {
+  return imageMade({
     // Kafka starts with open listeners. The node still warns of them.
     'allow.insecure': 'true',
     // More shards would have ports of their own, which the container does not publish.
     shards: '1',
     'log.dirs': dataFolder(root),
-    ...listenerDefaults(chosen),
-  }
-  return Object.entries(defaults).map(([key, value]) => ({ key, value, origin: '--kafka-image' }))
+    ...shapeDefaults(valuesIn(chosen), hasFixedPort),
+  })
 }
 
-function listenerDefaults(chosen: readonly Setting[]): Record<string, string> {
-  const valueOf = (wanted: string): string => chosen.findLast(({ key }) => key === wanted)?.value.trim() ?? ''
-  if (valueOf('listeners') !== '') return {}
-  const advertised = valueOf('advertised.listeners')
-  if (advertised !== '') return { listeners: advertised.replaceAll(/:\/\/[^,]*:/g, '://0.0.0.0:') }
-  if (valueOf('process.roles') === 'controller') return {}
-  // Only a single node can be reached as localhost.
-  const isAlone = valueOf('controller.quorum.voters') === ''
-  return {
-    listeners: 'PLAINTEXT://0.0.0.0:9092',
-    ...(isAlone && { 'advertised.listeners': 'PLAINTEXT://localhost:9092' }),
-  }
+/** Earlier images ignored this variable, so the data may be in the default folder. */
+function leftBehind(settings: readonly Setting[], root: string): string[] {
+  const named = settings.findLast(({ key }) => key === 'log.dirs' || key === 'log.dir')
+  const usual = dataFolder(root)
+  if (!named?.origin.includes(BITNAMI_PREFIX) || hasData(named.value.trim()) || !hasData(usual)) return []
+  return [
+    `${named.origin}: this folder is unused, and the node's data is in ${usual}. Remove the variable, or move the data`,
+  ]
+}
+
+function hasData(folder: string): boolean {
+  return existsSync(join(folder, 'meta.properties'))
 }
 
 /** Prefers a folder that has data, and then one with a volume, so that the data outlives the container. */
 function dataFolder(root: string): string {
   const own = join(root, OWN_DATA_FOLDER)
-  const kafkas = KAFKA_DATA_FOLDERS.map((folder) => join(root, folder))
-  const hasData = (folder: string): boolean => existsSync(join(folder, 'meta.properties'))
+  const kafkas = VOLUMES.map((parts) => join(root, ...parts))
   const isMounted = (folder: string): boolean =>
     existsSync(folder) && statSync(folder).dev !== statSync(dirname(folder)).dev
-  return [own, ...kafkas].find(hasData) ?? kafkas.find(isMounted) ?? own
+  return (
+    [own, ...kafkas].find(hasData) ??
+    kafkas[VOLUMES.findIndex(([mount]) => isMounted(join(root, mount)))] ??
+    own
+  )
 }

@@ -1,5 +1,5 @@
 /**
- * Turns the variables of the `apache/kafka` image into settings. In a name, `_` stands for a dot, `__` for an underscore
+ * Turns the variables of Kafka's images into settings. In a name, `_` stands for a dot, `__` for an underscore
  * and `___` for a dash. Messages name variables, and never quote their values.
  */
 import { join } from 'node:path'
@@ -10,6 +10,7 @@ import { kafkaKeyRule } from '../kafka-keys.ts'
 import type { Setting } from '../setting.ts'
 
 const PREFIX = 'KAFKA_'
+export const BITNAMI_PREFIX = 'KAFKA_CFG_'
 const SECRETS_FOLDER = 'etc/kafka/secrets'
 
 /** Variables that name a key store in the secrets folder. */
@@ -26,6 +27,7 @@ const PASSWORD_FILES: ReadonlyMap<string, string> = new Map([
 const LOG_LEVELS: ReadonlyMap<string, string> = new Map([
   ['all', 'debug'],
   ['trace', 'debug'],
+  ['warning', 'warn'],
   ['fatal', 'error'],
   ['off', 'silent'],
 ])
@@ -33,6 +35,16 @@ const LOG_LEVELS: ReadonlyMap<string, string> = new Map([
 const CLIENT_KEYS: ReadonlySet<string> = new Set(['security.protocol', 'sasl.mechanism'])
 /** Variables for the JVM and for Kafka's scripts. */
 const FOR_JAVA = /^KAFKA_(?:(?:\w+_)?OPTS|VERSION|PORT|JMX_\w+|(?:TOOLS_)?LOG4J_\w+)$/
+/** Keys of the images' own scripts, and of the programs that Confluent runs beside a broker. */
+const FOR_OTHERS =
+  /^(?:data\.dirs$|controller\.quorum\.mode$|confluent\..*\.replicas$|(?:kafka\.)?rest\.|confluent\.(?:metrics|license|telemetry|support|reporters|balancer|http\.server)\.)/
+/** The words in the keys that people make up for their listeners, such as `listener.security.protocol`. */
+const LISTENER_WORDS = /listeners?|security\.protocol/g
+/** Names that the images have for a key. */
+const RENAMED: ReadonlyMap<string, string> = new Map([
+  ['kraft.cluster.id', 'cluster.id'],
+  ['initial.controllers', 'controller.quorum.voters'],
+])
 
 export interface KafkaVariable extends Setting {
   readonly name: string
@@ -45,15 +57,26 @@ export interface SortedVariables {
   readonly problems: readonly string[]
 }
 
-/** All `KAFKA_…` variables, except those that Kubernetes sets for a service. */
+/** All `KAFKA_…` variables with the highest priority last, except those that Kubernetes sets for a service. */
 export function kafkaVariables(environment: Environment): KafkaVariable[] {
-  return variablesWithPrefix(environment, PREFIX).map(([name, value]) => {
+  const ranked = variablesWithPrefix(environment, PREFIX).map(([name, text]) => {
+    const prefix = name.startsWith(BITNAMI_PREFIX) ? BITNAMI_PREFIX : PREFIX
     const key = name
-      .slice(PREFIX.length)
+      .slice(prefix.length)
       .toLowerCase()
       .replaceAll(/_{1,3}/g, ({ length }) => '._-'.charAt(length - 1))
-    return { name, key, value, origin: `environment variable ${name}` }
+    const value = tidied(key, text)
+    const variable = { name, key: RENAMED.get(key) ?? key, value, origin: `environment variable ${name}` }
+    return { variable, rank: RENAMED.has(key) || value.trim() === '' ? 0 : prefix === PREFIX ? 2 : 1 }
   })
+  return ranked.toSorted((one, other) => one.rank - other.rank).map(({ variable }) => variable)
+}
+
+function tidied(key: string, value: string): string {
+  // These entries end with a directory id, which Millrace finds out by itself.
+  if (key === 'initial.controllers') return value.replaceAll(/:[\w-]{22}(?=,|$)/g, '')
+  // Kafka allows a comma at the end of these lists.
+  return /(?:listeners|protocol\.map|voters)$/.test(key) ? value.replace(/,\s*$/, '') : value
 }
 
 /** Whether the variable asks for some kind of security. */
@@ -74,14 +97,20 @@ export function sortVariables(variables: readonly KafkaVariable[], root: string)
       if (value.trim() !== '') derived.push(special)
     } else if (isKnownKey(key) || isProviderKey(key) || typeof rule === 'function')
       sorted.settings.push(setting)
-    else if (rule === 'harmless' || FOR_JAVA.test(name) || CLIENT_KEYS.has(key) || !isVital(setting))
-      sorted.ignored.push(name)
+    else if (rule === 'harmless' || FOR_JAVA.test(name) || isHarmless(setting)) sorted.ignored.push(name)
     else {
       const risk = "ignoring it could weaken security, or select another node's data"
       sorted.problems.push(`${origin}: Millrace has no ${key}, and ${risk}. Correct or remove the variable`)
     }
   }
   return { ...sorted, settings: [...sorted.settings, ...derived] }
+}
+
+function isHarmless(setting: Setting): boolean {
+  const { key, value } = setting
+  if (CLIENT_KEYS.has(key) || FOR_OTHERS.test(key) || !isVital(setting)) return true
+  const rest = key.replaceAll(LISTENER_WORDS, '')
+  return rest !== key && !concernsSecurity(rest) && !/ssl|sasl|tls|auth|connection/i.test(`${rest}=${value}`)
 }
 
 /** @returns null unless the image itself gives the variable a meaning */
