@@ -17,9 +17,7 @@ const ISSUED = { ...SECURED, tls: { certManager: { issuerRef: { name: 'ca' } } }
 const OUTSIDE = { external: { enabled: true, type: 'NodePort', host: 'b{id}.example.com' } }
 const CONTENT = {
   topics: [{ name: 'orders', config: { 'retention.ms': 604_800_000, 'segment.ms': null } }],
-  users: [
-    { name: 'a "b" {{ c }}', passwordSecret: { name: 'login' }, acls: [{ producer: true, topics: ['*'] }] },
-  ],
+  users: [{ name: 'ann"#é', passwordSecret: { name: 'login' }, acls: [{ producer: true, topics: ['*'] }] }],
 }
 
 const folder = mkdtempSync(join(tmpdir(), 'millrace-chart-'))

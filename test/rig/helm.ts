@@ -11,7 +11,7 @@ const CHART = join(import.meta.dirname, '../../docker/helm')
 const CACHE = join(import.meta.dirname, `../../.cache/helm-${VERSION}`)
 
 /** The Helm on PATH, or else conda-forge's, which is installed once. @throws if neither can be had */
-export function helm(): string {
+function helm(): string {
   if (isOnPath('helm')) return 'helm'
   exclusively(CACHE, () => {
     if (existsSync(CACHE)) return
