@@ -19,6 +19,18 @@ export function balanceLeaders(layout: Layout): void {
     for (const [from, to] of chain) handovers.pass(from, to)
 }
 
+/** Orders the followers of these partitions, so that a failed broker's leaderships don't all go to the same broker. */
+export function spreadSuccessors(partitions: readonly Partition[]): void {
+  for (const led of Map.groupBy(partitions, ({ replicas }) => replicas[0]).values()) {
+    const turns = new Map<Broker | undefined, number>()
+    for (const { replicas } of led) {
+      const followers = replicas.splice(1).toSorted((a, b) => (turns.get(a) ?? 0) - (turns.get(b) ?? 0))
+      replicas.push(...followers)
+      turns.set(followers[0], (turns.get(followers[0]) ?? 0) + 1)
+    }
+  }
+}
+
 function spreadTopics(layout: Layout): void {
   for (const partition of layout.partitions) {
     for (const to of partition.replicas) {

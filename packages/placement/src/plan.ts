@@ -3,7 +3,7 @@ import { balanceBytes, needsByteBalance } from './byte-balance.ts'
 import { balanceCounts } from './count-balance.ts'
 import { emptyLeavingBrokers, separateRacks } from './forced-moves.ts'
 import { byName, Layout, type Partition, type PlacedPartition, type Placement } from './layout.ts'
-import { balanceLeaders, needsLeaderBalance } from './leader-balance.ts'
+import { balanceLeaders, needsLeaderBalance, spreadSuccessors } from './leader-balance.ts'
 import { moveForLeaders } from './leader-moves.ts'
 
 /** A partition with its new replicas. */
@@ -39,6 +39,7 @@ export function planRebalance(placement: Placement): PlannedMove[] {
     balanceCounts(layout)
     if (layout.partitions.some(hasChanged) || needsLeaderBalance(layout)) balanceLeaders(layout)
   } while (rounds-- > 0 && moveForLeaders(layout))
+  spreadSuccessors(layout.partitions.filter(hasChanged))
   return movesOf(layout)
 }
 

@@ -46,7 +46,7 @@ const anyCluster = fc
   .filter((cluster) => homelessPartition(cluster) === undefined)
 
 function always<Value>(values: fc.Arbitrary<Value>, check: (value: Value) => void): void {
-  fc.assert(fc.property(values, check), { numRuns: 200, seed: 1 })
+  fc.assert(fc.property(values, check), { numRuns: 200 })
 }
 
 const rebalanced = (cluster: Placement): Placement => applied(cluster, planRebalance(cluster))
@@ -130,6 +130,17 @@ describe('from three brokers to five', () => {
       expect(shares.map(({ replicas }) => replicas)).toEqual(times(5, 12))
       expect(gapOf(shares.map(({ leaders }) => leaders))).toBeLessThanOrEqual(2)
     }
+  })
+
+  test("a new broker's leaderships would fail over to all others", () => {
+    const { partitions } = rebalanced({
+      brokers: brokersOf(5),
+      partitions: striped('t', times(100, 1e9), 3, 3),
+    })
+    const led = partitions.filter(({ replicas }) => replicas[0] === 3)
+    const successions = [0, 1, 2, 4].map((id) => led.filter(({ replicas }) => replicas[1] === id).length)
+    expect(Math.min(...successions)).toBeGreaterThan(0)
+    expect(Math.max(...successions)).toBeLessThan(led.length * 0.4)
   })
 
   test('leaders end within one even if each partition has one replica', () => {

@@ -1,4 +1,4 @@
-import { type Admin, BrokerError, PartialFailureError } from '@millrace/client'
+import type { Admin } from '@millrace/client'
 import { homelessPartition, planDrain } from '@millrace/placement'
 import { CliError } from '../program/cli-error.ts'
 import { defineCommand } from '../program/command.ts'
@@ -16,6 +16,7 @@ import {
   readClusterState,
 } from '../rebalance/cluster-state.ts'
 import { MoveBatches, removeThrottles } from '../rebalance/move-batches.ts'
+import { patiently, WAIT_MS } from '../rebalance/patience.ts'
 import { plural } from '../terminal/units.ts'
 
 interface Options extends ConnectionOptions, MoveOptions {
@@ -113,7 +114,7 @@ async function drain(admin: Admin, id: number, options: DrainOptions): Promise<b
   } catch (error) {
     if (throttle !== undefined) await batches.abandon()
     else if (signal.aborted) output.note(MOVES_CONTINUE)
-    throw error
+    throw signal.aborted ? signal.reason : error
   }
 }
 
@@ -128,25 +129,18 @@ async function moveAll(
   batches: MoveBatches,
   { output, signal }: DrainOptions,
 ): Promise<boolean> {
-  for (let hadReplicas = false; ; hadReplicas = true) {
-    const moves = await drainMoves(admin, id, signal)
-    if (moves.length === 0) {
-      if (hadReplicas) output.note(`broker ${id} has no replicas any more`)
-      return hadReplicas
+  const planned = [await drainMoves(admin, id, signal)]
+  if (planned[0]!.length === 0) return false
+  await patiently({ waitMs: WAIT_MS, output, signal }, async (onProgress) => {
+    for (;;) {
+      const moves = planned.pop() ?? (await drainMoves(admin, id, signal))
+      if (moves.length === 0) return
+      output.note(`moving ${plural(moves.length, 'replica')} from broker ${id} to others`)
+      await batches.run(moves, onProgress)
     }
-    output.note(`moving ${plural(moves.length, 'replica')} from broker ${id} to others`)
-    try {
-      await batches.run(moves)
-    } catch (error) {
-      if (!isTopicGone(error)) throw error
-    }
-  }
-}
-
-/** Whether the error only says that topics were deleted during the move. */
-function isTopicGone(error: unknown): boolean {
-  const errors = error instanceof PartialFailureError ? [...error.failures.values()] : [error]
-  return errors.every((each) => each instanceof BrokerError && each.code === 'UNKNOWN_TOPIC_OR_PARTITION')
+  })
+  output.note(`broker ${id} has no replicas any more`)
+  return true
 }
 
 /**

@@ -6,7 +6,14 @@
  * Invariants: a topic's lists only grow while any of its partitions moves; rates are removed only when nothing in the
  * cluster moves.
  */
-import { type Admin, type ConfigAlteration, type OngoingReassignment, partitionName } from '@millrace/client'
+import {
+  type Admin,
+  BrokerError,
+  ConfigError,
+  type ConfigAlteration,
+  type OngoingReassignment,
+  partitionName,
+} from '@millrace/client'
 import type { Reassignment } from './reassignment-file.ts'
 
 export type ThrottleAdmin = Pick<
@@ -64,12 +71,8 @@ export async function setThrottles(
     }
     return { type: 'topic', name, set }
   })
-  const ofBrokers = [...brokers].map((id): ConfigAlteration => ({
-    type: 'broker',
-    name: String(id),
-    set: rate,
-  }))
-  await admin.alterConfigs([...ofTopics, ...ofBrokers])
+  await admin.alterConfigs(ofTopics)
+  for (const id of brokers) await alterRates(admin, id, { set: rate })
   return [...brokers].toSorted((a, b) => a - b)
 }
 
@@ -96,12 +99,8 @@ export async function clearThrottles(
     remove: [...entries.keys()],
   }))
   const { rated, silent } = ongoing.length > 0 ? { rated: [], silent: [] } : await ratedBrokers(admin)
-  const ofBrokers = [...rated, ...silent].map((id): ConfigAlteration => ({
-    type: 'broker',
-    name: String(id),
-    remove: RATES,
-  }))
-  if (ofTopics.length + ofBrokers.length > 0) await admin.alterConfigs([...ofTopics, ...ofBrokers])
+  if (ofTopics.length > 0) await admin.alterConfigs(ofTopics)
+  for (const id of [...rated, ...silent]) await alterRates(admin, id, { remove: RATES })
   return { topics: listed.map(([name]) => name), brokers: rated, moving: ongoing.length }
 }
 
@@ -156,15 +155,40 @@ async function topicLists(
 
 /** `silent` lists the fenced brokers, which can't be asked for their configs. */
 async function ratedBrokers(admin: ThrottleAdmin): Promise<{ rated: number[]; silent: number[] }> {
-  const brokers = await admin.listBrokers()
-  const ids = brokers.filter(({ isFenced }) => !isFenced).map(({ nodeId }) => nodeId)
-  const resources = ids.map((id) => ({ type: 'broker' as const, name: String(id) }))
-  const described = await admin.describeConfigs(resources, { names: RATES })
-  const rated = described
-    .filter(({ configs }) => configs.some(({ source }) => source === 'dynamic-broker'))
-    .map(({ name }) => Number(name))
-  const silent = brokers.filter(({ isFenced }) => isFenced).map(({ nodeId }) => nodeId)
+  const rated: number[] = []
+  const silent: number[] = []
+  for (const { nodeId, isFenced } of await admin.listBrokers()) {
+    const isRated = isFenced ? null : await hasRates(admin, nodeId)
+    if (isRated === null) silent.push(nodeId)
+    else if (isRated) rated.push(nodeId)
+  }
   return { rated, silent }
+}
+
+/** @returns null if the broker has been fenced since it was listed */
+async function hasRates(admin: ThrottleAdmin, id: number): Promise<boolean | null> {
+  try {
+    const [described] = await admin.describeConfigs([{ type: 'broker', name: String(id) }], { names: RATES })
+    return described!.configs.some(({ source }) => source === 'dynamic-broker')
+  } catch (error) {
+    if (error instanceof ConfigError) return null
+    throw error
+  }
+}
+
+async function alterRates(
+  admin: ThrottleAdmin,
+  id: number,
+  change: Pick<ConfigAlteration, 'set' | 'remove'>,
+): Promise<void> {
+  try {
+    await admin.alterConfigs([{ type: 'broker', name: String(id), ...change }])
+  } catch (error) {
+    // Kafka can't change the configs of a broker that is down. Such a broker copies nothing, and a rate that it keeps
+    // has no effect without the topics' lists.
+    if (!(error instanceof BrokerError) || error.code !== 'INVALID_REQUEST') throw error
+    if ((await admin.listBrokers()).some(({ nodeId, isFenced }) => nodeId === id && !isFenced)) throw error
+  }
 }
 
 /** Adds to the existing list, which may belong to another reassignment. */

@@ -50,5 +50,5 @@ export async function watchReassignments(
 
 function progressText({ done, total, bytesLeft }: RunProgress): string {
   const copying = bytesLeft === 0 ? '' : `, ${formatBytes(bytesLeft)} left`
-  return `${formatCount(done)} of ${plural(total, 'partition')}${copying}`
+  return `${formatCount(done)} of ${plural(total, 'move')}${copying}`
 }

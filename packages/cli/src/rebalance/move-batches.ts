@@ -3,7 +3,7 @@
  * It keeps no state outside the cluster, so the next command can finish what a killed one began.
  */
 import { messageOf } from '@millrace/base'
-import { type Admin, partitionName } from '@millrace/client'
+import { type Admin, BrokerError, PartialFailureError, partitionName } from '@millrace/client'
 import type { Reassignment } from '../partitions/reassignment-file.ts'
 import { throttledText, throttlesText } from '../partitions/reassignment-state.ts'
 import { clearThrottles, setThrottles } from '../partitions/reassignment-throttle.ts'
@@ -70,10 +70,27 @@ export async function cancelMoves(
       .filter((move) => names?.has(partitionName(move)) ?? true)
       .map(({ topic, partition }) => ({ topic, partition }))
     for (const place of places) cancelled.set(partitionName(place), place)
-    await admin.alterPartitionReassignments(places.map((place) => ({ ...place, replicas: null })))
+    for (const name of await cancel(admin, places)) cancelled.delete(name)
     await removeThrottles(admin, output)
   })
   return [...cancelled.values()]
+}
+
+/** @returns the names of the partitions that finished their move first */
+async function cancel(admin: Admin, places: readonly Place[]): Promise<string[]> {
+  try {
+    await admin.alterPartitionReassignments(places.map((place) => ({ ...place, replicas: null })))
+    return []
+  } catch (error) {
+    if (isTooLate(error)) return places.map(partitionName)
+    if (error instanceof PartialFailureError && [...error.failures.values()].every(isTooLate))
+      return [...error.failures.keys()]
+    throw error
+  }
+}
+
+function isTooLate(error: unknown): boolean {
+  return error instanceof BrokerError && error.code === 'NO_REASSIGNMENT_IN_PROGRESS'
 }
 
 export async function removeThrottles(admin: Admin, output: Output): Promise<void> {

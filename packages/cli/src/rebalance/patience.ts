@@ -5,6 +5,8 @@ import { CliError } from '../program/cli-error.ts'
 import type { Output } from '../terminal/output.ts'
 import { formatAge } from '../terminal/units.ts'
 
+/** Long enough for a node to restart. */
+export const WAIT_MS = 300_000
 const PAUSE_MS = 500
 const PASSING: ReadonlySet<string> = new Set([
   'BROKERS_DOWN',

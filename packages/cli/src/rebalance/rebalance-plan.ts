@@ -66,7 +66,10 @@ export function rebalancePlan(
   const moves = partitions
     .filter((each) => each.isMoving || each.replicas.some((id, at) => id !== each.before[at]))
     .toSorted((a, b) => waitsForRoom(a) - waitsForRoom(b) || Number(b.isMoving) - Number(a.isMoving))
-  const after = sharesOf({ brokers, partitions })
+  const after = sharesOf({
+    brokers,
+    partitions: partitions.map((each) => (full.includes(each.replicas[0]!) ? leaderFirst(each) : each)),
+  })
   return {
     brokers: brokerChanges(state, brokers, after),
     moves: moves.map(({ topic, partition, replicas, before, bytes }) => ({
@@ -92,6 +95,11 @@ export function copiesOf({ replicas, before }: PlannedMove): number {
 export function awaitingElection({ brokers, partitions }: ClusterState): PartitionState[] {
   const full = new Set<number>(brokers.filter(({ isDiskFull }) => isDiskFull).map(({ nodeId }) => nodeId))
   return partitions.filter(({ leader, replicas }) => leader !== replicas[0] && !full.has(replicas[0]!))
+}
+
+function leaderFirst(partition: PartitionState): PartitionState {
+  const { replicas, leader } = partition
+  return { ...partition, replicas: replicas.toSorted((a, b) => Number(b === leader) - Number(a === leader)) }
 }
 
 /** Whether an ongoing move copies to a broker that shall be emptied. The plan then starts from the old replicas. */

@@ -39,6 +39,14 @@ test('moves that make room on a full disk start first', () => {
   expect(moves.map(({ replicas }) => Number(replicas.includes(1))).join('')).toMatch(/^0001+$/)
 })
 
+test('a plan promises no leaders to a broker with a full disk', () => {
+  const plan = rebalancePlan(state([{}, { isDiskFull: true }], [{ replicas: [1, 0], leader: 0 }]), undefined)
+  expect(plan).toMatchObject({
+    leaderChanges: 0,
+    brokers: [{ after: { leaders: 1 } }, { after: { leaders: 0 } }],
+  })
+})
+
 test('a move to a broker that shall be emptied is taken back, and copies nothing', () => {
   const plan = rebalancePlan(state([{}, {}, {}], [{ replicas: [2], before: [1], isMoving: true }]), [0, 1])
   expect(plan).toMatchObject({ moves: [{ replicas: [1] }], bytesToCopy: 0 })
