@@ -31,7 +31,7 @@ export async function runRebalance(
   options: RunOptions,
 ): Promise<RebalancePlan> {
   const { output, signal, waitMs } = options
-  // A user who may not read the throttles learns it here, before anything moves.
+  // A missing right to read the throttles shows here, before anything moves.
   if (first.alreadyMoving === 0) await patiently(options, () => removeThrottles(admin, output))
   if (first.moves.length + first.leaderChanges === 0) return first
   const batches = new MoveBatches(admin, { ...options, label: 'rebalance', stallMs: waitMs })
