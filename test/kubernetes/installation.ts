@@ -32,6 +32,8 @@ export class Installation {
   readonly traffic: Traffic
   readonly bulk: Bulk
   readonly #passwords = { admin: randomUUID(), shop: randomUUID() }
+  /** The ISRs up to this offset of the metadata log are judged. Those between two changes count for the second. */
+  #judgedOffset = 0
 
   constructor(release: ChartRelease, authority: Authority, images: Images) {
     this.release = release
@@ -59,6 +61,8 @@ export class Installation {
     await this.release.upgrade({
       image: imageValue(this.images.first),
       jobs: { image: this.images.current },
+      // The current image must be safe by its probe and its preStop hook alone. The chart's pause would hide their faults.
+      ...(this.images.first === this.images.current && { minReadySeconds: 0 }),
       tls: { existingSecret: 'tls' },
       auth: { existingSecret: 'auth' },
       topics: [ORDERS, BULK],
@@ -66,6 +70,8 @@ export class Installation {
     })
     this.traffic.start()
     assert.deepEqual((await this.traffic.takeTally()).errors, [])
+    await this.#whole()
+    await this.#takeIsrChanges()
   }
 
   /** Puts a new certificate into the Secret. @returns its fingerprint */
@@ -81,10 +87,10 @@ export class Installation {
   /** Makes a change, waits until the cluster is whole again, and checks what happened meanwhile. @returns the figures */
   async change({ replaces, isOutage = false }: Expectation, act: () => Promise<unknown>): Promise<string[]> {
     const before = await this.#whole()
-    const { highWatermark } = await this.admin.describeQuorum()
     await act()
     const after = await this.#whole()
     const { acknowledged, repeated, pauseMs, errors } = await this.traffic.takeTally()
+    const changes = await this.#takeIsrChanges()
     assert.deepEqual(errors, [])
 
     const replaced = after.filter(({ id, uid }) => before.some((old) => old.id === id && old.uid !== uid))
@@ -92,7 +98,6 @@ export class Installation {
     for (const { id, restarts } of after)
       assert.equal(restarts, 0, `the container of pod ${id} has restarted`)
 
-    const changes = (await this.#isrChanges()).filter(({ offset }) => offset >= highWatermark)
     const smallest = Math.min(3, ...changes.map(({ isr }) => isr.length))
     if (replaces.length > 0) assert.ok(smallest < 3, 'the metadata log does not show the restart')
     if (!isOutage) {
@@ -105,11 +110,6 @@ export class Installation {
       `longest pause ${(pauseMs / 1000).toFixed(1)} s`,
       `smallest ISR ${smallest} in ${changes.length} changes`,
     ]
-  }
-
-  async #isrChanges(): Promise<IsrChange[]> {
-    const { leaderId, highWatermark } = await this.admin.describeQuorum()
-    return isrChanges(await this.release.volumeOf(leaderId), highWatermark)
   }
 
   /** The partitions of all topics, internal ones too. */
@@ -136,6 +136,14 @@ export class Installation {
         )
       return pods
     })
+  }
+
+  async #takeIsrChanges(): Promise<IsrChange[]> {
+    const { leaderId, highWatermark } = await this.admin.describeQuorum()
+    const all = isrChanges(await this.release.volumeOf(leaderId), highWatermark)
+    const fresh = all.filter(({ offset }) => offset >= this.#judgedOffset)
+    this.#judgedOffset = highWatermark
+    return fresh
   }
 
   #login(username: 'admin' | 'shop'): Login {

@@ -22,9 +22,7 @@ export const STEPS = {
   'empty a volume': emptyVolume,
   'scale to 5': (on) => scale(on, [0, 1, 2, 3, 4]),
   'scale to 3': (on) => scale(on, [0, 1, 2]),
-  verdict: async ({ bulk, traffic }) => [
-    `${megabytes(await bulk.verify())} MB of bulk intact\n${await traffic.verdict()}`,
-  ],
+  verdict,
 } satisfies Record<string, (on: Installation) => Promise<string[]>>
 
 export type StepName = keyof typeof STEPS
@@ -144,7 +142,10 @@ async function scale(on: Installation, ids: readonly number[]): Promise<string[]
     await release.upgrade({ brokers: ids.length })
     assert.deepEqual(await admin.listPartitionReassignments(), [])
   })
-  assert.deepEqual(idsOf(await admin.listBrokers()), ids)
+  assert.deepEqual(
+    (await admin.listBrokers()).map(({ nodeId }) => nodeId),
+    ids,
+  )
   assert.deepEqual(idsOf((await admin.describeQuorum()).voters), CONTROLLERS)
   const { replicas } = await admin.describeReplicas(null)
   const bytes = ids.map((id) =>
@@ -156,6 +157,12 @@ async function scale(on: Installation, ids: readonly number[]): Promise<string[]
   assert.ok(Math.max(...bytes) <= 1.1 * Math.min(...bytes), `bytes are uneven: ${spread}`)
   assert.ok(Math.max(...leaders) - Math.min(...leaders) <= 1, `leaders are uneven: ${spread}`)
   return [...figures, spread]
+}
+
+async function verdict(on: Installation): Promise<string[]> {
+  let bytes = 0
+  await on.change({ replaces: [] }, async () => (bytes = await on.bulk.verify()))
+  return [`${megabytes(bytes)} MB of bulk intact`, await on.traffic.verdict()]
 }
 
 async function leadersReturn(on: Installation): Promise<string> {
@@ -172,7 +179,8 @@ async function leaderCounts(on: Installation, ids: readonly number[]): Promise<n
 }
 
 async function runsImage({ release }: Installation, expected: string): Promise<string> {
-  for (const { image } of await release.pods()) assert.equal(image, expected)
+  for (const { image } of await release.pods())
+    assert.ok([expected, `${expected}:latest`].includes(image), `a pod runs ${image}`)
   return expected
 }
 

@@ -122,7 +122,7 @@ export class Traffic {
     await using consumer = new Consumer({ ...this.#login, group: GROUP })
     this.#recorder.record({ proc, f: 'subscribe', type: 'ok', mops: [['a', [ORDERS.name]]] })
     const onAssigned = (partitions: readonly TopicPartition[]): void =>
-      void this.#recorder.record({
+      this.#recorder.record({
         proc,
         f: 'poll',
         type: 'ok',
