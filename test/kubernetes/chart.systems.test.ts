@@ -37,6 +37,7 @@ describe.concurrent('a release of this checkout', () => {
   it('serves a changed certificate without a restart', IN_ORDER, () => run('new certificate'))
   it('keeps two replicas in sync in a rolling restart behind a backlog', IN_ORDER, () => run('backlog'))
   it('comes back after all pods are deleted', IN_ORDER, () => run('delete all pods'))
+  it('comes back after all pods are killed at once', IN_ORDER, () => run('kill all pods'))
   it('refills an emptied volume, and gets its vote back', IN_ORDER, () => run('empty a volume'))
   it('scales to five even brokers, and back to three', IN_ORDER, async () => {
     await run('scale to 5')

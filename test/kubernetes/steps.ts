@@ -19,6 +19,8 @@ export const STEPS = {
   rollback,
   backlog: restartBehindBacklog,
   'delete all pods': deleteAllPods,
+  // With a grace period, the preStop hooks may let the pods go one at a time.
+  'kill all pods': (on) => deleteAllPods(on, '--now'),
   'empty a volume': emptyVolume,
   'scale to 5': (on) => scale(on, [0, 1, 2, 3, 4]),
   'scale to 3': (on) => scale(on, [0, 1, 2]),
@@ -27,6 +29,11 @@ export const STEPS = {
 
 export type StepName = keyof typeof STEPS
 
+/** At this machine's own speed, the backlog would be copied between two probes, and any probe would pass. */
+const SLOW_COPY = [
+  { type: 'topic', name: BULK.name, set: { 'follower.replication.throttled.replicas': '*' } },
+  { type: 'broker', name: '2', set: { 'follower.replication.throttled.rate': '20000000' } },
+] as const
 const TLS_PORTS = [9091, 9092, 9093, 8092]
 /** Much less than the 300 s of the periodic election, which must not be what passes the test. */
 const LEADERS_RETURN_MS = 60_000
@@ -87,10 +94,11 @@ async function rollback(on: Installation): Promise<string[]> {
 
 /** The pod that a restart takes first stays away while the bulk is written. Nothing but the chart holds the next one back. */
 async function restartBehindBacklog(on: Installation): Promise<string[]> {
-  const { release } = on
+  const { release, admin } = on
   const volume = await release.volumeOf(2)
   let catchUpMs = 0
   const figures = await on.change({ replaces: CONTROLLERS }, async () => {
+    await admin.alterConfigs(SLOW_COPY)
     await release.holdNewPods()
     await release.kubectl('delete', 'pod/millrace-2')
     await on.bulk.fill()
@@ -107,13 +115,14 @@ async function restartBehindBacklog(on: Installation): Promise<string[]> {
     catchUpMs = performance.now() - startMs
     await release.kubectl('rollout', 'status', 'statefulset/millrace', PATIENTLY)
   })
+  await admin.alterConfigs(SLOW_COPY.map(({ type, name, set }) => ({ type, name, remove: Object.keys(set) })))
   const backlog = `ready with ${megabytes(bulkBytesIn(volume))} MB copied after ${Math.round(catchUpMs / 1000)} s`
   return [...figures, backlog, await leadersReturn(on)]
 }
 
-async function deleteAllPods(on: Installation): Promise<string[]> {
+async function deleteAllPods(on: Installation, ...flags: readonly string[]): Promise<string[]> {
   const figures = await on.change({ replaces: CONTROLLERS, isOutage: true }, () =>
-    on.release.kubectl('delete', 'pods', BROKER_PODS),
+    on.release.kubectl('delete', 'pods', BROKER_PODS, ...flags),
   )
   return [...figures, await leadersReturn(on)]
 }
