@@ -4624,9 +4624,12 @@ export declare class Admin {
    * ```ts
    * await admin.alterPartitionReassignments([{ topic: 'flights', partition: 0, replicas: [2, 3, 4] }])
    * ```
-   * @throws BrokerError INVALID_REPLICA_ASSIGNMENT, NO_REASSIGNMENT_IN_PROGRESS, UNKNOWN_TOPIC_OR_PARTITION
+   * @throws BrokerError INVALID_REPLICA_ASSIGNMENT, NO_REASSIGNMENT_IN_PROGRESS, UNKNOWN_TOPIC_OR_PARTITION. With
+   * `allowReplicationFactorChange: false` also INVALID_REPLICATION_FACTOR, or UNSUPPORTED_VERSION before Kafka 4.1.
    */
-  alterPartitionReassignments(reassignments: readonly PartitionReassignment[], options?: CallOptions): Promise<void>;
+  alterPartitionReassignments(reassignments: readonly PartitionReassignment[], options?: CallOptions & {
+    readonly allowReplicationFactorChange?: boolean;
+  }): Promise<void>;
   /** Reassignments in progress, sorted by topic and partition. `partitions`: null for all. */
   listPartitionReassignments(partitions?: readonly TopicPartition[] | null, options?: CallOptions): Promise<OngoingReassignment[]>;
   /** The configuration of topics or brokers, with the source of each value. */
