@@ -25,7 +25,10 @@ export default defineCommand<object>({
   configure(command) {
     command
       .addArgument(new Argument('<name>', "the name of Kafka's script").choices(Object.keys(TOOLS)))
-      .argument('[words...]', "that script's own options")
+      .argument(
+        '[words...]',
+        "that script's own options; each takes a login from --command-config FILE (env: MILLRACE_COMMAND_CONFIG)",
+      )
       .allowUnknownOption()
   },
 

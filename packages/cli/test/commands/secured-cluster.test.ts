@@ -205,6 +205,13 @@ test('every command that calls a cluster takes a file with the login', async () 
     expect((await callCli([...name, '--help'])).stdout, name.join(' ')).toContain('MILLRACE_COMMAND_CONFIG')
 })
 
+test("Kafka's scripts take the login from the option or the variable", async () => {
+  const line = 'kafka-tool kafka-topics --list'
+  await succeeds(line)
+  vi.stubEnv('MILLRACE_COMMAND_CONFIG', properties)
+  expect(await callCli(line.split(' ')).finally(() => vi.unstubAllEnvs())).toMatchObject({ code: 0 })
+})
+
 test('the commands that open several clients log in with each', async () => {
   await succeeds('topic create seen --partitions 1')
   await succeeds(`produce seen --file ${fileWith('records', 'one\n')}`)
