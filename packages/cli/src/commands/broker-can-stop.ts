@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises'
-import { type Admin, MillraceError, PartialFailureError } from '@millrace/client'
+import type { Admin } from '@millrace/client'
 import { Option } from 'commander'
 import { readStopFacts } from '../cluster/stop-facts.ts'
 import { type StopRisk, stopRisks } from '../cluster/stop-risks.ts'
@@ -8,6 +8,7 @@ import { duration } from '../options/duration.ts'
 import { addConnectionOptions, type ConnectionOptions, integer } from '../options/options.ts'
 import { CliError } from '../program/cli-error.ts'
 import { defineCommand } from '../program/command.ts'
+import { mayPass } from '../rebalance/patience.ts'
 import type { Output } from '../terminal/output.ts'
 
 interface Options extends ConnectionOptions {
@@ -88,12 +89,6 @@ async function settledRisks(admin: Admin, id: number, options: Options, output: 
     if (reason !== told) output.note(`waiting: ${reason}`)
     told = reason
   }
-}
-
-/** Such as an election, or a topic that was deleted between two calls. */
-function mayPass(error: unknown): error is MillraceError {
-  if (error instanceof PartialFailureError) return [...error.failures.values()].every(mayPass)
-  return error instanceof MillraceError && error.retriable
 }
 
 function textOf(risks: readonly StopRisk[]): string {

@@ -44,7 +44,8 @@ export async function patiently<Result>(
   }
 }
 
-function mayPass(error: unknown): error is Error {
+/** Whether waiting may help, as in an election, or after a topic was deleted between two calls. */
+export function mayPass(error: unknown): error is Error {
   if (error instanceof PartialFailureError) return [...error.failures.values()].every(mayPass)
   if (error instanceof MillraceError) return error.retriable || PASSING.has(error.code)
   return error instanceof CliError && PASSING.has(error.code)
