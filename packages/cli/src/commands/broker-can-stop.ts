@@ -18,6 +18,12 @@ interface Options extends ConnectionOptions {
   readonly ignoreUnavoidable?: true
 }
 
+interface Wait {
+  /** On the clock of `performance.now()`. */
+  readonly endMs: number
+  readonly output: Output
+}
+
 const PAUSE_MS = 500
 /** A call gets this long even at the end of the wait. */
 const CALL_MS_MIN = 5000
@@ -52,7 +58,13 @@ export default defineCommand<Options>({
   async run({ args: [text = ''], options, output }) {
     const id = Number(text)
     const { withAdmin } = await import('../connection/client-session.ts')
-    const risks = await withAdmin(options, (admin) => settledRisks(admin, id, options, output))
+    const waitMs = options.wait === true ? (options.waitTimeout ?? Infinity) : 0
+    const wait = { endMs: performance.now() + waitMs, output }
+    const risks = await withAdmin(
+      options,
+      (admin) => settledRisks(admin, id, options, wait),
+      (connect) => repeat(wait, connect, () => ''),
+    )
     const obstacles = risks.filter(
       ({ isUnavoidable }) => !isUnavoidable || options.ignoreUnavoidable !== true,
     )
@@ -69,19 +81,30 @@ export default defineCommand<Options>({
 })
 
 /** @returns the risks, once waiting can't lessen them or the time is up */
-async function settledRisks(admin: Admin, id: number, options: Options, output: Output): Promise<StopRisk[]> {
-  const endMs = performance.now() + (options.wait === true ? (options.waitTimeout ?? Infinity) : 0)
+function settledRisks(admin: Admin, id: number, options: Options, wait: Wait): Promise<StopRisk[]> {
   let seesAllTopics = false
-  for (let told = ''; ; await delay(PAUSE_MS)) {
-    const leftMs = options.wait === true ? Math.ceil(endMs - performance.now()) : Infinity
+  const readRisks = async (): Promise<StopRisk[]> => {
+    const leftMs = options.wait === true ? Math.ceil(wait.endMs - performance.now()) : Infinity
     const call = { timeoutMs: Math.min(options.timeout, Math.max(CALL_MS_MIN, leftMs)) }
+    if (!seesAllTopics) await requireAllTopicsVisible(admin, call)
+    seesAllTopics = true
+    return stopRisks(id, await readStopFacts(admin, id, call))
+  }
+  return repeat(wait, readRisks, (risks) => textOf(risks.filter(({ isUnavoidable }) => !isUnavoidable)))
+}
+
+/** @param obstacleOf gives the reason to go on waiting, or an empty text */
+async function repeat<Result>(
+  { endMs, output }: Wait,
+  step: () => Promise<Result>,
+  obstacleOf: (result: Result) => string,
+): Promise<Result> {
+  for (let told = ''; ; await delay(PAUSE_MS)) {
     let reason: string
     try {
-      if (!seesAllTopics) await requireAllTopicsVisible(admin, call)
-      seesAllTopics = true
-      const risks = stopRisks(id, await readStopFacts(admin, id, call))
-      reason = textOf(risks.filter(({ isUnavoidable }) => !isUnavoidable))
-      if (reason === '' || performance.now() >= endMs) return risks
+      const result = await step()
+      reason = obstacleOf(result)
+      if (reason === '' || performance.now() >= endMs) return result
     } catch (error) {
       if (!mayPass(error) || performance.now() >= endMs) throw error
       reason = error.message

@@ -32,16 +32,20 @@ export function clientOptions({ bootstrap, wire, timeout, tls, sasl }: Connectio
   } satisfies ClientOptions
 }
 
-/** @throws CliError instead of what the client threw */
+/**
+ * @param insist may repeat the first connection, for a command that waits
+ * @throws CliError instead of what the client threw
+ */
 export async function withAdmin<Result>(
   options: ConnectionOptions,
   work: (admin: Admin) => Promise<Result>,
+  insist = (connect: () => Promise<void>): Promise<void> => connect(),
 ): Promise<Result> {
   const { connectTimeoutMs, ...client } = clientOptions(options)
   await using admin = await withClientErrors(options, async () => new Admin({ ...client, connectTimeoutMs }))
   // Connect first, so that a wrong address fails within seconds, whatever the command's timeout is.
   await withClientErrors(options, () =>
-    admin.connect({ timeoutMs: connectTimeoutMs, signal: interruptSignalIfAny() }),
+    insist(() => admin.connect({ timeoutMs: connectTimeoutMs, signal: interruptSignalIfAny() })),
   )
   return await withClusterErrors(options, () => work(admin))
 }

@@ -1,6 +1,7 @@
 import { Admin } from '@millrace/client'
 import { startCluster, startEmbeddedServer } from '@millrace/server'
-import { expect, test, vi } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { freePort } from '../../../../test/rig/free-port.ts'
 import { PATIENT_WITH_BROKERS } from '../../../../test/rig/patient-settings.ts'
 import { callCli } from '../run-cli.ts'
 
@@ -42,6 +43,18 @@ test('a single node does not wait for what never comes, and bad input is refused
   })
   expect(await canStop(server, '77', '--wait')).toMatchObject(failure('no broker or controller 77'))
   expect(await canStop(server, id, '--wait-timeout', '90')).toMatchObject(failure('with its unit', 2))
+})
+
+test('the wait outlasts a time in which no broker answers', async () => {
+  const bootstrap = `127.0.0.1:${await freePort()}`
+  const short = ['1', '--timeout', '500', '--ignore-unavoidable']
+  expect(await canStop({ bootstrap }, ...short, '--wait-timeout', '0s')).toMatchObject(failure('--bootstrap'))
+  const waiting = canStop({ bootstrap }, ...short, '--wait')
+  const stderr = vi.spyOn(process.stderr, 'write')
+  await expect.poll(() => stderr.mock.calls.join(), { timeout: 60_000 }).toContain('connect to the cluster')
+  const server = await startEmbeddedServer({ settings: { listeners: bootstrap } })
+  onTestFinished(() => server.close())
+  expect(await waiting).toMatchObject({ code: 0, stdout: 'node 1 can stop\n' })
 })
 
 test('a user who sees only some topics gets no verdict', async () => {
