@@ -182,6 +182,10 @@ it.each<[object, string]>([
   [{ fullnameOverride: 'a.b' }, 'small letters'],
   [{ image: { repository: 'registry:5000/millrace:1' } }, 'Move it to image.tag'],
   [{ persistence: { size: '20GB' } }, 'such as 20Gi'],
+  [{ persistence: { storageClass: '-' } }, 'Give your volumes a class'],
+  [{ resources: { limits: { memory: '512m' } } }, 'at least 256Mi'],
+  [{ jobs: { resources: { limits: { memory: '2GB' } } } }, 'as Mi or Gi'],
+  [{ resources: { requests: { memory: '1.5Gi' } } }, 'Raise resources.limits.memory'],
   [{ jobs: { throttle: 'slow' } }, 'such as 50MB'],
   [{ external: { enabled: true } }, 'Set external.host'],
   [{ external: { enabled: true, host: 'example.com' } }, 'Put {id} into external.host'],
@@ -201,6 +205,16 @@ it.each<[object, string]>([
   [{ users: [{ name: 'a', acls: [{ producer: true, topics: ['a*'] }] }] }, 'Use topicPrefixes'],
   [{ metrics: { prometheusRule: { disabledAlerts: ['Slow'] } } }, 'SlowDisk'],
 ])('refuses %j', (values, remedy) => expect(renderChart({ ...SECURED, ...values })).rejects.toThrow(remedy))
+
+it.each([null, { limits: null }, { requests: null, limits: { memory: 2 ** 28 } }])(
+  'accepts a throttle in bytes, and the resources %j',
+  async (resources) => {
+    const objects = await renderChart({ ...OPEN, resources, jobs: { throttle: 50_000_000 } })
+    expect(objects['Job/millrace-scale'].spec.template.spec.containers[0].args).toContain(
+      '--throttle=50000000',
+    )
+  },
+)
 
 it("accepts the manual's values", async () => {
   const page = readFileSync(join(root, 'docs/operate/kubernetes.md'), 'utf8')

@@ -30,7 +30,10 @@
   {{- if not (regexMatch `^[0-9]+(\.[0-9]+)?[MGTP]i?$` .Values.persistence.size) }}
     persistence.size needs a unit of Kubernetes, such as 20Gi.
   {{- end }}
-  {{- if not (regexMatch `^(?i)([1-9][0-9]*(\.[0-9]+)?([kmg]i?b)?)?$` (.Values.jobs.throttle | default "")) }}
+  {{- if eq (toString .Values.persistence.storageClass) "-" }}
+    persistence.storageClass can't be "-". Give your volumes a class, and name it here.
+  {{- end }}
+  {{- if not (regexMatch `^(?i)([1-9][0-9]*(\.[0-9]+)?([kmg]i?b)?)?$` (.Values.jobs.throttle | default "" | include "millrace.text")) }}
     jobs.throttle needs bytes a second, such as 50MB.
   {{- end }}
   {{- $alerts := .Files.Get "files/alerts.yaml" | fromYaml | keys | sortAlpha }}
@@ -41,6 +44,27 @@
   {{- end }}
   {{- if and .Values.metrics.prometheusRule.enabled (not .Values.metrics.serviceMonitor.enabled) }}
     The alerts need the labels of the ServiceMonitor. Set metrics.serviceMonitor.enabled=true.
+  {{- end }}
+{{- end }}
+
+{{- /* A quantity of Kubernetes in bytes. */}}
+{{- define "millrace.bytes" }}
+  {{- $text := include "millrace.text" . }}
+  {{- $unit := regexFind "[A-Za-z]*$" $text }}
+  {{- $factors := dict "" 1 "m" 1e-3 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "Ki" 0x400 "Mi" 0x100000 "Gi" 0x40000000 "Ti" 0x10000000000 }}
+  {{- mulf (trimSuffix $unit $text) (get $factors $unit | default 0) | int64 }}
+{{- end }}
+
+{{- define "millrace.memoryProblems" }}
+  {{- range $place, $resources := dict "resources" .Values.resources "jobs.resources" .Values.jobs.resources }}
+    {{- with (($resources).limits).memory }}
+      {{- $limit := include "millrace.bytes" . | int64 }}
+      {{- if lt $limit (include "millrace.bytes" "256Mi" | int64) }}
+        {{ $place }}.limits.memory must be at least 256Mi. Write the unit as Mi or Gi.
+      {{- else if lt $limit (($resources.requests).memory | default 0 | include "millrace.bytes" | int64) }}
+        {{ $place }}.requests.memory exceeds the limit of {{ . }}. Raise {{ $place }}.limits.memory too.
+      {{- end }}
+    {{- end }}
   {{- end }}
 {{- end }}
 
@@ -202,7 +226,7 @@
 {{- end }}
 
 {{- $problems := "" }}
-{{- range list "cluster" "external" "config" "topic" "user" "live" }}
+{{- range list "cluster" "memory" "external" "config" "topic" "user" "live" }}
   {{- $problems = print $problems (include (printf "millrace.%sProblems" .) $) }}
 {{- end }}
 {{- if $problems }}

@@ -39,7 +39,7 @@ replaces a run that has outlived its timeout, and two runs never move replicas a
           args:
             - --brokers={{ until (int .Values.brokers) | join "," }}
             {{- with .Values.jobs.throttle }}
-            - --throttle={{ . }}
+            - --throttle={{ include "millrace.text" . }}
             {{- end }}
           env:
             - { name: BROKERS, value: {{ quote .Values.brokers }} }
