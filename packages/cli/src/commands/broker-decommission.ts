@@ -3,6 +3,7 @@ import { homelessPartition, planDrain } from '@millrace/placement'
 import { CliError } from '../program/cli-error.ts'
 import { defineCommand } from '../program/command.ts'
 import { takeVote, type Vote, voteOf } from '../cluster/leaving-vote.ts'
+import { requireAllTopicsVisible } from '../cluster/topic-visibility.ts'
 import { addConnectionOptions, type ConnectionOptions, integer } from '../options/options.ts'
 import type { Output } from '../terminal/output.ts'
 import { addMoveOptions, type MoveOptions } from '../options/move-options.ts'
@@ -15,7 +16,7 @@ import {
   placedBroker,
   readClusterState,
 } from '../rebalance/cluster-state.ts'
-import { MoveBatches, removeThrottles } from '../rebalance/move-batches.ts'
+import { MoveBatches } from '../rebalance/move-batches.ts'
 import { patiently, WAIT_MS } from '../rebalance/patience.ts'
 import { plural } from '../terminal/units.ts'
 
@@ -54,6 +55,7 @@ export default defineCommand<Options>({
     const id = Number(text)
     const { withAdmin } = await import('../connection/client-session.ts')
     await withAdmin(options, async (admin) => {
+      if (options.force !== true) await warnOfHiddenTopics(admin, output, signal)
       if (options.dryRun === true) {
         const moves = await drainMoves(admin, id, signal)
         if (moves.length === 0) await requireRegistered(admin, id)
@@ -93,6 +95,18 @@ export default defineCommand<Options>({
   },
 })
 
+async function warnOfHiddenTopics(admin: Admin, output: Output, signal: AbortSignal): Promise<void> {
+  try {
+    await requireAllTopicsVisible(admin, { signal })
+  } catch (error) {
+    // The command goes on, because the user may have a right to each topic by its name.
+    if (!(error instanceof CliError)) throw error
+    output.note(
+      `warning: this user may not describe all topics. Replicas of hidden topics don't move, and are lost with the broker. ${error.hint}`,
+    )
+  }
+}
+
 interface DrainOptions {
   readonly concurrency: number
   readonly throttle: number | undefined
@@ -109,7 +123,8 @@ async function drain(admin: Admin, id: number, options: DrainOptions): Promise<b
   const batches = new MoveBatches(admin, { label: `drain broker ${id}`, ...options })
   try {
     const hadReplicas = await moveAll(admin, id, batches, options)
-    if (throttle !== undefined) await removeThrottles(admin, output)
+    if (throttle !== undefined)
+      await patiently({ waitMs: WAIT_MS, output, signal }, () => batches.removeThrottles())
     return hadReplicas
   } catch (error) {
     if (throttle !== undefined) await batches.abandon()

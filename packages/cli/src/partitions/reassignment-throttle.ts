@@ -4,8 +4,9 @@
  *
  * Owns: these configs. Must not know: how moves are carried out.
  * Invariants: a topic's lists only grow while any of its partitions moves; rates are removed only when nothing in the
- * cluster moves.
+ * cluster moves, or to restore standing throttles.
  */
+import { isDeepStrictEqual } from 'node:util'
 import {
   type Admin,
   BrokerError,
@@ -38,6 +39,18 @@ export interface ClearedThrottles {
   readonly moving: number
 }
 
+/** The rate keys that are set on a broker itself. */
+type Rates = Readonly<Record<string, string>>
+
+/** The throttles of all replicas of a topic (`*`). An operator sets these to last; a move lists single replicas. */
+export interface StandingThrottles {
+  /** The keys that are `*`, by topic. */
+  readonly lists: ReadonlyMap<string, readonly string[]>
+  /** By broker; empty without lists. Null for a broker that is down: its rates are unknown, so they are left alone. */
+  readonly rates: ReadonlyMap<number, Rates | null>
+}
+
+const NONE_STANDING: StandingThrottles = { lists: new Map(), rates: new Map() }
 const LEADER_LIST = 'leader.replication.throttled.replicas'
 const FOLLOWER_LIST = 'follower.replication.throttled.replicas'
 const RATES = ['leader.replication.throttled.rate', 'follower.replication.throttled.rate']
@@ -50,6 +63,16 @@ interface TopicLists {
   readonly followers: Set<string>
 }
 
+export async function standingThrottles(admin: ThrottleAdmin): Promise<StandingThrottles> {
+  const names = (await admin.listTopics()).map(({ name }) => name)
+  const lists = new Map<string, string[]>()
+  for (const [topic, entries] of await topicLists(admin, names)) {
+    const keys = [...entries.keys()].filter((key) => entries.get(key) === ALL)
+    if (keys.length > 0) lists.set(topic, keys)
+  }
+  return lists.size === 0 ? NONE_STANDING : { lists, rates: await brokerRates(admin) }
+}
+
 /**
  * Throttles new or ongoing moves; call it before starting them. A second call changes the rate.
  * @returns the throttled brokers
@@ -58,6 +81,7 @@ export async function setThrottles(
   admin: ThrottleAdmin,
   moves: readonly Reassignment[],
   bytesPerSecond: number,
+  standing: StandingThrottles = NONE_STANDING,
 ): Promise<number[]> {
   const { lists, brokers } = await throttledBy(admin, moves)
   if (brokers.size === 0) return []
@@ -72,18 +96,21 @@ export async function setThrottles(
     return { type: 'topic', name, set }
   })
   await admin.alterConfigs(ofTopics)
-  for (const id of brokers) await alterRates(admin, id, { set: rate })
-  return [...brokers].toSorted((a, b) => a - b)
+  const rated = [...brokers].filter((id) => standing.rates.get(id) !== null)
+  for (const id of rated) await alterRates(admin, id, { set: rate })
+  return rated.toSorted((a, b) => a - b)
 }
 
 /**
  * Removes the throttles of those `topics` that have no moving partitions. If nothing moves at all, it also removes the
  * rates of all brokers, even rates that were set elsewhere.
  * @param topics null for all topics
+ * @param standing these lists stay, and these rates are restored
  */
 export async function clearThrottles(
   admin: ThrottleAdmin,
   topics: readonly string[] | null,
+  standing: StandingThrottles = NONE_STANDING,
 ): Promise<ClearedThrottles> {
   const ongoing = await admin.listPartitionReassignments()
   const moving = new Set(ongoing.map(({ topic }) => topic))
@@ -92,16 +119,26 @@ export async function clearThrottles(
     admin,
     [...new Set(names)].filter((name) => !moving.has(name)),
   )
-  const listed = [...lists].filter(([, entries]) => entries.size > 0)
-  const ofTopics = listed.map(([name, entries]): ConfigAlteration => ({
-    type: 'topic',
-    name,
-    remove: [...entries.keys()],
-  }))
-  const { rated, silent } = ongoing.length > 0 ? { rated: [], silent: [] } : await ratedBrokers(admin)
+  const ofTopics = [...lists].flatMap(([name, entries]): ConfigAlteration[] => {
+    const remove = [...entries.keys()].filter((key) => standing.lists.get(name)?.includes(key) !== true)
+    return remove.length === 0 ? [] : [{ type: 'topic', name, remove }]
+  })
   if (ofTopics.length > 0) await admin.alterConfigs(ofTopics)
-  for (const id of [...rated, ...silent]) await alterRates(admin, id, { remove: RATES })
-  return { topics: listed.map(([name]) => name), brokers: rated, moving: ongoing.length }
+  // Standing rates can't wait for other moves to end, because no later command would know them.
+  const brokers = ongoing.length === 0 || standing.lists.size > 0 ? await resetRates(admin, standing) : []
+  return { topics: ofTopics.map(({ name }) => name), brokers, moving: ongoing.length }
+}
+
+/** @returns the running brokers that had other rates than their standing ones */
+async function resetRates(admin: ThrottleAdmin, standing: StandingThrottles): Promise<number[]> {
+  const changed: number[] = []
+  for (const [id, rates] of await brokerRates(admin)) {
+    const set = standing.rates.get(id) ?? {}
+    if (standing.rates.get(id) === null || isDeepStrictEqual(rates, set)) continue
+    await alterRates(admin, id, { set, remove: RATES.filter((key) => !(key in set)) })
+    if (rates !== null) changed.push(id)
+  }
+  return changed
 }
 
 /** The replicas and brokers that these moves involve. */
@@ -153,23 +190,20 @@ async function topicLists(
   )
 }
 
-/** `silent` lists the fenced brokers, which can't be asked for their configs. */
-async function ratedBrokers(admin: ThrottleAdmin): Promise<{ rated: number[]; silent: number[] }> {
-  const rated: number[] = []
-  const silent: number[] = []
-  for (const { nodeId, isFenced } of await admin.listBrokers()) {
-    const isRated = isFenced ? null : await hasRates(admin, nodeId)
-    if (isRated === null) silent.push(nodeId)
-    else if (isRated) rated.push(nodeId)
-  }
-  return { rated, silent }
+/** A fenced broker has null, because it can't be asked for its configs. */
+async function brokerRates(admin: ThrottleAdmin): Promise<Map<number, Rates | null>> {
+  const rates = new Map<number, Rates | null>()
+  for (const { nodeId, isFenced } of await admin.listBrokers())
+    rates.set(nodeId, isFenced ? null : await ratesOf(admin, nodeId))
+  return rates
 }
 
 /** @returns null if the broker has been fenced since it was listed */
-async function hasRates(admin: ThrottleAdmin, id: number): Promise<boolean | null> {
+async function ratesOf(admin: ThrottleAdmin, id: number): Promise<Rates | null> {
   try {
     const [described] = await admin.describeConfigs([{ type: 'broker', name: String(id) }], { names: RATES })
-    return described!.configs.some(({ source }) => source === 'dynamic-broker')
+    const own = described!.configs.filter(({ source }) => source === 'dynamic-broker')
+    return Object.fromEntries(own.map(({ name, value }) => [name, value ?? '']))
   } catch (error) {
     if (error instanceof ConfigError) return null
     throw error

@@ -6,11 +6,17 @@ import { messageOf } from '@millrace/base'
 import { type Admin, BrokerError, PartialFailureError, partitionName } from '@millrace/client'
 import type { Reassignment } from '../partitions/reassignment-file.ts'
 import { throttledText, throttlesText } from '../partitions/reassignment-state.ts'
-import { clearThrottles, setThrottles } from '../partitions/reassignment-throttle.ts'
+import {
+  clearThrottles,
+  setThrottles,
+  type StandingThrottles,
+  standingThrottles,
+} from '../partitions/reassignment-throttle.ts'
 import type { Place } from '../partitions/selection.ts'
 import { type WatchOptions, watchReassignments } from '../partitions/watched-run.ts'
 import type { Output } from '../terminal/output.ts'
-import { plural } from '../terminal/units.ts'
+import { brokerList, plural } from '../terminal/units.ts'
+import { someNames } from './cluster-state.ts'
 import { patiently } from './patience.ts'
 
 const CLEAN_UP_MS = 20_000
@@ -24,6 +30,8 @@ export class MoveBatches {
   readonly #admin: Admin
   readonly #options: BatchOptions
   readonly #names = new Set<string>()
+  /** Read once, before this command's throttle replaces their rates. */
+  #standing: StandingThrottles | undefined
 
   constructor(admin: Admin, options: BatchOptions) {
     this.#admin = admin
@@ -33,9 +41,30 @@ export class MoveBatches {
   async run(moves: readonly Reassignment[], onPoll?: () => void): Promise<void> {
     const { throttle, output } = this.#options
     for (const move of moves) this.#names.add(partitionName(move))
-    if (throttle !== undefined)
-      output.note(throttledText(await setThrottles(this.#admin, moves, throttle), throttle))
+    if (throttle !== undefined) {
+      this.#standing ??= await this.#readStanding()
+      output.note(throttledText(await setThrottles(this.#admin, moves, throttle, this.#standing), throttle))
+    }
     await watchReassignments(this.#admin, moves, { ...this.#options, onPoll, keepsFactor: true })
+  }
+
+  /** Prints the rates, because they are lost if this command is killed. */
+  async #readStanding(): Promise<StandingThrottles> {
+    const standing = await standingThrottles(this.#admin)
+    for (const [id, rates] of standing.rates) {
+      const text = Object.entries(rates ?? {})
+        .map(([key, rate]) => `${key}=${rate}`)
+        .join(' and ')
+      if (text !== '')
+        this.#options.output.note(
+          `warning: broker ${id} has ${text}. --throttle replaces that until the end. If this command is killed, set it again.`,
+        )
+    }
+    return standing
+  }
+
+  removeThrottles(): Promise<void> {
+    return removeThrottles(this.#admin, this.#options.output, this.#standing)
   }
 
   /** Cancels the unfinished moves after a failure or Ctrl-C, and removes the throttles. */
@@ -43,7 +72,7 @@ export class MoveBatches {
     if (this.#names.size === 0) return
     const { output } = this.#options
     try {
-      const cancelled = await cancelMoves(this.#admin, output, this.#names)
+      const cancelled = await cancelMoves(this.#admin, output, this.#names, this.#standing)
       output.note(
         `${plural(cancelled.length, 'move')} cancelled. Finished moves stay, and the same command goes on from there.`,
       )
@@ -63,6 +92,7 @@ export async function cancelMoves(
   admin: Admin,
   output: Output,
   names?: ReadonlySet<string>,
+  standing?: StandingThrottles,
 ): Promise<Place[]> {
   const cancelled = new Map<string, Place>()
   await patiently({ waitMs: CLEAN_UP_MS, output }, async () => {
@@ -71,7 +101,7 @@ export async function cancelMoves(
       .map(({ topic, partition }) => ({ topic, partition }))
     for (const place of places) cancelled.set(partitionName(place), place)
     for (const name of await cancel(admin, places)) cancelled.delete(name)
-    await removeThrottles(admin, output)
+    await removeThrottles(admin, output, standing)
   })
   return [...cancelled.values()]
 }
@@ -93,7 +123,27 @@ function isTooLate(error: unknown): boolean {
   return error instanceof BrokerError && error.code === 'NO_REASSIGNMENT_IN_PROGRESS'
 }
 
-export async function removeThrottles(admin: Admin, output: Output): Promise<void> {
-  const text = throttlesText(await clearThrottles(admin, null))
+/** Removes the throttles that earlier moves have left. It warns, because somebody may have set the same by hand. */
+export async function removeEarlierThrottles(admin: Admin, output: Output): Promise<void> {
+  const { topics, brokers } = await clearThrottles(admin, null, await standingThrottles(admin))
+  if (topics.length > 0)
+    output.note(
+      `warning: removed the throttles of single replicas from ${someNames(topics)}, because nothing moves there`,
+    )
+  if (brokers.length > 0)
+    output.note(`warning: removed the throttle rates of ${brokerList(brokers)}, because no topic uses them`)
+}
+
+async function removeThrottles(
+  admin: Admin,
+  output: Output,
+  known: StandingThrottles | undefined,
+): Promise<void> {
+  const standing = known ?? (await standingThrottles(admin))
+  const text = throttlesText(await clearThrottles(admin, null, standing))
   if (text !== null) output.note(text)
+  if (standing.lists.size > 0)
+    output.note(
+      `the throttle of all replicas stays on ${someNames([...standing.lists.keys()])}, with the brokers' earlier rates. \`millrace partition reassign --verify --all\` removes it.`,
+    )
 }

@@ -5,7 +5,7 @@ import { planDrain, planRebalance } from '@millrace/placement'
 import { CliError } from '../program/cli-error.ts'
 import { plural } from '../terminal/units.ts'
 import { partitionNames, type PartitionState, readClusterState } from './cluster-state.ts'
-import { MoveBatches, removeThrottles } from './move-batches.ts'
+import { MoveBatches, removeEarlierThrottles } from './move-batches.ts'
 import { type Patience, patiently } from './patience.ts'
 import { summaryText } from './plan-text.ts'
 import { awaitingElection, type RebalancePlan, rebalancePlan } from './rebalance-plan.ts'
@@ -32,7 +32,7 @@ export async function runRebalance(
 ): Promise<RebalancePlan> {
   const { output, signal, waitMs } = options
   // A missing right to read the throttles shows here, before anything moves.
-  if (first.alreadyMoving === 0) await patiently(options, () => removeThrottles(admin, output))
+  if (first.alreadyMoving === 0) await patiently(options, () => removeEarlierThrottles(admin, output))
   if (first.moves.length + first.leaderChanges === 0) return first
   const batches = new MoveBatches(admin, { ...options, label: 'rebalance', stallMs: waitMs })
   const printed = [first]
@@ -57,7 +57,7 @@ export async function runRebalance(
           continue
         }
         // A throttle would also slow a preferred leader that has to catch up.
-        await removeThrottles(admin, output)
+        await batches.removeThrottles()
         if (plan.leaderChanges > 0) await electLeaders(admin, signal)
         return plan
       }

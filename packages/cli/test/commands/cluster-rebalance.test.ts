@@ -1,7 +1,7 @@
 /** The tests share one cluster of four brokers, and each starts without topics. */
 import { Admin } from '@millrace/client'
 import { Producer } from '@millrace/producer-client'
-import { type RunningCluster, startCluster } from '@millrace/server'
+import { type RunningCluster, startCluster, startEmbeddedServer } from '@millrace/server'
 import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest'
 import { PATIENT_WITH_BROKERS } from '../../../../test/rig/patient-settings.ts'
 import { describeAllTopics, partitionCounts } from '../../src/cluster/hosted-partitions.ts'
@@ -132,6 +132,43 @@ test('moves that a killed run has left are taken back or finished', async () => 
     })
     await expect.poll(counts).toEqual({ [id]: '1/1' })
   }
+})
+
+test("an operator's throttle of a whole topic outlasts every command, but not the lists of earlier moves", async () => {
+  const [list, rate] = ['follower.replication.throttled.replicas', 'follower.replication.throttled.rate']
+  await fill('kept', [[1]], 30)
+  await fill('earlier', [[1]], 0)
+  const byHand = [
+    { type: 'topic', name: 'kept', set: { [list]: '*' } },
+    { type: 'topic', name: 'earlier', set: { [list]: '0:1' } },
+    { type: 'broker', name: '2', set: { [rate]: '777000000' } },
+  ] as const
+  await admin.alterConfigs(byHand)
+  const throttles = async () =>
+    (await admin.describeConfigs([...byHand, { type: 'broker', name: '1' }])).flatMap(({ configs }) =>
+      configs.filter(({ source }) => source.startsWith('dynamic')).map(({ value }) => value),
+    )
+  await expect.poll(throttles).toEqual(['*', '0:1', '777000000'])
+  for (const [args, code, said] of [
+    ['cluster rebalance --brokers 1', 0, 'warning: removed the throttles of single replicas from earlier'],
+    ['cluster rebalance --brokers 2 --throttle 1 --wait-timeout 1s', 1, `broker 2 has ${rate}=777000000`],
+    ['cluster rebalance --brokers 2 --throttle 1GB', 0, 'the throttle of all replicas stays on kept'],
+    ['broker decommission 2 --throttle 1GB', 0, 'stays on kept'],
+    ['cluster rebalance --cancel', 0, 'stays on kept'],
+  ] as const) {
+    const result = await cli(args)
+    await expect.poll(throttles, { message: args }).toEqual(['*', '777000000'])
+    expect(result).toMatchObject({ code, stderr: expect.stringContaining(said) })
+  }
+  await cli('partition reassign --verify --all')
+  await expect.poll(throttles).toEqual([])
+})
+
+test('decommission warns a user who sees only some topics', async () => {
+  const settings = { 'authorizer.class.name': 'StandardAuthorizer' }
+  await using server = await startEmbeddedServer({ settings })
+  const { stderr } = await cli(`broker decommission ${server.nodeId} --bootstrap ${server.bootstrap}`)
+  expect(stderr).toContain('warning: this user may not describe all topics')
 })
 
 test('a run outlasts a restart of the controller, and topics that come and go', async () => {
