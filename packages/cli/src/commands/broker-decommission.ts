@@ -11,6 +11,7 @@ import type { Reassignment } from '../partitions/reassignment-file.ts'
 import { MOVES_CONTINUE } from '../partitions/watched-run.ts'
 import {
   afterMoves,
+  type ClusterState,
   partitionNames,
   type PartitionState,
   placedBroker,
@@ -57,7 +58,7 @@ export default defineCommand<Options>({
     await withAdmin(options, async (admin) => {
       if (options.force !== true) await warnOfHiddenTopics(admin, output, signal)
       if (options.dryRun === true) {
-        const moves = await drainMoves(admin, id, signal)
+        const moves = drainMoves(await readClusterState(admin, signal), id)
         if (moves.length === 0) await requireRegistered(admin, id)
         const vote = await voteOf(admin, id)
         if (vote !== 'none') output.note(voteText(id, vote, 'would lose'))
@@ -122,7 +123,7 @@ async function drain(admin: Admin, id: number, options: DrainOptions): Promise<b
   const { throttle, output, signal } = options
   const batches = new MoveBatches(admin, { label: `drain broker ${id}`, ...options })
   try {
-    const hadReplicas = await moveAll(admin, id, batches, options)
+    const hadReplicas = await moveAll(id, batches, options)
     if (throttle !== undefined)
       await patiently({ waitMs: WAIT_MS, output, signal }, () => batches.removeThrottles())
     return hadReplicas
@@ -138,17 +139,12 @@ async function drain(admin: Admin, id: number, options: DrainOptions): Promise<b
  * on the broker, or deleted, during a move.
  * @returns whether the broker had any replicas
  */
-async function moveAll(
-  admin: Admin,
-  id: number,
-  batches: MoveBatches,
-  { output, signal }: DrainOptions,
-): Promise<boolean> {
-  const planned = [await drainMoves(admin, id, signal)]
+async function moveAll(id: number, batches: MoveBatches, { output, signal }: DrainOptions): Promise<boolean> {
+  const planned = [drainMoves(await batches.readState(), id)]
   if (planned[0]!.length === 0) return false
   await patiently({ waitMs: WAIT_MS, output, signal }, async (onProgress) => {
     for (;;) {
-      const moves = planned.pop() ?? (await drainMoves(admin, id, signal))
+      const moves = planned.pop() ?? drainMoves(await batches.readState(), id)
       if (moves.length === 0) return
       output.note(`moving ${plural(moves.length, 'replica')} from broker ${id} to others`)
       await batches.run(moves, onProgress)
@@ -161,8 +157,7 @@ async function moveAll(
 /**
  * @throws CliError if there are too few brokers for its replicas, or a partition has no leader to copy from
  */
-async function drainMoves(admin: Admin, id: number, signal: AbortSignal): Promise<readonly Reassignment[]> {
-  const state = await readClusterState(admin, signal)
+function drainMoves(state: ClusterState, id: number): readonly Reassignment[] {
   const { partitions } = state
   // Ongoing moves off the broker count too, because they must finish before it can leave.
   const hosted = partitions.filter(({ before, replicas }) => before.includes(id) || replicas.includes(id))

@@ -8,8 +8,8 @@ import { plural } from '../terminal/units.ts'
 import type { Reassignment } from './reassignment-file.ts'
 
 const POLL_MS = 500
-const ARRIVAL_POLL_MS = 100
-const ARRIVAL_TIMEOUT_MS = 15_000
+export const ARRIVAL_POLL_MS = 100
+export const ARRIVAL_TIMEOUT_MS = 15_000
 /** In the progress, a move counts like this many bytes on top of its data. */
 const MOVE_BYTES = 10_000
 

@@ -2,9 +2,11 @@
  * Runs the batches of moves that one command plans, under one throttle, and cleans up after them.
  * It keeps no state outside the cluster, so the next command can finish what a killed one began.
  */
+import { setTimeout as delay } from 'node:timers/promises'
 import { messageOf } from '@millrace/base'
 import { type Admin, BrokerError, PartialFailureError, partitionName } from '@millrace/client'
 import type { Reassignment } from '../partitions/reassignment-file.ts'
+import { ARRIVAL_POLL_MS, ARRIVAL_TIMEOUT_MS } from '../partitions/reassignment-run.ts'
 import { throttledText, throttlesText } from '../partitions/reassignment-state.ts'
 import {
   clearThrottles,
@@ -16,7 +18,7 @@ import type { Place } from '../partitions/selection.ts'
 import { type WatchOptions, watchReassignments } from '../partitions/watched-run.ts'
 import type { Output } from '../terminal/output.ts'
 import { brokerList, plural } from '../terminal/units.ts'
-import { someNames } from './cluster-state.ts'
+import { type ClusterState, readClusterState, someNames } from './cluster-state.ts'
 import { patiently } from './patience.ts'
 
 const CLEAN_UP_MS = 20_000
@@ -29,7 +31,8 @@ interface BatchOptions extends WatchOptions {
 export class MoveBatches {
   readonly #admin: Admin
   readonly #options: BatchOptions
-  readonly #names = new Set<string>()
+  /** The replication factors of the batches' partitions, by name. */
+  readonly #factors = new Map<string, number>()
   /** Read once, before this command's throttle replaces their rates. */
   #standing: StandingThrottles | undefined
 
@@ -40,12 +43,28 @@ export class MoveBatches {
 
   async run(moves: readonly Reassignment[], onPoll?: () => void): Promise<void> {
     const { throttle, output } = this.#options
-    for (const move of moves) this.#names.add(partitionName(move))
+    for (const move of moves) this.#factors.set(partitionName(move), move.replicas.length)
     if (throttle !== undefined) {
       this.#standing ??= await this.#readStanding()
       output.note(throttledText(await setThrottles(this.#admin, moves, throttle, this.#standing), throttle))
     }
     await watchReassignments(this.#admin, moves, { ...this.#options, onPoll, keepsFactor: true })
+  }
+
+  /**
+   * Reads the state for the next plan. Any broker may answer, and one that lags still lists the old and the new replicas
+   * of a finished move together. So a higher replication factor counts only if it lasts.
+   */
+  async readState(): Promise<ClusterState> {
+    const { signal } = this.#options
+    const believeMs = performance.now() + ARRIVAL_TIMEOUT_MS
+    for (; ; await delay(ARRIVAL_POLL_MS, undefined, { signal })) {
+      const state = await readClusterState(this.#admin, signal)
+      const hasGrown = state.partitions.some(
+        (each) => each.replicas.length > (this.#factors.get(partitionName(each)) ?? Infinity),
+      )
+      if (!hasGrown || performance.now() >= believeMs) return state
+    }
   }
 
   /** Prints the rates, because they are lost if this command is killed. */
@@ -69,10 +88,10 @@ export class MoveBatches {
 
   /** Cancels the unfinished moves after a failure or Ctrl-C, and removes the throttles. */
   async abandon(): Promise<void> {
-    if (this.#names.size === 0) return
+    if (this.#factors.size === 0) return
     const { output } = this.#options
     try {
-      const cancelled = await cancelMoves(this.#admin, output, this.#names, this.#standing)
+      const cancelled = await cancelMoves(this.#admin, output, new Set(this.#factors.keys()), this.#standing)
       output.note(
         `${plural(cancelled.length, 'move')} cancelled. Finished moves stay, and the same command goes on from there.`,
       )

@@ -38,7 +38,7 @@ export async function runRebalance(
   const printed = [first]
   let finished = 0
   const nextPlan = async (): Promise<RebalancePlan> => {
-    const state = await readClusterState(admin, signal)
+    const state = await batches.readState()
     const plan = rebalancePlan(
       state,
       options.brokers,

@@ -171,6 +171,25 @@ test('decommission warns a user who sees only some topics', async () => {
   expect(stderr).toContain('warning: this user may not describe all topics')
 })
 
+test.for(['cluster rebalance --brokers 1,2,3', 'broker decommission 4'])(
+  '%s does not believe a broker that has yet to learn the end of a move',
+  async (args) => {
+    await fill('late', [[1, 2, 4]], 0)
+    const describeTopics = admin.describeTopics.bind(admin)
+    let answersAfterMove = 0
+    using _ = vi.spyOn(Admin.prototype, 'describeTopics').mockImplementation(async (names) => {
+      const topics = await describeTopics(names)
+      const [partition] = topics[0].partitions
+      // The first answer ends the wait for the move, and the second goes into the next plan.
+      if (partition.replicas.includes(4) || ++answersAfterMove !== 2) return topics
+      return [{ ...topics[0], partitions: [{ ...partition, replicas: [1, 2, 3, 4] }] }]
+    })
+    const { code, stderr } = await cli(args)
+    expect(code, stderr).toBe(0)
+    expect(answersAfterMove).toBeGreaterThan(2)
+  },
+)
+
 test('a run outlasts a restart of the controller, and topics that come and go', async () => {
   await fill('going', [[1]], 30)
   await cli('partition reassign --topic going --replicas 2 --throttle 1')
