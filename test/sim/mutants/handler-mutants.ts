@@ -55,7 +55,7 @@ export const handlerMutants: readonly Mutant[] = [
   {
     id: 'retry-goes-to-back',
     trap: 59,
-    foundBy: 'handlers seed 6',
+    foundBy: 'handlers seed 8',
     title: "H2: A message that is to be retried goes to the back of its key's queue",
     edits: [
       {

@@ -44,7 +44,7 @@ export const transactionMutants: readonly Mutant[] = [
   {
     id: 'complete-before-markers',
     trap: 0,
-    foundBy: 'transactions seed 10',
+    foundBy: 'transactions seed 18',
     title: 'The Complete record is written while a marker is still missing',
     edits: [
       {
@@ -132,7 +132,7 @@ export const transactionMutants: readonly Mutant[] = [
   {
     id: 'wait-at-committed-end',
     trap: 0,
-    foundBy: 'transactions seed 1',
+    foundBy: 'transactions seed 15',
     title: 'A wait for a log that is committed already never ends, so markers are not sent',
     edits: [
       {

@@ -77,6 +77,9 @@ export const shortHeap: ScriptedScenario = {
     brokers[0]!.kill()
     brokers[0]!.start()
     commitMany(JOB_IDS / 2)
+    onClient((env) => insist(env, 'the retry at the restarted leader', patient.produce))
+    // That leader has read its producers from disk. The next one has kept them in memory all along.
+    brokers[0]!.kill()
     onClient(async (env) => {
       await insist(env, 'the batch of a dropped id', async (lane) => {
         const answer = await zombie.produce(lane)
