@@ -64,7 +64,7 @@ terminationMessagePolicy: FallbackToLogsOnError
 resources: {{- toYaml .Values.jobs.resources | nindent 2 }}
 {{- end }}
 
-{{/* A hook's Job, up to its containers. Takes a map with root, name, hooks, weight and retries. */}}
+{{/* A hook's Job, up to its containers. Takes a map with root, name, hooks, weight, retries, and maybe seconds. */}}
 {{- define "millrace.job" -}}
 {{- $labels := include "millrace.releaseLabels" .root | fromYaml | merge (dict "app.kubernetes.io/component" .name) -}}
 apiVersion: batch/v1
@@ -78,6 +78,9 @@ metadata:
     helm.sh/hook-output-log-policy: hook-failed
 spec:
   backoffLimit: {{ .retries }}
+  {{- with .seconds }}
+  activeDeadlineSeconds: {{ . }}
+  {{- end }}
   ttlSecondsAfterFinished: 86400
   podFailurePolicy:
     rules:

@@ -46,6 +46,10 @@ spec:
           {{ $probe }}:
             httpGet: { path: {{ quote $path }}, port: web, scheme: {{ $.Values.insecure | ternary "HTTP" "HTTPS" }} }
             {{- get $.Values $probe | toYaml | nindent 12 }}
+            {{- if eq $path "/healthz" }}
+            {{- /* A hung node has lost its leaderships already, and can't shut down. */}}
+            terminationGracePeriodSeconds: 15
+            {{- end }}
           {{- end }}
           lifecycle:
             preStop:

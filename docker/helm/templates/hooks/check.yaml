@@ -1,6 +1,6 @@
 {{- /* Lets the new image judge the configuration and the Secrets. A parent chart or cert-manager makes its Secrets too late for that. */}}
 {{- if and .Values.jobs.checkConfig .Chart.IsRoot (not .Values.tls.certManager.issuerRef) }}
-{{- include "millrace.job" (dict "root" . "name" "check" "hooks" "pre-install,pre-upgrade" "weight" 0 "retries" 0) }}
+{{- include "millrace.job" (dict "root" . "name" "check" "hooks" "pre-install,pre-upgrade" "weight" 0 "retries" 0 "seconds" 900) }}
       containers:
         - name: check
           {{- $lastId := printf `value: "%d"` (sub .Values.brokers 1) }}
