@@ -34,10 +34,14 @@ export async function planAcls(admin: Admin, users: readonly WantedUser[]): Prom
         verb === 'add' ? admin.createAcls(acls, { allowUnmatchable: true }) : admin.deleteAcls(acls),
     }
   }
+  const gaining = new Set(adding.map(({ principal }) => principal))
+  const advice = users
+    .filter(({ principal }) => gaining.has(principal))
+    .flatMap(({ name, warnings }) => warnings.map((text) => `user ${name}: ${text}`))
   return {
     // In this order, whatever both the old and the new ACLs allow or refuse stays so in between.
     steps: [step('add', 'deny'), step('add', 'allow'), step('delete', 'allow'), step('delete', 'deny')],
-    warnings: [...users.flatMap(({ warnings }) => warnings), ...(await openedNotes(admin, leaving))],
+    warnings: [...advice, ...(await openedNotes(admin, leaving))],
   }
 }
 

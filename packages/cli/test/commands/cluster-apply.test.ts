@@ -94,6 +94,12 @@ test('a listed user loses the rights that the file no longer gives, and others k
   expect(await aclsOf('bob')).toHaveLength(1)
 })
 
+test('advice on an ACL names its user, and is not repeated', async () => {
+  const file = 'users: [{ name: dee, acls: [{ consumer: true, topics: [a], groups: [dee] }] }]'
+  expect((await apply(file)).stderr).toContain('warning: user dee: ')
+  expect(await apply(file)).toEqual({ ...NOTHING, stderr: '' })
+})
+
 test('a new denial comes before the new right, and an old one goes after the old right', async () => {
   const allBut = (prefix: string): string =>
     `users: [{ name: eve, acls: [{ operations: [read], topicPrefixes: [${prefix}] }, { deny: true, operations: [all], topics: [${prefix}.cards] }] }]`
