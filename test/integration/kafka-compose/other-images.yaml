@@ -5,6 +5,8 @@ services:
   bitnami:
     image: ${IMAGE}
     user: '1001'
+    # Docker must not pass unknown names on to this machine's name server.
+    dns: 127.0.0.1
     ports: ['127.0.0.1:${PORT_1}:9094']
     volumes: ['data:/bitnami']
     environment:

@@ -1,6 +1,7 @@
+import { Resolver } from 'node:dns/promises'
 import { cpSync, mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { checkConfig } from '../../src/config/check-config.ts'
 import { type ConfigSources, loadConfig } from '../../src/config/load-config.ts'
 import { listenersOf, nodeConfig } from '../../src/config/node-config.ts'
@@ -222,6 +223,14 @@ test.each([
   expect(new Set(listeners.map(({ host }) => host))).toEqual(new Set(['0.0.0.0']))
 })
 
+test.each([
+  ['PLAINTEXT://localhost:1', true],
+  ['PLAINTEXT://:1', false],
+])('with the listener %s, a warning about published ports is %s', async (listener, expected) => {
+  const { warnings } = await loadConfig(kafka(`LISTENERS=${listener},CONTROLLER://localhost:2`))
+  expect(warnings.join().includes('published port')).toBe(expected)
+})
+
 describe("with ZooKeeper's address", () => {
   test.each([-1, 0, 1, 1001])('broker %i runs alone, and says so', async (id) => {
     const { warnings, values } = await loadConfig(
@@ -238,6 +247,26 @@ describe("with ZooKeeper's address", () => {
     'ADVERTISED_HOST_NAME=kafka-2',
   ])('a broker with %s founds no cluster of its own', async (sign) => {
     await expect(loadConfig(kafka(`CFG_ZOOKEEPER_CONNECT=zk ${sign}`))).rejects.toThrow('one of several')
+  })
+
+  const [OWN, NEAR, FAR] = ['127.0.0.1', '127.0.0.2', '203.0.113.9']
+  test.each<[Record<string, string[]>, string]>([
+    [{ 'kafka-0': [OWN], 'kafka-1': [NEAR] }, 'is named kafka-1'],
+    [{ broker: [NEAR], broker1: [OWN] }, 'is named broker'],
+    [{ 'events-a': [OWN], 'events-b': [NEAR] }, 'is named events-b'],
+    [{ kafka: [OWN, NEAR] }, 'is named kafka'],
+    [{ kafka: [OWN], 'kafka-1': [OWN] }, 'ZooKeeper is ignored'],
+    [{ kafka: [OWN], 'kafka-1': [FAR], broker: [NEAR] }, 'ZooKeeper is ignored'],
+  ])('among the containers %j, a broker says "%s"', async (containers, expected) => {
+    write('etc/resolv.conf', 'nameserver 127.0.0.11\n')
+    const resolve = vi
+      .spyOn(Resolver.prototype, 'resolve4')
+      .mockImplementation(async (name) => containers[name] ?? Promise.reject(new Error('ENOTFOUND')))
+    onTestFinished(() => resolve.mockRestore())
+    const said = await loadConfig(
+      kafka('ZOOKEEPER_CONNECT=zk BROKER_ID=0 ADVERTISED_HOST_NAME=events-a'),
+    ).then(({ warnings }) => warnings.join(), String)
+    expect(said).toContain(expected)
   })
 })
 

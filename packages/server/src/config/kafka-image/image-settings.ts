@@ -5,7 +5,7 @@
  * Invariant: only settings that describe a Kafka node switch this on. Variables of clients and of Kubernetes never do,
  * and never stop a start.
  */
-import { existsSync, statSync } from 'node:fs'
+import { accessSync, constants, existsSync, statSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { readConfigFile } from '../config-file.ts'
 import type { Environment } from '../environment.ts'
@@ -27,7 +27,9 @@ import {
   kafkaVariables,
   sortVariables,
 } from './kafka-variables.ts'
-import { imageMade, NOTHING, shapeDefaults, singleNode, valuesIn } from './node-shape.ts'
+import { entries, imageMade, NOTHING, shapeDefaults, singleNode, valuesIn } from './node-shape.ts'
+
+type Volume = readonly [mount: string, below: string]
 
 const CONFIG_FOLDERS = [
   'mnt/shared/config',
@@ -35,10 +37,12 @@ const CONFIG_FOLDERS = [
 ]
 const OWN_DATA_FOLDER = 'var/lib/millrace'
 /** Where compose files for Kafka mount their volumes, and the data folder in each. */
-const VOLUMES: readonly (readonly [mount: string, below: string])[] = [
+const APACHE_VOLUMES: readonly Volume[] = [
   ['tmp/kafka-logs', ''],
   ['tmp/kraft-combined-logs', ''],
   ['var/lib/kafka/data', ''],
+]
+const OTHER_VOLUMES: readonly Volume[] = [
   ['var/lib/kafka', 'data'],
   ['bitnami/kafka/data', ''],
   ['bitnami/kafka', 'data'],
@@ -106,7 +110,7 @@ export async function imageSettings(given: ImageSettings, root: string): Promise
     const warnings = unread(variables, 'none of them describes a node. Add KAFKA_NODE_ID to use them')
     // The port is opened to other machines only if nothing hints that the user wants something else.
     if (own.length > 0 || variables.some(asksForSecurity)) return { ...given, warnings }
-    return { ...given, defaults: imageDefaults([], false, root), later, warnings }
+    return { ...given, defaults: imageDefaults([], false, dataFolder(root, true)), later, warnings }
   }
 
   const written = configFile === null ? [] : await propertiesSettings(configFile, readConfigFile(configFile))
@@ -122,21 +126,28 @@ export async function imageSettings(given: ImageSettings, root: string): Promise
   ]
   const chosen = [...written, ...variables.filter(({ value }) => value.trim() !== ''), ...settings, ...own]
   const hasFixedPort = isBitnami && !environment['KAFKA_ADVERTISED_LISTENERS']
-  const defaults = imageDefaults(chosen, hasFixedPort, root)
-  const single = singleNode(chosen)
+  const usualFolder = dataFolder(root, !isBitnami && valuesIn(chosen)('zookeeper.connect') === '')
+  const defaults = imageDefaults(chosen, hasFixedPort, usualFolder)
+  const single = await singleNode(chosen, root)
   const security = isBitnami ? bitnamiSecurity(environment, [...defaults, ...chosen], root) : NOTHING
   const meaningless = `these variables have no meaning for Millrace, and are ignored: ${namesOf(ignored)}`
   return {
     configFile,
     defaults: [...defaults, ...security.settings],
     later: [settings, single.settings, scramBetweenNodes(environment, chosen), ...later],
-    warnings: [...single.warnings, ...security.warnings, ...(ignored.length === 0 ? [] : [meaningless])],
+    warnings: [
+      ...single.warnings,
+      ...security.warnings,
+      ...unreachable(chosen),
+      ...unusedVolumes(valuesIn([...defaults, ...chosen])('log.dirs'), root),
+      ...(ignored.length === 0 ? [] : [meaningless]),
+    ],
     problems: [
       ...sorted.problems,
       ...single.problems,
       ...security.problems,
       ...unfilled(describing),
-      ...leftBehind(chosen, root),
+      ...leftBehind(chosen, usualFolder),
     ],
     isForKafka: true,
     environment,
@@ -148,6 +159,23 @@ function unfilled(variables: readonly KafkaVariable[]): string[] {
   return variables
     .filter(({ value }) => /_\{\w+_COMMAND\}/.test(value))
     .map(({ origin }) => `${origin}: _{…_COMMAND} is not filled in. Write the host or the port itself`)
+}
+
+/** As with Kafka, such a container looks healthy. Its listeners stay as they are, because it may use the host's network. */
+function unreachable(settings: readonly Setting[]): string[] {
+  const named = settings.findLast(({ key }) => key === 'listeners')
+  if (!named || !entries(named.value).every((entry) => /\/\/(?:localhost|127\.0\.0\.1):/.test(entry)))
+    return []
+  return [
+    `${named.origin}: neither a published port nor another container reaches localhost. To let them in, listen on 0.0.0.0`,
+  ]
+}
+
+function unusedVolumes(folder: string, root: string): string[] {
+  if (folder !== join(root, OWN_DATA_FOLDER)) return []
+  return OTHER_VOLUMES.map(([mount]) => join(root, mount))
+    .filter((mount) => isMounted(mount) && !isWritable(mount))
+    .map((mount) => `the node can't write to ${mount}, so its data is in ${folder}`)
 }
 
 function isOfTheImage({ key, value, origin }: Setting): boolean {
@@ -170,21 +198,20 @@ function clusterId({ CLUSTER_ID: value = '' }: Environment): Setting[] {
 }
 
 /** @param chosen the settings of all other sources */
-function imageDefaults(chosen: readonly Setting[], hasFixedPort: boolean, root: string): Setting[] {
+function imageDefaults(chosen: readonly Setting[], hasFixedPort: boolean, folder: string): Setting[] {
   return imageMade({
     // Kafka starts with open listeners. The node still warns of them.
     'allow.insecure': 'true',
     // More shards would have ports of their own, which the container does not publish.
     shards: '1',
-    'log.dirs': dataFolder(root),
+    'log.dirs': folder,
     ...shapeDefaults(valuesIn(chosen), hasFixedPort),
   })
 }
 
 /** Earlier images ignored this variable, so the data may be in the default folder. */
-function leftBehind(settings: readonly Setting[], root: string): string[] {
+function leftBehind(settings: readonly Setting[], usual: string): string[] {
   const named = settings.findLast(({ key }) => key === 'log.dirs' || key === 'log.dir')
-  const usual = dataFolder(root)
   if (!named?.origin.includes(BITNAMI_PREFIX) || hasData(named.value.trim()) || !hasData(usual)) return []
   return [
     `${named.origin}: this folder is unused, and the node's data is in ${usual}. Remove the variable, or move the data`,
@@ -195,15 +222,32 @@ function hasData(folder: string): boolean {
   return existsSync(join(folder, 'meta.properties'))
 }
 
+function isMounted(folder: string): boolean {
+  return existsSync(folder) && statSync(folder).dev !== statSync(dirname(folder)).dev
+}
+
+function isWritable(folder: string): boolean {
+  try {
+    accessSync(folder, constants.W_OK)
+    return true
+  } catch {
+    // The error is the answer.
+    return false
+  }
+}
+
 /** Prefers a folder that has data, and then one with a volume, so that the data outlives the container. */
-function dataFolder(root: string): string {
+function dataFolder(root: string, mayBeApache: boolean): string {
   const own = join(root, OWN_DATA_FOLDER)
-  const kafkas = VOLUMES.map((parts) => join(root, ...parts))
-  const isMounted = (folder: string): boolean =>
-    existsSync(folder) && statSync(folder).dev !== statSync(dirname(folder)).dev
+  // A file for apache/kafka may mount anything at the other images' folders, such as certificates.
+  const others = OTHER_VOLUMES.filter(
+    (parts) => !mayBeApache || isWritable(join(root, parts[0])) || hasData(join(root, ...parts)),
+  )
+  const volumes = [...APACHE_VOLUMES, ...others]
+  const kafkas = volumes.map((parts) => join(root, ...parts))
   return (
     [own, ...kafkas].find(hasData) ??
-    kafkas[VOLUMES.findIndex(([mount]) => isMounted(join(root, mount)))] ??
+    kafkas[volumes.findIndex(([mount]) => isMounted(join(root, mount)))] ??
     own
   )
 }

@@ -2,6 +2,7 @@
 import { hostname } from 'node:os'
 import { CONTROLLER, parseEndpoint, parseListener } from '../listener.ts'
 import type { Setting } from '../setting.ts'
+import { siblingContainer } from './sibling-container.ts'
 
 /** The value of a key with the highest priority, trimmed; empty if it is not set. */
 export type ValueOf = (key: string) => string
@@ -68,7 +69,7 @@ export function shapeDefaults(valueOf: ValueOf, hasFixedPort: boolean): Record<s
 }
 
 /** Overrides the keys with which a single node of Kafka's finds its controller. */
-export function singleNode(chosen: readonly Setting[]): Additions {
+export async function singleNode(chosen: readonly Setting[], root: string): Promise<Additions> {
   const valueOf = valuesIn(chosen)
   const [, id, port] = /^(\d+)@(?:0\.0\.0\.0)?:(\d+)$/.exec(valueOf(VOTERS)) ?? []
   if (id !== undefined) return { ...NOTHING, settings: imageMade({ [VOTERS]: `${id}@127.0.0.1:${port}` }) }
@@ -81,7 +82,7 @@ export function singleNode(chosen: readonly Setting[]): Additions {
   const { origin } = chosen.findLast(({ key }) => key === ZOOKEEPER)!
   const settings = imageMade({ [ZOOKEEPER]: '' })
   const remedy = `list the controllers in ${VOTERS}, as docker/README.md shows`
-  const sign = signOfPeers(valueOf)
+  const sign = await signOfPeers(valueOf, root)
   if (sign === null) {
     const warning = `${origin}: ZooKeeper is ignored, and this node is a cluster of its own. It shares nothing with other brokers that use the same ZooKeeper. If there are any, ${remedy}`
     // The level of Kafka's log must not hide this warning.
@@ -89,17 +90,19 @@ export function singleNode(chosen: readonly Setting[]): Additions {
       settings.push(...imageMade({ 'logging.level': 'warn' }))
     return { ...NOTHING, settings, warnings: [warning] }
   }
-  const problem = `${origin}: this broker seems to be one of several, because ${sign}. Millrace does not use ZooKeeper, so each would be a cluster of its own: ${remedy}. If it is the only broker, remove ZooKeeper's address`
+  const problem = `${origin}: this broker seems to be one of several, because ${sign}. Millrace does not use ZooKeeper, so each would be a cluster of its own: ${remedy}. If it is the only broker of its cluster, remove ZooKeeper's address`
   return { ...NOTHING, settings, problems: [problem] }
 }
 
-function signOfPeers(valueOf: ValueOf): string | null {
+async function signOfPeers(valueOf: ValueOf, root: string): Promise<string | null> {
   const key = REPLICA_COUNTS.find((count) => Number(valueOf(count)) > 1)
   if (key !== undefined) return `${key} is ${valueOf(key)}`
   // People count brokers from 0, 1, 100, 101 or 1001.
   if (nodeIdIn(valueOf) % 100 > 1) return `its id is ${nodeIdIn(valueOf)}`
   const host = ownHosts(valueOf).find((name) => /(?:kafka|broker)[-_]?0?[2-9](?:\.|$)/i.test(name))
-  return host === undefined ? null : `its name is ${host}`
+  if (host !== undefined) return `its name is ${host}`
+  const sibling = await siblingContainer(ownHosts(valueOf), root)
+  return sibling === null ? null : `another container on its network is named ${sibling}`
 }
 
 function ownHosts(valueOf: ValueOf): string[] {

@@ -1,0 +1,51 @@
+/** Asks Docker's name server whether a container with a name like this one's runs on the same network. */
+import { Resolver } from 'node:dns/promises'
+import { existsSync, readFileSync } from 'node:fs'
+import { BlockList } from 'node:net'
+import { networkInterfaces } from 'node:os'
+import { join } from 'node:path'
+
+const DOCKER_NAME_SERVER = '127.0.0.11'
+/** Docker answers at once for a container, but passes other names on to a server that may be out of reach. */
+const TIMEOUT_MS = 500
+/** A container is not told the name of its service. */
+const USUAL_STEMS = ['kafka', 'broker', 'kafka-broker']
+const NUMBERS = ['0', '1', '2', '00', '01', '02']
+const ENDINGS = ['', '-a', '-b', ...NUMBERS.flatMap((number) => [number, `-${number}`, `_${number}`])]
+
+/**
+ * Docker knows a container's name before its program starts, so the later of two siblings always finds the other.
+ *
+ * @param hosts the names that this container may have
+ * @param root the folder that stands for `/`
+ * @returns the other container's name; null if there is none, or this is no network of Docker's
+ */
+export async function siblingContainer(hosts: readonly string[], root: string): Promise<string | null> {
+  const path = join(root, 'etc/resolv.conf')
+  if (!existsSync(path) || !readFileSync(path, 'utf8').split(/\s+/).includes(DOCKER_NAME_SERVER)) return null
+  const resolver = new Resolver({ timeout: TIMEOUT_MS, tries: 1 })
+  resolver.setServers([DOCKER_NAME_SERVER])
+  const containersNamed = async (name: string): Promise<{ name: string; address: string }[]> => {
+    // Most of these names don't exist.
+    const addresses = await resolver.resolve4(name).catch(() => [])
+    return addresses.map((address) => ({ name, address }))
+  }
+
+  const own = new Set<string>()
+  const subnets = new BlockList()
+  for (const { address, cidr, family } of Object.values(networkInterfaces()).flatMap((all) => all ?? [])) {
+    own.add(address)
+    if (family === 'IPv4' && cidr !== null) subnets.addSubnet(address, Number(cidr.split('/')[1]))
+  }
+  // Twelve hex digits are the host name that Docker makes up.
+  const chosen = hosts.filter((host) => /^(?!localhost$|[\da-f]{12}$)[a-z][\w-]*$/i.test(host))
+  const stems = new Set([...USUAL_STEMS, ...chosen.map((host) => host.replace(/(?:[-_]?\d+|-[ab])$/, ''))])
+  const siblings = await Promise.all(
+    [...stems].map(async (stem) => {
+      const found = (await Promise.all(ENDINGS.map((ending) => containersNamed(stem + ending)))).flat()
+      if (!found.some(({ address }) => own.has(address))) return []
+      return found.filter(({ address }) => !own.has(address) && subnets.check(address))
+    }),
+  )
+  return siblings.flat()[0]?.name ?? null
+}
