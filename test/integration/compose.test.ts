@@ -117,7 +117,10 @@ describe.skipIf(kcat === null)('the image in place of apache/kafka', () => {
     const tool = (name: string, ...args: string[]): Promise<string> =>
       engine!.docker('exec', broker, `/opt/kafka/bin/${name}`, ...args, '--bootstrap-server=broker:19092')
     expect(await tool('kafka-topics.sh', '--list')).toBe('orders\n')
-    expect(await tool('kafka-topics.sh', '--describe', '--topic', 'orders')).toMatch(/retention\.ms=-1/)
+    expect(await tool('kafka-topics.sh', '--describe', '--topic', 'orders')).toMatch(/retention\.ms +-1/)
+    const byName = ['kafka-topics.sh', '--describe', '--topic=orders', '--bootstrap-server=broker:19092']
+    expect(await engine!.docker('exec', broker, ...byName)).toContain('retention.ms=-1')
+    expect(await engine!.docker('exec', '--user', '0', broker, 'millrace-ready')).toBe('ready\n')
     expect(await tool('kafka-cluster.sh', 'cluster-id')).toBe('Cluster ID: q1Sh-9_ISia_zwGINzRvyQ\n')
     await expect(tool('kafka-topics.sh', '--wipe')).rejects.toThrow('wipe is not a recognized option')
     expect((await engine!.docker('logs', broker)).match(/KAFKA_\w+/g)).toEqual([
@@ -148,6 +151,11 @@ describe.skipIf(kcat === null)('the image in place of apache/kafka', () => {
       'sasl.password=two',
     ]
     await kcatReadsWhatItWrote(project.bootstrap, ...login.flatMap((setting) => ['-X', setting]))
+  })
+
+  it("keeps its data out of a read-only mount at another image's data folder", async () => {
+    const run = ['run', '--rm', '--network=none', '--tmpfs=/kafka:ro', '--env=KAFKA_NODE_ID=1', imageTag]
+    expect(await engine!.docker(...run, 'config', 'check', '--kafka-image')).toContain('/var/lib/millrace')
   })
 
   it('runs three nodes with both roles', async () => {

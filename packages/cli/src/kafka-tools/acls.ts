@@ -1,9 +1,10 @@
 /** `kafka-acls`, as far as set-up containers need it: it adds and lists. */
 import type { Acl, AclOperation } from '@millrace/client'
 import { InvalidArgumentError } from 'commander'
+import { usageError } from '../program/cli-error.ts'
 import { type AclResource, isSameResource, operationList, resourcesOf } from '../security/acl-options.ts'
 import { connectionOf, type KafkaTool, print, withCluster } from './kafka-tool.ts'
-import { choiceOf, refusal, type ToolArguments } from './tool-arguments.ts'
+import { choiceOf, type ToolArguments } from './tool-arguments.ts'
 
 const ROLES: Readonly<Record<string, Partial<Record<Acl['resourceType'], readonly AclOperation[]>>>> = {
   producer: { topic: ['write', 'describe', 'create'], 'transactional-id': ['write', 'describe'] },
@@ -32,7 +33,7 @@ export const acls: KafkaTool = {
     const added =
       args.oneOf('add', 'list') === 'add' ? resources.flatMap((resource) => aclsFor(resource, args)) : null
     if (added?.length === 0)
-      throw refusal('--add needs a resource, and --allow-principal or --deny-principal')
+      throw usageError('--add needs a resource, and --allow-principal or --deny-principal')
     await withCluster(connectionOf(args), output, async (admin) => {
       if (added !== null) {
         await admin.createAcls(added)
@@ -61,13 +62,13 @@ function aclsFor(resource: AclResource, args: ToolArguments): Acl[] {
 function operationsOn({ resourceType }: AclResource, args: ToolArguments): AclOperation[] {
   const roles = Object.entries(ROLES).filter(([role]) => args.has(role))
   if (roles.length > 0 && args.has('operation'))
-    throw refusal('--operation excludes --producer and --consumer')
+    throw usageError('--operation excludes --producer and --consumer')
   if (roles.length > 0) return roles.flatMap(([, rights]) => rights[resourceType] ?? [])
   try {
     return args.has('operation') ? operationList(args.all('operation').join()) : ['all']
   } catch (error) {
     throw error instanceof InvalidArgumentError
-      ? refusal('--operation is not understood', error.message)
+      ? usageError('--operation is not understood', error.message)
       : error
   }
 }

@@ -6,8 +6,9 @@ import {
   type QuotaEntity,
   SCRAM_MECHANISMS,
 } from '@millrace/client'
+import { usageError } from '../program/cli-error.ts'
 import { connectionOf, type KafkaTool, print, withCluster } from './kafka-tool.ts'
-import { choiceOf, pairsOf, refusal, type ToolArguments, wholeNumber } from './tool-arguments.ts'
+import { choiceOf, pairsOf, type ToolArguments, wholeNumber } from './tool-arguments.ts'
 
 const TYPES = ['topic', 'broker', 'user', 'client'] as const
 
@@ -31,7 +32,7 @@ export const configs: KafkaTool = {
     const entities = entitiesOf(args)
     const { type, name } = entities[0]!
     if (change !== null && entities.some((entity) => entity.name === undefined))
-      throw refusal('--alter needs --entity-name or --entity-default')
+      throw usageError('--alter needs --entity-name or --entity-default')
     await withCluster(connectionOf(args), output, async (admin) => {
       if (type === 'topic' || type === 'broker') {
         if (change === null) return await describeKeys(admin, type, name, args.has('all'))
@@ -53,7 +54,7 @@ function entitiesOf(args: ToolArguments): Entity[] {
   const [types, names] = [args.all('entity-type'), args.all('entity-name')]
   const defaults = args.all('entity-default').map(() => null)
   if ((names.length > 0 && defaults.length > 0) || names.length > types.length)
-    throw refusal(
+    throw usageError(
       'give one --entity-name for each --entity-type',
       'To mix names and defaults, use --user NAME --client-defaults.',
     )
@@ -74,8 +75,8 @@ function entitiesOf(args: ToolArguments): Entity[] {
       .toSorted()
       .join() !== 'client,user'
   )
-    throw refusal('give one --entity-type, or users and clients together')
-  if (entities.some(({ name }) => name === '')) throw refusal('the name of the entity is empty')
+    throw usageError('give one --entity-type, or users and clients together')
+  if (entities.some(({ name }) => name === '')) throw usageError('the name of the entity is empty')
   return entities
 }
 
@@ -87,7 +88,7 @@ function changeOf(args: ToolArguments): Change {
   )
   const set = new Map([...pairs].map(([key, value]) => [key, value.trim().replace(/^\[(.*)\]$/s, '$1')]))
   const remove = args.all('delete-config').flatMap((text) => text.trim().split(/\s*,\s*/))
-  if (set.size + remove.length === 0) throw refusal('--alter needs --add-config or --delete-config')
+  if (set.size + remove.length === 0) throw usageError('--alter needs --add-config or --delete-config')
   return { set, remove }
 }
 
@@ -157,7 +158,7 @@ async function alterClients(admin: Admin, entity: QuotaEntity, { set, remove }: 
   }
   const { user: name } = entity
   if (typeof name !== 'string' || 'clientId' in entity || mechanisms.length < keys.length)
-    throw refusal('change the passwords of one user, and quotas in another call')
+    throw usageError('change the passwords of one user, and quotas in another call')
   for (const mechanism of mechanisms) {
     const text = set.get(mechanism.toUpperCase())
     if (text === undefined) {
@@ -166,7 +167,7 @@ async function alterClients(admin: Admin, entity: QuotaEntity, { set, remove }: 
     }
     const parts = pairsOf(text.split(/,\s*(?=password=|iterations=)/), mechanism.toUpperCase())
     if (!parts.has('password') || parts.size > (parts.has('iterations') ? 2 : 1))
-      throw refusal(`write ${mechanism.toUpperCase()}=[iterations=NUMBER,password=PASSWORD]`)
+      throw usageError(`write ${mechanism.toUpperCase()}=[iterations=NUMBER,password=PASSWORD]`)
     const iterations = wholeNumber(parts.get('iterations') ?? '4096', 'iterations')
     await admin.setScramUsers([
       { name, password: parts.get('password')!, mechanisms: [mechanism], iterations },

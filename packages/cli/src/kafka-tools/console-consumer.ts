@@ -6,11 +6,12 @@
 import { randomInt } from 'node:crypto'
 import type { Consumer, GroupReader, Reader } from '@millrace/consumer-client'
 import { withConsumer } from '../connection/consumer-session.ts'
+import { usageError } from '../program/cli-error.ts'
 import { interruptSignal } from '../program/interrupt.ts'
 import type { StartPosition } from '../records/start-position.ts'
 import { consoleFormat } from './console-format.ts'
 import { awaitBrokers, connectionOf, type KafkaTool, type ToolConnection } from './kafka-tool.ts'
-import { choiceOf, refusal, type ToolArguments, topicPattern, wholeNumber } from './tool-arguments.ts'
+import { choiceOf, type ToolArguments, topicPattern, wholeNumber } from './tool-arguments.ts'
 
 type Bytes = Buffer | null
 
@@ -73,9 +74,9 @@ function sourceOf(args: ToolArguments, { properties }: ToolConnection): Source {
   const option = args.oneOf('topic', 'include', 'whitelist')
   const partition = args.integer('partition')
   if (partition !== undefined && (option !== 'topic' || args.has('group')))
-    throw refusal('--partition needs --topic, and excludes --group')
+    throw usageError('--partition needs --topic, and excludes --group')
   if (args.has('offset') && (partition === undefined || args.has('from-beginning')))
-    throw refusal('--offset needs --partition, and excludes --from-beginning')
+    throw usageError('--offset needs --partition, and excludes --from-beginning')
   const start = args.has('from-beginning')
     ? 'earliest'
     : (args.value('offset') ?? properties.value('auto.offset.reset') ?? 'latest')

@@ -1,8 +1,9 @@
 /** Prints a record as Kafka's DefaultMessageFormatter does. */
+import { CliError, usageError } from '../program/cli-error.ts'
 import type { RawMessage } from '../records/message-printer.ts'
 import type { Output } from '../terminal/output.ts'
 import { plainLines } from '../terminal/plain-text.ts'
-import { refusal, warnOfUnknownProperties, type ToolArguments } from './tool-arguments.ts'
+import { warnOfUnknownProperties, type ToolArguments } from './tool-arguments.ts'
 
 type Deserializer = (bytes: Buffer) => Buffer
 
@@ -26,7 +27,7 @@ const DESERIALIZERS: ReadonlyMap<string, Deserializer> = new Map([
 /** @throws CliError */
 export function consoleFormat(args: ToolArguments, output: Output): (message: RawMessage) => Buffer {
   if (args.value('formatter')?.endsWith('.DefaultMessageFormatter') === false)
-    throw refusal("Java classes can't be run: leave out --formatter")
+    throw usageError("Java classes can't be run: leave out --formatter")
   const given = new Map([['print.value', 'true'], ...args.pairs('property', 'formatter-property')])
   warnOfUnknownProperties(given, PROPERTIES, output)
   const nothing = Buffer.from(given.get('null.literal') ?? 'null')
@@ -36,7 +37,7 @@ export function consoleFormat(args: ToolArguments, output: Output): (message: Ra
       name.replace(/^org\.apache\.kafka\.common\.serialization\.(\w+)Deserializer$/, '$1'),
     )
     if (read === undefined)
-      throw refusal(
+      throw usageError(
         `${name} is not supported`,
         `Use Kafka's deserializer for ${[...DESERIALIZERS.keys()].join(', ')}.`,
       )
@@ -68,7 +69,10 @@ export function consoleFormat(args: ToolArguments, output: Output): (message: Ra
 function number(sizeBytes: number, text: (bytes: Buffer) => string): Deserializer {
   return (bytes) => {
     if (bytes.length !== sizeBytes)
-      throw refusal(`the deserializer needs ${sizeBytes} bytes, but a record has ${bytes.length}`)
+      throw new CliError(
+        'USAGE',
+        `the deserializer needs ${sizeBytes} bytes, but a record has ${bytes.length}`,
+      )
     return Buffer.from(text(bytes))
   }
 }

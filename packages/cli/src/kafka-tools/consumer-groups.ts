@@ -10,11 +10,11 @@ import {
 import { groupProgress } from '../groups/group-progress.ts'
 import { type PlanOptions, planReset } from '../groups/reset-plan.ts'
 import { topicChoices } from '../groups/topic-choice.ts'
-import { CliError } from '../program/cli-error.ts'
+import { CliError, usageError } from '../program/cli-error.ts'
 import { parseMoment } from '../records/moment.ts'
 import type { Output } from '../terminal/output.ts'
 import { connectionOf, type KafkaTool, print, withCluster } from './kafka-tool.ts'
-import { refusal, type ToolArguments } from './tool-arguments.ts'
+import { type ToolArguments } from './tool-arguments.ts'
 
 type Row = readonly (string | number | null | undefined)[]
 
@@ -29,7 +29,7 @@ export const consumerGroups: KafkaTool = {
     const action = args.oneOf('list', 'describe', 'delete', 'reset-offsets')
     if (action !== 'list') args.oneOf('group', 'all-groups')
     if (action === 'delete' && args.has('topic'))
-      throw refusal('--delete removes the whole group, and takes no --topic')
+      throw usageError('--delete removes the whole group, and takes no --topic')
     const plan = action === 'reset-offsets' ? resetOptions(args, output) : null
     const connection = connectionOf(args)
     const timeout = args.integer('timeout') ?? connection.timeout
@@ -158,7 +158,7 @@ function resetOptions(args: ToolArguments, output: Output): PlanOptions {
     return { topics, shiftBy: args.integer('shift-by') ?? 0 }
   const timestamp = (target === 'to-datetime' ? parseMoment : momentBefore)(args.required(target))
   if (timestamp === null)
-    throw refusal(
+    throw usageError(
       `write --${target} as ${target === 'to-datetime' ? '2026-11-23T08:00:00.000' : 'P1DT2H30M'}`,
     )
   return { topics, to: { timestamp } }

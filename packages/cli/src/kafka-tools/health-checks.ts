@@ -1,14 +1,25 @@
 /** The tools that compose files call to see whether a broker is up. */
 import { formatEndpoint, type QuorumReplica } from '@millrace/client'
 import { apiNameOf } from '@millrace/protocol'
-import { awaitBrokers, connectionOf, type KafkaTool, print, withCluster } from './kafka-tool.ts'
-import { refusal, wholeNumber } from './tool-arguments.ts'
+import brokerList from '../commands/broker-list.ts'
+import { usageError } from '../program/cli-error.ts'
+import {
+  awaitBrokers,
+  connectionOf,
+  type KafkaTool,
+  print,
+  runOwnCommand,
+  withCluster,
+} from './kafka-tool.ts'
+import { wholeNumber } from './tool-arguments.ts'
 
 export const apiVersions: KafkaTool = {
-  options: '',
+  options: 'millrace-format',
 
   run: (args, output) =>
     withCluster(connectionOf(args), output, async (admin, cluster) => {
+      if (args.hasOwnFormat)
+        return await runOwnCommand(brokerList, { args: [], options: connectionOf(args), output })
       const request = { clientSoftwareName: 'millrace-cli', clientSoftwareVersion: '1' }
       for (const broker of (await admin.describeCluster()).brokers) {
         const head = `${formatEndpoint(broker)} (id: ${broker.nodeId} rack: ${broker.rack} isFenced: false) ->`
@@ -34,7 +45,7 @@ export const clusterId: KafkaTool = {
 
   async run(args, output) {
     if (args.words[0] !== 'cluster-id')
-      throw refusal('only cluster-id is supported', 'See `millrace broker --help`.')
+      throw usageError('only cluster-id is supported', 'See `millrace broker --help`.')
     await withCluster(connectionOf(args, 'config', 'c'), output, async (admin) =>
       print(`Cluster ID: ${(await admin.describeCluster()).clusterId}`),
     )
@@ -47,7 +58,7 @@ export const metadataQuorum: KafkaTool = {
 
   async run(args, output) {
     if (args.words[0] !== 'describe' || !args.has('status'))
-      throw refusal('only describe --status is supported', 'See `millrace quorum --help`.')
+      throw usageError('only describe --status is supported', 'See `millrace quorum --help`.')
     await withCluster(connectionOf(args), output, async (admin) => {
       const { leaderId, leaderEpoch, highWatermark, voters, observers } = await admin.describeQuorum()
       const listed = (replicas: readonly QuorumReplica[]): string =>
@@ -73,7 +84,7 @@ export const cub: KafkaTool = {
 
   async run(args, output) {
     const [command, brokers = '', seconds = ''] = args.words
-    if (command !== 'kafka-ready') throw refusal('only kafka-ready is supported')
+    if (command !== 'kafka-ready') throw usageError('only kafka-ready is supported')
     const timeout = wholeNumber(seconds, 'the time to wait') * 1000
     await awaitBrokers(
       { ...connectionOf(args, 'config', 'c'), timeout },

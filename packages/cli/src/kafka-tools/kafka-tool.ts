@@ -1,4 +1,5 @@
 /** What the stand-ins for Kafka's scripts share: help, the connection, and errors under the names that scripts look for. */
+import { existsSync } from 'node:fs'
 import { setTimeout } from 'node:timers/promises'
 import { Admin, Cluster, MillraceError } from '@millrace/client'
 import { jaasSections } from '@millrace/credentials'
@@ -7,10 +8,11 @@ import { clientOptions, withClientErrors, withClusterErrors } from '../connectio
 import { connectionSettings } from '../connection/connection-settings.ts'
 import { type ConnectionOptions, DEFAULT_BOOTSTRAP, securityVariables } from '../options/options.ts'
 import { CliError } from '../program/cli-error.ts'
+import type { CommandSpec, Invocation } from '../program/command.ts'
 import type { Output } from '../terminal/output.ts'
 import { plainLines } from '../terminal/plain-text.ts'
 import { versionLine } from '../version.ts'
-import { ToolArguments, wholeNumber } from './tool-arguments.ts'
+import { choiceOf, ToolArguments, wholeNumber } from './tool-arguments.ts'
 
 export interface KafkaTool {
   /** Separated by spaces, in the notation of `ToolArguments`. */
@@ -43,7 +45,7 @@ const JAVA_NAMES: ReadonlyMap<string, string> = new Map([
   ['UNKNOWN_TOPIC_OR_PARTITION', 'UnknownTopicOrPartition'],
 ])
 
-/** @throws CliError with the exit code 1 */
+/** @throws CliError */
 export async function runTool(
   name: string,
   tool: KafkaTool,
@@ -70,8 +72,16 @@ export async function runTool(
     if (!(error instanceof CliError)) throw error
     const java = JAVA_NAMES.get(error.code)
     const prefix = java === undefined ? '' : `org.apache.kafka.common.errors.${java}Exception: `
-    throw new CliError(error.code, prefix + error.message, error.hint)
+    throw new CliError(error.code, prefix + error.message, error.hint, error.exitCode)
   }
+}
+
+/** Runs a command of `millrace` in place of the tool. @throws CliError */
+export function runOwnCommand<Options extends ConnectionOptions>(
+  command: CommandSpec<never>,
+  invocation: Omit<Invocation<Options>, 'signal'>,
+): Promise<void> {
+  return (command as CommandSpec<Options>).run({ ...invocation, signal: new AbortController().signal })
 }
 
 export function print(lines: string | readonly string[]): void {
@@ -82,7 +92,9 @@ export function print(lines: string | readonly string[]): void {
 /** @param fileOptions the tool's other names for --command-config @throws CliError */
 export function connectionOf(args: ToolArguments, ...fileOptions: readonly string[]): ToolConnection {
   const file =
-    args.value('command-config', ...fileOptions) ?? (process.env['MILLRACE_COMMAND_CONFIG'] || undefined)
+    args.value('command-config', ...fileOptions) ??
+    args.all('config').findLast(isConfigFile) ??
+    (process.env['MILLRACE_COMMAND_CONFIG'] || undefined)
   const given = [
     ...securityVariables(),
     ...args.pairs('command-property', 'producer-property', 'consumer-property'),
@@ -96,10 +108,15 @@ export function connectionOf(args: ToolArguments, ...fileOptions: readonly strin
     bootstrap: (servers ?? DEFAULT_BOOTSTRAP)
       .replaceAll(/[\w-]+:\/\//g, '')
       .replaceAll(/(?<=^|,):/g, 'localhost:'),
-    wire: 'auto',
+    wire: choiceOf(process.env['MILLRACE_WIRE'] || 'auto', 'MILLRACE_WIRE', ['auto', 'native', 'kafka']),
     timeout: wholeNumber(properties.value('default.api.timeout.ms') ?? TIMEOUT_MS, 'default.api.timeout.ms'),
     properties,
   }
+}
+
+/** As in `millrace topic create`, --config takes a topic's KEY=VALUE or a client's file. */
+export function isConfigFile(text: string): boolean {
+  return !text.includes('=') && existsSync(text)
 }
 
 /** As in Java, the section KafkaClient counts if the properties ask for a login and have none. */

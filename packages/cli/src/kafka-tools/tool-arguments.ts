@@ -1,11 +1,12 @@
 /** Reads a command line as Kafka's tools do: an option has one dash or two, and may be shortened while it is unique. */
-import { CliError } from '../program/cli-error.ts'
+import { usageError } from '../program/cli-error.ts'
 import type { Output } from '../terminal/output.ts'
 
-/** Kafka's tools exit with 1 if they are called wrongly. */
-export function refusal(message: string, hint: string | null = null): CliError {
-  return new CliError('USAGE', message, hint)
-}
+/** The options of the calls for which `--millrace-format` has an effect. */
+const WITH_OWN_FORMAT: ReadonlySet<string> = new Set(
+  `millrace-format bootstrap-server command-config list create describe topic partitions replication-factor config
+    if-not-exists exclude-internal`.split(/\s+/),
+)
 
 export class ToolArguments {
   /** The words that belong to no option. */
@@ -29,14 +30,19 @@ export class ToolArguments {
           written === 'zookeeper'
             ? 'Name a broker with --bootstrap-server.'
             : '--help lists the options that Millrace supports.'
-        throw refusal(`${written} is not a recognized option`, hint)
+        throw usageError(`${written} is not a recognized option`, hint)
       }
       const name = nameOf(option)
       const value = attached ?? (name !== option && !rest[0]?.startsWith('--') ? rest.shift() : undefined)
-      if (value === undefined && option.endsWith('=')) throw refusal(`Option ${name} requires an argument`)
-      if (value !== undefined && name === option) throw refusal(`Option ${name} takes no argument`)
+      if (value === undefined && option.endsWith('=')) throw usageError(`Option ${name} requires an argument`)
+      if (value !== undefined && name === option) throw usageError(`Option ${name} takes no argument`)
       this.#values.set(name, [...this.all(name), value ?? ''])
     }
+  }
+
+  /** Whether the call behaves like the matching command of `millrace`, as the image's /opt/kafka/bin promises. */
+  get hasOwnFormat(): boolean {
+    return this.has('millrace-format') && [...this.#values.keys()].every((name) => WITH_OWN_FORMAT.has(name))
   }
 
   has(name: string): boolean {
@@ -50,14 +56,15 @@ export class ToolArguments {
 
   /** @param names the spellings of one option */
   value(...names: readonly string[]): string | undefined {
+    if (this.hasOwnFormat) return this.all(...names).at(-1)
     const [value, other] = new Set(this.all(...names))
-    if (other !== undefined) throw refusal(`Option ${names[0]} takes only one value`)
+    if (other !== undefined) throw usageError(`Option ${names[0]} takes only one value`)
     return value
   }
 
   required(...names: readonly string[]): string {
     const value = this.value(...names)
-    if (value === undefined) throw refusal(`Missing required argument "[${names[0]}]"`)
+    if (value === undefined) throw usageError(`Missing required argument "[${names[0]}]"`)
     return value
   }
 
@@ -73,13 +80,13 @@ export class ToolArguments {
   oneOf<Name extends string>(...names: readonly Name[]): Name {
     const [name, other] = names.filter((each) => this.has(each))
     if (name === undefined || other !== undefined)
-      throw refusal(`Command must include exactly one of --${names.join(', --')}`)
+      throw usageError(`Command must include exactly one of --${names.join(', --')}`)
     return name
   }
 }
 
 export function wholeNumber(text: string, subject: string): number {
-  if (!/^[-+]?\d{1,15}$/.test(text.trim())) throw refusal(`${subject} must be a whole number`)
+  if (!/^[-+]?\d{1,15}$/.test(text.trim())) throw usageError(`${subject} must be a whole number`)
   return Number(text)
 }
 
@@ -89,7 +96,7 @@ export function choiceOf<Choice extends string>(
   choices: readonly Choice[],
 ): Choice {
   const choice = choices.find((each) => each === text.toLowerCase())
-  if (choice === undefined) throw refusal(`${subject} must be one of ${choices.join(', ')}`)
+  if (choice === undefined) throw usageError(`${subject} must be one of ${choices.join(', ')}`)
   return choice
 }
 
@@ -97,7 +104,7 @@ export function pairsOf(texts: readonly string[], subject: string): Map<string, 
   return new Map(
     texts.map((text) => {
       const at = text.indexOf('=')
-      if (at <= 0) throw refusal(`${subject} takes KEY=VALUE`)
+      if (at <= 0) throw usageError(`${subject} takes KEY=VALUE`)
       return [text.slice(0, at).trim(), text.slice(at + 1)]
     }),
   )
@@ -120,7 +127,7 @@ export function topicPattern(text: string): RegExp {
     return new RegExp(`^(?:${text.replaceAll(',', '|').replaceAll(/^["']+|["']+$| /g, '')})$`)
   } catch {
     // The SyntaxError would quote the changed text.
-    throw refusal(`${text} is an invalid regex`)
+    throw usageError(`${text} is an invalid regex`)
   }
 }
 

@@ -7,9 +7,19 @@ import {
   type OffsetSpec,
 } from '@millrace/client'
 import type { PartitionDescription, TopicDescription, TopicListing } from '@millrace/client'
-import { CliError } from '../program/cli-error.ts'
-import { connectionOf, type KafkaTool, print, withCluster } from './kafka-tool.ts'
-import { refusal, type ToolArguments, topicPattern, wholeNumber } from './tool-arguments.ts'
+import topicCreate from '../commands/topic-create.ts'
+import topicDescribe from '../commands/topic-describe.ts'
+import { CliError, usageError } from '../program/cli-error.ts'
+import type { Output } from '../terminal/output.ts'
+import {
+  connectionOf,
+  isConfigFile,
+  type KafkaTool,
+  print,
+  runOwnCommand,
+  withCluster,
+} from './kafka-tool.ts'
+import { pairsOf, type ToolArguments, topicPattern, wholeNumber } from './tool-arguments.ts'
 
 const FILTERS: Readonly<Record<string, (partition: PartitionDescription, isrMin: number) => boolean>> = {
   'under-replicated-partitions': (partition) => isUnderReplicated(partition),
@@ -29,22 +39,22 @@ const TIMES: ReadonlyMap<string, OffsetSpec> = new Map([
 
 export const topics: KafkaTool = {
   options: `list create describe alter delete topic= partitions= replication-factor= replica-assignment= config=
-    if-exists if-not-exists exclude-internal topics-with-overrides ${Object.keys(FILTERS).join(' ')}`,
+    if-exists if-not-exists exclude-internal topics-with-overrides millrace-format ${Object.keys(FILTERS).join(' ')}`,
 
   async run(args, output) {
     const action = args.oneOf('list', 'create', 'describe', 'alter', 'delete')
     if (action !== 'list' && action !== 'describe') args.required('topic')
-    if (action !== 'create' && (args.has('config') || args.has('replication-factor')))
-      throw refusal(
+    if (action !== 'create' && !args.hasOwnFormat && (args.has('config') || args.has('replication-factor')))
+      throw usageError(
         '--config and --replication-factor are only for --create',
         'Use kafka-configs or `millrace partition reassign`.',
       )
     if (action === 'alter') args.required('partitions')
     try {
-      await withCluster(connectionOf(args), output, (admin) => ACTIONS[action](admin, args))
+      await withCluster(connectionOf(args), output, (admin) => ACTIONS[action](admin, args, output))
     } catch (error) {
       // Scripts look for this line on standard output. It must not name an address, which they might take for a topic.
-      if (error instanceof CliError)
+      if (error instanceof CliError && !args.hasOwnFormat)
         print(
           `Error while executing topic command : ${error.code === 'TIMEOUT' ? 'Timed out.' : error.message}`,
         )
@@ -78,13 +88,32 @@ export const getOffsets: KafkaTool = {
 }
 
 async function list(admin: Admin, args: ToolArguments): Promise<void> {
-  print((await matching(admin, args)).map(({ name }) => name).join('\n'))
+  const names = (await matching(admin, args)).map(({ name }) => name)
+  // Kafka prints an empty line if there is no topic.
+  print(args.hasOwnFormat ? names : names.join('\n'))
 }
 
-async function create(admin: Admin, args: ToolArguments): Promise<void> {
+async function create(admin: Admin, args: ToolArguments, output: Output): Promise<void> {
   const name = args.required('topic')
-  const [partitions, replicationFactor] = [args.integer('partitions'), args.integer('replication-factor')]
-  const configs = Object.fromEntries(args.pairs('config'))
+  const [partitions, replicationFactor] = [
+    count(args, 'partitions', 100_000),
+    count(args, 'replication-factor', 32_767),
+  ]
+  const config = pairsOf(
+    args.all('config').filter((text) => !isConfigFile(text)),
+    '--config',
+  )
+  if (args.hasOwnFormat) {
+    const options = {
+      ...connectionOf(args),
+      partitions,
+      replicationFactor,
+      config,
+      ifNotExists: args.has('if-not-exists'),
+    }
+    return await runOwnCommand(topicCreate, { args: [name], options, output })
+  }
+  const configs = Object.fromEntries(config)
   try {
     await admin.createTopics([
       { name, partitions, replicationFactor, assignments: assignments(args), configs },
@@ -96,9 +125,12 @@ async function create(admin: Admin, args: ToolArguments): Promise<void> {
   }
 }
 
-async function describe(admin: Admin, args: ToolArguments): Promise<void> {
+async function describe(admin: Admin, args: ToolArguments, output: Output): Promise<void> {
   const names = (await existing(admin, args)).map(({ name }) => name)
   if (names.length === 0) return
+  const named = names.filter((name) => name === args.value('topic'))
+  if (args.hasOwnFormat && named.length > 0)
+    return await runOwnCommand(topicDescribe, { args: named, options: connectionOf(args), output })
   const described = await admin.describeConfigs(names.map((name) => ({ type: 'topic', name })))
   const configs = new Map(described.map((topic) => [topic.name, topic.configs]))
   for (const topic of await admin.describeTopics(names))
@@ -141,6 +173,13 @@ async function alter(admin: Admin, args: ToolArguments): Promise<void> {
 async function remove(admin: Admin, args: ToolArguments): Promise<void> {
   const names = (await existing(admin, args)).map(({ name }) => name)
   if (names.length > 0) await admin.deleteTopics(names)
+}
+
+function count(args: ToolArguments, option: string, max: number): number | undefined {
+  const value = args.integer(option)
+  if (value !== undefined && (value < 1 || value > max))
+    throw usageError(`--${option} must be from 1 to ${max}`)
+  return value
 }
 
 function assignments(args: ToolArguments): number[][] | undefined {
