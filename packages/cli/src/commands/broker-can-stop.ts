@@ -1,4 +1,3 @@
-import { setTimeout as delay } from 'node:timers/promises'
 import type { Admin } from '@millrace/client'
 import { Option } from 'commander'
 import { readStopFacts } from '../cluster/stop-facts.ts'
@@ -8,8 +7,7 @@ import { duration } from '../options/duration.ts'
 import { addConnectionOptions, type ConnectionOptions, integer } from '../options/options.ts'
 import { CliError } from '../program/cli-error.ts'
 import { defineCommand } from '../program/command.ts'
-import { mayPass } from '../rebalance/patience.ts'
-import type { Output } from '../terminal/output.ts'
+import { type Patience, patiently } from '../rebalance/patience.ts'
 
 interface Options extends ConnectionOptions {
   readonly wait?: true
@@ -18,13 +16,6 @@ interface Options extends ConnectionOptions {
   readonly ignoreUnavoidable?: true
 }
 
-interface Wait {
-  /** On the clock of `performance.now()`. */
-  readonly endMs: number
-  readonly output: Output
-}
-
-const PAUSE_MS = 500
 /** A call gets this long even at the end of the wait. */
 const CALL_MS_MIN = 5000
 
@@ -59,61 +50,44 @@ export default defineCommand<Options>({
     const id = Number(text)
     const { withAdmin } = await import('../connection/client-session.ts')
     const waitMs = options.wait === true ? (options.waitTimeout ?? Infinity) : 0
-    const wait = { endMs: performance.now() + waitMs, output }
+    const patience = { waitMs, endMs: performance.now() + waitMs, output }
     const risks = await withAdmin(
       options,
-      (admin) => settledRisks(admin, id, options, wait),
-      (connect) => repeat(wait, connect, () => ''),
+      (admin) => unavoidableRisks(admin, id, options, patience),
+      patience,
     )
-    const obstacles = risks.filter(
-      ({ isUnavoidable }) => !isUnavoidable || options.ignoreUnavoidable !== true,
-    )
-    if (obstacles.length > 0) {
-      const hint = obstacles.some(({ isUnavoidable }) => isUnavoidable)
-        ? 'Add replicas with `millrace partition reassign`, or add controllers. To accept the outage, add --ignore-unavoidable.'
-        : `Start the nodes that are down, and let them catch up${options.wait === true ? '' : ': --wait waits for that'}.`
-      throw new CliError('UNSAFE_TO_STOP', `node ${id} can't stop safely: ${textOf(obstacles)}`, hint)
-    }
+    refuseRisks(id, risks, options)
     const warnings = risks.map((risk) => risk.text)
     for (const warning of warnings) output.note(`warning: ${warning}`)
     output.result({ nodeId: id, canStop: true, warnings }, () => `node ${id} can stop`)
   },
 })
 
-/** @returns the risks, once waiting can't lessen them or the time is up */
-function settledRisks(admin: Admin, id: number, options: Options, wait: Wait): Promise<StopRisk[]> {
+/** @throws CliError UNSAFE_TO_STOP if other risks remain at the end of the wait */
+function unavoidableRisks(
+  admin: Admin,
+  id: number,
+  options: Options,
+  patience: Patience & { endMs: number },
+): Promise<StopRisk[]> {
   let seesAllTopics = false
-  const readRisks = async (): Promise<StopRisk[]> => {
-    const leftMs = options.wait === true ? Math.ceil(wait.endMs - performance.now()) : Infinity
+  return patiently(patience, async () => {
+    const leftMs = options.wait === true ? Math.ceil(patience.endMs - performance.now()) : Infinity
     const call = { timeoutMs: Math.min(options.timeout, Math.max(CALL_MS_MIN, leftMs)) }
     if (!seesAllTopics) await requireAllTopicsVisible(admin, call)
     seesAllTopics = true
-    return stopRisks(id, await readStopFacts(admin, id, call))
-  }
-  return repeat(wait, readRisks, (risks) => textOf(risks.filter(({ isUnavoidable }) => !isUnavoidable)))
+    const risks = stopRisks(id, await readStopFacts(admin, id, call))
+    if (risks.some(({ isUnavoidable }) => !isUnavoidable)) refuseRisks(id, risks, options)
+    return risks
+  })
 }
 
-/** @param obstacleOf gives the reason to go on waiting, or an empty text */
-async function repeat<Result>(
-  { endMs, output }: Wait,
-  step: () => Promise<Result>,
-  obstacleOf: (result: Result) => string,
-): Promise<Result> {
-  for (let told = ''; ; await delay(PAUSE_MS)) {
-    let reason: string
-    try {
-      const result = await step()
-      reason = obstacleOf(result)
-      if (reason === '' || performance.now() >= endMs) return result
-    } catch (error) {
-      if (!mayPass(error) || performance.now() >= endMs) throw error
-      reason = error.message
-    }
-    if (reason !== told) output.note(`waiting: ${reason}`)
-    told = reason
-  }
-}
-
-function textOf(risks: readonly StopRisk[]): string {
-  return risks.map(({ text }) => text).join('; ')
+function refuseRisks(id: number, risks: readonly StopRisk[], options: Options): void {
+  const obstacles = risks.filter(({ isUnavoidable }) => !isUnavoidable || options.ignoreUnavoidable !== true)
+  if (obstacles.length === 0) return
+  const hint = obstacles.some(({ isUnavoidable }) => isUnavoidable)
+    ? 'Add replicas with `millrace partition reassign`, or add controllers. To accept the outage, add --ignore-unavoidable.'
+    : `Start the nodes that are down, and let them catch up${options.wait === true ? '' : ': --wait waits for that'}.`
+  const reasons = obstacles.map(({ text }) => text).join('; ')
+  throw new CliError('UNSAFE_TO_STOP', `node ${id} can't stop safely: ${reasons}`, hint)
 }

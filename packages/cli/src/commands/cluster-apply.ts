@@ -1,3 +1,4 @@
+import type { Admin } from '@millrace/client'
 import { planAcls } from '../apply/acl-plan.ts'
 import { readClusterFile } from '../apply/cluster-file.ts'
 import { planPasswords } from '../apply/password-plan.ts'
@@ -33,16 +34,15 @@ export default defineCommand<Options>({
     addConnectionOptions(command)
   },
 
-  async run(invocation) {
-    const { args, options, output } = invocation
+  async run({ args, options, output }) {
     const { topics, users } = await readClusterFile(args[0]!)
     const needed = options.waitForBrokers
-    if (needed !== undefined)
-      await awaitBrokers(invocation, ({ length }) =>
-        length < needed ? `${length} of ${needed} brokers are up` : null,
-      )
-
-    await withAdmin(options, async (admin) => {
+    const patience = { waitMs: options.waitTimeout, output }
+    const apply = async (admin: Admin): Promise<void> => {
+      if (needed !== undefined)
+        await awaitBrokers(admin, patience, ({ length }) =>
+          length < needed ? `${length} of ${needed} brokers are up` : null,
+        )
       const plans = await planTopics(admin, topics)
       // Passwords come last, because the caller's own may be among them.
       if (users.length > 0)
@@ -62,7 +62,8 @@ export default defineCommand<Options>({
           ? 'there is nothing to change'
           : `${executed ? 'made' : 'nothing was changed: this would make'} ${plural(changes.length, 'change')}`,
       )
-    })
+    }
+    await withAdmin(options, apply, needed === undefined ? undefined : patience)
   },
 })
 

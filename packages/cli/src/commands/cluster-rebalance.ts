@@ -59,7 +59,11 @@ export default defineCommand<Options>({
   async run({ options, output, signal }) {
     const { withAdmin } = await import('../connection/client-session.ts')
     await withAdmin(options, async (admin) => {
-      if (options.cancel !== true) return await rebalance(admin, options, output, signal)
+      if (options.cancel !== true) {
+        const result = await rebalance(admin, options, output, signal)
+        if (output.format === 'json') output.result(result, () => '')
+        return
+      }
       const cancelled = await cancelMoves(admin, output)
       output.result({ cancelled }, () =>
         cancelled.length === 0 ? 'no partition is moving' : `${plural(cancelled.length, 'move')} cancelled`,
@@ -68,12 +72,13 @@ export default defineCommand<Options>({
   },
 })
 
+/** Prints the plan and the outcome as text. @returns the result for JSON */
 export async function rebalance(
   admin: Admin,
   options: Options,
   output: Output,
   signal: AbortSignal,
-): Promise<void> {
+): Promise<object> {
   const { brokers, throttle, concurrency = CONCURRENCY, waitTimeout = WAIT_MS, dryRun = false } = options
   const startMs = performance.now()
   const patience = { waitMs: dryRun ? 0 : waitTimeout, output, signal }
@@ -81,19 +86,17 @@ export async function rebalance(
     await requireAllTopicsVisible(admin, { signal })
     return rebalancePlan(await readClusterState(admin, signal), brokers)
   })
-  if (dryRun || output.format === 'text') output.result({ ...plan, completed: false }, () => planText(plan))
+  if (output.format === 'text') output.result({}, () => planText(plan))
   for (const warning of plan.warnings) output.note(`warning: ${warning}`)
   if (plan.alreadyMoving > 0) {
     const rate =
       throttle === undefined ? '. An earlier throttle holds until the end, unless --throttle changes it' : ''
     output.note(`the plan takes over ${plural(plan.alreadyMoving, 'move')} in progress${rate}`)
   }
-  if (dryRun) return
+  if (dryRun) return { ...plan, completed: false }
   const { warnings } = await runRebalance(admin, plan, { ...patience, brokers, throttle, concurrency })
   for (const warning of warnings) if (!plan.warnings.includes(warning)) output.note(`warning: ${warning}`)
-  if (output.format === 'text' && plan.moves.length + plan.leaderChanges === 0) return
-  output.result(
-    { ...plan, warnings, completed: true },
-    () => `rebalanced in ${formatAge(performance.now() - startMs)}`,
-  )
+  if (output.format === 'text' && plan.moves.length + plan.leaderChanges > 0)
+    output.result({}, () => `rebalanced in ${formatAge(performance.now() - startMs)}`)
+  return { ...plan, warnings, completed: true }
 }

@@ -1,3 +1,4 @@
+import type { Admin } from '@millrace/client'
 import { Argument } from 'commander'
 import { addWaitOption, awaitBrokers, type WaitOptions } from '../cluster/broker-wait.ts'
 import { describeAllTopics, partitionCounts } from '../cluster/hosted-partitions.ts'
@@ -6,7 +7,8 @@ import { withAdmin } from '../connection/client-session.ts'
 import { addMoveOptions, brokerIds, type MoveOptions } from '../options/move-options.ts'
 import { addConnectionOptions } from '../options/options.ts'
 import { CliError, usageError } from '../program/cli-error.ts'
-import { defineCommand, type Invocation } from '../program/command.ts'
+import { defineCommand } from '../program/command.ts'
+import { type Patience, patiently } from '../rebalance/patience.ts'
 import { brokerList } from '../terminal/units.ts'
 import { rebalance } from './cluster-rebalance.ts'
 
@@ -36,24 +38,23 @@ export default defineCommand<Options>({
 
   interruptible: true,
 
-  async run(invocation) {
-    const {
-      args: [step],
-      options,
-      output,
-      signal,
-    } = invocation
-    if (step === 'finish') {
-      await awaitBrokers(invocation, (up) => {
-        const down = options.brokers.filter((id) => !up.includes(id))
-        return down.length === 0 ? null : `${brokerList(down)} must start`
-      })
+  async run({ args: [step], options, output, signal }) {
+    const { brokers } = options
+    const patience = { waitMs: options.waitTimeout, output, signal }
+    const resize = async (admin: Admin): Promise<number[]> => {
+      if (step === 'finish')
+        await awaitBrokers(admin, patience, (up) => {
+          const down = brokers.filter((id) => !up.includes(id))
+          return down.length === 0 ? null : `${brokerList(down)} must start`
+        })
+      const { leaving, loaded } = await patiently(patience, () => leavingBrokers(admin, brokers))
+      // A rebalance needs all listed brokers. Empty brokers can leave without it, as after a failed attempt to grow.
+      if (step === 'finish' || (step === 'prepare' && loaded.length > 0))
+        await rebalance(admin, options, output, signal)
+      if (step !== 'prepare' && leaving.length > 0) await forget(admin, brokers, patience)
+      return leaving
     }
-    const { leaving, loaded } = await leavingBrokers(options)
-    // A rebalance needs all listed brokers. Empty brokers can leave without it, as after a failed attempt to grow.
-    if (step === 'finish' || (step === 'prepare' && loaded.length > 0))
-      await withAdmin(options, (admin) => rebalance(admin, options, output, signal))
-    if (step !== 'prepare' && leaving.length > 0) await forget(invocation)
+    const leaving = await withAdmin(options, resize, patience)
     output.result({ step, leaving }, () => {
       if (leaving.length === 0) return 'no broker has to leave'
       return `${step === 'prepare' ? 'no replica is left on' : 'the cluster has forgotten'} ${brokerList(leaving)}`
@@ -62,39 +63,40 @@ export default defineCommand<Options>({
 })
 
 /** @returns the registered brokers that are not listed, and the unlisted ones that have replicas */
-function leavingBrokers(options: Options): Promise<{ leaving: number[]; loaded: number[] }> {
-  const isLeaving = (id: number): boolean => !options.brokers.includes(id)
-  return withAdmin(options, async (admin) => {
-    await requireAllTopicsVisible(admin)
-    // Only an active controller describes the quorum. Without one, the brokers' metadata could be out of date.
-    const { voters } = await admin.describeQuorum()
-    const leaving: number[] = (await admin.listBrokers()).map(({ nodeId }) => nodeId).filter(isLeaving)
-    const voter = voters.find(({ id }) => leaving.includes(id))
-    if (voter !== undefined)
-      throw usageError(
-        `broker ${voter.id} is also a controller`,
-        'Keep it, or remove it with `millrace broker decommission`, which takes its vote away.',
-      )
-    const { byBroker } = partitionCounts(await describeAllTopics(admin))
-    return { leaving, loaded: [...byBroker.keys()].filter(isLeaving) }
-  })
+async function leavingBrokers(
+  admin: Admin,
+  listed: readonly number[],
+): Promise<{ leaving: number[]; loaded: number[] }> {
+  const isLeaving = (id: number): boolean => !listed.includes(id)
+  await requireAllTopicsVisible(admin)
+  // Only an active controller describes the quorum. Without one, the brokers' metadata could be out of date.
+  const { voters } = await admin.describeQuorum()
+  const leaving: number[] = (await admin.listBrokers()).map(({ nodeId }) => nodeId).filter(isLeaving)
+  const voter = voters.find(({ id }) => leaving.includes(id))
+  if (voter !== undefined)
+    throw usageError(
+      `broker ${voter.id} is also a controller`,
+      'Keep it, or remove it with `millrace broker decommission`, which takes its vote away.',
+    )
+  const { byBroker } = partitionCounts(await describeAllTopics(admin))
+  return { leaving, loaded: [...byBroker.keys()].filter(isLeaving) }
 }
 
-async function forget(invocation: Invocation<Options>): Promise<void> {
-  const { options } = invocation
+async function forget(admin: Admin, listed: readonly number[], patience: Patience): Promise<void> {
   // A running broker would register again.
-  await awaitBrokers(invocation, (up) => {
-    const running = up.filter((id) => !options.brokers.includes(id))
+  await awaitBrokers(admin, patience, (up) => {
+    const running = up.filter((id) => !listed.includes(id))
     return running.length === 0 ? null : `${brokerList(running)} must stop`
   })
-  const { leaving, loaded } = await leavingBrokers(options)
-  if (loaded.length > 0)
-    throw new CliError(
-      'BROKERS_DOWN',
-      `replicas are left on the stopped ${brokerList(loaded)}`,
-      'The step `finish` copies them from the other brokers. If a partition has no other replica, start its broker again.',
-    )
-  await withAdmin(options, async (admin) => {
+  // The replicas that are left may be the old view of a broker that lags.
+  await patiently(patience, async () => {
+    const { leaving, loaded } = await leavingBrokers(admin, listed)
+    if (loaded.length > 0)
+      throw new CliError(
+        'BROKERS_DOWN',
+        `replicas are left on the stopped ${brokerList(loaded)}`,
+        'The step `finish` copies them from the other brokers. If a partition has no other replica, start its broker again.',
+      )
     for (const id of leaving) await admin.unregisterBroker(id)
   })
 }

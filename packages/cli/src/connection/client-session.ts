@@ -5,6 +5,7 @@ import { CliError } from '../program/cli-error.ts'
 import { SETTINGS_HINT, withSettingNames } from './setting-names.ts'
 import { interruptSignalIfAny } from '../program/interrupt.ts'
 import type { ConnectionOptions } from '../options/options.ts'
+import { type Patience, patiently } from '../rebalance/patience.ts'
 
 const CONNECT_TIMEOUT_MS = 5000
 /**
@@ -33,20 +34,20 @@ export function clientOptions({ bootstrap, wire, timeout, tls, sasl }: Connectio
 }
 
 /**
- * @param insist may repeat the first connection, for a command that waits
+ * @param patience lets a command that waits also wait for its first connection
  * @throws CliError instead of what the client threw
  */
 export async function withAdmin<Result>(
   options: ConnectionOptions,
   work: (admin: Admin) => Promise<Result>,
-  insist = (connect: () => Promise<void>): Promise<void> => connect(),
+  patience?: Patience,
 ): Promise<Result> {
   const { connectTimeoutMs, ...client } = clientOptions(options)
   await using admin = await withClientErrors(options, async () => new Admin({ ...client, connectTimeoutMs }))
   // Connect first, so that a wrong address fails within seconds, whatever the command's timeout is.
-  await withClientErrors(options, () =>
-    insist(() => admin.connect({ timeoutMs: connectTimeoutMs, signal: interruptSignalIfAny() })),
-  )
+  const connect = (): Promise<void> =>
+    admin.connect({ timeoutMs: connectTimeoutMs, signal: interruptSignalIfAny() })
+  await withClientErrors(options, () => (patience === undefined ? connect() : patiently(patience, connect)))
   return await withClusterErrors(options, () => work(admin))
 }
 

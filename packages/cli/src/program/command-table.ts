@@ -56,7 +56,7 @@ export const commandTable: readonly (CommandEntry | CommandGroup | CommandFamily
   },
   {
     name: 'cluster',
-    summary: 'look at a cluster as a whole',
+    summary: 'look at or change a cluster as a whole',
     examples: ['millrace cluster describe'],
     commands: [
       {

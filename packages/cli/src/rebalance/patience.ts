@@ -10,6 +10,7 @@ export const WAIT_MS = 300_000
 const PAUSE_MS = 500
 const PASSING: ReadonlySet<string> = new Set([
   'BROKERS_DOWN',
+  'UNSAFE_TO_STOP',
   'PARTITIONS_WITHOUT_LEADER',
   'PREFERRED_LEADER_NOT_AVAILABLE',
   // The plan was made from the metadata of a broker that lags.
@@ -21,31 +22,34 @@ const PASSING: ReadonlySet<string> = new Set([
 export interface Patience {
   /** How long trouble may last. */
   readonly waitMs: number
+  /** The end of all waiting, on the clock of `performance.now()`. */
+  readonly endMs?: number
   readonly output: Output
   readonly signal?: AbortSignal
 }
 
 /** @param step calls `onProgress` when earlier trouble is over, so that the next gets the whole time again */
 export async function patiently<Result>(
-  { waitMs, output, signal }: Patience,
+  { waitMs, endMs = Infinity, output, signal }: Patience,
   step: (onProgress: () => void) => Promise<Result>,
 ): Promise<Result> {
+  const limit = waitMs === Infinity ? '' : ` up to ${formatAge(waitMs)}`
   let giveUpMs = Infinity
   for (let told = ''; ; await delay(PAUSE_MS, undefined, { signal })) {
     try {
       return await step(() => void (giveUpMs = Infinity))
     } catch (error) {
-      giveUpMs = Math.min(giveUpMs, performance.now() + waitMs)
+      giveUpMs = Math.min(giveUpMs, endMs, performance.now() + waitMs)
       if (!mayPass(error) || performance.now() >= giveUpMs) throw error
       const { message } = error instanceof PartialFailureError ? [...error.failures.values()][0]! : error
-      if (message !== told) output.note(`waiting up to ${formatAge(waitMs)}: ${message}`)
+      if (message !== told) output.note(`waiting${limit}: ${message}`)
       told = message
     }
   }
 }
 
 /** Whether waiting may help, as in an election, or after a topic was deleted between two calls. */
-export function mayPass(error: unknown): error is Error {
+function mayPass(error: unknown): error is Error {
   if (error instanceof PartialFailureError) return [...error.failures.values()].every(mayPass)
   if (error instanceof MillraceError) return error.retriable || PASSING.has(error.code)
   return error instanceof CliError && PASSING.has(error.code)

@@ -22,7 +22,7 @@ test('a broker waits for the one before it, and a controller counts no voter tha
     .toContain('broker 3 is unreachable or behind')
   await cluster.restart(3)
   expect(await waiting).toMatchObject({ code: 0, stdout: 'node 1 can stop\n' })
-  expect((await admin.describeTopics(['t']))[0].partitions[0].isr).toHaveLength(3)
+  await expect.poll(async () => (await admin.describeTopics(['t']))[0].partitions[0].isr).toHaveLength(3)
 
   const { leaderId } = await admin.describeQuorum()
   const [stopped, next] = [101, 102, 103].filter((id) => id !== leaderId)

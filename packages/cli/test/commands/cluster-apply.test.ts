@@ -177,6 +177,6 @@ test('waits for brokers, but not for ever', async () => {
   expect(await waiting).toMatchObject({ code: 0 })
   expect(await callCli([...args, '--wait-for-brokers', '2', '--wait-timeout', '0s'])).toMatchObject({
     code: 1,
-    stderr: expect.stringContaining('gave up waiting: 1 of 2 brokers are up'),
+    stderr: expect.stringContaining('error: 1 of 2 brokers are up'),
   })
 })
