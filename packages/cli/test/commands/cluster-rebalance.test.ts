@@ -177,7 +177,8 @@ test.for(['cluster rebalance --brokers 1,2,3', 'broker decommission 4'])(
     await fill('late', [[1, 2, 4]], 0)
     const describeTopics = admin.describeTopics.bind(admin)
     let answersAfterMove = 0
-    using _ = vi.spyOn(Admin.prototype, 'describeTopics').mockImplementation(async (names) => {
+    using spy = vi.spyOn(Admin.prototype, 'describeTopics')
+    spy.mockImplementation(async (names) => {
       const topics = await describeTopics(names)
       const [partition] = topics[0].partitions
       // The first answer ends the wait for the move, and the second goes into the next plan.
