@@ -4,7 +4,7 @@ import { type Command, Option } from 'commander'
 import { duration } from '../options/duration.ts'
 import type { ConnectionOptions } from '../options/options.ts'
 import { CliError } from '../program/cli-error.ts'
-import { type Patience, patiently } from '../rebalance/patience.ts'
+import { type Patience, patiently } from '../connection/patience.ts'
 
 export interface WaitOptions extends ConnectionOptions {
   /** Milliseconds. */

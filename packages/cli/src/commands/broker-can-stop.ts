@@ -7,7 +7,7 @@ import { duration } from '../options/duration.ts'
 import { addConnectionOptions, type ConnectionOptions, integer } from '../options/options.ts'
 import { CliError } from '../program/cli-error.ts'
 import { defineCommand } from '../program/command.ts'
-import { type Patience, patiently } from '../rebalance/patience.ts'
+import { type Patience, patiently } from '../connection/patience.ts'
 
 interface Options extends ConnectionOptions {
   readonly wait?: true

@@ -18,7 +18,7 @@ import {
   readClusterState,
 } from '../rebalance/cluster-state.ts'
 import { MoveBatches } from '../rebalance/move-batches.ts'
-import { patiently, WAIT_MS } from '../rebalance/patience.ts'
+import { patiently, WAIT_MS } from '../connection/patience.ts'
 import { plural } from '../terminal/units.ts'
 
 interface Options extends ConnectionOptions, MoveOptions {

@@ -7,7 +7,7 @@ import { addConnectionOptions, type ConnectionOptions } from '../options/options
 import { defineCommand } from '../program/command.ts'
 import { readClusterState } from '../rebalance/cluster-state.ts'
 import { cancelMoves } from '../rebalance/move-batches.ts'
-import { patiently, WAIT_MS } from '../rebalance/patience.ts'
+import { patiently, WAIT_MS } from '../connection/patience.ts'
 import { planText } from '../rebalance/plan-text.ts'
 import { rebalancePlan } from '../rebalance/rebalance-plan.ts'
 import { runRebalance } from '../rebalance/rebalance-run.ts'

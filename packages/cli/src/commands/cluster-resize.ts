@@ -8,7 +8,7 @@ import { addMoveOptions, brokerIds, type MoveOptions } from '../options/move-opt
 import { addConnectionOptions } from '../options/options.ts'
 import { CliError, usageError } from '../program/cli-error.ts'
 import { defineCommand } from '../program/command.ts'
-import { type Patience, patiently } from '../rebalance/patience.ts'
+import { type Patience, patiently } from '../connection/patience.ts'
 import { brokerList } from '../terminal/units.ts'
 import { rebalance } from './cluster-rebalance.ts'
 

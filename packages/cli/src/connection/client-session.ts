@@ -5,7 +5,7 @@ import { CliError } from '../program/cli-error.ts'
 import { SETTINGS_HINT, withSettingNames } from './setting-names.ts'
 import { interruptSignalIfAny } from '../program/interrupt.ts'
 import type { ConnectionOptions } from '../options/options.ts'
-import { type Patience, patiently } from '../rebalance/patience.ts'
+import { type Patience, patiently } from './patience.ts'
 
 const CONNECT_TIMEOUT_MS = 5000
 /**

@@ -19,7 +19,7 @@ import { type WatchOptions, watchReassignments } from '../partitions/watched-run
 import type { Output } from '../terminal/output.ts'
 import { brokerList, plural } from '../terminal/units.ts'
 import { type ClusterState, readClusterState, someNames } from './cluster-state.ts'
-import { patiently } from './patience.ts'
+import { patiently } from '../connection/patience.ts'
 
 const CLEAN_UP_MS = 20_000
 

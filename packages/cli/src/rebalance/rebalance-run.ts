@@ -6,7 +6,7 @@ import { CliError } from '../program/cli-error.ts'
 import { plural } from '../terminal/units.ts'
 import { partitionNames, type PartitionState, readClusterState } from './cluster-state.ts'
 import { MoveBatches, removeEarlierThrottles } from './move-batches.ts'
-import { type Patience, patiently } from './patience.ts'
+import { type Patience, patiently } from '../connection/patience.ts'
 import { summaryText } from './plan-text.ts'
 import { awaitingElection, type RebalancePlan, rebalancePlan } from './rebalance-plan.ts'
 
