@@ -110,7 +110,7 @@
     {{- if kindIs "map" $value }}
       {{ $.place }}: {{ $key }} is nested. Write each key with its dots. After --set, escape them: 'config.log\.retention\.ms=1000'.
     {{- else if or (not $rule) (and (ne $plain $key) (not $rule.scope)) }}
-      {{ $.place }}: there is no key {{ $key }}. {{ with include "millrace.nearestKey" (list $.table $plain) }}Did you mean {{ . }}?{{ else }}Remove it.{{ end }}
+      {{ $.place }}: there is no key {{ $key }}. {{ with include "millrace.nearestKey" (list $.table $plain) }}Did you mean {{ . }}? If it is a key that only Kafka needs, remove it.{{ else }}Remove it.{{ end }}
     {{- else if and (kindIs "float64" $value) (gt (float64 $value) 9007199254740991.0) }}
       {{ $.place }}: Helm would round the value of {{ $key }}. Put it in quotes.
     {{- else if not (or (kindIs "invalid" $value) (contains "${" $text)) }}
