@@ -53,6 +53,7 @@ describe.concurrent(`a release of ${RELEASED}`, () => {
     await run('rollback')
   })
   it('has lost nothing', IN_ORDER, () => run('verdict'))
+  it('takes its kept volumes only with the same controllers', IN_ORDER, () => run('kept volumes'))
 })
 
 /** Installs a release for the tests of a suite. @returns runs one step on it */

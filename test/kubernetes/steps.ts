@@ -25,6 +25,7 @@ export const STEPS = {
   'scale to 5': (on) => scale(on, [0, 1, 2, 3, 4]),
   'scale to 3': (on) => scale(on, [0, 1, 2]),
   verdict,
+  'kept volumes': reinstall,
 } satisfies Record<string, (on: Installation) => Promise<string[]>>
 
 export type StepName = keyof typeof STEPS
@@ -180,6 +181,13 @@ async function leadersReturn(on: Installation): Promise<string> {
     assert.equal(astray.length, 0, `${astray.length} partitions are not led by their first replica`)
   }, LEADERS_RETURN_MS)
   return `leaders ${(await leaderCounts(on, CONTROLLERS)).join('/')}`
+}
+
+async function reinstall({ release }: Installation): Promise<string[]> {
+  await release.helm('uninstall', 'millrace')
+  await assert.rejects(release.upgrade({ controllers: 1 }), /volumes that were made with controllers=3/)
+  await release.upgrade({ controllers: 3 }, '--dry-run=server')
+  return []
 }
 
 async function leaderCounts(on: Installation, ids: readonly number[]): Promise<number[]> {

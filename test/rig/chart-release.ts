@@ -74,9 +74,9 @@ export class ChartRelease implements AsyncDisposable {
   }
 
   /** Installs or upgrades, and waits for pods and hooks. @param changes replace these top-level values */
-  async upgrade(changes: object): Promise<void> {
+  async upgrade(changes: object, ...flags: readonly string[]): Promise<void> {
     this.#values = { ...this.#values, ...changes }
-    const args = ['upgrade', '--install', 'millrace', CHART, '--values=-', '--wait', PATIENTLY]
+    const args = ['upgrade', '--install', 'millrace', CHART, '--values=-', '--wait', PATIENTLY, ...flags]
     await this.#run('helm', args, JSON.stringify(this.#values))
   }
 

@@ -211,6 +211,13 @@
         This cluster was made with {{ . }}, which can't change. Add --set {{ . }}, or install a second release and move the data.
       {{- end }}
     {{- end }}
+  {{- else }}
+    {{- $claim := lookup "v1" "PersistentVolumeClaim" .Release.Namespace (printf "data-%s-0" (include "millrace.name" .)) }}
+    {{- range dig "metadata" "annotations" "millrace/fixed" "" $claim | splitList "," | compact }}
+      {{- if not (has . (include "millrace.fixedValues" $ | splitList ",")) }}
+        An earlier release has left volumes that were made with {{ . }}. Add --set {{ . }}, choose another name, or delete those claims with all their records.
+      {{- end }}
+    {{- end }}
   {{- end }}
   {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace (include "millrace.name" .) }}
     {{- $before := dig "metadata" "annotations" "millrace/values" "" (first .spec.volumeClaimTemplates) }}

@@ -71,6 +71,8 @@ spec:
         annotations:
           {{- /* Kubernetes rewrites 1024Mi as 1Gi, so an upgrade compares this text. */}}
           millrace/values: {{ include "millrace.volumeValues" . | quote }}
+          {{- /* The claims outlast an uninstall, so a later install finds these values here. */}}
+          millrace/fixed: {{ include "millrace.fixedValues" . | quote }}
       spec:
         accessModes: [ReadWriteOnce]
         {{- with .Values.persistence.storageClass }}
