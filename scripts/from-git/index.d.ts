@@ -803,6 +803,8 @@ declare const apis: {
       readonly topicId: Uuid;
     }[], true>;
     heldFeatureLevel: Field$1<number, number, true>;
+    foundedAtMs: Field$1<number, number, true>;
+    voterDirectoryIds: Field$1<Uuid[], readonly Uuid[], true>;
   }, {
     throttleTimeMs: Field$1<number, number, true>;
     errorCode: Field$1<number, number, true>;
@@ -3013,6 +3015,8 @@ declare const apis: {
     logDirs: Field$1<Uuid[], readonly Uuid[], true>;
     previousBrokerEpoch: Field$1<number, number, true>;
     acknowledgesUnflushed: Field$1<boolean, boolean, true>;
+    foundedAtMs: Field$1<number, number, true>;
+    voterDirectoryIds: Field$1<Uuid[], readonly Uuid[], true>;
   }, {
     throttleTimeMs: Field$1<number, number, true>;
     errorCode: Field$1<number, number, true>;
@@ -7341,7 +7345,7 @@ interface Voter extends ReplicaKey {
 }
 declare class VoterSet {
   #private;
-  constructor(voters: Iterable<Voter>);
+  constructor(voters: Iterable<Voter>, foundedAtMs?: number);
   get size(): number;
   /** By id, ascending. */
   get voters(): readonly Voter[];
@@ -7404,7 +7408,7 @@ declare class MetadataQuorum {
   get leader(): QuorumLeader;
   /** The newest voter set in the log, or the configured voters if the log has none. */
   get voters(): VoterSet;
-  /** Whether this replica leads and has applied all records of earlier leaders, so that it may decide. */
+  /** Whether this replica leads and has applied a voter set and all records of earlier leaders, so that it may decide. */
   get isActive(): boolean;
   /** The image that the next decision builds on, including uncommitted appends. Only the active leader has one. */
   get latestImage(): MetadataImage;

@@ -26,6 +26,7 @@ import { AppliedWaits } from './commit/applied-waits.ts'
 import { CommitApplier } from './commit/commit-applier.ts'
 import { describeQuorum, FetchTimeTable } from './peers/describe-quorum.ts'
 import { EffectRunner } from './effect-runner.ts'
+import { FoundingGuard, refuseSecondFounding } from './peers/founding-guard.ts'
 import { ImageAge } from './commit/image-age.ts'
 import { ImagePublisher, type UpdateListener } from './commit/image-publisher.ts'
 import { InboundRequests } from './peers/inbound-requests.ts'
@@ -52,6 +53,8 @@ type Leadership = Omit<Extract<RaftEffect, { readonly kind: 'leadership' }>, 'ki
 export class MetadataQuorum {
   /** Request handlers for the controller listener. */
   readonly handlers: QuorumHandlers
+  /** @unpublished */
+  readonly founding: FoundingGuard
   readonly #options: MetadataQuorumOptions
   readonly #node: RaftNode
   readonly #store: LogStore
@@ -114,6 +117,7 @@ export class MetadataQuorum {
       onRequest: (id, request) => this.#dispatch({ kind: 'request', id, request }),
       onDropped: (id) => this.#dispatch({ kind: 'request-dropped', id }),
     })
+    this.founding = this.#createFoundingGuard(recovered)
     this.#peers = new PeerConnections({
       env,
       dialNode: options.dialNode,
@@ -122,6 +126,7 @@ export class MetadataQuorum {
       nodeId,
       requestTimeoutMs: config.requestTimeoutMs,
       heldFeatureLevel: config.heldFeatureLevel,
+      founding: this.founding,
       // Every replica watches the leader. The leader watches all peers, to notice at once when it loses voters.
       isWatched: (id) => id === this.leader.id || this.#leadership.role === 'leader',
       onGone: (id) => this.#dispatch({ kind: 'peer-gone', id }),
@@ -145,6 +150,7 @@ export class MetadataQuorum {
     this.#imageAge = new ImageAge(env.clock)
     this.handlers = quorumHandlers({
       inbound: this.#inbound,
+      founding: this.founding,
       requestTimeoutMs: config.requestTimeoutMs,
       describe: (request) => describeQuorum(request, this.#describe()),
     })
@@ -152,17 +158,19 @@ export class MetadataQuorum {
 
   /**
    * Recovers log and snapshot. The image starts at the snapshot, because later records may not be committed.
-   * @throws MetadataLogError if the log is damaged, or written by a newer version; DamagedFileError, DiskError
+   * @throws MetadataLogError if the log is damaged, or written by a newer version; SecondFoundingError, DamagedFileError, DiskError
    * @unpublished
    */
   static async open(options: MetadataQuorumOptions): Promise<MetadataQuorum> {
     const { env, dataDirectory, clusterId, canVote, config } = options
     const empty = MetadataImage.empty(clusterId)
+    const directory = `${dataDirectory}/${METADATA_FOLDER}`
+    refuseSecondFounding(env.disk, directory)
     const recovered = await recoverMetadataLog({
       disk: env.disk,
       clock: env.clock,
       logger: env.log,
-      directory: `${dataDirectory}/${METADATA_FOLDER}`,
+      directory,
       segmentBytes: config.segmentBytes,
       empty,
       canVote,
@@ -224,10 +232,11 @@ export class MetadataQuorum {
     return this.#node.isVoter && isCommitted ? null : 'this controller is not a voter yet'
   }
 
-  /** Whether this replica leads and has applied all records of earlier leaders, so that it may decide. */
+  /** Whether this replica leads and has applied a voter set and all records of earlier leaders, so that it may decide. */
   get isActive(): boolean {
     const { role, epochStartOffset } = this.#leadership
     const isReady = role === 'leader' && this.#failure === null && !this.#isClosing
+    if (this.#applier.voters === null) return false
     return isReady && epochStartOffset !== null && this.#publisher.endOffset > epochStartOffset
   }
 
@@ -429,6 +438,18 @@ export class MetadataQuorum {
     })
   }
 
+  #createFoundingGuard({ log, isFounded }: RecoveredLog): FoundingGuard {
+    const { env, clusterId } = this.#options
+    return new FoundingGuard({
+      env,
+      clusterId,
+      directory: log.directory,
+      voters: () => this.#node.voters,
+      isFounded: () => isFounded || this.#applier.voters !== null,
+      onSecondFounding: (error) => this.#fail('this controller stops', error, error.remedy),
+    })
+  }
+
   #createAppends(): LeaderAppends {
     return new LeaderAppends({
       clock: this.#options.env.clock,
@@ -476,13 +497,14 @@ function newRaftNode(options: MetadataQuorumOptions, recovered: RecoveredLog): R
   })
 }
 
-function bootstrapVoterSet({ bootstrapVoters }: MetadataQuorumOptions): VoterSet {
+function bootstrapVoterSet({ env, bootstrapVoters }: MetadataQuorumOptions): VoterSet {
   return new VoterSet(
     bootstrapVoters.map(({ id, host, port }) => ({
       id,
       directoryId: UNKNOWN_DIRECTORY,
       endpoint: { host, port },
     })),
+    Math.floor(env.clock.wallMs()),
   )
 }
 

@@ -97,6 +97,8 @@ export interface BatchSummary {
   readonly epoch: number
   /** The voter set, if the batch holds a Voters record. */
   readonly voters: readonly Voter[] | null
+  /** The `foundedAtMs` of that voter set. */
+  readonly foundedAtMs?: number | undefined
 }
 
 /** Whole batches in order. `data` is the driver's own handle of the bytes: the core hands it back to be appended. */

@@ -53,6 +53,7 @@ export class VoteTally {
         ...voter,
         directoryId: this.#granted.get(voter.id) ?? voter.directoryId,
       })),
+      this.voters.foundedAtMs,
     )
   }
 }

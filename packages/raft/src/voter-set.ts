@@ -10,9 +10,15 @@ export interface Voter extends ReplicaKey {
 }
 
 export class VoterSet {
+  /**
+   * The wall time at which the cluster's first leader started; 0 if unknown. Each later set inherits it.
+   * @unpublished
+   */
+  readonly foundedAtMs: number
   readonly #byId: ReadonlyMap<NodeId, Voter>
 
-  constructor(voters: Iterable<Voter>) {
+  constructor(voters: Iterable<Voter>, foundedAtMs = 0) {
+    this.foundedAtMs = foundedAtMs
     this.#byId = new Map([...voters].sort((a, b) => a.id - b.id).map((voter) => [voter.id, voter]))
   }
 
@@ -46,10 +52,13 @@ export class VoterSet {
 
   /** Returns a new set that includes `voter`. It replaces any voter with the same id. */
   with(voter: Voter): VoterSet {
-    return new VoterSet([...this.voters.filter(({ id }) => id !== voter.id), voter])
+    return new VoterSet([...this.voters.filter(({ id }) => id !== voter.id), voter], this.foundedAtMs)
   }
 
   without(id: NodeId): VoterSet {
-    return new VoterSet(this.voters.filter((voter) => voter.id !== id))
+    return new VoterSet(
+      this.voters.filter((voter) => voter.id !== id),
+      this.foundedAtMs,
+    )
   }
 }

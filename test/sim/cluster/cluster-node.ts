@@ -122,6 +122,16 @@ export class ClusterNode {
     this.machine.start((env) => this.#main(env, life))
   }
 
+  /** Starts one process that the checks don't observe, because it founds another cluster. */
+  startUnchecked(): void {
+    this.machine.start(async (env) => {
+      await startNode(env, this.#options.loaded[0]!).catch((error: unknown) => {
+        if (!(error instanceof StartupError)) throw error
+        env.log.error({}, `${error.code}: ${error.message}`)
+      })
+    })
+  }
+
   kill(): void {
     this.hasEndedUncleanly = true
     this.#end()

@@ -348,4 +348,30 @@ export const driverMutants: readonly Mutant[] = [
       },
     ],
   },
+  {
+    id: 'follows-second-founding',
+    trap: 0,
+    foundBy: 'scenario second-founding-running',
+    title: 'Brokers follow a controller that has founded the cluster again',
+    edits: [
+      {
+        file: `${METADATA_LOG}/peers/quorum-handlers.ts`,
+        find: 'founding.refusalOf(request, request.replicaState.replicaId)',
+        replace: 'null',
+      },
+    ],
+  },
+  {
+    id: 'founding-forgotten-at-start',
+    trap: 0,
+    foundBy: 'scenario second-founding-restarted',
+    title: 'A restarted broker does not name its founding',
+    edits: [
+      {
+        file: `${METADATA_LOG}/log/recovered-log.ts`,
+        find: 'snapshot !== null || hasMetadataRecords(log)',
+        replace: 'snapshot !== null',
+      },
+    ],
+  },
 ]

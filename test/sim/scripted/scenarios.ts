@@ -4,6 +4,7 @@ import { diskScenarios } from './disk-scenarios.ts'
 import { failoverScenarios } from './failover-scenarios.ts'
 import { fileScenarios } from './file-scenarios.ts'
 import { followerFlushScenarios } from './follower-flush-scenarios.ts'
+import { foundingScenarios } from './founding-scenarios.ts'
 import { freezeScenarios } from './freeze-scenarios.ts'
 import { fullDiskScenarios } from './full-disk-scenarios.ts'
 import { groupScenarios } from './group-scenarios.ts'
@@ -24,6 +25,7 @@ import { voterScenarios } from './voter-scenarios.ts'
 export const scriptedScenarios: readonly ScriptedScenario[] = [
   ...quorumScenarios,
   ...voterScenarios,
+  ...foundingScenarios,
   ...diskScenarios,
   ...fullDiskScenarios,
   ...restScenarios,

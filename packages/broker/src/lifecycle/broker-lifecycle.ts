@@ -415,6 +415,7 @@ export class BrokerLifecycle {
       logDirs: [directoryId],
       previousBrokerEpoch,
       acknowledgesUnflushed: (staticEntries.get('log.flush.policy')?.trim() ?? 'commit') !== 'commit',
+      ...(this.#options.quorum.founding?.claim() ?? { foundedAtMs: 0, voterDirectoryIds: [] }),
     }
   }
 

@@ -101,6 +101,11 @@ export const commandTable: readonly (CommandEntry | CommandGroup | CommandFamily
         summary: 'remove a controller from the voters',
         load: () => import('../commands/quorum-remove-voter.ts'),
       },
+      {
+        name: 'recover',
+        summary: "rebuild a lost controller from the brokers' metadata",
+        load: () => import('../commands/quorum-recover.ts'),
+      },
     ],
   },
   {

@@ -62,6 +62,7 @@ export function votersRecord(voters: VoterSet): QuorumRecord {
       endpoints: [{ name: CONTROLLER_LISTENER, ...endpoint }],
       kRaftVersionFeature: KRAFT_VERSION_FEATURE,
     })),
+    foundedAtMs: voters.foundedAtMs,
   })
 }
 
@@ -88,8 +89,8 @@ export function readControlRecords(reader: RecordReader): QuorumRecord[] | BadCo
 
 /** @returns the last voter set that the records name, or null */
 export function votersIn(records: readonly QuorumRecord[]): VoterSet | null {
-  const record = records.findLast(({ type }) => type === 'VotersRecord')
-  return record === undefined ? null : new VoterSet(votersOf(record as QuorumRecordOf<'VotersRecord'>))
+  const record = records.findLast((each) => each.type === 'VotersRecord')
+  return record === undefined ? null : new VoterSet(votersOf(record), record.foundedAtMs)
 }
 
 function votersOf({ voters }: QuorumRecordOf<'VotersRecord'>): Voter[] {

@@ -30,19 +30,29 @@ export function readLogSummary(log: Log, snapshot: SnapshotContent | null): LogS
   }
 }
 
+/** Whether an active controller has written to the log. */
+export function hasMetadataRecords(log: Log): boolean {
+  for (const { view } of batchesOf(log)) if (!view.isControl) return true
+  return false
+}
+
 function* voterSetsInLog(log: Log): Generator<VoterSetEntry> {
+  for (const { view, bytes, position } of batchesOf(log)) {
+    if (!view.isControl) continue
+    const reader = readRecords(bytes, { position, maxDecompressedBytes: 0 })
+    if (isBatchError(reader)) throw unreadable(log, view.baseOffset, reader.message)
+    const control = readControlRecords(reader)
+    if ('kind' in control) throw unreadable(log, view.baseOffset, control.reason)
+    const voters = votersIn(control)
+    if (voters !== null) yield { offset: view.baseOffset, voters }
+  }
+}
+
+function* batchesOf(log: Log): Generator<{ view: RecordBatchView; bytes: Buffer; position: number }> {
   const pool = new BufferPool({ maxPooledBytes: POOLED_BYTES_MAX })
   for (const bytes of readMetadataBytes(log, log.logStartOffset, log.logEndOffset, pool)) {
     const view = new RecordBatchView(bytes)
-    for (let position = 0; position < bytes.length; position = view.end) {
-      view.at(bytes, position)
-      if (!view.isControl) continue
-      const reader = readRecords(bytes, { position, maxDecompressedBytes: 0 })
-      if (isBatchError(reader)) throw unreadable(log, view.baseOffset, reader.message)
-      const control = readControlRecords(reader)
-      if ('kind' in control) throw unreadable(log, view.baseOffset, control.reason)
-      const voters = votersIn(control)
-      if (voters !== null) yield { offset: view.baseOffset, voters }
-    }
+    for (let position = 0; position < bytes.length; position = view.end)
+      yield { view: view.at(bytes, position), bytes, position }
   }
 }

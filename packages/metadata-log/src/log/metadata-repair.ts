@@ -1,15 +1,17 @@
-/** Reads the metadata log of a stopped node, and cuts it at its damage if an operator accepts that loss. */
+/** Reads the metadata log of a stopped node, and changes it where an operator accepts a loss. */
 import { BufferPool, NO_NODE } from '@millrace/base'
-import type { Env, LeaderEpoch, NodeId, Offset, TimestampMs } from '@millrace/base'
-import { MetadataDelta, MetadataImage } from '@millrace/metadata'
+import type { Env, LeaderEpoch, Offset, TimestampMs } from '@millrace/base'
+import { MetadataDelta, MetadataImage, type MetadataRecord } from '@millrace/metadata'
 import { metadataRecord } from '@millrace/protocol'
+import { type Voter, VoterSet } from '@millrace/raft'
 import { acceptLoss, DEFAULT_LOG_CONFIG, findLoss, settled, takeNamesBack } from '@millrace/storage'
 import type { LogLoss } from '@millrace/storage'
 import { METADATA_FOLDER } from '../metadata-topic.ts'
+import { encodeControlBatch, votersRecord } from './control-batch.ts'
 import { decodeMetadataBatches, encodeMetadataBatch } from './metadata-batch.ts'
 import { readMetadataBytes, unreadable } from './metadata-log-reader.ts'
 import { openMetadataLog, recoverMetadataLog } from './recovered-log.ts'
-import type { RecoveryOptions } from './recovered-log.ts'
+import type { RecoveredLog, RecoveryOptions } from './recovered-log.ts'
 import { RecoveryPoint } from './recovery-point.ts'
 
 type RepairEnv = Pick<Env, 'disk' | 'clock' | 'log'>
@@ -24,8 +26,14 @@ export interface MetadataInspection {
   /** The metadata before the loss. Its last changes may not have been committed. */
   readonly image: MetadataImage
   /** Null if what is left of the log names none. */
-  readonly voters: readonly NodeId[] | null
+  readonly voters: VoterSet | null
+  /** The epoch of the last record. */
+  readonly lastEpoch: number
+  readonly endOffset: Offset
 }
+
+/** More elections than a copy of the log can have missed while its node was counted as running. */
+const SKIPPED_EPOCHS = 1000
 
 /**
  * @param env its disk must be a `trialDisk`, because this drops whatever can't be read
@@ -44,8 +52,9 @@ export async function inspectMetadata(env: RepairEnv, folder: MetadataFolder): P
       delta.replayAll(batch.records)
     }
   }
-  const voters = summary.voterSets.at(-1)?.voters.voters.map(({ id }) => id) ?? null
-  return { loss, image: delta.apply(before.position), voters }
+  const voters = summary.voterSets.at(-1)?.voters ?? null
+  const lastEpoch = summary.epochs.at(-1)?.epoch ?? summary.snapshot?.epoch ?? 0
+  return { loss, image: delta.apply(before.position), voters, lastEpoch, endOffset: summary.logEndOffset }
 }
 
 /**
@@ -65,23 +74,48 @@ export async function acceptMetadataLoss(env: RepairEnv, folder: MetadataFolder)
 }
 
 /**
- * Makes the single voter give out producer ids from `nextProducerId` on. The record gets a new epoch, so that no observer
- * takes a lost record at that offset for the same. @throws MetadataLogError, DamagedFileError, DiskError
+ * Makes the single voter give out producer ids from `nextProducerId` on.
+ * @param more records for the same batch
+ * @throws MetadataLogError, DamagedFileError, DiskError
  */
 export async function skipProducerIds(
   env: RepairEnv,
   folder: MetadataFolder,
   nextProducerId: number,
+  more: readonly MetadataRecord[] = [],
 ): Promise<void> {
-  const { log, stateFile, quorumState, summary } = await recoverMetadataLog({
-    ...recoveryOptions(env, folder),
-    canVote: true,
-  })
-  const epoch =
-    1 + Math.max(quorumState?.epoch ?? 0, summary.epochs.at(-1)?.epoch ?? 0, summary.snapshot?.epoch ?? 0)
-  await settled((done) => stateFile.write({ epoch, leaderId: NO_NODE, voted: null }, done))
+  const recovered = await recoverMetadataLog({ ...recoveryOptions(env, folder), canVote: true })
   const record = metadataRecord('ProducerIdsRecord', { brokerId: NO_NODE, brokerEpoch: -1, nextProducerId })
-  log.append(encodeMetadataBatch([record], env.clock.wallMs() as TimestampMs), epoch as LeaderEpoch)
+  await appendAndClose(
+    recovered,
+    encodeMetadataBatch([record, ...more], env.clock.wallMs() as TimestampMs),
+    1,
+  )
+}
+
+/**
+ * Turns a copy of another node's log into the log of a quorum of one. No majority of the former voters may run again.
+ * @throws MetadataLogError, DamagedFileError, DiskError
+ */
+export async function appointOnlyVoter(env: RepairEnv, folder: MetadataFolder, voter: Voter): Promise<void> {
+  await acceptMetadataLoss(env, folder)
+  const recovered = await recoverMetadataLog(recoveryOptions(env, folder))
+  const voters = new VoterSet([voter], recovered.summary.voterSets.at(-1)?.voters.foundedAtMs)
+  const batch = encodeControlBatch([votersRecord(voters)], env.clock.wallMs() as TimestampMs)
+  await appendAndClose(recovered, batch, SKIPPED_EPOCHS)
+}
+
+/** The batch gets a new epoch, so that no observer takes a lost record at that offset for the same. */
+async function appendAndClose(
+  { log, stateFile, quorumState, summary }: RecoveredLog,
+  batch: Buffer,
+  epochStep: number,
+): Promise<void> {
+  const epoch =
+    epochStep +
+    Math.max(quorumState?.epoch ?? 0, summary.epochs.at(-1)?.epoch ?? 0, summary.snapshot?.epoch ?? 0)
+  await settled((done) => stateFile.write({ epoch, leaderId: NO_NODE, voted: null }, done))
+  log.append(batch, epoch as LeaderEpoch)
   log.writeStaged()
   await settled((done) => log.close(done))
 }

@@ -17,7 +17,7 @@ import {
   takeNamesBack,
   verifyChecksums,
 } from '@millrace/storage'
-import { readLogSummary } from './log-summary-reader.ts'
+import { hasMetadataRecords, readLogSummary } from './log-summary-reader.ts'
 import { MetadataLogError } from '../metadata-log-error.ts'
 import { unreadable } from './metadata-log-reader.ts'
 import { METADATA_TOPIC_ID } from '../metadata-topic.ts'
@@ -47,6 +47,8 @@ export interface RecoveredLog {
   readonly quorumState: QuorumState | null
   readonly snapshot: SnapshotContent | null
   readonly summary: LogSummary
+  /** The first voter set is committed. A snapshot proves that, and so does any record of an active controller. */
+  readonly isFounded: boolean
 }
 
 /** Turns retention off: only snapshots allow records to be deleted. */
@@ -82,7 +84,8 @@ export async function recoverMetadataLog(options: RecoveryOptions): Promise<Reco
     // leaving a trace.
     if (quorumState !== null) await completion((done) => stateFile.write(quorumState, done))
     const summary = readLogSummary(log, snapshot)
-    return { log, recoveryPoint, stateFile, quorumState, snapshot, summary }
+    const isFounded = snapshot !== null || hasMetadataRecords(log)
+    return { log, recoveryPoint, stateFile, quorumState, snapshot, summary, isFounded }
   } catch (error) {
     await closeAfter(error, log)
     throw error

@@ -1,6 +1,6 @@
 /** Verifies the record batches that a peer sent, before they reach the core or the log. */
 import type { Offset } from '@millrace/base'
-import type { BatchSummary, FetchedRecords } from '@millrace/raft'
+import type { BatchSummary, FetchedRecords, VoterSet } from '@millrace/raft'
 import { checkBatch, CorruptRecordError, isBatchError, readRecords, RecordBatchView } from '@millrace/record'
 import { readControlRecords, votersIn } from '../log/control-batch.ts'
 
@@ -29,7 +29,13 @@ export function readFetchedRecords(bytes: Buffer, fetchOffset: Offset): FetchedR
     if (partitionLeaderEpoch < (previous?.epoch ?? 0)) return bad(`epoch ${partitionLeaderEpoch} goes back`)
     const voters = isControl ? votersAt(bytes, position) : null
     if (voters !== null && 'reason' in voters) return voters
-    batches.push({ baseOffset, lastOffset, epoch: partitionLeaderEpoch, voters })
+    batches.push({
+      baseOffset,
+      lastOffset,
+      epoch: partitionLeaderEpoch,
+      voters: voters?.voters ?? null,
+      foundedAtMs: voters?.foundedAtMs,
+    })
     expected = lastOffset + 1
     position += sizeInBytes
   }
@@ -41,12 +47,12 @@ export function bytesOf(records: FetchedRecords): Buffer {
   return records.data as Buffer
 }
 
-function votersAt(bytes: Buffer, position: number): BatchSummary['voters'] | BadRecords {
+function votersAt(bytes: Buffer, position: number): VoterSet | null | BadRecords {
   const reader = readRecords(bytes, { position, maxDecompressedBytes: 0, checkCrc: false })
   if (isBatchError(reader)) return bad(reader.message)
   try {
     const control = readControlRecords(reader)
-    return 'kind' in control ? bad(control.reason) : (votersIn(control)?.voters ?? null)
+    return 'kind' in control ? bad(control.reason) : votersIn(control)
   } catch (error) {
     // The checksum matches but the record is malformed, so the peer is a different implementation.
     if (error instanceof CorruptRecordError) return bad(error.message)

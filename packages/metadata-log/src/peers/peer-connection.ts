@@ -24,6 +24,7 @@ import {
 } from '@millrace/net'
 import { ErrorCode, errorInfo } from '@millrace/protocol'
 import { PROBE_TIMEOUTS, type RaftRequest, type RaftResponse } from '@millrace/raft'
+import { type FoundingGuard, OTHER_FOUNDING } from './founding-guard.ts'
 import { PeerProblems } from './peer-problems.ts'
 import { raftApis, toWireRequest } from './wire-request.ts'
 import { fromWireResponse } from './wire-response.ts'
@@ -39,6 +40,7 @@ export interface PeerOptions {
   readonly requestTimeoutMs: number
   /** `feature.level.hold`, which each fetch reports. */
   readonly heldFeatureLevel: number
+  readonly founding: Pick<FoundingGuard, 'claim' | 'onFetchAnswered'>
   /** Whether to probe the peer at once when its connection ends. */
   isWatched(): boolean
   /** Called if the connection was lost and the peer refuses new ones. */
@@ -225,16 +227,18 @@ export class PeerConnection {
   /* ------------------------------------------------------------ asking */
 
   #ask(connection: ClientConnection, { request, answered }: Waiting): void {
-    const { env, requestTimeoutMs, clusterId, heldFeatureLevel } = this.#options
+    const { env, requestTimeoutMs, clusterId, heldFeatureLevel, founding } = this.#options
     const timeoutMs = requestTimeoutMs + this.#heldMs(request)
     const sized = this.#sized(request)
-    const body = toWireRequest(sized, clusterId, heldFeatureLevel)
+    const isFetch = request.kind === 'fetch'
+    const body = { ...toWireRequest(sized, clusterId, heldFeatureLevel), ...(isFetch && founding.claim()) }
     const sentAtMs = env.clock.monoMs()
     connection.request(raftApis[request.kind], body, { timeoutMs }).then(
       (answer) => {
         if (this.#isClosed) return
         // The response was fast enough that twice the size would still arrive in time.
         if ('maxBytes' in sized && env.clock.monoMs() - sentAtMs < timeoutMs / 4) this.#answerBytesMax *= 2
+        if (isFetch) founding.onFetchAnswered(answer.errorCode)
         const response = fromWireResponse(request, answer)
         if (response === null || 'reason' in response || 'errorCode' in response) {
           this.#onBadAnswer(response)
@@ -282,6 +286,8 @@ export class PeerConnection {
   #onBadAnswer(answer: { readonly reason: string } | { readonly errorCode: number } | null): void {
     if (answer === null) this.#problems.onWrongAnswer('a response that does not match the request')
     else if ('reason' in answer) this.#problems.onWrongAnswer(`damaged records: ${answer.reason}`)
+    else if (answer.errorCode === OTHER_FOUNDING)
+      this.#problems.onWrongAnswer('it has the metadata of another founding')
     else if (answer.errorCode === ErrorCode.INCONSISTENT_CLUSTER_ID) {
       this.#problems.onWrongAnswer(
         `this node belongs to cluster ${this.#options.clusterId}, but the peer belongs to another one: ` +

@@ -2,7 +2,7 @@
 import { BufferPool, type Env, isSameEndpoint, type Logger, type NodeId } from '@millrace/base'
 import type { DialNode } from '@millrace/net'
 import type { RaftEffect } from '@millrace/raft'
-import { type Answered, PeerConnection } from './peer-connection.ts'
+import { type Answered, PeerConnection, type PeerOptions } from './peer-connection.ts'
 
 export interface PeerConnectionsOptions {
   readonly env: Pick<Env, 'clock' | 'timers'>
@@ -12,6 +12,7 @@ export interface PeerConnectionsOptions {
   readonly nodeId: NodeId
   readonly requestTimeoutMs: number
   readonly heldFeatureLevel: number
+  readonly founding: PeerOptions['founding']
   /** Whether this peer's death must be noticed at once. That is so for the leader, for example. */
   isWatched(id: NodeId): boolean
   onGone(id: NodeId): void
@@ -52,6 +53,7 @@ export class PeerConnections {
       clusterId,
       requestTimeoutMs,
       heldFeatureLevel,
+      founding: this.#options.founding,
       isWatched: () => this.#peers.get(id) === peer && this.#options.isWatched(id),
       onGone: () => this.#options.onGone(id),
     })

@@ -2,6 +2,7 @@
 import type { RequestContext } from '@millrace/net'
 import type { Handler, RequestOf } from '@millrace/protocol'
 import type { RaftRequest } from '@millrace/raft'
+import type { FoundingGuard } from './founding-guard.ts'
 import type { InboundRequests } from './inbound-requests.ts'
 import {
   fromAddRaftVoterRequest,
@@ -20,6 +21,7 @@ export type QuorumHandlers = { readonly [N in QuorumApi]: Handler<N, RequestCont
 
 export interface QuorumHandlersOptions {
   readonly inbound: InboundRequests
+  readonly founding: FoundingGuard
   /** Timeout for RemoveRaftVoter, which has none in its request. */
   readonly requestTimeoutMs: number
   readonly describe: QuorumHandlers['DescribeQuorum']
@@ -27,6 +29,7 @@ export interface QuorumHandlersOptions {
 
 export function quorumHandlers({
   inbound,
+  founding,
   requestTimeoutMs,
   describe,
 }: QuorumHandlersOptions): QuorumHandlers {
@@ -39,11 +42,15 @@ export function quorumHandlers({
       const { clusterId } = request as { readonly clusterId: string | null }
       return inbound.ask(api, clusterId, translate(request), context)
     }
+  const fetch = asking('Fetch', fromFetchRequest)
   return {
     Vote: asking('Vote', fromVoteRequest),
     BeginQuorumEpoch: asking('BeginQuorumEpoch', fromBeginQuorumEpochRequest),
     EndQuorumEpoch: asking('EndQuorumEpoch', fromEndQuorumEpochRequest),
-    Fetch: asking('Fetch', fromFetchRequest),
+    Fetch: (request, context) => {
+      const errorCode = founding.refusalOf(request, request.replicaState.replicaId)
+      return errorCode === null ? fetch(request, context) : { errorCode, responses: [] }
+    },
     FetchSnapshot: asking('FetchSnapshot', fromFetchSnapshotRequest),
     AddRaftVoter: asking('AddRaftVoter', fromAddRaftVoterRequest),
     RemoveRaftVoter: asking('RemoveRaftVoter', (request) =>

@@ -32,6 +32,9 @@ export const brokerRegistration = defineApi({
      * Not part of Kafka's schema.
      */
     acknowledgesUnflushed: bool({ tag: 10_000, default: false, ignorable: true }),
+    /** These two name the founding that the broker's metadata has, as in Fetch. Not part of Kafka's schema. */
+    foundedAtMs: int64({ tag: 10_001, default: 0, ignorable: true }),
+    voterDirectoryIds: array(uuid(), { tag: 10_002, default: [], ignorable: true }),
   },
   response: {
     throttleTimeMs: int32({ default: 0 }),

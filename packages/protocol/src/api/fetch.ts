@@ -122,6 +122,9 @@ export const fetch = defineApi({
     ),
     /** The `feature.level.hold` of a replica of the metadata log; −1 without one. Not part of Kafka's schema. */
     heldFeatureLevel: int16({ versions: '17+', tag: 10_002, default: -1, ignorable: true }),
+    /** These two say which founding of the cluster a replica of the metadata log has. Not part of Kafka's schema. */
+    foundedAtMs: int64({ versions: '17+', tag: 10_003, default: 0, ignorable: true }),
+    voterDirectoryIds: array(uuid(), { versions: '17+', tag: 10_004, default: [], ignorable: true }),
   },
   response: {
     throttleTimeMs: int32({ versions: '1+', default: 0, ignorable: true }),

@@ -1,4 +1,4 @@
-import { array, int16, nodeId, string, struct, uint16, uuid } from '../schema/field.ts'
+import { array, int16, int64, nodeId, string, struct, uint16, uuid } from '../schema/field.ts'
 import { defineRecord } from '../schema/define-record.ts'
 
 /** The voter set. It takes effect as soon as the record is written (KIP-853). */
@@ -17,5 +17,7 @@ export const votersRecord = defineRecord({
         kRaftVersionFeature: struct({ minSupportedVersion: int16(), maxSupportedVersion: int16() }),
       }),
     ),
+    /** The time of the cluster's founding; 0 if unknown. Not part of Kafka's schema. */
+    foundedAtMs: int64({ tag: 10_000, default: 0 }),
   },
 })

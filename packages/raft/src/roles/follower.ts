@@ -215,8 +215,8 @@ export class Follower extends Role {
 
   #append(records: FetchedRecords): void {
     const { log } = this.replica
-    for (const { epoch, lastOffset, voters } of records.batches) {
-      log.append(epoch, toOffset(lastOffset + 1), voters === null ? null : new VoterSet(voters))
+    for (const { epoch, lastOffset, voters, foundedAtMs } of records.batches) {
+      log.append(epoch, toOffset(lastOffset + 1), voters === null ? null : new VoterSet(voters, foundedAtMs))
     }
     this.replica.emit({ kind: 'append-fetched', generation: log.generation, records })
   }

@@ -182,6 +182,8 @@ export class ControllerRole {
         return { errorCode: ErrorCode.INVALID_REQUEST, errorMessage }
       },
       BrokerRegistration: (request, { requester }) => {
+        if (quorum.founding.refusalOf(request, request.brokerId) !== null)
+          return { errorCode: ErrorCode.NOT_CONTROLLER }
         this.#levels.onRegistration(request)
         return active.request('BrokerRegistration', request, requester)
       },

@@ -7,8 +7,7 @@
  * them, or after an unclean election. So the repair never makes another replica drop a record.
  */
 import { resolve } from 'node:path'
-import type { Env, LeaderEpoch, Logger, NodeId, Offset, ProducerId, TimestampMs, Uuid } from '@millrace/base'
-import { nodeClock, nodeDisk } from '@millrace/base/node'
+import type { LeaderEpoch, Logger, NodeId, Offset, ProducerId, TimestampMs, Uuid } from '@millrace/base'
 import type { MetadataImage } from '@millrace/metadata'
 import { acceptMetadataLoss, inspectMetadata, skipProducerIds } from '@millrace/metadata-log'
 import type { MetadataInspection } from '@millrace/metadata-log'
@@ -19,7 +18,6 @@ import {
   LeftJournals,
   parsePartitionFolderName,
   partitionFolderName,
-  readMetaProperties,
   replayJournalInto,
   settled,
   trialDisk,
@@ -27,13 +25,9 @@ import {
 import type { Log, LogDirectory, LogLoss, MetaProperties, TopicPartition } from '@millrace/storage'
 import { GROUPS_TOPIC, isReplicaIn, readCommits, StoredTransactions } from '@millrace/broker'
 import type { PartitionAppend, StoredCommits, StrandedProducer } from '@millrace/broker'
-import { StartupError } from '../startup/startup-error.ts'
 import { asFolderError } from '../startup/startup-failure.ts'
-import { claimDataFolder } from './data-folder.ts'
-import { isServed, showServing } from './data-folder-socket.ts'
 import { openLogDirectory } from './node-folder.ts'
-
-type RepairEnv = Pick<Env, 'disk' | 'clock' | 'log'>
+import { listeningLogger, type RepairEnv, repairEnv, stoppedIdentity, whileLocked } from './stopped-folder.ts'
 
 export interface PartitionRepair extends TopicPartition, LogLoss {
   /** Null if the node's metadata lacks the partition or may be out of date. The log is then not repaired. */
@@ -68,31 +62,16 @@ interface Replica extends TopicPartition {
 /** An application may commit any number. One that lies further beyond the log's end was never an offset of that log. */
 const COMMIT_AHEAD_MAX = 2 ** 31
 /** More than a controller gives out during any copy: a million blocks. Other brokers' logs may have higher ids than these. */
-const SKIPPED_PRODUCER_IDS = 1e9
+export const SKIPPED_PRODUCER_IDS = 1e9
 
 /** @throws StartupError if the folder is in use, is not a node's, or can't be read or written */
 export async function repairDataFolder(dataDir: string, isAccepted: boolean): Promise<FolderRepair> {
   const path = resolve(dataDir)
-  const env = { disk: nodeDisk(), clock: nodeClock, log: listeningLogger(() => {}) }
+  const env = repairEnv()
   try {
-    const identity = readMetaProperties(env.disk, path)
-    if (identity === null) {
-      const hint =
-        'Name the folder that the node was given with --data. `millrace dev` has one for each node in its own.'
-      throw new StartupError('DATA_FOLDER_FOREIGN', `${path} is not the data folder of a node`, hint)
-    }
-    if (await isServed(path))
-      throw new StartupError('DATA_FOLDER_IN_USE', `data folder ${path} is in use`, 'Stop its node first.')
+    const identity = await stoppedIdentity(env, path)
     if (!isAccepted) return await repairFolder(env, path, identity, false)
-    const lock = claimDataFolder(path)
-    // A node in another container would take the lock for that of a dead process.
-    const endServing = await showServing(path)
-    try {
-      return await repairFolder(env, path, identity, true)
-    } finally {
-      await endServing()
-      lock.release()
-    }
+    return await whileLocked(path, () => repairFolder(env, path, identity, true))
   } catch (error) {
     throw asFolderError(error, path, false)
   }
@@ -165,12 +144,12 @@ function isOnlyBroker({ topics }: MetadataImage, nodeId: NodeId): boolean {
 /** A node that does not vote fetches the lost records by itself. */
 function metadataLossOf(inspection: MetadataInspection, nodeId: NodeId): FolderRepair['metadata'] {
   const { loss, voters } = inspection
-  if (loss === null || voters?.includes(nodeId) === false) return null
+  if (loss === null || (voters !== null && voters.get(nodeId) === undefined)) return null
   return { ...loss, isAcceptable: isOnlyVoter(inspection, nodeId) }
 }
 
 function isOnlyVoter({ voters }: MetadataInspection, nodeId: NodeId): boolean {
-  return voters?.length === 1 && voters[0] === nodeId
+  return voters?.size === 1 && voters.get(nodeId) !== undefined
 }
 
 /** The folder stays without its clean mark, so the controller learns that the broker may lack records. */
@@ -304,10 +283,4 @@ class StoppedBroker {
 
 function openIn({ oldestOpenTransaction: open }: Log): PartitionRepair['openTransaction'] {
   return open === null ? null : { producerId: open.producerId, firstOffset: open.firstOffset }
-}
-
-/** Passes warnings and errors on, and drops the rest. */
-function listeningLogger(onProblem: (facts: object, message: string) => void): Logger {
-  const logger: Logger = { debug() {}, info() {}, warn: onProblem, error: onProblem, child: () => logger }
-  return logger
 }

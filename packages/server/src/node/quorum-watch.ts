@@ -14,7 +14,7 @@ export interface QuorumWatchOptions {
   readonly dialNode: DialNode
   readonly nodeId: NodeId
   readonly clusterId: string
-  readonly quorum: Pick<MetadataQuorum, 'leader' | 'voters'>
+  readonly quorum: Pick<MetadataQuorum, 'leader' | 'voters' | 'founding'>
   /** Called if more than half of the voters belong to this other cluster. */
   readonly onForeignCluster: (clusterId: string) => void
 }
@@ -55,8 +55,9 @@ export class QuorumWatch {
   }
 
   async #look(): Promise<void> {
-    const { quorum, nodeId } = this.#options
+    const { env, quorum, nodeId } = this.#options
     if (quorum.leader.id !== NO_NODE) return
+    if (quorum.founding.conflict !== null) return env.log.error({}, quorum.founding.conflict)
     const others = quorum.voters.voters.filter(({ id }) => id !== nodeId)
     const findings = await Promise.all(others.map((voter) => this.#ask(voter)))
     if (!this.#stopped && quorum.leader.id === NO_NODE) this.#report(findings)

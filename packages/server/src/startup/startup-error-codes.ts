@@ -7,7 +7,7 @@ export const STARTUP_ERROR_CODES = {
   ],
   CLUSTER_ID_MISMATCH: [
     'The data folder and the controllers belong to different clusters.',
-    "Correct the controllers' addresses, or the folder.",
+    "Correct the controllers' addresses, or the folder. If they lost their disks, [recover the metadata](../operate/backup.md#lost-controllers).",
   ],
   CONFIG_INVALID: ['A key or a value is wrong.', 'Correct it; `millrace config check` tests the result.'],
   CONFIG_UNREADABLE: ["A configuration file can't be read.", 'Check its path and permissions.'],

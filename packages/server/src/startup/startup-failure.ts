@@ -1,7 +1,7 @@
 /** Turns expected failures at start into a StartupError with a message for the operator. */
 import { DiskError, type Endpoint, formatEndpoint, NetError } from '@millrace/base'
 import { BrokerRegistrationError } from '@millrace/broker'
-import { MetadataLogError } from '@millrace/metadata-log'
+import { MetadataLogError, SecondFoundingError } from '@millrace/metadata-log'
 import { CorruptLogError, DamagedFileError, isDiskFull, TopicIdMismatchError } from '@millrace/storage'
 import { fullDisk, StartupError } from './startup-error.ts'
 
@@ -9,6 +9,8 @@ import { fullDisk, StartupError } from './startup-error.ts'
 export function asStartupError(error: unknown, dataDirectory: string, listener: Endpoint): unknown {
   if (error instanceof NetError) return listenFailure(error, error.endpoint ?? listener)
   if (error instanceof BrokerRegistrationError) return refusal(error)
+  if (error instanceof SecondFoundingError)
+    return new StartupError('CLUSTER_ID_MISMATCH', error.message, error.remedy)
   // The repair stops at a damaged file too, and that error names its own remedy.
   return asFolderError(error, dataDirectory, !(error instanceof DamagedFileError))
 }

@@ -1,0 +1,55 @@
+import type { QuorumRecovery } from '@millrace/server'
+import { integer } from '../options/options.ts'
+import { CliError } from '../program/cli-error.ts'
+import { defineCommand } from '../program/command.ts'
+import { plainText } from '../terminal/plain-text.ts'
+import { idList, plural } from '../terminal/units.ts'
+
+interface Options {
+  readonly from: readonly string[]
+  readonly nodeId?: number
+  readonly execute?: true
+}
+
+export default defineCommand<Options>({
+  examples: ['millrace quorum recover controller-101 --from broker-1 broker-2 broker-3 --execute'],
+
+  configure(command) {
+    command
+      .argument('<dir>', "the controller's new, empty data folder")
+      .requiredOption('--from <dirs...>', 'data folders of the other nodes, all stopped')
+      .option('--node-id <id>', 'the controller to rebuild, if there were several', integer(0, 0x7fffffff))
+      .option('--execute', 'write the folder; without this option, only show the plan')
+  },
+
+  async run({ args: [dataDir = ''], options, output }) {
+    const executed = options.execute === true
+    const { recoverQuorum, StartupError } = await import('@millrace/server')
+    const request = { dataDir, sources: options.from, nodeId: options.nodeId ?? null, execute: executed }
+    const recovery = await recoverQuorum(request).catch((error: unknown) => {
+      throw error instanceof StartupError ? new CliError(error.code, error.message, error.hint) : error
+    })
+    output.result({ executed, ...recovery }, () => linesOf(recovery).join('\n'))
+    const { nodeId, unseenBrokers, removedVoters } = recovery
+    if (unseenBrokers.length > 0)
+      output.note(
+        `These brokers were not compared: ${idList(unseenBrokers)}. Changes that only they know are lost, and records can be lost with them.`,
+      )
+    if (removedVoters.length > 0)
+      output.note(`These controllers lose their votes until they have caught up: ${idList(removedVoters)}.`)
+    output.note(
+      executed
+        ? `Start node ${nodeId}, and then the others.`
+        : 'Nothing was changed. Add --execute to write the folder.',
+    )
+  },
+})
+
+function linesOf({ nodeId, clusterId, copies, topicCount }: QuorumRecovery): string[] {
+  return [
+    ...copies.map(
+      (copy) => `node ${copy.nodeId} has metadata up to offset ${copy.endOffset}: ${plainText(copy.path)}`,
+    ),
+    `controller ${nodeId} of cluster ${plainText(clusterId)} gets the copy of node ${copies[0]!.nodeId}, with ${plural(topicCount, 'topic')}`,
+  ]
+}

@@ -1,0 +1,193 @@
+/**
+ * Builds a controller's data folder from other nodes' copies of the metadata log, after the quorum has lost its disks.
+ *
+ * Invariants: the copies stay unchanged. The folder gets a new directory id, so its broker counts as empty. That id is
+ * written last, and no node starts on metadata without one.
+ */
+import { resolve } from 'node:path'
+import { type NodeId, type Offset, randomUuid } from '@millrace/base'
+import { nodeEntropy } from '@millrace/base/node'
+import { fenceBroker } from '@millrace/controller'
+import { MetadataDelta, type MetadataImage, type MetadataRecord } from '@millrace/metadata'
+import {
+  appointOnlyVoter,
+  foundingOf,
+  inspectMetadata,
+  isSameFounding,
+  METADATA_FOLDER,
+  type MetadataInspection,
+  skipProducerIds,
+} from '@millrace/metadata-log'
+import {
+  IDENTITY_FILES,
+  type MetaProperties,
+  parsePartitionFolderName,
+  readFile,
+  replaceFile,
+  settled,
+  trialDisk,
+} from '@millrace/storage'
+import { loadConfig } from '../config/load-config.ts'
+import { nodeConfig } from '../config/node-config.ts'
+import { StartupError } from '../startup/startup-error.ts'
+import { asFolderError } from '../startup/startup-failure.ts'
+import { SKIPPED_PRODUCER_IDS } from './folder-repair.ts'
+import { openLogDirectory } from './node-folder.ts'
+import { type RepairEnv, repairEnv, stoppedIdentity, whileLocked } from './stopped-folder.ts'
+
+interface RecoveryRequest {
+  readonly dataDir: string
+  /** The data folders of stopped nodes; at least one. */
+  readonly sources: readonly string[]
+  /** The controller to rebuild; null if there was only one. */
+  readonly nodeId: number | null
+  readonly execute: boolean
+}
+
+export interface QuorumRecovery {
+  readonly nodeId: NodeId
+  readonly clusterId: string
+  /** The newest copy comes first, and is the one that is used. */
+  readonly copies: readonly { readonly path: string; readonly nodeId: NodeId; readonly endOffset: Offset }[]
+  readonly topicCount: number
+  /** Registered brokers that were not compared. One of them may have a newer copy. */
+  readonly unseenBrokers: readonly NodeId[]
+  /** The other former voters. */
+  readonly removedVoters: readonly NodeId[]
+}
+
+type VoterSet = NonNullable<MetadataInspection['voters']>
+type Voter = VoterSet['voters'][number]
+
+interface Copy extends MetadataInspection, MetaProperties {
+  readonly path: string
+  readonly voters: VoterSet
+}
+
+/** @throws StartupError if a folder is in use or unreadable, the copies disagree, or the new folder has a node's data */
+export async function recoverQuorum({
+  dataDir,
+  sources,
+  nodeId,
+  execute,
+}: RecoveryRequest): Promise<QuorumRecovery> {
+  const env = repairEnv()
+  const copies: Copy[] = []
+  for (const source of sources) copies.push(await readCopy(env, resolve(source)))
+  copies.sort((a, b) => b.lastEpoch - a.lastEpoch || b.endOffset - a.endOffset)
+  const newest = copies[0]!
+  requireOneCluster(newest, copies)
+  const voter = chosenVoter(newest.voters, nodeId)
+  const { clusterId, image, voters } = newest
+  const isKept = (id: NodeId): boolean => id !== voter.id && copies.some((copy) => copy.nodeId === id)
+  const lost = [...image.brokers.keys()].filter((id) => !isKept(id))
+  const target = resolve(dataDir)
+  try {
+    requireUnused(env, target)
+    if (execute) await whileLocked(target, () => buildFolder(env, target, newest, voter, lost))
+  } catch (error) {
+    throw asFolderError(error, target, false)
+  }
+  return {
+    nodeId: voter.id,
+    clusterId,
+    copies: copies.map((copy) => ({ path: copy.path, nodeId: copy.nodeId, endOffset: copy.endOffset })),
+    topicCount: image.topics.size,
+    unseenBrokers: lost.filter((id) => id !== voter.id),
+    removedVoters: voters.without(voter.id).voters.map(({ id }) => id),
+  }
+}
+
+async function readCopy(env: RepairEnv, path: string): Promise<Copy> {
+  try {
+    const identity = await stoppedIdentity(env, path)
+    const folder = { dataDirectory: path, clusterId: identity.clusterId }
+    const { voters, ...rest } = await inspectMetadata({ ...env, disk: trialDisk(env.disk) }, folder)
+    if (voters === null)
+      throw new StartupError(
+        'DATA_FOLDER_DAMAGED',
+        `${path} has no usable metadata`,
+        'Leave this folder out.',
+      )
+    return { ...rest, ...identity, path, voters }
+  } catch (error) {
+    throw asFolderError(error, path, false)
+  }
+}
+
+function requireOneCluster(newest: Copy, copies: readonly Copy[]): void {
+  const other = copies.find(
+    ({ clusterId, voters }) =>
+      clusterId !== newest.clusterId || !isSameFounding(foundingOf(voters), foundingOf(newest.voters)),
+  )
+  if (other === undefined) return
+  const [one, two] = [newest, other].map(({ path, image }) => `${path} (topics: ${image.topics.size})`)
+  throw new StartupError(
+    'CLUSTER_ID_MISMATCH',
+    `${one} and ${two} belong to different clusters`,
+    'Name only folders of the cluster that you want back.',
+  )
+}
+
+function chosenVoter({ voters }: VoterSet, nodeId: number | null): Voter {
+  const voter = voters.find(({ id }) => (nodeId === null ? voters.length === 1 : id === nodeId))
+  if (voter !== undefined) return voter
+  throw new StartupError(
+    'CONFIG_INVALID',
+    nodeId === null ? 'the cluster had several controllers' : `node ${nodeId} was not a controller`,
+    `Choose the one to rebuild with --node-id: ${voters.map(({ id }) => id).join(', ')}.`,
+  )
+}
+
+function requireUnused({ disk }: RepairEnv, path: string): void {
+  const nodeFiles = new Set([METADATA_FOLDER, ...IDENTITY_FILES])
+  const entries = disk.exists(path) ? disk.list(path) : []
+  const found = entries.find(({ name }) => nodeFiles.has(name) || parsePartitionFolderName(name) !== null)
+  if (found === undefined) return
+  throw new StartupError(
+    'DATA_FOLDER_FOREIGN',
+    `${path} is not empty: it has ${found.name}`,
+    'Stop its node, and move all that the folder holds to another place.',
+  )
+}
+
+async function buildFolder(
+  env: RepairEnv,
+  path: string,
+  source: Copy,
+  voter: Voter,
+  lost: readonly NodeId[],
+): Promise<void> {
+  const { clusterId, image } = source
+  const identity = { clusterId, nodeId: voter.id, directoryId: randomUuid(nodeEntropy) }
+  // The step that meets a failed sync also gets its error.
+  const directory = await openLogDirectory({ ...env, logger: env.log, path, onFailed: () => {} })
+  await copyDurably(env, `${source.path}/${METADATA_FOLDER}`, `${path}/${METADATA_FOLDER}`)
+  const folder = { dataDirectory: path, clusterId }
+  await appointOnlyVoter(env, folder, { ...voter, directoryId: identity.directoryId })
+  // The lost controller may have given out a block of ids that no copy shows.
+  await skipProducerIds(env, folder, image.nextProducerId + SKIPPED_PRODUCER_IDS, await fencing(image, lost))
+  await settled((done) => directory.format(identity, done))
+}
+
+/** A restarting broker leaves each ISR that has another member. An empty broker must not be the member that remains. */
+async function fencing(before: MetadataImage, lost: readonly NodeId[]): Promise<MetadataRecord[]> {
+  const config = nodeConfig(await loadConfig({})).decisions
+  let image = before
+  return lost.flatMap((brokerId) => {
+    const { records } = fenceBroker(
+      { brokerId, brokerEpoch: image.brokers.get(brokerId)!.epoch },
+      { image, config },
+    )
+    const delta = new MetadataDelta(image)
+    delta.replayAll(records)
+    image = delta.apply(image.position)
+    return records
+  })
+}
+
+async function copyDurably({ disk }: RepairEnv, from: string, to: string): Promise<void> {
+  disk.mkdir(to)
+  for (const { name } of disk.list(from))
+    await settled((done) => replaceFile(disk, to, name, readFile(disk, `${from}/${name}`)!, done))
+}

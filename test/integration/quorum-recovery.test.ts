@@ -1,0 +1,98 @@
+/** The controllers lose their disks, and `millrace quorum recover` brings the cluster back (docs/operate/backup.md). */
+import { existsSync, readdirSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { Producer } from '@millrace/producer-client'
+import { expect, it } from 'vitest'
+import { Cluster, type ClusterNode } from '../rig/cluster.ts'
+import { installedMain } from '../rig/installed-main.ts'
+import { runMillrace } from '../rig/millrace-run.ts'
+import { PATIENT } from '../rig/patient-settings.ts'
+
+const PATIENCE = { timeout: 60_000, interval: 100 }
+const settings = { ...PATIENT, 'http.listeners': '' }
+
+async function write({ bootstrap }: Cluster, value: string) {
+  await using producer = new Producer({ bootstrap })
+  await producer.send('orders', { value })
+}
+
+async function fill(cluster: Cluster) {
+  await using admin = cluster.admin()
+  await admin.createTopics([{ name: 'orders', partitions: 1, replicationFactor: 2 }])
+  await write(cluster, 'before')
+}
+
+async function expectWhole(cluster: Cluster) {
+  await write(cluster, 'after')
+  const read = await runMillrace(['consume', 'orders', '--exit-at-end', '--bootstrap', cluster.bootstrap])
+  expect(read.output).toMatch(/before\n.*after\n/)
+  for (const { data } of cluster.brokers) expect(readdirSync(data).join()).not.toContain('-stray')
+}
+
+async function recover(target: ClusterNode, from: readonly ClusterNode[], ...flags: string[]) {
+  const args = ['quorum', 'recover', target.data, '--from', ...from.map(({ data }) => data), ...flags]
+  return (await runMillrace(args)).output
+}
+
+it('a controller without its metadata stops, and is rebuilt from the brokers', async () => {
+  await using cluster = await Cluster.start({ controllers: 1, brokers: 2, settings })
+  const { brokers } = cluster
+  const controller = cluster.node(101)
+  await fill(cluster)
+  await controller.kill()
+  rmSync(join(controller.data, '__cluster_metadata-0'), { recursive: true })
+  await controller.spawn()
+  await expect.poll(() => controller.alive, PATIENCE).toBe(false)
+  expect(controller.output).toContain('millrace quorum recover')
+
+  expect(await recover(controller, brokers)).toContain('is in use')
+  for (const broker of brokers) await broker.stop()
+  expect(await recover(controller, cluster.nodes)).toContain('belong to different clusters')
+  expect(await recover(controller, brokers, '--execute')).toContain('is not empty')
+  controller.wipe()
+  expect(await recover(controller, brokers)).toContain('with 1 topic')
+  expect(existsSync(controller.data)).toBe(false)
+  expect(await recover(controller, brokers, '--execute')).toContain('Start node 101')
+  await cluster.startAll()
+  await expectWhole(cluster)
+})
+
+it('the last of three controllers and the last replica are enough', async () => {
+  await using cluster = await Cluster.start({ controllers: 3, brokers: 2, settings })
+  await fill(cluster)
+  for (const node of cluster.nodes) await node.kill()
+  for (const id of [101, 102, 2]) cluster.node(id).wipe()
+  const [controller, left] = [cluster.node(101), [cluster.node(103), cluster.node(1)]]
+  expect(await recover(controller, left)).toContain('--node-id: 101, 102, 103')
+  expect(await recover(controller, left, '--node-id', '101', '--execute')).toContain('not compared: 2')
+  // The intact replica registers first, and must not leave the ISR to the empty one.
+  for (const node of [controller, ...left]) await node.spawn()
+  await cluster.node(1).ready()
+  await cluster.startAll()
+  await expectWhole(cluster)
+  await using admin = cluster.admin()
+  await expect.poll(async () => (await admin.describeQuorum()).voters, PATIENCE).toHaveLength(3)
+})
+
+it('a cluster that a release founded is protected once its nodes are updated', async () => {
+  await using cluster = await Cluster.start({
+    main: installedMain('729e1df'),
+    controllers: 1,
+    brokers: 2,
+    settings,
+  })
+  const controller = cluster.node(101)
+  await fill(cluster)
+  for (const node of cluster.nodes) {
+    await node.kill()
+    node.main = installedMain()
+  }
+  controller.wipe()
+  for (const node of cluster.nodes) await node.spawn()
+  await expect.poll(() => controller.alive, PATIENCE).toBe(false)
+  for (const broker of cluster.brokers) await broker.kill()
+  controller.wipe()
+  expect(await recover(controller, cluster.brokers, '--execute')).toContain('Start node 101')
+  await cluster.startAll()
+  await expectWhole(cluster)
+})
