@@ -106,6 +106,8 @@ jobs:
 terminationGracePeriodSeconds: 120
 # The pause between two pods of an update. It must outlast DNS caches, which keep a pod's old address for 30 seconds.
 minReadySeconds: 45
+# Pods keep their volumes but run no node, for `millrace log repair` and `millrace quorum recover`. Upgrade with --no-hooks.
+diagnosticMode: false
 startupProbe: { periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 900 }
 livenessProbe: { periodSeconds: 10, timeoutSeconds: 10, failureThreshold: 6 }
 readinessProbe: { periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 5 }

@@ -7,6 +7,7 @@ import { once } from 'node:events'
 import { join } from 'node:path'
 import { afterAll, beforeAll, beforeEach, describe, it } from 'vitest'
 import { forkInKubernetes, type Kubernetes, openKubernetes } from '../rig/kubernetes.ts'
+import { recoverOnlyController } from './lost-controller.ts'
 import type { StepAnswer } from './step-runner.ts'
 import type { StepName } from './steps.ts'
 
@@ -54,6 +55,11 @@ describe.concurrent(`a release of ${RELEASED}`, () => {
   })
   it('has lost nothing', IN_ORDER, () => run('verdict'))
   it('takes its kept volumes only with the same controllers', IN_ORDER, () => run('kept volumes'))
+})
+
+describe('a release with one controller', () => {
+  it("keeps its topics when that pod's volume is lost, and recovers as the manual says", () =>
+    recoverOnlyController((cluster as Kubernetes).images[0]!))
 })
 
 /** Installs a release for the tests of a suite. @returns runs one step on it */

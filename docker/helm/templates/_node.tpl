@@ -94,7 +94,13 @@ command:
     export EXTERNAL_PORT={{ if eq .type "NodePort" }}$$(({{ .firstNodePort }} + NODE_ID)){{ else }}{{ .port }}{{ end }}
     {{- end }}
     {{- end }}
+    {{- if and .Values.diagnosticMode (eq $command "broker") }}
+    echo 'diagnosticMode is on, so no node runs in this pod'
+    trap exit TERM
+    sleep infinity & wait
+    {{- else }}
     exec millrace {{ $command }} "$@"
+    {{- end }}
   - sh
 args:
   {{- range $key, $value := include "millrace.settings" . | fromYaml }}

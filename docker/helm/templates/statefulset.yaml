@@ -42,6 +42,7 @@ spec:
             - { name: external, containerPort: 9094 }
             {{- end }}
             - { name: web, containerPort: 8092 }
+          {{- if not .Values.diagnosticMode }}
           {{- range $probe, $path := dict "startupProbe" "/healthz" "livenessProbe" "/healthz" "readinessProbe" "/readyz?in-sync" }}
           {{ $probe }}:
             httpGet: { path: {{ quote $path }}, port: web, scheme: {{ $.Values.insecure | ternary "HTTP" "HTTPS" }} }
@@ -60,6 +61,7 @@ spec:
                   - sh
                   - -c
                   - exec timeout {{ add $seconds 5 }} millrace broker can-stop "$NODE_ID" --wait --wait-timeout {{ $seconds }}s --ignore-unavoidable
+          {{- end }}
       volumes:
         {{- include "millrace.volumes" (list . false) | nindent 8 }}
         {{- with .Values.extraVolumes }}{{ toYaml . | nindent 8 }}{{ end }}
