@@ -64,7 +64,9 @@ it('the last of three controllers and the last replica are enough', async () => 
   for (const id of [101, 102, 2]) cluster.node(id).wipe()
   const [controller, left] = [cluster.node(101), [cluster.node(103), cluster.node(1)]]
   expect(await recover(controller, left)).toContain('--node-id: 101, 102, 103')
-  expect(await recover(controller, left, '--node-id', '101', '--execute')).toContain('not compared: 2')
+  const flags = ['--node-id', '101', '--execute']
+  expect(await recover(controller, left, ...flags)).toContain('brokers are missing: 2')
+  expect(await recover(controller, left, ...flags, '--allow-missing')).toContain('not compared: 2')
   // The intact replica registers first, and must not leave the ISR to the empty one.
   for (const node of [controller, ...left]) await node.spawn()
   await cluster.node(1).ready()
@@ -95,4 +97,37 @@ it('a cluster that a release founded is protected once its nodes are updated', a
   expect(await recover(controller, cluster.brokers, '--execute')).toContain('Start node 101')
   await cluster.startAll()
   await expectWhole(cluster)
+})
+
+it('an emptied controller that lists only itself is stopped by the leader of the others', async () => {
+  await using cluster = await Cluster.start({ controllers: 3, brokers: 1, settings })
+  await using admin = cluster.admin()
+  const { clusterId } = await admin.describeCluster()
+  const leader = await cluster.activeController(admin)
+  const emptied = cluster.controllers.find((node) => node !== leader)!
+  await emptied.kill()
+  emptied.wipe()
+  emptied.moreArgs = ['--controllers', `${emptied.id}@127.0.0.1:${emptied.port}`, `--cluster-id=${clusterId}`]
+  await emptied.spawn()
+  await expect.poll(() => emptied.alive, PATIENCE).toBe(false)
+  expect(emptied.output).toContain('If a majority of the old controllers runs')
+})
+
+it('a broker with a newer snapshot than the recovered copy says why it does not start', async () => {
+  const often = {
+    ...settings,
+    'metadata.log.max.record.bytes.between.snapshots': 1024,
+    'metadata.log.segment.bytes': 1024,
+  }
+  await using cluster = await Cluster.start({ controllers: 1, brokers: 2, settings: often })
+  const [controller, ahead, behind] = [cluster.node(101), cluster.node(1), cluster.node(2)]
+  await behind.stop()
+  await using admin = cluster.admin()
+  for (let topic = 0; topic < 10; topic++)
+    await admin.createTopics([{ name: `later-${topic}`, partitions: 10, replicationFactor: 1 }])
+  for (const node of [ahead, controller]) await node.stop()
+  controller.wipe()
+  await recover(controller, [behind], '--allow-missing', '--execute')
+  for (const node of [controller, ahead]) await node.spawn()
+  await expect.poll(() => ahead.output, PATIENCE).toContain('has lost committed metadata')
 })

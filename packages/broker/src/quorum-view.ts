@@ -13,7 +13,7 @@ export interface QuorumView {
   }
   /** Names the founding of this node's metadata, so that a controller of another founding refuses the broker. */
   readonly founding?: {
-    claim(): Pick<RequestOf<'BrokerRegistration'>, 'foundedAtMs' | 'voterDirectoryIds'> | null
+    claim(): Pick<RequestOf<'BrokerRegistration'>, 'foundedAtMs' | 'existedAtMs' | 'voterDirectoryIds'> | null
   }
   /** Runs `listener` when the leader changes, or becomes or stops being active. @returns a function that unsubscribes */
   onLeaderChange(listener: () => void): () => void

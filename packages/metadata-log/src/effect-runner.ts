@@ -45,6 +45,10 @@ export interface EffectRunnerOptions {
   onFailed(problem: string, error: unknown): void
 }
 
+const LEADER_IS_BEHIND =
+  "this node can't follow the active controller, which has lost committed metadata that this node has. To keep that metadata, " +
+  'run `millrace quorum recover` with the folder of this node (docs/operate/backup.md). To give it up, stop this node and delete its __cluster_metadata-0'
+
 export class EffectRunner {
   readonly #options: EffectRunnerOptions
   readonly #timers = new Map<RaftTimer, TimerId>()
@@ -177,6 +181,8 @@ export class EffectRunner {
         return this.#options.applier.onHighWatermark(effect.offset)
       case 'voter-is-alive':
         return this.#warnOfRival(effect)
+      case 'leader-is-behind':
+        return this.#options.logger.error({}, LEADER_IS_BEHIND)
       case 'voter-refused':
         return this.#warnOfRefusal(effect)
       case 'leadership':

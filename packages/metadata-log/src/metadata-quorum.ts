@@ -438,15 +438,16 @@ export class MetadataQuorum {
     })
   }
 
-  #createFoundingGuard({ log, isFounded }: RecoveredLog): FoundingGuard {
+  #createFoundingGuard({ log, existedAtMs }: RecoveredLog): FoundingGuard {
     const { env, clusterId } = this.#options
     return new FoundingGuard({
       env,
       clusterId,
       directory: log.directory,
       voters: () => this.#node.voters,
-      isFounded: () => isFounded || this.#applier.voters !== null,
-      onSecondFounding: (error) => this.#fail('this controller stops', error, error.remedy),
+      existedAtMs: () =>
+        (existedAtMs ??= this.#applier.voters === null ? null : this.image.position.timestampMs),
+      onSecondFounding: (error) => this.#fail('the cluster exists twice', error, error.remedy),
     })
   }
 

@@ -114,6 +114,8 @@ export type RaftEffect =
       readonly endpoint: VoterEndpoint
       readonly reason: string | null
     }
+  /** Warn the operator once that the leader lacks records of this replica's snapshot, so that it can't be followed. */
+  | { readonly kind: 'leader-is-behind' }
   /** Role, epoch, leader or voter set changed. */
   | {
       readonly kind: 'leadership'

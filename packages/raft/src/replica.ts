@@ -35,6 +35,7 @@ export class Replica {
   /** Number of consecutive fetches that failed or found no leader. */
   fetchFailures = 0
   #isRivalTold = false
+  #isLeaderBehindTold = false
 
   readonly #bootstrapVoters: VoterSet
   #epoch: number
@@ -376,6 +377,11 @@ export class Replica {
     if (this.#isRivalTold) return
     this.#isRivalTold = true
     this.emit({ kind: 'voter-is-alive', voter })
+  }
+
+  tellLeaderIsBehind(): void {
+    if (!this.#isLeaderBehindTold) this.emit({ kind: 'leader-is-behind' })
+    this.#isLeaderBehindTold = true
   }
 
   tellLeadership(role: RaftRole, epochStartOffset: Offset | null): void {

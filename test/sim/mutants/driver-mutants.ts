@@ -369,8 +369,8 @@ export const driverMutants: readonly Mutant[] = [
     edits: [
       {
         file: `${METADATA_LOG}/log/recovered-log.ts`,
-        find: 'snapshot !== null || hasMetadataRecords(log)',
-        replace: 'snapshot !== null',
+        find: 'firstMetadataMs(log) ?? ',
+        replace: '',
       },
     ],
   },

@@ -415,7 +415,11 @@ export class BrokerLifecycle {
       logDirs: [directoryId],
       previousBrokerEpoch,
       acknowledgesUnflushed: (staticEntries.get('log.flush.policy')?.trim() ?? 'commit') !== 'commit',
-      ...(this.#options.quorum.founding?.claim() ?? { foundedAtMs: 0, voterDirectoryIds: [] }),
+      ...(this.#options.quorum.founding?.claim() ?? {
+        foundedAtMs: 0,
+        existedAtMs: 0,
+        voterDirectoryIds: [],
+      }),
     }
   }
 

@@ -8,6 +8,7 @@ import { idList, plural } from '../terminal/units.ts'
 interface Options {
   readonly from: readonly string[]
   readonly nodeId?: number
+  readonly allowMissing?: true
   readonly execute?: true
 }
 
@@ -19,13 +20,20 @@ export default defineCommand<Options>({
       .argument('<dir>', "the controller's new, empty data folder")
       .requiredOption('--from <dirs...>', 'data folders of the other nodes, all stopped')
       .option('--node-id <id>', 'the controller to rebuild, if there were several', integer(0, 0x7fffffff))
+      .option('--allow-missing', "go on although some brokers' folders are lost, too")
       .option('--execute', 'write the folder; without this option, only show the plan')
   },
 
   async run({ args: [dataDir = ''], options, output }) {
     const executed = options.execute === true
     const { recoverQuorum, StartupError } = await import('@millrace/server')
-    const request = { dataDir, sources: options.from, nodeId: options.nodeId ?? null, execute: executed }
+    const request = {
+      dataDir,
+      sources: options.from,
+      nodeId: options.nodeId ?? null,
+      execute: executed,
+      allowMissing: options.allowMissing === true,
+    }
     const recovery = await recoverQuorum(request).catch((error: unknown) => {
       throw error instanceof StartupError ? new CliError(error.code, error.message, error.hint) : error
     })
@@ -48,8 +56,9 @@ export default defineCommand<Options>({
 function linesOf({ nodeId, clusterId, copies, topicCount }: QuorumRecovery): string[] {
   return [
     ...copies.map(
-      (copy) => `node ${copy.nodeId} has metadata up to offset ${copy.endOffset}: ${plainText(copy.path)}`,
+      (copy) =>
+        `node ${copy.nodeId} has metadata up to epoch ${copy.epoch}, offset ${copy.endOffset}: ${plainText(copy.path)}`,
     ),
-    `controller ${nodeId} of cluster ${plainText(clusterId)} gets the copy of node ${copies[0]!.nodeId}, with ${plural(topicCount, 'topic')}`,
+    `controller ${nodeId} of cluster ${plainText(clusterId)} gets the copy of node ${copies[0]!.nodeId}, with ${plural(topicCount, 'topic')}, counting internal ones`,
   ]
 }

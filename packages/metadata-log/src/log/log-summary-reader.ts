@@ -30,10 +30,10 @@ export function readLogSummary(log: Log, snapshot: SnapshotContent | null): LogS
   }
 }
 
-/** Whether an active controller has written to the log. */
-export function hasMetadataRecords(log: Log): boolean {
-  for (const { view } of batchesOf(log)) if (!view.isControl) return true
-  return false
+/** The time of the log's first batch from an active controller; null if it has none. */
+export function firstMetadataMs(log: Log): number | null {
+  for (const { view } of batchesOf(log)) if (!view.isControl) return view.maxTimestamp
+  return null
 }
 
 function* voterSetsInLog(log: Log): Generator<VoterSetEntry> {

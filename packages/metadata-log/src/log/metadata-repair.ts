@@ -27,6 +27,7 @@ export interface MetadataInspection {
   readonly image: MetadataImage
   /** Null if what is left of the log names none. */
   readonly voters: VoterSet | null
+  readonly existedAtMs: RecoveredLog['existedAtMs']
   /** The epoch of the last record. */
   readonly lastEpoch: number
   readonly endOffset: Offset
@@ -42,7 +43,7 @@ const SKIPPED_EPOCHS = 1000
 export async function inspectMetadata(env: RepairEnv, folder: MetadataFolder): Promise<MetadataInspection> {
   const loss = await acceptMetadataLoss(env, folder)
   const options = recoveryOptions(env, folder)
-  const { log, snapshot, summary } = await recoverMetadataLog(options)
+  const { log, snapshot, summary, existedAtMs } = await recoverMetadataLog(options)
   const before = snapshot?.image ?? options.empty
   const delta = new MetadataDelta(before)
   const from = snapshot?.snapshotId.endOffset ?? log.logStartOffset
@@ -54,7 +55,14 @@ export async function inspectMetadata(env: RepairEnv, folder: MetadataFolder): P
   }
   const voters = summary.voterSets.at(-1)?.voters ?? null
   const lastEpoch = summary.epochs.at(-1)?.epoch ?? summary.snapshot?.epoch ?? 0
-  return { loss, image: delta.apply(before.position), voters, lastEpoch, endOffset: summary.logEndOffset }
+  return {
+    loss,
+    image: delta.apply(before.position),
+    voters,
+    existedAtMs,
+    lastEpoch,
+    endOffset: summary.logEndOffset,
+  }
 }
 
 /**

@@ -17,7 +17,7 @@ import {
   takeNamesBack,
   verifyChecksums,
 } from '@millrace/storage'
-import { hasMetadataRecords, readLogSummary } from './log-summary-reader.ts'
+import { firstMetadataMs, readLogSummary } from './log-summary-reader.ts'
 import { MetadataLogError } from '../metadata-log-error.ts'
 import { unreadable } from './metadata-log-reader.ts'
 import { METADATA_TOPIC_ID } from '../metadata-topic.ts'
@@ -47,8 +47,8 @@ export interface RecoveredLog {
   readonly quorumState: QuorumState | null
   readonly snapshot: SnapshotContent | null
   readonly summary: LogSummary
-  /** The first voter set is committed. A snapshot proves that, and so does any record of an active controller. */
-  readonly isFounded: boolean
+  /** The time of an active controller's record, or of the snapshot; null without either. Each proves that a voter set is committed. */
+  readonly existedAtMs: number | null
 }
 
 /** Turns retention off: only snapshots allow records to be deleted. */
@@ -84,8 +84,8 @@ export async function recoverMetadataLog(options: RecoveryOptions): Promise<Reco
     // leaving a trace.
     if (quorumState !== null) await completion((done) => stateFile.write(quorumState, done))
     const summary = readLogSummary(log, snapshot)
-    const isFounded = snapshot !== null || hasMetadataRecords(log)
-    return { log, recoveryPoint, stateFile, quorumState, snapshot, summary, isFounded }
+    const existedAtMs = firstMetadataMs(log) ?? snapshot?.image.position.timestampMs ?? null
+    return { log, recoveryPoint, stateFile, quorumState, snapshot, summary, existedAtMs }
   } catch (error) {
     await closeAfter(error, log)
     throw error

@@ -1,5 +1,5 @@
 /**
- * Keeps two foundings of one cluster id apart. Controllers that all start on empty disks found the cluster again, with the
+ * Keeps two foundings of one cluster id apart. Controllers that all start on empty disks create the cluster again, with the
  * same id and the same first epochs. To Raft, the brokers' logs would only look diverged, and they would drop every topic.
  *
  * Owns: the file that marks a second founding. Must not know: roles, records.
@@ -12,7 +12,7 @@ import type { VoterSet } from '@millrace/raft'
 import { replaceFile } from '@millrace/storage'
 import type { QuorumEnv } from '../metadata-quorum-options.ts'
 
-type Founding = Pick<RequestOf<'Fetch'>, 'foundedAtMs' | 'voterDirectoryIds'>
+type Founding = Pick<RequestOf<'Fetch'>, 'foundedAtMs' | 'existedAtMs' | 'voterDirectoryIds'>
 
 interface FoundingGuardOptions {
   readonly env: Pick<QuorumEnv, 'clock' | 'disk' | 'log'>
@@ -20,8 +20,8 @@ interface FoundingGuardOptions {
   /** The folder of the metadata log. */
   readonly directory: string
   voters(): VoterSet
-  /** Whether the first voter set is known to be committed. */
-  isFounded(): boolean
+  /** The time of an early committed record; null until the first voter set is known to be committed. */
+  existedAtMs(): number | null
   /** Must stop the node, so that no client writes to the empty cluster. */
   onSecondFounding(error: SecondFoundingError): void
 }
@@ -34,7 +34,8 @@ const MARK_FILE = 'second-founding'
 const YOUNG_MS = 600_000
 const ERROR_EVERY_MS = 60_000
 const RECOVER =
-  'Give the controllers their old data folders back, or rebuild one with `millrace quorum recover` (docs/operate/backup.md).'
+  'If a majority of the old controllers runs, start the emptied one on an empty folder, with all of them in --controllers and with --cluster-id. ' +
+  'Otherwise bring their old data folders back, or rebuild one with `millrace quorum recover` (docs/operate/backup.md).'
 
 export class SecondFoundingError extends Error {
   override readonly name = 'SecondFoundingError'
@@ -42,7 +43,7 @@ export class SecondFoundingError extends Error {
 
   constructor(directory: string) {
     super(
-      'it started without metadata and founded an empty cluster, but other nodes still have the old cluster',
+      'this controller started without metadata and created an empty cluster, but other nodes still have the old cluster',
     )
     this.remedy = `${RECOVER} To give the old cluster up, empty the folders of its nodes, and delete ${directory}/${MARK_FILE}.`
   }
@@ -67,35 +68,37 @@ export class FoundingGuard {
   get conflict(): string | null {
     if (!this.#isRefused) return null
     return (
-      'the controllers have founded the cluster again and lack the metadata of this node, so it keeps its data and does not follow them. ' +
+      'the controllers have created another cluster with the same id. This node keeps its data, and does not follow them. ' +
       `${RECOVER} To join the new cluster instead, empty the data folder of this node`
     )
   }
 
-  /** The fields for this node's fetches and registrations. */
+  /** The fields for this node's fetches, registrations and announcements as leader. */
   claim(): Founding | null {
     const voters = this.#options.voters()
-    return voters.isResolved && this.#options.isFounded() ? foundingOf(voters) : null
+    const existedAtMs = this.#options.existedAtMs()
+    return voters.isResolved && existedAtMs !== null ? foundingOf({ voters, existedAtMs }) : null
   }
 
   onFetchAnswered(errorCode: number): void {
     this.#isRefused = errorCode === OTHER_FOUNDING
   }
 
-  /** @returns the error code for a fetch or a registration; null if it may go on */
+  /** @returns the error code for such a request; null if it may go on */
   refusalOf(request: Founding & { readonly clusterId: string | null }, peerId: NodeId): number | null {
     const { env, clusterId } = this.#options
     const voters = this.#options.voters()
     if (request.clusterId !== clusterId || request.voterDirectoryIds.length === 0) return null
-    if (!voters.isResolved || isSameFounding(foundingOf(voters), request)) return null
+    const existedAtMs = this.#options.existedAtMs()
+    if (!voters.isResolved || isSameFounding(foundingOf({ voters, existedAtMs }), request)) return null
     // Our own founding may still lose against the sender's.
-    if (!this.#options.isFounded()) return ErrorCode.NOT_LEADER_OR_FOLLOWER
+    if (existedAtMs === null) return ErrorCode.NOT_LEADER_OR_FOLLOWER
     const isYoung = env.clock.wallMs() - voters.foundedAtMs < YOUNG_MS
     if (isYoung && request.foundedAtMs < voters.foundedAtMs) this.#stop()
     else if (this.#logLimiter.admits(env.clock.monoMs()))
       env.log.error(
         { peerId },
-        `a node with the metadata of another founding of this cluster is refused. Empty its data folder, unless it has the right cluster. ${RECOVER}`,
+        `a node is refused, because it has another cluster with the same id. This controller may have lost its data. ${RECOVER} If that node has a leftover data folder, give it an empty one`,
       )
     return OTHER_FOUNDING
   }
@@ -113,13 +116,24 @@ export class FoundingGuard {
   }
 }
 
-export function foundingOf({ foundedAtMs, voters }: VoterSet): Founding {
-  return { foundedAtMs, voterDirectoryIds: voters.map(({ directoryId }) => directoryId) }
+export function foundingOf({
+  voters,
+  existedAtMs,
+}: {
+  voters: VoterSet
+  existedAtMs: number | null
+}): Founding {
+  const voterDirectoryIds = voters.voters.map(({ directoryId }) => directoryId)
+  return { foundedAtMs: voters.foundedAtMs, existedAtMs: existedAtMs ?? 0, voterDirectoryIds }
 }
 
-/** Earlier releases record no time, and drop it from the voter sets that they write. A voter in common then decides. */
+/**
+ * Earlier releases record no founding, and drop it from the voter sets that they write. Such metadata is foreign only if it is
+ * older than the other founding, and shares no voter with it. Either sign alone may come from a wrong clock or replaced voters.
+ */
 export function isSameFounding(one: Founding, other: Founding): boolean {
-  if (one.foundedAtMs === other.foundedAtMs) return true
-  if (one.foundedAtMs !== 0 && other.foundedAtMs !== 0) return false
+  if ((one.foundedAtMs === 0) === (other.foundedAtMs === 0)) return one.foundedAtMs === other.foundedAtMs
+  const [undated, dated] = one.foundedAtMs === 0 ? [one, other] : [other, one]
+  if (undated.existedAtMs >= dated.foundedAtMs) return true
   return one.voterDirectoryIds.some((id) => other.voterDirectoryIds.includes(id))
 }

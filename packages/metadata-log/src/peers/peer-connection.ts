@@ -231,7 +231,8 @@ export class PeerConnection {
     const timeoutMs = requestTimeoutMs + this.#heldMs(request)
     const sized = this.#sized(request)
     const isFetch = request.kind === 'fetch'
-    const body = { ...toWireRequest(sized, clusterId, heldFeatureLevel), ...(isFetch && founding.claim()) }
+    const claim = isFetch || request.kind === 'begin-quorum-epoch' ? founding.claim() : null
+    const body = { ...toWireRequest(sized, clusterId, heldFeatureLevel), ...claim }
     const sentAtMs = env.clock.monoMs()
     connection.request(raftApis[request.kind], body, { timeoutMs }).then(
       (answer) => {
@@ -287,7 +288,7 @@ export class PeerConnection {
     if (answer === null) this.#problems.onWrongAnswer('a response that does not match the request')
     else if ('reason' in answer) this.#problems.onWrongAnswer(`damaged records: ${answer.reason}`)
     else if (answer.errorCode === OTHER_FOUNDING)
-      this.#problems.onWrongAnswer('it has the metadata of another founding')
+      this.#problems.onWrongAnswer('it refuses this node, because it has another cluster with the same id')
     else if (answer.errorCode === ErrorCode.INCONSISTENT_CLUSTER_ID) {
       this.#problems.onWrongAnswer(
         `this node belongs to cluster ${this.#options.clusterId}, but the peer belongs to another one: ` +

@@ -1,8 +1,9 @@
 /** Handlers for the APIs that other replicas and administrators call on this replica. */
+import { NO_NODE } from '@millrace/base'
 import type { RequestContext } from '@millrace/net'
 import type { Handler, RequestOf } from '@millrace/protocol'
 import type { RaftRequest } from '@millrace/raft'
-import type { FoundingGuard } from './founding-guard.ts'
+import { type FoundingGuard, OTHER_FOUNDING } from './founding-guard.ts'
 import type { InboundRequests } from './inbound-requests.ts'
 import {
   fromAddRaftVoterRequest,
@@ -43,9 +44,14 @@ export function quorumHandlers({
       return inbound.ask(api, clusterId, translate(request), context)
     }
   const fetch = asking('Fetch', fromFetchRequest)
+  const beginQuorumEpoch = asking('BeginQuorumEpoch', fromBeginQuorumEpochRequest)
   return {
     Vote: asking('Vote', fromVoteRequest),
-    BeginQuorumEpoch: asking('BeginQuorumEpoch', fromBeginQuorumEpochRequest),
+    BeginQuorumEpoch: (request, context) => {
+      const errorCode = founding.refusalOf(request, request.topics[0]?.partitions[0]?.leaderId ?? NO_NODE)
+      // A voter with an uncommitted founding must still learn of its leader.
+      return errorCode === OTHER_FOUNDING ? { errorCode, topics: [] } : beginQuorumEpoch(request, context)
+    },
     EndQuorumEpoch: asking('EndQuorumEpoch', fromEndQuorumEpochRequest),
     Fetch: (request, context) => {
       const errorCode = founding.refusalOf(request, request.replicaState.replicaId)

@@ -6,6 +6,7 @@ import { defineApi, type RequestBody, type ResponseBody } from '../schema/define
 import { array, int16, int32, leaderEpoch, nodeId, string, struct, uuid } from '../schema/field.ts'
 import { onCluster } from '../schema/resource.ts'
 import { listenerFields, nodeEndpointFields } from './endpoint-fields.ts'
+import { foundingFields } from './founding-fields.ts'
 
 export const beginQuorumEpoch = defineApi({
   key: 53,
@@ -33,6 +34,7 @@ export const beginQuorumEpoch = defineApi({
       }),
     ),
     leaderEndpoints: array(struct(listenerFields), { versions: '1+', default: [], ignorable: true }),
+    ...foundingFields('1+', 10_000),
   },
   response: {
     errorCode: int16({ default: 0 }),

@@ -6,6 +6,7 @@ import { defineApi, type RequestBody, type ResponseBody } from '../schema/define
 import { array, bool, int16, int32, int64, nodeId, string, struct, uuid } from '../schema/field.ts'
 import { onCluster } from '../schema/resource.ts'
 import { listenerFields } from './endpoint-fields.ts'
+import { foundingFields } from './founding-fields.ts'
 
 export const brokerRegistration = defineApi({
   key: 62,
@@ -32,9 +33,7 @@ export const brokerRegistration = defineApi({
      * Not part of Kafka's schema.
      */
     acknowledgesUnflushed: bool({ tag: 10_000, default: false, ignorable: true }),
-    /** These two name the founding that the broker's metadata has, as in Fetch. Not part of Kafka's schema. */
-    foundedAtMs: int64({ tag: 10_001, default: 0, ignorable: true }),
-    voterDirectoryIds: array(uuid(), { tag: 10_002, default: [], ignorable: true }),
+    ...foundingFields('0+', 10_001),
   },
   response: {
     throttleTimeMs: int32({ default: 0 }),

@@ -23,6 +23,7 @@ import {
 } from '../schema/field.ts'
 import { clusterUse, onCluster, onTopics, topicUse } from '../schema/resource.ts'
 import { joinEndpoints, joinTopics } from '../schema/route.ts'
+import { foundingFields } from './founding-fields.ts'
 
 /** Kafka refuses a false follower with an error for each partition. */
 const AS_REPLICA = { ...clusterUse('ClusterAction'), errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED }
@@ -122,9 +123,7 @@ export const fetch = defineApi({
     ),
     /** The `feature.level.hold` of a replica of the metadata log; −1 without one. Not part of Kafka's schema. */
     heldFeatureLevel: int16({ versions: '17+', tag: 10_002, default: -1, ignorable: true }),
-    /** These two say which founding of the cluster a replica of the metadata log has. Not part of Kafka's schema. */
-    foundedAtMs: int64({ versions: '17+', tag: 10_003, default: 0, ignorable: true }),
-    voterDirectoryIds: array(uuid(), { versions: '17+', tag: 10_004, default: [], ignorable: true }),
+    ...foundingFields('17+', 10_003),
   },
   response: {
     throttleTimeMs: int32({ versions: '1+', default: 0, ignorable: true }),

@@ -171,6 +171,7 @@ export class Follower extends Role {
     const { replica } = this
     const { log } = replica
     if (response.diverging !== null) {
+      if (response.diverging.endOffset < log.logStartOffset) replica.tellLeaderIsBehind()
       const offset = log.truncationOffset(response.diverging)
       if (offset >= log.logEndOffset || offset < log.logStartOffset) return this.#onFailure()
       this.#onLeaderAlive()

@@ -214,6 +214,8 @@ export class Driver {
         return this.disk.prune(effect.logStartOffset)
       case 'high-watermark':
         return this.#applySoon(effect.offset)
+      case 'leader-is-behind':
+        throw new Error('a leader lacks committed records')
       case 'voter-is-alive':
       case 'voter-refused':
       case 'leadership':

@@ -42,13 +42,20 @@ interface RecoveryRequest {
   /** The controller to rebuild; null if there was only one. */
   readonly nodeId: number | null
   readonly execute: boolean
+  /** Whether to execute although some brokers' folders are not among the sources. */
+  readonly allowMissing: boolean
 }
 
 export interface QuorumRecovery {
   readonly nodeId: NodeId
   readonly clusterId: string
   /** The newest copy comes first, and is the one that is used. */
-  readonly copies: readonly { readonly path: string; readonly nodeId: NodeId; readonly endOffset: Offset }[]
+  readonly copies: readonly {
+    readonly path: string
+    readonly nodeId: NodeId
+    readonly epoch: number
+    readonly endOffset: Offset
+  }[]
   readonly topicCount: number
   /** Registered brokers that were not compared. One of them may have a newer copy. */
   readonly unseenBrokers: readonly NodeId[]
@@ -70,6 +77,7 @@ export async function recoverQuorum({
   sources,
   nodeId,
   execute,
+  allowMissing,
 }: RecoveryRequest): Promise<QuorumRecovery> {
   const env = repairEnv()
   const copies: Copy[] = []
@@ -81,6 +89,8 @@ export async function recoverQuorum({
   const { clusterId, image, voters } = newest
   const isKept = (id: NodeId): boolean => id !== voter.id && copies.some((copy) => copy.nodeId === id)
   const lost = [...image.brokers.keys()].filter((id) => !isKept(id))
+  const unseenBrokers = lost.filter((id) => id !== voter.id)
+  if (execute && !allowMissing && unseenBrokers.length > 0) throw missingFolders(unseenBrokers)
   const target = resolve(dataDir)
   try {
     requireUnused(env, target)
@@ -91,9 +101,14 @@ export async function recoverQuorum({
   return {
     nodeId: voter.id,
     clusterId,
-    copies: copies.map((copy) => ({ path: copy.path, nodeId: copy.nodeId, endOffset: copy.endOffset })),
+    copies: copies.map((copy) => ({
+      path: copy.path,
+      nodeId: copy.nodeId,
+      epoch: copy.lastEpoch,
+      endOffset: copy.endOffset,
+    })),
     topicCount: image.topics.size,
-    unseenBrokers: lost.filter((id) => id !== voter.id),
+    unseenBrokers,
     removedVoters: voters.without(voter.id).voters.map(({ id }) => id),
   }
 }
@@ -117,8 +132,7 @@ async function readCopy(env: RepairEnv, path: string): Promise<Copy> {
 
 function requireOneCluster(newest: Copy, copies: readonly Copy[]): void {
   const other = copies.find(
-    ({ clusterId, voters }) =>
-      clusterId !== newest.clusterId || !isSameFounding(foundingOf(voters), foundingOf(newest.voters)),
+    (copy) => copy.clusterId !== newest.clusterId || !isSameFounding(foundingOf(copy), foundingOf(newest)),
   )
   if (other === undefined) return
   const [one, two] = [newest, other].map(({ path, image }) => `${path} (topics: ${image.topics.size})`)
@@ -139,6 +153,14 @@ function chosenVoter({ voters }: VoterSet, nodeId: number | null): Voter {
   )
 }
 
+function missingFolders(brokers: readonly NodeId[]): StartupError {
+  return new StartupError(
+    'CONFIG_INVALID',
+    `the folders of these brokers are missing: ${brokers.join(', ')}. If they have newer metadata, acknowledged records can be lost`,
+    'Add them to --from. If they are lost for good, add --allow-missing.',
+  )
+}
+
 function requireUnused({ disk }: RepairEnv, path: string): void {
   const nodeFiles = new Set([METADATA_FOLDER, ...IDENTITY_FILES])
   const entries = disk.exists(path) ? disk.list(path) : []
@@ -147,7 +169,7 @@ function requireUnused({ disk }: RepairEnv, path: string): void {
   throw new StartupError(
     'DATA_FOLDER_FOREIGN',
     `${path} is not empty: it has ${found.name}`,
-    'Stop its node, and move all that the folder holds to another place.',
+    'Name the folder of a controller that has lost its data. If that one has started since, stop it and move its files to another place.',
   )
 }
 

@@ -93,7 +93,7 @@ export class QuorumWatch {
     env.log.warn(
       { voters: size, needed: majority, silent: names(silent) },
       silent.length === 0
-        ? 'no active controller yet: an election is under way'
+        ? 'no active controller yet: an election is under way. If most controllers have lost their data, it never ends: see `millrace quorum recover`'
         : 'no active controller: start the voters that do not answer, or check that this node can reach them',
     )
   }

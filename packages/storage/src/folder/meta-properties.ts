@@ -61,7 +61,9 @@ export function readMetaProperties(disk: Disk, path: string): MetaProperties | n
   const isThere = disk.exists(file)
   const properties = readOne(disk, file) ?? readOne(disk, `${path}/${COPY}`)
   if (properties !== null || (!isThere && !disk.exists(`${path}/${METADATA_FOLDER}`))) return properties
-  const advice = 'Restore it, with the cluster.id, directory.id and node.id that this node had.'
+  const advice =
+    'Restore it, with the cluster.id, directory.id and node.id that this node had. ' +
+    'But if `millrace quorum recover` was interrupted here, empty the folder and repeat that command.'
   throw new DamagedFileError(file, advice, isThere ? 'damaged' : 'missing')
 }
 
