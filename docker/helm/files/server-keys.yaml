@@ -105,6 +105,7 @@ delete.topic.enable: {"type":"boolean"}
 num.partitions: {"type":"int","min":1,"max":2147483647,"valid":"1 … 2147483647"}
 default.replication.factor: {"type":"int","min":1,"max":32767,"valid":"1 … 32767"}
 max.partitions.per.request: {"type":"int","min":1,"max":1000000,"valid":"1 … 1000000"}
+cordoned.log.dirs: {"type":"list","valid":"`*` or empty"}
 group.min.session.timeout.ms: {"type":"int","min":0,"unit":"ms","valid":"≥ 0"}
 group.max.session.timeout.ms: {"type":"int","min":0,"unit":"ms","valid":"≥ 0"}
 group.initial.rebalance.delay.ms: {"type":"int","min":0,"unit":"ms","valid":"≥ 0"}

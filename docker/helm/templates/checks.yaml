@@ -135,6 +135,8 @@
   {{- range $key, $value := .Values.config }}
     {{- if or (hasKey $own $key) (eq $key "security.transition") }}
       config: the chart decides {{ $key }}. Remove it, and use the values controllers, external, tls, auth and insecure.
+    {{- else if eq $key "cordoned.log.dirs" }}
+      config: {{ $key }} has no effect here. Remove it, and run `millrace broker cordon`.
     {{- else if and (eq $key "default.replication.factor") (gt (int $value) (int $.Values.brokers)) }}
       config: {{ $key }} exceeds the number of brokers. Lower it, or raise brokers.
     {{- end }}

@@ -19,6 +19,7 @@ import { type NodeId } from '@millrace/base'
 import { ErrorCode, metadataRecord, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
 import { tooLongValue, tooMuchConfig } from './config-limits.ts'
 import { changesForConfig } from './config-consequences.ts'
+import { CORDON_KEY } from './cordon.ts'
 import { type Decision, type DecisionContext, isRefusal, type Refusal, refusal } from './decision.ts'
 import { formerFlushPolicies } from './flush-policies.ts'
 import { internalConfigProblem } from './internal-topic-rules.ts'
@@ -220,6 +221,8 @@ function findBroker(
       return elements(effectiveBrokerConfig(name, key, sources).value)
     },
     invalid(changed) {
+      if (resourceName === ALL_BROKERS && changed.has(CORDON_KEY))
+        return `${CORDON_KEY} can't be a default for all brokers: name one broker.`
       for (const [name, text] of changed) {
         const problem = config.brokerKeys.invalidEntry(name, text)
         if (problem !== null) return problem

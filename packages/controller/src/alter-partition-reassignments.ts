@@ -4,8 +4,9 @@
  * replicas removed.
  */
 import type { NodeId } from '@millrace/base'
-import type { BrokersImage, LocatedPartition, PartitionImage } from '@millrace/metadata'
+import type { LocatedPartition, MetadataImage, PartitionImage } from '@millrace/metadata'
 import { ErrorCode, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
+import { cordonProblem } from './cordon.ts'
 import { type Decision, type DecisionContext, type Refusal, refusal, UNKNOWN_PARTITION } from './decision.ts'
 import type { WantedPartition } from './partition-change.ts'
 import { PartitionChanges } from './partition-changes.ts'
@@ -20,23 +21,23 @@ type Plan = Required<Pick<WantedPartition, 'replicas' | 'addingReplicas' | 'remo
 /**
  * A new reassignment replaces one in progress; null instead of replicas cancels it.
  * Errors by partition: UNKNOWN_TOPIC_OR_PARTITION, INVALID_REPLICA_ASSIGNMENT (no replicas, a duplicate, an
- * unregistered broker, or no in-sync replica would be left), INVALID_REPLICATION_FACTOR (changed although the request
- * forbids it), NO_REASSIGNMENT_IN_PROGRESS.
+ * unregistered broker, a new replica on a cordoned one, or no in-sync replica would be left),
+ * INVALID_REPLICATION_FACTOR (changed although the request forbids it), NO_REASSIGNMENT_IN_PROGRESS.
  */
 export function handleAlterPartitionReassignments(
   request: Request,
   context: Pick<DecisionContext, 'image' | 'config'>,
 ): Decision<Response> {
-  const { brokers, topics } = context.image
+  const { image } = context
   const changes = new PartitionChanges(context)
   const responses = request.topics.map(({ name, partitions }) => {
-    const topic = topics.byName(name)
+    const topic = image.topics.byName(name)
     return {
       name,
       partitions: partitions.map((asked) => {
         const located = topic && changes.find(topic, asked.partitionIndex)
         const outcome =
-          located === undefined ? UNKNOWN_PARTITION : reassign(located, asked, brokers, request, changes)
+          located === undefined ? UNKNOWN_PARTITION : reassign(located, asked, image, request, changes)
         return { partitionIndex: asked.partitionIndex, ...outcome }
       }),
     }
@@ -51,7 +52,7 @@ const DONE = { errorCode: ErrorCode.NONE, errorMessage: null }
 function reassign(
   located: LocatedPartition,
   { replicas }: PartitionRequest,
-  brokers: BrokersImage,
+  image: MetadataImage,
   { allowReplicationFactorChange }: Request,
   changes: PartitionChanges,
 ): Refusal | typeof DONE {
@@ -59,7 +60,7 @@ function reassign(
   const problem =
     replicas === null
       ? cancelProblem(partition)
-      : (targetProblem(replicas, brokers) ??
+      : (targetProblem(replicas, partition, image) ??
         (allowReplicationFactorChange ? null : factorProblem(replicas, partition)))
   if (problem !== null) return problem
   const plan = replicas === null ? cancellation(partition) : reassignment(partition, replicas)
@@ -81,7 +82,11 @@ function cancelProblem(partition: PartitionImage): Refusal | null {
     : refusal(ErrorCode.NO_REASSIGNMENT_IN_PROGRESS, 'The partition is not being reassigned.')
 }
 
-function targetProblem(replicas: readonly NodeId[], brokers: BrokersImage): Refusal | null {
+function targetProblem(
+  replicas: readonly NodeId[],
+  partition: PartitionImage,
+  image: MetadataImage,
+): Refusal | null {
   const invalid = (reason: string): Refusal => refusal(ErrorCode.INVALID_REPLICA_ASSIGNMENT, reason)
   if (replicas.length === 0) return invalid('The manual partition assignment includes an empty replica list.')
   if (new Set(replicas).size !== replicas.length) {
@@ -89,7 +94,10 @@ function targetProblem(replicas: readonly NodeId[], brokers: BrokersImage): Refu
       `The manual partition assignment includes a broker more than once: ${replicas.join(', ')}.`,
     )
   }
-  const stranger = replicas.find((id) => !brokers.has(id))
+  const added = replicas.filter((id) => !partition.replicas.includes(id))
+  const cordon = cordonProblem(image, added)
+  if (cordon !== null) return invalid(cordon)
+  const stranger = replicas.find((id) => !image.brokers.has(id))
   return stranger === undefined
     ? null
     : invalid(

@@ -1,5 +1,6 @@
 /** The config keys that the controller's decisions depend on. */
 import { configArea, INT_MAX, intKey } from '@millrace/base'
+import { cordonKeys } from './cordon.ts'
 
 export const controllerArea = configArea(
   {
@@ -21,6 +22,7 @@ export const controllerArea = configArea(
       max: 1_000_000,
       text: 'The maximum number of partitions, and thereby topics, that one request may create. (ours)',
     }),
+    ...cordonKeys,
   },
   (values) => ({
     defaultPartitions: values['num.partitions'],

@@ -78,14 +78,14 @@ function newReplicas(
   context: DecisionContext,
   placedBefore: number,
 ): Assignment | Refusal {
-  const { brokers } = context.image
+  const { image } = context
   const existing = topic.partitions.length
   const replicationFactor = replicationFactorOf(topic) ?? context.config.defaultReplicationFactor
   if (assignments !== null) {
     const replicas = assignments.map(({ brokerIds }) => brokerIds)
-    return manualAssignment(brokers, replicas, replicationFactor, existing)
+    return manualAssignment(image, replicas, replicationFactor, existing)
   }
-  return placedAssignment(brokers, {
+  return placedAssignment(image, topic.name, {
     partitions: count - existing,
     replicationFactor,
     start: context.random.placementStart + placedBefore,

@@ -152,7 +152,7 @@ function placed(
       'Replication factor must be larger than 0, or -1 to use the default value.',
     )
   }
-  return placedAssignment(image.brokers, {
+  return placedAssignment(image, topic.name, {
     partitions: numPartitions === -1 ? config.defaultPartitions : numPartitions,
     replicationFactor: replicationFactor === -1 ? config.defaultReplicationFactor : replicationFactor,
     start: random.placementStart + placedBefore,
@@ -186,7 +186,7 @@ function assigned(
     }
     replicas[partitionIndex] = brokerIds
   }
-  return manualAssignment(context.image.brokers, replicas, null, 0)
+  return manualAssignment(context.image, replicas, null, 0)
 }
 
 function topicRecords(name: string, topicId: Uuid, plan: Plan, image: MetadataImage): MetadataRecord[] {

@@ -5,6 +5,7 @@
 import { INTERNAL_TOPICS, type MetadataImage, type TopicImage, TRANSACTIONS_TOPIC } from '@millrace/metadata'
 import { ErrorCode, type RequestOf } from '@millrace/protocol'
 import { handleAlterPartitionReassignments, isInProgress } from './alter-partition-reassignments.ts'
+import { isCordoned } from './cordon.ts'
 import type { Decision, DecisionContext } from './decision.ts'
 import { availableBrokers, placeReplicas } from './replica-placement.ts'
 
@@ -19,7 +20,7 @@ export interface InternalTopicsGrowth {
 
 /**
  * Skips partitions that already have the configured replication factor, or as many replicas as there are available
- * brokers.
+ * brokers without a cordon.
  */
 export function growInternalTopics(context: Known): Decision<InternalTopicsGrowth> {
   const topics = [...internalTopics(context.image)].flatMap((topic) => grown(topic, context) ?? [])
@@ -42,7 +43,7 @@ function* internalTopics({ topics }: MetadataImage): Generator<TopicImage> {
 
 /** Existing replicas are kept. The new order spreads the preferred leaders over all brokers. */
 function grown({ name, partitions }: TopicImage, { image, config }: Known): ReassignedTopic | null {
-  const available = availableBrokers(image.brokers)
+  const available = availableBrokers(image.brokers).filter(({ id }) => !isCordoned(image, id))
   const configured =
     name === TRANSACTIONS_TOPIC ? config.transactionsReplicationFactor : config.internalReplicationFactor
   const replicationFactor = Math.min(configured, available.length)

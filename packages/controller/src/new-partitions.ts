@@ -3,8 +3,9 @@
  * records that create them. CreateTopics and CreatePartitions share this.
  */
 import { type LeaderEpoch, NO_NODE, type NodeId, type Uuid } from '@millrace/base'
-import { type BrokersImage, isAvailable } from '@millrace/metadata'
+import { type BrokersImage, isAvailable, isInternalTopic, type MetadataImage } from '@millrace/metadata'
 import { ErrorCode, metadataRecord, type MetadataRecord } from '@millrace/protocol'
+import { cordonProblem, isCordoned } from './cordon.ts'
 import { type Refusal, refusal } from './decision.ts'
 import { directoryOf } from './log-directory.ts'
 import {
@@ -18,7 +19,12 @@ import {
 /** Replicas of each new partition, or why they can't be placed. */
 export type Assignment = { readonly replicas: readonly (readonly NodeId[])[] }
 
-export function placedAssignment(brokers: BrokersImage, placement: Placement): Assignment | Refusal {
+export function placedAssignment(
+  image: MetadataImage,
+  topic: string,
+  placement: Placement,
+): Assignment | Refusal {
+  const { brokers } = image
   const available = availableBrokers(brokers)
   const { replicationFactor } = placement
   if (replicationFactor > brokers.size) {
@@ -34,7 +40,35 @@ export function placedAssignment(brokers: BrokersImage, placement: Placement): A
       `Unable to replicate the partition: none of ${brokers.size} registered broker(s) is live. Start the brokers that are down.`,
     )
   }
-  return { replicas: placeReplicas(available, unavailableBrokers(brokers), placement) }
+  return isInternalTopic(topic) ? cordonedLast(image, placement) : withoutCordoned(image, placement)
+}
+
+function withoutCordoned(image: MetadataImage, placement: Placement): Assignment | Refusal {
+  const all = [...image.brokers.values()]
+  const open = all.filter(({ id }) => !isCordoned(image, id))
+  const available = availableAmong(open)
+  if (available.length === 0 || placement.replicationFactor > open.length) {
+    const ids = all.map(({ id }) => id)
+    return refusal(
+      ErrorCode.INVALID_REPLICATION_FACTOR,
+      `Unable to replicate the partition ${placement.replicationFactor} time(s). ${cordonProblem(image, ids)}`,
+    )
+  }
+  const reserve = open.filter((broker) => !available.includes(broker))
+  return { replicas: placeReplicas(available, reserve, placement) }
+}
+
+/**
+ * An internal topic uses cordoned brokers if too few others are available. A refusal would stop all groups or
+ * transactions, and fewer replicas would put their state at risk.
+ */
+function cordonedLast(image: MetadataImage, placement: Placement): Assignment {
+  const available = availableBrokers(image.brokers)
+  const open = available.filter(({ id }) => !isCordoned(image, id))
+  if (open.length === 0 || placement.replicationFactor > available.length)
+    return { replicas: placeReplicas(available, unavailableBrokers(image.brokers), placement) }
+  const cordoned = available.filter((broker) => !open.includes(broker))
+  return { replicas: placeReplicas(open, cordoned, placement) }
 }
 
 /**
@@ -43,14 +77,15 @@ export function placedAssignment(brokers: BrokersImage, placement: Placement): A
  * @param firstPartition index of the first new partition, for messages
  */
 export function manualAssignment(
-  brokers: BrokersImage,
+  image: MetadataImage,
   replicas: readonly (readonly NodeId[])[],
   replicationFactor: number | null,
   firstPartition: number,
 ): Assignment | Refusal {
   const expected = replicationFactor ?? replicas[0]?.length ?? 0
   for (const [index, ids] of replicas.entries()) {
-    const problem = assignmentProblem(brokers, ids, expected, firstPartition + index)
+    const problem =
+      assignmentProblem(image.brokers, ids, expected, firstPartition + index) ?? cordonProblem(image, ids)
     if (problem !== null) return refusal(ErrorCode.INVALID_REPLICA_ASSIGNMENT, problem)
   }
   return { replicas }

@@ -3,7 +3,9 @@
  * partitions are reassigned or a broker of this id registers again. If the broker is still running, it finds out from
  * its next heartbeat.
  */
+import { ConfigResourceType } from '@millrace/metadata'
 import { ErrorCode, metadataRecord, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
+import { CORDON_KEY } from './cordon.ts'
 import { type Decision, type DecisionContext, refusal } from './decision.ts'
 import { changesForUnregistered } from './leader-election.ts'
 
@@ -23,5 +25,10 @@ export function handleUnregisterBroker({ brokerId }: Request, context: DecisionC
   }
   const unregistration = metadataRecord('UnregisterBrokerRecord', { brokerId, brokerEpoch: broker.epoch })
   const { records, uncleanElections } = changesForUnregistered(context, brokerId)
-  return { records: [...records, unregistration], response: {}, uncleanElections }
+  // A later broker with this id must not inherit the cordon.
+  const cordon = { resourceType: ConfigResourceType.BROKER, resourceName: String(brokerId), name: CORDON_KEY }
+  const lifted = image.configs.forBroker(brokerId).has(CORDON_KEY)
+    ? [metadataRecord('ConfigRecord', { ...cordon, value: null })]
+    : []
+  return { records: [...records, ...lifted, unregistration], response: {}, uncleanElections }
 }

@@ -145,6 +145,8 @@ export function kafkaKeyRule(key: string): 'harmless' | Guard | null {
 
 /** For a key in `configTable`. @returns null unless only Kafka takes the value */
 export function kafkaValueRule(key: string, value: string): 'harmless' | Guard | null {
+  // The controller sees only a cordon that is set at run time.
+  if (key === 'cordoned.log.dirs' && value.trim() !== '') return 'harmless'
   return KAFKAS_VALUES.get(`${key}=${value.trim()}`) ?? null
 }
 

@@ -50,6 +50,11 @@ test('a harmless key never stops the start, wherever it is set', async () => {
   }
 })
 
+test.for(['*', '/data'])('the cordon %s in a file is ignored with a warning', async (value) => {
+  const { warnings } = await loadConfig(properties(`cordoned.log.dirs=${value}`))
+  expect(warnings).toEqual([expect.stringContaining(`cordoned.log.dirs=${value}`)])
+})
+
 /** Each guard, with a value that it refuses, and lines that it accepts. */
 const GUARDED: readonly (readonly [key: string, refused: string, accepted: string])[] = [
   ['alter.config.policy.class.name', 'com.acme.Policy', ''],
