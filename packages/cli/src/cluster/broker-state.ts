@@ -1,7 +1,14 @@
 import type { BrokerDescription } from '@millrace/client'
+import type { BrokerWithCordon } from './cordon.ts'
 
 /** A broker's state, as tables show it. */
 export function brokerState({ isFenced, isDiskFull }: BrokerDescription): 'fenced' | 'full' | 'up' {
   if (isFenced) return 'fenced'
   return isDiskFull ? 'full' : 'up'
+}
+
+/** Trouble comes first, so only a broker that is up shows as cordoned. */
+export function stateWithCordon(broker: BrokerWithCordon): string {
+  const state = brokerState(broker)
+  return state === 'up' && broker.isCordoned === true ? 'cordoned' : state
 }

@@ -2,6 +2,7 @@ import type { Admin } from '@millrace/client'
 import { homelessPartition, planDrain } from '@millrace/placement'
 import { CliError } from '../program/cli-error.ts'
 import { defineCommand } from '../program/command.ts'
+import { drainCordoned, undoCordons } from '../cluster/cordon.ts'
 import { takeVote, type Vote, voteOf } from '../cluster/leaving-vote.ts'
 import { requireAllTopicsVisible } from '../cluster/topic-visibility.ts'
 import { addConnectionOptions, type ConnectionOptions, integer } from '../options/options.ts'
@@ -45,7 +46,7 @@ export default defineCommand<Options>({
       )
       .addHelpText(
         'after',
-        '\nThis takes three steps: the command moves the replicas to other brokers, you stop the broker, and a second call unregisters it. If the node is also a controller, the command takes its vote away before you stop it. An interrupted call can be repeated: it continues where it stopped.',
+        '\nThis takes three steps: the command moves the replicas to other brokers, you stop the broker, and a second call unregisters it. If the node is also a controller, the command takes its vote away before you stop it. The broker is cordoned while its replicas move; to keep it empty until it stops, run `millrace broker cordon` first. An interrupted call can be repeated: it continues where it stopped.',
       )
     addConnectionOptions(command)
   },
@@ -116,17 +117,33 @@ interface DrainOptions {
 }
 
 /**
- * After a failure or Ctrl-C, throttled moves are cancelled, because nothing would remove their throttle later.
+ * Cordons a running broker only for the time of the moves, because a script may drain it and then use it again.
  * @returns whether the broker had any replicas
  */
 async function drain(admin: Admin, id: number, options: DrainOptions): Promise<boolean> {
+  const { output, signal } = options
+  const state = await readClusterState(admin, signal)
+  if (drainMoves(state, id).length === 0) return false
+  const isRunning = state.brokers.some(({ nodeId, isFenced }) => nodeId === id && !isFenced)
+  await drainCordoned(admin, isRunning ? [id] : [], { waitMs: WAIT_MS, output, signal }, async (added) => {
+    await moveAndCleanUp(admin, id, options)
+    await undoCordons(admin, added, output)
+    if (added.length > 0)
+      output.note(
+        `new topics can use broker ${id} again. To keep it empty until it stops, run \`millrace broker cordon ${id}\`, and repeat this command.`,
+      )
+  })
+  return true
+}
+
+/** After a failure or Ctrl-C, throttled moves are cancelled, because nothing would remove their throttle later. */
+async function moveAndCleanUp(admin: Admin, id: number, options: DrainOptions): Promise<void> {
   const { throttle, output, signal } = options
   const batches = new MoveBatches(admin, { label: `drain broker ${id}`, ...options })
   try {
-    const hadReplicas = await moveAll(id, batches, options)
+    await moveAll(id, batches, options)
     if (throttle !== undefined)
       await patiently({ waitMs: WAIT_MS, output, signal }, () => batches.removeThrottles())
-    return hadReplicas
   } catch (error) {
     if (throttle !== undefined) await batches.abandon()
     else if (signal.aborted) output.note(MOVES_CONTINUE)
@@ -135,23 +152,19 @@ async function drain(admin: Admin, id: number, options: DrainOptions): Promise<b
 }
 
 /**
- * Moves replicas away until the broker is empty. That can take several rounds, because topics may be created
- * on the broker, or deleted, during a move.
- * @returns whether the broker had any replicas
+ * Moves replicas away until the broker is empty. That can take several rounds, because topics may be deleted during a
+ * move, or created on a broker that has no cordon.
  */
-async function moveAll(id: number, batches: MoveBatches, { output, signal }: DrainOptions): Promise<boolean> {
-  const planned = [drainMoves(await batches.readState(), id)]
-  if (planned[0]!.length === 0) return false
+async function moveAll(id: number, batches: MoveBatches, { output, signal }: DrainOptions): Promise<void> {
   await patiently({ waitMs: WAIT_MS, output, signal }, async (onProgress) => {
     for (;;) {
-      const moves = planned.pop() ?? drainMoves(await batches.readState(), id)
+      const moves = drainMoves(await batches.readState(), id)
       if (moves.length === 0) return
       output.note(`moving ${plural(moves.length, 'replica')} from broker ${id} to others`)
       await batches.run(moves, onProgress)
     }
   })
   output.note(`broker ${id} has no replicas any more`)
-  return true
 }
 
 /**
@@ -173,9 +186,10 @@ function drainMoves(state: ClusterState, id: number): readonly Reassignment[] {
     return moves.map(({ topic, partition, replicas }) => ({ topic, partition, replicas }))
   }
   const others = brokers.filter(({ isClosed }) => !isClosed).length
+  const hasCordons = state.brokers.some(({ nodeId, isCordoned }) => nodeId !== id && isCordoned === true)
   throw new CliError(
     'TOO_FEW_BROKERS',
-    `topic ${homeless.topic} has ${plural(homeless.replicas.length, 'replica')}, and without broker ${id} there ${others === 1 ? 'is' : 'are'} only ${plural(others, 'live broker')}${state.brokers.some(({ isDiskFull }) => isDiskFull) ? ' with free disk space' : ''}`,
+    `topic ${homeless.topic} has ${plural(homeless.replicas.length, 'replica')}, and without broker ${id} there ${others === 1 ? 'is' : 'are'} only ${plural(others, 'live broker')}${state.brokers.some(({ isDiskFull }) => isDiskFull) ? ' with free disk space' : ''}${hasCordons ? ' without a cordon' : ''}`,
     'Start another broker, or give the topic fewer replicas with `millrace partition reassign`. --force gives up its replicas.',
   )
 }

@@ -1,5 +1,6 @@
 import { formatEndpoint } from '@millrace/client'
-import { brokerState } from '../cluster/broker-state.ts'
+import { stateWithCordon } from '../cluster/broker-state.ts'
+import { withCordons } from '../cluster/cordon.ts'
 import { defineCommand } from '../program/command.ts'
 import { describeAllTopics, partitionCounts } from '../cluster/hosted-partitions.ts'
 import { addConnectionOptions, type ConnectionOptions } from '../options/options.ts'
@@ -15,7 +16,7 @@ export default defineCommand<ConnectionOptions>({
   async run({ options, output }) {
     const { withAdmin } = await import('../connection/client-session.ts')
     const [listed, topics] = await withAdmin(options, (admin) =>
-      Promise.all([admin.listBrokers(), describeAllTopics(admin)]),
+      Promise.all([admin.listBrokers().then((all) => withCordons(admin, all)), describeAllTopics(admin)]),
     )
     const { byBroker } = partitionCounts(topics)
     const brokers = listed.map((broker) => ({
@@ -36,7 +37,7 @@ export default defineCommand<ConnectionOptions>({
         ],
         brokers.map((broker) => [
           broker.nodeId,
-          brokerState(broker),
+          stateWithCordon(broker),
           formatEndpoint(broker),
           broker.rack ?? '',
           broker.leads,

@@ -5,7 +5,8 @@ import {
   MillraceError,
   type QuorumDescription,
 } from '@millrace/client'
-import { brokerState } from '../cluster/broker-state.ts'
+import { stateWithCordon } from '../cluster/broker-state.ts'
+import { type BrokerWithCordon, withCordons } from '../cluster/cordon.ts'
 import { defineCommand } from '../program/command.ts'
 import { describeAllTopics, type PartitionCounts, partitionCounts } from '../cluster/hosted-partitions.ts'
 import { addConnectionOptions, type ConnectionOptions } from '../options/options.ts'
@@ -22,7 +23,7 @@ const QUORUM_TIMEOUT_MS = 3000
 
 interface Description {
   readonly clusterId: string
-  readonly brokers: Awaited<ReturnType<Admin['listBrokers']>>
+  readonly brokers: readonly BrokerWithCordon[]
   /** Null while there is no leader; `untold` for clusters that use ZooKeeper. */
   readonly quorum: QuorumDescription | null | 'untold'
   readonly features: readonly FeatureDescription[]
@@ -56,7 +57,13 @@ async function describe(admin: Admin, timeoutMs: number): Promise<Description> {
     quorumIfLed(admin, Math.min(timeoutMs, QUORUM_TIMEOUT_MS)),
     admin.describeFeatures(),
   ])
-  return { clusterId, brokers, quorum, features, counts: partitionCounts(topics) }
+  return {
+    clusterId,
+    brokers: await withCordons(admin, brokers),
+    quorum,
+    features,
+    counts: partitionCounts(topics),
+  }
 }
 
 async function quorumIfLed(admin: Admin, timeoutMs: number): Promise<Description['quorum']> {
@@ -70,8 +77,9 @@ async function quorumIfLed(admin: Admin, timeoutMs: number): Promise<Description
 }
 
 function descriptionText({ clusterId, brokers, quorum, features, counts }: Description): string {
-  const inState = (state: string): number => brokers.filter((broker) => brokerState(broker) === state).length
-  const states = ['up', 'full', 'fenced'].filter((state) => state === 'up' || inState(state) > 0)
+  const inState = (state: string): number =>
+    brokers.filter((broker) => stateWithCordon(broker) === state).length
+  const states = ['up', 'cordoned', 'full', 'fenced'].filter((state) => state === 'up' || inState(state) > 0)
   const leaderless = counts.leaderless === 0 ? '' : `, ${counts.leaderless} without a leader`
   const head = [
     `${paint('bold', 'cluster')}  ${clusterId}`,
@@ -90,7 +98,7 @@ function descriptionText({ clusterId, brokers, quorum, features, counts }: Descr
     ],
     brokers.map((broker) => [
       broker.nodeId,
-      brokerState(broker),
+      stateWithCordon(broker),
       formatEndpoint(broker),
       counts.byBroker.get(broker.nodeId)?.leads ?? 0,
       counts.byBroker.get(broker.nodeId)?.replicas ?? 0,

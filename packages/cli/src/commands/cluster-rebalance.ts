@@ -1,11 +1,13 @@
 import type { Admin } from '@millrace/client'
+import { planDrain } from '@millrace/placement'
 import { Option } from 'commander'
+import { drainCordoned, liftCordons } from '../cluster/cordon.ts'
 import { requireAllTopicsVisible } from '../cluster/topic-visibility.ts'
 import { duration } from '../options/duration.ts'
 import { addMoveOptions, brokerIds, CONCURRENCY, type MoveOptions } from '../options/move-options.ts'
 import { addConnectionOptions, type ConnectionOptions } from '../options/options.ts'
 import { defineCommand } from '../program/command.ts'
-import { readClusterState } from '../rebalance/cluster-state.ts'
+import { type ClusterState, readClusterState } from '../rebalance/cluster-state.ts'
 import { cancelMoves } from '../rebalance/move-batches.ts'
 import { patiently, WAIT_MS } from '../connection/patience.ts'
 import { planText } from '../rebalance/plan-text.ts'
@@ -33,7 +35,11 @@ export default defineCommand<Options>({
   configure(command) {
     command
       .option('--dry-run', 'print the plan, and change nothing')
-      .option('--brokers <ids>', 'the brokers that shall hold replicas; all others are emptied', brokerIds)
+      .option(
+        '--brokers <ids>',
+        'the brokers that shall hold replicas; all others are cordoned and emptied',
+        brokerIds,
+      )
     addMoveOptions(command)
       .addOption(
         new Option('--wait-timeout <time>', 'how long a broker may be down, or copying may gain nothing')
@@ -72,19 +78,48 @@ export default defineCommand<Options>({
   },
 })
 
-/** Prints the plan and the outcome as text. @returns the result for JSON */
+type Narrow = (state: ClusterState) => ClusterState
+
+/**
+ * Prints the plan and the outcome as text. With `brokers`, exactly the other brokers are cordoned afterwards.
+ * @param narrow leaves out the partitions that shall not be touched
+ * @returns the result for JSON
+ */
 export async function rebalance(
   admin: Admin,
   options: Options,
   output: Output,
   signal: AbortSignal,
+  narrow: Narrow = (state) => state,
+): Promise<object> {
+  const { brokers, waitTimeout = WAIT_MS, dryRun = false } = options
+  const run = (): Promise<object> => planAndRun(admin, options, output, signal, narrow)
+  if (brokers === undefined || dryRun) return await run()
+  const patience = { waitMs: waitTimeout, output, signal }
+  const leaving = await patiently(patience, async () => {
+    await requireAllTopicsVisible(admin, { signal })
+    const state = narrow(await readClusterState(admin, signal))
+    // A list of brokers that allows no plan must fail before it changes a cordon.
+    rebalancePlan(state, brokers, planDrain)
+    await liftCordons(admin, brokers, output)
+    return state.brokers.map(({ nodeId }) => nodeId).filter((id) => !brokers.includes(id))
+  })
+  return await drainCordoned(admin, leaving, patience, run)
+}
+
+async function planAndRun(
+  admin: Admin,
+  options: Options,
+  output: Output,
+  signal: AbortSignal,
+  narrow: Narrow,
 ): Promise<object> {
   const { brokers, throttle, concurrency = CONCURRENCY, waitTimeout = WAIT_MS, dryRun = false } = options
   const startMs = performance.now()
   const patience = { waitMs: dryRun ? 0 : waitTimeout, output, signal }
   const plan = await patiently(patience, async () => {
     await requireAllTopicsVisible(admin, { signal })
-    return rebalancePlan(await readClusterState(admin, signal), brokers)
+    return rebalancePlan(narrow(await readClusterState(admin, signal)), brokers)
   })
   if (output.format === 'text') output.result({}, () => planText(plan))
   for (const warning of plan.warnings) output.note(`warning: ${warning}`)
@@ -94,7 +129,13 @@ export async function rebalance(
     output.note(`the plan takes over ${plural(plan.alreadyMoving, 'move')} in progress${rate}`)
   }
   if (dryRun) return { ...plan, completed: false }
-  const { warnings } = await runRebalance(admin, plan, { ...patience, brokers, throttle, concurrency })
+  const { warnings } = await runRebalance(admin, plan, {
+    ...patience,
+    brokers,
+    throttle,
+    concurrency,
+    narrow,
+  })
   for (const warning of warnings) if (!plan.warnings.includes(warning)) output.note(`warning: ${warning}`)
   if (output.format === 'text' && plan.moves.length + plan.leaderChanges > 0)
     output.result({}, () => `rebalanced in ${formatAge(performance.now() - startMs)}`)

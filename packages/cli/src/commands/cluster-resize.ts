@@ -1,6 +1,7 @@
 import type { Admin } from '@millrace/client'
 import { Argument } from 'commander'
 import { addWaitOption, awaitBrokers, type WaitOptions } from '../cluster/broker-wait.ts'
+import { drainCordoned, liftCordons } from '../cluster/cordon.ts'
 import { describeAllTopics, partitionCounts } from '../cluster/hosted-partitions.ts'
 import { requireAllTopicsVisible } from '../cluster/topic-visibility.ts'
 import { withAdmin } from '../connection/client-session.ts'
@@ -9,17 +10,20 @@ import { addConnectionOptions } from '../options/options.ts'
 import { CliError, usageError } from '../program/cli-error.ts'
 import { defineCommand } from '../program/command.ts'
 import { type Patience, patiently } from '../connection/patience.ts'
-import { brokerList } from '../terminal/units.ts'
+import { partitionNames, readClusterState, strandedPartitions } from '../rebalance/cluster-state.ts'
+import { brokerList, plural } from '../terminal/units.ts'
 import { rebalance } from './cluster-rebalance.ts'
 
 interface Options extends WaitOptions, MoveOptions {
   readonly brokers: readonly number[]
 }
 
+type StepPatience = Patience & { readonly signal: AbortSignal }
+
 const HELP = `
 For tools that start and stop brokers, such as the Helm chart. Each step can be repeated.
 
-\`prepare\` empties the brokers that are not listed, so that they can be stopped. \`forget\` waits until they have stopped, and unregisters them. \`finish\` waits for the listed brokers, spreads the replicas over them, and then does \`forget\`.`
+\`prepare\` cordons and empties the brokers that are not listed, so that they can be stopped. \`forget\` waits until they have stopped, and unregisters them. \`finish\` waits for the listed brokers, spreads the replicas over them, and then does \`forget\`. Each step lifts the cordons of the listed brokers.`
 
 export default defineCommand<Options>({
   examples: [
@@ -48,9 +52,13 @@ export default defineCommand<Options>({
           return down.length === 0 ? null : `${brokerList(down)} must start`
         })
       const { leaving, loaded } = await patiently(patience, () => leavingBrokers(admin, brokers))
-      // A rebalance needs all listed brokers. Empty brokers can leave without it, as after a failed attempt to grow.
-      if (step === 'finish' || (step === 'prepare' && loaded.length > 0))
-        await rebalance(admin, options, output, signal)
+      await patiently(patience, () => liftCordons(admin, brokers, output))
+      if (step === 'finish') await spread(admin, options, patience)
+      if (step === 'prepare') {
+        // A rebalance needs all listed brokers. Empty brokers can leave without it, as after a failed attempt to grow.
+        if (loaded.length > 0) await rebalance(admin, options, output, signal)
+        await keepEmpty(admin, leaving, options, patience)
+      }
       if (step !== 'prepare' && leaving.length > 0) await forget(admin, brokers, patience)
       return leaving
     }
@@ -61,6 +69,44 @@ export default defineCommand<Options>({
     })
   },
 })
+
+/**
+ * Cordons the empty brokers, and moves what they got just before. This is needed after a rebalance too: a run that Helm
+ * has replaced with this one may have lifted the cordons as it ended.
+ */
+function keepEmpty(
+  admin: Admin,
+  leaving: readonly number[],
+  options: Options,
+  patience: StepPatience,
+): Promise<void> {
+  return drainCordoned(admin, leaving, patience, async (added) => {
+    if (added.length === 0) return
+    const { loaded } = await patiently(patience, () => leavingBrokers(admin, options.brokers))
+    if (loaded.length > 0) await rebalance(admin, options, patience.output, patience.signal)
+  })
+}
+
+/** Moves all that can be moved. @throws CliError if partitions went offline with the leaving brokers */
+async function spread(admin: Admin, options: Options, patience: StepPatience): Promise<void> {
+  const { brokers } = options
+  const { output, signal } = patience
+  await rebalance(admin, options, output, signal, (state) => {
+    const offline = new Set(strandedPartitions(state, brokers))
+    return { ...state, partitions: state.partitions.filter((each) => !offline.has(each)) }
+  })
+  const stranded = strandedPartitions(
+    await patiently(patience, () => readClusterState(admin, signal)),
+    brokers,
+  )
+  if (stranded.length === 0) return
+  const holders = [...new Set(stranded.flatMap(({ before }) => before))].filter((id) => !brokers.includes(id))
+  throw new CliError(
+    'PARTITIONS_WITHOUT_LEADER',
+    `${plural(stranded.length, 'partition')} went offline with ${brokerList(holders)}: ${partitionNames(stranded)}`,
+    `Start ${brokerList(holders)} again, and repeat the resize from \`prepare\`. With Helm, upgrade with the old number of brokers, and then with the new one. Or delete these topics, and repeat this step.`,
+  )
+}
 
 /** @returns the registered brokers that are not listed, and the unlisted ones that have replicas */
 async function leavingBrokers(

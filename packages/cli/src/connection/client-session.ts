@@ -130,7 +130,7 @@ function asCliError(error: MillraceError, { bootstrap }: ConnectionOptions): Cli
   // The producer's input failed, not the producer. The message already says how many records were sent.
   if (error.cause instanceof CliError) return new CliError(error.cause.code, error.message, error.cause.hint)
   if (error instanceof PartialFailureError) return ofSeveral(error)
-  if (needsHigherLevel(error)) return new CliError(error.code, error.message, null)
+  if (needsHigherLevel(error) || namesCordon(error)) return new CliError(error.code, error.message, null)
   if (isLeaderless(error)) {
     const message = `no controller is active, because a majority of them is missing or cannot agree: ${error.message}`
     return new CliError('NO_ACTIVE_CONTROLLER', message, LEADERLESS_HINT)
@@ -154,7 +154,7 @@ function ofSeveral({ code, failures, message }: PartialFailureError): CliError {
   const codes = new Set(errors.map((error) => error.code))
   const [only = code] = codes.size === 1 ? codes : []
   const isLevelTooLow = errors.every(needsHigherLevel)
-  const hint = isLevelTooLow ? null : (HINTS.get(only) ?? null)
+  const hint = isLevelTooLow || errors.every(namesCordon) ? null : (HINTS.get(only) ?? null)
   const left = errors.slice(isLevelTooLow ? 1 : NAMED_FAILURES_MAX)
   if (left.length === 0) return new CliError(code, message, hint)
   const shown = message.slice(0, message.indexOf(`; ${left[0]!.message}`))
@@ -164,6 +164,11 @@ function ofSeveral({ code, failures, message }: PartialFailureError): CliError {
 /** Whether the feature level of a Millrace cluster is too low. The broker's message then names the way out. */
 function needsHigherLevel({ code, message }: MillraceError): boolean {
   return code === 'UNSUPPORTED_VERSION' && message.includes('millrace.version')
+}
+
+/** Whether a cordon is the cause. The controller's message then says how to lift it. */
+function namesCordon({ message }: MillraceError): boolean {
+  return message.includes('cordoned.log.dirs')
 }
 
 /** Whether brokers kept answering, until the timeout, that no controller is active. */

@@ -43,6 +43,16 @@ export const commandTable: readonly (CommandEntry | CommandGroup | CommandFamily
         load: () => import('../commands/broker-can-stop.ts'),
       },
       {
+        name: 'cordon',
+        summary: 'keep new replicas off brokers',
+        load: () => import('../commands/broker-cordon.ts'),
+      },
+      {
+        name: 'uncordon',
+        summary: 'let cordoned brokers get new replicas again',
+        load: () => import('../commands/broker-uncordon.ts'),
+      },
+      {
         name: 'decommission',
         summary: 'move the replicas of a broker to others, then unregister it',
         load: () => import('../commands/broker-decommission.ts'),

@@ -1,6 +1,7 @@
 /** Reads what a plan needs to know about a cluster. */
-import { type Admin, type BrokerDescription, type OngoingReassignment, partitionName } from '@millrace/client'
+import { type Admin, type OngoingReassignment, partitionName } from '@millrace/client'
 import type { PlacedBroker, PlacedPartition, PlannedMove } from '@millrace/placement'
+import { type BrokerWithCordon, withCordons } from '../cluster/cordon.ts'
 import { describeAllTopics } from '../cluster/hosted-partitions.ts'
 
 /** Its `replicas` are those that it has once an ongoing move is done. */
@@ -13,7 +14,7 @@ export interface PartitionState extends PlacedPartition {
 }
 
 export interface ClusterState {
-  readonly brokers: readonly BrokerDescription[]
+  readonly brokers: readonly BrokerWithCordon[]
   /** Brokers that count as running, but did not report their sizes. */
   readonly silent: readonly number[]
   readonly partitions: readonly PartitionState[]
@@ -24,7 +25,7 @@ export async function readClusterState(admin: Admin, signal: AbortSignal): Promi
   // so that one that ends or starts meanwhile does not look like a higher replication factor.
   const earlier = await admin.listPartitionReassignments(null, { signal })
   const [brokers, topics, described] = await Promise.all([
-    admin.listBrokers({ signal }),
+    admin.listBrokers({ signal }).then((all) => withCordons(admin, all)),
     describeAllTopics(admin, { signal }),
     admin.describeReplicas(null, { signal }),
   ])
@@ -52,8 +53,22 @@ export async function readClusterState(admin: Admin, signal: AbortSignal): Promi
   return { brokers, silent: described.unreachable, partitions }
 }
 
-export function placedBroker({ nodeId, rack, isFenced, isDiskFull }: BrokerDescription): PlacedBroker {
-  return { id: nodeId, rack: rack || null, isClosed: isFenced || isDiskFull }
+export function placedBroker({
+  nodeId,
+  rack,
+  isFenced,
+  isDiskFull,
+  isCordoned,
+}: BrokerWithCordon): PlacedBroker {
+  return { id: nodeId, rack: rack || null, isClosed: isFenced || isDiskFull || isCordoned === true }
+}
+
+/** The partitions that are offline, and have a replica on a broker that is not wanted. */
+export function strandedPartitions(
+  { partitions }: ClusterState,
+  wanted: readonly number[],
+): PartitionState[] {
+  return partitions.filter(({ leader, before }) => leader < 0 && before.some((id) => !wanted.includes(id)))
 }
 
 /** The partitions with the replicas that they have after the moves. */

@@ -45,7 +45,7 @@ const SPREAD_MAX = 0.1
 const NOTABLE_BYTES = 100_000
 
 /**
- * @param wanted the brokers that shall hold replicas; undefined for all
+ * @param wanted the brokers that shall hold replicas, even if they are cordoned now; undefined for all
  * @throws CliError BROKERS_DOWN, TOO_FEW_BROKERS, PARTITIONS_WITHOUT_LEADER
  */
 export function rebalancePlan(
@@ -59,7 +59,8 @@ export function rebalancePlan(
     isAstray(each, brokers) ? { ...each, replicas: each.before } : each,
   )
   const partitions = afterMoves(start, planner({ brokers, partitions: start }))
-  const full = brokers.filter(({ isClosed }) => isClosed).map(({ id }) => id)
+  const closed = brokers.filter(({ isClosed }) => isClosed).map(({ id }) => id)
+  const full = closed.filter((id) => state.brokers.some((each) => each.nodeId === id && each.isDiskFull))
   // A move that keeps a replica on a full disk can end only after other moves have made room there.
   const waitsForRoom = ({ replicas }: PartitionState): number =>
     Number(replicas.some((id) => full.includes(id)))
@@ -113,7 +114,9 @@ function chosenBrokers(
   { brokers, silent, partitions }: ClusterState,
   wanted?: readonly number[],
 ): PlacedBroker[] {
-  const running = brokers.filter(({ isFenced }) => !isFenced).map(placedBroker)
+  const running = brokers
+    .filter(({ isFenced }) => !isFenced)
+    .map((broker) => placedBroker(wanted === undefined ? broker : { ...broker, isCordoned: false }))
   const runningIds = running.map(({ id }) => id)
   const ids = new Set(wanted ?? [...runningIds, ...partitions.flatMap(({ replicas }) => replicas)])
   const down = [...ids].filter((id) => !runningIds.includes(id) || silent.includes(id))
@@ -175,8 +178,14 @@ function warningsOf(
   const rackless = racks.get(null)?.map(({ id }) => id)
   if (rackless !== undefined && racks.size > 1)
     warnings.push(`broker.rack is not set on ${brokerList(rackless)}. Brokers without it count as one rack.`)
+  const cordoned = brokers.filter(({ id, isClosed }) => isClosed && !full.includes(id)).map(({ id }) => id)
+  if (cordoned.length > 0)
+    warnings.push(
+      `a cordon keeps new replicas off ${brokerList(cordoned)}. \`millrace broker uncordon ${cordoned.join(',')}\` lifts it.`,
+    )
   if (full.length > 0)
-    return [...warnings, `the disk is full on ${brokerList(full)}, so no replicas or leaders move there.`]
+    warnings.push(`the disk is full on ${brokerList(full)}, so no replicas or leaders move there.`)
+  if (cordoned.length + full.length > 0) return warnings
   const bytes = shares.map((share) => share.bytes)
   if (spreadOf(bytes) > SPREAD_MAX && Math.max(...bytes) >= NOTABLE_BYTES) {
     const reason =

@@ -4,7 +4,7 @@ import type { Admin } from '@millrace/client'
 import { planDrain, planRebalance } from '@millrace/placement'
 import { CliError } from '../program/cli-error.ts'
 import { plural } from '../terminal/units.ts'
-import { partitionNames, type PartitionState, readClusterState } from './cluster-state.ts'
+import { type ClusterState, partitionNames, type PartitionState, readClusterState } from './cluster-state.ts'
 import { MoveBatches, removeEarlierThrottles } from './move-batches.ts'
 import { type Patience, patiently } from '../connection/patience.ts'
 import { summaryText } from './plan-text.ts'
@@ -15,6 +15,8 @@ interface RunOptions extends Patience {
   readonly throttle: number | undefined
   readonly concurrency: number
   readonly signal: AbortSignal
+  /** Leaves out the partitions that the run shall not touch. */
+  readonly narrow: (state: ClusterState) => ClusterState
 }
 
 /** Later batches only empty the leaving brokers, so that the command ends on a cluster that never stops changing. */
@@ -38,7 +40,7 @@ export async function runRebalance(
   const printed = [first]
   let finished = 0
   const nextPlan = async (): Promise<RebalancePlan> => {
-    const state = await batches.readState()
+    const state = options.narrow(await batches.readState())
     const plan = rebalancePlan(
       state,
       options.brokers,
@@ -58,7 +60,7 @@ export async function runRebalance(
         }
         // A throttle would also slow a preferred leader that has to catch up.
         await batches.removeThrottles()
-        if (plan.leaderChanges > 0) await electLeaders(admin, signal)
+        if (plan.leaderChanges > 0) await electLeaders(admin, options)
         return plan
       }
     })
@@ -69,9 +71,9 @@ export async function runRebalance(
 }
 
 /** @throws CliError unless the brokers show the new leaders afterwards */
-async function electLeaders(admin: Admin, signal: AbortSignal): Promise<void> {
+async function electLeaders(admin: Admin, { signal, narrow }: RunOptions): Promise<void> {
   const waiting = async (): Promise<PartitionState[]> =>
-    awaitingElection(await readClusterState(admin, signal))
+    awaitingElection(narrow(await readClusterState(admin, signal)))
   const ready = (await waiting()).filter(({ replicas, isr }) => isr.includes(replicas[0]!))
   while (ready.length > 0)
     await admin.electLeaders('preferred', ready.splice(0, ELECTIONS_AT_ONCE), { signal })

@@ -1,4 +1,4 @@
-/** The tests share one cluster of four brokers, and each starts without topics. */
+/** The tests share one cluster of four brokers, and each starts without topics and cordons. */
 import { Admin } from '@millrace/client'
 import { Producer } from '@millrace/producer-client'
 import { type RunningCluster, startCluster, startEmbeddedServer } from '@millrace/server'
@@ -22,6 +22,7 @@ afterEach(async () => {
   expect(await clearThrottles(admin, null), 'left behind').toEqual({ topics: [], brokers: [], moving: 0 })
   await admin.deleteTopics((await admin.listTopics()).map(({ name }) => name))
   await expect.poll(() => admin.listTopics()).toEqual([])
+  expect(await cli('broker uncordon 1,2,3,4')).toMatchObject({ code: 0 })
 })
 afterAll(async () => {
   vi.unstubAllEnvs()
@@ -125,6 +126,7 @@ test('a stall, Ctrl-C and --cancel each leave no move and no throttle', async ()
 test('moves that a killed run has left are taken back or finished', async () => {
   await fill('left', [[1]], 30)
   for (const id of [1, 3]) {
+    await cli('broker uncordon 3')
     await cli('partition reassign --topic left --replicas 3 --throttle 1')
     expect(await cli(`cluster rebalance --brokers ${id} --throttle 1GB`)).toMatchObject({
       code: 0,
@@ -146,13 +148,16 @@ test("an operator's throttle of a whole topic outlasts every command, but not th
   await admin.alterConfigs(byHand)
   const throttles = async () =>
     (await admin.describeConfigs([...byHand, { type: 'broker', name: '1' }])).flatMap(({ configs }) =>
-      configs.filter(({ source }) => source.startsWith('dynamic')).map(({ value }) => value),
+      configs
+        .filter(({ name, source }) => name.includes('throttled') && source.startsWith('dynamic'))
+        .map(({ value }) => value),
     )
   await expect.poll(throttles).toEqual(['*', '0:1', '777000000'])
   for (const [args, code, said] of [
     ['cluster rebalance --brokers 1', 0, 'warning: removed the throttles of single replicas from earlier'],
     ['cluster rebalance --brokers 2 --throttle 1 --wait-timeout 1s', 1, `broker 2 has ${rate}=777000000`],
     ['cluster rebalance --brokers 2 --throttle 1GB', 0, 'the throttle of all replicas stays on kept'],
+    ['broker uncordon 1', 0, ''],
     ['broker decommission 2 --throttle 1GB', 0, 'stays on kept'],
     ['cluster rebalance --cancel', 0, 'stays on kept'],
   ] as const) {
@@ -197,6 +202,8 @@ test('a run outlasts a restart of the controller, and topics that come and go', 
   const running = cli('cluster rebalance --brokers 2')
   await untilSaid('An earlier throttle holds')
   await cluster.restart(101)
+  // As on a cluster that has no cordons.
+  await admin.alterConfigs([{ type: 'broker', name: '3', remove: ['cordoned.log.dirs'] }])
   await fill('coming', [[3]], 0)
   await admin.deleteTopics(['going'])
   expect(await running).toMatchObject({ code: 0, stderr: expect.stringContaining('planned again') })

@@ -47,7 +47,7 @@ describe('the command line', () => {
     [['group', 'describe', '--group', 'readers'], expect.stringContaining('`millrace group describe NAME`')],
     [
       ['broker', 'lisst'],
-      "error: unknown command 'lisst'\n`millrace broker` has list, can-stop, decommission. See `millrace broker --help`.\n",
+      "error: unknown command 'lisst'\n`millrace broker` has list, can-stop, cordon, uncordon, decommission. See `millrace broker --help`.\n",
     ],
     [
       ['cluster', 'status'],

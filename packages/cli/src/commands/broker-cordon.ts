@@ -1,0 +1,46 @@
+import type { Admin } from '@millrace/client'
+import { cordonOf, setCordon } from '../cluster/cordon.ts'
+import { withAdmin } from '../connection/client-session.ts'
+import { brokerIds } from '../options/move-options.ts'
+import { addConnectionOptions, type ConnectionOptions } from '../options/options.ts'
+import { CliError } from '../program/cli-error.ts'
+import { defineCommand } from '../program/command.ts'
+import { brokerList } from '../terminal/units.ts'
+
+export default cordonCommand('cordon')
+
+export function cordonCommand(verb: 'cordon' | 'uncordon') {
+  const isCordoned = verb === 'cordon'
+  return defineCommand<ConnectionOptions>({
+    examples: [`millrace broker ${verb} 3`, `millrace broker ${verb} 3,4`],
+
+    configure(command) {
+      command.argument('<ids>', 'numbers of the brokers', (text) => brokerIds(text).join(','))
+      addConnectionOptions(command)
+    },
+
+    async run({ args: [text = ''], options, output }) {
+      const brokers = brokerIds(text)
+      await withAdmin(options, async (admin) => {
+        await requireUsable(admin, brokers, isCordoned)
+        for (const id of brokers) await setCordon(admin, id, isCordoned)
+      })
+      output.result({ brokers, isCordoned }, () => `${verb}ed ${brokerList(brokers)}`)
+    },
+  })
+}
+
+/** Checks all brokers first, so that a mistake in the list leaves no cordon behind. */
+async function requireUsable(admin: Admin, ids: readonly number[], needsKey: boolean): Promise<void> {
+  const registered = await admin.listBrokers()
+  for (const id of ids) {
+    if (!registered.some(({ nodeId }) => nodeId === id))
+      throw new CliError(
+        'BROKER_ID_NOT_REGISTERED',
+        `there is no broker ${id}`,
+        'List the brokers with `millrace broker list`.',
+      )
+    if (needsKey && (await cordonOf(admin, id)) === 'unsupported')
+      throw new CliError('UNSUPPORTED_VERSION', `broker ${id} is too old for a cordon`, 'Update it first.')
+  }
+}

@@ -1,0 +1,3 @@
+import { cordonCommand } from './broker-cordon.ts'
+
+export default cordonCommand('uncordon')
