@@ -137,12 +137,37 @@ it('`cluster apply` reads the topics and users of the values', async () => {
   const objects = await renderChart({ ...SECURED, ...CONTENT })
   const { sources } = objects['Job/millrace-apply'].spec.template.spec.volumes.at(-1).projected
   save(sources[1].secret.items[0].path, 'secret')
+  save(sources[2].secret.items[0].path, 'root')
   expect(
     await readClusterFile(save('values.json', objects['ConfigMap/millrace-applied'].data['values.json'])),
   ).toMatchObject({
     topics: [{ name: 'orders', configs: { 'retention.ms': '604800000', 'segment.ms': null } }],
-    users: [{ name: CONTENT.users[0].name, password: 'secret', acls: { length: 3 } }],
+    users: [
+      { name: CONTENT.users[0].name, password: 'secret', acls: { length: 3 } },
+      { name: 'admin', password: 'root' },
+    ],
   })
+})
+
+it.each([
+  [[], 'auth', 'admin-password'],
+  [[{ name: 'admin' }], 'auth', 'admin-password'],
+  [[{ name: 'admin', passwordSecret: { name: 'own' } }], 'own', 'password'],
+])("with the users %j, admin's password comes from the Secret %s", async (users, name, key) => {
+  const job = (await renderChart({ ...SECURED, users }))['Job/millrace-apply']
+  const { sources } = job.spec.template.spec.volumes.at(-1).projected
+  expect(sources.slice(1)).toMatchObject([{ secret: { name, items: [{ key }] } }])
+})
+
+it.each([
+  ['invalid credentials', 2],
+  ['connection refused', 0],
+])('before an upgrade, "%s" for the nodes\' login ends the hook with %i', async (answer, exitCode) => {
+  save('bin/millrace', `#!/bin/sh\necho ${answer} >&2\nexit 1`)
+  save('bin/getent', '#!/bin/sh\nexit 2')
+  const job = (await renderChart(SECURED))['Job/millrace-scale']
+  const { code, stderr } = await runContainer(job, { APPLIED_REVISION: 'earlier' })
+  expect([code, stderr.includes('node-password')]).toEqual([exitCode, exitCode === 2])
 })
 
 it.each([
@@ -196,6 +221,7 @@ it.each<[object, string]>([
   [{ config: { 'num.partitions': 0 } }, `can't be "0"`],
   [{ config: { 'logging.level': 'loud' } }, 'one of debug'],
   [{ config: { 'allow.insecure': true } }, 'the chart decides allow.insecure'],
+  [{ config: { 'cordoned.log.dirs': '*' } }, 'millrace broker cordon'],
   [{ config: { 'ssl.key.password': 'secret' } }, 'Load a Secret with extraEnv'],
   [{ topics: [{ name: 'a', config: { 'retention.mss': 1 } }] }, 'Did you mean retention.ms?'],
   [{ topics: [{ name: 'a', replicationFactor: 4 }] }, 'raise brokers'],

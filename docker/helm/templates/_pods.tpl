@@ -102,3 +102,17 @@ spec:
 - name: {{ first . }}
   valueFrom: { configMapKeyRef: { name: {{ index . 1 }}, key: {{ last . }}, optional: true } }
 {{- end }}
+
+{{/* The users to apply, as JSON. Nodes read admin-password only for a new cluster, so admin is always among them. */}}
+{{- define "millrace.users" -}}
+{{- $users := list }}
+{{- $admin := dict "name" "admin" }}
+{{- range .Values.users }}
+  {{- if eq .name "admin" }}{{ $admin = deepCopy . }}{{ else }}{{ $users = append $users . }}{{ end }}
+{{- end }}
+{{- if not .Values.insecure }}
+  {{- $secret := $admin.passwordSecret | default (dict "name" .Values.auth.existingSecret "key" "admin-password") }}
+  {{- $users = append $users (set $admin "passwordSecret" $secret) }}
+{{- end }}
+{{- toJson $users }}
+{{- end }}

@@ -1,6 +1,6 @@
 {{- /* The values in force. A hook that runs before an upgrade or rollback still finds the old ones here. */}}
 {{- $users := list }}
-{{- range $index, $user := .Values.users }}
+{{- range $index, $user := include "millrace.users" . | fromJsonArray }}
   {{- $entry := omit $user "passwordSecret" }}
   {{- if $user.passwordSecret }}{{ $_ := set $entry "passwordFile" (printf "passwords/%d" $index) }}{{ end }}
   {{- $users = append $users $entry }}

@@ -1,4 +1,5 @@
-{{- if or .Values.topics .Values.users }}
+{{- $users := include "millrace.users" . | fromJsonArray }}
+{{- if or .Values.topics $users }}
 {{- include "millrace.job" (dict "root" . "name" "apply" "hooks" "post-install,post-upgrade,post-rollback" "weight" 1 "retries" 3) }}
       containers:
         - name: apply
@@ -23,7 +24,7 @@
             defaultMode: 288
             sources:
               - configMap: { name: {{ include "millrace.appliedName" . }} }
-              {{- range $index, $user := .Values.users }}
+              {{- range $index, $user := $users }}
               {{- with $user.passwordSecret }}
               - secret:
                   name: {{ quote .name }}

@@ -24,14 +24,23 @@ replaces a run that has outlived its timeout, and two runs never move replicas a
                 echo "These values can't change in a cluster. Keep $APPLIED_FIXED, or install a second release." >&2
                 exit 2
               elif [ "$APPLIED_REVISION" != "$REVISION" ]; then
-                # Before the change. The name finds pods that `kubectl scale` has added.
+                # Before the change.
+                {{- if not .Values.insecure }}
+                # Only a refused login counts here, because a cluster that is down must stay open to repair.
+                if [ -n "$APPLIED_REVISION" ] && millrace feature describe --timeout 5000 2>&1 | grep 'invalid credentials' >&2; then
+                  echo 'The running pods refuse the node-password of the Secret {{ .Values.auth.existingSecret }}, and an upgrade cannot change it.' >&2
+                  echo 'Put the old one back. Or put the new one into the Secret that the pods use, delete all pods at once, and upgrade again.' >&2
+                  exit 2
+                fi
+                {{- end }}
+                # The name finds pods that `kubectl scale` has added.
                 if [ "${APPLIED_BROKERS:-0}" -gt "$BROKERS" ] || getent hosts "$FIRST_SURPLUS_POD"; then
                   exec millrace cluster resize prepare "$@"
                 fi
               elif [ "$SETTLED_BROKERS" = "$BROKERS" ]; then
-                # An attempt to grow may have been rolled back. This moves nothing, and must not fail a repair.
+                # An attempt to grow or shrink may have been given up. This moves nothing, and must not fail a repair.
                 millrace cluster resize forget "$@" --timeout 10000 --wait-timeout 30s ||
-                  echo 'warning: removed brokers may still be registered; the next upgrade tries again' >&2
+                  echo 'warning: removed brokers may still be registered, or kept ones cordoned; the next upgrade tries again' >&2
               elif [ -n "$SETTLED_BROKERS" ]; then
                 exec millrace cluster resize finish "$@"
               fi
