@@ -40,11 +40,12 @@ describe.concurrent('a release of this checkout', () => {
   it('comes back after all pods are deleted', IN_ORDER, () => run('delete all pods'))
   it('comes back after all pods are killed at once', IN_ORDER, () => run('kill all pods'))
   it('refills an emptied volume, and gets its vote back', IN_ORDER, () => run('empty a volume'))
-  it('scales to five even brokers, and back to three', IN_ORDER, async () => {
+  it('scales to five even brokers, and back to three while topics are created', IN_ORDER, async () => {
     await run('scale to 5')
     await run('scale to 3')
   })
   it('has lost nothing', IN_ORDER, () => run('verdict'))
+  it('applies a new admin-password, and refuses a new node-password', IN_ORDER, () => run('new passwords'))
 })
 
 describe.concurrent(`a release of ${RELEASED}`, () => {

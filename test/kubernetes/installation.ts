@@ -7,6 +7,7 @@ import { type ChartRelease, imageValue, type Pod } from '../rig/chart-release.ts
 import { BULK, Bulk } from './bulk.ts'
 import { eventually } from './eventually.ts'
 import { type IsrChange, isrChanges } from './isr-changes.ts'
+import { SINGLE_PREFIX } from './single-replicas.ts'
 import { GROUP, type Login, ORDERS, Traffic } from './traffic.ts'
 
 interface Images {
@@ -32,6 +33,11 @@ export class Installation {
   readonly traffic: Traffic
   readonly bulk: Bulk
   readonly #passwords = { admin: randomUUID(), shop: randomUUID() }
+  readonly #auth = {
+    'node-password': randomUUID(),
+    'admin-password': this.#passwords.admin,
+    'metrics-token': randomUUID(),
+  }
   /** The ISRs up to this offset of the metadata log are judged. Those between two changes count for the second. */
   #judgedOffset = 0
 
@@ -46,14 +52,9 @@ export class Installation {
 
   /** The traffic's topic, user and permissions all come from the values. */
   async install(): Promise<void> {
-    const { admin, shop } = this.#passwords
     await this.issueCertificate()
-    await this.release.setSecret('auth', {
-      'node-password': randomUUID(),
-      'admin-password': admin,
-      'metrics-token': randomUUID(),
-    })
-    await this.release.setSecret('shop', { password: shop })
+    await this.setAuth({})
+    await this.release.setSecret('shop', { password: this.#passwords.shop })
     const acls = [
       { producer: true, topics: [ORDERS.name] },
       { consumer: true, topics: [ORDERS.name], groups: [GROUP] },
@@ -72,6 +73,11 @@ export class Installation {
     assert.deepEqual((await this.traffic.takeTally()).errors, [])
     await this.#whole()
     await this.#takeIsrChanges()
+  }
+
+  /** Writes the Secret of the installation, with these keys changed. */
+  setAuth(changes: Readonly<Record<string, string>>): Promise<void> {
+    return this.release.setSecret('auth', { ...this.#auth, ...changes })
   }
 
   /** Puts a new certificate into the Secret. @returns its fingerprint */
@@ -113,12 +119,12 @@ export class Installation {
   }
 
   /** The partitions of all topics, internal ones too. */
-  async partitions(): Promise<PartitionDescription[]> {
-    const names = (await this.admin.listTopics()).map(({ name }) => name)
+  async partitions(isWanted: (topic: string) => boolean = () => true): Promise<PartitionDescription[]> {
+    const names = (await this.admin.listTopics()).map(({ name }) => name).filter(isWanted)
     return (await this.admin.describeTopics(names)).flatMap(({ partitions }) => partitions)
   }
 
-  /** Waits until all pods are ready, and each partition has three replicas in sync. */
+  /** Waits until all pods are ready, and each replicated partition has three replicas in sync. */
   async #whole(): Promise<Pod[]> {
     const count = Number(
       await this.release.kubectl('get', 'statefulset/millrace', '--output=jsonpath={.spec.replicas}'),
@@ -129,7 +135,7 @@ export class Installation {
         pods.length === count && pods.every(({ isReady }) => isReady),
         `there are not ${count} ready pods`,
       )
-      for (const partition of await this.partitions())
+      for (const partition of await this.partitions(isReplicated))
         assert.ok(
           partition.isr.length === 3 && partition.replicas.length === 3,
           `not in sync: ${JSON.stringify(partition)}`,
@@ -141,7 +147,9 @@ export class Installation {
   async #takeIsrChanges(): Promise<IsrChange[]> {
     const { leaderId, highWatermark } = await this.admin.describeQuorum()
     const all = isrChanges(await this.release.volumeOf(leaderId), highWatermark)
-    const fresh = all.filter(({ offset }) => offset >= this.#judgedOffset)
+    const fresh = all.filter(
+      ({ offset, partition }) => offset >= this.#judgedOffset && isReplicated(partition),
+    )
     this.#judgedOffset = highWatermark
     return fresh
   }
@@ -153,4 +161,8 @@ export class Installation {
       sasl: { mechanism: 'scram-sha-512', username, password: this.#passwords[username] },
     }
   }
+}
+
+function isReplicated(name: string): boolean {
+  return !name.startsWith(SINGLE_PREFIX)
 }

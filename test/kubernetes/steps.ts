@@ -1,5 +1,6 @@
 /** What an operator does to a release. Each step returns its figures, or throws. */
 import assert from 'node:assert/strict'
+import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import { globSync, statSync } from 'node:fs'
 import { join } from 'node:path'
@@ -8,6 +9,7 @@ import { BROKER_PODS, imageValue, PATIENTLY } from '../rig/chart-release.ts'
 import { BULK, BULK_BYTES } from './bulk.ts'
 import { eventually } from './eventually.ts'
 import { CONTROLLERS, type Installation } from './installation.ts'
+import { createSinglesDuring } from './single-replicas.ts'
 
 export const STEPS = {
   install,
@@ -23,8 +25,9 @@ export const STEPS = {
   'kill all pods': (on) => deleteAllPods(on, '--now'),
   'empty a volume': emptyVolume,
   'scale to 5': (on) => scale(on, [0, 1, 2, 3, 4]),
-  'scale to 3': (on) => scale(on, [0, 1, 2]),
+  'scale to 3': shrink,
   verdict,
+  'new passwords': changePasswords,
   'kept volumes': reinstall,
 } satisfies Record<string, (on: Installation) => Promise<string[]>>
 
@@ -87,6 +90,8 @@ async function update(on: Installation): Promise<string[]> {
 }
 
 async function rollback(on: Installation): Promise<string[]> {
+  // The earlier release must start with this key, which it does not know, in its metadata.
+  await on.admin.alterConfigs([{ type: 'broker', name: '2', set: { 'cordoned.log.dirs': '*' } }])
   const figures = await on.change({ replaces: CONTROLLERS }, () =>
     on.release.helm('rollback', 'millrace', '--wait', PATIENTLY),
   )
@@ -145,11 +150,28 @@ async function emptyVolume(on: Installation): Promise<string[]> {
   return [...figures, `${megabytes(bytes)} MB copied`, await leadersReturn(on)]
 }
 
-async function scale(on: Installation, ids: readonly number[]): Promise<string[]> {
+async function shrink(on: Installation): Promise<string[]> {
+  let names: string[] = []
+  const figures = await scale(on, CONTROLLERS, async (upgrade) => {
+    names = await createSinglesDuring(on.admin, upgrade)
+  })
+  for (const { name, partitions } of await on.admin.describeTopics(names))
+    assert.ok(
+      partitions.every(({ leader }) => CONTROLLERS.includes(leader)),
+      `${name} is offline`,
+    )
+  return [...figures, `${names.length} new topics with one replica are online`]
+}
+
+async function scale(
+  on: Installation,
+  ids: readonly number[],
+  during = (upgrade: Promise<void>) => upgrade,
+): Promise<string[]> {
   const { release, admin } = on
   await on.bulk.fill()
   const figures = await on.change({ replaces: [] }, async () => {
-    await release.upgrade({ brokers: ids.length })
+    await during(release.upgrade({ brokers: ids.length }))
     assert.deepEqual(await admin.listPartitionReassignments(), [])
   })
   assert.deepEqual(
@@ -173,6 +195,19 @@ async function verdict(on: Installation): Promise<string[]> {
   let bytes = 0
   await on.change({ replaces: [] }, async () => (bytes = await on.bulk.verify()))
   return [`${megabytes(bytes)} MB of bulk intact`, await on.traffic.verdict()]
+}
+
+/** This locks the test's own admin client out, so it comes after the verdict. */
+async function changePasswords(on: Installation): Promise<string[]> {
+  const { release } = on
+  await on.setAuth({ 'node-password': randomUUID() })
+  await assert.rejects(release.upgrade({}), /pre-upgrade hooks failed/)
+  assert.match(await release.kubectl('logs', 'job/millrace-scale'), /refuse the node-password/)
+  await on.setAuth({ 'admin-password': randomUUID() })
+  await release.upgrade({})
+  // This logs in as admin, with the Secret's password.
+  await release.helm('test', 'millrace', PATIENTLY)
+  return []
 }
 
 async function leadersReturn(on: Installation): Promise<string> {
