@@ -287,7 +287,7 @@ describe('millrace dev', () => {
       code: 0,
       stdout: expect.stringMatching(/^broker 2 is empty, and still runs at .*Stop it/),
       stderr: expect.stringMatching(
-        /^moving 1 replica from broker 2 to others\nbroker 2 has no replicas any more\n$/,
+        /^cordoned broker 2.*\nmoving 1 replica from broker 2 to others\nbroker 2 has no replicas any more\nlifted the cordon/,
       ),
     })
     const { partitions } = await json('partition list after', bootstrap)
