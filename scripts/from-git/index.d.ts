@@ -732,6 +732,9 @@ declare const apis: {
     readonly broker: "partition-shard";
   }>;
   readonly Fetch: Api<"Fetch", BodiesOf<{
+    foundedAtMs: Field$1<number, number, true>;
+    existedAtMs: Field$1<number, number, true>;
+    voterDirectoryIds: Field$1<Uuid[], readonly Uuid[], true>;
     clusterId: Field$1<string | null, string | null, true>;
     replicaId: Field$1<NodeId, NodeId, true>;
     replicaState: Field$1<{
@@ -803,8 +806,6 @@ declare const apis: {
       readonly topicId: Uuid;
     }[], true>;
     heldFeatureLevel: Field$1<number, number, true>;
-    foundedAtMs: Field$1<number, number, true>;
-    voterDirectoryIds: Field$1<Uuid[], readonly Uuid[], true>;
   }, {
     throttleTimeMs: Field$1<number, number, true>;
     errorCode: Field$1<number, number, true>;
@@ -2485,6 +2486,9 @@ declare const apis: {
     readonly controller: "quorum";
   }>;
   readonly BeginQuorumEpoch: Api<"BeginQuorumEpoch", BodiesOf<{
+    foundedAtMs: Field$1<number, number, true>;
+    existedAtMs: Field$1<number, number, true>;
+    voterDirectoryIds: Field$1<Uuid[], readonly Uuid[], true>;
     clusterId: Field$1<string | null, string | null, true>;
     voterId: Field$1<NodeId, NodeId, true>;
     topics: Field$1<{
@@ -2987,6 +2991,9 @@ declare const apis: {
     readonly broker: "partition-shard";
   }>;
   readonly BrokerRegistration: Api<"BrokerRegistration", BodiesOf<{
+    foundedAtMs: Field$1<number, number, true>;
+    existedAtMs: Field$1<number, number, true>;
+    voterDirectoryIds: Field$1<Uuid[], readonly Uuid[], true>;
     brokerId: Field$1<NodeId, NodeId, false>;
     clusterId: Field$1<string, string, false>;
     incarnationId: Field$1<Uuid, Uuid, false>;
@@ -3015,8 +3022,6 @@ declare const apis: {
     logDirs: Field$1<Uuid[], readonly Uuid[], true>;
     previousBrokerEpoch: Field$1<number, number, true>;
     acknowledgesUnflushed: Field$1<boolean, boolean, true>;
-    foundedAtMs: Field$1<number, number, true>;
-    voterDirectoryIds: Field$1<Uuid[], readonly Uuid[], true>;
   }, {
     throttleTimeMs: Field$1<number, number, true>;
     errorCode: Field$1<number, number, true>;
