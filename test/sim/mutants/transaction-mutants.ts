@@ -132,7 +132,7 @@ export const transactionMutants: readonly Mutant[] = [
   {
     id: 'wait-at-committed-end',
     trap: 0,
-    foundBy: 'transactions seed 15',
+    foundBy: 'transactions seed 18',
     title: 'A wait for a log that is committed already never ends, so markers are not sent',
     edits: [
       {
