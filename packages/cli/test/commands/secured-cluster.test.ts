@@ -201,7 +201,8 @@ test('every command that calls a cluster takes a file with the login', async () 
       ? entry.commands.map(({ name }) => [entry.name, name])
       : []),
   ])
-  for (const name of names)
+  // A recovery works on the folders of stopped nodes.
+  for (const name of names.filter((each) => each.join(' ') !== 'quorum recover'))
     expect((await callCli([...name, '--help'])).stdout, name.join(' ')).toContain('MILLRACE_COMMAND_CONFIG')
 })
 
