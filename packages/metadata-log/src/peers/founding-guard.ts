@@ -32,6 +32,8 @@ export const OTHER_FOUNDING: number = ErrorCode.INCONSISTENT_TOPIC_ID
 const MARK_FILE = 'second-founding'
 /** An older cluster may be in use on purpose, and one forgotten folder must not stop it. */
 const YOUNG_MS = 600_000
+/** A request with an absurd time comes from no real log. It is refused, but stops nothing. */
+const CREDIBLE_AGE_MS = 20 * 365 * 86_400_000
 const ERROR_EVERY_MS = 60_000
 const RECOVER =
   'If a majority of the old controllers runs, start the emptied one on an empty folder, with all of them in --controllers and with --cluster-id. ' +
@@ -93,8 +95,10 @@ export class FoundingGuard {
     if (!voters.isResolved || isSameFounding(foundingOf({ voters, existedAtMs }), request)) return null
     // Our own founding may still lose against the sender's.
     if (existedAtMs === null) return ErrorCode.NOT_LEADER_OR_FOLLOWER
-    const isYoung = env.clock.wallMs() - voters.foundedAtMs < YOUNG_MS
-    if (isYoung && request.foundedAtMs < voters.foundedAtMs) this.#stop()
+    const nowMs = env.clock.wallMs()
+    const isYoung = nowMs - voters.foundedAtMs < YOUNG_MS
+    const isCredible = Math.abs(nowMs - request.existedAtMs) < CREDIBLE_AGE_MS
+    if (isYoung && isCredible && request.foundedAtMs < voters.foundedAtMs) this.#stop()
     else if (this.#logLimiter.admits(env.clock.monoMs()))
       env.log.error(
         { peerId },
