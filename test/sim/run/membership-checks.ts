@@ -111,7 +111,7 @@ function placesOf({ cluster }: GroupParts, topics: readonly string[]): TopicPart
 
 /** @param find describes a problem; null if there is none */
 function waitFor(
-  { cluster }: GroupParts,
+  { cluster, members }: GroupParts,
   invariant: string,
   limitMs: number,
   find: () => string | null,
@@ -122,6 +122,8 @@ function waitFor(
   while ((wrong = find()) !== null) {
     if (world.nowMs >= endMs) checks.violate(invariant, wrong)
     if (world.scheduler.violation !== null) throw world.scheduler.violation
+    // A member may still have been closing when the checks began.
+    for (const member of members) member.returnIfLeft()
     world.runFor(100)
   }
 }

@@ -40,6 +40,7 @@ export class SimMember {
   #join: Join | null = null
   #consumer: Consumer | null = null
   #reader: Reader | null = null
+  #isToldToLeave = false
   /** The offset behind the last message that it processed of each partition, since it was given that partition. */
   readonly #processedEnds = new Map<string, number>()
 
@@ -84,11 +85,18 @@ export class SimMember {
     if (join === null || this.machine.isAlive) return
     // The new process has none of the old one's partitions.
     this.#reader = null
+    this.#isToldToLeave = false
     this.machine.start((env) => this.#untilDone(env, join))
+  }
+
+  /** Starts it again once it has left as it was told. A process that has ended by itself stays down. */
+  returnIfLeft(): void {
+    if (this.#isToldToLeave) this.start()
   }
 
   /** Leaves the group; then the process ends. */
   leave(): void {
+    this.#isToldToLeave = true
     if (this.machine.isAlive) this.machine.run(() => void this.#consumer?.close())
   }
 
