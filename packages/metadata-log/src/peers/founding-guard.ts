@@ -37,7 +37,7 @@ const CREDIBLE_AGE_MS = 20 * 365 * 86_400_000
 const ERROR_EVERY_MS = 60_000
 const RECOVER =
   'If a majority of the old controllers runs, start the emptied one on an empty folder, with all of them in --controllers and with --cluster-id. ' +
-  'Otherwise bring their old data folders back, or rebuild one with `millrace quorum recover` (docs/operate/backup.md).'
+  'Otherwise bring their old data folders back (not a backup, which lacks newer topics), or rebuild one with `millrace quorum recover` (docs/operate/backup.md).'
 
 export class SecondFoundingError extends Error {
   override readonly name = 'SecondFoundingError'
