@@ -9,6 +9,9 @@ catalogs:
     '@arethetypeswrong/core':
       specifier: 0.18.5
       version: 0.18.5
+    '@bufbuild/protobuf':
+      specifier: 2.17.0
+      version: 2.17.0
     '@nestjs/common':
       specifier: 12.7.2
       version: 12.7.2
@@ -36,6 +39,12 @@ catalogs:
     '@xterm/headless':
       specifier: 6.0.0
       version: 6.0.0
+    ajv:
+      specifier: 8.21.0
+      version: 8.21.0
+    avsc:
+      specifier: 5.7.9
+      version: 5.7.9
     bullmq:
       specifier: 6.9.0
       version: 6.9.0
@@ -90,6 +99,9 @@ catalogs:
     preact:
       specifier: 11.3.0
       version: 11.3.0
+    protobufjs:
+      specifier: 8.8.1
+      version: 8.8.1
     publint:
       specifier: 0.3.25
       version: 0.3.25
@@ -138,6 +150,9 @@ catalogs:
     yaml:
       specifier: 2.9.1
       version: 2.9.1
+    zod:
+      specifier: 4.6.7
+      version: 4.6.7
   typedoc:
     typescript:
       specifier: npm:@typescript/typescript6@6.0.2
@@ -210,6 +225,9 @@ importers:
       '@millrace/record':
         specifier: workspace:*
         version: link:packages/record
+      '@millrace/schemas':
+        specifier: workspace:*
+        version: link:packages/schemas
       '@millrace/server':
         specifier: workspace:*
         version: link:packages/server
@@ -285,6 +303,9 @@ importers:
       vitest:
         specifier: 'catalog:'
         version: 5.1.0(@opentelemetry/api@1.9.1)(@types/node@24.10.1)(vite@8.3.8(@types/node@24.10.1)(esbuild@0.28.2)(jiti@2.7.0)(tsx@4.23.15)(yaml@2.9.1))
+      zod:
+        specifier: 'catalog:'
+        version: 4.6.7
     optionalDependencies:
       '@node-rs/crc32':
         specifier: 1.10.8
@@ -350,9 +371,15 @@ importers:
       '@millrace/record':
         specifier: workspace:*
         version: link:../record
+      '@millrace/registry':
+        specifier: workspace:*
+        version: link:../registry
       '@millrace/replication':
         specifier: workspace:*
         version: link:../replication
+      '@millrace/schema-formats':
+        specifier: workspace:*
+        version: link:../schema-formats
       '@millrace/storage':
         specifier: workspace:*
         version: link:../storage
@@ -420,6 +447,9 @@ importers:
       '@millrace/record':
         specifier: workspace:*
         version: link:../record
+      '@millrace/schemas':
+        specifier: workspace:*
+        version: link:../schemas
       '@millrace/server':
         specifier: workspace:*
         version: link:../server
@@ -526,6 +556,9 @@ importers:
       '@millrace/producer-client':
         specifier: workspace:*
         version: link:../producer-client
+      '@millrace/schemas':
+        specifier: workspace:*
+        version: link:../schemas
       preact:
         specifier: 'catalog:'
         version: 11.3.0
@@ -810,11 +843,63 @@ importers:
         specifier: 'catalog:'
         version: 7.4.3
 
+  packages/registry:
+    dependencies:
+      '@millrace/base':
+        specifier: workspace:*
+        version: link:../base
+
   packages/replication:
     dependencies:
       '@millrace/base':
         specifier: workspace:*
         version: link:../base
+
+  packages/schema-formats:
+    dependencies:
+      '@bufbuild/protobuf':
+        specifier: 'catalog:'
+        version: 2.17.0
+      '@millrace/base':
+        specifier: workspace:*
+        version: link:../base
+      '@millrace/registry':
+        specifier: workspace:*
+        version: link:../registry
+      ajv:
+        specifier: 'catalog:'
+        version: 8.21.0
+      protobufjs:
+        specifier: 'catalog:'
+        version: 8.8.1
+
+  packages/schemas:
+    dependencies:
+      '@bufbuild/protobuf':
+        specifier: 'catalog:'
+        version: 2.17.0
+      '@millrace/base':
+        specifier: workspace:*
+        version: link:../base
+      '@millrace/client':
+        specifier: workspace:*
+        version: link:../client
+      '@millrace/registry':
+        specifier: workspace:*
+        version: link:../registry
+      '@millrace/schema-formats':
+        specifier: workspace:*
+        version: link:../schema-formats
+      ajv:
+        specifier: 'catalog:'
+        version: 8.21.0
+      avsc:
+        specifier: 'catalog:'
+        version: 5.7.9
+    devDependencies:
+      zod:
+        specifier: 'catalog:'
+        version: 4.6.7
 
   packages/server:
     dependencies:
@@ -1129,6 +1214,9 @@ packages:
 
   '@braidai/lang@1.1.2':
     resolution: {integrity: sha512-qBcknbBufNHlui137Hft8xauQMTZDKdophmLFv05r2eNmdIv/MlPuP4TdUknHG68UdWLgVZwgxVe735HzJNIwA==}
+
+  '@bufbuild/protobuf@2.17.0':
+    resolution: {integrity: sha512-hcPkSz6D7MiTU/5VBBhK+kxaYDoOdQ6yJRFJ3kS8Nydp+VZXfg1vrpABKPNod8bXMufsVCmiUJVIKFzCzta4uw==}
 
   '@docsearch/css@3.8.2':
     resolution: {integrity: sha512-y05ayQFyUmCXze79+56v/4HpycYF3uFqB78pLPrSV5ZKAlDuIAAJNhaRi8tTdRNXh05yxX/TyNnzD6LwSM89vQ==}
@@ -3311,8 +3399,8 @@ packages:
       ajv:
         optional: true
 
-  ajv@8.20.0:
-    resolution: {integrity: sha512-Thbli+OlOj+iMPYFBVBfJ3OmCAnaSyNn4M1vz9T6Gka5Jt9ba/HIR56joy65tY6kx/FCF5VXNB819Y7/GUrBGA==}
+  ajv@8.21.0:
+    resolution: {integrity: sha512-Eyl0v5TPG03C86vR1zCZ0FWzVkgnLBKhjRcw9UgatB4nKgQtjdyJkfz2ZZtELcr8Mi/8hYgaHs8dDN5vRkwgTA==}
 
   algoliasearch@5.67.0:
     resolution: {integrity: sha512-vbI8aRL52tZD5N2uzBwBtyDoTL9EjqG0ZAMy+7YKW+suQHA7w9RPIWvs9qDxrnGJGdsfmQte+LqbkG3joL37iQ==}
@@ -3670,8 +3758,8 @@ packages:
     resolution: {integrity: sha512-iK2f+YrcmoeGqk6fA0ea2bptcu/itMIm4NfEozq6N25+aG6h7s5HZbB/k1aV7b5w5sFLMCbbtRUsTVR+BgC3xw==}
     engines: {node: '>=12.17.0'}
 
-  fast-deep-equal@3.1.3:
-    resolution: {integrity: sha512-f3qQ9oQy9j2AhBe/H9VC91wLmKBCCU/gDOnKNAYG5hswO7BLKj09Hc5HYNz9cGI++xlpDCIgDaitVs03ATR84Q==}
+  fast-deep-equal@3.1.5:
+    resolution: {integrity: sha512-FtbypQDYF6ec2oKHa0VSv9i/6OLyorn5YhL0q72e4VVu8Inec6UaCbRBhvEVluXXr6JO3Y/612ajh9VnS1N2wQ==}
 
   fast-fifo@1.3.2:
     resolution: {integrity: sha512-/d9sfos4yxzpwkDkuN7k2SqFKtYNmCTzgfEpz82x34IM9/zc8KGxQoXg1liNC/izpRM/MBdt44Nmx41ZWqk+FQ==}
@@ -5060,6 +5148,8 @@ snapshots:
 
   '@braidai/lang@1.1.2': {}
 
+  '@bufbuild/protobuf@2.17.0': {}
+
   '@docsearch/css@3.8.2': {}
 
   '@docsearch/js@3.8.2(@algolia/client-search@5.67.0)(search-insights@2.17.3)':
@@ -5984,8 +6074,8 @@ snapshots:
     dependencies:
       '@platformatic/dynamic-buffer': 0.3.1
       '@platformatic/wasm-utils': 0.2.1
-      ajv: 8.20.0
-      ajv-draft-04: 1.0.0(ajv@8.20.0)
+      ajv: 8.21.0
+      ajv-draft-04: 1.0.0(ajv@8.21.0)
       avsc: 5.7.9
       debug: 4.4.3(supports-color@7.2.0)
       fastq: 1.20.3
@@ -6542,13 +6632,13 @@ snapshots:
     dependencies:
       event-target-shim: 5.0.1
 
-  ajv-draft-04@1.0.0(ajv@8.20.0):
+  ajv-draft-04@1.0.0(ajv@8.21.0):
     optionalDependencies:
-      ajv: 8.20.0
+      ajv: 8.21.0
 
-  ajv@8.20.0:
+  ajv@8.21.0:
     dependencies:
-      fast-deep-equal: 3.1.3
+      fast-deep-equal: 3.1.5
       fast-uri: 3.1.9
       json-schema-traverse: 1.0.0
       require-from-string: 2.0.2
@@ -6930,7 +7020,7 @@ snapshots:
     dependencies:
       pure-rand: 8.4.2
 
-  fast-deep-equal@3.1.3: {}
+  fast-deep-equal@3.1.5: {}
 
   fast-fifo@1.3.2: {}
 
@@ -7566,7 +7656,6 @@ snapshots:
   protobufjs@8.8.1:
     dependencies:
       long: 5.3.2
-    optional: true
 
   publint@0.3.25:
     dependencies:

@@ -20,6 +20,7 @@ packageExtensions:
       node: 24.21.0
 catalog:
   '@arethetypeswrong/core': 0.18.5
+  '@bufbuild/protobuf': 2.17.0
   '@nestjs/common': 12.7.2
   '@nestjs/core': 12.7.0
   '@nestjs/microservices': 12.6.3
@@ -29,6 +30,8 @@ catalog:
   '@platformatic/kafka': 2.12.1
   '@types/node': 24.10.1
   '@xterm/headless': 6.0.0
+  ajv: 8.21.0
+  avsc: 5.7.9
   bullmq: 6.9.0
   commander: 15.1.0
   dot-properties: 1.1.2
@@ -47,6 +50,7 @@ catalog:
   piscina: 5.3.2
   playwright-core: 1.65.1
   preact: 11.3.0
+  protobufjs: 8.8.1
   publint: 0.3.25
   reflect-metadata: 0.2.2
   rolldown: 1.5.1
@@ -63,6 +67,7 @@ catalog:
   vitepress: 1.6.4
   vitest: 5.1.0
   yaml: 2.9.1
+  zod: 4.6.7
 catalogs:
   # TypeDoc calls the compiler's JavaScript API, which TypeScript 7.0 does not have.
   typedoc:

@@ -1,0 +1,34 @@
+/** The words that the registry, its formats and its clients share. */
+
+export type SchemaType = 'AVRO' | 'PROTOBUF' | 'JSON'
+
+/** A schema's use of another one. `name` is an Avro full name, the path of a Protobuf import, or the URI of a `$ref`. */
+export interface SchemaReference {
+  readonly name: string
+  readonly subject: string
+  readonly version: number
+}
+
+/** A schema with everything that is needed to understand it. */
+export interface SchemaSource {
+  readonly text: string
+  /** All referenced schemas, direct or not. Each name occurs once, after those that it uses. */
+  readonly imports: readonly { readonly name: string; readonly text: string }[]
+}
+
+/** `LENIENT` lets a JSON Schema add an optional property to an open object, and remove one from a closed object. */
+export type CompatibilityPolicy = 'STRICT' | 'LENIENT'
+
+/** One direction of a comparison. `BACKWARD` means that the new schema reads what the old one wrote. */
+export type Direction = 'BACKWARD' | 'FORWARD'
+
+export const SCHEMA_LIMITS = {
+  /** The size of one schema's text, in UTF-8. */
+  textBytesMax: 1_000_000,
+  /** The number of referenced schemas, direct or not. */
+  importsMax: 1000,
+  /** The length of a schema and all its imports together. */
+  sourceLengthMax: 8_000_000,
+  /** The nesting of types in a schema. */
+  depthMax: 100,
+} as const

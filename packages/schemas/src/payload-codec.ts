@@ -1,0 +1,38 @@
+/** What serdes and tools need from a format. A payload is what follows the schema's id, Protobuf's indexes included. */
+import type { SchemaSource, SchemaType } from '@millrace/registry'
+
+/** A schema of this program, which may not be registered yet. */
+export interface LocalSchema {
+  readonly type: SchemaType
+  readonly text: string
+  /** The schemas that it uses directly. Each is registered under its name as the subject. */
+  readonly imports: readonly { readonly name: string; readonly schema: LocalSchema }[]
+}
+
+/** Reads the payload from `start` to the end. It throws for a damaged one, in time and memory bounded by its size. */
+export type PayloadDecoder<Out> = (bytes: Buffer, start: number) => Out
+
+export interface PayloadCodec<Out, In = Out> {
+  readonly schema: LocalSchema
+  /** The full name of the record or message, or the title of a JSON Schema. */
+  readonly recordName: string | null
+  /** Returns `prefix` and the payload in one buffer. Throws an error that names the field of a wrong value. */
+  encode(value: In, prefix: Uint8Array): Uint8Array
+  /** Called once for each schema id. Throws if no record of that writer can be read. */
+  decoderFor(writer: SchemaSource): PayloadDecoder<Out>
+}
+
+/** What the command line and the dashboard do with a registered schema. */
+export interface FormatTools {
+  /** The decoder gives one line of JSON, which `jsonEncoder` takes back without a loss. */
+  jsonDecoder(writer: SchemaSource): PayloadDecoder<string>
+  /** The encoder validates JSON, and returns the payload. @param message a Protobuf message; default: the first */
+  jsonEncoder(writer: SchemaSource, message?: string): (json: string) => Uint8Array
+  /** The schema on several lines, for people and for diffs. */
+  pretty(text: string): string
+  /**
+   * A TypeScript module. It exports the type `name`, and the constant `${name}Schema`, which the format's serde takes.
+   * @param name a valid identifier
+   */
+  typescript(source: SchemaSource, name: string): string
+}

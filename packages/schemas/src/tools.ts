@@ -1,0 +1,1 @@
+export type { FormatTools } from './payload-codec.ts'
