@@ -1,0 +1,207 @@
+/**
+ * Reads and prints the JSON of schemas. Unlike `JSON.parse`, it accepts a byte order mark and comments, limits the
+ * nesting, names the line and column of an error, and rounds no number.
+ */
+import { SCHEMA_LIMITS } from '@millrace/registry'
+import { InvalidSchemaError } from './schema-format.ts'
+
+export type JsonValue = null | boolean | number | string | ExactNumber | JsonValue[] | JsonObject
+
+/** An ordinary object, in which `__proto__` can be an own key. Use `ownValue` for keys that a user chose. */
+export interface JsonObject {
+  [key: string]: JsonValue
+}
+
+/** A number that a double may not hold, as it was written. `Number(it)` is the nearest double. */
+export class ExactNumber {
+  readonly text: string
+
+  constructor(text: string) {
+    this.text = text
+  }
+
+  toString(): string {
+    return this.text
+  }
+}
+
+export interface JsonReading {
+  /** The nesting of arrays and objects. Default: enough for `SCHEMA_LIMITS.depthMax` levels of types. */
+  readonly depthMax?: number
+  /** Makes the value of a number from its text. Default: a `number` if it is exact, otherwise an `ExactNumber`. */
+  readonly number?: (text: string) => number | ExactNumber
+}
+
+export interface JsonPrinting {
+  /** Spaces for each level. Default: one line without spaces. */
+  readonly indent?: number
+  readonly sortKeys?: boolean
+}
+
+const DEPTH_MAX = 4 * SCHEMA_LIMITS.depthMax
+/** Converting digits to a `bigint` takes more than linear time. */
+const NUMBER_LENGTH_MAX = 1000
+const NUMBER = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y
+const WORD = /true|false|null/y
+const ESCAPE = /\\(?:["\\/bfnrt]|u[\da-fA-F]{4})/y
+const LINE_COMMENT = /\/\/[^\r\n]*/y
+
+/** If a key occurs twice, its last value counts. @throws InvalidSchemaError */
+export function parseJson(text: string, options: JsonReading = {}): JsonValue {
+  return new JsonReader(text.startsWith('\uFEFF') ? text.slice(1) : text, options).document()
+}
+
+/** The layout is that of `JSON.stringify`. */
+export function printJson(root: JsonValue, { indent = 0, sortKeys = false }: JsonPrinting = {}): string {
+  const step = ' '.repeat(indent)
+  const colon = indent > 0 ? ': ' : ':'
+  const print = (value: JsonValue, margin: string): string => {
+    if (value instanceof ExactNumber) return value.text
+    if (value === null || typeof value !== 'object') return JSON.stringify(value)
+    const inner = margin + step
+    let text = ''
+    if (Array.isArray(value)) {
+      for (const item of value) text += `${text && ','}${inner}${print(item, inner)}`
+      return `[${text}${text && margin}]`
+    }
+    for (const key of sortKeys ? Object.keys(value).toSorted() : Object.keys(value))
+      text += `${text && ','}${inner}${JSON.stringify(key)}${colon}${print(value[key]!, inner)}`
+    return `{${text}${text && margin}}`
+  }
+  return print(root, indent > 0 ? '\n' : '')
+}
+
+export function isJsonObject(value: unknown): value is JsonObject {
+  return (
+    typeof value === 'object' && value !== null && !Array.isArray(value) && !(value instanceof ExactNumber)
+  )
+}
+
+/** Like `object[key]`, but it does not find what all objects inherit. */
+export function ownValue<T>(object: Readonly<Record<string, T>>, key: string): T | undefined {
+  return Object.hasOwn(object, key) ? object[key] : undefined
+}
+
+/** Like `object[key] = value`, but `__proto__` is an ordinary key. */
+export function setOwnValue<T>(object: Record<string, T>, key: string, value: T): void {
+  if (key !== '__proto__') object[key] = value
+  else Object.defineProperty(object, key, { value, enumerable: true, writable: true, configurable: true })
+}
+
+class JsonReader {
+  readonly #text: string
+  readonly #depthMax: number
+  readonly #number: (text: string) => number | ExactNumber
+  #at = 0
+
+  constructor(text: string, options: JsonReading) {
+    this.#text = text
+    this.#depthMax = options.depthMax ?? DEPTH_MAX
+    this.#number = options.number ?? numberOf
+  }
+
+  document(): JsonValue {
+    const value = this.#value(0)
+    if (this.#peek() !== undefined) this.#failExpecting('the end')
+    return value
+  }
+
+  #value(depth: number): JsonValue {
+    const first = this.#peek()
+    if (first === '"') return this.#string()
+    if (first === '{' || first === '[') {
+      if (depth === this.#depthMax) this.#fail(`it is nested more than ${depth} levels deep`)
+      this.#at++
+      return first === '{' ? this.#object(depth + 1) : this.#array(depth + 1)
+    }
+    const word = this.#match(WORD)
+    if (word !== undefined) return word === 'null' ? null : word === 'true'
+    const number = this.#match(NUMBER) ?? this.#failExpecting('a value')
+    if (number.length > NUMBER_LENGTH_MAX)
+      this.#fail(`a number has more than ${NUMBER_LENGTH_MAX} characters`)
+    return this.#number(number)
+  }
+
+  #object(depth: number): JsonObject {
+    const object: JsonObject = {}
+    if (this.#take('}')) return object
+    do {
+      if (this.#peek() !== '"') this.#failExpecting('a key in double quotes')
+      const key = this.#string()
+      if (!this.#take(':')) this.#failExpecting('":"')
+      setOwnValue(object, key, this.#value(depth))
+    } while (this.#take(','))
+    return this.#take('}') ? object : this.#failExpecting('"," or "}"')
+  }
+
+  #array(depth: number): JsonValue[] {
+    const items: JsonValue[] = []
+    if (this.#take(']')) return items
+    do items.push(this.#value(depth))
+    while (this.#take(','))
+    return this.#take(']') ? items : this.#failExpecting('"," or "]"')
+  }
+
+  #string(): string {
+    const start = this.#at++
+    for (let next = this.#text[this.#at]; next !== '"'; next = this.#text[this.#at]) {
+      if (next === undefined || next < ' ') this.#failExpecting('a closing quote')
+      if (next !== '\\') this.#at++
+      else if (this.#match(ESCAPE) === undefined) this.#fail('the escape is not valid')
+    }
+    return JSON.parse(this.#text.slice(start, ++this.#at)) as string
+  }
+
+  /** Skips spaces and comments, and returns the next character. */
+  #peek(): string | undefined {
+    for (;;) {
+      const next = this.#text[this.#at]
+      if (next === ' ' || next === '\n' || next === '\r' || next === '\t') this.#at++
+      else if (next !== '/') return next
+      else if (this.#text[this.#at + 1] === '*') {
+        const end = this.#text.indexOf('*/', this.#at + 2)
+        if (end < 0) this.#fail('the comment is not closed')
+        this.#at = end + 2
+      } else if (this.#match(LINE_COMMENT) === undefined) return next
+    }
+  }
+
+  #take(character: string): boolean {
+    if (this.#peek() !== character) return false
+    this.#at++
+    return true
+  }
+
+  #match(pattern: RegExp): string | undefined {
+    pattern.lastIndex = this.#at
+    const match = pattern.exec(this.#text)?.[0]
+    this.#at += match?.length ?? 0
+    return match
+  }
+
+  #failExpecting(expected: string): never {
+    const found = this.#text[this.#at]
+    return this.#fail(
+      `expected ${expected}, found ${found === undefined ? 'the end' : JSON.stringify(found)}`,
+    )
+  }
+
+  #fail(problem: string): never {
+    const lines = this.#text.slice(0, this.#at).split('\n')
+    throw new InvalidSchemaError(
+      `invalid JSON at line ${lines.length}, column ${lines.at(-1)!.length + 1}: ${problem}`,
+    )
+  }
+}
+
+function numberOf(text: string): number | ExactNumber {
+  const value = Number(text)
+  const isExact =
+    Math.abs(value) <= Number.MAX_SAFE_INTEGER &&
+    (String(value) === text || significantDigits(String(value)) === significantDigits(text))
+  return isExact ? value : new ExactNumber(text)
+}
+
+function significantDigits(text: string): string | undefined {
+  return /[1-9](?:\d*[1-9])?/.exec(text.replaceAll(/\.|e.*/gi, ''))?.[0]
+}
