@@ -51,6 +51,9 @@ catalogs:
     commander:
       specifier: 15.1.0
       version: 15.1.0
+    diff:
+      specifier: 10.0.1
+      version: 10.0.1
     dot-properties:
       specifier: 1.1.2
       version: 1.1.2
@@ -896,6 +899,9 @@ importers:
       avsc:
         specifier: 'catalog:'
         version: 5.7.9
+      diff:
+        specifier: 'catalog:'
+        version: 10.0.1
     devDependencies:
       zod:
         specifier: 'catalog:'
@@ -3677,6 +3683,9 @@ packages:
 
   devlop@1.1.0:
     resolution: {integrity: sha512-RWmIqhcFf1lRYBvNmr7qTNuyCt/7/ns2jbpp1+PalgE/rDQcBT0fioSMUpJ93irlUhC5hrg4cYqe6U+0ImW0rA==}
+
+  diff@10.0.1:
+    resolution: {integrity: sha512-fWUzbsVHDNoW/++dd0s3nrRiidk2uU12VJYV+km5D1KrDmYeBytG2aNcdHQqB/M2dHGBtrKAV2/sFVCvk1392w==}
 
   docker-compose@1.5.0:
     resolution: {integrity: sha512-O+eD6c63+BJORUWddXA7uAlI6H1KLDPd/aS14k73nXYpFliM48C3xrrKB3sXsR1Fp/rHUZQe7+fJ+QA7+jepyw==}
@@ -6896,6 +6905,8 @@ snapshots:
   devlop@1.1.0:
     dependencies:
       dequal: 2.0.3
+
+  diff@10.0.1: {}
 
   docker-compose@1.5.0:
     dependencies:

@@ -34,6 +34,7 @@ catalog:
   avsc: 5.7.9
   bullmq: 6.9.0
   commander: 15.1.0
+  diff: 10.0.1
   dot-properties: 1.1.2
   fast-check: 4.10.2
   ioredis: 6.2.0
