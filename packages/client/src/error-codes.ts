@@ -110,6 +110,14 @@ export const CLIENT_ERROR_CODES = {
     'It is not known which dead letters were redriven.',
     "Delete the topic that the message names. All of the group's letters then count as waiting.",
   ],
+  REGISTRY_REFUSED: [
+    'The schema registry refuses a schema, or does not have it.',
+    'Read the message. `millrace schema check` finds an incompatible schema before a deploy.',
+  ],
+  REGISTRY_UNAVAILABLE: [
+    "The schema registry can't be reached, or refuses the login. Consumers wait, and no message fails for it.",
+    "Check the registry, its `url` and the user's permissions.",
+  ],
   SASL: [
     'The login has failed.',
     'Correct the credentials, the mechanism or the port. Trying again does not help.',

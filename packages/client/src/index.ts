@@ -139,3 +139,4 @@ export type {
 export { rawTopic, topic } from './serde/topic.ts'
 export type { RawTopic, Topic, TopicSerdes } from './serde/topic.ts'
 export type { NodeSecurityReport } from '@millrace/protocol'
+export { SCHEMA_HEADERS, schemaHeaderOf } from './serde/schema-header.ts'

@@ -1,0 +1,246 @@
+/** Confluent's API as typed calls, over HTTP or a cluster's connections. It caches nothing. */
+import { nodeClientEnv } from '@millrace/base/node'
+import type { CallOptions } from '@millrace/client'
+import { SCHEMA_LIMITS } from '@millrace/registry'
+import type { SchemaReference, SchemaSource, SchemaType } from '@millrace/registry'
+import type { SchemaId } from './framing.ts'
+import { HttpTransport } from './http-transport.ts'
+import type { RegistryHttpOptions } from './http-transport.ts'
+import type { LocalSchema } from './payload-codec.ts'
+import { RegistryCalls } from './registry-calls.ts'
+import type { RegistryLimits } from './registry-calls.ts'
+import { RegistryError } from './registry-error.ts'
+import { clusterTransport } from './registry-transport.ts'
+import type { RegistryCluster } from './registry-transport.ts'
+
+export interface StoredSchema {
+  readonly schemaType: SchemaType
+  readonly schema: string
+  readonly references: readonly SchemaReference[]
+  readonly metadata?: unknown
+  readonly ruleSet?: unknown
+}
+
+export interface SchemaVersion extends StoredSchema {
+  readonly subject: string
+  readonly version: number
+  readonly id: number
+}
+
+export interface RegistryConfig {
+  readonly compatibilityLevel?: string
+  readonly compatibilityPolicy?: string
+  readonly normalize?: boolean
+}
+
+/** A call's limits, and flags of its query. */
+type With<Flag extends (typeof FLAGS)[number]> = CallOptions & {
+  readonly [Name in Flag]?: boolean | undefined
+}
+
+const FLAGS = [
+  'deleted',
+  'deletedOnly',
+  'normalize',
+  'permanent',
+  'defaultToGlobal',
+  'force',
+  'verbose',
+] as const
+
+/** Every method throws as `call` does. A subject of null means the whole registry. */
+export class RegistryApi extends RegistryCalls {
+  static ofCluster(cluster: RegistryCluster, limits?: RegistryLimits): RegistryApi {
+    return new RegistryApi(clusterTransport(cluster), cluster.env, limits)
+  }
+
+  /** @throws ConfigError */
+  static ofUrl(options: RegistryHttpOptions, limits?: RegistryLimits): RegistryApi {
+    return new RegistryApi(new HttpTransport(options), nodeClientEnv(), limits)
+  }
+
+  subjects(options: With<'deleted' | 'deletedOnly'> = {}): Promise<string[]> {
+    return this.call('GET', `/subjects${queryOf(options)}`, undefined, { ...options, fits: Array.isArray })
+  }
+
+  versions(subject: string, options: With<'deleted' | 'deletedOnly'> = {}): Promise<number[]> {
+    const path = `/subjects${part(subject)}/versions${queryOf(options)}`
+    return this.call('GET', path, undefined, { ...options, fits: Array.isArray })
+  }
+
+  version(
+    subject: string,
+    version: number | 'latest',
+    options: With<'deleted'> = {},
+  ): Promise<SchemaVersion> {
+    return this.#schemaAt(`/subjects${part(subject)}/versions${part(version)}${queryOf(options)}`, options)
+  }
+
+  schema(id: SchemaId, options: CallOptions = {}): Promise<StoredSchema> {
+    return this.#schemaAt(`/schemas/${typeof id === 'number' ? 'ids' : 'guids'}${part(id)}`, options)
+  }
+
+  /** @param schema has `id` and `version` in the mode IMPORT @returns the id */
+  async register(
+    subject: string,
+    schema: StoredSchema & { readonly id?: number; readonly version?: number },
+    options: With<'normalize'> = {},
+  ): Promise<number> {
+    const path = `/subjects${part(subject)}/versions${queryOf(options)}`
+    const body = { ...bodyOf(schema), id: schema.id, version: schema.version }
+    return (await this.call<{ id: number }>('POST', path, body, { ...options, fits: hasId })).id
+  }
+
+  /** The subject's version that has this schema. @throws RegistryError 40401 or 40403 if there is none */
+  async lookUp(
+    subject: string,
+    schema: StoredSchema,
+    options: With<'normalize' | 'deleted'> = {},
+  ): Promise<SchemaVersion> {
+    const path = `/subjects${part(subject)}${queryOf(options)}`
+    return completed(
+      await this.call<SchemaVersion>('POST', path, bodyOf(schema), { ...options, fits: hasId }),
+    )
+  }
+
+  /** Without `version`, it compares with the versions that a registration would compare with. */
+  async compatibility(
+    subject: string,
+    schema: StoredSchema,
+    options: With<'normalize'> & { readonly version?: number | 'latest' | undefined } = {},
+  ): Promise<{ readonly isCompatible: boolean; readonly messages: readonly string[] }> {
+    const path = `/compatibility/subjects${part(subject)}/versions${part(options.version ?? null)}`
+    const answer = await this.call<{ is_compatible: boolean; messages?: string[] }>(
+      'POST',
+      path + queryOf({ ...options, verbose: true }),
+      bodyOf(schema),
+      { ...options, fits: (fields) => typeof fields['is_compatible'] === 'boolean' },
+    )
+    return { isCompatible: answer.is_compatible, messages: answer.messages ?? [] }
+  }
+
+  /** @returns the deleted versions */
+  deleteSubject(subject: string, options: With<'permanent'> = {}): Promise<number[]> {
+    return this.call('DELETE', `/subjects${part(subject)}${queryOf(options)}`, undefined, options)
+  }
+
+  deleteVersion(
+    subject: string,
+    version: number | 'latest',
+    options: With<'permanent'> = {},
+  ): Promise<number> {
+    return this.call(
+      'DELETE',
+      `/subjects${part(subject)}/versions${part(version)}${queryOf(options)}`,
+      undefined,
+      options,
+    )
+  }
+
+  config(subject: string | null, options: With<'defaultToGlobal'> = {}): Promise<RegistryConfig> {
+    return this.call('GET', `/config${part(subject)}${queryOf(options)}`, undefined, options)
+  }
+
+  async setConfig(subject: string | null, config: RegistryConfig, options: CallOptions = {}): Promise<void> {
+    const { compatibilityLevel: compatibility, ...rest } = config
+    await this.call('PUT', `/config${part(subject)}`, { compatibility, ...rest }, options)
+  }
+
+  async mode(subject: string | null, options: With<'defaultToGlobal'> = {}): Promise<string> {
+    const path = `/mode${part(subject)}${queryOf(options)}`
+    return (await this.call<{ mode: string }>('GET', path, undefined, options)).mode
+  }
+
+  /** @param mode null removes the subject's own mode */
+  async setMode(subject: string | null, mode: string | null, options: With<'force'> = {}): Promise<void> {
+    const path = `/mode${part(subject)}${queryOf(options)}`
+    await (mode === null
+      ? this.call('DELETE', path, undefined, options)
+      : this.call('PUT', path, { mode }, options))
+  }
+
+  /** Fetches all that a schema references, soft-deleted versions included. Each name is fetched once, so a circle ends. */
+  async sourceOf(
+    root: Pick<StoredSchema, 'schema' | 'references'>,
+    options: CallOptions = {},
+  ): Promise<SchemaSource> {
+    const { importsMax, sourceLengthMax } = SCHEMA_LIMITS
+    const imports: SchemaSource['imports'][number][] = []
+    const names = new Set<string>()
+    let length = 0
+    const visit = async ({ schema, references }: typeof root): Promise<void> => {
+      length += schema.length
+      if (length > sourceLengthMax || names.size > importsMax) {
+        const text = `a schema may have ${importsMax} references, and ${sourceLengthMax} characters with them: this one has more`
+        throw new RegistryError(text, 422, 42_209)
+      }
+      for (const { name, subject, version } of references) {
+        if (names.has(name)) continue
+        names.add(name)
+        const used = await this.version(subject, version, { ...options, deleted: true })
+        await visit(used)
+        imports.push({ name, text: used.schema })
+      }
+    }
+    await visit(root)
+    return { text: root.schema, imports }
+  }
+
+  /**
+   * Turns a program's schema into one for `register`, `lookUp` or `compatibility`, by finding the versions of its imports.
+   * @param options with `register`, missing imports are registered; without, they throw as in `lookUp`
+   */
+  withReferences(
+    root: LocalSchema,
+    options: With<'normalize'> & { readonly register: boolean },
+  ): Promise<StoredSchema> {
+    const versions = new Map<string, number>()
+    const visit = async ({ type, text, imports }: LocalSchema): Promise<StoredSchema> => {
+      for (const { name, schema } of imports) {
+        if (versions.has(name)) continue
+        const stored = await visit(schema)
+        if (options.register) await this.register(name, stored, options)
+        versions.set(name, (await this.lookUp(name, stored, options)).version)
+      }
+      const references = imports.map(({ name }) => ({ name, subject: name, version: versions.get(name)! }))
+      return { schemaType: type, schema: text, references }
+    }
+    return visit(root)
+  }
+
+  async #schemaAt<T extends StoredSchema>(path: string, options: CallOptions): Promise<T> {
+    return completed(await this.call<T>('GET', path, undefined, { ...options, fits: isSchema }))
+  }
+}
+
+function part(name: string | number | null): string {
+  return name === null ? '' : `/${encodeURIComponent(name)}`
+}
+
+function queryOf(options: With<(typeof FLAGS)[number]>): string {
+  const pairs = FLAGS.filter((flag) => options[flag] === true).map((flag) => `${flag}=true`)
+  return pairs.length === 0 ? '' : `?${pairs.join('&')}`
+}
+
+/** Registries that know only Avro refuse the fields that came later. */
+function bodyOf({ schemaType, schema, references, metadata, ruleSet }: StoredSchema): object {
+  return {
+    schema,
+    ...(schemaType !== 'AVRO' && { schemaType }),
+    ...(references.length > 0 && { references }),
+    metadata,
+    ruleSet,
+  }
+}
+
+function completed<T extends StoredSchema>(answer: T): T {
+  return { ...answer, schemaType: answer.schemaType ?? 'AVRO', references: answer.references ?? [] }
+}
+
+function hasId({ id }: Record<string, unknown>): boolean {
+  return typeof id === 'number' && id === (id & 0x7fff_ffff)
+}
+
+function isSchema({ schema, references }: Record<string, unknown>): boolean {
+  return typeof schema === 'string' && Array.isArray(references ?? [])
+}

@@ -1,0 +1,137 @@
+/** Makes calls to a registry: time limits, retries, failover, and errors from answers. It knows no path of the API. */
+import { backoffMs, messageOf } from '@millrace/base'
+import {
+  AuthenticationError,
+  ClosedError,
+  ConfigError,
+  ConnectionError,
+  delay,
+  withinScope,
+} from '@millrace/client'
+import type { CallOptions } from '@millrace/client'
+import { RegistryError } from './registry-error.ts'
+import type {
+  RegistryAnswer,
+  RegistryCluster,
+  RegistryRequest,
+  RegistryTransport,
+} from './registry-transport.ts'
+
+export interface RegistryLimits {
+  /** The time limit for one call with its retries. Default 30,000. */
+  readonly timeoutMs?: number | undefined
+  /** The time limit for one request. Default 10,000. */
+  readonly requestTimeoutMs?: number | undefined
+  /** If false, a call tries each address once. Default true. */
+  readonly retries?: boolean | undefined
+}
+
+export interface RegistryCallOptions extends CallOptions {
+  /** Whether a successful answer has the expected shape. One that has not counts as a proxy's. */
+  readonly fits?: (answer: Record<string, unknown>) => boolean
+}
+
+export const BACKOFF = { initialMs: 100, maxMs: 2000 } as const
+const MESSAGE_LENGTH_MAX = 8000
+
+export class RegistryCalls {
+  readonly #transport: RegistryTransport
+  readonly #env: RegistryCluster['env']
+  readonly #limits: RegistryLimits
+
+  constructor(transport: RegistryTransport, env: RegistryCluster['env'], limits: RegistryLimits = {}) {
+    this.#transport = transport
+    this.#env = env
+    this.#limits = limits
+  }
+
+  /**
+   * Retries after network failures, 408, 429 and 5xx.
+   * @returns the parsed answer
+   * @throws RegistryError; ConfigError if the cluster has no registry; the signal's reason
+   */
+  async call<T>(
+    method: RegistryRequest['method'],
+    path: string,
+    body?: unknown,
+    options: RegistryCallOptions = {},
+  ): Promise<T> {
+    const { clock, timers, rng } = this.#env
+    const request = { method, path, body: body === undefined ? '' : JSON.stringify(body) }
+    const deadlineMs = clock.monoMs() + (options.timeoutMs ?? this.#limits.timeoutMs ?? 30_000)
+    for (let attempts = 1; ; attempts++) {
+      const { name, addressCount } = this.#transport
+      try {
+        return parsed(await this.#send(request, deadlineMs, options.signal), name, options) as T
+      } catch (error) {
+        if (!(error instanceof RegistryError) || !error.retriable) throw error
+        this.#transport.onFailed?.(name)
+        const hasOther = attempts < addressCount
+        const waitMs = hasOther ? 0 : backoffMs(BACKOFF, attempts, rng.u32())
+        const isWorthIt = hasOther || (this.#limits.retries !== false && passesSoon(error))
+        // A second deletion of the latest version would delete another one.
+        const isSafe = method !== 'DELETE' || !mayBeDone(error)
+        if (!isWorthIt || !isSafe || clock.monoMs() + waitMs >= deadlineMs) throw error
+        await delay(timers, waitMs, options.signal)
+      }
+    }
+  }
+
+  async #send(
+    request: RegistryRequest,
+    deadlineMs: number,
+    signal: AbortSignal | undefined,
+  ): Promise<RegistryAnswer> {
+    const { name } = this.#transport
+    const nowMs = this.#env.clock.monoMs()
+    const limitMs = Math.min(this.#limits.requestTimeoutMs ?? 10_000, Math.ceil(deadlineMs - nowMs))
+    try {
+      return await withinScope(
+        this.#env,
+        { deadlineMs: nowMs + limitMs, signal },
+        () => new Error(`no answer came in ${limitMs} ms`),
+        (limit) => this.#transport.send(request, limit),
+      )
+    } catch (error) {
+      signal?.throwIfAborted()
+      if (error instanceof ConfigError || error instanceof ClosedError) throw error
+      throw new RegistryError(`${name} can't be reached: ${messageOf(error)}`, 0, null, error)
+    }
+  }
+}
+
+function parsed({ status, body }: RegistryAnswer, name: string, { fits }: RegistryCallOptions): unknown {
+  const answer = status === 204 ? null : jsonIn(body)
+  const fields = Object(answer) as Record<string, unknown>
+  if (status >= 200 && status < 300 && answer !== undefined && fits?.(fields) !== false) return answer
+  const { error_code: errorCode, message } = fields
+  if (typeof errorCode === 'number') {
+    const text = String(message)
+      .slice(0, MESSAGE_LENGTH_MAX)
+      .replaceAll(/[^\P{Cc}\n]/gu, ' ')
+    throw new RegistryError(`${name} answers: ${text} (${errorCode})`, status, errorCode)
+  }
+  const advice =
+    status === 401 || status === 403
+      ? ': check the login'
+      : ', and not as a registry would: check the url and any proxy'
+  throw new RegistryError(`${name} answers with status ${status}${advice}`, status, null)
+}
+
+function jsonIn(text: string): unknown {
+  try {
+    return JSON.parse(text)
+  } catch {
+    // The caller reports the status. A proxy's page is not worth quoting.
+    return undefined
+  }
+}
+
+function passesSoon({ status, cause }: RegistryError): boolean {
+  if (status === 0) return !(cause instanceof AuthenticationError)
+  return status === 408 || status === 429 || status >= 500
+}
+
+function mayBeDone({ status, cause }: RegistryError): boolean {
+  return status === 0 ? !(cause instanceof ConnectionError) || cause.wasOpen : status >= 500
+}

@@ -1,0 +1,28 @@
+import { KIND } from '@millrace/base'
+import { MillraceError } from '@millrace/client'
+
+/**
+ * A call to a schema registry has failed. `code` is `REGISTRY_REFUSED` if the registry has judged the request itself, and
+ * `REGISTRY_UNAVAILABLE` if the same request may succeed later. A refused login is of the second kind.
+ */
+export class RegistryError extends MillraceError {
+  static override readonly [KIND] = 'RegistryError'
+  override readonly name = 'RegistryError'
+  /** The HTTP status; 0 if no answer came. */
+  readonly status: number
+  /** The registry's `error_code`, such as 40403; null if the answer had none. */
+  readonly errorCode: number | null
+
+  constructor(message: string, status: number, errorCode: number | null, cause?: unknown) {
+    const isFinal = isVerdict(status, errorCode)
+    super(isFinal ? 'REGISTRY_REFUSED' : 'REGISTRY_UNAVAILABLE', message, !isFinal, cause)
+    this.status = status
+    this.errorCode = errorCode
+  }
+}
+
+/** A proxy's page has no code, and a plain code 404 means that the path is unknown. Neither says anything about a schema. */
+function isVerdict(status: number, errorCode: number | null): boolean {
+  if (errorCode === null) return false
+  return status === 404 ? errorCode > 40_400 : [400, 409, 413, 422].includes(status)
+}

@@ -1,0 +1,41 @@
+/** The two ways to a registry have this shape: HTTP, and a client's connections to its cluster. */
+import type { ClientEnv } from '@millrace/base'
+import type { CallOptions, CallScope } from '@millrace/client'
+
+export interface RegistryRequest {
+  readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE'
+  /** The path with its query. */
+  readonly path: string
+  /** Empty if there is none. */
+  readonly body: string
+}
+
+export interface RegistryAnswer {
+  readonly status: number
+  readonly body: string
+}
+
+export interface RegistryTransport {
+  /** How messages name the place to which the next request goes. */
+  readonly name: string
+  readonly addressCount: number
+  /** Makes one attempt. @throws ConfigError if no attempt can ever succeed */
+  send(request: RegistryRequest, signal: AbortSignal): Promise<RegistryAnswer>
+  /** Moves on to the next address, unless another request's failure has done that already. */
+  onFailed?(name: string): void
+}
+
+/** The part of a `Cluster` that reaches its registry. */
+export interface RegistryCluster {
+  readonly env: Pick<ClientEnv, 'clock' | 'timers' | 'rng'>
+  scope(options: CallOptions): CallScope
+  callRegistry(request: RegistryRequest, scope: CallScope): Promise<RegistryAnswer>
+}
+
+export function clusterTransport(cluster: RegistryCluster): RegistryTransport {
+  return {
+    name: "the cluster's schema registry",
+    addressCount: 1,
+    send: (request, signal) => cluster.callRegistry(request, cluster.scope({ signal })),
+  }
+}
