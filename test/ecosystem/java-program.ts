@@ -15,23 +15,25 @@ const WAIT_MAX_MS = 240_000
 const dependency = (group: string, artifact: string, version: string): string =>
   `<dependency><groupId>${group}</groupId><artifactId>${artifact}</artifactId><version>${version}</version></dependency>`
 
-/** @returns the class path for these artifacts of `org.apache.kafka`; null, with a warning, if Java or Maven is missing */
 export function kafkaClassPath(artifacts: readonly string[], version = KAFKA_VERSION): string | null {
+  return mavenClassPath('org.apache.kafka', artifacts, version)
+}
+
+/** @returns the class path for these artifacts; null, with a warning, if Java or Maven is missing */
+export function mavenClassPath(group: string, artifacts: readonly string[], version: string): string | null {
   if (findTool('java', 'openjdk-17-jre-headless') === null) return null
   const jars = join(CACHE, `${artifacts.join('+')}-${version}`)
   if (!existsSync(jars) && findTool('mvn', 'maven') === null) return null
-  downloadOnce(jars, (env) => download(artifacts, version, jars, env))
+  const wanted = artifacts.map((artifact) => dependency(group, artifact, version))
+  downloadOnce(jars, (env) => download(wanted, jars, env))
   return `${jars}/*`
 }
 
-function download(artifacts: readonly string[], version: string, jars: string, env: NodeJS.ProcessEnv): void {
+function download(wanted: readonly string[], jars: string, env: NodeJS.ProcessEnv): void {
   mkdirSync(CACHE, { recursive: true })
   const work = mkdtempSync(join(CACHE, 'download-'))
   try {
-    const dependencies = [
-      ...artifacts.map((artifact) => dependency('org.apache.kafka', artifact, version)),
-      dependency('org.slf4j', 'slf4j-simple', '1.7.36'),
-    ]
+    const dependencies = [...wanted, dependency('org.slf4j', 'slf4j-simple', '1.7.36')]
     const pom = join(work, 'pom.xml')
     writeFileSync(
       pom,

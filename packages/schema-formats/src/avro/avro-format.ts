@@ -1,0 +1,36 @@
+/** Avro for the registry. This entry also gives the clients' codec its parser and its rules of resolution. */
+import type { SchemaFormat } from '../schema-format.ts'
+import { incompatibilitiesOf } from './avro-incompatibilities.ts'
+import { avroNames, parseAvro } from './avro-parser.ts'
+import { printAvro } from './avro-printer.ts'
+import { resolveAvro } from './avro-resolution.ts'
+
+export { describeMismatch } from './avro-incompatibilities.ts'
+export { avroNames, parseAvro } from './avro-parser.ts'
+export { type Resolution, resolveAvro } from './avro-resolution.ts'
+export { branchName, describeType, isNamed, shortList } from './avro-type.ts'
+export type {
+  AvroCollection,
+  AvroEnum,
+  AvroField,
+  AvroFixed,
+  AvroNamed,
+  AvroPrimitive,
+  AvroRecord,
+  AvroType,
+  AvroUnion,
+} from './avro-type.ts'
+
+export const avroFormat: SchemaFormat = {
+  canonical(source, normalize) {
+    const { root, imported } = parseAvro(source)
+    return printAvro(root, (type) => imported.has(type), normalize)
+  },
+
+  compare({ older, newer, direction }) {
+    const [reader, writer] = direction === 'BACKWARD' ? [newer, older] : [older, newer]
+    return incompatibilitiesOf(resolveAvro(parseAvro(reader).root, parseAvro(writer).root), direction)
+  },
+
+  importsOf: (text) => avroNames(text).needed,
+}

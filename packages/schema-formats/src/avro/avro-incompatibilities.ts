@@ -1,0 +1,100 @@
+/** Puts the mismatches of a resolution into words. */
+import type { Direction } from '@millrace/registry'
+import type { Incompatibility } from '../schema-format.ts'
+import { isChoice, type Mismatch, type Resolution } from './avro-resolution.ts'
+import { branchName, describeType, isNamed, shortList } from './avro-type.ts'
+
+/** What a sentence calls the two schemas. */
+interface Sides {
+  readonly reader: string
+  readonly writer: string
+}
+
+const REPORTED_MAX = 100
+const PATH_LENGTH_MAX = 1000
+
+/** A named type is reported once, at its shortest path. */
+export function incompatibilitiesOf(root: Resolution, direction: Direction): Incompatibility[] {
+  const isBackward = direction === 'BACKWARD'
+  const [older, newer] = ['the old schema', 'the new schema']
+  const sides = isBackward ? { reader: newer, writer: older } : { reader: older, writer: newer }
+  const found: Incompatibility[] = []
+  const paths = new Map([[root, '']])
+  for (const [pair, inherited] of paths) {
+    if (pair.isCompatible) continue
+    const path = inherited || (isNamed(pair.reader) ? pair.reader.name : '')
+    for (const mismatch of pair.mismatches) {
+      found.push({
+        rule: mismatch.rule,
+        path: 'field' in mismatch ? `${path}.${mismatch.field}` : path || '(root)',
+        problem: describeMismatch(pair, mismatch, sides),
+        remedy: remedies(pair, mismatch)[isBackward ? 0 : 1],
+      })
+      if (found.length === REPORTED_MAX) return found
+    }
+    for (const { resolution, fields } of isChoice(pair) ? pair.parts.slice(0, 1) : pair.parts) {
+      const step = fields
+        ? `.${fields.reader.name}`
+        : 'items' in pair.reader && 'items' in pair.writer
+          ? '[]'
+          : ''
+      if (!paths.has(resolution))
+        paths.set(resolution, path.length > PATH_LENGTH_MAX ? `…${step}` : path + step)
+    }
+  }
+  return found
+}
+
+export function describeMismatch(pair: Resolution, mismatch: Mismatch, { reader, writer }: Sides): string {
+  switch (mismatch.rule) {
+    case 'TYPE_MISMATCH':
+    case 'NAME_MISMATCH':
+    case 'MISSING_UNION_BRANCH':
+      return `${writer} writes ${describeType(pair.writer)}, which ${reader} cannot read as ${describeType(pair.reader)}`
+    case 'FIXED_SIZE_MISMATCH':
+      return `${writer} writes ${mismatch.writerSize} bytes, and ${reader} expects ${mismatch.readerSize}`
+    case 'MISSING_ENUM_SYMBOLS':
+      return `${writer} writes ${shortList(mismatch.symbols)}, which ${describeType(pair.reader)} of ${reader} lacks`
+    case 'READER_FIELD_MISSING_DEFAULT_VALUE':
+      return `${writer} lacks the field ${mismatch.field}, and ${reader} has no default for it`
+    case 'AMBIGUOUS_FIELD_ALIAS':
+      return `the name and aliases of the field ${mismatch.field} in ${reader} match several fields of ${writer}`
+  }
+}
+
+function remedies({ reader, writer }: Resolution, mismatch: Mismatch): [backward: string, forward: string] {
+  const orNewField = 'or add a field with another name and a default'
+  switch (mismatch.rule) {
+    case 'TYPE_MISMATCH':
+      return [
+        `keep ${describeType(writer)}, alone or in a union, ${orNewField}`,
+        `keep ${describeType(reader)}, ${orNewField}`,
+      ]
+    case 'NAME_MISMATCH': {
+      const alias = `${branchName(writer).includes('.') ? '' : '.'}${branchName(writer)}`
+      return [
+        `keep the name, or add ${JSON.stringify(alias)} to the type's aliases`,
+        `keep the name ${branchName(reader)}`,
+      ]
+    }
+    case 'MISSING_UNION_BRANCH':
+      return [
+        `add ${branchName(writer)} to the union`,
+        `use only types of ${describeType(reader)}, ${orNewField}`,
+      ]
+    case 'FIXED_SIZE_MISMATCH':
+      return [`keep the size ${mismatch.writerSize}`, `keep the size ${mismatch.readerSize}`]
+    case 'MISSING_ENUM_SYMBOLS':
+      return [
+        'keep all symbols, or give the enum a default',
+        'give the enum a default now, and add the symbols in a later version',
+      ]
+    case 'READER_FIELD_MISSING_DEFAULT_VALUE':
+      return [
+        'give the field a default, or its old name as an alias',
+        'keep the field and give it a default, so that a later version can remove it',
+      ]
+    case 'AMBIGUOUS_FIELD_ALIAS':
+      return ['remove aliases until only one field matches', 'keep only one of those fields']
+  }
+}

@@ -1,0 +1,132 @@
+/** Prints a schema as Java's `Schema.toString()` does: each named type is defined at its first use. */
+import { SCHEMA_LIMITS } from '@millrace/registry'
+import { type JsonObject, type JsonValue, printJson } from '../json-text.ts'
+import { InvalidSchemaError } from '../schema-format.ts'
+import {
+  type AvroField,
+  type AvroName,
+  type AvroNamed,
+  type AvroType,
+  isNamed,
+  PRIMITIVES,
+} from './avro-type.ts'
+
+/** A member of a JSON object: its key and its printed value. It is left out if it has no value. */
+type Member = readonly [string, string | undefined]
+
+/**
+ * @param isImported chooses the types that are printed only by name
+ * @param normalize sorts aliases, properties and the keys of defaults
+ */
+export function printAvro(
+  root: AvroType,
+  isImported: (type: AvroNamed) => boolean,
+  normalize: boolean,
+): string {
+  return new AvroPrinter(isImported, normalize).type(root, '', 0)
+}
+
+class AvroPrinter {
+  readonly #printed = new Set<string>()
+  readonly #isImported: (type: AvroNamed) => boolean
+  readonly #normalize: boolean
+
+  constructor(isImported: (type: AvroNamed) => boolean, normalize: boolean) {
+    this.#isImported = isImported
+    this.#normalize = normalize
+  }
+
+  type(type: AvroType, namespace: string, depth: number): string {
+    // A name that is used before its definition makes the printed schema deeper than the parsed one.
+    if (depth > SCHEMA_LIMITS.depthMax)
+      throw new InvalidSchemaError(`types are nested more than ${SCHEMA_LIMITS.depthMax} levels deep`)
+    if (type.kind === 'union')
+      return `[${type.branches.map((each) => this.type(each, namespace, depth + 1)).join(',')}]`
+    if (isNamed(type)) return this.#named(type, namespace, depth)
+    const members = this.#properties(type.properties)
+    if ('items' in type)
+      members.unshift([
+        type.kind === 'array' ? 'items' : 'values',
+        this.type(type.items, namespace, depth + 1),
+      ])
+    return members.length === 0 ? `"${type.kind}"` : objectOf([['type', `"${type.kind}"`], ...members])
+  }
+
+  #named(type: AvroNamed, namespace: string, depth: number): string {
+    if (this.#printed.has(type.fullName) || this.#isImported(type)) {
+      const isShadowed =
+        namespace !== '' && type.namespace === '' && this.#printed.has(`${namespace}.${type.name}`)
+      return JSON.stringify(isShadowed ? `.${type.name}` : nameIn(namespace, type))
+    }
+    this.#printed.add(type.fullName)
+    // Java drops the dot of an alias without a namespace, which moves the alias into the type's namespace.
+    const aliases = [...type.aliases.values()].map((alias) =>
+      alias.namespace === '' && type.namespace !== '' ? `.${alias.name}` : nameIn(type.namespace, alias),
+    )
+    return objectOf([
+      ['type', type.kind === 'record' && type.isError ? '"error"' : `"${type.kind}"`],
+      ['name', this.#json(type.name)],
+      ['namespace', type.namespace === namespace ? undefined : this.#json(type.namespace)],
+      ['doc', this.#json(type.doc)],
+      ...this.#body(type, depth),
+      ...this.#properties(type.properties),
+      this.#aliases(aliases),
+    ])
+  }
+
+  #body(type: AvroNamed, depth: number): Member[] {
+    if (type.kind === 'fixed') return [['size', String(type.size)]]
+    if (type.kind === 'enum')
+      return [
+        ['symbols', this.#json([...type.symbols])],
+        ['default', this.#json(type.default)],
+      ]
+    return [
+      ['fields', `[${type.fields.map((field) => this.#field(field, type.namespace, depth)).join(',')}]`],
+    ]
+  }
+
+  #field(field: AvroField, namespace: string, depth: number): string {
+    return objectOf([
+      ['name', this.#json(field.name)],
+      ['type', this.type(field.type, namespace, depth + 1)],
+      ['doc', this.#json(field.doc)],
+      ['default', this.#json(field.default)],
+      ['order', field.order === 'ascending' ? undefined : this.#json(field.order)],
+      this.#aliases(field.aliases),
+      ...this.#properties(field.properties),
+    ])
+  }
+
+  #aliases(aliases: readonly string[]): Member {
+    return ['aliases', aliases.length === 0 ? undefined : this.#json(this.#ordered(aliases))]
+  }
+
+  #properties(properties: JsonObject): Member[] {
+    return this.#ordered(Object.keys(properties)).map((key) => [key, this.#json(properties[key])])
+  }
+
+  #ordered(names: readonly string[]): string[] {
+    return this.#normalize ? names.toSorted() : [...names]
+  }
+
+  /** Java writes the digits of an escape in upper case. */
+  #json(value: JsonValue | undefined): string | undefined {
+    if (value === undefined) return undefined
+    return printJson(value, { sortKeys: this.#normalize }).replaceAll(
+      /\\(?:\\|u\w{4})/g,
+      (escape) => escape.slice(0, 2) + escape.slice(2).toUpperCase(),
+    )
+  }
+}
+
+function nameIn(enclosing: string, { name, namespace, fullName }: AvroName): string {
+  return namespace === enclosing && !PRIMITIVES.some((each) => each === name) ? name : fullName
+}
+
+function objectOf(members: readonly Member[]): string {
+  let text = ''
+  for (const [key, value] of members)
+    if (value !== undefined) text += `${text && ','}${JSON.stringify(key)}:${value}`
+  return `{${text}}`
+}

@@ -1,0 +1,19 @@
+/** Numbers as Java prints them in a schema. It keeps integers exactly, and tells `1` from `1.0`. */
+import { ExactNumber } from '../json-text.ts'
+
+/** Only a safe integer without a fraction or an exponent becomes a `number`. */
+export function javaNumber(text: string): number | ExactNumber {
+  const value = Number(text)
+  if (/[.e]/i.test(text) && Number.isFinite(value)) return javaDouble(value)
+  return Number.isSafeInteger(value) ? value : new ExactNumber(text)
+}
+
+export function javaDouble(value: number): ExactNumber {
+  const size = Math.abs(value)
+  const isPlain = size === 0 || (size >= 1e-3 && size < 1e7)
+  const [digits = '', exponent] = (isPlain ? String(size) : size.toExponential()).split('e')
+  const sign = value < 0 || Object.is(value, -0) ? '-' : ''
+  return new ExactNumber(
+    `${sign}${digits}${digits.includes('.') ? '' : '.0'}${isPlain ? '' : `E${Number(exponent)}`}`,
+  )
+}
