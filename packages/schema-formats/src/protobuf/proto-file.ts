@@ -1,0 +1,93 @@
+/** One Protobuf file as a descriptor, whether it came as text or in base64, and the ways to walk through it. */
+import { type DescMessage, isFieldSet, type Message, ScalarType } from '@bufbuild/protobuf'
+import * as wkt from '@bufbuild/protobuf/wkt'
+import { InvalidSchemaError } from '../schema-format.ts'
+import type { WrittenOption } from './option-syntax.ts'
+
+export interface ProtoFile {
+  readonly proto: wkt.FileDescriptorProto
+  /** The options that are not in the descriptor. After loading, these are the ones that no import declares. */
+  readonly writtenOptions: Map<OptionOwner, WrittenOption[]>
+  /** The messages that the text declares with `message`. Java's serializer also declares map entries that way. */
+  readonly writtenMessages: Set<wkt.DescriptorProto>
+}
+
+export interface OptionOwner {
+  readonly $typeName: `google.protobuf.${`${'File' | '' | 'Field' | 'Oneof' | 'Enum' | 'EnumValue' | 'Service' | 'Method'}DescriptorProto` | 'DescriptorProto.ExtensionRange'}`
+  options?: Message | undefined
+}
+
+export type Container = wkt.FileDescriptorProto | wkt.DescriptorProto
+
+export const FIELD_NUMBER_MAX = 2 ** 29 - 1
+export const ENUM_NUMBER_MAX = 2 ** 31 - 1
+export const IDENTIFIER = /^[A-Za-z_]\w*$/
+
+export const SCALAR_TYPES: ReadonlyMap<string, number> = new Map(
+  Object.entries(ScalarType).flatMap(([name, type]) =>
+    typeof type === 'number' ? [[name.toLowerCase(), type]] : [],
+  ),
+)
+
+const OPTIONS_SCHEMAS = {
+  'google.protobuf.FileDescriptorProto': wkt.FileOptionsSchema,
+  'google.protobuf.DescriptorProto': wkt.MessageOptionsSchema,
+  'google.protobuf.DescriptorProto.ExtensionRange': wkt.ExtensionRangeOptionsSchema,
+  'google.protobuf.FieldDescriptorProto': wkt.FieldOptionsSchema,
+  'google.protobuf.OneofDescriptorProto': wkt.OneofOptionsSchema,
+  'google.protobuf.EnumDescriptorProto': wkt.EnumOptionsSchema,
+  'google.protobuf.EnumValueDescriptorProto': wkt.EnumValueOptionsSchema,
+  'google.protobuf.ServiceDescriptorProto': wkt.ServiceOptionsSchema,
+  'google.protobuf.MethodDescriptorProto': wkt.MethodOptionsSchema,
+}
+
+export function optionsSchemaOf(owner: OptionOwner): DescMessage {
+  return OPTIONS_SCHEMAS[owner.$typeName]
+}
+
+export function messagesOf(container: Container): wkt.DescriptorProto[] {
+  return 'messageType' in container ? container.messageType : container.nestedType
+}
+
+export function fieldsOf(container: Container): wkt.FieldDescriptorProto[] {
+  return 'field' in container ? [...container.field, ...container.extension] : container.extension
+}
+
+export function isMapEntry(message: wkt.DescriptorProto): boolean {
+  return message.options?.mapEntry === true
+}
+
+export function mapEntryName(fieldName: string): string {
+  return `${fieldName.replace(/(?:^_*|_+)(.?)/g, (_, letter: string) => letter.toUpperCase())}Entry`
+}
+
+export function has(
+  field: wkt.FieldDescriptorProto,
+  name: 'defaultValue' | 'jsonName' | 'oneofIndex',
+): boolean {
+  return isFieldSet(field, wkt.FieldDescriptorProtoSchema.field[name])
+}
+
+/** Proto3's `optional` has a hidden oneof, which does not count. */
+export function isInOneof(field: wkt.FieldDescriptorProto): boolean {
+  return has(field, 'oneofIndex') && !field.proto3Optional
+}
+
+export function refuse(place: string, problem: string): never {
+  throw new InvalidSchemaError(place === '' ? problem : `${place}: ${problem}`)
+}
+
+/** Names the place in any error of `action`. The libraries report bad input with plain errors. */
+export function at<T>(place: string, action: () => T): T {
+  try {
+    return action()
+  } catch (error) {
+    if (!(error instanceof Error)) throw error
+    return refuse(place, error.message.slice(0, 2000))
+  }
+}
+
+/** Quotes a piece of the input for an error message. */
+export function shown(text: string): string {
+  return JSON.stringify(text.length > 200 ? `${text.slice(0, 200)}…` : text)
+}

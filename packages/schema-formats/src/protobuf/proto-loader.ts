@@ -1,0 +1,178 @@
+/** Loads a schema with its imports into the library's descriptors. It checks only what a reader of records needs. */
+import {
+  create,
+  createFileRegistry,
+  createRegistry,
+  type DescFile,
+  type FileRegistry,
+  fromBinary,
+  type Registry,
+} from '@bufbuild/protobuf'
+import {
+  type DescriptorProto,
+  FieldDescriptorProto_Label as Label,
+  FieldDescriptorProto_Type as Type,
+  type FileDescriptorProto,
+  FileDescriptorProtoSchema,
+  FileDescriptorSetSchema,
+} from '@bufbuild/protobuf/wkt'
+import { SCHEMA_LIMITS, type SchemaSource } from '@millrace/registry'
+import { WorkBudget } from '../work-budget.ts'
+import { BUILT_IN_FILES, CONFLUENT_META } from './built-in-files.ts'
+import { at, isMapEntry, type ProtoFile, refuse, shown } from './proto-file.ts'
+import { ProtoNames, rootScope } from './proto-names.ts'
+import { interpretOptions, isStandard, type OptionContext } from './proto-options.ts'
+import { parseProto } from './proto-parser.ts'
+
+export interface LoadedProto extends OptionContext {
+  readonly names: ProtoNames
+  readonly desc: DescFile
+  /** The schema and its imports. Each file comes after those that it imports. */
+  readonly registry: FileRegistry
+}
+
+const STEPS_MAX = 2_000_000
+const NO_EXTENSIONS = createRegistry()
+let confluentMeta: Registry | undefined
+
+/** Whether the text is a `FileDescriptorProto` in base64. Any .proto text has a semicolon or a brace. */
+export function isSerialized(text: string): boolean {
+  return /^[A-Za-z\d+/\r\n]+={0,2}$/.test(text.trim())
+}
+
+/** Reads one file without its imports. */
+export function readProto(text: string): OptionContext {
+  const budget = new WorkBudget(STEPS_MAX)
+  return { file: readFile(text, budget), names: null, extensions: withConfluentMeta(NO_EXTENSIONS), budget }
+}
+
+/** @throws InvalidSchemaError */
+export function loadProto(source: SchemaSource): LoadedProto {
+  const { importsMax, sourceLengthMax } = SCHEMA_LIMITS
+  if (source.imports.length > importsMax) refuse('', `the schema has more than ${importsMax} imports`)
+  if (source.imports.reduce((sum, { text }) => sum + text.length, source.text.length) > sourceLengthMax)
+    refuse('', `the schema and its imports are longer than ${sourceLengthMax} characters`)
+  return new ProtoLoader(source).load(source.text)
+}
+
+class ProtoLoader {
+  readonly #budget = new WorkBudget(STEPS_MAX)
+  readonly #root = rootScope()
+  readonly #texts: ReadonlyMap<string, string>
+  readonly #started = new Set<string>()
+  readonly #finished = new Map<string, FileDescriptorProto>()
+
+  constructor({ imports }: SchemaSource) {
+    this.#texts = new Map(imports.map(({ name, text }) => [name, text]))
+  }
+
+  load(text: string): LoadedProto {
+    const budget = this.#budget
+    const file = readFile(text, budget)
+    // A schema has no file name. Confluent's registry calls it "default" too.
+    file.proto.name = 'default'
+    while (this.#texts.has(file.proto.name)) file.proto.name += '_'
+    const names = this.#link(file, this.#importsOf(file.proto))
+    const set = create(FileDescriptorSetSchema, { file: [...this.#finished.values(), file.proto] })
+    const registry = at('', () => createFileRegistry(set))
+    const desc = registry.getFile(file.proto.name) ?? refuse('', 'the schema has no descriptor')
+    return { file, names, desc, registry, extensions: withConfluentMeta(registry), budget }
+  }
+
+  /** The files that `proto` sees: its imports, and their public imports. */
+  #importsOf(proto: FileDescriptorProto): Set<FileDescriptorProto> {
+    dropRepeatedImports(proto)
+    // Generated code does not have the files of `import option`, so those may be missing.
+    const forOptions = proto.optionDependency.filter(
+      (name) => this.#texts.has(name) || BUILT_IN_FILES.has(name),
+    )
+    const files = new Set([...proto.dependency, ...forOptions].map((name) => this.#import(name)))
+    for (const file of files) {
+      this.#budget.spend(1 + file.publicDependency.length)
+      for (const index of file.publicDependency) files.add(this.#import(file.dependency[index] ?? ''))
+    }
+    return files
+  }
+
+  #import(name: string): FileDescriptorProto {
+    const finished = this.#finished.get(name)
+    if (finished !== undefined) return finished
+    const place = `import ${shown(name)}`
+    if (this.#started.has(name)) refuse(place, 'the imports form a circle')
+    this.#started.add(name)
+    const content =
+      this.#texts.get(name) ??
+      BUILT_IN_FILES.get(name) ??
+      refuse(place, 'the schema has no reference with this name')
+    const file =
+      typeof content === 'string' ? at(place, () => readFile(content, this.#budget)) : described(content)
+    if (typeof content === 'string') file.proto.name = name
+    const imported = this.#importsOf(file.proto)
+    at(place, () => this.#link(file, imported))
+    this.#finished.set(name, file.proto)
+    return file.proto
+  }
+
+  #link(file: ProtoFile, imported: ReadonlySet<FileDescriptorProto>): ProtoNames {
+    const names = new ProtoNames(file.proto, imported, this.#root, this.#budget)
+    // The library's own descriptors are linked already, and the whole program shares them.
+    if (BUILT_IN_FILES.get(file.proto.name) !== file.proto) names.link()
+    interpretOptions({ file, names, extensions: NO_EXTENSIONS, budget: this.#budget }, isStandard)
+    for (const [container, { path }] of names.containers)
+      if ('field' in container) checkMapEntry(path.slice(1), container)
+    return names
+  }
+}
+
+function readFile(text: string, budget: WorkBudget): ProtoFile {
+  const { textBytesMax, depthMax } = SCHEMA_LIMITS
+  if (Buffer.byteLength(text) > textBytesMax) refuse('', `the schema is larger than ${textBytesMax} bytes`)
+  if (!isSerialized(text)) return parseProto(text, budget)
+  budget.spend(text.length / 2)
+  // The file, a field and its options lie around and within the deepest message.
+  const options = { recursionLimit: depthMax + 5 }
+  return at('the schema is neither .proto text nor a FileDescriptorProto in base64', () => {
+    const proto = fromBinary(FileDescriptorProtoSchema, Buffer.from(text.trim(), 'base64'), options)
+    if (proto.name === '' && proto.syntax === '' && proto.messageType.length + proto.enumType.length === 0)
+      refuse('', 'it declares nothing')
+    return described(proto)
+  })
+}
+
+/** Runs before the library sees the file, because the library refuses a bad map without a message. */
+function checkMapEntry(place: string, entry: DescriptorProto): void {
+  if (!isMapEntry(entry)) return
+  const [key, value] = [1, 2].map((number) =>
+    entry.field.find((field) => field.number === number && field.label !== Label.REPEATED),
+  )
+  if (entry.field.length !== 2 || key === undefined || value === undefined)
+    refuse(place, 'a map entry must have a key and a value')
+  if (key.typeName !== '' || [Type.FLOAT, Type.DOUBLE, Type.BYTES].includes(key.type))
+    refuse(place, 'the key of a map must be an integer, a bool or a string')
+}
+
+function described(proto: FileDescriptorProto): ProtoFile {
+  return { proto, writtenOptions: new Map(), writtenMessages: new Set() }
+}
+
+/** Confluent's registry accepts an import twice, but the runtimes do not. */
+function dropRepeatedImports(proto: FileDescriptorProto): void {
+  const distinct = [...new Set(proto.dependency)]
+  if (distinct.length === proto.dependency.length) return
+  for (const key of ['publicDependency', 'weakDependency'] as const) {
+    const names = new Set(proto[key].map((index) => proto.dependency[index]))
+    proto[key] = distinct.flatMap((name, index) => (names.has(name) ? [index] : []))
+  }
+  proto.dependency = distinct
+}
+
+/** Confluent's registry understands its own options even if the schema does not import their file. */
+function withConfluentMeta(registry: Registry): Registry {
+  const meta = (): Registry => (confluentMeta ??= loadProto({ text: CONFLUENT_META, imports: [] }).registry)
+  return {
+    ...registry,
+    getExtension: (name) => registry.getExtension(name) ?? meta().getExtension(name),
+    getExtensionFor: (extendee, number) =>
+      registry.getExtensionFor(extendee, number) ?? meta().getExtensionFor(extendee, number),
+  }
+}

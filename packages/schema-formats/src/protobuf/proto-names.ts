@@ -1,0 +1,193 @@
+/** The names that one file declares and sees, resolved by protoc's rules of scope. */
+import { protoCamelCase } from '@bufbuild/protobuf/reflect'
+import {
+  type FieldDescriptorProto,
+  FieldDescriptorProto_Type as Type,
+  type FileDescriptorProto,
+} from '@bufbuild/protobuf/wkt'
+import type { WorkBudget } from '../work-budget.ts'
+import {
+  type Container,
+  fieldsOf,
+  has,
+  IDENTIFIER,
+  messagesOf,
+  type OptionOwner,
+  refuse,
+  SCALAR_TYPES,
+  shown,
+} from './proto-file.ts'
+
+type Kind = 'package' | 'message' | 'enum' | 'service' | 'extension'
+
+/** A node in the tree of names that a schema shares with its imports. */
+export interface Scope {
+  readonly kind: Kind
+  /** The full name, with a leading dot; empty for the root. */
+  readonly path: string
+  readonly parent: Scope | null
+  readonly children: Map<string, Scope>
+  /** The files that declare it. Only a package has several. */
+  readonly files: FileDescriptorProto[]
+}
+
+const FULL_NAME_LENGTH_MAX = 1024
+const TYPES: readonly Kind[] = ['message', 'enum']
+const KEYWORDS = new Set([
+  ...SCALAR_TYPES.keys(),
+  ...'enum export extend extensions group local map message oneof option optional repeated required reserved stream'.split(
+    ' ',
+  ),
+])
+
+export function rootScope(): Scope {
+  return { kind: 'package', path: '', parent: null, children: new Map(), files: [] }
+}
+
+export class ProtoNames {
+  /** The file and all its messages, each with the scope that it opens. */
+  readonly containers = new Map<Container, Scope>()
+  /** The scope in which each declaration stands. */
+  readonly #scopes = new Map<OptionOwner, Scope>()
+  /** How often the file declares each simple name. */
+  readonly #counts = new Map<string, number>()
+  readonly #proto: FileDescriptorProto
+  readonly #root: Scope
+  readonly #imported: ReadonlySet<FileDescriptorProto>
+  readonly #budget: WorkBudget
+
+  /** Adds the file's declarations to `root`. */
+  constructor(
+    proto: FileDescriptorProto,
+    imported: ReadonlySet<FileDescriptorProto>,
+    root: Scope,
+    budget: WorkBudget,
+  ) {
+    this.#proto = proto
+    this.#root = root
+    this.#imported = imported
+    this.#budget = budget
+    let scope = root
+    if (proto.package !== '')
+      for (const part of proto.package.split('.')) scope = this.#declare(scope, part, 'package')
+    this.#place(scope, [proto])
+    this.#declareAll(proto, scope)
+    for (const service of proto.service) {
+      this.#declare(scope, service.name, 'service')
+      this.#place(scope, [service, ...service.method])
+    }
+  }
+
+  /** Replaces the descriptor's type names with full ones, and fills in the JSON names. */
+  link(): void {
+    for (const container of this.containers.keys())
+      for (const field of fieldsOf(container)) this.#linkField(field)
+    for (const method of this.#proto.service.flatMap((service) => service.method)) {
+      method.inputType = this.#require(method, method.inputType, ['message']).path
+      method.outputType = this.#require(method, method.outputType, ['message']).path
+    }
+  }
+
+  /** The full name of a declaration, for error messages. */
+  placeOf(owner: OptionOwner & { name?: string }): string {
+    return owner === this.#proto ? '' : `${this.#scopeOf(owner).path}.${owner.name ?? 'extensions'}`.slice(1)
+  }
+
+  /** The innermost scope that has the name's first part decides, even if it lacks the other parts. */
+  find(owner: OptionOwner, name: string, kinds: readonly Kind[]): Scope | undefined {
+    const [first = '', ...rest] = name.replace(/^\./, '').split('.')
+    for (
+      let scope: Scope | null = name.startsWith('.') ? this.#root : this.#scopeOf(owner);
+      scope !== null;
+      scope = scope.parent
+    ) {
+      this.#budget.spend(0.1)
+      let found = scope.children.get(first)
+      if (found === undefined || !this.#sees(found)) continue
+      if (rest.length === 0 ? !kinds.includes(found.kind) : found.kind === 'extension') continue
+      for (const part of rest) found = found?.children.get(part)
+      return found !== undefined && kinds.includes(found.kind) && this.#sees(found) ? found : undefined
+    }
+    return undefined
+  }
+
+  /**
+   * Spells a full name as people do: relative within the package, and with the package otherwise.
+   * A name that the file declares twice stays absolute, because protobufjs has other rules of scope than protoc.
+   */
+  usualName(owner: OptionOwner, path: string, kinds = TYPES): string {
+    const target = this.find(owner, path, kinds)
+    if (target === undefined) return path.slice(1)
+    let scope = target.files[0]?.package === this.#proto.package ? this.#scopeOf(owner) : this.#root
+    while (scope.parent !== null && !path.startsWith(`${scope.path}.`)) scope = scope.parent
+    const name = path.slice(scope.path.length + 1)
+    const [first = ''] = name.split('.', 1)
+    const isClear = !KEYWORDS.has(first) && (this.#counts.get(first) ?? 0) < 2
+    return isClear && this.find(owner, name, kinds) === target ? name : path
+  }
+
+  #declareAll(container: Container, scope: Scope): void {
+    this.containers.set(container, scope)
+    this.#place(scope, [...fieldsOf(container), ...messagesOf(container)])
+    if ('field' in container) this.#place(scope, [...container.oneofDecl, ...container.extensionRange])
+    for (const { name } of container.extension) this.#declare(scope, name, 'extension')
+    for (const type of container.enumType) {
+      this.#declare(scope, type.name, 'enum')
+      this.#place(scope, [type, ...type.value])
+    }
+    for (const message of messagesOf(container))
+      this.#declareAll(message, this.#declare(scope, message.name, 'message'))
+  }
+
+  #declare(parent: Scope, name: string, kind: Kind): Scope {
+    const path = `${parent.path}.${name}`
+    this.#budget.spend(4 + path.length / 50)
+    if (!IDENTIFIER.test(name)) refuse(parent.path.slice(1), `${shown(name)} is not a valid name`)
+    if (path.length - 1 > FULL_NAME_LENGTH_MAX)
+      refuse(shown(name), `the full name is longer than ${FULL_NAME_LENGTH_MAX} characters`)
+    const scope: Scope = parent.children.get(name) ?? { kind, path, parent, children: new Map(), files: [] }
+    const [other] = scope.files
+    if (other !== undefined && (kind !== 'package' || scope.kind !== 'package'))
+      refuse(
+        path.slice(1),
+        other === this.#proto
+          ? 'the name is declared twice'
+          : `the name is also declared in ${shown(other.name)}`,
+      )
+    scope.files.push(this.#proto)
+    parent.children.set(name, scope)
+    this.#counts.set(name, (this.#counts.get(name) ?? 0) + 1)
+    return scope
+  }
+
+  #place(scope: Scope, owners: readonly OptionOwner[]): void {
+    for (const owner of owners) this.#scopes.set(owner, scope)
+  }
+
+  #linkField(field: FieldDescriptorProto): void {
+    if (!has(field, 'jsonName')) field.jsonName = protoCamelCase(field.name)
+    if (field.extendee !== '') field.extendee = this.#require(field, field.extendee, ['message']).path
+    if (field.typeName === '') return
+    const { kind, path } = this.#require(field, field.typeName, TYPES)
+    field.typeName = path
+    if (kind === 'enum') field.type = Type.ENUM
+    else if (field.type !== Type.GROUP) field.type = Type.MESSAGE
+  }
+
+  #require(owner: OptionOwner, name: string, kinds: readonly Kind[]): Scope {
+    const found =
+      this.find(owner, name, kinds) ??
+      refuse(this.placeOf(owner), `the type ${shown(name)} is neither declared nor imported`)
+    this.#budget.spend(found.path.length / 20)
+    return found
+  }
+
+  #scopeOf(owner: OptionOwner): Scope {
+    return this.#scopes.get(owner) ?? this.#root
+  }
+
+  #sees({ files }: Scope): boolean {
+    this.#budget.spend(files.length / 50)
+    return files.some((file) => file === this.#proto || this.#imported.has(file))
+  }
+}

@@ -1,0 +1,200 @@
+/**
+ * Decides whether a reader's schema reads what a writer's schema wrote. Fields are matched by number, and messages by
+ * their name within the package. The rules have Confluent's names, which describe the step from writer to reader.
+ */
+import {
+  type DescField,
+  type DescFile,
+  type DescMessage,
+  type DescOneof,
+  ScalarType,
+} from '@bufbuild/protobuf'
+import { FeatureSet_FieldPresence as Presence } from '@bufbuild/protobuf/wkt'
+import type { Direction } from '@millrace/registry'
+import type { Incompatibility } from '../schema-format.ts'
+import { WorkBudget } from '../work-budget.ts'
+
+const STEPS_MAX = 1_000_000
+const REPORTS_MAX = 100
+
+/** The types of one family may change into each other. An enum counts as an int32. */
+const FAMILIES = [
+  [ScalarType.INT32, ScalarType.INT64, ScalarType.UINT32, ScalarType.UINT64, ScalarType.BOOL],
+  [ScalarType.SINT32, ScalarType.SINT64],
+  [ScalarType.STRING, ScalarType.BYTES],
+  [ScalarType.FIXED32, ScalarType.SFIXED32],
+  [ScalarType.FIXED64, ScalarType.SFIXED64],
+]
+
+export function compareFiles(older: DescFile, newer: DescFile, direction: Direction): Incompatibility[] {
+  return new Comparison(direction).run(older, newer)
+}
+
+class Comparison {
+  readonly #isBackward: boolean
+  readonly #budget = new WorkBudget(STEPS_MAX)
+  readonly #found: Incompatibility[] = []
+  /** The pairs to compare, each once. It grows during the loop over it, so a long chain of types needs no stack. */
+  readonly #pairs = new Map<string, [writer: DescMessage, reader: DescMessage]>()
+
+  constructor(direction: Direction) {
+    this.#isBackward = direction === 'BACKWARD'
+  }
+
+  run(older: DescFile, newer: DescFile): Incompatibility[] {
+    const [before, after] = [older, newer].map(({ proto }) =>
+      proto.package === '' ? 'no package' : `the package ${proto.package}`,
+    )
+    if (before !== after)
+      this.#report(
+        'PACKAGE_CHANGED',
+        'package',
+        `the old schema has ${before}, and the new one has ${after}`,
+        `use ${before}`,
+      )
+    if (this.#isBackward) this.#declarations(older.messages, newer.messages)
+    else this.#declarations(newer.messages, older.messages)
+    for (const [writer, reader] of this.#pairs.values()) this.#message(writer, reader)
+    return this.#found
+  }
+
+  #declarations(writers: readonly DescMessage[], readers: readonly DescMessage[]): void {
+    this.#budget.spend(writers.length + readers.length)
+    const byName = new Map(readers.map((reader) => [reader.name, reader]))
+    for (const writer of writers) {
+      const reader = byName.get(writer.name)
+      if (reader !== undefined) this.#enqueue(writer, reader)
+      else if (this.#isBackward)
+        this.#report(
+          'MESSAGE_REMOVED',
+          localName(writer),
+          'the new schema no longer has this message',
+          'keep the message',
+        )
+      else
+        this.#report(
+          'MESSAGE_REMOVED',
+          localName(writer),
+          'the old schema does not have this message',
+          'declare the message in a file of its own, and import that',
+        )
+    }
+  }
+
+  #enqueue(writer: DescMessage, reader: DescMessage): void {
+    this.#pairs.set(`${writer.typeName} ${reader.typeName}`, [writer, reader])
+  }
+
+  #message(writer: DescMessage, reader: DescMessage): void {
+    this.#budget.spend(1 + writer.fields.length + reader.fields.length)
+    const [written, read] = [byNumber(writer), byNumber(reader)]
+    const oneofs = new Map(reader.oneofs.map((oneof) => [oneof.name, oneof]))
+    for (const field of writer.fields) {
+      const other = read.get(field.number)
+      if (other !== undefined) this.#field(field, other)
+      else if (isRequired(field)) this.#required('REQUIRED_FIELD_REMOVED', field, !this.#isBackward)
+      const oneof = field.oneof && oneofs.get(field.oneof.name)
+      if (oneof !== undefined && other?.oneof !== oneof) this.#leftOneof(field, oneof)
+    }
+    for (const field of reader.fields)
+      if (isRequired(field) && !isRequired(written.get(field.number)))
+        this.#required('REQUIRED_FIELD_ADDED', field, this.#isBackward)
+    for (const oneof of reader.oneofs) this.#oneof(oneof, written)
+    this.#declarations(writer.nestedMessages, reader.nestedMessages)
+  }
+
+  #field(writer: DescField, reader: DescField): void {
+    const rule = brokenRule(writer, reader)
+    if (rule !== null) {
+      const [older, newer] = this.#isBackward ? [writer, reader] : [reader, writer]
+      const problem = `field ${older.number} is ${typeText(older)} in the old schema, and ${typeText(newer)} in the new one`
+      this.#report(rule, pathOf(newer), problem, `keep ${typeText(older)}, or give the field a new number`)
+    } else if (writer.message !== undefined && reader.message !== undefined)
+      this.#enqueue(writer.message, reader.message)
+  }
+
+  #required(rule: string, field: DescField, isNew: boolean): void {
+    const problem = `only the ${isNew ? 'new' : 'old'} schema requires field ${field.number}`
+    this.#report(rule, pathOf(field), problem, isNew ? 'make the field optional' : 'keep the required field')
+  }
+
+  #leftOneof(field: DescField, oneof: DescOneof): void {
+    const problem = `only the ${this.#isBackward ? 'old' : 'new'} schema has field ${field.number} in the oneof ${oneof.name}`
+    this.#report(
+      'ONEOF_FIELD_REMOVED',
+      pathOf(field),
+      problem,
+      `keep the field ${this.#isBackward ? 'in' : 'outside'} the oneof`,
+    )
+  }
+
+  /** A reader keeps one field of a oneof, so it loses data if the writer can set two of them. */
+  #oneof(oneof: DescOneof, written: ReadonlyMap<number, DescField>): void {
+    const fields = oneof.fields.flatMap(({ number }) => written.get(number) ?? [])
+    const [first, second] = new Map(fields.map((field) => [field.oneof ?? field, field.name])).values()
+    if (second === undefined) return
+    const [writer, reader] = this.#isBackward ? ['old', 'new'] : ['new', 'old']
+    this.#report(
+      fields.filter((field) => field.oneof === undefined).length > 1
+        ? 'MULTIPLE_FIELDS_MOVED_TO_ONEOF'
+        : 'FIELD_MOVED_TO_EXISTING_ONEOF',
+      pathOf(oneof),
+      `the ${writer} schema can set both ${first} and ${second}, but the ${reader} one has them in one oneof`,
+      this.#isBackward
+        ? 'leave existing fields where they were, and add new fields to the oneof'
+        : 'keep the fields in the oneof',
+    )
+  }
+
+  #report(rule: string, path: string, problem: string, remedy: string): void {
+    if (this.#found.length < REPORTS_MAX) this.#found.push({ rule, path, problem, remedy })
+  }
+}
+
+function brokenRule(writer: DescField, reader: DescField): string | null {
+  if (kindOf(writer) !== kindOf(reader)) return 'FIELD_KIND_CHANGED'
+  if (writer.fieldKind === 'map' && reader.fieldKind === 'map' && !areRelated(writer.mapKey, reader.mapKey))
+    return 'FIELD_SCALAR_KIND_CHANGED'
+  if (writer.message !== undefined && reader.message !== undefined)
+    return localName(writer.message) === localName(reader.message) ? null : 'FIELD_NAMED_TYPE_CHANGED'
+  if (!areRelated(writer.scalar, reader.scalar)) return 'FIELD_SCALAR_KIND_CHANGED'
+  const isNumeric = !areRelated(writer.scalar, ScalarType.STRING)
+  return isNumeric && (writer.fieldKind === 'list') !== (reader.fieldKind === 'list')
+    ? 'FIELD_NUMERIC_LABEL_CHANGED'
+    : null
+}
+
+function areRelated(a = ScalarType.INT32, b = ScalarType.INT32): boolean {
+  return a === b || FAMILIES.some((family) => family.includes(a) && family.includes(b))
+}
+
+function kindOf(field: DescField): string {
+  const value = field.message === undefined ? 'scalar' : 'message'
+  if (field.fieldKind === 'map') return `map of ${value}`
+  return 'delimitedEncoding' in field && field.delimitedEncoding ? 'group' : value
+}
+
+function typeText(field: DescField): string {
+  const name =
+    field.scalar === undefined
+      ? (field.message ?? field.enum).typeName
+      : ScalarType[field.scalar].toLowerCase()
+  if (field.fieldKind === 'map') return `map<${ScalarType[field.mapKey].toLowerCase()}, ${name}>`
+  return `${field.fieldKind === 'list' ? 'repeated ' : ''}${kindOf(field) === 'group' ? 'group ' : ''}${name}`
+}
+
+function isRequired(field: DescField | undefined): boolean {
+  return field?.presence === Presence.LEGACY_REQUIRED
+}
+
+function byNumber(message: DescMessage): Map<number, DescField> {
+  return new Map(message.fields.map((field) => [field.number, field]))
+}
+
+function localName({ typeName, file }: DescMessage): string {
+  return file.proto.package === '' ? typeName : typeName.slice(file.proto.package.length + 1)
+}
+
+function pathOf({ parent, name }: DescField | DescOneof): string {
+  return `${localName(parent)}.${name}`
+}
