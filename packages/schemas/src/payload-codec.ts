@@ -28,6 +28,8 @@ export interface FormatTools {
   jsonDecoder(writer: SchemaSource): PayloadDecoder<string>
   /** The encoder validates JSON, and returns the payload. @param message a Protobuf message; default: the first */
   jsonEncoder(writer: SchemaSource, message?: string): (json: string) => Uint8Array
+  /** The full name of the Protobuf message that a payload's indexes name. */
+  messageOf?(writer: SchemaSource, bytes: Buffer, start: number): string
   /** The schema on several lines, for people and for diffs. */
   pretty(text: string): string
   /**

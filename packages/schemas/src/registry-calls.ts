@@ -9,6 +9,7 @@ import {
   withinScope,
 } from '@millrace/client'
 import type { CallOptions } from '@millrace/client'
+import { HttpTransport } from './http-transport.ts'
 import { RegistryError } from './registry-error.ts'
 import type {
   RegistryAnswer,
@@ -43,6 +44,10 @@ export class RegistryCalls {
     this.#transport = transport
     this.#env = env
     this.#limits = limits
+  }
+
+  get isOverHttp(): boolean {
+    return this.#transport instanceof HttpTransport
   }
 
   /**

@@ -1,0 +1,198 @@
+/** Shows any record as JSON, and encodes JSON for a topic. For the command line and the dashboard. */
+import { messageOf } from '@millrace/base'
+import { abortable, schemaHeaderOf } from '@millrace/client'
+import type { SchemaType } from '@millrace/registry'
+import { toolsOf } from './format-tools.ts'
+import { type Frame, frameOf, prefixOf, type SchemaId } from './framing.ts'
+import type { RegistryApi, SchemaVersion } from './registry-api.ts'
+import {
+  isNotFound,
+  lacksRegistry,
+  type MissingSchema,
+  type WriterSchema,
+  WriterSchemas,
+} from './writer-schemas.ts'
+
+type Part = 'key' | 'value'
+type Found = ReadonlyMap<SchemaId, WriterSchema | MissingSchema>
+
+export interface RecordParts {
+  readonly key: Uint8Array | null
+  readonly value: Uint8Array | null
+  readonly headers: readonly { readonly key: string; readonly value: Uint8Array | null }[]
+}
+
+/** One line of JSON, or the reason why the bytes must be shown instead. */
+export type DecodedPart =
+  | { readonly json: string; readonly schemaId: SchemaId; readonly schemaType: SchemaType }
+  | { readonly json: null; readonly problem: string }
+
+/** Returns null for a part that has no schema. It never throws. */
+export type RecordDecoder = (record: RecordParts, part: Part) => DecodedPart | null
+
+export interface PartEncoder {
+  readonly schemaId: SchemaId
+  readonly schemaType: SchemaType
+  /** Returns the bytes to store. Throws an error that names the field of a wrong value. */
+  encode(json: string): Uint8Array
+}
+
+export interface RecordEncoder extends PartEncoder {
+  readonly schemaId: number
+  readonly subject: string
+  readonly version: number
+}
+
+interface EncoderChoice {
+  /** Default: `TOPIC-key` or `TOPIC-value`. */
+  readonly subject?: string | undefined
+  /** Default: the latest. */
+  readonly version?: number | undefined
+  /** A Protobuf message. Default: the first. */
+  readonly message?: string | undefined
+  readonly signal?: AbortSignal | undefined
+}
+
+interface RecordSchemasOptions {
+  /** Called whenever a decoder returns a problem. */
+  readonly onProblem?: (problem: string) => void
+  readonly nowMs?: () => number
+}
+
+const INT64_BYTES = 8
+const UUID_BYTES = 16
+const SUBJECT_NOT_FOUND = 40_401
+
+/** Use one for each login, because it keeps the schemas that it was allowed to read. */
+export class RecordSchemas {
+  readonly #api: RegistryApi
+  readonly #writers: WriterSchemas
+  readonly #onProblem: RecordSchemasOptions['onProblem']
+  /** Look-ups take turns, so that the batches of many partitions don't all ask for the same schema. */
+  #turn: Promise<unknown> = Promise.resolve()
+
+  constructor(api: RegistryApi, { onProblem, nowMs = () => performance.now() }: RecordSchemasOptions = {}) {
+    this.#api = api
+    this.#writers = new WriterSchemas(api, nowMs)
+    this.#onProblem = onProblem
+  }
+
+  /**
+   * Fetches the schemas of these records, and returns their decoder.
+   * @param topic for dead letters, the topic that they came from
+   * @throws only the signal's reason
+   */
+  async prepare(topic: string, records: Iterable<RecordParts>, signal?: AbortSignal): Promise<RecordDecoder> {
+    const all = [...records]
+    const found = {
+      key: await this.#find(topic, all, 'key', signal),
+      value: await this.#find(topic, all, 'value', signal),
+    }
+    return (record, part) => {
+      const decoded = decodePart(record, part, found[part])
+      if (decoded?.json === null) this.#onProblem?.(decoded.problem)
+      return decoded
+    }
+  }
+
+  /** @returns null if there is no such subject, or the cluster has no registry @throws RegistryError */
+  async encoderFor(topic: string, part: Part, choice: EncoderChoice = {}): Promise<RecordEncoder | null> {
+    const { subject = `${topic}-${part}`, message, signal } = choice
+    let stored: SchemaVersion
+    try {
+      stored = await this.#api.version(subject, choice.version ?? 'latest', { signal })
+    } catch (error) {
+      const isAbsent =
+        isNotFound(error) && (choice.version === undefined || error.errorCode === SUBJECT_NOT_FOUND)
+      if (isAbsent || lacksRegistry(this.#api, error)) return null
+      throw error
+    }
+    const { id: schemaId, schemaType, version } = stored
+    const payloadOf = (await toolsOf(schemaType)).jsonEncoder(
+      await this.#api.sourceOf(stored, { signal }),
+      message,
+    )
+    const prefix = prefixOf(schemaId)
+    return {
+      subject,
+      version,
+      schemaId,
+      schemaType,
+      encode: (json) => Buffer.concat([prefix, payloadOf(json)]),
+    }
+  }
+
+  /**
+   * An encoder with the schema, the message and the framing of this record, which must keep its headers.
+   * @returns null if the part has no schema
+   * @throws Error if its schema is not available
+   */
+  async encoderLike(
+    topic: string,
+    record: RecordParts,
+    part: Part,
+    signal?: AbortSignal,
+  ): Promise<PartEncoder | null> {
+    const frame = frameIn(record, part)
+    const writer = frame && (await this.#find(topic, [record], part, signal)).get(frame.id)
+    if (!frame || !writer) return null
+    if ('problem' in writer) {
+      if (writer.isUnknown) return null
+      throw new Error(writer.problem)
+    }
+    const { schemaType, source } = writer
+    const tools = await toolsOf(schemaType)
+    const payloadOf = tools.jsonEncoder(source, tools.messageOf?.(source, frame.bytes, frame.start))
+    const prefix = Buffer.from(frame.bytes.subarray(0, frame.start))
+    // Protobuf's indexes stay in the header if the id is there.
+    const indexBytes = frame.bytes.length - record[part]!.length
+    const encode = (json: string): Uint8Array => Buffer.concat([prefix, payloadOf(json).subarray(indexBytes)])
+    return { schemaId: frame.id, schemaType, encode }
+  }
+
+  async #find(
+    topic: string,
+    records: readonly RecordParts[],
+    part: Part,
+    signal: AbortSignal | undefined,
+  ): Promise<Found> {
+    const ids = new Map<SchemaId, boolean>()
+    for (const record of records) {
+      const frame = frameIn(record, part)
+      if (frame !== null && ids.get(frame.id) !== false) ids.set(frame.id, hasSize(frame, INT64_BYTES))
+    }
+    if (ids.size === 0) return new Map()
+    const found = this.#turn.then(() => this.#writers.find(`${topic}-${part}`, ids, signal))
+    this.#turn = Promise.allSettled([found])
+    return await abortable(found, signal)
+  }
+}
+
+function decodePart(record: RecordParts, part: Part, found: Found): DecodedPart | null {
+  const frame = found.size === 0 ? null : frameIn(record, part)
+  const writer = frame && found.get(frame.id)
+  if (!frame || !writer) return null
+  if ('problem' in writer)
+    return writer.isUnknown && hasSize(frame, UUID_BYTES) ? null : { json: null, problem: writer.problem }
+  try {
+    return {
+      json: writer.decode(frame.bytes, frame.start),
+      schemaId: frame.id,
+      schemaType: writer.schemaType,
+    }
+  } catch (error) {
+    return { json: null, problem: `the ${part} does not fit schema ${frame.id}: ${messageOf(error)}` }
+  }
+}
+
+/** Ids begin at 1, and every small number begins with five zeros. */
+function frameIn(record: RecordParts, part: Part): Frame | null {
+  const bytes = record[part]
+  const frame = bytes && frameOf(bytes, schemaHeaderOf(record.headers, part))
+  return frame?.id === 0 ? null : frame
+}
+
+/** False if a header names the schema, because that is no accident. */
+function hasSize({ bytes, start }: Frame, size: number): boolean {
+  return start > 0 && bytes.length === size
+}

@@ -1,0 +1,205 @@
+/**
+ * Finds the schemas that records name, for tools that don't know whether a topic has schemas at all.
+ *
+ * Any bytes that begin with a zero look framed, so requests that find nothing are limited for each subject and period.
+ * Eight bytes may be an int64 that happens to hold an existing id. They count as framed only if the topic's subject has
+ * that id, or a record of another length has used it.
+ */
+import { messageOf } from '@millrace/base'
+import { ConfigError } from '@millrace/client'
+import type { SchemaSource, SchemaType } from '@millrace/registry'
+import { toolsOf } from './format-tools.ts'
+import type { SchemaId } from './framing.ts'
+import type { PayloadDecoder } from './payload-codec.ts'
+import type { RegistryApi } from './registry-api.ts'
+import { RegistryError } from './registry-error.ts'
+
+export interface WriterSchema {
+  readonly schemaType: SchemaType
+  readonly source: SchemaSource
+  readonly decode: PayloadDecoder<string>
+}
+
+export interface MissingSchema {
+  readonly problem: string
+  /** Whether the id may be no id at all. */
+  readonly isUnknown: boolean
+}
+
+/** What is known about the keys, or the values, of one topic. */
+interface Field {
+  readonly subject: string
+  /** The ids that belong here. */
+  readonly ids: Set<SchemaId>
+  period: Period
+}
+
+interface Period {
+  readonly endMs: number
+  readonly misses: Map<SchemaId, MissingSchema>
+  readonly listedVersions: Set<number>
+  listings: number
+  listingFailure: MissingSchema | null
+}
+
+/** How long a failure is remembered. */
+const PERIOD_MS = 15_000
+const PERIOD_MISSES_MAX = 16
+const PERIOD_LISTINGS_MAX = 4
+const LISTED_VERSIONS_MAX = 100
+const FIELDS_MAX = 1000
+const SCHEMAS_MAX = 1000
+const SOURCES_LENGTH_MAX = 16_000_000
+
+const TOO_MANY: MissingSchema = {
+  problem: 'too many records name schemas that are not found',
+  isUnknown: true,
+}
+
+export class WriterSchemas {
+  readonly #api: RegistryApi
+  readonly #nowMs: () => number
+  readonly #fields = new Map<string, Field>()
+  readonly #schemas = new Map<SchemaId, WriterSchema>()
+  #sourcesLength = 0
+  /** No request is made before `endMs`. `failure` is null if the cluster has no registry. */
+  #outage: { readonly endMs: number; readonly failure: MissingSchema | null } = {
+    endMs: -Infinity,
+    failure: null,
+  }
+
+  constructor(api: RegistryApi, nowMs: () => number) {
+    this.#api = api
+    this.#nowMs = nowMs
+  }
+
+  /**
+   * Calls must not overlap.
+   * @param ids true for an id that only records of eight bytes have
+   * @returns no entry for an id that is taken for ordinary bytes
+   * @throws the signal's reason
+   */
+  async find(
+    subject: string,
+    ids: ReadonlyMap<SchemaId, boolean>,
+    signal: AbortSignal | undefined,
+  ): Promise<Map<SchemaId, WriterSchema | MissingSchema>> {
+    const field = this.#fieldOf(subject)
+    const { period } = field
+    const found = new Map<SchemaId, WriterSchema | MissingSchema>()
+    let isListed = false
+    for (const [id, isDoubtful] of ids) {
+      const needsProof = isDoubtful || (period.misses.size >= PERIOD_MISSES_MAX && !this.#schemas.has(id))
+      if (needsProof && !field.ids.has(id) && !isListed) {
+        isListed = true
+        await this.#list(field, signal)
+      }
+      const schema =
+        needsProof && !field.ids.has(id)
+          ? (period.listingFailure ?? (isDoubtful ? null : (period.misses.get(id) ?? TOO_MANY)))
+          : (this.#schemas.get(id) ?? period.misses.get(id) ?? (await this.#fetch(id, period, signal)))
+      if (schema === null) continue
+      found.set(id, schema)
+      if ('decode' in schema) field.ids.add(id)
+    }
+    return found
+  }
+
+  #fieldOf(subject: string): Field {
+    const nowMs = this.#nowMs()
+    const field = this.#fields.get(subject) ?? { subject, ids: new Set(), period: periodFrom(nowMs) }
+    if (nowMs >= field.period.endMs) {
+      field.period = periodFrom(nowMs)
+      if (field.ids.size > SCHEMAS_MAX) field.ids.clear()
+    }
+    this.#fields.set(subject, field)
+    if (this.#fields.size > FIELDS_MAX) this.#fields.delete(this.#fields.keys().next().value!)
+    return field
+  }
+
+  /** Learns the ids of the subject's newest versions. */
+  async #list({ subject, ids, period }: Field, signal: AbortSignal | undefined): Promise<void> {
+    if (this.#isAway()) period.listingFailure = this.#outage.failure
+    if (this.#isAway() || period.listings >= PERIOD_LISTINGS_MAX) return
+    period.listings += 1
+    period.listingFailure = null
+    const options = { deleted: true, signal }
+    try {
+      for (const version of (await this.#api.versions(subject, options)).slice(-LISTED_VERSIONS_MAX)) {
+        if (period.listedVersions.has(version)) continue
+        ids.add((await this.#api.version(subject, version, options)).id)
+        period.listedVersions.add(version)
+      }
+    } catch (error) {
+      signal?.throwIfAborted()
+      if (!isNotFound(error)) period.listingFailure = this.#onFailure(error, `subject ${subject}`)
+    }
+  }
+
+  async #fetch(
+    id: SchemaId,
+    period: Period,
+    signal: AbortSignal | undefined,
+  ): Promise<WriterSchema | MissingSchema | null> {
+    if (this.#isAway()) return this.#outage.failure
+    try {
+      const stored = await this.#api.schema(id, { signal })
+      const { schemaType } = stored
+      const source = await this.#api.sourceOf(stored, { signal })
+      return this.#keep(id, { schemaType, source, decode: (await toolsOf(schemaType)).jsonDecoder(source) })
+    } catch (error) {
+      signal?.throwIfAborted()
+      const failure = this.#onFailure(error, `schema ${id}`)
+      if (failure !== null) period.misses.set(id, failure)
+      return failure
+    }
+  }
+
+  #keep(id: SchemaId, schema: WriterSchema): WriterSchema {
+    this.#schemas.set(id, schema)
+    this.#sourcesLength += lengthOf(schema.source)
+    for (const [oldest, { source }] of this.#schemas) {
+      if (this.#schemas.size <= SCHEMAS_MAX && this.#sourcesLength <= SOURCES_LENGTH_MAX) break
+      this.#schemas.delete(oldest)
+      this.#sourcesLength -= lengthOf(source)
+    }
+    return schema
+  }
+
+  #isAway(): boolean {
+    return this.#nowMs() < this.#outage.endMs
+  }
+
+  #onFailure(error: unknown, what: string): MissingSchema | null {
+    const isOutage =
+      error instanceof RegistryError ? error.retriable && error.status !== 403 : error instanceof ConfigError
+    if (!isOutage) return { problem: `${what}: ${messageOf(error)}`, isUnknown: isNotFound(error) }
+    const failure = lacksRegistry(this.#api, error) ? null : { problem: messageOf(error), isUnknown: false }
+    this.#outage = { endMs: this.#nowMs() + PERIOD_MS, failure }
+    return failure
+  }
+}
+
+/** Over HTTP, a `ConfigError` means wrong TLS options instead. */
+export function lacksRegistry(api: RegistryApi, error: unknown): boolean {
+  return error instanceof ConfigError && !api.isOverHttp
+}
+
+/** Whether the registry itself says that something does not exist. A proxy's 404 does not count. */
+export function isNotFound(error: unknown): error is RegistryError & { readonly status: 404 } {
+  return error instanceof RegistryError && error.status === 404 && !error.retriable
+}
+
+function periodFrom(nowMs: number): Period {
+  return {
+    endMs: nowMs + PERIOD_MS,
+    misses: new Map(),
+    listedVersions: new Set(),
+    listings: 0,
+    listingFailure: null,
+  }
+}
+
+function lengthOf({ text, imports }: SchemaSource): number {
+  return imports.reduce((sum, each) => sum + each.text.length, text.length)
+}
