@@ -140,3 +140,11 @@ export { rawTopic, topic } from './serde/topic.ts'
 export type { RawTopic, Topic, TopicSerdes } from './serde/topic.ts'
 export type { NodeSecurityReport } from '@millrace/protocol'
 export { SCHEMA_HEADERS, schemaHeaderOf } from './serde/schema-header.ts'
+export { registeredSerde, registrationOf, schemaWaits } from './serde/registration.ts'
+export type {
+  SchemaReader,
+  SchemaWait,
+  SchemaWriter,
+  SerdeRegistration,
+  SerdeSite,
+} from './serde/registration.ts'

@@ -476,7 +476,7 @@ export class Consumer {
   #run(call: RunCall): Run {
     const { method, options } = call
     const given = this.#requireGroup(method)
-    const route = planRoute(call, given)
+    const route = planRoute(call, given, this.#cluster)
     const group = { ...given, commitIntervalMs: (route.transform ?? given).commitIntervalMs }
     requireOneKind(route, this.#runs.values())
     if (this.#closing.signal.aborted) throw new ClosedError('consumer')

@@ -1,6 +1,6 @@
 /** A topic as a table: the current value of every key, in memory, kept up to date. */
 import { asBuffer, type Clock } from '@millrace/base'
-import { MillraceError, SerdeError } from '@millrace/client'
+import { MillraceError, registeredSerde, registrationOf, schemaHeaderOf, SerdeError } from '@millrace/client'
 import type { Cluster, Serde, Topic } from '@millrace/client'
 import { OffsetOutOfRangeError, Reader } from '@millrace/reader'
 import type { Message, ReaderReset, ReaderStatus, ReaderWait, ReadOptions } from '@millrace/reader'
@@ -241,7 +241,9 @@ export class Table<Key, Value, KeyInput = Key> implements Iterable<[Key, Value]>
       this.#context.warnings.warn(`table-key:${topic}`, text, { topic, partition, offset })
       return null
     }
-    const bytes = textOf(stored)
+    // A key stays the same key when its schema gets another id.
+    const payload = registrationOf(this.#topic.key)?.payloadIn(stored, schemaHeaderOf(message.headers, 'key'))
+    const bytes = textOf(payload ?? stored)
     const changes = contents === this.#contents ? this.#changes : null
     let decoded: { readonly key: Key } | null = null
     try {
@@ -271,6 +273,8 @@ export class Table<Key, Value, KeyInput = Key> implements Iterable<[Key, Value]>
 
   #bytesOf(key: KeyInput): string {
     const serde = this.#topic.key
+    const registration = registrationOf(serde)
+    if (registration !== undefined) return key === null ? '' : textOf(registration.payloadFor(key))
     // Skip an asynchronous validator, because a look-up cannot wait for it. That is safe: an invalid key is not in the
     // table anyway.
     const encoded = (serde.validation?.mayBeAsync() === true ? serde.validation : serde).encode(key)
@@ -290,6 +294,8 @@ function storedIn<Key, Value, KeyInput>({ name, key, value }: TableTopic<Key, Va
 
 /** Decodes a copy of the bytes: a view would keep the whole batch in memory for as long as the key has this value. */
 function kept<T>(serde: Serde<T, never>): Serde<T | null, never> {
+  const registration = registrationOf(serde)
+  if (registration !== undefined) return registeredSerde(registration.wrapped(kept))
   const { validation } = serde
   return {
     encode: refuseToSend,

@@ -1,6 +1,6 @@
 /** Makes a run's route from the arguments of `Consumer.run`. */
-import { ConfigError, rawTopic } from '@millrace/client'
-import type { Serde } from '@millrace/client'
+import { ConfigError, rawTopic, registrationOf } from '@millrace/client'
+import type { Cluster, Serde } from '@millrace/client'
 import type { ResolvedGroupOptions, Subscription } from '@millrace/reader'
 import { retryDelayMs } from './failures/topic-names.ts'
 import { resolveTransformSettings } from './transform/transform-options.ts'
@@ -23,6 +23,7 @@ export interface RunCall {
 export function planRoute(
   { method, subscription, handler, options }: RunCall,
   group: ResolvedGroupOptions,
+  cluster: Cluster,
 ): PlannedRoute {
   if (typeof handler !== 'function')
     throw new ConfigError(
@@ -50,7 +51,7 @@ export function planRoute(
     isBatch,
     settings,
     ...(method === 'transform'
-      ? transformOf(handler as TransformHandler<unknown, unknown>, resolveTransformSettings(options))
+      ? transformOf(handler as TransformHandler<unknown, unknown>, resolveTransformSettings(options), cluster)
       : { transform: null, outcomes: plainOutcomes }),
     topics,
     pattern: pattern && ((topic) => pattern(topic) && !isOwn(topic)),
@@ -77,7 +78,7 @@ function withCopies({ key, value }: Serdes): Serdes {
 }
 
 function copying(serde: Serde<unknown, never>): Serde<unknown, never> {
-  if (serde.validation !== undefined) return serde
+  if (serde.validation !== undefined || registrationOf(serde) !== undefined) return serde
   return {
     encode: (value) => serde.encode(value),
     decode(stored) {

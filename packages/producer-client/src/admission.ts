@@ -1,13 +1,14 @@
 /**
  * Holds records that cannot enter the accumulator yet. A record waits if its topic's partitions are unknown, if memory
- * is full, or while a validator runs. Keeps one line per topic, in the order of sending. Pure: the caller passes the
- * times, and the function that moves a record into the accumulator.
+ * is full, while a validator runs, or while its schema's id is looked up. Keeps one line per topic, in the order of
+ * sending. Pure: the caller passes the times, and the function that moves a record into the accumulator.
  *
  * Invariant: a record enters only when no earlier record of its topic is waiting.
  */
 import type { RecordData, RecordHeaderInput } from '@millrace/record'
 import type { DeliverySink } from './accumulator/delivery-sink.ts'
 import type { RecordCheck } from './record-check.ts'
+import type { SchemaIds } from './schema-ids.ts'
 
 /** A record as it will be stored. */
 export interface PendingRecord {
@@ -20,6 +21,8 @@ export interface PendingRecord {
   readonly sink: DeliverySink
   /** The verdict of asynchronous validators; null where there are none. */
   readonly check: RecordCheck | null
+  /** Set if the record still lacks a schema's id. */
+  readonly ids?: SchemaIds | undefined
   /** Called when the record leaves the line, whether it entered or failed. */
   readonly onLeft: (() => void) | null
 }

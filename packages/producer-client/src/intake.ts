@@ -1,11 +1,11 @@
 /**
  * Brings records into the accumulator: finds out the topic's partitions, chooses one, and makes records wait in line
- * while memory is full, metadata is missing or a validator is running. Knows nothing of serdes and of the application's
- * types.
+ * while memory is full, metadata or a schema's id is missing, or a validator is running. Knows nothing of serdes and of
+ * the application's types.
  */
 import { NO_NODE, TopicMap } from '@millrace/base'
 import type { BufferPool, TimerId } from '@millrace/base'
-import { BrokerError, ConfigError, MillraceError, TimeoutError } from '@millrace/client'
+import { BrokerError, ConfigError, MillraceError, schemaWaits, TimeoutError } from '@millrace/client'
 import type { Cluster } from '@millrace/client'
 import { ErrorCode } from '@millrace/protocol'
 import type { CompressionType, RecordData, RecordHeaderInput } from '@millrace/record'
@@ -20,6 +20,7 @@ import type { Partitioner } from './partitioner/partitioner.ts'
 import { batchEvents } from './batch-events.ts'
 import { withOwnBytes } from './encode-record.ts'
 import type { ResolvedProducerOptions } from './producer-options.ts'
+import { SchemaLookups } from './schema-ids.ts'
 import { Sender } from './sender/sender.ts'
 import type { TransactionGate } from './transaction/transaction-gate.ts'
 
@@ -54,6 +55,7 @@ export class Intake {
   readonly #lookups = new Set<string>()
   /** The error of each topic's last look-up, if it timed out. */
   readonly #lookupErrors = new Map<string, Error>()
+  readonly #schemaLookups = new SchemaLookups(() => this.#advanceNow())
   #flushWaiters: FlushWaiter[] = []
   #flushes = 0
   /** Why no record is accepted any more. */
@@ -101,6 +103,7 @@ export class Intake {
     const batches = [...this.#accumulator.active].flatMap((queue) => queue.batches)
     return (
       batches.find(({ lastError }) => lastError !== null)?.lastError ??
+      this.#schemaLookups.lastError ??
       this.#lookupErrors.values().next().value
     )
   }
@@ -153,7 +156,7 @@ export class Intake {
   withdraw(topic: string, sink: DeliverySink): void {
     this.#admission.withdraw(topic, sink)
     this.#advanceSoon()
-    this.#checkFlushes()
+    this.#onLinesChanged()
   }
 
   /** Turns lingering off until all records accepted so far are delivered or have failed. Never rejects. */
@@ -164,7 +167,7 @@ export class Intake {
       const sequence = this.#admission.nextSequence
       const { promise, resolve } = Promise.withResolvers<void>()
       this.#flushWaiters.push({ sequence, resolve })
-      this.#checkFlushes()
+      this.#onLinesChanged()
       await promise
       await this.#accumulator.whenDone()
     } finally {
@@ -196,7 +199,7 @@ export class Intake {
     this.#fatalError = error
     this.#admission.fail(error)
     for (const batch of this.#accumulator.takeAll()) batch.fail(error)
-    this.#checkFlushes()
+    this.#onLinesChanged()
   }
 
   /**
@@ -205,6 +208,9 @@ export class Intake {
    */
   #enter(topic: string, record: PendingRecord, isCurrent = false): boolean | Error {
     if (record.check !== null && record.check.verdict !== true) return record.check.verdict
+    const stamped = record.ids?.stamp(record) ?? true
+    if (stamped === false) this.#schemaLookups.start(record.ids!, record)
+    if (stamped !== true) return stamped
     const { partition, timestamp, key, value, headers } = record
     let batch: ProducerBatch | null
     try {
@@ -264,9 +270,11 @@ export class Intake {
 
   #wait(topic: string, record: PendingRecord): boolean {
     const { waitingRecordsMax, maxBlockMs } = this.#options
+    if (record.ids !== undefined || this.#schemaLookups.of(topic) !== undefined) schemaWaits().count++
     if (this.#admission.size >= waitingRecordsMax) {
       const text = `${waitingRecordsMax} records wait already: await the results of send before sending more`
-      record.sink.onFailed(new MillraceError('BUFFER_FULL', text, true), 1)
+      record.sink.onFailed(new MillraceError('BUFFER_FULL', text, true, this.#schemaLookups.lastError), 1)
+      this.#schemaLookups.prune(this.#admission)
       return true
     }
     const deadlineMs = this.#cluster.env.clock.monoMs() + maxBlockMs
@@ -286,9 +294,13 @@ export class Intake {
     this.#willAdvance = true
     this.#cluster.env.timers.endOfTurn(() => {
       this.#willAdvance = false
-      this.#advance()
-      if (this.#isFull) this.#sender.wake()
+      this.#advanceNow()
     })
+  }
+
+  #advanceNow(): void {
+    this.#advance()
+    if (this.#isFull) this.#sender.wake()
   }
 
   /** @param lookedUp a topic with freshly fetched metadata */
@@ -299,7 +311,7 @@ export class Intake {
     } else {
       this.#isFull = false
     }
-    this.#checkFlushes()
+    this.#onLinesChanged()
   }
 
   #lookUp(topic: string): void {
@@ -337,11 +349,12 @@ export class Intake {
       this.#advanceSoon()
       const nextMs = this.#admission.nextDeadlineMs()
       if (nextMs !== Infinity) this.#expireAt(nextMs)
-      this.#checkFlushes()
+      this.#onLinesChanged()
     })
   }
 
-  #checkFlushes(): void {
+  #onLinesChanged(): void {
+    this.#schemaLookups.prune(this.#admission)
     if (this.#flushWaiters.length === 0) return
     const oldest = this.#admission.oldestSequence()
     for (const { sequence, resolve } of this.#flushWaiters) if (oldest >= sequence) resolve()
@@ -371,6 +384,12 @@ export class Intake {
     const what = `no record of topic ${topic} was accepted within ${maxBlockMs} ms`
     if (this.#admission.isValidating(topic))
       return new TimeoutError(`${what}: its validator has not answered`)
+    const schema = this.#schemaLookups.of(topic)
+    if (schema !== undefined)
+      return new TimeoutError(
+        `${what}: ${schema.error?.message ?? 'the schema registry has not answered'}`,
+        schema.error,
+      )
     if (this.#lookups.has(topic)) {
       const error = this.#lookupErrors.get(topic)
       return new TimeoutError(`${what}: ${error?.message ?? 'its partitions could not be looked up'}`, error)

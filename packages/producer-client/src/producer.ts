@@ -73,8 +73,9 @@ export class Producer {
   static encode(
     topic: string | ProducedTopic<RawInput, RawInput>,
     record: ProducerRecord<RawInput, RawInput>,
+    cluster?: Cluster,
   ): EncodedRecord {
-    return encodeForLater(topic, record)
+    return encodeForLater(topic, record, cluster)
   }
 
   /** @internal Flushes, and closes the connections so that the process can end. A later call connects again. */

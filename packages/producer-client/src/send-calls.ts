@@ -12,10 +12,11 @@ import {
   LoopTurn,
   MessagingTracer,
   rawTopic,
+  schemaWaits,
   TimeoutError,
   withinScope,
 } from '@millrace/client'
-import type { CallOptions, RawInput, Topic } from '@millrace/client'
+import type { CallOptions, RawInput, SchemaWait, Topic } from '@millrace/client'
 import { Accumulator } from './accumulator/accumulator.ts'
 import type { DeliverySink } from './accumulator/delivery-sink.ts'
 import { ProducerBatch } from './accumulator/producer-batch.ts'
@@ -30,6 +31,7 @@ import { tracedSend, tracedSendMany } from './send-spans.ts'
 import { ReadBackCheck } from './read-back-check.ts'
 import { RecordClock } from './record-clock.ts'
 import { checkRecord } from './record-check.ts'
+import { SchemaIds } from './schema-ids.ts'
 
 /** A topic to send to. The output types of its serdes don't matter here. */
 export type ProducedTopic<Key, Value> = Topic<unknown, unknown, Key, Value>
@@ -43,6 +45,8 @@ export interface EncodedRecord {
   readonly bytes: number
   /** Resolves with the refusal of an asynchronous validator, if there is one. */
   readonly check: Promise<Error | null> | null
+  /** Set if the record lacks a schema's id, and must not be sent before this has resolved. */
+  readonly complete: ((wait: SchemaWait) => Promise<void>) | undefined
 }
 
 /** The objects around an encoded record take about this much. */
@@ -183,11 +187,13 @@ export class SendCalls {
   /** @returns the batch that has the record now, or the encoded record if it can't enter at once */
   #take<Key, Value>(
     intake: Intake,
-    topic: ProducedTopic<Key, Value>,
+    given: ProducedTopic<Key, Value>,
     record: ProducerRecord<Key, Value>,
     timestamp: number,
   ): ProducerBatch | WaitingRecord {
     this.#requireOpen(intake)
+    const ids = SchemaIds.of(this.#cluster, given)
+    const topic = ids?.topic ?? given
     const { name } = topic
     const partition = record.partition === undefined ? -1 : validPartition(record.partition)
     // A missing key becomes null. The cast is safe: a record may omit its key only if the topic accepts null keys.
@@ -197,7 +203,11 @@ export class SendCalls {
     const value = encodeField(topic.value, record.value, 'value', name)
     this.#readBack.onRecord(topic, key, value, check)
     const givenHeaders = record.headers ?? null
-    const headers = givenHeaders === null ? undefined : encodeHeaders(givenHeaders, name)
+    let headers = givenHeaders === null ? undefined : encodeHeaders(givenHeaders, name)
+    if (ids !== undefined) {
+      headers &&= ids.withoutStale(headers)
+      if (ids.stamp({ key, value }) !== true) return { check, key, value, headers, partition, timestamp, ids }
+    }
     try {
       const batch = check === null ? intake.tryAppend(name, partition, timestamp, key, value, headers) : null
       if (batch !== null) return batch
@@ -298,11 +308,13 @@ export class SendCalls {
 export function encodeForLater(
   topic: string | ProducedTopic<RawInput, RawInput>,
   record: ProducerRecord<RawInput, RawInput>,
+  cluster: Cluster | undefined,
 ): EncodedRecord {
   if (topic === undefined || record === undefined) throw new ConfigError(SEND_USAGE)
   if (Array.isArray(record))
     throw new ConfigError('output.send takes one record, not a list: call it once for each')
-  const typed = topicOf(topic)
+  const ids = cluster && SchemaIds.of(cluster, topicOf(topic))
+  const typed = ids?.topic ?? topicOf(topic)
   const { name } = typed
   const givenKey = record.key ?? null
   const check = checkRecord(typed, givenKey, record.value)
@@ -314,9 +326,26 @@ export function encodeForLater(
   const partition = record.partition === undefined ? undefined : validPartition(record.partition)
   return {
     topic: name,
-    record: { key, value, headers, partition, timestamp: givenTimestamp(record) ?? undefined },
+    record: {
+      key,
+      value,
+      headers: headers && (ids?.withoutStale(headers) ?? headers),
+      partition,
+      timestamp: givenTimestamp(record) ?? undefined,
+    },
     bytes: OBJECT_BYTES + Accumulator.estimateBytes(key, value, headers),
     check: check && check.settled.then(() => (check.verdict instanceof Error ? check.verdict : null)),
+    complete: ids && completion(ids, { key, value }),
+  }
+}
+
+function completion(ids: SchemaIds, fields: Pick<PendingRecord, 'key' | 'value'>): EncodedRecord['complete'] {
+  if (ids.stamp(fields) === true) return undefined
+  schemaWaits().count++
+  return async (wait) => {
+    let outcome: boolean | Error
+    while ((outcome = ids.stamp(fields)) === false) await ids.lookUp(fields, wait)
+    if (outcome !== true) throw outcome
   }
 }
 

@@ -13,6 +13,7 @@ export {
 } from './consumer-options.ts'
 export { requireUnfinished, type Unfinished } from './delivery/unfinished.ts'
 export { needsValidation, validatedMessage } from './delivery/validated-messages.ts'
+export { WriterSchemas } from './delivery/writer-schemas.ts'
 export { CorruptBatchError, OffsetOutOfRangeError, UnreadableBatchError } from './errors.ts'
 export type { PartitionCursor } from './fetch/partition-cursor.ts'
 export {

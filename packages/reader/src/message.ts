@@ -16,6 +16,8 @@ export interface MessageSource<Key, Value> {
   readonly value: Serde<Value, never>
   /** Aborts when the partition may be another group member's. */
   readonly lost?: AbortSignal | undefined
+  /** Set if the serdes depend on each record's headers. @unpublished */
+  readonly forRecord?: ((record: MessageRecord) => MessageSource<Key, Value>) | undefined
 }
 
 /** The parts of a stored record that a message reads. */

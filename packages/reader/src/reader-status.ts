@@ -38,6 +38,7 @@ export interface ReaderWait {
     | 'callback'
     | 'commit'
     | 'transaction'
+    | 'registry'
   readonly since: number
   readonly message: string
   readonly topic?: string | undefined

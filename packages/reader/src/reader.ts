@@ -13,6 +13,7 @@ import { batchIterator, handingIterator, messageIterator } from './delivery/iter
 import type { IterationHooks } from './delivery/iterators.ts'
 import { MessagesInHand } from './delivery/messages-in-hand.ts'
 import type { OpenBatch } from './delivery/open-batch.ts'
+import { SchemaWaits } from './delivery/schema-waits.ts'
 import { endArrival } from './fetch/end-arrival.ts'
 import { EndWatch } from './fetch/end-watch.ts'
 import { FetchTroubles } from './fetch/fetch-troubles.ts'
@@ -75,6 +76,7 @@ export class Reader<
   readonly #troubles: FetchTroubles
   readonly #fetcher: Fetcher
   readonly #ends: EndWatch
+  readonly #schemas: SchemaWaits<Key, Value>
   readonly #delivery: Delivery<Key, Value>
   readonly #inHand: MessagesInHand
   readonly #onAbort = (): void => this.#delivery.wake()
@@ -119,7 +121,13 @@ export class Reader<
           ? this.#fetcher.isWanted && (this.#wasAskedForLag || this.#delivery.isAwaited)
           : this.#cursors.size > 0,
     })
+    this.#schemas = new SchemaWaits({
+      cluster,
+      giveUpMs: plan.patience.giveUpMs,
+      onChanged: () => this.#onChanged(),
+    })
     this.#delivery = new Delivery({
+      schemas: this.#schemas,
       env: cluster.env,
       queue: this.#queue,
       checkCrc: options.checkCrc,
@@ -267,7 +275,9 @@ export class Reader<
   status(): ReaderStatus {
     const { clock } = this.#cluster.env
     const { answeredAtMs, lastReset } = this.#troubles
-    const waiting = this.#isClosed ? [] : this.#troubles.waits(this.#cursors.values())
+    const waiting = this.#isClosed
+      ? []
+      : [...this.#troubles.waits(this.#cursors.values()), ...this.#schemas.waits]
     if (this.#plan.patience.wait !== null) {
       const { sinceMs, ...wait } = this.#plan.patience.wait
       waiting.push({ ...wait, since: wallTimeOf(clock, sinceMs) })
@@ -284,6 +294,7 @@ export class Reader<
     this.#fetcher.stop()
     this.#ends.stop()
     this.#queue.clear()
+    this.#schemas.rest()
     this.#delivery.stop()
     this.#onClosed()
     return Promise.resolve()
@@ -312,6 +323,7 @@ export class Reader<
         this.#inHand.close(hand)
         this.#plan.signal?.removeEventListener('abort', this.#onAbort)
         this.#fetcher.rest()
+        this.#schemas.rest()
         if (this.#plan.source === undefined) this.#ends.rest()
         // Wakes other waiting loops, so that they resume the fetcher.
         this.#delivery.wake()

@@ -116,6 +116,17 @@ export class RecordReader implements Iterable<RecordView> {
     return null
   }
 
+  /** A second cursor over the same bytes, for a pass that makes no object for each record. Call it before `read`. */
+  lookAhead(): RecordCursor {
+    const { bytes, position: start, end, recordCount, lastOffsetDelta } = this.#cursor
+    return new RecordCursor(bytes, { start, end, recordCount, lastOffsetDelta })
+  }
+
+  /** The record at which a cursor from `lookAhead` stands. */
+  viewAt(cursor: RecordCursor): RecordView {
+    return new RecordView(this.#context, cursor)
+  }
+
   /** @throws CorruptRecordError, as `read` */
   [Symbol.iterator](): Iterator<RecordView, undefined> {
     return {

@@ -4,6 +4,7 @@
  * other clients read what these wrote.
  */
 import { isBytes, readInt64, writeInt64 } from '@millrace/base'
+import { registeredSerde, registrationOf } from './registration.ts'
 
 /**
  * `Out` is what consumers get, `In` is what producers pass; they differ only where a schema transforms.
@@ -91,6 +92,8 @@ export function uuid(): Serde<string> {
  * ```
  */
 export function nullable<Out, In>(inner: Serde<Out, In>): Serde<Out | null, In | null> {
+  const registration = registrationOf(inner)
+  if (registration !== undefined) return registeredSerde(registration.wrapped(nullable))
   const serde: Serde<Out | null, In | null> = {
     encode: (value) => (value === null ? null : inner.encode(value)),
     decode: (stored) => (stored === null ? null : inner.decode(stored)),

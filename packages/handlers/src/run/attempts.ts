@@ -1,11 +1,12 @@
 /** Calls handlers for the tasks that the scheduler hands out, and knows which attempts are running. */
 import type { ClientEnv, TimerId } from '@millrace/base'
-import { partitionName, TimeoutError } from '@millrace/client'
+import { partitionName, schemaWaits, TimeoutError } from '@millrace/client'
 import type { Warnings } from '@millrace/client'
 import type { PartitionQueue, Task } from '@millrace/member'
 import { CallerContext } from '@millrace/reader'
 import type { ProcessSpans } from '@millrace/reader'
 import type { MessageJob } from './message-job.ts'
+import { isRegistryOutage } from './registry-outage.ts'
 import { RunningAttempt } from './running-attempt.ts'
 
 export type MessageTask = Task<MessageJob>
@@ -20,12 +21,16 @@ export interface Thrown {
   readonly error: unknown
   /** Whether the attempt was aborted because one of its partitions was given up. */
   readonly wasInterrupted: boolean
+  /** Whether it failed because a schema registry is away. */
+  readonly lacksRegistry?: boolean
 }
 
 interface Running {
   readonly task: MessageTask
   readonly attempt: RunningAttempt
   readonly startedMs: number
+  /** The count of `schemaWaits` at its start. */
+  readonly schemaWaitCount: number
   timer: TimerId | null
   /** Its index in the list of running attempts; −1 once it is reported. */
   index: number
@@ -56,6 +61,7 @@ export class Attempts {
   readonly #options: AttemptsOptions
   /** The run makes this object in the application's call. */
   readonly #context = new CallerContext()
+  readonly #schemaWaits = schemaWaits()
   /** In no order. */
   readonly #running: Running[] = []
 
@@ -71,7 +77,14 @@ export class Attempts {
   start(task: MessageTask, nowMs: number): void {
     const { kind, message } = task.jobs[0]!
     const attempt = new RunningAttempt(attemptNumber(task), message)
-    const running: Running = { task, attempt, startedMs: nowMs, timer: null, index: this.#running.length }
+    const running: Running = {
+      task,
+      attempt,
+      startedMs: nowMs,
+      schemaWaitCount: this.#schemaWaits.count,
+      timer: null,
+      index: this.#running.length,
+    }
     this.#running.push(running)
     let result: unknown
     try {
@@ -180,7 +193,11 @@ export class Attempts {
     if (last !== running) this.#running[(last.index = running.index)] = last
     running.index = -1
     this.#cancelTimer(running)
-    this.#options.onSettled(running.task, thrown)
+    const hasSendWaited = this.#schemaWaits.count !== running.schemaWaitCount
+    this.#options.onSettled(
+      running.task,
+      thrown && { ...thrown, lacksRegistry: isRegistryOutage(thrown.error, hasSendWaited) },
+    )
   }
 
   #cancelTimer(running: Running): void {

@@ -41,7 +41,7 @@ export class FailedAttempts {
     this.#options = options
   }
 
-  onThrown(task: MessageTask, { error, wasInterrupted }: Thrown): void {
+  onThrown(task: MessageTask, { error, wasInterrupted, lacksRegistry }: Thrown): void {
     const { cluster, scheduler } = this.#options
     for (const job of task.jobs) {
       // The handler may have changed the decoded value.
@@ -55,6 +55,10 @@ export class FailedAttempts {
       const onStored = (): void =>
         cluster.warnings.warn(`run:pass:${passOn.failure.origin.topic}`, messageOf(error))
       return void this.#copy(task, { ...passOn, onStored }, error)
+    }
+    if (lacksRegistry === true) {
+      this.#warn(task, 'waits for the schema registry', error)
+      return this.#excuse(task, error, this.#retryAtMs(task))
     }
     const { brake } = this.#options
     const mayPass = task.jobs[0]!.kind.problem === null && !(error instanceof SerdeError)

@@ -7,8 +7,9 @@
  */
 import type { ClientEnv, TimerId } from '@millrace/base'
 import { MillraceError, partitionName } from '@millrace/client'
+import type { SchemaWait } from '@millrace/client'
 import { CrashGuard, type Feed, type OrderKey, type PartitionQueue, ProgressNote } from '@millrace/member'
-import { type AnyBatch, HeldPartition, type HeldStart } from '@millrace/reader'
+import { type AnyBatch, HeldPartition, type HeldStart, type ReaderWait } from '@millrace/reader'
 import { fetchLimit } from './fetch-limit.ts'
 import { MessageJob, orderKey } from './message-job.ts'
 import type { Treatment } from './message-job.ts'
@@ -48,6 +49,8 @@ export class PartitionFeed extends HeldPartition implements Feed {
   /** Whether the member has let the partition deliver. Before that it is stopped too, but not for a handover. */
   wasDelivering = false
   drainTimer: TimerId | null = null
+  /** Set while the schema of a retried message can't be looked up. */
+  registryWait: ReaderWait | null = null
   /** The delay of the retry topic that the partition belongs to; null for other topics. */
   readonly #delayMs: number | null
   readonly #host: FeedHost
@@ -155,7 +158,7 @@ export class PartitionFeed extends HeldPartition implements Feed {
         this.#heldJob = this.#jobFor(message.offset, ready, kind)
         this.#heldJob.deliveryCount = deliveryCount
       }
-      if (restored instanceof Promise) return this.#waitFor(restored.then(hold))
+      if (typeof restored === 'function') return this.#waitForRestored(restored, hold)
       hold(restored)
     }
     const job = this.#heldJob
@@ -166,6 +169,29 @@ export class PartitionFeed extends HeldPartition implements Feed {
   #waitFor(step: Promise<void>): null {
     this.#isWaiting = true
     void step.then(() => this.#goOn())
+    return null
+  }
+
+  #waitForRestored(
+    restore: (wait: SchemaWait) => Promise<AnyMessage>,
+    hold: (ready: AnyMessage) => void,
+  ): null {
+    const { topic, partition, lost } = this
+    const since = this.#host.env.clock.wallMs()
+    const onFailure = ({ message }: Error): void => {
+      this.registryWait = { for: 'registry', since, topic, partition, message }
+    }
+    this.#isWaiting = true
+    restore({ signal: lost, onFailure }).then(
+      (ready) => {
+        this.registryWait = null
+        hold(ready)
+        this.#goOn()
+      },
+      (error: unknown) => {
+        if (!lost.aborted) this.#host.onUnreadable(error)
+      },
+    )
     return null
   }
 

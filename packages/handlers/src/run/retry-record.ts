@@ -6,7 +6,8 @@
  */
 import type { Offset, TimestampMs } from '@millrace/base'
 import { MillraceError, partitionName, rawTopic } from '@millrace/client'
-import { Message, needsValidation, validatedMessage } from '@millrace/reader'
+import type { Cluster, SchemaWait } from '@millrace/client'
+import { Message, needsValidation, validatedMessage, WriterSchemas } from '@millrace/reader'
 import { readFailure } from '../failures/failure-headers.ts'
 import type { Failure } from '../failures/failure-headers.ts'
 import type { Treatment } from './message-job.ts'
@@ -14,8 +15,8 @@ import { isPlain } from './retry-topic-watch.ts'
 import type { AnyMessage, Route } from './route.ts'
 
 export interface Restored {
-  /** A promise while an asynchronous validator runs. It never rejects. */
-  readonly message: AnyMessage | Promise<AnyMessage>
+  /** A function if a validator or a registry has to be waited for. It rejects as `SchemaReader.lookUp` does. */
+  readonly message: AnyMessage | ((wait: SchemaWait) => Promise<AnyMessage>)
   readonly kind: Treatment
   readonly deliveryCount: number
 }
@@ -35,6 +36,7 @@ const REMEDY =
 const PASSED_HEADER = '__dlq.errors.passed.since'
 
 export class RetryRecords {
+  readonly #cluster: Cluster
   readonly #own: Route
   readonly #find: (topic: string) => Route | undefined
   readonly #mayWrite: (topic: string) => boolean
@@ -44,7 +46,13 @@ export class RetryRecords {
   readonly #treatments = new WeakMap<Route, Map<number, Treatment>>()
 
   /** @param find the route for a topic, among all runs of the consumer */
-  constructor(own: Route, find: (topic: string) => Route | undefined, mayWrite: (topic: string) => boolean) {
+  constructor(
+    cluster: Cluster,
+    own: Route,
+    find: (topic: string) => Route | undefined,
+    mayWrite: (topic: string) => boolean,
+  ) {
+    this.#cluster = cluster
     this.#mayWrite = mayWrite
     this.#own = own
     this.#find = find
@@ -85,11 +93,21 @@ export class RetryRecords {
     }
     // A plain run has no later delay and no dead letter, so the message gets all of its attempts in place.
     return {
-      message: needsValidation(source)
-        ? validatedMessage<unknown, unknown>(source, record)
-        : new Message<unknown, unknown>(source, record),
+      message: this.#messageOf(source, record),
       kind: this.#treatment(route, isRedriven || isPlain(route) ? 0 : Math.max(1, failure.delayCount)),
       deliveryCount: isRedriven ? 0 : failure.deliveryCount,
+    }
+  }
+
+  #messageOf(
+    ...[given, record]: ConstructorParameters<typeof Message<unknown, unknown>>
+  ): Restored['message'] {
+    const schemas = WriterSchemas.of(this.#cluster, given)
+    const source = schemas?.noteRecord(record) ?? given
+    if (schemas?.isReady !== false && !needsValidation(source)) return new Message(source, record)
+    return async (wait) => {
+      await schemas?.lookUp(wait)
+      return needsValidation(source) ? await validatedMessage(source, record) : new Message(source, record)
     }
   }
 

@@ -152,7 +152,9 @@ export class RunWork implements GroupWork<PartitionFeed> {
     return {
       env: cluster.env,
       treatment: { route, delayCount: 0, problem: null },
-      retryRecords: new RetryRecords(route, findRoute, (topic) => this.#options.topics.mayWrite(topic)),
+      retryRecords: new RetryRecords(cluster, route, findRoute, (topic) =>
+        this.#options.topics.mayWrite(topic),
+      ),
       isSuccessFinal: this.outcomes.commits === null,
       onFirstMessage: (feed, offset) => this.#notes.onFirstMessage(feed, offset),
       wake: (feed) => this.#wake(feed),

@@ -110,6 +110,7 @@ export class Run implements AsyncDisposable {
     const member = this.#member?.status() ?? null
     const unfetched = member?.lag ?? null
     const lag = unfetched === null ? null : unfetched + unfinished + work.outcomes.uncommittedCount
+    const ofRetries = [...work.held.values()].flatMap((feed) => feed.registryWait ?? [])
     return {
       running,
       waiting: unfinished - running,
@@ -121,7 +122,7 @@ export class Run implements AsyncDisposable {
       lag,
       handled: work.handledCount,
       ...work.failures.counts,
-      member: member && { ...member, lag },
+      member: member && { ...member, lag, waiting: [...member.waiting, ...ofRetries] },
     }
   }
 

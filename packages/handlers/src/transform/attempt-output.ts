@@ -1,8 +1,9 @@
 /** The records that one attempt of a transform's handler sends. */
 import { MillraceError } from '@millrace/client'
-import type { RawInput } from '@millrace/client'
+import type { Cluster, RawInput, SchemaWait } from '@millrace/client'
 import { Producer } from '@millrace/producer-client'
 import type { ProducerRecord } from '@millrace/producer-client'
+import type { Attempt } from '../run/run-options.ts'
 import type { Output } from './transform-options.ts'
 
 export interface OutputRecord {
@@ -12,13 +13,25 @@ export interface OutputRecord {
   readonly bytes: number
 }
 
+/** An attempt that waits for the registry holds up a handover. So it fails after this long, and is excused. */
+const REGISTRY_WAIT_MS = 1000
+
 export class AttemptOutput {
   readonly records: OutputRecord[] = []
   /** Whether the handler has sent nothing, and returned what looks like a record. */
   hasReturnedRecord = false
   /** The verdicts of asynchronous validators. */
   #checks: Promise<Error | null>[] | null = null
+  /** For the records that lack a schema's id. */
+  #completions: ((wait: SchemaWait) => Promise<void>)[] | null = null
   #hasEnded = false
+  readonly #cluster: Cluster
+  readonly #attempt: Attempt
+
+  constructor(cluster: Cluster, attempt: Attempt) {
+    this.#cluster = cluster
+    this.#attempt = attempt
+  }
 
   /** Calls the handler. The attempt fails if the handler does, or if a validator refuses one of its records. */
   collect(handler: (output: Output) => unknown): unknown {
@@ -31,7 +44,7 @@ export class AttemptOutput {
     }
     const isAsync = typeof (result as PromiseLike<unknown> | null | undefined)?.then === 'function'
     if (!isAsync) this.#onReturned(result)
-    return isAsync || this.#checks !== null ? this.#finish(result) : undefined
+    return isAsync || this.#checks !== null || this.#completions !== null ? this.#finish(result) : undefined
   }
 
   readonly #send = (topic: string, record: ProducerRecord<RawInput, RawInput>): void => {
@@ -40,9 +53,10 @@ export class AttemptOutput {
         'OUTPUT_ENDED',
         'output.send was called after its handler had ended, so the record would be lost: await the work that sends it',
       )
-    const { check, ...encoded } = Producer.encode(topic, record)
+    const { check, complete, ...encoded } = Producer.encode(topic, record, this.#cluster)
     this.records.push(encoded)
     if (check !== null) (this.#checks ??= []).push(check)
+    if (complete !== undefined) (this.#completions ??= []).push(complete)
   }
 
   #onReturned(result: unknown): void {
@@ -59,5 +73,20 @@ export class AttemptOutput {
       this.#hasEnded = true
     }
     for (const error of await Promise.all(this.#checks ?? [])) if (error !== null) throw error
+    if (this.#completions === null) return
+    const wait = this.#schemaWait()
+    for (const complete of this.#completions) await complete(wait)
+  }
+
+  #schemaWait(): SchemaWait {
+    const { clock } = this.#cluster.env
+    const endMs = clock.monoMs() + REGISTRY_WAIT_MS
+    const limit = new AbortController()
+    return {
+      signal: AbortSignal.any([limit.signal, this.#attempt.signal]),
+      onFailure(error) {
+        if (clock.monoMs() >= endMs) limit.abort(error)
+      },
+    }
   }
 }

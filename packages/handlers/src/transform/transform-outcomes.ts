@@ -1,5 +1,6 @@
 /** Makes a run a transform: its handler gets an output, and records and copies wait in the ledger for their commit. */
 import { messageOf } from '@millrace/base'
+import type { Cluster } from '@millrace/client'
 import { Producer } from '@millrace/producer-client'
 import { HandlerError } from '../errors.ts'
 import type { Tried } from '../run/attempts.ts'
@@ -14,12 +15,15 @@ import type { TransformHandler, TransformSettings } from './transform-options.ts
 export function transformOf(
   handler: TransformHandler<unknown, unknown>,
   settings: TransformSettings,
+  cluster: Cluster,
 ): Pick<PlannedRoute, 'transform' | 'outcomes'> {
   return {
     transform: {
       commitIntervalMs: settings.commitIntervalMs,
       call: (job, attempt) =>
-        (job.output = new AttemptOutput()).collect((output) => handler(job.message, output, attempt)),
+        (job.output = new AttemptOutput(cluster, attempt)).collect((output) =>
+          handler(job.message, output, attempt),
+        ),
     },
     outcomes: (host) => transformOutcomes(host, new TransformCommits(host, settings)),
   }

@@ -12,6 +12,7 @@ import type { FetchedChunk, PrefetchQueue } from '../fetch/prefetch-queue.ts'
 import type { MessageSource } from '../message.ts'
 import { openBatch, openMessages } from './open-batch.ts'
 import type { OpenBatch, OpenOptions } from './open-batch.ts'
+import type { SchemaWaits } from './schema-waits.ts'
 import { needsValidation } from './validated-messages.ts'
 
 /** After this time, the partition being delivered yields to the others, at the end of its current batch. */
@@ -20,6 +21,7 @@ const SLICE_MS = 1000
 export interface DeliveryOptions<Key, Value> extends OpenOptions {
   readonly env: Pick<ClientEnv, 'clock' | 'timers'>
   readonly queue: PrefetchQueue
+  readonly schemas: SchemaWaits<Key, Value>
   readonly sourceOf: (cursor: PartitionCursor) => MessageSource<Key, Value>
   /** Called when the prefetch queue has freed memory. */
   readonly onDelivered: () => void
@@ -65,7 +67,7 @@ export class Delivery<Key, Value> {
   #pollNext(): OpenBatch<Key, Value> | null {
     this.#current = null
     if (this.#isValidating || this.#turn.isOver()) return null
-    const batch = this.#nextRepeat() ?? this.#takeInterrupted() ?? this.#open()
+    const batch = this.#nextRepeat() ?? this.#takeInterrupted() ?? this.#nextWithSchemas()
     if (batch !== null && !batch.isBegun && needsValidation(batch.source)) void this.#validate(batch)
     else this.#current = batch
     return this.#current
@@ -113,13 +115,16 @@ export class Delivery<Key, Value> {
 
   /** Resolves with true when it is worth polling again, or with false if no more messages will arrive. */
   async wait(): Promise<boolean> {
-    const { env, queue, isFinished } = this.#options
+    const { env, queue, schemas, isFinished } = this.#options
     if (this.#turn.isOver()) {
       await new Promise<void>((resolve) => env.timers.endOfTurn(resolve))
       return this.#beginTurn()
     }
     const hasMore =
-      queue.peek() !== null || this.#interrupted?.isWanted === true || this.#nextRepeat() !== null
+      (queue.peek() !== null && !schemas.isBlocking) ||
+      schemas.hasOutcome ||
+      this.#interrupted?.isWanted === true ||
+      this.#nextRepeat() !== null
     if (!this.#isValidating && hasMore) return true
     if (this.#repeats.length === 0 && isFinished()) return false
     await new Promise<void>((resolve) => this.#waiters.push(resolve))
@@ -143,6 +148,7 @@ export class Delivery<Key, Value> {
 
   /** Wakes all waiting loops, so that they check again. */
   wake(): void {
+    this.#options.schemas.prune()
     if (this.#waiters.length === 0) return
     const waiters = this.#waiters
     this.#waiters = []
@@ -172,6 +178,14 @@ export class Delivery<Key, Value> {
     const batch = this.#interrupted
     this.#interrupted = null
     return batch?.isWanted === true ? batch : null
+  }
+
+  #nextWithSchemas(): OpenBatch<Key, Value> | null {
+    const { schemas } = this.#options
+    const waited = schemas.take()
+    if (waited !== null || schemas.isBlocking) return waited
+    const batch = this.#open()
+    return batch !== null && schemas.admit(batch) ? batch : null
   }
 
   async #validate(batch: OpenBatch<Key, Value>): Promise<void> {

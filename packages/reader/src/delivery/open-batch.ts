@@ -21,6 +21,7 @@ import type { PartitionCursor } from '../fetch/partition-cursor.ts'
 import { Message } from '../message.ts'
 import type { MessageSource } from '../message.ts'
 import { ValidatedMessages } from './validated-messages.ts'
+import type { WriterSchemas } from './writer-schemas.ts'
 
 export interface OpenOptions {
   readonly checkCrc: boolean
@@ -44,7 +45,7 @@ interface StoredBatch {
 
 export class OpenBatch<Key, Value> {
   readonly cursor: PartitionCursor
-  readonly source: MessageSource<Key, Value>
+  source: MessageSource<Key, Value>
   readonly sizeInBytes: number
   readonly isControl: boolean
   /** The first offset to deliver: the batch's base offset, or the reader's position at opening if that is higher. */
@@ -128,7 +129,7 @@ export class OpenBatch<Key, Value> {
     if (this.#validated !== null) return this.#nextValidated(this.#validated)
     const record = this.#nextRecord()
     this.nextOffset = record === null ? this.endOffset : this.#readOffset + 1
-    return record === null ? null : new Message(this.source, record)
+    return record === null ? null : new Message(this.source.forRecord?.(record) ?? this.source, record)
   }
 
   /** The stored batch's header. */
@@ -139,6 +140,11 @@ export class OpenBatch<Key, Value> {
   /** Like `next`, for callers that make their own messages. */
   nextRecord(): RecordView | null {
     return this.#nextRecord()
+  }
+
+  /** Notes the schemas that its records name, and decodes with them from now on. Call it before the first `next`. */
+  useSchemas(schemas: WriterSchemas<Key, Value>): void {
+    this.source = schemas.noteBatch(this.#records, this.firstOffset, this.endOffset)
   }
 
   /** Decodes all messages before the first `next`, and stops early if `isNeeded` returns false. Never rejects. */

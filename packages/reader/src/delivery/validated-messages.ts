@@ -40,7 +40,7 @@ export class ValidatedMessages<Key, Value> {
   async #work(source: MessageSource<Key, Value>, nextRecord: () => RecordView | null): Promise<void> {
     for (let record = this.#read(nextRecord); record !== null; record = this.#read(nextRecord)) {
       const index = this.#readCount++
-      this.#messages[index] = await validatedMessage(source, record)
+      this.#messages[index] = await validatedMessage(source.forRecord?.(record) ?? source, record)
     }
   }
 

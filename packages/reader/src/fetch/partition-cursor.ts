@@ -88,6 +88,7 @@ export class PartitionCursor {
   /** Stopped by the group. The application cannot resume it. */
   #isStopped = false
   #hasFailed = false
+  #awaitsSchema = false
   /** Leader epoch of the record before `position`; −1 if nothing was delivered since the last seek. */
   #deliveredEpoch: LeaderEpoch = NO_LEADER_EPOCH
 
@@ -150,6 +151,7 @@ export class PartitionCursor {
       this.request === null &&
       !this.isPaused &&
       this.fetchBytesMax > 0 &&
+      !this.#awaitsSchema &&
       !this.#hasFailed &&
       nowMs >= this.retryAtMs
     )
@@ -284,6 +286,16 @@ export class PartitionCursor {
     this.#maybeAskForEnd()
   }
 
+  /** Drops the fetched records, and fetches nothing until `endSchemaWait` or the next generation. */
+  beginSchemaWait(): void {
+    this.#rewind()
+    this.#awaitsSchema = true
+  }
+
+  endSchemaWait(): void {
+    this.#awaitsSchema = false
+  }
+
   onRequestEnd(request: object): void {
     if (this.request === request) this.request = null
   }
@@ -336,6 +348,7 @@ export class PartitionCursor {
 
   #rewind(): void {
     this.generation++
+    this.#awaitsSchema = false
     // An unreported error is dropped like the records before it. If its cause persists, it occurs again.
     this.#hasFailed = false
     this.fetchOffset = this.position

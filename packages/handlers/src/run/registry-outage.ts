@@ -1,0 +1,29 @@
+/** Tells whether an attempt has failed for want of a schema registry. That says nothing about its message. */
+
+/** Causes may form a circle. */
+const ERRORS_MAX = 16
+
+/** @param hasSendWaited whether a send had to wait for a schema's id during the attempt */
+export function isRegistryOutage(thrown: unknown, hasSendWaited: boolean): boolean {
+  const errors = [thrown]
+  for (let index = 0; index < Math.min(errors.length, ERRORS_MAX); index++) {
+    const { code, name, cause, errors: parts } = fieldsOf(errors[index])
+    if (code === 'REGISTRY_UNAVAILABLE') return true
+    // The time limit of a handler, a send or a transaction may pass before the registry's request fails.
+    if (hasSendWaited && (name === 'TimeoutError' || name === 'AbortError' || code === 'BUFFER_FULL'))
+      return true
+    if (cause !== undefined) errors.push(cause)
+    if (Array.isArray(parts)) errors.push(...(parts as unknown[]).slice(0, ERRORS_MAX))
+  }
+  return false
+}
+
+function fieldsOf(error: unknown): Record<string, unknown> {
+  try {
+    const { code, name, cause, errors } = Object(error) as Record<string, unknown>
+    return { code, name, cause, errors }
+  } catch {
+    // A handler may throw anything, even an object with getters that throw. No error of ours is like that.
+    return {}
+  }
+}

@@ -1,0 +1,119 @@
+/**
+ * Puts schema ids into records. A record is encoded when it is sent, with a gap for the id. If the id is not known yet, the
+ * record waits in its topic's line like any other, and the gap is filled when it leaves the line.
+ */
+import { registrationOf, SCHEMA_HEADERS, SerdeError } from '@millrace/client'
+import type { Cluster, SchemaWait, SchemaWriter, Topic } from '@millrace/client'
+import type { RecordData, RecordHeaderInput } from '@millrace/record'
+
+type Field = 'key' | 'value'
+type Encoded = Readonly<Record<Field, RecordData>>
+
+const FIELDS = ['key', 'value'] as const
+const known = new WeakMap<Cluster, WeakMap<object, SchemaIds>>()
+
+export class SchemaIds<Key = never, Value = never> {
+  /** The topic with serdes that leave the gap. */
+  readonly topic: Topic<unknown, unknown, Key, Value>
+  readonly #writers: Readonly<Record<Field, SchemaWriter | undefined>>
+
+  private constructor(cluster: Cluster, given: Topic<unknown, unknown, Key, Value>) {
+    const { name } = given
+    const key = registrationOf(given.key)?.writerAt({ cluster, topic: name, field: 'key' })
+    const value = registrationOf(given.value)?.writerAt({ cluster, topic: name, field: 'value' })
+    this.topic = { name, key: key?.serde ?? given.key, value: value?.serde ?? given.value }
+    this.#writers = { key, value }
+  }
+
+  /** Undefined for a topic that uses no registry. */
+  static of<Key, Value>(
+    cluster: Cluster,
+    topic: Topic<unknown, unknown, Key, Value>,
+  ): SchemaIds<Key, Value> | undefined {
+    if (registrationOf(topic.value) === undefined && registrationOf(topic.key) === undefined) return undefined
+    let byTopic = known.get(cluster)
+    if (byTopic === undefined) known.set(cluster, (byTopic = new WeakMap()))
+    let ids = byTopic.get(topic) as SchemaIds<Key, Value> | undefined
+    if (ids === undefined) byTopic.set(topic, (ids = new SchemaIds(cluster, topic)))
+    return ids
+  }
+
+  /** @returns false if that needs `lookUp`, or an error if the record is refused */
+  stamp({ key, value }: Encoded): boolean | Error {
+    const outcome = this.#stamp('key', key)
+    return outcome === true ? this.#stamp('value', value) : outcome
+  }
+
+  /** Resolves when `stamp` has an answer for this record. Rejects only with the signal's reason. */
+  async lookUp(record: Encoded, wait: SchemaWait): Promise<void> {
+    while (this.stamp(record) === false)
+      await this.#writers[this.#stamp('key', record.key) === false ? 'key' : 'value']!.lookUp(wait)
+  }
+
+  /** Headers that were copied from a consumed record may name that record's schema, and readers would believe them. */
+  withoutStale(headers: readonly RecordHeaderInput[]): readonly RecordHeaderInput[] {
+    return headers.filter(
+      ({ key }) =>
+        !FIELDS.some((field) => key === SCHEMA_HEADERS[field] && this.#writers[field] !== undefined),
+    )
+  }
+
+  #stamp(field: Field, data: RecordData): boolean | Error {
+    const outcome = data === null || (this.#writers[field]?.stamp(data as Uint8Array) ?? true)
+    return typeof outcome === 'boolean'
+      ? outcome
+      : new SerdeError('encode', `${field} for topic ${this.topic.name}`, outcome)
+  }
+}
+
+interface Running {
+  readonly ids: SchemaIds
+  readonly abort: AbortController
+  error: Error | undefined
+}
+
+/** An intake's look-ups: at most one for each topic, for the first record in its line. */
+export class SchemaLookups {
+  readonly #running = new Map<string, Running>()
+  readonly #onEnd: () => void
+
+  constructor(onEnd: () => void) {
+    this.#onEnd = onEnd
+  }
+
+  get lastError(): Error | undefined {
+    return [...this.#running.values()].find(({ error }) => error !== undefined)?.error
+  }
+
+  /** Undefined unless the topic's line waits for the registry. */
+  of(topic: string): Pick<Running, 'error'> | undefined {
+    return this.#running.get(topic)
+  }
+
+  start(ids: SchemaIds, record: Encoded): void {
+    const { name } = ids.topic
+    const before = this.#running.get(name)
+    if (before?.ids === ids) return
+    const running: Running = { ids, abort: new AbortController(), error: undefined }
+    this.#running.set(name, running)
+    const end = (): void => {
+      if (this.#running.get(name) !== running) return
+      this.#running.delete(name)
+      this.#onEnd()
+    }
+    ids
+      .lookUp(record, { signal: running.abort.signal, onFailure: (error) => (running.error = error) })
+      .then(end, end)
+    before?.abort.abort()
+  }
+
+  /** Ends the look-ups for which no record waits, because their timers would keep the process alive. */
+  prune(lines: { hasLine(topic: string): boolean }): void {
+    if (this.#running.size === 0) return
+    for (const [topic, { abort }] of this.#running) {
+      if (lines.hasLine(topic)) continue
+      this.#running.delete(topic)
+      abort.abort()
+    }
+  }
+}

@@ -1,0 +1,153 @@
+/**
+ * Holds the batches that wait for a schema registry. At first the whole delivery waits, because the answer usually takes
+ * milliseconds. After that the batch is put aside: its partition gives up its prefetched records, and the others go on.
+ *
+ * Invariants: a partition has at most one batch here; its position stays before that batch; none of its later batches is
+ * opened meanwhile.
+ */
+import type { TimerId } from '@millrace/base'
+import type { Cluster } from '@millrace/client'
+import { wallTimeOf } from '../reader-status.ts'
+import type { ReaderWait } from '../reader-status.ts'
+import type { OpenBatch } from './open-batch.ts'
+import { WriterSchemas } from './writer-schemas.ts'
+
+export interface SchemaWaitsOptions {
+  readonly cluster: Cluster
+  /** See `Patience`. */
+  readonly giveUpMs: number
+  /** Called when a batch is ready, or when a partition has dropped its prefetched records. */
+  readonly onChanged: () => void
+}
+
+interface Waiting<Key, Value> {
+  batch: OpenBatch<Key, Value>
+  readonly sinceMs: number
+  readonly abort: AbortController
+  /** Null once the batch is put aside, or its look-up has ended. */
+  timer: TimerId | null
+  lastError: Error | null
+  /** False while the look-up runs. */
+  outcome: boolean | Error
+}
+
+const PUT_ASIDE_MS = 250
+
+export class SchemaWaits<Key, Value> {
+  readonly #options: SchemaWaitsOptions
+  readonly #all = new Set<Waiting<Key, Value>>()
+
+  constructor(options: SchemaWaitsOptions) {
+    this.#options = options
+  }
+
+  /** Whether no further batch may be opened now. */
+  get isBlocking(): boolean {
+    return this.#find(isInPlace) !== undefined
+  }
+
+  get hasOutcome(): boolean {
+    return this.#find(hasEnded) !== undefined
+  }
+
+  get waits(): ReaderWait[] {
+    const { clock } = this.#options.cluster.env
+    return [...this.#all]
+      .filter((waiting) => !isInPlace(waiting) && !hasEnded(waiting))
+      .map(({ batch: { cursor }, sinceMs, lastError }) => ({
+        for: 'registry',
+        since: wallTimeOf(clock, sinceMs),
+        topic: cursor.topic,
+        partition: cursor.partition,
+        message: lastError?.message ?? `the schemas of ${cursor.name} are being looked up`,
+      }))
+  }
+
+  /** @returns true if the batch can be delivered now; otherwise `take` returns it later */
+  admit(batch: OpenBatch<Key, Value>): boolean {
+    const schemas = WriterSchemas.of(this.#options.cluster, batch.source)
+    if (schemas === null) return true
+    batch.useSchemas(schemas)
+    if (schemas.isReady) return true
+    void this.#lookUp(batch, schemas)
+    return false
+  }
+
+  /** A batch that has its schemas now. @throws the error that ended a look-up; the next loop tries again */
+  take(): OpenBatch<Key, Value> | null {
+    const waiting = this.#find(hasEnded)
+    if (waiting === undefined) return null
+    const { batch, outcome } = waiting
+    this.#all.delete(waiting)
+    if (outcome === true) batch.cursor.endSchemaWait()
+    else batch.cursor.recover()
+    this.#options.onChanged()
+    if (typeof outcome !== 'boolean') throw outcome
+    return batch
+  }
+
+  /** Ends the look-ups of partitions that were paused, moved or given up. */
+  prune(): void {
+    if (this.#all.size === 0) return
+    for (const waiting of this.#all) {
+      if (waiting.batch.isWanted) continue
+      this.#all.delete(waiting)
+      waiting.abort.abort()
+    }
+  }
+
+  /** Ends all look-ups, because their timers would keep the process alive. A later loop fetches the batches again. */
+  rest(): void {
+    if (this.#all.size === 0) return
+    for (const { batch } of this.#all) if (batch.isWanted) batch.cursor.recover()
+    this.prune()
+    this.#options.onChanged()
+  }
+
+  async #lookUp(batch: OpenBatch<Key, Value>, schemas: WriterSchemas<Key, Value>): Promise<void> {
+    const { cluster, giveUpMs, onChanged } = this.#options
+    const { clock, timers } = cluster.env
+    const [sinceMs, abort] = [clock.monoMs(), new AbortController()]
+    const timer = timers.after(PUT_ASIDE_MS, () => this.#putAside(waiting))
+    const waiting: Waiting<Key, Value> = { batch, sinceMs, abort, timer, lastError: null, outcome: false }
+    this.#all.add(waiting)
+    const onFailure = (error: Error): void => {
+      waiting.lastError = error
+      if (clock.monoMs() - sinceMs >= giveUpMs) abort.abort(error)
+    }
+    try {
+      await schemas.lookUp({ signal: abort.signal, onFailure })
+      waiting.outcome = true
+    } catch (error) {
+      waiting.outcome = error as Error
+    }
+    if (waiting.timer !== null) timers.cancel(waiting.timer)
+    waiting.timer = null
+    onChanged()
+  }
+
+  #putAside(waiting: Waiting<Key, Value>): void {
+    const { batch } = waiting
+    waiting.timer = null
+    if (batch.isWanted) {
+      batch.cursor.beginSchemaWait()
+      // The cursor has a new generation now, and the slice belongs to it.
+      waiting.batch = batch.slice(batch.nextOffset, batch.endOffset)
+    }
+    this.#options.onChanged()
+  }
+
+  #find(holds: (waiting: Waiting<Key, Value>) => boolean): Waiting<Key, Value> | undefined {
+    if (this.#all.size === 0) return undefined
+    for (const waiting of this.#all) if (waiting.batch.isWanted && holds(waiting)) return waiting
+    return undefined
+  }
+}
+
+function isInPlace({ timer }: Waiting<unknown, unknown>): boolean {
+  return timer !== null
+}
+
+function hasEnded({ outcome }: Waiting<unknown, unknown>): boolean {
+  return outcome !== false
+}

@@ -1,0 +1,81 @@
+/** The schemas with which some records were written. Once they are looked up, those records are decoded without waiting. */
+import { registrationOf, schemaHeaderOf } from '@millrace/client'
+import type { Cluster, SchemaReader, SchemaWait } from '@millrace/client'
+import type { RecordReader } from '@millrace/record'
+import type { MessageRecord, MessageSource } from '../message.ts'
+
+export class WriterSchemas<Key, Value> {
+  readonly #given: MessageSource<Key, Value>
+  readonly #key: SchemaReader<Key> | undefined
+  readonly #value: SchemaReader<Value> | undefined
+  #isNamedByHeaders = false
+
+  private constructor(cluster: Cluster, given: MessageSource<Key, Value>) {
+    const { topic } = (this.#given = given)
+    this.#key = registrationOf(given.key)?.readerAt({ cluster, topic, field: 'key' })
+    this.#value = registrationOf(given.value)?.readerAt({ cluster, topic, field: 'value' })
+  }
+
+  /** Null for a source that uses no registry. */
+  static of<Key, Value>(
+    cluster: Cluster,
+    source: MessageSource<Key, Value>,
+  ): WriterSchemas<Key, Value> | null {
+    const isPlain = registrationOf(source.value) === undefined && registrationOf(source.key) === undefined
+    return isPlain ? null : new WriterSchemas(cluster, source)
+  }
+
+  get isReady(): boolean {
+    return this.#key?.isReady !== false && this.#value?.isReady !== false
+  }
+
+  /** Stops at a malformed record, which the delivery reports when it gets there. @returns the source for these records */
+  noteBatch(records: RecordReader, offset: number, endOffset: number): MessageSource<Key, Value> {
+    const { baseOffset } = records.batch
+    const ahead = records.lookAhead()
+    while (ahead.next() && baseOffset + ahead.offsetDelta < endOffset) {
+      if (baseOffset + ahead.offsetDelta < offset) continue
+      const headers = ahead.headerCount === 0 ? null : records.viewAt(ahead).headers
+      this.#key?.note(ahead.bytes, ahead.keyStart, ahead.keyLength, headers && this.#header(headers, 'key'))
+      this.#value?.note(
+        ahead.bytes,
+        ahead.valueStart,
+        ahead.valueLength,
+        headers && this.#header(headers, 'value'),
+      )
+    }
+    const source = this.#sourceWith([])
+    return this.#isNamedByHeaders
+      ? { ...source, forRecord: ({ headers }) => this.#sourceWith(headers) }
+      : source
+  }
+
+  /** @returns the source for this record */
+  noteRecord(record: MessageRecord): MessageSource<Key, Value> {
+    const [key, value, headers] = [record.keyBuffer(), record.valueBuffer(), record.headers]
+    if (key !== null) this.#key?.note(key, 0, key.length, schemaHeaderOf(headers, 'key'))
+    if (value !== null) this.#value?.note(value, 0, value.length, schemaHeaderOf(headers, 'value'))
+    return this.#sourceWith(headers)
+  }
+
+  /** Rejects as `SchemaReader.lookUp` does. */
+  async lookUp(wait: SchemaWait): Promise<void> {
+    await this.#key?.lookUp(wait)
+    await this.#value?.lookUp(wait)
+  }
+
+  #header(headers: MessageRecord['headers'], field: 'key' | 'value'): Uint8Array | null {
+    const header = schemaHeaderOf(headers, field)
+    if (header !== null) this.#isNamedByHeaders = true
+    return header
+  }
+
+  #sourceWith(headers: MessageRecord['headers']): MessageSource<Key, Value> {
+    const given = this.#given
+    return {
+      ...given,
+      key: this.#key?.serdeFor(schemaHeaderOf(headers, 'key')) ?? given.key,
+      value: this.#value?.serdeFor(schemaHeaderOf(headers, 'value')) ?? given.value,
+    }
+  }
+}

@@ -1,0 +1,113 @@
+/**
+ * The decoders for one field of one batch. The batch keeps them, because messages are decoded lazily, and the serde's cache
+ * may have dropped a decoder by then. A refusal counts only for this batch: the id may exist a moment later.
+ */
+import { messageOf } from '@millrace/base'
+import type { SchemaReader, SchemaWait, Serde } from '@millrace/client'
+import type { SchemaSource, SchemaType } from '@millrace/registry'
+import { frameOf, headerId, PREFIX_BYTES, prefixedId } from './framing.ts'
+import type { SchemaId } from './framing.ts'
+import type { PayloadDecoder } from './payload-codec.ts'
+import type { RegistryApi } from './registry-api.ts'
+import { RegistryError } from './registry-error.ts'
+import type { RegistrySession } from './registry-session.ts'
+import type { SerdeFormat } from './serde-format.ts'
+
+type Decoder = PayloadDecoder<unknown>
+export type DecoderCache = Map<SchemaId, Decoder>
+
+const CACHED_MAX = 1000
+
+export class BatchDecoders<Out, In> implements SchemaReader<Out, In> {
+  isReady = true
+  readonly #session: RegistrySession
+  readonly #format: SerdeFormat<Out, In>
+  readonly #cache: DecoderCache
+  /** Undefined before the look-up, and afterwards for an id that the registry does not have. */
+  readonly #decoders = new Map<SchemaId, Decoder | undefined>()
+  #lastId: SchemaId | null = null
+
+  constructor(session: RegistrySession, format: SerdeFormat<Out, In>, cache: DecoderCache) {
+    this.#session = session
+    this.#format = format
+    this.#cache = cache
+  }
+
+  note(bytes: Uint8Array, start: number, length: number, header: Uint8Array | null): void {
+    const id = header === null ? prefixedId(bytes, start, length) : headerId(header)
+    if (id === this.#lastId || id === null || length < 0 || (typeof id === 'number' && id < 0)) return
+    this.#lastId = id
+    const decoder = this.#cache.get(id)
+    this.#decoders.set(id, decoder)
+    if (decoder === undefined) this.isReady = false
+  }
+
+  async lookUp(wait: SchemaWait): Promise<void> {
+    for (const [id, decoder] of this.#decoders)
+      this.#decoders.set(id, decoder ?? this.#cache.get(id) ?? (await this.#fetch(id, wait)))
+    this.isReady = true
+  }
+
+  serdeFor(header: Uint8Array | null): Serde<Out, In> {
+    return this.#format.serdeWith((stored) => {
+      if (stored === null) throw new TypeError('it is null: wrap the serde in nullable(...) to accept nulls')
+      const id = header === null ? prefixedId(stored) : -1
+      if (id >= 0) return this.#decoderOf(id)(stored, PREFIX_BYTES)
+      const frame = frameOf(stored, header)
+      if (frame !== null) return this.#decoderOf(frame.id)(frame.bytes, frame.start)
+      throw new TypeError(
+        header === null
+          ? "it does not begin with a schema's id, so it was written without a registry"
+          : "the header with its schema's id is damaged",
+      )
+    })
+  }
+
+  #decoderOf(id: SchemaId): Decoder {
+    const decoder = this.#decoders.get(id)
+    if (decoder === undefined) throw new RegistryError(`the registry has no schema ${id}`, 404, 40_403)
+    return decoder
+  }
+
+  async #fetch(id: SchemaId, wait: SchemaWait): Promise<Decoder | undefined> {
+    try {
+      const attempt = (api: RegistryApi, signal: AbortSignal): Promise<Writer> => writerOf(id, api, signal)
+      const writer = await this.#session.lookUp({ key: id, what: `look up schema ${id}`, attempt }, wait)
+      const decoder = this.#cache.get(id) ?? this.#compile(id, writer)
+      this.#cache.set(id, decoder)
+      if (this.#cache.size > CACHED_MAX) this.#cache.delete(this.#cache.keys().next().value!)
+      return decoder
+    } catch (error) {
+      if (!(error instanceof RegistryError) || error.retriable) throw error
+      return error.errorCode === 40_403 ? undefined : refusing(id, error.message)
+    }
+  }
+
+  #compile(id: SchemaId, { type, source }: Writer): Decoder {
+    const own = this.#format.schema.type
+    if (type !== own) return refusing(id, `it is ${type}, and the serde reads ${own}`)
+    try {
+      return this.#format.decoderFor(source)
+    } catch (error) {
+      return refusing(id, messageOf(error))
+    }
+  }
+}
+
+interface Writer {
+  readonly type: SchemaType
+  readonly source: SchemaSource
+}
+
+async function writerOf(id: SchemaId, api: RegistryApi, signal: AbortSignal): Promise<Writer> {
+  const stored = await api.schema(id, { signal })
+  // A JSON reader doesn't use the writer's schema, so it needs no permission for the referenced subjects.
+  const needed = stored.schemaType === 'JSON' ? { ...stored, references: [] } : stored
+  return { type: stored.schemaType, source: await api.sourceOf(needed, { signal }) }
+}
+
+function refusing(id: SchemaId, reason: string): Decoder {
+  return () => {
+    throw new TypeError(`its schema ${id} can't be read: ${reason}`)
+  }
+}

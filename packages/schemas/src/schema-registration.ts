@@ -1,0 +1,109 @@
+/** One serde of a `SchemaRegistry`, as the clients use it. It may serve any number of topics, fields and clients. */
+import { ConfigError, registrationOf } from '@millrace/client'
+import type {
+  Cluster,
+  SchemaReader,
+  SchemaWriter,
+  Serde,
+  SerdeRegistration,
+  SerdeSite,
+} from '@millrace/client'
+import { BatchDecoders } from './batch-decoders.ts'
+import type { DecoderCache } from './batch-decoders.ts'
+import { frameOf, PREFIX_BYTES } from './framing.ts'
+import type { RegistrySession } from './registry-session.ts'
+import type { SerdeFormat } from './serde-format.ts'
+import { SubjectId } from './subject-id.ts'
+import type { SubjectSchema } from './subject-id.ts'
+import { subjectOf } from './subject-options.ts'
+import type { SubjectOptions } from './subject-options.ts'
+
+const SUBJECTS_MAX = 10_000
+
+export class SchemaRegistration<Out, In> implements SerdeRegistration<Out, In> {
+  readonly #format: SerdeFormat<Out, In>
+  readonly #options: SubjectOptions
+  readonly #sessionOf: (cluster: Cluster) => RegistrySession
+  /** A producer decodes only to check that JSON comes back as a valid value. */
+  readonly #writing: Serde<Out, In>
+  readonly #ids = new WeakMap<RegistrySession, Map<string, SubjectId>>()
+  /** By the `era` of a session. */
+  readonly #decoders = new WeakMap<object, DecoderCache>()
+
+  /** @throws ConfigError */
+  constructor(
+    format: SerdeFormat<Out, In>,
+    options: SubjectOptions,
+    sessionOf: (cluster: Cluster) => RegistrySession,
+  ) {
+    if (format.recordName === null && (options.subject === 'record' || options.subject === 'topic-record'))
+      throw new ConfigError(
+        `subject '${options.subject}' needs a schema with a name: a named type in Avro, or a title in JSON`,
+      )
+    this.#format = format
+    this.#options = options
+    this.#sessionOf = sessionOf
+    this.#writing = format.serdeWith((stored) => stored?.subarray(PREFIX_BYTES))
+  }
+
+  /** The command line calls this in the program's copy of this package. */
+  schemaAt(topic: string, field: SerdeSite['field']): SubjectSchema {
+    const { schema, recordName } = this.#format
+    const { subject = 'topic', normalize = false, autoRegister = true } = this.#options
+    return { subject: subjectOf(subject, { topic, field, recordName }), schema, normalize, autoRegister }
+  }
+
+  writerAt({ cluster, topic, field }: SerdeSite): SchemaWriter<Out, In> {
+    const session = this.#sessionOf(cluster)
+    const wanted = this.schemaAt(topic, field)
+    const ids = mapIn(this.#ids, session)
+    const id = ids.get(wanted.subject) ?? new SubjectId(session, wanted)
+    if (ids.size >= SUBJECTS_MAX) ids.clear()
+    ids.set(wanted.subject, id)
+    return { serde: this.#writing, stamp: (encoded) => id.stamp(encoded), lookUp: (wait) => id.lookUp(wait) }
+  }
+
+  readerAt({ cluster }: SerdeSite): SchemaReader<Out, In> {
+    const session = this.#sessionOf(cluster)
+    return new BatchDecoders(session, this.#format, mapIn(this.#decoders, session.era))
+  }
+
+  payloadFor(value: In): Uint8Array {
+    return ((this.#writing.validation ?? this.#writing).encode(value) as Uint8Array).subarray(PREFIX_BYTES)
+  }
+
+  payloadIn(stored: Buffer, header: Uint8Array | null): Uint8Array {
+    const frame = frameOf(stored, header)
+    return frame === null ? stored : frame.bytes.subarray(frame.start)
+  }
+
+  wrapped<NewOut, NewIn>(
+    wrap: (serde: Serde<Out, In>) => Serde<NewOut, NewIn>,
+  ): SerdeRegistration<NewOut, NewIn> {
+    const inner = this.#format
+    const format: SerdeFormat<NewOut, NewIn> = { ...inner, serdeWith: (read) => wrap(inner.serdeWith(read)) }
+    return new SchemaRegistration(format, this.#options, this.#sessionOf)
+  }
+}
+
+/** The schemas that producers write to a typed topic. Empty for any other value, so it can sift a module's exports. */
+export function localSchemasOf(value: unknown): (SubjectSchema & Pick<SerdeSite, 'field'>)[] {
+  const topic = Object(value) as Record<string, unknown>
+  const { name } = topic
+  if (typeof name !== 'string') return []
+  return (['key', 'value'] as const).flatMap((field) => {
+    const registration = registrationOf(Object(topic[field]) as Serde<unknown>) as
+      | SchemaRegistration<unknown, unknown>
+      | undefined
+    return registration === undefined ? [] : { ...registration.schemaAt(name, field), field }
+  })
+}
+
+function mapIn<Owner extends object, Key, Value>(
+  maps: WeakMap<Owner, Map<Key, Value>>,
+  owner: Owner,
+): Map<Key, Value> {
+  let map = maps.get(owner)
+  if (map === undefined) maps.set(owner, (map = new Map<Key, Value>()))
+  return map
+}

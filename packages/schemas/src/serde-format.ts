@@ -1,0 +1,54 @@
+/** The part of a registry's serde that depends on the format. Avro and Protobuf have a codec, and JSON has a validator. */
+import type { Serde } from '@millrace/client'
+import type { SchemaSource } from '@millrace/registry'
+import { PREFIX_BYTES } from './framing.ts'
+import type { LocalSchema, PayloadCodec, PayloadDecoder } from './payload-codec.ts'
+
+export interface SerdeFormat<Out, In> {
+  readonly schema: LocalSchema
+  readonly recordName: string | null
+  /** Called once for each schema id. Throws if no record of that writer can be read. */
+  decoderFor(writer: SchemaSource): PayloadDecoder<unknown>
+  /** @param read applies the decoder of the record's schema @returns a serde that encodes with zeros for the prefix */
+  serdeWith(read: (stored: Buffer | null) => unknown): Serde<Out, In>
+}
+
+const GAP = new Uint8Array(PREFIX_BYTES)
+const GAP_TEXT = '\0'.repeat(PREFIX_BYTES)
+
+export function codecFormat<Out, In>(codec: PayloadCodec<Out, In>): SerdeFormat<Out, In> {
+  const encode = (value: In): Uint8Array => codec.encode(value, GAP)
+  return {
+    schema: codec.schema,
+    recordName: codec.recordName,
+    decoderFor: (writer) => codec.decoderFor(writer),
+    serdeWith: (read) => ({ encode, decode: read as Serde<Out>['decode'] }),
+  }
+}
+
+/** JSON describes itself, so its decoder only finds the text. @param plain the result of `json(schema)` */
+export function validatorFormat<Out, In>(
+  plain: Serde<Out, In>,
+  { schema, recordName }: Pick<SerdeFormat<Out, In>, 'schema' | 'recordName'>,
+): SerdeFormat<Out, In> {
+  const validation = plain.validation!
+  return {
+    schema,
+    recordName,
+    decoderFor: () => (bytes, start) => bytes.subarray(start),
+    serdeWith: (read) => ({
+      encode: (value) => withGap(plain.encode(value)),
+      decode: (stored) => plain.decode(read(stored) as Buffer),
+      validation: {
+        mayBeAsync: () => validation.mayBeAsync(),
+        check: (value) => validation.check(value),
+        encode: (value) => withGap(validation.encode(value)),
+        decode: async (stored) => await validation.decode(read(stored) as Buffer),
+      },
+    }),
+  }
+}
+
+function withGap(text: unknown): Buffer {
+  return Buffer.from(GAP_TEXT + (text as string))
+}

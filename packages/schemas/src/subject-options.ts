@@ -1,0 +1,50 @@
+/** Under which subject a producer's schema belongs, and how it gets there. */
+import { ConfigError } from '@millrace/client'
+
+/** Where a schema is used. */
+export interface SubjectPlace {
+  readonly topic: string
+  readonly field: 'key' | 'value'
+  /** The full name of the Avro record or Protobuf message, or the title of the JSON Schema. */
+  readonly recordName: string | null
+}
+
+/** `topic` gives `orders-value`, `record` gives `shop.Order`, and `topic-record` gives `orders-shop.Order`. */
+export type SubjectStrategy = 'topic' | 'record' | 'topic-record' | ((place: SubjectPlace) => string)
+
+/** Options of a `SchemaRegistry` that each of its serdes can override. Only producers use them. */
+export interface SubjectOptions {
+  /** How subjects are named. Default `topic`. */
+  readonly subject?: SubjectStrategy | undefined
+  /** If false, a send fails unless its schema is registered already. Default true. */
+  readonly autoRegister?: boolean | undefined
+  /** If true, the registry ignores differences in order that have no meaning. Default false. */
+  readonly normalize?: boolean | undefined
+}
+
+/** @throws ConfigError */
+export function subjectOptionsOf(given: SubjectOptions, defaults: SubjectOptions = {}): SubjectOptions {
+  const {
+    subject = defaults.subject,
+    autoRegister = defaults.autoRegister,
+    normalize = defaults.normalize,
+  } = given
+  if (typeof subject !== 'function' && ![undefined, 'topic', 'record', 'topic-record'].includes(subject))
+    throw new ConfigError(
+      "subject must be 'topic', 'record', 'topic-record', or a function such as () => 'my-subject'",
+    )
+  for (const [name, value] of Object.entries({ autoRegister, normalize }))
+    if (value !== undefined && typeof value !== 'boolean')
+      throw new ConfigError(`${name} must be true or false`)
+  return { subject, autoRegister, normalize }
+}
+
+/** @throws ConfigError */
+export function subjectOf(strategy: SubjectStrategy, place: SubjectPlace): string {
+  const { topic, field, recordName } = place
+  if (strategy === 'topic') return `${topic}-${field}`
+  if (strategy === 'topic-record') return `${topic}-${recordName}`
+  const subject: unknown = strategy === 'record' ? recordName : strategy(place)
+  if (typeof subject === 'string' && subject !== '') return subject
+  throw new ConfigError(`the function in subject has returned no name for the ${field} of topic ${topic}`)
+}
