@@ -57,6 +57,7 @@ import { produce } from './api/produce.ts'
 import { removeRaftVoter } from './api/remove-raft-voter.ts'
 import { saslAuthenticate } from './api/sasl-authenticate.ts'
 import { saslHandshake } from './api/sasl-handshake.ts'
+import { schemaRegistry } from './api/schema-registry.ts'
 import { syncGroup } from './api/sync-group.ts'
 import { txnOffsetCommit } from './api/txn-offset-commit.ts'
 import { unregisterBroker } from './api/unregister-broker.ts'
@@ -195,4 +196,5 @@ export const apis = {
   AddRaftVoter: addRaftVoter,
   RemoveRaftVoter: removeRaftVoter,
   UpdateRaftVoter: updateRaftVoter,
+  SchemaRegistry: schemaRegistry,
 } as const

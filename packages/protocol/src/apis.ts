@@ -104,10 +104,15 @@ export function timeoutOf<N extends ApiName>(request: RequestOf<N>): number | nu
   return (request as { readonly timeoutMs?: number }).timeoutMs ?? null
 }
 
+/** False for Millrace's own APIs, which have the keys from 1000 on. */
+export function isKafkaApi(name: ApiName): boolean {
+  return apis[name].key < 1000
+}
+
 /** The versions that ApiVersions lists: those that are served, plus the old Produce versions that clients look for. */
-export function advertisedVersions(listener: ListenerType): ResponseInputOf<'ApiVersions'>['apiKeys'] {
+export function advertisedVersions(listener: ListenerType, { withOwnApis = false }: { readonly withOwnApis?: boolean } = {}): ResponseInputOf<'ApiVersions'>['apiKeys'] {
   return apiNames
-    .filter((name) => isServedOn(listener, name))
+    .filter((name) => isServedOn(listener, name) && (withOwnApis || isKafkaApi(name)))
     .map((name) => ({
       apiKey: apis[name].key,
       minVersion: apis[name].advertised.min,

@@ -9,6 +9,7 @@ import type { Handler } from '@millrace/protocol'
 import type { ClusterView } from '../view/cluster-view.ts'
 
 const API_KEYS = advertisedVersions('broker')
+const WITH_OWN_API_KEYS = advertisedVersions('broker', { withOwnApis: true })
 
 export function apiVersionsHandler({
   cluster,
@@ -16,7 +17,7 @@ export function apiVersionsHandler({
   readonly cluster: Pick<ClusterView, 'image'>
 }): Handler<'ApiVersions', RequestContext> {
   return ({ clientSoftwareName }) => ({
-    apiKeys: API_KEYS,
+    apiKeys: clientSoftwareName === NATIVE_CLIENT_NAME ? WITH_OWN_API_KEYS : API_KEYS,
     ...describeFeatures(cluster.image),
     nativeWire: clientSoftwareName === NATIVE_CLIENT_NAME ? NATIVE_WIRE_VERSION : 0,
   })

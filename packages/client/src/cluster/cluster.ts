@@ -31,6 +31,7 @@ import { MetadataCache, withTrustedEpochs } from './metadata-cache.ts'
 import type { TopicMetadata } from './metadata-cache.ts'
 import { MetadataRefresher } from './metadata-refresher.ts'
 import { isTooOld } from './older-brokers.ts'
+import { callRegistry, type RegistryAnswer, type RegistryCall } from './registry-call.ts'
 
 /** The options of a client's connections to a cluster. */
 export interface ClusterOptions extends ClientOptions {
@@ -59,6 +60,10 @@ const SHARED_LANE = 'shared'
 const METADATA_LANE = 'metadata'
 /** The lane for checking whether a port needs a login. It is separate because the check ends its connection. */
 const PROBE_LANE = 'probe'
+/** The schema registry may take seconds, and no other request should wait behind it. */
+const REGISTRY_LANE = 'registry'
+/** A broker gives up after 10 s. */
+const REGISTRY_TIMEOUT_MS = 15_000
 /**
  * How long to avoid an unreachable direct port (the port of one broker thread) after the first failure. Doubles with
  * each failure.
@@ -94,6 +99,8 @@ export class Cluster {
   /** What this kind of client does to the topics that it looks up. */
   readonly #topicOperation: string
   readonly #closing = new AbortController()
+  /** Selects the broker for calls of the schema registry; null before the first. */
+  #registryTurn: number | null = null
   #closed = false
 
   /** Nothing is connected before the first request. */
@@ -278,6 +285,28 @@ export class Cluster {
     const response = await link.request(api, body, { timeoutMs, signal })
     this.#candidates.onAnswer(endpoint)
     return response
+  }
+
+  /**
+   * Asks one broker's schema registry, without retries. After a failure, the next call asks another broker.
+   * @unpublished
+   */
+  async callRegistry(call: RegistryCall, { signal, deadlineMs }: CallScope): Promise<RegistryAnswer> {
+    if (this.metadata.brokers.length === 0) await abortable(this.refresh(), signal)
+    const { brokers } = this.metadata
+    if (brokers.length === 0) throw new ConnectionError('the cluster lists no broker')
+    const turn = (this.#registryTurn ??= this.env.rng.below(brokers.length))
+    const leftMs = Math.max(1, deadlineMs - this.env.clock.monoMs())
+    const options = { lane: REGISTRY_LANE, signal, timeoutMs: Math.min(leftMs, REGISTRY_TIMEOUT_MS) }
+    let answer: RegistryAnswer | undefined
+    try {
+      const broker = brokers[turn % brokers.length]!
+      answer = await callRegistry(call, (request) => this.request(broker, 'SchemaRegistry', request, options))
+      return answer
+    } finally {
+      if (answer === undefined || answer.status >= 500) this.#registryTurn = turn + 1
+      if (answer === undefined) void this.refreshSoon()
+    }
   }
 
   /** Marks the last answer as unhelpful. Its broker may be cut off, so other brokers are asked first from now on. */

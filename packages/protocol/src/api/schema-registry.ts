@@ -1,0 +1,35 @@
+/**
+ * SchemaRegistry: one call of the schema registry's HTTP API, with the login of this connection. Kafka has no such API, and
+ * only our own clients are told of it.
+ */
+import { defineApi } from '../schema/define-api.ts'
+import { bool, bytes, int16, int32, string } from '../schema/field.ts'
+import { onTopics } from '../schema/resource.ts'
+
+export const schemaRegistry = defineApi({
+  key: 1000,
+  name: 'SchemaRegistry',
+  servedBy: { broker: 'any-shard' },
+  versions: '0',
+  flexible: '0+',
+  served: '0',
+  request: {
+    method: string(),
+    /** With its query. */
+    path: string(),
+    /** JSON, or empty. */
+    body: bytes(),
+    /** Set by a broker that passes a change to the registry's writer. Such a request is not passed on again. */
+    isForwarded: bool({ default: false }),
+  },
+  response: {
+    throttleTimeMs: int32({ default: 0 }),
+    /** The registry's own errors are in `status` and `body`. */
+    errorCode: int16({ default: 0 }),
+    status: int16(),
+    body: bytes(),
+  },
+  resources: () => onTopics('Describe', null),
+  permissions: { isCheckedByHandler: true },
+  refuse: (_request, { errorCode }) => ({ errorCode, status: 503, body: Buffer.alloc(0) }),
+})

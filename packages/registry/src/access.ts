@@ -1,0 +1,36 @@
+/** Maps subjects to the permissions of topics. */
+import type { DecisionContext, Operation } from './decision.ts'
+import { RegistryError } from './registry-error.ts'
+import type { StoredVersion } from './registry-image.ts'
+
+export function allows({ rights }: DecisionContext, operation: Operation, subject: string): boolean {
+  return rights.allows(operation, topicOf(subject))
+}
+
+/** @param subject null for the whole registry */
+export function requireRight({ rights }: DecisionContext, operation: Operation, subject: string | null): void {
+  const topic = subject === null ? null : topicOf(subject)
+  if (rights.allows(operation, topic)) return
+  rights.onRefused(operation, topic)
+  const resource = topic === null ? 'the cluster' : `the topic '${topic}'`
+  throw new RegistryError('FORBIDDEN', `This needs the permission ${operation} on ${resource}.`)
+}
+
+/** Whether one of these versions may be read. A reader of a schema may also read all that it references. */
+export function mayReadOneOf(context: DecisionContext, versions: Iterable<StoredVersion>): boolean {
+  const reached = new Set(versions)
+  for (const version of reached) {
+    if (allows(context, 'Describe', version.subject)) return true
+    for (const referrer of context.image.referrersOf(version)) for (const each of referrer.versions) reached.add(each)
+  }
+  return false
+}
+
+/** Call it also if nothing was found, so that a stranger can't learn which subjects exist. */
+export function requireReadable(context: DecisionContext, subject: string, found: StoredVersion | undefined): void {
+  if (found === undefined || !mayReadOneOf(context, [found])) requireRight(context, 'Describe', subject)
+}
+
+function topicOf(subject: string): string {
+  return subject.replace(/(?<=.)-(key|value)$/, '')
+}

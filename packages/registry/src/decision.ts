@@ -1,0 +1,65 @@
+/** All inputs and outputs of the core: a request and an image in, records and an answer out. */
+import type { RegistryImage } from './registry-image.ts'
+import type { RegistryRecord } from './registry-record.ts'
+import type { CompatibilityPolicy, Direction, SchemaSource, SchemaType } from './schema.ts'
+
+export interface RegistryCall {
+  readonly method: string
+  /** With its query. */
+  readonly path: string
+  /** JSON, or empty. */
+  readonly body: string
+}
+
+export type Operation = 'Describe' | 'Write' | 'Delete' | 'DescribeConfigs' | 'AlterConfigs'
+
+/** The caller's permissions. A null topic stands for the cluster. */
+export interface Rights {
+  allows(operation: Operation, topic: string | null): boolean
+  /** Called before a refusal, for the log. */
+  onRefused(operation: Operation, topic: string | null): void
+}
+
+export interface DecisionContext {
+  readonly image: RegistryImage
+  readonly rights: Rights
+}
+
+export interface Decision {
+  /** They must be committed before the answer leaves. Any prefix of them leaves a valid image. */
+  readonly records: readonly RegistryRecord[]
+  /** The body of an answer with status 200. */
+  readonly body: string
+}
+
+/** Work that needs a parser. It runs in a job, because it may take a second. */
+export type FormatTask = { readonly type: SchemaType } & (
+  | { readonly task: 'canonical'; readonly source: SchemaSource; readonly normalize: boolean }
+  | { readonly task: 'serialized'; readonly source: SchemaSource }
+  | {
+      readonly task: 'compare'
+      readonly older: SchemaSource
+      readonly newer: SchemaSource
+      readonly direction: Direction
+      readonly policy: CompatibilityPolicy
+    }
+)
+
+/** `texts` has the one printed schema, or a sentence for each incompatibility. */
+export type FormatResult = { readonly texts: readonly string[] } | { readonly invalid: string }
+
+export interface FormatQuestion {
+  /** Within one call, questions with the same key have the same result. */
+  readonly key: string
+  readonly task: FormatTask
+}
+
+/**
+ * A decision that pauses for each question. If the image changes meanwhile, the driver must begin again.
+ * A refusal is thrown as a `RegistryError`.
+ */
+export type Deciding<Result = Decision> = Generator<FormatQuestion, Result, FormatResult>
+
+export function answer(value: unknown, records: readonly RegistryRecord[] = []): Decision {
+  return { records, body: JSON.stringify(value) }
+}

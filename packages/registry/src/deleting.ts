@@ -1,0 +1,83 @@
+/**
+ * A soft deletion hides versions, and their ids still work. A hard deletion then removes them.
+ *
+ * Invariant: every schema that has an id keeps what it references.
+ */
+import { requireRight } from './access.ts'
+import { answer, type Decision, type DecisionContext } from './decision.ts'
+import { readableVersion, versionsOf } from './reading.ts'
+import { versionRecord } from './registering.ts'
+import { RegistryError } from './registry-error.ts'
+import type { RegistryImage, StoredVersion } from './registry-image.ts'
+import type { RegistryRecord } from './registry-record.ts'
+import type { Request } from './request.ts'
+import { requireWritable } from './settings.ts'
+
+const NOT_DELETED = 'was not deleted first before being permanently deleted'
+const DELETED = 'was soft deleted. Set permanent=true to delete permanently'
+
+export function handleDeleteSubject(request: Request, context: DecisionContext): Decision {
+  const { image } = context
+  const { subject } = request
+  requireRight(context, 'Delete', subject)
+  const all = versionsOf(image, subject, true)
+  const live = image.versions(subject)
+  requireWritable(image, subject)
+  if (request.flag('permanent')) {
+    if (live.length > 0) throw new RegistryError('SUBJECT_NOT_SOFT_DELETED', `Subject '${subject}' ${NOT_DELETED}`)
+    return answer(numbersOf(all), [...removals(image, all), { type: 'DELETE_SUBJECT', subject, version: null }])
+  }
+  if (live.length === 0) throw new RegistryError('SUBJECT_SOFT_DELETED', `Subject '${subject}' ${DELETED}`)
+  requireUnreferenced(image, live)
+  // The record covers the deleted versions too, because compaction drops the subject's earlier one.
+  const { version } = all.at(-1)!
+  return answer(numbersOf(live), [{ type: 'DELETE_SUBJECT', subject, version }, ...settingRemovals(image, subject)])
+}
+
+export function handleDeleteVersion(request: Request, context: DecisionContext): Decision {
+  const { image } = context
+  const { subject } = request
+  requireRight(context, 'Delete', subject)
+  const isPermanent = request.flag('permanent')
+  const found = readableVersion(request, context, isPermanent || request.version !== -1)
+  requireWritable(image, subject)
+  const name = `Subject '${subject}' Version ${found.version}`
+  if (isPermanent) {
+    if (!found.isDeleted) throw new RegistryError('VERSION_NOT_SOFT_DELETED', `${name} ${NOT_DELETED}`)
+    return answer(found.version, removals(image, [found]))
+  }
+  if (found.isDeleted) throw new RegistryError('VERSION_SOFT_DELETED', `${name} ${DELETED}`)
+  requireUnreferenced(image, [found])
+  const settings = image.versions(subject).length === 1 ? settingRemovals(image, subject) : []
+  return answer(found.version, [versionRecord({ ...found, isDeleted: true }), ...settings])
+}
+
+/** Newest first, because a version may reference an older one of its subject. */
+function removals(image: RegistryImage, versions: readonly StoredVersion[]): RegistryRecord[] {
+  requireUnreferenced(image, versions)
+  const tombstones = versions.map(({ subject, version }): RegistryRecord => ({ type: 'SCHEMA', subject, version, value: null }))
+  return [{ type: 'LAST_ID', id: image.lastId }, ...tombstones.reverse()]
+}
+
+/** A subject's settings end with its last version. */
+function settingRemovals({ settings }: RegistryImage, subject: string): RegistryRecord[] {
+  return (['CONFIG', 'MODE'] as const).filter((type) => settings[type].has(subject)).map((type) => ({ type, subject, value: null }))
+}
+
+/** A soft-deleted referrer prevents only a hard deletion. */
+function requireUnreferenced(image: RegistryImage, versions: readonly StoredVersion[]): void {
+  const leaving = new Set(versions)
+  for (const target of versions) {
+    const needsTarget = (user: StoredVersion): boolean => !leaving.has(user) && (target.isDeleted || !user.isDeleted)
+    const referrer = image.referrersOf(target).find((schema) => [...schema.versions].some(needsTarget))
+    if (referrer === undefined) continue
+    throw new RegistryError(
+      'STILL_REFERENCED',
+      `One or more references exist to version ${target.version} of '${target.subject}'. Delete the schema with id ${referrer.id} first.`,
+    )
+  }
+}
+
+function numbersOf(versions: readonly StoredVersion[]): number[] {
+  return versions.map(({ version }) => version)
+}

@@ -1,0 +1,40 @@
+/** Reads JSON that anybody may have written. */
+
+export type JsonObject = Readonly<Record<string, unknown>>
+
+export const INT32_MAX = 0x7fff_ffff
+/** A schema is a string in these documents, so only metadata and rules are nested. */
+const DEPTH_MAX = 16
+
+/** @returns undefined for text that is not JSON, or is nested so deeply that it could not be printed again */
+export function parsedOrUndefined(text: string): unknown {
+  try {
+    const value: unknown = JSON.parse(text)
+    return isShallow(value, DEPTH_MAX) ? value : undefined
+  } catch (error) {
+    if ((error as Error).name === 'SyntaxError') return undefined
+    throw error
+  }
+}
+
+export function isObject(value: unknown): value is JsonObject {
+  return typeof value === 'object' && value !== null && !Array.isArray(value)
+}
+
+export function isPositiveInt(value: unknown): value is number {
+  return typeof value === 'number' && Number.isInteger(value) && value > 0 && value <= INT32_MAX
+}
+
+/** The same text for objects that differ only in the order of their keys, or in fields that are null. */
+export function sortedJson(value: unknown): string {
+  return JSON.stringify(value ?? null, (_key, each: unknown) => {
+    if (!isObject(each)) return each
+    const fields = Object.entries(each).filter(([, field]) => field !== null)
+    return Object.fromEntries(fields.sort(([a], [b]) => (a < b ? -1 : 1)))
+  })
+}
+
+function isShallow(value: unknown, depth: number): boolean {
+  if (typeof value !== 'object' || value === null) return true
+  return depth > 0 && Object.values(value).every((each) => isShallow(each, depth - 1))
+}

@@ -1,0 +1,114 @@
+/** The schema in a request's body, and the stored schema that it equals. */
+import { allows, mayReadOneOf, requireReadable, requireRight } from './access.ts'
+import type { Deciding, DecisionContext, FormatResult } from './decision.ts'
+import { isObject, type JsonObject, sortedJson } from './json-value.ts'
+import { RegistryError } from './registry-error.ts'
+import type { RegistryImage, StoredSchema, StoredVersion } from './registry-image.ts'
+import { isReference, SCHEMA_TYPES, type SchemaContent } from './registry-record.ts'
+import { plainSubject, type Request } from './request.ts'
+import { SCHEMA_LIMITS, type SchemaReference } from './schema.ts'
+import { invalidSchema, sourceOf } from './schema-source.ts'
+import { configOf, modeOf } from './settings.ts'
+
+export interface PostedSchema {
+  /** With the canonical text. */
+  readonly content: SchemaContent
+  readonly normalize: boolean
+}
+
+const EXTRAS_LENGTH_MAX = 65_536
+
+/**
+ * The GUIDs of stored schemas after printing them again; null for one that we can't parse. A stored text need not be
+ * canonical, because another registry or release may have printed it. A GUID stands for the text, to save memory.
+ */
+const reprinted = { plain: new WeakMap<StoredSchema, string | null>(), normalized: new WeakMap<StoredSchema, string | null>() }
+
+export function* postedSchema(request: Request, context: DecisionContext): Deciding<PostedSchema> {
+  const { image } = context
+  const { subject } = request
+  // No parser runs for a caller that has nothing to do with the subject.
+  if (!allows(context, 'Describe', subject) && !mayReadOneOf(context, image.versions(subject, true)))
+    requireRight(context, 'Describe', subject)
+  const normalize = request.flag('normalize') || configOf(image, subject)['normalize'] === true
+  const references = referencesOf(request, context)
+  if (normalize) references.sort(byName)
+  const given = contentOf(request.body, references)
+  if (!normalize && sameSchema(image, given) !== undefined) return { content: given, normalize }
+  const result = yield* printed(image, given, 'posted', normalize)
+  if ('invalid' in result) throw invalidSchema(result.invalid)
+  return { content: { ...given, schema: withinLimit(result.texts[0]!) }, normalize }
+}
+
+/** The stored schema with exactly this content, in any subject. */
+export function sameSchema(image: RegistryImage, content: SchemaContent): StoredSchema | undefined {
+  const rest = ({ schemaType, references, metadata, ruleSet }: SchemaContent): string => sortedJson([schemaType, references, metadata, ruleSet])
+  const wanted = rest(content)
+  return image.byText(content.schema).find((stored) => rest(stored) === wanted)
+}
+
+/** The newest of these versions that has the schema. Metadata and rules count only if the request has them. */
+export function* versionWith(image: RegistryImage, { content, normalize }: PostedSchema, versions: readonly StoredVersion[]): Deciding<StoredVersion | undefined> {
+  const rest = ({ schemaType, references, metadata, ruleSet }: SchemaContent): string =>
+    sortedJson([schemaType, references.toSorted(byName), content.metadata && metadata, content.ruleSet && ruleSet])
+  const wanted = rest(content)
+  const exact = versions.findLast(({ schema }) => schema.schema === content.schema && rest(schema) === wanted)
+  if (exact !== undefined) return exact
+  const known = normalize ? reprinted.normalized : reprinted.plain
+  const guidOf = (schema: string): string => image.guidOf({ ...content, references: [], metadata: undefined, ruleSet: undefined, schema })
+  const guid = guidOf(content.schema)
+  for (const version of versions.toReversed()) {
+    const { schema } = version
+    if ((known.has(schema) && known.get(schema) !== guid) || rest(schema) !== wanted) continue
+    const result = yield* printed(image, schema, schema.guid, normalize)
+    const text = 'texts' in result ? result.texts[0]! : null
+    known.set(schema, text && guidOf(text))
+    if (text === content.schema) return version
+  }
+  return undefined
+}
+
+function* printed(image: RegistryImage, content: SchemaContent, name: string, normalize: boolean): Deciding<FormatResult> {
+  const { source, key } = sourceOf(image, content)
+  return yield { key: `canonical ${name} ${normalize} ${key}`, task: { task: 'canonical', type: content.schemaType, source, normalize } }
+}
+
+function contentOf(body: JsonObject, references: readonly SchemaReference[]): SchemaContent {
+  const { schema } = body
+  const type = body['schemaType'] ?? ''
+  const schemaType = type === '' ? 'AVRO' : SCHEMA_TYPES.find((each) => each === type)
+  if (schemaType === undefined) throw invalidSchema(`schemaType must be one of ${SCHEMA_TYPES.join(', ')}`)
+  if (typeof schema !== 'string') throw invalidSchema('the field "schema" must hold the schema as a string')
+  return { schemaType, references, metadata: extra(body, 'metadata'), ruleSet: extra(body, 'ruleSet'), schema: withinLimit(schema) }
+}
+
+function referencesOf(request: Request, context: DecisionContext): SchemaReference[] {
+  const given = request.body['references'] ?? []
+  if (!Array.isArray(given) || !given.every(isReference))
+    throw invalidSchema('references must be a list, and each needs a name, a subject and a version')
+  if (given.length > SCHEMA_LIMITS.importsMax) throw invalidSchema(`it has more than ${SCHEMA_LIMITS.importsMax} references`)
+  const withDeleted = request.flag('deleted') || modeOf(context.image, request.subject) === 'IMPORT'
+  return given.map(({ name, subject: qualified, version }) => {
+    const subject = plainSubject(qualified)
+    const found = context.image.version(subject, version, withDeleted)
+    requireReadable(context, subject, found)
+    if (found === undefined) throw invalidSchema(`No schema reference found for subject "${subject}" and version ${version}`)
+    return { name, subject, version: found.version }
+  })
+}
+
+function extra(body: JsonObject, field: string): JsonObject | undefined {
+  const value = body[field] ?? undefined
+  if (value === undefined || (isObject(value) && JSON.stringify(value).length <= EXTRAS_LENGTH_MAX)) return value
+  throw invalidSchema(`${field} must be an object of at most ${EXTRAS_LENGTH_MAX} characters`)
+}
+
+/** The formats count the bytes. This check only keeps long texts away from them. */
+function withinLimit(text: string): string {
+  if (text.length <= SCHEMA_LIMITS.textBytesMax) return text
+  throw new RegistryError('TOO_LARGE', `The schema is too large: the limit is ${SCHEMA_LIMITS.textBytesMax} bytes. Move parts into references.`)
+}
+
+function byName(a: SchemaReference, b: SchemaReference): number {
+  return Number(a.name > b.name) - Number(a.name < b.name)
+}

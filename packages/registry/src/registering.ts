@@ -1,0 +1,97 @@
+/**
+ * Adds a version to a subject.
+ *
+ * Invariants: a new schema gets an id above all earlier ones, and a known one keeps its id. An import replaces nothing.
+ */
+import { requireReadable, requireRight } from './access.ts'
+import { incompatibilities } from './compatibility.ts'
+import { answer, type Deciding, type DecisionContext } from './decision.ts'
+import { INT32_MAX, isPositiveInt } from './json-value.ts'
+import { type PostedSchema, postedSchema, sameSchema, versionWith } from './posted-schema.ts'
+import { shownVersion, textOf } from './reading.ts'
+import { RegistryError } from './registry-error.ts'
+import type { RegistryImage, StoredSchema, StoredVersion } from './registry-image.ts'
+import type { RegistryRecord, SchemaContent } from './registry-record.ts'
+import { type Request, requireValidSubject } from './request.ts'
+import { invalidSchema } from './schema-source.ts'
+import { modeOf, requireWritable } from './settings.ts'
+
+const GUID = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/
+
+/** Registering a schema that the subject has is a look-up, and works in any mode. */
+export function* handleRegister(request: Request, context: DecisionContext): Deciding {
+  const { image } = context
+  const { subject } = request
+  requireValidSubject(subject)
+  const posted = yield* postedSchema(request, context)
+  const [id, version] = [givenNumber(request, 'id'), givenNumber(request, 'version')]
+  const candidates = image.versions(subject).filter((each) => each.schema.id === (id ?? each.schema.id) && each.version === (version ?? each.version))
+  const known = yield* versionWith(image, posted, candidates)
+  if (known !== undefined) {
+    requireReadable(context, subject, known)
+    return answer(shownVersion(known, yield* textOf(known.schema, request, context)))
+  }
+  requireRight(context, 'Write', subject)
+  requireWritable(image, subject)
+  if ((modeOf(image, subject) === 'IMPORT') !== (id !== undefined))
+    throw notPermitted(id === undefined ? `Subject ${subject} is in import mode, which needs an id` : `Subject ${subject} is not in import mode`)
+  const next = (image.versions(subject, true).at(-1)?.version ?? 0) + 1
+  if (id === undefined && (version ?? next) !== next) throw invalidSchema(`the next version is ${next}`)
+  const schema = id === undefined ? yield* evolved(image, subject, posted) : yield* imported(request, context, posted, id)
+  const added = { subject, version: version ?? next, schema, isDeleted: false }
+  if (Math.max(schema.id, added.version) > INT32_MAX) throw notPermitted('All ids or versions up to 2^31-1 are used.')
+  const taken = image.version(subject, added.version, true)?.schema.id ?? schema.id
+  if (taken !== schema.id) throw notPermitted(`Version ${added.version} of ${subject} already has the schema with id ${taken}.`)
+  return answer(shownVersion(added, yield* textOf(schema, request, context)), [versionRecord(added)])
+}
+
+export function versionRecord({ subject, version, schema: stored, isDeleted: deleted }: StoredVersion): RegistryRecord {
+  const { id, guid, schemaType, references, metadata, ruleSet, schema } = stored
+  return { type: 'SCHEMA', subject, version, value: { id, guid, schemaType, references, metadata, ruleSet, schema, deleted } }
+}
+
+/** A new version inherits the metadata and the rules of the latest, unless it has its own. */
+function* evolved(image: RegistryImage, subject: string, posted: PostedSchema): Deciding<StoredSchema> {
+  const versions = image.versions(subject)
+  const problems = yield* incompatibilities(image, subject, posted, versions)
+  if (problems.length > 0) {
+    const refusal = `Schema being registered is incompatible with an earlier schema for subject "${subject}"`
+    throw new RegistryError('INCOMPATIBLE', `${refusal}, details: ${problems.join(' ')}`)
+  }
+  const latest = versions.at(-1)?.schema
+  const { metadata = latest?.metadata, ruleSet = latest?.ruleSet } = posted.content
+  const content = { ...posted.content, metadata, ruleSet }
+  return sameSchema(image, content) ?? newSchema(image, content, image.lastId + 1)
+}
+
+/** One schema may get several ids here, because the other registry may have told their texts apart. */
+function* imported(request: Request, context: DecisionContext, posted: PostedSchema, id: number): Deciding<StoredSchema> {
+  const { image } = context
+  // Ids belong to the whole registry. A caller could take one that another team's old records carry.
+  requireRight(context, 'AlterConfigs', null)
+  const present = image.byId(id)
+  if (present === undefined) {
+    const { guid } = request.body
+    return newSchema(image, posted.content, id, typeof guid === 'string' && GUID.test(guid) ? guid : undefined)
+  }
+  if ((yield* versionWith(image, posted, [...present.versions])) !== undefined) return present
+  throw notPermitted(`Overwrite new schema with id ${id} is not permitted.`)
+}
+
+function newSchema(image: RegistryImage, content: SchemaContent, id: number, guid: string = image.guidOf(content)): StoredSchema {
+  const other = image.byGuid(guid).find(({ schema }) => schema !== content.schema)
+  if (other !== undefined) throw notPermitted(`The GUID ${guid} belongs to the schema with id ${other.id}.`)
+  return { ...content, id, guid, versions: new Set() }
+}
+
+/** Clients send 0 or −1 for "none". */
+function givenNumber({ body }: Request, field: string): number | undefined {
+  const value = body[field] ?? 0
+  if (value === 0 || value === -1) return undefined
+  if (isPositiveInt(value)) return value
+  throw new RegistryError('UNPROCESSABLE', `The ${field} must be a whole number from 1 to 2^31-1.`)
+}
+
+function notPermitted(message: string): RegistryError {
+  return new RegistryError('NOT_PERMITTED', message)
+}

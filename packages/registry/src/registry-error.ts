@@ -1,0 +1,55 @@
+/** The errors of the registry's API, with Confluent's codes. The first three digits are the HTTP status. */
+
+const CODES = {
+  BAD_REQUEST: 400,
+  FORBIDDEN: 40301,
+  NO_SUCH_PATH: 404,
+  SUBJECT_NOT_FOUND: 40401,
+  VERSION_NOT_FOUND: 40402,
+  SCHEMA_NOT_FOUND: 40403,
+  SUBJECT_SOFT_DELETED: 40404,
+  SUBJECT_NOT_SOFT_DELETED: 40405,
+  VERSION_SOFT_DELETED: 40406,
+  VERSION_NOT_SOFT_DELETED: 40407,
+  NO_SUBJECT_CONFIG: 40408,
+  NO_SUBJECT_MODE: 40409,
+  METHOD_NOT_ALLOWED: 405,
+  INCOMPATIBLE: 409,
+  /** Only between brokers: a change was passed to a broker that is not the writer. */
+  NOT_THE_WRITER: 421,
+  UNPROCESSABLE: 422,
+  INVALID_SCHEMA: 42201,
+  INVALID_VERSION: 42202,
+  INVALID_LEVEL: 42203,
+  INVALID_MODE: 42204,
+  NOT_PERMITTED: 42205,
+  STILL_REFERENCED: 42206,
+  INVALID_SUBJECT: 42208,
+  TOO_LARGE: 42209,
+  BUSY: 429,
+  STORE: 50001,
+  TIMEOUT: 50002,
+  /** Ours: this broker knows no schemas, but no controller confirms that the cluster has none. */
+  PROBABLY_EMPTY: 50090,
+} as const
+
+export interface RegistryAnswer {
+  readonly status: number
+  readonly body: string
+}
+
+export class RegistryError extends Error {
+  override readonly name = 'RegistryError'
+  readonly code: keyof typeof CODES
+
+  constructor(code: keyof typeof CODES, message: string) {
+    super(message)
+    this.code = code
+  }
+
+  get answer(): RegistryAnswer {
+    const code = CODES[this.code]
+    const body = JSON.stringify({ error_code: code, message: this.message })
+    return { status: Number(String(code).slice(0, 3)), body }
+  }
+}

@@ -1,0 +1,194 @@
+/**
+ * The registry's state, as its records leave it. `replay` is the only mutator.
+ *
+ * Invariants: a schema is here as long as a version has it, even a soft-deleted one. `lastId` never falls. A compacted log
+ * gives the same image as the whole log.
+ */
+import type { JsonObject } from './json-value.ts'
+import type { ReadRecord, SchemaContent, SchemaValue } from './registry-record.ts'
+
+export interface StoredSchema extends SchemaContent {
+  readonly id: number
+  readonly guid: string
+  /** The versions that have this schema, in any subject. */
+  readonly versions: Set<StoredVersion>
+}
+
+export interface StoredVersion {
+  readonly subject: string
+  readonly version: number
+  readonly schema: StoredSchema
+  isDeleted: boolean
+}
+
+export type GuidOf = (content: SchemaContent) => string
+
+/** The heap that the objects and index entries of a version, a reference or a setting take, roughly. */
+const ENTRY_BYTES = 500
+
+export class RegistryImage {
+  /** The highest id that was ever given out. */
+  lastId = 0
+  /** Rises with each record. */
+  revision = 0
+  /** An estimate of the heap that this image takes. */
+  bytes = 0
+  /** Whether Confluent's registry has written to the log. */
+  isForeign = false
+  readonly guidOf: GuidOf
+  /** By subject; null stands for the whole registry. */
+  readonly settings = {
+    CONFIG: new Map<string | null, JsonObject>(),
+    MODE: new Map<string | null, JsonObject>(),
+  } as const
+  readonly #subjects = new Map<string, Map<number, StoredVersion>>()
+  readonly #byId = new Map<number, StoredSchema>()
+  readonly #byGuid = new SchemaIndex()
+  readonly #byText = new SchemaIndex()
+  /** By `placeOf` the version that they reference. */
+  readonly #referrers = new SchemaIndex()
+
+  constructor(guidOf: GuidOf) {
+    this.guidOf = guidOf
+  }
+
+  replay(record: ReadRecord): void {
+    this.revision++
+    switch (record.type) {
+      case 'SCHEMA':
+        this.#removeVersion(record.subject, record.version)
+        if (record.value !== null) this.#addVersion(record.subject, record.version, record.value)
+        break
+      case 'DELETE_SUBJECT':
+        for (const stored of this.#subjects.get(record.subject)?.values() ?? [])
+          if (stored.version <= (record.version ?? 0)) stored.isDeleted = true
+        break
+      case 'CONFIG':
+      case 'MODE':
+        this.#set(this.settings[record.type], record.subject, record.value)
+        break
+      case 'LAST_ID':
+        this.lastId = Math.max(this.lastId, record.id)
+        break
+      case 'FOREIGN_NOOP':
+        this.isForeign = true
+        break
+      case 'SKIPPED':
+    }
+  }
+
+  /** Unsorted, and with the soft-deleted ones. */
+  subjects(): string[] {
+    return [...this.#subjects.keys()]
+  }
+
+  /** Oldest first. */
+  versions(subject: string, withDeleted = false): StoredVersion[] {
+    const all = [...(this.#subjects.get(subject)?.values() ?? [])]
+    return all.filter(({ isDeleted }) => withDeleted || !isDeleted).sort((a, b) => a.version - b.version)
+  }
+
+  /** @param version −1 for the latest. That is a deleted one only if the subject has no other */
+  version(subject: string, version: number, withDeleted = false): StoredVersion | undefined {
+    if (version === -1) return this.versions(subject).at(-1) ?? this.versions(subject, withDeleted).at(-1)
+    const stored = this.#subjects.get(subject)?.get(version)
+    return withDeleted || stored?.isDeleted === false ? stored : undefined
+  }
+
+  byId(id: number): StoredSchema | undefined {
+    return this.#byId.get(id)
+  }
+
+  byGuid(guid: string): StoredSchema[] {
+    return this.#byGuid.get(guid)
+  }
+
+  byText(text: string): StoredSchema[] {
+    return this.#byText.get(text)
+  }
+
+  referrersOf(version: StoredVersion): StoredSchema[] {
+    return this.#referrers.get(placeOf(version))
+  }
+
+  #addVersion(subject: string, version: number, value: SchemaValue): void {
+    const schema = this.#byId.get(value.id) ?? this.#addSchema(value)
+    const stored = { subject, version, schema, isDeleted: value.deleted }
+    schema.versions.add(stored)
+    this.#subjects.set(subject, (this.#subjects.get(subject) ?? new Map<number, StoredVersion>()).set(version, stored))
+    this.bytes += ENTRY_BYTES + subject.length
+  }
+
+  #addSchema(value: SchemaValue): StoredSchema {
+    const { id, guid = this.guidOf(value), schemaType, references, metadata, ruleSet, schema: text } = value
+    const versions = new Set<StoredVersion>()
+    const schema = { id, guid, schemaType, references, metadata, ruleSet, schema: text, versions }
+    this.#byId.set(id, schema)
+    this.#byGuid.add(guid, schema)
+    this.#byText.add(text, schema)
+    for (const reference of references) this.#referrers.add(placeOf(reference), schema)
+    this.lastId = Math.max(this.lastId, id)
+    this.bytes += bytesOf(schema)
+    return schema
+  }
+
+  #removeVersion(subject: string, version: number): void {
+    const versions = this.#subjects.get(subject)
+    const stored = versions?.get(version)
+    if (versions === undefined || stored === undefined) return
+    versions.delete(version)
+    if (versions.size === 0) this.#subjects.delete(subject)
+    this.bytes -= ENTRY_BYTES + subject.length
+    const { schema } = stored
+    schema.versions.delete(stored)
+    if (schema.versions.size > 0) return
+    this.#byId.delete(schema.id)
+    this.#byGuid.delete(schema.guid, schema)
+    this.#byText.delete(schema.schema, schema)
+    for (const reference of schema.references) this.#referrers.delete(placeOf(reference), schema)
+    this.bytes -= bytesOf(schema)
+  }
+
+  #set(settings: Map<string | null, JsonObject>, subject: string | null, value: JsonObject | null): void {
+    this.bytes += objectBytes(value ?? undefined) - objectBytes(settings.get(subject))
+    if (value === null) settings.delete(subject)
+    else settings.set(subject, value)
+  }
+}
+
+/** Schemas by a key that several may share. Most keys have one schema, and need no set. */
+class SchemaIndex {
+  readonly #entries = new Map<string, StoredSchema | Set<StoredSchema>>()
+
+  /** Ordered by id, so that the order does not depend on compaction. */
+  get(key: string): StoredSchema[] {
+    const entry = this.#entries.get(key)
+    if (entry === undefined) return []
+    return entry instanceof Set ? [...entry].sort((a, b) => a.id - b.id) : [entry]
+  }
+
+  add(key: string, schema: StoredSchema): void {
+    const entry = this.#entries.get(key)
+    if (entry instanceof Set) entry.add(schema)
+    else this.#entries.set(key, entry === undefined ? schema : new Set([entry, schema]))
+  }
+
+  delete(key: string, schema: StoredSchema): void {
+    const entry = this.#entries.get(key)
+    if (entry instanceof Set) entry.delete(schema)
+    if (entry instanceof Set ? entry.size === 0 : entry === schema) this.#entries.delete(key)
+  }
+}
+
+function placeOf({ subject, version }: Pick<StoredVersion, 'subject' | 'version'>): string {
+  return `${version} ${subject}`
+}
+
+function bytesOf({ schema, references, metadata, ruleSet }: SchemaContent): number {
+  return [...references, metadata, ruleSet].reduce((bytes, part) => bytes + objectBytes(part), 2 * schema.length)
+}
+
+/** Small objects take many times the size of their JSON. */
+function objectBytes(value: object | undefined): number {
+  return value === undefined ? 0 : ENTRY_BYTES + 10 * JSON.stringify(value).length
+}

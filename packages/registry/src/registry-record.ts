@@ -1,0 +1,126 @@
+/** The records of `_schemas`, in Confluent's format, so that mirroring the topic moves a registry here and back. */
+import { isObject, isPositiveInt, type JsonObject, parsedOrUndefined } from './json-value.ts'
+import type { SchemaReference, SchemaType } from './schema.ts'
+
+export const SCHEMA_TYPES: readonly SchemaType[] = ['JSON', 'PROTOBUF', 'AVRO']
+
+/** What an id stands for. */
+export interface SchemaContent {
+  readonly schemaType: SchemaType
+  readonly references: readonly SchemaReference[]
+  readonly metadata: JsonObject | undefined
+  readonly ruleSet: JsonObject | undefined
+  readonly schema: string
+}
+
+export interface SchemaValue extends SchemaContent {
+  readonly id: number
+  /** Older registries store none. */
+  readonly guid: string | undefined
+  readonly deleted: boolean
+}
+
+/** A null value is a tombstone, and a null subject stands for the whole registry. */
+export type RegistryRecord =
+  | { readonly type: 'SCHEMA'; readonly subject: string; readonly version: number; readonly value: SchemaValue | null }
+  | { readonly type: 'CONFIG' | 'MODE'; readonly subject: string | null; readonly value: JsonObject | null }
+  /** Soft-deletes the subject's versions up to `version`. */
+  | { readonly type: 'DELETE_SUBJECT'; readonly subject: string; readonly version: number | null }
+  /** Keeps the highest id when its schema is deleted for good. It is stored as a NOOP, which other registries skip. */
+  | { readonly type: 'LAST_ID'; readonly id: number }
+
+export type ReadRecord =
+  | RegistryRecord
+  /** Confluent's registry writes a NOOP at each start. */
+  | { readonly type: 'FOREIGN_NOOP' }
+  /** @param problem null for a type of record that means nothing here */
+  | { readonly type: 'SKIPPED'; readonly problem: string | null }
+
+export interface EncodedRecord {
+  readonly key: string
+  readonly value: string | null
+}
+
+const LAST_ID_SUBJECT = '__millrace_last_id'
+
+/** The order of a key's fields is Confluent's, because compaction compares keys as bytes. */
+export function encodeRecord(record: RegistryRecord): EncodedRecord {
+  if (record.type === 'LAST_ID')
+    return encoded({ keytype: 'NOOP', subject: LAST_ID_SUBJECT, magic: 0 }, { id: record.id })
+  const { type: keytype, subject } = record
+  if (record.type === 'SCHEMA') {
+    const { version, value } = record
+    return encoded({ keytype, subject, version, magic: 1 }, value && { subject, version, ...value })
+  }
+  const key = { keytype, subject, magic: 0 }
+  if (record.type === 'DELETE_SUBJECT')
+    return encoded(key, record.version === null ? null : { subject, version: record.version })
+  return encoded(key, record.value && { subject: subject ?? undefined, ...record.value })
+}
+
+/** Never throws, because any client with the permission may write to the topic. */
+export function decodeRecord(keyText: string | null, valueText: string | null): ReadRecord {
+  const key = parsedOrUndefined(keyText ?? '')
+  if (!isObject(key)) return skipped('its key is not a JSON object')
+  const { keytype: type, subject = null, version } = key
+  // Some tools copy a tombstone as an empty value.
+  const value = valueText === null || valueText === '' ? null : parsedOrUndefined(valueText)
+  if (value !== null && !isObject(value)) return skipped('its value is not a JSON object')
+  if (subject !== null && typeof subject !== 'string') return skipped('its subject is not text')
+  // Each context has ids of its own, which would replace those of the default context.
+  if (subject?.startsWith(':.') === true) return skipped('contexts are not supported')
+  switch (type) {
+    case 'NOOP':
+      if (subject !== LAST_ID_SUBJECT) return { type: 'FOREIGN_NOOP' }
+      return isPositiveInt(value?.['id']) ? { type: 'LAST_ID', id: value['id'] } : skipped('it has no id')
+    case 'CONFIG':
+    case 'MODE':
+      return { type, subject, value: value && withoutRecordFields(value) }
+    case 'DELETE_SUBJECT':
+      if (subject === null) return skipped('it has no subject')
+      return { type, subject, version: isPositiveInt(value?.['version']) ? value['version'] : null }
+    case 'SCHEMA': {
+      if (subject === null || !isPositiveInt(version)) return skipped('its key lacks the subject or the version')
+      const schema = value && schemaValueOf(value)
+      return schema === undefined ? skipped('its value is not a schema') : { type, subject, version, value: schema }
+    }
+    default:
+      return skipped(null)
+  }
+}
+
+export function isReference(value: unknown): value is SchemaReference {
+  if (!isObject(value)) return false
+  const { name, subject, version } = value
+  return typeof name === 'string' && typeof subject === 'string' && (isPositiveInt(version) || version === -1)
+}
+
+function schemaValueOf(value: JsonObject): SchemaValue | undefined {
+  const { id, guid, schema, metadata, ruleSet } = value
+  const schemaType = SCHEMA_TYPES.find((type) => type === (value['schemaType'] ?? 'AVRO'))
+  const references = value['references'] ?? []
+  if (!(isPositiveInt(id) || id === 0) || typeof schema !== 'string' || schemaType === undefined) return undefined
+  if (!Array.isArray(references) || !references.every(isReference)) return undefined
+  return {
+    id,
+    guid: typeof guid === 'string' ? guid : undefined,
+    schemaType,
+    references: references.map(({ name, subject, version }) => ({ name, subject, version })),
+    metadata: isObject(metadata) ? metadata : undefined,
+    ruleSet: isObject(ruleSet) ? ruleSet : undefined,
+    schema,
+    deleted: value['deleted'] === true,
+  }
+}
+
+function withoutRecordFields(value: JsonObject): JsonObject {
+  return Object.fromEntries(Object.entries(value).filter(([name]) => !['subject', 'offset', 'ts'].includes(name)))
+}
+
+function encoded(key: object, value: object | null): EncodedRecord {
+  return { key: JSON.stringify(key), value: value && JSON.stringify(value) }
+}
+
+function skipped(problem: string | null): ReadRecord {
+  return { type: 'SKIPPED', problem }
+}

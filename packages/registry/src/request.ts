@@ -1,0 +1,99 @@
+/** The parameters, query and body of one call. Every member throws a `RegistryError` that names what is wrong. */
+import { isObject, isPositiveInt, type JsonObject, parsedOrUndefined } from './json-value.ts'
+import { RegistryError } from './registry-error.ts'
+
+const SUBJECT_LENGTH_MAX = 1024
+/** Clients may put the default context, or a wildcard for all contexts, before a subject. */
+const DEFAULT_CONTEXT = /^:[.*]:/
+
+export class Request {
+  readonly #parameters: ReadonlyMap<string, string>
+  readonly #query: ReadonlyMap<string, string>
+  readonly #text: string
+  #body: JsonObject | null = null
+
+  constructor(parameters: ReadonlyMap<string, string>, query: string, body: string) {
+    this.#parameters = parameters
+    const pairs = query.replaceAll('+', ' ').split('&').map((pair) => pair.split(/=(.*)/s))
+    this.#query = new Map(pairs.map(([name = '', value = '']) => [name, decoded(value)]))
+    this.#text = body
+  }
+
+  get subject(): string {
+    return plainSubject(this.parameter('subject'))
+  }
+
+  /** The subject of a setting; null for the whole registry. */
+  get scope(): string | null {
+    return this.subject === '' ? null : this.subject
+  }
+
+  /** −1 for the latest. */
+  get version(): number {
+    const text = this.parameter('version').trim()
+    if (text.toLowerCase() === 'latest' || text === '-1') return -1
+    if (/^\d+$/.test(text) && isPositiveInt(Number(text))) return Number(text)
+    const allowed = 'Allowed values are between [1, 2^31-1] and the string "latest"'
+    throw new RegistryError('INVALID_VERSION', `The specified version '${text}' is not a valid version id. ${allowed}`)
+  }
+
+  get body(): JsonObject {
+    if (this.#body !== null) return this.#body
+    // `trim` also removes a byte order mark.
+    const text = this.#text.trim()
+    if (text === '') throw new RegistryError('UNPROCESSABLE', 'The request has no body.')
+    const value = parsedOrUndefined(text)
+    if (!isObject(value)) throw new RegistryError('BAD_REQUEST', 'The body is not a JSON object, or is nested too deeply.')
+    return (this.#body = value)
+  }
+
+  /** Empty if the route has no such parameter. */
+  parameter(name: string): string {
+    return decoded(this.#parameters.get(name) ?? '')
+  }
+
+  /** Empty if the query lacks it. */
+  option(name: string): string {
+    return this.#query.get(name) ?? ''
+  }
+
+  /** Python sends `True`. */
+  flag(name: string): boolean {
+    return this.option(name).toLowerCase() === 'true'
+  }
+
+  /** Applies `offset` and `limit`. A limit that is not positive means none. */
+  page<Item>(items: readonly Item[]): Item[] {
+    const [offset, limit] = [Number(this.option('offset')), Number(this.option('limit'))]
+    if (!Number.isInteger(offset) || !Number.isInteger(limit) || offset < 0)
+      throw new RegistryError('BAD_REQUEST', 'offset and limit must be whole numbers, and offset must not be negative.')
+    return items.slice(offset, limit > 0 ? offset + limit : undefined)
+  }
+}
+
+export function plainSubject(subject: string): string {
+  return subject.replace(DEFAULT_CONTEXT, '')
+}
+
+export function requireValidSubject(subject: string): void {
+  const problem = subjectProblem(subject)
+  if (problem === null) return
+  throw new RegistryError('INVALID_SUBJECT', `The specified subject '${subject.slice(0, 100)}' is not valid: ${problem}.`)
+}
+
+function subjectProblem(subject: string): string | null {
+  if (subject === '' || subject.length > SUBJECT_LENGTH_MAX) return `use 1 to ${SUBJECT_LENGTH_MAX} characters`
+  if (/\p{Cc}/u.test(subject)) return 'it has a control character'
+  if (subject.startsWith(':.') || DEFAULT_CONTEXT.test(subject)) return 'contexts are not supported'
+  // No URL can name a subject of dots.
+  return ['__GLOBAL', '__EMPTY', '.', '..'].includes(subject) ? 'the name is reserved' : null
+}
+
+function decoded(text: string): string {
+  try {
+    return decodeURIComponent(text)
+  } catch {
+    // A malformed escape is the only way in which decoding fails.
+    throw new RegistryError('BAD_REQUEST', 'The URL is not percent-encoded UTF-8.')
+  }
+}

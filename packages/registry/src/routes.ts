@@ -1,0 +1,75 @@
+/** The registry's API. Calls arrive over HTTP and over a broker's port, so the routes know neither. */
+import { handleCompatibility } from './compatibility.ts'
+import { answer, type Deciding, type Decision, type DecisionContext, type RegistryCall } from './decision.ts'
+import { handleDeleteSubject, handleDeleteVersion } from './deleting.ts'
+import * as reading from './reading.ts'
+import { handleRegister } from './registering.ts'
+import { RegistryError } from './registry-error.ts'
+import { SCHEMA_TYPES } from './registry-record.ts'
+import { Request } from './request.ts'
+import * as settings from './settings.ts'
+
+type Handler = (request: Request, context: DecisionContext) => Decision | Deciding
+
+export interface RoutedCall {
+  /** Whether a success without records stays true as the log grows, so that an outdated image may give it. */
+  readonly isLasting: boolean
+  decide(context: DecisionContext): Deciding
+}
+
+const CONFIG = { GET: settings.handleGetConfig, PUT: settings.handlePutConfig, DELETE: settings.handleDeleteConfig }
+const MODE = { GET: settings.handleGetMode, PUT: settings.handlePutMode, DELETE: settings.handleDeleteMode }
+
+const ROUTES = Object.entries<Readonly<Record<string, Handler>>>({
+  '/': { GET: () => answer({}), POST: () => answer({}) },
+  '/contexts': { GET: () => answer(['.']) },
+  '/subjects': { GET: reading.handleSubjects },
+  '/subjects/:subject': { POST: reading.handleLookUp, DELETE: handleDeleteSubject },
+  '/subjects/:subject/versions': { GET: reading.handleVersions, POST: handleRegister },
+  '/subjects/:subject/versions/:version': { GET: reading.handleVersion, DELETE: handleDeleteVersion },
+  '/subjects/:subject/versions/:version/schema': { GET: reading.handleVersionText },
+  '/subjects/:subject/versions/:version/referencedby': { GET: reading.handleReferencedBy },
+  '/schemas': { GET: reading.handleSchemas },
+  '/schemas/types': { GET: () => answer(SCHEMA_TYPES) },
+  '/schemas/ids/:id': { GET: reading.handleSchema },
+  '/schemas/ids/:id/schema': { GET: reading.handleSchemaText },
+  '/schemas/ids/:id/subjects': { GET: reading.handleSchemaSubjects },
+  '/schemas/ids/:id/versions': { GET: reading.handleSchemaVersions },
+  '/schemas/guids/:guid': { GET: reading.handleSchema },
+  '/compatibility/subjects/:subject/versions': { POST: handleCompatibility },
+  '/compatibility/subjects/:subject/versions/:version': { POST: handleCompatibility },
+  '/config': CONFIG,
+  '/config/:subject': CONFIG,
+  '/mode': MODE,
+  '/mode/:subject': MODE,
+}).map(([path, handlers]) => ({ pattern: segmentsOf(path), handlers: new Map(Object.entries(handlers)) }))
+
+/** @throws RegistryError */
+export function routeCall({ method, path: url, body }: RegistryCall): RoutedCall {
+  const [path = '', query = ''] = url.split(/\?(.*)/s)
+  const segments = segmentsOf(path)
+  const route = ROUTES.find(
+    ({ pattern }) =>
+      pattern.length === segments.length &&
+      pattern.every((part, index) => (part.startsWith(':') ? segments[index] !== '' : part === segments[index])),
+  )
+  // Clients that ask for associations fall back to the topic's name after this answer.
+  if (route === undefined) throw new RegistryError('NO_SUCH_PATH', 'HTTP 404 Not Found')
+  const handler = route.handlers.get(method)
+  if (handler === undefined) throw new RegistryError('METHOD_NOT_ALLOWED', 'HTTP 405 Method Not Allowed')
+  const parameters = route.pattern.flatMap((part, index) => (part.startsWith(':') ? [[part.slice(1), segments[index]!] as const] : []))
+  const request = new Request(new Map(parameters), query, body)
+  return {
+    // These are what a reader of records asks for: a schema, and the versions that it references.
+    isLasting: handler === reading.handleSchema || (handler === reading.handleVersion && request.version !== -1),
+    *decide(context) {
+      const outcome = handler(request, context)
+      return 'records' in outcome ? outcome : yield* outcome
+    },
+  }
+}
+
+/** Clients add a slash at either end if their base URL has one. */
+function segmentsOf(path: string): string[] {
+  return path.replace(/^\/+|\/$/g, '').split('/')
+}

@@ -1,0 +1,106 @@
+/** `/config` and `/mode`, of a subject or of the whole registry. */
+import { requireRight } from './access.ts'
+import { answer, type Decision, type DecisionContext } from './decision.ts'
+import type { JsonObject } from './json-value.ts'
+import { RegistryError } from './registry-error.ts'
+import type { RegistryImage } from './registry-image.ts'
+import { type Request, requireValidSubject } from './request.ts'
+
+const LEVELS = ['NONE', 'BACKWARD', 'FORWARD', 'FULL', 'BACKWARD_TRANSITIVE', 'FORWARD_TRANSITIVE', 'FULL_TRANSITIVE']
+const POLICIES = ['STRICT', 'LENIENT']
+const MODES = ['READWRITE', 'READONLY', 'READONLY_OVERRIDE', 'IMPORT']
+/** These are refused, because ignoring them would be harmful. A rule may be what encrypts a field. */
+const UNSUPPORTED = ['alias', 'compatibilityGroup', 'defaultMetadata', 'overrideMetadata', 'defaultRuleSet', 'overrideRuleSet']
+
+/** A subject inherits each field that it does not set. */
+export function configOf({ settings }: RegistryImage, subject: string | null): JsonObject & { readonly compatibilityLevel: string } {
+  const config = { ...settings.CONFIG.get(null), ...settings.CONFIG.get(subject) }
+  return { ...config, compatibilityLevel: LEVELS.find((level) => level === config['compatibilityLevel']) ?? 'BACKWARD' }
+}
+
+export function modeOf({ settings }: RegistryImage, subject: string | null): string {
+  const [global, own] = [null, subject].map((scope) => MODES.find((mode) => mode === settings.MODE.get(scope)?.['mode']))
+  return global === 'READONLY_OVERRIDE' ? global : (own ?? global ?? 'READWRITE')
+}
+
+export function requireWritable(image: RegistryImage, subject: string | null): void {
+  if (!modeOf(image, subject).startsWith('READONLY')) return
+  throw new RegistryError('NOT_PERMITTED', `${subject === null ? 'The registry' : `Subject ${subject}`} is in read-only mode`)
+}
+
+export function handleGetConfig(request: Request, context: DecisionContext): Decision {
+  requireShown('CONFIG', request, context)
+  return answer(configOf(context.image, request.scope))
+}
+
+export function handleGetMode(request: Request, context: DecisionContext): Decision {
+  requireShown('MODE', request, context)
+  return answer({ mode: modeOf(context.image, request.scope) })
+}
+
+export function handlePutConfig(request: Request, context: DecisionContext): Decision {
+  const subject = changedScope(request, context)
+  const { body } = request
+  const unsupported = UNSUPPORTED.find((name) => (body[name] ?? '') !== '')
+  if (unsupported !== undefined) throw new RegistryError('UNPROCESSABLE', `The setting ${unsupported} is not supported.`)
+  const compatibility = choice(body, 'compatibility', LEVELS)
+  const compatibilityPolicy = choice(body, 'compatibilityPolicy', POLICIES)
+  const normalize = typeof body['normalize'] === 'boolean' ? body['normalize'] : undefined
+  const given = Object.entries({ compatibilityLevel: compatibility, compatibilityPolicy, normalize }).filter(([, value]) => value !== undefined)
+  if (given.length === 0) throw new RegistryError('INVALID_LEVEL', 'Give compatibility, compatibilityPolicy or normalize.')
+  requireWritable(context.image, subject)
+  const value = { ...context.image.settings.CONFIG.get(subject), ...Object.fromEntries(given) }
+  return answer({ compatibility, compatibilityPolicy, normalize }, [{ type: 'CONFIG', subject, value }])
+}
+
+export function handlePutMode(request: Request, context: DecisionContext): Decision {
+  const { image } = context
+  const subject = changedScope(request, context)
+  const mode = choice(request.body, 'mode', MODES)
+  if (mode === undefined) throw new RegistryError('INVALID_MODE', `Give a mode: ${MODES.join(', ')}.`)
+  if (mode === 'IMPORT' && modeOf(image, subject) !== mode && !request.flag('force')) {
+    const subjects = subject === null ? image.subjects() : [subject]
+    if (subjects.some((each) => image.versions(each).length > 0))
+      throw new RegistryError('NOT_PERMITTED', 'Cannot import since found existing subjects. Add force=true to import beside them.')
+  }
+  return answer({ mode }, [{ type: 'MODE', subject, value: { mode } }])
+}
+
+export function handleDeleteConfig(request: Request, context: DecisionContext): Decision {
+  const subject = changedScope(request, context)
+  requireWritable(context.image, subject)
+  return answer(configOf(context.image, subject), removal('CONFIG', subject, context.image))
+}
+
+export function handleDeleteMode(request: Request, context: DecisionContext): Decision {
+  const subject = changedScope(request, context)
+  return answer({ mode: modeOf(context.image, subject) }, removal('MODE', subject, context.image))
+}
+
+function removal(type: 'CONFIG' | 'MODE', subject: string | null, image: RegistryImage): Decision['records'] {
+  if (image.settings[type].has(subject)) return [{ type, subject, value: null }]
+  if (subject === null) return []
+  throw new RegistryError('SUBJECT_NOT_FOUND', `Subject '${subject}' not found.`)
+}
+
+/** Serializers read a subject's settings before they register, so Describe is enough for those. */
+function requireShown(type: 'CONFIG' | 'MODE', request: Request, context: DecisionContext): void {
+  const { scope } = request
+  requireRight(context, scope === null ? 'DescribeConfigs' : 'Describe', scope)
+  if (scope === null || request.flag('defaultToGlobal') || context.image.settings[type].has(scope)) return
+  const what = type === 'CONFIG' ? 'compatibility' : 'mode'
+  throw new RegistryError(`NO_SUBJECT_${type}`, `Subject '${scope}' does not have subject-level ${what} configured`)
+}
+
+function changedScope({ scope }: Request, context: DecisionContext): string | null {
+  if (scope !== null) requireValidSubject(scope)
+  requireRight(context, 'AlterConfigs', scope)
+  return scope
+}
+
+function choice(body: JsonObject, field: string, choices: readonly string[]): string | undefined {
+  const given = body[field] ?? undefined
+  if (given === undefined) return undefined
+  if (typeof given === 'string' && choices.includes(given.toUpperCase())) return given.toUpperCase()
+  throw new RegistryError(field === 'mode' ? 'INVALID_MODE' : 'INVALID_LEVEL', `Invalid ${field}. Valid values are ${choices.join(', ')}.`)
+}
