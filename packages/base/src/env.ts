@@ -372,7 +372,8 @@ export class DiskError extends Error {
 
 /**
  * CPU-heavy, stateless, abortable work (≥ 0.5 ms) off the event loop. `codec`: validate and recompress batches.
- * `maintenance`: recovery scans, index rebuilds. Production runs them in thread pools, the simulator inline.
+ * `maintenance`: recovery scans, index rebuilds. `schemas`: the registry's checks. Production runs them in thread pools,
+ * the simulator inline.
  */
 export interface JobRunner {
   run<Input, Output>(job: Job<Input, Output>, input: Input): Promise<Output>
@@ -382,7 +383,7 @@ export interface JobRunner {
  * A pure function and the URL of its module, so that any thread can load it. Input and output are structured-cloned.
  */
 export interface Job<Input, Output> {
-  readonly pool: 'codec' | 'maintenance'
+  readonly pool: 'codec' | 'maintenance' | 'schemas'
   /** `file:` URL of a module that has the function as its default export. */
   readonly module: string
   readonly run: (input: Input) => Output | Promise<Output>

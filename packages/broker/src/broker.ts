@@ -8,6 +8,8 @@ import { PooledJobs } from './node/pooled-jobs.ts'
 import type { ShardMetrics } from './shard/shard-metrics.ts'
 import type { ShardLauncher } from './supervisor/shard-launcher.ts'
 import { Supervisor } from './supervisor/supervisor.ts'
+import type { RegistryAnswer } from '@millrace/registry'
+import type { BrokerRegistryCall } from './registry/registry-calls.ts'
 
 export interface Broker {
   /** Why the broker is not serving, in one line; null while it serves. */
@@ -18,6 +20,8 @@ export interface Broker {
   transitionClients(): Promise<readonly TransitionClient[]>
   /** Asks this broker without a connection, which a single secured node may be unable to open. Null unless it serves. */
   listOffsets(request: RequestOf<'ListOffsets'>): Promise<ResponseInputOf<'ListOffsets'> | null>
+  /** Calls the schema registry. Null before the broker has begun to start. */
+  callRegistry(call: BrokerRegistryCall): Promise<RegistryAnswer | null>
   /**
    * Registers with the controller, recovers the partitions, listens, and starts leading. Waits for a controller without a
    * time limit.
@@ -31,7 +35,9 @@ export interface Broker {
 }
 
 export function createBroker(env: Env, config: BrokerConfig, connections: BrokerConnections): Broker {
-  const jobs = new PooledJobs({ threads: config.jobThreads, logger: env.log })
+  const schemas = config.ownsProcess === true || config.shards + config.jobThreads.codec > 0 ? 1 : 0
+  const jobs = new PooledJobs({ threads: { ...config.jobThreads, schemas }, logger: env.log })
+  const schemaJobs = schemas > 0 ? jobs : env.jobs
   let loading: Promise<Supervisor> | null = null
   let supervisor: Supervisor | null = null
   return {
@@ -47,9 +53,12 @@ export function createBroker(env: Env, config: BrokerConfig, connections: Broker
     async listOffsets(request) {
       return supervisor === null ? null : await supervisor.listOffsets(request)
     },
+    async callRegistry(call) {
+      return supervisor === null ? null : await supervisor.registry.call(call)
+    },
     async start() {
       loading = shardLauncher(env, config, jobs).then(
-        (launcher) => (supervisor = new Supervisor({ env, config, launcher, ...connections })),
+        (launcher) => (supervisor = new Supervisor({ env, config, launcher, schemaJobs, ...connections })),
       )
       return (await loading).start()
     },

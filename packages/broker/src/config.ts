@@ -49,6 +49,10 @@ export interface ShardConfig extends ConfigOf<typeof brokerArea> {
 export interface BrokerConfig extends ShardConfig {
   /** `feature.level.hold`. Default: none. */
   readonly heldFeatureLevel?: number
+  /** Limit of the main thread's heap, of which the schema registry gets a share. Default: 1 GiB. */
+  readonly mainHeapBytes?: number
+  /** Whether the process is this node's own. Schemas are then checked on a thread even if `codec.threads` is 0. */
+  readonly ownsProcess?: boolean | undefined
   /** Every key that a broker has, for DescribeConfigs. */
   readonly brokerKeys: ConfigTable
 }

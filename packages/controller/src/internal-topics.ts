@@ -1,8 +1,14 @@
 /**
- * Adds replicas to internal topics as brokers join. The first consumer of a starting cluster may create
+ * Adds replicas to internal topics and `_schemas` as brokers join. The first consumer of a starting cluster may create
  * `__consumer_offsets` while there is only one broker, and an operator is unlikely to check its replication later.
  */
-import { INTERNAL_TOPICS, type MetadataImage, type TopicImage, TRANSACTIONS_TOPIC } from '@millrace/metadata'
+import {
+  INTERNAL_TOPICS,
+  type MetadataImage,
+  SCHEMAS_TOPIC,
+  type TopicImage,
+  TRANSACTIONS_TOPIC,
+} from '@millrace/metadata'
 import { ErrorCode, type RequestOf } from '@millrace/protocol'
 import { handleAlterPartitionReassignments, isInProgress } from './alter-partition-reassignments.ts'
 import { isCordoned } from './cordon.ts'
@@ -35,7 +41,7 @@ export function growInternalTopics(context: Known): Decision<InternalTopicsGrowt
 }
 
 function* internalTopics({ topics }: MetadataImage): Generator<TopicImage> {
-  for (const name of INTERNAL_TOPICS) {
+  for (const name of [...INTERNAL_TOPICS, SCHEMAS_TOPIC]) {
     const topic = topics.byName(name)
     if (topic !== undefined) yield topic
   }

@@ -137,12 +137,18 @@ function parametersOf(pattern: readonly string[], segments: readonly string[]): 
   return parameters
 }
 
-async function readBody(request: IncomingMessage, bytesMax: number): Promise<Buffer> {
+/** @param onBytes gets the size of each chunk, and may throw. @throws HttpError 413 */
+export async function readBody(
+  request: IncomingMessage,
+  bytesMax: number,
+  onBytes?: (bytes: number) => void,
+): Promise<Buffer> {
   const chunks: Buffer[] = []
   let bytes = 0
   for await (const chunk of request as AsyncIterable<Buffer>) {
     bytes += chunk.length
     if (bytes > bytesMax) throw new HttpError(413, `more than ${bytesMax} bytes can’t be sent from here`)
+    onBytes?.(chunk.length)
     chunks.push(chunk)
   }
   return Buffer.concat(chunks)

@@ -54,6 +54,7 @@ export {
   INTERNAL_TOPICS,
   invalidTopicName,
   isInternalTopic,
+  SCHEMAS_TOPIC,
   TRANSACTIONS_TOPIC,
 } from './topic-name.ts'
 export {

@@ -6,6 +6,8 @@ const NAME_LENGTH_MAX = 249
 const LEGAL_NAME = /^[a-zA-Z0-9._-]+$/
 
 export const TRANSACTIONS_TOPIC = '__transaction_state'
+/** The schema registry's store. It is not internal, because a mirror or another registry may write to it. */
+export const SCHEMAS_TOPIC = '_schemas'
 
 /** Folder of the metadata log in a data folder; a topic of this name would share it. */
 const METADATA_TOPIC = '__cluster_metadata'

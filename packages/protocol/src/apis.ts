@@ -9,6 +9,7 @@ import type {
   ResponseBody,
   ResponseInput,
 } from './schema/define-api.ts'
+import { completed } from './schema/default-value.ts'
 import type { PermissionRules } from './schema/permission-rules.ts'
 import type { ResourceUse } from './schema/resource.ts'
 import type { ListenerType, Route, ServedBy } from './schema/route.ts'
@@ -99,6 +100,11 @@ export function refuse<N extends ApiName>(
   return apiOf(name).refuse(request as never, { errorCode, errorMessage }) as ResponseInputOf<N>
 }
 
+/** The request as its handler would get it, for a call that passes no codec. */
+export function withDefaults<N extends ApiName>(name: N, request: RequestInputOf<N>): RequestOf<N> {
+  return completed(apiOf(name).request, request as object) as RequestOf<N>
+}
+
 /** The time that the client allows for the request; null if the API has no such field. */
 export function timeoutOf<N extends ApiName>(request: RequestOf<N>): number | null {
   return (request as { readonly timeoutMs?: number }).timeoutMs ?? null
@@ -110,7 +116,10 @@ export function isKafkaApi(name: ApiName): boolean {
 }
 
 /** The versions that ApiVersions lists: those that are served, plus the old Produce versions that clients look for. */
-export function advertisedVersions(listener: ListenerType, { withOwnApis = false }: { readonly withOwnApis?: boolean } = {}): ResponseInputOf<'ApiVersions'>['apiKeys'] {
+export function advertisedVersions(
+  listener: ListenerType,
+  { withOwnApis = false }: { readonly withOwnApis?: boolean } = {},
+): ResponseInputOf<'ApiVersions'>['apiKeys'] {
   return apiNames
     .filter((name) => isServedOn(listener, name) && (withOwnApis || isKafkaApi(name)))
     .map((name) => ({

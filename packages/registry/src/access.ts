@@ -8,7 +8,11 @@ export function allows({ rights }: DecisionContext, operation: Operation, subjec
 }
 
 /** @param subject null for the whole registry */
-export function requireRight({ rights }: DecisionContext, operation: Operation, subject: string | null): void {
+export function requireRight(
+  { rights }: DecisionContext,
+  operation: Operation,
+  subject: string | null,
+): void {
   const topic = subject === null ? null : topicOf(subject)
   if (rights.allows(operation, topic)) return
   rights.onRefused(operation, topic)
@@ -21,13 +25,18 @@ export function mayReadOneOf(context: DecisionContext, versions: Iterable<Stored
   const reached = new Set(versions)
   for (const version of reached) {
     if (allows(context, 'Describe', version.subject)) return true
-    for (const referrer of context.image.referrersOf(version)) for (const each of referrer.versions) reached.add(each)
+    for (const referrer of context.image.referrersOf(version))
+      for (const each of referrer.versions) reached.add(each)
   }
   return false
 }
 
 /** Call it also if nothing was found, so that a stranger can't learn which subjects exist. */
-export function requireReadable(context: DecisionContext, subject: string, found: StoredVersion | undefined): void {
+export function requireReadable(
+  context: DecisionContext,
+  subject: string,
+  found: StoredVersion | undefined,
+): void {
   if (found === undefined || !mayReadOneOf(context, [found])) requireRight(context, 'Describe', subject)
 }
 

@@ -22,22 +22,36 @@ export function* handleCompatibility(request: Request, context: DecisionContext)
 }
 
 /** @returns a sentence for each problem with the newest version that has any */
-export function* incompatibilities(image: RegistryImage, subject: string, { content, normalize }: PostedSchema, versions: readonly StoredVersion[]): Deciding<string[]> {
+export function* incompatibilities(
+  image: RegistryImage,
+  subject: string,
+  { content, normalize }: PostedSchema,
+  versions: readonly StoredVersion[],
+): Deciding<string[]> {
   const { compatibilityLevel: level, compatibilityPolicy } = configOf(image, subject)
   if (level === 'NONE') return []
   const policy = compatibilityPolicy === 'STRICT' ? 'STRICT' : 'LENIENT'
-  const directions = (['BACKWARD', 'FORWARD'] as const).filter((each) => level.startsWith(each) || level.startsWith('FULL'))
+  const directions = (['BACKWARD', 'FORWARD'] as const).filter(
+    (each) => level.startsWith(each) || level.startsWith('FULL'),
+  )
   const { schemaType: type } = content
   const newer = sourceOf(image, content)
-  for (const { version, schema } of level.endsWith('_TRANSITIVE') ? versions.toReversed() : versions.slice(-1)) {
+  for (const { version, schema } of level.endsWith('_TRANSITIVE')
+    ? versions.toReversed()
+    : versions.slice(-1)) {
     const against = `[${level}, against version ${version}]`
     if (schema.schemaType !== type)
-      return [`The schema type changes from ${schema.schemaType} to ${type}. Use a new topic, or the level NONE. ${against}`]
+      return [
+        `The schema type changes from ${schema.schemaType} to ${type}. Use a new topic, or the level NONE. ${against}`,
+      ]
     const older = sourceOf(image, schema).source
     const problems = new Set<string>()
     for (const direction of directions) {
       const key = `compare ${schema.guid} ${direction} ${policy} ${normalize} ${newer.key}`
-      const result = yield { key, task: { task: 'compare', type, older, newer: newer.source, direction, policy } }
+      const result = yield {
+        key,
+        task: { task: 'compare', type, older, newer: newer.source, direction, policy },
+      }
       const texts = 'texts' in result ? result.texts : [`The schemas can't be compared: ${result.invalid}.`]
       for (const text of texts) problems.add(`${text} ${against}`)
     }

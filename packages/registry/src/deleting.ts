@@ -24,14 +24,21 @@ export function handleDeleteSubject(request: Request, context: DecisionContext):
   const live = image.versions(subject)
   requireWritable(image, subject)
   if (request.flag('permanent')) {
-    if (live.length > 0) throw new RegistryError('SUBJECT_NOT_SOFT_DELETED', `Subject '${subject}' ${NOT_DELETED}`)
-    return answer(numbersOf(all), [...removals(image, all), { type: 'DELETE_SUBJECT', subject, version: null }])
+    if (live.length > 0)
+      throw new RegistryError('SUBJECT_NOT_SOFT_DELETED', `Subject '${subject}' ${NOT_DELETED}`)
+    return answer(numbersOf(all), [
+      ...removals(image, all),
+      { type: 'DELETE_SUBJECT', subject, version: null },
+    ])
   }
   if (live.length === 0) throw new RegistryError('SUBJECT_SOFT_DELETED', `Subject '${subject}' ${DELETED}`)
   requireUnreferenced(image, live)
   // The record covers the deleted versions too, because compaction drops the subject's earlier one.
   const { version } = all.at(-1)!
-  return answer(numbersOf(live), [{ type: 'DELETE_SUBJECT', subject, version }, ...settingRemovals(image, subject)])
+  return answer(numbersOf(live), [
+    { type: 'DELETE_SUBJECT', subject, version },
+    ...settingRemovals(image, subject),
+  ])
 }
 
 export function handleDeleteVersion(request: Request, context: DecisionContext): Decision {
@@ -55,20 +62,28 @@ export function handleDeleteVersion(request: Request, context: DecisionContext):
 /** Newest first, because a version may reference an older one of its subject. */
 function removals(image: RegistryImage, versions: readonly StoredVersion[]): RegistryRecord[] {
   requireUnreferenced(image, versions)
-  const tombstones = versions.map(({ subject, version }): RegistryRecord => ({ type: 'SCHEMA', subject, version, value: null }))
+  const tombstones = versions.map(({ subject, version }): RegistryRecord => ({
+    type: 'SCHEMA',
+    subject,
+    version,
+    value: null,
+  }))
   return [{ type: 'LAST_ID', id: image.lastId }, ...tombstones.reverse()]
 }
 
 /** A subject's settings end with its last version. */
 function settingRemovals({ settings }: RegistryImage, subject: string): RegistryRecord[] {
-  return (['CONFIG', 'MODE'] as const).filter((type) => settings[type].has(subject)).map((type) => ({ type, subject, value: null }))
+  return (['CONFIG', 'MODE'] as const)
+    .filter((type) => settings[type].has(subject))
+    .map((type) => ({ type, subject, value: null }))
 }
 
 /** A soft-deleted referrer prevents only a hard deletion. */
 function requireUnreferenced(image: RegistryImage, versions: readonly StoredVersion[]): void {
   const leaving = new Set(versions)
   for (const target of versions) {
-    const needsTarget = (user: StoredVersion): boolean => !leaving.has(user) && (target.isDeleted || !user.isDeleted)
+    const needsTarget = (user: StoredVersion): boolean =>
+      !leaving.has(user) && (target.isDeleted || !user.isDeleted)
     const referrer = image.referrersOf(target).find((schema) => [...schema.versions].some(needsTarget))
     if (referrer === undefined) continue
     throw new RegistryError(

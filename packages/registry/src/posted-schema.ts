@@ -22,7 +22,10 @@ const EXTRAS_LENGTH_MAX = 65_536
  * The GUIDs of stored schemas after printing them again; null for one that we can't parse. A stored text need not be
  * canonical, because another registry or release may have printed it. A GUID stands for the text, to save memory.
  */
-const reprinted = { plain: new WeakMap<StoredSchema, string | null>(), normalized: new WeakMap<StoredSchema, string | null>() }
+const reprinted = {
+  plain: new WeakMap<StoredSchema, string | null>(),
+  normalized: new WeakMap<StoredSchema, string | null>(),
+}
 
 export function* postedSchema(request: Request, context: DecisionContext): Deciding<PostedSchema> {
   const { image } = context
@@ -42,20 +45,31 @@ export function* postedSchema(request: Request, context: DecisionContext): Decid
 
 /** The stored schema with exactly this content, in any subject. */
 export function sameSchema(image: RegistryImage, content: SchemaContent): StoredSchema | undefined {
-  const rest = ({ schemaType, references, metadata, ruleSet }: SchemaContent): string => sortedJson([schemaType, references, metadata, ruleSet])
+  const rest = ({ schemaType, references, metadata, ruleSet }: SchemaContent): string =>
+    sortedJson([schemaType, references, metadata, ruleSet])
   const wanted = rest(content)
   return image.byText(content.schema).find((stored) => rest(stored) === wanted)
 }
 
 /** The newest of these versions that has the schema. Metadata and rules count only if the request has them. */
-export function* versionWith(image: RegistryImage, { content, normalize }: PostedSchema, versions: readonly StoredVersion[]): Deciding<StoredVersion | undefined> {
+export function* versionWith(
+  image: RegistryImage,
+  { content, normalize }: PostedSchema,
+  versions: readonly StoredVersion[],
+): Deciding<StoredVersion | undefined> {
   const rest = ({ schemaType, references, metadata, ruleSet }: SchemaContent): string =>
-    sortedJson([schemaType, references.toSorted(byName), content.metadata && metadata, content.ruleSet && ruleSet])
+    sortedJson([
+      schemaType,
+      references.toSorted(byName),
+      content.metadata && metadata,
+      content.ruleSet && ruleSet,
+    ])
   const wanted = rest(content)
   const exact = versions.findLast(({ schema }) => schema.schema === content.schema && rest(schema) === wanted)
   if (exact !== undefined) return exact
   const known = normalize ? reprinted.normalized : reprinted.plain
-  const guidOf = (schema: string): string => image.guidOf({ ...content, references: [], metadata: undefined, ruleSet: undefined, schema })
+  const guidOf = (schema: string): string =>
+    image.guidOf({ ...content, references: [], metadata: undefined, ruleSet: undefined, schema })
   const guid = guidOf(content.schema)
   for (const version of versions.toReversed()) {
     const { schema } = version
@@ -68,9 +82,17 @@ export function* versionWith(image: RegistryImage, { content, normalize }: Poste
   return undefined
 }
 
-function* printed(image: RegistryImage, content: SchemaContent, name: string, normalize: boolean): Deciding<FormatResult> {
+function* printed(
+  image: RegistryImage,
+  content: SchemaContent,
+  name: string,
+  normalize: boolean,
+): Deciding<FormatResult> {
   const { source, key } = sourceOf(image, content)
-  return yield { key: `canonical ${name} ${normalize} ${key}`, task: { task: 'canonical', type: content.schemaType, source, normalize } }
+  return yield {
+    key: `canonical ${name} ${normalize} ${key}`,
+    task: { task: 'canonical', type: content.schemaType, source, normalize },
+  }
 }
 
 function contentOf(body: JsonObject, references: readonly SchemaReference[]): SchemaContent {
@@ -79,34 +101,46 @@ function contentOf(body: JsonObject, references: readonly SchemaReference[]): Sc
   const schemaType = type === '' ? 'AVRO' : SCHEMA_TYPES.find((each) => each === type)
   if (schemaType === undefined) throw invalidSchema(`schemaType must be one of ${SCHEMA_TYPES.join(', ')}`)
   if (typeof schema !== 'string') throw invalidSchema('the field "schema" must hold the schema as a string')
-  return { schemaType, references, metadata: extra(body, 'metadata'), ruleSet: extra(body, 'ruleSet'), schema: withinLimit(schema) }
+  return {
+    schemaType,
+    references,
+    metadata: extra(body, 'metadata'),
+    ruleSet: extra(body, 'ruleSet'),
+    schema: withinLimit(schema),
+  }
 }
 
 function referencesOf(request: Request, context: DecisionContext): SchemaReference[] {
   const given = request.body['references'] ?? []
   if (!Array.isArray(given) || !given.every(isReference))
     throw invalidSchema('references must be a list, and each needs a name, a subject and a version')
-  if (given.length > SCHEMA_LIMITS.importsMax) throw invalidSchema(`it has more than ${SCHEMA_LIMITS.importsMax} references`)
+  if (given.length > SCHEMA_LIMITS.importsMax)
+    throw invalidSchema(`it has more than ${SCHEMA_LIMITS.importsMax} references`)
   const withDeleted = request.flag('deleted') || modeOf(context.image, request.subject) === 'IMPORT'
   return given.map(({ name, subject: qualified, version }) => {
     const subject = plainSubject(qualified)
     const found = context.image.version(subject, version, withDeleted)
     requireReadable(context, subject, found)
-    if (found === undefined) throw invalidSchema(`No schema reference found for subject "${subject}" and version ${version}`)
+    if (found === undefined)
+      throw invalidSchema(`No schema reference found for subject "${subject}" and version ${version}`)
     return { name, subject, version: found.version }
   })
 }
 
 function extra(body: JsonObject, field: string): JsonObject | undefined {
   const value = body[field] ?? undefined
-  if (value === undefined || (isObject(value) && JSON.stringify(value).length <= EXTRAS_LENGTH_MAX)) return value
+  if (value === undefined || (isObject(value) && JSON.stringify(value).length <= EXTRAS_LENGTH_MAX))
+    return value
   throw invalidSchema(`${field} must be an object of at most ${EXTRAS_LENGTH_MAX} characters`)
 }
 
 /** The formats count the bytes. This check only keeps long texts away from them. */
 function withinLimit(text: string): string {
   if (text.length <= SCHEMA_LIMITS.textBytesMax) return text
-  throw new RegistryError('TOO_LARGE', `The schema is too large: the limit is ${SCHEMA_LIMITS.textBytesMax} bytes. Move parts into references.`)
+  throw new RegistryError(
+    'TOO_LARGE',
+    `The schema is too large: the limit is ${SCHEMA_LIMITS.textBytesMax} bytes. Move parts into references.`,
+  )
 }
 
 function byName(a: SchemaReference, b: SchemaReference): number {

@@ -1,6 +1,7 @@
 /** The calls that only read subjects, versions and schemas. */
 import { allows, mayReadOneOf, requireReadable, requireRight } from './access.ts'
 import { answer, type Deciding, type Decision, type DecisionContext } from './decision.ts'
+import { isObject } from './json-value.ts'
 import { postedSchema, versionWith } from './posted-schema.ts'
 import { RegistryError } from './registry-error.ts'
 import type { RegistryImage, StoredSchema, StoredVersion } from './registry-image.ts'
@@ -10,7 +11,9 @@ import { invalidSchema, sourceOf } from './schema-source.ts'
 const LISTING_LENGTH_MAX = 16_000_000
 
 export function handleSubjects(request: Request, context: DecisionContext): Decision {
-  const subjects = subjectsOf(request, context).filter((subject) => isListed(request, context.image.versions(subject).length === 0))
+  const subjects = subjectsOf(request, context).filter((subject) =>
+    isListed(request, context.image.versions(subject).length === 0),
+  )
   return answer(request.page(subjects))
 }
 
@@ -18,7 +21,11 @@ export function handleVersions(request: Request, context: DecisionContext): Deci
   const { subject } = request
   requireRight(context, 'Describe', subject)
   const versions = versionsOf(context.image, subject, request.flag('deleted') || request.flag('deletedOnly'))
-  return answer(request.page(versions.filter(({ isDeleted }) => isListed(request, isDeleted)).map(({ version }) => version)))
+  return answer(
+    request.page(
+      versions.filter(({ isDeleted }) => isListed(request, isDeleted)).map(({ version }) => version),
+    ),
+  )
 }
 
 export function* handleVersion(request: Request, context: DecisionContext): Deciding {
@@ -49,15 +56,31 @@ export function* handleLookUp(request: Request, context: DecisionContext): Decid
   return answer(shownVersion(found, yield* textOf(found.schema, request, context)))
 }
 
+export function* handleLatestWithMetadata(request: Request, context: DecisionContext): Deciding {
+  requireRight(context, 'Describe', request.subject)
+  const [keys, values] = [request.options('key'), request.options('value')]
+  const found = versionsOf(context.image, request.subject, request.flag('deleted')).findLast(({ schema }) => {
+    const properties = schema.metadata?.['properties']
+    return isObject(properties) && keys.every((key, index) => properties[key] === values[index])
+  })
+  if (found === undefined) throw new RegistryError('SCHEMA_NOT_FOUND', 'Schema not found')
+  return answer(shownVersion(found, yield* textOf(found.schema, request, context)))
+}
+
 export function handleSchemas(request: Request, context: DecisionContext): Decision {
   const [withDeleted, start] = [request.flag('deleted'), request.flag('latestOnly') ? -1 : 0]
-  const versions = subjectsOf(request, context).flatMap((subject) => context.image.versions(subject, withDeleted).slice(start))
+  const versions = subjectsOf(request, context).flatMap((subject) =>
+    context.image.versions(subject, withDeleted).slice(start),
+  )
   let length = 0
   const texts = request.page(versions).map((version, index) => {
     const text = JSON.stringify(shownVersion(version))
     length += text.length
     if (length <= LISTING_LENGTH_MAX) return text
-    throw new RegistryError('TOO_LARGE', `The list is too large. Ask for pages, with offset and a limit below ${index + 1}.`)
+    throw new RegistryError(
+      'TOO_LARGE',
+      `The list is too large. Ask for pages, with offset and a limit below ${index + 1}.`,
+    )
   })
   return { records: [], body: `[${texts.join()}]` }
 }
@@ -71,6 +94,10 @@ export function* handleSchema(request: Request, context: DecisionContext): Decid
 
 export function* handleSchemaText(request: Request, context: DecisionContext): Deciding {
   return { records: [], body: yield* textOf(readableSchema(request, context), request, context) }
+}
+
+export function handleSchemaIds(request: Request, context: DecisionContext): Decision {
+  return answer([{ context: '.', id: readableSchema(request, context).id }])
 }
 
 export function handleSchemaSubjects(request: Request, context: DecisionContext): Decision {
@@ -88,7 +115,11 @@ export function versionsOf(image: RegistryImage, subject: string, withDeleted: b
   return versions
 }
 
-export function readableVersion({ subject, version }: Request, context: DecisionContext, withDeleted: boolean): StoredVersion {
+export function readableVersion(
+  { subject, version }: Request,
+  context: DecisionContext,
+  withDeleted: boolean,
+): StoredVersion {
   const found = context.image.version(subject, version, withDeleted)
   requireReadable(context, subject, found)
   if (found !== undefined) return found
@@ -96,31 +127,55 @@ export function readableVersion({ subject, version }: Request, context: Decision
   throw new RegistryError('VERSION_NOT_FOUND', `Version ${version} not found.`)
 }
 
-export function shownVersion({ subject, version, schema, isDeleted }: StoredVersion, text: string = schema.schema): object {
-  return { subject, version, id: schema.id, ...shownSchema(schema, text), ...(isDeleted && { deleted: true }) }
+export function shownVersion(
+  { subject, version, schema, isDeleted }: StoredVersion,
+  text: string = schema.schema,
+): object {
+  return {
+    subject,
+    version,
+    id: schema.id,
+    ...shownSchema(schema, text),
+    ...(isDeleted && { deleted: true }),
+  }
 }
 
 /** The schema's text in the `format` that the request asks for. */
-export function* textOf(schema: StoredSchema, request: Request, { image }: DecisionContext): Deciding<string> {
+export function* textOf(
+  schema: StoredSchema,
+  request: Request,
+  { image }: DecisionContext,
+): Deciding<string> {
   if (request.option('format') !== 'serialized' || schema.schemaType !== 'PROTOBUF') return schema.schema
   const { source } = sourceOf(image, schema)
-  const result = yield { key: `serialized ${schema.guid}`, task: { task: 'serialized', type: schema.schemaType, source } }
+  const result = yield {
+    key: `serialized ${schema.guid}`,
+    task: { task: 'serialized', type: schema.schemaType, source },
+  }
   if ('invalid' in result) throw invalidSchema(result.invalid)
   return result.texts[0]!
 }
 
-function shownSchema({ guid, schemaType, references, metadata, ruleSet }: StoredSchema, schema: string): object {
+function shownSchema(
+  { guid, schemaType, references, metadata, ruleSet }: StoredSchema,
+  schema: string,
+): object {
   return { guid, schemaType, ...(references.length > 0 && { references }), metadata, ruleSet, schema }
 }
 
 /** `subject` in the query only names a context. A reader of dead letters sends one that the schema is not in. */
 function readableSchema(request: Request, context: DecisionContext): StoredSchema {
   const [id, guid] = [request.parameter('id'), request.parameter('guid')]
-  const schemas = /^\d+$/.test(id) ? [context.image.byId(Number(id)) ?? []].flat() : context.image.byGuid(guid.toLowerCase())
+  const schemas = /^\d+$/.test(id)
+    ? [context.image.byId(Number(id)) ?? []].flat()
+    : context.image.byGuid(guid.toLowerCase())
   if (schemas.length === 0) throw new RegistryError('SCHEMA_NOT_FOUND', `Schema ${id}${guid} not found`)
   const readable = schemas.find(({ versions }) => mayReadOneOf(context, versions))
   if (readable !== undefined) return readable
-  throw new RegistryError('FORBIDDEN', `This needs the permission Describe on a topic that has schema ${id}${guid}.`)
+  throw new RegistryError(
+    'FORBIDDEN',
+    `This needs the permission Describe on a topic that has schema ${id}${guid}.`,
+  )
 }
 
 function usesOf(request: Request, context: DecisionContext): StoredVersion[] {
@@ -131,7 +186,10 @@ function usesOf(request: Request, context: DecisionContext): StoredVersion[] {
 
 function subjectsOf(request: Request, context: DecisionContext): string[] {
   const prefix = plainSubject(request.option('subjectPrefix'))
-  return context.image.subjects().filter((subject) => subject.startsWith(prefix) && allows(context, 'Describe', subject)).sort()
+  return context.image
+    .subjects()
+    .filter((subject) => subject.startsWith(prefix) && allows(context, 'Describe', subject))
+    .sort()
 }
 
 function isListed(request: Request, isDeleted: boolean): boolean {

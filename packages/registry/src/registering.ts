@@ -25,29 +25,55 @@ export function* handleRegister(request: Request, context: DecisionContext): Dec
   requireValidSubject(subject)
   const posted = yield* postedSchema(request, context)
   const [id, version] = [givenNumber(request, 'id'), givenNumber(request, 'version')]
-  const candidates = image.versions(subject).filter((each) => each.schema.id === (id ?? each.schema.id) && each.version === (version ?? each.version))
+  const candidates = image
+    .versions(subject)
+    .filter((each) => each.schema.id === (id ?? each.schema.id) && each.version === (version ?? each.version))
   const known = yield* versionWith(image, posted, candidates)
   if (known !== undefined) {
     requireReadable(context, subject, known)
-    return answer(shownVersion(known, yield* textOf(known.schema, request, context)))
+    return answer(yield* receipt(known, request, context))
   }
   requireRight(context, 'Write', subject)
   requireWritable(image, subject)
   if ((modeOf(image, subject) === 'IMPORT') !== (id !== undefined))
-    throw notPermitted(id === undefined ? `Subject ${subject} is in import mode, which needs an id` : `Subject ${subject} is not in import mode`)
+    throw notPermitted(
+      id === undefined
+        ? `Subject ${subject} is in import mode, which needs an id`
+        : `Subject ${subject} is not in import mode`,
+    )
   const next = (image.versions(subject, true).at(-1)?.version ?? 0) + 1
   if (id === undefined && (version ?? next) !== next) throw invalidSchema(`the next version is ${next}`)
-  const schema = id === undefined ? yield* evolved(image, subject, posted) : yield* imported(request, context, posted, id)
+  const schema =
+    id === undefined ? yield* evolved(image, subject, posted) : yield* imported(request, context, posted, id)
   const added = { subject, version: version ?? next, schema, isDeleted: false }
-  if (Math.max(schema.id, added.version) > INT32_MAX) throw notPermitted('All ids or versions up to 2^31-1 are used.')
+  if (Math.max(schema.id, added.version) > INT32_MAX)
+    throw notPermitted('All ids or versions up to 2^31-1 are used.')
   const taken = image.version(subject, added.version, true)?.schema.id ?? schema.id
-  if (taken !== schema.id) throw notPermitted(`Version ${added.version} of ${subject} already has the schema with id ${taken}.`)
-  return answer(shownVersion(added, yield* textOf(schema, request, context)), [versionRecord(added)])
+  if (taken !== schema.id)
+    throw notPermitted(`Version ${added.version} of ${subject} already has the schema with id ${taken}.`)
+  return answer(yield* receipt(added, request, context), [versionRecord(added)])
 }
 
-export function versionRecord({ subject, version, schema: stored, isDeleted: deleted }: StoredVersion): RegistryRecord {
+export function versionRecord({
+  subject,
+  version,
+  schema: stored,
+  isDeleted: deleted,
+}: StoredVersion): RegistryRecord {
   const { id, guid, schemaType, references, metadata, ruleSet, schema } = stored
-  return { type: 'SCHEMA', subject, version, value: { id, guid, schemaType, references, metadata, ruleSet, schema, deleted } }
+  return {
+    type: 'SCHEMA',
+    subject,
+    version,
+    value: { id, guid, schemaType, references, metadata, ruleSet, schema, deleted },
+  }
+}
+
+/** Clients keep a schema of the answer in place of their own, so it is there only if it may have inherited something. */
+function* receipt(stored: StoredVersion, request: Request, context: DecisionContext): Deciding<object> {
+  const { id, guid, metadata, ruleSet } = stored.schema
+  if (metadata === undefined && ruleSet === undefined) return { id, version: stored.version, guid }
+  return shownVersion(stored, yield* textOf(stored.schema, request, context))
 }
 
 /** A new version inherits the metadata and the rules of the latest, unless it has its own. */
@@ -65,20 +91,35 @@ function* evolved(image: RegistryImage, subject: string, posted: PostedSchema): 
 }
 
 /** One schema may get several ids here, because the other registry may have told their texts apart. */
-function* imported(request: Request, context: DecisionContext, posted: PostedSchema, id: number): Deciding<StoredSchema> {
+function* imported(
+  request: Request,
+  context: DecisionContext,
+  posted: PostedSchema,
+  id: number,
+): Deciding<StoredSchema> {
   const { image } = context
   // Ids belong to the whole registry. A caller could take one that another team's old records carry.
   requireRight(context, 'AlterConfigs', null)
   const present = image.byId(id)
   if (present === undefined) {
     const { guid } = request.body
-    return newSchema(image, posted.content, id, typeof guid === 'string' && GUID.test(guid) ? guid : undefined)
+    return newSchema(
+      image,
+      posted.content,
+      id,
+      typeof guid === 'string' && GUID.test(guid) ? guid : undefined,
+    )
   }
   if ((yield* versionWith(image, posted, [...present.versions])) !== undefined) return present
   throw notPermitted(`Overwrite new schema with id ${id} is not permitted.`)
 }
 
-function newSchema(image: RegistryImage, content: SchemaContent, id: number, guid: string = image.guidOf(content)): StoredSchema {
+function newSchema(
+  image: RegistryImage,
+  content: SchemaContent,
+  id: number,
+  guid: string = image.guidOf(content),
+): StoredSchema {
   const other = image.byGuid(guid).find(({ schema }) => schema !== content.schema)
   if (other !== undefined) throw notPermitted(`The GUID ${guid} belongs to the schema with id ${other.id}.`)
   return { ...content, id, guid, versions: new Set() }

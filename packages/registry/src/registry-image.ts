@@ -115,7 +115,10 @@ export class RegistryImage {
     const schema = this.#byId.get(value.id) ?? this.#addSchema(value)
     const stored = { subject, version, schema, isDeleted: value.deleted }
     schema.versions.add(stored)
-    this.#subjects.set(subject, (this.#subjects.get(subject) ?? new Map<number, StoredVersion>()).set(version, stored))
+    this.#subjects.set(
+      subject,
+      (this.#subjects.get(subject) ?? new Map<number, StoredVersion>()).set(version, stored),
+    )
     this.bytes += ENTRY_BYTES + subject.length
   }
 
@@ -185,7 +188,10 @@ function placeOf({ subject, version }: Pick<StoredVersion, 'subject' | 'version'
 }
 
 function bytesOf({ schema, references, metadata, ruleSet }: SchemaContent): number {
-  return [...references, metadata, ruleSet].reduce((bytes, part) => bytes + objectBytes(part), 2 * schema.length)
+  return [...references, metadata, ruleSet].reduce(
+    (bytes, part) => bytes + objectBytes(part),
+    2 * schema.length,
+  )
 }
 
 /** Small objects take many times the size of their JSON. */

@@ -22,7 +22,12 @@ export interface SchemaValue extends SchemaContent {
 
 /** A null value is a tombstone, and a null subject stands for the whole registry. */
 export type RegistryRecord =
-  | { readonly type: 'SCHEMA'; readonly subject: string; readonly version: number; readonly value: SchemaValue | null }
+  | {
+      readonly type: 'SCHEMA'
+      readonly subject: string
+      readonly version: number
+      readonly value: SchemaValue | null
+    }
   | { readonly type: 'CONFIG' | 'MODE'; readonly subject: string | null; readonly value: JsonObject | null }
   /** Soft-deletes the subject's versions up to `version`. */
   | { readonly type: 'DELETE_SUBJECT'; readonly subject: string; readonly version: number | null }
@@ -80,9 +85,12 @@ export function decodeRecord(keyText: string | null, valueText: string | null): 
       if (subject === null) return skipped('it has no subject')
       return { type, subject, version: isPositiveInt(value?.['version']) ? value['version'] : null }
     case 'SCHEMA': {
-      if (subject === null || !isPositiveInt(version)) return skipped('its key lacks the subject or the version')
+      if (subject === null || !isPositiveInt(version))
+        return skipped('its key lacks the subject or the version')
       const schema = value && schemaValueOf(value)
-      return schema === undefined ? skipped('its value is not a schema') : { type, subject, version, value: schema }
+      return schema === undefined
+        ? skipped('its value is not a schema')
+        : { type, subject, version, value: schema }
     }
     default:
       return skipped(null)
@@ -99,7 +107,8 @@ function schemaValueOf(value: JsonObject): SchemaValue | undefined {
   const { id, guid, schema, metadata, ruleSet } = value
   const schemaType = SCHEMA_TYPES.find((type) => type === (value['schemaType'] ?? 'AVRO'))
   const references = value['references'] ?? []
-  if (!(isPositiveInt(id) || id === 0) || typeof schema !== 'string' || schemaType === undefined) return undefined
+  if (!(isPositiveInt(id) || id === 0) || typeof schema !== 'string' || schemaType === undefined)
+    return undefined
   if (!Array.isArray(references) || !references.every(isReference)) return undefined
   return {
     id,
@@ -114,7 +123,9 @@ function schemaValueOf(value: JsonObject): SchemaValue | undefined {
 }
 
 function withoutRecordFields(value: JsonObject): JsonObject {
-  return Object.fromEntries(Object.entries(value).filter(([name]) => !['subject', 'offset', 'ts'].includes(name)))
+  return Object.fromEntries(
+    Object.entries(value).filter(([name]) => !['subject', 'offset', 'ts'].includes(name)),
+  )
 }
 
 function encoded(key: object, value: object | null): EncodedRecord {

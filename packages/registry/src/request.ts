@@ -8,14 +8,19 @@ const DEFAULT_CONTEXT = /^:[.*]:/
 
 export class Request {
   readonly #parameters: ReadonlyMap<string, string>
-  readonly #query: ReadonlyMap<string, string>
+  readonly #query = new Map<string, string[]>()
   readonly #text: string
   #body: JsonObject | null = null
 
   constructor(parameters: ReadonlyMap<string, string>, query: string, body: string) {
     this.#parameters = parameters
-    const pairs = query.replaceAll('+', ' ').split('&').map((pair) => pair.split(/=(.*)/s))
-    this.#query = new Map(pairs.map(([name = '', value = '']) => [name, decoded(value)]))
+    const pairs = query
+      .replaceAll('+', ' ')
+      .split('&')
+      .filter(Boolean)
+      .map((pair) => pair.split(/=(.*)/s))
+    for (const [name = '', value = ''] of pairs)
+      this.#query.set(name, [...this.options(name), decoded(value)])
     this.#text = body
   }
 
@@ -34,7 +39,10 @@ export class Request {
     if (text.toLowerCase() === 'latest' || text === '-1') return -1
     if (/^\d+$/.test(text) && isPositiveInt(Number(text))) return Number(text)
     const allowed = 'Allowed values are between [1, 2^31-1] and the string "latest"'
-    throw new RegistryError('INVALID_VERSION', `The specified version '${text}' is not a valid version id. ${allowed}`)
+    throw new RegistryError(
+      'INVALID_VERSION',
+      `The specified version '${text}' is not a valid version id. ${allowed}`,
+    )
   }
 
   get body(): JsonObject {
@@ -43,7 +51,8 @@ export class Request {
     const text = this.#text.trim()
     if (text === '') throw new RegistryError('UNPROCESSABLE', 'The request has no body.')
     const value = parsedOrUndefined(text)
-    if (!isObject(value)) throw new RegistryError('BAD_REQUEST', 'The body is not a JSON object, or is nested too deeply.')
+    if (!isObject(value))
+      throw new RegistryError('BAD_REQUEST', 'The body is not a JSON object, or is nested too deeply.')
     return (this.#body = value)
   }
 
@@ -54,7 +63,11 @@ export class Request {
 
   /** Empty if the query lacks it. */
   option(name: string): string {
-    return this.#query.get(name) ?? ''
+    return this.options(name)[0] ?? ''
+  }
+
+  options(name: string): readonly string[] {
+    return this.#query.get(name) ?? []
   }
 
   /** Python sends `True`. */
@@ -66,7 +79,10 @@ export class Request {
   page<Item>(items: readonly Item[]): Item[] {
     const [offset, limit] = [Number(this.option('offset')), Number(this.option('limit'))]
     if (!Number.isInteger(offset) || !Number.isInteger(limit) || offset < 0)
-      throw new RegistryError('BAD_REQUEST', 'offset and limit must be whole numbers, and offset must not be negative.')
+      throw new RegistryError(
+        'BAD_REQUEST',
+        'offset and limit must be whole numbers, and offset must not be negative.',
+      )
     return items.slice(offset, limit > 0 ? offset + limit : undefined)
   }
 }
@@ -78,11 +94,15 @@ export function plainSubject(subject: string): string {
 export function requireValidSubject(subject: string): void {
   const problem = subjectProblem(subject)
   if (problem === null) return
-  throw new RegistryError('INVALID_SUBJECT', `The specified subject '${subject.slice(0, 100)}' is not valid: ${problem}.`)
+  throw new RegistryError(
+    'INVALID_SUBJECT',
+    `The specified subject '${subject.slice(0, 100)}' is not valid: ${problem}.`,
+  )
 }
 
 function subjectProblem(subject: string): string | null {
-  if (subject === '' || subject.length > SUBJECT_LENGTH_MAX) return `use 1 to ${SUBJECT_LENGTH_MAX} characters`
+  if (subject === '' || subject.length > SUBJECT_LENGTH_MAX)
+    return `use 1 to ${SUBJECT_LENGTH_MAX} characters`
   if (/\p{Cc}/u.test(subject)) return 'it has a control character'
   if (subject.startsWith(':.') || DEFAULT_CONTEXT.test(subject)) return 'contexts are not supported'
   // No URL can name a subject of dots.

@@ -17,7 +17,11 @@ export interface RoutedCall {
   decide(context: DecisionContext): Deciding
 }
 
-const CONFIG = { GET: settings.handleGetConfig, PUT: settings.handlePutConfig, DELETE: settings.handleDeleteConfig }
+const CONFIG = {
+  GET: settings.handleGetConfig,
+  PUT: settings.handlePutConfig,
+  DELETE: settings.handleDeleteConfig,
+}
 const MODE = { GET: settings.handleGetMode, PUT: settings.handlePutMode, DELETE: settings.handleDeleteMode }
 
 const ROUTES = Object.entries<Readonly<Record<string, Handler>>>({
@@ -25,6 +29,7 @@ const ROUTES = Object.entries<Readonly<Record<string, Handler>>>({
   '/contexts': { GET: () => answer(['.']) },
   '/subjects': { GET: reading.handleSubjects },
   '/subjects/:subject': { POST: reading.handleLookUp, DELETE: handleDeleteSubject },
+  '/subjects/:subject/metadata': { GET: reading.handleLatestWithMetadata },
   '/subjects/:subject/versions': { GET: reading.handleVersions, POST: handleRegister },
   '/subjects/:subject/versions/:version': { GET: reading.handleVersion, DELETE: handleDeleteVersion },
   '/subjects/:subject/versions/:version/schema': { GET: reading.handleVersionText },
@@ -36,6 +41,7 @@ const ROUTES = Object.entries<Readonly<Record<string, Handler>>>({
   '/schemas/ids/:id/subjects': { GET: reading.handleSchemaSubjects },
   '/schemas/ids/:id/versions': { GET: reading.handleSchemaVersions },
   '/schemas/guids/:guid': { GET: reading.handleSchema },
+  '/schemas/guids/:guid/ids': { GET: reading.handleSchemaIds },
   '/compatibility/subjects/:subject/versions': { POST: handleCompatibility },
   '/compatibility/subjects/:subject/versions/:version': { POST: handleCompatibility },
   '/config': CONFIG,
@@ -51,17 +57,22 @@ export function routeCall({ method, path: url, body }: RegistryCall): RoutedCall
   const route = ROUTES.find(
     ({ pattern }) =>
       pattern.length === segments.length &&
-      pattern.every((part, index) => (part.startsWith(':') ? segments[index] !== '' : part === segments[index])),
+      pattern.every((part, index) =>
+        part.startsWith(':') ? segments[index] !== '' : part === segments[index],
+      ),
   )
   // Clients that ask for associations fall back to the topic's name after this answer.
   if (route === undefined) throw new RegistryError('NO_SUCH_PATH', 'HTTP 404 Not Found')
   const handler = route.handlers.get(method)
   if (handler === undefined) throw new RegistryError('METHOD_NOT_ALLOWED', 'HTTP 405 Method Not Allowed')
-  const parameters = route.pattern.flatMap((part, index) => (part.startsWith(':') ? [[part.slice(1), segments[index]!] as const] : []))
+  const parameters = route.pattern.flatMap((part, index) =>
+    part.startsWith(':') ? [[part.slice(1), segments[index]!] as const] : [],
+  )
   const request = new Request(new Map(parameters), query, body)
   return {
     // These are what a reader of records asks for: a schema, and the versions that it references.
-    isLasting: handler === reading.handleSchema || (handler === reading.handleVersion && request.version !== -1),
+    isLasting:
+      handler === reading.handleSchema || (handler === reading.handleVersion && request.version !== -1),
     *decide(context) {
       const outcome = handler(request, context)
       return 'records' in outcome ? outcome : yield* outcome

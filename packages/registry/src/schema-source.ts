@@ -43,12 +43,16 @@ function referencedBy(image: RegistryImage, content: SchemaContent): Map<string,
   for (const { schema, references } of queue) {
     length += schema.length
     if (named.size > importsMax || length > sourceLengthMax)
-      throw invalidSchema(`with all its references it has more than ${importsMax} schemas or ${sourceLengthMax} characters`)
+      throw invalidSchema(
+        `with all its references it has more than ${importsMax} schemas or ${sourceLengthMax} characters`,
+      )
     for (const { name, subject, version } of references) {
       if (named.has(name)) continue
       const found = image.version(subject, version, true)?.schema
       if (found?.schemaType !== content.schemaType)
-        throw invalidSchema(`the reference '${name}' needs a ${content.schemaType} schema in version ${version} of '${subject}'`)
+        throw invalidSchema(
+          `the reference '${name}' needs a ${content.schemaType} schema in version ${version} of '${subject}'`,
+        )
       named.set(name, found)
       queue.push(found)
     }

@@ -6,26 +6,52 @@ import { RegistryError } from './registry-error.ts'
 import type { RegistryImage } from './registry-image.ts'
 import { type Request, requireValidSubject } from './request.ts'
 
-const LEVELS = ['NONE', 'BACKWARD', 'FORWARD', 'FULL', 'BACKWARD_TRANSITIVE', 'FORWARD_TRANSITIVE', 'FULL_TRANSITIVE']
+const LEVELS = [
+  'NONE',
+  'BACKWARD',
+  'FORWARD',
+  'FULL',
+  'BACKWARD_TRANSITIVE',
+  'FORWARD_TRANSITIVE',
+  'FULL_TRANSITIVE',
+]
 const POLICIES = ['STRICT', 'LENIENT']
 const MODES = ['READWRITE', 'READONLY', 'READONLY_OVERRIDE', 'IMPORT']
 /** These are refused, because ignoring them would be harmful. A rule may be what encrypts a field. */
-const UNSUPPORTED = ['alias', 'compatibilityGroup', 'defaultMetadata', 'overrideMetadata', 'defaultRuleSet', 'overrideRuleSet']
+const UNSUPPORTED = [
+  'alias',
+  'compatibilityGroup',
+  'defaultMetadata',
+  'overrideMetadata',
+  'defaultRuleSet',
+  'overrideRuleSet',
+]
 
 /** A subject inherits each field that it does not set. */
-export function configOf({ settings }: RegistryImage, subject: string | null): JsonObject & { readonly compatibilityLevel: string } {
+export function configOf(
+  { settings }: RegistryImage,
+  subject: string | null,
+): JsonObject & { readonly compatibilityLevel: string } {
   const config = { ...settings.CONFIG.get(null), ...settings.CONFIG.get(subject) }
-  return { ...config, compatibilityLevel: LEVELS.find((level) => level === config['compatibilityLevel']) ?? 'BACKWARD' }
+  return {
+    ...config,
+    compatibilityLevel: LEVELS.find((level) => level === config['compatibilityLevel']) ?? 'BACKWARD',
+  }
 }
 
 export function modeOf({ settings }: RegistryImage, subject: string | null): string {
-  const [global, own] = [null, subject].map((scope) => MODES.find((mode) => mode === settings.MODE.get(scope)?.['mode']))
+  const [global, own] = [null, subject].map((scope) =>
+    MODES.find((mode) => mode === settings.MODE.get(scope)?.['mode']),
+  )
   return global === 'READONLY_OVERRIDE' ? global : (own ?? global ?? 'READWRITE')
 }
 
 export function requireWritable(image: RegistryImage, subject: string | null): void {
   if (!modeOf(image, subject).startsWith('READONLY')) return
-  throw new RegistryError('NOT_PERMITTED', `${subject === null ? 'The registry' : `Subject ${subject}`} is in read-only mode`)
+  throw new RegistryError(
+    'NOT_PERMITTED',
+    `${subject === null ? 'The registry' : `Subject ${subject}`} is in read-only mode`,
+  )
 }
 
 export function handleGetConfig(request: Request, context: DecisionContext): Decision {
@@ -42,12 +68,16 @@ export function handlePutConfig(request: Request, context: DecisionContext): Dec
   const subject = changedScope(request, context)
   const { body } = request
   const unsupported = UNSUPPORTED.find((name) => (body[name] ?? '') !== '')
-  if (unsupported !== undefined) throw new RegistryError('UNPROCESSABLE', `The setting ${unsupported} is not supported.`)
+  if (unsupported !== undefined)
+    throw new RegistryError('UNPROCESSABLE', `The setting ${unsupported} is not supported.`)
   const compatibility = choice(body, 'compatibility', LEVELS)
   const compatibilityPolicy = choice(body, 'compatibilityPolicy', POLICIES)
   const normalize = typeof body['normalize'] === 'boolean' ? body['normalize'] : undefined
-  const given = Object.entries({ compatibilityLevel: compatibility, compatibilityPolicy, normalize }).filter(([, value]) => value !== undefined)
-  if (given.length === 0) throw new RegistryError('INVALID_LEVEL', 'Give compatibility, compatibilityPolicy or normalize.')
+  const given = Object.entries({ compatibilityLevel: compatibility, compatibilityPolicy, normalize }).filter(
+    ([, value]) => value !== undefined,
+  )
+  if (given.length === 0)
+    throw new RegistryError('INVALID_LEVEL', 'Give compatibility, compatibilityPolicy or normalize.')
   requireWritable(context.image, subject)
   const value = { ...context.image.settings.CONFIG.get(subject), ...Object.fromEntries(given) }
   return answer({ compatibility, compatibilityPolicy, normalize }, [{ type: 'CONFIG', subject, value }])
@@ -61,7 +91,10 @@ export function handlePutMode(request: Request, context: DecisionContext): Decis
   if (mode === 'IMPORT' && modeOf(image, subject) !== mode && !request.flag('force')) {
     const subjects = subject === null ? image.subjects() : [subject]
     if (subjects.some((each) => image.versions(each).length > 0))
-      throw new RegistryError('NOT_PERMITTED', 'Cannot import since found existing subjects. Add force=true to import beside them.')
+      throw new RegistryError(
+        'NOT_PERMITTED',
+        'Cannot import since found existing subjects. Add force=true to import beside them.',
+      )
   }
   return answer({ mode }, [{ type: 'MODE', subject, value: { mode } }])
 }
@@ -89,7 +122,10 @@ function requireShown(type: 'CONFIG' | 'MODE', request: Request, context: Decisi
   requireRight(context, scope === null ? 'DescribeConfigs' : 'Describe', scope)
   if (scope === null || request.flag('defaultToGlobal') || context.image.settings[type].has(scope)) return
   const what = type === 'CONFIG' ? 'compatibility' : 'mode'
-  throw new RegistryError(`NO_SUBJECT_${type}`, `Subject '${scope}' does not have subject-level ${what} configured`)
+  throw new RegistryError(
+    `NO_SUBJECT_${type}`,
+    `Subject '${scope}' does not have subject-level ${what} configured`,
+  )
 }
 
 function changedScope({ scope }: Request, context: DecisionContext): string | null {
@@ -102,5 +138,8 @@ function choice(body: JsonObject, field: string, choices: readonly string[]): st
   const given = body[field] ?? undefined
   if (given === undefined) return undefined
   if (typeof given === 'string' && choices.includes(given.toUpperCase())) return given.toUpperCase()
-  throw new RegistryError(field === 'mode' ? 'INVALID_MODE' : 'INVALID_LEVEL', `Invalid ${field}. Valid values are ${choices.join(', ')}.`)
+  throw new RegistryError(
+    field === 'mode' ? 'INVALID_MODE' : 'INVALID_LEVEL',
+    `Invalid ${field}. Valid values are ${choices.join(', ')}.`,
+  )
 }

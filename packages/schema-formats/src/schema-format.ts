@@ -39,3 +39,7 @@ export interface Incompatibility {
 export class InvalidSchemaError extends Error {
   override readonly name = 'InvalidSchemaError'
 }
+
+export function sentenceOf({ rule, path, problem, remedy }: Incompatibility): string {
+  return `${path}: ${problem} (${rule}). ${remedy.charAt(0).toUpperCase()}${remedy.slice(1)}.`
+}

@@ -27,7 +27,7 @@ export const EXIT_UNEXPECTED = 70
  */
 export async function runNode(
   sources: ConfigSources,
-  { onHttp }: Pick<ProcessOptions, 'onHttp'> = {},
+  callbacks: Pick<ProcessOptions, 'onHttp' | 'onSchemaRegistry'> = {},
 ): Promise<void> {
   const loaded = await loadConfig(sources)
   const { broker } = nodeConfig(loaded)
@@ -37,7 +37,7 @@ export async function runNode(
   const stop = stopSignal(log)
   dieOnDefects(log)
 
-  const node = await startUnlessStopped(loaded, log, { signal: stop.signal, onHttp })
+  const node = await startUnlessStopped(loaded, log, { signal: stop.signal, ownsProcess: true, ...callbacks })
   if (node === null) {
     log.info({}, 'stopped before it was ready')
     return
@@ -108,7 +108,8 @@ function reportReady(node: RunningNode, { explicit }: LoadedConfig, logger: Logg
   else {
     const flush = explicit.get('log.flush.policy') ?? 'commit'
     const controller = controllerListener === null ? {} : { controllerListener }
-    logger.info({ ...facts, ...controller, shards, flush, startedMs }, 'broker is ready')
+    const registry = node.schemaRegistryUrl === null ? {} : { schemaRegistry: node.schemaRegistryUrl }
+    logger.info({ ...facts, ...controller, ...registry, shards, flush, startedMs }, 'broker is ready')
   }
 }
 

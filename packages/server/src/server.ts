@@ -3,12 +3,14 @@ import type { Env, Logger } from '@millrace/base'
 import { nodeEnv } from '@millrace/base/node'
 import { dataDirectory } from './config/broker-config.ts'
 import { httpAccess } from './config/http-access.ts'
-import { type HttpListenerConfig, httpListeners } from './config/http-listeners.ts'
+import { type HttpListenerConfig, httpListeners, registryListeners } from './config/http-listeners.ts'
 import type { LoadedConfig } from './config/load-config.ts'
 import { nodeConfig } from './config/node-config.ts'
 import { claimDataFolder } from './data-folder/data-folder.ts'
 import { isServed, showServing } from './data-folder/data-folder-socket.ts'
 import type { NodeHttp } from './http/node-http.ts'
+import { openRegistryHttp } from './http/open-registry-http.ts'
+import type { RegistryHttp } from './http/registry-http.ts'
 import { type NodeView, type RunningNode, type StartOptions, startNode } from './node/node.ts'
 import { requireOwnFolder } from './data-folder/own-folder.ts'
 
@@ -20,6 +22,8 @@ export interface RunningServer extends RunningNode {
 export interface ProcessOptions extends StartOptions {
   /** Called with the HTTP address, as `host:port` and as a URL, as soon as it is served. That is before the node starts. */
   readonly onHttp?: ((address: string, url: string) => void) | undefined
+  /** The same for the URL of the schema registry. */
+  readonly onSchemaRegistry?: ((url: string) => void) | undefined
 }
 
 /** @throws StartupError if the configuration, data folder, address or cluster prevents it; the signal's reason */
@@ -31,11 +35,14 @@ export async function startConfigured(
   // Report configuration errors before touching the folder.
   nodeConfig(loaded)
   const listeners = httpListeners(loaded)
+  registryListeners(loaded)
   const folder = dataDirectory(loaded)
   const lock = claimDataFolder(folder, await isServed(folder))
   const endServing = await showServing(folder)
   let http: NodeHttp | null = null
+  let registry: RegistryHttp | null = null
   const release = async (): Promise<void> => {
+    await registry?.close()
     await http?.close()
     await endServing()
     lock.release()
@@ -46,8 +53,11 @@ export async function startConfigured(
     const env = nodeEnv({ log: logger })
     http = await openHttp(listeners, env, loaded)
     if (http !== null) options.onHttp?.(http.addresses[0]!, http.urls[0]!)
+    registry = await openRegistryHttp(env, loaded)
+    if (registry !== null) options.onSchemaRegistry?.(registry.url)
     const onParts = (view: NodeView): void => {
       http?.watch(view)
+      registry?.watch(view)
       options.onParts?.(view)
     }
     const node = await startNode(env, loaded, { ...options, onParts })
@@ -61,7 +71,14 @@ export async function startConfigured(
       }
     }
     const httpListener = http?.addresses[0] ?? null
-    return { ...node, httpListener, httpUrl: http?.urls[0] ?? null, close, [Symbol.asyncDispose]: close }
+    return {
+      ...node,
+      httpListener,
+      httpUrl: http?.urls[0] ?? null,
+      schemaRegistryUrl: registry?.url ?? null,
+      close,
+      [Symbol.asyncDispose]: close,
+    }
   } catch (error) {
     await release()
     throw error

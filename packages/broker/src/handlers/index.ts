@@ -39,6 +39,7 @@ import { listOffsetsHandler } from './list-offsets.ts'
 import { metadataHandler } from './metadata.ts'
 import { offsetForLeaderEpochHandler } from './offset-for-leader-epoch.ts'
 import { produceHandler } from './produce.ts'
+import { schemaRegistryHandler } from './schema-registry.ts'
 import { transactionHandlers } from './transaction-handlers.ts'
 import { writeTxnMarkersHandler } from './write-txn-markers.ts'
 
@@ -52,6 +53,7 @@ export type HandlerDependencies = Parameters<typeof produceHandler>[0] &
   Parameters<typeof findCoordinatorHandler>[0] &
   Parameters<typeof describeConfigsHandler>[0] &
   Parameters<typeof describeLogDirsHandler>[0] &
+  Parameters<typeof schemaRegistryHandler>[0] &
   Parameters<typeof initProducerIdHandler>[0] & {
     /** The whole configuration, so that a handler can read any key. */
     readonly config: ShardConfig
@@ -86,6 +88,7 @@ export function localHandlers(dependencies: HandlerDependencies): LocalHandlers 
     OffsetForLeaderEpoch: offsetForLeaderEpochHandler(dependencies),
     DescribeCluster: describeClusterHandler(dependencies),
     AlterReplicaLogDirs: alterReplicaLogDirsHandler(dependencies),
+    SchemaRegistry: schemaRegistryHandler(dependencies),
     DescribeLogDirs: describeLogDirsHandler(dependencies),
     DescribeTopicPartitions: describeTopicPartitionsHandler(dependencies),
   }

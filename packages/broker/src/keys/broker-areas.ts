@@ -7,6 +7,7 @@ import { housekeepingArea } from './housekeeping-keys.ts'
 import { membershipArea } from './membership-keys.ts'
 import { offsetsTopicArea } from './offsets-topic-keys.ts'
 import { quotaArea } from './quota-keys.ts'
+import { registryArea } from './registry-keys.ts'
 import { requestArea } from './request-keys.ts'
 import { resourceArea } from './resource-keys.ts'
 import { topicCreationArea } from './topic-creation-keys.ts'
@@ -22,6 +23,7 @@ export const brokerKeys = {
   transactions: { ...transactionCoordinatorArea.keys, ...transactionTopicArea.keys },
   housekeeping: { ...replicationArea.keys, ...housekeepingArea.keys },
   resources: resourceArea.keys,
+  registry: registryArea.keys,
 }
 
 const { membership, network, permissions, topicCreation, groups, transactions, housekeeping, resources } =
@@ -37,6 +39,7 @@ export const brokerArea = configArea(
     ...transactions,
     ...housekeeping,
     ...resources,
+    ...registryArea.keys,
   },
   (values) => {
     const limits: Partial<ServerLimits> = serverLimitsArea.read(values)
@@ -46,6 +49,7 @@ export const brokerArea = configArea(
       ...topicCreationArea.read(values),
       ...housekeepingArea.read(values),
       ...resourceArea.read(values),
+      ...registryArea.read(values),
       /** Limits on connections, per shard. */
       limits,
       permissions: permissionArea.read(values),

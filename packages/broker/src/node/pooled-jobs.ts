@@ -17,7 +17,9 @@ export interface PooledJobsOptions {
 
 const IDLE_TIMEOUT_MS = 10_000
 /** Maintenance runs at a lower priority than work that clients wait for. */
-const NICE_INCREMENT: Readonly<Record<PoolName, number>> = { codec: 0, maintenance: 10 }
+const NICE_INCREMENT: Readonly<Record<PoolName, number>> = { codec: 0, maintenance: 10, schemas: 0 }
+/** The formats limit their own steps. This ends a library's runaway, which would otherwise block the pool for good. */
+const SCHEMA_JOB_MS_MAX = 10_000
 const OLD_GENERATION_MB_MAX = 256
 
 export class PooledJobs implements JobRunner {
@@ -31,7 +33,8 @@ export class PooledJobs implements JobRunner {
   async run<Input, Output>(job: Pick<Job<Input, Output>, 'pool' | 'module'>, input: Input): Promise<Output> {
     if (this.#options.threads[job.pool] === 0) return runHere(job.module, input)
     const pool = await this.#pool(job.pool)
-    return (await pool.run(input, { filename: job.module })) as Output
+    const signal = job.pool === 'schemas' ? AbortSignal.timeout(SCHEMA_JOB_MS_MAX) : null
+    return (await pool.run(input, { filename: job.module, signal })) as Output
   }
 
   /** Ends all threads; jobs under way are rejected. */

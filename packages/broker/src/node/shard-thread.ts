@@ -28,6 +28,12 @@ import type { PooledJobs } from './pooled-jobs.ts'
 import { takeShardWorker } from './shard-workers.ts'
 import type { LogLine, ShardWorkerData, SupervisorThreadCalls, WorkerCalls } from './thread-calls.ts'
 import { threadPort } from './thread-port.ts'
+import type {
+  AppendOutcome,
+  SchemasAppend,
+  SchemasPosition,
+  SchemasRead,
+} from '../registry/registry-calls.ts'
 
 export interface ShardThreadOptions {
   readonly start: ShardStart
@@ -61,6 +67,8 @@ export class ShardThread implements LaunchedShard {
       allocateProducerIds: (request) => supervisor.allocateProducerIds(request),
       describeConfigs: (request) => supervisor.describeConfigs(request),
       describeSecurity: () => supervisor.describeSecurity(),
+      callRegistry: (call) => supervisor.callRegistry(call),
+      schemaIds: (subject) => supervisor.schemaIds(subject),
       lostFollowers: () => supervisor.lostFollowers(),
       writeRefused: (bytes) => supervisor.writeRefused(bytes),
       leaderLost: (loss) => supervisor.leaderLost(loss),
@@ -119,6 +127,14 @@ export class ShardThread implements LaunchedShard {
 
   checkpoints(): Promise<readonly PartitionCheckpoint[]> {
     return this.#calls.call('checkpoints', undefined)
+  }
+
+  readSchemas(position: SchemasPosition): Promise<SchemasRead> {
+    return this.#calls.call('readSchemas', position)
+  }
+
+  appendSchemas(append: SchemasAppend): Promise<AppendOutcome | null> {
+    return this.#calls.call('appendSchemas', append)
   }
 
   listOffsets(request: RequestOf<'ListOffsets'>): Promise<ResponseInputOf<'ListOffsets'>> {

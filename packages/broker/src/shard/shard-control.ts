@@ -11,6 +11,15 @@ import type { NodeSecurityReport, RequestOf, ResponseInputOf } from '@millrace/p
 import type { JournalFile, PartitionOffsets, TopicPartition } from '@millrace/storage'
 import type { AnnouncedPorts, BrokerStanding } from '../view/cluster-view.ts'
 import type { ShardMetrics } from './shard-metrics.ts'
+import type { RegistryAnswer } from '@millrace/registry'
+import type {
+  AppendOutcome,
+  BrokerRegistryCall,
+  SchemasAppend,
+  SchemasPosition,
+  SchemasRead,
+  SubjectIds,
+} from '../registry/registry-calls.ts'
 
 /** Which shard has a partition of this broker. */
 export interface Placement {
@@ -126,6 +135,10 @@ export interface ShardControl {
   transitionClients(): Promise<readonly TransitionClient[]>
   /** Answers for all shards of this broker, with the node's own rights. */
   listOffsets(request: RequestOf<'ListOffsets'>): Promise<ResponseInputOf<'ListOffsets'>>
+  /** Reads the registry's log from its leader, which may be any broker. */
+  readSchemas(position: SchemasPosition): Promise<SchemasRead>
+  /** Null if this shard does not lead the registry's log. */
+  appendSchemas(append: SchemasAppend): Promise<AppendOutcome | null>
   /** Drops what retention allows, and rolls old segments. */
   applyRetention(): Promise<void>
   /** The log that has most to gain from compaction; null if none is due. */
@@ -151,6 +164,9 @@ export interface SupervisorCalls {
   describeConfigs(request: RequestOf<'DescribeConfigs'>): Promise<ResponseInputOf<'DescribeConfigs'>>
   /** Null if the broker is not part of a node that makes such reports. */
   describeSecurity(): Promise<NodeSecurityReport | null>
+  callRegistry(call: BrokerRegistryCall): Promise<RegistryAnswer>
+  /** Includes every schema that was acknowledged before this call. Null if the registry can't be read now. */
+  schemaIds(subject: string): Promise<SubjectIds | null>
   /** The broker's session has expired, and a partition that it leads has lost its followers. */
   lostFollowers(): Promise<void>
   /** This shard has lost its connections to a leader, which is most likely dead, or has reconnected. */

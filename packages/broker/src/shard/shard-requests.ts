@@ -153,6 +153,7 @@ export class ShardRequests {
       isDraining: () => this.#context.isDraining,
       describeConfigs: (request) => supervisor.describeConfigs(request),
       describeSecurity: () => supervisor.describeSecurity(),
+      callRegistry: (call) => supervisor.callRegistry(call),
     })
   }
 

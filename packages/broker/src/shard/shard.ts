@@ -31,6 +31,13 @@ import { ShardContext } from './shard-context.ts'
 import { ShardReplication } from './shard-replication.ts'
 import { ShardRequests } from './shard-requests.ts'
 import { ShardStorage } from './shard-storage.ts'
+import type {
+  AppendOutcome,
+  SchemasAppend,
+  SchemasPosition,
+  SchemasRead,
+} from '../registry/registry-calls.ts'
+import { appendSchemas, readSchemas } from '../registry/schemas-partition.ts'
 
 export class Shard implements ShardControl {
   /** Answers one request from either wire. Call `writeStaged` before the request's memory is reused. */
@@ -151,6 +158,14 @@ export class Shard implements ShardControl {
 
   listOffsets(request: RequestOf<'ListOffsets'>): Promise<ResponseInputOf<'ListOffsets'>> {
     return this.#requests.brokerRequests.send(this.#context.config.nodeId, 'ListOffsets', request, 0)
+  }
+
+  readSchemas(position: SchemasPosition): Promise<SchemasRead> {
+    return readSchemas(this.#requests.brokerRequests, position)
+  }
+
+  appendSchemas(append: SchemasAppend): Promise<AppendOutcome | null> {
+    return appendSchemas(this.#context.topics, append, this.#context.env.clock.wallMs())
   }
 
   async applyRetention(): Promise<void> {

@@ -20,6 +20,8 @@ export class CheckpointWriter implements Omit<
   | 'allocateProducerIds'
   | 'describeConfigs'
   | 'describeSecurity'
+  | 'callRegistry'
+  | 'schemaIds'
   | 'lostFollowers'
   | 'writeRefused'
   | 'leaderLost'

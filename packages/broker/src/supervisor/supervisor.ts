@@ -7,7 +7,7 @@
  * request that changes the metadata is answered only when every serving shard has applied the change.
  */
 import { backoffMs } from '@millrace/base'
-import type { Endpoint, Env, Uuid } from '@millrace/base'
+import type { Endpoint, Env, JobRunner, Uuid } from '@millrace/base'
 import { describeConfigs, imageRecords } from '@millrace/metadata'
 import type { TransitionClient } from '@millrace/net'
 import type { MetadataImage, MetadataRecord } from '@millrace/metadata'
@@ -43,17 +43,21 @@ import { required, ShardSlot } from './shard-slot.ts'
 import { isReplicaIn } from './stray-folders.ts'
 import { BrokerPorts } from './broker-ports.ts'
 import { PartitionFolders } from './partition-folders.ts'
+import { LazyRegistry } from './lazy-registry.ts'
 
 export interface SupervisorOptions extends BrokerConnections {
   readonly env: Env
   readonly config: BrokerConfig
   readonly launcher: ShardLauncher
+  /** Default: `env.jobs`. */
+  readonly schemaJobs?: JobRunner
 }
 
 const ALTER_PARTITION_VERSION = 3
 const ALLOCATE_PRODUCER_IDS_VERSION = 0
 
 export class Supervisor {
+  readonly registry: LazyRegistry
   readonly #options: SupervisorOptions
   readonly #slots: readonly ShardSlot[]
   readonly #map: ShardMap
@@ -111,7 +115,19 @@ export class Supervisor {
       journals: this.#journals,
       image: () => this.#image,
     })
+    this.registry = new LazyRegistry(
+      {
+        env: { ...env, jobs: options.schemaJobs ?? env.jobs },
+        config,
+        controller: this.#controller,
+        image: () => this.#image,
+        hasLease: () => env.clock.monoMs() < this.#leaseEndMs,
+      },
+      this.#slots,
+    )
     this.#calls = {
+      callRegistry: (call) => this.registry.call(call),
+      schemaIds: (subject) => this.registry.idsOf(subject),
       controllerRequest: (call) => this.#controllerRequest(call),
       alterPartition: (request) =>
         this.#controller.askOnce('AlterPartition', request, ALTER_PARTITION_VERSION),
@@ -244,6 +260,7 @@ export class Supervisor {
     this.#lifecycle.stop()
     if (wasRunning && error instanceof BrokerStoppedError) return this.#drainAndClose()
     this.#housekeeping.stop()
+    this.registry.close()
     this.#controller.close()
     this.#unsubscribe()
     const launched = this.#slots.flatMap(({ shard }) => shard ?? [])
@@ -263,6 +280,7 @@ export class Supervisor {
     // requests, and a request may be waiting for that update.
     this.#unsubscribe()
     this.#housekeeping.stop()
+    this.registry.close()
     // Drain all shards before closing any, because they still forward requests to each other.
     await Promise.all(this.#slots.map((slot) => slot.ask((shard) => shard.drain())))
     this.#controller.close()

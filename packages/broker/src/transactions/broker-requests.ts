@@ -9,10 +9,11 @@ import type { MetadataImage } from '@millrace/metadata'
 import { BrokerChannel, type DialNode, localRequester, type RequestContext } from '@millrace/net'
 import { apiOf, LateAnswer } from '@millrace/protocol'
 import type { Handler, HandlersOf, RequestInputOf, RequestOf, ResponseInputOf } from '@millrace/protocol'
+import { withOwnBytes } from '../forwarding/own-bytes.ts'
 import { SliceContext } from '../forwarding/slice-context.ts'
 
-/** The APIs that the parts of a transaction call on each other, and the one that the metrics need. */
-type OwnApi = 'AddPartitionsToTxn' | 'WriteTxnMarkers' | 'ListOffsets'
+/** The APIs that the parts of a transaction call on each other, and those that the metrics and the registry need. */
+type OwnApi = 'AddPartitionsToTxn' | 'WriteTxnMarkers' | 'ListOffsets' | 'Fetch'
 
 export interface BrokerRequestsOptions {
   readonly nodeId: NodeId
@@ -64,7 +65,11 @@ export class BrokerRequests {
     const context = new SliceContext({ requester, receivedAtMs: clock.monoMs() }, null)
     const answer = (handlers()[api] as Handler<N, RequestContext>)(request, context)
     const given = answer instanceof LateAnswer ? new Promise((resolve) => answer.whenGiven(resolve)) : answer
-    return (await given) as ResponseInputOf<N>
+    const response = (await given) as ResponseInputOf<N>
+    // Fetched records lie in pooled memory.
+    const owned = api === 'Fetch' ? withOwnBytes(response) : response
+    context.release()
+    return owned
   }
 
   close(): void {

@@ -19,7 +19,10 @@ export interface RegistryAnswer {
 type Send = (request: RequestInputOf<'SchemaRegistry'>) => Promise<ResponseOf<'SchemaRegistry'>>
 
 /** @throws ConfigError if the broker has no registry */
-export async function callRegistry({ method, path, body }: RegistryCall, send: Send): Promise<RegistryAnswer> {
+export async function callRegistry(
+  { method, path, body }: RegistryCall,
+  send: Send,
+): Promise<RegistryAnswer> {
   try {
     const answer = await send({ method, path, body: Buffer.from(body) })
     if (answer.errorCode !== ErrorCode.NONE) throw new BrokerError(answer.errorCode, 'the schema registry')

@@ -11,6 +11,19 @@ export function defaultMaker(field: FieldSpec): () => unknown {
   return Array.isArray(value) ? () => [] : () => value
 }
 
+/** Adds the defaults of the fields that a value leaves out, at any depth. */
+export function completed(fields: readonly FieldSpec[], value: object): object {
+  const entries = fields.map((field) => {
+    const given = (value as Record<string, object | null | undefined>)[field.name]
+    if (given === undefined) return [field.name, defaultMaker(field)()] as const
+    const inner = field.type.kind === 'array' ? field.type.element : field.type
+    if (given === null || inner.kind !== 'struct') return [field.name, given] as const
+    const complete = (struct: object): object => completed(inner.fields, struct)
+    return [field.name, Array.isArray(given) ? given.map(complete) : complete(given)] as const
+  })
+  return Object.fromEntries(entries)
+}
+
 function defaultStruct(fields: readonly FieldSpec[]): object {
   return Object.freeze(Object.fromEntries(fields.map((field) => [field.name, defaultMaker(field)()])))
 }

@@ -35,6 +35,7 @@ export function brokerConfig(
     clientListeners,
     shards: shardCount(values.shards),
     shardHeapBytes: shardHeapBytes(loaded),
+    mainHeapBytes: mainHeapBytes(),
     measuresRequests: values['http.listeners'].length > 0,
     staticEntries: loaded.explicit,
     brokerKeys: configTable,

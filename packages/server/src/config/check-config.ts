@@ -6,7 +6,7 @@ import { expiryWarning } from '../node/certificate-watch.ts'
 import { clientLockouts, loadTls, nodeCertificates } from '../node/node-certificates.ts'
 import { configWarnings, openDoors } from '../node/config-warnings.ts'
 import { StartupError } from '../startup/startup-error.ts'
-import { httpListeners } from './http-listeners.ts'
+import { httpListeners, registryListeners } from './http-listeners.ts'
 import { HTTPS } from './listener.ts'
 import { type ConfigSources, loadConfig } from './load-config.ts'
 import { listenersOf, nodeConfig } from './node-config.ts'
@@ -44,7 +44,9 @@ export async function checkConfig(sources: ConfigSources): Promise<CheckedConfig
   const { config, dialled } = certificates
   const tls = new Map(certificates.tls)
   const lockouts = [...certificates.lockouts]
-  const [https] = httpListeners(loaded).flatMap((listener) => listener.tls ?? [])
+  const [https] = [...httpListeners(loaded), ...registryListeners(loaded)].flatMap(
+    (listener) => listener.tls ?? [],
+  )
   if (https !== undefined) {
     tls.set(HTTPS, loadTls(net, HTTPS, https))
     lockouts.push(...clientLockouts(HTTPS, https, tls.get(HTTPS)!.certificates()))

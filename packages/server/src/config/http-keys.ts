@@ -35,3 +35,10 @@ export const httpKeys = {
     text: 'A login to the dashboard ends after this long, even while it is in use. (ours)',
   }),
 }
+
+export const registryHttpKeys = {
+  'schema.registry.listeners': listKey({
+    default: [],
+    text: "Where this broker serves the schema registry with Confluent's HTTP API, usually on port 8081. Addresses, TLS and logins are as for `http.listeners`. Millrace's own clients and tools don't need it, because they reach the registry on the broker's port. A node that is only a controller ignores it. (ours)",
+  }),
+}

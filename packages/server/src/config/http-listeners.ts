@@ -1,4 +1,4 @@
-/** Parses `http.listeners`: the addresses where a node serves HTTP. */
+/** Parses `http.listeners` and `schema.registry.listeners`: the addresses where a node serves HTTP. */
 import { hostname } from 'node:os'
 import type { TlsSettings } from '@millrace/base'
 import { StartupError } from '../startup/startup-error.ts'
@@ -7,8 +7,12 @@ import { HTTPS, isLoopback, isWildcard, parseListener } from './listener.ts'
 import { tlsSettings } from './listener-security.ts'
 import { listenerValues } from './listener-values.ts'
 import { invalidConfig, type LoadedConfig } from './load-config.ts'
+import { nodeConfig } from './node-config.ts'
+
+type ListenersKey = 'http.listeners' | 'schema.registry.listeners'
 
 export interface HttpListenerConfig {
+  readonly key: ListenersKey
   readonly host: string
   /** The listener takes the first free port from `port` to `portMax`. With 0, the system chooses any free port. */
   readonly port: number
@@ -24,25 +28,35 @@ export const DEFAULT_HTTP_LISTENERS = '127.0.0.1:8092-8191'
 
 /** @throws StartupError CONFIG_INVALID, LISTENER_INSECURE */
 export function httpListeners(loaded: LoadedConfig): HttpListenerConfig[] {
+  return listenersOf(loaded, 'http.listeners')
+}
+
+/** @throws StartupError CONFIG_INVALID, LISTENER_INSECURE */
+export function registryListeners(loaded: LoadedConfig): HttpListenerConfig[] {
+  const key = 'schema.registry.listeners'
+  return loaded.values[key].length === 0 || nodeConfig(loaded).broker === null ? [] : listenersOf(loaded, key)
+}
+
+function listenersOf(loaded: LoadedConfig, key: ListenersKey): HttpListenerConfig[] {
   const { isSecured, allowsInsecure } = httpAccess(loaded)
   const advertised = loaded.values['advertised.listeners'].map(parseListener)
   const known = advertised.flatMap((listener) => ('problem' in listener ? [] : [listener.host]))
-  return loaded.values['http.listeners'].map((text) => {
+  return loaded.values[key].map((text) => {
     const [, first = text, last] = /^(.*:\d+)-(\d{1,5})$/.exec(text) ?? []
     const parsed = parseListener(first)
-    if ('problem' in parsed) throw invalid(loaded, `"${text}" is not HOST:PORT or HOST:PORT-PORT`)
+    if ('problem' in parsed) throw invalid(loaded, key, `"${text}" is not HOST:PORT or HOST:PORT-PORT`)
     const { name, host, port } = parsed
     if (name !== null && name !== 'HTTP' && name !== HTTPS)
-      throw invalid(loaded, `"${text}": only HTTP and HTTPS are supported`)
+      throw invalid(loaded, key, `"${text}": only HTTP and HTTPS are supported`)
     const portMax = last === undefined ? port : Number(last)
     if (portMax < port || portMax > 0xffff)
-      throw invalid(loaded, `"${text}": ${last} is not a valid end of the port range`)
+      throw invalid(loaded, key, `"${text}": ${last} is not a valid end of the port range`)
     // As on a SASL_SSL listener, `ssl.client.auth` counts only with the listener's prefix.
     const tls = name === HTTPS ? tlsSettings(listenerValues(loaded, HTTPS), 'SASL_SSL') : null
     const weakness = httpWeakness({ host, tls }, isSecured)
-    if (weakness !== null && !allowsInsecure) throw insecure(`listener ${host}:${port} ${weakness}`)
+    if (weakness !== null && !allowsInsecure) throw insecure(key, `listener ${host}:${port} ${weakness}`)
     const names = [host, ...known, ...(isWildcard(host) ? [hostname()] : [])]
-    return { host, port, portMax, tls, names: new Set(names.map((each) => each.toLowerCase())) }
+    return { key, host, port, portMax, tls, names: new Set(names.map((each) => each.toLowerCase())) }
   })
 }
 
@@ -56,15 +70,15 @@ export function httpWeakness(
   return `can be reached from other machines, but ${lacks.filter(Boolean).join(' and ')}`
 }
 
-function insecure(problem: string): Error {
+function insecure(key: ListenersKey, problem: string): Error {
   return new StartupError(
     'LISTENER_INSECURE',
     problem,
-    'Put 127.0.0.1 into http.listeners, use HTTPS://HOST:PORT on a secured cluster, or accept the risk in a network you trust with --allow-insecure (allow.insecure=true).',
+    `Put 127.0.0.1 into ${key}, use HTTPS://HOST:PORT on a secured cluster, or accept the risk in a network you trust with --allow-insecure (allow.insecure=true).`,
   )
 }
 
-function invalid({ origins }: LoadedConfig, problem: string): Error {
-  const place = origins.get('http.listeners') ?? 'default'
-  return invalidConfig([`${place}: Invalid value for configuration http.listeners: ${problem}`])
+function invalid({ origins }: LoadedConfig, key: ListenersKey, problem: string): Error {
+  const place = origins.get(key) ?? 'default'
+  return invalidConfig([`${place}: Invalid value for configuration ${key}: ${problem}`])
 }

@@ -5,7 +5,7 @@ import { controllerArea } from '@millrace/controller'
 import { ConfigTable, replicationThrottleKeys, topicDefaultKeys } from '@millrace/metadata'
 import { quorumArea } from '@millrace/metadata-log'
 import { clusterWaitsArea, leaderBalanceArea } from './cluster-keys.ts'
-import { httpKeys } from './http-keys.ts'
+import { httpKeys, registryHttpKeys } from './http-keys.ts'
 import { bearerKeys, loginKeys } from './sasl-keys.ts'
 import { betweenNodesKeys, tlsKeys } from './security-keys.ts'
 import { identityKeys, listenerKeys, loggingKeys, roleKeys, shardKeys } from './server-keys.ts'
@@ -18,6 +18,7 @@ const serverKeys = {
   ...leaderBalanceArea.keys,
   ...listenerKeys,
   ...httpKeys,
+  ...registryHttpKeys,
   ...tlsKeys,
   ...loginKeys,
   ...bearerKeys,
@@ -60,6 +61,7 @@ export const configSections: readonly ConfigSection[] = [
     brokerKeys.network,
   ),
   section('HTTP', 'The dashboard, the metrics and the health checks.', httpKeys),
+  section('Schema registry', 'Every broker has one.', registryHttpKeys, brokerKeys.registry),
   section('TLS', 'Certificates and keys of the listeners SSL and SASL_SSL.', tlsKeys),
   section(
     'Logins',

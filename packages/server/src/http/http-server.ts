@@ -51,6 +51,8 @@ export interface HttpServerOptions {
    * if the pages are not available yet.
    */
   readonly pages: () => Promise<HttpPages | null>
+  /** Whether this request for a page may call the node by any name. Default: none may. */
+  readonly takesAnyName?: (request: IncomingMessage) => boolean
 }
 
 export class HttpServer {
@@ -125,7 +127,8 @@ export class HttpServer {
     response.setHeader('X-Frame-Options', 'DENY')
     const path = pathOf(request)
     const methods = routes.methodsAt(path)
-    const call = { request, response, requester: admit(request, methods.length > 0 ? null : names) }
+    const takesAnyName = methods.length > 0 || this.#options.takesAnyName?.(request) === true
+    const call = { request, response, requester: admit(request, takesAnyName ? null : names) }
     if (methods.length === 0) return await this.#answerPage(call, path, routes)
     if (await routes.handle(call)) return
     response.setHeader('Allow', methods.join(', '))
@@ -178,7 +181,7 @@ function admit(request: IncomingMessage, names: HostNames | null): HttpRequester
   return anonymousRequester(request)
 }
 
-function send(
+export function send(
   response: ServerResponse,
   { status, body, type = 'text/plain; charset=utf-8' }: HttpAnswer,
 ): void {
@@ -193,10 +196,10 @@ function send(
 
 function listenFailure(
   error: NodeJS.ErrnoException,
-  { host, port, portMax }: HttpListenerConfig,
+  { key, host, port, portMax }: HttpListenerConfig,
 ): StartupError {
   const address = formatEndpoint({ host, port }) + (portMax > port ? `-${portMax}` : '')
-  const hint = 'Choose another address with http.listeners, or none with --set http.listeners='
+  const hint = `Choose another address with ${key}, or none with --set ${key}=`
   return error.code === 'EADDRINUSE'
     ? new StartupError('ADDRESS_IN_USE', `address ${address} for HTTP is in use by another process`, hint)
     : new StartupError('ADDRESS_UNAVAILABLE', `cannot listen on ${address} for HTTP: ${error.message}`, hint)

@@ -4,7 +4,7 @@
  * Invariants: the dashboard never gets the node's login or certificate. On a secured cluster it dials only a listener
  * with a login.
  */
-import { type ClientEnv, type Env, formatEndpoint, type TlsSettings } from '@millrace/base'
+import { type Env, formatEndpoint } from '@millrace/base'
 import type { DashboardLogin } from '@millrace/dashboard'
 import type { MetadataImage } from '@millrace/metadata'
 import { type PermissionConfig, type SaslSettings, SECURITY_PROTOCOLS } from '@millrace/net'
@@ -13,6 +13,7 @@ import type { HttpAccess } from '../config/http-access.ts'
 import { isWildcard, parseEndpoint } from '../config/listener.ts'
 import type { NodeView } from '../node/node.ts'
 import type { HttpPages } from './http-server.ts'
+import { loginRules, ownListener } from './own-listener.ts'
 
 const NO_LOGIN =
   'This cluster is secured, so the dashboard needs a listener at which it can log its users in with a password or a token. ' +
@@ -53,30 +54,23 @@ export async function nodeDashboard(
   if (bootstrap === null) return null
   if (listener.security === undefined)
     return createDashboard({ bootstrap: dialable(bootstrap), readOnly, log })
-  // Certificates name the registered address.
-  const own = node.quorum.image.brokers.get(node.nodeId)?.endpoints.find(({ name }) => name === listener.name)
-  if (own === undefined) return null
-  const { tls, sasl } = listener.security
+  const own = ownListener(env, node, listener)
+  if (own === null) return null
+  const { sasl } = listener.security
   return createDashboard({
-    bootstrap: formatEndpoint(own),
+    ...own,
     readOnly,
     log,
-    ...(tls !== undefined && { tls: true, env: trusting(env, tls) }),
     login: sasl && loginOf(access, sasl, node, listener.name),
   })
 }
 
 function loginOf(access: HttpAccess, sasl: SaslSettings, node: NodeView, listener: string): DashboardLogin {
   return {
-    mechanisms: sasl.mechanisms,
-    userClaim: sasl.bearer?.userClaim,
-    allowInsecure: access.allowsInsecure,
+    ...loginRules(access, sasl, listener),
     idleMs: access.idleMs,
     maxMs: access.maxMs,
     refusal: hostRefusals(access.permissions, () => node.quorum.image),
-    unreachableHint:
-      `The broker must reach the advertised address of its listener ${listener}, and ssl.truststore.location must vouch ` +
-      'for it. dashboard.listener.name chooses another listener.',
   }
 }
 
@@ -103,13 +97,6 @@ function hostRefusals(
       'so you can’t use the dashboard. Ask for a user whose ACLs are for all hosts.'
     )
   }
-}
-
-/** An env with TLS that trusts what the listener trusts, and shows no certificate. */
-function trusting({ clock, timers, rng, entropy, log, net }: Env, settings: TlsSettings): ClientEnv {
-  const tls = net.withNodeTls!(settings, { isAnonymous: true })
-  const withTls = () => ({ dial: tls.dial, options: () => ({}) })
-  return { clock, timers, rng, entropy, log, net: { ...net, withTls } }
 }
 
 /** A cluster can be secured while its controllers keep running. */

@@ -3,7 +3,13 @@
  * appears, if the controllers belong to another cluster, or if the caller aborts it.
  */
 import { type Endpoint, type Env, NO_NODE, type TimerId } from '@millrace/base'
-import { type BrokerConfig, type ControllerChannel, createBroker, type ShardMetrics } from '@millrace/broker'
+import {
+  type Broker,
+  type BrokerConfig,
+  type ControllerChannel,
+  createBroker,
+  type ShardMetrics,
+} from '@millrace/broker'
 import type { MetadataQuorum } from '@millrace/metadata-log'
 import type { DialNode, TransitionClient } from '@millrace/net'
 import type { SpaceWatch } from '@millrace/storage'
@@ -59,6 +65,8 @@ export class BrokerRole {
   listOffsets(request: RequestOf<'ListOffsets'>): Promise<ResponseInputOf<'ListOffsets'> | null> {
     return this.#broker.listOffsets(request)
   }
+
+  readonly callRegistry: Broker['callRegistry'] = (call) => this.#broker.callRegistry(call)
 
   transitionClients(): Promise<readonly TransitionClient[]> {
     return this.#broker.transitionClients()

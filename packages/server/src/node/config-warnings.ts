@@ -2,7 +2,7 @@
 import { type Env, formatEndpoint, type TimerId } from '@millrace/base'
 import { anonymousNodesWarning, NO_SECURITY } from '@millrace/net'
 import { httpAccess } from '../config/http-access.ts'
-import { httpListeners, httpWeakness } from '../config/http-listeners.ts'
+import { httpListeners, httpWeakness, registryListeners } from '../config/http-listeners.ts'
 import { isLoopback } from '../config/listener.ts'
 import { listenersOf, type NodeConfig } from '../config/node-config.ts'
 import { isLocked, weaknessOf } from '../config/node-listeners.ts'
@@ -40,7 +40,7 @@ export function openDoors(loaded: LoadedConfig, config: NodeConfig): string[] {
 
 function openHttp(loaded: LoadedConfig): string[] {
   const { isSecured } = httpAccess(loaded)
-  return httpListeners(loaded).flatMap((listener) => {
+  return [...httpListeners(loaded), ...registryListeners(loaded)].flatMap((listener) => {
     const weakness = httpWeakness(listener, isSecured)
     return weakness === null ? [] : `HTTP at ${formatEndpoint(listener)} ${weakness}`
   })

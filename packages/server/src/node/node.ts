@@ -3,7 +3,7 @@
  * path. All access to the outside goes through `env`, so the simulator starts its nodes here, too.
  */
 import { type Endpoint, type Env, formatEndpoint, type NodeId } from '@millrace/base'
-import type { ListenerConfig, ShardMetrics } from '@millrace/broker'
+import type { Broker, ListenerConfig, ShardMetrics } from '@millrace/broker'
 import { MetadataQuorum } from '@millrace/metadata-log'
 import { type DialNode, routeDialler } from '@millrace/net'
 import type { RequestOf, ResponseInputOf } from '@millrace/protocol'
@@ -41,6 +41,8 @@ export interface RunningNode extends AsyncDisposable {
   readonly httpListener: string | null
   /** The same with `http://` or `https://`. */
   readonly httpUrl: string | null
+  /** The URL of its schema registry; null without `schema.registry.listeners`. */
+  readonly schemaRegistryUrl: string | null
   /** Number of worker threads; 0 if everything runs on the main thread. */
   readonly shards: number
   readonly quorum: MetadataQuorum
@@ -60,6 +62,8 @@ export interface StartOptions {
   readonly onQuorum?: ((quorum: MetadataQuorum) => void) | undefined
   /** The heap that a shard divides among its state, in place of the real one. Simulations set it. */
   readonly shardHeapBytes?: number | undefined
+  /** Whether the node has the process to itself, and so may start threads. */
+  readonly ownsProcess?: boolean | undefined
   /** Called as soon as the node's parts are created, before its broker starts. */
   readonly onParts?: ((node: NodeView) => void) | undefined
 }
@@ -83,6 +87,7 @@ export interface NodeView {
   shardMetrics(): Promise<ReadonlyMap<number, ShardMetrics>>
   /** Asks this node's broker without a connection. Null unless it has one that serves. */
   readonly listOffsets: (request: RequestOf<'ListOffsets'>) => Promise<ResponseInputOf<'ListOffsets'> | null>
+  readonly callRegistry: Broker['callRegistry']
   /** Number of unclean elections that this node made as the active controller. */
   uncleanElections(): number
   /** Number of permissions that this node refused as a controller. */
@@ -97,7 +102,7 @@ export interface NodeView {
 export async function startNode(
   world: Env,
   loaded: LoadedConfig,
-  { signal, onQuorum, onParts, shardHeapBytes }: StartOptions = {},
+  { signal, onQuorum, onParts, shardHeapBytes, ownsProcess }: StartOptions = {},
 ): Promise<RunningNode> {
   const certificates = nodeCertificates(world.net, loaded, nodeConfig(loaded, shardHeapBytes))
   const { config } = certificates
@@ -133,7 +138,7 @@ export async function startNode(
         : new BrokerRole({
             env,
             dialNode,
-            config: { ...config.broker, clusterId },
+            config: { ...config.broker, clusterId, ownsProcess },
             folder,
             space,
             quorum,
@@ -156,6 +161,7 @@ export async function startNode(
       syncObstacle: syncProbe({ nodeId: config.nodeId, isController: controller !== null, quorum, broker }),
       shardMetrics: async () => (await broker?.metrics()) ?? new Map<number, ShardMetrics>(),
       listOffsets: async (request) => (await broker?.listOffsets(request)) ?? null,
+      callRegistry: async (call) => (await broker?.callRegistry(call)) ?? null,
       uncleanElections: () => controller?.active.uncleanElections ?? 0,
       controllerRefusals: () => controller?.guard.permissions.refusalCount ?? 0,
     })
@@ -332,6 +338,7 @@ function runningNode(env: Env, parts: NodeParts, opened: AsyncDisposableStack): 
     controllerListener: controllerEndpoint === null ? null : formatEndpoint(controllerEndpoint),
     httpListener: null,
     httpUrl: null,
+    schemaRegistryUrl: null,
     shards: config.broker?.shards ?? 0,
     quorum,
     refused,

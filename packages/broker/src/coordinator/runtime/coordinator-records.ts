@@ -80,7 +80,7 @@ export function recordBatchesOf<Stored>(
  * @throws UnreadableRecordError
  */
 export function readCoordinatorRecords<Stored extends object>(
-  codec: RecordCodec<Stored>,
+  codec: Pick<RecordCodec<Stored>, 'decode'>,
   batches: Buffer,
 ): LoadedSlice<Stored> {
   const records: LoadedRecord<Stored>[] = []

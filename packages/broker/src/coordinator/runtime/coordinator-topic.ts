@@ -18,6 +18,8 @@ export interface TopicLayout {
   readonly minInSyncReplicas: number
   readonly segmentBytes: number
   readonly batchBytesMax: number
+  /** Further topic configs. */
+  readonly configs?: Readonly<Record<string, string>>
 }
 
 export interface CoordinatorTopicDependencies {
@@ -74,6 +76,7 @@ export class CoordinatorTopic {
         { name: 'max.message.bytes', value: String(Math.min(batchBytesMax, segmentBytes)) },
         // The effective value is capped at the number of replicas.
         { name: 'min.insync.replicas', value: String(minInSyncReplicas) },
+        ...Object.entries(this.#layout.configs ?? {}).map(([key, value]) => ({ name: key, value })),
       ],
     }
     const request = { topics: [topic], timeoutMs: CREATION_TIMEOUT_MS, validateOnly: false }

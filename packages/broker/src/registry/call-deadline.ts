@@ -1,0 +1,74 @@
+/** The time that one call of the registry has. */
+import { backoffMs, type Env } from '@millrace/base'
+import { RegistryError } from '@millrace/registry'
+
+const BACKOFF = { initialMs: 5, maxMs: 200 }
+
+export class CallDeadline {
+  /** What the call is waiting for, for the error. */
+  obstacle = 'it is still reading its topic'
+  readonly #env: Pick<Env, 'clock' | 'timers'>
+  readonly #startMs: number
+  readonly #endMs: number
+  #pauses = 0
+  #isCancelled = false
+  #wake: (() => void) | null = null
+
+  constructor(env: Pick<Env, 'clock' | 'timers'>, timeoutMs: number) {
+    this.#env = env
+    this.#startMs = env.clock.monoMs()
+    this.#endMs = this.#startMs + timeoutMs
+  }
+
+  get elapsedMs(): number {
+    return this.#env.clock.monoMs() - this.#startMs
+  }
+
+  get leftMs(): number {
+    return this.#isCancelled ? 0 : Math.max(0, this.#endMs - this.#env.clock.monoMs())
+  }
+
+  /** @throws RegistryError if the time is up first. The work goes on */
+  async wait<Result>(work: Promise<Result>): Promise<Result> {
+    const outcome = await this.waitAtMost(
+      Infinity,
+      work.then((result) => ({ result })),
+    )
+    if (outcome === undefined) throw this.#timeout()
+    return outcome.result
+  }
+
+  /** @returns undefined if the work takes longer. One wait may be under way at a time */
+  async waitAtMost<Result>(waitMs: number, work: Promise<Result>): Promise<Result | undefined> {
+    const { timers } = this.#env
+    const over = Promise.withResolvers<undefined>()
+    this.#wake = () => over.resolve(undefined)
+    const timer = timers.after(Math.min(waitMs, this.leftMs), this.#wake)
+    try {
+      return await Promise.race([work, over.promise])
+    } finally {
+      timers.cancel(timer)
+    }
+  }
+
+  /** Waits before the next attempt. @throws RegistryError if the time is up */
+  async pause(obstacle: string): Promise<void> {
+    this.obstacle = obstacle
+    await this.waitAtMost(backoffMs(BACKOFF, ++this.#pauses), new Promise(() => {}))
+    this.check()
+  }
+
+  check(): void {
+    if (this.leftMs === 0) throw this.#timeout()
+  }
+
+  cancel(): void {
+    this.#isCancelled = true
+    this.#wake?.()
+  }
+
+  #timeout(): RegistryError {
+    const reason = this.#isCancelled ? 'this broker is stopping' : this.obstacle
+    return new RegistryError('TIMEOUT', `The schema registry could not answer in time: ${reason}. Try again.`)
+  }
+}

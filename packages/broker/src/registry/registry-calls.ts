@@ -1,0 +1,48 @@
+/** What passes between the registry and the rest of its broker. All of it can be sent to another thread. */
+import type { LeaderEpoch, NodeId, Offset, Uuid } from '@millrace/base'
+import type { Requester } from '@millrace/net'
+import type { EncodedRecord, RegistryCall } from '@millrace/registry'
+
+/** A schema of the largest size fits, even with many escapes. */
+export const REGISTRY_BODY_BYTES_MAX = 4 * 2 ** 20
+
+export interface BrokerRegistryCall extends RegistryCall {
+  readonly requester: Requester
+  /** Another broker has passed the call on, so this one must not. */
+  readonly isForwarded: boolean
+}
+
+/** The schemas of a subject's versions, without the deleted ones. */
+export interface SubjectIds {
+  readonly ids: number[]
+  readonly guids: string[]
+}
+
+/** How far `_schemas` has been read, and from which leader. */
+export interface SchemasPosition {
+  readonly topicId: Uuid
+  readonly leader: NodeId
+  readonly leaderEpoch: LeaderEpoch
+  readonly endOffset: Offset
+  /** The epoch of the last batch read; −1 before the first. */
+  readonly lastEpoch: LeaderEpoch
+}
+
+export type SchemasRead =
+  /** `highWatermark` is −1 if the leader is not sure of it. */
+  | { readonly kind: 'records'; readonly batches: Uint8Array; readonly highWatermark: Offset }
+  /** The log no longer continues from this position. */
+  | { readonly kind: 'diverged'; readonly logStartOffset: Offset }
+  | { readonly kind: 'failed'; readonly reason: string }
+
+export interface SchemasAppend {
+  /** The records are written only if the log still ends here. */
+  readonly position: SchemasPosition
+  readonly records: readonly EncodedRecord[]
+}
+
+export interface AppendOutcome {
+  /** After `refused` and `too-large`, nothing was written. */
+  readonly kind: 'committed' | 'refused' | 'too-large' | 'unknown'
+  readonly reason: string
+}

@@ -1,0 +1,303 @@
+/**
+ * The schema registry of one broker, on the main thread. Each call reads `_schemas` to its end, and is then decided from the
+ * image. The leader of `_schemas` writes changes, one at a time; other brokers check them and pass them on.
+ *
+ * Owns: the limits on calls, retries. Must not know: HTTP, what a call means.
+ * Invariants: a change is acknowledged only when it is committed. Nothing is refused from an image that may be outdated.
+ */
+import { type Env, messageOf, type NodeId } from '@millrace/base'
+import { BrokerChannel, type DialNode, Permissions, type Requester } from '@millrace/net'
+import { clusterUse, type ResourceUse, topicUse } from '@millrace/protocol'
+import { encodeRecord, RegistryError, routeCall } from '@millrace/registry'
+import type {
+  Decision,
+  FormatResult,
+  Operation,
+  RegistryAnswer,
+  Rights,
+  RoutedCall,
+} from '@millrace/registry'
+import type { BrokerConfig } from '../config.ts'
+import { CallDeadline } from './call-deadline.ts'
+import { FormatWork } from './format-work.ts'
+import type {
+  AppendOutcome,
+  BrokerRegistryCall,
+  SchemasAppend,
+  SchemasPosition,
+  SchemasRead,
+  SubjectIds,
+} from './registry-calls.ts'
+import { SchemasReader } from './schemas-reader.ts'
+import { SchemasTopic, type SchemasTopicOptions } from './schemas-topic.ts'
+import { Turns } from './turns.ts'
+
+export { preloadFormats } from './format-work.ts'
+
+export interface RegistryDriverOptions extends Omit<SchemasTopicOptions, 'logger'> {
+  readonly env: Env
+  readonly config: BrokerConfig
+  /** Dials brokers. */
+  readonly dialNode: DialNode
+  read(position: SchemasPosition): Promise<SchemasRead>
+  append(append: SchemasAppend): Promise<AppendOutcome>
+}
+
+/** One call under way. */
+interface Running {
+  readonly call: BrokerRegistryCall
+  readonly routed: RoutedCall
+  readonly deadline: CallDeadline
+  /** Saves the work when the decision has to be made again. */
+  readonly results: Map<string, FormatResult>
+}
+
+interface Decided extends Decision {
+  /** The end of the records that the decision was made from. */
+  readonly position: SchemasPosition | null
+}
+
+/** An answer, or the reason for another attempt. */
+type Attempt = RegistryAnswer | string
+
+const CALL_TIMEOUT_MS = 10_000
+/** How long a call waits for the end of the log if it has a second-best answer. */
+const PATIENCE_MS = 1000
+const CALLS_MAX = 1000
+const DEFAULT_HEAP_BYTES = 2 ** 30
+/** Shares of the main thread's heap. A load may take more than writes may, because another broker may have a larger heap. */
+const HEAP_SHARES = { written: 0.15, loaded: 0.3, calls: 0.02 }
+
+export class RegistryDriver {
+  readonly #options: RegistryDriverOptions
+  readonly #topic: SchemasTopic
+  readonly #reader: SchemasReader
+  readonly #formats: FormatWork
+  readonly #permissions: Permissions
+  readonly #channel: BrokerChannel
+  readonly #writes = new Turns()
+  readonly #deadlines = new Set<CallDeadline>()
+  readonly #heapBytes: number
+  #callBytes = 0
+  #isClosed = false
+
+  constructor(options: RegistryDriverOptions) {
+    const { env, config, image, dialNode, read } = options
+    const { nodeId, security } = config
+    this.#options = options
+    this.#heapBytes = config.mainHeapBytes ?? DEFAULT_HEAP_BYTES
+    this.#topic = new SchemasTopic({ ...options, logger: env.log })
+    this.#reader = new SchemasReader({
+      env,
+      topic: this.#topic,
+      read,
+      bytesMax: this.#heapBytes * HEAP_SHARES.loaded,
+    })
+    this.#formats = new FormatWork(env)
+    this.#permissions = new Permissions({
+      env,
+      listener: 'broker',
+      config: config.permissions,
+      security,
+      image,
+    })
+    this.#channel = new BrokerChannel({
+      nodeId,
+      dialNode,
+      connectTimeoutMs: PATIENCE_MS,
+      endpointOf: (broker) => image().brokers.get(broker)?.endpoints[0],
+    })
+  }
+
+  async call(call: BrokerRegistryCall): Promise<RegistryAnswer> {
+    const bytes = call.body.length
+    // A call without a body gets in anyway, so that large schemas can't keep readers out.
+    if (
+      this.#deadlines.size >= CALLS_MAX ||
+      (bytes > 0 && this.#callBytes > this.#heapBytes * HEAP_SHARES.calls)
+    )
+      return new RegistryError('BUSY', 'The schema registry has too many calls under way. Try again.').answer
+    this.#callBytes += bytes
+    const outcome = await this.#within(CALL_TIMEOUT_MS, async (deadline) => {
+      const running = { call, routed: routeCall(call), deadline, results: new Map<string, FormatResult>() }
+      for (;;) {
+        const attempt = await this.#attempt(running)
+        if (typeof attempt !== 'string') return attempt
+        await deadline.pause(attempt)
+      }
+    }).finally(() => (this.#callBytes -= bytes))
+    return outcome instanceof RegistryError ? outcome.answer : outcome
+  }
+
+  /** @returns null if the registry can't be read now */
+  async idsOf(subject: string): Promise<SubjectIds | null> {
+    const obstacle = await this.#within(PATIENCE_MS, (deadline) => deadline.wait(this.#reader.catchUp()))
+    if (obstacle !== null) return null
+    const schemas = this.#reader.image.versions(subject).map(({ schema }) => schema)
+    return { ids: schemas.map(({ id }) => id), guids: schemas.map(({ guid }) => guid) }
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.#channel.close()
+    for (const deadline of this.#deadlines) deadline.cancel()
+  }
+
+  async #within<Result>(
+    timeoutMs: number,
+    work: (deadline: CallDeadline) => Promise<Result>,
+  ): Promise<Result | RegistryError> {
+    const deadline = new CallDeadline(this.#options.env, timeoutMs)
+    this.#deadlines.add(deadline)
+    try {
+      if (this.#isClosed) deadline.cancel()
+      deadline.check()
+      return await work(deadline)
+    } catch (error) {
+      if (error instanceof RegistryError) return error
+      throw error
+    } finally {
+      this.#deadlines.delete(deadline)
+    }
+  }
+
+  async #attempt(running: Running): Promise<Attempt> {
+    const { call, deadline } = running
+    const reading = this.#reader.catchUp()
+    if ((await deadline.waitAtMost(PATIENCE_MS, reading)) !== null) {
+      const attempt = (await this.#secondBest(running)) ?? (await deadline.wait(reading))
+      if (attempt !== null) return attempt
+    }
+    const { records, body, position } = await this.#decide(running)
+    if (records.length === 0) return { status: 200, body }
+    if (position === null) {
+      deadline.obstacle = "its topic _schemas could not be created, and the broker's log says why"
+      await deadline.wait(this.#topic.create())
+      return deadline.obstacle
+    }
+    if (position.leader === this.#options.config.nodeId) return await this.#write(running)
+    if (call.isForwarded) throw new RegistryError('NOT_THE_WRITER', 'This broker does not lead _schemas.')
+    return await this.#forward(running, position.leader)
+  }
+
+  /** The answer while the end of the log can't be read; null if the call has to wait. */
+  async #secondBest(running: Running): Promise<RegistryAnswer | null> {
+    const { call, routed, deadline } = running
+    if (this.#topic.leadership() === null) {
+      if (this.#topic.isAnnounced || call.method !== 'GET' || deadline.elapsedMs < PATIENCE_MS) return null
+      throw new RegistryError(
+        'PROBABLY_EMPTY',
+        'This broker knows no schemas, but no controller confirms that there are none. Try again.',
+      )
+    }
+    if (!routed.isLasting) return null
+    try {
+      return { status: 200, body: (await this.#decide(running)).body }
+    } catch (error) {
+      // The records that are missing here could turn a refusal into a success.
+      if (error instanceof RegistryError) return null
+      throw error
+    }
+  }
+
+  async #decide({ call, routed, deadline, results }: Running): Promise<Decided> {
+    for (;;) {
+      const { image } = this.#reader
+      const { revision } = image
+      const deciding = routed.decide({ image, rights: this.#rightsOf(call.requester) })
+      for (let step = deciding.next(); ;) {
+        if (step.done === true) return { ...step.value, position: this.#reader.position }
+        const { key, task } = step.value
+        const result = results.get(key) ?? (await this.#formats.run(task, deadline))
+        results.set(key, result)
+        if (this.#reader.image !== image || image.revision !== revision) break
+        step = deciding.next(result)
+      }
+    }
+  }
+
+  async #write(running: Running): Promise<Attempt> {
+    const { call, deadline } = running
+    const endTurn = await this.#writes.take(deadline)
+    try {
+      const obstacle = await deadline.wait(this.#reader.catchUp())
+      if (obstacle !== null) return obstacle
+      const { records, body, position } = await this.#decide(running)
+      if (records.length === 0) return { status: 200, body }
+      if (position === null) return 'its topic _schemas was deleted'
+      this.#requireWritable(call)
+      deadline.obstacle = 'the change is not committed yet, but may still be'
+      const { kind, reason } = await deadline.wait(
+        this.#options.append({ position, records: records.map(encodeRecord) }),
+      )
+      if (kind === 'committed') return { status: 200, body }
+      if (kind === 'too-large')
+        throw new RegistryError(
+          'TOO_LARGE',
+          'The change is larger than max.message.bytes of the topic _schemas.',
+        )
+      return kind === 'unknown'
+        ? afterUnknownOutcome(call, reason)
+        : `its topic _schemas can't be written: ${reason}`
+    } finally {
+      endTurn()
+    }
+  }
+
+  #requireWritable({ method }: BrokerRegistryCall): void {
+    const { isForeign, bytes } = this.#reader.image
+    if (isForeign && !this.#options.config.takesOverRegistry) {
+      const remedy = 'When it has stopped for good, set schema.registry.takeover=true on all brokers.'
+      throw new RegistryError(
+        'NOT_PERMITTED',
+        `Another registry uses the topic _schemas, so this one only reads. ${remedy}`,
+      )
+    }
+    this.#topic.requireCompacted()
+    if (method !== 'DELETE' && bytes > this.#heapBytes * HEAP_SHARES.written)
+      throw new RegistryError(
+        'NOT_PERMITTED',
+        'The registry is full. Delete subjects permanently, or give the brokers a larger heap.',
+      )
+  }
+
+  /** The caller's permissions were checked here. The writer checks those of this node. */
+  async #forward({ call, deadline }: Running, leader: NodeId): Promise<Attempt> {
+    const request = { method: call.method, path: call.path, body: Buffer.from(call.body), isForwarded: true }
+    deadline.check()
+    deadline.obstacle = `broker ${leader} has not confirmed the change, but may still make it`
+    const sending = this.#channel
+      .request(leader, 'SchemaRegistry', request, { timeoutMs: CALL_TIMEOUT_MS })
+      .catch(messageOf)
+    let answer
+    // A leader that is cut off never answers, so stop waiting when it has been replaced.
+    while ((answer = await deadline.waitAtMost(PATIENCE_MS, sending)) === undefined) {
+      deadline.check()
+      if (this.#topic.leadership()?.leader !== leader)
+        return afterUnknownOutcome(call, `broker ${leader} was replaced`)
+    }
+    if (typeof answer === 'string')
+      return afterUnknownOutcome(call, `the leader of _schemas is broker ${leader}: ${answer}`)
+    if (answer.status === 421) return `broker ${leader} no longer leads _schemas`
+    return { status: answer.status, body: answer.body.toString() }
+  }
+
+  #rightsOf(requester: Requester): Rights {
+    const permit = this.#permissions.of(requester)
+    const use = (operation: Operation, name: string | null): ResourceUse =>
+      name === null ? clusterUse(operation) : topicUse(operation, { name })
+    return {
+      allows: (operation, topic) => permit.allows(use(operation, topic)),
+      onRefused: (operation, topic) => void permit.errorFor(use(operation, topic)),
+    }
+  }
+}
+
+/** A deletion is not tried again, because deleting `latest` twice would delete two versions. */
+function afterUnknownOutcome({ method }: BrokerRegistryCall, reason: string): Attempt {
+  if (method !== 'DELETE') return `it is unknown whether the change was stored (${reason})`
+  return new RegistryError(
+    'STORE',
+    `It is unknown whether the deletion was stored (${reason}). Look before you try again.`,
+  ).answer
+}

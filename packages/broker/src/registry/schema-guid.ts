@@ -1,0 +1,12 @@
+import { hash } from 'node:crypto'
+import { type SchemaContent, sortedJson } from '@millrace/registry'
+
+/** The same in every cluster. It is part of a SHA-256, so that nobody can make another schema with the same GUID. */
+export function schemaGuid({ schemaType, references, metadata, ruleSet, schema }: SchemaContent): string {
+  const isPlain = references.length === 0 && metadata === undefined && ruleSet === undefined
+  const rest = isPlain ? '' : sortedJson([references, metadata, ruleSet])
+  const hex = hash('sha256', `${schemaType} ${rest}\n${schema}`)
+  return [hex.slice(0, 8), hex.slice(8, 12), hex.slice(12, 16), hex.slice(16, 20), hex.slice(20, 32)].join(
+    '-',
+  )
+}

@@ -1,0 +1,77 @@
+/** A shard's part of the registry: it reads `_schemas` from its leader, and appends to it as the leader. */
+import { messageOf, NO_OFFSET, type Offset } from '@millrace/base'
+import { SCHEMAS_TOPIC } from '@millrace/metadata'
+import { ErrorCode, errorInfo, type RequestOf, withDefaults } from '@millrace/protocol'
+import { RecordBatchBuilder } from '@millrace/record'
+import type { BrokerRequests } from '../transactions/broker-requests.ts'
+import { ledPartition, type TopicTable } from '../view/topic-table.ts'
+import type { AppendOutcome, SchemasAppend, SchemasPosition, SchemasRead } from './registry-calls.ts'
+
+/** The main thread replays this much in a few milliseconds. */
+const READ_BYTES = 512 * 1024
+const READ_TIMEOUT_MS = 3000
+
+export async function readSchemas(requests: BrokerRequests, position: SchemasPosition): Promise<SchemasRead> {
+  let response
+  try {
+    response = await requests.send(position.leader, 'Fetch', fetchFrom(position), READ_TIMEOUT_MS)
+  } catch (error) {
+    // The leader can't be reached. The registry tries again, and reports the last reason.
+    return { kind: 'failed', reason: messageOf(error) }
+  }
+  const answer = response.responses[0]?.partitions[0]
+  const errorCode = answer?.errorCode ?? response.errorCode ?? ErrorCode.NONE
+  if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE || (answer?.divergingEpoch?.endOffset ?? NO_OFFSET) >= 0)
+    return { kind: 'diverged', logStartOffset: Math.max(0, answer?.logStartOffset ?? 0) as Offset }
+  if (answer === undefined || errorCode !== ErrorCode.NONE)
+    return { kind: 'failed', reason: `broker ${position.leader} answers ${errorInfo(errorCode).name}` }
+  // Only an answer for a socket holds a range of a file.
+  const batches = (answer.records as Uint8Array | null | undefined) ?? new Uint8Array()
+  return { kind: 'records', batches, highWatermark: answer.highWatermark }
+}
+
+/**
+ * This is the registry's fence. A decision is written only directly behind the records that it was made from, so no other
+ * writer, and no earlier write with an unknown outcome, can have given out the same id.
+ * @returns null if this shard does not lead the partition in that epoch
+ */
+export async function appendSchemas(
+  topics: TopicTable,
+  { position, records }: SchemasAppend,
+  nowWallMs: number,
+): Promise<AppendOutcome | null> {
+  const topic = topics.find(SCHEMAS_TOPIC, position.topicId)
+  const partition = ledPartition(topic, 0, position.leaderEpoch)
+  if (typeof partition === 'number' || topic?.id !== position.topicId) return null
+  partition.writeStaged()
+  if (partition.log.logEndOffset !== position.endOffset)
+    return { kind: 'refused', reason: 'earlier records are not committed yet' }
+  const builder = new RecordBatchBuilder({ maxBytes: partition.maxBatchBytes })
+  if (!records.every(({ key, value }) => builder.tryAppend(nowWallMs, key, value)))
+    return failed(ErrorCode.MESSAGE_TOO_LARGE, true)
+  const { promise, resolve } = Promise.withResolvers<AppendOutcome>()
+  const failure = partition.own.append(builder.build(), () => [
+    {
+      succeed: () => resolve({ kind: 'committed', reason: '' }),
+      fail: (errorCode) => resolve(failed(errorCode, false)),
+    },
+  ])
+  return failure === null ? await promise : failed(failure.errorCode, failure.isRefused)
+}
+
+function failed(errorCode: ErrorCode, isRefused: boolean): AppendOutcome {
+  const reason = errorInfo(errorCode).name
+  if (errorCode === ErrorCode.MESSAGE_TOO_LARGE) return { kind: 'too-large', reason }
+  return { kind: isRefused ? 'refused' : 'unknown', reason }
+}
+
+function fetchFrom({ topicId, leaderEpoch, endOffset, lastEpoch }: SchemasPosition): RequestOf<'Fetch'> {
+  const partition = {
+    partition: 0,
+    currentLeaderEpoch: leaderEpoch,
+    fetchOffset: endOffset,
+    lastFetchedEpoch: lastEpoch,
+    partitionMaxBytes: READ_BYTES,
+  }
+  return withDefaults('Fetch', { maxWaitMs: 0, minBytes: 0, topics: [{ topicId, partitions: [partition] }] })
+}

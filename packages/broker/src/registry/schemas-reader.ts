@@ -1,0 +1,169 @@
+/**
+ * Keeps the registry's image up to date with `_schemas`. It reads only when it is asked to, so an idle registry costs
+ * nothing.
+ *
+ * Invariant: if `catchUp` succeeds, the image has every change that was acknowledged before `catchUp` was called.
+ */
+import { type Env, LogLimiter, NO_LEADER_EPOCH, NO_NODE, type Offset } from '@millrace/base'
+import { decodeRecord, type ReadRecord, RegistryError, RegistryImage } from '@millrace/registry'
+import { RecordBatchView } from '@millrace/record'
+import { readCoordinatorRecords, UnreadableRecordError } from '../coordinator/runtime/coordinator-records.ts'
+import type { SchemasPosition, SchemasRead } from './registry-calls.ts'
+import { schemaGuid } from './schema-guid.ts'
+import type { SchemasTopic } from './schemas-topic.ts'
+
+interface SchemasReaderOptions {
+  readonly env: Pick<Env, 'clock' | 'timers' | 'log'>
+  readonly topic: SchemasTopic
+  readonly bytesMax: number
+  read(position: SchemasPosition): Promise<SchemasRead>
+}
+
+/** An image and the part of the log that it was made from. */
+interface Copy {
+  readonly image: RegistryImage
+  /** Null if there is no topic. */
+  position: SchemasPosition | null
+  /** The copy lacks no tombstone that was written before this time. */
+  completeAtMs: number
+}
+
+/** A load must be able to finish, however short `delete.retention.ms` is. */
+const LOAD_MS_MIN = 60_000
+
+export class SchemasReader {
+  readonly #options: SchemasReaderOptions
+  readonly #warnings = new LogLimiter(60_000)
+  #current: Copy
+  /** Replaces the current copy when it has reached the end. */
+  #loading: Copy | null = null
+  #running: Promise<string | null> | null = null
+  #next: Promise<string | null> | null = null
+
+  constructor(options: SchemasReaderOptions) {
+    this.#options = options
+    this.#current = this.#emptyCopy(null)
+  }
+
+  get image(): RegistryImage {
+    return this.#current.image
+  }
+
+  get position(): SchemasPosition | null {
+    return this.#current.position
+  }
+
+  /** @returns why the end could not be reached; null if it was. @throws RegistryError if trying again won't help */
+  catchUp(): Promise<string | null> {
+    if (this.#running === null)
+      return (this.#running = this.#readToEnd().finally(() => (this.#running = null)))
+    // The running read may have learned of the end before this call began, so the caller needs the next one.
+    const again = (): Promise<string | null> => {
+      this.#next = null
+      return this.#running ?? this.catchUp()
+    }
+    return (this.#next ??= this.#running.then(again, again))
+  }
+
+  async #readToEnd(): Promise<string | null> {
+    const { env, topic, read } = this.#options
+    const leadership = topic.leadership()
+    this.#forgetOtherTopic(leadership?.topicId)
+    if (leadership === null) return await topic.doubtOfAbsence()
+    if (leadership.leader === NO_NODE) return 'its topic _schemas has no leader'
+    const start = { ...leadership, endOffset: 0 as Offset, lastEpoch: NO_LEADER_EPOCH }
+    let copy = this.#loading ?? this.#current
+    for (;;) {
+      const askedAtMs = env.clock.monoMs()
+      const position = { ...(copy.position ?? start), ...leadership }
+      const answer = await read(position)
+      if (answer.kind === 'failed') return `its topic _schemas can't be read: ${answer.reason}`
+      if (answer.kind === 'diverged') return this.#onDiverged({ ...start, endOffset: answer.logStartOffset })
+      if (copy.position === null || (answer.batches.length > 0 && this.#mayLackTombstones(copy))) {
+        copy = this.#loading = this.#emptyCopy(start)
+        if (position.endOffset > 0) continue
+      }
+      copy.position = this.#replay(copy.image, position, answer.batches)
+      if (answer.highWatermark < 0)
+        return 'the leader of its topic _schemas is not sure yet where the log ends'
+      if (copy.position.endOffset >= answer.highWatermark) {
+        copy.completeAtMs = askedAtMs
+        this.#current = copy
+        this.#loading = null
+        return null
+      }
+      if (answer.batches.length === 0) return 'the leader of its topic _schemas is short of memory'
+      // A shard on this thread answers without a turn of the event loop, and heartbeats must not wait for a long load.
+      await new Promise<void>((resolve) => env.timers.endOfTurn(resolve))
+    }
+  }
+
+  /** Compaction may have dropped tombstones that a copy has not read. The copy would then keep what was deleted. */
+  #mayLackTombstones(copy: Copy): boolean {
+    const { env, topic } = this.#options
+    const safeMs = Math.max(topic.tombstonesLastMs() / 2, copy === this.#loading ? LOAD_MS_MIN : 0)
+    return env.clock.monoMs() - copy.completeAtMs >= safeMs
+  }
+
+  #forgetOtherTopic(topicId: SchemasPosition['topicId'] | undefined): void {
+    if (this.#loading?.position?.topicId !== topicId) this.#loading = null
+    if (this.position === null || this.position.topicId === topicId) return
+    this.#options.env.log.warn(
+      {},
+      'the topic _schemas was deleted: all schemas are gone, and their ids will be given out again',
+    )
+    this.#current = this.#emptyCopy(null)
+  }
+
+  #onDiverged(start: SchemasPosition): string {
+    const problem = 'the topic _schemas has lost records, by a deletion or an unclean election'
+    this.#warn({ logStartOffset: start.endOffset }, `${problem}: schemas may be missing`)
+    this.#loading = this.#emptyCopy(start)
+    return problem
+  }
+
+  #replay(image: RegistryImage, position: SchemasPosition, bytes: Uint8Array): SchemasPosition {
+    if (bytes.length === 0) return position
+    if (image.bytes > this.#options.bytesMax)
+      throw new RegistryError(
+        'STORE',
+        'The schemas do not fit into the memory of this broker. Give it a larger heap.',
+      )
+    const batches = bufferOf(bytes)
+    for (const { offset, record } of recordsOf(batches)) {
+      if (offset < position.endOffset) continue
+      if (record.type === 'SKIPPED' && record.problem !== null)
+        this.#warn({ offset, reason: record.problem }, 'the schema registry skips a record of _schemas')
+      image.replay(record)
+    }
+    const last = new RecordBatchView(batches)
+    while (last.end < batches.length) last.at(batches, last.end)
+    return { ...position, endOffset: (last.lastOffset + 1) as Offset, lastEpoch: last.partitionLeaderEpoch }
+  }
+
+  #warn(fields: object, message: string): void {
+    const { clock, log } = this.#options.env
+    if (this.#warnings.admits(clock.monoMs())) log.warn(fields, message)
+  }
+
+  #emptyCopy(position: SchemasPosition | null): Copy {
+    return { image: new RegistryImage(schemaGuid), position, completeAtMs: this.#options.env.clock.monoMs() }
+  }
+}
+
+function recordsOf(batches: Buffer): readonly { readonly offset: Offset; readonly record: ReadRecord }[] {
+  const textOf = (bytes: Uint8Array | null): string | null => bytes && bufferOf(bytes).toString()
+  try {
+    return readCoordinatorRecords<ReadRecord>(
+      { decode: (key, value) => decodeRecord(textOf(key), textOf(value)) },
+      batches,
+    ).records
+  } catch (error) {
+    if (!(error instanceof UnreadableRecordError)) throw error
+    throw new RegistryError('STORE', `A batch of the topic _schemas can't be read: ${error.message}`)
+  }
+}
+
+function bufferOf({ buffer, byteOffset, length }: Uint8Array): Buffer {
+  return Buffer.from(buffer, byteOffset, length)
+}

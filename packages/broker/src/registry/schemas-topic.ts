@@ -1,0 +1,96 @@
+/** The topic `_schemas` in the cluster's metadata. The first change of the registry creates it. */
+import { brokerConfigSources, resolveTopicConfig, SCHEMAS_TOPIC, type TopicConfig } from '@millrace/metadata'
+import { localRequester } from '@millrace/net'
+import { ErrorCode, errorInfo } from '@millrace/protocol'
+import { RegistryError } from '@millrace/registry'
+import type { ShardConfig } from '../config.ts'
+import {
+  CoordinatorTopic,
+  type CoordinatorTopicDependencies,
+} from '../coordinator/runtime/coordinator-topic.ts'
+import type { SchemasPosition } from './registry-calls.ts'
+
+export interface SchemasTopicOptions extends CoordinatorTopicDependencies {
+  readonly config: ShardConfig
+  /** Whether the active controller has heard from this broker recently. */
+  hasLease(): boolean
+}
+
+const REQUESTER = localRequester('schema-registry', 7)
+const QUESTION_TIMEOUT_MS = 1000
+
+export class SchemasTopic {
+  /** Whether a controller has said that the topic exists, which this broker's metadata may not show yet. */
+  isAnnounced = false
+  readonly #options: SchemasTopicOptions
+  readonly #creation: CoordinatorTopic
+
+  constructor(options: SchemasTopicOptions) {
+    const { replicationFactor } = options.config.groups.topic
+    const sizes = { segmentBytes: 64 * 2 ** 20, batchBytesMax: 8 * 2 ** 20 }
+    const layout = { name: SCHEMAS_TOPIC, partitions: 1, replicationFactor, minInSyncReplicas: 2, ...sizes }
+    this.#options = options
+    this.#creation = new CoordinatorTopic(
+      { ...layout, configs: { 'unclean.leader.election.enable': 'false' } },
+      options,
+    )
+  }
+
+  /** Null if there is no such topic. Only partition 0 is used. */
+  leadership(): Pick<SchemasPosition, 'topicId' | 'leader' | 'leaderEpoch'> | null {
+    const topic = this.#options.image().topics.byName(SCHEMAS_TOPIC)
+    const partition = topic?.partitions[0]
+    if (topic === undefined || partition === undefined) return null
+    return { topicId: topic.id, leader: partition.leader, leaderEpoch: partition.leaderEpoch }
+  }
+
+  tombstonesLastMs(): number {
+    return this.#config()['delete.retention.ms']
+  }
+
+  create(): Promise<void> {
+    return this.#creation.create(REQUESTER)
+  }
+
+  /** A client or a mirror may have created the topic with the default policy. @throws RegistryError */
+  requireCompacted(): void {
+    if (!this.#config()['cleanup.policy'].includes('delete')) return
+    throw new RegistryError(
+      'NOT_PERMITTED',
+      'Retention would delete schemas from the topic _schemas. Set its cleanup.policy to compact.',
+    )
+  }
+
+  /**
+   * This broker's metadata may be behind, and a wrong "not found" would turn good records into dead letters. So it asks
+   * the controller, with a trial creation.
+   * @returns null if the topic surely does not exist
+   */
+  async doubtOfAbsence(): Promise<string | null> {
+    const { controller, hasLease } = this.#options
+    // Without a lease, the controller that this broker knows may have been replaced.
+    if (!hasLease()) return 'this broker has no contact with a controller'
+    const topic = {
+      name: SCHEMAS_TOPIC,
+      numPartitions: 1,
+      replicationFactor: 1,
+      assignments: [],
+      configs: [],
+    }
+    const request = { topics: [topic], timeoutMs: QUESTION_TIMEOUT_MS, validateOnly: true }
+    const { errorCode = ErrorCode.NONE } = (await controller.request('CreateTopics', request, REQUESTER))
+      .topics[0]!
+    if (errorInfo(errorCode).retriable) return 'no controller answers'
+    this.isAnnounced = errorCode === ErrorCode.TOPIC_ALREADY_EXISTS
+    return this.isAnnounced ? 'this broker has not learned of the topic _schemas yet' : null
+  }
+
+  #config(): TopicConfig {
+    const { nodeId, staticEntries } = this.#options.config
+    const image = this.#options.image()
+    return resolveTopicConfig(
+      image.configs.forTopic(SCHEMAS_TOPIC),
+      brokerConfigSources(image, nodeId, staticEntries),
+    )
+  }
+}

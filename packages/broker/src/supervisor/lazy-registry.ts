@@ -1,0 +1,84 @@
+/** Connects the schema registry to the shards. Its code loads at the first call, so a cluster without schemas pays nothing. */
+import { routeDialler } from '@millrace/net'
+import type { RegistryAnswer } from '@millrace/registry'
+import type {
+  AppendOutcome,
+  BrokerRegistryCall,
+  SchemasAppend,
+  SchemasPosition,
+  SchemasRead,
+  SubjectIds,
+} from '../registry/registry-calls.ts'
+import type { RegistryDriver, RegistryDriverOptions } from '../registry/registry-driver.ts'
+import type { ShardSlot } from './shard-slot.ts'
+
+type LazyRegistryOptions = Omit<RegistryDriverOptions, 'read' | 'append' | 'dialNode'>
+type DriverModule = typeof import('../registry/registry-driver.ts')
+
+let loaded: DriverModule | undefined
+
+async function driverModule(): Promise<DriverModule> {
+  return (loaded ??= await import('../registry/registry-driver.ts'))
+}
+
+/** Loads all code of the registry in advance. In virtual time an import may never finish. */
+export async function preloadRegistry(): Promise<void> {
+  await (await driverModule()).preloadFormats()
+}
+
+export class LazyRegistry {
+  readonly #options: LazyRegistryOptions
+  readonly #slots: readonly ShardSlot[]
+  #driver: RegistryDriver | null = null
+  #isClosed = false
+
+  constructor(options: LazyRegistryOptions, slots: readonly ShardSlot[]) {
+    this.#options = options
+    this.#slots = slots
+  }
+
+  async call(call: BrokerRegistryCall): Promise<RegistryAnswer> {
+    return await (await this.#started()).call(call)
+  }
+
+  async idsOf(subject: string): Promise<SubjectIds | null> {
+    return await (await this.#started()).idsOf(subject)
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.#driver?.close()
+  }
+
+  async #started(): Promise<RegistryDriver> {
+    const { env, config } = this.#options
+    const { RegistryDriver: Driver } = await driverModule()
+    this.#driver ??= new Driver({
+      ...this.#options,
+      dialNode: routeDialler(env, config.security?.brokers),
+      read: (position) => this.#read(position),
+      append: (append) => this.#append(append),
+    })
+    if (this.#isClosed) this.#driver.close()
+    return this.#driver
+  }
+
+  #serving(): ShardSlot[] {
+    return this.#isClosed ? [] : this.#slots.filter(({ isServing }) => isServing)
+  }
+
+  async #read(position: SchemasPosition): Promise<SchemasRead> {
+    const read = await this.#serving()[0]?.askAside((shard) => shard.readSchemas(position))
+    return read ?? { kind: 'failed', reason: 'this broker is not serving' }
+  }
+
+  /** Changes are rare, so it simply asks the shards in turn. */
+  async #append(append: SchemasAppend): Promise<AppendOutcome> {
+    for (const slot of this.#serving()) {
+      const answer = await slot.askAside(async (shard) => ({ outcome: await shard.appendSchemas(append) }))
+      if (answer === null) return { kind: 'unknown', reason: `shard ${slot.index} died` }
+      if (answer.outcome !== null) return answer.outcome
+    }
+    return { kind: 'refused', reason: 'this broker no longer leads it' }
+  }
+}

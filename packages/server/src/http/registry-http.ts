@@ -1,0 +1,166 @@
+/**
+ * The schema registry's HTTP listeners. They find out who is calling, and pass the call to the broker.
+ *
+ * Must not know: the registry's paths and permissions.
+ * Invariant: on a secured cluster, a body is read only after a login.
+ */
+import type { IncomingMessage } from 'node:http'
+import { type Env, formatEndpoint, LogLimiter } from '@millrace/base'
+import { REGISTRY_BODY_BYTES_MAX } from '@millrace/broker'
+import { type HttpCall, HttpError, readBody } from '@millrace/http'
+import type { HeaderLogins } from '@millrace/http/header-login'
+import type { Requester } from '@millrace/net'
+import type { HttpAccess } from '../config/http-access.ts'
+import type { HttpListenerConfig } from '../config/http-listeners.ts'
+import { HTTPS } from '../config/listener.ts'
+import { loadTls } from '../node/node-certificates.ts'
+import type { NodeView } from '../node/node.ts'
+import { type HttpAnswer, HttpServer, send } from './http-server.ts'
+import { loginRules, ownAddress, ownListener } from './own-listener.ts'
+
+const MEDIA_TYPES = [
+  'application/vnd.schemaregistry.v1+json',
+  'application/vnd.schemaregistry+json',
+  'application/json',
+] as const
+const BODY_TYPES: readonly string[] = [...MEDIA_TYPES, 'application/octet-stream']
+/** Limit on the bodies of all calls under way. Small ones get in anyway, because the connections are limited too. */
+const HELD_BYTES_MAX = 8 * REGISTRY_BODY_BYTES_MAX
+const SMALL_BODY_BYTES = 64 * 1024
+const NOT_READY = 'This broker is starting. Try again.'
+const NO_LOGIN =
+  'This cluster is secured, so the registry needs a SASL listener at which it can check passwords or tokens. Add one to this broker.'
+
+export class RegistryHttp {
+  /** The URL of the first listener. */
+  url = ''
+  readonly #env: Env
+  readonly #access: HttpAccess
+  readonly #server: HttpServer
+  readonly #warnings = new LogLimiter(10_000)
+  #node: NodeView | null = null
+  #logins: HeaderLogins | null = null
+  #heldBytes = 0
+
+  private constructor(env: Env, access: HttpAccess) {
+    this.#env = env
+    this.#access = access
+    this.#server = new HttpServer({
+      logger: env.log,
+      routes: () => [],
+      pages: async () => ({
+        handle: (request, response, requester) => this.#handle({ request, response, requester }),
+        close: async () => {},
+      }),
+      // Programs use the names of containers and services. Only a browser can be misled by DNS rebinding.
+      takesAnyName: ({ headers }) =>
+        headers.origin === undefined && headers['user-agent']?.startsWith('Mozilla') !== true,
+    })
+  }
+
+  /** @throws StartupError if it can't listen */
+  static async open(
+    listeners: readonly HttpListenerConfig[],
+    env: Env,
+    access: HttpAccess,
+  ): Promise<RegistryHttp> {
+    const http = new RegistryHttp(env, access)
+    try {
+      for (const listener of listeners) {
+        // This explains a key store that can't be used.
+        if (listener.tls !== null) loadTls(env.net, HTTPS, listener.tls)
+        const address = formatEndpoint(await http.#server.listen(listener))
+        http.url ||= `${listener.tls === null ? 'http' : 'https'}://${address}`
+      }
+    } catch (error) {
+      await http.close()
+      throw error
+    }
+    if (access.isSecured && access.listener === null) env.log.warn({}, NO_LOGIN)
+    return http
+  }
+
+  watch(node: NodeView): void {
+    this.#node = node
+  }
+
+  close(): Promise<void> {
+    return this.#server.close()
+  }
+
+  async #handle(call: HttpCall): Promise<true> {
+    const { request, response } = call
+    const type = MEDIA_TYPES.find((each) => request.headers.accept?.includes(each) === true) ?? MEDIA_TYPES[0]
+    try {
+      send(response, { ...(await this.#answer(call)), type })
+    } catch (error) {
+      // The caller has hung up in the middle of its body.
+      if (error === request.errored) return true
+      if (!(error instanceof HttpError)) throw error
+      const { status, message } = error
+      if (status === 401) response.setHeader('WWW-Authenticate', 'Basic realm="Millrace", charset="UTF-8"')
+      send(response, { status, type, body: JSON.stringify({ error_code: status, message }) })
+    }
+    return true
+  }
+
+  async #answer(call: HttpCall): Promise<HttpAnswer> {
+    const { request } = call
+    const node = this.#node
+    if (node === null) throw new HttpError(503, NOT_READY)
+    const requester = requesterOf(call, await this.#principalOf(call, node))
+    let bytes = 0
+    try {
+      const body = await readBody(request, REGISTRY_BODY_BYTES_MAX, (more) => {
+        bytes += more
+        this.#heldBytes += more
+        if (bytes > SMALL_BODY_BYTES && this.#heldBytes > HELD_BYTES_MAX)
+          throw new HttpError(429, 'Too many large calls are under way. Try again.')
+      })
+      if (body.length > 0) requireJson(request)
+      const method = request.method === 'HEAD' ? 'GET' : request.method!
+      const answer = await node.callRegistry({
+        method,
+        path: request.url!,
+        body: body.toString(),
+        requester,
+        isForwarded: false,
+      })
+      if (answer === null) throw new HttpError(503, NOT_READY)
+      return answer
+    } finally {
+      this.#heldBytes -= bytes
+    }
+  }
+
+  async #principalOf(call: HttpCall, node: NodeView): Promise<string> {
+    if (!this.#access.isSecured) return call.requester.principal
+    return await (this.#logins ?? (await this.#loadLogins(node))).principalOf(call)
+  }
+
+  async #loadLogins(node: NodeView): Promise<HeaderLogins> {
+    const { listener } = this.#access
+    const sasl = listener?.security?.sasl
+    if (listener === null || sasl === undefined) throw new HttpError(403, NO_LOGIN)
+    const { HeaderLogins: Logins } = await import('@millrace/http/header-login')
+    const own = ownListener(this.#env, node, listener)
+    if (own === null) throw new HttpError(503, NOT_READY)
+    const { clock, log } = this.#env
+    // While the broker starts, the metadata may still show the address of its last run.
+    const brokers = () => ({ ...own, bootstrap: ownAddress(node, listener) ?? own.bootstrap, log })
+    return (this.#logins ??= new Logins(loginRules(this.#access, sasl, listener.name), brokers, (fields) => {
+      if (this.#warnings.admits(clock.monoMs())) log.warn(fields, 'a login to the schema registry failed')
+    }))
+  }
+}
+
+function requesterOf({ request: { socket }, requester }: HttpCall, principal: string): Requester {
+  const local = { host: socket.localAddress ?? '', port: socket.localPort ?? 0 }
+  const remote = { host: requester.address ?? '', port: socket.remotePort ?? 0 }
+  return { clientId: null, apiVersion: 0, listener: 'HTTP', wire: 'native', local, remote, principal }
+}
+
+function requireJson({ headers }: IncomingMessage): void {
+  const type = headers['content-type']?.split(';')[0]!.trim().toLowerCase() ?? MEDIA_TYPES[0]
+  if (!BODY_TYPES.includes(type)) throw new HttpError(415, `Send the header Content-Type: ${MEDIA_TYPES[0]}`)
+}
