@@ -42,14 +42,14 @@ it('nothing is lost, the feature level rises with the last node, and old nodes a
     await expect.poll(() => node.output.slice(printedBefore), PATIENCE).toContain(`${node.role} is ready`)
     await expect.poll(inSync, PATIENCE).toBe(3)
   }
-  await expect.poll(level, PATIENCE).toBe(2)
+  await expect.poll(level, PATIENCE).toBe(3)
   await stream.nextAcknowledged(100)
   const { code, text, failed } = await stream.verdict()
   expect({ code, failed }, text).toEqual({ code: VerdictCode.ok, failed: [] })
   expect(cluster.nodes.filter(({ alive }) => !alive)).toEqual([])
 
   const described = await runMillrace(['cluster', 'describe', '--bootstrap', cluster.bootstrap])
-  expect(described.output).toMatch(/^level +millrace\.version 2, transaction\.version 2$/m)
+  expect(described.output).toMatch(/^level +millrace\.version 3, transaction\.version 2$/m)
   const tool = kafkaTool('org.apache.kafka.tools.FeatureCommand', [
     '--bootstrap-server',
     cluster.bootstrap,
@@ -57,7 +57,7 @@ it('nothing is lost, the feature level rises with the last node, and old nodes a
   ])
   if (tool !== null) {
     const { stdout, stderr } = await runTool(tool[0]!, tool.slice(1))
-    expect(stdout.toString(), stderr).toMatch(/millrace\.version.*FinalizedVersionLevel: 2\b/)
+    expect(stdout.toString(), stderr).toMatch(/millrace\.version.*FinalizedVersionLevel: 3\b/)
   }
 
   const active = await cluster.activeController(admin)

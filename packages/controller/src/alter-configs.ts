@@ -17,6 +17,7 @@ import {
 } from '@millrace/metadata'
 import { type NodeId } from '@millrace/base'
 import { ErrorCode, metadataRecord, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
+import { fitToLevel } from './config-levels.ts'
 import { tooLongValue, tooMuchConfig } from './config-limits.ts'
 import { changesForConfig } from './config-consequences.ts'
 import { CORDON_KEY } from './cordon.ts'
@@ -98,7 +99,10 @@ function changedEntries(
   const invalid = target.invalid(entries)
   if (invalid !== null) return refusal(ErrorCode.INVALID_CONFIG, invalid)
   const isTopic = resource.resourceType === ConfigResourceType.TOPIC
-  const forbidden = isTopic ? internalConfigProblem(resource.resourceName, target.entries, entries) : null
+  const forbidden = isTopic
+    ? (fitToLevel(entries, context.image) ??
+      internalConfigProblem(resource.resourceName, target.entries, entries))
+    : null
   if (forbidden !== null) return forbidden
   return { records: [...changed].flatMap((name) => changeRecord(resource, name, target.entries, entries)) }
 }

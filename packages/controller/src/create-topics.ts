@@ -12,6 +12,7 @@ import {
   topicConfigTable,
 } from '@millrace/metadata'
 import { ErrorCode, metadataRecord, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
+import { fitToLevel } from './config-levels.ts'
 import { tooLongValue, tooMuchConfig } from './config-limits.ts'
 import {
   type ControllerConfig,
@@ -131,7 +132,10 @@ function planTopic(topic: NewTopic, context: DecisionContext, placedBefore: numb
   }
   const invalid = invalidTopicConfig(configs)
   if (invalid !== null) return refusal(ErrorCode.INVALID_CONFIG, invalid)
-  return internalConfigProblem(topic.name, new Map(), configs) ?? { assignment, configs }
+  return (
+    fitToLevel(configs, context.image) ??
+    internalConfigProblem(topic.name, new Map(), configs) ?? { assignment, configs }
+  )
 }
 
 function placed(

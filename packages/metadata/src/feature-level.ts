@@ -5,6 +5,7 @@
  *
  * Level 0: releases from before feature levels. Level 1: nodes report the highest level that they can read, and broker
  * registrations record whether the disk is full. Level 2: ACLs, SCRAM credentials, client quotas and transactions.
+ * Level 3: topics that insist on schemas.
  *
  * To add a record type, or a version of one: raise `FEATURE_LEVEL_MAX` (once in a release), enter the type in
  * `RECORD_LEVELS`, and let the decision that writes it ask `mayWrite` first. The metadata log refuses a record that
@@ -17,7 +18,7 @@ import type { MetadataImage } from './image/metadata-image.ts'
 
 export const FEATURE_NAME = 'millrace.version'
 /** The highest level that this software can read. */
-export const FEATURE_LEVEL_MAX = 2
+export const FEATURE_LEVEL_MAX = 3
 
 /** The value of `feature.level.hold` that holds nothing. */
 export const NO_HOLD = -1

@@ -7,10 +7,16 @@ const CODES: Readonly<Record<BatchErrorKind, number>> = {
   corrupt: ErrorCode.CORRUPT_MESSAGE,
   'invalid-record': ErrorCode.INVALID_RECORD,
   'invalid-timestamp': ErrorCode.INVALID_TIMESTAMP,
+  'no-schema': ErrorCode.INVALID_RECORD,
+  'unknown-schema': ErrorCode.INVALID_RECORD,
   'too-large': ErrorCode.MESSAGE_TOO_LARGE,
   'unsupported-compression': ErrorCode.UNSUPPORTED_COMPRESSION_TYPE,
   // Kafka also answers INVALID_RECORD to a v0 or v1 message set in a request that requires v2 batches.
   'unsupported-format': ErrorCode.INVALID_RECORD,
+}
+
+export function isAboutSchema({ kind }: BatchError): boolean {
+  return kind === 'no-schema' || kind === 'unknown-schema'
 }
 
 export function refuse(append: Append, error: BatchError): void {
@@ -20,6 +26,6 @@ export function refuse(append: Append, error: BatchError): void {
     batchIndex: record.recordIndex,
     message: record.message,
   }))
-  append.tellsLogStart = kind === 'invalid-record' || kind === 'invalid-timestamp'
+  append.tellsLogStart = kind === 'invalid-record' || kind === 'invalid-timestamp' || isAboutSchema(error)
   append.fail(CODES[kind], message, refused)
 }

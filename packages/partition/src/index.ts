@@ -19,6 +19,7 @@ export type {
 export type { ReplicationQuota } from './replica/replication-quota.ts'
 export { newQuotaMemory, ReplicationQuotas } from './replica/replication-quotas.ts'
 export { type BatchSender, ResumedProducers } from './resumed-producers.ts'
+export { SchemaValidator } from './schemas/schema-validator.ts'
 export { StagedWrites } from './staged-writes.ts'
 export { topicSettings, type TopicSettings } from './topic-settings.ts'
 export { TopicTraffic } from './topic-traffic.ts'

@@ -14,7 +14,6 @@ import type { BufferPool, Clock, LeaderEpoch, Logger, NodeId, Offset, Uuid } fro
 import { ErrorCode } from '@millrace/protocol'
 import type { PartitionImage } from '@millrace/metadata'
 import type { AckError, AckWait, ReplicaRole } from '@millrace/replication'
-import type { BatchError } from '@millrace/record'
 import type { AbortedTransaction, Log } from '@millrace/storage'
 import { ReplicaDriver } from './replica/replica-driver.ts'
 import { errorCodeOf } from './replica/replica-error.ts'
@@ -28,15 +27,16 @@ import type { TopicSettings } from './topic-settings.ts'
 import { TopicTraffic } from './topic-traffic.ts'
 import { AcknowledgedEnd } from './acknowledged-end.ts'
 import type { Append } from './append.ts'
-import { refuse } from './batch-refusal.ts'
+import { isAboutSchema, refuse } from './batch-refusal.ts'
 import { EarlyAppends } from './early-appends.ts'
 import type { BatchValidator } from './batch-validator.ts'
 import type { FetchWait } from './fetch-wait.ts'
+import type { SchemaValidator } from './schemas/schema-validator.ts'
 import { StableReads } from './stable-reads.ts'
 import { StagedAppends } from './staged-appends.ts'
 import type { StagedWrites } from './staged-writes.ts'
 import { ValidationQueue } from './validation-queue.ts'
-import type { Verdict } from './validation-queue.ts'
+import type { Validation, Verdict } from './validation-queue.ts'
 import { VerificationQueue } from './verification-queue.ts'
 import type { WaitingBytes } from './waiting-bytes.ts'
 import { WrittenBytes } from './written-bytes.ts'
@@ -46,6 +46,7 @@ export interface PartitionDependencies {
   readonly clock: Clock
   readonly stagedWrites: StagedWrites
   readonly validator: BatchValidator
+  readonly schemas: SchemaValidator
   readonly waitingBytes: WaitingBytes
   readonly logger: Logger
   readonly replicas: ReplicaDependencies
@@ -119,6 +120,9 @@ export class Partition implements ReplicaEvents {
     this.own = new OwnAppends(this, this.#unread, logger, clock)
     this.#grace = new FailoverGrace(clock)
     this.#validationQueue = new ValidationQueue(waitingBytes, (append, batch, verdict) => {
+      // The ISR may have shrunk while the batch waited.
+      const refusal = this.replica.appendRefusal(append.requiredAcks)
+      if (refusal !== null) return this.#grace.refuse(append, errorCodeOf(refusal))
       this.#onVerdict(append, batch, verdict)
       // Staged batches are normally written after a connection's read. This callback runs outside of any read, so it
       // must schedule the write.
@@ -224,13 +228,10 @@ export class Partition implements ReplicaEvents {
       append.tellsLogStart = refusal === 'NOT_ENOUGH_REPLICAS'
       return this.#grace.refuse(append, errorCodeOf(refusal))
     }
-    const { validator, clock } = this.#dependencies
-    const limits = batchLimitsAt(this.#settings, clock.wallMs())
-    if (this.#validationQueue.isEmpty && validator.isQuick(batch)) {
-      this.#onVerdict(append, batch, validator.validate(batch, limits))
-      return
-    }
-    const validate = (copy: Buffer): Promise<BatchError | null> => validator.validateInPool(copy, limits)
+    const outcome = this.#validate(batch)
+    const isPending = typeof outcome === 'function'
+    if (!isPending && this.#validationQueue.isEmpty) return this.#onVerdict(append, batch, outcome)
+    const validate = isPending ? outcome : () => Promise.resolve(outcome)
     if (this.#validationQueue.push(append, batch, validate)) return
     this.#grace.refuse(append, RETRY_HERE, 'too many batches wait for their validation')
   }
@@ -348,6 +349,7 @@ export class Partition implements ReplicaEvents {
     this.#closed = true
     this.#closedWith = errorCode
     this.replica.stop()
+    this.#dependencies.schemas.release(this)
     this.#validationQueue.clear((append) => append.fail(errorCode, null))
     this.#verificationQueue?.clear(errorCode)
     this.#early.refuseAll()
@@ -414,10 +416,22 @@ export class Partition implements ReplicaEvents {
     this.#dependencies.stagedWrites.writeSoon()
   }
 
+  #validate(batch: Buffer): Verdict | Validation {
+    const { validator, schemas, clock } = this.#dependencies
+    const { schemaParts } = this.#settings
+    const limits = batchLimitsAt(this.#settings, clock.wallMs())
+    if (schemaParts.length > 0) return schemas.validate(batch, limits, schemas.subjectsOf(this, schemaParts))
+    if (this.#validationQueue.isEmpty && validator.isQuick(batch)) return validator.validate(batch, limits)
+    return (copy) => validator.validateInPool(copy, limits)
+  }
+
   #onVerdict(append: Append, batch: Buffer, verdict: Verdict): void {
     if (verdict === null && append.transaction === null) this.#staged.stage(append, batch)
     else if (verdict === null) (this.#verificationQueue ??= this.#newVerificationQueue()).admit(append, batch)
     else if (verdict instanceof Error) this.#grace.refuse(append, RETRY_HERE, verdict.message)
+    // The batch was stored before its schema was deleted, or before the topic insisted. A refusal would deny that.
+    else if (isAboutSchema(verdict) && this.#staged.isDuplicate(append, batch))
+      this.#staged.stage(append, batch)
     else refuse(append, verdict)
   }
 

@@ -49,6 +49,11 @@ export class StagedAppends {
     return this.#log.checkProducers(batch, undefined, this.#firstSequence(append)).kind === 'refused'
   }
 
+  /** Whether the log has the batch already. */
+  isDuplicate(append: Append, batch: Buffer): boolean {
+    return this.#log.checkProducers(batch, undefined, this.#firstSequence(append)).kind === 'duplicate'
+  }
+
   stage(append: Append, batch: Buffer): void {
     const verdict = this.#log.checkProducers(batch, this.#options.admitProducer, this.#firstSequence(append))
     if (verdict.kind === 'refused') return this.#options.grace.refuseProducer(append, verdict)

@@ -2,7 +2,7 @@
 import { NO_LIMIT, type NodeId, type TimestampMs } from '@millrace/base'
 import { throttledPartitions } from '@millrace/metadata'
 import type { ThrottledPartitions, TopicConfig } from '@millrace/metadata'
-import type { BatchLimits } from '@millrace/record'
+import type { BatchLimits, SchemaRule } from '@millrace/record'
 import type { LogConfig } from '@millrace/storage'
 
 /**
@@ -22,6 +22,8 @@ export interface TopicSettings {
   readonly minInsyncReplicas: number
   /** Batch limits without the timestamp bounds, which depend on the current time. */
   readonly batchLimits: BatchLimits
+  /** The parts of a record that must have a schema of the topic's subject. */
+  readonly schemaParts: readonly SchemaRule['part'][]
   /** How far from the broker's clock timestamps may lie; null: not checked. */
   readonly timestampBeforeMaxMs: number | null
   readonly timestampAfterMaxMs: number | null
@@ -55,6 +57,7 @@ export function topicSettings(config: TopicConfig, brokerId: NodeId): TopicSetti
       maxDecompressedBytes: Math.max(DECOMPRESSED_BYTES_MAX, config['max.message.bytes']),
       requireKey: isCompacted,
     },
+    schemaParts: (['key', 'value'] as const).filter((part) => config[`confluent.${part}.schema.validation`]),
     timestampBeforeMaxMs: checksTimes ? limitOrNull(config['message.timestamp.before.max.ms']) : null,
     timestampAfterMaxMs: checksTimes ? limitOrNull(config['message.timestamp.after.max.ms']) : null,
     logConfig: {

@@ -1,6 +1,6 @@
 /**
- * Queues one partition's batches while the codec pool validates them, along with those that arrive behind them. Batches are
- * appended in order of arrival, however long each validation takes.
+ * Queues one partition's batches while they wait for the codec pool or the schema registry, along with those that arrive
+ * behind them. Batches are appended in order of arrival, however long each validation takes.
  *
  * Owns: copies of the queued batches. Must not know: the log.
  * Invariant: `onVerdict` runs in the order of `push`, never within it.
@@ -10,13 +10,15 @@ import type { BatchError } from '@millrace/record'
 import type { Append } from './append.ts'
 import type { WaitingBytes } from './waiting-bytes.ts'
 
-/** Null if the batch is valid. An `Error` means that the validation itself failed, because its thread died. */
+/** Null if the batch is valid. An `Error` means that the validation itself failed, and that a retry may pass. */
 export type Verdict = BatchError | Error | null
+/** A validation that takes time. It gets the queue's copy of the batch. */
+export type Validation = (copy: Buffer) => Promise<Verdict>
 
 interface QueuedBatch {
   readonly append: Append
   readonly batch: Buffer
-  /** The result of the validation; undefined while the pool is still working on the batch. */
+  /** The result of the validation; undefined while it is under way. */
   verdict: Verdict | undefined
 }
 
@@ -38,7 +40,7 @@ export class ValidationQueue {
   }
 
   /** @returns whether the batch was queued; if so, it was copied */
-  push(append: Append, batch: Buffer, validate: (copy: Buffer) => Promise<BatchError | null>): boolean {
+  push(append: Append, batch: Buffer, validate: Validation): boolean {
     if (!this.#shardBytes.take(batch.length)) return false
     const copy = ownedCopy(batch)
     const queued: QueuedBatch = { append, batch: copy, verdict: undefined }

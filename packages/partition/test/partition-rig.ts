@@ -12,6 +12,8 @@ import type { RequiredAcks } from '../src/append.ts'
 import { BatchValidator } from '../src/batch-validator.ts'
 import type { PartitionObserver } from '../src/partition-observer.ts'
 import { Partition } from '../src/partition.ts'
+import { SchemaValidator } from '../src/schemas/schema-validator.ts'
+import type { RegisteredIds } from '../src/schemas/subject-ids.ts'
 import { StagedWrites } from '../src/staged-writes.ts'
 import { WaitingBytes } from '../src/waiting-bytes.ts'
 import { topicSettings } from '../src/topic-settings.ts'
@@ -63,6 +65,8 @@ export class PartitionRig {
   readonly validations: (() => void)[] = []
   /** The thread of the pool dies of what it is given. */
   diesValidating = false
+  /** The questions to the schema registry, oldest first. */
+  readonly lookUps: { readonly subject: string; answer(found: RegisteredIds | null): void }[] = []
 
   /** @param waitingBytes shared with other partitions */
   constructor(
@@ -82,6 +86,7 @@ export class PartitionRig {
         this.validations.push(() => (dies ? reject(new Error('the thread died')) : resolve(job.run(input)))),
       )
     }
+    const validator = new BatchValidator({ run }, INLINE_BYTES_MAX)
     this.partition = new Partition({
       topic: 'flights',
       topicId: TOPIC_ID,
@@ -94,7 +99,15 @@ export class PartitionRig {
       dependencies: {
         clock: this.time,
         stagedWrites: this.stagedWrites,
-        validator: new BatchValidator({ run }, INLINE_BYTES_MAX),
+        validator,
+        schemas: new SchemaValidator({
+          clock: this.time,
+          timers: this.time,
+          deadlines: this.deadlines,
+          logger,
+          validator,
+          schemaIds: (subject) => new Promise((answer) => this.lookUps.push({ subject, answer })),
+        }),
         waitingBytes,
         admitProducer: () => true,
         logger,

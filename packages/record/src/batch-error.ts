@@ -4,6 +4,7 @@
  * - `corrupt`: CORRUPT_MESSAGE (damaged, so a retry may help)
  * - `invalid-record`: INVALID_RECORD
  * - `invalid-timestamp`: INVALID_TIMESTAMP
+ * - `no-schema`, `unknown-schema` (a record breaks a `SchemaRule`): INVALID_RECORD
  * - `too-large`: MESSAGE_TOO_LARGE
  * - `unsupported-compression`: UNSUPPORTED_COMPRESSION_TYPE
  * - `unsupported-format` (message sets v0 and v1): depends on the API; INVALID_RECORD for Produce
@@ -12,6 +13,8 @@ export type BatchErrorKind =
   | 'corrupt'
   | 'invalid-record'
   | 'invalid-timestamp'
+  | 'no-schema'
+  | 'unknown-schema'
   | 'too-large'
   | 'unsupported-compression'
   | 'unsupported-format'

@@ -3,7 +3,7 @@
  * be readable by every consumer.
  *
  * Uncompressed records are walked by their lengths alone, a few nanoseconds each. Compressed records, and those that
- * must have keys, are walked field by field. A validation that would take long runs as the `batchValidation` job.
+ * must have keys or schemas, are walked field by field. A long validation runs as the `batchValidation` job.
  * Must not know: the partition, its log, the clock.
  */
 import type { TimestampMs } from '@millrace/base'
@@ -15,6 +15,7 @@ import { openRecords } from './record-reader.ts'
 import { Attribute, batchSizeAt, RECORD_BATCH_HEADER_BYTES, RecordBatchView } from './record-batch-view.ts'
 import type { RecordCursor } from './record-cursor.ts'
 import { walkLengths } from './record-cursor.ts'
+import { type SchemaProblem, schemaProblem, schemaRemedy, type SchemaRule } from './schema-rule.ts'
 
 export interface BatchLimits {
   /** Size limit of the batch as received (`max.message.bytes`). */
@@ -23,6 +24,8 @@ export interface BatchLimits {
   readonly maxDecompressedBytes: number
   /** Compacted topics: a record without key is refused. */
   readonly requireKey?: boolean
+  /** The schemas that keys or values must have. */
+  readonly schemas?: readonly SchemaRule[]
   /** Only the broker itself writes control batches. */
   readonly allowControl?: boolean
   /** Records with an earlier time are refused; for `message.timestamp.before.max.ms`. */
@@ -39,6 +42,8 @@ const KNOWN_ATTRIBUTES =
  * Real clients put fewer records than this into a batch.
  */
 const RECORD_ERRORS_MAX = 10_000
+/** Only the first refused records get advice, because it is long. */
+const REMEDIES_MAX = 100
 
 const view = new RecordBatchView(Buffer.alloc(RECORD_BATCH_HEADER_BYTES))
 
@@ -112,7 +117,8 @@ function timeProblem(timestamp: number, limits: BatchLimits): string | null {
 /** @returns the greatest timestamp delta, or what is wrong */
 function checkRecords(limits: BatchLimits): BatchError | number {
   const start = view.position + RECORD_BATCH_HEADER_BYTES
-  const lengthsSuffice = limits.requireKey !== true && limits.minTimestamp === undefined
+  const lengthsSuffice =
+    limits.requireKey !== true && limits.minTimestamp === undefined && limits.schemas === undefined
   if (view.compression === CompressionType.none && lengthsSuffice) {
     const latestDelta = walkLengths(view.bytes, start, view.end, view.recordCount)
     if (typeof latestDelta === 'object') return latestDelta
@@ -130,7 +136,9 @@ function checkRecords(limits: BatchLimits): BatchError | number {
 function walkFields(cursor: RecordCursor, limits: BatchLimits): BatchError | number {
   const { baseTimestamp } = view
   const errors: RecordError[] = []
+  const { schemas } = limits
   let hasBadTime = false
+  let badSchema: SchemaProblem['kind'] | undefined
   let latest = -Infinity
   while (cursor.next() && errors.length < RECORD_ERRORS_MAX) {
     if (cursor.timestampDelta > latest) latest = cursor.timestampDelta
@@ -139,13 +147,18 @@ function walkFields(cursor: RecordCursor, limits: BatchLimits): BatchError | num
     if (badTime !== null) hasBadTime = true
     const message = lacksKey ? 'a compacted topic takes no record without key' : badTime
     if (message !== null) errors.push({ recordIndex: cursor.index, message })
+    const problem = message === null && schemas !== undefined ? schemaProblem(cursor, schemas) : null
+    if (problem === null) continue
+    const remedy = errors.length < REMEDIES_MAX ? `. ${schemaRemedy(problem)}` : ''
+    errors.push({ recordIndex: cursor.index, message: problem.message + remedy })
+    if (badSchema !== 'unknown-schema') badSchema = problem.kind
   }
   if (cursor.error !== null) return cursor.error
   const [first] = errors
   if (first === undefined) return latest
   const others = errors.length === 1 ? '' : ` (the first of ${errors.length} refused records)`
-  // As in Kafka, a bad timestamp takes precedence over other errors.
-  const kind = hasBadTime ? 'invalid-timestamp' : 'invalid-record'
+  // Schemas come first, because the caller may yet find an unknown id. Then, as in Kafka, comes a bad timestamp.
+  const kind = badSchema ?? (hasBadTime ? 'invalid-timestamp' : 'invalid-record')
   return { ...batchError(kind, `${first.message}${others}`, first.recordIndex), recordErrors: errors }
 }
 

@@ -45,6 +45,7 @@ export {
   markerOf,
   parseEndTxnMarker,
 } from './end-txn-marker.ts'
+export type { SchemaRule } from './schema-rule.ts'
 export { addToSequence, followsSequence, NO_SEQUENCE, subtractFromSequence } from './sequence.ts'
 export {
   findByTimestamp,

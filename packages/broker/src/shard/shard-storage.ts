@@ -4,7 +4,7 @@
  * Must not know: requests, connections.
  */
 import type { DiskError } from '@millrace/base'
-import { BatchValidator, StagedWrites, WaitingBytes } from '@millrace/partition'
+import { BatchValidator, SchemaValidator, StagedWrites, WaitingBytes } from '@millrace/partition'
 import type { ReplicaDependencies } from '@millrace/partition'
 import { Journal } from '@millrace/storage'
 import type { ShardCoordinators } from '../coordinator/shard-coordinators.ts'
@@ -67,8 +67,9 @@ export class ShardStorage {
   }
 
   #newHost(replicas: ReplicaDependencies): PartitionHost {
-    const { start, env, topics, supervisor } = this.#context
+    const { start, env, topics, supervisor, deadlines } = this.#context
     const { config, startingPoints } = start
+    const validator = new BatchValidator(env.jobs, config.inlineValidationBytesMax)
     return new PartitionHost({
       env,
       config,
@@ -87,7 +88,15 @@ export class ShardStorage {
       dependencies: {
         clock: env.clock,
         stagedWrites: this.stagedWrites,
-        validator: new BatchValidator(env.jobs, config.inlineValidationBytesMax),
+        validator,
+        schemas: new SchemaValidator({
+          clock: env.clock,
+          timers: env.timers,
+          logger: env.log,
+          deadlines,
+          validator,
+          schemaIds: (subject) => supervisor.schemaIds(subject),
+        }),
         waitingBytes: new WaitingBytes(undefined, verificationsMax(config.shardHeapBytes ?? Infinity)),
         admitProducer: (partition, isKnown) => {
           if (!isKnown) this.#coordinators().makeRoomSoon()

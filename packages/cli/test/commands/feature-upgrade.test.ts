@@ -14,8 +14,8 @@ test('a held level stays until `feature upgrade`, and what needs a higher one na
   const cli = (args: string) => callCli([...args.split(' '), '--bootstrap', cluster.bootstrap])
   const setQuota = 'quota set --user billing --produce-rate 1MB'
 
-  expect((await cli('feature upgrade --dry-run')).stdout).toBe('millrace.version can rise from 0 to 2\n')
-  expect((await cli('feature describe')).stdout).toMatch(/millrace\.version +0 +2\n/)
+  expect((await cli('feature upgrade --dry-run')).stdout).toBe('millrace.version can rise from 0 to 3\n')
+  expect((await cli('feature describe')).stdout).toMatch(/millrace\.version +0 +3\n/)
   for (const command of [setQuota, 'acl add shop --producer --topic orders']) {
     const { stderr } = await cli(command)
     expect(stderr).toMatch(/need millrace\.version 2.*`millrace feature upgrade`/)
@@ -23,23 +23,23 @@ test('a held level stays until `feature upgrade`, and what needs a higher one na
   }
   expect(await cli('feature upgrade --level 9')).toMatchObject({
     code: 1,
-    stderr: expect.stringContaining('only up to 2'),
+    stderr: expect.stringContaining('only up to 3'),
   })
 
   expect(JSON.parse((await cli('feature upgrade --output json')).stdout)).toEqual({
     name: 'millrace.version',
     previousLevel: 0,
-    level: 2,
+    level: 3,
     dryRun: false,
   })
   expect(JSON.parse((await cli('feature describe --output json')).stdout)).toEqual([
-    { name: 'millrace.version', level: 2, supportedLevelMax: 2 },
+    { name: 'millrace.version', level: 3, supportedLevelMax: 3 },
     { name: 'transaction.version', level: 2, supportedLevelMax: 2 },
   ])
   expect((await cli(setQuota)).code).toBe(0)
-  expect((await cli('feature upgrade')).stdout).toBe('millrace.version is at 2 already\n')
+  expect((await cli('feature upgrade')).stdout).toBe('millrace.version is at 3 already\n')
   expect(await cli('feature upgrade --level 1')).toMatchObject({
     code: 1,
-    stderr: expect.stringContaining("can't fall from 2 to 1"),
+    stderr: expect.stringContaining("can't fall from 3 to 1"),
   })
 })

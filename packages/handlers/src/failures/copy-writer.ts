@@ -149,6 +149,8 @@ function remedyFor(topic: string, error: MillraceError): string | null {
   if (isTooLarge(error)) return `Raise max.message.bytes of ${topic}`
   if (error.code.endsWith('AUTHORIZATION_FAILED'))
     return `Allow this client to describe and write to ${topic}`
+  if (error.code === 'INVALID_RECORD' && error.message.includes('.schema.validation'))
+    return `Copies keep the schema ids of their source: turn off schema validation for ${topic}`
   if (error.code === 'INVALID_RECORD' || error.code === 'CORRUPT_MESSAGE')
     return `A compacted topic needs keys: set cleanup.policy of ${topic} to delete`
   return error instanceof BrokerError ? `Check the configs of ${topic}` : null

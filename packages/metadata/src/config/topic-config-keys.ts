@@ -1,6 +1,6 @@
 /**
- * Every configuration key that a topic may have, with Kafka's names, meanings and defaults (Kafka 4.2), and one of our
- * own, `flush.policy`. If a key is accepted only for compatibility and has no effect, its description says so.
+ * Every configuration key that a topic may have, with Kafka's names, meanings and defaults (Kafka 4.2), two of
+ * Confluent's, and our own `flush.policy`. If a key has no effect, its description says so.
  */
 import {
   booleanKey,
@@ -34,6 +34,14 @@ export const topicConfigKeys = {
     text: "The broker always keeps batches as their producer compressed them, which is what 'producer' means. Other values are accepted, but have no effect.",
   }),
   'compression.zstd.level': intKey({ default: 3, min: -131_072, max: 22, text: NO_EFFECT }),
+  'confluent.key.schema.validation': booleanKey({
+    default: false,
+    text: "Whether a record is refused unless its key is null or has a schema id of the subject TOPIC-key in this cluster's registry. Only the id is checked. A deleted schema passes for up to 5 more seconds. Apache Kafka does not have this key.",
+  }),
+  'confluent.value.schema.validation': booleanKey({
+    default: false,
+    text: "Whether a record is refused unless its value is null or has a schema id of the subject TOPIC-value in this cluster's registry. Only the id is checked. A deleted schema passes for up to 5 more seconds. Apache Kafka does not have this key.",
+  }),
   'delete.retention.ms': longKey({
     default: DAY_MS,
     min: 0,

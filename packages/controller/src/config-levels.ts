@@ -1,0 +1,25 @@
+/** Keeps topic keys out of the metadata until every node knows them. An older leader would ignore such a key. */
+import { featureLevel, type MetadataImage, needsLevel, topicConfigTable } from '@millrace/metadata'
+import { ErrorCode } from '@millrace/protocol'
+import { type Refusal, refusal } from './decision.ts'
+
+const SCHEMA_VALIDATION_LEVEL = 3
+const SCHEMA_VALIDATION_KEYS = [
+  'confluent.key.schema.validation',
+  'confluent.value.schema.validation',
+] as const
+
+/**
+ * Refuses a key that the cluster's level does not allow. If the key is just set to its default, it is removed from
+ * `entries` instead, because some tools write back all that DescribeConfigs gave them.
+ * @param entries a topic's valid entries
+ */
+export function fitToLevel(entries: Map<string, string>, image: MetadataImage): Refusal | null {
+  if (featureLevel(image) >= SCHEMA_VALIDATION_LEVEL) return null
+  for (const name of SCHEMA_VALIDATION_KEYS) {
+    if (entries.has(name) && topicConfigTable.resolve(entries)[name])
+      return refusal(ErrorCode.INVALID_CONFIG, needsLevel(`Topics with ${name}`, SCHEMA_VALIDATION_LEVEL))
+    entries.delete(name)
+  }
+  return null
+}

@@ -1,0 +1,109 @@
+/**
+ * One shard's copy of the ids of a subject. Batches drive the look-ups, so an idle topic causes none.
+ *
+ * Owns: the ids, and the pace of look-ups. Must not know: batches, how the registry is read.
+ * Invariants: a look-up begins at least `PAUSE_MS` after the last one ended or timed out. An answer never replaces the
+ * answer to a later look-up.
+ */
+import type { Clock, Logger } from '@millrace/base'
+import type { SchemaRule } from '@millrace/record'
+import type { Deadlines } from '../deadlines.ts'
+
+export interface RegisteredIds {
+  readonly ids: readonly number[]
+  readonly guids: readonly string[]
+}
+
+export interface SubjectDependencies {
+  readonly clock: Clock
+  readonly deadlines: Deadlines
+  readonly logger: Logger
+  /** The subject's schemas as of the call, or later; null if the registry can't be read now. */
+  schemaIds(subject: string): Promise<RegisteredIds | null>
+}
+
+/** Older ids are looked up before they are used. So a deleted schema passes for at most this long. */
+const TRUSTED_MS = 5000
+/** Older ids are looked up in the background. That ends within `TRUSTED_MS`, so a busy topic never waits. */
+const REFRESH_MS = 2000
+const LOOK_UP_MS_MAX = 2000
+const PAUSE_MS = 100
+
+export class SubjectIds {
+  readonly #dependencies: SubjectDependencies
+  #rule: SchemaRule
+  /** The start of the look-up that gave `#rule`. */
+  #askedAtMs = -Infinity
+  /** The end of the last look-up if it failed. */
+  #failedAtMs = -Infinity
+  /** Whether a look-up or the pause after it is under way. */
+  #isBusy = false
+  /** The result of the look-up that has yet to begin; null if none is wanted. */
+  #next: Promise<boolean> | null = null
+  #beginNext: (() => void) | null = null
+
+  constructor(topic: string, part: SchemaRule['part'], dependencies: SubjectDependencies) {
+    this.#dependencies = dependencies
+    this.#rule = { part, subject: `${topic}-${part}`, ids: new Set() }
+  }
+
+  get rule(): SchemaRule {
+    return this.#rule
+  }
+
+  /** Whether `rule` may accept a batch now, because it is recent or nothing better can be had. Keeps it that way. */
+  use(): boolean {
+    const ageMs = this.#dependencies.clock.monoMs() - Math.max(this.#askedAtMs, this.#failedAtMs)
+    if (ageMs >= TRUSTED_MS) return false
+    if (ageMs >= REFRESH_MS && !this.#isBusy) void this.#lookUp()
+    return true
+  }
+
+  /** @returns whether `rule` now has every schema that was registered before this call. Never rejects */
+  refresh(): Promise<boolean> {
+    // A look-up that is under way may have begun before the registration, so only the next one counts.
+    const result = this.#isBusy ? this.#lookUpNext() : this.#lookUp()
+    // During an outage, a batch that waits would hold up the good batches behind it.
+    const isDown = this.#dependencies.clock.monoMs() - this.#failedAtMs < TRUSTED_MS
+    return isDown ? Promise.resolve(false) : result
+  }
+
+  #lookUpNext(): Promise<boolean> {
+    return (this.#next ??= new Promise((resolve) => (this.#beginNext = () => resolve(this.#lookUp()))))
+  }
+
+  async #lookUp(): Promise<boolean> {
+    const { clock, deadlines, logger } = this.#dependencies
+    this.#isBusy = true
+    this.#next = this.#beginNext = null
+    const failure = await new Promise<string | null>((resolve) => {
+      const deadline = deadlines.after(LOOK_UP_MS_MAX, () => resolve(`no answer in ${LOOK_UP_MS_MAX} ms`))
+      void this.#ask()
+        .then(resolve, (error: unknown) => resolve(String(error)))
+        .then(() => deadlines.cancel(deadline))
+    })
+    if (failure !== null && this.#failedAtMs === -Infinity)
+      logger.warn(
+        { subject: this.#rule.subject, reason: failure },
+        'schema ids could not be looked up: known ids pass, and producers of other ids must retry',
+      )
+    this.#failedAtMs = failure === null ? -Infinity : clock.monoMs()
+    deadlines.after(PAUSE_MS, () => {
+      this.#isBusy = false
+      this.#beginNext?.()
+    })
+    return failure === null
+  }
+
+  /** Also keeps an answer that comes too late, or a slow registry would let no new schema in. @returns why it failed */
+  async #ask(): Promise<string | null> {
+    const askedAtMs = this.#dependencies.clock.monoMs()
+    const found = await this.#dependencies.schemaIds(this.#rule.subject)
+    if (found === null) return "the registry can't be read"
+    if (askedAtMs < this.#askedAtMs) return null
+    const guids = found.guids.map((guid) => guid.replaceAll('-', '').toLowerCase())
+    this.#rule = { ...this.#rule, ids: new Set([...found.ids, ...guids]) }
+    this.#askedAtMs = askedAtMs
+    return null
+  }
+}
