@@ -5,3 +5,4 @@ export { ExactNumber, isJsonObject, ownValue, parseJson, printJson, setOwnValue 
 export type { JsonObject, JsonValue } from './json-text.ts'
 export { formatOf } from './format-of.ts'
 export { formatTask } from './format-task.job.ts'
+export { WorkBudget } from './work-budget.ts'

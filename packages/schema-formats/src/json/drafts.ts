@@ -1,0 +1,76 @@
+/** The drafts of JSON Schema, and the check of a schema against its draft. */
+import { Ajv, type ValidateFunction } from 'ajv'
+import { Ajv2019 } from 'ajv/dist/2019.js'
+import { Ajv2020 } from 'ajv/dist/2020.js'
+import { InvalidSchemaError } from '../schema-format.ts'
+import { clipped, isObject, quoted } from './plain-value.ts'
+
+/** Draft 6 counts as draft 7, which only added keywords. */
+export type Draft = 4 | 7 | 2019 | 2020
+
+const DRAFTS = new Map<string, Draft>([
+  ['draft-04/', 4],
+  ['draft-06/', 7],
+  ['draft-07/', 7],
+  ['', 7],
+  ['draft/2019-09/', 2019],
+  ['draft/2020-12/', 2020],
+])
+const OPTIONS = { strict: false, validateFormats: false, validateSchema: false, code: { optimize: false } }
+const validators = new Map<Draft, ValidateFunction>()
+
+/** Checks a schema. Without `$schema`, which pydantic omits, it has the newest draft in which it is valid. */
+export function checkedDraftOf(schema: unknown, place: string): Draft {
+  const draft =
+    declaredDraftOf(schema) ?? ([2020, 2019, 7, 4] as const).find((each) => validatorOf(each)(schema)) ?? 7
+  checkAgainst(draft, schema, place)
+  return draft
+}
+
+export function checkAgainst(draft: Draft, schema: unknown, place: string): void {
+  const validate = validatorOf(draft)
+  if (validate(schema)) return
+  const error = validate.errors!.reduce((a, b) => (b.instancePath.length > a.instancePath.length ? b : a))
+  const allowed = error.params['allowedValues'] as string[] | undefined
+  const problem = allowed ? `must be one of ${allowed.join(', ')}` : error.message
+  throw new InvalidSchemaError(
+    `${clipped(place + error.instancePath)} ${problem} (JSON Schema draft ${draft})`,
+  )
+}
+
+/** Compiles the checks of the usual drafts now, instead of at their first use. */
+export function prepareDrafts(): void {
+  validatorOf(7)
+  validatorOf(2020)
+}
+
+function declaredDraftOf(schema: unknown): Draft | undefined {
+  const uri = isObject(schema) ? schema['$schema'] : undefined
+  if (uri === undefined) return undefined
+  const match = typeof uri === 'string' ? /^https?:\/\/json-schema\.org\/(.*)schema#?$/.exec(uri) : null
+  const draft = match === null ? undefined : DRAFTS.get(match[1]!)
+  if (draft !== undefined) return draft
+  throw new InvalidSchemaError(`$schema ${quoted(uri)} is none of the drafts 4, 6, 7, 2019-09 and 2020-12`)
+}
+
+function validatorOf(draft: Draft): ValidateFunction {
+  if (!validators.has(draft)) validators.set(draft, compile(draft))
+  return validators.get(draft)!
+}
+
+function compile(draft: Draft): ValidateFunction {
+  if (draft === 2020) return new Ajv2020(OPTIONS).getSchema('https://json-schema.org/draft/2020-12/schema')!
+  if (draft === 2019) return new Ajv2019(OPTIONS).getSchema('https://json-schema.org/draft/2019-09/schema')!
+  const meta = new Ajv(OPTIONS).schemas['http://json-schema.org/draft-07/schema']!.schema as {
+    properties: Record<string, unknown>
+  }
+  const properties = {
+    ...meta.properties,
+    // Many schemas of the older drafts use the newer name.
+    $defs: meta.properties['definitions'],
+    // ajv would look for duplicates, in quadratic time.
+    enum: { type: 'array' },
+    ...(draft === 4 && { exclusiveMinimum: { type: 'boolean' }, exclusiveMaximum: { type: 'boolean' } }),
+  }
+  return new Ajv({ ...OPTIONS, meta: false }).compile({ ...meta, properties })
+}

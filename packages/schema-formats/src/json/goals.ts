@@ -1,0 +1,51 @@
+/**
+ * The comparisons of properties and items. Each is made once, and a recursive schema needs no deep stack.
+ *
+ * A goal counts as met until it fails; then the goals that relied on it are checked again. This is sound because values
+ * are finite, and a goal relies only on goals about smaller values.
+ */
+import type { Findings } from './proof.ts'
+
+interface Goal {
+  readonly check: () => Findings
+  readonly dependents: Set<Goal>
+  findings: Findings
+}
+
+export class Goals {
+  readonly #goals = new Map<string, Goal>()
+  readonly #due = new Set<Goal>()
+  #current: Goal | undefined
+
+  /** The final findings of a check that asks for goals. */
+  settle(check: () => Findings): Findings {
+    const root: Goal = { check, dependents: new Set(), findings: [] }
+    this.#due.add(root)
+    for (const goal of this.#due) {
+      this.#due.delete(goal)
+      if (goal.findings.length === 0) this.#run(goal)
+    }
+    return root.findings
+  }
+
+  /** The findings so far. @param later leaves a new goal until the stack is empty */
+  ask(key: string, check: () => Findings, later: boolean): Findings {
+    let goal = this.#goals.get(key)
+    if (goal === undefined) {
+      goal = { check, dependents: new Set(), findings: [] }
+      this.#goals.set(key, goal)
+      if (later) this.#due.add(goal)
+      else this.#run(goal)
+    }
+    if (goal.findings.length === 0) goal.dependents.add(this.#current!)
+    return goal.findings
+  }
+
+  #run(goal: Goal): void {
+    const outer = this.#current
+    this.#current = goal
+    goal.findings = goal.check()
+    this.#current = outer
+    if (goal.findings.length > 0) for (const dependent of goal.dependents) this.#due.add(dependent)
+  }
+}

@@ -1,0 +1,213 @@
+/**
+ * Proves that a reader's schema accepts every value of a writer's. It refuses what it can't prove.
+ *
+ * The writer's values are split by kind, and compared with each keyword of the reader. They are split further, by the
+ * writer's unions and listed values, only if that fails. So unions that have nothing to do with a change cost nothing.
+ */
+import type { CompatibilityPolicy } from '@millrace/registry'
+import { WorkBudget } from '../work-budget.ts'
+import { arrayFindings, tupleLengthOf } from './array-rules.ts'
+import { Goals } from './goals.ts'
+import { logicFindings } from './logic-rules.ts'
+import { objectFindings } from './object-rules.ts'
+import { ALL_KINDS, KINDS, NUMBERS } from './plain-value.ts'
+import { type Findings, gather, type Proof, type Rigor } from './proof.ts'
+import { Sameness } from './sameness.ts'
+import { numberFindings, sizeFindings, stringFindings, typeFindings, valueFindings } from './scalar-rules.ts'
+import { ANYTHING, literalOf, NOTHING, partsOf, type SchemaNode } from './schema-node.ts'
+import { unevaluatedFindings, withUnevaluated } from './unevaluated-rules.ts'
+import { UnionIndex } from './union-index.ts'
+import { Written } from './written.ts'
+
+const STEPS_MAX = 10_000_000
+/** The number of the writer's independent choices that are combined with each other. */
+const COMBINED_CHOICES_MAX = 8
+/** Past this depth of the stack, new goals wait. */
+const EAGER_DEPTH_MAX = 40
+const DEPTH_MAX = 400
+
+export function inclusionFindings(
+  writer: SchemaNode,
+  reader: SchemaNode,
+  policy: CompatibilityPolicy,
+): Findings {
+  const shared = new SharedState()
+  const proof = new Inclusion(policy, shared)
+  return shared.goals.settle(() => proof.inner([writer], reader))
+}
+
+/** The state that a proof shares with its exact counterpart. */
+class SharedState {
+  readonly budget = new WorkBudget(STEPS_MAX)
+  readonly same = new Sameness(this.budget)
+  readonly goals = new Goals()
+  readonly unions = new Map<string, SchemaNode>()
+  readonly indexes = new Map<readonly SchemaNode[], UnionIndex>()
+  readonly #ids = new Map<SchemaNode, number>()
+  depth = 0
+
+  keyOf(nodes: readonly SchemaNode[]): string {
+    this.budget.spend(4 * nodes.length)
+    for (const node of nodes) if (!this.#ids.has(node)) this.#ids.set(node, this.#ids.size)
+    return [...new Set(nodes.map((node) => this.#ids.get(node)!))].sort((a, b) => a - b).join()
+  }
+
+  deeper(check: () => Findings): Findings {
+    this.depth += 1
+    this.budget.spend(this.depth > DEPTH_MAX ? Infinity : 10)
+    const findings = check()
+    this.budget.spend(10 * findings.length)
+    this.depth -= 1
+    return findings
+  }
+}
+
+class Inclusion implements Proof {
+  readonly rigor: Rigor
+  readonly exact: Proof
+  readonly budget: WorkBudget
+  readonly same: Sameness
+  readonly #shared: SharedState
+
+  constructor(rigor: Rigor, shared: SharedState) {
+    this.rigor = rigor
+    this.exact = rigor === 'EXACT' ? this : new Inclusion('EXACT', shared)
+    this.budget = shared.budget
+    this.same = shared.same
+    this.#shared = shared
+  }
+
+  inner(writer: readonly SchemaNode[], reader: SchemaNode): Findings {
+    if (reader === ANYTHING || writer.some((node) => node === NOTHING || this.same.holds(node, reader)))
+      return []
+    const shared = this.#shared
+    const key = `${this.rigor} ${shared.keyOf(writer)} ${shared.keyOf([reader])}`
+    return shared.goals.ask(key, () => this.whole(writer, reader), shared.depth > EAGER_DEPTH_MAX)
+  }
+
+  whole(writer: readonly SchemaNode[], reader: SchemaNode): Findings {
+    const kinds = partsOf(writer, this.budget).reduce((common, part) => common & part.kinds, ALL_KINDS)
+    return gather(Object.values(KINDS), (kind) =>
+      kind & kinds ? this.byCases(new Written(kind, this.budget).and(writer), reader) : [],
+    )
+  }
+
+  byCases(written: Written | null, reader: SchemaNode): Findings {
+    if (written === null) return []
+    return gather(this.#changedPartsOf(written, reader), (part) => {
+      const { choices } = written.known
+      const passes = (subset: Written): boolean => this.#split(subset, part, 0).length === 0
+      if (choices.length > 1 && choices.some((choice) => passes(written.postponing(choice)))) return []
+      return this.#split(written, part, 0)
+    })
+  }
+
+  directly(written: Written, reader: SchemaNode): Findings {
+    return gather(this.#changedPartsOf(written, reader), (part) => this.#compare(written, part))
+  }
+
+  anyOf(alternatives: readonly SchemaNode[]): SchemaNode {
+    if (alternatives.length === 1) return alternatives[0]!
+    const { unions } = this.#shared
+    const key = this.#shared.keyOf(alternatives)
+    if (!unions.has(key)) unions.set(key, { kinds: ALL_KINDS, anyOf: alternatives })
+    return unions.get(key)!
+  }
+
+  indexOf(members: readonly SchemaNode[]): UnionIndex {
+    const { indexes } = this.#shared
+    if (!indexes.has(members)) indexes.set(members, new UnionIndex(members, this.budget))
+    return indexes.get(members)!
+  }
+
+  #changedPartsOf(written: Written, reader: SchemaNode): SchemaNode[] {
+    // Most parts keep their position, so that one is tried first.
+    return partsOf([reader], this.budget).filter(
+      (part, index) =>
+        !this.same.holds(written.known.parts[index], part) &&
+        !written.parts.some((own) => this.same.holds(own, part)),
+    )
+  }
+
+  /** @param combined the number of choices that were made while others were open */
+  #split(written: Written | null, part: SchemaNode, combined: number): Findings {
+    if (written === null) return []
+    const findings = this.#compare(written, part)
+    if (findings.length === 0 || this.#isEmpty(written)) return []
+    if ((part === NOTHING || combined > 0) && this.#needsImpossibleMember(written)) return []
+    const { choices } = written.known
+    if (choices.length === 0 || combined === COMBINED_CHOICES_MAX)
+      return this.#byValues(written, part, findings)
+    return this.#shared.deeper(() => {
+      for (const member of choices[0]!.members) {
+        const subset = written.taking(member)
+        if (subset?.parts.some((own) => this.same.holds(own, part))) continue
+        const found = this.#split(subset, part, combined + (choices.length > 1 ? 1 : 0))
+        if (found.length > 0) return found
+      }
+      return []
+    })
+  }
+
+  /** Tries the listed values one by one. @param findings those of all values together */
+  #byValues(written: Written, part: SchemaNode, findings: Findings): Findings {
+    const values = written.values()
+    if (values === undefined) return findings
+    const isUnion = part.anyOf !== undefined || part.oneOf !== undefined
+    // A value that the reader does not list ends the search, so such values come first.
+    const unlisted = [...values.keys()].filter((key) => part.values?.has(key) === false)
+    for (const key of new Set([...unlisted, ...values.keys()])) {
+      const single = written.and([literalOf(values.get(key), this.budget)])!
+      const found = this.#compare(single, part)
+      if (found.length > 0 && !this.#isEmpty(single)) return isUnion ? found : findings
+    }
+    return []
+  }
+
+  /** Applies all keywords of one node but its `allOf`. */
+  #compare(written: Written, part: SchemaNode): Findings {
+    return this.#shared.deeper(() => {
+      if (!(part.kinds & written.kind)) return typeFindings(written, part)
+      return [
+        ...valueFindings(written, part),
+        ...this.#kindFindings(written, part),
+        ...logicFindings(this, written, part),
+      ]
+    })
+  }
+
+  #kindFindings(written: Written, part: SchemaNode): Findings {
+    const { kind } = written
+    if (kind === KINDS.null || kind === KINDS.boolean) return []
+    if (kind & NUMBERS) return numberFindings(this, written, part)
+    if (kind === KINDS.string) return [...sizeFindings(written, part), ...stringFindings(this, written, part)]
+    const known = withUnevaluated(this, written)
+    const compare = kind === KINDS.array ? arrayFindings : objectFindings
+    return [
+      ...sizeFindings(known, part),
+      ...compare(this, known, part),
+      ...unevaluatedFindings(this, known, part),
+    ]
+  }
+
+  #isEmpty(written: Written): boolean {
+    if (written.hasContradictoryBounds() || written.values()?.size === 0) return true
+    // The exclusions are dropped, or each would be tried again within the others.
+    return written.known.excluded.some(
+      (node) => this.exact.directly(written.with({ excluded: [] }), node).length === 0,
+    )
+  }
+
+  /** Whether the values need a property or an item that can have no value. */
+  #needsImpossibleMember(written: Written): boolean {
+    const isImpossible = (nodes: SchemaNode[]): boolean => this.exact.inner(nodes, NOTHING).length === 0
+    if (written.kind === KINDS.array) {
+      const count = Math.min(written.size().min, tupleLengthOf(written) + 1)
+      for (let index = 0; index < count; index += 1) if (isImpossible(written.item(index))) return true
+    }
+    if (written.kind !== KINDS.object) return false
+    for (const part of written.parts)
+      for (const name of part.required ?? []) if (isImpossible(written.certainProperty(name))) return true
+    return false
+  }
+}

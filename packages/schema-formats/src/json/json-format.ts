@@ -1,0 +1,48 @@
+/** JSON Schema for the registry: drafts 4, 6, 7, 2019-09 and 2020-12. No `$ref` is fetched, and no `pattern` is run. */
+import type { Incompatibility, SchemaChange, SchemaFormat } from '../schema-format.ts'
+import { inclusionFindings } from './inclusion.ts'
+import { clipped } from './plain-value.ts'
+import { SchemaDocuments } from './schema-documents.ts'
+import { schemaGraphOf } from './schema-graph.ts'
+import { canonicalTextOf } from './schema-text.ts'
+
+// Serdes and tools read schemas through the same graph.
+export { prepareDrafts } from './drafts.ts'
+export { ALL_KINDS, clipped, isMultiple, isObject, keyOf, kindOf, KINDS, typeNamesOf } from './plain-value.ts'
+export { SchemaDocuments } from './schema-documents.ts'
+export { schemaGraphOf } from './schema-graph.ts'
+export {
+  childrenOf,
+  defaultOf,
+  LIST_KEYWORDS,
+  MAP_KEYWORDS,
+  SCALAR_KEYWORDS,
+  type SchemaNode,
+  SINGLE_KEYWORDS,
+} from './schema-node.ts'
+
+export const jsonFormat: SchemaFormat = {
+  canonical(source, normalize) {
+    schemaGraphOf(source)
+    return canonicalTextOf(source.text, normalize)
+  },
+  compare,
+  importsOf: (text) => [...(new SchemaDocuments({ text, imports: [] }).uses().get('') ?? [])],
+}
+
+function compare({ older, newer, direction, policy }: SchemaChange): Incompatibility[] {
+  const [before, after] = [schemaGraphOf(older), schemaGraphOf(newer)]
+  const backward = direction === 'BACKWARD'
+  const [writer, reader] = backward ? [before, after] : [after, before]
+  const [writerAge, readerAge] = backward ? ['old', 'new'] : ['new', 'old']
+  const findings = inclusionFindings(writer, reader, policy)
+  const lenientPasses =
+    policy === 'STRICT' && findings.length > 0 && inclusionFindings(writer, reader, 'LENIENT').length === 0
+  const otherwise = lenientPasses ? ', or set compatibilityPolicy to LENIENT, which allows this change' : ''
+  return findings.map((finding) => ({
+    rule: finding.rule,
+    path: clipped(((after.title ?? '') + finding.path).replace(/^\./, '') || '(root)'),
+    problem: `the ${readerAge} schema ${finding.reader}, but the ${writerAge} schema ${finding.writer}`,
+    remedy: (backward ? finding.widen : finding.narrow) + otherwise,
+  }))
+}

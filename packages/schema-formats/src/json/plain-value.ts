@@ -1,0 +1,72 @@
+/** Values as `JSON.parse` gives them. */
+
+export type PlainObject = Readonly<Record<string, unknown>>
+
+/** Every value is of exactly one kind. A set of kinds is the sum of their bits. */
+export const KINDS = {
+  null: 1,
+  boolean: 2,
+  integer: 4,
+  fraction: 8,
+  string: 16,
+  array: 32,
+  object: 64,
+} as const
+export const NUMBERS = KINDS.integer | KINDS.fraction
+export const ALL_KINDS = 127
+
+const SHOWN_LENGTH_MAX = 200
+
+export function isObject(value: unknown): value is PlainObject {
+  return typeof value === 'object' && value !== null && !Array.isArray(value)
+}
+
+export function kindOf(value: unknown): number {
+  if (value === null) return KINDS.null
+  if (Array.isArray(value)) return KINDS.array
+  if (typeof value === 'number') return Number.isInteger(value) ? KINDS.integer : KINDS.fraction
+  return KINDS[typeof value as 'boolean' | 'string' | 'object']
+}
+
+/** The names that the keyword `type` has for a set of kinds. */
+export function typeNamesOf(kinds: number): string[] {
+  const named = kinds & KINDS.fraction ? kinds & ~KINDS.integer : kinds
+  return Object.entries(KINDS)
+    .filter(([, kind]) => named & kind)
+    .map(([name]) => (name === 'fraction' ? 'number' : name))
+}
+
+/** Equal values have equal keys. */
+export function keyOf(value: unknown): string {
+  if (Array.isArray(value)) return `[${value.map(keyOf).join(',')}]`
+  if (!isObject(value)) return typeof value === 'string' ? JSON.stringify(value) : String(value)
+  const names = Object.keys(value).sort()
+  return `{${names.map((name) => `${JSON.stringify(name)}:${keyOf(value[name])}`).join(',')}}`
+}
+
+/** Divides the decimal numbers as they are written: in binary, 19.99 is no multiple of 0.01. */
+export function isMultiple(value: number, divisor: number): boolean {
+  if (Number.isSafeInteger(value) && Number.isSafeInteger(divisor)) return value % divisor === 0
+  if (!Number.isFinite(value) || !Number.isFinite(divisor)) return value === divisor
+  const [a, b] = [decimalOf(value), decimalOf(divisor)]
+  const scale = 10n ** BigInt(Math.abs(a.exponent - b.exponent))
+  return (a.exponent >= b.exponent ? (a.digits * scale) % b.digits : a.digits % (b.digits * scale)) === 0n
+}
+
+function decimalOf(value: number): { digits: bigint; exponent: number } {
+  const [mantissa, exponent] = Math.abs(value).toExponential().split('e') as [string, string]
+  const digits = mantissa.replace('.', '')
+  return { digits: BigInt(digits), exponent: Number(exponent) - digits.length + 1 }
+}
+
+/** A value, short enough for a message. */
+export function quoted(value: unknown): string {
+  return clipped(JSON.stringify(typeof value === 'string' ? clipped(value) : value))
+}
+
+/** A text, short enough for a message, and without control characters. */
+export function clipped(text: string): string {
+  const half = SHOWN_LENGTH_MAX / 2
+  const short = text.length > SHOWN_LENGTH_MAX ? `${text.slice(0, half)}…${text.slice(-half)}` : text
+  return short.replace(/\p{Cc}/gu, '\ufffd')
+}

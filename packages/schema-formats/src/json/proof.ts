@@ -1,0 +1,83 @@
+/** What the rules of compatibility share. A rule returns no findings only if it has proved that the reader accepts. */
+import type { WorkBudget } from '../work-budget.ts'
+import type { Sameness } from './sameness.ts'
+import type { SchemaNode } from './schema-node.ts'
+import type { UnionIndex } from './union-index.ts'
+import type { Written } from './written.ts'
+
+/** A reason for a refusal. Its words fit both directions of a comparison. */
+export interface Finding {
+  readonly rule: string
+  /** The way from the compared value to the place, such as `.lines[].price`. */
+  readonly path: string
+  /** The end of a sentence that begins with the reader's schema. */
+  readonly reader: string
+  /** The end of a sentence that begins with the writer's schema. */
+  readonly writer: string
+  /** The remedy if the reader's schema is the new one. */
+  readonly widen: string
+  /** The remedy if the writer's schema is the new one. */
+  readonly narrow: string
+}
+
+export type Findings = readonly Finding[]
+
+/** `EXACT` is `STRICT` without the exception for defaults. A proof under a negation must make no exceptions. */
+export type Rigor = 'EXACT' | 'STRICT' | 'LENIENT'
+
+export interface Proof {
+  readonly rigor: Rigor
+  readonly exact: Proof
+  readonly budget: WorkBudget
+  readonly same: Sameness
+  /** Compares a property, an item or a name. It must not be used for the value itself, which would prove anything. */
+  inner(writer: readonly SchemaNode[], reader: SchemaNode): Findings
+  /** Compares the values that match all of the writer's nodes. */
+  whole(writer: readonly SchemaNode[], reader: SchemaNode): Findings
+  /** Compares a set of values, case by case if necessary. Null is the empty set. */
+  byCases(written: Written | null, reader: SchemaNode): Findings
+  /** Compares a set of values without splitting it. */
+  directly(written: Written, reader: SchemaNode): Findings
+  /** Returns the same node for the same alternatives. */
+  anyOf(alternatives: readonly SchemaNode[]): SchemaNode
+  indexOf(members: readonly SchemaNode[]): UnionIndex
+}
+
+const FINDINGS_MAX = 20
+
+/** Gathers the findings for all items, and stops when there are enough. */
+export function gather<Item>(items: Iterable<Item>, check: (item: Item) => Findings): Findings {
+  const findings: Finding[] = []
+  for (const item of items) {
+    for (const next of check(item))
+      if (!findings.some(({ rule, path }) => rule === next.rule && path === next.path)) findings.push(next)
+    if (findings.length >= FINDINGS_MAX) return findings.slice(0, FINDINGS_MAX)
+  }
+  return findings
+}
+
+/** Moves findings to a property or an item, and gives them another rule if one is named. */
+export function below(step: string, findings: Findings, rule?: string): Findings {
+  return findings.map((finding) => ({ ...finding, rule: rule ?? finding.rule, path: step + finding.path }))
+}
+
+/** The reader has a constraint, such as `maxLength 5`, and the writer has a weaker one or none. */
+export function tighter(rule: string, readers: string, writers?: string): Findings {
+  const widen = writers === undefined ? `remove ${readers}` : `keep ${writers}`
+  const writer = writers === undefined ? 'does not' : `has ${writers}`
+  return [{ rule, path: '', reader: `has ${readers}`, writer, widen, narrow: `keep ${readers}` }]
+}
+
+/** The writer allows something, such as `the value "red"`, and the reader does not. */
+export function unaccepted(rule: string, what: string): Findings {
+  return [
+    {
+      rule,
+      path: '',
+      reader: `does not allow ${what}`,
+      writer: 'does',
+      widen: `allow ${what} too`,
+      narrow: `do not allow ${what}`,
+    },
+  ]
+}

@@ -1,0 +1,94 @@
+/** The rules for the keywords that hold no schema: types, listed values, bounds and patterns. */
+import { matchesLiterally } from './literal-pattern.ts'
+import { clipped, isMultiple, KINDS, quoted, typeNamesOf } from './plain-value.ts'
+import { type Findings, gather, type Proof, tighter, unaccepted } from './proof.ts'
+import type { NumberKeyword, SchemaNode } from './schema-node.ts'
+import { sizeUnitOf, type Written } from './written.ts'
+
+const BOUNDS = [
+  ['minimum', -1, false],
+  ['exclusiveMinimum', -1, true],
+  ['maximum', 1, false],
+  ['exclusiveMaximum', 1, true],
+] as const
+
+export function typeFindings(written: Written, reader: SchemaNode): Findings {
+  const kinds = written.parts.reduce((common, part) => common & part.kinds, ~0)
+  const lost = typeNamesOf(kinds & ~reader.kinds).join(' or ')
+  const findings = unaccepted(kinds & reader.kinds ? 'TYPE_NARROWED' : 'TYPE_CHANGED', `the type ${lost}`)
+  if (reader.kinds === 0) return findings
+  return [
+    {
+      ...findings[0]!,
+      reader: `has the type ${typeNamesOf(reader.kinds).join(' or ')}`,
+      writer: `allows ${lost}`,
+    },
+  ]
+}
+
+export function valueFindings(written: Written, { values: allowed }: SchemaNode): Findings {
+  if (allowed === undefined) return []
+  const values = written.values()
+  if (values === undefined) return tighter('ENUM_ARRAY_CHANGED', 'a list of allowed values')
+  const lost = [...values.keys()].find((key) => !allowed.has(key))
+  return lost === undefined ? [] : unaccepted('ENUM_ARRAY_NARROWED', `the value ${clipped(lost)}`)
+}
+
+export function numberFindings(proof: Proof, written: Written, reader: SchemaNode): Findings {
+  const findings = gather(BOUNDS, ([keyword, sign, exclusive]) => {
+    if (reader[keyword] === undefined) return []
+    const [limit, bound] = [sign * reader[keyword], written.bound(sign)]
+    const within = bound.value < limit || (bound.value === limit && (bound.exclusive || !exclusive))
+    return within ? [] : changed(written, reader, keyword, sign === 1 ? 'DECREASED' : 'INCREASED')
+  })
+  const divisor = reader.multipleOf
+  if (divisor === undefined) return findings
+  const steps = written.parts.flatMap((part) => part.multipleOf ?? [])
+  const { value } = written.bound(1)
+  const factors = steps.concat(
+    written.kind === KINDS.integer ? 1 : [],
+    value === -written.bound(-1).value ? value : [],
+  )
+  proof.budget.spend(20 * factors.length)
+  if (factors.some((factor) => isMultiple(factor, divisor))) return findings
+  const change = steps.some((step) => isMultiple(divisor, step)) ? 'EXPANDED' : 'CHANGED'
+  return [...findings, ...changed(written, reader, 'multipleOf', change)]
+}
+
+export function sizeFindings(written: Written, reader: SchemaNode): Findings {
+  const unit = sizeUnitOf(written.kind)
+  const [min, max] = [reader[`min${unit}`], reader[`max${unit}`]]
+  return [
+    ...(min !== undefined && written.size().min < min
+      ? changed(written, reader, `min${unit}`, 'INCREASED')
+      : []),
+    ...(max !== undefined && written.size().max > max
+      ? changed(written, reader, `max${unit}`, 'DECREASED')
+      : []),
+  ]
+}
+
+/** A `format` counts as a constraint, because readers such as zod and pydantic enforce it. */
+export function stringFindings(proof: Proof, written: Written, reader: SchemaNode): Findings {
+  return gather(['pattern', 'format'] as const, (keyword) => {
+    const wanted = reader[keyword]
+    if (wanted === undefined || written.parts.some((part) => part[keyword] === wanted)) return []
+    const texts = keyword === 'pattern' ? written.values() : undefined
+    if (texts && [...texts.values()].every((text) => matchesLiterally(wanted, text as string, proof.budget)))
+      return []
+    return changed(written, reader, keyword, 'CHANGED')
+  })
+}
+
+function changed(
+  written: Written,
+  reader: SchemaNode,
+  keyword: NumberKeyword | 'pattern' | 'format',
+  change: string,
+): Findings {
+  const before = written.parts.find((part) => part[keyword] !== undefined)?.[keyword]
+  const rule = keyword.replace(/[A-Z]/g, '_$&').toUpperCase()
+  const readers = `${keyword} ${quoted(reader[keyword])}`
+  if (before === undefined) return tighter(`${rule}_ADDED`, readers)
+  return tighter(`${rule}_${change}`, readers, `${keyword} ${quoted(before)}`)
+}

@@ -1,0 +1,128 @@
+/** Turns a schema into nodes. Code that reads the nodes knows neither drafts nor URIs. */
+import { SCHEMA_LIMITS, type SchemaSource } from '@millrace/registry'
+import { InvalidSchemaError } from '../schema-format.ts'
+import { ALL_KINDS, isObject, keyOf, KINDS, NUMBERS, type PlainObject, quoted } from './plain-value.ts'
+import { SchemaDocuments } from './schema-documents.ts'
+import {
+  ANYTHING,
+  LIST_KEYWORDS,
+  NOTHING,
+  operandsOf,
+  SCALAR_KEYWORDS,
+  type SchemaNode,
+  SINGLE_KEYWORDS,
+  valuesOf,
+} from './schema-node.ts'
+
+type Keywords = Map<string, unknown>
+type NodeOf = (schema: unknown) => SchemaNode
+
+const COPIED = new Set<string>([...SCALAR_KEYWORDS, 'default', 'title', 'description'])
+
+/** Returns the root. @throws InvalidSchemaError */
+export function schemaGraphOf(source: SchemaSource): SchemaNode {
+  const documents = new SchemaDocuments(source)
+  const nodes = new Map<PlainObject, SchemaNode>()
+  const nodeOf: NodeOf = (schema) => {
+    if (!isObject(schema)) return schema === false ? NOTHING : ANYTHING
+    if (!nodes.has(schema)) nodes.set(schema, { kinds: ALL_KINDS })
+    return nodes.get(schema)!
+  }
+  const root = nodeOf(documents.root)
+  // The map grows during the loop, so a long chain of references needs no stack.
+  for (const [schema, node] of nodes) {
+    const keywords = documents.keywordsOf(schema)
+    modernize(keywords)
+    readAssertions(node, keywords)
+    readSubschemas(node, keywords, nodeOf)
+    for (const keyword of ['$ref', '$dynamicRef', '$recursiveRef']) {
+      const ref = keywords.get(keyword)
+      if (typeof ref !== 'string') continue
+      const target =
+        keyword === '$ref' ? documents.resolve(ref, schema) : documents.resolveDynamic(ref, schema)
+      if (isObject(target)) nodeOf(target).name ??= ref.slice(ref.lastIndexOf('/') + 1)
+      node.allOf = [nodeOf(target), ...(node.allOf ?? [])]
+    }
+  }
+  const heights = new Map<SchemaNode, number | null>()
+  for (const node of nodes.values()) checkOperands(node, heights, 0)
+  return root
+}
+
+function modernize(keywords: Keywords): void {
+  for (const [flag, bound] of [
+    ['exclusiveMinimum', 'minimum'],
+    ['exclusiveMaximum', 'maximum'],
+  ] as const) {
+    if (keywords.get(flag) === true && keywords.has(bound)) keywords.set(flag, keywords.get(bound))
+    else if (typeof keywords.get(flag) === 'boolean') keywords.delete(flag)
+  }
+  if (Array.isArray(keywords.get('items'))) {
+    keywords.set('prefixItems', keywords.get('items'))
+    keywords.set('items', keywords.get('additionalItems'))
+  }
+  if (keywords.has('items')) keywords.delete('additionalItems')
+  if (!keywords.has('if')) for (const keyword of ['then', 'else']) keywords.delete(keyword)
+}
+
+function readAssertions(node: SchemaNode, keywords: Keywords): void {
+  for (const [keyword, value] of keywords) if (COPIED.has(keyword)) Reflect.set(node, keyword, value)
+  if (keywords.has('type')) {
+    // `nullable` is OpenAPI's keyword. Clients that validate with ajv obey it.
+    node.kinds = keywords.get('nullable') === true ? KINDS.null : 0
+    for (const type of [keywords.get('type')].flat() as (keyof typeof KINDS | 'number')[])
+      node.kinds |= type === 'number' ? NUMBERS : KINDS[type]
+  }
+  if (keywords.has('enum')) node.values = valuesOf(keywords.get('enum') as unknown[])
+  if (keywords.has('const')) {
+    const value = keywords.get('const')
+    node.values = valuesOf(node.values?.has(keyOf(value)) === false ? [] : [value])
+  }
+  if (keywords.has('required')) node.required = new Set(keywords.get('required') as string[])
+}
+
+function readSubschemas(node: SchemaNode, keywords: Keywords, nodeOf: NodeOf): void {
+  const entriesOf = (keyword: string): [string, unknown][] => Object.entries(keywords.get(keyword) ?? {})
+  for (const keyword of SINGLE_KEYWORDS)
+    if (keywords.get(keyword) !== undefined) node[keyword] = nodeOf(keywords.get(keyword))
+  for (const keyword of LIST_KEYWORDS)
+    if (keywords.has(keyword)) node[keyword] = (keywords.get(keyword) as unknown[]).map(nodeOf)
+  for (const keyword of ['properties', 'patternProperties'] as const)
+    if (keywords.has(keyword))
+      node[keyword] = new Map(entriesOf(keyword).map(([name, schema]) => [name, nodeOf(schema)]))
+  const dependencies = new Map<string, SchemaNode>()
+  for (const keyword of ['dependencies', 'dependentRequired', 'dependentSchemas']) {
+    if (!keywords.has(keyword)) continue
+    for (const [name, value] of entriesOf(keyword)) {
+      const next = Array.isArray(value)
+        ? { kinds: ALL_KINDS, required: new Set<string>(value) }
+        : nodeOf(value)
+      const before = dependencies.get(name)
+      dependencies.set(name, before ? { kinds: ALL_KINDS, allOf: [before, next] } : next)
+    }
+    node.dependentSchemas = dependencies
+  }
+}
+
+/**
+ * Refuses a schema with which no validator would come to an end, and returns the height of the node's operands.
+ * @param heights null for the nodes on the current path
+ */
+function checkOperands(node: SchemaNode, heights: Map<SchemaNode, number | null>, depth: number): number {
+  let height = heights.get(node)
+  if (height === null)
+    throw new InvalidSchemaError(
+      `$ref is circular: ${quoted(node.name ?? '#')} includes itself, with no property or item in between`,
+    )
+  if (depth + (height ?? 0) > SCHEMA_LIMITS.depthMax)
+    throw new InvalidSchemaError(
+      `the schema's references are nested more than ${SCHEMA_LIMITS.depthMax} levels deep`,
+    )
+  if (height !== undefined) return height
+  heights.set(node, null)
+  height = 0
+  for (const operand of operandsOf(node))
+    height = Math.max(height, 1 + checkOperands(operand, heights, depth + 1))
+  heights.set(node, height)
+  return height
+}

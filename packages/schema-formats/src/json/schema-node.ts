@@ -1,0 +1,134 @@
+/**
+ * A JSON Schema of any draft as a graph, in the words of draft 2020-12. A `$ref` is a member of `allOf`.
+ * Invariant: every cycle passes through a property or an item.
+ */
+import type { WorkBudget } from '../work-budget.ts'
+import { ALL_KINDS, isObject, keyOf, kindOf } from './plain-value.ts'
+
+export const NUMBER_KEYWORDS = [
+  'minimum',
+  'maximum',
+  'exclusiveMinimum',
+  'exclusiveMaximum',
+  'multipleOf',
+  'minLength',
+  'maxLength',
+  'minItems',
+  'maxItems',
+  'minContains',
+  'maxContains',
+  'minProperties',
+  'maxProperties',
+] as const
+export const SCALAR_KEYWORDS = [...NUMBER_KEYWORDS, 'pattern', 'format', 'uniqueItems'] as const
+/** The keywords that hold one schema. */
+export const SINGLE_KEYWORDS = [
+  'additionalProperties',
+  'unevaluatedProperties',
+  'propertyNames',
+  'items',
+  'additionalItems',
+  'unevaluatedItems',
+  'contains',
+  'not',
+  'if',
+  'then',
+  'else',
+] as const
+export const LIST_KEYWORDS = ['prefixItems', 'allOf', 'anyOf', 'oneOf'] as const
+export const MAP_KEYWORDS = ['properties', 'patternProperties', 'dependentSchemas'] as const
+
+export type NumberKeyword = (typeof NUMBER_KEYWORDS)[number]
+/** Values by their `keyOf`. */
+export type Values = ReadonlyMap<string, unknown>
+
+export interface SchemaNode
+  extends
+    Partial<Record<NumberKeyword, number>>,
+    Partial<Record<(typeof SINGLE_KEYWORDS)[number], SchemaNode>>,
+    Partial<Record<(typeof LIST_KEYWORDS)[number], readonly SchemaNode[]>>,
+    Partial<Record<(typeof MAP_KEYWORDS)[number], ReadonlyMap<string, SchemaNode>>> {
+  kinds: number
+  /** The values that `enum` and `const` allow. */
+  values?: Values
+  required?: ReadonlySet<string>
+  pattern?: string
+  format?: string
+  uniqueItems?: boolean
+  default?: unknown
+  title?: string
+  description?: string
+  /** The last part of a `$ref` that points here. Only nodes with a name have several parents. */
+  name?: string
+}
+
+export const ANYTHING: SchemaNode = Object.freeze({ kinds: ALL_KINDS })
+export const NOTHING: SchemaNode = Object.freeze({ kinds: 0 })
+
+export function valuesOf(list: readonly unknown[]): Values {
+  return new Map(list.map((value) => [keyOf(value), value]))
+}
+
+/** The nodes and all that they include by `allOf`, each once. */
+export function partsOf(nodes: readonly SchemaNode[], budget: WorkBudget): SchemaNode[] {
+  const parts = new Set(nodes)
+  for (const part of parts) {
+    budget.spend(2 + (part.allOf?.length ?? 0))
+    for (const included of part.allOf ?? []) parts.add(included)
+  }
+  return [...parts]
+}
+
+/** The subschemas that apply to the node's own value under some condition. */
+export function branchesOf(node: SchemaNode): SchemaNode[] {
+  const conditional = [node.if, node.then, node.else].filter((each) => each !== undefined)
+  return conditional.concat(node.anyOf ?? [], node.oneOf ?? [], [...(node.dependentSchemas?.values() ?? [])])
+}
+
+/** The subschemas that apply to the node's own value, and not to a property or an item. */
+export function operandsOf(node: SchemaNode): SchemaNode[] {
+  return branchesOf(node).concat(node.allOf ?? [], node.not ?? [])
+}
+
+/** All direct subschemas, in an order that does not depend on the order of keys. */
+export function childrenOf(node: SchemaNode): SchemaNode[] {
+  const children: SchemaNode[] = []
+  for (const keyword of SINGLE_KEYWORDS) if (node[keyword]) children.push(node[keyword])
+  for (const keyword of LIST_KEYWORDS) for (const child of node[keyword] ?? []) children.push(child)
+  for (const keyword of MAP_KEYWORDS) {
+    const map = node[keyword]
+    if (map) for (const name of [...map.keys()].sort()) children.push(map.get(name)!)
+  }
+  return children
+}
+
+/** The value that a reader takes for a missing property. A default of the wrong type, often null, is none. */
+export function defaultOf(property: SchemaNode | undefined, budget: WorkBudget): unknown {
+  const parts = partsOf(property ? [property] : [], budget)
+  const value = parts.find((part) => part.default !== undefined)?.default
+  if (value === undefined) return undefined
+  const key = keyOf(value)
+  budget.spend(key.length >> 2)
+  return parts.every((part) => part.kinds & kindOf(value) && part.values?.has(key) !== false)
+    ? value
+    : undefined
+}
+
+/** A schema of one value, which states all that other keywords can ask about that value. */
+export function literalOf(value: unknown, budget: WorkBudget): SchemaNode {
+  const key = keyOf(value)
+  budget.spend(8 + (key.length >> 2))
+  const node: SchemaNode = { kinds: kindOf(value), values: new Map([[key, value]]) }
+  if (typeof value === 'number') node.minimum = node.maximum = value
+  else if (typeof value === 'string') node.minLength = node.maxLength = Array.from(value).length
+  else if (Array.isArray(value)) {
+    node.minItems = node.maxItems = value.length
+    node.prefixItems = value.map((item) => literalOf(item, budget))
+    node.uniqueItems = valuesOf(value).size === value.length
+  } else if (isObject(value)) {
+    node.properties = new Map(Object.entries(value).map(([name, item]) => [name, literalOf(item, budget)]))
+    node.required = new Set(node.properties.keys())
+    node.additionalProperties = NOTHING
+  }
+  return node
+}

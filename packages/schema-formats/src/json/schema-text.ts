@@ -1,0 +1,45 @@
+/** The text of a JSON Schema: reading it, and printing its canonical form. */
+import { SCHEMA_LIMITS } from '@millrace/registry'
+import { isJsonObject, type JsonValue, parseJson, printJson } from '../json-text.ts'
+import { InvalidSchemaError } from '../schema-format.ts'
+import { LIST_KEYWORDS, MAP_KEYWORDS, SINGLE_KEYWORDS } from './schema-node.ts'
+
+/** The keywords that hold schemas by name. */
+export const NAMED_SCHEMAS = new Set<string>([...MAP_KEYWORDS, 'dependencies', 'definitions', '$defs'])
+/** The keywords that hold a schema or a list of schemas. */
+export const UNNAMED_SCHEMAS = new Set<string>([...SINGLE_KEYWORDS, ...LIST_KEYWORDS])
+/** The members of unions keep their order, because a `$ref` may point to one by its position. */
+const UNORDERED = new Set(['required', 'type', 'enum'])
+
+/** Numbers become doubles, as in JavaScript's validators. */
+export function plainSchemaOf(text: string): unknown {
+  if (Buffer.byteLength(text) > SCHEMA_LIMITS.textBytesMax)
+    throw new InvalidSchemaError(`the schema has more than ${SCHEMA_LIMITS.textBytesMax} bytes`)
+  return parseJson(text, { number: Number })
+}
+
+export function canonicalTextOf(text: string, normalize: boolean): string {
+  const schema = parseJson(text)
+  if (normalize) sortLists(schema)
+  return printJson(schema, { sortKeys: normalize })
+}
+
+function sortLists(schema: JsonValue): void {
+  if (!isJsonObject(schema)) return
+  for (const [keyword, value] of Object.entries(schema)) {
+    if (UNORDERED.has(keyword) && Array.isArray(value)) sort(value)
+    else if (UNNAMED_SCHEMAS.has(keyword))
+      for (const child of Array.isArray(value) ? value : [value]) sortLists(child)
+    else if ((NAMED_SCHEMAS.has(keyword) || keyword === 'dependentRequired') && isJsonObject(value))
+      for (const child of Object.values(value)) {
+        if (Array.isArray(child)) sort(child)
+        else sortLists(child)
+      }
+  }
+}
+
+function sort(list: JsonValue[]): void {
+  const entries = list.map((value) => ({ value, text: printJson(value, { sortKeys: true }) }))
+  entries.sort((a, b) => (a.text < b.text ? -1 : Number(a.text > b.text)))
+  for (const [index, { value }] of entries.entries()) list[index] = value
+}

@@ -1,0 +1,93 @@
+/** Compares `unevaluatedProperties` and `unevaluatedItems` by restating them as `additionalProperties` and `items`. */
+import { itemFindings } from './array-rules.ts'
+import { propertyFindings } from './object-rules.ts'
+import { ALL_KINDS, KINDS } from './plain-value.ts'
+import type { Findings, Proof } from './proof.ts'
+import { ANYTHING, branchesOf, partsOf, type SchemaNode } from './schema-node.ts'
+import type { Written } from './written.ts'
+
+/** Adds what the writer's keyword implies. Every branch that may match counts as evaluating. */
+export function withUnevaluated(proof: Proof, written: Written): Written {
+  const owners = written.parts.filter((part) => part[keywordOf(written)])
+  if (owners.length === 0) return written
+  const possible = (node: SchemaNode): SchemaNode[] => {
+    const taken = written.known.taken.find(({ members }) => members === node.oneOf)
+    return branchesOf(taken ? { ...node, oneOf: [taken.member] } : node)
+  }
+  const implied = owners.map((owner) =>
+    restated(proof, written, evaluatorsOf(proof, owner, possible), 'writer'),
+  )
+  return written.and(implied)!
+}
+
+/** Only the reader's branches that are proved to match count as evaluating. */
+export function unevaluatedFindings(proof: Proof, written: Written, reader: SchemaNode): Findings {
+  const keyword = keywordOf(written)
+  if (reader[keyword] === undefined) return []
+  const matching = (node: SchemaNode): SchemaNode[] =>
+    [...(node.anyOf ?? []), ...(node.oneOf ?? [])].filter(
+      (member) => proof.directly(written, member).length === 0,
+    )
+  const wanted = restated(proof, written, evaluatorsOf(proof, reader, matching), 'reader')
+  // Equal branches evaluate the same properties and items in both schemas, so only the others need a comparison.
+  const twins = written.parts
+    .filter(
+      (part) => part[keyword] && proof.same.holdsForAll(branchingOf(proof, part), branchingOf(proof, reader)),
+    )
+    .map((twin) => restated(proof, written, partsOf([twin], proof.budget), 'reader'))
+  const compare = written.kind === KINDS.object ? propertyFindings : itemFindings
+  return compare(proof, written.and(twins)!, wanted)
+}
+
+function keywordOf({ kind }: Written): 'unevaluatedProperties' | 'unevaluatedItems' {
+  return kind === KINDS.object ? 'unevaluatedProperties' : 'unevaluatedItems'
+}
+
+/** The owner comes first. */
+function evaluatorsOf(
+  proof: Proof,
+  owner: SchemaNode,
+  branches: (node: SchemaNode) => SchemaNode[],
+): SchemaNode[] {
+  const nodes = new Set([owner])
+  for (const node of nodes) {
+    const operands = branches(node).concat(node.allOf ?? [])
+    proof.budget.spend(4 + operands.length)
+    for (const operand of operands) nodes.add(operand)
+  }
+  return [...nodes]
+}
+
+/** The parts of a node, reduced to the keywords that evaluate depending on the value. */
+function branchingOf(proof: Proof, node: SchemaNode): SchemaNode[] {
+  const keywords = ['anyOf', 'oneOf', 'if', 'then', 'else', 'dependentSchemas', 'contains']
+  return partsOf([node], proof.budget).flatMap((part) => {
+    const entries = Object.entries(part).filter(([keyword]) => keywords.includes(keyword))
+    return entries.length === 0 ? [] : { ...Object.fromEntries(entries), kinds: ALL_KINDS }
+  })
+}
+
+function restated(
+  proof: Proof,
+  written: Written,
+  evaluators: readonly SchemaNode[],
+  side: 'writer' | 'reader',
+): SchemaNode {
+  const keyword = keywordOf(written)
+  const rest = evaluators[0]![keyword]!
+  if (evaluators.slice(1).some((node) => node[keyword])) return ANYTHING
+  if (keyword === 'unevaluatedItems') {
+    if (evaluators.some((node) => node.items ?? (side === 'writer' && node.contains))) return ANYTHING
+    const length = evaluators.reduce((longest, node) => Math.max(longest, node.prefixItems?.length ?? 0), 0)
+    proof.budget.spend(length)
+    return { kinds: ALL_KINDS, prefixItems: new Array<SchemaNode>(length).fill(ANYTHING), items: rest }
+  }
+  if (evaluators.some((node) => node.additionalProperties)) return ANYTHING
+  const result: SchemaNode = { kinds: ALL_KINDS, additionalProperties: rest }
+  for (const map of ['properties', 'patternProperties'] as const) {
+    const names = evaluators.flatMap((node) => [...(node[map]?.keys() ?? [])])
+    proof.budget.spend(2 * names.length)
+    result[map] = new Map(names.map((name) => [name, ANYTHING]))
+  }
+  return result
+}

@@ -1,0 +1,76 @@
+/** Finds the members of a union by their constants or their tags, so that large unions are compared in linear time. */
+import type { WorkBudget } from '../work-budget.ts'
+import { ALL_KINDS, KINDS } from './plain-value.ts'
+import { partsOf, type SchemaNode, type Values } from './schema-node.ts'
+import { listedBy } from './written.ts'
+
+/** The positions of the members that allow one kind. */
+interface Table {
+  readonly all: number[]
+  readonly unlisted: number[]
+  readonly byValue: Map<string, number[]>
+}
+
+export class UnionIndex {
+  /** The property that tells the most members apart, such as `kind`. */
+  readonly tag: string | undefined
+  /** A node that has only these members. `Sameness` remembers its verdicts for nodes, and not for lists. */
+  readonly node: SchemaNode
+  readonly #members: readonly SchemaNode[][]
+  readonly #tables = new Map<number, Table>()
+  readonly #budget: WorkBudget
+
+  constructor(members: readonly SchemaNode[], budget: WorkBudget) {
+    this.#budget = budget
+    this.node = { kinds: ALL_KINDS, anyOf: members }
+    this.#members = members.map((member) => partsOf([member], budget))
+    const constants = new Map<string, Set<string>>()
+    let most = 0
+    for (const part of new Set(this.#members.flat())) {
+      for (const [name, property] of part.properties ?? []) {
+        const [first] = listedBy(partsOf([property], budget), budget)?.keys() ?? []
+        if (first === undefined) continue
+        const seen = (constants.get(name) ?? new Set<string>()).add(first)
+        constants.set(name, seen)
+        if (seen.size > most) [this.tag, most] = [name, seen.size]
+      }
+    }
+  }
+
+  /**
+   * The positions of the members that a value may match.
+   * @param values the possible values, if they are known; for objects, those of the tag
+   */
+  candidates(kind: number, values: Values | undefined): readonly number[] {
+    const { all, unlisted, byValue } = this.#tables.get(kind) ?? this.#addTable(kind)
+    const found = values ? [...values.keys()].flatMap((key) => byValue.get(key) ?? []).concat(unlisted) : all
+    this.#budget.spend(found.length)
+    return [...new Set(found)]
+  }
+
+  #addTable(kind: number): Table {
+    const table: Table = { all: [], unlisted: [], byValue: new Map() }
+    for (const [position, parts] of this.#members.entries()) {
+      if (!(parts.reduce((kinds, part) => kinds & part.kinds, ALL_KINDS) & kind)) continue
+      const values = listedBy(kind === KINDS.object ? this.#tagPartsOf(parts) : parts, this.#budget)
+      table.all.push(position)
+      if (values === undefined) table.unlisted.push(position)
+      for (const key of values?.keys() ?? []) {
+        if (!table.byValue.has(key)) table.byValue.set(key, [])
+        table.byValue.get(key)!.push(position)
+      }
+    }
+    this.#tables.set(kind, table)
+    return table
+  }
+
+  #tagPartsOf(parts: readonly SchemaNode[]): SchemaNode[] {
+    const { tag } = this
+    return tag === undefined
+      ? []
+      : partsOf(
+          parts.flatMap((part) => part.properties?.get(tag) ?? []),
+          this.#budget,
+        )
+  }
+}

@@ -1,0 +1,250 @@
+/** A set of values of one kind that a writer may have written. All that it states holds for each of them. */
+import type { WorkBudget } from '../work-budget.ts'
+import { matchesLiterally } from './literal-pattern.ts'
+import { ALL_KINDS, keyOf, kindOf, KINDS, NUMBERS } from './plain-value.ts'
+import {
+  ANYTHING,
+  NOTHING,
+  type NumberKeyword,
+  operandsOf,
+  partsOf,
+  type SchemaNode,
+  type Values,
+  valuesOf,
+} from './schema-node.ts'
+
+/** Each value matches at least one member; exactly one if the choice is exclusive. */
+export interface Choice {
+  readonly members: readonly SchemaNode[]
+  readonly exclusive: boolean
+}
+
+interface Knowledge {
+  /** The schemas that each value matches. Their `allOf` is resolved. */
+  readonly parts: readonly SchemaNode[]
+  /** The schemas that no value matches. */
+  readonly excluded: readonly SchemaNode[]
+  /** The choices by which this set can still be split. */
+  readonly choices: readonly Choice[]
+  /** The choices that a caller will split if it has to. */
+  readonly postponed: readonly Choice[]
+  /** The member that was taken of each `oneOf`. The values match none of the others. */
+  readonly taken: readonly { readonly members: readonly SchemaNode[]; readonly member: SchemaNode }[]
+}
+
+export interface Bound {
+  readonly value: number
+  readonly exclusive: boolean
+}
+
+const NO_KNOWLEDGE: Knowledge = { parts: [], excluded: [], choices: [], postponed: [], taken: [] }
+const LISTED_INTEGERS_MAX = 64
+
+export class Written {
+  readonly kind: number
+  readonly known: Knowledge
+  readonly #budget: WorkBudget
+  #undecided: Set<string> | 'all' | undefined
+
+  constructor(kind: number, budget: WorkBudget, known = NO_KNOWLEDGE) {
+    budget.spend(4)
+    this.kind = kind
+    this.known = known
+    this.#budget = budget
+  }
+
+  /** Callers loop over the parts, so reading them is charged to the budget. */
+  get parts(): readonly SchemaNode[] {
+    this.#budget.spend(1 + (this.known.parts.length >> 1))
+    return this.known.parts
+  }
+
+  with(change: Partial<Knowledge>): Written {
+    return new Written(this.kind, this.#budget, { ...this.known, ...change })
+  }
+
+  /** The values that also match the nodes; null if the nodes don't allow this kind. */
+  and(nodes: readonly SchemaNode[]): Written | null {
+    const before = new Set(this.parts)
+    const added = partsOf(nodes, this.#budget).filter((part) => !before.has(part))
+    if (added.some((part) => !(part.kinds & this.kind))) return null
+    this.#budget.spend(4 * added.length)
+    return this.with({
+      parts: this.parts.concat(added),
+      excluded: this.known.excluded.concat(added.flatMap((part) => part.not ?? [])),
+      choices: added.flatMap(choicesOf).concat(this.known.choices),
+    })
+  }
+
+  /** The same values. They can be split only by the given choice, and by those that are added later. */
+  postponing(except?: Choice): Written {
+    const { choices, postponed } = this.known
+    this.#budget.spend((choices.length + postponed.length) >> 2)
+    return this.with({
+      choices: except ? [except] : [],
+      postponed: postponed.concat(choices.filter((each) => each !== except)),
+    })
+  }
+
+  /** The values that match one member of the first choice. */
+  taking(member: SchemaNode): Written | null {
+    const { members, exclusive } = this.known.choices[0]!
+    const taken = exclusive ? [...this.known.taken, { members, member }] : this.known.taken
+    return this.with({ choices: this.known.choices.slice(1), taken }).and([member])
+  }
+
+  /** A list that contains all values, if the schema gives one. */
+  values(): Values | undefined {
+    const listed = listedBy(this.parts, this.#budget)
+    if (listed) return new Map([...listed].filter(([, value]) => kindOf(value) === this.kind))
+    if (this.kind === KINDS.null) return valuesOf([null])
+    if (this.kind === KINDS.boolean) return valuesOf([false, true])
+    if (this.kind !== KINDS.integer) return undefined
+    const [low, high] = [-this.bound(-1).value, this.bound(1).value]
+    if (!Number.isSafeInteger(low) || !Number.isSafeInteger(high) || high - low >= LISTED_INTEGERS_MAX)
+      return undefined
+    this.#budget.spend(LISTED_INTEGERS_MAX)
+    return valuesOf(Array.from({ length: high - low + 1 }, (_, index) => low + index))
+  }
+
+  /** The upper bound of the numbers multiplied by `sign`. */
+  bound(sign: 1 | -1): Bound {
+    const keywords =
+      sign === 1 ? (['maximum', 'exclusiveMaximum'] as const) : (['minimum', 'exclusiveMinimum'] as const)
+    const [closed, open] = [this.#smallest(keywords[0], sign), this.#smallest(keywords[1], sign)]
+    const [value, exclusive] = [Math.min(closed, open), open <= closed]
+    if (this.kind === KINDS.fraction) return { value, exclusive: exclusive || Number.isInteger(value) }
+    if (Math.abs(value) > Number.MAX_SAFE_INTEGER) return { value, exclusive }
+    return { value: exclusive ? Math.ceil(value) - 1 : Math.floor(value), exclusive: false }
+  }
+
+  /** The least and the greatest number of characters, items or properties. */
+  size(): { min: number; max: number } {
+    const unit = sizeUnitOf(this.kind)
+    let min = Math.max(0, -this.#smallest(`min${unit}`, -1))
+    let max = this.#smallest(`max${unit}`, 1)
+    for (const part of this.parts) {
+      if (unit === 'Items' && part.items === NOTHING) max = Math.min(max, part.prefixItems?.length ?? 0)
+      if (unit !== 'Properties') continue
+      min = Math.max(min, part.required?.size ?? 0)
+      if (isClosed(part)) max = Math.min(max, part.properties?.size ?? 0)
+    }
+    return { min, max }
+  }
+
+  hasContradictoryBounds(): boolean {
+    if (this.kind & NUMBERS) {
+      const [low, high] = [this.bound(-1), this.bound(1)]
+      return -low.value > high.value || (-low.value === high.value && (low.exclusive || high.exclusive))
+    }
+    if (this.kind & (KINDS.null | KINDS.boolean)) return false
+    const { min, max } = this.size()
+    return min > max
+  }
+
+  requires(name: string): boolean {
+    return this.parts.some((part) => part.required?.has(name))
+  }
+
+  declares(name: string): boolean {
+    return this.parts.some((part) => part.properties?.has(name))
+  }
+
+  /** Whether a choice that is not made yet may say something about the property. */
+  isUndecided(name: string): boolean {
+    this.#undecided ??= this.#undecidedNames()
+    return this.#undecided === 'all' || this.#undecided.has(name)
+  }
+
+  /** The schemas that an item matches. */
+  item(index: number): SchemaNode[] {
+    return this.parts.flatMap((part) => part.prefixItems?.[index] ?? part.items ?? [])
+  }
+
+  /**
+   * The schemas that a property matches. Each entry is a list of alternatives, as it may be unknown which patterns apply.
+   * @param name null for any property that no part declares
+   * @param assumed says which patterns the caller assumes to match the name, or not to match it
+   */
+  property(name: string | null, assumed?: (pattern: string) => boolean | undefined): SchemaNode[][] {
+    const result: SchemaNode[][] = []
+    for (const part of this.parts) {
+      if (name !== null && part.propertyNames?.values?.has(keyOf(name)) === false) return [[NOTHING]]
+      const declared = name === null ? undefined : part.properties?.get(name)
+      const certain = declared ? [declared] : []
+      const possible: SchemaNode[] = []
+      for (const [pattern, schema] of part.patternProperties ?? []) {
+        this.#budget.spend()
+        const matches =
+          assumed?.(pattern) ?? (name === null ? undefined : matchesLiterally(pattern, name, this.#budget))
+        if (matches === true) certain.push(schema)
+        else if (matches === undefined) possible.push(schema)
+      }
+      for (const schema of certain) result.push([schema])
+      if (certain.length === 0 && part.additionalProperties)
+        result.push([part.additionalProperties, ...possible])
+    }
+    return result
+  }
+
+  /** The schemas that a property matches whichever patterns apply. */
+  certainProperty(name: string): SchemaNode[] {
+    return this.property(name).flatMap((alternatives) => (alternatives.length === 1 ? alternatives : []))
+  }
+
+  #smallest(keyword: NumberKeyword, sign: 1 | -1): number {
+    return this.parts.reduce(
+      (least, part) => Math.min(least, sign * (part[keyword] ?? sign * Infinity)),
+      Infinity,
+    )
+  }
+
+  #undecidedNames(): Set<string> | 'all' {
+    const nodes = new Set(
+      [...this.known.choices, ...this.known.postponed].flatMap((choice) => choice.members),
+    )
+    const names = new Set<string>()
+    this.#budget.spend(nodes.size)
+    for (const node of nodes) {
+      if (node.additionalProperties ?? node.patternProperties ?? node.unevaluatedProperties ?? node.values)
+        return 'all'
+      const operands = operandsOf(node)
+      const own = [...(node.properties?.keys() ?? []), ...(node.required ?? [])]
+      this.#budget.spend(4 + operands.length + own.length)
+      for (const name of own) names.add(name)
+      for (const operand of operands) nodes.add(operand)
+    }
+    return names
+  }
+}
+
+export function sizeUnitOf(kind: number): 'Length' | 'Items' | 'Properties' {
+  if (kind === KINDS.string) return 'Length'
+  return kind === KINDS.array ? 'Items' : 'Properties'
+}
+
+export function isClosed(node: SchemaNode): boolean {
+  return node.additionalProperties === NOTHING && !node.patternProperties?.size
+}
+
+/** The values that every `enum` and `const` of the parts allows; undefined if they have none. */
+export function listedBy(parts: readonly SchemaNode[], budget: WorkBudget): Values | undefined {
+  const lists = parts.flatMap((part) => part.values ?? [])
+  if (lists.length === 0) return undefined
+  const shortest = lists.reduce((a, b) => (b.size < a.size ? b : a))
+  budget.spend(4 + shortest.size * lists.length)
+  if (lists.length === 1) return shortest
+  return new Map([...shortest].filter(([key]) => lists.every((list) => list.has(key))))
+}
+
+function choicesOf(part: SchemaNode): Choice[] {
+  const choices: Choice[] = []
+  if (part.anyOf) choices.push({ members: part.anyOf, exclusive: false })
+  if (part.oneOf) choices.push({ members: part.oneOf, exclusive: true })
+  if (part.if) {
+    const met = { kinds: ALL_KINDS, allOf: [part.if, part.then ?? ANYTHING] }
+    const unmet = { kinds: ALL_KINDS, not: part.if, allOf: [part.else ?? ANYTHING] }
+    choices.push({ members: [met, unmet], exclusive: false })
+  }
+  return choices
+}

@@ -1,0 +1,112 @@
+/**
+ * Fills in the defaults of missing properties. ajv's own option would change the caller's value, skip some unions, and
+ * leave the defaults of a member that did not match in others.
+ */
+import { setOwnValue, WorkBudget } from '@millrace/schema-formats'
+import { childrenOf, defaultOf, isObject, type SchemaNode } from '@millrace/schema-formats/json'
+import { type JsonValidator, regExpOf } from './json-validator.ts'
+
+const STEPS_MAX = 10_000_000
+
+export class JsonDefaults {
+  /** The defaults of a node's own properties. Nodes that lead to no default are not here. */
+  readonly #defaults = new Map<SchemaNode, Map<string, unknown>>()
+  readonly #patterns = new Map<string, RegExp>()
+
+  constructor(root: SchemaNode) {
+    const budget = new WorkBudget(STEPS_MAX)
+    const parents = new Map<SchemaNode, SchemaNode[]>([[root, []]])
+    for (const node of parents.keys()) {
+      for (const child of childrenOf(node)) {
+        if (!parents.has(child)) parents.set(child, [])
+        parents.get(child)!.push(node)
+      }
+      for (const [name, property] of node.properties ?? []) {
+        const value = defaultOf(property, budget)
+        if (value !== undefined)
+          this.#defaults.set(node, (this.#defaults.get(node) ?? new Map()).set(name, value))
+      }
+    }
+    for (const node of this.#defaults.keys())
+      for (const parent of parents.get(node)!)
+        if (!this.#defaults.has(parent)) this.#defaults.set(parent, new Map())
+  }
+
+  /** The nodes that `fill` asks its validator about. */
+  get conditions(): SchemaNode[] {
+    return [...this.#defaults.keys()].flatMap((node) =>
+      [node.anyOf ?? [], node.oneOf ?? [], node.if ?? []].flat(),
+    )
+  }
+
+  /** Whether a required property has a default. */
+  get anyRequired(): boolean {
+    return [...this.#defaults].some(([node, own]) => [...own.keys()].some((name) => node.required?.has(name)))
+  }
+
+  has(node: SchemaNode, name: string): boolean {
+    return this.#defaults.get(node)?.has(name) === true
+  }
+
+  /** Returns a valid value with its defaults. It copies what it changes. */
+  fill(nodes: readonly (SchemaNode | undefined)[], value: unknown, validator: JsonValidator): unknown {
+    if (typeof value !== 'object' || value === null) return value
+    const parts = this.#matching(nodes, value, validator)
+    if (parts.length === 0) return value
+    if (Array.isArray(value))
+      return value.map((item, index) =>
+        this.fill(
+          parts.map((part) => part.prefixItems?.[index] ?? part.items),
+          item,
+          validator,
+        ),
+      )
+    const filled: Record<string, unknown> = { ...value }
+    for (const [name, item] of Object.entries(filled))
+      if (typeof item === 'object')
+        filled[name] = this.fill(
+          parts.flatMap((part) => this.#schemasOf(part, name)),
+          item,
+          validator,
+        )
+    for (const part of parts)
+      for (const [name, fallback] of this.#defaults.get(part)!)
+        if (!Object.hasOwn(filled, name) || filled[name] === undefined)
+          setOwnValue(
+            filled,
+            name,
+            typeof fallback === 'object' ? JSON.parse(JSON.stringify(fallback)) : fallback,
+          )
+    return filled
+  }
+
+  /** The nodes that apply to a value and lead to defaults. Of a union, only the first matching member counts. */
+  #matching(
+    nodes: readonly (SchemaNode | undefined)[],
+    value: object,
+    validator: JsonValidator,
+  ): SchemaNode[] {
+    const accepts = (node: SchemaNode): boolean => validator.accepts(node, value)
+    const seen = new Set(nodes)
+    const parts: SchemaNode[] = []
+    for (const node of seen) {
+      if (node === undefined || !this.#defaults.has(node)) continue
+      parts.push(node)
+      for (const included of node.allOf ?? []) seen.add(included)
+      seen.add(node.anyOf?.find(accepts)).add(node.oneOf?.find(accepts))
+      if (node.if) seen.add(accepts(node.if) ? node.then : node.else)
+      for (const [name, dependent] of node.dependentSchemas ?? [])
+        if (isObject(value) && Object.hasOwn(value, name)) seen.add(dependent)
+    }
+    return parts
+  }
+
+  #schemasOf(node: SchemaNode, name: string): (SchemaNode | undefined)[] {
+    const schemas = node.properties?.has(name) ? [node.properties.get(name)] : []
+    for (const [pattern, schema] of node.patternProperties ?? []) {
+      if (!this.#patterns.has(pattern)) this.#patterns.set(pattern, regExpOf(pattern))
+      if (this.#patterns.get(pattern)!.test(name)) schemas.push(schema)
+    }
+    return schemas.length > 0 ? schemas : [node.additionalProperties]
+  }
+}

@@ -1,0 +1,100 @@
+/** The JSON Schema of a Standard Schema. It describes the input form, because that is what records hold. */
+import { messageOf } from '@millrace/base'
+import { ConfigError, type StandardSchema } from '@millrace/client'
+import type { LocalSchema } from '../payload-codec.ts'
+
+/** How a validator's schema becomes a JSON Schema. */
+export interface JsonSchemaOptions {
+  /** The schema's `title`, which is also the name of its records. Default: the title that the schema has. */
+  readonly title?: string | undefined
+  /** Options for the library's own converter, such as zod's `{ unrepresentable: 'any' }`. */
+  readonly libraryOptions?: Readonly<Record<string, unknown>> | undefined
+}
+
+export interface RegistrableSchema {
+  readonly schema: LocalSchema
+  readonly recordName: string | null
+}
+
+/** A part of Standard JSON Schema (https://standardschema.dev/json-schema). */
+interface Converter {
+  input(options: { target: string; libraryOptions?: object }): Converted
+}
+
+interface Converted {
+  readonly title?: unknown
+  readonly $ref?: string
+  readonly definitions?: Readonly<Record<string, Converted>>
+}
+
+const REMEDIES = new Map([
+  ['valibot', 'wrap it in toStandardJsonSchema() of @valibot/to-json-schema'],
+  ['zod', 'use zod 4.2 or later, and import from "zod" instead of "zod/mini" or "zod/v3"'],
+])
+
+/** The result is in draft 7, the only one that all of Confluent's clients read. @throws ConfigError */
+export function jsonSchemaOf(schema: StandardSchema, options: JsonSchemaOptions = {}): RegistrableSchema {
+  if ('~registrable' in schema) {
+    // A plain JSON Schema is registered as it is.
+    const plain = schema['~registrable'] as RegistrableSchema
+    return { schema: plain.schema, recordName: options.title ?? plain.recordName }
+  }
+  const { vendor, jsonSchema } = schema['~standard'] as { vendor: string; jsonSchema?: Converter }
+  if (typeof jsonSchema?.input !== 'function') {
+    const remedy = REMEDIES.get(vendor) ?? 'use a version that implements Standard JSON Schema'
+    throw new ConfigError(
+      `this ${vendor} schema gives no JSON Schema (it has no ~standard.jsonSchema): ${remedy}, or pass a plain JSON Schema`,
+    )
+  }
+  try {
+    const libraryOptions = { ...presetOf(vendor, schema), ...options.libraryOptions }
+    const converted = jsonSchema.input({ target: 'draft-07', libraryOptions })
+    const target = converted.definitions?.[converted.$ref?.replace('#/definitions/', '') ?? '']
+    const title = options.title ?? converted.title ?? target?.title
+    const text = JSON.stringify({ ...converted, title })
+    return {
+      schema: { type: 'JSON', text, imports: [] },
+      recordName: typeof title === 'string' ? title : null,
+    }
+  } catch (error) {
+    const place = vendor === 'zod' ? unrepresentableIn(jsonSchema) : ''
+    throw new ConfigError(
+      `this ${vendor} schema has no JSON Schema${place && ` for ${place}`}: ${messageOf(error).replace(/\.$/, '')}. Records hold the schema's input as JSON: ` +
+        'accept a string, a number or an array there, and transform it into a Date, a bigint, a Map or a Set',
+    )
+  }
+}
+
+/** Makes the libraries agree: a type that JSON can't hold is an error, and a custom check is left out. */
+function presetOf(vendor: string, schema: StandardSchema): object {
+  if (vendor === 'valibot') return { overrideAction: ({ jsonSchema }: { jsonSchema: object }) => jsonSchema }
+  // ArkType's precompiled validators are not composable, and take no options.
+  if (vendor !== 'arktype' || !('pipe' in schema)) return {}
+  const refuse = (what: string) => (): never => {
+    throw new TypeError(`JSON can't hold ${what}`)
+  }
+  const keep = ({ base }: { base: object }): object => base
+  return {
+    fallback: {
+      date: refuse('a Date'),
+      domain: refuse('a bigint or a symbol'),
+      proto: refuse('an instance of a class'),
+      predicate: keep,
+    },
+  }
+}
+
+/** The first field that zod can't convert. Its error does not name the field, but newer versions tell a callback. */
+function unrepresentableIn(converter: Converter): string {
+  let place: string | undefined
+  const unrepresentable = ({ path }: { path: readonly (string | number)[] }): string => {
+    place ??= path.filter((_, index) => path[index - 1] === 'properties').join('.')
+    return 'any'
+  }
+  try {
+    converter.input({ target: 'draft-07', libraryOptions: { unrepresentable } })
+  } catch {
+    // The conversion fails for another reason, which the caller reports.
+  }
+  return place ?? ''
+}

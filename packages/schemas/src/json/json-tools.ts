@@ -1,0 +1,95 @@
+/** JSON Schema for the command line and the dashboard. The schemas are other people's, so validation has a time limit. */
+import { isUtf8 } from 'node:buffer'
+import { type Context, createContext, Script } from 'node:vm'
+import { messageOf } from '@millrace/base'
+import { isJsonObject, type JsonValue, parseJson, printJson } from '@millrace/schema-formats'
+import { clipped, prepareDrafts, schemaGraphOf } from '@millrace/schema-formats/json'
+import type { FormatTools } from '../payload-codec.ts'
+import { jsonTypescript } from './json-typescript.ts'
+import { JsonValidator } from './json-validator.ts'
+
+const COMPILE_MS_MAX = 500
+const VALIDATE_MS_MAX = 250
+/** The levels of indentation of all lines together. A schema that needs more stays on one line. */
+const INDENTS_MAX = 4_000_000
+
+export const jsonTools: FormatTools = {
+  // A record is shown as it is, also if it breaks its schema.
+  jsonDecoder: () => (bytes, start) => {
+    if (!isUtf8(bytes.subarray(start))) throw new TypeError('invalid JSON: the payload is not UTF-8')
+    parse(bytes.toString('utf8', start))
+    return compact(bytes.subarray(start)).toString()
+  },
+
+  jsonEncoder(writer) {
+    prepareDrafts()
+    const check = withinTime(COMPILE_MS_MAX, 'the schema is too large to compile', () => {
+      const root = schemaGraphOf(writer)
+      const validator = new JsonValidator([root])
+      return (value: unknown) => validator.issueOf(root, value)
+    })
+    return (json) => {
+      const value = parse(json)
+      const issue = withinTime(
+        VALIDATE_MS_MAX,
+        "the schema's patterns or unions are too slow to check this value",
+        () => check(value),
+      )
+      if (issue !== null)
+        throw new TypeError(`${clipped(issue.path.join('.')) || 'the value'}: ${issue.message}`)
+      return compact(Buffer.from(json))
+    }
+  },
+
+  pretty(text) {
+    const schema = parseJson(text)
+    return printJson(schema, { indent: indentsOf(schema, 0) > INDENTS_MAX ? 0 : 2 })
+  },
+
+  typescript: jsonTypescript,
+}
+
+let runner: { readonly script: Script; readonly context: Context } | undefined
+
+/** Only the timeout of `vm` can interrupt a regular expression on its own thread. */
+function withinTime<T>(limitMs: number, problem: string, work: () => T): T {
+  const { script, context } = (runner ??= { script: new Script('work()'), context: createContext() })
+  context['work'] = work
+  try {
+    return script.runInContext(context, { timeout: limitMs, displayErrors: false }) as T
+  } catch (error) {
+    if ((error as { code?: string }).code !== 'ERR_SCRIPT_EXECUTION_TIMEOUT') throw error
+    throw new RangeError(`${problem} within ${limitMs} ms`)
+  } finally {
+    context['work'] = undefined
+  }
+}
+
+function parse(json: string): unknown {
+  try {
+    return JSON.parse(json)
+  } catch (error) {
+    // The message quotes the text, with its control characters.
+    throw new TypeError(`invalid JSON: ${clipped(messageOf(error))}`)
+  }
+}
+
+/** Removes the white space of valid JSON. Numbers keep all their digits, and keys their order. */
+function compact(json: Buffer): Buffer {
+  const [space, quote, backslash] = [0x20, 0x22, 0x5c]
+  const result = Buffer.alloc(json.length)
+  let length = 0
+  let inString = false
+  for (let at = 0; at < json.length; at += 1) {
+    const byte = json[at]!
+    if (inString || byte > space) result[length++] = byte
+    if (byte === backslash) result[length++] = json[++at]!
+    else if (byte === quote) inString = !inString
+  }
+  return result.subarray(0, length)
+}
+
+function indentsOf(value: JsonValue, depth: number): number {
+  if (!Array.isArray(value) && !isJsonObject(value)) return depth
+  return Object.values(value).reduce((sum: number, item) => sum + indentsOf(item, depth + 1), 2 * depth)
+}

@@ -1,0 +1,195 @@
+/** Writes the TypeScript type of a JSON Schema. What a type can't say, such as bounds and `not`, is left to validation. */
+import type { SchemaSource } from '@millrace/registry'
+import {
+  ALL_KINDS,
+  isObject,
+  kindOf,
+  KINDS,
+  schemaGraphOf,
+  type SchemaNode,
+  typeNamesOf,
+} from '@millrace/schema-formats/json'
+
+/** The compiler multiplies out an intersection of unions, and gives up at 100,000 members. */
+const INTERSECTION_WIDTH_MAX = 1000
+
+/** The text of a type, and the operator at its top. */
+interface Type {
+  readonly text: string
+  readonly operator?: '|' | '&'
+}
+
+export function jsonTypescript(source: SchemaSource, name: string): string {
+  const references = source.imports.map((each) => `    [${literal(each.name)}]: ${literal(each.text)},`)
+  return [
+    ...new TypeWriter(name).declarations(schemaGraphOf(source)),
+    `export const ${name}Schema: {`,
+    `  readonly '~schema': string`,
+    `  readonly '~references'?: { readonly [name: string]: string }`,
+    `  readonly '~type'?: ${name}`,
+    '} = {',
+    `  '~schema': ${literal(source.text)},`,
+    ...(references.length > 0 ? [`  '~references': {`, ...references, '  },'] : []),
+    '}',
+    '',
+  ].join('\n')
+}
+
+class TypeWriter {
+  readonly #name: string
+  readonly #aliases = new Map<SchemaNode, string>()
+  readonly #taken: Set<string>
+  readonly #widths = new Map<SchemaNode, number>()
+
+  constructor(name: string) {
+    this.#name = name
+    this.#taken = new Set([name, `${name}Schema`])
+  }
+
+  declarations(root: SchemaNode): string[] {
+    const declarations: string[] = []
+    // The map grows during the loop.
+    for (const [node, alias] of this.#aliases.set(root, this.#name))
+      declarations.push(`${commentOf(node, '')}export type ${alias} = ${this.#define(node, '').text}\n`)
+    return declarations
+  }
+
+  #use(node: SchemaNode | undefined, margin: string): Type {
+    if (node === undefined) return { text: 'unknown' }
+    if (node.name === undefined) return this.#define(node, margin)
+    if (!this.#aliases.has(node)) {
+      const words =
+        node.name
+          .slice(0, 60)
+          .replace(/\.json#?$/, '')
+          .match(/[a-z\d]+/gi) ?? []
+      const alias = this.#name + words.map((word) => word[0]!.toUpperCase() + word.slice(1)).join('')
+      this.#aliases.set(node, this.#taken.has(alias) ? `${alias}_${this.#aliases.size}` : alias)
+      this.#taken.add(alias)
+    }
+    return { text: this.#aliases.get(node)! }
+  }
+
+  #define(node: SchemaNode, margin: string): Type {
+    const unions = this.#operandsOf(node).map((members) =>
+      joined(
+        members.map((member) => this.#use(member, margin)),
+        '|',
+      ),
+    )
+    return joined([this.#ownType(node, margin, unions.length > 0), ...unions], '&')
+  }
+
+  /** The unions that a node intersects, as far as the compiler can take them. It notes the width of the result. */
+  #operandsOf(node: SchemaNode): (readonly SchemaNode[])[] {
+    const all = [...(node.allOf ?? []).map((part) => [part]), node.anyOf ?? [], node.oneOf ?? []]
+    let width = node.values?.size ?? (node.kinds === ALL_KINDS ? 1 : typeNamesOf(node.kinds).length)
+    const kept = all.filter((members) => {
+      for (const member of members) if (!this.#widths.has(member)) this.#operandsOf(member)
+      const product = width * members.reduce((sum, member) => sum + this.#widths.get(member)!, 0)
+      if (members.length === 0 || (width > 1 && product > Math.max(width, INTERSECTION_WIDTH_MAX)))
+        return false
+      width = product
+      return true
+    })
+    this.#widths.set(node, width)
+    return kept
+  }
+
+  #ownType(node: SchemaNode, margin: string, hasOperands: boolean): Type {
+    if (node.values) {
+      const values = [...node.values.values()].filter((value) => node.kinds & kindOf(value))
+      return joined(
+        values.map((value) => ({ text: literalType(value) })),
+        '|',
+      )
+    }
+    // A schema that has properties and no type allows other values too, but its author means an object.
+    const kinds = node.kinds === ALL_KINDS && node.properties ? KINDS.object : node.kinds
+    if (kinds === ALL_KINDS) return { text: 'unknown' }
+    const texts = typeNamesOf(kinds).map((type) => {
+      if (type === 'array') return this.#arrayType(node, margin)
+      if (type === 'object') return this.#objectType(node, margin, hasOperands)
+      return type === 'integer' ? 'number' : type
+    })
+    return joined(
+      texts.map((text) => ({ text })),
+      '|',
+    )
+  }
+
+  #arrayType(node: SchemaNode, margin: string): string {
+    const { prefixItems, items, minItems = 0, maxItems = Infinity } = node
+    const list = `${enclosed(this.#use(items, margin))}[]`
+    if (prefixItems === undefined) return list
+    const fixed = prefixItems.map(
+      (item, index) => enclosed(this.#use(item, margin)) + (index < minItems ? '' : '?'),
+    )
+    const closed = items?.kinds === 0 || maxItems <= prefixItems.length
+    return `[${fixed.concat(closed ? [] : `...${list}`).join(', ')}]`
+  }
+
+  #objectType(node: SchemaNode, margin: string, hasOperands: boolean): string {
+    const inner = `${margin}  `
+    const lines = [...(node.properties ?? [])].map(([name, property]) => {
+      const key =
+        (/^[a-z_$][\w$]*$/i.test(name) ? name : literal(name)) + (node.required?.has(name) ? '' : '?')
+      return `${commentOf(property, inner)}${inner}${key}: ${this.#use(property, inner).text}\n`
+    })
+    const others = [node.additionalProperties, ...(node.patternProperties?.values() ?? [])]
+    const hasOthers = others.some((other) => other !== undefined && other.kinds !== 0)
+    if (lines.length > 0) {
+      // An index signature applies to the declared properties too, so it can't be narrower.
+      return `{\n${lines.join('')}${hasOthers ? `${inner}[key: string]: unknown\n` : ''}${margin}}`
+    }
+    if (hasOperands && !hasOthers) return 'object'
+    return `{ [key: string]: ${
+      joined(
+        others.map((other) => this.#use(other, margin)),
+        '|',
+      ).text
+    } }`
+  }
+}
+
+function joined(types: readonly Type[], operator: '|' | '&'): Type {
+  const [neutral, absorbing] = operator === '|' ? ['never', 'unknown'] : ['unknown', 'never']
+  if (types.some(({ text }) => text === absorbing)) return { text: absorbing }
+  const kept = types.filter(({ text }) => text !== neutral)
+  if (kept.length < 2) return kept[0] ?? { text: neutral }
+  return {
+    text: kept.map((type) => (type.operator === operator ? type.text : enclosed(type))).join(` ${operator} `),
+    operator,
+  }
+}
+
+function enclosed({ text, operator }: Type): string {
+  return operator === undefined ? text : `(${text})`
+}
+
+function literalType(value: unknown): string {
+  if (Array.isArray(value)) return `[${value.map(literalType).join(', ')}]`
+  if (isObject(value))
+    return `{ ${Object.entries(value)
+      .map(([name, item]) => `${literal(name)}: ${literalType(item)}`)
+      .join('; ')} }`
+  if (typeof value === 'number' && !Number.isFinite(value)) return 'number'
+  return typeof value === 'string' ? literal(value) : String(value)
+}
+
+function literal(text: string): string {
+  return `'${visible(text.replace(/['\\]/g, '\\$&'))}'`
+}
+
+/** A description can neither end its comment nor give the compiler a tag. */
+function commentOf({ description }: SchemaNode, margin: string): string {
+  if (!description) return ''
+  return `${margin}/** ${visible(description.replace(/\s+/g, ' ')).replaceAll('*/', '*\\/').replaceAll('@', '\\@')} */\n`
+}
+
+function visible(text: string): string {
+  return text.replace(
+    /[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}]/gu,
+    (character) => `\\u{${character.codePointAt(0)!.toString(16)}}`,
+  )
+}

@@ -1,0 +1,111 @@
+/** A plain JSON Schema as a Standard Schema. */
+import { messageOf } from '@millrace/base'
+import { ConfigError, type StandardSchema } from '@millrace/client'
+import type { SchemaSource } from '@millrace/registry'
+import { parseJson, printJson } from '@millrace/schema-formats'
+import { SchemaDocuments, schemaGraphOf } from '@millrace/schema-formats/json'
+import type { LocalSchema } from '../payload-codec.ts'
+import { JsonDefaults } from './json-defaults.ts'
+import type { RegistrableSchema } from './json-schema-of.ts'
+import { JsonValidator } from './json-validator.ts'
+
+/** A JSON Schema with its references and its TypeScript type, as `millrace schema types` writes it. */
+export interface JsonSchemaDocument<T> {
+  /** The text of the schema. */
+  readonly '~schema': string
+  /** The texts of the schemas that it refers to, by name. */
+  readonly '~references'?: Readonly<Record<string, string>>
+  /** Exists only for the compiler. */
+  readonly '~type'?: T
+}
+
+/** A JSON Schema, parsed or as text. */
+type PlainSchema = object | boolean | string
+
+/** It validates as a reader does: it fills in defaults, also those of required properties. */
+export interface PlainStandardSchema<T> extends StandardSchema<T> {
+  readonly '~registrable': RegistrableSchema
+  /** Validates as a writer must. The given value is stored, so it needs all its required properties. */
+  readonly '~writer': StandardSchema<T>
+}
+
+/**
+ * `format` is not checked.
+ * @param references all schemas that a `$ref` leads to, directly or not, by the name that it uses
+ * @throws ConfigError if the schema is not valid
+ */
+export function standardSchemaOf<T = unknown>(
+  jsonSchema: JsonSchemaDocument<T> | PlainSchema,
+  references: Readonly<Record<string, PlainSchema>> = {},
+): PlainStandardSchema<T> {
+  try {
+    const document = Object(jsonSchema) as Partial<JsonSchemaDocument<T>>
+    const imports = Object.entries({ ...document['~references'], ...references }).map(([name, schema]) => ({
+      name,
+      text: textOf(schema),
+    }))
+    return compile({ text: textOf(document['~schema'] ?? jsonSchema), imports })
+  } catch (error) {
+    throw new ConfigError(`the JSON Schema is not valid: ${messageOf(error)}`)
+  }
+}
+
+function compile<T>(source: SchemaSource): PlainStandardSchema<T> {
+  const root = schemaGraphOf(source)
+  const defaults = new JsonDefaults(root)
+  const entries = [root, ...defaults.conditions]
+  const exact = new JsonValidator(entries)
+  const tolerant = defaults.anyRequired
+    ? new JsonValidator(entries, (node, name) => defaults.has(node, name))
+    : null
+  const writer = standardOf<T>((value) => {
+    const issue = exact.issueOf(root, value)
+    return issue === null ? { value: value as T } : { issues: [issue] }
+  })
+  const reader = standardOf<T>((value) => {
+    const validator = tolerant !== null && exact.issueOf(root, value) !== null ? tolerant : exact
+    const issue = validator.issueOf(root, value)
+    return issue === null ? { value: defaults.fill([root], value, validator) as T } : { issues: [issue] }
+  })
+  const recordName = root.title ?? (root.allOf?.length === 1 ? root.allOf[0]!.title : null) ?? null
+  return { ...reader, '~writer': writer, '~registrable': { schema: localSchemaOf(source), recordName } }
+}
+
+function standardOf<T>(validate: StandardSchema<T>['~standard']['validate']): StandardSchema<T> {
+  return { '~standard': { version: 1, vendor: 'millrace', validate } }
+}
+
+/** Other registries take no comments and no byte order mark, so a text is printed again. */
+function textOf(schema: PlainSchema): string {
+  if (typeof schema === 'string') return printJson(parseJson(schema))
+  if (typeof schema === 'boolean') return String(schema)
+  // Any object is a schema that accepts everything, so a mistake here would turn validation off unnoticed.
+  const isPlain =
+    typeof schema === 'object' &&
+    schema !== null &&
+    Object.getPrototypeOf(Object.getPrototypeOf(schema) ?? schema) === null
+  if (!isPlain) throw new TypeError('expected a plain object or its text')
+  return JSON.stringify(schema)
+}
+
+function localSchemaOf(source: SchemaSource): LocalSchema {
+  const uses = new SchemaDocuments(source).uses()
+  const texts = new Map(source.imports.map(({ name, text }) => [name, text])).set('', source.text)
+  // Null marks the schemas on the current path.
+  const built = new Map<string, LocalSchema | null>()
+  const build = (name: string): LocalSchema => {
+    if (built.get(name) === null)
+      throw new TypeError(
+        "its references use each other in a circle, which a registry can't store: move them into $defs",
+      )
+    if (!built.has(name)) {
+      built.set(name, null)
+      const imports = [...(uses.get(name) ?? [])]
+        .filter((used) => texts.has(used))
+        .map((used) => ({ name: used, schema: build(used) }))
+      built.set(name, { type: 'JSON', text: texts.get(name)!, imports })
+    }
+    return built.get(name)!
+  }
+  return build('')
+}
