@@ -1,1 +1,2 @@
 export type { SchemaType } from '@millrace/registry'
+export type { AvroDocument, AvroInput, AvroOptions, AvroOutput, AvroSchema } from './avro/avro-inference.ts'

@@ -1,0 +1,88 @@
+import { ConfigError } from '@millrace/client'
+import type { SchemaSource } from '@millrace/registry'
+import { InvalidSchemaError } from '@millrace/schema-formats'
+import { avroFormat, avroNames, isNamed, parseAvro } from '@millrace/schema-formats/avro'
+import type { LocalSchema, PayloadCodec, PayloadDecoder } from '../payload-codec.ts'
+import { payloadDecoder, payloadEncoder } from './avro-payload.ts'
+import type { AvroDocument, AvroInput, AvroOptions, AvroOutput, AvroSchema } from './avro-inference.ts'
+
+/** @throws ConfigError if the schema is invalid, or a reference is missing */
+export function avroCodec<const S extends AvroSchema, const R extends readonly AvroSchema[] = []>(
+  schema: S,
+  options: AvroOptions<R> = {},
+): PayloadCodec<AvroOutput<S, R>, AvroInput<S, R>> {
+  try {
+    const [text, ...references] = [schema, ...(options.references ?? [])].flatMap(textsOf)
+    const local = linked(text!, references)
+    const { root } = parseAvro(sourceOf(local))
+    return {
+      schema: local,
+      recordName: isNamed(root) ? root.fullName : null,
+      encode: payloadEncoder(root, 'program'),
+      decoderFor: (writer) => {
+        const isOwn = writer.text === local.text && writer.imports.length === 0
+        return payloadDecoder(root, isOwn ? root : parseAvro(writer).root, 'program') as PayloadDecoder<never>
+      },
+    }
+  } catch (error) {
+    throw error instanceof InvalidSchemaError
+      ? new ConfigError(`invalid Avro schema: ${error.message}`)
+      : error
+  }
+}
+
+/** The schema's text, then those of the references that it carries. */
+function textsOf(schema: AvroSchema): string[] {
+  if (typeof schema === 'string') return [/^[\w.]+$/.test(schema) ? `"${schema}"` : schema]
+  if (Object(schema) !== schema) throw new InvalidSchemaError('expected an object, an array or a string')
+  const { '~schema': documentText, '~references': references = [] } = schema as Partial<AvroDocument>
+  if (documentText !== undefined) return [documentText, ...references]
+  const { rawJSON } = JSON as unknown as { rawJSON: (text: string) => object }
+  return [
+    JSON.stringify(schema, (_, value: unknown) =>
+      typeof value === 'bigint' ? rawJSON(String(value)) : value,
+    ),
+  ]
+}
+
+/** Finds the references that each schema uses. A reference has the name of its outermost type. */
+function linked(rootText: string, references: readonly string[]): LocalSchema {
+  const owners = new Map<string, { name: string; text: string }>()
+  for (const text of references) {
+    const { defined } = avroNames(text)
+    const owner = { name: defined[0]!, text }
+    for (const name of defined) if (name === owner.name || !owners.has(name)) owners.set(name, owner)
+  }
+  const schemas = new Map<string, LocalSchema | 'linking'>()
+  const link = (name: string, text: string): LocalSchema => {
+    const known = schemas.get(text)
+    if (known === 'linking') throw new InvalidSchemaError(`the references form a cycle through ${name}`)
+    if (known) return known
+    schemas.set(text, 'linking')
+    const used = avroNames(text).needed.flatMap(
+      (needed) => owners.get(needed) ?? owners.get(needed.split('.').at(-1)!) ?? [],
+    )
+    const imports = [...new Set(used)].map((owner) => ({
+      name: owner.name,
+      schema: link(owner.name, owner.text),
+    }))
+    const written: LocalSchema = { type: 'AVRO', text, imports }
+    const schema = { ...written, text: avroFormat.canonical(sourceOf(written), false) }
+    schemas.set(text, schema)
+    return schema
+  }
+  return link('the schema', rootText)
+}
+
+function sourceOf(root: LocalSchema): SchemaSource {
+  const texts = new Map<string, string>()
+  const visit = ({ imports }: LocalSchema): void => {
+    for (const { name, schema } of imports) {
+      if (texts.has(name)) continue
+      visit(schema)
+      texts.set(name, schema.text)
+    }
+  }
+  visit(root)
+  return { text: root.text, imports: [...texts].map(([name, text]) => ({ name, text })) }
+}

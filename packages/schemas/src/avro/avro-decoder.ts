@@ -1,0 +1,243 @@
+/**
+ * Assembles a decoder from a resolution. avsc's own resolver refuses pairs that registries accept, and its loops trust
+ * every count, so unions, enums and blocks are handled here.
+ *
+ * A record type is compiled when its first value arrives. That ends recursion, and unused types cost nothing.
+ */
+import { setOwnValue } from '@millrace/schema-formats'
+import {
+  type AvroEnum,
+  type AvroField,
+  type AvroRecord,
+  type AvroType,
+  type AvroUnion,
+  branchName,
+  describeMismatch,
+  type Resolution,
+  resolveAvro,
+} from '@millrace/schema-formats/avro'
+import type { PayloadDecoder } from '../payload-codec.ts'
+import { encodedDefault } from './avro-encoder.ts'
+import { avscDecoder, avscPrimitive, avscRecordReader, type Read, type Tap } from './avsc-types.ts'
+import { DEPTH_MAX, RecordLimits } from './record-limits.ts'
+import { type Scalar, scalarReader, truncated } from './scalar-reader.ts'
+import { ValueError } from './value-error.ts'
+import { isAmbiguous, type RawBranch, type ValueStyle } from './value-style.ts'
+
+const SIDES = { reader: "the reader's schema", writer: "the writer's schema" }
+
+/** The style `raw` needs the same type as reader and writer. @throws if no value of the writer can be read */
+export function avroDecoder(reader: AvroType, writer: AvroType, style: ValueStyle): PayloadDecoder<unknown> {
+  const resolution = resolveAvro(reader, writer)
+  const problem = certainProblem(resolution, new Map(), 0)
+  if (problem !== undefined) throw new ValueError(problem)
+  const limits = new RecordLimits()
+  const read = new Readers(limits, style).of(resolution)
+  return avscDecoder((tap) => {
+    limits.start(tap.buf.length - tap.pos)
+    let value: unknown
+    try {
+      value = read(tap)
+    } catch (error) {
+      throw tap.pos <= tap.buf.length ? error : truncated()
+    }
+    const leftBytes = tap.buf.length - tap.pos
+    if (leftBytes === 0) return value
+    throw leftBytes > 0 ? new ValueError(`the record has trailing bytes: ${leftBytes}`) : truncated()
+  })
+}
+
+class Readers {
+  readonly #limits: RecordLimits
+  readonly #style: ValueStyle
+  readonly #reads = new Map<Resolution, Read>()
+  readonly #skips = new Map<AvroType, Read>()
+
+  constructor(limits: RecordLimits, style: ValueStyle) {
+    this.#limits = limits
+    this.#style = style
+  }
+
+  of(pair: Resolution): Read {
+    if (!this.#reads.has(pair)) this.#reads.set(pair, this.#reader(pair))
+    return this.#reads.get(pair)!
+  }
+
+  #reader(pair: Resolution): Read {
+    const { reader, writer, parts } = pair
+    const problem = ownProblem(pair)
+    if (problem !== undefined)
+      return () => {
+        throw new ValueError(problem)
+      }
+    if (writer.kind === 'union') {
+      const reads = parts.map(({ resolution }) => this.of(resolution))
+      return unionReader(this.#style === 'raw' ? reads.map(rawBranchReader) : reads)
+    }
+    if (reader.kind === 'union') return this.#branch(reader, pair)
+    if (reader.kind === 'record') return this.#record(reader, writer as AvroRecord, pair)
+    if (reader.kind === 'enum') return enumReader(reader, writer as AvroEnum)
+    if (!('items' in reader)) return scalarReader(reader, writer as Scalar, this.#style)
+    return COLLECTION_READERS[reader.kind](this.of(parts[0]!.resolution), this.#limits)
+  }
+
+  #branch(union: AvroUnion, { parts }: Resolution): Read {
+    const { resolution } = parts.find((part) => part.resolution.isCompatible) ?? parts[0]!
+    const read = this.of(resolution)
+    const name = branchName(resolution.reader)
+    return this.#style === 'raw' || name === 'null' || !isAmbiguous(union)
+      ? read
+      : (tap) => ({ [name]: read(tap) })
+  }
+
+  #record(reader: AvroRecord, writer: AvroRecord, { parts }: Resolution): Read {
+    return this.#lazyRecord(writer, () => {
+      const sources = new Map(writer.fields.map((field, index) => [field, index]))
+      const matches = new Map(parts.map((part) => [part.fields!.reader, part]))
+      const fields = reader.fields.map((field) => {
+        const { name } = field
+        const match = matches.get(field)
+        if (match === undefined) return { name, source: null, read: defaultReader(field) }
+        const read = this.of(match.resolution)
+        const source = sources.get(match.fields!.writer)!
+        return { name, source, read: match.resolution.isCompatible ? read : withPath(name, read) }
+      })
+      return avscRecordReader(fields, this.#fieldSkips(writer))
+    })
+  }
+
+  #lazyRecord(writer: AvroRecord, compile: () => Read): Read {
+    const limits = this.#limits
+    const count = writer.fields.length
+    let read: Read | undefined
+    return (tap) => {
+      limits.enter(count)
+      const record = (read ??= compile())(tap)
+      limits.leave()
+      return record
+    }
+  }
+
+  #fieldSkips({ fields }: AvroRecord): Read[] {
+    return fields.map(({ type }) => this.#skipOf(type))
+  }
+
+  #skipOf(type: AvroType): Read {
+    if (!this.#skips.has(type)) this.#skips.set(type, this.#skipper(type))
+    return this.#skips.get(type)!
+  }
+
+  #skipper(type: AvroType): Read {
+    if (type.kind === 'union') return unionReader(type.branches.map((branch) => this.#skipOf(branch)))
+    if (type.kind === 'record')
+      return this.#lazyRecord(type, () => avscRecordReader([], this.#fieldSkips(type)))
+    if (type.kind === 'fixed') return (tap) => (tap.pos += type.size)
+    if ('items' in type) return COLLECTION_READERS[type.kind](this.#skipOf(type.items), this.#limits)
+    return avscPrimitive(type.kind === 'enum' ? 'int' : type.kind).skip
+  }
+}
+
+const COLLECTION_READERS = { array: arrayReader, map: mapReader }
+
+function arrayReader(read: Read, limits: RecordLimits): Read {
+  return (tap) => {
+    limits.enter(0)
+    const items: unknown[] = []
+    for (let count = blockCount(tap, limits); count > 0; count = blockCount(tap, limits))
+      while (count-- > 0) items.push(read(tap))
+    limits.leave()
+    return items
+  }
+}
+
+function mapReader(read: Read, limits: RecordLimits): Read {
+  return (tap) => {
+    limits.enter(0)
+    const map: Record<string, unknown> = {}
+    for (let count = blockCount(tap, limits); count > 0; count = blockCount(tap, limits)) {
+      if (count > tap.buf.length - tap.pos) throw truncated()
+      while (count-- > 0) setOwnValue(map, tap.readString(), read(tap))
+    }
+    limits.leave()
+    return map
+  }
+}
+
+/** A negative count is followed by the block's size. Jumping by that size could lead backwards, so it is ignored. */
+function blockCount(tap: Tap, limits: RecordLimits): number {
+  const count = tap.readLong()
+  if (count < 0) tap.readLong()
+  limits.count(Math.abs(count))
+  return Math.abs(count)
+}
+
+function unionReader(branches: readonly Read[]): Read {
+  return (tap) => {
+    const index = tap.readLong()
+    const read = branches[index]
+    if (read === undefined) throw new ValueError(`the union has no branch ${index}`)
+    return read(tap)
+  }
+}
+
+function rawBranchReader(read: Read, index: number): Read<RawBranch> {
+  return (tap) => ({ index, value: read(tap) })
+}
+
+function enumReader(reader: AvroEnum, writer: AvroEnum): Read {
+  const written = [...writer.symbols]
+  const symbols = written.map((symbol) => (reader.symbols.has(symbol) ? symbol : reader.default))
+  return (tap) => {
+    const index = tap.readLong()
+    const symbol = symbols[index]
+    if (symbol !== undefined) return symbol
+    throw new ValueError(
+      `the enum ${reader.name} of ${SIDES.reader} has no symbol ${written[index] ?? index}`,
+    )
+  }
+}
+
+/** A default that is an object is decoded for each record, because a program may change it. */
+function defaultReader(field: AvroField): Read {
+  try {
+    const bytes = encodedDefault(field)
+    const decode = avroDecoder(field.type, field.type, 'program')
+    const value = decode(bytes, 0)
+    return Object(value) === value ? () => decode(bytes, 0) : () => value
+  } catch (error) {
+    throw ValueError.within(field.name, error)
+  }
+}
+
+function withPath(name: string, read: Read): Read {
+  return (tap) => {
+    try {
+      return read(tap)
+    } catch (error) {
+      throw ValueError.within(name, error)
+    }
+  }
+}
+
+function ownProblem(pair: Resolution): string | undefined {
+  const mismatch = pair.mismatches.find(({ rule }) => rule !== 'MISSING_ENUM_SYMBOLS')
+  return mismatch && describeMismatch(pair, mismatch, SIDES)
+}
+
+/** A problem that every value would meet. An array or a map may be empty, and a union needs only one good branch. */
+function certainProblem(
+  pair: Resolution,
+  known: Map<Resolution, string | undefined>,
+  depth: number,
+): string | undefined {
+  if (pair.isCompatible || known.has(pair) || depth > DEPTH_MAX) return known.get(pair)
+  known.set(pair, ownProblem(pair))
+  if (pair.mismatches.length > 0 || ('items' in pair.reader && 'items' in pair.writer)) return known.get(pair)
+  const problems = pair.parts.flatMap(({ resolution, fields }) => {
+    const problem = certainProblem(resolution, known, depth + 1)
+    return problem === undefined ? [] : [fields ? `${fields.reader.name}: ${problem}` : problem]
+  })
+  const hasUnion = pair.reader.kind === 'union' || pair.writer.kind === 'union'
+  if (!hasUnion || problems.length === pair.parts.length) known.set(pair, problems[0])
+  return known.get(pair)
+}

@@ -1,0 +1,223 @@
+/** Checks and converts values while avsc writes them. A record type is compiled when its first value arrives. */
+import { isBytes } from '@millrace/base'
+import {
+  type AvroEnum,
+  type AvroField,
+  type AvroRecord,
+  type AvroType,
+  type AvroUnion,
+  branchName,
+  describeType,
+  shortList,
+} from '@millrace/schema-formats/avro'
+import { avscEncoder, avscPrimitive, avscRecordWriter, type Tap, type Write } from './avsc-types.ts'
+import { rawDefault } from './json-input.ts'
+import { logicalTypeOf } from './logical-type.ts'
+import { writeLong } from './long.ts'
+import { RecordLimits } from './record-limits.ts'
+import type { Scalar } from './scalar-reader.ts'
+import { tagOf, ValueError } from './value-error.ts'
+import {
+  categoryOfType,
+  categoryOfValue,
+  isAmbiguous,
+  type RawBranch,
+  type ValueStyle,
+} from './value-style.ts'
+
+/** Larger records are written twice: once to learn their size. */
+const SCRATCH_BYTES_MAX = 65_536
+const NO_PREFIX = new Uint8Array()
+
+const CHECKS = {
+  null: ['null', (value) => value === null],
+  boolean: ['a boolean', (value) => typeof value === 'boolean'],
+  int: ['an int (32 bits)', (value) => typeof value === 'number' && (value | 0) === value],
+  float: [
+    'a float',
+    (value) => typeof value === 'number' && Number.isFinite(Math.fround(value)) === Number.isFinite(value),
+  ],
+  double: ['a number', (value) => typeof value === 'number'],
+} satisfies Record<string, [expected: string, isValid: (value: unknown) => boolean]>
+
+export function avroEncoder(
+  type: AvroType,
+  style: ValueStyle,
+): (value: unknown, prefix?: Uint8Array) => Buffer {
+  const limits = new RecordLimits()
+  const write = new Writers(limits, style).of(type)
+  const encode = avscEncoder((tap, value) => {
+    const start = tap.pos
+    limits.start(Infinity)
+    write(tap, value)
+    limits.setSize(tap.pos - start)
+  })
+  let scratch = Buffer.alloc(0)
+  return (value, prefix = NO_PREFIX) => {
+    let buffer = scratch
+    let end = encode(value, buffer, 0)
+    while (end < 0) {
+      buffer = Buffer.alloc(buffer.length - end)
+      end = encode(value, buffer, 0)
+    }
+    if (end <= SCRATCH_BYTES_MAX) scratch = buffer
+    const result = Buffer.allocUnsafe(prefix.length + end)
+    result.set(prefix)
+    buffer.copy(result, prefix.length, 0, end)
+    return result
+  }
+}
+
+export function encodedDefault(field: AvroField): Buffer {
+  return avroEncoder(field.type, 'raw')(rawDefault(field))
+}
+
+class Writers {
+  readonly #limits: RecordLimits
+  readonly #style: ValueStyle
+  readonly #writes = new Map<AvroType, Write>()
+  /** The writers for defaults. */
+  readonly #raw: Writers
+
+  constructor(limits: RecordLimits, style: ValueStyle) {
+    this.#limits = limits
+    this.#style = style
+    this.#raw = style === 'raw' ? this : new Writers(limits, 'raw')
+  }
+
+  of(type: AvroType): Write {
+    if (!this.#writes.has(type)) this.#writes.set(type, this.#writer(type))
+    return this.#writes.get(type)!
+  }
+
+  #writer(type: AvroType): Write {
+    if (type.kind === 'union') return this.#union(type)
+    if (type.kind === 'record') return this.#record(type)
+    if (type.kind === 'enum') return enumWriter(type)
+    if ('items' in type) return this.#collection(type.kind === 'map', this.of(type.items))
+    const write = scalarWriter(type)
+    const { fromValue } = logicalTypeOf(type)
+    return fromValue && this.#style === 'program' ? (tap, value) => write(tap, fromValue(value)) : write
+  }
+
+  #union(union: AvroUnion): Write {
+    const writes = union.branches.map((branch) => this.of(branch))
+    const branchOf = this.#style === 'raw' ? (value: unknown) => value as RawBranch : branchFinder(union)
+    return (tap, given) => {
+      const { index, value } = branchOf(given)
+      tap.writeLong(index)
+      writes[index]!(tap, value)
+    }
+  }
+
+  #record(record: AvroRecord): Write {
+    let write: Write | undefined
+    return (tap, value) => {
+      if (categoryOfValue(value) !== 'object') throw ValueError.expected(describeType(record), value)
+      write ??= avscRecordWriter(
+        record.fields.map((field) => ({ name: field.name, write: this.#field(field) })),
+      )
+      this.#limits.enter(record.fields.length)
+      write(tap, value)
+      this.#limits.leave()
+    }
+  }
+
+  #field(field: AvroField): Write {
+    const write = this.of(field.type)
+    let fallback: unknown
+    return (tap, value) => {
+      try {
+        if (value !== undefined || field.default === undefined) write(tap, value)
+        else this.#raw.of(field.type)(tap, (fallback ??= rawDefault(field)))
+      } catch (error) {
+        throw ValueError.within(field.name, error)
+      }
+    }
+  }
+
+  #collection(isMap: boolean, write: Write): Write {
+    return (tap, value) => {
+      // A `Map` has no keys of its own, so it would be written as empty.
+      if (isMap ? tagOf(value) !== 'Object' : !Array.isArray(value))
+        throw ValueError.expected(isMap ? 'a plain object' : 'an array', value)
+      const keys = isMap ? Object.keys(value as object) : null
+      const count = (keys ?? (value as unknown[])).length
+      this.#limits.enter(count)
+      if (count > 0) tap.writeLong(count)
+      for (let index = 0; index < count; index++) {
+        const key = keys?.[index] ?? index
+        try {
+          if (isMap) writeString(tap, key)
+          write(tap, (value as Record<string, unknown>)[key])
+        } catch (error) {
+          throw ValueError.within(key, error)
+        }
+      }
+      tap.writeLong(0)
+      this.#limits.leave()
+    }
+  }
+}
+
+function branchFinder(union: AvroUnion): (value: unknown) => RawBranch {
+  if (isAmbiguous(union)) {
+    const byName = indexesOf(union.branches.map(branchName))
+    return (given) => {
+      const entries: [string, unknown][] =
+        typeof given === 'object' ? Object.entries(given ?? { null: null }) : []
+      const index = entries.length === 1 ? byName.get(entries[0]![0]) : undefined
+      if (index === undefined)
+        throw ValueError.expected(`{ branch: value } with a branch of ${describeType(union)}`, given)
+      return { index, value: entries[0]![1] }
+    }
+  }
+  const byCategory = indexesOf(union.branches.map(categoryOfType))
+  return (value) => {
+    const category = categoryOfValue(value)
+    const index = byCategory.get(category) ?? (category === 'number' ? byCategory.get('bigint') : undefined)
+    if (index === undefined) throw ValueError.expected(`one of ${describeType(union)}`, value)
+    return { index, value }
+  }
+}
+
+function enumWriter({ symbols }: AvroEnum): Write {
+  const indexes = indexesOf([...symbols])
+  return (tap, value) => {
+    const index = indexes.get(value)
+    if (index === undefined) throw ValueError.expected(`one of ${shortList(symbols)}`, value)
+    tap.writeLong(index)
+  }
+}
+
+function scalarWriter(type: Scalar): Write {
+  if (type.kind === 'fixed') return bytesWriter(type.size)
+  if (type.kind === 'bytes') return bytesWriter(null)
+  if (type.kind === 'long') return writeLong
+  if (type.kind === 'string') return writeString
+  const [expected, isValid] = CHECKS[type.kind]
+  const { write } = avscPrimitive(type.kind)
+  return (tap, value) => {
+    if (!isValid(value)) throw ValueError.expected(expected, value)
+    write(tap, value)
+  }
+}
+
+function bytesWriter(size: number | null): Write {
+  return (tap, value) => {
+    if (!isBytes(value) || value.length !== (size ?? value.length))
+      throw ValueError.expected(size === null ? 'a Uint8Array' : `a Uint8Array of ${size} bytes`, value)
+    if (size === null) tap.writeLong(value.length)
+    tap.writeFixed(Buffer.from(value.buffer, value.byteOffset, value.length))
+  }
+}
+
+/** avsc would write half of a surrogate pair as invalid UTF-8, which Python refuses. */
+function writeString(tap: Tap, value: unknown): void {
+  if (typeof value !== 'string') throw ValueError.expected('a string', value)
+  tap.writeString(value.toWellFormed())
+}
+
+function indexesOf(keys: readonly string[]): Map<unknown, number> {
+  return new Map(keys.map((key, index) => [key, index]))
+}

@@ -1,0 +1,117 @@
+/** Writes the TypeScript module for a schema. A schema's text appears only in string literals and escaped comments. */
+import type { SchemaSource } from '@millrace/registry'
+import {
+  type AvroEnum,
+  type AvroRecord,
+  type AvroType,
+  branchName,
+  parseAvro,
+} from '@millrace/schema-formats/avro'
+import { logicalTypeOf } from './logical-type.ts'
+import { CATEGORIES, isAmbiguous } from './value-style.ts'
+
+type Side = 'output' | 'input'
+
+const SUFFIXES = { output: '', input: 'Input' }
+
+export function avroTypescript(source: SchemaSource, name: string): string {
+  const declarations = new Declarations(parseAvro(source).root, name).all()
+  const references = source.imports.map(({ text }) => `    ${literal(text)},`)
+  const constant = [
+    `export const ${name}Schema: import('@millrace/schemas').AvroDocument<${name}, ${name}Input> = {`,
+    `  '~schema': ${literal(source.text)},`,
+    ...(references.length > 0 ? ["  '~references': [", ...references, '  ],'] : []),
+    '}',
+  ]
+  return `${[...declarations, constant.join('\n')].join('\n\n')}\n`
+}
+
+class Declarations {
+  readonly #name: string
+  readonly #identifiers: Map<AvroType, string>
+  readonly #taken: Set<string>
+
+  constructor(root: AvroType, name: string) {
+    this.#name = name
+    this.#identifiers = new Map([[root, name]])
+    this.#taken = new Set([name, `${name}Input`])
+  }
+
+  /** The loop also visits the types that are named while it runs. */
+  all(): string[] {
+    const declarations: string[] = []
+    for (const [type, identifier] of this.#identifiers) {
+      const doc = comment('doc' in type ? type.doc : undefined, '')
+      for (const side of ['output', 'input'] as const)
+        declarations.push(
+          `${doc}export type ${identifier}${SUFFIXES[side]} = ${this.#definition(type, side)}`,
+        )
+    }
+    return declarations
+  }
+
+  #definition(type: AvroType, side: Side): string {
+    if (type.kind === 'enum') return [...type.symbols].map(literal).join(' | ') || 'never'
+    if (type.kind !== 'record') return this.#use(type, side)
+    const lines = type.fields.map((field) => {
+      const key = /^\w+$/.test(field.name) ? field.name : literal(field.name)
+      const value = this.#use(field.type, side)
+      const isOptional = side === 'input' && field.default !== undefined
+      return `${comment(field.doc, '  ')}  ${isOptional ? `${key}?: ${value} | undefined` : `${key}: ${value}`}\n`
+    })
+    return `{\n${lines.join('')}}`
+  }
+
+  #use(type: AvroType, side: Side): string {
+    if (type.kind === 'record' || type.kind === 'enum') return this.#identifier(type) + SUFFIXES[side]
+    if (type.kind === 'union') {
+      const isWrapped = isAmbiguous(type)
+      const branches = type.branches.map((branch) => {
+        const value = this.#use(branch, side)
+        return isWrapped && branch.kind !== 'null' ? `{ ${literal(branchName(branch))}: ${value} }` : value
+      })
+      return branches.join(' | ') || 'never'
+    }
+    if ('items' in type) {
+      const item = this.#use(type.items, side)
+      if (type.kind === 'map') return `{ [key: string]: ${item} }`
+      return `${side === 'input' ? 'readonly ' : ''}${item.includes(' ') ? `(${item})` : item}[]`
+    }
+    // The module's own type may be called Date.
+    return scalarType(type, side).replace(/Date|Uint8Array/, (name) =>
+      name.startsWith(this.#name) ? `globalThis.${name}` : name,
+    )
+  }
+
+  #identifier(type: AvroRecord | AvroEnum): string {
+    const known = this.#identifiers.get(type)
+    if (known !== undefined) return known
+    let identifier =
+      this.#name + type.name.replaceAll(/\W/g, '_').replace(/^./, (first) => first.toUpperCase())
+    if (this.#taken.has(identifier) || this.#taken.has(`${identifier}Input`))
+      identifier += `$${this.#identifiers.size}`
+    this.#taken.add(identifier).add(`${identifier}Input`)
+    this.#identifiers.set(type, identifier)
+    return identifier
+  }
+}
+
+function scalarType(type: AvroType, side: Side): string {
+  const logical = logicalTypeOf(type)[side]
+  if (logical !== undefined) return logical
+  if (type.kind === 'long' && side === 'input') return 'bigint | number'
+  return CATEGORIES[type.kind] === 'bytes' ? 'Uint8Array' : CATEGORIES[type.kind]
+}
+
+function literal(text: string): string {
+  const escaped = text
+    .replaceAll(/['\\]/g, String.raw`\$&`)
+    .replaceAll(/[\p{C}\p{Zl}\p{Zp}]/gu, (character) => `\\u{${character.codePointAt(0)!.toString(16)}}`)
+  return `'${escaped}'`
+}
+
+/** The text can neither end the comment nor give the compiler a directive. */
+function comment(doc: string | undefined, margin: string): string {
+  if (!doc) return ''
+  return `${margin}/** ${doc.replaceAll(/[\s\p{C}]+/gu, ' ').replaceAll(/(?<=\*)\/|@/g, String.raw`\$&`)} */\n`
+}

@@ -1,0 +1,55 @@
+/** Which branches of a union a JSON value can mean. Input and output share this, so output is always read back right. */
+import { ExactNumber, isJsonObject, type JsonValue } from '@millrace/schema-formats'
+import { type AvroType, type AvroUnion, branchName } from '@millrace/schema-formats/avro'
+import { logicalTypeOf } from './logical-type.ts'
+import { CATEGORIES, categoryOfValue } from './value-style.ts'
+
+interface BranchIndex {
+  readonly byName: Map<string, number>
+  readonly byShape: Map<string, number[]>
+}
+
+const indexes = new WeakMap<AvroUnion, BranchIndex>()
+
+/** JSON has no numbers for these. */
+export function isNonFinite(json: JsonValue): boolean {
+  return json === 'NaN' || json === 'Infinity' || json === '-Infinity'
+}
+
+/** The indexes of the branches that take this kind of JSON, in their order. */
+export function plainBranches(union: AvroUnion, json: JsonValue): readonly number[] {
+  const shape =
+    json instanceof ExactNumber ? 'number' : isNonFinite(json) ? 'nonFinite' : categoryOfValue(json)
+  return indexOf(union).byShape.get(shape) ?? []
+}
+
+/** The branch and its value, if `json` looks like Avro's own form: `{ "string": "a" }`. */
+export function namedBranch(union: AvroUnion, json: JsonValue): [index: number, json: JsonValue] | undefined {
+  if (!isJsonObject(json)) return undefined
+  const keys = Object.keys(json)
+  const index = keys.length === 1 ? indexOf(union).byName.get(keys[0]!) : undefined
+  return index === undefined ? undefined : [index, json[keys[0]!]!]
+}
+
+function indexOf(union: AvroUnion): BranchIndex {
+  const known = indexes.get(union)
+  if (known) return known
+  const index: BranchIndex = { byName: new Map(), byShape: new Map() }
+  for (const [position, branch] of union.branches.entries()) {
+    index.byName.set(branchName(branch), position)
+    for (const shape of shapesOf(branch)) {
+      if (!index.byShape.has(shape)) index.byShape.set(shape, [])
+      index.byShape.get(shape)!.push(position)
+    }
+  }
+  indexes.set(union, index)
+  return index
+}
+
+function shapesOf(type: AvroType): string[] {
+  if (logicalTypeOf(type).text) return ['string', 'number']
+  const category = CATEGORIES[type.kind]
+  if (category === 'string' || category === 'bytes') return ['string', 'nonFinite']
+  if (type.kind === 'float' || type.kind === 'double') return ['number', 'nonFinite']
+  return [category === 'bigint' ? 'number' : category]
+}

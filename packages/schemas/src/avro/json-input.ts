@@ -1,0 +1,192 @@
+/** Turns JSON into raw values: what people type, and the defaults in schemas. */
+import {
+  ExactNumber,
+  isJsonObject,
+  type JsonObject,
+  type JsonValue,
+  ownValue,
+  parseJson,
+  setOwnValue,
+} from '@millrace/schema-formats'
+import {
+  type AvroField,
+  type AvroRecord,
+  type AvroType,
+  type AvroUnion,
+  describeType,
+  shortList,
+} from '@millrace/schema-formats/avro'
+import { scaledInteger } from './decimal.ts'
+import { isNonFinite, namedBranch, plainBranches } from './json-branches.ts'
+import { logicalTypeOf } from './logical-type.ts'
+import { isLong } from './long.ts'
+import { DEPTH_MAX, RecordLimits } from './record-limits.ts'
+import { ValueError } from './value-error.ts'
+import type { RawBranch } from './value-style.ts'
+
+/** Trying the branches of nested unions can take exponential time, and so can defaults that contain defaults. */
+const STEPS_FREE = 1_000_000
+const STEPS_PER_CHARACTER = 2
+const STEPS_PER_FAILED_BRANCH = 50
+const CHARACTERS_PER_STEP = 16
+
+export function rawOfJson(type: AvroType, text: string): unknown {
+  // The name of a union's branch can add a level to each level of the record.
+  return new JsonInput(text.length).value(type, parseJson(text, { depthMax: 2 * DEPTH_MAX + 1 }))
+}
+
+/** @throws if the default does not fit the field's type; registries accept such schemas */
+export function rawDefault(field: AvroField): unknown {
+  return new JsonInput(0).defaultOf(field)
+}
+
+class JsonInput {
+  readonly #limits = new RecordLimits()
+  #stepsLeft: number
+  /** A default names no branch and has no logical types. Java ignores unknown fields in it. */
+  #isInDefault = false
+
+  constructor(textLength: number) {
+    this.#stepsLeft = STEPS_FREE + STEPS_PER_CHARACTER * textLength
+  }
+
+  value(type: AvroType, json: JsonValue): unknown {
+    this.#spend(typeof json === 'string' ? 1 + json.length / CHARACTERS_PER_STEP : 1)
+    if (type.kind === 'union') return this.#union(type, json)
+    if (type.kind !== 'record' && !('items' in type)) return this.#scalar(type, json)
+    this.#limits.enter(0)
+    try {
+      if (type.kind === 'record' && isJsonObject(json)) return this.#record(type, json)
+      if (type.kind === 'array' && Array.isArray(json))
+        return json.map((item, index) => this.#part(index, type.items, item))
+      if (type.kind === 'map' && isJsonObject(json))
+        return Object.fromEntries(
+          this.#keysOf(json).map((key) => [key, this.#part(key, type.items, json[key]!)]),
+        )
+      throw ValueError.expected(describeType(type), json)
+    } finally {
+      this.#limits.leave()
+    }
+  }
+
+  defaultOf(field: AvroField): unknown {
+    if (field.default === undefined) throw ValueError.expected(describeType(field.type), undefined)
+    const wasInDefault = this.#isInDefault
+    this.#isInDefault = true
+    try {
+      return this.value(field.type, field.default)
+    } catch (error) {
+      throw error instanceof ValueError && !wasInDefault
+        ? new ValueError(`the value is missing, and the schema's default is invalid: ${error.message}`)
+        : error
+    } finally {
+      this.#isInDefault = wasInDefault
+    }
+  }
+
+  #part(step: string | number, type: AvroType, json: JsonValue): unknown {
+    try {
+      return this.value(type, json)
+    } catch (error) {
+      throw ValueError.within(step, error)
+    }
+  }
+
+  #record({ name, fields }: AvroRecord, json: JsonObject): unknown {
+    const record: Record<string, unknown> = {}
+    for (const field of fields) {
+      const given = ownValue(json, field.name)
+      try {
+        setOwnValue(
+          record,
+          field.name,
+          given === undefined ? this.defaultOf(field) : this.value(field.type, given),
+        )
+      } catch (error) {
+        throw ValueError.within(field.name, error)
+      }
+    }
+    const unknown = this.#keysOf(json).find((key) => !Object.hasOwn(record, key))
+    if (unknown === undefined || this.#isInDefault) return record
+    throw ValueError.within(unknown, new ValueError(`${name} has no such field`))
+  }
+
+  /** Takes the branch that the JSON names, or else the first one that fits. */
+  #union(union: AvroUnion, json: JsonValue): RawBranch {
+    const errors: ValueError[] = []
+    const attempt = (index: number, value: JsonValue): RawBranch | undefined => {
+      try {
+        return { index, value: this.value(union.branches[index]!, value) }
+      } catch (error) {
+        if (!(error instanceof ValueError)) throw error
+        this.#spend(STEPS_PER_FAILED_BRANCH)
+        errors.push(error)
+        return undefined
+      }
+    }
+    const named =
+      isJsonObject(json) && !this.#isInDefault && this.#keysOf(json).length === 1
+        ? namedBranch(union, json)
+        : undefined
+    let branch = named && attempt(...named)
+    for (const index of plainBranches(union, json)) if ((branch ??= attempt(index, json))) break
+    if (branch) return branch
+    if (errors.length === 0) throw ValueError.expected(`one of ${describeType(union)}`, json)
+    if (errors.length === 1 || named) throw errors[0]!
+    throw new ValueError(
+      `no branch of ${describeType(union)} fits; the first that was tried: ${errors[0]!.message}`,
+    )
+  }
+
+  #scalar(type: AvroType, json: JsonValue): unknown {
+    const { text, isDecimal } = logicalTypeOf(type)
+    if (text && !this.#isInDefault && (typeof json === 'string' || (isDecimal && isNumber(json))))
+      return text.parse(String(json))
+    const value = scalarOf(type, json)
+    if (value !== undefined) return value
+    throw ValueError.expected(
+      type.kind === 'enum' ? `one of ${shortList(type.symbols)}` : describeType(type),
+      json,
+    )
+  }
+
+  #keysOf(json: JsonObject): string[] {
+    const keys = Object.keys(json)
+    this.#spend(keys.length)
+    return keys
+  }
+
+  #spend(steps: number): void {
+    this.#stepsLeft -= steps
+    if (this.#stepsLeft < 0)
+      throw new RangeError(
+        'the value is too complex: name the branches of its unions, and rely less on defaults',
+      )
+  }
+}
+
+/** The result is undefined if the JSON does not fit. */
+function scalarOf(type: AvroType, json: JsonValue): unknown {
+  const { kind } = type
+  if (kind === 'int' || kind === 'long') {
+    const value = json instanceof ExactNumber ? scaledInteger(json.text, 0) : json
+    if (!isLong(value)) return undefined
+    if (kind === 'long') return value
+    return (Number(value) | 0) === Number(value) ? Number(value) : undefined
+  }
+  if (kind === 'float' || kind === 'double')
+    return isNonFinite(json) || (isNumber(json) && Number.isFinite(Number(json))) ? Number(json) : undefined
+  if (kind === 'enum') return typeof json === 'string' && type.symbols.has(json) ? json : undefined
+  if (kind === 'bytes' || kind === 'fixed') {
+    const fits =
+      typeof json === 'string' &&
+      !/[\u0100-\uFFFF]/.test(json) &&
+      (kind !== 'fixed' || json.length === type.size)
+    return fits ? Buffer.from(json, 'latin1') : undefined
+  }
+  return kind === (json === null ? 'null' : typeof json) ? json : undefined
+}
+
+function isNumber(json: JsonValue): json is number | ExactNumber {
+  return typeof json === 'number' || json instanceof ExactNumber
+}

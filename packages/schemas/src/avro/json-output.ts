@@ -1,0 +1,74 @@
+/** Shows a raw value as JSON for people. A union's branch is named only where the value alone would not tell it. */
+import {
+  ExactNumber,
+  type JsonObject,
+  type JsonValue,
+  printJson,
+  setOwnValue,
+} from '@millrace/schema-formats'
+import { type AvroType, type AvroUnion, branchName } from '@millrace/schema-formats/avro'
+import { namedBranch, plainBranches } from './json-branches.ts'
+import { logicalTypeOf } from './logical-type.ts'
+import type { RawBranch } from './value-style.ts'
+
+/** Names and symbols come from the schema, so one byte of a record can stand for a thousand characters. */
+const LENGTH_FREE = 4_000_000
+const LENGTH_PER_BYTE = 32
+
+export function jsonOfRaw(type: AvroType, raw: unknown, sizeBytes: number): string {
+  return printJson(new JsonOutput(LENGTH_FREE + LENGTH_PER_BYTE * sizeBytes).value(type, raw))
+}
+
+class JsonOutput {
+  #lengthLeft: number
+
+  constructor(lengthMax: number) {
+    this.#lengthLeft = lengthMax
+  }
+
+  value(type: AvroType, raw: unknown): JsonValue {
+    if (type.kind === 'union') return this.#branch(type, raw as RawBranch)
+    if (type.kind === 'array') return (raw as unknown[]).map((item) => this.value(type.items, item))
+    if (type.kind === 'record' || type.kind === 'map') {
+      const values = raw as Record<string, unknown>
+      const members =
+        type.kind === 'record' ? type.fields : Object.keys(values).map((name) => ({ name, type: type.items }))
+      const json: JsonObject = {}
+      for (const member of members)
+        setOwnValue(json, this.#counted(member.name), this.value(member.type, values[member.name]))
+      return json
+    }
+    const json = logicalTypeOf(type).text?.print(raw) ?? scalarJson(type, raw)
+    return typeof json === 'string' ? this.#counted(json) : json
+  }
+
+  #branch(union: AvroUnion, { index, value }: RawBranch): JsonValue {
+    const branch = union.branches[index]!
+    const json = this.value(branch, value)
+    const isClear = plainBranches(union, json).length === 1 && namedBranch(union, json) === undefined
+    return isClear ? json : { [this.#counted(branchName(branch))]: json }
+  }
+
+  #counted(text: string): string {
+    this.#lengthLeft -= text.length
+    if (this.#lengthLeft < 0) throw new RangeError('the record is too large to show as JSON')
+    return text
+  }
+}
+
+function scalarJson({ kind }: AvroType, raw: unknown): JsonValue {
+  if (kind === 'bytes' || kind === 'fixed') return (raw as Buffer).toString('latin1')
+  if (typeof raw === 'bigint') return new ExactNumber(String(raw))
+  if (typeof raw !== 'number') return raw as JsonValue
+  if (!Number.isFinite(raw)) return String(raw)
+  if (Object.is(raw, -0)) return new ExactNumber('-0.0')
+  return kind === 'float' ? shortFloat(raw) : raw
+}
+
+/** 0.1 instead of 0.10000000149011612. Nine digits identify every float. */
+function shortFloat(value: number): number {
+  for (let digits = 6; ; digits++) {
+    const short = Number(value.toPrecision(digits))
+    if (Math.fround(short) === value) return short
+  }
+}

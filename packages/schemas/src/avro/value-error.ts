@@ -1,0 +1,46 @@
+import { isBytes } from '@millrace/base'
+import { ExactNumber } from '@millrace/schema-formats'
+
+const SHOWN_LENGTH_MAX = 60
+
+/** A value does not fit its schema. The error collects its path on the way up, so correct values pay nothing for it. */
+export class ValueError extends Error {
+  readonly #problem: string
+  #path = ''
+
+  constructor(problem: string) {
+    super(problem)
+    this.#problem = problem
+  }
+
+  static expected(what: string, value: unknown): ValueError {
+    return new ValueError(`expected ${what}, got ${describeValue(value)}`)
+  }
+
+  /** Adds a field, a key or an index to the front of the path. Other errors pass as they are. */
+  static within(step: string | number, error: unknown): unknown {
+    if (!(error instanceof ValueError)) return error
+    const isName = typeof step === 'string' && /^[\p{L}\d_]{1,200}$/u.test(step)
+    error.#path = (isName ? `.${step}` : `[${describeValue(step)}]`) + error.#path
+    error.message = `${error.#path.slice(isName ? 1 : 0)}: ${error.#problem}`
+    return error
+  }
+}
+
+function describeValue(value: unknown): string {
+  if (value === undefined) return 'nothing'
+  if (typeof value === 'string') return JSON.stringify(shortened(value))
+  if (isBytes(value)) return `${value.length} bytes`
+  if (Object(value) !== value || value instanceof ExactNumber) return shortened(String(value as number))
+  const tag = tagOf(value)
+  return tag === 'Object' || tag === 'Array' ? `an ${tag.toLowerCase()}` : `a ${tag}`
+}
+
+/** `Date`, `Map`, `Object` and so on. Unlike `instanceof`, this works across realms. */
+export function tagOf(value: unknown): string {
+  return Object.prototype.toString.call(value).slice(8, -1)
+}
+
+function shortened(text: string): string {
+  return text.length > SHOWN_LENGTH_MAX ? `${text.slice(0, SHOWN_LENGTH_MAX)}…` : text
+}

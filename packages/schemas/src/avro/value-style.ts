@@ -1,0 +1,51 @@
+/** How Avro's values look in JavaScript. */
+import { isBytes } from '@millrace/base'
+import type { AvroType, AvroUnion } from '@millrace/schema-formats/avro'
+import { logicalTypeOf } from './logical-type.ts'
+import { tagOf } from './value-error.ts'
+
+/**
+ * `program` is for users: logical types are converted, and only ambiguous unions are wrapped, as `{ [branch]: value }`.
+ * `raw` is the step between bytes and JSON: nothing is converted, and the value of a union is a `RawBranch`.
+ */
+export type ValueStyle = 'program' | 'raw'
+
+export interface RawBranch {
+  readonly index: number
+  readonly value: unknown
+}
+
+/** A category is a set of values that a program can tell from all others. A `Date` counts as a `bigint`. */
+export const CATEGORIES = {
+  null: 'null',
+  boolean: 'boolean',
+  int: 'number',
+  float: 'number',
+  double: 'number',
+  long: 'bigint',
+  string: 'string',
+  enum: 'string',
+  bytes: 'bytes',
+  fixed: 'bytes',
+  array: 'array',
+  map: 'object',
+  record: 'object',
+  union: 'union',
+} as const
+
+export function categoryOfType(type: AvroType): string {
+  return logicalTypeOf(type).output === 'string' ? 'string' : CATEGORIES[type.kind]
+}
+
+export function categoryOfValue(value: unknown): string {
+  if (typeof value !== 'object') return typeof value
+  if (value === null) return 'null'
+  if (Array.isArray(value)) return 'array'
+  if (isBytes(value)) return 'bytes'
+  return tagOf(value) === 'Date' ? 'bigint' : 'object'
+}
+
+export function isAmbiguous({ branches }: AvroUnion): boolean {
+  const seen = new Set<string>()
+  return branches.some((branch, index) => seen.add(categoryOfType(branch)).size <= index)
+}
