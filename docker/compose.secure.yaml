@@ -57,6 +57,8 @@ x-broker-environment: &broker-environment
   MILLRACE_PROCESS_ROLES: broker
   MILLRACE_LISTENERS: INTERNAL://0.0.0.0:9092,HOST://0.0.0.0:9094
   MILLRACE_INTER_BROKER_LISTENER_NAME: INTERNAL
+  # The engine publishes it on a free port, unless REGISTRY_1_PORT and so on name one.
+  MILLRACE_SCHEMA_REGISTRY_LISTENERS: HTTPS://0.0.0.0:8081
   # The command line, in `docker-compose exec broker-1 millrace …`.
   MILLRACE_COMMAND_CONFIG: /secrets/client.properties
 
@@ -114,7 +116,7 @@ services:
       <<: *broker-environment
       MILLRACE_NODE_ID: '1'
       MILLRACE_ADVERTISED_LISTENERS: INTERNAL://${CLUSTER_NET:-10.213.7}.11:9092,HOST://127.0.0.1:${BROKER_1_PORT:-19091}
-    ports: ['127.0.0.1:${BROKER_1_PORT:-19091}:9094']
+    ports: ['127.0.0.1:${BROKER_1_PORT:-19091}:9094', '127.0.0.1:${REGISTRY_1_PORT:-}:8081']
     networks: { cluster: { ipv4_address: '${CLUSTER_NET:-10.213.7}.11' } }
     volumes: ['secure-broker-1:/var/lib/millrace', 'secrets:/secrets:ro']
 
@@ -124,7 +126,7 @@ services:
       <<: *broker-environment
       MILLRACE_NODE_ID: '2'
       MILLRACE_ADVERTISED_LISTENERS: INTERNAL://${CLUSTER_NET:-10.213.7}.12:9092,HOST://127.0.0.1:${BROKER_2_PORT:-19092}
-    ports: ['127.0.0.1:${BROKER_2_PORT:-19092}:9094']
+    ports: ['127.0.0.1:${BROKER_2_PORT:-19092}:9094', '127.0.0.1:${REGISTRY_2_PORT:-}:8081']
     networks: { cluster: { ipv4_address: '${CLUSTER_NET:-10.213.7}.12' } }
     volumes: ['secure-broker-2:/var/lib/millrace', 'secrets:/secrets:ro']
 
@@ -134,7 +136,7 @@ services:
       <<: *broker-environment
       MILLRACE_NODE_ID: '3'
       MILLRACE_ADVERTISED_LISTENERS: INTERNAL://${CLUSTER_NET:-10.213.7}.13:9092,HOST://127.0.0.1:${BROKER_3_PORT:-19093}
-    ports: ['127.0.0.1:${BROKER_3_PORT:-19093}:9094']
+    ports: ['127.0.0.1:${BROKER_3_PORT:-19093}:9094', '127.0.0.1:${REGISTRY_3_PORT:-}:8081']
     networks: { cluster: { ipv4_address: '${CLUSTER_NET:-10.213.7}.13' } }
     volumes: ['secure-broker-3:/var/lib/millrace', 'secrets:/secrets:ro']
 

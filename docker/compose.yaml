@@ -47,6 +47,8 @@ x-broker-environment: &broker-environment
   MILLRACE_PROCESS_ROLES: broker
   MILLRACE_LISTENERS: PLAINTEXT://0.0.0.0:9092,HOST://0.0.0.0:9094
   MILLRACE_LISTENER_SECURITY_PROTOCOL_MAP: HOST:PLAINTEXT
+  # The engine publishes it on a free port, unless REGISTRY_1_PORT and so on name one.
+  MILLRACE_SCHEMA_REGISTRY_LISTENERS: 0.0.0.0:8081
   # The command line, in `docker-compose exec broker-1 millrace …`.
   MILLRACE_BOOTSTRAP: ${CLUSTER_NET:-10.213.7}.11:9092,${CLUSTER_NET:-10.213.7}.12:9092,${CLUSTER_NET:-10.213.7}.13:9092
 
@@ -81,7 +83,7 @@ services:
       <<: *broker-environment
       MILLRACE_NODE_ID: '1'
       MILLRACE_ADVERTISED_LISTENERS: PLAINTEXT://${CLUSTER_NET:-10.213.7}.11:9092,HOST://127.0.0.1:${BROKER_1_PORT:-19091}
-    ports: ['127.0.0.1:${BROKER_1_PORT:-19091}:9094']
+    ports: ['127.0.0.1:${BROKER_1_PORT:-19091}:9094', '127.0.0.1:${REGISTRY_1_PORT:-}:8081']
     networks: { cluster: { ipv4_address: '${CLUSTER_NET:-10.213.7}.11' } }
     volumes: ['broker-1:/var/lib/millrace']
 
@@ -91,7 +93,7 @@ services:
       <<: *broker-environment
       MILLRACE_NODE_ID: '2'
       MILLRACE_ADVERTISED_LISTENERS: PLAINTEXT://${CLUSTER_NET:-10.213.7}.12:9092,HOST://127.0.0.1:${BROKER_2_PORT:-19092}
-    ports: ['127.0.0.1:${BROKER_2_PORT:-19092}:9094']
+    ports: ['127.0.0.1:${BROKER_2_PORT:-19092}:9094', '127.0.0.1:${REGISTRY_2_PORT:-}:8081']
     networks: { cluster: { ipv4_address: '${CLUSTER_NET:-10.213.7}.12' } }
     volumes: ['broker-2:/var/lib/millrace']
 
@@ -101,7 +103,7 @@ services:
       <<: *broker-environment
       MILLRACE_NODE_ID: '3'
       MILLRACE_ADVERTISED_LISTENERS: PLAINTEXT://${CLUSTER_NET:-10.213.7}.13:9092,HOST://127.0.0.1:${BROKER_3_PORT:-19093}
-    ports: ['127.0.0.1:${BROKER_3_PORT:-19093}:9094']
+    ports: ['127.0.0.1:${BROKER_3_PORT:-19093}:9094', '127.0.0.1:${REGISTRY_3_PORT:-}:8081']
     networks: { cluster: { ipv4_address: '${CLUSTER_NET:-10.213.7}.13' } }
     volumes: ['broker-3:/var/lib/millrace']
 

@@ -62,6 +62,10 @@ rackLabel: topology.kubernetes.io/zone
 service:
   annotations: {}
 
+# The schema registry's HTTP API on port 8081 of that Service, with the cluster's TLS and logins. A change restarts the pods.
+schemaRegistry:
+  enabled: false
+
 # One more Service for each broker, for clients outside the cluster.
 external:
   enabled: false

@@ -14,6 +14,7 @@ import { ComposeCluster } from '../rig/compose-cluster.ts'
 import { DockerEngine } from '../rig/docker.ts'
 import { labelledText, paste } from '../rig/pasted-lines.ts'
 import { RecordStream } from '../rig/record-stream.ts'
+import { FORMATS, registerEachFormat, registryCall } from '../rig/registry-call.ts'
 import { findKcat, runTool } from '../rig/tool.ts'
 import { TopicLedger } from '../rig/topic-ledger.ts'
 import { KafkaCompose } from './kafka-compose/kafka-compose.ts'
@@ -69,6 +70,12 @@ describe('three controllers and three brokers in containers', () => {
     expect(sortedLines(read)).toEqual(values('kafka', 60))
   })
 
+  it("serve the schema registry to the host, and under a broker's name in their network", async () => {
+    expect(await registerEachFormat(`http://${await cluster.registryOf('broker-1')}`)).toEqual(FORMATS)
+    const program = "fetch('http://broker-2:8081/subjects/JSON/versions').then((r) => r.text()).then(console.log)"
+    expect(JSON.parse(await cluster.exec('broker-3', 'node', '-e', program))).toEqual([1])
+  })
+
   it('create topics while the active controller is killed, and have every one that was acknowledged', async () => {
     const active = await cluster.activeController()
     await survives('controller-killed', active, async () => {
@@ -106,6 +113,11 @@ it('compose.secure.yaml prints lines that work on the host, and lets nobody else
     tls: { ca: join(clientFolder, 'ca.pem') },
   })
   await expect(stranger.listTopics()).rejects.toThrow('this port wants a login')
+  const registry = `https://${await secured.registryOf('broker-2')}`
+  const ca = readFileSync(join(clientFolder, 'ca.pem'), 'utf8')
+  const auth = `admin:${/password (\w+);/.exec(printed)![1]}`
+  expect(await registerEachFormat(registry, { ca, auth })).toEqual(FORMATS)
+  await expect(registryCall(`${registry}/subjects`, { ca })).rejects.toThrow('401')
 })
 
 describe.skipIf(kcat === null)('the image in place of apache/kafka', () => {

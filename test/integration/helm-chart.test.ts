@@ -15,6 +15,7 @@ const OPEN = { insecure: true }
 const SECURED = { tls: { existingSecret: 'tls' }, auth: { existingSecret: 'auth' } }
 const ISSUED = { ...SECURED, tls: { certManager: { issuerRef: { name: 'ca' } } } }
 const OUTSIDE = { external: { enabled: true, type: 'NodePort', host: 'b{id}.example.com' } }
+const REGISTRY = { schemaRegistry: { enabled: true } }
 const CONTENT = {
   topics: [{ name: 'orders', config: { 'retention.ms': 604_800_000, 'segment.ms': null } }],
   users: [{ name: 'ann"#é', passwordSecret: { name: 'login' }, acls: [{ producer: true, topics: ['*'] }] }],
@@ -63,6 +64,7 @@ describe('the nodes', () => {
     const objects = await renderChart({
       ...ISSUED,
       ...OUTSIDE,
+      ...REGISTRY,
       brokers: 4,
       config: { 'super.users': 'User:ann' },
     })
@@ -80,10 +82,23 @@ describe('the nodes', () => {
       warnings: [],
       'process.roles': roles,
       'advertised.listeners': expect.stringContaining(`EXTERNAL://b${id}.example.com:${nodePort}`),
+      'schema.registry.listeners': 'HTTPS://0.0.0.0:8081',
       'broker.rack': 'east',
       'min.insync.replicas': '2',
       'super.users': 'User:admin;User:ann',
     })
+  })
+
+  it("serve the schema registry behind the Service only on request, because older images lack the key", async () => {
+    const objects = await renderChart({ ...OPEN, ...REGISTRY })
+    const { targetPort } = objects['Service/millrace'].spec.ports.find(({ port }) => port === 8081)
+    const { ports } = objects['StatefulSet/millrace'].spec.template.spec.containers[0]
+    const { containerPort } = ports.find(({ name }) => name === targetPort)
+    expect(await checkedConfig(objects, 0)).toMatchObject({ 'schema.registry.listeners': `0.0.0.0:${containerPort}` })
+    for (const values of [OPEN, { ...OPEN, schemaRegistry: null }])
+      expect(JSON.stringify(await renderChart(values))).not.toMatch(/schema.registry/)
+    const config = { 'schema.registry.listeners': '0.0.0.0:8081' }
+    await expect(renderChart({ ...OPEN, config })).rejects.toThrow('set schemaRegistry.enabled=true')
   })
 
   it('get numbers, lists and texts as they were written', async () => {

@@ -15,6 +15,7 @@ import { freePort } from '../rig/free-port.ts'
 import { installedMain } from '../rig/installed-main.ts'
 import { downloadKafka, kafkaJars, SHORT_RUN_JVM } from '../rig/java.ts'
 import { labelledText, paste } from '../rig/pasted-lines.ts'
+import { FORMATS, registerEachFormat, registryCall } from '../rig/registry-call.ts'
 import { findTool } from '../rig/tool.ts'
 
 const PATIENCE = { timeout: 90_000, interval: 50 }
@@ -98,6 +99,14 @@ describe('millrace dev --secure', () => {
   })
   // undefined if it did not start
   afterAll(() => (running as Running | undefined)?.[Symbol.asyncDispose]())
+
+  it('prints the URL of a schema registry that takes the printed login', async () => {
+    const { tls, sasl } = await adminOptions()
+    const ca = readFileSync(tls.ca, 'utf8')
+    const url = /^schemas +(https:\S+)$/m.exec(printed)![1]!
+    expect(await registerEachFormat(url, { ca, auth: `${sasl.username}:${sasl.password}` })).toEqual(FORMATS)
+    await expect(registryCall(`${url}/subjects`, { ca })).rejects.toThrow('401')
+  })
 
   it('prints a line for our clients', async () => {
     await using producer = await evaluate<Producer>(`return ${line('clients')}`, { Producer })

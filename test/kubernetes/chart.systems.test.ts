@@ -45,6 +45,7 @@ describe.concurrent('a release of this checkout', () => {
     await run('scale to 3')
   })
   it('has lost nothing', IN_ORDER, () => run('verdict'))
+  it('serves the schema registry with TLS and logins', IN_ORDER, () => run('schema registry'))
   it('applies a new admin-password, and refuses a new node-password', IN_ORDER, () => run('new passwords'))
 })
 

@@ -64,6 +64,8 @@ export class Installation {
       jobs: { image: this.images.current },
       // The current image must be safe by its probe and its preStop hook alone. The chart's pause would hide their faults.
       ...(this.images.first === this.images.current && { minReadySeconds: 0 }),
+      // The released image does not know the key.
+      schemaRegistry: { enabled: this.images.first === this.images.current },
       tls: { existingSecret: 'tls' },
       auth: { existingSecret: 'auth' },
       topics: [ORDERS, BULK],
@@ -73,6 +75,11 @@ export class Installation {
     assert.deepEqual((await this.traffic.takeTally()).errors, [])
     await this.#whole()
     await this.#takeIsrChanges()
+  }
+
+  /** The administrator's login for HTTP. */
+  get basicLogin(): string {
+    return `admin:${this.#passwords.admin}`
   }
 
   /** Writes the Secret of the installation, with these keys changed. */

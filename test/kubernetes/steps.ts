@@ -6,6 +6,7 @@ import { globSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { connect } from 'node:tls'
 import { BROKER_PODS, imageValue, PATIENTLY } from '../rig/chart-release.ts'
+import { FORMATS, registerEachFormat, registryCall } from '../rig/registry-call.ts'
 import { BULK, BULK_BYTES } from './bulk.ts'
 import { eventually } from './eventually.ts'
 import { CONTROLLERS, type Installation } from './installation.ts'
@@ -27,6 +28,7 @@ export const STEPS = {
   'scale to 5': (on) => scale(on, [0, 1, 2, 3, 4]),
   'scale to 3': shrink,
   verdict,
+  'schema registry': useSchemaRegistry,
   'new passwords': changePasswords,
   'kept volumes': reinstall,
 } satisfies Record<string, (on: Installation) => Promise<string[]>>
@@ -38,7 +40,7 @@ const SLOW_COPY = [
   { type: 'topic', name: BULK.name, set: { 'follower.replication.throttled.replicas': '*' } },
   { type: 'broker', name: '2', set: { 'follower.replication.throttled.rate': '20000000' } },
 ] as const
-const TLS_PORTS = [9091, 9092, 9093, 8092]
+const TLS_PORTS = [9091, 9092, 9093, 8092, 8081]
 /** Much less than the 300 s of the periodic election, which must not be what passes the test. */
 const LEADERS_RETURN_MS = 60_000
 
@@ -63,6 +65,15 @@ async function validate({ release }: Installation): Promise<string[]> {
     /PodSecurity/,
   )
   return [`${objects} objects from ${variants.length} sets of values`]
+}
+
+async function useSchemaRegistry({ release, authority, basicLogin }: Installation): Promise<string[]> {
+  const url = `https://${release.serviceHost}:8081`
+  const ca = authority.cert
+  await assert.rejects(registryCall(`${url}/subjects`, { ca }), /401/)
+  // Each request may reach another pod, and a pod's list may be a moment behind.
+  await eventually(async () => assert.deepEqual(await registerEachFormat(url, { ca, auth: basicLogin }), FORMATS))
+  return [`${FORMATS.length} schemas through ${url}`]
 }
 
 function changeCertificate(on: Installation): Promise<string[]> {

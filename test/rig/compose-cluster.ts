@@ -112,6 +112,11 @@ export class ComposeCluster implements AsyncDisposable {
     }
   }
 
+  /** `host:port` of a broker's schema registry, from this machine. */
+  async registryOf(service: string): Promise<string> {
+    return (await this.#compose('port', service, '8081')).trim()
+  }
+
   /** Names of all services, controllers first. */
   get services(): readonly string[] {
     return [...CONTROLLERS, ...BROKERS]

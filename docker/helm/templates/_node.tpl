@@ -30,6 +30,10 @@ listeners: {{ $listeners }}${env:CONTROLLER_LISTENER}
 advertised.listeners: {{ $advertised }}${env:CONTROLLER_ADVERTISED}
 listener.security.protocol.map: {{ $protocols }}
 allow.insecure: {{ .Values.insecure | quote }}
+{{- /* After `helm upgrade --reuse-values` from an older chart, schemaRegistry is missing. */}}
+{{- if (.Values.schemaRegistry).enabled }}
+schema.registry.listeners: {{ .Values.insecure | ternary "" "HTTPS://" }}0.0.0.0:8081
+{{- end }}
 {{- if .Values.insecure }}
 http.listeners: 0.0.0.0:8092
 {{- else }}

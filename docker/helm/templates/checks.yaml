@@ -133,7 +133,9 @@
   {{- include "millrace.keyProblems" (dict "place" "config" "config" .Values.config "table" (.Files.Get "files/server-keys.yaml" | fromYaml)) }}
   {{- $own := include "millrace.ownSettings" . | fromYaml }}
   {{- range $key, $value := .Values.config }}
-    {{- if or (hasKey $own $key) (eq $key "security.transition") }}
+    {{- if eq $key "schema.registry.listeners" }}
+      config: the chart decides {{ $key }}. Remove it, and set schemaRegistry.enabled=true.
+    {{- else if or (hasKey $own $key) (eq $key "security.transition") }}
       config: the chart decides {{ $key }}. Remove it, and use the values controllers, external, tls, auth and insecure.
     {{- else if eq $key "cordoned.log.dirs" }}
       config: {{ $key }} has no effect here. Remove it, and run `millrace broker cordon`.

@@ -10,6 +10,9 @@ spec:
   selector: {{- include "millrace.selector" . | nindent 4 }}
   ports:
     - { name: client, port: 9092, targetPort: client }
+    {{- if (.Values.schemaRegistry).enabled }}
+    - { name: schema-registry, port: 8081, targetPort: schema-registry }
+    {{- end }}
 ---
 apiVersion: v1
 kind: Service

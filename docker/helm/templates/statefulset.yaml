@@ -42,6 +42,9 @@ spec:
             - { name: external, containerPort: 9094 }
             {{- end }}
             - { name: web, containerPort: 8092 }
+            {{- if (.Values.schemaRegistry).enabled }}
+            - { name: schema-registry, containerPort: 8081 }
+            {{- end }}
           {{- if not .Values.diagnosticMode }}
           {{- range $probe, $path := dict "startupProbe" "/healthz" "livenessProbe" "/healthz" "readinessProbe" "/readyz?in-sync" }}
           {{ $probe }}:

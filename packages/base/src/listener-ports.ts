@@ -17,3 +17,17 @@ export function listenersAtPlace(listeners: string, place: number, taken: Readon
     return String(port)
   })
 }
+
+/** `listenersAtPlace` for those of the shared settings that name HTTP listeners. */
+export function httpSettingsAtPlace(
+  settings: Readonly<Record<string, unknown>>,
+  place: number,
+  taken: ReadonlySet<number>,
+): Record<string, string> {
+  const own: Record<string, string> = {}
+  for (const key of ['http.listeners', 'schema.registry.listeners']) {
+    const shared = settings[key]
+    if (typeof shared === 'string') own[key] = listenersAtPlace(shared, place, taken)
+  }
+  return own
+}

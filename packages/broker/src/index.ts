@@ -15,4 +15,4 @@ export { readCommits, type StoredCommits } from './coordinator/stored-commits.ts
 export { type PartitionAppend, StoredTransactions } from './coordinator/stored-transactions.ts'
 export type { StrandedProducer } from '@millrace/coordinator'
 export { REGISTRY_BODY_BYTES_MAX } from './registry/registry-calls.ts'
-export { preloadRegistry } from './supervisor/lazy-registry.ts'
+export { preloadRegistry, registryStarts } from './supervisor/lazy-registry.ts'

@@ -8,6 +8,7 @@ import { createInterface } from 'node:readline'
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { freePort } from '../../../test/rig/free-port.ts'
 import { PATIENT_WITH_BROKERS } from '../../../test/rig/patient-settings.ts'
+import { FORMATS, registerEachFormat } from '../../../test/rig/registry-call.ts'
 import { callCli, runCli } from './run-cli.ts'
 import { installedMain } from '../../../test/rig/installed-main.ts'
 
@@ -15,6 +16,7 @@ const MAIN = installedMain()
 
 interface Ready {
   readonly bootstrap: string
+  readonly schemaRegistryUrl?: string
   readonly nodes: readonly {
     readonly id: number
     readonly role: string
@@ -105,6 +107,16 @@ const SMALL = ['--controllers', '1', '--brokers', '1']
 const PATIENTLY = Object.entries(PATIENT_WITH_BROKERS).flatMap(([key, ms]) => ['--set', `${key}=${ms}`])
 
 describe('millrace dev', () => {
+  test('serves a schema registry, also beside another one, apart or in one process', async () => {
+    const urls = new Set<string>()
+    for (const flags of [[], ['--in-process']]) {
+      const { ready } = await startDev('--controllers', '1', '--brokers', '2', ...PATIENTLY, ...flags, '--base-port', await basePort())
+      expect(await registerEachFormat(ready.schemaRegistryUrl!)).toEqual(FORMATS)
+      urls.add(ready.schemaRegistryUrl!)
+    }
+    expect(urls.size).toBe(2)
+  })
+
   test('run with a copy of its folder on other ports is another cluster, beside the original', async () => {
     const [original, copy] = [join(folder, 'original'), join(folder, 'copy')]
     const first = await startDev(...SMALL, '--data', original, '--base-port', await basePort())

@@ -17,6 +17,8 @@ interface Stored {
 export interface ClusterAddresses extends Stored {
   /** The nodes that had no address before. */
   readonly newIds: readonly number[]
+  /** `host:port` of the schema registry by node id. These are not stored. */
+  readonly registries: ReadonlyMap<number, string>
   /** Until this is called, the system gives the ports to nobody else, even while their nodes are down. */
   readonly release: () => void
 }
@@ -27,11 +29,13 @@ const CLUSTER_FILE = 'cluster.json'
 /**
  * Reuses the stored addresses, and chooses and stores the missing ones.
  * @param chooseAgain nodes for which a stored address does not count
+ * @param withRegistry nodes that need a second port, for the schema registry
  */
 export async function claimAddresses(
   folder: string,
   ids: readonly number[],
   chooseAgain: readonly number[],
+  withRegistry: readonly number[],
 ): Promise<ClusterAddresses> {
   const { net, entropy } = nodeEnv()
   const file = join(folder, CLUSTER_FILE)
@@ -40,6 +44,11 @@ export async function claimAddresses(
   const newIds = ids.filter((id) => addresses[id] === undefined || chooseAgain.includes(id))
   const claims: ClaimedPort[] = []
   const release = (): void => claims.splice(0).forEach((claim) => claim.release())
+  const claimFree = async (): Promise<string> => {
+    const claim = await claimPort(net, { host: HOST, port: 0 })
+    claims.push(claim)
+    return formatEndpoint({ host: HOST, port: claim.port })
+  }
   try {
     for (const id of ids.filter((each) => !newIds.includes(each))) {
       try {
@@ -49,15 +58,13 @@ export async function claimAddresses(
         if (!(error instanceof NetError)) throw error
       }
     }
-    for (const id of newIds) {
-      const claim = await claimPort(net, { host: HOST, port: 0 })
-      claims.push(claim)
-      addresses[id] = formatEndpoint({ host: HOST, port: claim.port })
-    }
+    for (const id of newIds) addresses[id] = await claimFree()
+    const registries = new Map<number, string>()
+    for (const id of withRegistry) registries.set(id, await claimFree())
     const stored: Stored = { clusterId: known?.clusterId ?? randomUuid(entropy), addresses }
     mkdirSync(folder, { recursive: true })
     writeFileSync(file, `${JSON.stringify(stored, null, 2)}\n`)
-    return { ...stored, newIds, release }
+    return { ...stored, newIds, registries, release }
   } catch (error) {
     release()
     throw error

@@ -10,7 +10,7 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import {
   bootstrapOf,
-  listenersAtPlace,
+  httpSettingsAtPlace,
   type ListeningRole,
   type Logger,
   nodeSettings,
@@ -34,6 +34,10 @@ export interface ClusterOptions {
   readonly data?: string
   /** Settings for every node, with the keys of docs/reference/config.md. */
   readonly settings?: Readonly<Record<string, string | number | boolean>>
+  /** Each broker serves the schema registry over HTTP, on a free port that it keeps over restarts. Default false. */
+  readonly schemaRegistry?: boolean
+  /** Settings of single nodes, by id. They win over `settings`. @unpublished */
+  readonly settingsByNode?: ReadonlyMap<number, Readonly<Record<string, string>>>
   /** Silent when left out. */
   readonly log?: Logger
 }
@@ -54,6 +58,8 @@ export interface ClusterNode {
 export interface RunningCluster extends AsyncDisposable {
   /** Addresses of all brokers, comma-separated. */
   readonly bootstrap: string
+  /** The schema registry's URL on broker 1. Reading it throws without the option `schemaRegistry`. */
+  readonly schemaRegistryUrl: string
   /** Controllers first. */
   readonly nodes: readonly ClusterNode[]
   /** Stops a node as SIGTERM does; harmless when it does not run. */
@@ -84,12 +90,13 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Runnin
   const { controllers = 3, brokers = 3, data, log = silentLog } = options
   const roles = planRoles({ brokers, controllers })
   const ids = roles.map(({ id }) => id)
+  const withRegistry = roles.flatMap(({ id, role }) => (options.schemaRegistry === true && role === 'broker' ? [id] : []))
   const kept = data === undefined ? null : resolve(data)
   const chosenNow = new Set<number>()
   let unlucky: readonly number[] = []
   for (let choice = 1; ; choice++) {
     const folder = kept ?? mkdtempSync(join(tmpdir(), 'millrace-cluster-'))
-    const claimed = await claimAddresses(folder, ids, unlucky)
+    const claimed = await claimAddresses(folder, ids, unlucky, withRegistry)
     const plan = roles.map((entry) => ({ ...entry, listen: claimed.addresses[entry.id]! }))
     const nodes = newNodes(plan, folder, claimed, options)
     const cluster = new Cluster(nodes, () => {
@@ -106,7 +113,8 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Runnin
       for (const id of claimed.newIds) chosenNow.add(id)
       // Only the unlucky node moves, because the controllers may have founded the quorum at their addresses.
       unlucky = [...chosenNow].filter((id) => isInUse(claimed.addresses[id]!, error))
-      if (unlucky.length === 0 || choice === PORT_CHOICES_MAX) throw error
+      const isRegistryTaken = [...claimed.registries.values()].some((address) => isInUse(address, error))
+      if ((unlucky.length === 0 && !isRegistryTaken) || choice === PORT_CHOICES_MAX) throw error
     }
   }
 }
@@ -118,11 +126,10 @@ function isInUse(address: string, error: unknown): boolean {
 function newNodes(
   plan: readonly ListeningRole[],
   folder: string,
-  { clusterId, addresses }: ClusterAddresses,
-  { settings = {}, log = silentLog }: ClusterOptions,
+  { clusterId, addresses, registries }: ClusterAddresses,
+  { settings = {}, settingsByNode, log = silentLog }: ClusterOptions,
 ): Node[] {
   const ids = plan.map(({ id }) => id)
-  const http = settings['http.listeners']
   const taken = new Set(Object.values(addresses).map(portOf))
   return plan.map((entry) => {
     const { id, role } = entry
@@ -130,8 +137,10 @@ function newNodes(
     const nodeData = join(folder, `${role}-${id}`)
     return new Node(entry, nodeData, log, {
       ...TEST_SETTINGS,
+      ...(registries.has(id) && { 'schema.registry.listeners': registries.get(id)! }),
       ...settings,
-      ...(typeof http === 'string' && { 'http.listeners': listenersAtPlace(http, place, taken) }),
+      ...httpSettingsAtPlace(settings, place, taken),
+      ...settingsByNode?.get(id),
       // Always set the role. In a cluster without controllers, a broker then refuses to start instead of running
       // standalone.
       'process.roles': role,
@@ -147,6 +156,8 @@ class Node implements ClusterNode {
   readonly role: ProcessRole
   readonly listen: string
   readonly data: string
+  /** As of the last start; it stays while the node is stopped. */
+  schemaRegistryUrl: string | null = null
   readonly #logger: Logger
   readonly #settings: NonNullable<ClusterOptions['settings']>
   #abort = new AbortController()
@@ -175,6 +186,7 @@ class Node implements ClusterNode {
   async start(): Promise<void> {
     this.#starting ??= this.#begin()
     this.#server = await this.#starting
+    this.schemaRegistryUrl = this.#server.schemaRegistryUrl
   }
 
   /** Also aborts a start in progress. If it throws, the node has stopped but could not leave its folder clean. */
@@ -216,6 +228,12 @@ class Cluster implements RunningCluster {
 
   get bootstrap(): string {
     return bootstrapOf(this.nodes)
+  }
+
+  get schemaRegistryUrl(): string {
+    const url = this.nodes.find(({ role }) => role === 'broker')?.schemaRegistryUrl ?? null
+    if (url === null) throw new Error('schemaRegistryUrl needs startCluster({ schemaRegistry: true })')
+    return url
   }
 
   stop(id: number): Promise<void> {

@@ -18,6 +18,8 @@ export interface ServerOptions {
   readonly configFile?: string
   /** Environment variables named MILLRACE_…; none when left out. */
   readonly environment?: Readonly<Record<string, string | undefined>>
+  /** Serves the schema registry over HTTP at `schemaRegistryUrl`: a free port, unless `schema.registry.listeners` is set. */
+  readonly schemaRegistry?: boolean
   /** Silent when left out. */
   readonly log?: Logger
 }
@@ -48,11 +50,12 @@ async function serve(loaded: LoadedConfig, { log = silentLog }: ServerOptions): 
  */
 export function loadSettings(options: ServerOptions, defaults: Settings = {}): Promise<LoadedConfig> {
   const { settings = {}, configFile = null, environment = {} } = options
+  const registry = options.schemaRegistry === true ? { 'schema.registry.listeners': '127.0.0.1:0' } : {}
   return loadConfig({
     configFile,
     environment,
     flags: settingsFrom(settings, 'settings'),
-    defaults: settingsFrom(defaults, 'default'),
+    defaults: settingsFrom({ ...defaults, ...registry }, 'default'),
   })
 }
 
@@ -81,6 +84,8 @@ const EMBEDDED_SETTINGS = { ...TEST_SETTINGS, listeners: '127.0.0.1:0' } as cons
  * const producer = new Producer({ bootstrap: server.bootstrap })
  * ```
  */
+export function startEmbeddedServer(options: ServerOptions & { readonly schemaRegistry: true }): Promise<RunningServer & { readonly schemaRegistryUrl: string }>
+export function startEmbeddedServer(options?: ServerOptions): Promise<RunningServer>
 export async function startEmbeddedServer(options: ServerOptions = {}): Promise<RunningServer> {
   const given = await loadSettings(options, EMBEDDED_SETTINGS)
   if (given.explicit.has('log.dirs')) return await serve(given, options)

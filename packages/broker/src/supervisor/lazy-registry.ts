@@ -16,6 +16,7 @@ type LazyRegistryOptions = Omit<RegistryDriverOptions, 'read' | 'append' | 'dial
 type DriverModule = typeof import('../registry/registry-driver.ts')
 
 let loaded: DriverModule | undefined
+let starts = 0
 
 async function driverModule(): Promise<DriverModule> {
   return (loaded ??= await import('../registry/registry-driver.ts'))
@@ -24,6 +25,11 @@ async function driverModule(): Promise<DriverModule> {
 /** Loads all code of the registry in advance. In virtual time an import may never finish. */
 export async function preloadRegistry(): Promise<void> {
   await (await driverModule()).preloadFormats()
+}
+
+/** How often a call on this thread has had to start a registry. A simulation explains a missing preload by it. */
+export function registryStarts(): number {
+  return starts
 }
 
 export class LazyRegistry {
@@ -52,6 +58,7 @@ export class LazyRegistry {
 
   async #started(): Promise<RegistryDriver> {
     const { env, config } = this.#options
+    if (this.#driver === null) starts++
     const { RegistryDriver: Driver } = await driverModule()
     this.#driver ??= new Driver({
       ...this.#options,

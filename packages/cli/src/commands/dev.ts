@@ -22,6 +22,7 @@ import type { DevScreen } from '../dev/dev-screen.ts'
 import type { DevSecurity } from '../dev/dev-security.ts'
 import { freePort, isPortFree } from '../dev/free-port.ts'
 import type { Readiness } from '../dev/readiness.ts'
+import { registryListener } from '../dev/registry-listener.ts'
 import { integer, keyValue } from '../options/options.ts'
 
 interface Options {
@@ -128,6 +129,7 @@ function addOptions(command: Command): void {
         'and controllers 101, 102, …, with data in DIR/broker-1 and so on, and logs in DIR/logs. Ctrl-C stops all of them.',
         'A copy of the folder that runs on other ports becomes a separate cluster with a new id.',
         'With --set http.listeners=HOST:PORT, broker 1 gets that port, and the other brokers and the controllers the next ones.',
+        'Broker 1 serves the schema registry on port 8081, or the next free one; --set schema.registry.listeners= turns that off.',
       ].join('\n'),
     )
 }
@@ -174,9 +176,10 @@ async function start(
   inProcess: boolean,
   events: NodeEvents,
 ): Promise<DevCluster> {
-  if (!inProcess) return new ProcessCluster(folder, state, settings, events)
+  const registry = await registryListener(state.nodes, settings, folder.isSecured, isPortFree)
+  if (!inProcess) return new ProcessCluster(folder, state, settings, registry, events)
   const { startInProcess } = await import('../dev/in-process-cluster.ts')
-  return await startInProcess(folder, state, settings)
+  return await startInProcess(folder, state, settings, registry)
 }
 
 async function untilReady(

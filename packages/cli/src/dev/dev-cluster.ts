@@ -4,12 +4,15 @@ import { bootstrapText, DEV_HOST, type DevState, type PlannedNode } from './dev-
 import type { RunningNode } from './cluster-view.ts'
 import { nodeArguments } from './node-command.ts'
 import { type NodeExit, NodeProcess } from './node-process.ts'
+import type { SettingsByNode } from './registry-listener.ts'
 
 export interface DevNode extends RunningNode {
   /** Its data folder. */
   readonly data: string
   /** Its HTTP address as a URL; null if it has none. */
   readonly http: string | null
+  /** The URL of its schema registry; null if it has none. */
+  readonly schemaRegistryUrl: string | null
 }
 
 export interface DevCluster {
@@ -49,12 +52,14 @@ export class ProcessCluster implements DevCluster {
     folder: DevFolder,
     state: DevState,
     settings: ReadonlyMap<string, string>,
+    settingsByNode: SettingsByNode,
     { onNodeExit, mayRestart }: NodeEvents,
   ) {
     this.bootstrap = bootstrapText(state.nodes)
     this.#members = state.nodes.map((node) => {
       const data = folder.dataOf(node)
-      const args = [...SELF, ...nodeArguments({ node, state, data, settings })]
+      const own = new Map([...settings, ...Object.entries(settingsByNode.get(node.id) ?? {})])
+      const args = [...SELF, ...nodeArguments({ node, state, data, settings: own })]
       const command = { args, logFile: folder.logOf(node) }
       const process = new NodeProcess(command, { onExit: (exit) => onNodeExit(node, exit), mayRestart })
       return { node, data, process }
@@ -68,7 +73,8 @@ export class ProcessCluster implements DevCluster {
       role,
       listen: `${DEV_HOST}:${port}`,
       pid: process.pid,
-      http: process.http,
+      http: process.urls.http ?? null,
+      schemaRegistryUrl: process.urls.schemaRegistry ?? null,
       data,
     }))
   }

@@ -70,14 +70,16 @@ export class DevScreen {
     this.#isReady = true
     const { bootstrap } = this.#cluster
     const nodes = this.#cluster.nodes()
+    const schemaRegistryUrl = nodes.find((node) => node.schemaRegistryUrl !== null)?.schemaRegistryUrl
     this.#output.result(
-      { bootstrap, nodes: nodes.map(resultNode), ...(access !== null && { security: access }) },
+      { bootstrap, nodes: nodes.map(resultNode), schemaRegistryUrl, ...(access !== null && { security: access }) },
       () =>
         [
           `${paint('bold', 'Millrace')}  ${countsText(nodes)}, ready after ${(startupMs / 1000).toFixed(1)} s`,
           `cluster   ${clusterId}`,
           `data      ${this.#folder.path}${this.#folder.isTemporary ? ', deleted when this ends (--data keeps it)' : ''}`,
           ...httpLine(nodes),
+          ...(schemaRegistryUrl === undefined ? [] : [`schemas   ${schemaRegistryUrl}`]),
           ...(access === null ? [] : ['security  TLS, logins and ACLs (--no-secure turns them off)']),
           '',
           ...connectLines(bootstrap, access),

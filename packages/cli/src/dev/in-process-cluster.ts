@@ -4,12 +4,14 @@ import type { DevCluster, DevNode } from './dev-cluster.ts'
 import type { DevFolder } from './dev-folder.ts'
 import type { DevState } from './dev-plan.ts'
 import { devSettings, httpListeners } from './node-command.ts'
+import type { SettingsByNode } from './registry-listener.ts'
 
 /** @throws CliError when it cannot start */
 export async function startInProcess(
   folder: DevFolder,
   state: DevState,
   settings: ReadonlyMap<string, string>,
+  settingsByNode: SettingsByNode,
 ): Promise<DevCluster> {
   const { startCluster, StartupError } = await import('@millrace/server')
   try {
@@ -17,6 +19,7 @@ export async function startInProcess(
       controllers: state.nodes.filter(({ role }) => role === 'controller').length,
       brokers: state.nodes.filter(({ role }) => role === 'broker').length,
       data: folder.path,
+      settingsByNode,
       // Same durability as with processes. By default, `startCluster` leaves flushing to the operating system.
       settings: {
         'flush.policy': 'commit',
@@ -32,6 +35,7 @@ export async function startInProcess(
       data,
       pid: process.pid,
       http: server?.httpUrl ?? null,
+      schemaRegistryUrl: server?.schemaRegistryUrl ?? null,
     }))
     return {
       bootstrap: cluster.bootstrap,

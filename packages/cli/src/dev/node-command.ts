@@ -1,5 +1,5 @@
 /** The command line that starts a node of a development cluster, with settings that suit a laptop. Pure. */
-import { listenerOf, listenersAtPlace, ONE_THREAD_SETTINGS } from '@millrace/base'
+import { httpSettingsAtPlace, listenerOf, ONE_THREAD_SETTINGS } from '@millrace/base'
 import { DEV_HOST, type DevState, type PlannedNode, votersText } from './dev-plan.ts'
 
 /**
@@ -52,15 +52,10 @@ export interface NodePlace {
 export function nodeArguments({ node, state, data, settings }: NodePlace): string[] {
   const http = node.role === 'broker' ? httpListeners(node.id - 1) : {}
   const ours = { ...devSettings(state), ...http, 'logging.format': 'human' }
-  const set = new Map<string, string | number>([...Object.entries(ours), ...settings])
-  const wanted = settings.get('http.listeners')
-  if (wanted !== undefined) {
-    // Brokers get the first HTTP ports, so that the dashboard is on exactly the port that the user asked for.
-    const place = state.nodes
-      .toSorted((one, other) => one.id - other.id)
-      .findIndex(({ id }) => id === node.id)
-    set.set('http.listeners', listenersAtPlace(wanted, place, new Set(state.nodes.map(({ port }) => port))))
-  }
+  // Brokers get the first HTTP ports, so that the dashboard is on exactly the port that the user asked for.
+  const place = state.nodes.toSorted((one, other) => one.id - other.id).findIndex(({ id }) => id === node.id)
+  const placed = httpSettingsAtPlace(Object.fromEntries(settings), place, new Set(state.nodes.map(({ port }) => port)))
+  const set = new Map<string, string | number>([...Object.entries(ours), ...settings, ...Object.entries(placed)])
   return [
     node.role,
     '--stop-with-parent',

@@ -46,7 +46,7 @@ export class NodeProcess {
   #deaths = 0
   #timer: NodeJS.Timeout | null = null
   #stopping = false
-  #http: string | null = null
+  #urls: NodeMessage = {}
 
   constructor(command: NodeCommand, events: NodeProcessEvents) {
     this.#command = command
@@ -58,9 +58,9 @@ export class NodeProcess {
     return this.#child?.pid ?? null
   }
 
-  /** Its HTTP address as a URL; null if it has none, or none yet. */
-  get http(): string | null {
-    return this.#http
+  /** The URLs that the running process has reported so far. */
+  get urls(): NodeMessage {
+    return this.#urls
   }
 
   /** Starts the process, with a new log file. */
@@ -108,13 +108,13 @@ export class NodeProcess {
     child.channel?.unref()
     this.#child = child
     this.#startedMs = performance.now()
-    child.on('message', (message) => (this.#http = (message as NodeMessage).http))
+    child.on('message', (message) => (this.#urls = { ...this.#urls, ...(message as NodeMessage) }))
     child.once('exit', (code, signal) => this.#onExit(code ?? signal ?? 'unknown'))
   }
 
   #onExit(how: number | string): void {
     this.#child = null
-    this.#http = null
+    this.#urls = {}
     if (this.#stopping) return
     if (performance.now() - this.#startedMs >= HEALTHY_MS) this.#deaths = 0
     const restartInMs = backoffMs(BACKOFF, this.#deaths + 1)

@@ -121,7 +121,9 @@ export function configSources({ config, kafkaImage }: NodeOptions): ConfigSource
 /** What a node tells the `millrace dev` that started it. */
 export interface NodeMessage {
   /** Its HTTP address, as a URL. */
-  readonly http: string
+  readonly http?: string
+  /** The URL of its schema registry. */
+  readonly schemaRegistry?: string
 }
 
 /**
@@ -143,7 +145,10 @@ export async function serveNode(
     const http = { key: 'http.listeners', value: DEFAULT_HTTP_LISTENERS, origin: 'default' }
     const defaults = answersHttp ? [http] : []
     const sources = { ...configSources(options), flags, defaults }
-    await runNode(sources, { onHttp: (_address, url) => process.send?.({ http: url } satisfies NodeMessage) })
+    await runNode(sources, {
+      onHttp: (_address, url) => process.send?.({ http: url } satisfies NodeMessage),
+      onSchemaRegistry: (url) => process.send?.({ schemaRegistry: url } satisfies NodeMessage),
+    })
   } catch (error) {
     if (error instanceof StartupError) throw new CliError(error.code, error.message, error.hint)
     throw error

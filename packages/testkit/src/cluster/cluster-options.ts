@@ -11,6 +11,11 @@ export interface ClusterOptions {
   readonly controllers?: number | undefined
   /** Broker settings for every node, such as `{ 'num.partitions': 3 }`. */
   readonly config?: Readonly<Record<string, string | number | boolean>> | undefined
+  /**
+   * Default false. `startCluster` then also serves the schema registry over HTTP, at `schemaRegistryUrl`. `simulate` has no
+   * HTTP, and needs this option for any use of schemas.
+   */
+  readonly schemaRegistry?: boolean | undefined
   /** Receives the nodes' log lines. Default: no logging. */
   readonly log?: Logger | undefined
 }

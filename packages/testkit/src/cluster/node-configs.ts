@@ -33,6 +33,7 @@ const OWN_KEYS: ReadonlySet<string> = new Set([
   'controller.quorum.voters',
   'listeners',
   'http.listeners',
+  'schema.registry.listeners',
   'advertised.listeners',
   'log.dirs',
   'log.dir',
@@ -44,9 +45,11 @@ export function rolesOf({
   brokers = 1,
   controllers = brokers === 1 ? 0 : 1,
   config = {},
+  schemaRegistry = false,
 }: ClusterOptions): PlannedRole[] {
   requireWhole('brokers', brokers, 1, NODES_MAX)
   requireWhole('controllers', controllers, brokers === 1 ? 0 : 1, NODES_MAX)
+  if (typeof schemaRegistry !== 'boolean') throw new TypeError('schemaRegistry must be true or false')
   for (const key of Object.keys(config)) {
     if (OWN_KEYS.has(key)) throw new TypeError(`config: ${key} is the testkit's own`)
   }

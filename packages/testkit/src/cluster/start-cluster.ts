@@ -36,6 +36,10 @@ export interface StartOptions extends ClusterOptions {
 }
 
 export interface TestCluster extends ClusterHelpers, AsyncDisposable {
+  /** The schema registry's URL on broker 1; HTTPS in a secured cluster. Reading it throws without the option `schemaRegistry`. */
+  readonly schemaRegistryUrl: string
+  /** The registry's URL on each broker; empty without that option. Each shares its broker's faults, and stays over restarts. */
+  readonly schemaRegistryUrls: readonly string[]
   /** Ends a node as `kill -9` does. What it has written stays. */
   kill(node: number): Promise<void>
   /** Starts a node again with the same port and data. A running node is stopped cleanly first. */
@@ -83,6 +87,12 @@ export async function startCluster(options: StartOptions = {}): Promise<TestClus
   if (typeof secure !== 'boolean') throw new TypeError('secure must be true or false')
   const { net } = nodeEnv()
   const claims = await Promise.all(roles.map(() => claimPort(net, { host: HOST, port: 0 })))
+  const registries = new Map<number, URL>()
+  for (const id of options.schemaRegistry === true ? idsOf(roles, 'broker') : []) {
+    const claim = await claimPort(net, { host: HOST, port: 0 })
+    claims.push(claim)
+    registries.set(id, new URL(`${secure ? 'https' : 'http'}://${HOST}:${claim.port}`))
+  }
   const folder = await mkdtemp(join(tmpdir(), 'millrace-test-'))
   const plan = roles.map((role, i) => ({ ...role, listen: `${HOST}:${claims[i]!.port}` }))
   const release = async (): Promise<void> => {
@@ -96,7 +106,7 @@ export async function startCluster(options: StartOptions = {}): Promise<TestClus
       })
     : null
   const nodes = nodeConfigs(plan, secrets?.settings(options.config) ?? options.config, folder).map(
-    (config) => new TestNode(config, options.log ?? silentLog),
+    (config) => new TestNode(config, options.log ?? silentLog, registries.get(config.id) ?? null),
   )
   const cluster = secrets === null ? new Cluster(nodes, release) : new SecureCluster(nodes, release, secrets)
   try {
@@ -112,6 +122,7 @@ class Cluster implements TestCluster {
   readonly bootstrap: string
   readonly brokers: readonly number[]
   readonly controllers: readonly number[]
+  readonly schemaRegistryUrls: readonly string[]
   readonly #nodes: readonly TestNode[]
   /** Frees the folder and the ports. Until `close`, no other process can take the port of a node that is down. */
   readonly #release: () => Promise<void>
@@ -124,6 +135,7 @@ class Cluster implements TestCluster {
     this.bootstrap = bootstrapOf(plan)
     this.brokers = idsOf(plan, 'broker')
     this.controllers = idsOf(plan, 'controller')
+    this.schemaRegistryUrls = nodes.flatMap(({ registryUrl }) => registryUrl?.origin ?? [])
     this.#nodes = nodes
     this.#release = release
     this.#reading = new ReadingMembers(this.bootstrap)
@@ -132,6 +144,12 @@ class Cluster implements TestCluster {
       this.#reading,
       PACE,
     )
+  }
+
+  get schemaRegistryUrl(): string {
+    const [url] = this.schemaRegistryUrls
+    if (url === undefined) throw new Error('schemaRegistryUrl needs startCluster({ schemaRegistry: true })')
+    return url
   }
 
   createTopic(name: string, options?: NewTestTopic): Promise<void> {

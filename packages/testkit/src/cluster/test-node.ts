@@ -4,15 +4,18 @@
  * Owns: its machine, and the process that runs there. Invariant: a call that waits for the process rejects if it is
  * killed.
  */
-import type { Logger } from '@millrace/base'
+import type { Endpoint, Logger } from '@millrace/base'
 import { nodeTimers } from '@millrace/base/node'
-import { type RunningNode, startNode } from '@millrace/server'
+import { openRegistryHttp, type RunningNode, startNode } from '@millrace/server'
 import { Machine } from '../machine/machine.ts'
+import { relayPort } from '../machine/port-relay.ts'
 import { loadNodeConfig, type NodeConfig } from './node-configs.ts'
 
 interface Life {
   /** The running node; null until it has finished starting. */
   running: RunningNode | null
+  /** The schema registry's own listener. Clients reach it only through the machine. */
+  registry: ReturnType<typeof openRegistryHttp> | null
   /** Rejects when the process is killed. */
   readonly killed: Promise<never>
   onKilled(error: Error): void
@@ -20,12 +23,16 @@ interface Life {
 
 export class TestNode {
   readonly config: NodeConfig
+  /** Where clients reach its schema registry; null if they don't. */
+  readonly registryUrl: URL | null
   readonly #machine: Machine
   readonly #logger: Logger
   #life: Life | null = null
 
-  constructor(config: NodeConfig, logger: Logger) {
-    this.config = config
+  constructor(config: NodeConfig, logger: Logger, registryUrl: URL | null) {
+    const own = registryUrl && { 'schema.registry.listeners': `${registryUrl.protocol.toUpperCase()}//${registryUrl.hostname}:0` }
+    this.config = { ...config, settings: { ...config.settings, ...own } }
+    this.registryUrl = registryUrl
     this.#logger = logger.child({ node: config.id })
     this.#machine = new Machine(`node ${config.id}`, this.#logger)
   }
@@ -39,11 +46,16 @@ export class TestNode {
     const { promise: killed, reject: onKilled } = Promise.withResolvers<never>()
     // Avoids an unhandled rejection if no call is waiting.
     killed.catch(() => {})
-    const life: Life = { running: null, killed, onKilled }
+    const life: Life = { running: null, registry: null, killed, onKilled }
     this.#life = life
     const loaded = await loadNodeConfig(this.config)
     if (this.#life !== life) return await killed
-    life.running = await Promise.race([startNode(this.#machine.boot(), loaded), killed])
+    const env = this.#machine.boot()
+    life.registry = openRegistryHttp(env, loaded)
+    const registry = await Promise.race([life.registry, killed])
+    if (registry !== null)
+      await Promise.race([relayPort(env.net, endpointOf(this.registryUrl!), endpointOf(new URL(registry.url))), killed])
+    life.running = await Promise.race([startNode(env, loaded, { onParts: (view) => registry?.watch(view) }), killed])
   }
 
   /** Like `kill -9`, also during the start. Does nothing if the node is down. */
@@ -52,8 +64,10 @@ export class TestNode {
       // Kill between two turns of the event loop, when the process has no pending promise continuation.
       nodeTimers.endOfTurn(() => {
         this.#life?.onKilled(new Error(`node ${this.config.id} was killed`))
+        // A listener that failed to open is reported to the caller of `start`.
+        const closed = this.#life?.registry?.then((registry) => registry?.close(), () => {})
         this.#life = null
-        resolve(this.#machine.kill())
+        resolve(this.#machine.kill().then(() => closed))
       })
     })
   }
@@ -73,4 +87,8 @@ export class TestNode {
   heal(): void {
     this.#machine.heal()
   }
+}
+
+function endpointOf({ hostname, port }: URL): Endpoint {
+  return { host: hostname, port: Number(port) }
 }

@@ -7,7 +7,7 @@
 import { randomInt } from 'node:crypto'
 import { bootstrapOf, type Logger } from '@millrace/base'
 import { silentLog } from '@millrace/base/node'
-import { type LoadedConfig, preloadInlineShard } from '@millrace/server'
+import { type LoadedConfig, preloadInlineShard, preloadRegistry, registryStarts } from '@millrace/server'
 import { simulate as simulateWorld, Violation, type World } from '@millrace/sim'
 import { idsOf, loadNodeConfig, nodeConfigs, rolesOf } from '../cluster/node-configs.ts'
 import { requireDuration, requireWhole } from '../cluster/number-checks.ts'
@@ -22,6 +22,7 @@ import type { SimulateOptions, Simulation } from './simulation.ts'
 interface ClusterPlan extends Omit<SimulationFacts, 'seed'> {
   readonly nodes: readonly { readonly id: number; readonly config: LoadedConfig }[]
   readonly logger: Logger
+  readonly hasRegistry: boolean
 }
 
 type Test = (sim: Simulation) => unknown
@@ -66,6 +67,7 @@ export async function simulate(options: SimulateOptions, test: (sim: Simulation)
   requireDuration('timeLimitMs', timeLimitMs, 1)
   const cluster = await planCluster(options)
   await preloadInlineShard()
+  if (cluster.hasRegistry) await preloadRegistry()
   for (let i = 0; i < runs; i += 1) {
     const worldOptions = { seed: (seed + i) % SEEDS, hasApplications: true, logLinesMax: 0 }
     await simulateWorld(worldOptions, (world) => run(world, cluster, test, timeLimitMs))
@@ -83,12 +85,14 @@ async function planCluster(options: SimulateOptions): Promise<ClusterPlan> {
       nodes.map(async (node) => ({ id: node.id, config: await loadNodeConfig(node) })),
     ),
     logger: options.log ?? silentLog,
+    hasRegistry: options.schemaRegistry === true,
   }
 }
 
 function run(world: World, cluster: ClusterPlan, test: Test, timeLimitMs: number): void {
   const { seed, scheduler } = world
   const reading = new ReadingMembers(cluster.bootstrap)
+  const startsBefore = registryStarts()
   const progress = { hasPassed: false }
   const machines: SimMachines = new SimMachines(world, async () => {
     await Promise.all(
@@ -116,6 +120,7 @@ function run(world: World, cluster: ClusterPlan, test: Test, timeLimitMs: number
       where,
       timeline: machines.timeline,
       openWaits: watch.openWaits(),
+      lacksRegistry: !cluster.hasRegistry && registryStarts() > startsBefore,
     }
     throw new SimulationError(failed, cause ?? error)
   } finally {

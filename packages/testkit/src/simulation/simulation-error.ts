@@ -13,6 +13,8 @@ interface FailedRun {
   readonly timeline: readonly Happening[]
   /** Real asynchronous work that the code has started, with its source location. */
   readonly openWaits?: readonly string[]
+  /** Whether the run has used the schema registry without the option that loads it. */
+  readonly lacksRegistry?: boolean
 }
 
 const HAPPENINGS_MAX = 20
@@ -23,10 +25,11 @@ export class SimulationError extends Error {
   /** `simulate({ seed })` repeats the run. */
   readonly seed: number
 
-  constructor({ seed, atMs, where, timeline, openWaits = [] }: FailedRun, cause: unknown) {
+  constructor({ seed, atMs, where, timeline, openWaits = [], lacksRegistry = false }: FailedRun, cause: unknown) {
     const leftOut = timeline.length - HAPPENINGS_MAX
     const lines = [
       `seed ${seed} failed at ${seconds(atMs)}${where === null ? '' : ` in ${where}`}: ${messageOf(cause)}`,
+      ...(lacksRegistry ? ['This test uses schemas: pass { schemaRegistry: true } to simulate.'] : []),
       ...openWaits.map((wait) => `Still open, because real work never ends in a simulation: ${wait}`),
       ...(leftOut > 0 ? [`  (${leftOut} earlier events)`] : []),
       ...timeline.slice(-HAPPENINGS_MAX).map((each) => `${seconds(each.atMs).padStart(11)}  ${each.text}`),

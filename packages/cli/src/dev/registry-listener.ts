@@ -1,0 +1,32 @@
+/**
+ * Chooses where a development cluster serves the schema registry over HTTP. Only broker 1 does, because the ports after
+ * 8081 are the usual ones of Kafka's REST proxy and of Kafka Connect.
+ */
+import { FIRST_NODE_ID, listenersAtPlace } from '@millrace/base'
+import { DEV_HOST, type PlannedNode } from './dev-plan.ts'
+
+/** Settings of single nodes, by id. */
+export type SettingsByNode = ReadonlyMap<number, Readonly<Record<string, string>>>
+
+const KEY = 'schema.registry.listeners'
+const USUAL_PORT = 8081
+const PORT_MAX = 0xffff
+
+/** @param settings those of every node. If they have the key, they decide */
+export async function registryListener(
+  nodes: readonly PlannedNode[],
+  settings: ReadonlyMap<string, string>,
+  isSecured: boolean,
+  isFree: (port: number) => Promise<boolean>,
+): Promise<SettingsByNode> {
+  if (settings.has(KEY)) return new Map()
+  // These ports are free now, but a node can't start without its own.
+  const nodePorts = new Set(nodes.map(({ port }) => port))
+  const http = nodes.map((_, place) => listenersAtPlace(settings.get('http.listeners') ?? '', place, nodePorts))
+  const planned = new Set([...nodePorts, ...(http.join().match(/(?<=:)\d+/g) ?? []).map(Number)])
+  let port = USUAL_PORT
+  while (port < PORT_MAX && (planned.has(port) || !(await isFree(port)))) port++
+  // A range, because another program may take the port before the broker starts, or while it restarts.
+  const listener = `${isSecured ? 'HTTPS://' : ''}${DEV_HOST}:${port}-${PORT_MAX}`
+  return new Map([[FIRST_NODE_ID.broker, { [KEY]: listener }]])
+}

@@ -1,0 +1,30 @@
+/**
+ * Passes connections on to another port. Node's HTTP server has sockets of its own, so only behind a relay on a
+ * machine's `Net` is it killed and cut off with that machine.
+ */
+import type { Conn, ConnEvents, Endpoint, Net } from '@millrace/base'
+
+/** The relay lives as long as `net`. @throws NetError if it can't listen */
+export function relayPort(net: Net, from: Endpoint, to: Endpoint): Promise<void> {
+  return new Promise((resolve, reject) => {
+    net.listen(from, {
+      onReady: () => resolve(),
+      onError: reject,
+      onConnection(outer) {
+        const inner: Conn = net.dial(to, forward(() => inner, outer))
+        return forward(() => outer, inner)
+      },
+    })
+  })
+}
+
+function forward(source: () => Conn, target: Conn): ConnEvents {
+  return {
+    onData(chunk) {
+      // The copy is needed because the next read reuses the chunk's memory.
+      if (!target.write([Buffer.from(chunk)])) source().pause()
+    },
+    onDrain: () => target.resume(),
+    onClose: () => target.end(),
+  }
+}
