@@ -5,8 +5,9 @@ import { join } from 'node:path'
 import { Admin } from '@millrace/client'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { BrokerProcess } from '../rig/broker-process.ts'
+import { freePort } from '../rig/free-port.ts'
 import { install, pack, run } from '../rig/installed-packages.ts'
-import { startMockRegistry } from './mock-registry.ts'
+import { registryCall } from '../rig/registry-call.ts'
 
 const TRACING = [
   '@opentelemetry/api@1.9.1',
@@ -39,6 +40,7 @@ interface Traced extends Record<'eachMessage' | 'eachBatch', Record<string, stri
 
 const work = mkdtempSync(join(tmpdir(), 'millrace-kafkajs-libraries-'))
 let broker: BrokerProcess
+let registry: string
 
 beforeAll(async () => {
   const internalPartitions = { 'offsets.topic.num.partitions': 1, 'transaction.state.log.num.partitions': 1 }
@@ -49,7 +51,8 @@ beforeAll(async () => {
     '--prefer-offline',
     '--ignore-scripts',
   ]
-  broker = await BrokerProcess.start({ flush: 'os', config })
+  registry = `127.0.0.1:${await freePort()}`
+  broker = await BrokerProcess.start({ flush: 'os', config: { ...config, 'schema.registry.listeners': registry } })
   const linked = ['original@npm:kafkajs@2.2.4', '@kafkajs/confluent-schema-registry@4.1.0']
   await Promise.all([
     install(join(work, 'flat'), 'pnpm', [...both, '--config.node-linker=hoisted']),
@@ -149,11 +152,10 @@ it('calls pass the files and functions that Datadog, Sentry and New Relic hook',
 })
 
 it('the client for the schema registry decodes keys and values that it has encoded', async () => {
-  await using registry = await startMockRegistry()
-  const decoded = await resultOf('linked', 'registered', 'kafkajs-registry.js', registry.url)
+  const decoded = await resultOf('linked', 'registered', 'kafkajs-registry.js', `http://${registry}`)
   const value = { item: 'crème brûlée', count: 300 }
   expect(decoded).toEqual(
     [0, 1].flatMap((count) => ['AVRO', 'JSON', 'PROTOBUF'].map((item) => ({ key: { item, count }, value }))),
   )
-  expect(registry.lookups).toEqual([1, 2, 3])
+  expect(await registryCall(`http://${registry}/subjects`)).toEqual(['AVRO', 'JSON', 'PROTOBUF', 'key'])
 })
