@@ -167,6 +167,15 @@ importers:
 
   .:
     dependencies:
+      '@bufbuild/protobuf':
+        specifier: 2.17.0
+        version: 2.17.0
+      ajv:
+        specifier: 8.21.0
+        version: 8.21.0
+      avsc:
+        specifier: 5.7.9
+        version: 5.7.9
       commander:
         specifier: 15.1.0
         version: 15.1.0
@@ -185,6 +194,9 @@ importers:
       preact:
         specifier: 11.3.0
         version: 11.3.0
+      protobufjs:
+        specifier: 8.8.1
+        version: 8.8.1
       selfsigned:
         specifier: 5.5.0
         version: 5.5.0
@@ -398,9 +410,18 @@ importers:
 
   packages/cli:
     dependencies:
+      '@bufbuild/protobuf':
+        specifier: 'catalog:'
+        version: 2.17.0
       '@opentelemetry/api':
         specifier: ^1.0.0
         version: 1.9.1
+      ajv:
+        specifier: 'catalog:'
+        version: 8.21.0
+      avsc:
+        specifier: 'catalog:'
+        version: 5.7.9
       commander:
         specifier: 'catalog:'
         version: 15.1.0
@@ -416,6 +437,9 @@ importers:
       piscina:
         specifier: 'catalog:'
         version: 5.3.2
+      protobufjs:
+        specifier: 'catalog:'
+        version: 8.8.1
       selfsigned:
         specifier: 'catalog:'
         version: 5.5.0
@@ -979,6 +1003,9 @@ importers:
 
   packages/testkit:
     dependencies:
+      '@bufbuild/protobuf':
+        specifier: 'catalog:'
+        version: 2.17.0
       '@millrace/base':
         specifier: workspace:*
         version: link:../base
@@ -997,6 +1024,12 @@ importers:
       '@millrace/sim':
         specifier: workspace:*
         version: link:../sim
+      ajv:
+        specifier: 'catalog:'
+        version: 8.21.0
+      protobufjs:
+        specifier: 'catalog:'
+        version: 8.8.1
       selfsigned:
         specifier: 'catalog:'
         version: 5.5.0

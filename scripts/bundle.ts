@@ -6,8 +6,8 @@
  *   node scripts/bundle.ts FOLDER --program    only the command line
  *
  * `millrace` becomes one program with all our code in it, in chunks that load when they are needed, and a library
- * beside it. The clients, the testkit and the transport for NestJS stand alone as well: one module for `import`, one for
- * `require`, and one file of types.
+ * beside it. The clients, the serdes for schemas, the testkit and the transport for NestJS stand alone as well: one module
+ * for `import`, one for `require`, and one file of types.
  * Each of these packages installs from one tarball. The other packages become one module for each entry, and
  * depend on each other.
  *
@@ -27,6 +27,8 @@ import {
 } from './bundling/packages.ts'
 
 const CLIENTS = ['client', 'producer-client', 'consumer-client']
+/** Libraries of the command line that applications also install alone. */
+const ALONE = [...CLIENTS, 'schemas']
 
 const [packages, only] = process.argv.slice(2)
 if (packages === undefined) throw new Error('usage: node scripts/bundle.ts FOLDER [--program]')
@@ -115,13 +117,13 @@ async function completeAlone(folder: string): Promise<void> {
 
 await bundleProgram(folderOf('cli'))
 if (only !== '--program') {
-  const clients = CLIENTS.map(folderOf)
-  for (const folder of libraries) await (clients.includes(folder) ? bundleAlone(folder) : bundlePart(folder))
+  const alone = ALONE.map(folderOf)
+  for (const folder of libraries) await (alone.includes(folder) ? bundleAlone(folder) : bundlePart(folder))
   const others = ['testkit', 'nestjs'].map(folderOf)
   for (const folder of others) await bundleAlone(folder)
   const { bundleKafkajs } = await import('./bundling/kafkajs.ts')
   writes.push(await bundleKafkajs(folderOf('kafkajs')))
-  for (const folder of [folderOf('cli'), ...others, ...clients]) await completeAlone(folder)
+  for (const folder of [folderOf('cli'), ...others, ...alone]) await completeAlone(folder)
 }
 for (const write of writes) write()
 

@@ -10,10 +10,12 @@ export interface ApiName {
 /** The packages that applications install. */
 export const PACKAGES: readonly { folder: string; name: string }[] = [
   { folder: 'cli', name: 'millrace' },
-  ...['producer-client', 'consumer-client', 'client', 'testkit', 'nestjs', 'kafkajs'].map((folder) => ({
-    folder,
-    name: `@millrace/${folder}`,
-  })),
+  ...['producer-client', 'consumer-client', 'client', 'schemas', 'testkit', 'nestjs', 'kafkajs'].map(
+    (folder) => ({
+      folder,
+      name: `@millrace/${folder}`,
+    }),
+  ),
 ]
 
 export const PAGES = {
@@ -21,6 +23,7 @@ export const PAGES = {
   consumer: ['Consumer API', '`Consumer`, messages, runs, readers, tables and dead letters.'],
   admin: ['Admin API', '`Admin`, with the arguments and results of its methods.'],
   common: ['Common API', 'Typed topics, serdes, options, events and errors of all clients.'],
+  schemas: ['Schemas API', '`SchemaRegistry`, and its serdes for Avro, Protobuf and JSON Schema.'],
   server: ['Server API', 'Servers and clusters in your own process.'],
   testkit: ['Testkit API', 'Clusters and simulations for tests.'],
   nestjs: ['NestJS API', 'The transport and the module for NestJS.'],
@@ -35,6 +38,7 @@ export const PAGES = {
 export function pageOf(file: string, exportedBy: readonly string[]): keyof typeof PAGES {
   const folder = file.split('/')[1]!.replace('-client', '')
   if (folder === 'reader' || folder === 'handlers') return 'consumer'
+  if (folder === 'registry' || folder === 'schema-formats') return 'schemas'
   if (folder in PAGES) return folder as keyof typeof PAGES
   if (file.includes('/admin/')) return 'admin'
   return exportedBy.every((name) => name === '@millrace/client') ? 'low-level' : 'common'

@@ -16,6 +16,9 @@ export interface Bundle {
 const BUILD_PATH = /^\/\/ \S*packages\/\S+\.c?js\n/gm
 /** It lets an application's bundler drop the exports that are not used, which it can't do in CommonJS. */
 const PURE = '/* @__PURE__ */ '
+const SCHEMA_LIBRARY = /^(@bufbuild\/protobuf|ajv|avsc|protobufjs)(\/|$)/
+/** The prefix of a module that only requires a library. */
+const WRAPPED = '\0required:'
 const STAND_INS = join(import.meta.dirname, 'node-20-stand-ins.ts')
 /** test/integration/node-20.test.ts fails if a client uses anything else that Node 20 lacks. */
 const FOR_NODE_20: Record<string, [file: string, name: string]> = {
@@ -28,6 +31,7 @@ const FOR_NODE_20: Record<string, [file: string, name: string]> = {
 /** @returns text by file name */
 export async function bundle({ input, ours, output }: Bundle): Promise<Map<string, string>> {
   const isBundled = (id: string): boolean => id.startsWith('.') || id.startsWith('/') || ours.has(id)
+  const isOneFile = output?.codeSplitting === false
   const options: InputOptions = {
     input,
     platform: 'node',
@@ -37,8 +41,9 @@ export async function bundle({ input, ours, output }: Bundle): Promise<Map<strin
       { name: 'our-packages', resolveId: (id) => ours.get(id) ?? null },
       msgpackrWhenNeeded,
       errorsOnce(ours),
+      isOneFile && schemaLibrariesWhenNeeded,
     ],
-    external: (id) => !isBundled(id),
+    external: (id) => !isBundled(id) && !(isOneFile && SCHEMA_LIBRARY.test(id.replace(WRAPPED, ''))),
   }
   const build = await rolldown(options)
   const { output: files } = await build.generate({
@@ -110,6 +115,19 @@ const msgpackrWhenNeeded: Plugin = {
       throw new Error(`${id} does not use msgpackr as it did`)
     return `${start}${before}= require('../../vendor/msgpackr.cjs');${after}`
   },
+}
+
+/**
+ * In a bundle of one file, the bundler moves every import of another package to the top, even from a module that is loaded
+ * by `import()`. It leaves a `require` where it is.
+ */
+const schemaLibrariesWhenNeeded: Plugin = {
+  name: 'schema-libraries-when-needed',
+  resolveId(id, _importer, { kind }) {
+    if (!SCHEMA_LIBRARY.test(id)) return null
+    return kind === 'require-call' ? { id, external: true } : WRAPPED + id
+  },
+  load: (id) => (id.startsWith(WRAPPED) ? `module.exports = require('${id.slice(WRAPPED.length)}')` : null),
 }
 
 /**

@@ -52,7 +52,10 @@ beforeAll(async () => {
     '--ignore-scripts',
   ]
   registry = `127.0.0.1:${await freePort()}`
-  broker = await BrokerProcess.start({ flush: 'os', config: { ...config, 'schema.registry.listeners': registry } })
+  broker = await BrokerProcess.start({
+    flush: 'os',
+    config: { ...config, 'schema.registry.listeners': registry },
+  })
   const linked = ['original@npm:kafkajs@2.2.4', '@kafkajs/confluent-schema-registry@4.1.0']
   await Promise.all([
     install(join(work, 'flat'), 'pnpm', [...both, '--config.node-linker=hoisted']),

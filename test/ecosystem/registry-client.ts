@@ -58,7 +58,12 @@ export async function installClients(folder: string): Promise<void> {
 }
 
 /** @returns the outcomes by topic */
-export async function doTasks(folder: string, client: Client, url: string, tasks: readonly Task[]): Promise<Map<string, Outcome>> {
+export async function doTasks(
+  folder: string,
+  client: Client,
+  url: string,
+  tasks: readonly Task[],
+): Promise<Map<string, Outcome>> {
   const [command, program] = COMMANDS[client]
   const { stdout } = await run(command, [program, url, JSON.stringify(tasks)], inFolder(folder))
   return new Map((JSON.parse(stdout) as Outcome[]).map((outcome, index) => [tasks[index]!.topic, outcome]))

@@ -10,7 +10,14 @@ import { startCluster, type TestCluster } from '@millrace/testkit'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { run } from '../rig/installed-packages.ts'
 import { FORMATS, registryCall } from '../rig/registry-call.ts'
-import { type Client, doTasks, installClients, type Outcome, type Sample, type Task } from './registry-client.ts'
+import {
+  type Client,
+  doTasks,
+  installClients,
+  type Outcome,
+  type Sample,
+  type Task,
+} from './registry-client.ts'
 
 const AT = '2026-03-04T05:06:07.089Z'
 const price = { currency: 'EUR', cents: -1234 }
@@ -42,7 +49,9 @@ beforeAll(() => installClients(folder))
 afterAll(() => rmSync(folder, { recursive: true }))
 
 function tasksOf(samples: readonly Sample[], ...places: Task['idIn'][]): Task[] {
-  return places.flatMap((idIn) => samples.map((sample) => ({ ...sample, idIn, topic: `${sample.name}-${idIn}` })))
+  return places.flatMap((idIn) =>
+    samples.map((sample) => ({ ...sample, idIn, topic: `${sample.name}-${idIn}` })),
+  )
 }
 
 /** The task's topic and value, as our clients have them. */
@@ -50,8 +59,10 @@ function ours({ format, name, json, topic: topicName }: Task, { schemaRegistryUr
   const registry = new SchemaRegistry({ url })
   const read = (file: string) => JSON.parse(readFileSync(join(folder, 'shop', file), 'utf8'))
   const of = (serde, value) => ({ typed: topic(topicName, { value: serde }), value })
-  if (format === 'AVRO') return of(registry.avro(read('order.avsc'), { references: [read('money.avsc')] }), AVRO_ORDER)
-  if (format === 'JSON') return of(registry.json(read('order.json'), { references: { 'money.json': read('money.json') } }), json)
+  if (format === 'AVRO')
+    return of(registry.avro(read('order.avsc'), { references: [read('money.avsc')] }), AVRO_ORDER)
+  if (format === 'JSON')
+    return of(registry.json(read('order.json'), { references: { 'money.json': read('money.json') } }), json)
   const files = fromBinary(FileDescriptorSetSchema, readFileSync(join(folder, 'shop.binpb')))
   const message = createFileRegistry(files).getMessage(name)!
   return of(registry.protobuf(message), fromJson(message, json))
@@ -83,7 +94,9 @@ describe.each<[Client, Task[]]>([
 
       // The same schema from our producer is no new version.
       await producer.send(typed, { value })
-      expect(await registryCall(`${cluster.schemaRegistryUrl}/subjects/${task.topic}-value/versions`)).toEqual([1])
+      expect(
+        await registryCall(`${cluster.schemaRegistryUrl}/subjects/${task.topic}-value/versions`),
+      ).toEqual([1])
     })
   })
 
@@ -111,8 +124,16 @@ describe.each<[Client, Task[]]>([
 
 it("kafkajs's add-on reads its own Protobuf, which has a reference and no message indexes", async () => {
   await using cluster = await startCluster({ schemaRegistry: true })
-  const tasks = tasksOf([{ format: 'PROTOBUF', name: 'shop.Offer', json: { price: { currency: 'EUR' } } }], 'prefix')
-  const outcomes = await doTasks(folder, '@kafkajs/confluent-schema-registry', cluster.schemaRegistryUrl, tasks)
+  const tasks = tasksOf(
+    [{ format: 'PROTOBUF', name: 'shop.Offer', json: { price: { currency: 'EUR' } } }],
+    'prefix',
+  )
+  const outcomes = await doTasks(
+    folder,
+    '@kafkajs/confluent-schema-registry',
+    cluster.schemaRegistryUrl,
+    tasks,
+  )
   expect([...outcomes.values()]).toEqual([{ record: { value: '00000000020a050a03455552', header: null } }])
 })
 
@@ -135,5 +156,8 @@ it('franz-go registers, compares, configures and deletes in each format, and kno
     'deleted [1] [1]',
     'gone SUBJECT_NOT_FOUND SCHEMA_NOT_FOUND',
   ]
-  expect(stdout.trimEnd().split('\n')).toEqual(['types 3', ...FORMATS.flatMap((format) => life.map((fact) => `${format} ${fact}`))])
+  expect(stdout.trimEnd().split('\n')).toEqual([
+    'types 3',
+    ...FORMATS.flatMap((format) => life.map((fact) => `${format} ${fact}`)),
+  ])
 })

@@ -72,7 +72,8 @@ describe('three controllers and three brokers in containers', () => {
 
   it("serve the schema registry to the host, and under a broker's name in their network", async () => {
     expect(await registerEachFormat(`http://${await cluster.registryOf('broker-1')}`)).toEqual(FORMATS)
-    const program = "fetch('http://broker-2:8081/subjects/JSON/versions').then((r) => r.text()).then(console.log)"
+    const program =
+      "fetch('http://broker-2:8081/subjects/JSON/versions').then((r) => r.text()).then(console.log)"
     expect(JSON.parse(await cluster.exec('broker-3', 'node', '-e', program))).toEqual([1])
   })
 

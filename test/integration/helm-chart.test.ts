@@ -89,12 +89,14 @@ describe('the nodes', () => {
     })
   })
 
-  it("serve the schema registry behind the Service only on request, because older images lack the key", async () => {
+  it('serve the schema registry behind the Service only on request, because older images lack the key', async () => {
     const objects = await renderChart({ ...OPEN, ...REGISTRY })
     const { targetPort } = objects['Service/millrace'].spec.ports.find(({ port }) => port === 8081)
     const { ports } = objects['StatefulSet/millrace'].spec.template.spec.containers[0]
     const { containerPort } = ports.find(({ name }) => name === targetPort)
-    expect(await checkedConfig(objects, 0)).toMatchObject({ 'schema.registry.listeners': `0.0.0.0:${containerPort}` })
+    expect(await checkedConfig(objects, 0)).toMatchObject({
+      'schema.registry.listeners': `0.0.0.0:${containerPort}`,
+    })
     for (const values of [OPEN, { ...OPEN, schemaRegistry: null }])
       expect(JSON.stringify(await renderChart(values))).not.toMatch(/schema.registry/)
     const config = { 'schema.registry.listeners': '0.0.0.0:8081' }

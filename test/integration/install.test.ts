@@ -88,12 +88,16 @@ describe('from git, without a build', () => {
   }, TIMEOUT_MS)
 
   it.each(['npm', 'pnpm'] as const)(
-    'a typed program runs with %s',
+    'a typed program and the schema registry run with %s',
     { timeout: TIMEOUT_MS },
     async (manager) => {
       const folder = join(work, `git-${manager}`)
       expect(await install(folder, manager, [url])).toEqual({ millrace: url })
       expect(await runTyped(folder)).toBe('SFO BOS 13 0 CONFIG\n')
+      const { stdout } = await run(process.execPath, ['schema-libraries.cjs', 'import', 'millrace'], {
+        cwd: folder,
+      })
+      expect(stdout).toBe('idle:\nused: @bufbuild ajv protobufjs\n')
     },
   )
 

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Admin } from '@millrace/client'
 import { Producer } from '@millrace/producer-client'
+import { startCluster } from '@millrace/testkit'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { BrokerProcess } from '../rig/broker-process.ts'
 import { Authority } from '../rig/certificates.ts'
@@ -13,7 +14,9 @@ import { QUICK_COORDINATORS } from '../rig/quick-coordinators.ts'
 
 const OLDEST = '20.18.0'
 const NODE = `node-${process.platform}-${process.arch}`
-const CLIENTS = ['client', 'producer-client', 'consumer-client', 'nestjs'].map((name) => `@millrace/${name}`)
+const CLIENTS = ['client', 'producer-client', 'consumer-client', 'schemas', 'nestjs'].map(
+  (name) => `@millrace/${name}`,
+)
 /** Newer names that the bundles may use, because they first check that Node has them. */
 const GUARDED = /^(node:zlib:zstd\w+|SuppressedError)$/
 /** Arrays have most of the names of the iterator helpers, so only the call before one gives it away. */
@@ -133,6 +136,12 @@ it('everything but zstd works, imported and required, and zstd is never skipped'
     printed(oldest, 'oldest-node.cjs', way, secured, authority.cert),
   )
   expect(await Promise.all(seen)).toEqual([expected, expected])
+})
+
+it.each(['import', 'require'])('the serdes for schemas work by %s', async (way) => {
+  await using cluster = await startCluster({ schemaRegistry: true })
+  const read = await printed(oldest, 'oldest-schemas.cjs', way, cluster.bootstrap, cluster.schemaRegistryUrl)
+  expect(read).toEqual(['avro', 'json', 'protobuf'])
 })
 
 it.each([

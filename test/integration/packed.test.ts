@@ -12,6 +12,7 @@ import { typeProgram } from '../kafkajs/type-program.ts'
 import { root } from '../rig/broker-process.ts'
 import { freePort } from '../rig/free-port.ts'
 import { compile, install, npmEnv, pack, run } from '../rig/installed-packages.ts'
+import { FORMATS, registerEachFormat } from '../rig/registry-call.ts'
 import type { Findings } from './lint-tarballs.ts'
 
 const CLIENTS = ['@millrace/consumer-client', '@millrace/producer-client']
@@ -78,9 +79,11 @@ it(
     const flights = topic('flights', { key: string(), value: string() })
     const bootstrap = `127.0.0.1:${port}`
     const compiled = join(folder, 'compiled')
+    const registry = `127.0.0.1:${await freePort()}`
     // Every compressed batch is validated by the codec pool.
     const settings = [
       'shards=2',
+      `schema.registry.listeners=${registry}`,
       'codec.threads=1',
       'codec.inline.max.bytes=0',
       'num.recovery.threads.per.data.dir=1',
@@ -111,6 +114,7 @@ it(
     try {
       await using producer = new Producer({ bootstrap, compression: 'gzip' })
       await producer.send(flights, { key: 'SFO', value: 'BOS' })
+      expect(await registerEachFormat(`http://${registry}`)).toEqual(FORMATS)
       await expect
         .poll(() => existsSync(compiled) && bytesBelow(compiled), { timeout: 60_000 })
         .toBeGreaterThan(0)
@@ -137,6 +141,7 @@ it(
   async () => {
     const folder = await installed('clients', CLIENTS, '--omit=optional')
     expect(bytesBelow(join(folder, 'node_modules')) / 1e6).toBeLessThanOrEqual(5)
+    expect(globSync('node_modules/*', { cwd: folder })).toEqual(['node_modules/@millrace'])
     // Importing a client costs what its modules cost to find and compile: one file each.
     for (const client of CLIENTS) {
       const dist = join(folder, 'node_modules', client, 'dist')
@@ -175,6 +180,43 @@ it(
     expect(JSON.parse(stdout)).toEqual({ classes: 1, misnamed: [], printed: 'ConfigError: wrong' })
   },
 )
+
+describe('schemas', { timeout: 360_000 }, () => {
+  let folder: string
+  const output = async (...args: string[]): Promise<string> =>
+    (await run(process.execPath, args, { cwd: folder })).stdout
+
+  beforeAll(async () => {
+    folder = await installed(
+      'schemas',
+      [...CLIENTS, 'millrace', '@millrace/schemas', '@millrace/testkit'],
+      'zod@4.6.7',
+    )
+  }, 360_000)
+
+  it('a simulation names the option that it lacks, and with it replays from the first run on', async () => {
+    expect(await output('schemas-simulated.js')).toMatch(/^.*schemaRegistry: true.*\n(ada 7n \d+\n)\1$/)
+  })
+
+  it('the serdes fit the typed topics of the other packages, and the command line decodes their records', async () => {
+    await compile(folder, 'schemas.ts')
+    await using cluster = await startCluster()
+    expect(await output('schemas.js', cluster.bootstrap)).toBe('true\neast 9007199254740993n\n7n\n')
+    const consume = ['consume', 'orders', '--exit-at-end', '--decode', '--bootstrap', cluster.bootstrap]
+    expect(await output('node_modules/millrace/dist/main.js', ...consume)).toContain('9007199254740992')
+  })
+
+  it.each(['millrace', '@millrace/testkit'])(
+    '%s alone runs the registry, and loads its libraries at first use',
+    async (name) => {
+      const cwd = name === 'millrace' ? application : await installed('testkit', [name], '--omit=optional')
+      for (const way of ['import', 'require']) {
+        const { stdout } = await run(process.execPath, ['schema-libraries.cjs', way, name], { cwd })
+        expect(stdout, way).toBe('idle:\nused: @bufbuild ajv protobufjs\n')
+      }
+    },
+  )
+})
 
 describe('@millrace/kafkajs, installed alone as kafkajs', { timeout: 360_000 }, () => {
   let folder: string
@@ -224,6 +266,7 @@ describe('each package', () => {
     'kafkajs',
     'nestjs',
     'producer-client',
+    'schemas',
     'testkit',
   ])
 

@@ -57,7 +57,13 @@ it.concurrent(
   'Jest, from TypeScript and CommonJS, under jsdom and fake timers, with our clients and @millrace/kafkajs',
   { timeout: TIMEOUT_MS },
   async () => {
-    const folder = await project('jest', '@millrace/testkit', 'millrace', '@millrace/kafkajs')
-    expect(await npmTest(folder)).toMatch(/Tests: +8 passed, 8 total/)
+    const folder = await project(
+      'jest',
+      '@millrace/testkit',
+      'millrace',
+      '@millrace/kafkajs',
+      '@millrace/schemas',
+    )
+    expect(await npmTest(folder)).toMatch(/Tests: +10 passed, 10 total/)
   },
 )

@@ -72,7 +72,9 @@ async function useSchemaRegistry({ release, authority, basicLogin }: Installatio
   const ca = authority.cert
   await assert.rejects(registryCall(`${url}/subjects`, { ca }), /401/)
   // Each request may reach another pod, and a pod's list may be a moment behind.
-  await eventually(async () => assert.deepEqual(await registerEachFormat(url, { ca, auth: basicLogin }), FORMATS))
+  await eventually(async () =>
+    assert.deepEqual(await registerEachFormat(url, { ca, auth: basicLogin }), FORMATS),
+  )
   return [`${FORMATS.length} schemas through ${url}`]
 }
 

@@ -15,7 +15,11 @@ export interface RegistryAccess {
  * Posts the body, or gets the URL if there is none.
  * @returns the parsed answer @throws Error that starts with the status, unless that is 200
  */
-export async function registryCall(url: string, access: RegistryAccess = {}, body?: object): Promise<unknown> {
+export async function registryCall(
+  url: string,
+  access: RegistryAccess = {},
+  body?: object,
+): Promise<unknown> {
   const request = (url.startsWith('https:') ? httpsRequest : httpRequest)(url, {
     ...access,
     agent: false,

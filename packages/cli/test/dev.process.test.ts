@@ -110,7 +110,16 @@ describe('millrace dev', () => {
   test('serves a schema registry, also beside another one, apart or in one process', async () => {
     const urls = new Set<string>()
     for (const flags of [[], ['--in-process']]) {
-      const { ready } = await startDev('--controllers', '1', '--brokers', '2', ...PATIENTLY, ...flags, '--base-port', await basePort())
+      const { ready } = await startDev(
+        '--controllers',
+        '1',
+        '--brokers',
+        '2',
+        ...PATIENTLY,
+        ...flags,
+        '--base-port',
+        await basePort(),
+      )
       expect(await registerEachFormat(ready.schemaRegistryUrl!)).toEqual(FORMATS)
       urls.add(ready.schemaRegistryUrl!)
     }

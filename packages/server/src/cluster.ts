@@ -90,7 +90,9 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Runnin
   const { controllers = 3, brokers = 3, data, log = silentLog } = options
   const roles = planRoles({ brokers, controllers })
   const ids = roles.map(({ id }) => id)
-  const withRegistry = roles.flatMap(({ id, role }) => (options.schemaRegistry === true && role === 'broker' ? [id] : []))
+  const withRegistry = roles.flatMap(({ id, role }) =>
+    options.schemaRegistry === true && role === 'broker' ? [id] : [],
+  )
   const kept = data === undefined ? null : resolve(data)
   const chosenNow = new Set<number>()
   let unlucky: readonly number[] = []

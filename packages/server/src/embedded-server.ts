@@ -84,7 +84,9 @@ const EMBEDDED_SETTINGS = { ...TEST_SETTINGS, listeners: '127.0.0.1:0' } as cons
  * const producer = new Producer({ bootstrap: server.bootstrap })
  * ```
  */
-export function startEmbeddedServer(options: ServerOptions & { readonly schemaRegistry: true }): Promise<RunningServer & { readonly schemaRegistryUrl: string }>
+export function startEmbeddedServer(
+  options: ServerOptions & { readonly schemaRegistry: true },
+): Promise<RunningServer & { readonly schemaRegistryUrl: string }>
 export function startEmbeddedServer(options?: ServerOptions): Promise<RunningServer>
 export async function startEmbeddedServer(options: ServerOptions = {}): Promise<RunningServer> {
   const given = await loadSettings(options, EMBEDDED_SETTINGS)

@@ -12,7 +12,11 @@ it('an embedded server serves the registry over HTTP only on request', async () 
 it("a cluster's registry keeps its URL over a restart", async () => {
   await using cluster = await startCluster({ controllers: 1, brokers: 2, schemaRegistry: true })
   const url = cluster.schemaRegistryUrl
-  expect(cluster.nodes.map(({ server }) => server!.schemaRegistryUrl)).toEqual([null, url, expect.any(String)])
+  expect(cluster.nodes.map(({ server }) => server!.schemaRegistryUrl)).toEqual([
+    null,
+    url,
+    expect.any(String),
+  ])
   await cluster.stop(1)
   await expect(registryCall(`${cluster.schemaRegistryUrl}/subjects`)).rejects.toThrow('ECONNREFUSED')
   await cluster.restart(1)

@@ -42,7 +42,11 @@ async function check(task, { value, header }) {
     PROTOBUF: [confluent.ProtobufDeserializer, {}],
   }[task.format]
   const headers = header === null ? {} : { [HEADER]: Buffer.from(header, 'hex') }
-  const read = await new Deserializer(newClient(), VALUE, conf).deserialize(task.topic, Buffer.from(value, 'hex'), headers)
+  const read = await new Deserializer(newClient(), VALUE, conf).deserialize(
+    task.topic,
+    Buffer.from(value, 'hex'),
+    headers,
+  )
   // The clones have no prototypes of their own.
   assert.deepEqual(structuredClone(read), structuredClone(valueOf(task)))
 }

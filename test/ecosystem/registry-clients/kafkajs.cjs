@@ -22,7 +22,10 @@ async function write({ format: type, topic, json = AVRO_ORDER }) {
 }
 
 async function check({ json = AVRO_ORDER }, { value }) {
-  assert.deepEqual(structuredClone(await newClient().decode(Buffer.from(value, 'hex'))), structuredClone(json))
+  assert.deepEqual(
+    structuredClone(await newClient().decode(Buffer.from(value, 'hex'))),
+    structuredClone(json),
+  )
 }
 
 void doTasks(write, check)

@@ -23,7 +23,9 @@ const long = types.LongType.__with({
   compare: (a, b) => Math.sign(Number(a - b)),
 })
 /** Without these options, avsc refuses longs above 2^53. */
-exports.avroOptions = () => ({ typeHook: (schema) => ((schema.type ?? schema) === 'long' ? long : undefined) })
+exports.avroOptions = () => ({
+  typeHook: (schema) => ((schema.type ?? schema) === 'long' ? long : undefined),
+})
 
 exports.schemasOf = (format) => {
   const [ending, name] = {

@@ -72,7 +72,12 @@ export class DevScreen {
     const nodes = this.#cluster.nodes()
     const schemaRegistryUrl = nodes.find((node) => node.schemaRegistryUrl !== null)?.schemaRegistryUrl
     this.#output.result(
-      { bootstrap, nodes: nodes.map(resultNode), schemaRegistryUrl, ...(access !== null && { security: access }) },
+      {
+        bootstrap,
+        nodes: nodes.map(resultNode),
+        schemaRegistryUrl,
+        ...(access !== null && { security: access }),
+      },
       () =>
         [
           `${paint('bold', 'Millrace')}  ${countsText(nodes)}, ready after ${(startupMs / 1000).toFixed(1)} s`,

@@ -54,8 +54,16 @@ export function nodeArguments({ node, state, data, settings }: NodePlace): strin
   const ours = { ...devSettings(state), ...http, 'logging.format': 'human' }
   // Brokers get the first HTTP ports, so that the dashboard is on exactly the port that the user asked for.
   const place = state.nodes.toSorted((one, other) => one.id - other.id).findIndex(({ id }) => id === node.id)
-  const placed = httpSettingsAtPlace(Object.fromEntries(settings), place, new Set(state.nodes.map(({ port }) => port)))
-  const set = new Map<string, string | number>([...Object.entries(ours), ...settings, ...Object.entries(placed)])
+  const placed = httpSettingsAtPlace(
+    Object.fromEntries(settings),
+    place,
+    new Set(state.nodes.map(({ port }) => port)),
+  )
+  const set = new Map<string, string | number>([
+    ...Object.entries(ours),
+    ...settings,
+    ...Object.entries(placed),
+  ])
   return [
     node.role,
     '--stop-with-parent',

@@ -22,7 +22,9 @@ export async function registryListener(
   if (settings.has(KEY)) return new Map()
   // These ports are free now, but a node can't start without its own.
   const nodePorts = new Set(nodes.map(({ port }) => port))
-  const http = nodes.map((_, place) => listenersAtPlace(settings.get('http.listeners') ?? '', place, nodePorts))
+  const http = nodes.map((_, place) =>
+    listenersAtPlace(settings.get('http.listeners') ?? '', place, nodePorts),
+  )
   const planned = new Set([...nodePorts, ...(http.join().match(/(?<=:)\d+/g) ?? []).map(Number)])
   let port = USUAL_PORT
   while (port < PORT_MAX && (planned.has(port) || !(await isFree(port)))) port++

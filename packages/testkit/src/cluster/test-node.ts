@@ -30,7 +30,9 @@ export class TestNode {
   #life: Life | null = null
 
   constructor(config: NodeConfig, logger: Logger, registryUrl: URL | null) {
-    const own = registryUrl && { 'schema.registry.listeners': `${registryUrl.protocol.toUpperCase()}//${registryUrl.hostname}:0` }
+    const own = registryUrl && {
+      'schema.registry.listeners': `${registryUrl.protocol.toUpperCase()}//${registryUrl.hostname}:0`,
+    }
     this.config = { ...config, settings: { ...config.settings, ...own } }
     this.registryUrl = registryUrl
     this.#logger = logger.child({ node: config.id })
@@ -54,8 +56,14 @@ export class TestNode {
     life.registry = openRegistryHttp(env, loaded)
     const registry = await Promise.race([life.registry, killed])
     if (registry !== null)
-      await Promise.race([relayPort(env.net, endpointOf(this.registryUrl!), endpointOf(new URL(registry.url))), killed])
-    life.running = await Promise.race([startNode(env, loaded, { onParts: (view) => registry?.watch(view) }), killed])
+      await Promise.race([
+        relayPort(env.net, endpointOf(this.registryUrl!), endpointOf(new URL(registry.url))),
+        killed,
+      ])
+    life.running = await Promise.race([
+      startNode(env, loaded, { onParts: (view) => registry?.watch(view) }),
+      killed,
+    ])
   }
 
   /** Like `kill -9`, also during the start. Does nothing if the node is down. */
@@ -65,7 +73,10 @@ export class TestNode {
       nodeTimers.endOfTurn(() => {
         this.#life?.onKilled(new Error(`node ${this.config.id} was killed`))
         // A listener that failed to open is reported to the caller of `start`.
-        const closed = this.#life?.registry?.then((registry) => registry?.close(), () => {})
+        const closed = this.#life?.registry?.then(
+          (registry) => registry?.close(),
+          () => {},
+        )
         this.#life = null
         resolve(this.#machine.kill().then(() => closed))
       })

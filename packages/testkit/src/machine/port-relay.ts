@@ -11,7 +11,10 @@ export function relayPort(net: Net, from: Endpoint, to: Endpoint): Promise<void>
       onReady: () => resolve(),
       onError: reject,
       onConnection(outer) {
-        const inner: Conn = net.dial(to, forward(() => inner, outer))
+        const inner: Conn = net.dial(
+          to,
+          forward(() => inner, outer),
+        )
         return forward(() => outer, inner)
       },
     })

@@ -25,7 +25,10 @@ export class SimulationError extends Error {
   /** `simulate({ seed })` repeats the run. */
   readonly seed: number
 
-  constructor({ seed, atMs, where, timeline, openWaits = [], lacksRegistry = false }: FailedRun, cause: unknown) {
+  constructor(
+    { seed, atMs, where, timeline, openWaits = [], lacksRegistry = false }: FailedRun,
+    cause: unknown,
+  ) {
     const leftOut = timeline.length - HAPPENINGS_MAX
     const lines = [
       `seed ${seed} failed at ${seconds(atMs)}${where === null ? '' : ` in ${where}`}: ${messageOf(cause)}`,

@@ -21,7 +21,14 @@ it('a broker that is cut off answers only when it is healed', async () => {
   await first()
   cluster.cutOff(1)
   const held = first()
-  expect(await Promise.race([held, second().then(second).then(() => 'still held')])).toBe('still held')
+  expect(
+    await Promise.race([
+      held,
+      second()
+        .then(second)
+        .then(() => 'still held'),
+    ]),
+  ).toBe('still held')
   cluster.heal(1)
   expect(await held).toHaveLength(3)
 })
