@@ -31,6 +31,9 @@ export interface LoadedProto extends OptionContext {
   readonly registry: FileRegistry
 }
 
+/** The files that get their custom options checked and encoded. Records can be read without that. */
+type CustomOptions = 'none' | 'own file' | 'all files'
+
 const STEPS_MAX = 2_000_000
 const NO_EXTENSIONS = createRegistry()
 let confluentMeta: Registry | undefined
@@ -47,18 +50,19 @@ export function readProto(text: string): OptionContext {
 }
 
 /** @throws InvalidSchemaError */
-export function loadProto(source: SchemaSource): LoadedProto {
+export function loadProto(source: SchemaSource, customOptions: CustomOptions = 'none'): LoadedProto {
   const { importsMax, sourceLengthMax } = SCHEMA_LIMITS
   if (source.imports.length > importsMax) refuse('', `the schema has more than ${importsMax} imports`)
   if (source.imports.reduce((sum, { text }) => sum + text.length, source.text.length) > sourceLengthMax)
     refuse('', `the schema and its imports are longer than ${sourceLengthMax} characters`)
-  return new ProtoLoader(source).load(source.text)
+  return new ProtoLoader(source).load(source.text, customOptions)
 }
 
 class ProtoLoader {
   readonly #budget = new WorkBudget(STEPS_MAX)
   readonly #root = rootScope()
   readonly #texts: ReadonlyMap<string, string>
+  readonly #linked: { file: ProtoFile; names: ProtoNames }[] = []
   readonly #started = new Set<string>()
   readonly #finished = new Map<string, FileDescriptorProto>()
 
@@ -66,7 +70,7 @@ class ProtoLoader {
     this.#texts = new Map(imports.map(({ name, text }) => [name, text]))
   }
 
-  load(text: string): LoadedProto {
+  load(text: string, customOptions: CustomOptions): LoadedProto {
     const budget = this.#budget
     const file = readFile(text, budget)
     // A schema has no file name. Confluent's registry calls it "default" too.
@@ -76,7 +80,10 @@ class ProtoLoader {
     const set = create(FileDescriptorSetSchema, { file: [...this.#finished.values(), file.proto] })
     const registry = at('', () => createFileRegistry(set))
     const desc = registry.getFile(file.proto.name) ?? refuse('', 'the schema has no descriptor')
-    return { file, names, desc, registry, extensions: withConfluentMeta(registry), budget }
+    const loaded = { file, names, desc, registry, extensions: withConfluentMeta(registry), budget }
+    for (const linked of { none: [], 'own file': [loaded], 'all files': this.#linked }[customOptions])
+      interpretOptions({ ...loaded, ...linked }, () => true)
+    return loaded
   }
 
   /** The files that `proto` sees: its imports, and their public imports. */
@@ -120,6 +127,7 @@ class ProtoLoader {
     interpretOptions({ file, names, extensions: NO_EXTENSIONS, budget: this.#budget }, isStandard)
     for (const [container, { path }] of names.containers)
       if ('field' in container) checkMapEntry(path.slice(1), container)
+    this.#linked.push({ file, names })
     return names
   }
 }

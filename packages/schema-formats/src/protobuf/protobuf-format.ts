@@ -1,11 +1,9 @@
 /** Protobuf schemas. Text and base64 both become a descriptor, and the canonical text is printed from that. */
 import { toBinary } from '@bufbuild/protobuf'
 import { type FileDescriptorProto, FileDescriptorProtoSchema } from '@bufbuild/protobuf/wkt'
-import type { SchemaSource } from '@millrace/registry'
 import type { SchemaFormat } from '../schema-format.ts'
 import { BUILT_IN_FILES } from './built-in-files.ts'
-import { isSerialized, type LoadedProto, loadProto, readProto } from './proto-loader.ts'
-import { interpretOptions } from './proto-options.ts'
+import { isSerialized, loadProto, readProto } from './proto-loader.ts'
 import { printProto } from './proto-printer.ts'
 import { checkRules } from './proto-rules.ts'
 import { compareFiles } from './protobuf-compatibility.ts'
@@ -14,7 +12,7 @@ export { loadProto }
 
 export const protobufFormat: Required<SchemaFormat> = {
   canonical(source, normalize) {
-    const loaded = loadWithOptions(source)
+    const loaded = loadProto(source, 'own file')
     checkRules(loaded)
     const text = printProto(loaded, normalize)
     // A descriptor can hold what the language can't say. Parsing the result proves that the stored text is readable.
@@ -26,7 +24,7 @@ export const protobufFormat: Required<SchemaFormat> = {
     const { dependency, optionDependency } = readProto(text).file.proto
     return [...new Set([...dependency, ...optionDependency])].filter((name) => !isBuiltInProto(name))
   },
-  serialized: (source) => serializeProto(loadWithOptions(source).file.proto),
+  serialized: (source) => serializeProto(loadProto(source, 'own file').file.proto),
 }
 
 export function isBuiltInProto(name: string): boolean {
@@ -40,10 +38,4 @@ export function serializeProto(proto: FileDescriptorProto): string {
 /** Lays out one file without its imports, so type names stay as they are. */
 export function formatProto(text: string): string {
   return printProto(readProto(text), false)
-}
-
-function loadWithOptions(source: SchemaSource): LoadedProto {
-  const loaded = loadProto(source)
-  interpretOptions(loaded, () => true)
-  return loaded
 }

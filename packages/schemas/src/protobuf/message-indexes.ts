@@ -1,0 +1,115 @@
+/**
+ * The indexes at the start of a payload, which say which message of the schema it holds.
+ *
+ * Clients disagree about a nested message that follows a map. Python and Go count the map's hidden entry type,
+ * JavaScript does not, and Java counts it if the schema's text spells it out. We don't count it, and read both.
+ */
+import type { DescFile, DescMessage } from '@bufbuild/protobuf'
+import { BinaryReader, BinaryWriter } from '@bufbuild/protobuf/wire'
+import { SCHEMA_LIMITS } from '@millrace/registry'
+import { fitting } from './wire-check.ts'
+
+export interface IndexedMessage {
+  readonly message: DescMessage
+  /** The length of the indexes. */
+  readonly skipBytes: number
+}
+
+/** A field's tag is at least this, because no field has the number 0. */
+const TAG_MIN = 8
+
+export function indexesOf(message: DescMessage): Uint8Array {
+  if (message.file.messages[0] === message) return Uint8Array.of(0)
+  const path = pathOf(message)
+  const writer = new BinaryWriter()
+  for (const number of [path.length, ...path]) writer.sint32(number)
+  return writer.finish()
+}
+
+export function pathOf(message: DescMessage): number[] {
+  const { parent, file } = message
+  return parent === undefined
+    ? [file.messages.indexOf(message)]
+    : [...pathOf(parent), parent.nestedMessages.indexOf(message)]
+}
+
+export class MessageIndexes {
+  readonly #file: DescFile
+  readonly #expected: DescMessage | undefined
+  /** The nested messages as Python and Go count them, with a gap for each map entry. */
+  readonly #counted = new Map<DescMessage, (DescMessage | undefined)[]>()
+
+  /** @param expected wins if the indexes can mean two messages, and the fields fit both */
+  constructor(file: DescFile, expected?: DescMessage) {
+    this.#file = file
+    this.#expected = expected
+  }
+
+  /** The indexes of `message`, if no client means another message by them. */
+  certainIndexesOf(message: DescMessage): Uint8Array | null {
+    return this.#messagesAt(pathOf(message)).length === 1 ? indexesOf(message) : null
+  }
+
+  read(payload: Uint8Array): IndexedMessage {
+    const reader = new BinaryReader(payload)
+    const path = readPath(reader)
+    const [first, second] = this.#messagesAt(path)
+    if (first === undefined) {
+      if ((payload[0] ?? TAG_MIN) >= TAG_MIN) return { message: this.#withoutIndexes(payload), skipBytes: 0 }
+      throw new Error(
+        path.length === 0
+          ? "the record's message indexes are damaged"
+          : `the record's schema has no message with the indexes [${path.join(', ')}]`,
+      )
+    }
+    if (second === undefined) return { message: first, skipBytes: reader.pos }
+    const both = second === this.#expected ? ([second, first] as const) : ([first, second] as const)
+    return { message: fitting(both, payload.subarray(reader.pos))[0] ?? both[0], skipBytes: reader.pos }
+  }
+
+  /** The add-on of kafkajs writes no indexes. It writes the first message, unless it is told another one. */
+  #withoutIndexes(payload: Uint8Array): DescMessage {
+    const { messages } = this.#file
+    const [message, other] = fitting(messages, payload)
+    if (message !== undefined && (message === messages[0] || other === undefined)) return message
+    throw new Error(
+      `the record has no message indexes, and its fields fit ${other === undefined ? 'no message' : 'several messages'} of its schema`,
+    )
+  }
+
+  #messagesAt([top = -1, ...nested]: readonly number[]): DescMessage[] {
+    let plain = this.#file.messages[top]
+    let counted = plain
+    for (const index of nested) {
+      plain = plain?.nestedMessages[index]
+      counted &&= this.#withEntries(counted)[index]
+    }
+    return (plain === counted ? [plain] : [plain, counted]).filter((message) => message !== undefined)
+  }
+
+  #withEntries(parent: DescMessage): (DescMessage | undefined)[] {
+    let next = 0
+    const nested =
+      this.#counted.get(parent) ??
+      parent.proto.nestedType.map(({ options }) =>
+        options?.mapEntry === true ? undefined : parent.nestedMessages[next++],
+      )
+    this.#counted.set(parent, nested)
+    return nested
+  }
+}
+
+/** Empty if the bytes are no indexes. */
+function readPath(reader: BinaryReader): number[] {
+  const path: number[] = []
+  try {
+    const count = reader.sint32()
+    if (count === 0) return [0]
+    if (count > Math.min(SCHEMA_LIMITS.depthMax, reader.len - reader.pos)) return []
+    while (path.length < count) path.push(reader.sint32())
+    return path
+  } catch {
+    // A number is cut off or too long. The caller decides whether the record is damaged or has no indexes.
+    return []
+  }
+}

@@ -1,0 +1,92 @@
+/** How the library holds messages in JavaScript. */
+import { type DescField, type DescMessage, ScalarType } from '@bufbuild/protobuf'
+import { isWrapperDesc } from '@bufbuild/protobuf/wkt'
+import { SCHEMA_LIMITS } from '@millrace/registry'
+
+/** The scalar type of a field's values. A single wrapper, such as `StringValue`, is held as its value. */
+export function scalarOf(field: DescField): ScalarType | undefined {
+  const isUnwrapped =
+    field.fieldKind === 'message' && field.oneof === undefined && isWrapperDesc(field.message)
+  return isUnwrapped ? field.message.fields[0]?.scalar : field.scalar
+}
+
+export function holdsJsonObjects(field: DescField): boolean {
+  return (
+    field.message?.typeName === 'google.protobuf.Struct' && field.parent.typeName !== 'google.protobuf.Value'
+  )
+}
+
+/** The given messages, and all that their fields lead to. */
+export function reachableFrom(messages: Iterable<DescMessage>): DescMessage[] {
+  const found = new Set(messages)
+  for (const { fields } of found)
+    for (const { message } of fields) if (message !== undefined) found.add(message)
+  return [...found]
+}
+
+/** The library checks the range of numbers, but it would write other wrong values as something else, or drop them. */
+export function checkShape(
+  message: DescMessage,
+  value: unknown,
+  depth = 1,
+  place: DescField | DescMessage = message,
+): void {
+  if (depth > SCHEMA_LIMITS.depthMax)
+    throw new RangeError(`${place.toString()} is nested deeper than ${SCHEMA_LIMITS.depthMax} messages`)
+  if (!isObject(value) || (value.$typeName ?? message.typeName) !== message.typeName)
+    throw wrong(place, `a ${message.typeName}`)
+  for (const member of message.members) {
+    const held = value[member.localName]
+    if (held === undefined || held === null) continue
+    if (member.kind === 'oneof') {
+      if (!isObject(held)) throw wrong(member, '{ case, value }')
+      const field = member.fields.find(({ localName }) => localName === held.case)
+      if (field !== undefined) checkValue(field, held.value, depth)
+      else if (held.case !== undefined) throw wrong(member, 'one of its cases')
+    } else if (member.fieldKind === 'list') {
+      if (!Array.isArray(held)) throw wrong(member, 'an array')
+      for (const item of held) checkValue(member, item, depth)
+    } else if (member.fieldKind === 'map') {
+      if (!isObject(held)) throw wrong(member, 'a plain object')
+      for (const item of Object.values(held)) checkValue(member, item, depth)
+    } else checkValue(member, held, depth)
+  }
+}
+
+function checkValue(field: DescField, value: unknown, depth: number): void {
+  const scalar = scalarOf(field)
+  if (scalar === ScalarType.STRING) {
+    if (typeof value !== 'string') throw wrong(field, 'a string')
+  } else if (scalar === ScalarType.BOOL) {
+    if (typeof value !== 'boolean') throw wrong(field, 'a boolean')
+  } else if (scalar === ScalarType.BYTES) {
+    if (!ArrayBuffer.isView(value)) throw wrong(field, 'a Uint8Array')
+  } else if (scalar !== undefined || field.message === undefined) {
+    const isNumeric =
+      typeof value === 'string'
+        ? /^-?\d{1,20}$/.test(value)
+        : typeof value === 'number' || typeof value === 'bigint'
+    if (!isNumeric) throw wrong(field, 'a number')
+  } else if (!holdsJsonObjects(field)) checkShape(field.message, value, depth + 1, field)
+  else if (isObject(value)) checkJson(field, value, depth)
+  else throw wrong(field, 'a plain object')
+}
+
+/** Each level of JSON takes two messages, and no reader could decode a record that is too deep. */
+function checkJson(field: DescField, value: unknown, depth: number): void {
+  const isContainer = Array.isArray(value) || isObject(value)
+  if (depth + Number(isContainer) > SCHEMA_LIMITS.depthMax)
+    throw new RangeError(`${field.toString()} is nested deeper than ${SCHEMA_LIMITS.depthMax} messages`)
+  if (isContainer) for (const item of Object.values(value)) checkJson(field, item, depth + 2)
+  else if (value !== null && (typeof value === 'object' || typeof value === 'bigint'))
+    throw wrong(field, 'plain JSON')
+}
+
+/** False for a `Date` or a `Map`, which the library would write as an empty message. */
+function isObject(value: unknown): value is Record<string, unknown> {
+  return Object.prototype.toString.call(value) === '[object Object]'
+}
+
+function wrong(place: { toString(): string }, expected: string): TypeError {
+  return new TypeError(`${place.toString()} must be ${expected}`)
+}

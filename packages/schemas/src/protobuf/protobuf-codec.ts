@@ -1,0 +1,100 @@
+/** Writes and reads one message type of @bufbuild/protobuf. Fields have numbers, so the reader's own type decodes every version. */
+import {
+  create,
+  type DescFile,
+  type DescMessage,
+  fromBinary,
+  type MessageInitShape,
+  type MessageShape,
+  toBinary,
+} from '@bufbuild/protobuf'
+import { ConfigError } from '@millrace/client'
+import type { SchemaSource } from '@millrace/registry'
+import { isBuiltInProto, loadProto, serializeProto } from '@millrace/schema-formats/protobuf'
+import type { LocalSchema, PayloadCodec, PayloadDecoder } from '../payload-codec.ts'
+import { indexesOf, MessageIndexes } from './message-indexes.ts'
+import { checkShape, holdsJsonObjects, reachableFrom } from './message-shape.ts'
+import { checkWire, haveSameWireTypes } from './wire-check.ts'
+
+/** Up to this size, a record that continues a `Struct` again and again takes only milliseconds. */
+const UNCHECKED_STRUCT_BYTES_MAX = 2048
+
+const localSchemas = new WeakMap<DescFile, LocalSchema>()
+
+/** @throws ConfigError */
+export function protobufCodec<Desc extends DescMessage>(
+  message: Desc,
+): PayloadCodec<MessageShape<Desc>, MessageInitShape<Desc>> {
+  if ((message as Partial<DescMessage> | undefined)?.kind !== 'message')
+    throw new ConfigError(
+      "protobuf() takes a message's schema from @bufbuild/protobuf 2, such as OrderSchema",
+    )
+  const indexes = indexesOf(message)
+  return {
+    schema: localSchemaOf(message.file),
+    recordName: message.typeName,
+    encode(value, prefix) {
+      checkShape(message, value)
+      return Buffer.concat([prefix, indexes, toBinary(message, create(message, value))])
+    },
+    decoderFor: (writer) => decoderOf(message, writer),
+  }
+}
+
+/** The text is the descriptor in base64, which is also what Confluent's clients for JavaScript and Python register. */
+function localSchemaOf(file: DescFile): LocalSchema {
+  const schema: LocalSchema = localSchemas.get(file) ?? {
+    type: 'PROTOBUF',
+    text: serializeProto(file.proto),
+    imports: file.dependencies
+      .filter(({ proto }) => !isBuiltInProto(proto.name))
+      .map((imported) => ({ name: imported.proto.name, schema: localSchemaOf(imported) })),
+  }
+  localSchemas.set(file, schema)
+  return schema
+}
+
+function decoderOf<Desc extends DescMessage>(
+  reader: Desc,
+  source: SchemaSource,
+): PayloadDecoder<MessageShape<Desc>> {
+  const { desc: file, registry } = loadProto(source)
+  const writer = registry.getMessage(reader.typeName)
+  if (writer?.file !== file) {
+    const names = file.messages.slice(0, 5).map(({ typeName }) => typeName)
+    throw new Error(
+      `the record's schema has no message ${reader.typeName}; it has ${names.join(', ') || 'none'}`,
+    )
+  }
+  const indexes = new MessageIndexes(file, writer)
+  const usual = indexes.certainIndexesOf(writer)
+  const uncheckedBytesMax = uncheckedBytesMaxOf(writer, reader)
+  const unusualLength = (payload: Uint8Array): number => {
+    const { message, skipBytes } = indexes.read(payload)
+    if (message !== writer)
+      throw new Error(`the record holds a ${message.typeName}, not a ${reader.typeName}`)
+    return skipBytes
+  }
+  return (bytes, start) => {
+    const from =
+      start +
+      (usual !== null && hasAt(bytes, start, usual) ? usual.length : unusualLength(bytes.subarray(start)))
+    // The library cuts a plain array faster than a Buffer.
+    const body = new Uint8Array(bytes.buffer, bytes.byteOffset + from, bytes.length - from)
+    if (body.length > uncheckedBytesMax) checkWire(reader, body)
+    return fromBinary(reader, body)
+  }
+}
+
+/** A second pass over the record is made only where the library alone would give wrong values, or take too long. */
+function uncheckedBytesMaxOf(writer: DescMessage, reader: DescMessage): number {
+  if (!haveSameWireTypes(writer, reader)) return 0
+  return reachableFrom([reader]).some(({ fields }) => fields.some(holdsJsonObjects))
+    ? UNCHECKED_STRUCT_BYTES_MAX
+    : Infinity
+}
+
+function hasAt(bytes: Uint8Array, start: number, part: Uint8Array): boolean {
+  for (let index = 0; index < part.length; index++) if (bytes[start + index] !== part[index]) return false
+  return true
+}

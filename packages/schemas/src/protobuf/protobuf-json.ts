@@ -1,0 +1,122 @@
+/** Payloads as Protobuf's standard JSON, and back. */
+import {
+  type DescField,
+  type DescMessage,
+  type FileRegistry,
+  fromBinary,
+  fromJson,
+  type JsonValue,
+  type Registry,
+  toBinary,
+  toJsonString,
+} from '@bufbuild/protobuf'
+import type { SchemaSource } from '@millrace/registry'
+import { ExactNumber, isJsonObject, type JsonValue as ExactJson, parseJson } from '@millrace/schema-formats'
+import { loadProto } from '@millrace/schema-formats/protobuf'
+import type { PayloadDecoder } from '../payload-codec.ts'
+import { indexesOf, MessageIndexes } from './message-indexes.ts'
+import { checkWire } from './wire-check.ts'
+
+const WEIGHT_MAX = 64_000_000
+const ANY = 'google.protobuf.Any'
+const FREE_JSON = /^google\.protobuf\.(?:Struct|Value|ListValue)$/
+
+export function jsonDecoder(writer: SchemaSource): PayloadDecoder<string> {
+  const loaded = loadProto(writer)
+  const indexes = new MessageIndexes(loaded.desc)
+  let opaque: FileRegistry | undefined
+  return (bytes, start) => {
+    const { message, skipBytes } = indexes.read(bytes.subarray(start))
+    const body = bytes.subarray(start + skipBytes)
+    const { weight, hasOpaqueAny } = checkWire(message, body, loaded.registry)
+    if (weight > WEIGHT_MAX) throw new Error('the record is too large to show when it is decoded')
+    const registry = hasOpaqueAny ? (opaque ??= withOpaqueAny(writer)) : loaded.registry
+    const type = registry.getMessage(message.typeName) ?? message
+    return toJsonString(type, fromBinary(type, body), { registry })
+  }
+}
+
+export function jsonEncoder(writer: SchemaSource, name?: string): (json: string) => Uint8Array {
+  const loaded = loadProto(writer)
+  const { messages, proto } = loaded.desc
+  const candidates =
+    name === undefined
+      ? messages
+      : [name.replace(/^\./, ''), `${proto.package}.${name}`].map((full) => loaded.registry.getMessage(full))
+  const message = candidates.find((candidate) => candidate?.file === loaded.desc)
+  if (message === undefined) {
+    const names = messages.slice(0, 20).map(({ typeName }) => typeName)
+    throw new Error(
+      names.length === 0
+        ? 'the schema has no message'
+        : `the schema has no message ${name}; it has ${names.join(', ')}`,
+    )
+  }
+  const indexes = indexesOf(message)
+  let opaque: FileRegistry | undefined
+  return (text) => {
+    const input = new JsonInput(loaded.registry)
+    const json = input.convert(parseJson(text, { number: numberOf }), message)
+    const registry = input.hasOpaqueAny ? (opaque ??= withOpaqueAny(writer)) : loaded.registry
+    const type = registry.getMessage(message.typeName) ?? message
+    return Buffer.concat([indexes, toBinary(type, fromJson(type, json, { registry }))])
+  }
+}
+
+/**
+ * Standard JSON has no form for an `Any` of a type that the schema lacks. Under another name, the library takes `Any`
+ * for an ordinary message: `{ typeUrl, value }`.
+ */
+function withOpaqueAny(writer: SchemaSource): FileRegistry {
+  const { registry } = loadProto(writer)
+  Object.assign(registry.getMessage(ANY) ?? {}, { typeName: 'Any' })
+  return registry
+}
+
+function numberOf(text: string): number | ExactNumber {
+  return /^-?\d{16,}$/.test(text) ? new ExactNumber(text) : Number(text)
+}
+
+/** Puts long integers in quotes, so that the library does not round them. In a `Struct` they stay numbers. */
+class JsonInput {
+  hasOpaqueAny = false
+  readonly #registry: Registry
+  readonly #fields = new Map<DescMessage, Map<string, DescField>>()
+
+  constructor(registry: Registry) {
+    this.#registry = registry
+  }
+
+  convert(value: ExactJson, type: DescMessage | undefined, isMap = false): JsonValue {
+    const isFree = FREE_JSON.test(type?.typeName ?? '')
+    if (value instanceof ExactNumber) return isFree ? Number(value.text) : value.text
+    if (Array.isArray(value)) return value.map((item) => this.convert(item, type))
+    if (!isJsonObject(value)) return value
+    const entries = Object.entries(value)
+    if (isMap || isFree || type === undefined)
+      return Object.fromEntries(entries.map(([key, item]) => [key, this.convert(item, type)]))
+    if (type.typeName === ANY) {
+      const { '@type': url, ...rest } = value
+      if (typeof url === 'string') {
+        const content = this.#registry.getMessage(url.slice(url.lastIndexOf('/') + 1))
+        return Object.assign({ '@type': url }, this.convert(rest, content, content === type))
+      }
+      this.hasOpaqueAny ||= entries.length > 0
+    }
+    const fields =
+      this.#fields.get(type) ??
+      new Map(
+        type.fields.flatMap((field) => [
+          [field.name, field],
+          [field.jsonName, field],
+        ]),
+      )
+    this.#fields.set(type, fields)
+    return Object.fromEntries(
+      entries.map(([key, item]) => {
+        const field = fields.get(key) ?? this.#registry.getExtension(key.slice(1, -1))
+        return [key, this.convert(item, field?.message, field?.fieldKind === 'map')]
+      }),
+    )
+  }
+}

@@ -1,0 +1,14 @@
+import { formatProto, loadProto } from '@millrace/schema-formats/protobuf'
+import type { FormatTools } from '../payload-codec.ts'
+import { MessageIndexes } from './message-indexes.ts'
+import { jsonDecoder, jsonEncoder } from './protobuf-json.ts'
+import { typescript } from './protobuf-typescript.ts'
+
+export const protobufTools: Required<FormatTools> = {
+  jsonDecoder,
+  jsonEncoder,
+  messageOf: (writer, bytes, start) =>
+    new MessageIndexes(loadProto(writer).desc).read(bytes.subarray(start)).message.typeName,
+  pretty: formatProto,
+  typescript,
+}

@@ -1,0 +1,123 @@
+/**
+ * Writes a module with the shapes that protoc-gen-es would generate. It holds the schema's imports too, and depends
+ * only on @bufbuild/protobuf. Of the schema, only base64, checked identifiers and quoted names reach the code.
+ */
+import {
+  type DescEnum,
+  type DescField,
+  type DescFile,
+  type DescMessage,
+  type DescOneof,
+  ScalarType,
+} from '@bufbuild/protobuf'
+import { nestedTypes } from '@bufbuild/protobuf/reflect'
+import type { SchemaSource } from '@millrace/registry'
+import { loadProto, serializeProto } from '@millrace/schema-formats/protobuf'
+import { pathOf } from './message-indexes.ts'
+import { holdsJsonObjects, reachableFrom, scalarOf } from './message-shape.ts'
+
+type Names = ReadonlyMap<DescMessage | DescEnum, string>
+
+const SCALARS = new Map([
+  [ScalarType.STRING, 'string'],
+  [ScalarType.BOOL, 'boolean'],
+  [ScalarType.BYTES, 'globalThis.Uint8Array'],
+  [ScalarType.INT64, 'bigint'],
+  [ScalarType.UINT64, 'bigint'],
+  [ScalarType.SINT64, 'bigint'],
+  [ScalarType.FIXED64, 'bigint'],
+  [ScalarType.SFIXED64, 'bigint'],
+])
+
+/** The first message gets `name`, and the other types get it as a prefix. */
+export function typescript(source: SchemaSource, name: string): string {
+  const { desc } = loadProto(source, 'all files')
+  const own = [...nestedTypes(desc)]
+  const messages = reachableFrom([...desc.messages, ...own.filter((type) => type.kind === 'message')])
+  const enums = new Set([
+    ...own.filter((type) => type.kind === 'enum'),
+    ...messages.flatMap(({ fields }) => fields.flatMap((field) => field.enum ?? [])),
+  ])
+  const names = namesOf([...messages, ...enums], name)
+  const files = new Map<DescFile, string>()
+  const parts = [
+    `${messages.length > 0 ? "import type * as $protobuf from '@bufbuild/protobuf'\n" : ''}import * as $codegen from '@bufbuild/protobuf/codegenv2'`,
+    fileConstants(desc, files).trimEnd(),
+  ]
+  for (const message of messages) {
+    const type = names.get(message)
+    const members = message.members.map((member) => `  ${memberText(member, names)}\n`)
+    parts.push(
+      `export type ${type} = $protobuf.Message<'${message.typeName}'> & {\n${members.join('')}}`,
+      `export const ${type}Schema: $codegen.GenMessage<${type}> = $codegen.messageDesc(${files.get(message.file)}, ${pathOf(message).join(', ')})`,
+    )
+  }
+  for (const type of enums) parts.push(enumText(type, names))
+  // A file of enums or options has nothing for a serde, but the module still has its two exports.
+  if (names.size === 0) parts.push(`export type ${name} = never`)
+  if (messages.length === 0) parts.push(`export const ${name}Schema: $codegen.GenFile = ${files.get(desc)}`)
+  return `${parts.join('\n\n')}\n`
+}
+
+/** Declares the file after those that it imports, and notes the constants in `files`. */
+function fileConstants(file: DescFile, files: Map<DescFile, string>): string {
+  if (files.has(file)) return ''
+  let text = ''
+  for (const imported of file.dependencies) text += fileConstants(imported, files)
+  files.set(file, `$file${files.size}`)
+  const imports = file.dependencies.map((imported) => files.get(imported))
+  return `${text}const ${files.get(file)} = $codegen.fileDesc('${serializeProto(file.proto)}', [${imports.join(', ')}])\n`
+}
+
+function namesOf(types: readonly (DescMessage | DescEnum)[], first: string): Names {
+  const taken = new Set<string>()
+  const usualName = (type: DescMessage | DescEnum): string =>
+    type === types[0] ? first : `${type.parent === undefined ? first : usualName(type.parent)}_${type.name}`
+  return new Map(
+    types.map((type, index) => {
+      const usual = usualName(type)
+      const name = taken.has(usual) || taken.has(`${usual}Schema`) ? `${usual}$${index}` : usual
+      taken.add(name).add(`${name}Schema`)
+      return [type, name]
+    }),
+  )
+}
+
+function enumText(type: DescEnum, names: Names): string {
+  const name = names.get(type)
+  const values = new Map(
+    type.values.map(({ localName, number }) => [localName, `  ${keyOf(localName)}: ${number},\n`]),
+  )
+  return `export const ${name} = {\n${[...values.values()].join('')}} as const\n\nexport type ${name} = (typeof ${name})[keyof typeof ${name}]`
+}
+
+function memberText(member: DescField | DescOneof, names: Names): string {
+  const key = keyOf(member.localName)
+  if (member.kind === 'oneof') {
+    const cases = member.fields.map(
+      (field) => `{ case: '${field.localName}'; value: ${valueType(field, names)} }`,
+    )
+    return [`${key}:`, ...cases, '{ case: undefined; value?: undefined }'].join('\n    | ')
+  }
+  const type = valueType(member, names)
+  if (member.fieldKind === 'list') return `${key}: ${type}[]`
+  if (member.fieldKind === 'map')
+    return `${key}: { [key: ${SCALARS.has(member.mapKey) ? 'string' : 'number'}]: ${type} }`
+  return member.fieldKind === 'message' || member.proto.proto3Optional
+    ? `${key}?: ${type} | undefined`
+    : `${key}: ${type}`
+}
+
+function valueType(field: DescField, names: Names): string | undefined {
+  const scalar = scalarOf(field)
+  if (scalar !== undefined) {
+    const type = SCALARS.get(scalar) ?? 'number'
+    return type === 'bigint' && 'longAsString' in field && field.longAsString ? 'string' : type
+  }
+  const named = field.message ?? field.enum
+  return holdsJsonObjects(field) ? '$protobuf.JsonObject' : named && names.get(named)
+}
+
+function keyOf(name: string): string {
+  return /^[A-Za-z][\w$]*$/.test(name) ? name : `[${JSON.stringify(name)}]`
+}
