@@ -2,6 +2,8 @@
 import { Admin, type ClientOptions, Cluster } from '@millrace/client'
 import { Consumer } from '@millrace/consumer-client'
 import { Producer } from '@millrace/producer-client'
+import type { RegistryHttpOptions } from '@millrace/schemas'
+import { SchemaClient } from './schemas/schema-client.ts'
 
 const IDLE_MS = 30_000
 const CLIENT_ID = 'millrace-dashboard'
@@ -19,15 +21,18 @@ export function newCluster(connection: Connection): Cluster {
 
 export class Clients {
   readonly #connection: Connection
+  readonly #schemaRegistry: RegistryHttpOptions | undefined
   #cluster: Cluster | null = null
   #admin: Admin | null = null
   #consumer: Consumer | null = null
   #producer: Producer | null = null
+  #schemas: SchemaClient | null = null
   #users = 0
   #idle: NodeJS.Timeout | null = null
 
-  constructor(connection: Connection) {
+  constructor(connection: Connection, schemaRegistry?: RegistryHttpOptions) {
     this.#connection = connection
+    this.#schemaRegistry = schemaRegistry
   }
 
   /** For requests that the admin client has no call for. */
@@ -63,6 +68,11 @@ export class Clients {
     return this.#producer
   }
 
+  get schemas(): SchemaClient {
+    this.#schemas ??= new SchemaClient(this.#schemaRegistry ?? this.cluster)
+    return this.#schemas
+  }
+
   /** Keeps the clients open. @returns a function that releases them */
   hold(): () => void {
     this.#users += 1
@@ -81,9 +91,9 @@ export class Clients {
 
   async close(): Promise<void> {
     if (this.#idle !== null) clearTimeout(this.#idle)
-    const clients = [this.#admin, this.#consumer, this.#producer]
+    const clients = [this.#admin, this.#consumer, this.#producer, this.#schemas]
     this.#cluster?.close()
-    this.#cluster = this.#admin = this.#consumer = this.#producer = null
+    this.#cluster = this.#admin = this.#consumer = this.#producer = this.#schemas = null
     await Promise.all(clients.map(async (client) => await client?.close()))
   }
 

@@ -13,6 +13,7 @@ import {
   HttpRoutes,
 } from '@millrace/http'
 import { type ClientOptions, ConfigError, type Logger, parseBootstrap } from '@millrace/client'
+import type { RegistryHttpOptions } from '@millrace/schemas'
 import { answerError } from './http/answer.ts'
 import { askForLogin, isDataPath, LoginGate } from './login/login-gate.ts'
 import type { DashboardLogin } from './login/login-options.ts'
@@ -29,6 +30,11 @@ export interface DashboardOptions extends Pick<ClientOptions, 'tls' | 'sasl' | '
   readonly readOnly?: boolean | undefined
   /** Asks each visitor for a login, and acts with that user's permissions. Default: no login. */
   readonly login?: DashboardLogin | undefined
+  /**
+   * Another schema registry, which all visitors reach with this one login. Default: the cluster's own registry, with the
+   * visitor's permissions.
+   */
+  readonly schemaRegistry?: RegistryHttpOptions | undefined
   /** Gets a line for each action, login and logout. Default: none. */
   readonly log?: Logger | undefined
 }
@@ -56,9 +62,18 @@ export interface Dashboard {
  * ```
  */
 export function createDashboard(options: DashboardOptions): Dashboard {
-  const { bootstrap, tls, sasl, env, login, readOnly: isReadOnly = false, log = SILENT } = options
+  const {
+    bootstrap,
+    tls,
+    sasl,
+    env,
+    login,
+    schemaRegistry,
+    readOnly: isReadOnly = false,
+    log = SILENT,
+  } = options
   parseBootstrap(bootstrap)
-  const shared = { connection: { bootstrap, tls, sasl, env }, isReadOnly, logger: log }
+  const shared = { connection: { bootstrap, tls, sasl, env }, schemaRegistry, isReadOnly, logger: log }
   if (login === undefined) return withFiles(new Workspace({ ...shared, user: null }))
   if (sasl !== undefined)
     throw new ConfigError('with login, each visitor brings a login of their own: leave out sasl')

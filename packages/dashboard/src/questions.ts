@@ -7,18 +7,24 @@ import type { Clients } from './clients.ts'
 import { answerJson } from './http/answer.ts'
 import { REQUEST_BYTES_MAX } from './http/page-request.ts'
 import { parseRecordPlace, readRecord } from './records/one-record.ts'
+import { decodedRecord } from './records/record-decoding.ts'
 import { recordView } from './records/record-fields.ts'
+import { readSchema, topicSchemas } from './schemas/schema-questions.ts'
 
 /** @param signal aborts when the page no longer waits for the answer */
 type Question = (clients: Clients, fields: RequestFields, signal: AbortSignal) => Promise<object>
 
 const QUESTIONS: Readonly<Record<string, Question>> = {
-  '/dashboard/read-record': async (clients, fields) =>
-    recordView(await readRecord(clients, parseRecordPlace(fields))),
+  '/dashboard/read-record': async (clients, fields) => {
+    const place = parseRecordPlace(fields)
+    return recordView(await decodedRecord(clients.schemas, place.topic, await readRecord(clients, place)))
+  },
+  '/dashboard/schemas': topicSchemas,
+  '/dashboard/schema': readSchema,
   '/dashboard/topic': ({ admin }, fields) => topicDetails(admin, fields.text('topic')),
   '/dashboard/offset-plan': (clients, fields) => planOffsets(clients, parsePlanQuestion(fields)),
-  '/dashboard/letters': ({ consumer }, fields, signal) => listLetters(consumer, fields, signal),
-  '/dashboard/letter': ({ consumer }, fields) => readLetter(consumer, fields),
+  '/dashboard/letters': listLetters,
+  '/dashboard/letter': readLetter,
   '/dashboard/redrive-plan': ({ consumer }, fields, signal) => planRedrive(consumer, fields, signal),
   '/dashboard/discard-plan': ({ consumer }, fields, signal) => planDiscard(consumer, fields, signal),
 }

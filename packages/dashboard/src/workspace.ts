@@ -7,6 +7,7 @@
 import type { ServerResponse } from 'node:http'
 import { type HttpCall, HttpError, type HttpRoute, HttpRoutes, parseJsonBody } from '@millrace/http'
 import { AuthenticationError, formatEndpoint, type Logger, parseBootstrap } from '@millrace/client'
+import type { RegistryHttpOptions } from '@millrace/schemas'
 import { actionRoutes } from './actions/action-table.ts'
 import { Clients, type Connection } from './clients.ts'
 import { answerError } from './http/answer.ts'
@@ -21,6 +22,7 @@ import { ClusterWatch } from './watch/cluster-watch.ts'
 
 export interface WorkspaceOptions {
   readonly connection: Connection
+  readonly schemaRegistry?: RegistryHttpOptions | undefined
   readonly isReadOnly: boolean
   readonly logger: Logger
   /** The logged-in user; null on a dashboard without logins. */
@@ -40,7 +42,7 @@ export class Workspace {
     const onFailure = (error: unknown): void => {
       if (error instanceof AuthenticationError) onRefused?.()
     }
-    this.#clients = new Clients(connection)
+    this.#clients = new Clients(connection, options.schemaRegistry)
     const bootstrap = parseBootstrap(connection.bootstrap).map(formatEndpoint)
     const security = securityOf(options)
     this.#watch = new ClusterWatch(this.#clients, { bootstrap, isReadOnly, security, onFailure })

@@ -9,6 +9,7 @@ import type { Logger } from '@millrace/client'
 import type { Clients } from '../clients.ts'
 import { answerJson } from '../http/answer.ts'
 import { REQUEST_BYTES_MAX } from '../http/page-request.ts'
+import { EncodingError } from '../schemas/schema-client.ts'
 import { type ActionAnswer, type ActionName, actionPath, type ActionRequests } from '../shared/action-view.ts'
 import type { Action } from './action.ts'
 import { editLetter } from './edit-letter.ts'
@@ -56,7 +57,10 @@ function actionRoute<Name extends ActionName>(name: Name, options: ActionOptions
       const request = action.parse(parseJsonBody(body))
       const fields = { ...requester, action: name }
       const text = await action.run(options.clients, request).catch((error: unknown) => {
-        const reason = messageOf(error).slice(0, LOGGED_CHARACTERS)
+        const reason =
+          error instanceof EncodingError
+            ? 'the JSON could not be encoded'
+            : messageOf(error).slice(0, LOGGED_CHARACTERS)
         options.logger.warn({ ...fields, reason }, 'an action of the dashboard failed')
         throw error
       })

@@ -1,12 +1,13 @@
 /** Redrives one dead letter to its group, with the user's changes. A field without a change is taken from the stored letter. */
 import type { DeadLetter, LetterEdit } from '@millrace/consumer-client'
 import { HttpError, RequestFields } from '@millrace/http'
-import { RECORD_BYTES_MAX } from '../clients.ts'
+import { type Clients, RECORD_BYTES_MAX } from '../clients.ts'
 import { fieldBytes, isField, isHeader } from '../records/record-fields.ts'
 import type { EditRequest, LetterChanges } from '../shared/letter-view.ts'
 import { nameIn } from '../shared/plain-text.ts'
+import { type Part, PARTS } from '../shared/schema-view.ts'
 import type { Action } from './action.ts'
-import { parsePlace, REDRIVE_TIMEOUT_MS } from './letter-actions.ts'
+import { messageIn, parsePlace, READ_TIMEOUT_MS, REDRIVE_TIMEOUT_MS } from './letter-actions.ts'
 
 export const editLetter: Action<EditRequest> = {
   // Base64 makes a record a third larger, and JSON adds some more.
@@ -18,14 +19,17 @@ export const editLetter: Action<EditRequest> = {
       at: parsePlace(fields.object('at')),
       timestamp: fields.integer('timestamp', -1),
       changes: parseChanges((body as { readonly changes?: unknown }).changes),
+      encoded: parseParts((body as { readonly encoded?: unknown }).encoded ?? []),
     }
   },
-  async run({ consumer }, { group, at, timestamp, changes }) {
+  async run(clients, request) {
+    const { group, at, timestamp, changes } = request
+    const encoded = await encodedParts(clients, request)
     const edit = (letter: DeadLetter): LetterEdit => {
-      if (letter.timestamp === timestamp) return editOf(changes)
+      if (letter.timestamp === timestamp) return { ...editOf(changes), ...encoded }
       throw new HttpError(409, 'nothing was sent, because another letter has taken this place')
     }
-    const { sent } = await consumer
+    const { sent } = await clients.consumer
       .deadLetters({ group })
       .redrive({ at, edit, timeoutMs: REDRIVE_TIMEOUT_MS })
     if (sent === 0)
@@ -37,6 +41,30 @@ export const editLetter: Action<EditRequest> = {
     const edited = Object.keys(changes).join(', ')
     return `Redrove dead letter ${at.partition}:${at.offset} of group ${nameIn(group)} with edited ${edited}`
   },
+}
+
+async function encodedParts(
+  { consumer, schemas }: Clients,
+  { group, at, changes, encoded = [] }: EditRequest,
+): Promise<LetterEdit> {
+  if (encoded.length === 0) return {}
+  const letter = await consumer.deadLetters({ group }).get(at, { timeoutMs: READ_TIMEOUT_MS })
+  const [{ topic }, schema] = [letter.failure.origin, { like: messageIn(letter) }]
+  const parts: { [Name in Part]?: Buffer } = {}
+  for (const part of encoded) {
+    const json = changes[part]
+    if (typeof json !== 'string') throw new HttpError(400, `the ${part} has a schema, so it must be JSON`)
+    parts[part] = await schemas.encode({ topic, part, json, schema })
+  }
+  return parts
+}
+
+function parseParts(given: unknown): Part[] {
+  if (Array.isArray(given)) {
+    const parts = PARTS.filter((part) => given.includes(part))
+    if (parts.length === given.length) return parts
+  }
+  throw new HttpError(400, 'encoded must be a list that has key, value or both')
 }
 
 function parseChanges(changes: unknown): LetterChanges {

@@ -1,7 +1,9 @@
 /** Lists a group's dead letters, plans a redrive or a discard, and carries it out. The consumer client does the work. */
 import { HttpError, RequestFields } from '@millrace/http'
 import { type Consumer, type DeadLetter, HeldLettersError } from '@millrace/consumer-client'
-import { recordPreview, recordView } from '../records/record-fields.ts'
+import type { Clients } from '../clients.ts'
+import { decodedRecord } from '../records/record-decoding.ts'
+import { type RawRecord, recordPreview, recordView } from '../records/record-fields.ts'
 import type {
   DiscardRequest,
   LetterDetails,
@@ -24,7 +26,7 @@ const ERRORS_SHOWN = 5
 const MESSAGE_CHARACTERS = 1024
 /** A redrive or discard reports its failure after this long, and can be repeated for the rest. */
 export const REDRIVE_TIMEOUT_MS = 10 * 60_000
-const READ_TIMEOUT_MS = 60_000
+export const READ_TIMEOUT_MS = 60_000
 
 export const redrive: Action<RedriveRequest> = {
   parse(body) {
@@ -77,7 +79,7 @@ export const discard: Action<DiscardRequest> = {
 
 /** @param signal ends the reading when the page is gone */
 export async function listLetters(
-  consumer: Consumer,
+  { consumer, schemas }: Clients,
   fields: RequestFields,
   signal: AbortSignal,
 ): Promise<LetterPage> {
@@ -90,22 +92,27 @@ export async function listLetters(
   const letters: LetterLine[] = []
   for await (const letter of consumer.deadLetters({ group: fields.text('group') }).list(options)) {
     if (letters.length === PAGE_LETTERS) return { letters, hasMore: true }
-    letters.push(lineOf(letter))
+    const keyOnly = { ...messageIn(letter), value: null }
+    letters.push(lineOf(letter, await decodedRecord(schemas, letter.failure.origin.topic, keyOnly)))
   }
   return { letters, hasMore: false }
 }
 
-export async function readLetter(consumer: Consumer, fields: RequestFields): Promise<LetterDetails> {
+export async function readLetter(
+  { consumer, schemas }: Clients,
+  fields: RequestFields,
+): Promise<LetterDetails> {
   const letters = consumer.deadLetters({ group: fields.text('group') })
   const letter = await letters.get(parsePlace(fields), { timeoutMs: READ_TIMEOUT_MS })
-  const { partition, offset, timestamp, key, value, originalHeaders: headers, failure, isRedriven } = letter
+  const { failure, isRedriven } = letter
+  const record = await decodedRecord(schemas, failure.origin.topic, messageIn(letter))
   return {
-    ...lineOf(letter),
+    ...lineOf(letter, record),
     attempts: failure.deliveryCount,
     stacktrace: failure.stacktrace,
     isRedriven,
     isDiscarded: letter.isDiscarded,
-    record: recordView({ partition, offset, timestamp, key, value, headers }),
+    record: recordView(record),
   }
 }
 
@@ -152,14 +159,26 @@ export function parsePlace(fields: RequestFields): LetterPlace {
   return { partition: fields.integer('partition'), offset: fields.integer('offset') }
 }
 
-function lineOf(letter: DeadLetter): LetterLine {
-  const { partition, offset, timestamp, key } = recordPreview(letter)
+/** The message as the handler got it, at the letter's place. */
+export function messageIn({
+  partition,
+  offset,
+  timestamp,
+  key,
+  value,
+  originalHeaders,
+}: DeadLetter): RawRecord {
+  return { partition, offset, timestamp, key, value, headers: originalHeaders }
+}
+
+function lineOf(letter: DeadLetter, record: RawRecord): LetterLine {
+  const { partition, offset, timestamp, key, decoded } = recordPreview(record)
   const { origin, exception, message } = letter.failure
   return {
     partition,
     offset,
     timestamp,
-    key,
+    key: decoded?.key?.json ?? key,
     origin,
     exception,
     message: message.slice(0, MESSAGE_CHARACTERS),

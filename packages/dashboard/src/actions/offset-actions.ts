@@ -14,6 +14,7 @@ import {
 import { hasStoppedAt, noteIn, stoppedField } from '@millrace/member'
 import type { Clients } from '../clients.ts'
 import { firstRecord } from '../records/one-record.ts'
+import { decodedRecord } from '../records/record-decoding.ts'
 import { type RawRecord, recordPreview } from '../records/record-fields.ts'
 import type {
   OffsetPlan,
@@ -94,7 +95,8 @@ export async function planOffsets(clients: Clients, question: PlanQuestion): Pro
   const wanted = skipped === null ? resetTargetOf(target) : { offset: skipped.offset + 1 }
   const changes = await changesOf(admin, positions, wanted)
   const { topicId } = described
-  return { group, topic, topicId, changes, members, skipped: skipped && recordPreview(skipped) }
+  const preview = skipped && recordPreview(await decodedRecord(clients.schemas, topic, skipped))
+  return { group, topic, topicId, changes, members, skipped: preview }
 }
 
 /** The lag after a change leaves out markers and aborted records. The distance is in offsets. */

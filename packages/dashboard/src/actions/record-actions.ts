@@ -5,19 +5,24 @@ import { parseRecordPlace, readRecord } from '../records/one-record.ts'
 import { fieldBytes, isField, isHeader, type RawRecord } from '../records/record-fields.ts'
 import type { CopyRequest } from '../shared/action-view.ts'
 import type { SendRequest } from '../shared/record-view.ts'
+import type { Encoding, Part } from '../shared/schema-view.ts'
 import type { Action } from './action.ts'
 import { describeTopic, requireOrdinary } from './known-topic.ts'
+import { parsePlace } from './letter-actions.ts'
 
 export const sendRecord: Action<SendRequest> = {
   // Base64 makes a record a third larger, and JSON adds some more.
   bodyBytesMax: 2 * RECORD_BYTES_MAX,
   parse: parseSendRequest,
-  run: (clients, { topic, partition, key, value, headers }) =>
-    send(clients, topic, partition, {
-      key: fieldBytes(key),
-      value: fieldBytes(value),
+  async run(clients, request) {
+    const { topic, partition, headers } = request
+    await requireTarget(clients, topic)
+    return await send(clients, topic, partition, {
+      key: await bytesOf(clients, request, 'key'),
+      value: await bytesOf(clients, request, 'value'),
       headers: headers.map((header) => ({ key: header.key, value: fieldBytes(header.value) })),
-    }),
+    })
+  },
 }
 
 /** The bytes never pass through the page. */
@@ -28,18 +33,31 @@ export const copyRecord: Action<CopyRequest> = {
   },
   async run(clients, { to, ...place }) {
     const record = await readRecord(clients, place)
+    await requireTarget(clients, to)
     return await send(clients, to, to === place.topic ? place.partition : null, record)
   },
 }
 
+/** The producer would auto-create a missing topic, and an encoder's error would reveal the schema of a hidden one. */
+async function requireTarget({ admin }: Clients, topic: string): Promise<void> {
+  requireOrdinary(await describeTopic(admin, topic))
+}
+
+async function bytesOf(clients: Clients, request: SendRequest, part: Part): Promise<Buffer | null> {
+  const { topic, [part]: field } = request
+  const encoding = request.encodings?.[part] ?? null
+  if (encoding === null || typeof field !== 'string') return fieldBytes(field)
+  const schema =
+    'like' in encoding ? { like: await readRecord(clients, { topic, ...encoding.like }) } : encoding
+  return await clients.schemas.encode({ topic, part, json: field, schema })
+}
+
 async function send(
-  { admin, producer }: Clients,
+  { producer }: Clients,
   topic: string,
   partition: number | null,
   { key, value, headers }: Pick<RawRecord, 'key' | 'value' | 'headers'>,
 ): Promise<string> {
-  // Check that the topic exists, or the producer would auto-create it.
-  requireOrdinary(await describeTopic(admin, topic))
   const sent = await producer.send(topic, {
     key,
     value,
@@ -61,5 +79,14 @@ function parseSendRequest(body: unknown): SendRequest {
   const isRecord = isField(key) && isField(value) && Array.isArray(headers) && headers.every(isHeader)
   if (typeof topic !== 'string' || !isPartition || !isRecord)
     throw new HttpError(400, 'a record needs a topic, a key, a value and headers; the partition is optional')
-  return { topic, partition: partition as number | null, key, value, headers }
+  const given = (body as { readonly encodings?: Record<string, unknown> }).encodings
+  const encodings = { key: parseEncoding(given?.['key']), value: parseEncoding(given?.['value']) }
+  return { topic, partition: partition as number | null, key, value, headers, encodings }
+}
+
+function parseEncoding(given: unknown): Encoding | null {
+  if (given === undefined || given === null) return null
+  const fields = new RequestFields(given)
+  if (Object.hasOwn(given, 'like')) return { like: parsePlace(fields.object('like')) }
+  return { version: fields.integer('version', 1), message: fields.textOrNull('message') }
 }

@@ -213,6 +213,8 @@ summary { cursor: pointer; color: var(--soft); }
 .draft .field > label:first-child { padding-top: 5px; color: var(--soft); }
 .draft .field > input, .draft textarea { font: 13px/1.5 var(--mono); width: 100%; resize: vertical; }
 .draft .null { padding-top: 5px; color: var(--soft); }
+.draft .encoding { display: flex; flex-wrap: wrap; align-items: center; gap: 4px 12px; margin: -4px 0 10px 70px; color: var(--soft); font-size: 13px; }
+.draft .refusal { margin-bottom: 10px; overflow-wrap: anywhere; }
 .draft .header { display: flex; gap: 8px; margin: 0 0 8px 70px; align-items: center; }
 .tools { margin: -8px 0 8px -9px; gap: 0; font-size: 13px; }
 .group .actions { margin: 0 8px 6px 26px; font-size: 13px; }
@@ -258,6 +260,16 @@ dialog p .named { font-weight: 600; }
 .refusal { color: var(--bad); }
 .record-line { font: 12.5px/1.5 var(--mono); padding: 6px 10px; border: 1px solid var(--line); border-radius: 6px; }
 .record-line > span { display: -webkit-box; -webkit-box-orient: vertical; -webkit-line-clamp: 3; overflow: hidden; }
+.undecoded { margin-bottom: 8px; color: var(--warning); font-size: 13px; overflow-wrap: anywhere; }
+.versions { display: grid; grid-template-columns: 1fr 1fr; gap: 12px; }
+.schema { padding: 6px 0; border: 1px solid var(--line); border-radius: 6px; white-space: pre-wrap; }
+.schema > * { display: block; position: relative; padding: 0 10px 0 24px; text-decoration: none; }
+.schema > ::before { position: absolute; left: 8px; }
+.schema ins { background: color-mix(in srgb, var(--good) 16%, transparent); }
+.schema ins::before { content: '+'; }
+.schema del { background: color-mix(in srgb, var(--bad) 14%, transparent); }
+.schema del::before { content: '-'; }
+.schema em { color: var(--soft); background: var(--sunk); }
 .plan { width: 100%; font-size: 13px; }
 .plan th { text-align: left; font-weight: 500; color: var(--soft); white-space: nowrap; }
 .plan th, .plan td { padding: 4px 10px 4px 0; border-bottom: 1px solid var(--line); vertical-align: top; }
@@ -316,7 +328,7 @@ dialog p .named { font-weight: 600; }
   .brokers .legend { gap: 8px; }
   .draft .field { grid-template-columns: minmax(0, 1fr) auto; gap: 4px; }
   .draft .field > :nth-child(2) { grid-row: 2; grid-column: 1 / -1; }
-  .draft .header, .group .actions { margin-left: 0; }
+  .draft .encoding, .draft .header, .group .actions { margin-left: 0; }
   .failures { margin-left: 28px; }
   .owned { margin-left: 6px; }
   .record { padding-inline: 12px; }

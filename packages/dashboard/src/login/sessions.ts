@@ -17,7 +17,7 @@ const SWEEP_MS = 1000
 const IDLE_MS = 1_800_000
 const LIFETIME_MS = 43_200_000
 
-export type SharedOptions = Pick<WorkspaceOptions, 'connection' | 'isReadOnly' | 'logger'>
+export type SharedOptions = Pick<WorkspaceOptions, 'connection' | 'schemaRegistry' | 'isReadOnly' | 'logger'>
 
 /** The two secrets of a session. A request needs both. */
 export interface Ticket {

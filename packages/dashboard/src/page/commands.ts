@@ -47,8 +47,13 @@ export function recordJson({ partition, timestamp = -1, key, value, headers }: L
   return plainText(JSON.stringify(fields))
 }
 
-export function sendCommand(topic: string, record: LineRecord, addresses: readonly string[]): string {
-  return `printf '%s\\n' ${shellWord(recordJson(record))} | ${millrace('produce', topic, { json: true }, addresses)}`
+export function sendCommand(
+  topic: string,
+  record: LineRecord,
+  addresses: readonly string[],
+  options: Readonly<Record<string, OptionValue>> = {},
+): string {
+  return `printf '%s\\n' ${shellWord(recordJson(record))} | ${millrace('produce', topic, { json: true, ...options }, addresses)}`
 }
 
 export function resetCommand(

@@ -14,10 +14,12 @@ const ESCAPES: Readonly<Record<string, string>> = { '\\': '\\\\', '\n': '\\n', '
  * @returns null if the command's options can't express the changes, as for a binary key or a null
  */
 export function editCommand(
-  { group, at, changes }: Omit<EditRequest, 'timestamp'>,
+  { group, at, changes, encoded = [] }: Omit<EditRequest, 'timestamp'>,
   stored: readonly HeaderView[],
   addresses: readonly string[],
 ): string | null {
+  // The command would encode with the topic's latest schema, and not with the letter's own.
+  if (encoded.length > 0) return null
   const { key, value, headers = stored } = changes
   const headerFlags = headerOptions(stored, headers)
   if (headerFlags === null || value === null || (key !== undefined && !isWord(key))) return null

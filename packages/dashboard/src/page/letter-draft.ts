@@ -1,7 +1,10 @@
 /** A dead letter's message while the user edits it. Pure. */
 import type { LetterChanges } from '../shared/letter-view.ts'
+import { plainText } from '../shared/plain-text.ts'
 import type { RecordView } from '../shared/record-view.ts'
+import { type Part, PARTS } from '../shared/schema-view.ts'
 import { FieldDraft } from './field-draft.ts'
+import { schemaName } from './schema-text.ts'
 
 export interface HeaderDraft {
   /** Stays the same when another header is removed. */
@@ -16,12 +19,22 @@ export class LetterDraft {
   readonly key: FieldDraft
   readonly value: FieldDraft
   headers: readonly HeaderDraft[]
+  /** The schema's name for each part that is edited as JSON. */
+  readonly schemas = new Map<Part, string>()
   readonly #storedHeaders: number
   #nextId = 0
 
-  constructor({ key, value, headers }: Pick<RecordView, 'key' | 'value' | 'headers'>) {
-    this.key = new FieldDraft(key)
-    this.value = new FieldDraft(value)
+  constructor(record: Pick<RecordView, 'key' | 'value' | 'headers' | 'decoded'>) {
+    const { headers } = record
+    const draftOf = (part: Part): FieldDraft => {
+      const decoded = record.decoded?.[part]
+      if (decoded === undefined || decoded.json === null) return new FieldDraft(record[part])
+      this.schemas.set(part, schemaName(decoded))
+      // The escapes are valid JSON, and make hidden characters editable.
+      return new FieldDraft(plainText(decoded.json))
+    }
+    this.key = draftOf('key')
+    this.value = draftOf('value')
     this.headers = headers.map((header) => ({
       id: this.#nextId++,
       isNew: false,
@@ -29,6 +42,11 @@ export class LetterDraft {
       value: new FieldDraft(header.value),
     }))
     this.#storedHeaders = headers.length
+  }
+
+  /** The changed parts that the server must encode. */
+  get encoded(): Part[] {
+    return PARTS.filter((part) => this.schemas.has(part) && this[part].isChanged && this[part].field !== null)
   }
 
   addHeader(): void {

@@ -6,7 +6,7 @@ import { h, render } from './element.ts'
 import { Focus } from './focus.ts'
 import { LetterBrowser } from './letter-browser.ts'
 import { LoginPage } from './login-page.ts'
-import type { Draft, PageContext } from './page-context.ts'
+import { type PageContext, schemaProblemOf, subjectsOf } from './page-context.ts'
 import { account } from './parts/account.ts'
 import { brokers } from './parts/brokers.ts'
 import { connect } from './parts/connect.ts'
@@ -17,9 +17,13 @@ import { timeline } from './parts/timeline.ts'
 import { topics } from './parts/topics.ts'
 import { verdict } from './parts/verdict.ts'
 import { OVERVIEW, parsePlace, type Place, placeAddress } from './place.ts'
+import { Question } from './question.ts'
+import { type Draft, encodingsOf, lacksEncoding } from './record-draft.ts'
 import { RecordSearch } from './record-search.ts'
 import type { RecordView, SearchRequest } from '../shared/record-view.ts'
+import { plainText } from '../shared/plain-text.ts'
 import type { LoginForm } from '../shared/login-view.ts'
+import type { TopicSchemas } from '../shared/schema-view.ts'
 import { ask, whenLoginNeeded } from './server.ts'
 
 /** Wait this long after typing, or each letter of a filter would start a new search. */
@@ -33,6 +37,7 @@ class Page implements PageContext {
   place: Place = parsePlace(location.search)
   search: RecordSearch | null = null
   letters: LetterBrowser | null = null
+  schemas: Question<TopicSchemas> | null = null
   record: RecordView | string | null = null
   draft: Draft | null = null
   notice: string | null = null
@@ -68,6 +73,8 @@ class Page implements PageContext {
   }
 
   readonly edit = (draft: Draft | null): void => {
+    // A new version may have been registered since the topic was opened.
+    if (this.draft === null && draft !== null) this.schemas?.ask({ topic: this.place.topic })
     this.draft = draft
     this.draw()
   }
@@ -83,15 +90,7 @@ class Page implements PageContext {
   readonly send = (record: Draft): void => {
     if (this.#isSending) return
     this.#isSending = true
-    act('send-record', { topic: this.place.topic ?? '', ...record })
-      .then(
-        (text) => {
-          this.draft = null
-          this.tell(text)
-        },
-        (error: unknown) => this.tell(`Not sent: ${reasonOf(error)}`),
-      )
-      .finally(() => (this.#isSending = false))
+    void this.#send(record).finally(() => (this.#isSending = false))
   }
 
   readonly open = (dialog: Dialog): void => {
@@ -125,6 +124,28 @@ class Page implements PageContext {
     })
   }
 
+  async #send(draft: Draft): Promise<void> {
+    const { place, schemas } = this
+    const { partition, key, value, headers } = draft
+    // Otherwise a quick user would send plain JSON to a topic that has a schema.
+    await schemas?.settled
+    const problem = schemaProblemOf({ schemas })
+    const encodings = encodingsOf(draft, subjectsOf({ schemas }))
+    try {
+      if (problem !== null && lacksEncoding(draft, encodings))
+        throw new Error(`it is not known whether the topic has a schema: ${problem}`)
+      this.tell(
+        await act('send-record', { topic: place.topic ?? '', partition, key, value, headers, encodings }),
+      )
+      this.draft = null
+    } catch (error) {
+      const refusal = `Not sent: ${plainText(reasonOf(error))}`
+      if (this.draft === null || this.place !== place) this.tell(refusal)
+      else this.edit({ ...this.draft, refusal })
+      if (problem !== null) schemas?.ask({ topic: place.topic })
+    }
+  }
+
   #askForLogin(form: LoginForm): void {
     if (this.#login !== null) return
     this.store.close()
@@ -142,6 +163,10 @@ class Page implements PageContext {
       const isTyping = !isFirst && before.filter !== place.filter && before.topic === place.topic
       if (isTyping) this.#typing = setTimeout(() => this.#search(), TYPING_MS)
       else this.#search()
+    }
+    if (isFirst || before.topic !== place.topic) {
+      this.schemas = place.topic === null ? null : new Question('/dashboard/schemas', this.draw)
+      this.schemas?.ask({ topic: place.topic })
     }
     if (place.letters !== (this.letters?.group ?? null)) {
       this.letters?.close()

@@ -4,20 +4,22 @@ import type { Dialog } from './dialog-view.ts'
 import { type Child, type Description, h, type Properties } from './element.ts'
 import type { LetterBrowser } from './letter-browser.ts'
 import { type Place, placeAddress } from './place.ts'
+import type { Question } from './question.ts'
+import type { Draft } from './record-draft.ts'
 import type { RecordSearch } from './record-search.ts'
-import type { RecordView, SendRequest } from '../shared/record-view.ts'
+import type { RecordView } from '../shared/record-view.ts'
+import type { SubjectLine, TopicSchemas } from '../shared/schema-view.ts'
 
 /** A command can hold a whole record. Its button copies all of it. */
 const COMMAND_CHARACTERS = 1000
-
-/** A record that is being edited before it is sent. */
-export type Draft = Omit<SendRequest, 'topic'>
 
 export interface PageContext {
   readonly store: ClusterStore
   readonly place: Place
   readonly search: RecordSearch | null
   readonly letters: LetterBrowser | null
+  /** The open topic's schemas; null if no topic is open. */
+  readonly schemas: Question<TopicSchemas> | null
   /** The open record: null while it loads, or a string if it could not be read. */
   readonly record: RecordView | string | null
   /** An edited copy of the open record, or a new record if none is open. */
@@ -33,6 +35,15 @@ export interface PageContext {
   tell(notice: string): void
   /** Schedules one render for all changes before the next frame. */
   draw(): void
+}
+
+export function subjectsOf({ schemas }: Pick<PageContext, 'schemas'>): readonly SubjectLine[] {
+  return schemas?.answer?.subjects ?? []
+}
+
+/** Why it is not known whether the open topic has schemas. */
+export function schemaProblemOf({ schemas }: Pick<PageContext, 'schemas'>): string | null {
+  return schemas?.error ?? schemas?.answer?.problem ?? null
 }
 
 /** A real link, so that it can also be opened in another tab. */

@@ -6,6 +6,8 @@ export class Question<Answer> {
   answer: Answer | null = null
   error: string | null = null
   isWaiting = false
+  /** Resolves when the last asking has ended, in whatever way. */
+  settled: Promise<void> = Promise.resolve()
   readonly #path: string
   readonly #onChange: () => void
   #abort: AbortController | null = null
@@ -26,7 +28,7 @@ export class Question<Answer> {
       this.#onChange()
     }
     this.isWaiting = true
-    ask<Answer>(this.#path, body, abort.signal).then(
+    this.settled = ask<Answer>(this.#path, body, abort.signal).then(
       (answer) => settle(answer, null),
       (error: unknown) => settle(null, (error as Error).message),
     )

@@ -54,6 +54,12 @@ export class RecordSearch {
     }
   }
 
+  get undecoded(): SearchUpdate['undecoded'] {
+    const all = this.#parts.flatMap(({ last }) => last?.undecoded ?? [])
+    const last = all.at(-1)
+    return last && { ...last, records: all.reduce((sum, { records }) => sum + records, 0) }
+  }
+
   /** Whether the search paused with records left. */
   get hasMore(): boolean {
     return this.#positions !== null

@@ -7,16 +7,13 @@
  *   $.to.city = BOS         a field of a JSON value; also != < <= > >= and ~ for "contains"
  *   $.items[0]  $.items[*]  records that have this field
  *
- * Anything in double quotes is plain text. Pure.
+ * Anything in double quotes is plain text. A decoded key or value is matched by its JSON. Pure.
  */
 import { parseExactJson } from './exact-json.ts'
 import { type JsonTest, parseJsonTest } from './json-test.ts'
+import type { RawRecord } from './record-fields.ts'
 
-interface Fields {
-  readonly key: Buffer | null
-  readonly value: Buffer | null
-  readonly headers: readonly { readonly key: string; readonly value: Buffer | null }[]
-}
+type Fields = Pick<RawRecord, 'key' | 'value' | 'headers' | 'decoded'>
 
 export type Filter = (record: Fields) => boolean
 
@@ -35,21 +32,28 @@ export function parseFilter(typed: string): Filter | null {
 
 function anywhere(text: string): Filter {
   const wanted = text.toLowerCase()
-  const isIn = (bytes: Buffer | null): boolean =>
-    bytes !== null && bytes.toString().toLowerCase().includes(wanted)
-  return ({ key, value, headers }) =>
-    isIn(value) ||
-    isIn(key) ||
+  const isIn = (field: Buffer | string | null): boolean =>
+    field !== null && field.toString().toLowerCase().includes(wanted)
+  return ({ key, value, headers, decoded }) =>
+    isIn(decoded?.value?.json ?? value) ||
+    isIn(decoded?.key?.json ?? key) ||
     headers.some((header) => header.key.toLowerCase().includes(wanted) || isIn(header.value))
 }
 
 function keyIs(text: string): Filter {
   if (text.endsWith('*')) {
     const start = Buffer.from(text.slice(0, -1))
-    return ({ key }) => key !== null && key.subarray(0, start.length).equals(start)
+    return (record) => keyOf(record)?.subarray(0, start.length).equals(start) === true
   }
   const wanted = Buffer.from(text)
-  return ({ key }) => key !== null && key.equals(wanted)
+  return (record) => keyOf(record)?.equals(wanted) === true
+}
+
+/** A key that decodes to a string is compared without its quotes. */
+function keyOf({ key, decoded }: Fields): Buffer | null {
+  const json = decoded?.key?.json ?? null
+  if (json === null) return key
+  return Buffer.from(json.startsWith('"') ? (JSON.parse(json) as string) : json)
 }
 
 function hasHeader(name: string, text: string | undefined): Filter {
@@ -58,10 +62,10 @@ function hasHeader(name: string, text: string | undefined): Filter {
 }
 
 function matchesJson(test: JsonTest): Filter {
-  return ({ value }) => {
+  return ({ value, decoded }) => {
     if (value === null) return false
     try {
-      return test(parseExactJson(value.toString()))
+      return test(parseExactJson(decoded?.value?.json ?? value.toString()))
     } catch {
       // A value that is not JSON matches no JSON path.
       return false

@@ -1,10 +1,17 @@
 /** The page's search for the command line: whole records, and no waiting for new ones. */
+import type { RecordSchemas } from '@millrace/schemas/tools'
 import type { SearchRequest } from '../shared/record-view.ts'
+import { sliceDecoder } from './record-decoding.ts'
 import type { RawRecord } from './record-fields.ts'
 import { Search, type SearchClients, type SearchSink } from './search.ts'
 
 export { parseFilter } from './filter.ts'
 export { FilterError } from './json-test.ts'
+
+interface FindClients extends Omit<SearchClients, 'schemas'> {
+  /** Without it, the filter sees the bytes. */
+  readonly schemas?: RecordSchemas | null
+}
 
 interface FindOptions extends Omit<SearchRequest, 'positions'> {
   readonly limit: number
@@ -15,7 +22,10 @@ interface FindOptions extends Omit<SearchRequest, 'positions'> {
 }
 
 /** @returns whether it stopped at the limit, so that more records may match */
-export async function findRecords(clients: SearchClients, options: FindOptions): Promise<boolean> {
+export async function findRecords(
+  { admin, consumer, schemas = null }: FindClients,
+  options: FindOptions,
+): Promise<boolean> {
   const counts = { total: 0, searched: 0, gaps: 0 }
   let isCut = false
   const sink: SearchSink<RawRecord> = {
@@ -30,10 +40,12 @@ export async function findRecords(clients: SearchClients, options: FindOptions):
     },
     become: (state) => void (isCut = state === 'paused'),
     foundLive: (record) => options.onMatch(record),
+    passUndecoded: () => undefined,
     passOver: () => undefined,
     room: () => Promise.resolve(),
   }
   const scope = { limit: options.limit, view: copyOf, isLive: false }
+  const clients = { admin, consumer, schemas: schemas && sliceDecoder(schemas, options.signal) }
   await new Search(clients, { ...options, positions: null }, sink, options.signal, scope).run()
   return isCut
 }

@@ -1,6 +1,7 @@
 /** Records as the page gets them, and as it sends them back. Pure. */
 import { isUtf8 } from 'node:buffer'
 import type { FieldView, HeaderView, RecordPreview, RecordView } from '../shared/record-view.ts'
+import type { DecodedField, DecodedFields } from '../shared/schema-view.ts'
 
 export interface RawRecord {
   readonly partition: number
@@ -9,13 +10,22 @@ export interface RawRecord {
   readonly key: Buffer | null
   readonly value: Buffer | null
   readonly headers: readonly { readonly key: string; readonly value: Buffer | null }[]
+  readonly decoded?: DecodedFields
 }
 
 /** Fields are cut to this size in lists, which also bounds the memory of a search. */
 const PREVIEW_BYTES = 400
 const PREVIEW_HEADERS = 8
 
-export function recordView({ partition, offset, timestamp, key, value, headers }: RawRecord): RecordView {
+export function recordView({
+  partition,
+  offset,
+  timestamp,
+  key,
+  value,
+  headers,
+  decoded,
+}: RawRecord): RecordView {
   return {
     partition,
     offset,
@@ -23,15 +33,17 @@ export function recordView({ partition, offset, timestamp, key, value, headers }
     key: fieldView(key),
     value: fieldView(value),
     headers: headers.map((header) => ({ key: header.key, value: fieldView(header.value) })),
+    ...(decoded && { decoded }),
   }
 }
 
 export function recordPreview(record: RawRecord): RecordPreview {
-  const { key, value, headers } = record
+  const { key, value, headers, decoded } = record
   const sizeBytes = (key?.length ?? 0) + (value?.length ?? 0)
   const isCut = [key, value, ...headers.map((header) => header.value)].some(
     (bytes) => (bytes?.length ?? 0) > PREVIEW_BYTES,
   )
+  const isJsonCut = [decoded?.key, decoded?.value].some((field) => (field?.json?.length ?? 0) > PREVIEW_BYTES)
   return {
     partition: record.partition,
     offset: record.offset,
@@ -42,8 +54,19 @@ export function recordPreview(record: RawRecord): RecordPreview {
       .slice(0, PREVIEW_HEADERS)
       .map((header) => ({ key: header.key.slice(0, PREVIEW_BYTES), value: beginning(header.value) })),
     sizeBytes,
-    isCut: isCut || headers.length > PREVIEW_HEADERS,
+    ...(decoded && { decoded: decodedPreview(decoded) }),
+    isCut: isCut || isJsonCut || headers.length > PREVIEW_HEADERS,
   }
+}
+
+function decodedPreview({ key, value }: DecodedFields): DecodedFields {
+  return { ...(key && { key: jsonBeginning(key) }), ...(value && { value: jsonBeginning(value) }) }
+}
+
+function jsonBeginning(field: DecodedField): DecodedField {
+  if (field.json === null || field.json.length <= PREVIEW_BYTES) return field
+  // A slice alone would keep the whole text in memory.
+  return { ...field, json: Buffer.from(field.json.slice(0, PREVIEW_BYTES)).toString() }
 }
 
 function fieldView(bytes: Buffer | null): FieldView {

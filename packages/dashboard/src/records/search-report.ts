@@ -17,6 +17,7 @@ export class SearchReport {
   #reachedTime: number | null = null
   #state: SearchUpdate['state'] = 'searching'
   #positions: SearchUpdate['positions'] = null
+  #undecoded: SearchUpdate['undecoded']
   #isNew = true
 
   constructor(stream: LineStream, isBackwards: boolean) {
@@ -78,6 +79,11 @@ export class SearchReport {
     this.#isNew = true
   }
 
+  /** Counts a record that names a schema and could not be decoded. */
+  passUndecoded(problem: string): void {
+    this.#undecoded = { records: (this.#undecoded?.records ?? 0) + 1, problem }
+  }
+
   become(state: SearchUpdate['state'], positions: SearchUpdate['positions'] = this.#positions): void {
     this.#state = state
     this.#positions = positions
@@ -92,6 +98,7 @@ export class SearchReport {
     this.#stream.write({
       records,
       ...this.#counts,
+      ...(this.#undecoded && { undecoded: this.#undecoded }),
       reachedTime: this.#reachedTime,
       state,
       positions,

@@ -11,6 +11,7 @@ import type { LineStream } from '../http/line-stream.ts'
 import type { RecordPreview, SearchRequest, StartPoint } from '../shared/record-view.ts'
 import { type Filter, parseFilter } from './filter.ts'
 import { NewestMatches, type PlacedRecord } from './newest-matches.ts'
+import { decodedSlices, type SliceDecoder } from './record-decoding.ts'
 import { type RawRecord, recordPreview } from './record-fields.ts'
 import { SearchReport } from './search-report.ts'
 
@@ -40,6 +41,7 @@ type RawReader = Reader<Buffer | null, Buffer | null>
 export interface SearchClients {
   readonly admin: Admin
   readonly consumer: Consumer
+  readonly schemas: SliceDecoder | null
 }
 
 /** Resolves when the page has closed the stream, or the search has ended. */
@@ -231,13 +233,12 @@ export class Search<Match extends PlacedRecord> {
         this.#report.passOver(offset - batch.endOffset)
       }
       let records = 0
-      for (const message of batch) {
-        records += 1
-        if (this.#filter === null || this.#filter(message)) this.#report.foundLive(message)
+      for await (const slice of this.#slices(batch)) {
+        records += slice.length
+        for (const record of slice) if (this.#matches(record)) this.#report.foundLive(record)
       }
       this.#report.expect(records)
       this.#report.look(records, batch.sizeInBytes, null)
-      await this.#rest()
       if (this.#filter === null) await this.#report.room()
     }
   }
@@ -254,21 +255,36 @@ export class Search<Match extends PlacedRecord> {
       const from = next.get(batch.partition)!
       let records = 0
       let time: number | null = null
-      for (const message of batch) {
-        records += 1
-        time = message.timestamp
-        if (this.#filter !== null && !this.#filter(message)) continue
-        if (onMatch(message)) continue
-        this.#report.passGaps(message.offset + 1 - from - records)
-        return this.#report.look(records, batch.sizeInBytes, time)
+      for await (const slice of this.#slices(batch)) {
+        for (const message of slice) {
+          records += 1
+          time = message.timestamp
+          if (!this.#matches(message) || onMatch(message)) continue
+          this.#report.passGaps(message.offset + 1 - from - records)
+          return this.#report.look(records, batch.sizeInBytes, time)
+        }
       }
       next.set(batch.partition, batch.endOffset)
       this.#report.passGaps(batch.endOffset - from - records)
       onBatch(batch.partition, batch.endOffset)
       this.#report.look(records, batch.sizeInBytes, time)
-      await this.#rest()
     }
     for (const { partition, end } of ranges) this.#report.passGaps(end - next.get(partition)!)
+  }
+
+  async *#slices(batch: Iterable<RawRecord>): AsyncGenerator<readonly RawRecord[]> {
+    for await (const slice of decodedSlices(this.#clients.schemas, this.#request.topic, batch)) {
+      if (this.#signal.aborted) return
+      yield slice
+      await this.#rest()
+    }
+  }
+
+  #matches(record: RawRecord): boolean {
+    const { decoded } = record
+    const field = decoded?.value?.json === null ? decoded.value : decoded?.key
+    if (field?.json === null) this.#report.passUndecoded(field.problem)
+    return this.#filter === null || this.#filter(record)
   }
 
   async #rest(): Promise<void> {

@@ -1,5 +1,6 @@
 /** The JSON messages about dead letters between page and server. */
 import type { FieldView, HeaderView, RecordView } from './record-view.ts'
+import type { Part } from './schema-view.ts'
 
 /** A place in the group's dead-letter topic. */
 export interface LetterPlace {
@@ -11,6 +12,7 @@ export interface LetterLine extends LetterPlace {
   /** When the group gave up, in ms since 1970. */
   readonly timestamp: number
   readonly origin: LetterPlace & { readonly topic: string }
+  /** JSON, if the key has a schema. */
   readonly key: RecordView['key']
   readonly exception: string
   readonly message: string
@@ -85,4 +87,6 @@ export interface EditRequest {
   /** The letter's timestamp tells it from a letter at the same place of a recreated topic. */
   readonly timestamp: number
   readonly changes: LetterChanges
+  /** The changes that are JSON, to be encoded with the letter's own schema. */
+  readonly encoded?: readonly Part[]
 }

@@ -1,4 +1,5 @@
 /** The JSON messages about records between page and server. */
+import type { DecodedFields, Encodings } from './schema-view.ts'
 
 /** Text if the bytes are UTF-8, as `millrace consume --output json` prints it. */
 export type FieldView = string | { readonly base64: string } | null
@@ -16,6 +17,7 @@ export interface RecordView {
   readonly key: FieldView
   readonly value: FieldView
   readonly headers: readonly HeaderView[]
+  readonly decoded?: DecodedFields
 }
 
 /** A record in a list: long fields are cut. */
@@ -55,6 +57,8 @@ export interface SearchUpdate {
   readonly searchedBytes: number
   /** Matches so far that came too fast to be shown. */
   readonly skipped: number
+  /** Records so far that were searched as bytes, because they could not be decoded, and the last reason. */
+  readonly undecoded?: { readonly records: number; readonly problem: string }
   /** Timestamp of the last record searched; null before the first. */
   readonly reachedTime: number | null
   /** `live`: the existing records are searched, and it waits for new ones. `paused`: enough matches were found. */
@@ -75,6 +79,7 @@ export interface SendRequest {
   readonly key: FieldView
   readonly value: FieldView
   readonly headers: readonly HeaderView[]
+  readonly encodings?: Encodings
 }
 
 export interface Refusal {

@@ -5,7 +5,7 @@ import { sendCommand } from '../commands.ts'
 import type { Dialog } from '../dialog-view.ts'
 import { act } from '../dialog.ts'
 import { h } from '../element.ts'
-import type { PageContext } from '../page-context.ts'
+import { type PageContext, subjectsOf } from '../page-context.ts'
 import { input, labelled, name, recordLine } from './dialog-parts.ts'
 
 const SUGGESTIONS_MAX = 50
@@ -33,7 +33,10 @@ export function copyDialog(
     const isKnown = store.topics.has(topicKey(to))
     if (quoted?.to !== to) {
       const copy = { partition: to === topic ? partition : null, key, value, headers }
-      quoted = { to, command: sendCommand(to === '' ? 'TOPIC' : to, copy, store.addresses) }
+      quoted = {
+        to,
+        command: sendCommand(to === '' ? 'TOPIC' : to, copy, store.addresses, copyOptions(context, record)),
+      }
     }
     const where = to === topic ? `It goes to partition ${partition}.` : 'The key decides the partition.'
     return {
@@ -66,4 +69,9 @@ export function copyDialog(
       },
     }
   }
+}
+
+/** Without `--raw`, `millrace produce` would encode the stored bytes for a topic that has a schema. */
+export function copyOptions(context: PageContext, { decoded }: RecordView): { readonly raw: true | null } {
+  return { raw: decoded !== undefined || subjectsOf(context).length > 0 ? true : null }
 }

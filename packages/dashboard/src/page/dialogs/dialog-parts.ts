@@ -2,7 +2,7 @@
 import { plainText } from '../../shared/plain-text.ts'
 import type { RecordView } from '../../shared/record-view.ts'
 import { type Child, type Description, h, type Properties } from '../element.ts'
-import { oneLine } from '../parts/field-text.ts'
+import { decodedLine, oneLine } from '../parts/field-text.ts'
 import type { Question } from '../question.ts'
 
 export function name(text: string): Description {
@@ -67,7 +67,7 @@ export function unanswered({ error }: Question<unknown>): Description {
   return h('p', { key: 'refused', class: 'refusal', role: 'alert' }, error)
 }
 
-export function recordLine({ partition, offset, key, value }: RecordView): Description {
+export function recordLine({ partition, offset, key, value, decoded }: RecordView): Description {
   return h(
     'p',
     { class: 'record-line' },
@@ -75,8 +75,8 @@ export function recordLine({ partition, offset, key, value }: RecordView): Descr
       'span',
       null,
       h('span', { class: 'note' }, `${partition}·${offset} `),
-      key !== null && h('strong', null, oneLine(key), ' '),
-      oneLine(value),
+      key !== null && h('strong', null, oneLine(decoded?.key?.json ?? key), ' '),
+      decodedLine(value, decoded?.value),
     ),
   )
 }

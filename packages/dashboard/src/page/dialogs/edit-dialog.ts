@@ -23,7 +23,13 @@ export function editDialog(context: PageContext, group: string, letter: LetterDe
     context.draw()
   }
   const press = (): null => {
-    const request = { group, at: { partition, offset }, timestamp, changes: draft.changes()! }
+    const request = {
+      group,
+      at: { partition, offset },
+      timestamp,
+      changes: draft.changes()!,
+      encoded: draft.encoded,
+    }
     review = reviewStep(context, letter, request, onBack)
     return null
   }

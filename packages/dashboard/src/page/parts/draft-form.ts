@@ -1,8 +1,10 @@
 /** The form for editing a record before sending it. Binary fields can't be edited and stay as they are. */
 import { sendCommand } from '../commands.ts'
 import { type Description, h } from '../element.ts'
-import { button, copyButton, type Draft, type PageContext } from '../page-context.ts'
+import { button, copyButton, type PageContext, schemaProblemOf, subjectsOf } from '../page-context.ts'
+import { type Draft, produceOptions, schemaOffer } from '../record-draft.ts'
 import type { FieldView, HeaderView } from '../../shared/record-view.ts'
+import type { Part } from '../../shared/schema-view.ts'
 
 export function draftForm(context: PageContext, topic: string, draft: Draft): Description {
   const { edit, send } = context
@@ -11,6 +13,7 @@ export function draftForm(context: PageContext, topic: string, draft: Draft): De
   const change = (part: Partial<Draft>): void => edit({ ...current(), ...part })
   const changeHeader = (index: number, part: Partial<HeaderView>): void =>
     change({ headers: current().headers.with(index, { ...current().headers[index]!, ...part }) })
+  const options = (): ReturnType<typeof produceOptions> => produceOptions(current(), subjectsOf(context))
   return h(
     'form',
     {
@@ -21,7 +24,9 @@ export function draftForm(context: PageContext, topic: string, draft: Draft): De
       },
     },
     fieldInput('Key', draft.key, (key) => change({ key, partition: null })),
+    schemaChoice(context, 'key', current, change),
     fieldInput('Value', draft.value, (value) => change({ value }), true),
+    schemaChoice(context, 'value', current, change),
     draft.headers.map(({ key, value }, index) =>
       h(
         'p',
@@ -41,19 +46,56 @@ export function draftForm(context: PageContext, topic: string, draft: Draft): De
         ),
       ),
     ),
+    draft.refusal !== undefined && h('p', { key: 'refusal', class: 'refusal', role: 'alert' }, draft.refusal),
     h(
       'p',
       { key: 'actions', class: 'actions' },
       h('button', { class: 'main' }, 'Send'),
       button('Add a header', () => change({ headers: [...current().headers, { key: '', value: '' }] })),
       button('Cancel', () => edit(null)),
-      copyButton(context, () => sendCommand(topic, current(), context.store.addresses), 'Copy as command'),
+      options() !== null &&
+        copyButton(
+          context,
+          () => sendCommand(topic, current(), context.store.addresses, options() ?? {}),
+          'Copy as command',
+        ),
       h(
         'span',
         { class: 'note' },
         draft.partition === null ? 'The key decides the partition.' : `Goes to partition ${draft.partition}.`,
       ),
     ),
+  )
+}
+
+/** While the registry is away, the choice is shown too, so that the user can still send the text as it is. */
+function schemaChoice(
+  context: PageContext,
+  part: Part,
+  current: () => Draft,
+  change: (part: Partial<Draft>) => void,
+): Description | null {
+  const draft = current()
+  const offer = schemaOffer(draft, part, subjectsOf(context))
+  if (typeof draft[part] !== 'string' || (offer === null && schemaProblemOf(context) === null)) return null
+  const checked = !draft.raw.includes(part)
+  const onchange = (event: Event): void => {
+    const others = current().raw.filter((each) => each !== part)
+    change({ raw: (event.target as HTMLInputElement).checked ? others : [...others, part] })
+  }
+  const onMessage = (text: string): void => change({ messages: { ...current().messages, [part]: text } })
+  return h(
+    'p',
+    { key: `${part} schema`, class: 'encoding' },
+    h(
+      'label',
+      null,
+      h('input', { type: 'checkbox', checked, onchange }),
+      `Encode this JSON with ${offer?.name ?? 'the topic’s schema, if it has one'}`,
+    ),
+    checked &&
+      offer?.hasMessages === true &&
+      textInput('Message, if not the first', draft.messages?.[part] ?? '', onMessage),
   )
 }
 

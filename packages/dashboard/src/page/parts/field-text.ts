@@ -2,9 +2,11 @@
 import { plainLines, plainText } from '../../shared/plain-text.ts'
 import { size } from '../../shared/quantities.ts'
 import type { FieldView } from '../../shared/record-view.ts'
+import type { DecodedField } from '../../shared/schema-view.ts'
 import { type Child, type Description, h } from '../element.ts'
 import { byteLength, firstBytes, hexDump, hexPairs, isBinary } from '../hex-text.ts'
 import { JsonOutline, type Token } from '../json-outline.ts'
+import { schemaName } from '../schema-text.ts'
 
 /** Longer values would take seconds to draw. */
 const SHOWN_CHARACTERS = 100_000
@@ -18,38 +20,54 @@ export function oneLine(field: FieldView): Description | string {
   return h('span', null, h('span', { class: 'note' }, 'hex '), hexPairs(firstBytes(field, LINE_BYTES)))
 }
 
+/** The schema's id and the JSON, or else the field itself. A GUID is cut to its first group. */
+export function decodedLine(field: FieldView, decoded: DecodedField | undefined): Child {
+  if (decoded === undefined || decoded.json === null) return oneLine(field)
+  const id = String(decoded.schemaId).split('-')[0]
+  return [h('span', { class: 'note', title: schemaName(decoded) }, `#${id} `), oneLine(decoded.json)]
+}
+
 /** One whole field. It remembers what the user has unfolded, and whether they chose hex. */
 export class FieldText {
   readonly #field: FieldView
+  readonly #decoded: DecodedField | undefined
+  /** The decoded JSON, or the field if it is UTF-8. */
+  readonly #text: string | null
   readonly #onChange: () => void
   readonly #outline: JsonOutline | null
   readonly #bytes: number
   #isHex: boolean
 
-  constructor(field: FieldView, onChange: () => void) {
+  constructor(field: FieldView, onChange: () => void, decoded?: DecodedField) {
+    const json = decoded?.json ?? null
     this.#field = field
     this.#onChange = onChange
-    this.#outline = typeof field === 'string' ? JsonOutline.of(field) : null
+    this.#decoded = decoded
+    this.#text = json ?? (typeof field === 'string' ? field : null)
+    this.#outline = this.#text === null ? null : JsonOutline.of(this.#text)
     this.#bytes = field === null ? 0 : byteLength(field)
-    this.#isHex = field !== null && isBinary(field)
+    this.#isHex = json === null && field !== null && isBinary(field)
   }
 
-  /** The size, and a switch between text and hex if the bytes are UTF-8. */
+  /** The size, the schema, and a switch between text and hex if there is a text. */
   facts(): Child {
     if (this.#field === null) return null
     const onclick = this.#changing(() => (this.#isHex = !this.#isHex))
     const label = this.#isHex ? 'Show as text' : 'Show as hex'
-    const isText = typeof this.#field === 'string' && this.#bytes > 0
+    const isText = this.#text !== null && this.#bytes > 0
+    const decoded = this.#decoded
     return [
       `, ${size(this.#bytes)}`,
+      decoded !== undefined && decoded.json !== null && `, ${schemaName(decoded)}`,
       isText && h('button', { type: 'button', class: 'quiet', onclick }, label),
+      decoded?.json === null && h('p', { class: 'undecoded' }, `Not decoded: ${plainText(decoded.problem)}`),
     ]
   }
 
   describe(): Description {
     const field = this.#field
     if (field === null) return h('pre', { class: 'null' }, 'null')
-    if (this.#isHex || typeof field !== 'string') {
+    if (this.#isHex || this.#text === null) {
       const dump = hexDump(firstBytes(field, SHOWN_BYTES), matchMedia(NARROW).matches ? 8 : 16)
       return h('pre', { tabindex: 0, class: 'hex' }, dump, rest(this.#bytes - SHOWN_BYTES))
     }
@@ -60,8 +78,8 @@ export class FieldText {
         { tabindex: 0 },
         outline.tokens().map((token) => this.#token(outline, token)),
       )
-    const text = plainLines(field.slice(0, SHOWN_CHARACTERS))
-    return h('pre', { tabindex: 0, dir: 'auto' }, text, rest(field.length - SHOWN_CHARACTERS))
+    const text = plainLines(this.#text.slice(0, SHOWN_CHARACTERS))
+    return h('pre', { tabindex: 0, dir: 'auto' }, text, rest(this.#text.length - SHOWN_CHARACTERS))
   }
 
   #token(outline: JsonOutline, token: Token): Child {

@@ -1,6 +1,7 @@
 /** The inputs for a dead letter's key, value and headers. */
 import { plainText } from '../../shared/plain-text.ts'
 import { size } from '../../shared/quantities.ts'
+import type { Part } from '../../shared/schema-view.ts'
 import { input, name } from '../dialogs/dialog-parts.ts'
 import { type Child, type Description, h } from '../element.ts'
 import type { FieldDraft, FieldFormat } from '../field-draft.ts'
@@ -16,9 +17,15 @@ export function letterForm(draft: LetterDraft, draw: () => void): Child {
     draft.addHeader()
     draw()
   }
+  const schema = (part: Part): string =>
+    draft.schemas.has(part) ? `, as JSON for ${draft.schemas.get(part)}` : ''
   return [
-    h('div', { key: 'key', class: 'edited' }, fieldInputs('Key', 'Key', draft.key, draw)),
-    h('div', { key: 'value', class: 'edited' }, fieldInputs('Value', 'Value', draft.value, draw, ROWS_MAX)),
+    h('div', { key: 'key', class: 'edited' }, fieldInputs('Key', `Key${schema('key')}`, draft.key, draw)),
+    h(
+      'div',
+      { key: 'value', class: 'edited' },
+      fieldInputs('Value', `Value${schema('value')}`, draft.value, draw, ROWS_MAX),
+    ),
     draft.headers.map((header) => headerInputs(draft, header, draw)),
     h('p', { key: 'add' }, button('Add a header', add)),
   ]

@@ -1,8 +1,9 @@
 /** One whole record, with buttons to copy it, send it again, or edit it. */
 import { recordJson, sendCommand } from '../commands.ts'
-import { copyDialog } from '../dialogs/copy-dialog.ts'
+import { copyDialog, copyOptions } from '../dialogs/copy-dialog.ts'
 import { type Child, type Description, h } from '../element.ts'
 import { button, copyButton, link, type PageContext } from '../page-context.ts'
+import { draftOf } from '../record-draft.ts'
 import { plainText } from '../../shared/plain-text.ts'
 import { ago, fullTime } from '../../shared/quantities.ts'
 import type { RecordView } from '../../shared/record-view.ts'
@@ -37,30 +38,34 @@ export function recordDetail(context: PageContext, topic: string): Description {
   )
 }
 
-export function recordFields({ draw }: PageContext, record: RecordView): Description {
+export function recordFields(context: PageContext, record: RecordView): Description {
+  const { draw } = context
+  const { decoded } = record
+  const json = decoded?.value?.json ?? null
   const texts = textsOf.get(record) ?? {
-    key: new FieldText(record.key, draw),
-    value: new FieldText(record.value, draw),
+    key: new FieldText(record.key, draw, decoded?.key),
+    value: new FieldText(record.value, draw, decoded?.value),
     headers: record.headers.map(({ value }) => new FieldText(value, draw)),
   }
   textsOf.set(record, texts)
   return h(
     'dl',
     null,
-    h('dt', null, 'Key'),
+    h('dt', null, 'Key', decoded?.key !== undefined && texts.key.facts()),
     h('dd', null, texts.key.describe()),
     record.headers.map((header, index) => [
       h('dt', { key: `header ${index}`, class: 'header' }, h('bdi', null, plainText(header.key))),
       h('dd', { key: `header ${index}` }, texts.headers[index]!.describe()),
     ]),
-    h('dt', { key: 'value' }, 'Value', texts.value.facts()),
+    h('dt', { key: 'value' }, 'Value', texts.value.facts(), json !== null && copyButton(context, json)),
     h('dd', { key: 'value' }, texts.value.describe()),
   )
 }
 
 function view(context: PageContext, topic: string, record: RecordView): Child {
   const { store } = context
-  const { timestamp, key, value, headers, partition } = record
+  const { timestamp } = record
+  const options = copyOptions(context, record)
   const canWrite = store.canChange(topic, 'Write')
   const copy = (isElsewhere: boolean) => () => context.open(copyDialog(context, topic, record, isElsewhere))
   return [
@@ -73,10 +78,10 @@ function view(context: PageContext, topic: string, record: RecordView): Child {
       'p',
       { class: 'actions' },
       canWrite && button('Send again', copy(false)),
-      canWrite && button('Edit and send', () => context.edit({ partition, key, value, headers })),
+      canWrite && button('Edit and send', () => context.edit(draftOf(record))),
       store.canAct && button('Send to another topic', copy(true)),
       copyButton(context, () => recordJson(record), 'Copy as JSON'),
-      copyButton(context, () => sendCommand(topic, record, store.addresses), 'Copy as command'),
+      copyButton(context, () => sendCommand(topic, record, store.addresses, options), 'Copy as command'),
     ),
     recordFields(context, record),
   ]

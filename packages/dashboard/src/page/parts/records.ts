@@ -2,20 +2,22 @@
 import type { TopicView } from '../../shared/cluster-view.ts'
 import { topicKey } from '../../shared/cluster-view.ts'
 import { configDialog } from '../dialogs/config-dialog.ts'
+import { schemaDialog } from '../dialogs/schema-dialog.ts'
 import { deleteTopicDialog } from '../dialogs/topic-dialogs.ts'
 import { type Description, h } from '../element.ts'
-import { button, type Draft, link, type PageContext } from '../page-context.ts'
+import { button, link, type PageContext, schemaProblemOf, subjectsOf } from '../page-context.ts'
 import { plainText } from '../../shared/plain-text.ts'
 import { clockTime, count, fullTime, localTime, plural, shortCount } from '../../shared/quantities.ts'
 import type { RecordPreview, StartPoint } from '../../shared/record-view.ts'
 import type { RecordSearch } from '../record-search.ts'
 import { topicPlace } from '../place.ts'
+import { type Draft, NEW_RECORD } from '../record-draft.ts'
+import { formatName } from '../schema-text.ts'
 import { draftForm } from './draft-form.ts'
-import { oneLine } from './field-text.ts'
+import { decodedLine, oneLine } from './field-text.ts'
 import { recordDetail } from './record-detail.ts'
 
 const HOUR_MS = 3_600_000
-const NEW_RECORD: Draft = { partition: null, key: null, value: '', headers: [] }
 
 const UNKNOWN_OR_HIDDEN = 'There is no such topic, or you lack the permission Describe on it.'
 
@@ -43,6 +45,7 @@ export function records(context: PageContext, name: string): Description {
             ? [
                 controls(context, topic),
                 search !== null && progress(context, search),
+                schemaTrouble(context),
                 search !== null &&
                   (isEmpty(topic, search) ? firstRecord(context, name) : list(context, search)),
               ]
@@ -65,9 +68,26 @@ function topicActions(context: PageContext, name: string): Description {
     store.canChange(name, 'Write') && button('New record', () => writeRecord(context), 'quiet'),
     store.may(name, 'DescribeConfigs') &&
       button('Configs', () => context.open(configDialog(context, name)), 'quiet'),
+    subjectsOf(context).map((subject) =>
+      button(
+        `${subject.part === 'key' ? 'Key' : 'Value'} schema: ${formatName(subject.schemaType)}, version ${subject.version}`,
+        () => context.open(schemaDialog(context, name, subject)),
+        'quiet',
+      ),
+    ),
     store.canChange(name, 'Delete') &&
       button('Delete topic', () => context.open(deleteTopicDialog(context, name)), 'quiet'),
   )
+}
+
+function schemaTrouble(context: PageContext): Description | null {
+  const [undecoded, problem] = [context.search?.undecoded, schemaProblemOf(context)]
+  if (undecoded === undefined && problem === null) return null
+  const text =
+    undecoded === undefined
+      ? `The topic’s schemas are not known: ${problem}`
+      : `${plural(undecoded.records, 'record')} could only be read as bytes: ${undecoded.problem}`
+  return h('p', { key: 'undecoded', class: 'undecoded' }, plainText(text))
 }
 
 function writeRecord(context: PageContext): void {
@@ -245,7 +265,7 @@ function list(context: PageContext, { rows, isNewestFirst, state }: RecordSearch
 }
 
 function row(context: PageContext, record: RecordPreview): Description {
-  const { partition, offset, timestamp, key, value } = record
+  const { partition, offset, timestamp, key, value, decoded } = record
   const open = context.place.record
   const isOpen = open?.partition === partition && open.offset === offset
   return h(
@@ -257,8 +277,8 @@ function row(context: PageContext, record: RecordPreview): Description {
       isOpen ? { 'aria-current': 'true' } : {},
       h('span', { class: 'time' }, timestamp < 0 ? '–' : fullTime(timestamp).slice(11)),
       h('span', { class: 'place' }, `${partition}·${offset}`),
-      h('span', { class: key === null ? 'key null' : 'key' }, oneLine(key)),
-      h('span', { class: value === null ? 'value null' : 'value' }, oneLine(value)),
+      h('span', { class: key === null ? 'key null' : 'key' }, oneLine(decoded?.key?.json ?? key)),
+      h('span', { class: value === null ? 'value null' : 'value' }, decodedLine(value, decoded?.value)),
     ),
   )
 }

@@ -1,0 +1,87 @@
+/** A record that is being edited before it is sent, and the schemas that encode it. Pure. */
+import type { RecordView, SendRequest } from '../shared/record-view.ts'
+import { type Encoding, type Encodings, type Part, PARTS, type SubjectLine } from '../shared/schema-view.ts'
+import { formatName, schemaName } from './schema-text.ts'
+
+export interface Draft extends Omit<SendRequest, 'topic' | 'encodings'> {
+  /** The record that it is a copy of. */
+  readonly original?: RecordView
+  /** The parts that are sent as typed, even if there is a schema for them. */
+  readonly raw: readonly Part[]
+  /** The Protobuf message of each part; by default the schema's first. */
+  readonly messages?: { readonly [Name in Part]?: string }
+  /** Why the last attempt to send it failed. */
+  readonly refusal?: string | undefined
+}
+
+interface SchemaOffer {
+  readonly name: string
+  readonly encoding: Encoding
+  readonly hasMessages: boolean
+}
+
+export const NEW_RECORD: Draft = { partition: null, key: null, value: '', headers: [], raw: [] }
+
+/** A decoded part is edited as JSON. */
+export function draftOf(original: RecordView): Draft {
+  const { partition, key, value, headers, decoded } = original
+  const raw = PARTS.filter((part) => original[part] !== null && typeof decoded?.[part]?.json !== 'string')
+  return {
+    partition,
+    key: decoded?.key?.json ?? key,
+    value: decoded?.value?.json ?? value,
+    headers,
+    original,
+    raw,
+  }
+}
+
+/** The original's own schema, or else the topic's latest. Null if there is none, or the part is not text. */
+export function schemaOffer(draft: Draft, part: Part, subjects: readonly SubjectLine[]): SchemaOffer | null {
+  if (typeof draft[part] !== 'string') return null
+  const decoded = draft.original?.decoded?.[part]
+  if (decoded !== undefined && decoded.json !== null) {
+    const { partition, offset } = draft.original!
+    return {
+      name: `${schemaName(decoded)}, like the original`,
+      encoding: { like: { partition, offset } },
+      hasMessages: false,
+    }
+  }
+  const subject = subjects.find((each) => each.part === part)
+  if (subject === undefined) return null
+  const { schemaType, version } = subject
+  const message = draft.messages?.[part]?.trim() ?? ''
+  return {
+    name: `version ${version} of the ${part}’s ${formatName(schemaType)} schema`,
+    encoding: { version, message: message === '' ? null : message },
+    hasMessages: schemaType === 'PROTOBUF',
+  }
+}
+
+export function encodingsOf(draft: Draft, subjects: readonly SubjectLine[]): Required<Encodings> {
+  const of = (part: Part): Encoding | null =>
+    draft.raw.includes(part) ? null : (schemaOffer(draft, part, subjects)?.encoding ?? null)
+  return { key: of('key'), value: of('value') }
+}
+
+/** Whether a part would be sent as typed, although the user has not chosen that. */
+export function lacksEncoding(draft: Draft, encodings: Required<Encodings>): boolean {
+  return PARTS.some(
+    (part) => typeof draft[part] === 'string' && !draft.raw.includes(part) && encodings[part] === null,
+  )
+}
+
+/** The options with which `millrace produce` sends the same bytes; null if it has none for that. */
+export function produceOptions(
+  draft: Draft,
+  subjects: readonly SubjectLine[],
+): Record<string, string | number | true | null> | null {
+  const encodings = encodingsOf(draft, subjects)
+  const { key, value } = encodings
+  if (key === null && value === null) return subjects.length === 0 ? {} : { raw: true }
+  if (subjects.some(({ part }) => draft[part] !== null && encodings[part] === null)) return null
+  if (key !== null && ('like' in key || key.message !== null)) return null
+  if (value === null) return {}
+  return 'like' in value ? null : { 'schema-version': value.version, message: value.message }
+}

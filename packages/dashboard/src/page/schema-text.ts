@@ -1,0 +1,21 @@
+/** How the page names schemas. Pure. */
+import { plainText } from '../shared/plain-text.ts'
+
+const FORMATS = new Map([
+  ['AVRO', 'Avro'],
+  ['PROTOBUF', 'Protobuf'],
+])
+
+export function formatName(schemaType: string): string {
+  return FORMATS.get(schemaType) ?? plainText(schemaType)
+}
+
+export function schemaName({
+  schemaType,
+  schemaId,
+}: {
+  readonly schemaType: string
+  readonly schemaId: number | string
+}): string {
+  return `${formatName(schemaType)} schema ${schemaId}`
+}

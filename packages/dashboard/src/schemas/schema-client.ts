@@ -1,0 +1,107 @@
+/**
+ * A workspace's way to the schema registry. It loads no schema code before its first call, and leaves all work on a
+ * schema's text or a record's bytes to its thread.
+ */
+import { asBuffer, messageOf } from '@millrace/base'
+import { nodeClientEnv } from '@millrace/base/node'
+import { type Cluster, SCHEMA_HEADERS, schemaHeaderOf } from '@millrace/client'
+import { HttpError } from '@millrace/http'
+import type { RegistryHttpOptions, RegistryTransport } from '@millrace/schemas/tools'
+import { mayNameSchema, type RecordBytes, type SliceDecoder } from '../records/record-decoding.ts'
+import {
+  type DecodedFields,
+  PARTS,
+  type SchemaDetails,
+  type SchemaQuestion,
+  type TopicSchemas,
+} from '../shared/schema-view.ts'
+import { SchemaThread } from './schema-thread.ts'
+import { type EncodingJob, REGISTRY_LIMITS } from './thread-messages.ts'
+
+/** The user's JSON can't be encoded. The message may quote the JSON, so it must not be logged. */
+export class EncodingError extends HttpError {}
+
+export class SchemaClient implements SliceDecoder {
+  readonly #registry: Cluster | RegistryHttpOptions
+  #transport: RegistryTransport | null = null
+  #thread: SchemaThread | null = null
+  #isClosed = false
+
+  constructor(registry: Cluster | RegistryHttpOptions) {
+    this.#registry = registry
+  }
+
+  /** The page asks this for every topic that it opens, so it starts no thread. */
+  async subjectsOf(topic: string): Promise<TopicSchemas> {
+    const { isNotFound, lacksRegistry, RegistryApi } = await import('@millrace/schemas/tools')
+    const api = new RegistryApi(await this.#openTransport(), nodeClientEnv(), REGISTRY_LIMITS)
+    let problem: string | null = null
+    const found = PARTS.map(async (part) => {
+      const subject = `${topic}-${part}`
+      try {
+        const { version, schemaType } = await api.version(subject, 'latest')
+        return [{ part, subject, version, schemaType }]
+      } catch (error) {
+        if (!isNotFound(error) && !lacksRegistry(api, error)) problem = messageOf(error)
+        return []
+      }
+    })
+    return { subjects: (await Promise.all(found)).flat(), problem }
+  }
+
+  async details(question: SchemaQuestion): Promise<SchemaDetails> {
+    return await (await this.#openThread()).run('details', question)
+  }
+
+  /** It never throws: a failure becomes the problem of each field, which is then shown as bytes. */
+  async decode(topic: string, records: readonly RecordBytes[]): Promise<readonly DecodedFields[]> {
+    try {
+      return await (await this.#openThread()).run('decode', { topic, records: records.map(copyOf) })
+    } catch (error) {
+      const failed = { json: null, problem: messageOf(error) }
+      return records.map((record) =>
+        Object.fromEntries(PARTS.filter((part) => mayNameSchema(record, part)).map((part) => [part, failed])),
+      )
+    }
+  }
+
+  /** @throws EncodingError that names the wrong field */
+  async encode(job: EncodingJob): Promise<Buffer> {
+    const schema = 'like' in job.schema ? { like: copyOf(job.schema.like) } : job.schema
+    const encoded = await (await this.#openThread()).run('encode', { ...job, schema })
+    if ('refusal' in encoded) throw new EncodingError(400, encoded.refusal)
+    return asBuffer(encoded)
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true
+    await this.#thread?.end('the dashboard was closed')
+  }
+
+  async #openTransport(): Promise<RegistryTransport> {
+    if (this.#transport !== null) return this.#transport
+    const { clusterTransport, HttpTransport } = await import('@millrace/schemas/tools')
+    const registry = this.#registry
+    return (this.#transport ??=
+      'callRegistry' in registry ? clusterTransport(registry) : new HttpTransport(registry))
+  }
+
+  async #openThread(): Promise<SchemaThread> {
+    const transport = await this.#openTransport()
+    if (this.#isClosed) throw new Error('the dashboard was closed')
+    if (this.#thread === null || this.#thread.hasEnded) this.#thread = new SchemaThread(transport)
+    return this.#thread
+  }
+}
+
+/** Posting a view would copy the whole fetch that it lies in. Only headers that name a schema are needed. */
+function copyOf({ key, value, headers }: RecordBytes): RecordBytes {
+  return {
+    key: key && new Uint8Array(key),
+    value: value && new Uint8Array(value),
+    headers: PARTS.flatMap((part) => {
+      const header = schemaHeaderOf(headers, part)
+      return header === null ? [] : [{ key: SCHEMA_HEADERS[part], value: new Uint8Array(header) }]
+    }),
+  }
+}

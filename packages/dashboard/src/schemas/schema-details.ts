@@ -1,0 +1,98 @@
+/** One version of a topic's schema, or its differences from another one, cut to what a page can draw. */
+import {
+  type RegistryApi,
+  RegistryError,
+  schemaDiff,
+  type SchemaVersion,
+  toolsOf,
+} from '@millrace/schemas/tools'
+import { plural } from '../shared/quantities.ts'
+import type { SchemaDetails, SchemaLine, SchemaQuestion } from '../shared/schema-view.ts'
+
+const VERSIONS_MAX = 1000
+const LINES_MAX = 3000
+const LINE_CHARACTERS = 1000
+/** The unchanged lines that stay on each side of a change. */
+const CONTEXT_LINES = 8
+
+export async function schemaDetails(api: RegistryApi, question: SchemaQuestion): Promise<SchemaDetails> {
+  const { topic, part, base } = question
+  const subject = `${topic}-${part}`
+  const [shown, other, versions, level] = await Promise.all([
+    api.version(subject, question.version ?? 'latest'),
+    base === null ? null : api.version(subject, base),
+    api.versions(subject),
+    levelOf(api, subject),
+  ])
+  const { id, version, schemaType } = shown
+  return {
+    part,
+    subject,
+    id,
+    version,
+    schemaType,
+    base,
+    level,
+    versions: versions.toSorted((a, b) => b - a).slice(0, VERSIONS_MAX),
+    references: shownLines(other && referencesText(other), referencesText(shown)),
+    lines: shownLines(other && (await prettyText(other)), await prettyText(shown)),
+  }
+}
+
+/** @param older null shows the whole text, without a comparison */
+export function shownLines(older: string | null, newer: string): SchemaLine[] {
+  const diff = schemaDiff(older ?? newer, newer)
+  const all = older === null ? diff : folded(diff)
+  const lines = all.slice(0, LINES_MAX).map(({ kind, text }) => ({
+    kind,
+    text: text.length > LINE_CHARACTERS ? `${text.slice(0, LINE_CHARACTERS)}…` : text,
+  }))
+  if (all.length > LINES_MAX)
+    lines.push({
+      kind: 'gap',
+      text: `${plural(all.length - LINES_MAX, 'more line')}: the command below shows all`,
+    })
+  return lines
+}
+
+function folded(diff: readonly SchemaLine[]): SchemaLine[] {
+  const isNear = new Uint8Array(diff.length)
+  for (const [index, { kind }] of diff.entries())
+    if (kind !== 'same') isNear.fill(1, Math.max(0, index - CONTEXT_LINES), index + CONTEXT_LINES + 1)
+  const lines: SchemaLine[] = []
+  for (let index = 0; index < diff.length;) {
+    const near = isNear.indexOf(1, index)
+    const far = (near < 0 ? diff.length : near) - index
+    const isFolded = far > CONTEXT_LINES
+    lines.push(isFolded ? { kind: 'gap', text: plural(far, 'unchanged line') } : diff[index]!)
+    index += isFolded ? far : 1
+  }
+  return lines
+}
+
+async function prettyText({ schemaType, schema }: SchemaVersion): Promise<string> {
+  try {
+    return (await toolsOf(schemaType)).pretty(schema)
+  } catch {
+    // Another registry may have accepted a schema that we can't parse. Its text is still worth showing.
+    return schema
+  }
+}
+
+function referencesText({ references }: SchemaVersion): string {
+  return references
+    .map(({ name, subject, version }) => `${name}: subject ${subject}, version ${version}`)
+    .join('\n')
+}
+
+async function levelOf(api: RegistryApi, subject: string | null): Promise<string | null> {
+  try {
+    return (await api.config(subject, { defaultToGlobal: true })).compatibilityLevel ?? null
+  } catch (error) {
+    const status = error instanceof RegistryError ? error.status : 0
+    if (status === 403) return null
+    // Older registries ignore `defaultToGlobal`.
+    if (status === 404) return subject === null ? null : await levelOf(api, null)
+    throw error
+  }
+}

@@ -1,0 +1,30 @@
+/**
+ * The page's questions about a topic's schemas. Each describes the topic first, because another registry knows nothing
+ * of the user's permissions.
+ */
+import { messageOf } from '@millrace/base'
+import { HttpError, type RequestFields } from '@millrace/http'
+import { describeTopic } from '../actions/known-topic.ts'
+import type { Clients } from '../clients.ts'
+import type { SchemaDetails, TopicSchemas } from '../shared/schema-view.ts'
+
+export async function topicSchemas(
+  { admin, schemas }: Clients,
+  fields: RequestFields,
+): Promise<TopicSchemas> {
+  const topic = fields.text('topic')
+  try {
+    await describeTopic(admin, topic)
+    return await schemas.subjectsOf(topic)
+  } catch (error) {
+    return { subjects: [], problem: messageOf(error) }
+  }
+}
+
+export async function readSchema({ admin, schemas }: Clients, fields: RequestFields): Promise<SchemaDetails> {
+  const [topic, part] = [fields.text('topic'), fields.text('part')]
+  if (part !== 'key' && part !== 'value') throw new HttpError(400, 'part must be key or value')
+  const [version, base] = [fields.integerOrNull('version', 1), fields.integerOrNull('base', 1)]
+  await describeTopic(admin, topic)
+  return await schemas.details({ topic, part, version, base })
+}

@@ -1,0 +1,103 @@
+/**
+ * The thread that parses schemas and decodes records for one workspace. Users wrote both, and the dashboard shares its
+ * own thread with the controller.
+ *
+ * Invariant: every job settles. The thread ends when it is idle, out of memory, or has computed too long without
+ * finishing a job.
+ */
+import { Worker } from 'node:worker_threads'
+import { messageOf, moduleBeside } from '@millrace/base'
+import type { RegistryTransport } from '@millrace/schemas/tools'
+import { PortCalls } from './port-calls.ts'
+import {
+  type Job,
+  REGISTRY_LIMITS,
+  type RegistryRequest,
+  type SchemaJobs,
+  type TransportFacts,
+} from './thread-messages.ts'
+
+const HEAP_MB_MAX = 512
+const IDLE_MS = 30_000
+/** This is CPU time, so that a busy machine or a slow registry fails no job. */
+const JOB_CPU_MS_MAX = 5000
+const CHECK_MS = 500
+
+export class SchemaThread {
+  readonly #worker: Worker
+  readonly #calls: PortCalls<Job, RegistryRequest>
+  readonly #ended = new AbortController()
+  readonly #timer: NodeJS.Timeout
+  #isOnline = false
+  #finishedAtMs = performance.now()
+  /** The thread's CPU time at the first check after the last finished job. */
+  #startCpuMs: number | null = null
+
+  constructor(transport: RegistryTransport) {
+    const { addressCount } = transport
+    this.#worker = new Worker(new URL(moduleBeside('schemas.worker', import.meta.url)), {
+      name: 'dashboard schemas',
+      workerData: { name: 'the schema registry', addressCount } satisfies TransportFacts,
+      resourceLimits: { maxOldGenerationSizeMb: HEAP_MB_MAX },
+    })
+    const fail = (error: unknown): void => void this.end(`the work on the schema failed: ${messageOf(error)}`)
+    this.#calls = new PortCalls(this.#worker, (request) => this.#relay(transport, request))
+    this.#worker.on('online', () => (this.#isOnline = true))
+    this.#worker.on('error', fail).unref()
+    this.#timer = setInterval(() => void this.#check().catch(fail), CHECK_MS).unref()
+  }
+
+  /** A thread that has ended takes no more jobs. */
+  get hasEnded(): boolean {
+    return this.#ended.signal.aborted
+  }
+
+  async run<Name extends keyof SchemaJobs>(
+    name: Name,
+    input: Parameters<SchemaJobs[Name]>[0],
+  ): Promise<Awaited<ReturnType<SchemaJobs[Name]>>> {
+    this.#ended.signal.throwIfAborted()
+    try {
+      return await this.#calls.call<ReturnType<SchemaJobs[Name]>>({ name, input })
+    } finally {
+      this.#finishedAtMs = performance.now()
+      this.#startCpuMs = null
+    }
+  }
+
+  /** @param reason the error of the unfinished jobs */
+  async end(reason: string): Promise<void> {
+    const error = new Error(reason)
+    clearInterval(this.#timer)
+    this.#ended.abort(error)
+    this.#calls.failAll(error)
+    await this.#worker.terminate()
+  }
+
+  async #check(): Promise<void> {
+    if (!this.#calls.isWaiting) {
+      if (performance.now() - this.#finishedAtMs > IDLE_MS) await this.end('the thread was idle')
+      return
+    }
+    if (!this.#isOnline) return
+    const { user, system } = await this.#worker.cpuUsage()
+    const cpuMs = (user + system) / 1000
+    this.#startCpuMs ??= cpuMs
+    if (cpuMs - this.#startCpuMs > JOB_CPU_MS_MAX)
+      await this.end(`the work on the schema was stopped after ${JOB_CPU_MS_MAX / 1000} s`)
+  }
+
+  /** The worker retries. The choice of the address is made here, where the transport is. */
+  async #relay(transport: RegistryTransport, request: RegistryRequest): Promise<unknown> {
+    const { name } = transport
+    const timeout = AbortSignal.timeout(REGISTRY_LIMITS.requestTimeoutMs)
+    let isAnswered = false
+    try {
+      const answer = await transport.send(request, AbortSignal.any([timeout, this.#ended.signal]))
+      isAnswered = answer.status < 500
+      return answer
+    } finally {
+      if (!isAnswered) transport.onFailed?.(name)
+    }
+  }
+}

@@ -1,0 +1,70 @@
+/** The entry of a `SchemaThread`. It has no login and no connection: its parent sends the requests to the registry. */
+import { parentPort, workerData } from 'node:worker_threads'
+import { messageOf } from '@millrace/base'
+import { nodeClientEnv } from '@millrace/base/node'
+import { RecordSchemas, RegistryApi } from '@millrace/schemas/tools'
+import { sliceDecoder } from '../records/record-decoding.ts'
+import type { DecodedField } from '../shared/schema-view.ts'
+import { PortCalls } from './port-calls.ts'
+import { schemaDetails } from './schema-details.ts'
+import {
+  type EncodingJob,
+  type Job,
+  REGISTRY_LIMITS,
+  type RegistryRequest,
+  type SchemaJobs,
+  type TransportFacts,
+} from './thread-messages.ts'
+
+/** The parent filters and sends the JSON, which must not take it long. */
+const JSON_CHARACTERS_MAX = 4_000_000
+/** An error may quote a name from the schema, which can be long. */
+const PROBLEM_CHARACTERS = 1000
+
+const calls = new PortCalls<RegistryRequest, Job>(parentPort!, ({ name, input }) =>
+  jobs[name](input as never),
+)
+const api = new RegistryApi(
+  { ...(workerData as TransportFacts), send: (request) => calls.call(request) },
+  nodeClientEnv(),
+  // The parent limits each request.
+  { timeoutMs: REGISTRY_LIMITS.timeoutMs },
+)
+const schemas = new RecordSchemas(api)
+
+const jobs: SchemaJobs = {
+  async decode({ topic, records }) {
+    const decoded = await sliceDecoder(schemas).decode(topic, records)
+    return decoded.map(({ key, value }) => ({
+      ...(key && { key: bounded(key) }),
+      ...(value && { value: bounded(value) }),
+    }))
+  },
+  encode,
+  details: (question) => schemaDetails(api, question),
+}
+
+async function encode({ topic, part, json, schema }: EncodingJob): ReturnType<SchemaJobs['encode']> {
+  if ('like' in schema) {
+    // Encoding the same JSON again can give other bytes, and those would be another key.
+    const decode = await schemas.prepare(topic, [schema.like])
+    if (decode(schema.like, part)?.json === json) return schema.like[part]!
+  }
+  const encoder = await ('like' in schema
+    ? schemas.encoderLike(topic, schema.like, part)
+    : schemas.encoderFor(topic, part, { version: schema.version, message: schema.message ?? undefined }))
+  if (encoder === null) return { refusal: `the registry has no schema for the ${part}` }
+  try {
+    return encoder.encode(json)
+  } catch (error) {
+    return {
+      refusal: `the ${part} does not fit schema ${encoder.schemaId}: ${messageOf(error).slice(0, PROBLEM_CHARACTERS)}`,
+    }
+  }
+}
+
+function bounded(field: DecodedField): DecodedField {
+  if (field.json === null) return { json: null, problem: field.problem.slice(0, PROBLEM_CHARACTERS) }
+  if (field.json.length <= JSON_CHARACTERS_MAX) return field
+  return { json: null, problem: 'the JSON is too long for the dashboard: use millrace consume' }
+}

@@ -1,0 +1,32 @@
+/** The messages between a `SchemaThread` and its worker. Jobs go to the worker, and its requests to the registry come back. */
+import type { RegistryTransport } from '@millrace/schemas/tools'
+import type { RecordBytes } from '../records/record-decoding.ts'
+import type { DecodedFields, Part, SchemaDetails, SchemaQuestion } from '../shared/schema-view.ts'
+
+/** A person is waiting, so a registry that is away is reported soon. */
+export const REGISTRY_LIMITS = { timeoutMs: 8000, requestTimeoutMs: 4000 } as const
+
+export interface EncodingJob {
+  readonly topic: string
+  readonly part: Part
+  readonly json: string
+  readonly schema:
+    | { readonly version: number; readonly message: string | null }
+    | { readonly like: RecordBytes }
+}
+
+export interface SchemaJobs {
+  decode(input: {
+    readonly topic: string
+    readonly records: readonly RecordBytes[]
+  }): Promise<readonly DecodedFields[]>
+  encode(input: EncodingJob): Promise<Uint8Array | { readonly refusal: string }>
+  details(input: SchemaQuestion): Promise<SchemaDetails>
+}
+
+export type RegistryRequest = Parameters<RegistryTransport['send']>[0]
+
+/** The worker's `workerData`. */
+export type TransportFacts = Omit<RegistryTransport, 'send' | 'onFailed'>
+
+export type Job = { readonly name: keyof SchemaJobs; readonly input: unknown }

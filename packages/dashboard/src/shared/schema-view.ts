@@ -1,0 +1,61 @@
+/** The JSON messages about schemas between page and server. */
+
+export const PARTS = ['key', 'value'] as const
+export type Part = (typeof PARTS)[number]
+
+/** One line of JSON, or the reason why the bytes are shown instead. The id is text if it is a GUID. */
+export type DecodedField =
+  | { readonly json: string; readonly schemaId: number | string; readonly schemaType: string }
+  | { readonly json: null; readonly problem: string }
+
+/** A part that names no schema is missing. */
+export type DecodedFields = { readonly [Name in Part]?: DecodedField }
+
+/** The schema that encodes a part's JSON: a version of the topic's subject, or the schema of one of its records. */
+export type Encoding =
+  | { readonly version: number; readonly message: string | null }
+  | { readonly like: { readonly partition: number; readonly offset: number } }
+
+/** A part that is missing or null is sent as it is. */
+export type Encodings = { readonly [Name in Part]?: Encoding | null }
+
+/** A subject with its latest version. */
+export interface SubjectLine {
+  readonly part: Part
+  readonly subject: string
+  readonly version: number
+  readonly schemaType: string
+}
+
+export interface TopicSchemas {
+  readonly subjects: readonly SubjectLine[]
+  /** Why the list may lack a subject. */
+  readonly problem: string | null
+}
+
+export interface SchemaQuestion {
+  readonly topic: string
+  readonly part: Part
+  /** Null: the latest. */
+  readonly version: number | null
+  /** The version to compare with, if any. */
+  readonly base: number | null
+}
+
+/** A `gap` says how many lines are left out. */
+export interface SchemaLine {
+  readonly kind: 'same' | 'added' | 'removed' | 'gap'
+  readonly text: string
+}
+
+export interface SchemaDetails extends SubjectLine {
+  readonly id: number
+  readonly base: number | null
+  /** The newest versions, newest first. */
+  readonly versions: readonly number[]
+  /** The compatibility level; null if the user may not see it. */
+  readonly level: string | null
+  /** One line for each reference. With a base, these and `lines` are differences. */
+  readonly references: readonly SchemaLine[]
+  readonly lines: readonly SchemaLine[]
+}
