@@ -2,7 +2,7 @@
  * Every API, sent by callers with different rights on both wires, gets the verdict that Apache Kafka gave.
  * permissions.systems.test.ts checks that recording against Kafka itself.
  */
-import { apiNames, isServedOn } from '@millrace/protocol'
+import { apiNames, isKafkaApi, isServedOn } from '@millrace/protocol'
 import { startEmbeddedServer } from '@millrace/server'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { freePort } from '../rig/free-port.ts'
@@ -43,7 +43,9 @@ beforeAll(async () => {
 afterAll(() => running.disposeAsync())
 
 it('has a row for every API that a broker or a controller serves', () => {
-  const served = apiNames.filter((api) => isServedOn('broker', api) || isServedOn('controller', api))
+  const served = apiNames
+    .filter(isKafkaApi)
+    .filter((api) => isServedOn('broker', api) || isServedOn('controller', api))
   expect(served.filter((api) => !tableRows.some((row) => row.api === api))).toEqual([])
   const keys = tableRows.map(({ key }) => key)
   expect(new Set(keys).size).toBe(keys.length)

@@ -1,7 +1,15 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { API_LIST_FILE, apiListText } from '../scripts/api-list.ts'
-import { advertisedVersions, apiNameOf, apiNames, apiOf, isServedOn, routeOf } from '../src/apis.ts'
+import {
+  advertisedVersions,
+  apiNameOf,
+  apiNames,
+  isKafkaApi,
+  apiOf,
+  isServedOn,
+  routeOf,
+} from '../src/apis.ts'
 import { NO_RESPONSE, type Handlers } from '../src/handlers.ts'
 
 describe('the list of APIs', () => {
@@ -9,7 +17,9 @@ describe('the list of APIs', () => {
     expect(readFileSync(API_LIST_FILE, 'utf8')).toBe(apiListText())
   })
 
-  const servedNames = apiNames.filter((name) => Object.keys(apiOf(name).servedBy).length > 0)
+  const servedNames = apiNames
+    .filter(isKafkaApi)
+    .filter((name) => Object.keys(apiOf(name).servedBy).length > 0)
 
   it.for(servedNames)('%s has the route that its server needs', (name) => {
     const route = routeOf(name)
@@ -98,7 +108,7 @@ describe('a listener', () => {
 
   it('advertises in the order of the keys what it serves, and nothing else', () => {
     for (const listener of ['broker', 'controller'] as const) {
-      const keys = advertisedVersions(listener).map(({ apiKey }) => apiKey)
+      const keys = advertisedVersions(listener, { withOwnApis: true }).map(({ apiKey }) => apiKey)
       expect(keys).toEqual(keys.toSorted((a, b) => a - b))
       expect(new Set(namesOn(listener))).toEqual(
         new Set(apiNames.filter((name) => isServedOn(listener, name))),

@@ -1,7 +1,7 @@
 /** Messages encoded by Kafka's own generated classes and by franz-go, of every declared API and version. */
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
-import { apiNames, apiOf, type ApiName } from '../../src/apis.ts'
+import { apiNames, isKafkaApi, apiOf, type ApiName } from '../../src/apis.ts'
 import { kafkaCodec } from '../../src/kafka/codec.ts'
 import { KafkaReader } from '../../src/kafka/reader.ts'
 import { KafkaWriter } from '../../src/kafka/writer.ts'
@@ -79,7 +79,7 @@ function expectFields(actual: unknown, expected: unknown, path: string): void {
 describe('messages made by Kafka and franz-go', () => {
   it('cover every declared version of every API', () => {
     const seen = new Set(vectors.map(({ api, version, kind }) => `${api} ${version} ${kind}`))
-    const declared = apiNames.flatMap((api) => {
+    const declared = apiNames.filter(isKafkaApi).flatMap((api) => {
       const { min, max } = apiOf(api).versions
       return Array.from({ length: max - min + 1 }, (_, i) => [
         `${api} ${min + i} request`,
