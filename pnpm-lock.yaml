@@ -474,6 +474,12 @@ importers:
       '@millrace/record':
         specifier: workspace:*
         version: link:../record
+      '@millrace/registry':
+        specifier: workspace:*
+        version: link:../registry
+      '@millrace/schema-formats':
+        specifier: workspace:*
+        version: link:../schema-formats
       '@millrace/schemas':
         specifier: workspace:*
         version: link:../schemas

@@ -13,6 +13,7 @@ const EXIT_CODES = [
   ],
   [ExitCode.failure, 'The command has failed.'],
   [ExitCode.usage, 'The command was called wrongly.'],
+  [ExitCode.noRegistry, 'A `schema` command could not reach the registry, or was denied access.'],
   [EXIT_UNEXPECTED, 'A node has stopped after an unexpected error. Its log has the cause.'],
   ...Object.entries(STOP_EXIT_CODES).map(([signal, code]) => [
     code,

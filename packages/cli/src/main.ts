@@ -1,6 +1,7 @@
 #!/usr/bin/env node
 /** Entry of the command line: answers `--version` itself, leaves everything else to the program. */
 import { dirname } from 'node:path'
+import { maybeExit } from './program/early-exit.ts'
 import { isNodeTooOld, NODE_NEEDED, versionLine } from './version.ts'
 
 const argv = process.argv.slice(2)
@@ -35,4 +36,5 @@ if (isNodeTooOld(process.versions.node)) {
   const { runProgram } = await import('./program/program.ts')
   const exitCode = await runProgram(argv)
   if (exitCode !== 0) process.exitCode = exitCode
+  await maybeExit()
 }

@@ -1,6 +1,6 @@
 /** Loads a format's libraries when they are first needed. */
 import type { SchemaType } from '@millrace/registry'
-import { InvalidSchemaError, type SchemaFormat } from '@millrace/schema-formats'
+import { InvalidSchemaError } from '@millrace/schema-formats'
 import type { FormatTools } from './payload-codec.ts'
 
 /** @throws InvalidSchemaError for a type that only another registry knows */
@@ -8,17 +8,5 @@ export async function toolsOf(type: SchemaType): Promise<FormatTools> {
   if (type === 'AVRO') return (await import('./avro/avro-tools.ts')).avroTools
   if (type === 'PROTOBUF') return (await import('./protobuf/protobuf-tools.ts')).protobufTools
   if (type === 'JSON') return (await import('./json/json-tools.ts')).jsonTools
-  throw unknown(type)
-}
-
-/** @throws InvalidSchemaError for a type that only another registry knows */
-export async function formatOf(type: SchemaType): Promise<SchemaFormat> {
-  if (type === 'AVRO') return (await import('@millrace/schema-formats/avro')).avroFormat
-  if (type === 'PROTOBUF') return (await import('@millrace/schema-formats/protobuf')).protobufFormat
-  if (type === 'JSON') return (await import('@millrace/schema-formats/json')).jsonFormat
-  throw unknown(type)
-}
-
-function unknown(type: string): InvalidSchemaError {
-  return new InvalidSchemaError(`the schema type ${type} is not supported`)
+  throw new InvalidSchemaError(`the schema type ${String(type)} is not supported`)
 }

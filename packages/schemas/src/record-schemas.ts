@@ -100,7 +100,7 @@ export class RecordSchemas {
     const { subject = `${topic}-${part}`, message, signal } = choice
     let stored: SchemaVersion
     try {
-      stored = await this.#api.version(subject, choice.version ?? 'latest', { signal })
+      stored = await this.#api.version(subject, choice.version ?? 'latest', { acceptsDoubt: true, signal })
     } catch (error) {
       const isAbsent =
         isNotFound(error) && (choice.version === undefined || error.errorCode === SUBJECT_NOT_FOUND)

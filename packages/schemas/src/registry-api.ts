@@ -8,7 +8,7 @@ import { HttpTransport } from './http-transport.ts'
 import type { RegistryHttpOptions } from './http-transport.ts'
 import type { LocalSchema } from './payload-codec.ts'
 import { RegistryCalls } from './registry-calls.ts'
-import type { RegistryLimits } from './registry-calls.ts'
+import type { RegistryCallOptions, RegistryLimits } from './registry-calls.ts'
 import { RegistryError } from './registry-error.ts'
 import { clusterTransport } from './registry-transport.ts'
 import type { RegistryCluster } from './registry-transport.ts'
@@ -25,6 +25,7 @@ export interface SchemaVersion extends StoredSchema {
   readonly subject: string
   readonly version: number
   readonly id: number
+  readonly guid?: string
 }
 
 export interface RegistryConfig {
@@ -34,7 +35,7 @@ export interface RegistryConfig {
 }
 
 /** A call's limits, and flags of its query. */
-type With<Flag extends (typeof FLAGS)[number]> = CallOptions & {
+type With<Flag extends (typeof FLAGS)[number]> = Omit<RegistryCallOptions, 'fits'> & {
   readonly [Name in Flag]?: boolean | undefined
 }
 
@@ -46,6 +47,7 @@ const FLAGS = [
   'defaultToGlobal',
   'force',
   'verbose',
+  'showPolicy',
 ] as const
 
 /** Every method throws as `call` does. A subject of null means the whole registry. */
@@ -76,18 +78,18 @@ export class RegistryApi extends RegistryCalls {
     return this.#schemaAt(`/subjects${part(subject)}/versions${part(version)}${queryOf(options)}`, options)
   }
 
-  schema(id: SchemaId, options: CallOptions = {}): Promise<StoredSchema> {
+  schema(id: SchemaId, options: With<never> = {}): Promise<StoredSchema> {
     return this.#schemaAt(`/schemas/${typeof id === 'number' ? 'ids' : 'guids'}${part(id)}`, options)
   }
 
   /** @param schema has `id` and `version` in the mode IMPORT @returns the id */
   async register(
     subject: string,
-    schema: StoredSchema & { readonly id?: number; readonly version?: number },
+    schema: StoredSchema & { readonly id?: number; readonly version?: number; readonly guid?: string },
     options: With<'normalize'> = {},
   ): Promise<number> {
     const path = `/subjects${part(subject)}/versions${queryOf(options)}`
-    const body = { ...bodyOf(schema), id: schema.id, version: schema.version }
+    const body = { ...bodyOf(schema), id: schema.id, version: schema.version, guid: schema.guid }
     return (await this.call<{ id: number }>('POST', path, body, { ...options, fits: hasId })).id
   }
 
@@ -137,7 +139,10 @@ export class RegistryApi extends RegistryCalls {
     )
   }
 
-  config(subject: string | null, options: With<'defaultToGlobal'> = {}): Promise<RegistryConfig> {
+  config(
+    subject: string | null,
+    options: With<'defaultToGlobal' | 'showPolicy'> = {},
+  ): Promise<RegistryConfig> {
     return this.call('GET', `/config${part(subject)}${queryOf(options)}`, undefined, options)
   }
 

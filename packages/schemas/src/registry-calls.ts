@@ -28,10 +28,14 @@ export interface RegistryLimits {
 }
 
 export interface RegistryCallOptions extends CallOptions {
+  /** Does not retry `PROBABLY_EMPTY`, so that topics without schemas stay usable while no controller is active. */
+  readonly acceptsDoubt?: boolean
   /** Whether a successful answer has the expected shape. One that has not counts as a proxy's. */
   readonly fits?: (answer: Record<string, unknown>) => boolean
 }
 
+/** The `error_code` of a broker that knows no schemas, and has no controller to confirm that there are none. */
+export const PROBABLY_EMPTY = 50_090
 export const BACKOFF = { initialMs: 100, maxMs: 2000 } as const
 const MESSAGE_LENGTH_MAX = 8000
 
@@ -70,6 +74,7 @@ export class RegistryCalls {
         return parsed(await this.#send(request, deadlineMs, options.signal), name, options) as T
       } catch (error) {
         if (!(error instanceof RegistryError) || !error.retriable) throw error
+        if (options.acceptsDoubt === true && error.errorCode === PROBABLY_EMPTY) throw error
         this.#transport.onFailed?.(name)
         const hasOther = attempts < addressCount
         const waitMs = hasOther ? 0 : backoffMs(BACKOFF, attempts, rng.u32())

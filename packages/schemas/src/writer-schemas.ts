@@ -12,6 +12,7 @@ import { toolsOf } from './format-tools.ts'
 import type { SchemaId } from './framing.ts'
 import type { PayloadDecoder } from './payload-codec.ts'
 import type { RegistryApi } from './registry-api.ts'
+import { PROBABLY_EMPTY } from './registry-calls.ts'
 import { RegistryError } from './registry-error.ts'
 
 export interface WriterSchema {
@@ -123,7 +124,7 @@ export class WriterSchemas {
     if (this.#isAway() || period.listings >= PERIOD_LISTINGS_MAX) return
     period.listings += 1
     period.listingFailure = null
-    const options = { deleted: true, signal }
+    const options = { deleted: true, acceptsDoubt: true, signal }
     try {
       for (const version of (await this.#api.versions(subject, options)).slice(-LISTED_VERSIONS_MAX)) {
         if (period.listedVersions.has(version)) continue
@@ -143,7 +144,7 @@ export class WriterSchemas {
   ): Promise<WriterSchema | MissingSchema | null> {
     if (this.#isAway()) return this.#outage.failure
     try {
-      const stored = await this.#api.schema(id, { signal })
+      const stored = await this.#api.schema(id, { acceptsDoubt: true, signal })
       const { schemaType } = stored
       const source = await this.#api.sourceOf(stored, { signal })
       return this.#keep(id, { schemaType, source, decode: (await toolsOf(schemaType)).jsonDecoder(source) })
@@ -180,8 +181,9 @@ export class WriterSchemas {
   }
 }
 
-/** Over HTTP, a `ConfigError` means wrong TLS options instead. */
+/** Whether the cluster has no registry, or has never used it. Over HTTP, a `ConfigError` means wrong TLS options. */
 export function lacksRegistry(api: RegistryApi, error: unknown): boolean {
+  if (error instanceof RegistryError) return error.errorCode === PROBABLY_EMPTY
   return error instanceof ConfigError && !api.isOverHttp
 }
 

@@ -2,35 +2,34 @@ import { Option } from 'commander'
 import type { Consumer, GroupReader, IsolationLevel } from '@millrace/consumer-client'
 import { usageError } from '../program/cli-error.ts'
 import { defineCommand } from '../program/command.ts'
-import {
-  addConnectionOptions,
-  type ConnectionOptions,
-  integer,
-  partitionList,
-  separator,
-} from '../options/options.ts'
-import type { Output } from '../terminal/output.ts'
+import { integer, partitionList, separator } from '../options/options.ts'
+import { addRegistryOptions, RAW_HELP, type RecordSchemaOptions } from '../options/registry-options.ts'
 import {
   MESSAGE_FORMATS,
   type MessageFormat,
   MessagePrinter,
+  type RawMessage,
   VALUE_FORMATS,
   type ValueFormat,
 } from '../records/message-printer.ts'
+import { RecordDecoding } from '../records/record-decoding.ts'
 import { parseStartPosition, type StartPosition } from '../records/start-position.ts'
 import { plural } from '../terminal/units.ts'
 
-interface Options extends ConnectionOptions {
+interface Options extends RecordSchemaOptions {
   readonly from: StartPosition
   readonly group?: string
   readonly partitions?: readonly number[]
   readonly max?: number
   readonly exitAtEnd?: true
   readonly isolationLevel: IsolationLevel
-  readonly format: MessageFormat
+  readonly format?: MessageFormat
+  readonly decode?: true
   readonly keySeparator: string
   readonly valueFormat?: ValueFormat
 }
+
+type Write = (messages: readonly RawMessage[]) => Promise<void>
 
 /** Output is written after this many messages, or at the end of a batch. */
 const CHUNK_MESSAGES = 4096
@@ -69,9 +68,10 @@ export default defineCommand<Options>({
           .default('read_committed'),
       )
       .addOption(
-        new Option('--format <format>', 'how to print each record; --output json implies json')
-          .choices([...MESSAGE_FORMATS])
-          .default('value'),
+        new Option(
+          '--format <format>',
+          'how to print each record; --output json implies json (default: value)',
+        ).choices([...MESSAGE_FORMATS]),
       )
       .addOption(
         new Option(
@@ -80,11 +80,16 @@ export default defineCommand<Options>({
         ).choices([...VALUE_FORMATS]),
       )
       .option('--key-separator <text>', 'between key and value with --format key-value', separator, '\t')
-    addConnectionOptions(command)
+      .optionsGroup(
+        'Schemas (records that have one are shown as JSON; JSON output adds the field "decoded"):',
+      )
+      .option('--decode', 'also decode with --format value or key-value in a pipe, where they print bytes')
+      .addOption(new Option('--raw', RAW_HELP).conflicts('decode'))
+    addRegistryOptions(command)
   },
 
   async run({ args: [topic = ''], options, output, signal }) {
-    const format = output.format === 'json' ? 'json' : options.format
+    const format = output.format === 'json' ? 'json' : (options.format ?? 'value')
     if (options.group !== undefined && (options.partitions !== undefined || options.exitAtEnd === true))
       throw usageError(
         'a member of a group cannot choose its partitions or stop at their end',
@@ -100,32 +105,35 @@ export default defineCommand<Options>({
       isTerminal: process.stdout.isTTY,
     })
     const { withConsumer } = await import('../connection/consumer-session.ts')
+    const isForProgram = options.format !== undefined && !process.stdout.isTTY && options.decode !== true
+    const wantsBytes = isForProgram && (format === 'value' || format === 'key-value')
+    using decoding = new RecordDecoding(wantsBytes ? { ...options, raw: true } : options, output)
     let printed = 0
+    const write: Write = async (messages) => {
+      const decode = await decoding.prepare(topic, messages, { hasKeys: format !== 'value' })
+      for (const message of messages) printer.add(message, decode(message))
+      await output.write(printer.take())
+      printed += messages.length
+    }
     try {
-      await withConsumer(
-        options,
-        async (consumer) => {
-          for await (const count of print(consumer, topic, options, printer, output, signal)) printed += count
-        },
-        { group: options.group, isolationLevel: options.isolationLevel },
-      )
+      await withConsumer(options, (consumer) => print(consumer, topic, options, write, signal), {
+        group: options.group,
+        isolationLevel: options.isolationLevel,
+      })
     } finally {
       output.note(plural(printed, 'record'))
     }
   },
 })
 
-/** Yields how many records each chunk of output had. */
-async function* print(
+async function print(
   consumer: Consumer,
   topic: string,
   { from, group, partitions, max = Infinity, exitAtEnd }: Options,
-  printer: MessagePrinter,
-  output: Output,
+  write: Write,
   signal: AbortSignal,
-): AsyncGenerator<number, void> {
-  if (group !== undefined)
-    return yield* printShare(consumer.subscribe(topic, { from, signal }), max, printer, output)
+): Promise<void> {
+  if (group !== undefined) return await printShare(consumer.subscribe(topic, { from, signal }), max, write)
   const reader = consumer.read(topic, {
     from,
     signal,
@@ -136,44 +144,34 @@ async function* print(
   })
   let total = 0
   for await (const batch of reader.batches()) {
-    let count = 0
+    const chunk: RawMessage[] = []
     for (const message of batch) {
-      printer.add(message)
+      chunk.push(message)
       total += 1
-      count += 1
       if (total === max) break
-      if (count === CHUNK_MESSAGES) {
-        await output.write(printer.take())
-        yield count
-        count = 0
-      }
+      if (chunk.length === CHUNK_MESSAGES) await write(chunk.splice(0))
     }
-    await output.write(printer.take())
-    yield count
+    await write(chunk)
     if (total === max) return
   }
 }
 
 /** Consumes as a member of a group and prints the records. Commits only what was printed. */
-async function* printShare(
+async function printShare(
   reader: GroupReader<Buffer | null, Buffer | null>,
   max: number,
-  printer: MessagePrinter,
-  output: Output,
-): AsyncGenerator<number, void> {
+  write: Write,
+): Promise<void> {
   let total = 0
   for await (const batch of reader.batches()) {
-    let count = 0
+    const chunk: RawMessage[] = []
     for (const message of batch) {
-      printer.add(message)
-      count += 1
+      chunk.push(message)
       total += 1
       if (total < max) continue
-      await output.write(printer.take())
-      yield count
+      await write(chunk)
       return await reader.commit(message)
     }
-    await output.write(printer.take())
-    yield count
+    await write(chunk)
   }
 }

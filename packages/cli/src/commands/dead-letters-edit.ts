@@ -1,14 +1,18 @@
+import type { DeadLetter } from '@millrace/consumer-client'
 import { Option } from 'commander'
 import { addTopicOption, type LetterTopicOptions, parsePlace } from '../dead-letters/letter-options.ts'
 import { readValueFile } from '../dead-letters/value-file.ts'
-import { addConnectionOptions, collect, keyValue } from '../options/options.ts'
+import { collect, keyValue } from '../options/options.ts'
+import { addEncodingOptions, addRegistryOptions, type EncodingOptions } from '../options/registry-options.ts'
 import { CliError, usageError } from '../program/cli-error.ts'
 import { defineCommand } from '../program/command.ts'
-import { printedRecord, visibleText } from '../records/record-format.ts'
+import { RecordDecoding } from '../records/record-decoding.ts'
+import { encodersOf, encodeTyped, NO_ENCODERS } from '../records/record-encoding.ts'
+import { printedRecord, readableRecord, visibleText, withDecoded } from '../records/record-format.ts'
 import { AUTO, encodingName } from '../records/text-stream.ts'
-import { plainText } from '../terminal/plain-text.ts'
+import { plainJson, plainText } from '../terminal/plain-text.ts'
 
-interface Options extends LetterTopicOptions {
+interface Options extends LetterTopicOptions, EncodingOptions {
   readonly key?: string
   readonly value?: string
   readonly valueFile?: string
@@ -47,11 +51,12 @@ export default defineCommand<Options>({
       .option('--remove-header <key>', 'leave out a header; repeatable', collect)
       .option('--execute', 'send the message; without this option, only show it')
     addTopicOption(command)
-    addConnectionOptions(command)
+    addEncodingOptions(command)
+    addRegistryOptions(command)
   },
 
-  async run({ args: [group = '', place = ''], options, output }) {
-    const { key, value, valueFile, header, removeHeader, encoding = AUTO } = options
+  async run({ args: [group = '', place = ''], options, output, signal }) {
+    const { key, value, valueFile, header, removeHeader } = options
     if ((key ?? value ?? valueFile ?? header ?? removeHeader) === undefined)
       throw usageError('nothing to change', 'Give --key, --value, --value-file, --header or --remove-header.')
     const { withDeadLetters } = await import('../dead-letters/letter-session.ts')
@@ -65,28 +70,58 @@ export default defineCommand<Options>({
       if (letter.isRedriven || letter.isDiscarded) throw closed
       const missing = removeHeader?.find((name) => !letter.originalHeaders.some((each) => each.key === name))
       if (missing !== undefined) throw usageError(`letter ${place} has no header ${missing}`)
-      const typed = value === undefined ? letter.value : Buffer.from(value)
-      const edited = {
-        key: key === undefined ? letter.key : Buffer.from(key),
-        value: valueFile === undefined ? typed : await readValueFile(valueFile, encoding, letter.value),
-        headers: [
-          ...letter.originalHeaders.filter(
-            (each) => header?.has(each.key) !== true && removeHeader?.includes(each.key) !== true,
-          ),
-          ...[...(header ?? [])].map(([name, text]) => ({ key: name, value: Buffer.from(text) })),
-        ],
-      }
+      const edited = await edit(letter, options, signal)
       const executed = options.execute === true
       if (executed && (await letters.redrive({ at, edit: () => edited })).sent === 0) throw closed
       const record = printedRecord({ ...edited, offset: letter.offset, timestamp: letter.timestamp })
-      output.result({ group, partition: at.partition, ...record, executed }, () =>
-        [
-          `key     ${visibleText(record.key)}`,
-          ...record.headers.map((each) => `header  ${plainText(each.key)}=${visibleText(each.value)}`),
-          `value   ${visibleText(record.value)}`,
-        ].join('\n'),
-      )
+      using decoding = new RecordDecoding(options, output)
+      const decoded = await decoding.decode(letter.failure.origin.topic, edited)
+      const shown = readableRecord(record, decoded)
+      const json = withDecoded(plainJson({ group, partition: at.partition, ...record, executed }), decoded)
+      const lines = [
+        `key     ${visibleText(shown.key)}`,
+        ...shown.headers.map((each) => `header  ${plainText(each.key)}=${visibleText(each.value)}`),
+        `value   ${visibleText(shown.value)}`,
+      ]
+      await output.write(`${output.format === 'json' ? json : lines.join('\n')}\n`)
       output.note(executed ? `sent this message to group ${group}` : 'nothing was sent: add --execute')
     })
   },
 })
+
+async function edit(
+  letter: DeadLetter,
+  options: Options,
+  signal: AbortSignal,
+): Promise<Pick<DeadLetter, 'key' | 'value' | 'headers'>> {
+  const {
+    key,
+    value,
+    valueFile,
+    header = new Map<string, string>(),
+    removeHeader = [],
+    encoding = AUTO,
+  } = options
+  const isTyped = (key ?? value ?? valueFile) !== undefined
+  const encoders = isTyped ? await encodersOf(letter.failure.origin.topic, options, signal) : NO_ENCODERS
+  const removed = new Set([...header.keys(), ...removeHeader])
+  const stored = (part: 'key' | 'value', typed: string | Buffer | undefined): Buffer | null => {
+    if (typed === undefined) return letter[part]
+    const encoder = encoders[part]
+    if (encoder === null) return Buffer.from(typed)
+    // The new bytes begin with their schema's id, and readers would prefer an old id in this header.
+    removed.add(`__${part}_schema_id`)
+    return Buffer.from(
+      encodeTyped(encoder, Buffer.from(typed), (problem, hint) => usageError(`the ${part} ${problem}`, hint)),
+    )
+  }
+  const old = encoders.value === null ? letter.value : null
+  return {
+    key: stored('key', key),
+    value: stored('value', valueFile === undefined ? value : await readValueFile(valueFile, encoding, old)),
+    headers: [
+      ...letter.originalHeaders.filter((each) => !removed.has(each.key)),
+      ...[...header].map(([name, text]) => ({ key: name, value: Buffer.from(text) })),
+    ],
+  }
+}

@@ -1,4 +1,4 @@
-import type { DeadLetters } from '@millrace/consumer-client'
+import type { DeadLetter, DeadLetters } from '@millrace/consumer-client'
 import type { LetterGroup } from '../dead-letters/letter-groups.ts'
 import {
   addLetterOptions,
@@ -7,16 +7,17 @@ import {
   selectionOf,
 } from '../dead-letters/letter-options.ts'
 import { letterJson, letterRow, letterTable } from '../dead-letters/letter-text.ts'
-import { addConnectionOptions, integer } from '../options/options.ts'
+import { integer } from '../options/options.ts'
+import { addRegistryOptions, RAW_HELP, type RecordSchemaOptions } from '../options/registry-options.ts'
 import { usageError } from '../program/cli-error.ts'
 import { defineCommand } from '../program/command.ts'
+import { type DecodedRecord, RecordDecoding } from '../records/record-decoding.ts'
 import { timestampText } from '../records/record-format.ts'
 import type { Output } from '../terminal/output.ts'
-import { plainJson } from '../terminal/plain-text.ts'
 import { table } from '../terminal/table.ts'
 import { formatCount, plural } from '../terminal/units.ts'
 
-interface Options extends LetterOptions {
+interface Options extends LetterOptions, RecordSchemaOptions {
   readonly max?: number
   readonly includeDiscarded?: true
 }
@@ -40,11 +41,12 @@ export default defineCommand<Options>({
         `stop after this many (default: ${ROWS_DEFAULT}; all in JSON, one on each line)`,
         integer(1),
       )
+      .option('--raw', RAW_HELP)
     addLetterOptions(command, 'also list letters that were redriven').option(
       '--include-discarded',
       'also list letters that were discarded',
     )
-    addConnectionOptions(command)
+    addRegistryOptions(command)
   },
 
   async run({ args: [group], options, output }) {
@@ -56,22 +58,29 @@ export default defineCommand<Options>({
       )
     const selection = { ...selectionOf(options), includeDiscarded: options.includeDiscarded }
     const { withDeadLetters } = await import('../dead-letters/letter-session.ts')
-    await withDeadLetters(group, options, output, (letters) =>
-      output.format === 'json'
-        ? printLines(letters.list(selection), options.max ?? Infinity, output)
-        : printTable(letters, letters.list(selection), options, output),
-    )
+    using decoding = new RecordDecoding(options, output)
+    await withDeadLetters(group, options, output, (letters) => {
+      const listing = decodeEach(letters.list(selection), decoding)
+      return output.format === 'json'
+        ? printLines(listing, options.max ?? Infinity, output)
+        : printTable(letters, listing, options, output)
+    })
   },
 })
 
-type Listing = ReturnType<DeadLetters['list']>
+type Listing = AsyncIterable<[DeadLetter, DecodedRecord]>
+
+async function* decodeEach(letters: AsyncIterable<DeadLetter>, decoding: RecordDecoding): Listing {
+  for await (const letter of letters)
+    yield [letter, await decoding.decode(letter.failure.origin.topic, letter)]
+}
 
 async function printLines(listing: Listing, max: number, output: Output): Promise<void> {
   let count = 0
   let chunk = ''
   try {
-    for await (const letter of listing) {
-      chunk += `${plainJson(letterJson(letter))}\n`
+    for await (const [letter, decoded] of listing) {
+      chunk += `${letterJson(letter, decoded)}\n`
       if (++count >= max) break
       if (chunk.length < 65_536) continue
       await output.write(chunk)
@@ -90,7 +99,7 @@ async function printTable(
 ): Promise<void> {
   const { max = ROWS_DEFAULT } = options
   const rows: string[][] = []
-  for await (const letter of listing) if (rows.push(letterRow(letter)) > max) break
+  for await (const [letter, decoded] of listing) if (rows.push(letterRow(letter, decoded)) > max) break
   if (rows.length > 0) output.result(null, () => letterTable(rows.slice(0, max)))
   if (rows.length > max)
     output.note(`these are the first ${plural(max, 'letter')}: raise --max, or add a filter`)

@@ -1,12 +1,14 @@
-import { addConnectionOptions, type ConnectionOptions, integer } from '../options/options.ts'
+import { integer } from '../options/options.ts'
+import { addRegistryOptions, RAW_HELP, type RecordSchemaOptions } from '../options/registry-options.ts'
 import { usageError } from '../program/cli-error.ts'
 import { defineCommand } from '../program/command.ts'
-import { MessagePrinter } from '../records/message-printer.ts'
+import { MessagePrinter, type RawMessage } from '../records/message-printer.ts'
+import { RecordDecoding } from '../records/record-decoding.ts'
 import { parseStartPosition, type StartPosition } from '../records/start-position.ts'
 import { ProgressBar } from '../terminal/progress-bar.ts'
 import { formatCount, plural } from '../terminal/units.ts'
 
-interface Options extends ConnectionOptions {
+interface Options extends RecordSchemaOptions {
   readonly from?: StartPosition
   readonly partition?: number
   readonly max: number
@@ -34,7 +36,8 @@ export default defineCommand<Options>({
       )
       .option('--partition <number>', 'only this partition', integer(0, 0x7fffffff))
       .option('--max <count>', 'stop after this many matches', integer(1, MATCHES_MAX), 100)
-    addConnectionOptions(command)
+      .option('--raw', RAW_HELP)
+    addRegistryOptions(command)
   },
 
   async run({ args: [topic = '', filter = ''], options, output, signal }) {
@@ -56,7 +59,14 @@ export default defineCommand<Options>({
       valueFormat: 'string',
       isTerminal: process.stdout.isTTY,
     })
+    using decoding = new RecordDecoding(options, output)
+    const schemas = await decoding.schemas()
     using bar = new ProgressBar('searching', output.format === 'text')
+    const print = async (message: RawMessage): Promise<void> => {
+      printer.add(message, await decoding.decode(topic, message))
+      bar.clear()
+      await output.write(printer.take())
+    }
     let [matches, searched] = [0, 0]
     let written = Promise.resolve()
     let isCut: boolean
@@ -64,7 +74,7 @@ export default defineCommand<Options>({
       isCut = await withAdmin(options, (admin) =>
         withConsumer(options, (consumer) =>
           findRecords(
-            { admin, consumer },
+            { admin, consumer, schemas },
             {
               topic,
               filter,
@@ -74,9 +84,8 @@ export default defineCommand<Options>({
               limit: options.max,
               onMatch(record) {
                 matches += 1
-                printer.add({ ...record, topic, headers: [...record.headers] })
-                const line = printer.take()
-                written = written.then(() => (bar.clear(), output.write(line)))
+                const message = { ...record, topic, headers: [...record.headers] }
+                written = written.then(() => print(message))
               },
               onProgress(fraction, records) {
                 searched = records

@@ -1,12 +1,14 @@
 import { usageError } from '../program/cli-error.ts'
 import { defineCommand } from '../program/command.ts'
-import { addConnectionOptions, integer, keyValue, separator } from '../options/options.ts'
+import { integer, keyValue, separator } from '../options/options.ts'
+import { addEncodingOptions, addRegistryOptions, type EncodingOptions } from '../options/registry-options.ts'
 import { addProducerOptions, type ProducerCommandOptions } from '../connection/producer-session.ts'
+import { encodersOf } from '../records/record-encoding.ts'
 import { type InputOptions, RECORD_BYTES_MAX, RecordInput } from '../records/record-input.ts'
 import { encodingName } from '../records/text-stream.ts'
 import { formatBytes, formatCount, plural } from '../terminal/units.ts'
 
-interface Options extends ProducerCommandOptions, InputOptions {}
+interface Options extends ProducerCommandOptions, InputOptions, EncodingOptions {}
 
 /** Below this number of records no rate is shown, because it would mostly measure the time to connect. */
 const RATE_RECORDS_MIN = 1000
@@ -41,7 +43,8 @@ export default defineCommand<Options>({
       )
       .option('--partition <number>', 'send everything to this partition', integer(0, 0x7fffffff))
     addProducerOptions(command)
-    addConnectionOptions(command)
+    addEncodingOptions(command)
+    addRegistryOptions(command)
   },
 
   async run({ args: [topic = ''], options, output, signal }) {
@@ -62,6 +65,7 @@ export default defineCommand<Options>({
     const input = new RecordInput(options, (remark) => output.note(remark))
     let startedMs = 0
     const result = await withProducer(options, RECORD_BYTES_MAX, async (producer) => {
+      input.encodeWith(await encodersOf(topic, options, signal))
       await input.check(signal)
       startedMs = performance.now()
       return await producer.sendMany(topic, input.records(), { signal })

@@ -22,6 +22,8 @@ export interface Property {
   readonly origin: string
 }
 
+export type PropertyView = Pick<ClientProperties, 'find' | 'value' | 'isEmpty'>
+
 export class ClientProperties {
   /** The variables first, then the file. */
   readonly #sources: readonly ReadonlyMap<string, Property>[]
@@ -62,6 +64,15 @@ export class ClientProperties {
   isEmpty(key: string): boolean {
     const [property] = this.#all([key])
     return property !== undefined && this.#resolved(property).value === ''
+  }
+
+  /** The keys with this prefix, under their names without it. */
+  below(prefix: string): PropertyView {
+    return {
+      find: (...keys) => this.find(...keys.map((key) => prefix + key)),
+      value: (...keys) => this.value(...keys.map((key) => prefix + key)),
+      isEmpty: (key) => this.isEmpty(prefix + key),
+    }
   }
 
   hasAny(prefix: string): boolean {

@@ -1,10 +1,10 @@
 /** The clients' `tls` option from `ssl.*`. librdkafka's keys win over Java's stores, so one file can serve both kinds of tools. */
 import type { TlsOptions } from '@millrace/client'
 import { storeFormat } from '@millrace/credentials/node'
-import { type ClientProperties, configError, oneOf, readNamedFile } from './client-properties.ts'
+import { type PropertyView, configError, oneOf, readNamedFile } from './client-properties.ts'
 
 /** @throws CliError */
-export function tlsSettings(properties: ClientProperties): TlsOptions {
+export function tlsSettings(properties: PropertyView): TlsOptions {
   const verifies = properties.find('enable.ssl.certificate.verification')
   return {
     ...authorities(properties),
@@ -15,13 +15,13 @@ export function tlsSettings(properties: ClientProperties): TlsOptions {
   }
 }
 
-function checksHostname(properties: ClientProperties): boolean {
+function checksHostname(properties: PropertyView): boolean {
   const key = 'ssl.endpoint.identification.algorithm'
   const algorithm = properties.find(key)
   return algorithm === undefined ? !properties.isEmpty(key) : oneOf(algorithm, ['https', 'none']) === 'https'
 }
 
-function authorities(properties: ClientProperties): Pick<TlsOptions, 'ca' | 'caPassphrase'> {
+function authorities(properties: PropertyView): Pick<TlsOptions, 'ca' | 'caPassphrase'> {
   const ca = pathOrPem(properties, 'ssl.ca.location', 'ssl.ca.pem', 'ssl.truststore.certificates')
   if (ca !== undefined) return { ca: ca === 'probe' ? undefined : ca }
   const store = properties.find('ssl.truststore.location')
@@ -30,7 +30,7 @@ function authorities(properties: ClientProperties): Pick<TlsOptions, 'ca' | 'caP
 }
 
 function identity(
-  properties: ClientProperties,
+  properties: PropertyView,
 ): Pick<TlsOptions, 'cert' | 'key' | 'pfx' | 'passphrase' | 'keyPassphrase'> {
   const cert = pathOrPem(
     properties,
@@ -50,7 +50,7 @@ function identity(
   return { pfx: store.value, passphrase: storePassword, keyPassphrase }
 }
 
-function pathOrPem(properties: ClientProperties, ...keys: readonly string[]): string | undefined {
+function pathOrPem(properties: PropertyView, ...keys: readonly string[]): string | undefined {
   const found = properties.find(...keys)
   if (found === undefined || !found.value.includes('-----BEGIN') || found.value.includes('-----END'))
     return found?.value

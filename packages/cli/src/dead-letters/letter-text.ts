@@ -1,7 +1,14 @@
 /** Dead letters and plans as they are printed. Whatever comes from a record is escaped. Pure. */
 import type { DeadLetter, DiscardPlan, RedrivePlan } from '@millrace/consumer-client'
-import { printedRecord, timestampText, visibleText } from '../records/record-format.ts'
-import { plainLines, plainText } from '../terminal/plain-text.ts'
+import type { DecodedRecord } from '../records/record-decoding.ts'
+import {
+  printedRecord,
+  readableRecord,
+  timestampText,
+  visibleText,
+  withDecoded,
+} from '../records/record-format.ts'
+import { plainJson, plainLines, plainText } from '../terminal/plain-text.ts'
 import { table } from '../terminal/table.ts'
 import { formatCount, plural } from '../terminal/units.ts'
 import { errorText, placeText } from './letter-options.ts'
@@ -12,20 +19,23 @@ const PLAN_ERRORS_MAX = 10
 const ERROR_COLUMNS = [{ title: 'LETTERS', align: 'right' }, { title: 'SOURCE' }, { title: 'ERROR' }] as const
 
 /** `key`, `value` and `headers` are the original record's, in the form that `consume` prints. */
-export function letterJson(letter: DeadLetter): object {
+export function letterJson(letter: DeadLetter, decoded: DecodedRecord): string {
   const { topic, partition, isRedriven, isDiscarded, failure } = letter
-  return { topic, partition, ...original(letter), isRedriven, isDiscarded, failure }
+  return withDecoded(
+    plainJson({ topic, partition, ...original(letter), isRedriven, isDiscarded, failure }),
+    decoded,
+  )
 }
 
 /** A row of `letterTable`. It does not keep the letter's batch in memory. */
-export function letterRow(letter: DeadLetter): string[] {
+export function letterRow(letter: DeadLetter, decoded: DecodedRecord): string[] {
   const { failure } = letter
   return [
     placeText(letter),
     timestampText(letter.timestamp).replace(/\.\d+Z$/, 'Z'),
     stateOf(letter),
     originText(letter),
-    shortened(visibleText(original(letter).key), KEY_CHARACTERS_MAX),
+    shortened(visibleText(readableRecord(original(letter), decoded).key), KEY_CHARACTERS_MAX),
     shortened(errorText(failure), ERROR_CHARACTERS_MAX),
   ]
 }
@@ -37,9 +47,9 @@ export function letterTable(rows: readonly (readonly string[])[]): string {
   )
 }
 
-export function letterText(letter: DeadLetter): string {
+export function letterText(letter: DeadLetter, decoded: DecodedRecord): string {
   const { failure } = letter
-  const { key, value, headers } = original(letter)
+  const { key, value, headers } = readableRecord(original(letter), decoded)
   const written = failure.timestamp === null ? '' : `, written ${timestampText(failure.timestamp)}`
   const fields: (readonly [name: string, text: string])[] = [
     ['letter', `${placeText(letter)} of ${letter.topic}, ${stateOf(letter)}`],

@@ -46,9 +46,7 @@ export function addConnectionOptions(command: Command): Command {
 
 /** Adds what the file and the variables say to the command's options. @throws CliError */
 async function applySettings(command: Command): Promise<void> {
-  // Include the parents' options, because `millrace broker` captures the --config of `millrace broker list`.
-  const { config, commandConfig } = command.optsWithGlobals<{ config?: unknown; commandConfig?: string }>()
-  const file = typeof config === 'string' ? config : commandConfig || undefined
+  const file = settingsFileOf(command)
   const variables = securityVariables()
   if (file === undefined && variables.length === 0) return
   if (file !== undefined && file === process.env['MILLRACE_COMMAND_CONFIG'] && !existsSync(file)) {
@@ -66,6 +64,12 @@ async function applySettings(command: Command): Promise<void> {
   // meant for the cluster that the file names.
   if (bootstrap !== undefined && command.getOptionValueSource('bootstrap') !== 'cli')
     command.setOptionValue('bootstrap', bootstrap)
+}
+
+export function settingsFileOf(command: Command): string | undefined {
+  // Include the parents' options, because `millrace broker` captures the --config of `millrace broker list`.
+  const { config, commandConfig } = command.optsWithGlobals<{ config?: unknown; commandConfig?: string }>()
+  return typeof config === 'string' ? config : commandConfig || undefined
 }
 
 /** The names and values of the variables for a client's TLS and login. */

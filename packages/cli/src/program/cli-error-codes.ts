@@ -29,8 +29,21 @@ export const CLI_ERROR_CODES = {
   DEV_NODE_FAILED: ['A node of `millrace dev` does not start.', 'Read its output in the message.'],
   DEV_NOT_READY: ['The brokers of `millrace dev` were not ready in time.', "Read the nodes' logs."],
   EMPTY: ['The topic to measure has no records.', 'Write some with `millrace perf produce`.'],
-  FILE: ["A file can't be read.", 'Check its path and permissions.'],
+  FILE: ["A file can't be read or written.", 'Check its path and permissions.'],
+  IMPORT_CONFLICT: [
+    'An id or version means different schemas in the two registries.',
+    'Import into an empty registry.',
+  ],
+  IMPORT_MODE_LEFT: [
+    "An import could not restore the registry's mode.",
+    'Set it with `millrace schema config --mode`.',
+  ],
+  INCOMPATIBLE_SCHEMA: [
+    "A schema breaks its subject's compatibility level.",
+    'Change it as the message suggests.',
+  ],
   INVALID_FILE: ['A file has the wrong form or encoding.', 'Correct what the message names.'],
+  INVALID_SCHEMA: ['A schema is invalid, or an import is missing.', 'Correct what the message names.'],
   LAST_VOTER: ["The only voter can't be removed.", 'Add another voter first.'],
   MAY_BE_ALIVE: [
     'The transaction to abort may still be running.',
@@ -61,10 +74,12 @@ export const CLI_ERROR_CODES = {
     'Records of a latency measurement did not arrive in time.',
     'Check the cluster, or lower the rate.',
   ],
+  REGISTRY_DENIED: ['The schema registry refuses the login or the call.', 'Check the login and its ACLs.'],
   RETRY_TOPICS_OVERLAP: [
     "The ACLs would overlap with those for another group's retry topics. Nothing was changed.",
     'Follow the hint, and repeat the command.',
   ],
+  SCHEMA_NOT_FOUND: ['There is no such subject, version or id.', 'See `millrace schema list --deleted`.'],
   SECRETS_UNWRITABLE: ["The generated secrets can't be stored.", 'Choose a folder that you may write to.'],
   TOO_FEW_BROKERS: ['A topic has more replicas than there would be brokers left.', 'Add a broker first.'],
   UNKNOWN_ENDPOINT: ["The quorum does not know the new voter's address.", 'Name it, as the hint shows.'],

@@ -185,6 +185,58 @@ export const commandTable: readonly (CommandEntry | CommandGroup | CommandFamily
     ],
   },
   {
+    name: 'schema',
+    summary: 'register, check and look at schemas',
+    examples: ['millrace schema list', 'millrace schema check src/topics.ts'],
+    commands: [
+      {
+        name: 'list',
+        summary: 'list the subjects',
+        load: () => import('../commands/schema-list.ts'),
+      },
+      {
+        name: 'show',
+        summary: 'print a schema',
+        load: () => import('../commands/schema-show.ts'),
+      },
+      {
+        name: 'diff',
+        summary: 'compare two versions, or a version and a file',
+        load: () => import('../commands/schema-diff.ts'),
+      },
+      {
+        name: 'register',
+        summary: 'register schema files, or the topics that a module exports',
+        load: () => import('../commands/schema-register.ts'),
+      },
+      {
+        name: 'check',
+        summary: 'fail if a change would break readers; for CI',
+        load: () => import('../commands/schema-check.ts'),
+      },
+      {
+        name: 'config',
+        summary: 'show or set the compatibility level, policy and mode',
+        load: () => import('../commands/schema-config.ts'),
+      },
+      {
+        name: 'delete',
+        summary: 'delete a version or a subject',
+        load: () => import('../commands/schema-delete.ts'),
+      },
+      {
+        name: 'import',
+        summary: 'copy another registry, with its ids',
+        load: () => import('../commands/schema-import.ts'),
+      },
+      {
+        name: 'types',
+        summary: 'write TypeScript for subjects',
+        load: () => import('../commands/schema-types.ts'),
+      },
+    ],
+  },
+  {
     name: 'produce',
     summary: 'send lines of a file or of standard input as records',
     load: () => import('../commands/produce.ts'),

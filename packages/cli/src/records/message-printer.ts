@@ -2,7 +2,15 @@
 import type { Message } from '@millrace/consumer-client'
 import { plainJson, plainLines, plainText } from '../terminal/plain-text.ts'
 import { compactJson } from './json-text.ts'
-import { type PrintedRecord, printedRecord, timestampText, visibleText } from './record-format.ts'
+import { type DecodedRecord, NOT_DECODED } from './record-decoding.ts'
+import {
+  type PrintedRecord,
+  printedRecord,
+  readableRecord,
+  timestampText,
+  visibleText,
+  withDecoded,
+} from './record-format.ts'
 
 export const MESSAGE_FORMATS = ['value', 'key-value', 'full', 'json'] as const
 /**
@@ -31,7 +39,7 @@ export type RawMessage = Pick<
 const NEWLINE = Buffer.from('\n')
 const NULL = Buffer.from('null')
 
-type Append = (message: RawMessage, into: Buffer[]) => void
+type Append = (message: RawMessage, decoded: DecodedRecord, into: Buffer[]) => void
 
 export class MessagePrinter {
   readonly #append: Append
@@ -41,8 +49,8 @@ export class MessagePrinter {
     this.#append = appendAs(options)
   }
 
-  add(message: RawMessage): void {
-    this.#append(message, this.#parts)
+  add(message: RawMessage, decoded: DecodedRecord = NOT_DECODED): void {
+    this.#append(message, decoded, this.#parts)
     this.#parts.push(NEWLINE)
   }
 
@@ -56,26 +64,28 @@ export class MessagePrinter {
 
 function appendAs({ format, keySeparator, valueFormat, isTerminal }: PrinterOptions): Append {
   const separator = Buffer.from(keySeparator)
-  const shown = (bytes: Buffer | null): Buffer => {
+  const shown = (bytes: Buffer | null, decoded: DecodedRecord['value']): Buffer => {
     if (bytes === null) return NULL
+    if (decoded !== null && decoded.json !== null) return Buffer.from(plainText(decoded.json))
     return isTerminal ? Buffer.from(plainLines(bytes.toString())) : bytes
   }
   switch (format) {
     case 'value':
-      return ({ value }, into) => into.push(shown(value))
+      return ({ value }, decoded, into) => into.push(shown(value, decoded.value))
     case 'key-value':
-      return ({ key, value }, into) => into.push(shown(key), separator, shown(value))
+      return ({ key, value }, decoded, into) =>
+        into.push(shown(key, decoded.key), separator, shown(value, decoded.value))
     case 'full':
-      return (message, into) => into.push(Buffer.from(fullLine(message)))
+      return (message, decoded, into) => into.push(Buffer.from(fullLine(message, decoded)))
     case 'json': {
       const line = valueFormat === 'json' ? jsonValueLine : jsonLine
-      return (message, into) => into.push(Buffer.from(line(message)))
+      return (message, decoded, into) => into.push(Buffer.from(withDecoded(line(message), decoded)))
     }
   }
 }
 
-function fullLine(message: RawMessage): string {
-  const { key, value, headers, timestamp } = printedRecord(message)
+function fullLine(message: RawMessage, decoded: DecodedRecord): string {
+  const { key, value, headers, timestamp } = readableRecord(printedRecord(message), decoded)
   const place = `${message.topic}-${message.partition} @ ${message.offset}`
   const shown = headers.map((header) => `${plainText(header.key)}=${visibleText(header.value)}`)
   const fields = [place, timestampText(timestamp), `key=${visibleText(key)}`, `value=${visibleText(value)}`]

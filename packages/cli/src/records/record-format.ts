@@ -5,7 +5,8 @@
 import { isUtf8 } from 'node:buffer'
 
 import { asBuffer } from '@millrace/base'
-import { plainText } from '../terminal/plain-text.ts'
+import { plainJson, plainText } from '../terminal/plain-text.ts'
+import type { DecodedRecord } from './record-decoding.ts'
 
 export type JsonBytes = string | { readonly base64: string } | null
 
@@ -38,6 +39,24 @@ export function printedRecord({ offset, timestamp, key, value, headers }: Record
     value: jsonBytes(value),
     headers: Array.from(headers, (header) => ({ key: header.key, value: jsonBytes(header.value) })),
   }
+}
+
+/** The record for people: a part with a schema is its JSON. */
+export function readableRecord(record: PrintedRecord, { key, value }: DecodedRecord): PrintedRecord {
+  if (key === null && value === null) return record
+  return { ...record, key: key?.json ?? record.key, value: value?.json ?? record.value }
+}
+
+/** Adds the field `decoded` to a JSON object if the record has a schema. It is added as text, to keep all digits. */
+export function withDecoded(object: string, decoded: DecodedRecord): string {
+  if (decoded.key === null && decoded.value === null) return object
+  const fields = (['key', 'value'] as const).flatMap((name) => {
+    const part = decoded[name]
+    if (part === null) return []
+    if (part.json === null) return `"${name}Problem":${plainJson(part.problem)}`
+    return `"${name}":${plainText(part.json)},"${name}SchemaId":${plainJson(part.schemaId)}`
+  })
+  return `${object.slice(0, -1)},"decoded":{${fields.join(',')}}}`
 }
 
 function jsonBytes(bytes: Uint8Array | null): JsonBytes {

@@ -9,6 +9,7 @@ import { withoutUtf8Mark } from '@millrace/base'
 import { CliError } from '../program/cli-error.ts'
 import { formatBytes } from '../terminal/units.ts'
 import { CARRIAGE_RETURN, lines, NEWLINE } from './line-reader.ts'
+import { NO_ENCODERS, type RecordEncoders } from './record-encoding.ts'
 import { badLine, type LineParser, lineParser, type LineRecord, notTextLine } from './record-line.ts'
 import { AUTO, BINARY, NO_CHARACTER, utf8Stream } from './text-stream.ts'
 
@@ -37,7 +38,7 @@ interface Pass {
 export class RecordInput {
   readonly #options: InputOptions
   readonly #remark: (text: string) => void
-  readonly #parse: LineParser
+  #parse: LineParser
   readonly #encoding: string
   readonly #remarked = new Set<string>()
   #stream: Readable | null = null
@@ -49,11 +50,25 @@ export class RecordInput {
 
   /** @param remark called with warnings that don't stop the command */
   constructor(options: InputOptions, remark: (text: string) => void) {
-    const { keySeparator = null, json = false, null: nullText = null, encoding = AUTO } = options
     this.#options = options
     this.#remark = remark
-    this.#encoding = encoding
-    this.#parse = lineParser({
+    this.#encoding = options.encoding ?? AUTO
+    this.#parse = this.#parserWith(NO_ENCODERS)
+  }
+
+  encodeWith(encoders: RecordEncoders): void {
+    this.#parse = this.#parserWith(encoders)
+    for (const part of ['key', 'value'] as const) {
+      const encoder = encoders[part]
+      if (encoder !== null)
+        this.#remark(`the schema for ${part}s is ${encoder.subject} version ${encoder.version}`)
+    }
+  }
+
+  #parserWith(encoders: RecordEncoders): LineParser {
+    const { keySeparator = null, json = false, null: nullText = null } = this.#options
+    return lineParser({
+      encoders,
       keySeparator,
       json,
       nullText,

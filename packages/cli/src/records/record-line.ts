@@ -7,6 +7,7 @@ import { looksLikeSeconds, nearestName, notUtf8 } from '@millrace/base'
 import { CliError } from '../program/cli-error.ts'
 import { compactJson, elements, members } from './json-text.ts'
 import { parseMoment } from './moment.ts'
+import { encodeFirst, encodeTyped, NO_ENCODERS, type RecordEncoders } from './record-encoding.ts'
 import type { JsonBytes } from './record-format.ts'
 
 export interface LineRecord {
@@ -24,6 +25,7 @@ export interface LineFormat {
   readonly nullText: string | null
   /** Each line is a JSON object with `value` and, as wanted, `key`, `headers`, `partition`, `timestamp`. */
   readonly json: boolean
+  readonly encoders?: RecordEncoders
   /** Called for each JSON field that is not a record field. */
   readonly onUnknownField?: (name: string, lineNumber: number) => void
 }
@@ -35,19 +37,35 @@ export interface LineFormat {
 export type LineParser = (line: Buffer, lineNumber: number) => LineRecord | null
 
 export function lineParser(format: LineFormat): LineParser {
-  if (format.json) return (line, lineNumber) => jsonRecord(line, lineNumber, format.onUnknownField)
+  if (format.json) return (line, lineNumber) => jsonRecord(line, lineNumber, format)
+  const { encoders = NO_ENCODERS } = format
   const separator = format.keySeparator === null ? null : Buffer.from(format.keySeparator)
   const nullBytes = format.nullText === null ? null : Buffer.from(format.nullText)
-  const orNull = (bytes: Buffer): Buffer | null => (nullBytes?.equals(bytes) === true ? null : bytes)
-  if (separator === null) return (line) => ({ key: null, value: orNull(line) })
+  const stored = (part: keyof RecordEncoders, bytes: Buffer, lineNumber: number): Uint8Array | null => {
+    if (nullBytes?.equals(bytes) === true) return null
+    const encoder = encoders[part]
+    return encoder === null ? bytes : encodeTyped(encoder, bytes, misfit(part, lineNumber))
+  }
+  if (separator === null) {
+    const skipsBlank = encoders.value !== null && format.nullText !== ''
+    return (line, lineNumber) =>
+      skipsBlank && isBlank(line) ? null : { key: null, value: stored('value', line, lineNumber) }
+  }
   return (line, lineNumber) => {
     if (isBlank(line)) return null
     const at = line.indexOf(separator)
     if (at < 0) {
       throw badLine(lineNumber, `has no key separator ${JSON.stringify(format.keySeparator)}`)
     }
-    return { key: orNull(line.subarray(0, at)), value: orNull(line.subarray(at + separator.length)) }
+    return {
+      key: stored('key', line.subarray(0, at), lineNumber),
+      value: stored('value', line.subarray(at + separator.length), lineNumber),
+    }
   }
+}
+
+function misfit(part: string, lineNumber: number): (problem: string, hint: string) => CliError {
+  return (problem, hint) => badLine(lineNumber, `has a ${part} that ${problem}`, hint)
 }
 
 /** Editors and shells often leave blank lines at the end of a file. */
@@ -61,7 +79,7 @@ const FIELDS = ['value', 'key', 'headers', 'partition', 'timestamp', 'topic', 'o
 function jsonRecord(
   line: Buffer,
   lineNumber: number,
-  onUnknownField: LineFormat['onUnknownField'],
+  { onUnknownField, encoders = NO_ENCODERS }: LineFormat,
 ): LineRecord | null {
   if (isBlank(line)) return null
   const text = textOf(line, lineNumber)
@@ -75,7 +93,7 @@ function jsonRecord(
     written.set(name, value)
   }
   for (const name of written.keys()) {
-    if ((FIELDS as readonly string[]).includes(name)) continue
+    if ((FIELDS as readonly string[]).includes(name) || name === 'decoded') continue
     const meant = nearestName(name, FIELDS)
     if (meant !== null && !written.has(meant)) {
       throw badLine(lineNumber, `has a field ${JSON.stringify(name)}: is it "${meant}"?`)
@@ -86,9 +104,19 @@ function jsonRecord(
   if (value === undefined) throw badLine(lineNumber, 'is not an object with a "value"', VALUE_HINT)
   // `consume` prints -1 for a record without a timestamp.
   const hasTimestamp = timestamp !== undefined && timestamp !== -1
+  const stored = (part: keyof RecordEncoders, given: unknown): LineRecord['value'] => {
+    const bytes = bytesOf(given, written.get(part) ?? '', part, lineNumber)
+    const encoder = encoders[part]
+    if (encoder === null || typeof bytes !== 'string') return bytes
+    if (typeof given !== 'string') return encodeFirst(encoder, [bytes], misfit(part, lineNumber))
+    // In a line from `consume`, a string is the record's bytes.
+    if (written.has('offset') || given.startsWith('\0')) return bytes
+    const forms = [...(/^\s*[[{]/.test(given) ? [given] : []), JSON.stringify(given)]
+    return encodeFirst(encoder, forms, misfit(part, lineNumber))
+  }
   return {
-    key: bytesOf(key, written.get('key') ?? '', 'key', lineNumber),
-    value: bytesOf(value, written.get('value')!, 'value', lineNumber),
+    key: stored('key', key),
+    value: stored('value', value),
     headers: headersOf(headers, written.get('headers') ?? '[]', lineNumber),
     ...(partition === undefined ? {} : { partition: wholeNumber(partition, 'partition', lineNumber) }),
     ...(hasTimestamp ? { timestamp: timestampOf(timestamp, lineNumber) } : {}),

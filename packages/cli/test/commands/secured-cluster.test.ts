@@ -271,3 +271,20 @@ test('a client whose password has changed is told so at its next login', async (
     message: expect.stringContaining('has worked before'),
   })
 })
+
+test("schemas need the cluster's login, and no rights beyond those for their topic", async () => {
+  await succeeds('topic create typed --partitions 1')
+  const schema = fileWith('typed-value.avsc', '"string"')
+  await succeeds(`schema register ${schema}`)
+  const password = await succeeds('user add typist --generate')
+  const file = fileWith(
+    'typist',
+    `sasl.mechanism=SCRAM-SHA-512\nsasl.username=typist\nsasl.password=${password}`,
+  )
+  const typist = (line: string) => callCli([...line.split(' '), '--bootstrap', bootstrap, '--config', file])
+  expect(await typist(`schema check ${schema} --allow-new`)).toMatchObject({ code: 3 })
+  await succeeds('acl add typist --producer --consumer --topic typed --group typists')
+  expect(await typist(`schema check ${fileWith('typed-value.avsc', '"bytes"')}`)).toMatchObject({ code: 0 })
+  expect(await typist(`produce typed --file ${fileWith('word', 'hello\n')}`)).toMatchObject({ code: 0 })
+  expect(await typist('consume typed --max 1')).toMatchObject({ stdout: '"hello"\n' })
+})

@@ -1,0 +1,60 @@
+import { withRegistry } from '../connection/registry-connection.ts'
+import { addRegistryOptions, type RegistryOptions } from '../options/registry-options.ts'
+import { defineCommand } from '../program/command.ts'
+import { usageError } from '../program/cli-error.ts'
+import { orNull } from '../schemas/registry-reads.ts'
+import { someName, versionOf, versionText } from '../schemas/schema-options.ts'
+import { confirm, isInteractive } from '../terminal/confirm.ts'
+import { plainText } from '../terminal/plain-text.ts'
+
+interface Options extends RegistryOptions {
+  readonly permanent?: true
+  readonly yes?: true
+}
+
+export default defineCommand<Options>({
+  examples: [
+    'millrace schema delete orders-value 3',
+    'millrace schema delete orders-value --permanent --yes',
+  ],
+
+  configure(command) {
+    command
+      .argument('<subject>', 'the whole name, such as orders-value', someName)
+      .argument('[version]', 'a number, or latest (default: all versions)', versionText)
+      .option('--permanent', "also forget the schema, so that its records can't be decoded any more")
+      .option('-y, --yes', 'do not ask for confirmation; outside a terminal only --permanent needs it')
+    addRegistryOptions(command)
+  },
+
+  async run({ args: [subject = '', given], options, output, signal }) {
+    const permanent = options.permanent === true
+    if (permanent && options.yes !== true && !isInteractive())
+      throw usageError(
+        "after --permanent, records with these schemas can't be decoded",
+        'Add --yes to accept that.',
+      )
+    const versions = await withRegistry(options, async (api) => {
+      const wanted = given === undefined ? null : versionOf(given)
+      const version = wanted === 'latest' ? (await api.version(subject, wanted)).version : wanted
+      if (options.yes !== true && isInteractive()) {
+        const what = `${version === null ? 'all versions' : `version ${version}`} of ${plainText(subject)}`
+        const question = permanent
+          ? `Delete ${what} for good? Its records can't be decoded afterwards.`
+          : `Delete ${what}?`
+        await confirm(question, usageError('nothing was deleted'), signal)
+      }
+      const remove = async (flags: { permanent?: boolean }): Promise<number[]> =>
+        version === null
+          ? await api.deleteSubject(subject, flags)
+          : [await api.deleteVersion(subject, version, flags)]
+      // A registry wants the soft deletion first, and answers 404 if that is done already.
+      if (permanent) await orNull(remove({}))
+      return await remove({ permanent })
+    })
+    const what = `${subject} ${versions.length === 1 ? 'version' : 'versions'} ${versions.join(', ')}`
+    output.result({ subject, versions, permanent }, () =>
+      plainText(permanent ? `deleted ${what} for good` : `deleted ${what}; existing records stay readable`),
+    )
+  },
+})

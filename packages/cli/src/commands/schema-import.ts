@@ -1,0 +1,100 @@
+import { withRegistry } from '../connection/registry-connection.ts'
+import { addRegistryOptions, type RegistryOptions } from '../options/registry-options.ts'
+import { defineCommand } from '../program/command.ts'
+import { registrySettings } from '../connection/registry-settings.ts'
+import { CliError } from '../program/cli-error.ts'
+import { type ImportPlan, placeOf, planImport, readContents } from '../schemas/import-plan.ts'
+import { runImport } from '../schemas/import-run.ts'
+import { ProgressBar } from '../terminal/progress-bar.ts'
+import { formatCount, plural } from '../terminal/units.ts'
+
+interface Options extends RegistryOptions {
+  readonly sourceConfig?: string
+  readonly dryRun?: true
+}
+
+const CONFLICTS_SHOWN_MAX = 20
+
+export default defineCommand<Options>({
+  examples: [
+    'millrace schema import http://old-registry:8081 --dry-run',
+    'millrace schema import https://old-registry --source-config old.properties',
+  ],
+
+  interruptible: true,
+
+  configure(command) {
+    command
+      .argument('<url>', 'the registry to copy from; it is only read')
+      .option('--source-config <file>', 'its login and TLS: basic.auth.user.info, schema.registry.ssl.*')
+      .option('--dry-run', 'only look for conflicts, and count what would be copied')
+    addRegistryOptions(command)
+  },
+
+  async run({ args: [url = ''], options, output, signal }) {
+    // The target's login must not go to the source.
+    const registry = registrySettings(url, options.sourceConfig, [])!
+    const dryRun = options.dryRun === true
+    await withRegistry(options, async (api) => {
+      const source = await withRegistry({ ...options, registry }, (from) => readContents(from, signal)).catch(
+        withSourceHint,
+      )
+      const plan = await planImport(source, await readContents(api, signal))
+      refuse(
+        plan.conflicts,
+        'nothing was copied',
+        'Records name their schema by its id. Import into an empty registry, before clients register there.',
+      )
+      const { leftOut } = plan
+      for (const setting of leftOut) output.note(`the setting ${setting} is not supported, and is left out`)
+      if (!dryRun) {
+        using bar = new ProgressBar('copying', output.format === 'text')
+        await runImport(api, plan, signal, (count) =>
+          bar.update(count / plan.missing.length, () => plural(count, 'version')),
+        )
+        if (plan.missing.length > 0)
+          requireComplete(await planImport(source, await readContents(api, signal)))
+      }
+      const [copied, deleted, configs] = [plan.missing.length, plan.deletions.length, plan.configs.length]
+      const present = source.versions.size - copied
+      output.result(
+        { copied, present, deleted, configs, leftOut, dryRun },
+        () =>
+          `${dryRun ? 'would copy' : 'copied'} ${plural(copied, 'version')}, ${plural(deleted, 'soft deletion')} and ${plural(configs, 'config')}; ${plural(present, 'version was', 'versions were')} here already`,
+      )
+      if ((await api.mode(null)) === 'IMPORT')
+        output.note(
+          'the mode was IMPORT before, and still is; clients can register after `millrace schema config --mode readwrite`',
+        )
+    })
+  },
+})
+
+/** A registry may answer with the right id, and still store no version under the given number. */
+function requireComplete({ conflicts, missing }: ImportPlan): void {
+  refuse(
+    [...conflicts, ...missing.map((each) => `${placeOf(each)} was not stored`)],
+    'the copy differs from its source',
+    null,
+  )
+}
+
+function refuse(conflicts: readonly string[], outcome: string, hint: string | null): void {
+  if (conflicts.length === 0) return
+  const rest = conflicts.length - CONFLICTS_SHOWN_MAX
+  const lines = [
+    ...conflicts.slice(0, CONFLICTS_SHOWN_MAX),
+    ...(rest > 0 ? [`and ${formatCount(rest)} more`] : []),
+  ]
+  throw new CliError(
+    'IMPORT_CONFLICT',
+    [`${plural(conflicts.length, 'conflict')}; ${outcome}`, ...lines].join('\n  '),
+    hint,
+  )
+}
+
+function withSourceHint(error: unknown): never {
+  if (!(error instanceof CliError) || error.code !== 'REGISTRY_DENIED') throw error
+  const hint = 'Give its login as basic.auth.user.info=USER:PASSWORD in the file of --source-config.'
+  throw new CliError(error.code, error.message, hint, error.exitCode)
+}

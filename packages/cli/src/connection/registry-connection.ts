@@ -1,0 +1,91 @@
+/** A schema registry as commands use it: opened at first use, closed on every path, its errors made readable. */
+import { Cluster, ConfigError } from '@millrace/client'
+import { InvalidSchemaError } from '@millrace/schema-formats'
+import type { RegistryApi } from '@millrace/schemas/tools'
+import type { RegistryOptions } from '../options/registry-options.ts'
+import { CliError, ExitCode } from '../program/cli-error.ts'
+import { interruptSignalIfAny } from '../program/interrupt.ts'
+import { clientOptions, withClientErrors } from './client-session.ts'
+
+const LOGIN_HINT =
+  'Give the login as basic.auth.user.info=USER:PASSWORD in the file of --config, or as MILLRACE_BASIC_AUTH_USER_INFO.'
+
+export class RegistryConnection implements Disposable {
+  readonly #options: RegistryOptions
+  #cluster: Cluster | null = null
+
+  constructor(options: RegistryOptions) {
+    this.#options = options
+  }
+
+  /** It connects with its first call. @throws ConfigError */
+  async api(): Promise<RegistryApi> {
+    const { RegistryApi } = await import('@millrace/schemas/tools')
+    const { registry, timeout: timeoutMs } = this.#options
+    if (registry !== undefined) return RegistryApi.ofUrl(registry, { timeoutMs })
+    this.#cluster ??= new Cluster({ ...clientOptions(this.#options), allowAutoTopicCreation: false })
+    return RegistryApi.ofCluster(this.#cluster, { timeoutMs })
+  }
+
+  /** Connects at once, so that a wrong address fails within seconds, whatever the command's timeout is. */
+  async connect(): Promise<RegistryApi> {
+    const { RegistryError } = await import('@millrace/schemas/tools')
+    const api = await this.api()
+    const cluster = this.#cluster
+    const limits = {
+      timeoutMs: clientOptions(this.#options).connectTimeoutMs,
+      signal: interruptSignalIfAny(),
+    }
+    try {
+      if (cluster === null) await api.call('GET', '/schemas/types', undefined, limits)
+      else await withClientErrors(this.#options, () => cluster.connect(cluster.scope(limits)))
+    } catch (error) {
+      if (error instanceof CliError)
+        throw new CliError(error.code, error.message, error.hint, ExitCode.noRegistry)
+      // Any answer shows that the address is right.
+      if (!(error instanceof RegistryError) || error.status === 0) throw error
+    }
+    return api
+  }
+
+  [Symbol.dispose](): void {
+    this.#cluster?.close()
+  }
+}
+
+/** @throws CliError instead of what the registry or a format threw */
+export async function withRegistry<Result>(
+  options: RegistryOptions,
+  work: (api: RegistryApi) => Promise<Result>,
+): Promise<Result> {
+  using connection = new RegistryConnection(options)
+  try {
+    return await work(await connection.connect())
+  } catch (error) {
+    throw await registryFailure(error, options)
+  }
+}
+
+/** @returns a `CliError` for an expected failure, otherwise the error itself */
+export async function registryFailure(error: unknown, { registry }: RegistryOptions): Promise<unknown> {
+  const { RegistryError } = await import('@millrace/schemas/tools')
+  if (error instanceof InvalidSchemaError) return new CliError('INVALID_SCHEMA', error.message)
+  if (error instanceof ConfigError) {
+    return registry === undefined
+      ? new CliError(
+          'CONFIG',
+          error.message,
+          'Name another registry with --registry URL.',
+          ExitCode.noRegistry,
+        )
+      : new CliError('CONFIG', error.message, null, ExitCode.usage)
+  }
+  if (!(error instanceof RegistryError)) return error
+  const { code, message, status, retriable } = error
+  if (status === 401 || status === 403)
+    return new CliError('REGISTRY_DENIED', message, status === 401 ? LOGIN_HINT : null, ExitCode.noRegistry)
+  if (retriable) return new CliError(code, message, null, ExitCode.noRegistry)
+  if (status === 404)
+    return new CliError('SCHEMA_NOT_FOUND', message, 'See `millrace schema list --deleted`.')
+  return new CliError(status === 409 ? 'INCOMPATIBLE_SCHEMA' : code, message)
+}

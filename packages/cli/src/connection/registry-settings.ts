@@ -1,0 +1,42 @@
+/** Address, TLS and login of another schema registry, under the keys of Confluent's clients. */
+import type { RegistryHttpOptions } from '@millrace/schemas/tools'
+import { ClientProperties, configError, oneOf, type Property } from './client-properties.ts'
+import { saslSettings } from './sasl-settings.ts'
+import { tlsSettings } from './tls-settings.ts'
+
+export type RegistrySettings = RegistryHttpOptions
+
+const PREFIX = 'schema.registry.'
+
+/** @param flag a URL from the command line @returns undefined if nothing names a URL @throws CliError */
+export function registrySettings(
+  flag: string | undefined,
+  file: string | undefined,
+  variables: readonly (readonly [string, string])[],
+): RegistrySettings | undefined {
+  const properties = new ClientProperties(file, variables)
+  // A variable may be left over in the shell, and the file's login is meant for the registry that the file names.
+  const url = flag ?? new ClientProperties(file, []).value(`${PREFIX}url`) ?? properties.value(`${PREFIX}url`)
+  if (url === undefined) return undefined
+  // The cluster's own ssl.* does not apply: a registry often has another authority than its brokers.
+  const tls = /^https:/i.test(url) ? tlsSettings(properties.below(PREFIX)) : undefined
+  return { url, tls, auth: loginOf(properties) }
+}
+
+function loginOf(properties: ClientProperties): RegistrySettings['auth'] {
+  const find = (key: string): Property | undefined => properties.find(PREFIX + key, key)
+  const token = find('bearer.auth.token')
+  if (token !== undefined) return { token: () => token.value }
+  const named = find('basic.auth.credentials.source')
+  const source = named && oneOf(named, ['USER_INFO', 'URL', 'SASL_INHERIT'])
+  if (source === 'SASL_INHERIT') {
+    const sasl = saslSettings(properties)
+    if ('password' in sasl) return { username: sasl.username, password: sasl.password }
+    throw configError(`${named!.origin}: the cluster's login has no password to inherit`)
+  }
+  const info = source === 'URL' ? undefined : find('basic.auth.user.info')
+  if (info === undefined) return undefined
+  const colon = info.value.indexOf(':')
+  if (colon < 0) throw configError(`${info.origin} must be USER:PASSWORD`)
+  return { username: info.value.slice(0, colon), password: info.value.slice(colon + 1) }
+}

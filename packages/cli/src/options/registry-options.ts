@@ -1,0 +1,67 @@
+/** The options of commands that use a schema registry. */
+import { type Command, Option } from 'commander'
+import type { RegistrySettings } from '../connection/registry-settings.ts'
+import {
+  addConnectionOptions,
+  type ConnectionOptions,
+  integer,
+  securityVariables,
+  settingsFileOf,
+} from './options.ts'
+
+export interface RegistryOptions extends ConnectionOptions {
+  /** Without it, the cluster's own registry is used. */
+  readonly registry?: RegistrySettings
+}
+
+export interface RecordSchemaOptions extends RegistryOptions {
+  readonly raw?: true
+}
+
+export interface EncodingOptions extends RecordSchemaOptions {
+  readonly subject?: string
+  readonly schemaVersion?: number
+  readonly message?: string
+}
+
+export const RAW_HELP = 'do not decode records that have a schema'
+export const schemaVersion = integer(1, 0x7fffffff)
+
+const REGISTRY_VARIABLE = /^MILLRACE_(?:SCHEMA_REGISTRY|BASIC_AUTH|BEARER_AUTH)_/
+
+/** Adds the connection's options too. */
+export function addRegistryOptions(command: Command): Command {
+  return addConnectionOptions(command)
+    .option(
+      '--registry <url>',
+      "another schema registry than the cluster's own (env: MILLRACE_SCHEMA_REGISTRY_URL)",
+    )
+    .hook('preAction', applySettings)
+}
+
+export function addEncodingOptions(command: Command): Command {
+  return command
+    .optionsGroup('Schemas (JSON is encoded if the subject TOPIC-value or TOPIC-key exists):')
+    .option('--subject <name>', 'encode values with this subject')
+    .option(
+      '--schema-version <number>',
+      'encode values with this version (default: the latest)',
+      schemaVersion,
+    )
+    .option('--message <name>', 'encode values as this Protobuf message (default: the first)')
+    .addOption(
+      new Option('--raw', 'store the input as it is').conflicts(['subject', 'schemaVersion', 'message']),
+    )
+}
+
+/** Replaces the URL in the option by all settings of the registry. @throws CliError */
+async function applySettings(command: Command): Promise<void> {
+  const { registry: url } = command.opts<{ registry?: string }>()
+  const file = settingsFileOf(command)
+  const variables = Object.entries(process.env).flatMap(([name, value]) =>
+    REGISTRY_VARIABLE.test(name) && value ? [[name, value] as const] : [],
+  )
+  if (url === undefined && file === undefined && variables.length === 0) return
+  const { registrySettings } = await import('../connection/registry-settings.ts')
+  command.setOptionValue('registry', registrySettings(url, file, [...variables, ...securityVariables()]))
+}

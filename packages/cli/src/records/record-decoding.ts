@@ -1,0 +1,80 @@
+/** Decodes records for printing. Nothing is loaded or asked until a record looks as if it had a schema. */
+import type { DecodedPart, RecordSchemas } from '@millrace/schemas/tools'
+import { RegistryConnection } from '../connection/registry-connection.ts'
+import type { RecordSchemaOptions } from '../options/registry-options.ts'
+import type { Output } from '../terminal/output.ts'
+import type { RawMessage } from './message-printer.ts'
+
+type Parts = Pick<RawMessage, 'key' | 'value' | 'headers'>
+
+/** A part without a schema is null. */
+export interface DecodedRecord {
+  readonly key: DecodedPart | null
+  readonly value: DecodedPart | null
+}
+
+export const NOT_DECODED: DecodedRecord = { key: null, value: null }
+
+/** After this time records are printed as bytes. */
+const LOOKUP_MS_MAX = 5000
+const NOTES_MAX = 5
+
+export class RecordDecoding implements Disposable {
+  readonly #connection: RegistryConnection | null
+  readonly #output: Output
+  readonly #noted = new Set<string>()
+  #schemas: Promise<RecordSchemas> | null = null
+
+  constructor(options: RecordSchemaOptions, output: Output) {
+    const timeout = Math.min(options.timeout, LOOKUP_MS_MAX)
+    this.#connection = options.raw === true ? null : new RegistryConnection({ ...options, timeout })
+    this.#output = output
+  }
+
+  /** Null with `--raw`. */
+  async schemas(): Promise<RecordSchemas | null> {
+    if (this.#connection === null) return null
+    return await (this.#schemas ??= this.#open(this.#connection))
+  }
+
+  /** Ctrl-C does not end the look-up, because a group commits the records that were taken from a batch. */
+  async prepare(
+    topic: string,
+    records: readonly Parts[],
+    { hasKeys } = { hasKeys: true },
+  ): Promise<(record: Parts) => DecodedRecord> {
+    const isNeeded = this.#connection !== null && records.some((record) => mayHaveSchema(record, hasKeys))
+    const schemas = isNeeded ? await this.schemas() : null
+    if (schemas === null) return () => NOT_DECODED
+    const shown = hasKeys ? records : records.map(({ value, headers }) => ({ key: null, value, headers }))
+    const decode = await schemas.prepare(topic, shown)
+    return (record) => ({ key: hasKeys ? decode(record, 'key') : null, value: decode(record, 'value') })
+  }
+
+  async decode(topic: string, record: Parts): Promise<DecodedRecord> {
+    return (await this.prepare(topic, [record]))(record)
+  }
+
+  [Symbol.dispose](): void {
+    this.#connection?.[Symbol.dispose]()
+  }
+
+  async #open(connection: RegistryConnection): Promise<RecordSchemas> {
+    const { RecordSchemas } = await import('@millrace/schemas/tools')
+    return new RecordSchemas(await connection.api(), { onProblem: (problem) => this.#note(problem) })
+  }
+
+  #note(problem: string): void {
+    if (this.#noted.size >= NOTES_MAX || this.#noted.has(problem)) return
+    this.#noted.add(problem)
+    this.#output.note(`some records are left as bytes: ${problem}`)
+  }
+}
+
+function mayHaveSchema(record: Parts, hasKeys: boolean): boolean {
+  return (
+    record.value?.[0] === 0 ||
+    (hasKeys && record.key?.[0] === 0) ||
+    record.headers.some(({ key }) => key.endsWith('_schema_id'))
+  )
+}

@@ -1,0 +1,84 @@
+/** Encodes what a person typed with the schemas of a topic. */
+import { isUtf8 } from 'node:buffer'
+import { asBuffer, messageOf } from '@millrace/base'
+import type { RecordEncoder } from '@millrace/schemas/tools'
+import { RegistryConnection, registryFailure } from '../connection/registry-connection.ts'
+import type { EncodingOptions } from '../options/registry-options.ts'
+import { CliError } from '../program/cli-error.ts'
+
+/** A part without a schema is null. */
+export interface RecordEncoders {
+  readonly key: RecordEncoder | null
+  readonly value: RecordEncoder | null
+}
+
+export const NO_ENCODERS: RecordEncoders = { key: null, value: null }
+
+/**
+ * Fails while the registry is away, because plain JSON in a topic with a schema would stop its readers.
+ * @throws CliError
+ */
+export async function encodersOf(
+  topic: string,
+  options: EncodingOptions & { readonly encoding?: string },
+  signal: AbortSignal,
+): Promise<RecordEncoders> {
+  if (options.raw === true || options.encoding === 'binary') return NO_ENCODERS
+  const { RecordSchemas } = await import('@millrace/schemas/tools')
+  const { subject, schemaVersion: version, message } = options
+  const isWanted = (subject ?? version ?? message) !== undefined
+  using connection = new RegistryConnection(options)
+  try {
+    const schemas = new RecordSchemas(await connection.api())
+    const [key, value] = await Promise.all([
+      schemas.encoderFor(topic, 'key', { signal }),
+      schemas.encoderFor(topic, 'value', { subject, version, message, signal }),
+    ])
+    if (value !== null || !isWanted) return { key, value }
+  } catch (error) {
+    const failure = await registryFailure(error, options)
+    if (!(failure instanceof CliError)) throw failure
+    // Every user that may write to a topic may read its subjects, and the producer's error names the missing ACL.
+    if (failure.code === 'REGISTRY_DENIED' && options.registry === undefined && !isWanted) return NO_ENCODERS
+    const problem = `can't get the schema of ${topic}: ${failure.message}`
+    throw new CliError(failure.code, problem, 'Add --raw to store the input as it is.')
+  }
+  const problem = `there is no subject ${subject ?? `${topic}-value`}`
+  throw new CliError('SCHEMA_NOT_FOUND', problem, 'See `millrace schema list`.')
+}
+
+/**
+ * Encodes JSON, or a string without quotes. Bytes that begin like an encoded record stay as they are.
+ * @param failure makes the error from words such as "does not fit orders-value version 1: …"
+ */
+export function encodeTyped(
+  encoder: RecordEncoder,
+  typed: Uint8Array,
+  failure: (problem: string, hint: string) => CliError,
+): Uint8Array {
+  if (typed[0] === 0) return typed
+  const text = asBuffer(typed).toString()
+  const mayLackQuotes = !/^\s*["[{]/.test(text)
+  const forms = isUtf8(typed) ? [text, ...(mayLackQuotes ? [JSON.stringify(text)] : [])] : []
+  return encodeFirst(encoder, forms, failure)
+}
+
+/** Encodes the first of these JSON texts that fits. */
+export function encodeFirst(
+  encoder: RecordEncoder,
+  forms: readonly string[],
+  failure: (problem: string, hint: string) => CliError,
+): Uint8Array {
+  let reason: string | undefined
+  for (const json of forms) {
+    try {
+      return encoder.encode(json)
+    } catch (error) {
+      reason ??= messageOf(error)
+    }
+  }
+  throw failure(
+    `does not fit ${encoder.subject} version ${encoder.version}: ${reason ?? 'it is not text'}`,
+    `See \`millrace schema show ${encoder.subject}\`, or add --raw to store the input as it is.`,
+  )
+}

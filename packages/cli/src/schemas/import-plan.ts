@@ -1,0 +1,134 @@
+/** Reads two registries, and works out what one lacks of the other. It writes nothing. */
+import { isDeepStrictEqual } from 'node:util'
+import type { SchemaReference } from '@millrace/registry'
+import { formatOf, InvalidSchemaError } from '@millrace/schema-formats'
+import type { RegistryApi, RegistryConfig, SchemaVersion } from '@millrace/schemas/tools'
+import { orNull, readEach } from './registry-reads.ts'
+
+export interface ListedVersion extends SchemaVersion {
+  readonly isDeleted: boolean
+}
+
+export interface RegistryContents {
+  readonly api: RegistryApi
+  /** The key is `placeOf` the version. */
+  readonly versions: ReadonlyMap<string, ListedVersion>
+  /** The key is the subject, or null for the defaults. */
+  readonly configs: ReadonlyMap<string | null, RegistryConfig | null>
+}
+
+export interface ImportPlan {
+  /** Each comes after the versions that it references. */
+  readonly missing: readonly ListedVersion[]
+  /** The versions to soft-delete, each before those that it references. */
+  readonly deletions: readonly ListedVersion[]
+  readonly configs: readonly (readonly [string | null, RegistryConfig])[]
+  /** The settings that are not copied, such as `alias of orders-value`. */
+  readonly leftOut: readonly string[]
+  readonly conflicts: readonly string[]
+}
+
+const COPIED: ReadonlySet<string> = new Set(['compatibilityLevel', 'compatibilityPolicy', 'normalize'])
+
+export async function readContents(api: RegistryApi, signal: AbortSignal): Promise<RegistryContents> {
+  const all = { deleted: true, signal }
+  const subjects = await api.subjects(all)
+  const places = await readEach(subjects, async (subject) => {
+    // In this order, a version that is registered meanwhile does not look deleted.
+    const numbers = await api.versions(subject, all)
+    const live = new Set(await orNull(api.versions(subject, { signal })))
+    return numbers.map((version) => ({ subject, version, isDeleted: !live.has(version) }))
+  })
+  const versions = await readEach(places.flat(), async (place) => ({
+    ...(await api.version(place.subject, place.version, all)),
+    ...place,
+  }))
+  const configs = await readEach(
+    [null, ...subjects],
+    async (subject) => [subject, await orNull(api.config(subject, { signal }))] as const,
+  )
+  return { api, versions: new Map(versions.map((each) => [placeOf(each), each])), configs: new Map(configs) }
+}
+
+export async function planImport(source: RegistryContents, target: RegistryContents): Promise<ImportPlan> {
+  const conflicts: string[] = []
+  const ordered = inOrder(source.versions, conflicts)
+  const taken = new Map([...target.versions.values()].map((each) => [each.id, each]))
+  for (const version of ordered) {
+    const place = placeOf(version)
+    const here = target.versions.get(place)
+    const holder = here ?? taken.get(version.id)
+    if (here !== undefined && here.id !== version.id)
+      conflicts.push(`${place} has id ${version.id} there, and id ${here.id} here`)
+    else if (holder !== undefined && !(await isSame(version, holder, target.api)))
+      conflicts.push(`id ${version.id} is ${place} there, and another schema here (${placeOf(holder)})`)
+  }
+  return {
+    conflicts,
+    leftOut: [...source.configs].flatMap(([subject, config]) =>
+      Object.entries(config ?? {}).flatMap(([name, value]) =>
+        COPIED.has(name) || !value ? [] : `${name} of ${subject ?? 'the registry'}`,
+      ),
+    ),
+    missing: ordered.filter((each) => !target.versions.has(placeOf(each))),
+    deletions: ordered
+      .filter((each) => each.isDeleted && target.versions.get(placeOf(each))?.isDeleted !== true)
+      .toReversed(),
+    configs: [...source.configs].flatMap(([subject, all]) => {
+      const config = Object.fromEntries(
+        Object.entries(all ?? {}).filter(([name, value]) => COPIED.has(name) && value !== null),
+      )
+      const here = target.configs.get(subject)
+      return Object.keys(config).length === 0 || isDeepStrictEqual({ ...here, ...config }, here)
+        ? []
+        : [[subject, config] as const]
+    }),
+  }
+}
+
+export function placeOf({ subject, version }: Pick<SchemaReference, 'subject' | 'version'>): string {
+  return `${subject} version ${version}`
+}
+
+/** Sorts versions after their references, and after the earlier versions of their subject. */
+function inOrder(versions: RegistryContents['versions'], conflicts: string[]): ListedVersion[] {
+  const earlier = new Map<ListedVersion, ListedVersion[]>()
+  for (const list of Map.groupBy(versions.values(), ({ subject }) => subject).values())
+    for (const [at, version] of list.entries()) earlier.set(version, at === 0 ? [] : [list[at - 1]!])
+  const [opened, ordered] = [new Set<ListedVersion>(), new Set<ListedVersion>()]
+  const stack = [...versions.values()].toReversed()
+  for (let version = stack.pop(); version !== undefined; version = stack.pop()) {
+    if (opened.has(version)) {
+      ordered.add(version)
+      continue
+    }
+    opened.add(version)
+    stack.push(version)
+    for (const place of [...version.references, ...earlier.get(version)!].map(placeOf)) {
+      const needed = versions.get(place)
+      if (needed === undefined)
+        conflicts.push(`${placeOf(version)} references ${place}, which the source does not list`)
+      else if (!opened.has(needed)) stack.push(needed)
+    }
+  }
+  return [...ordered]
+}
+
+/** Each registry prints a schema in its own way. */
+async function isSame(theirs: SchemaVersion, ours: SchemaVersion, target: RegistryApi): Promise<boolean> {
+  if (theirs.schemaType !== ours.schemaType || !isDeepStrictEqual(referencesOf(theirs), referencesOf(ours)))
+    return false
+  if (theirs.schema === ours.schema) return true
+  const source = await target.sourceOf(ours)
+  try {
+    const format = await formatOf(ours.schemaType)
+    return format.canonical(source, true) === format.canonical({ ...source, text: theirs.schema }, true)
+  } catch (error) {
+    if (error instanceof InvalidSchemaError) return false
+    throw error
+  }
+}
+
+function referencesOf({ references }: SchemaVersion): Map<string, string> {
+  return new Map(references.map((each) => [each.name, placeOf(each)]))
+}

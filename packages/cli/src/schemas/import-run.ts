@@ -1,0 +1,78 @@
+/** Carries out an import. The whole registry is in the mode IMPORT meanwhile, so that no client takes one of the ids. */
+import { messageOf, shellWord } from '@millrace/base'
+import { type RegistryApi, RegistryError } from '@millrace/schemas/tools'
+import { CliError } from '../program/cli-error.ts'
+import { type ImportPlan, type ListedVersion, placeOf } from './import-plan.ts'
+import { orNull, readEach } from './registry-reads.ts'
+
+type Mode = readonly [subject: string | null, mode: string]
+
+/** Restores the modes on every path. @throws CliError, RegistryError */
+export async function runImport(
+  api: RegistryApi,
+  plan: ImportPlan,
+  signal: AbortSignal,
+  onCopied: (count: number) => void,
+): Promise<void> {
+  const subjects = [
+    ...[...plan.missing, ...plan.deletions].map(({ subject }) => subject),
+    ...plan.configs.map(([subject]) => subject),
+  ]
+  if (subjects.length === 0) return
+  const modes = await readEach(
+    [...new Set([null, ...subjects])],
+    async (subject) => [subject, await orNull(api.mode(subject, { signal }))] as const,
+  )
+  const changed: Mode[] = []
+  try {
+    for (const [subject, mode] of modes) {
+      if (mode === null || mode === 'IMPORT') continue
+      // A call that gets no answer may have taken effect.
+      changed.push([subject, mode])
+      await api.setMode(subject, 'IMPORT', { force: true }).catch((error: unknown) => {
+        if (error instanceof RegistryError && error.status >= 400 && error.status < 500) changed.pop()
+        throw error
+      })
+    }
+    for (const [at, version] of plan.missing.entries()) {
+      await copy(api, version, signal)
+      onCopied(at + 1)
+    }
+    for (const { subject, version } of plan.deletions) await api.deleteVersion(subject, version, { signal })
+    // Configs come last, because deleting a subject's last version may drop its config.
+    for (const [subject, config] of plan.configs) await api.setConfig(subject, config, { signal })
+  } finally {
+    await restore(api, changed)
+  }
+}
+
+async function copy(api: RegistryApi, version: ListedVersion, signal: AbortSignal): Promise<void> {
+  try {
+    const id = await api.register(version.subject, version, { signal })
+    if (id !== version.id)
+      throw new CliError('IMPORT_CONFLICT', `${placeOf(version)} got id ${id} instead of ${version.id}`)
+  } catch (error) {
+    if (!(error instanceof RegistryError) || error.retriable) throw error
+    throw new CliError(
+      error.code,
+      `${placeOf(version)}: ${error.message}`,
+      'The versions before it are copied. A new run continues here.',
+    )
+  }
+}
+
+async function restore(api: RegistryApi, modes: Mode[]): Promise<void> {
+  try {
+    for (; modes.length > 0; modes.pop()) await api.setMode(...modes.at(-1)!)
+  } catch (error) {
+    const lines = modes.map(
+      ([subject, mode]) =>
+        `  millrace schema config${subject === null ? '' : ` ${shellWord(subject)}`} --mode ${mode}`,
+    )
+    throw new CliError(
+      'IMPORT_MODE_LEFT',
+      `the registry is still in the mode IMPORT: ${messageOf(error)}`,
+      `Repeat the import, and then run:\n${lines.join('\n')}`,
+    )
+  }
+}

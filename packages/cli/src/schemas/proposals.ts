@@ -1,0 +1,113 @@
+/** The schemas that `schema check` and `schema register` are given, from files and from modules that export topics. */
+import { registerHooks } from 'node:module'
+import { basename } from 'node:path'
+import { fileURLToPath, pathToFileURL } from 'node:url'
+import { messageOf } from '@millrace/base'
+import { type LocalSchema, localSchemasOf } from '@millrace/schemas/tools'
+import { usageError } from '../program/cli-error.ts'
+import { exitAfterCommand } from '../program/early-exit.ts'
+import { type FileOptions, isFile, readSchemaFile, sourceOf } from './schema-files.ts'
+
+export interface ProposalOptions extends FileOptions {
+  readonly subject?: string
+  readonly topic?: string
+  readonly normalize?: true
+}
+
+export interface Proposal {
+  readonly subject: string
+  readonly schema: LocalSchema
+  readonly normalize: boolean
+  readonly file: string
+}
+
+const MODULE = /\.[cm]?[jt]sx?$/i
+/** Enough for `export default { topics: [orders] }`. */
+const EXPORT_DEPTH_MAX = 4
+
+/** Every file gives at least one. @throws CliError */
+export async function readProposals(paths: readonly string[], options: ProposalOptions): Promise<Proposal[]> {
+  const named = options.topic === undefined ? options.subject : `${options.topic}-value`
+  if (named !== undefined && (paths.length > 1 || MODULE.test(paths[0]!)))
+    throw usageError(
+      '--subject and --topic are for one schema file',
+      'Imports are found by themselves, and modules name their topics.',
+    )
+  const proposals = new Map<string, Proposal>()
+  for (const file of paths) {
+    if (!isFile(file))
+      throw usageError(`there is no file ${file}`, 'Name files, and their subject with --subject or --topic.')
+    const found = MODULE.test(file)
+      ? await exportedBy(file)
+      : [{ subject: named ?? subjectOf(file), schema: await readSchemaFile(file, options), normalize: false }]
+    for (const { subject, schema, normalize } of found)
+      proposals.set(`${subject}\n${JSON.stringify(sourceOf(schema))}`, {
+        subject,
+        schema,
+        file,
+        normalize: options.normalize ?? normalize,
+      })
+  }
+  return [...proposals.values()]
+}
+
+function subjectOf(file: string): string {
+  const subject = /^(.+-(?:key|value))(?:\.\w+)+$/.exec(basename(file))?.[1]
+  if (subject !== undefined) return subject
+  throw usageError(
+    `${file} needs a subject`,
+    'Add --topic or --subject, or name the file like orders-value.avsc.',
+  )
+}
+
+async function exportedBy(file: string): Promise<Omit<Proposal, 'file'>[]> {
+  const seen = new Set<unknown>()
+  const visit = (value: unknown, depth: number): Omit<Proposal, 'file'>[] => {
+    if (typeof value !== 'object' || value === null || depth > EXPORT_DEPTH_MAX || seen.has(value)) return []
+    seen.add(value)
+    const own = localSchemasOf(value)
+    return own.length > 0 ? own : membersOf(value).flatMap((member) => visit(member, depth + 1))
+  }
+  const found = visit(await load(file), 0)
+  if (found.length > 0) return found
+  throw usageError(
+    `${file} exports no topic with a schema`,
+    "Export one, such as `export const orders = topic('orders', { value: registry.json(Order) })`.",
+  )
+}
+
+function membersOf(value: object): unknown[] {
+  if (Array.isArray(value) || value instanceof Map || value instanceof Set) return [...value.values()]
+  const prototype: unknown = Object.getPrototypeOf(value)
+  return prototype === null || prototype === Object.prototype ? Object.values(value) : []
+}
+
+async function load(file: string): Promise<unknown> {
+  // The module may open connections or start timers.
+  exitAfterCommand()
+  // Projects that compile their TypeScript import ./order.ts as ./order.js or ./order, which Node doesn't find.
+  const hooks = registerHooks({
+    resolve(specifier, context, next) {
+      const { parentURL = '' } = context
+      if (!specifier.startsWith('.') || !/^file:.*\.[cm]?ts$/.test(parentURL)) return next(specifier, context)
+      const forms = [
+        specifier,
+        specifier.replace(/js$/, 'ts'),
+        `${specifier}.ts`,
+        `${specifier}.js`,
+        `${specifier}/index.ts`,
+      ]
+      return next(forms.find((form) => isFile(fileURLToPath(new URL(form, parentURL)))) ?? specifier, context)
+    },
+  })
+  try {
+    return await import(pathToFileURL(file).href)
+  } catch (error) {
+    const hint = /tsx?$/.test(file)
+      ? 'If it needs a compiler, name the compiled file, or set NODE_OPTIONS="--import tsx".'
+      : null
+    throw usageError(`${file} can't be loaded: ${messageOf(error)}`, hint)
+  } finally {
+    hooks.deregister()
+  }
+}

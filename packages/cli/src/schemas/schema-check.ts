@@ -1,0 +1,127 @@
+/** Finds out whether a registry would accept schemas and their imports. It writes nothing. */
+import { hash } from 'node:crypto'
+import type { Direction } from '@millrace/registry'
+import { formatOf, sentenceOf } from '@millrace/schema-formats'
+import type { LocalSchema, RegistryApi, StoredSchema } from '@millrace/schemas/tools'
+import { CliError } from '../program/cli-error.ts'
+import { plainText } from '../terminal/plain-text.ts'
+import type { Proposal } from './proposals.ts'
+import { orNull, rulesOf } from './registry-reads.ts'
+import { sourceOf } from './schema-files.ts'
+
+export interface Verdict {
+  readonly subject: string
+  /** The file on the command line that has or imports this schema. */
+  readonly file: string
+  readonly status: 'new' | 'unchanged' | 'compatible' | 'incompatible'
+  /** The version with this schema if it is unchanged, otherwise the latest; null for a new subject. */
+  readonly version: number | null
+  /** The level under which it was compared; null if it was not. */
+  readonly compatibility: string | null
+  readonly reasons: readonly string[]
+}
+
+/** An import comes before the schemas that use it. */
+export async function checkProposals(api: RegistryApi, proposals: readonly Proposal[]): Promise<Verdict[]> {
+  const verdicts = new Map<string, Verdict>()
+  const visited = new Map<LocalSchema, Verdict>()
+  const visit = async (proposal: Proposal): Promise<Verdict> => {
+    const { subject, schema } = proposal
+    const known = visited.get(schema)
+    if (known?.subject === subject) return known
+    const imports: Verdict[] = []
+    for (const each of schema.imports)
+      imports.push(await visit({ ...proposal, subject: each.name, schema: each.schema }))
+    const key = `${subject}\n${hash('sha256', JSON.stringify(sourceOf(schema)))}`
+    const verdict = verdicts.get(key) ?? (await check(api, proposal, imports))
+    verdicts.set(key, verdict)
+    visited.set(schema, verdict)
+    return verdict
+  }
+  for (const proposal of proposals) await visit(proposal)
+  return [...verdicts.values()]
+}
+
+async function check(api: RegistryApi, proposal: Proposal, imports: readonly Verdict[]): Promise<Verdict> {
+  const { subject, file, schema, normalize } = proposal
+  const fresh: Verdict = { subject, file, status: 'new', version: null, compatibility: null, reasons: [] }
+  // The look-up comes first, because it needs no right for the subject of an import that is in use.
+  const stored = storedForm(schema, imports)
+  const same = stored && (await orNull(api.lookUp(subject, stored, { normalize })))
+  if (same !== null) return { ...fresh, status: 'unchanged', version: same.version }
+  const versions = (await orNull(api.versions(subject))) ?? []
+  if (versions.length === 0) {
+    const format = await formatOf(schema.type)
+    format.canonical(sourceOf(schema), normalize)
+    return fresh
+  }
+  const rules = await rulesOf(api, subject)
+  const { isCompatible, messages } =
+    stored === null
+      ? await compareHere(api, proposal, versions, rules)
+      : await api.compatibility(subject, stored, { normalize })
+  const compared = { ...fresh, version: versions.at(-1)!, compatibility: rules.compatibility }
+  return isCompatible
+    ? { ...compared, status: 'compatible' }
+    : { ...compared, status: 'incompatible', reasons: messages }
+}
+
+/** Null if an import is not registered, so that the registry can't read the schema. */
+function storedForm({ type, text }: LocalSchema, imports: readonly Verdict[]): StoredSchema | null {
+  if (imports.some(({ status }) => status !== 'unchanged')) return null
+  const references = imports.map(({ subject, version }) => ({ name: subject, subject, version: version! }))
+  return { schemaType: type, schema: text, references }
+}
+
+async function compareHere(
+  api: RegistryApi,
+  { subject, schema }: Proposal,
+  versions: readonly number[],
+  { compatibility, policy }: Awaited<ReturnType<typeof rulesOf>>,
+): ReturnType<RegistryApi['compatibility']> {
+  const [kind, transitive] = compatibility.split('_')
+  const directions: Direction[] = kind === 'BACKWARD' || kind === 'FORWARD' ? [kind] : ['BACKWARD', 'FORWARD']
+  const format = await formatOf(schema.type)
+  const newer = sourceOf(schema)
+  const compared = transitive === undefined ? versions.slice(-1) : versions.toReversed()
+  for (const version of kind === 'NONE' ? [] : compared) {
+    const stored = await api.version(subject, version)
+    if (stored.schemaType !== schema.type)
+      return {
+        isCompatible: false,
+        messages: [`Version ${version} is ${stored.schemaType}, and this schema is ${schema.type}.`],
+      }
+    const older = await api.sourceOf(stored)
+    const messages = directions
+      .flatMap((direction) => format.compare({ older, newer, direction, policy }))
+      .map((each) => `${sentenceOf(each)} [${compatibility}, against version ${version}]`)
+    if (messages.length > 0) return { isCompatible: false, messages }
+  }
+  return { isCompatible: true, messages: [] }
+}
+
+export function verdictText({ subject, status, version, compatibility }: Verdict): string {
+  const texts = {
+    new: 'a new subject',
+    unchanged: `unchanged, version ${version}`,
+    compatible:
+      compatibility === 'NONE'
+        ? 'changed, and the level NONE allows any change'
+        : `compatible with version ${version} (${compatibility})`,
+    incompatible: `NOT compatible (${compatibility})`,
+  }
+  return plainText(`${subject}: ${texts[status]}`)
+}
+
+/** @throws CliError with all reasons */
+export function requireCompatible(verdicts: readonly Verdict[], hint: string | null): void {
+  const lines = verdicts.flatMap(({ status, subject, file, compatibility, reasons }) =>
+    status === 'incompatible'
+      ? [
+          `${file} would break ${compatibility} compatibility of ${subject}`,
+          ...reasons.map((reason) => `  ${reason}`),
+        ]
+      : [],
+  )
+  if (lines.length > 0) throw new CliError('INCOMPATIBLE_SCHEMA', lines.join('\n'), hint)
+}

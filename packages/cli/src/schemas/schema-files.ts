@@ -1,0 +1,218 @@
+/** Reads schema files, and finds the files that they import. Nothing is fetched. */
+import { readdirSync, statSync } from 'node:fs'
+import { basename, dirname, extname, join, resolve } from 'node:path'
+import { configFiles } from '@millrace/credentials/node'
+import { SCHEMA_LIMITS, type SchemaSource, type SchemaType } from '@millrace/registry'
+import {
+  formatOf,
+  InvalidSchemaError,
+  isJsonObject,
+  parseJson,
+  printJson,
+  type SchemaFormat,
+} from '@millrace/schema-formats'
+import type { LocalSchema } from '@millrace/schemas/tools'
+import { CliError, usageError } from '../program/cli-error.ts'
+import { formatBytes } from '../terminal/units.ts'
+
+export interface FileOptions {
+  readonly type?: SchemaType
+  readonly importPath?: readonly string[]
+}
+
+/** UTF-16 doubles the size of a text. */
+const FILE_BYTES_MAX = 2 * SCHEMA_LIMITS.textBytesMax + 2
+const AVRO_TYPES: ReadonlySet<unknown> = new Set([
+  'record',
+  'enum',
+  'fixed',
+  'map',
+  'int',
+  'long',
+  'float',
+  'double',
+  'bytes',
+])
+
+const files = configFiles(
+  (code, message, hint) => new CliError(code === 'CONFIG_INVALID' ? 'INVALID_FILE' : 'FILE', message, hint),
+)
+
+/** The schema and all its imports are valid. @throws CliError */
+export async function readSchemaFile(path: string, options: FileOptions): Promise<LocalSchema> {
+  const text = readText(path)
+  const type = options.type ?? inFile(path, () => typeOf(path, text))
+  const folders = [...(options.importPath ?? []), dirname(path)]
+  return new SchemaFiles(type, await formatOf(type), folders).read(path, text)
+}
+
+class SchemaFiles {
+  readonly #type: SchemaType
+  readonly #format: SchemaFormat
+  readonly #folders: readonly string[]
+  /** The schemas by absolute path; null while their imports are being read. */
+  readonly #schemas = new Map<string, LocalSchema | null>()
+  readonly #declared = new Map<string, Map<string | null, string[]>>()
+
+  constructor(type: SchemaType, format: SchemaFormat, folders: readonly string[]) {
+    this.#type = type
+    this.#format = format
+    this.#folders = folders
+  }
+
+  read(path: string, given?: string): LocalSchema {
+    return inFile(path, () => {
+      const known = this.#schemas.get(resolve(path))
+      if (known === null)
+        throw new InvalidSchemaError('its imports lead back to it, which a registry cannot store')
+      if (known !== undefined) return known
+      if (this.#schemas.size > SCHEMA_LIMITS.importsMax)
+        throw new InvalidSchemaError(`a schema may import ${SCHEMA_LIMITS.importsMax} files at most`)
+      this.#schemas.set(resolve(path), null)
+      const written = given ?? readText(path)
+      const imports = this.#format
+        .importsOf(written)
+        .map((name) => ({ name, schema: this.read(this.#find(name, path)) }))
+      this.#format.canonical(sourceOf({ text: written, imports }), false)
+      // Other registries refuse comments in JSON.
+      const text = this.#type === 'PROTOBUF' ? written : printJson(parseJson(written))
+      const schema = { type: this.#type, text, imports }
+      this.#schemas.set(resolve(path), schema)
+      return schema
+    })
+  }
+
+  #find(name: string, importer: string): string {
+    const beside = dirname(importer)
+    const folders = this.#type === 'PROTOBUF' ? [...this.#folders, beside] : [beside, ...this.#folders]
+    const isOther = (path: string): boolean => isFile(path) && resolve(path) !== resolve(importer)
+    // Protobuf's paths begin at the root of a project, so shop/order.proto imports its neighbor as shop/money.proto.
+    const roots = this.#type === 'PROTOBUF' && name.includes('/') ? parentsOf(resolve(beside)) : []
+    const found =
+      [...folders, ...roots].map((folder) => join(folder, name)).find(isOther) ??
+      this.#declaring(name, folders) ??
+      folders.map((folder) => join(folder, basename(name))).find(isOther)
+    if (found !== undefined) return found
+    throw new CliError(
+      'INVALID_SCHEMA',
+      `${importer} uses ${name}, which no valid file in ${[...new Set(folders)].map((folder) => `${folder}/`).join(' or ')} defines`,
+      'Check the spelling, or name its folder with --import-path.',
+    )
+  }
+
+  /** The file with this Avro name or `$id`. */
+  #declaring(name: string, folders: readonly string[]): string | undefined {
+    for (const folder of this.#type === 'PROTOBUF' ? [] : folders) {
+      if (!this.#declared.has(folder))
+        this.#declared.set(
+          folder,
+          Map.groupBy(jsonFilesIn(folder), (path) => declaredName(path, this.#type)),
+        )
+      const paths = this.#declared.get(folder)!.get(name) ?? []
+      if (paths.length > 1)
+        throw new InvalidSchemaError(`${name} is defined in ${paths.join(' and ')}: keep one in that folder`)
+      if (paths.length === 1) return paths[0]
+    }
+    return undefined
+  }
+}
+
+export function sourceOf(root: Pick<LocalSchema, 'text' | 'imports'>): SchemaSource {
+  const texts = new Map<string, string>()
+  const visit = ({ imports }: typeof root): void => {
+    for (const { name, schema } of imports) {
+      if (!texts.has(name)) visit(schema)
+      if ((texts.get(name) ?? schema.text) !== schema.text)
+        throw new InvalidSchemaError(`two different schemas are imported as ${name}`)
+      texts.set(name, schema.text)
+    }
+  }
+  visit(root)
+  return { text: root.text, imports: Array.from(texts, ([name, text]) => ({ name, text })) }
+}
+
+function readText(path: string): string {
+  if (isFile(path) && statSync(path).size > FILE_BYTES_MAX)
+    throw new CliError(
+      'INVALID_SCHEMA',
+      `${path} is too large: a schema has ${formatBytes(SCHEMA_LIMITS.textBytesMax)} at most`,
+    )
+  const text = files.text(files.read(path, path), path)
+  if (text.trim() === '') throw new CliError('INVALID_SCHEMA', `${path} is empty`)
+  return text
+}
+
+function typeOf(path: string, text: string): SchemaType {
+  const ending = extname(path).toLowerCase()
+  if (ending === '.proto') return 'PROTOBUF'
+  if (ending === '.avsc') return 'AVRO'
+  if (ending === '.json' || ending === '.jsonc') {
+    const root = parseJson(text)
+    if (!isJsonObject(root)) return typeof root === 'boolean' ? 'JSON' : 'AVRO'
+    if (AVRO_TYPES.has(root['type'])) return 'AVRO'
+    // Any object is a JSON Schema that accepts everything, so a wrong file would pass.
+    const keywords = [
+      '$schema',
+      '$id',
+      '$ref',
+      '$defs',
+      'definitions',
+      'type',
+      'properties',
+      'enum',
+      'oneOf',
+      'anyOf',
+      'allOf',
+    ]
+    if (keywords.some((keyword) => keyword in root)) return 'JSON'
+  }
+  throw usageError(`can't tell which kind of schema ${path} is`, 'Add --type avro, protobuf or json.')
+}
+
+function declaredName(path: string, type: SchemaType): string | null {
+  try {
+    const root = parseJson(readText(path))
+    const { name, namespace, $id: id } = isJsonObject(root) ? root : {}
+    if (type === 'JSON') return typeof id === 'string' ? id.replace(/#$/, '') : null
+    if (typeof name !== 'string') return null
+    return name.includes('.') || typeof namespace !== 'string' || namespace === ''
+      ? name
+      : `${namespace}.${name}`
+  } catch (error) {
+    // A broken file that nothing imports must not stop the command.
+    if (error instanceof InvalidSchemaError || error instanceof CliError) return null
+    throw error
+  }
+}
+
+function jsonFilesIn(folder: string): string[] {
+  if (statSync(folder, { throwIfNoEntry: false })?.isDirectory() !== true)
+    throw usageError(`${folder} is not a folder`)
+  return readdirSync(folder)
+    .flatMap((name) => (/\.(?:avsc|jsonc?)$/i.test(name) ? join(folder, name) : []))
+    .filter(isFile)
+}
+
+function parentsOf(folder: string): string[] {
+  const parent = dirname(folder)
+  return parent === folder ? [] : [parent, ...parentsOf(parent)]
+}
+
+export function isFile(path: string): boolean {
+  try {
+    return statSync(path).isFile()
+  } catch {
+    // An import's name may be no valid path at all.
+    return false
+  }
+}
+
+function inFile<Result>(path: string, read: () => Result): Result {
+  try {
+    return read()
+  } catch (error) {
+    throw error instanceof InvalidSchemaError
+      ? new CliError('INVALID_SCHEMA', `${path}: ${error.message}`)
+      : error
+  }
+}

@@ -1,0 +1,88 @@
+import { Consumer } from '@millrace/consumer-client'
+import { RegistryApi, RegistryError } from '@millrace/schemas/tools'
+import { beforeAll, expect, onTestFinished, test, vi } from 'vitest'
+import { jsonLines } from '../run-cli.ts'
+import { avroRecord, schemaRig } from '../schema-rig.ts'
+
+const { bootstrap, cli, succeeds, fails, file } = await schemaRig()
+const BIG = '{"cents":9007199254740993}'
+const CONSUME = 'consume orders --exit-at-end'
+
+beforeAll(async () => {
+  for (const topic of ['orders', 'copy']) {
+    await succeeds(`topic create ${topic} --partitions 1`)
+    await succeeds(
+      `schema register ${file(`${topic}-key.avsc`, '"string"')} ${file(`${topic}-value.avsc`, avroRecord('Order', { cents: 'long' }))}`,
+    )
+  }
+  await succeeds(`produce orders --key-separator = --file ${file('in', 'al={"cents":1}\n')}`)
+  await succeeds(`produce orders --json --file ${file('in', `{"key":"bob","value":${BIG}}\n`)}`)
+  await succeeds(`produce orders --raw --file ${file('in', 'plain\n')}`)
+})
+
+test('consume decodes, but the formats for programs keep their bytes', async () => {
+  expect(await succeeds(CONSUME)).toBe(`{"cents":1}\n${BIG}\nplain\n`)
+  for (const flag of ['--raw', '--format value'])
+    expect(await succeeds(`${CONSUME} --max 1 ${flag}`)).toBe('\0\0\0\0\x02\x02\n')
+  expect(await succeeds(`${CONSUME} --max 1 --format key-value --decode`)).toBe('"al"\t{"cents":1}\n')
+  const json = await succeeds(`${CONSUME} --output json`)
+  expect(json).toContain(`"decoded":{"key":"bob","keySchemaId":1,"value":${BIG},"valueSchemaId":2}`)
+  expect(jsonLines(json)[0]).toMatchObject({ value: '\0\0\0\0\x02\x02' })
+  expect(jsonLines(json)[2]).not.toHaveProperty('decoded')
+})
+
+test('a copy through JSON keeps every byte', async () => {
+  const lines = await succeeds(`${CONSUME} --output json`)
+  await succeeds(`produce copy --json --file ${file('in', lines)}`)
+  expect(await succeeds('consume copy --exit-at-end --output json')).toBe(lines.replaceAll('orders', 'copy'))
+})
+
+test('produce names the line and the field of a wrong value', async () => {
+  const line = `produce orders --file ${file('in', '{"cents":1}\n\n{"cents":true}\n')}`
+  expect(await fails(1, line)).toMatch(/line 3 .*cents.*nothing was stored/)
+  expect(await fails(1, `${line} --subject odrers`)).toContain('no subject odrers')
+})
+
+test('without the registry, consume prints bytes and produce sends nothing', async () => {
+  const spy = vi
+    .spyOn(RegistryApi.prototype, 'call')
+    .mockRejectedValue(new RegistryError('it is away', 503, null))
+  onTestFinished(() => spy.mockRestore())
+  expect(await fails(1, `produce orders --file ${file('in', '{"cents":1}\n')}`)).toContain('it is away')
+  expect(await cli(CONSUME)).toEqual({
+    code: 0,
+    stdout: await succeeds(`${CONSUME} --raw`),
+    stderr: 'some records are left as bytes: it is away\n3 records\n',
+  })
+})
+
+test('find searches the decoded text', async () => {
+  expect(await succeeds('find orders $.cents>5')).toMatch(
+    /^[^\n]*key="bob" {2}value=\{"cents":9007199254740993\}\n$/,
+  )
+  expect(await succeeds('find orders key:bob')).toContain(BIG)
+  expect(await succeeds('find orders cents --raw')).toBe('')
+})
+
+test('a dead letter is shown and edited as JSON', async () => {
+  const log = { debug() {}, info() {}, warn() {}, error() {} }
+  await using consumer = new Consumer({ bootstrap, group: 'billing', log })
+  await using run = consumer.run('orders', () => Promise.reject(new Error('declined')), {
+    retry: { attempts: 1 },
+    onFailure: 'dead-letter',
+  })
+  await vi.waitFor(async () => expect(await succeeds('dead-letters list billing')).toContain('"al"'), {
+    timeout: 60_000,
+  })
+  await run.close()
+  const [{ partition, offset } = {}] = jsonLines(
+    await succeeds('dead-letters list billing --output json'),
+  ).filter(({ key }) => String(key).endsWith('al'))
+  const place = `billing ${Number(partition)}:${Number(offset)}`
+  expect(await succeeds(`dead-letters show ${place}`)).toContain('value   {"cents":1}')
+  expect(
+    jsonLines(
+      await succeeds(`dead-letters edit ${place} --value-file ${file('in', '{"cents":2}\n')} --output json`),
+    ),
+  ).toMatchObject([{ value: '\0\0\0\0\x02\x04', decoded: { value: { cents: 2 } } }])
+})
