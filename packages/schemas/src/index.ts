@@ -1,3 +1,7 @@
 export type { SchemaType } from '@millrace/registry'
 export type { AvroDocument, AvroInput, AvroOptions, AvroOutput, AvroSchema } from './avro/avro-inference.ts'
 export type { RegistryHttpOptions } from './http-transport.ts'
+export { RegistryError } from './registry-error.ts'
+export { SchemaRegistry } from './schema-registry.ts'
+export type { RegistryJsonOptions, SchemaRegistryOptions } from './schema-registry.ts'
+export type { SubjectOptions, SubjectPlace, SubjectStrategy } from './subject-options.ts'

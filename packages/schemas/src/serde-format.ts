@@ -26,22 +26,23 @@ export function codecFormat<Out, In>(codec: PayloadCodec<Out, In>): SerdeFormat<
   }
 }
 
-/** JSON describes itself, so its decoder only finds the text. @param plain the result of `json(schema)` */
+/** JSON describes itself, so its decoder only finds the text. Both serdes are results of `json(schema)`. */
 export function validatorFormat<Out, In>(
-  plain: Serde<Out, In>,
+  reading: Serde<Out, In>,
+  writing: Serde<Out, In>,
   { schema, recordName }: Pick<SerdeFormat<Out, In>, 'schema' | 'recordName'>,
 ): SerdeFormat<Out, In> {
-  const validation = plain.validation!
+  const validation = reading.validation!
   return {
     schema,
     recordName,
     decoderFor: () => (bytes, start) => bytes.subarray(start),
     serdeWith: (read) => ({
-      encode: (value) => withGap(plain.encode(value)),
-      decode: (stored) => plain.decode(read(stored) as Buffer),
+      encode: (value) => withGap(writing.encode(value)),
+      decode: (stored) => reading.decode(read(stored) as Buffer),
       validation: {
         mayBeAsync: () => validation.mayBeAsync(),
-        check: (value) => validation.check(value),
+        check: (value) => writing.validation!.check(value),
         encode: (value) => withGap(validation.encode(value)),
         decode: async (stored) => await validation.decode(read(stored) as Buffer),
       },

@@ -1,0 +1,134 @@
+/** Makes serdes that keep their schemas in a registry. It holds no ids: each client has its own session. */
+import type { DescMessage, MessageInitShape, MessageShape } from '@bufbuild/protobuf'
+import { SIMULATED_ENV } from '@millrace/base/node'
+import { ConfigError, json, registeredSerde, requireBetween } from '@millrace/client'
+import type { Cluster, JsonOptions, SchemaInput, SchemaOutput, Serde, StandardSchema } from '@millrace/client'
+import { avroCodec } from './avro/avro-codec.ts'
+import type { AvroInput, AvroOptions, AvroOutput, AvroSchema } from './avro/avro-inference.ts'
+import { HttpTransport } from './http-transport.ts'
+import type { RegistryHttpOptions } from './http-transport.ts'
+import { jsonSchemaOf } from './json/json-schema-of.ts'
+import type { JsonSchemaOptions } from './json/json-schema-of.ts'
+import { standardSchemaOf } from './json/standard-schema-of.ts'
+import type { JsonSchemaDocument } from './json/standard-schema-of.ts'
+import { protobufCodec } from './protobuf/protobuf-codec.ts'
+import { RegistryApi } from './registry-api.ts'
+import { RegistrySession } from './registry-session.ts'
+import { clusterTransport } from './registry-transport.ts'
+import { SchemaRegistration } from './schema-registration.ts'
+import { codecFormat, validatorFormat } from './serde-format.ts'
+import type { SerdeFormat } from './serde-format.ts'
+import { subjectOptionsOf } from './subject-options.ts'
+import type { SubjectOptions } from './subject-options.ts'
+
+/** Options of a `SchemaRegistry`. */
+export interface SchemaRegistryOptions extends SubjectOptions, Omit<RegistryHttpOptions, 'url'> {
+  /**
+   * One address or several, as a list or with commas. Each may have a path, and `user:password@`. Default: the registry in
+   * the client's own cluster, with the client's login. The testkit's `simulate` always uses that one.
+   */
+  readonly url?: string | readonly string[] | undefined
+  /** The time limit for one request. Default 10,000. */
+  readonly requestTimeoutMs?: number | undefined
+}
+
+/** Options of `registry.json`. */
+export interface RegistryJsonOptions extends SubjectOptions, JsonOptions, JsonSchemaOptions {
+  /** The schemas that a plain JSON Schema names in `$ref`, by that name. */
+  readonly references?: Readonly<Record<string, object | boolean | string>> | undefined
+}
+
+const HTTP_OPTION_NAMES = ['auth', 'headers', 'tls'] as const
+const OPTION_NAMES = ['url', ...HTTP_OPTION_NAMES, 'requestTimeoutMs', 'subject', 'autoRegister', 'normalize']
+
+/**
+ * Serdes for typed topics, in the format of Confluent's clients. It sends nothing until a client uses one of them, and needs
+ * no closing.
+ *
+ * @example
+ * ```ts
+ * const registry = new SchemaRegistry()
+ * const orders = topic('orders', { key: string(), value: registry.json(z.object({ cents: z.int() })) })
+ * ```
+ */
+export class SchemaRegistry {
+  readonly #http: HttpTransport | null
+  readonly #requestTimeoutMs: number | undefined
+  readonly #defaults: SubjectOptions
+  readonly #sessions = new WeakMap<Cluster, RegistrySession>()
+
+  /** @throws ConfigError */
+  constructor(options: SchemaRegistryOptions = {}) {
+    checkOptions(options)
+    const { url } = options
+    this.#http = url === undefined ? null : new HttpTransport({ ...options, url })
+    this.#requestTimeoutMs = options.requestTimeoutMs
+    this.#defaults = subjectOptionsOf(options)
+  }
+
+  /** Avro. The type follows from a schema that is written in place, or `as const`. @throws ConfigError */
+  avro<const Schema extends AvroSchema, const References extends readonly AvroSchema[] = []>(
+    schema: Schema,
+    options: AvroOptions<References> & SubjectOptions = {},
+  ): Serde<AvroOutput<Schema, References>, AvroInput<Schema, References>> {
+    return this.#serdeOf(codecFormat(avroCodec(schema, options)), options)
+  }
+
+  /** Protobuf, from a message's schema as `@bufbuild/protobuf` generates it. @throws ConfigError */
+  protobuf<Schema extends DescMessage>(
+    schema: Schema,
+    options: SubjectOptions = {},
+  ): Serde<MessageShape<Schema>, MessageInitShape<Schema>> {
+    return this.#serdeOf(codecFormat(protobufCodec(schema)), options)
+  }
+
+  /** JSON, checked as by `json(schema)`. The validator must be able to give its JSON Schema. @throws ConfigError */
+  json<Schema extends StandardSchema>(
+    schema: Schema,
+    options?: RegistryJsonOptions,
+  ): Serde<SchemaOutput<Schema>, SchemaInput<Schema>>
+  /** JSON, checked by a JSON Schema: an object, its text, or a constant from `millrace schema types`. @throws ConfigError */
+  json<T = unknown>(schema: JsonSchemaDocument<T> | object | string, options?: RegistryJsonOptions): Serde<T>
+  json(schema: object | string, options: RegistryJsonOptions = {}): Serde<unknown> {
+    const standard: StandardSchema & { readonly '~writer'?: StandardSchema } =
+      '~standard' in Object(schema)
+        ? (schema as StandardSchema)
+        : standardSchemaOf(schema, options.references)
+    const reading = json(standard, options)
+    const writing = standard['~writer'] === undefined ? reading : json(standard['~writer'])
+    return this.#serdeOf(validatorFormat(reading, writing, jsonSchemaOf(standard, options)), options)
+  }
+
+  #serdeOf<Out, In>(format: SerdeFormat<Out, In>, given: SubjectOptions): Serde<Out, In> {
+    const options = subjectOptionsOf(given, this.#defaults)
+    return registeredSerde(new SchemaRegistration(format, options, (cluster) => this.#sessionOf(cluster)))
+  }
+
+  #sessionOf(cluster: Cluster): RegistrySession {
+    const known = this.#sessions.get(cluster)
+    if (known !== undefined) return known
+    const transport =
+      this.#http === null || SIMULATED_ENV in globalThis ? clusterTransport(cluster) : this.#http
+    // The session retries, because it knows whether anything still waits.
+    const limits = { retries: false, timeoutMs: Infinity, requestTimeoutMs: this.#requestTimeoutMs }
+    const session = new RegistrySession(cluster, new RegistryApi(transport, cluster.env, limits))
+    this.#sessions.set(cluster, session)
+    return session
+  }
+}
+
+/** An ignored option, such as another library's `host`, would send schemas to the wrong registry. */
+function checkOptions(options: SchemaRegistryOptions): void {
+  if (typeof options !== 'object' || options === null || options instanceof URL)
+    throw new ConfigError("SchemaRegistry takes an object: new SchemaRegistry({ url: 'http://host:8081' })")
+  const unknown = Object.keys(options).find((name) => !OPTION_NAMES.includes(name))
+  if (unknown !== undefined)
+    throw new ConfigError(`SchemaRegistry has no option ${unknown}: there are ${OPTION_NAMES.join(', ')}`)
+  const forHttp = HTTP_OPTION_NAMES.find((name) => options[name] !== undefined)
+  if (forHttp !== undefined && options.url === undefined)
+    throw new ConfigError(
+      `${forHttp} needs url. Without url, SchemaRegistry uses each client's own connections and login`,
+    )
+  if (options.requestTimeoutMs !== undefined)
+    requireBetween('requestTimeoutMs', options.requestTimeoutMs, 1, 2 ** 31 - 1)
+}
