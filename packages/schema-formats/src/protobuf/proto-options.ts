@@ -17,6 +17,7 @@ import { listOf, type OptionValue, readFields, valueText, type WrittenOption } f
 import { at, type OptionOwner, optionsSchemaOf, type ProtoFile } from './proto-file.ts'
 import type { ProtoNames } from './proto-names.ts'
 import { ProtoTokens } from './proto-tokens.ts'
+import { checkWire } from './wire-check.ts'
 
 export interface OptionContext {
   readonly file: ProtoFile
@@ -33,7 +34,7 @@ const STEPS_PER_OPTION = 20
 export function interpretOptions(context: OptionContext, wanted: (option: WrittenOption) => boolean): void {
   const { writtenOptions } = context.file
   for (const [owner, options] of writtenOptions) {
-    context.budget.spend(options.length)
+    for (const { path } of options) context.budget.spend(1 + path.join('').length / 20)
     writtenOptions.set(
       owner,
       options.filter((option) => !(wanted(option) && interpret(context, owner, option))),
@@ -53,10 +54,13 @@ export function optionsOf(context: OptionContext, owner: OptionOwner): WrittenOp
   const written = file.writtenOptions.get(owner) ?? []
   const { options } = owner
   if (options === undefined) return written
-  // The library searches all unknown fields for each extension.
-  budget.spend(STEPS_PER_OPTION + (options.$unknown?.length ?? 0) ** 2 / 10)
+  budget.spend(STEPS_PER_OPTION)
   const schema = optionsSchemaOf(owner)
-  const text = at(names?.placeOf(owner) ?? '', () => toText(schema, options, { registry: extensions }))
+  const text = at(names?.placeOf(owner) ?? '', () => {
+    if (options.$unknown !== undefined)
+      budget.spend(checkWire(schema, toBinary(schema, options), extensions).weight / 40)
+    return toText(schema, options, { registry: extensions })
+  })
   const fields = readFields(new ProtoTokens(`{${text}}`, budget))
   fields.delete('uninterpreted_option')
   const partOf = (key: string): string =>
@@ -88,13 +92,51 @@ function interpret(context: OptionContext, owner: OptionOwner, { path, value }: 
   const keys = path.map((part) =>
     part.startsWith('(') ? `[${getExtension(part.slice(1, -1))?.typeName}]` : part,
   )
-  const text = `${keys.join('{')}: ${valueText(value, '', budget)}${'}'.repeat(keys.length - 1)}`
+  const registry = { ...extensions, getExtension }
+  const fields = keys.reduceRight<OptionValue>((inner, key) => new Map([[key, inner]]), value)
+  spendOn(fields, schema, registry, budget)
+  const text = valueText(fields, '', budget).slice(1, -1)
   budget.spend(STEPS_PER_OPTION + text.length / 10)
   at(`option ${path.join('.')} of ${names?.placeOf(owner) || 'the file'}`, () => {
-    const option = fromText(schema, text, { registry: { ...extensions, getExtension } })
+    const option = fromText(schema, text, { registry })
     owner.options = mergeFromBinary(schema, owner.options ?? create(schema), toBinary(schema, option))
   })
   return true
+}
+
+/** The library visits all fields of each message in a value, also the unset ones. */
+function spendOn(
+  value: OptionValue,
+  message: DescMessage | undefined,
+  registry: Registry,
+  budget: WorkBudget,
+): void {
+  if (typeof value === 'string' || message === undefined) return
+  if (Array.isArray(value)) return value.forEach((item) => spendOn(item, message, registry, budget))
+  budget.spend(message.fields.length * (1 + value.size / 20))
+  for (const [key, inner] of value) {
+    const field = fieldOf(message, key, registry)
+    const anyContent = key.includes('/')
+      ? registry.getMessage(key.slice(key.lastIndexOf('/') + 1, -1))
+      : undefined
+    for (const item of listOf(inner)) {
+      const held = field?.fieldKind === 'map' && item instanceof Map ? (item.get('value') ?? new Map()) : item
+      spendOn(held, field?.message ?? anyContent, registry, budget)
+    }
+  }
+}
+
+/** The key of a group is the name of its message. */
+function fieldOf(
+  message: DescMessage,
+  key: string,
+  registry: Registry,
+): DescField | DescExtension | undefined {
+  if (key.startsWith('[')) return registry.getExtension(key.slice(1, -1))
+  return (
+    message.fields.find(({ name }) => name === key) ??
+    message.fields.find((field) => field.message?.name === key)
+  )
 }
 
 /** Makes a list of every repeated field, and sorts maps and extensions, which have no order in a descriptor. */
@@ -104,12 +146,10 @@ function arranged(context: OptionContext, value: OptionValue, message: DescMessa
   const extensionKey = (key: string): string => (key.startsWith('[') ? key : '')
   const sorted = [...value].toSorted(([a], [b]) => compareText(extensionKey(a), extensionKey(b)))
   return new Map(
-    sorted.map(([key, inner]) => {
-      const field = key.startsWith('[')
-        ? context.extensions.getExtension(key.slice(1, -1))
-        : message.fields.find(({ name }) => name === key)
-      return [key, arrangedField(context, inner, field)]
-    }),
+    sorted.map(([key, inner]) => [
+      key,
+      arrangedField(context, inner, fieldOf(message, key, context.extensions)),
+    ]),
   )
 }
 

@@ -9,6 +9,7 @@ import { checkRules } from './proto-rules.ts'
 import { compareFiles } from './protobuf-compatibility.ts'
 
 export { loadProto }
+export { checkWire, fitting, haveSameWireTypes } from './wire-check.ts'
 
 export const protobufFormat: Required<SchemaFormat> = {
   canonical(source, normalize) {

@@ -227,6 +227,11 @@ test.each([
   ['not a valid name', base64Of({ messageType: [{ name: 'A {} message B' }] })],
   ['deeper than 100', 'message A {'.repeat(50_000)],
   ['deeper than 100', `option (a) = ${'{a:['.repeat(50_000)}`],
+  [
+    'too complex',
+    `import "google/protobuf/descriptor.proto"; extend google.protobuf.FileOptions { optional A a = 5000; }
+    message A { ${repeated(2000, (n) => `repeated A a${n} = ${n + 1};`)} } option (a) = { ${'a0 {}'.repeat(2000)} };`,
+  ],
   ['larger than 1000000 bytes', `//${'é'.repeat(500_000)}`],
   ['full name is longer', `package ${'a.'.repeat(100_000)}a;`],
   [

@@ -7,7 +7,7 @@
 import type { DescFile, DescMessage } from '@bufbuild/protobuf'
 import { BinaryReader, BinaryWriter } from '@bufbuild/protobuf/wire'
 import { SCHEMA_LIMITS } from '@millrace/registry'
-import { fitting } from './wire-check.ts'
+import { fitting } from '@millrace/schema-formats/protobuf'
 
 export interface IndexedMessage {
   readonly message: DescMessage

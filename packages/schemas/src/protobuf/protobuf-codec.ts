@@ -10,11 +10,16 @@ import {
 } from '@bufbuild/protobuf'
 import { ConfigError } from '@millrace/client'
 import type { SchemaSource } from '@millrace/registry'
-import { isBuiltInProto, loadProto, serializeProto } from '@millrace/schema-formats/protobuf'
+import {
+  checkWire,
+  haveSameWireTypes,
+  isBuiltInProto,
+  loadProto,
+  serializeProto,
+} from '@millrace/schema-formats/protobuf'
 import type { LocalSchema, PayloadCodec, PayloadDecoder } from '../payload-codec.ts'
 import { indexesOf, MessageIndexes } from './message-indexes.ts'
 import { checkShape, holdsJsonObjects, reachableFrom } from './message-shape.ts'
-import { checkWire, haveSameWireTypes } from './wire-check.ts'
 
 /** Up to this size, a record that continues a `Struct` again and again takes only milliseconds. */
 const UNCHECKED_STRUCT_BYTES_MAX = 2048

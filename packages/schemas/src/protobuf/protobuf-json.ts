@@ -7,15 +7,16 @@ import {
   fromJson,
   type JsonValue,
   type Registry,
+  ScalarType,
   toBinary,
   toJsonString,
 } from '@bufbuild/protobuf'
+import { ValueSchema } from '@bufbuild/protobuf/wkt'
 import type { SchemaSource } from '@millrace/registry'
 import { ExactNumber, isJsonObject, type JsonValue as ExactJson, parseJson } from '@millrace/schema-formats'
-import { loadProto } from '@millrace/schema-formats/protobuf'
+import { checkWire, loadProto } from '@millrace/schema-formats/protobuf'
 import type { PayloadDecoder } from '../payload-codec.ts'
 import { indexesOf, MessageIndexes } from './message-indexes.ts'
-import { checkWire } from './wire-check.ts'
 
 const WEIGHT_MAX = 64_000_000
 const ANY = 'google.protobuf.Any'
@@ -115,7 +116,9 @@ class JsonInput {
     return Object.fromEntries(
       entries.map(([key, item]) => {
         const field = fields.get(key) ?? this.#registry.getExtension(key.slice(1, -1))
-        return [key, this.convert(item, field?.message, field?.fieldKind === 'map')]
+        // A number where text belongs must stay a number, so that the library refuses it.
+        const isText = field?.scalar === ScalarType.STRING || field?.scalar === ScalarType.BYTES
+        return [key, this.convert(item, isText ? ValueSchema : field?.message, field?.fieldKind === 'map')]
       }),
     )
   }

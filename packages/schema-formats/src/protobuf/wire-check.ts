@@ -23,8 +23,25 @@ export interface WireFindings {
   hasOpaqueAny: boolean
 }
 
+/** What a check needs to know about a field, worked out once. */
+interface Slot {
+  readonly field: Field
+  readonly message: DescMessage | undefined
+  /** The layout of `message`, from its first use. */
+  layout: Layout | undefined
+  /** The wire type of one value. */
+  readonly wireType: WireType
+  /** Null unless the field is a map. */
+  readonly keyWireType: WireType | null
+  readonly mayBePacked: boolean
+  /** Whether a second value is merged into the first. */
+  readonly isMerged: boolean
+  readonly byteWeight: number
+}
+
 interface Layout {
-  readonly fields: ReadonlyMap<number, DescField>
+  readonly message: DescMessage
+  readonly slots: ReadonlyMap<number, Slot>
   readonly weight: number
 }
 
@@ -46,7 +63,7 @@ const enumWeights = new WeakMap<object, number>()
 /** Throws if the payload does not fit. With a registry, it also follows extensions and the content of an `Any`. */
 export function checkWire(message: DescMessage, payload: Uint8Array, registry?: Registry): WireFindings {
   const check = new WireCheck(payload, registry)
-  check.message(message, payload.length, 1, 0)
+  check.message(layoutOf(message), payload.length, 1, false)
   return check
 }
 
@@ -55,7 +72,7 @@ export function haveSameWireTypes(writer: DescMessage, reader: DescMessage): boo
   const pairs = new Map([['', [writer, reader] as const]])
   for (const [written, read] of pairs.values())
     for (const field of written.fields) {
-      const other = layoutOf(read).fields.get(field.number)
+      const other = layoutOf(read).slots.get(field.number)?.field
       if (other === undefined) continue
       if (shapeOf(field) !== shapeOf(other)) return false
       if (field.message && other.message)
@@ -75,8 +92,8 @@ export function fitting(messages: readonly DescMessage[], payload: Uint8Array): 
   const tags = [...distinct.values()]
   return messages.filter((message) =>
     tags.every(([number, wireType]) => {
-      const field = layoutOf(message).fields.get(number)
-      return field === undefined ? message.proto.extensionRange.length > 0 : takes(field, wireType)
+      const slot = layoutOf(message).slots.get(number)
+      return slot === undefined ? message.proto.extensionRange.length > 0 : takes(slot, wireType)
     }),
   )
 }
@@ -95,72 +112,89 @@ class WireCheck implements WireFindings {
     this.#registry = registry
   }
 
-  /** @param merges how many of the enclosing fields continue an earlier value */
-  message(message: DescMessage, end: number, depth: number, merges: number, group = 0): void {
+  /** @param continues whether an enclosing field occurred before, so that this message is merged into an earlier one */
+  message(layout: Layout, end: number, depth: number, continues: boolean, group = 0): void {
     const reader = this.#reader
     const start = reader.pos
-    const { fields, weight } = layoutOf(message)
     if (depth > SCHEMA_LIMITS.depthMax)
       throw new Error(`the record's depth is more than ${SCHEMA_LIMITS.depthMax} messages`)
     if (
-      merges > 0 &&
-      message.typeName === 'google.protobuf.Struct' &&
+      continues &&
+      layout.message.typeName === 'google.protobuf.Struct' &&
       ++this.#structMerges > STRUCT_MERGES_MAX
     )
       throw new Error(`the record continues a Struct more than ${STRUCT_MERGES_MAX} times`)
-    this.weight += weight
-    const seen = new Set<number>()
+    this.weight += layout.weight
+    // This holds the single messages and the extensions so far.
+    let seen: Set<number> | undefined
     let undeclared = 0
     while (reader.pos < end) {
-      const [number, wireType] = reader.tag()
+      const tag = reader.uint32()
+      const number = tag >>> 3
+      const wireType: WireType = tag & 7
       if (wireType === WireType.EndGroup && number === group) break
-      const field = fields.get(number) ?? this.#registry?.getExtensionFor(message, number)
-      if (field?.kind !== 'field') undeclared++
-      if (field === undefined) reader.skip(wireType, number, SCHEMA_LIMITS.depthMax)
+      const declared = layout.slots.get(number)
+      const slot = declared ?? this.#extension(layout, number)
+      if (declared === undefined) undeclared++
+      if (slot === undefined) reader.skip(wireType, number, SCHEMA_LIMITS.depthMax)
       else {
-        if (!takes(field, wireType)) throw misfit(field)
-        if (field.fieldKind === 'map') this.#mapEntry(field, depth)
-        else
-          this.#value(
-            field,
-            wireType,
-            depth,
-            field.fieldKind === 'list' ? 0 : merges + Number(seen.has(number)),
-          )
-        if (field.kind === 'extension') this.weight += field.jsonName.length
-        seen.add(number)
+        if (!takes(slot, wireType)) throw misfit(slot)
+        if (slot.keyWireType !== null) this.#mapEntry(slot, depth)
+        else this.#value(slot, wireType, depth, slot.isMerged && (continues || seen?.has(number) === true))
+        if (slot.isMerged || declared === undefined) (seen ??= new Set()).add(number)
       }
     }
-    if (reader.pos > end) throw new Error(`a field runs past the end of ${message.typeName}`)
+    if (reader.pos > end || end > reader.len)
+      throw new Error(`a field runs past the end of ${layout.message.typeName}`)
     // The library searches all undeclared fields for each extension.
-    this.weight += undeclared * seen.size
-    if (message.typeName !== AnySchema.typeName || this.#registry === undefined) return
-    if (merges > 0 || group > 0) this.hasOpaqueAny = true
+    this.weight += undeclared * (seen?.size ?? 0)
+    if (this.#registry === undefined || layout.message.typeName !== AnySchema.typeName) return
+    if (continues || group > 0) this.hasOpaqueAny = true
     else this.#anyContent(start, end, depth)
   }
 
-  #value(field: Field, wireType: WireType, depth: number, merges: number): void {
-    const reader = this.#reader
-    if (field.message === undefined) this.weight += reader.skip(wireType).length * enumWeightOf(field)
-    else if (wireType === WireType.StartGroup)
-      this.message(field.message, reader.len, depth + 1, merges, field.number)
-    else this.message(field.message, reader.uint32() + reader.pos, depth + 1, merges)
+  #extension(layout: Layout, number: number): Slot | undefined {
+    const extension = this.#registry?.getExtensionFor(layout.message, number)
+    this.weight += extension?.jsonName.length ?? 0
+    return extension && slotOf(extension)
   }
 
-  #mapEntry(field: DescField & { fieldKind: 'map' }, depth: number): void {
+  #value(slot: Slot, wireType: WireType, depth: number, continues: boolean): void {
+    const reader = this.#reader
+    if (slot.message === undefined) {
+      this.weight += this.#skip(wireType) * slot.byteWeight
+      return
+    }
+    slot.layout ??= layoutOf(slot.message)
+    if (wireType === WireType.StartGroup)
+      this.message(slot.layout, reader.len, depth + 1, continues, slot.field.number)
+    else this.message(slot.layout, reader.uint32() + reader.pos, depth + 1, continues)
+  }
+
+  /** Returns the value's length. The library's own `skip` allocates a view, which would double the time of a check. */
+  #skip(wireType: WireType): number {
+    const reader = this.#reader
+    const start = reader.pos
+    if (wireType === WireType.LengthDelimited) reader.pos = reader.uint32() + reader.pos
+    else if (wireType === WireType.Varint) reader.uint32()
+    else reader.pos += wireType === WireType.Bit64 ? 8 : 4
+    return reader.pos - start
+  }
+
+  #mapEntry(slot: Slot, depth: number): void {
     const reader = this.#reader
     const end = reader.uint32() + reader.pos
     let values = 0
     while (reader.pos < end) {
       const [number, wireType] = reader.tag()
-      if (number <= 2 && wireType !== (number === 1 ? scalarWireType(field.mapKey) : valueWireType(field)))
-        throw misfit(field)
-      if (number === 2) this.#value(field, wireType, depth, values++)
-      else reader.skip(wireType, number, SCHEMA_LIMITS.depthMax)
+      if (number > 2) reader.skip(wireType, number, SCHEMA_LIMITS.depthMax)
+      else if (wireType !== (number === 1 ? slot.keyWireType : slot.wireType)) throw misfit(slot)
+      else if (number === 1) this.#skip(wireType)
+      else this.#value(slot, wireType, depth, values++ > 0)
     }
-    if (reader.pos > end) throw misfit(field)
+    if (reader.pos > end) throw misfit(slot)
     if (values === 0)
-      this.weight += field.message === undefined ? enumWeightOf(field) : layoutOf(field.message).weight
+      this.weight += slot.message === undefined ? slot.byteWeight : layoutOf(slot.message).weight
   }
 
   #anyContent(start: number, end: number, depth: number): void {
@@ -169,7 +203,7 @@ class WireCheck implements WireFindings {
     if (content === undefined) this.hasOpaqueAny ||= end > start
     else {
       const check = new WireCheck(value, this.#registry)
-      check.message(content, value.length, depth + 1, 0)
+      check.message(layoutOf(content), value.length, depth + 1, false)
       this.weight += check.weight
       this.hasOpaqueAny ||= check.hasOpaqueAny
     }
@@ -180,7 +214,8 @@ function layoutOf(message: DescMessage): Layout {
   let layout = layouts.get(message)
   if (layout === undefined) {
     layout = {
-      fields: new Map(message.fields.map((field) => [field.number, field])),
+      message,
+      slots: new Map(message.fields.map((field) => [field.number, slotOf(field)])),
       weight: message.fields.reduce((sum, field) => sum + 16 + field.jsonName.length, 0),
     }
     layouts.set(message, layout)
@@ -201,10 +236,22 @@ function enumWeightOf({ enum: type }: Field): number {
   return weight
 }
 
-function takes(field: Field, wireType: WireType): boolean {
-  if (field.fieldKind === 'map') return wireType === WireType.LengthDelimited
-  const mayBePacked = field.fieldKind === 'list' && field.message === undefined
-  return wireType === valueWireType(field) || (mayBePacked && wireType === WireType.LengthDelimited)
+function slotOf(field: Field): Slot {
+  return {
+    field,
+    message: field.message,
+    layout: undefined,
+    wireType: valueWireType(field),
+    keyWireType: field.fieldKind === 'map' ? scalarWireType(field.mapKey) : null,
+    mayBePacked: field.fieldKind === 'list' && field.message === undefined,
+    isMerged: field.fieldKind === 'message',
+    byteWeight: enumWeightOf(field),
+  }
+}
+
+function takes(slot: Slot, wireType: WireType): boolean {
+  if (slot.keyWireType !== null) return wireType === WireType.LengthDelimited
+  return wireType === slot.wireType || (slot.mayBePacked && wireType === WireType.LengthDelimited)
 }
 
 function valueWireType(field: Field): WireType {
@@ -216,11 +263,11 @@ function scalarWireType(scalar = ScalarType.INT32): WireType {
   return WIRE_TYPES.get(scalar) ?? WireType.Varint
 }
 
-function shapeOf(field: DescField): string {
+function shapeOf(field: Field): string {
   const container = field.fieldKind === 'map' ? scalarWireType(field.mapKey) : field.fieldKind === 'list'
   return `${container} ${valueWireType(field)} ${field.message === undefined}`
 }
 
-function misfit(field: Field): Error {
+function misfit({ field }: Slot): Error {
   return new Error(`${field.toString()} has another type in the record`)
 }

@@ -1,0 +1,55 @@
+import { spawnSync } from 'node:child_process'
+import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { protobufFormat } from '@millrace/schema-formats/protobuf'
+import { expect, onTestFinished, test } from 'vitest'
+import { protobufCodec } from '../../src/protobuf/protobuf-codec.ts'
+import { typescript } from '../../src/protobuf/protobuf-typescript.ts'
+import { hex, proto3, SHOP } from './sample-messages.ts'
+
+const PACKAGE = join(import.meta.dirname, '../..')
+const FILES = {
+  'orders.mts': typescript(SHOP, 'Orders'),
+  'odd.mts': typescript(
+    proto3(
+      'message class { bytes _1 = 1; message A {} message ASchema {} enum E { __proto__ = 0; } } message A {}',
+    ),
+    'Uint8Array',
+  ),
+  'enums.mts': typescript(proto3('enum E { A = 0; }'), 'Kinds'),
+  'empty.mts': typescript(proto3(''), 'Nothing'),
+  'use.mts': `import { create } from '@bufbuild/protobuf'
+    import { type Orders, Orders_State, OrdersSchema } from './orders.mts'
+    export { OrdersSchema }
+    export const order: Orders = create(OrdersSchema, {
+      id: 1n, prices: { a: { cents: 2n } }, extra: { a: [1] }, at: { seconds: 3n }, urgent: false,
+      payment: { case: 'state', value: Orders_State.PAID }, constructor$: '4',
+    })
+    // @ts-expect-error
+    export const id: number = order.id`,
+}
+
+test('a generated module compiles, and its schema is the registered one', { timeout: 60_000 }, async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'millrace-protobuf-'))
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  symlinkSync(join(PACKAGE, 'node_modules'), join(folder, 'node_modules'))
+  for (const [name, text] of Object.entries(FILES)) writeFileSync(join(folder, name), text)
+  const flags =
+    '--noEmit --strict --skipLibCheck --noUnusedLocals --erasableSyntaxOnly --allowImportingTsExtensions --module nodenext --lib es2022'
+  const compiled = spawnSync(
+    join(PACKAGE, '../../node_modules/.bin/tsc'),
+    [...flags.split(' '), ...Object.keys(FILES)],
+    { cwd: folder, encoding: 'utf8' },
+  )
+  expect(compiled).toMatchObject({ status: 0, stdout: '' })
+
+  const { OrdersSchema, order } = await import(join(folder, 'use.mts'))
+  const codec = protobufCodec(OrdersSchema)
+  expect(codec.decoderFor(SHOP)(Buffer.from(codec.encode(order, hex(''))), 0)).toEqual(order)
+  const canonical = (text: string): string => protobufFormat.canonical({ ...SHOP, text }, false)
+  expect(canonical(codec.schema.text)).toBe(canonical(SHOP.text))
+  expect(codec.schema.imports.map(({ schema }) => canonical(schema.text))).toEqual(
+    SHOP.imports.map(({ text }) => canonical(text)),
+  )
+})
