@@ -21,7 +21,7 @@ import { WorkBudget } from '../work-budget.ts'
 import { BUILT_IN_FILES, CONFLUENT_META } from './built-in-files.ts'
 import { at, isMapEntry, type ProtoFile, refuse, shown } from './proto-file.ts'
 import { ProtoNames, rootScope } from './proto-names.ts'
-import { interpretOptions, isStandard, type OptionContext } from './proto-options.ts'
+import { interpretOptions, isStandard, type OptionContext, withLookUps } from './proto-options.ts'
 import { parseProto } from './proto-parser.ts'
 
 export interface LoadedProto extends OptionContext {
@@ -177,10 +177,9 @@ function dropRepeatedImports(proto: FileDescriptorProto): void {
 /** Confluent's registry understands its own options even if the schema does not import their file. */
 function withConfluentMeta(registry: Registry): Registry {
   const meta = (): Registry => (confluentMeta ??= loadProto({ text: CONFLUENT_META, imports: [] }).registry)
-  return {
-    ...registry,
+  return withLookUps(registry, {
     getExtension: (name) => registry.getExtension(name) ?? meta().getExtension(name),
     getExtensionFor: (extendee, number) =>
       registry.getExtensionFor(extendee, number) ?? meta().getExtensionFor(extendee, number),
-  }
+  })
 }

@@ -21,7 +21,7 @@ import {
 type Kind = 'package' | 'message' | 'enum' | 'service' | 'extension'
 
 /** A node in the tree of names that a schema shares with its imports. */
-export interface Scope {
+interface Scope {
   readonly kind: Kind
   /** The full name, with a leading dot; empty for the root. */
   readonly path: string

@@ -75,6 +75,10 @@ export function optionsOf(context: OptionContext, owner: OptionOwner): WrittenOp
   return [...statements([], arranged(context, fields, schema)), ...written]
 }
 
+export function withLookUps(registry: Registry, lookUps: Partial<Registry>): Registry {
+  return Object.assign({}, registry, lookUps)
+}
+
 export function compareText(a: string, b: string): number {
   return Number(a > b) - Number(a < b)
 }
@@ -92,7 +96,7 @@ function interpret(context: OptionContext, owner: OptionOwner, { path, value }: 
   const keys = path.map((part) =>
     part.startsWith('(') ? `[${getExtension(part.slice(1, -1))?.typeName}]` : part,
   )
-  const registry = { ...extensions, getExtension }
+  const registry = withLookUps(extensions, { getExtension })
   const fields = keys.reduceRight<OptionValue>((inner, key) => new Map([[key, inner]]), value)
   spendOn(fields, schema, registry, budget)
   const text = valueText(fields, '', budget).slice(1, -1)

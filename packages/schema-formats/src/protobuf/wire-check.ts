@@ -16,7 +16,7 @@ import { SCHEMA_LIMITS } from '@millrace/registry'
 
 type Field = DescField | DescExtension
 
-export interface WireFindings {
+interface WireFindings {
   /** A rough estimate of the bytes that names and unset fields add to the decoded record. */
   weight: number
   /** Whether the record has an `Any` with a content that could not be checked. */

@@ -9,7 +9,7 @@ import { BinaryReader, BinaryWriter } from '@bufbuild/protobuf/wire'
 import { SCHEMA_LIMITS } from '@millrace/registry'
 import { fitting } from '@millrace/schema-formats/protobuf'
 
-export interface IndexedMessage {
+interface IndexedMessage {
   readonly message: DescMessage
   /** The length of the indexes. */
   readonly skipBytes: number
