@@ -96,7 +96,10 @@ function interpret(context: OptionContext, owner: OptionOwner, { path, value }: 
   const keys = path.map((part) =>
     part.startsWith('(') ? `[${getExtension(part.slice(1, -1))?.typeName}]` : part,
   )
-  const registry = withLookUps(extensions, { getExtension })
+  // The keys have full names by now, but those within the value may be relative.
+  const registry = withLookUps(extensions, {
+    getExtension: (name) => extensions.getExtension(name) ?? getExtension(name),
+  })
   const fields = keys.reduceRight<OptionValue>((inner, key) => new Map([[key, inner]]), value)
   spendOn(fields, schema, registry, budget)
   const text = valueText(fields, '', budget).slice(1, -1)
