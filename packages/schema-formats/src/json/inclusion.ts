@@ -19,7 +19,7 @@ import { unevaluatedFindings, withUnevaluated } from './unevaluated-rules.ts'
 import { UnionIndex } from './union-index.ts'
 import { Written } from './written.ts'
 
-const STEPS_MAX = 10_000_000
+const STEPS_MAX = 6_000_000
 /** The number of the writer's independent choices that are combined with each other. */
 const COMBINED_CHOICES_MAX = 8
 /** Past this depth of the stack, new goals wait. */
@@ -132,12 +132,17 @@ class Inclusion implements Proof {
   /** @param combined the number of choices that were made while others were open */
   #split(written: Written | null, part: SchemaNode, combined: number): Findings {
     if (written === null) return []
-    const findings = this.#compare(written, part)
-    if (findings.length === 0 || this.#isEmpty(written)) return []
-    if ((part === NOTHING || combined > 0) && this.#needsImpossibleMember(written)) return []
     const { choices } = written.known
-    if (choices.length === 0 || combined === COMBINED_CHOICES_MAX)
-      return this.#byValues(written, part, findings)
+    // A bare union says too little about its objects to pass as a whole.
+    const isBareUnion =
+      choices.length === 1 && written.kind === KINDS.object && !written.parts.some((own) => own.properties)
+    if (!isBareUnion) {
+      const findings = this.#compare(written, part)
+      if (findings.length === 0 || this.#isEmpty(written)) return []
+      if ((part === NOTHING || combined > 0) && this.#needsImpossibleMember(written)) return []
+      if (choices.length === 0 || combined === COMBINED_CHOICES_MAX)
+        return this.#byValues(written, part, findings)
+    }
     return this.#shared.deeper(() => {
       for (const member of choices[0]!.members) {
         const subset = written.taking(member)
@@ -166,7 +171,7 @@ class Inclusion implements Proof {
 
   /** Applies all keywords of one node but its `allOf`. */
   #compare(written: Written, part: SchemaNode): Findings {
-    return this.#shared.deeper(() => {
+    const findings = this.#shared.deeper(() => {
       if (!(part.kinds & written.kind)) return typeFindings(written, part)
       return [
         ...valueFindings(written, part),
@@ -174,6 +179,9 @@ class Inclusion implements Proof {
         ...logicFindings(this, written, part),
       ]
     })
+    return findings.map((finding) =>
+      finding.origin ? finding : { ...finding, origin: { node: part, path: finding.path } },
+    )
   }
 
   #kindFindings(written: Written, part: SchemaNode): Findings {

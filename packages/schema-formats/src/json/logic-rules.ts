@@ -42,6 +42,11 @@ function unionFindings(
   const values = written.kind === KINDS.object ? tagValuesOf(proof, written, tag) : written.values()
   const candidates = index.candidates(written.kind, values).map((position) => members[position]!)
   if (candidates.length === 0) return unaccepted('SUM_TYPE_NARROWED', describe(written.kind, tag, values))
+  // An unchanged member is tried first.
+  const unchanged = candidates.findIndex((member) =>
+    written.parts.some((part) => proof.same.holds(part, member)),
+  )
+  if (unchanged > 0) candidates.unshift(...candidates.splice(unchanged, 1))
   let closest: Findings | undefined
   for (const [position, member] of candidates.entries()) {
     const findings = proof.directly(written, member)

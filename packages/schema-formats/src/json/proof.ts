@@ -1,5 +1,6 @@
 /** What the rules of compatibility share. A rule returns no findings only if it has proved that the reader accepts. */
 import type { WorkBudget } from '../work-budget.ts'
+import { clipped } from './plain-value.ts'
 import type { Sameness } from './sameness.ts'
 import type { SchemaNode } from './schema-node.ts'
 import type { UnionIndex } from './union-index.ts'
@@ -18,6 +19,8 @@ export interface Finding {
   readonly widen: string
   /** The remedy if the writer's schema is the new one. */
   readonly narrow: string
+  /** The reader's node that objects, and the way from there. */
+  readonly origin?: { readonly node: SchemaNode; readonly path: string }
 }
 
 export type Findings = readonly Finding[]
@@ -49,16 +52,32 @@ const FINDINGS_MAX = 20
 export function gather<Item>(items: Iterable<Item>, check: (item: Item) => Findings): Findings {
   const findings: Finding[] = []
   for (const item of items) {
-    for (const next of check(item))
-      if (!findings.some(({ rule, path }) => rule === next.rule && path === next.path)) findings.push(next)
+    for (const next of check(item)) {
+      const index = findings.findIndex((known) => haveOneCause(known, next))
+      if (index < 0) findings.push(next)
+      else if (next.path.length < findings[index]!.path.length) findings[index] = next
+    }
     if (findings.length >= FINDINGS_MAX) return findings.slice(0, FINDINGS_MAX)
   }
   return findings
 }
 
+/** Recursion and shared definitions lead to one cause on many paths. */
+function haveOneCause(a: Finding, b: Finding): boolean {
+  if (a.rule !== b.rule) return false
+  return (
+    a.path === b.path ||
+    (a.origin !== undefined && a.origin.node === b.origin?.node && a.origin.path === b.origin.path)
+  )
+}
+
 /** Moves findings to a property or an item, and gives them another rule if one is named. */
 export function below(step: string, findings: Findings, rule?: string): Findings {
-  return findings.map((finding) => ({ ...finding, rule: rule ?? finding.rule, path: step + finding.path }))
+  return findings.map((finding) => ({
+    ...finding,
+    rule: rule ?? finding.rule,
+    path: clipped(step + finding.path),
+  }))
 }
 
 /** The reader has a constraint, such as `maxLength 5`, and the writer has a weaker one or none. */

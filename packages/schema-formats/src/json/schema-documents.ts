@@ -19,7 +19,7 @@ interface Resource {
 
 const BASE = 'schema://local/'
 const URI_LENGTH_MAX = 2000
-const SUBSCHEMAS_MAX = 200_000
+const SUBSCHEMAS_MAX = 100_000
 const FIRST_DRAFTS = new Map<string, Draft>([
   ['dependentSchemas', 2019],
   ['dependentRequired', 2019],

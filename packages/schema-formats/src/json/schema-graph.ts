@@ -1,7 +1,16 @@
 /** Turns a schema into nodes. Code that reads the nodes knows neither drafts nor URIs. */
 import { SCHEMA_LIMITS, type SchemaSource } from '@millrace/registry'
 import { InvalidSchemaError } from '../schema-format.ts'
-import { ALL_KINDS, isObject, keyOf, KINDS, NUMBERS, type PlainObject, quoted } from './plain-value.ts'
+import {
+  ALL_KINDS,
+  isObject,
+  keyOf,
+  kindOf,
+  KINDS,
+  NUMBERS,
+  type PlainObject,
+  quoted,
+} from './plain-value.ts'
 import { SchemaDocuments } from './schema-documents.ts'
 import {
   ANYTHING,
@@ -78,6 +87,8 @@ function readAssertions(node: SchemaNode, keywords: Keywords): void {
     const value = keywords.get('const')
     node.values = valuesOf(node.values?.has(keyOf(value)) === false ? [] : [value])
   }
+  if (node.values)
+    node.kinds &= [...node.values.values()].reduce((kinds: number, value) => kinds | kindOf(value), 0)
   if (keywords.has('required')) node.required = new Set(keywords.get('required') as string[])
 }
 

@@ -52,13 +52,17 @@ export const jsonTools: FormatTools = {
 let runner: { readonly script: Script; readonly context: Context } | undefined
 
 /** Only the timeout of `vm` can interrupt a regular expression on its own thread. */
-function withinTime<T>(limitMs: number, problem: string, work: () => T): T {
+function withinTime<T>(limitMs: number, problem: string, work: () => T, mayRetry = true): T {
   const { script, context } = (runner ??= { script: new Script('work()'), context: createContext() })
+  const started = process.cpuUsage()
   context['work'] = work
   try {
     return script.runInContext(context, { timeout: limitMs, displayErrors: false }) as T
   } catch (error) {
     if ((error as { code?: string }).code !== 'ERR_SCRIPT_EXECUTION_TIMEOUT') throw error
+    // The time also passes while the process is paused, which is not the schema's fault.
+    const wasPaused = process.cpuUsage(started).user / 1000 < limitMs / 10
+    if (wasPaused && mayRetry) return withinTime(limitMs, problem, work, false)
     throw new RangeError(`${problem} within ${limitMs} ms`)
   } finally {
     context['work'] = undefined

@@ -16,7 +16,7 @@ import {
   SINGLE_KEYWORDS,
   typeNamesOf,
 } from '@millrace/schema-formats/json'
-import { Ajv2020, type ErrorObject, type ValidateFunction } from 'ajv/dist/2020.js'
+import { Ajv2020, type ErrorObject, type KeywordDefinition, type ValidateFunction } from 'ajv/dist/2020.js'
 
 export interface JsonIssue {
   readonly message: string
@@ -71,7 +71,7 @@ export class JsonValidator {
   }
 
   #schemaOf(node: SchemaNode): Record<string, unknown> | false {
-    if (node.kinds === 0 || node.values?.size === 0) return false
+    if (node.kinds === 0) return false
     const use = (child: SchemaNode): unknown =>
       child.name !== undefined || (this.#keys.has(child) && child.kinds !== 0)
         ? { $ref: this.#keyOf(child) }
@@ -127,15 +127,22 @@ function createAjv(): Ajv2020 {
   ajv.removeKeyword('uniqueItems').addKeyword({
     keyword: 'uniqueItems',
     type: 'array',
+    before: 'prefixItems',
     errors: false,
     error: { message: 'must not have duplicate items' },
     validate: (unique: boolean, items: unknown[]) =>
       !unique || new Set(items.map(keyOf)).size === items.length,
   })
   // `required` comes last, so that the wrong members of a union fail at their tags.
-  const required = ajv.getKeyword('required') as Exclude<ReturnType<Ajv2020['getKeyword']>, boolean>
-  ajv.removeKeyword('required').addKeyword(required)
+  reorder(ajv, 'required', {})
+  // ajv skips the keywords that follow `prefixItems` if the array is shorter than the tuple.
+  reorder(ajv, 'contains', { before: 'prefixItems' })
   return ajv
+}
+
+function reorder(ajv: Ajv2020, keyword: string, position: { before?: string }): void {
+  const definition = ajv.getKeyword(keyword) as KeywordDefinition
+  ajv.removeKeyword(keyword).addKeyword({ ...definition, ...position })
 }
 
 function pathOf({ instancePath, params }: ErrorObject): string[] {

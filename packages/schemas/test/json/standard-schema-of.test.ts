@@ -1,0 +1,58 @@
+import { json } from '@millrace/client'
+import { expect, test } from 'vitest'
+import { jsonSchemaOf } from '../../src/json/json-schema-of.ts'
+import { standardSchemaOf } from '../../src/json/standard-schema-of.ts'
+
+const read = (schema: object | string, value: unknown): unknown =>
+  standardSchemaOf(schema)['~standard'].validate(value)
+const pet = (kind: string, name: string): object => ({
+  properties: { kind: { const: kind }, [name]: { type: 'integer', default: 9 } },
+  required: ['kind', name],
+})
+const pets = { items: { oneOf: [pet('cat', 'lives'), pet('dog', 'tricks')] } }
+
+test("a reader gets the defaults of the matching member, and the caller's value stays as it is", () => {
+  const value = [{ kind: 'dog' }]
+  expect(read(pets, value)).toEqual({ value: [{ kind: 'dog', tricks: 9 }] })
+  expect(value).toEqual([{ kind: 'dog' }])
+})
+
+test('a writer must give a required property, even if it has a default', () => {
+  expect(() => json(standardSchemaOf(pets)['~writer']).encode([{ kind: 'dog' }])).toThrow(
+    '0.tricks: is required',
+  )
+})
+
+test.each<[string, object | string, unknown, unknown]>([
+  ['draft 4', { minimum: 1, exclusiveMinimum: true }, 2, 1],
+  ['a text with comments', '\ufeff{ /* cents */ "multipleOf": 0.01 }', 19.99, 19.999],
+  ['a short tuple', { items: [true, true, { type: 'null' }], uniqueItems: true }, [{}, 1], [{}, {}]],
+  ['contains beside a tuple', { items: [{ type: 'null' }], contains: { type: 'null' } }, [null], []],
+  ["ajv's extensions", { $async: true, type: 'string' }, '', 1],
+  ["another language's escapes", { pattern: '^a\\-b$' }, 'a-b', 'ab'],
+  ['a wrong default', { properties: { a: { type: 'string', default: null } } }, {}, { a: null }],
+  ['inherited names', { required: ['valueOf'] }, { valueOf: 1 }, {}],
+  ['__proto__', '{"properties":{"__proto__":{"type":"string"}}}', {}, JSON.parse('{"__proto__":1}')],
+  ['a very deep value', { items: { $ref: '#' } }, [[]], JSON.parse('['.repeat(1e5) + ']'.repeat(1e5))],
+])('validates with %s', (_, schema, valid, invalid) => {
+  expect(read(schema, valid)).toEqual({ value: valid })
+  expect(read(schema, invalid)).toHaveProperty('issues')
+})
+
+test('each schema is registered with the references that it uses directly', () => {
+  const { schema, recordName } = jsonSchemaOf(
+    standardSchemaOf({ title: 'A', $ref: './b' }, { b: { $ref: 'c' }, c: true, unused: {} }),
+  )
+  expect([recordName, schema.text]).toEqual(['A', '{"title":"A","$ref":"./b"}'])
+  expect(schema.imports).toMatchObject([
+    { name: 'b', schema: { imports: [{ name: 'c', schema: { text: 'true' } }] } },
+  ])
+})
+
+test('a wrong schema is refused at once', () => {
+  expect(() => standardSchemaOf({ pattern: '(' })).toThrow('regular expression')
+  expect(() => standardSchemaOf(Promise.resolve({}))).toThrow('plain object')
+  expect(() => standardSchemaOf({ $ref: 'a' }, { a: { items: { $ref: 'b' } }, b: { $ref: 'a' } })).toThrow(
+    'circle',
+  )
+})
