@@ -68,6 +68,12 @@ function ours({ format, name, json, topic: topicName }: Task, { schemaRegistryUr
   return of(registry.protobuf(message), fromJson(message, json))
 }
 
+/** Confluent's JavaScript writes a Protobuf decimal, but can't read one: its built-in file has another name than it looks for. */
+function ownFault(client: Client, { name }: Task): unknown {
+  if (client !== '@confluentinc/schemaregistry' || name !== 'shop.Tax') return undefined
+  return expect.stringContaining('Cannot find confluent/type/decimal.proto')
+}
+
 describe.each<[Client, Task[]]>([
   ['confluent-kafka', tasksOf(ALL, 'prefix', 'header')],
   ['@confluentinc/schemaregistry', tasksOf(ALL, 'prefix', 'header')],
@@ -84,7 +90,7 @@ describe.each<[Client, Task[]]>([
 
     it.each(tasks)('$topic', async (task) => {
       const { record, error } = outcomes.get(task.topic)!
-      expect(error).toBeUndefined()
+      expect(error).toEqual(ownFault(client, task))
       expect(record.header === null).toBe(task.idIn === 'prefix')
       const headers = record.header === null ? {} : { __value_schema_id: Buffer.from(record.header, 'hex') }
       await using producer = new Producer({ bootstrap: cluster.bootstrap })
@@ -117,7 +123,7 @@ describe.each<[Client, Task[]]>([
     })
 
     it.each(prefixed)('$topic', (task) => {
-      expect(outcomes.get(task.topic)!.error).toBeUndefined()
+      expect(outcomes.get(task.topic)!.error).toEqual(ownFault(client, task))
     })
   })
 })

@@ -40,12 +40,13 @@ exports.schemasOf = (format) => {
 exports.doTasks = async (write, check) => {
   const outcomes = []
   for (const task of JSON.parse(process.argv[3])) {
+    let { record } = task
     try {
-      const record = task.record ?? (await write(task))
+      record ??= await write(task)
       await check(task, record)
       outcomes.push({ record })
     } catch (error) {
-      outcomes.push({ error: error.stack })
+      outcomes.push({ record, error: error.stack })
     }
   }
   console.log(JSON.stringify(outcomes))
