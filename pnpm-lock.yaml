@@ -179,6 +179,9 @@ importers:
       commander:
         specifier: 15.1.0
         version: 15.1.0
+      diff:
+        specifier: 10.0.1
+        version: 10.0.1
       dot-properties:
         specifier: 1.1.2
         version: 1.1.2
@@ -425,6 +428,9 @@ importers:
       commander:
         specifier: 'catalog:'
         version: 15.1.0
+      diff:
+        specifier: 'catalog:'
+        version: 10.0.1
       dot-properties:
         specifier: 'catalog:'
         version: 1.1.2
@@ -908,9 +914,6 @@ importers:
 
   packages/schemas:
     dependencies:
-      '@bufbuild/protobuf':
-        specifier: 'catalog:'
-        version: 2.17.0
       '@millrace/base':
         specifier: workspace:*
         version: link:../base
@@ -933,6 +936,9 @@ importers:
         specifier: 'catalog:'
         version: 10.0.1
     devDependencies:
+      '@bufbuild/protobuf':
+        specifier: 'catalog:'
+        version: 2.17.0
       zod:
         specifier: 'catalog:'
         version: 4.6.7
@@ -1009,9 +1015,6 @@ importers:
 
   packages/testkit:
     dependencies:
-      '@bufbuild/protobuf':
-        specifier: 'catalog:'
-        version: 2.17.0
       '@millrace/base':
         specifier: workspace:*
         version: link:../base
@@ -1030,12 +1033,6 @@ importers:
       '@millrace/sim':
         specifier: workspace:*
         version: link:../sim
-      ajv:
-        specifier: 'catalog:'
-        version: 8.21.0
-      protobufjs:
-        specifier: 'catalog:'
-        version: 8.8.1
       selfsigned:
         specifier: 'catalog:'
         version: 5.5.0

@@ -19,6 +19,7 @@ import { join } from 'node:path'
 import { bundle, nodeCheck, replaceModules } from './bundling/code.ts'
 import { bundlePage } from './bundling/page.ts'
 import {
+  declareImports,
   exportsOf,
   librariesOf,
   threadEntriesOf,
@@ -86,7 +87,10 @@ async function bundleProgram(folder: string): Promise<void> {
 async function bundleAlone(folder: string): Promise<void> {
   const input = { index: join(folder, 'dist/index.js') }
   const files = await bundle({ input, ours, output: { banner: nodeCheck(folder) } })
-  writes.push(() => replaceModules(folder, files))
+  writes.push(() => {
+    replaceModules(folder, files)
+    declareImports(folder, files)
+  })
 }
 
 async function bundlePart(folder: string): Promise<void> {
@@ -100,7 +104,10 @@ async function bundlePart(folder: string): Promise<void> {
     ours: unpublished,
   })
   const page = await bundlePage(folder)
-  writes.push(() => replaceModules(folder, new Map([...files, ...page])))
+  writes.push(() => {
+    replaceModules(folder, new Map([...files, ...page]))
+    declareImports(folder, files)
+  })
 }
 
 /** What a package needs beside its modules for `import` to be installed and used alone. */

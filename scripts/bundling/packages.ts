@@ -17,6 +17,7 @@ export interface Manifest {
   }
   readonly dependencies?: Readonly<Record<string, string>>
   readonly devDependencies?: Readonly<Record<string, string>>
+  readonly peerDependencies?: Readonly<Record<string, string>>
   readonly optionalDependencies?: Readonly<Record<string, string>>
 }
 
@@ -99,4 +100,16 @@ export function withoutBundled(folder: string, libraryFolders: readonly string[]
     optionalDependencies: optional,
   }
   writeFileSync(join(folder, 'package.json'), JSON.stringify(published, null, 2))
+}
+
+/** Code that was copied into a bundle brings its imports along. This adds them to the package's dependencies. */
+export function declareImports(folder: string, files: ReadonlyMap<string, string>): void {
+  const manifest = manifestOf(folder)
+  const imports = [...files.values()].join('\n').matchAll(/^import (?:.* from )?"((?:@[^/"]+\/)?[^/"]+)/gm)
+  const names = new Set(Array.from(imports, ([, name]) => name))
+  const brought = librariesOf(folder)
+    .flatMap((library) => Object.entries(manifestOf(library).dependencies ?? {}))
+    .filter(([name]) => names.has(name) && manifest.peerDependencies?.[name] === undefined)
+  const dependencies = { ...Object.fromEntries(brought), ...manifest.dependencies }
+  writeFileSync(join(folder, 'package.json'), JSON.stringify({ ...manifest, dependencies }, null, 2))
 }

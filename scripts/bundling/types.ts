@@ -43,6 +43,8 @@ export function replaceTypes(folder: string, types: string): void {
   const dist = join(folder, 'dist')
   for (const file of globSync('**/*.d.{ts,ts.map}', { cwd: dist })) rmSync(join(dist, file))
   writeFileSync(join(dist, 'index.d.cts'), types)
-  // Both module formats have the same types, and one copy is a tenth of a client's package.
-  writeFileSync(join(dist, 'index.d.ts'), "export * from './index.cjs'\n")
+  // Both module formats have the same types, and one copy is a tenth of a client's package. But @bufbuild/protobuf has
+  // separate types for each format, and an application's generated messages fit only those of its own.
+  const needsCopy = /^import .*"@bufbuild\//m.test(types)
+  writeFileSync(join(dist, 'index.d.ts'), needsCopy ? types : "export * from './index.cjs'\n")
 }

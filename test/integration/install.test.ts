@@ -4,6 +4,7 @@ import { once } from 'node:events'
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { startCluster } from '@millrace/testkit'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { accepts, BrokerProcess, root } from '../rig/broker-process.ts'
 import { freePort } from '../rig/free-port.ts'
@@ -202,6 +203,33 @@ describe('with other tools', () => {
     expect(stdout.trim()).toBe('')
     expect(await runBundle('webpack.cjs')).toBe(ALL)
   })
+
+  it(
+    "the serdes for schemas work in pnpm's strict layout, and in a bundle",
+    { timeout: TIMEOUT_MS },
+    async () => {
+      const cwd = join(work, 'schemas')
+      const ours = ['schemas', 'producer-client', 'consumer-client'].map((name) =>
+        tarball(`@millrace/${name}`),
+      )
+      await install(cwd, 'pnpm', [...ours, '@bufbuild/protobuf@2.17.0'])
+      const bundle = join(work, 'bundles/schemas.cjs')
+      const flags = ['--bundle', '--minify', '--platform=node', `--outfile=${bundle}`]
+      await run(join(folder, 'node_modules/.bin/esbuild'), ['schema-formats.cjs', ...flags], { cwd })
+      await using cluster = await startCluster({ schemaRegistry: true })
+      for (const args of [
+        ['schema-formats.cjs', 'import'],
+        [bundle, 'require'],
+      ]) {
+        const { stdout } = await run(
+          process.execPath,
+          [...args, cluster.bootstrap, cluster.schemaRegistryUrl],
+          { cwd },
+        )
+        expect(JSON.parse(stdout)).toEqual(['avro', 'json', 'protobuf'])
+      }
+    },
+  )
 
   it.each([
     ['require', ''],

@@ -31,6 +31,7 @@ beforeAll(async () => {
     ...CLIENTS.map((name) => `file:${tarballs.get(name)}`),
     `kafkajs@file:${tarballs.get('@millrace/kafkajs')}`,
     `${NODE}@${OLDEST}`,
+    '@bufbuild/protobuf@2.17.0',
     '--legacy-peer-deps',
     '--prefer-offline',
   ])
@@ -140,7 +141,7 @@ it('everything but zstd works, imported and required, and zstd is never skipped'
 
 it.each(['import', 'require'])('the serdes for schemas work by %s', async (way) => {
   await using cluster = await startCluster({ schemaRegistry: true })
-  const read = await printed(oldest, 'oldest-schemas.cjs', way, cluster.bootstrap, cluster.schemaRegistryUrl)
+  const read = await printed(oldest, 'schema-formats.cjs', way, cluster.bootstrap, cluster.schemaRegistryUrl)
   expect(read).toEqual(['avro', 'json', 'protobuf'])
 })
 

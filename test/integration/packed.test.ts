@@ -194,8 +194,8 @@ describe('schemas', { timeout: 360_000 }, () => {
     )
   }, 360_000)
 
-  it('a simulation names the option that it lacks, and with it replays from the first run on', async () => {
-    expect(await output('schemas-simulated.js')).toMatch(/^.*schemaRegistry: true.*\n(ada 7n \d+\n)\1$/)
+  it('a simulation replays from the first run on', async () => {
+    expect(await output('schemas-simulated.js')).toMatch(/^(ada 7n \d+\n)\1$/)
   })
 
   it('the serdes fit the typed topics of the other packages, and the command line decodes their records', async () => {

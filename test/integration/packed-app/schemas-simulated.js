@@ -1,4 +1,4 @@
-// A simulation with schemas in a new process, first without the option that loads the registry, then with it.
+// A simulation with schemas in a new process, twice with one seed.
 import { Producer, topic } from '@millrace/producer-client'
 import { SchemaRegistry } from '@millrace/schemas'
 import { simulate } from '@millrace/testkit'
@@ -16,5 +16,4 @@ async function test(sim) {
   console.log(key, value, Date.now())
 }
 
-await simulate({ seed: 7 }, test).catch(({ message }) => console.log(/^This test.*/m.exec(message)?.[0]))
 for (let run = 0; run < 2; run++) await simulate({ seed: 7, schemaRegistry: true }, test)

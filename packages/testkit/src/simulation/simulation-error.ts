@@ -32,7 +32,9 @@ export class SimulationError extends Error {
     const leftOut = timeline.length - HAPPENINGS_MAX
     const lines = [
       `seed ${seed} failed at ${seconds(atMs)}${where === null ? '' : ` in ${where}`}: ${messageOf(cause)}`,
-      ...(lacksRegistry ? ['This test uses schemas: pass { schemaRegistry: true } to simulate.'] : []),
+      ...(lacksRegistry
+        ? ['Without the option { schemaRegistry: true }, the schema registry may never answer.']
+        : []),
       ...openWaits.map((wait) => `Still open, because real work never ends in a simulation: ${wait}`),
       ...(leftOut > 0 ? [`  (${leftOut} earlier events)`] : []),
       ...timeline.slice(-HAPPENINGS_MAX).map((each) => `${seconds(each.atMs).padStart(11)}  ${each.text}`),

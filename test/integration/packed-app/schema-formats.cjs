@@ -1,12 +1,18 @@
 // Sends and reads a value in each format. Arguments: `import` or `require`, the broker, and the registry's URL.
 const [way, bootstrap, url] = process.argv.slice(2)
-const load = (name) => (way === 'import' ? import(name) : require(name))
+const imports = way === 'import'
 
 async function main() {
-  const { Producer, topic } = await load('@millrace/producer-client')
-  const { Consumer } = await load('@millrace/consumer-client')
-  const { SchemaRegistry } = await load('@millrace/schemas')
-  const { StringValueSchema } = await load('@bufbuild/protobuf/wkt')
+  const { Producer, topic } = imports
+    ? await import('@millrace/producer-client')
+    : require('@millrace/producer-client')
+  const { Consumer } = imports
+    ? await import('@millrace/consumer-client')
+    : require('@millrace/consumer-client')
+  const { SchemaRegistry } = imports ? await import('@millrace/schemas') : require('@millrace/schemas')
+  const { StringValueSchema } = imports
+    ? await import('@bufbuild/protobuf/wkt')
+    : require('@bufbuild/protobuf/wkt')
   const registry = new SchemaRegistry({ url })
   const serdes = {
     avro: registry.avro({ type: 'record', name: 'Text', fields: [{ name: 'value', type: 'string' }] }),
