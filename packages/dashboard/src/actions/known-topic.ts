@@ -3,6 +3,7 @@ import { HttpError, type RequestFields } from '@millrace/http'
 import { type Admin, BrokerError, type TopicDescription } from '@millrace/client'
 import type { TopicIdentity } from '../shared/action-view.ts'
 import { nameIn } from '../shared/plain-text.ts'
+import { isInternalTopic } from '../watch/internal-topic.ts'
 
 export function parseIdentity(fields: RequestFields): TopicIdentity {
   return { topic: fields.text('topic'), topicId: fields.text('topicId') }
@@ -33,6 +34,7 @@ export async function describeSameTopic(
 }
 
 /** @throws HttpError for a topic that holds the cluster's own state */
-export function requireOrdinary({ name, isInternal }: TopicDescription): void {
-  if (isInternal) throw new HttpError(403, `${name} belongs to the cluster, so the dashboard only shows it`)
+export function requireOrdinary(topic: TopicDescription): void {
+  if (isInternalTopic(topic))
+    throw new HttpError(403, `${topic.name} belongs to the cluster, so the dashboard only shows it`)
 }

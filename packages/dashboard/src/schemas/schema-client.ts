@@ -39,7 +39,7 @@ export class SchemaClient implements SliceDecoder {
     const found = PARTS.map(async (part) => {
       const subject = `${topic}-${part}`
       try {
-        const { version, schemaType } = await api.version(subject, 'latest')
+        const { version, schemaType } = await api.version(subject, 'latest', { acceptsDoubt: true })
         return [{ part, subject, version, schemaType }]
       } catch (error) {
         if (!isNotFound(error) && !lacksRegistry(api, error)) problem = messageOf(error)

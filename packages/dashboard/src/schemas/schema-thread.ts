@@ -33,7 +33,7 @@ export class SchemaThread {
   /** The thread's CPU time at the first check after the last finished job. */
   #startCpuMs: number | null = null
 
-  constructor(transport: RegistryTransport) {
+  constructor(transport: RegistryTransport, jobCpuMsMax = JOB_CPU_MS_MAX) {
     const { addressCount } = transport
     this.#worker = new Worker(new URL(moduleBeside('schemas.worker', import.meta.url)), {
       name: 'dashboard schemas',
@@ -44,7 +44,7 @@ export class SchemaThread {
     this.#calls = new PortCalls(this.#worker, (request) => this.#relay(transport, request))
     this.#worker.on('online', () => (this.#isOnline = true))
     this.#worker.on('error', fail).unref()
-    this.#timer = setInterval(() => void this.#check().catch(fail), CHECK_MS).unref()
+    this.#timer = setInterval(() => void this.#check(jobCpuMsMax).catch(fail), CHECK_MS).unref()
   }
 
   /** A thread that has ended takes no more jobs. */
@@ -74,7 +74,7 @@ export class SchemaThread {
     await this.#worker.terminate()
   }
 
-  async #check(): Promise<void> {
+  async #check(cpuMsMax: number): Promise<void> {
     if (!this.#calls.isWaiting) {
       if (performance.now() - this.#finishedAtMs > IDLE_MS) await this.end('the thread was idle')
       return
@@ -83,8 +83,8 @@ export class SchemaThread {
     const { user, system } = await this.#worker.cpuUsage()
     const cpuMs = (user + system) / 1000
     this.#startCpuMs ??= cpuMs
-    if (cpuMs - this.#startCpuMs > JOB_CPU_MS_MAX)
-      await this.end(`the work on the schema was stopped after ${JOB_CPU_MS_MAX / 1000} s`)
+    if (cpuMs - this.#startCpuMs > cpuMsMax)
+      await this.end(`the work on the schema was stopped after ${cpuMsMax / 1000} s`)
   }
 
   /** The worker retries. The choice of the address is made here, where the transport is. */

@@ -27,6 +27,7 @@ import { balanceProblems } from './balance-problems.ts'
 import { brokerChanges, type Change, controllerChange, groupChanges, topicChanges } from './changes.ts'
 import { type GroupSeen, type Offsets, placeKey, type SizesSeen } from './cluster-reader.ts'
 import { topicOwners } from './group-topics.ts'
+import { isInternalTopic } from './internal-topic.ts'
 import { nodeSecurityView, type SecurityReports } from './node-security.ts'
 import { ProblemDates } from './problem-dates.ts'
 import { type Facts, type Problem, problemsOf, silentControllers } from './problems.ts'
@@ -299,7 +300,7 @@ export class ClusterMemory {
     const isComplete =
       this.#cluster !== null && this.#topics !== null && this.#ends !== null && this.#groups !== null
     const topics = [...(this.#topics?.values() ?? [])].filter(
-      ({ name, isInternal }) => !isInternal && !this.#owners.has(name),
+      (topic) => !isInternalTopic(topic) && !this.#owners.has(topic.name),
     ).length
     const numbers = {
       brokers: addresses.length,
@@ -340,7 +341,7 @@ export class ClusterMemory {
       const forbidden = this.#rights.forbiddenOn(name)
       return {
         name,
-        isInternal,
+        isInternal: isInternalTopic({ name, isInternal }),
         owner: this.#owners.get(name) ?? null,
         ...(forbidden.length > 0 && { forbidden }),
         partitions: views,
