@@ -1,0 +1,26 @@
+/**
+ * Schemas: our decoding beside kafkajs with its add-on and beside the bare libraries, and the time that a fresh broker
+ * needs to load its registry. Exit code 1: a goal is missed. The first run installs the add-on into .cache.
+ *
+ *   node --conditions=source test/bench/schemas.ts [--rounds 3] [--records 100000] [--versions 10000,100000] [--only decoding|loading]
+ */
+import { availableParallelism } from 'node:os'
+import { scriptArguments } from '../rig/script-arguments.ts'
+import { requireLinux } from '../rig/system.ts'
+import { measureDecoding } from './schemas/decoding.ts'
+import { measureLoading } from './schemas/loading.ts'
+
+const { values: flags } = scriptArguments(import.meta.filename, {
+  options: {
+    rounds: { type: 'string', default: '3' },
+    records: { type: 'string', default: '100000' },
+    versions: { type: 'string', default: '10000,100000' },
+    only: { type: 'string' },
+  },
+})
+
+requireLinux()
+const rounds = Number(flags.rounds)
+console.log(`1 broker, 1 partition, no compression, ${availableParallelism()} cores, ${rounds} rounds`)
+if (flags.only !== 'loading') await measureDecoding(Number(flags.records), rounds)
+if (flags.only !== 'decoding') await measureLoading(flags.versions.split(',').map(Number), rounds)
