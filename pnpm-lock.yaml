@@ -604,6 +604,9 @@ importers:
 
   packages/examples:
     dependencies:
+      '@millrace/schemas':
+        specifier: workspace:*
+        version: link:../schemas
       millrace:
         specifier: workspace:*
         version: link:../..
