@@ -1,8 +1,8 @@
 import { ConfigError } from '@millrace/client'
-import type { SchemaSource } from '@millrace/registry'
 import { InvalidSchemaError } from '@millrace/schema-formats'
 import { avroFormat, avroNames, isNamed, parseAvro } from '@millrace/schema-formats/avro'
 import type { LocalSchema, PayloadCodec, PayloadDecoder } from '../payload-codec.ts'
+import { sourceOf } from '../source-of.ts'
 import { payloadDecoder, payloadEncoder } from './avro-payload.ts'
 import type { AvroDocument, AvroInput, AvroOptions, AvroOutput, AvroSchema } from './avro-inference.ts'
 
@@ -72,17 +72,4 @@ function linked(rootText: string, references: readonly string[]): LocalSchema {
     return schema
   }
   return link('the schema', rootText)
-}
-
-function sourceOf(root: LocalSchema): SchemaSource {
-  const texts = new Map<string, string>()
-  const visit = ({ imports }: LocalSchema): void => {
-    for (const { name, schema } of imports) {
-      if (texts.has(name)) continue
-      visit(schema)
-      texts.set(name, schema.text)
-    }
-  }
-  visit(root)
-  return { text: root.text, imports: [...texts].map(([name, text]) => ({ name, text })) }
 }

@@ -18,7 +18,7 @@ import {
 } from '@millrace/schema-formats/avro'
 import type { PayloadDecoder } from '../payload-codec.ts'
 import { encodedDefault } from './avro-encoder.ts'
-import { avscDecoder, avscPrimitive, avscRecordReader, type Read, type Tap } from './avsc-types.ts'
+import { avscPrimitive, avscRecordReader, AvscTap, type Read, type Tap } from './avsc-types.ts'
 import { DEPTH_MAX, RecordLimits } from './record-limits.ts'
 import { type Scalar, scalarReader, truncated } from './scalar-reader.ts'
 import { ValueError } from './value-error.ts'
@@ -33,18 +33,20 @@ export function avroDecoder(reader: AvroType, writer: AvroType, style: ValueStyl
   if (problem !== undefined) throw new ValueError(problem)
   const limits = new RecordLimits()
   const read = new Readers(limits, style).of(resolution)
-  return avscDecoder((tap) => {
-    limits.start(tap.buf.length - tap.pos)
+  return (bytes, start) => {
+    const tap = new AvscTap(bytes, start)
+    const end = bytes.length
+    limits.start(end - start)
     let value: unknown
     try {
       value = read(tap)
     } catch (error) {
-      throw tap.pos <= tap.buf.length ? error : truncated()
+      throw tap.pos <= end ? error : truncated()
     }
-    const leftBytes = tap.buf.length - tap.pos
+    const leftBytes = end - tap.pos
     if (leftBytes === 0) return value
     throw leftBytes > 0 ? new ValueError(`the record has trailing bytes: ${leftBytes}`) : truncated()
-  })
+  }
 }
 
 class Readers {
@@ -142,9 +144,10 @@ const COLLECTION_READERS = { array: arrayReader, map: mapReader }
 function arrayReader(read: Read, limits: RecordLimits): Read {
   return (tap) => {
     limits.enter(0)
-    const items: unknown[] = []
-    for (let count = blockCount(tap, limits); count > 0; count = blockCount(tap, limits))
-      while (count-- > 0) items.push(read(tap))
+    let count = blockCount(tap, limits)
+    const items = Array<unknown>(count)
+    for (let index = 0; count > 0; count = blockCount(tap, limits))
+      while (count-- > 0) items[index++] = read(tap)
     limits.leave()
     return items
   }
@@ -167,7 +170,7 @@ function mapReader(read: Read, limits: RecordLimits): Read {
 function blockCount(tap: Tap, limits: RecordLimits): number {
   const count = tap.readLong()
   if (count < 0) tap.readLong()
-  limits.count(Math.abs(count))
+  limits.countItems(Math.abs(count))
   return Math.abs(count)
 }
 

@@ -143,7 +143,8 @@ class Writers {
         throw ValueError.expected(isMap ? 'a plain object' : 'an array', value)
       const keys = isMap ? Object.keys(value as object) : null
       const count = (keys ?? (value as unknown[])).length
-      this.#limits.enter(count)
+      this.#limits.enter(0)
+      this.#limits.countItems(count)
       if (count > 0) tap.writeLong(count)
       for (let index = 0; index < count; index++) {
         const key = keys?.[index] ?? index

@@ -85,10 +85,11 @@ export function avscRecordWriter(fields: readonly { readonly name: string; reado
   }
 }
 
-export function avscDecoder(_read: Read): (bytes: Buffer, start: number) => unknown {
-  const type = custom({ _read })
-  return (bytes, start) => type.decode(bytes, start).value as unknown
-}
+/** avsc does not export the class, but it gives an instance to every type. */
+export const AvscTap = custom({ _read: (tap) => tap.constructor }).fromBuffer(Buffer.alloc(0)) as new (
+  bytes: Buffer,
+  start: number,
+) => Tap
 
 /** The result is the end of the value, or minus the number of bytes that the buffer lacks. */
 export function avscEncoder(_write: Write): (value: unknown, buffer: Buffer, start: number) => number {

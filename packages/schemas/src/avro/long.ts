@@ -3,26 +3,30 @@ import type { Tap } from './avsc-types.ts'
 import { ValueError } from './value-error.ts'
 
 const bytes = Buffer.alloc(8)
-const view = new DataView(bytes.buffer, bytes.byteOffset, 8)
+const whole = BigInt64Array.of(1n)
+const halves = new Int32Array(whole.buffer)
+/** The index of the low half depends on the machine's byte order. */
+const LOW = halves.indexOf(1)
 /** avsc doubles a number before it writes it, which is exact up to here. */
 const EXACT_MAX = 2 ** 52
 
 /** Works on two 32-bit halves, because each operation on a `bigint` would allocate. */
 export function readLong(tap: Tap): bigint {
-  let low = 0
-  let high = 0
-  for (let shift = 0, byte = 0x80; byte >= 0x80; shift += 7) {
-    byte = tap.buf[tap.pos++] ?? 0
-    const bits = byte & 0x7f
-    if (shift < 32) low |= bits << shift
-    else high |= bits << (shift - 32)
-    if (shift === 28) high = bits >>> 4
-    if (shift === 63 && byte > 1) throw new ValueError('a long has more than 64 bits')
-  }
-  const sign = -(low & 1)
-  view.setInt32(0, ((low >>> 1) | (high << 31)) ^ sign, true)
-  view.setInt32(4, (high >>> 1) ^ sign, true)
-  return view.getBigInt64(0, true)
+  const { buf } = tap
+  let { pos } = tap
+  let byte = buf[pos++] ?? 0
+  const sign = -(byte & 1)
+  let low = (byte & 0x7f) >> 1
+  let shift = 6
+  for (; byte >= 0x80 && shift < 32; shift += 7) low |= ((byte = buf[pos++] ?? 0) & 0x7f) << shift
+  // The last two bits of the fifth byte belong to the high half.
+  let high = shift > 32 ? (byte & 0x7f) >> 5 : 0
+  for (shift = 2; byte >= 0x80 && shift < 32; shift += 7) high |= ((byte = buf[pos++] ?? 0) & 0x7f) << shift
+  if (shift > 32 && byte > 1) throw new ValueError('a long has more than 64 bits')
+  tap.pos = pos
+  halves[LOW] = low ^ sign
+  halves[1 - LOW] = high ^ sign
+  return whole[0]!
 }
 
 /** The nearest double. */
@@ -42,6 +46,6 @@ export function writeLong(tap: Tap, value: unknown): void {
   if (!isLong(value)) throw ValueError.expected('a long (a bigint of 64 bits, or a safe integer)', value)
   const nearest = Number(value)
   if (Math.abs(nearest) < EXACT_MAX) return tap.writeLong(nearest)
-  view.setBigInt64(0, BigInt(value), true)
+  bytes.writeBigInt64LE(BigInt(value))
   tap.packLongBytes(bytes)
 }

@@ -1,40 +1,52 @@
 export const DEPTH_MAX = 500
 /** Nulls and empty records take no bytes, so five bytes can announce millions of them. */
-const VALUES_FREE = 250_000
-const VALUES_PER_BYTE = 4
+const VALUES_FREE = 100_000
+const FIELDS_PER_BYTE = 3
 
 /** Bounds the nesting and the number of values in one record. Writers obey it too, so what they write can be read. */
 export class RecordLimits {
   #depth = 0
-  #values = 0
-  #valuesMax = 0
+  #fields = 0
+  #items = 0
+  #sizeBytes = 0
 
-  /** @param sizeBytes Infinity if the size is not known yet; call `setSize` later */
+  /** @param sizeBytes an upper bound if the size is not known yet; call `setSize` later */
   start(sizeBytes: number): void {
     this.#depth = 0
-    this.#values = 0
-    this.setSize(sizeBytes)
+    this.#fields = 0
+    this.#items = 0
+    this.#sizeBytes = sizeBytes
   }
 
   setSize(sizeBytes: number): void {
-    this.#valuesMax = VALUES_FREE + VALUES_PER_BYTE * sizeBytes
-    this.count(0)
+    this.#sizeBytes = sizeBytes
+    this.#countFields(0)
+    this.countItems(0)
   }
 
   /** Enters a record, an array or a map. */
-  enter(values: number): void {
+  enter(fields: number): void {
     if (++this.#depth > DEPTH_MAX)
       throw new RangeError(`the record is nested more than ${DEPTH_MAX} levels deep`)
-    this.count(values)
+    this.#countFields(fields)
   }
 
   leave(): void {
     this.#depth--
   }
 
-  count(values: number): void {
-    this.#values += values
-    if (this.#values <= this.#valuesMax) return
-    throw new RangeError(`the record has too many values for its size: the limit is ${this.#valuesMax}`)
+  /** It also refuses NaN, which damaged bytes can give. */
+  countItems(items: number): void {
+    this.#items += items
+    if (!(this.#items <= VALUES_FREE + this.#sizeBytes)) this.#refuse()
+  }
+
+  #countFields(fields: number): void {
+    this.#fields += fields
+    if (this.#fields > VALUES_FREE + FIELDS_PER_BYTE * this.#sizeBytes) this.#refuse()
+  }
+
+  #refuse(): never {
+    throw new RangeError(`the record has too many values for its ${this.#sizeBytes} bytes`)
   }
 }
