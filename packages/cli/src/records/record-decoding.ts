@@ -1,4 +1,5 @@
 /** Decodes records for printing. Nothing is loaded or asked until a record looks as if it had a schema. */
+import { ConfigError } from '@millrace/client'
 import type { DecodedPart, RecordSchemas } from '@millrace/schemas/tools'
 import { RegistryConnection } from '../connection/registry-connection.ts'
 import type { RecordSchemaOptions } from '../options/registry-options.ts'
@@ -23,7 +24,7 @@ export class RecordDecoding implements Disposable {
   readonly #connection: RegistryConnection | null
   readonly #output: Output
   readonly #noted = new Set<string>()
-  #schemas: Promise<RecordSchemas> | null = null
+  #schemas: Promise<RecordSchemas | null> | null = null
 
   constructor(options: RecordSchemaOptions, output: Output) {
     const timeout = Math.min(options.timeout, LOOKUP_MS_MAX)
@@ -31,7 +32,7 @@ export class RecordDecoding implements Disposable {
     this.#output = output
   }
 
-  /** Null with `--raw`. */
+  /** Null with `--raw`, or an invalid URL. */
   async schemas(): Promise<RecordSchemas | null> {
     if (this.#connection === null) return null
     return await (this.#schemas ??= this.#open(this.#connection))
@@ -59,9 +60,16 @@ export class RecordDecoding implements Disposable {
     this.#connection?.[Symbol.dispose]()
   }
 
-  async #open(connection: RegistryConnection): Promise<RecordSchemas> {
+  async #open(connection: RegistryConnection): Promise<RecordSchemas | null> {
     const { RecordSchemas } = await import('@millrace/schemas/tools')
-    return new RecordSchemas(await connection.api(), { onProblem: (problem) => this.#note(problem) })
+    try {
+      return new RecordSchemas(await connection.api(), { onProblem: (problem) => this.#note(problem) })
+    } catch (error) {
+      // A settings file that is shared with an application may have a URL such as mock://.
+      if (!(error instanceof ConfigError)) throw error
+      this.#note(error.message)
+      return null
+    }
   }
 
   #note(problem: string): void {

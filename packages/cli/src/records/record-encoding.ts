@@ -4,7 +4,7 @@ import { asBuffer, messageOf } from '@millrace/base'
 import type { RecordEncoder } from '@millrace/schemas/tools'
 import { RegistryConnection, registryFailure } from '../connection/registry-connection.ts'
 import type { EncodingOptions } from '../options/registry-options.ts'
-import { CliError } from '../program/cli-error.ts'
+import { CliError, usageError } from '../program/cli-error.ts'
 
 /** A part without a schema is null. */
 export interface RecordEncoders {
@@ -37,7 +37,9 @@ export async function encodersOf(
     if (value !== null || !isWanted) return { key, value }
   } catch (error) {
     const failure = await registryFailure(error, options)
-    if (!(failure instanceof CliError)) throw failure
+    signal.throwIfAborted()
+    // A format throws a plain error for an unknown Protobuf message.
+    if (!(failure instanceof CliError)) throw message === undefined ? failure : usageError(messageOf(failure))
     // Every user that may write to a topic may read its subjects, and the producer's error names the missing ACL.
     if (failure.code === 'REGISTRY_DENIED' && options.registry === undefined && !isWanted) return NO_ENCODERS
     const problem = `can't get the schema of ${topic}: ${failure.message}`

@@ -104,10 +104,13 @@ function jsonRecord(
   if (value === undefined) throw badLine(lineNumber, 'is not an object with a "value"', VALUE_HINT)
   // `consume` prints -1 for a record without a timestamp.
   const hasTimestamp = timestamp !== undefined && timestamp !== -1
+  const pairs = headersOf(headers, written.get('headers') ?? '[]', lineNumber)
   const stored = (part: keyof RecordEncoders, given: unknown): LineRecord['value'] => {
     const bytes = bytesOf(given, written.get(part) ?? '', part, lineNumber)
     const encoder = encoders[part]
     if (encoder === null || typeof bytes !== 'string') return bytes
+    // A record with its schema's id in a header is encoded already.
+    if (pairs.some(([name]) => name === `__${part}_schema_id`)) return bytes
     if (typeof given !== 'string') return encodeFirst(encoder, [bytes], misfit(part, lineNumber))
     // In a line from `consume`, a string is the record's bytes.
     if (written.has('offset') || given.startsWith('\0')) return bytes
@@ -117,7 +120,7 @@ function jsonRecord(
   return {
     key: stored('key', key),
     value: stored('value', value),
-    headers: headersOf(headers, written.get('headers') ?? '[]', lineNumber),
+    headers: pairs,
     ...(partition === undefined ? {} : { partition: wholeNumber(partition, 'partition', lineNumber) }),
     ...(hasTimestamp ? { timestamp: timestampOf(timestamp, lineNumber) } : {}),
   }

@@ -37,6 +37,13 @@ test('a copy through JSON keeps every byte', async () => {
   expect(await succeeds('consume copy --exit-at-end --output json')).toBe(lines.replaceAll('orders', 'copy'))
 })
 
+test('a record with its id in a header gets no second one', async () => {
+  await succeeds('topic create headed --partitions 1')
+  const line = file('in', '{"value":{"cents":1},"headers":{"__value_schema_id":"x"}}')
+  await succeeds(`produce headed --subject orders-value --json --file ${line}`)
+  expect(await succeeds('consume headed --max 1 --raw')).toBe('{"cents":1}\n')
+})
+
 test('produce names the line and the field of a wrong value', async () => {
   const line = `produce orders --file ${file('in', '{"cents":1}\n\n{"cents":true}\n')}`
   expect(await fails(1, line)).toMatch(/line 3 .*cents.*nothing was stored/)

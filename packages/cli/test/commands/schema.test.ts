@@ -101,7 +101,9 @@ test('a subject is shown, configured, typed and deleted', async () => {
     /life-value +NONE +STRICT +READONLY/,
   )
   expect(await succeeds(breaking)).toContain('NONE allows any change')
-  expect(await succeeds('schema config life --reset')).toMatch(/BACKWARD +LENIENT +READWRITE/)
+  expect(await succeeds(`schema config life --reset --registry ${url}`)).toMatch(
+    /BACKWARD +LENIENT +READWRITE/,
+  )
   await fails(1, breaking)
   await succeeds(`schema types life --out ${folder}/types`)
   expect(readFileSync(`${folder}/types/life-value.ts`, 'utf8')).toContain('export const LifeValueSchema')
