@@ -1,5 +1,6 @@
 /** Shows any record as JSON, and encodes JSON for a topic. For the command line and the dashboard. */
 import { messageOf } from '@millrace/base'
+import { nodeClientEnv } from '@millrace/base/node'
 import { abortable, schemaHeaderOf } from '@millrace/client'
 import type { SchemaType } from '@millrace/registry'
 import { toolsOf } from './format-tools.ts'
@@ -71,9 +72,10 @@ export class RecordSchemas {
   /** Look-ups take turns, so that the batches of many partitions don't all ask for the same schema. */
   #turn: Promise<unknown> = Promise.resolve()
 
-  constructor(api: RegistryApi, { onProblem, nowMs = () => performance.now() }: RecordSchemasOptions = {}) {
+  constructor(api: RegistryApi, { onProblem, nowMs }: RecordSchemasOptions = {}) {
     this.#api = api
-    this.#writers = new WriterSchemas(api, nowMs)
+    const { clock } = nodeClientEnv()
+    this.#writers = new WriterSchemas(api, nowMs ?? (() => clock.monoMs()))
     this.#onProblem = onProblem
   }
 

@@ -1,4 +1,4 @@
-import { Option } from 'commander'
+import { type Command, Option } from 'commander'
 import type { Consumer, GroupReader, IsolationLevel } from '@millrace/consumer-client'
 import { usageError } from '../program/cli-error.ts'
 import { defineCommand } from '../program/command.ts'
@@ -43,50 +43,7 @@ export default defineCommand<Options>({
 
   interruptible: true,
 
-  configure(command) {
-    command
-      .argument('<topic>', 'topic to read')
-      .option(
-        '--from <position>',
-        'beginning, end, an offset, a time (2026-11-23T08:00, in UTC, or as printed), or how long ago (-15m)',
-        parseStartPosition,
-        'beginning',
-      )
-      .option(
-        '--group <name>',
-        'share the partitions with the other members of this group, and continue from its committed offsets; --from applies to partitions without one',
-      )
-      .option('--partitions <list>', 'only these, such as 0,2,5-7 (default: all)', partitionList)
-      .option('--max <count>', 'stop after this many records', integer(1))
-      .option('--exit-at-end', 'stop after the records that existed at the start')
-      .addOption(
-        new Option(
-          '--isolation-level <level>',
-          'read_uncommitted: also print records of transactions that are still open, or were aborted',
-        )
-          .choices(['read_committed', 'read_uncommitted'])
-          .default('read_committed'),
-      )
-      .addOption(
-        new Option(
-          '--format <format>',
-          'how to print each record; --output json implies json (default: value)',
-        ).choices([...MESSAGE_FORMATS]),
-      )
-      .addOption(
-        new Option(
-          '--value-format <format>',
-          'json: in JSON output, embed values that are JSON instead of quoting them; `produce --json` reads them back',
-        ).choices([...VALUE_FORMATS]),
-      )
-      .option('--key-separator <text>', 'between key and value with --format key-value', separator, '\t')
-      .optionsGroup(
-        'Schemas (records that have one are shown as JSON; JSON output adds the field "decoded"):',
-      )
-      .option('--decode', 'also decode with --format value or key-value in a pipe, where they print bytes')
-      .addOption(new Option('--raw', RAW_HELP).conflicts('decode'))
-    addRegistryOptions(command)
-  },
+  configure,
 
   async run({ args: [topic = ''], options, output, signal }) {
     const format = output.format === 'json' ? 'json' : (options.format ?? 'value')
@@ -125,6 +82,49 @@ export default defineCommand<Options>({
     }
   },
 })
+
+function configure(command: Command): void {
+  command
+    .argument('<topic>', 'topic to read')
+    .option(
+      '--from <position>',
+      'beginning, end, an offset, a time (2026-11-23T08:00, in UTC, or as printed), or how long ago (-15m)',
+      parseStartPosition,
+      'beginning',
+    )
+    .option(
+      '--group <name>',
+      'share the partitions with the other members of this group, and continue from its committed offsets; --from applies to partitions without one',
+    )
+    .option('--partitions <list>', 'only these, such as 0,2,5-7 (default: all)', partitionList)
+    .option('--max <count>', 'stop after this many records', integer(1))
+    .option('--exit-at-end', 'stop after the records that existed at the start')
+    .addOption(
+      new Option(
+        '--isolation-level <level>',
+        'read_uncommitted: also print records of transactions that are still open, or were aborted',
+      )
+        .choices(['read_committed', 'read_uncommitted'])
+        .default('read_committed'),
+    )
+    .addOption(
+      new Option(
+        '--format <format>',
+        'how to print each record; --output json implies json (default: value)',
+      ).choices([...MESSAGE_FORMATS]),
+    )
+    .addOption(
+      new Option(
+        '--value-format <format>',
+        'json: in JSON output, embed values that are JSON instead of quoting them; `produce --json` reads them back',
+      ).choices([...VALUE_FORMATS]),
+    )
+    .option('--key-separator <text>', 'between key and value with --format key-value', separator, '\t')
+    .optionsGroup('Schemas (records that have one are shown as JSON; JSON output adds the field "decoded"):')
+    .option('--decode', 'also decode with --format value or key-value in a pipe, where they print bytes')
+    .addOption(new Option('--raw', RAW_HELP).conflicts('decode'))
+  addRegistryOptions(command)
+}
 
 async function print(
   consumer: Consumer,

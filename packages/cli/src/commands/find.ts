@@ -1,3 +1,4 @@
+import type { Command } from 'commander'
 import { integer } from '../options/options.ts'
 import { addRegistryOptions, RAW_HELP, type RecordSchemaOptions } from '../options/registry-options.ts'
 import { usageError } from '../program/cli-error.ts'
@@ -25,20 +26,7 @@ export default defineCommand<Options>({
 
   interruptible: true,
 
-  configure(command) {
-    command
-      .argument('<topic>', 'topic to search')
-      .argument('<filter>', 'text, key:SFO, header:trace=ab12 or $.price > 10, as in the dashboard')
-      .option(
-        '--from <position>',
-        'search forwards from beginning, an offset, a time, or how long ago (-15m) (default: backwards from the end)',
-        parseStartPosition,
-      )
-      .option('--partition <number>', 'only this partition', integer(0, 0x7fffffff))
-      .option('--max <count>', 'stop after this many matches', integer(1, MATCHES_MAX), 100)
-      .option('--raw', RAW_HELP)
-    addRegistryOptions(command)
-  },
+  configure,
 
   async run({ args: [topic = '', filter = ''], options, output, signal }) {
     const [{ FilterError, findRecords, parseFilter }, { withAdmin }, { withConsumer }] = await Promise.all([
@@ -104,6 +92,21 @@ export default defineCommand<Options>({
     )
   },
 })
+
+function configure(command: Command): void {
+  command
+    .argument('<topic>', 'topic to search')
+    .argument('<filter>', 'text, key:SFO, header:trace=ab12 or $.price > 10, as in the dashboard')
+    .option(
+      '--from <position>',
+      'search forwards from beginning, an offset, a time, or how long ago (-15m) (default: backwards from the end)',
+      parseStartPosition,
+    )
+    .option('--partition <number>', 'only this partition', integer(0, 0x7fffffff))
+    .option('--max <count>', 'stop after this many matches', integer(1, MATCHES_MAX), 100)
+    .option('--raw', RAW_HELP)
+  addRegistryOptions(command)
+}
 
 function startOf(
   from: StartPosition = 'end',

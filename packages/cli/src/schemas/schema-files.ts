@@ -149,7 +149,7 @@ function typeOf(path: string, text: string): SchemaType {
   if (ending === '.json' || ending === '.jsonc') {
     const root = parseJson(text)
     if (!isJsonObject(root)) return typeof root === 'boolean' ? 'JSON' : 'AVRO'
-    if (AVRO_TYPES.has(root['type'])) return 'AVRO'
+    if (AVRO_TYPES.has(root['type']) || Array.isArray(root['fields'])) return 'AVRO'
     // Any object is a JSON Schema that accepts everything, so a wrong file would pass.
     const keywords = [
       '$schema',
