@@ -12,13 +12,14 @@ import { CATEGORIES, isAmbiguous } from './value-style.ts'
 
 type Side = 'output' | 'input'
 
+const PACKAGE = '@millrace/schemas'
 const SUFFIXES = { output: '', input: 'Input' }
 
 export function avroTypescript(source: SchemaSource, name: string): string {
   const declarations = new Declarations(parseAvro(source).root, name).all()
   const references = source.imports.map(({ text }) => `    ${literal(text)},`)
   const constant = [
-    `export const ${name}Schema: import('@millrace/schemas').AvroDocument<${name}, ${name}Input> = {`,
+    `export const ${name}Schema: import(${literal(PACKAGE)}).AvroDocument<${name}, ${name}Input> = {`,
     `  '~schema': ${literal(source.text)},`,
     ...(references.length > 0 ? ["  '~references': [", ...references, '  ],'] : []),
     '}',
