@@ -5,6 +5,7 @@ import { ErrorCode, errorInfo, type RequestOf, withDefaults } from '@millrace/pr
 import { RecordBatchBuilder } from '@millrace/record'
 import type { BrokerRequests } from '../transactions/broker-requests.ts'
 import { ledPartition, type TopicTable } from '../view/topic-table.ts'
+import type { FormerWriters } from './former-writers.ts'
 import type { AppendOutcome, SchemasAppend, SchemasPosition, SchemasRead } from './registry-calls.ts'
 
 /** The main thread replays this much in a few milliseconds. */
@@ -37,12 +38,15 @@ export async function readSchemas(requests: BrokerRequests, position: SchemasPos
  */
 export async function appendSchemas(
   topics: TopicTable,
+  formerWriters: FormerWriters,
   { position, records }: SchemasAppend,
   nowWallMs: number,
 ): Promise<AppendOutcome | null> {
   const topic = topics.find(SCHEMAS_TOPIC, position.topicId)
   const partition = ledPartition(topic, 0, position.leaderEpoch)
   if (typeof partition === 'number' || topic?.id !== position.topicId) return null
+  if (formerWriters.mayMiss(partition.image.isr))
+    return { kind: 'refused', reason: 'its former leader may not know of the change yet' }
   partition.writeStaged()
   if (partition.log.logEndOffset !== position.endOffset)
     return { kind: 'refused', reason: 'earlier records are not committed yet' }

@@ -86,7 +86,10 @@ export class SchemasReader {
       copy.position = this.#replay(copy.image, position, answer.batches)
       if (answer.highWatermark < 0)
         return 'the leader of its topic _schemas is not sure yet where the log ends'
-      if (copy.position.endOffset >= answer.highWatermark) {
+      // Beside records, a new leader reports a high watermark that may be behind its predecessor's. It is current once
+      // a record of the leader's own epoch is committed. Without one, ask again: an empty answer has no such flaw.
+      const isEndSure = answer.batches.length === 0 || copy.position.lastEpoch === leadership.leaderEpoch
+      if (isEndSure && copy.position.endOffset >= answer.highWatermark) {
         copy.completeAtMs = askedAtMs
         this.#current = copy
         this.#loading = null

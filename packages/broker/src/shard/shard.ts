@@ -37,12 +37,14 @@ import type {
   SchemasPosition,
   SchemasRead,
 } from '../registry/registry-calls.ts'
+import { FormerWriters } from '../registry/former-writers.ts'
 import { appendSchemas, readSchemas } from '../registry/schemas-partition.ts'
 
 export class Shard implements ShardControl {
   /** Answers one request from either wire. Call `writeStaged` before the request's memory is reused. */
   readonly dispatch: Dispatch
   readonly #context: ShardContext
+  readonly #formerWriters: FormerWriters
   readonly #loop: LoopWatch
   readonly #replication: ShardReplication
   readonly #storage: ShardStorage
@@ -51,6 +53,7 @@ export class Shard implements ShardControl {
   constructor(env: Env, start: ShardStart, supervisor: SupervisorCalls) {
     const context = new ShardContext(env, start, supervisor)
     this.#context = context
+    this.#formerWriters = new FormerWriters(env.clock, start.config.sessionTimeoutMs)
     this.#loop = new LoopWatch(context.env)
     this.#replication = new ShardReplication(context)
     const replicas = this.#replication.replicaDependencies()
@@ -105,6 +108,7 @@ export class Shard implements ShardControl {
     const { cluster, metadataWaits } = this.#context
     const delta = new MetadataDelta(cluster.image).replayAll(records)
     const image = delta.apply(position).with({ controllerId })
+    this.#formerWriters.onImage(cluster.image, image)
     cluster.image = image
     this.#replication.onImage(image)
     if (delta.security.credentials.size > 0) this.#requests.logins.onUsersChanged()
@@ -165,7 +169,7 @@ export class Shard implements ShardControl {
   }
 
   appendSchemas(append: SchemasAppend): Promise<AppendOutcome | null> {
-    return appendSchemas(this.#context.topics, append, this.#context.env.clock.wallMs())
+    return appendSchemas(this.#context.topics, this.#formerWriters, append, this.#context.env.clock.wallMs())
   }
 
   async applyRetention(): Promise<void> {
