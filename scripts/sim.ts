@@ -7,18 +7,19 @@
  *   pnpm sim --replay FILE [--chart]   a saved scenario
  *   pnpm sim --scripted [ID…]          scenarios written by hand
  *   pnpm sim --known                   for the check: saved and scripted scenarios, known seeds of applications, and the first seeds
- *   pnpm sim --check --seeds 1..500    for the long check: 50 seeds twice, planted bugs, handlers, transactions, security, and then these seeds
+ *   pnpm sim --check --seeds 1..500    for the long check: 50 seeds twice, planted bugs, handlers, transactions, security, schemas, and then these seeds
  *   with --rude                        runs misbehaving applications against the consumer (with --seed, --seeds or --minutes)
  *   with --handlers                    the same for applications that use run and runBatches
  *   with --kafkajs                     the same for kafkajs programs
  *   with --transactions                whole clusters with transactional clients (with --seed, --seeds or --minutes)
  *   with --security                    the same for clusters with logins and ACLs that keep changing
+ *   with --schemas                     the same for clients of the schema registry
  *   with --workers N (2)               worker processes for many seeds
  *   with --keep DIR, --no-shrink       where to save the first violation's shrunken scenario; skip shrinking
  *
  * Exit code: 0 without violations, 1 with some, 2 for invalid arguments.
  */
-import { drawScenario } from '../test/sim/run/draw-scenario.ts'
+import { drawScenario, drawSchemaScenario } from '../test/sim/run/draw-scenario.ts'
 import { runScenario } from '../test/sim/run/run-scenario.ts'
 import { runScripted } from '../test/sim/scripted/scripted-cluster.ts'
 import type { Scenario } from '../test/sim/run/scenario.ts'
@@ -47,7 +48,14 @@ const KNOWN_TRANSACTION_SEEDS: SeedRange = { from: 1, to: 3 }
 const CHECKED_TRANSACTION_SEEDS: SeedRange = { from: 4, to: 24 }
 const KNOWN_SECURITY_SEEDS: SeedRange = { from: 1, to: 3 }
 const CHECKED_SECURITY_SEEDS: SeedRange = { from: 4, to: 20 }
-const DRAWS = { seeds: drawScenario, security: drawSecurityScenario, transactions: drawTransactionScenario }
+const KNOWN_SCHEMA_SEEDS: SeedRange = { from: 1, to: 2 }
+const CHECKED_SCHEMA_SEEDS: SeedRange = { from: 3, to: 16 }
+const DRAWS = {
+  seeds: drawScenario,
+  schemas: drawSchemaScenario,
+  security: drawSecurityScenario,
+  transactions: drawTransactionScenario,
+}
 type SeedKind = keyof typeof DRAWS
 const monoMs = performance.now.bind(performance)
 
@@ -68,6 +76,7 @@ const { values, positionals } = scriptArguments(import.meta.filename, {
     kafkajs: { type: 'boolean', default: false },
     transactions: { type: 'boolean', default: false },
     security: { type: 'boolean', default: false },
+    schemas: { type: 'boolean', default: false },
     'no-shrink': { type: 'boolean', default: false },
     keep: { type: 'string', default: REGRESSIONS },
   },
@@ -83,14 +92,14 @@ async function main(): Promise<boolean> {
     usageError(`only one of ${asked.map((mode) => `--${mode}`).join(' and ')} can be done`)
   if (positionals.length > 0 && !values.scripted) usageError(`what is ${positionals.join(' ')}?`)
   const range = values.seeds === undefined ? null : seedRangeOf('--seeds', values.seeds)
-  const casts = (['rude', 'handlers', 'kafkajs', 'transactions', 'security'] as const).filter(
+  const casts = (['rude', 'handlers', 'kafkajs', 'transactions', 'security', 'schemas'] as const).filter(
     (cast) => values[cast],
   )
   if (casts.length > 1)
     usageError(`only one of ${casts.map((cast) => `--${cast}`).join(' and ')} can be done`)
   if (casts.length > 0 && (values.check || values.known || values.scripted || values.replay !== undefined))
     usageError(`--${casts[0]} goes with --seed, --seeds or --minutes`)
-  const kind = values.transactions ? 'transactions' : values.security ? 'security' : 'seeds'
+  const kind = (['transactions', 'security', 'schemas'] as const).find((cast) => values[cast]) ?? 'seeds'
   if (values.kafkajs) return await rude('kafkajs', range)
   if (values.rude || values.handlers) return await rude(values.rude ? 'rude' : 'handlers', range)
   if (values.check) return await check(range ?? usageError('--check needs --seeds'))
@@ -133,6 +142,7 @@ async function runOne(scenario: Scenario, shrink: boolean): Promise<boolean> {
 }
 
 function argumentsOf({ seed, config }: Scenario): string {
+  if (config.schemas !== undefined) return `--schemas --seed ${seed}`
   if (config.security !== undefined) return `--security --seed ${seed}`
   return `${config.transactions === undefined ? '' : '--transactions '}--seed ${seed}`
 }
@@ -213,6 +223,7 @@ async function checkAllKnown(): Promise<boolean> {
     await checkKnown('seeds', drawn('seeds', KNOWN_SEEDS)),
     await checkKnown('transactions', drawn('transactions', KNOWN_TRANSACTION_SEEDS)),
     await checkKnown('security', drawn('security', KNOWN_SECURITY_SEEDS)),
+    await checkKnown('schemas', drawn('schemas', KNOWN_SCHEMA_SEEDS)),
     await huntRude('rude', KNOWN_RUDE_SEEDS),
     await huntRude('handlers', KNOWN_HANDLER_SEEDS),
     await huntRude('kafkajs', KNOWN_KAFKAJS_SEEDS),
@@ -226,6 +237,7 @@ async function check(range: SeedRange): Promise<boolean> {
     handlers,
     transactions,
     await batch('security', CHECKED_SECURITY_SEEDS),
+    await batch('schemas', CHECKED_SCHEMA_SEEDS),
     await checkRepeatable(),
     await huntSample(workers),
     await batch('seeds', range),

@@ -20,6 +20,8 @@ export interface SeedLine {
   readonly transactions?: Readonly<Record<string, number>>
   /** How many changes and probes there were; only for runs with security. */
   readonly security?: Readonly<Record<string, number>>
+  /** What the registry's clients were told; only for runs with schemas. */
+  readonly schemas?: Readonly<Record<string, number>>
   readonly violation: {
     readonly message: string
     readonly invariant: string
@@ -36,6 +38,7 @@ export interface SeedLine {
  * - `kafkajs`: the same with the kafkajs API.
  * - `transactions`: whole clusters with transactional clients, by seed.
  * - `security`: whole clusters with logins and ACLs, by seed.
+ * - `schemas`: whole clusters with clients of the schema registry, by seed.
  * - A core's name: that core alone, in text scenarios and by seed.
  */
 export type RunKind =
@@ -46,11 +49,13 @@ export type RunKind =
   | 'kafkajs'
   | 'transactions'
   | 'security'
+  | 'schemas'
   | CoreName
 
 export function lineOf({ seed, config }: Scenario, result: RunResult): SeedLine {
   const { hash, events, virtualMs, faults, violation, outcomes } = result
   const line = { seed, hash, events, virtualMs, faults, violation }
+  if (config.schemas !== undefined) return { ...line, schemas: outcomes }
   if (config.security !== undefined) return { ...line, security: outcomes }
   return config.transactions === undefined ? line : { ...line, transactions: outcomes }
 }
@@ -132,19 +137,23 @@ export function summary(lines: readonly SeedLine[]): string {
     for (const [kind, count] of Object.entries(line.faults)) faults.set(kind, (faults.get(kind) ?? 0) + count)
   }
   const total = (name: string): number =>
-    lines.reduce((sum, line) => sum + ((line.transactions ?? line.security)?.[name] ?? 0), 0)
+    lines.reduce((sum, line) => sum + ((line.transactions ?? line.security ?? line.schemas)?.[name] ?? 0), 0)
   const transactions = lines.some((line) => line.transactions !== undefined)
     ? `${total('ok')} commits, ${total('fail')} aborts, ${total('info')} unknown, ${total('judged')} histories judged, `
     : ''
   const security = lines.some((line) => line.security !== undefined)
     ? `${total('changes')} changes of rights, ${total('allowed')} probes allowed, ${total('refused')} refused, `
     : ''
+  const schemas = lines.some((line) => line.schemas !== undefined)
+    ? `${total('registered')} schemas registered, ${total('deleted')} deleted, ${total('stored')} records with schemas stored, ` +
+      `${total('refused')} refused, ${total('judged')} registries judged, `
+    : ''
   const failed = lines.filter(({ violation }) => violation !== null).map(({ seed }) => seed)
   const byKind = [...faults]
     .toSorted(([a], [b]) => a.localeCompare(b))
     .map(([kind, count]) => `${kind} ${count}`)
   return (
-    `${lines.length} seeds, ${events} events, ${(virtualMs / 3_600_000).toFixed(2)} virtual hours, ${transactions}${security}` +
+    `${lines.length} seeds, ${events} events, ${(virtualMs / 3_600_000).toFixed(2)} virtual hours, ${transactions}${security}${schemas}` +
     `faults: ${byKind.join(', ') || 'none'}; ${failed.length} violations` +
     (failed.length > 0 ? ` (seeds ${failed.join(', ')})` : '')
   )

@@ -5,6 +5,7 @@ import {
   consumerMutants,
   handlerMutants,
   kafkajsMutants,
+  schemaMutants,
   securityMutants,
   transactionMutants,
 } from '../../test/sim/mutants/catalogue.ts'
@@ -62,7 +63,7 @@ export function hunt(mutant: Mutant, { counted, seeds }: HuntLimits): Promise<Fi
 export function huntQuickly(mutant: Mutant, { counted, seeds }: HuntLimits): Promise<Finding> {
   const kind = seedKindOf(mutant)
   // A change of the code usually only moves the bug to a nearby seed.
-  const nearby = /^(rude |handlers |kafkajs |transactions |security )?seed/.test(mutant.foundBy)
+  const nearby = /^(rude |handlers |kafkajs |transactions |security |schemas )?seed/.test(mutant.foundBy)
     ? Math.min(counted, seeds)
     : 0
   return search(mutant, [
@@ -90,6 +91,7 @@ export function coreOf({ edits }: Mutant): CoreName | undefined {
 function seedKindOf(mutant: Mutant): RunKind {
   if (transactionMutants.includes(mutant)) return 'transactions'
   if (securityMutants.includes(mutant)) return 'security'
+  if (schemaMutants.includes(mutant)) return 'schemas'
   if (kafkajsMutants.includes(mutant)) return 'kafkajs'
   if (handlerMutants.includes(mutant)) return 'handlers'
   return consumerMutants.includes(mutant) ? 'rude' : 'seeds'
@@ -101,7 +103,9 @@ function otherRuns(mutant: Mutant, seeds: number): Runs[] {
   if (seedKindOf(mutant) === 'transactions') return [{ kind: 'scripted' }]
   const core = coreOf(mutant)
   const runs: Runs[] = core === undefined ? [] : [{ kind: core, to: seeds }]
-  return ['seeds', 'security'].includes(seedKindOf(mutant)) ? [...runs, { kind: 'scripted' }] : runs
+  return ['seeds', 'security', 'schemas'].includes(seedKindOf(mutant))
+    ? [...runs, { kind: 'scripted' }]
+    : runs
 }
 
 async function search(mutant: Mutant, stages: readonly Runs[]): Promise<Finding> {
@@ -192,7 +196,8 @@ function nameOf(kind: RunKind, { seed, name }: SeedLine): RunName {
     kind === 'handlers' ||
     kind === 'kafkajs' ||
     kind === 'transactions' ||
-    kind === 'security'
+    kind === 'security' ||
+    kind === 'schemas'
   )
     return `${kind} seed ${seed}`
   const prefix = kind === 'seeds' || kind === 'scripted' ? '' : 'core '
@@ -202,7 +207,7 @@ function nameOf(kind: RunKind, { seed, name }: SeedLine): RunName {
 /** The inverse of `nameOf`. */
 function runsOf(mutant: Mutant, name: RunName): Runs {
   const [, prefix, type, id] =
-    /^(?:(core|rude|handlers|kafkajs|transactions|security) )?(seed|scenario) (.*)$/.exec(name)!
+    /^(?:(core|rude|handlers|kafkajs|transactions|security|schemas) )?(seed|scenario) (.*)$/.exec(name)!
   const clusterKind = type === 'seed' ? 'seeds' : 'scripted'
   const kind = prefix === 'core' ? coreOf(mutant) : ((prefix as RunKind | undefined) ?? clusterKind)
   if (kind === undefined) throw new Error(`${mutant.id} names ${name}, but its edits are not all in one core`)

@@ -62,12 +62,14 @@ function* seeds(): Generator<number> {
 }
 
 async function runSeeds(): Promise<void> {
-  const { drawScenario } = await import('../../test/sim/run/draw-scenario.ts')
+  const { drawScenario, drawSchemaScenario } = await import('../../test/sim/run/draw-scenario.ts')
   const { runScenario } = await import('../../test/sim/run/run-scenario.ts')
   const { drawTransactionScenario } = await import('../../test/sim/transactions/transaction-load.ts')
   const { drawSecurityScenario } = await import('../../test/sim/security/security-load.ts')
   const draw =
-    { transactions: drawTransactionScenario, security: drawSecurityScenario }[values.kind] ?? drawScenario
+    { transactions: drawTransactionScenario, security: drawSecurityScenario, schemas: drawSchemaScenario }[
+      values.kind
+    ] ?? drawScenario
   let isStopped = false
   // Ctrl-C reaches the workers, too. They finish the current seed first.
   for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => (isStopped = true))

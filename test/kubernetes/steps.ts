@@ -96,8 +96,10 @@ function changeCertificate(on: Installation): Promise<string[]> {
 }
 
 async function update(on: Installation): Promise<string[]> {
+  // Without the hold, the level would rise above what the earlier release reads, and `rollback` would fail.
+  const config = { 'feature.level.hold': (await on.admin.describeFeatures())[0]!.level }
   const figures = await on.change({ replaces: CONTROLLERS }, () =>
-    on.release.upgrade({ image: imageValue(on.images.current) }),
+    on.release.upgrade({ image: imageValue(on.images.current), config }),
   )
   return [...figures, await leadersReturn(on), await runsImage(on, on.images.current)]
 }

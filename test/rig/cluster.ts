@@ -38,6 +38,8 @@ export interface ClusterOptions {
   readonly listeners?: (role: Role, address: string) => Promise<string>
   /** For every node: key and value. */
   readonly settings?: Readonly<Record<string, string | number | boolean>>
+  /** Settings that only some nodes have, by node id. */
+  readonly ownSettings?: ReadonlyMap<number, ClusterOptions['settings']>
 }
 
 type Role = 'controller' | 'broker'
@@ -282,7 +284,8 @@ export class Cluster implements AsyncDisposable {
       const disk = isSmall ? SmallDisk.open(home, brokerDiskMegabytes) : null
       const data = disk === null ? home : join(home, 'data')
       const advertised = proxy?.port ?? null
-      const args = nodeArguments(role, { id, listen, data, voters, settings, advertised })
+      const own = { ...settings, ...options.ownSettings?.get(id) }
+      const args = nodeArguments(role, { id, listen, data, voters, settings: own, advertised })
       const skewFile = settableClocks ? join(folder, `clock-skew-${id}`) : null
       const started = { main, args, proxy, disk, skewFile, ownProcessGroups }
       const node = new ClusterNode({ id, role, data, port, ...started })

@@ -22,6 +22,8 @@ export const PORTS = { broker: 9092, controller: 9093 } as const
 export type ClusterShape = Omit<SwarmConfig, 'load' | 'faults' | 'chaosMs'> & {
   /** Default: the broker's own. */
   readonly producerIdExpirationMs?: number
+  /** Whether a scripted scenario calls the schema registry. */
+  readonly usesRegistry?: boolean
   /** Settings that only some nodes have, by node id. */
   readonly ownSettings?: ReadonlyMap<number, NodePlan['settings']>
   /** The heap that a broker divides among its state. Default: the simulator's own. */

@@ -2,6 +2,7 @@
 import { bootstrapOf } from '@millrace/base'
 import type { LoadedConfig } from '@millrace/server'
 import { EventKind, type World } from '@millrace/sim'
+import { preloadRegistry } from '../../../packages/broker/src/index.ts'
 import { type ClusterChecks, clusterChecks } from './cluster-checks.ts'
 import { ClusterNode } from './cluster-node.ts'
 import { type ClusterShape, listeningRoles, loadPlan, type NodePlan, nodePlans } from './node-plan.ts'
@@ -18,6 +19,7 @@ const START_SPREAD_MS = 400
 
 /** Loads the nodes' configurations. Call it before the simulation. */
 export async function loadPlans(shape: ClusterShape): Promise<LoadedPlans> {
+  if (shape.schemas !== undefined || shape.usesRegistry) await preloadRegistry()
   const plans = nodePlans(shape)
   return {
     plans,

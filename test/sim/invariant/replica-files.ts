@@ -25,7 +25,12 @@ export function replicaDivergence(
   from: number,
   isCompacted: boolean,
 ): string | null {
-  const logs = replicas.map(({ node, disk }) => ({ node, batches: batchesOf(disk, name, from) }))
+  // In the middle of a compaction's swap, some of a replica's records are in no `.log` file.
+  const isSwap = (path: string): boolean =>
+    path.startsWith(`${DATA_FOLDER}/${name}/`) && path.endsWith('.swap')
+  const logs = replicas
+    .filter(({ disk }) => !disk.files().some(isSwap))
+    .map(({ node, disk }) => ({ node, batches: batchesOf(disk, name, from) }))
   if (isCompacted) return compactedDivergence(name, logs)
   const seen = new Map<number, { readonly node: number; readonly bytes: Buffer }>()
   for (const { node, batches } of logs) {

@@ -14,11 +14,12 @@ import { kafkajsMutants } from './kafkajs-mutants.ts'
 import { producerMutants } from './producer-mutants.ts'
 import { raftMutants } from './raft-mutants.ts'
 import { replicationMutants } from './replication-mutants.ts'
+import { schemaMutants } from './schema-mutants.ts'
 import { securityMutants } from './security-mutants.ts'
 import { topicMutants } from './topic-mutants.ts'
 import { transactionMutants } from './transaction-mutants.ts'
 
-export { consumerMutants, handlerMutants, kafkajsMutants, securityMutants, transactionMutants }
+export { consumerMutants, handlerMutants, kafkajsMutants, schemaMutants, securityMutants, transactionMutants }
 
 export const catalogue: readonly Mutant[] = [
   ...raftMutants,
@@ -34,4 +35,5 @@ export const catalogue: readonly Mutant[] = [
   ...handlerMutants,
   ...kafkajsMutants,
   ...transactionMutants,
+  ...schemaMutants,
 ]

@@ -12,12 +12,13 @@
  * - `kafkajs seed`: kafkajs programs that misbehave.
  * - `transactions seed`: a whole cluster with random faults and transactional clients.
  * - `security seed`: a whole cluster with random faults, and users and ACLs that keep changing.
+ * - `schemas seed`: a whole cluster with random faults and clients of the schema registry.
  * - `core seed`: the random test of the one core that the bug patches: `raft`, `replication` or `coordinator`.
  * - `scenario`: a whole cluster, scripted in `test/sim/scripted`.
  * - `core scenario`: a core, scripted in `test/sim/core` or `test/scenario`.
  */
 export type RunName =
-  | `${'' | 'rude ' | 'handlers ' | 'kafkajs ' | 'transactions ' | 'security ' | 'core '}seed ${number}`
+  | `${'' | 'rude ' | 'handlers ' | 'kafkajs ' | 'transactions ' | 'security ' | 'schemas ' | 'core '}seed ${number}`
   | `${'' | 'core '}scenario ${string}`
 
 interface Edit {

@@ -3,14 +3,28 @@ import { seededRng } from '@millrace/base'
 import { nodePlans } from '../cluster/node-plan.ts'
 import { DATA_LOSS_KINDS } from '../fault/fault-event.ts'
 import { planFaults } from '../fault/fault-plan.ts'
+import { schemaConfig } from '../schemas/schema-load.ts'
 import { planWorkload, targetsOf } from '../workload/workload-plan.ts'
 import type { Scenario } from './scenario.ts'
 import { type SwarmConfig, swarmConfig } from './swarm-config.ts'
 
 const FAULTS_FROM_MS = 300
+/** Known and pinned seeds lie below this one, and nearly all fresh seeds above. */
+const FRESH_SEEDS_FROM = 1_000_000
+/** An odd number, so that these seeds fall to both workers. */
+const SCHEMAS_ONE_IN = 15
+/** Most runs with schemas have no faults until then, or many would end before their first schema. */
+const WARM_UP_MS = 3000
 
 export function drawScenario(seed: number): Scenario {
+  if (seed >= FRESH_SEEDS_FROM && seed % SCHEMAS_ONE_IN === 0) return drawSchemaScenario(seed)
   return scenarioOf(seed, swarmConfig(seed))
+}
+
+export function drawSchemaScenario(seed: number): Scenario {
+  const scenario = scenarioOf(seed, schemaConfig(seed))
+  const faultsFromMs = seededRng(seed).fork('early-faults').below(4) === 0 ? 0 : WARM_UP_MS
+  return { ...scenario, faults: scenario.faults.filter(({ atMs }) => atMs >= faultsFromMs) }
 }
 
 /** Draws the operations and faults for this configuration. */

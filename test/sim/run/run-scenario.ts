@@ -3,6 +3,7 @@ import { EventKind, simulate, Violation, type World } from '@millrace/sim'
 import { type LoadedPlans, loadPlans, SimCluster } from '../cluster/sim-cluster.ts'
 import { clusterTarget, markLosses, settleMachines } from '../cluster/cluster-target.ts'
 import { Nemesis } from '../fault/nemesis.ts'
+import { SchemaRun } from '../schemas/schema-run.ts'
 import { neededAcls } from '../security/needed-acls.ts'
 import { SecurityRun } from '../security/security-run.ts'
 import { TransactionRun } from '../transactions/transaction-run.ts'
@@ -98,6 +99,7 @@ class Run {
   readonly nemesis: Nemesis
   transactions: TransactionRun | null = null
   security: SecurityRun | null = null
+  schemas: SchemaRun | null = null
   readonly #world: World
   readonly #scenario: Scenario
   readonly #clients = new Map<string, SimClient>()
@@ -155,6 +157,7 @@ class Run {
     using transactions = this.#startTransactions()
     this.cluster.start()
     this.#secure()
+    this.#startSchemas()
     for (const client of this.#clients.values()) client.start()
     for (const operation of operations) {
       this.#world.scheduler.schedule(operation.atMs, EventKind.task, null, () => this.#perform(operation))
@@ -166,12 +169,14 @@ class Run {
     this.nemesis.stop()
     this.security?.administrator.stop()
     transactions?.stopWriting()
+    this.schemas?.stop()
     settleMachines(this.cluster, config.shortOneIn)
     this.#heal()
     const reader = this.#clients.get(READER)!
     requireLiveness(this.cluster, this.history, reader)
     transactions?.check()
     this.security?.check()
+    this.schemas?.check()
     requireProcessed(this.cluster, this.history, this.#members)
     checkMemberships({
       cluster: this.cluster,
@@ -203,6 +208,17 @@ class Run {
     return this.transactions
   }
 
+  #startSchemas(): void {
+    const { config } = this.#scenario
+    if (config.schemas === undefined) return
+    this.schemas = new SchemaRun({
+      cluster: this.cluster,
+      load: config.schemas,
+      isKept: (topic, partition) => this.#isKept(topic, partition),
+      awaitRest: () => awaitRest(this.cluster, this.history),
+    })
+  }
+
   /** Takes the first seconds of the run. The times of operations and faults count from its end. */
   #secure(): void {
     const { security, load, faults } = this.#scenario.config
@@ -229,8 +245,11 @@ class Run {
     const order = this.cluster.nodes.map(({ id }) => ({ id, rank: rng.fork(`rank/${id}`).u32() }))
     order.sort((a, b) => a.rank - b.rank)
     const ids = order.map(({ id }) => id)
-    // A pending change of voters may make any node necessary, and so may a transaction's partitions.
-    const all = this.#scenario.config.load.voterChanges || this.transactions !== null || rng.below(2) === 0
+    // A pending change of voters may make any node necessary, and so may transactions and schemas.
+    const all =
+      this.#scenario.config.load.voterChanges ||
+      (this.transactions ?? this.schemas) !== null ||
+      rng.below(2) === 0
     const core = chooseCore(this.cluster, ids, all)
     for (const node of this.cluster.nodes) {
       // After a disk failure, partitions stay offline until the process restarts.
@@ -274,7 +293,11 @@ function result(world: World, run: Run | null, violation: Violation | null): Run
     events: world.scheduler.steps,
     virtualMs: world.nowMs,
     faults: Object.fromEntries(run?.nemesis.counts ?? []),
-    outcomes: { ...(run?.transactions?.outcomes ?? run?.history.outcomes), ...run?.security?.outcomes },
+    outcomes: {
+      ...(run?.transactions?.outcomes ?? run?.history.outcomes),
+      ...run?.security?.outcomes,
+      ...run?.schemas?.outcomes,
+    },
     elections: run?.cluster.checks.quorum.elections ?? 0,
     violation: violation === null ? null : report(violation, world),
     log: violation === null ? '' : world.logText(),

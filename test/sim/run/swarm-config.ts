@@ -5,6 +5,7 @@
 import { type Rng, seededRng } from '@millrace/base'
 import type { FaultKind } from '../fault/fault-event.ts'
 import { swarmKinds } from '../fault/fault-plan.ts'
+import type { SchemaLoad } from '../schemas/schema-load.ts'
 import type { SecurityLoad } from '../security/accounts.ts'
 import type { TransactionLoad } from '../transactions/transaction-load.ts'
 
@@ -50,6 +51,8 @@ export interface SwarmConfig {
   readonly load: LoadConfig
   /** Only in the runs of `--transactions`. */
   readonly transactions?: TransactionLoad
+  /** Only in the runs of `--schemas`. */
+  readonly schemas?: SchemaLoad
   readonly faults: FaultConfig
   /** Length of the first phase. */
   readonly chaosMs: number

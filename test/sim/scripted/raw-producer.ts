@@ -1,6 +1,7 @@
 /** A producer with scripted sequence numbers, for cases that a real client would not reach within a run. */
 import { assert } from '@millrace/base'
 import { Cluster } from '@millrace/client'
+import type { ResponseOf } from '@millrace/protocol'
 import { RecordBatchBuilder } from '@millrace/record'
 import type { SimNode } from '@millrace/sim'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
@@ -12,6 +13,8 @@ export interface SequencedBatch {
   /** Sequence number of the first value. */
   readonly baseSequence: number
 }
+
+type PartitionAnswer = ResponseOf<'Produce'>['responses'][number]['partitionResponses'][number]
 
 const CALL_MS = 60_000
 const PRODUCE_TIMEOUT_MS = 10_000
@@ -32,8 +35,16 @@ export class RawProducer {
     world.runFor(1)
   }
 
-  /** Sends one request to the leader of partition 0. @returns the offset of the first value. @throws Error if refused */
-  append(topic: string, { values, ...sequence }: SequencedBatch): number {
+  /** @returns the offset of the first value. @throws Error if refused */
+  append(topic: string, batch: SequencedBatch): number {
+    const { errorCode, errorMessage, baseOffset } = this.send(topic, batch)
+    if (errorCode !== 0)
+      throw new Error(`sequence ${batch.baseSequence}: error ${errorCode}: ${errorMessage}`)
+    return baseOffset
+  }
+
+  /** Sends one request to the leader of partition 0. */
+  send(topic: string, { values, ...sequence }: SequencedBatch): PartitionAnswer {
     const client = this.#client!
     const answer = this.#world.begin(this.#machine, async ({ clock }) => {
       await client.refresh([topic])
@@ -48,9 +59,6 @@ export class RawProducer {
       }
       return await client.request(client.route(topic, 0)!, 'Produce', request)
     })
-    const { errorCode, errorMessage, baseOffset } = answer(CALL_MS).responses[0]!.partitionResponses[0]!
-    if (errorCode !== 0)
-      throw new Error(`sequence ${sequence.baseSequence}: error ${errorCode}: ${errorMessage}`)
-    return baseOffset
+    return answer(CALL_MS).responses[0]!.partitionResponses[0]!
   }
 }

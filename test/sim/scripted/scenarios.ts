@@ -15,6 +15,7 @@ import { quorumScenarios } from './quorum-scenarios.ts'
 import { reassignmentScenarios } from './reassignment-scenarios.ts'
 import { replicaScenarios } from './replica-scenarios.ts'
 import { restScenarios } from './rest-scenarios.ts'
+import { schemaScenarios } from './schema-scenarios.ts'
 import type { ScriptedScenario } from './scripted-cluster.ts'
 import { securityScenarios } from './security-scenarios.ts'
 import { sendfileScenarios } from './sendfile-scenarios.ts'
@@ -44,4 +45,5 @@ export const scriptedScenarios: readonly ScriptedScenario[] = [
   ...transactionScenarios,
   ...compactionScenarios,
   ...groupScenarios,
+  ...schemaScenarios,
 ]

@@ -45,6 +45,16 @@ test.each([
   })
 })
 
+test('the refusal of a topic that insists on schemas does not blame compaction', async () => {
+  const { rig, write } = await start()
+  const errorMessage = "turn off the topic's confluent.value.schema.validation"
+  const refusal = { index: 0, errorCode: ErrorCode.INVALID_RECORD, errorMessage, baseOffset: -1 }
+  rig.cluster.intercept('Produce', () => ({
+    responses: [{ name: 'dlq.billing', partitionResponses: [refusal] }],
+  }))
+  await expect(rig.until(write('a'))).rejects.toThrow('turn off schema validation for dlq.billing')
+})
+
 test('closing fails the copies in flight and those that still wait for metadata', async () => {
   const { rig, cluster, writer, write } = await start()
   rig.refuse('dlq.billing', 'ignore')
