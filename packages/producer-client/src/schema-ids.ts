@@ -2,7 +2,7 @@
  * Puts schema ids into records. A record is encoded when it is sent, with a gap for the id. If the id is not known yet, the
  * record waits in its topic's line like any other, and the gap is filled when it leaves the line.
  */
-import { registrationOf, SCHEMA_HEADERS, SerdeError } from '@millrace/client'
+import { registrationOf, SCHEMA_HEADERS, schemaWaits, SerdeError } from '@millrace/client'
 import type { Cluster, SchemaWait, SchemaWriter, Topic } from '@millrace/client'
 import type { RecordData, RecordHeaderInput } from '@millrace/record'
 
@@ -96,14 +96,17 @@ export class SchemaLookups {
     if (before?.ids === ids) return
     const running: Running = { ids, abort: new AbortController(), error: undefined }
     this.#running.set(name, running)
+    const onFailure = (error: Error): void => {
+      running.error = error
+      // Other handlers may wait behind this send, in a flush or for their turn at a transaction.
+      schemaWaits().count++
+    }
     const end = (): void => {
       if (this.#running.get(name) !== running) return
       this.#running.delete(name)
       this.#onEnd()
     }
-    ids
-      .lookUp(record, { signal: running.abort.signal, onFailure: (error) => (running.error = error) })
-      .then(end, end)
+    ids.lookUp(record, { signal: running.abort.signal, onFailure }).then(end, end)
     before?.abort.abort()
   }
 

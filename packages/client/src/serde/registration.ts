@@ -75,7 +75,7 @@ function refuse(): never {
 const WAITS: unique symbol = Symbol.for('millrace.schemaWaits')
 
 /**
- * Counts the sends of this process that had to wait for a schema's id. A run reads it to tell whether a handler's timeout
+ * Rises whenever a send of this process has to wait for a schema's id. A run reads it to tell whether a handler's timeout
  * may be the registry's fault. It is a global, because the handler's producer may have another copy of this module.
  */
 export function schemaWaits(): { count: number } {

@@ -2,6 +2,13 @@
 
 /** Causes may form a circle. */
 const ERRORS_MAX = 16
+/** The names and codes of the errors that end a long wait. */
+const OUT_OF_PATIENCE = new Set<unknown>([
+  'TimeoutError',
+  'AbortError',
+  'BUFFER_FULL',
+  'TRANSACTION_TIMED_OUT',
+])
 
 /** @param hasSendWaited whether a send had to wait for a schema's id during the attempt */
 export function isRegistryOutage(thrown: unknown, hasSendWaited: boolean): boolean {
@@ -10,8 +17,7 @@ export function isRegistryOutage(thrown: unknown, hasSendWaited: boolean): boole
     const { code, name, cause, errors: parts } = fieldsOf(errors[index])
     if (code === 'REGISTRY_UNAVAILABLE') return true
     // The time limit of a handler, a send or a transaction may pass before the registry's request fails.
-    if (hasSendWaited && (name === 'TimeoutError' || name === 'AbortError' || code === 'BUFFER_FULL'))
-      return true
+    if (hasSendWaited && (OUT_OF_PATIENCE.has(name) || OUT_OF_PATIENCE.has(code))) return true
     if (cause !== undefined) errors.push(cause)
     if (Array.isArray(parts)) errors.push(...(parts as unknown[]).slice(0, ERRORS_MAX))
   }
