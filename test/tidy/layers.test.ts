@@ -144,6 +144,8 @@ describe('the outside world', () => {
   /** Threads are the broker's own business: it starts them, and nobody else may. */
   const exceptions = new Map([
     ['node:worker_threads', /^packages\/broker\/src\//],
+    // A simulation never uses a registry's URL.
+    ['node:http', /^packages\/schemas\/src\/http-transport\.ts$/],
     // kafkajs's config names Node's types.
     ['node:net', /^packages\/kafkajs\/src\/types\//],
     ['node:tls', /^packages\/kafkajs\/src\/types\//],
