@@ -86,7 +86,7 @@ export const schemaMutants: readonly Mutant[] = [
   {
     id: 'registry-ignores-revision',
     trap: 0,
-    foundBy: 'schemas seed 1',
+    foundBy: 'scenario registry-crowd',
     title: 'a decision goes on although the image changed while it waited for a job',
     edits: [
       { file: DRIVER, find: 'this.#reader.image !== image || image.revision !== revision', replace: 'false' },

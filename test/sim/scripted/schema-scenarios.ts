@@ -133,6 +133,21 @@ function uncommitted(stage: Stage, cluster: SimCluster): void {
   assert(stage.register(1, 'third', 3).id === 3, "[id-once] the mirror's id was given again")
 }
 
+function crowd(stage: Stage): void {
+  stage.createStore([1])
+  const clients = Array.from({ length: 8 }, () => stage.connect(1))
+  const waits = clients.map((begin, index) =>
+    begin(async (client) => {
+      for (let round = 0; round < 5; round++)
+        assert(
+          (await client.register('crowded', order(10 * round + index))) !== null,
+          'a good schema was refused',
+        )
+    }),
+  )
+  for (const wait of waits) wait()
+}
+
 function unreadRecords(stage: Stage, cluster: SimCluster): void {
   stage.createStore([1, 2, 3])
   // Broker 1 reads this record only at its next call.
@@ -230,6 +245,7 @@ function registryAway(stage: Stage, cluster: SimCluster): void {
 }
 
 export const schemaScenarios: readonly ScriptedScenario[] = [
+  scenario('registry-crowd', 'clients that change one subject at once all get a version', crowd),
   scenario(
     'registry-unread-records',
     'a replaced leader does not take its last record for the end',
