@@ -27,7 +27,7 @@ const { bootstrap } = server
 const admin = new Admin({ bootstrap })
 const producer = new Producer({ bootstrap, lingerMs: 0 })
 const consumer = new Consumer({ bootstrap })
-const cluster = new Cluster({ bootstrap })
+const cluster = new Cluster({ bootstrap, allowAutoTopicCreation: false })
 const api = RegistryApi.ofCluster(cluster)
 /** Most tests use one tab, because a new one loads every script again. */
 let tab: Awaited<ReturnType<typeof openPage>> | undefined
@@ -187,7 +187,7 @@ describe.skipIf(browser === null)('schemas in the dashboard', () => {
     const login = { bootstrap: secured.bootstrap, sasl }
     await using owner = new Admin(login)
     await using sender = new Producer(login)
-    const connection = new Cluster(login)
+    const connection = new Cluster({ ...login, allowAutoTopicCreation: false })
     const id = await RegistryApi.ofCluster(connection)
       .register('salaries-value', order(CENTS))
       .finally(() => connection.close())

@@ -64,7 +64,9 @@ export async function measureDecoding(records: number, rounds: number): Promise<
   await using broker = await BrokerProcess.start({ flush: 'os', config })
   const { bootstrap } = broker
   using stack = new DisposableStack()
-  const cluster = stack.adopt(new Cluster({ bootstrap }), (each) => each.close())
+  const cluster = stack.adopt(new Cluster({ bootstrap, allowAutoTopicCreation: false }), (each) =>
+    each.close(),
+  )
   for (const format of formatsOf(new SchemaRegistry())) {
     const batches = await fill(bootstrap, format, records)
     const loads = {
@@ -153,7 +155,11 @@ function consuming(bootstrap: string, format: Format, addOn: AddOn): Rivals {
       await consumer.connect()
       await consumer.subscribe({ topic: name, fromBeginning: true })
       await consumer.run({ autoCommit: false, eachBatch: (payload) => decode(payload).catch(done.reject) })
-      await done.promise.finally(() => consumer.disconnect())
+      try {
+        await done.promise
+      } finally {
+        await consumer.disconnect()
+      }
     },
   }
 }

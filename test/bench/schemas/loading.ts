@@ -46,7 +46,7 @@ export async function measureLoading(sizes: readonly number[], rounds: number): 
 
 /** It asks for the version that was written last. */
 async function firstRequest({ bootstrap, pid }: BrokerProcess, id: number): Promise<Record<string, number>> {
-  const cluster = new Cluster({ bootstrap })
+  const cluster = new Cluster({ bootstrap, allowAutoTopicCreation: false })
   const { subject, version } = versionOf(id)
   const [before, startMs] = [usageOf(pid), performance.now()]
   const found = await RegistryApi.ofCluster(cluster)
