@@ -885,11 +885,7 @@ importers:
         specifier: 'catalog:'
         version: 7.4.3
 
-  packages/registry:
-    dependencies:
-      '@millrace/base':
-        specifier: workspace:*
-        version: link:../base
+  packages/registry: {}
 
   packages/replication:
     dependencies:

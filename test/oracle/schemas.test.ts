@@ -1,6 +1,6 @@
 /** The declared APIs are Kafka's: each field is compared with the definitions in the jar of Kafka 4.2's clients. */
 import { join } from 'node:path'
-import { apis } from '@millrace/protocol'
+import { apis, isKafkaApi } from '@millrace/protocol'
 import { expect, it } from 'vitest'
 import { downloadKafka, kafkaJars } from '../rig/java.ts'
 import { findTool } from '../rig/tool.ts'
@@ -26,8 +26,10 @@ const java = findTool('java', 'openjdk-17-jre-headless')
 it.runIf(java !== null)('every field of every API is as Kafka 4.2 has it', () => {
   downloadKafka('4.2')
   const schemas = readKafkaSchemas(join(kafkaJars('4.2'), 'kafka-clients-4.2.0.jar'))
-  const differences = Object.values(apis).flatMap((api) =>
-    schemaDifferences(api, schemas.get(`${api.name}Request`)!, schemas.get(`${api.name}Response`)!),
-  )
+  const differences = Object.values(apis)
+    .filter(({ name }) => isKafkaApi(name))
+    .flatMap((api) =>
+      schemaDifferences(api, schemas.get(`${api.name}Request`)!, schemas.get(`${api.name}Response`)!),
+    )
   expect(differences.toSorted()).toEqual([...accepted.keys()].toSorted())
 })

@@ -93,7 +93,7 @@ describe('names', () => {
 })
 
 describe('leftovers', () => {
-  const leftover = /\b(TODO|FIXME|XXX|HACK)\b|\.(only|skip|todo)\(/
+  const leftover = /\b(TODO|FIXME|XXX|HACK)\b|(?<!reader)\.(only|skip|todo)\(/
   it('are not in the tree', () => {
     for (const path of [
       ...filesBelow('packages', '.ts'),

@@ -7,7 +7,9 @@ import { afterAll, expect } from 'vitest'
 import { callCli } from './run-cli.ts'
 
 export async function schemaRig() {
-  const server = await startEmbeddedServer({ settings: { 'schema.registry.listeners': 'HTTP://127.0.0.1:0' } })
+  const server = await startEmbeddedServer({
+    settings: { 'schema.registry.listeners': 'HTTP://127.0.0.1:0' },
+  })
   const folder = mkdtempSync(join(tmpdir(), 'millrace-schemas-'))
   afterAll(async () => {
     await server.close()

@@ -51,7 +51,7 @@ describe('the version table', () => {
   )
 
   it('advertises exactly what is served, and the old Produce versions that gate compression in librdkafka', () => {
-    const names = apiNames.filter((name) => Object.keys(apiOf(name).servedBy).length > 0)
+    const names = apiNames.filter((name) => isKafkaApi(name) && Object.keys(apiOf(name).servedBy).length > 0)
     expect(advertised.size).toBe(names.length)
     for (const name of names) {
       const { served } = apiOf(name)
@@ -111,7 +111,7 @@ describe('a listener', () => {
       const keys = advertisedVersions(listener, { withOwnApis: true }).map(({ apiKey }) => apiKey)
       expect(keys).toEqual(keys.toSorted((a, b) => a - b))
       expect(new Set(namesOn(listener))).toEqual(
-        new Set(apiNames.filter((name) => isServedOn(listener, name))),
+        new Set(apiNames.filter((name) => isKafkaApi(name) && isServedOn(listener, name))),
       )
     }
   })

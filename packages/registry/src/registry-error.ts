@@ -29,8 +29,8 @@ const CODES = {
   BUSY: 429,
   STORE: 50001,
   TIMEOUT: 50002,
-  /** Ours: this broker knows no schemas, but no controller confirms that the cluster has none. */
-  PROBABLY_EMPTY: 50090,
+  /** Ours: this broker offers no schemas, though there may be some. Tools then show bytes, and serdes wait. */
+  NONE_OFFERED: 50090,
 } as const
 
 export interface RegistryAnswer {

@@ -56,7 +56,9 @@ export function requireWritable(image: RegistryImage, subject: string | null): v
 
 export function handleGetConfig(request: Request, context: DecisionContext): Decision {
   requireShown('CONFIG', request, context)
-  return answer(configOf(context.image, request.scope))
+  // Other clients compare the whole answer, so only our tools are told the default policy.
+  const policy = request.flag('showPolicy') && { compatibilityPolicy: 'LENIENT' }
+  return answer({ ...policy, ...configOf(context.image, request.scope) })
 }
 
 export function handleGetMode(request: Request, context: DecisionContext): Decision {

@@ -63,6 +63,8 @@ type Attempt = RegistryAnswer | string
 const CALL_TIMEOUT_MS = 10_000
 /** How long a call waits for the end of the log if it has a second-best answer. */
 const PATIENCE_MS = 1000
+const FOREIGN =
+  'Another registry uses the topic _schemas. Use its URL, or stop it for good and set schema.registry.takeover=true on all brokers.'
 const CALLS_MAX = 1000
 const DEFAULT_HEAP_BYTES = 2 ** 30
 /** Shares of the main thread's heap. A load may take more than writes may, because another broker may have a larger heap. */
@@ -186,7 +188,7 @@ export class RegistryDriver {
     if (this.#topic.leadership() === null) {
       if (this.#topic.isAnnounced || call.method !== 'GET' || deadline.elapsedMs < PATIENCE_MS) return null
       throw new RegistryError(
-        'PROBABLY_EMPTY',
+        'NONE_OFFERED',
         'This broker knows no schemas, but no controller confirms that there are none. Try again.',
       )
     }
@@ -204,8 +206,13 @@ export class RegistryDriver {
     for (;;) {
       const { image } = this.#reader
       const { revision } = image
+      const isForeign = image.isForeign && !this.#options.config.takesOverRegistry
+      // Tools ask over the wire by themselves, and must not change their ways because of another registry's topic.
+      if (isForeign && call.isOverHttp !== true) throw new RegistryError('NONE_OFFERED', FOREIGN)
       const deciding = routed.decide({ image, rights: this.#rightsOf(call.requester) })
       for (let step = deciding.next(); ;) {
+        if (step.done === true && isForeign && step.value.records.length > 0)
+          throw new RegistryError('NOT_PERMITTED', FOREIGN)
         if (step.done === true) return { ...step.value, position: this.#reader.position }
         const { key, task } = step.value
         const result = results.get(key) ?? (await this.#formats.run(task, deadline))
@@ -245,14 +252,7 @@ export class RegistryDriver {
   }
 
   #requireWritable({ method }: BrokerRegistryCall): void {
-    const { isForeign, bytes } = this.#reader.image
-    if (isForeign && !this.#options.config.takesOverRegistry) {
-      const remedy = 'When it has stopped for good, set schema.registry.takeover=true on all brokers.'
-      throw new RegistryError(
-        'NOT_PERMITTED',
-        `Another registry uses the topic _schemas, so this one only reads. ${remedy}`,
-      )
-    }
+    const { bytes } = this.#reader.image
     this.#topic.requireCompacted()
     if (method !== 'DELETE' && bytes > this.#heapBytes * HEAP_SHARES.written)
       throw new RegistryError(

@@ -1,5 +1,5 @@
 /**
- * The schema registry's HTTP listeners. They find out who is calling, and pass the call to the broker.
+ * The schema registry's HTTP listeners. They identify the caller, and pass the call to the broker.
  *
  * Must not know: the registry's paths and permissions.
  * Invariant: on a secured cluster, a body is read only after a login.
@@ -125,6 +125,7 @@ export class RegistryHttp {
         body: body.toString(),
         requester,
         isForwarded: false,
+        isOverHttp: true,
       })
       if (answer === null) throw new HttpError(503, NOT_READY)
       return answer

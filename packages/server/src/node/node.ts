@@ -159,11 +159,7 @@ export async function startNode(
       security,
       obstacle: () => space.obstacle ?? broker?.obstacle ?? null,
       syncObstacle: syncProbe({ nodeId: config.nodeId, isController: controller !== null, quorum, broker }),
-      shardMetrics: async () => (await broker?.metrics()) ?? new Map<number, ShardMetrics>(),
-      listOffsets: async (request) => (await broker?.listOffsets(request)) ?? null,
-      callRegistry: async (call) => (await broker?.callRegistry(call)) ?? null,
-      uncleanElections: () => controller?.active.uncleanElections ?? 0,
-      controllerRefusals: () => controller?.guard.permissions.refusalCount ?? 0,
+      ...roleViews(broker, controller),
     })
     const refused = watchQuorum(env, { dialNode, nodeId: config.nodeId, clusterId, quorum, broker }, opened)
     isOpenedByBroker = broker !== null
@@ -178,6 +174,22 @@ export async function startNode(
   } catch (error) {
     await closeAfterFailure(env, opened)
     throw asStartupError(error, config.dataDirectory, config.broker?.listener ?? config.controllerListener!)
+  }
+}
+
+function roleViews(
+  broker: BrokerRole | null,
+  controller: ControllerRole | null,
+): Pick<
+  NodeView,
+  'shardMetrics' | 'listOffsets' | 'callRegistry' | 'uncleanElections' | 'controllerRefusals'
+> {
+  return {
+    shardMetrics: async () => (await broker?.metrics()) ?? new Map<number, ShardMetrics>(),
+    listOffsets: async (request) => (await broker?.listOffsets(request)) ?? null,
+    callRegistry: async (call) => (await broker?.callRegistry(call)) ?? null,
+    uncleanElections: () => controller?.active.uncleanElections ?? 0,
+    controllerRefusals: () => controller?.guard.permissions.refusalCount ?? 0,
   }
 }
 

@@ -93,6 +93,7 @@ test.each([false, true])(
       value: JSON.stringify({ id: 7, ...fixed(1) }),
     })
     expect(await ask(url, 'GET /schemas/ids/7')).toMatchObject(fixed(1))
+    expect(await overTheWire({ bootstrap }, '/schemas/ids/7')).toBe(takeover ? 200 : 500)
     expect(await ask(url, 'POST /subjects/b/versions', fixed(2))).toMatchObject(
       takeover
         ? { id: 8 }
