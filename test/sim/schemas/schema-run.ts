@@ -137,7 +137,7 @@ export class SchemaRun {
     const { bootstrap, brokers } = this.#options.cluster
     const book = this.#book
     const { unanswered } = book.counts
-    const client = new Cluster({ env, bootstrap })
+    const client = new Cluster({ env, bootstrap, allowAutoTopicCreation: false })
     await using consumer = new Consumer({ env, bootstrap })
     await using producer = new Producer({ env, bootstrap })
     const registrars = brokers.flatMap(({ id, running }) =>
