@@ -9,6 +9,7 @@ import { Payload, RpcException, Transport } from '@nestjs/microservices'
 import { defer, EMPTY, lastValueFrom, throwError } from 'rxjs'
 import type { Observable } from 'rxjs'
 import { afterAll, afterEach, beforeAll, expect, it, onTestFinished } from 'vitest'
+import { SchemaRegistry } from '@millrace/schemas'
 import { startCluster } from '@millrace/testkit'
 import type { TestCluster } from '@millrace/testkit'
 import { json, MillraceModule, MillraceTransport, Producer, string, topic } from '../src/index.ts'
@@ -319,4 +320,17 @@ it.each(['signal', 'close', 'hybrid'])('handlers end before providers are destro
     await Object.assign(parent, { microservices: [service] }).close()
   }
   expect(events).toEqual(['start', 'end', 'destroy'])
+})
+
+it("a topic with a registry's serde gives decoded payloads, also after a redrive", async () => {
+  const totals = topic(await filled(), { value: new SchemaRegistry().avro({ type: 'long' }) })
+  const seen: unknown[] = []
+  const handlers = controller([EventPattern(totals)], (payload) => seen.push(payload) > 2 || fail())
+  const { app, transport, producer } = await application(totals.name, [handlers], DEAD_LETTERS)
+  await producer.send(totals, { value: 7n })
+  await app.listen()
+  await expect.poll(() => transport.health().deadLettered, { timeout: 15_000 }).toBe(1)
+  await transport.unwrap().deadLetters().redrive()
+  await expect.poll(() => transport.health().handled, { timeout: 15_000 }).toBe(1)
+  expect(seen).toEqual([7n, 7n, 7n])
 })

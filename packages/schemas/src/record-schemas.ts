@@ -6,13 +6,9 @@ import type { SchemaType } from '@millrace/registry'
 import { toolsOf } from './format-tools.ts'
 import { type Frame, frameOf, prefixOf, type SchemaId } from './framing.ts'
 import type { RegistryApi, SchemaVersion } from './registry-api.ts'
-import {
-  isNotFound,
-  lacksRegistry,
-  type MissingSchema,
-  type WriterSchema,
-  WriterSchemas,
-} from './writer-schemas.ts'
+import { isNotFound } from './registry-error.ts'
+import { requireNoWriterRules } from './rule-set.ts'
+import { lacksRegistry, type MissingSchema, type WriterSchema, WriterSchemas } from './writer-schemas.ts'
 
 type Part = 'key' | 'value'
 type Found = ReadonlyMap<SchemaId, WriterSchema | MissingSchema>
@@ -120,7 +116,10 @@ export class RecordSchemas {
       version,
       schemaId,
       schemaType,
-      encode: (json) => Buffer.concat([prefix, payloadOf(json)]),
+      encode(json) {
+        requireNoWriterRules(schemaId, stored.ruleSet)
+        return Buffer.concat([prefix, payloadOf(json)])
+      },
     }
   }
 
@@ -148,7 +147,10 @@ export class RecordSchemas {
     const prefix = Buffer.from(frame.bytes.subarray(0, frame.start))
     // Protobuf's indexes stay in the header if the id is there.
     const indexBytes = frame.bytes.length - record[part]!.length
-    const encode = (json: string): Uint8Array => Buffer.concat([prefix, payloadOf(json).subarray(indexBytes)])
+    const encode = (json: string): Uint8Array => {
+      requireNoWriterRules(frame.id, writer.ruleSet)
+      return Buffer.concat([prefix, payloadOf(json).subarray(indexBytes)])
+    }
     return { schemaId: frame.id, schemaType, encode }
   }
 

@@ -82,15 +82,20 @@ export class RegistryApi extends RegistryCalls {
     return this.#schemaAt(`/schemas/${typeof id === 'number' ? 'ids' : 'guids'}${part(id)}`, options)
   }
 
-  /** @param schema has `id` and `version` in the mode IMPORT @returns the id */
-  async register(
+  /** @returns the id */
+  async register(...call: Parameters<RegistryApi['receiptFor']>): Promise<number> {
+    return (await this.receiptFor(...call)).id
+  }
+
+  /** Registers a schema, and tells which rules it has inherited. @param schema has `id` and `version` in the mode IMPORT */
+  receiptFor(
     subject: string,
     schema: StoredSchema & { readonly id?: number; readonly version?: number; readonly guid?: string },
     options: With<'normalize'> = {},
-  ): Promise<number> {
+  ): Promise<Pick<SchemaVersion, 'id' | 'ruleSet'>> {
     const path = `/subjects${part(subject)}/versions${queryOf(options)}`
     const body = { ...bodyOf(schema), id: schema.id, version: schema.version, guid: schema.guid }
-    return (await this.call<{ id: number }>('POST', path, body, { ...options, fits: hasId })).id
+    return this.call('POST', path, body, { ...options, fits: hasId })
   }
 
   /** The subject's version that has this schema. @throws RegistryError 40401 or 40403 if there is none */

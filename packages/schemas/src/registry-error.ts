@@ -21,6 +21,11 @@ export class RegistryError extends MillraceError {
   }
 }
 
+/** Whether the registry itself says that something does not exist. A proxy's 404 does not count. */
+export function isNotFound(error: unknown): error is RegistryError & { readonly status: 404 } {
+  return error instanceof RegistryError && error.status === 404 && !error.retriable
+}
+
 /** A proxy's page has no code, and a plain code 404 means that the path is unknown. Neither says anything about a schema. */
 function isVerdict(status: number, errorCode: number | null): boolean {
   if (errorCode === null) return false

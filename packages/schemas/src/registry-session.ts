@@ -1,6 +1,9 @@
 /**
  * One client's use of one registry. It shares each look-up among all that wait for it, retries it for as long as any of them
  * waits, and reports its failures. Serdes cache ids under `era`, so no id passes from one client or cluster to another.
+ *
+ * An attempt goes on when its last waiter leaves. Otherwise a caller with a short time limit would never get an answer from
+ * a slow registry, and never get past an address that is silent.
  */
 import { backoffMs } from '@millrace/base'
 import { abortable, delay } from '@millrace/client'
@@ -22,13 +25,19 @@ type Waiter = SchemaWait & PromiseWithResolvers<unknown>
 
 interface Running {
   readonly waiters: Set<Waiter>
+  /** Ends the pause between two attempts. */
   readonly abort: AbortController
+  isAsking: boolean
 }
 
 /** A shorter outage, such as an election, causes only events. */
 const WARN_AFTER_MS = 3000
 /** After a refusal, look-ups start this far apart. Bytes of another format may look like thousands of ids. */
 const PACE_MS = 10
+/** A node of another registry may hear of a new schema this much later than the producer. Our brokers never deny one. */
+const LAG_MS = 1000
+/** The time between two waits for such a node, so that bad records don't slow a reader down much. */
+const LAG_INTERVAL_MS = 10_000
 
 export class RegistrySession {
   readonly #cluster: Cluster
@@ -36,6 +45,7 @@ export class RegistrySession {
   readonly #running = new Map<unknown, Running>()
   #era: { clusterId: string | null } = { clusterId: null }
   #pausedUntilMs = -Infinity
+  #lagEndMs = -Infinity
 
   constructor(cluster: Cluster, api: RegistryApi) {
     this.#cluster = cluster
@@ -63,12 +73,12 @@ export class RegistrySession {
       return (await abortable(waiter.promise, wait.signal)) as T
     } finally {
       running.waiters.delete(waiter)
-      if (running.waiters.size === 0 && this.#forget(lookUp, running)) running.abort.abort()
+      this.#endIfUnwanted(lookUp, running)
     }
   }
 
   #start(lookUp: LookUp<unknown>): Running {
-    const running = { waiters: new Set<Waiter>(), abort: new AbortController() }
+    const running = { waiters: new Set<Waiter>(), abort: new AbortController(), isAsking: false }
     this.#running.set(lookUp.key, running)
     const settle = (how: 'resolve' | 'reject') => (outcome: unknown) => {
       this.#forget(lookUp, running)
@@ -78,22 +88,44 @@ export class RegistrySession {
     return running
   }
 
+  #endIfUnwanted(lookUp: LookUp<unknown>, running: Running): void {
+    if (running.waiters.size === 0 && !running.isAsking && this.#forget(lookUp, running))
+      running.abort.abort()
+  }
+
+  /** Whether the registry's "no such schema" may come from a node that lags. */
+  #mayLag(error: unknown, askedMs: number): boolean {
+    if (!this.#api.isOverHttp || !(error instanceof RegistryError) || error.errorCode !== 40_403) return false
+    if (askedMs >= this.#lagEndMs + LAG_INTERVAL_MS) this.#lagEndMs = this.nowMs + LAG_MS
+    return askedMs < this.#lagEndMs
+  }
+
   /** @returns false if it had ended already */
   #forget({ key }: LookUp<unknown>, running: Running): boolean {
     return this.#running.get(key) === running && this.#running.delete(key)
   }
 
-  async #persist<T>({ what, attempt }: LookUp<T>, { waiters, abort: { signal } }: Running): Promise<T> {
-    const { env, events, warnings, kind } = this.#cluster
+  async #persist<T>(lookUp: LookUp<T>, running: Running): Promise<T> {
+    const { env, events, warnings, kind, closing } = this.#cluster
+    const { what, attempt } = lookUp
+    const { signal } = running.abort
     const sinceMs = this.nowMs
     if (sinceMs < this.#pausedUntilMs) await delay(env.timers, this.#pausedUntilMs - sinceMs, signal)
     for (let attempts = 1; ; attempts++) {
+      const askedMs = this.nowMs
+      running.isAsking = true
       try {
-        const answer = await attempt(this.#api, signal)
+        const answer = await attempt(this.#api, closing)
         warnings.clear(`registry:${what}`)
         return answer
       } catch (error) {
+        running.isAsking = false
+        this.#endIfUnwanted(lookUp, running)
         signal.throwIfAborted()
+        if (this.#mayLag(error, askedMs)) {
+          await delay(env.timers, Math.max(1, Math.ceil(this.#lagEndMs - this.nowMs)), signal)
+          continue
+        }
         if (!(error instanceof RegistryError && error.retriable)) {
           this.#pausedUntilMs = Math.max(this.#pausedUntilMs, this.nowMs) + PACE_MS
           throw error
@@ -102,7 +134,7 @@ export class RegistrySession {
         events.publish('retry', { operation: what, attempts, delayMs, error })
         if (this.nowMs - sinceMs >= WARN_AFTER_MS)
           warnings.warn(`registry:${what}`, `the ${kind} is waiting to ${what}: ${error.message}`, { error })
-        for (const waiter of waiters) waiter.onFailure(error)
+        for (const waiter of running.waiters) waiter.onFailure(error)
         await delay(env.timers, delayMs, signal)
       }
     }

@@ -26,7 +26,7 @@ export function codecFormat<Out, In>(codec: PayloadCodec<Out, In>): SerdeFormat<
   }
 }
 
-/** JSON describes itself, so its decoder only finds the text. Both serdes are results of `json(schema)`. */
+/** JSON describes itself, so its decoder only finds the text. Both serdes come from `json(schema)`, and take text too. */
 export function validatorFormat<Out, In>(
   reading: Serde<Out, In>,
   writing: Serde<Out, In>,
@@ -36,7 +36,7 @@ export function validatorFormat<Out, In>(
   return {
     schema,
     recordName,
-    decoderFor: () => (bytes, start) => bytes.subarray(start),
+    decoderFor: () => (bytes, start) => bytes.toString('utf8', start),
     serdeWith: (read) => ({
       encode: (value) => withGap(writing.encode(value)),
       decode: (stored) => reading.decode(read(stored) as Buffer),

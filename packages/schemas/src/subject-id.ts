@@ -2,8 +2,9 @@
 import type { SchemaWait } from '@millrace/client'
 import type { LocalSchema } from './payload-codec.ts'
 import type { RegistryApi } from './registry-api.ts'
-import { RegistryError } from './registry-error.ts'
+import { isNotFound, RegistryError } from './registry-error.ts'
 import type { RegistrySession } from './registry-session.ts'
+import { requireNoWriterRules } from './rule-set.ts'
 
 /** A schema that a producer writes, and where it belongs. */
 export interface SubjectSchema {
@@ -15,6 +16,8 @@ export interface SubjectSchema {
 
 /** Sends fail at once for this long after a refusal. Then the registry is asked again, because it may have changed. */
 const REFUSAL_MS = 1000
+/** The registry's mode is IMPORT or READONLY. */
+const NOT_PERMITTED = 42_205
 
 export class SubjectId {
   readonly #session: RegistrySession
@@ -39,30 +42,46 @@ export class SubjectId {
   }
 
   /** See `SchemaWriter`. */
-  async lookUp(wait: SchemaWait): Promise<void> {
-    const session = this.#session
+  lookUp(wait: SchemaWait): Promise<void> {
     const what = `get the schema id of ${this.#wanted.subject}`
-    const outcome = await session
-      .lookUp({ key: this, what, attempt: (api, signal) => this.#ask(api, signal) }, wait)
-      .catch((error: unknown) => {
-        wait.signal.throwIfAborted()
-        return this.#explained(error as Error)
-      })
-    this.#answer = { outcome, era: session.era, atMs: session.nowMs }
+    return this.#session.lookUp(
+      { key: this, what, attempt: (api, signal) => this.#attempt(api, signal) },
+      wait,
+    )
+  }
+
+  /** It keeps the answer even if no send waits any more. @throws only what is worth a retry */
+  async #attempt(api: RegistryApi, signal: AbortSignal): Promise<void> {
+    const outcome = await this.#ask(api, signal).catch((error: unknown) => {
+      if (!(error instanceof RegistryError)) return error as Error
+      // A mode says nothing about the schema, so this error gets no code.
+      if (error.errorCode === NOT_PERMITTED) throw new RegistryError(error.message, error.status, null, error)
+      if (error.retriable) throw error
+      return this.#explained(error)
+    })
+    this.#answer = { outcome, era: this.#session.era, atMs: this.#session.nowMs }
   }
 
   async #ask(api: RegistryApi, signal: AbortSignal): Promise<number> {
     const { subject, schema, normalize, autoRegister } = this.#wanted
     const options = { normalize, signal }
+    // This comes first, because a new version without the tags of the encrypted fields would mislead other writers.
+    const latest = await api.version(subject, 'latest', { signal }).catch((error: unknown) => {
+      if (isNotFound(error)) return null
+      throw error
+    })
+    if (latest !== null) requireNoWriterRules(latest.id, latest.ruleSet)
     const stored = await api.withReferences(schema, { ...options, register: autoRegister })
-    return autoRegister
-      ? await api.register(subject, stored, options)
-      : (await api.lookUp(subject, stored, options)).id
+    const { id, ruleSet } = await (autoRegister
+      ? api.receiptFor(subject, stored, options)
+      : api.lookUp(subject, stored, options))
+    requireNoWriterRules(id, ruleSet)
+    return id
   }
 
-  #explained(error: Error): Error {
+  #explained(error: RegistryError): Error {
     const { subject, autoRegister } = this.#wanted
-    if (autoRegister || !(error instanceof RegistryError) || error.status !== 404) return error
+    if (autoRegister || error.status !== 404) return error
     const text = `the subject ${subject} does not have this schema, and autoRegister is off. Register it with: millrace schema register FILE, where FILE is the module that exports the topic`
     return new RegistryError(text, error.status, error.errorCode, error)
   }

@@ -13,11 +13,12 @@ import type { SchemaId } from './framing.ts'
 import type { PayloadDecoder } from './payload-codec.ts'
 import type { RegistryApi } from './registry-api.ts'
 import { PROBABLY_EMPTY } from './registry-calls.ts'
-import { RegistryError } from './registry-error.ts'
+import { isNotFound, RegistryError } from './registry-error.ts'
 
 export interface WriterSchema {
   readonly schemaType: SchemaType
   readonly source: SchemaSource
+  readonly ruleSet: unknown
   readonly decode: PayloadDecoder<string>
 }
 
@@ -145,9 +146,14 @@ export class WriterSchemas {
     if (this.#isAway()) return this.#outage.failure
     try {
       const stored = await this.#api.schema(id, { acceptsDoubt: true, signal })
-      const { schemaType } = stored
+      const { schemaType, ruleSet } = stored
       const source = await this.#api.sourceOf(stored, { signal })
-      return this.#keep(id, { schemaType, source, decode: (await toolsOf(schemaType)).jsonDecoder(source) })
+      return this.#keep(id, {
+        schemaType,
+        source,
+        ruleSet,
+        decode: (await toolsOf(schemaType)).jsonDecoder(source),
+      })
     } catch (error) {
       signal?.throwIfAborted()
       const failure = this.#onFailure(error, `schema ${id}`)
@@ -185,11 +191,6 @@ export class WriterSchemas {
 export function lacksRegistry(api: RegistryApi, error: unknown): boolean {
   if (error instanceof RegistryError) return error.errorCode === PROBABLY_EMPTY
   return error instanceof ConfigError && !api.isOverHttp
-}
-
-/** Whether the registry itself says that something does not exist. A proxy's 404 does not count. */
-export function isNotFound(error: unknown): error is RegistryError & { readonly status: 404 } {
-  return error instanceof RegistryError && error.status === 404 && !error.retriable
 }
 
 function periodFrom(nowMs: number): Period {

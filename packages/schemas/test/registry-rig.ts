@@ -23,12 +23,13 @@ export class FakeRegistry {
   /** What every request meets instead of the registry. */
   fault: RegistryAnswer | Error | 'silence' | null = null
   firstId = 1
+  latencyMs = 1
   /** The first also has the GUID. */
   readonly #schemas: string[] = []
 
   async answer({ method, path, body }: RegistryRequest): Promise<RegistryAnswer> {
     this.requests.push(`${method} ${path}`)
-    await new Promise((resolve) => this.fault !== 'silence' && setTimeout(resolve, 1))
+    await new Promise((resolve) => this.fault !== 'silence' && setTimeout(resolve, this.latencyMs))
     if (this.fault instanceof Error) throw this.fault
     if (this.fault !== null && this.fault !== 'silence') return this.fault
     if (method === 'GET') {

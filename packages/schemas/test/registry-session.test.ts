@@ -2,9 +2,11 @@
 import { ConfigError, ConnectionError, string, topic } from '@millrace/client'
 import { Consumer } from '@millrace/consumer-client'
 import { Producer } from '@millrace/producer-client'
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import { z } from 'zod'
+import { prefixOf } from '../src/framing.ts'
 import { SchemaRegistry } from '../src/index.ts'
+import { RegistryCalls } from '../src/registry-calls.ts'
 import { DOWN, numbered, refusal, withRig } from './registry-rig.ts'
 import type { Rig } from './registry-rig.ts'
 
@@ -231,4 +233,63 @@ it('waiting sends are limited in number and time, and their look-up ends with th
       { reason: { code: 'BUFFER_FULL' } },
     ])
     await expectNoMoreRequests(rig)
+  }))
+
+it.each([
+  ['handled', null],
+  ['deadLettered', refusal(409)],
+] as const)("a message is %s although the registry is slower than the handler's timeoutMs", (count, fault) =>
+  withRig(async ({ sim, fake, producer, consumer }) => {
+    Object.assign(fake, { latencyMs: 700, fault })
+    await producer.send('in', { value: '' })
+    const run = consumer.run(
+      'in',
+      (_, { signal }) => producer.send(output, { value: { n: 0 } }, { signal }),
+      {
+        ...STRICT,
+        timeoutMs: 100,
+      },
+    )
+    await sim.sleep(15_000)
+    expect(run.status()[count]).toBe(1)
+  }),
+)
+
+it('many waiting partitions hold up another topic no longer than one does', () =>
+  withRig(async ({ sim, fake, producer, consumer }) => {
+    await sim.createTopic('many', { partitions: 20 })
+    const many = topic('many', { value })
+    await producer.sendMany(
+      many,
+      numbered(20).map((record, partition) => ({ ...record, partition })),
+    )
+    fake.fault = DOWN
+    const reader = consumer.subscribe([many, topic('out')], { from: 'beginning' })
+    const seen: string[] = []
+    const loop = Array.fromAsync(reader, (message) => seen.push(message.topic))
+    await sim.waitFor(() => reader.status().waiting.some((wait) => wait.for === 'registry'))
+    await producer.send('out', { value: '' })
+    await sim.sleep(1000)
+    expect(seen).toEqual(['out'])
+    fake.fault = null
+    await sim.sleep(5000)
+    expect(seen).toHaveLength(21)
+    await Promise.all([reader.close(), loop])
+  }))
+
+it('a new id is asked for again, because a node of another registry may lag', () =>
+  withRig(async ({ sim, fake, producer }) => {
+    using isOverHttp = vi.spyOn(RegistryCalls.prototype, 'isOverHttp', 'get')
+    isOverHttp.mockReturnValue(true)
+    await producer.sendMany(input, numbered(1))
+    fake.fault = refusal(40_403)
+    setTimeout(() => (fake.fault = null), 700)
+    expect(await sim.records(input)).toMatchObject(numbered(1))
+    await producer.sendMany(
+      'out',
+      numbered(20).map((_, id) => ({ value: prefixOf(id + 2) })),
+    )
+    fake.requests.length = 0
+    await expect(sim.records(output)).rejects.toThrow('has no schema 2')
+    expect(fake.requests).toHaveLength(20)
   }))

@@ -23,7 +23,9 @@ it('one serde serves keys, values and several clusters, each with its own ids', 
       expect(stored!.value.toString('hex')).toBe(id === 1 ? '000000000106' : '000102030406')
       expect(await sim.records(both)).toMatchObject([{ key: { n: 1 } }, { key: { n: 2 }, value: { n: 3 } }])
       expect(fake.requests).toEqual([
+        'GET /subjects/in-key/versions/latest',
         'POST /subjects/in-key/versions',
+        'GET /subjects/in-value/versions/latest',
         'POST /subjects/in-value/versions',
         `GET /schemas/ids/${id}`,
       ])
@@ -118,7 +120,10 @@ it('without autoRegister, sends fail with the command until the schema is regist
     const strict = topic('in', { value: registry.avro(COUNT, { autoRegister: false, normalize: true }) })
     for (const record of numbered(3))
       await expect(producer.send(strict, record)).rejects.toThrow('millrace schema register')
-    expect(fake.requests).toEqual(['POST /subjects/in-value?normalize=true'])
+    expect(fake.requests).toEqual([
+      'GET /subjects/in-value/versions/latest',
+      'POST /subjects/in-value?normalize=true',
+    ])
     await producer.send(counts, { value: { n: 0 } })
     await sim.sleep(1100)
     expect(await producer.send(strict, { value: { n: 1 } })).toMatchObject({ offset: 1 })

@@ -173,7 +173,8 @@ function alone(cluster: Cluster, format: Format, addOn: AddOn, batches: readonly
         const reader = registrationOf(format.serde)!.readerAt({ cluster, topic: format.name, field: 'value' })
         for (const stored of batch) reader.note(stored, 0, stored.length, null)
         if (!reader.isReady) await reader.lookUp(wait)
-        for (const stored of batch) tally.add(reader.serdeFor(null).decode(stored))
+        const serde = reader.serdeFor(null)
+        for (const stored of batch) tally.add(serde.decode(stored))
       }
     },
     bare(tally) {

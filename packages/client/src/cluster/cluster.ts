@@ -287,6 +287,11 @@ export class Cluster {
     return response
   }
 
+  /** Aborts when the client closes. @unpublished */
+  get closing(): AbortSignal {
+    return this.#closing.signal
+  }
+
   /**
    * Asks one broker's schema registry, without retries. After a failure, the next call asks another broker.
    * @unpublished

@@ -115,6 +115,7 @@ function stringify(value: unknown): string {
   return text
 }
 
-function parse(stored: Buffer | null): unknown {
-  return JSON.parse(requireBytes(stored).toString('utf8'))
+/** A registry's serde passes the text after the schema's id, which saves a view for each record. */
+function parse(stored: Buffer | string | null): unknown {
+  return JSON.parse(typeof stored === 'string' ? stored : requireBytes(stored).toString('utf8'))
 }

@@ -52,15 +52,13 @@ export class SchemaWaits<Key, Value> {
 
   get waits(): ReaderWait[] {
     const { clock } = this.#options.cluster.env
-    return [...this.#all]
-      .filter((waiting) => !isInPlace(waiting) && !hasEnded(waiting))
-      .map(({ batch: { cursor }, sinceMs, lastError }) => ({
-        for: 'registry',
-        since: wallTimeOf(clock, sinceMs),
-        topic: cursor.topic,
-        partition: cursor.partition,
-        message: lastError?.message ?? `the schemas of ${cursor.name} are being looked up`,
-      }))
+    return [...this.#all].filter(isAside).map(({ batch: { cursor }, sinceMs, lastError }) => ({
+      for: 'registry',
+      since: wallTimeOf(clock, sinceMs),
+      topic: cursor.topic,
+      partition: cursor.partition,
+      message: lastError?.message ?? `the schemas of ${cursor.name} are being looked up`,
+    }))
   }
 
   /** @returns true if the batch can be delivered now; otherwise `take` returns it later */
@@ -108,7 +106,10 @@ export class SchemaWaits<Key, Value> {
     const { cluster, giveUpMs, onChanged } = this.#options
     const { clock, timers } = cluster.env
     const [sinceMs, abort] = [clock.monoMs(), new AbortController()]
-    const timer = timers.after(PUT_ASIDE_MS, () => this.#putAside(waiting))
+    // During an outage, each further partition would hold up the others once more.
+    const timer = timers.after(this.#find(isAside) === undefined ? PUT_ASIDE_MS : 0, () =>
+      this.#putAside(waiting),
+    )
     const waiting: Waiting<Key, Value> = { batch, sinceMs, abort, timer, lastError: null, outcome: false }
     this.#all.add(waiting)
     const onFailure = (error: Error): void => {
@@ -146,6 +147,10 @@ export class SchemaWaits<Key, Value> {
 
 function isInPlace({ timer }: Waiting<unknown, unknown>): boolean {
   return timer !== null
+}
+
+function isAside(waiting: Waiting<unknown, unknown>): boolean {
+  return !isInPlace(waiting) && !hasEnded(waiting)
 }
 
 function hasEnded({ outcome }: Waiting<unknown, unknown>): boolean {

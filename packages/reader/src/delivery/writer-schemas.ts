@@ -4,6 +4,9 @@ import type { Cluster, SchemaReader, SchemaWait } from '@millrace/client'
 import type { RecordReader } from '@millrace/record'
 import type { MessageRecord, MessageSource } from '../message.ts'
 
+/** Both schema headers end like this. One search of a batch costs far less than decoding each record's headers. */
+const HEADER_ENDING = Buffer.from('_schema_id')
+
 export class WriterSchemas<Key, Value> {
   readonly #given: MessageSource<Key, Value>
   readonly #key: SchemaReader<Key> | undefined
@@ -33,9 +36,11 @@ export class WriterSchemas<Key, Value> {
   noteBatch(records: RecordReader, offset: number, endOffset: number): MessageSource<Key, Value> {
     const { baseOffset } = records.batch
     const ahead = records.lookAhead()
+    let mayHaveHeader: boolean | undefined
     while (ahead.next() && baseOffset + ahead.offsetDelta < endOffset) {
       if (baseOffset + ahead.offsetDelta < offset) continue
-      const headers = ahead.headerCount === 0 ? null : records.viewAt(ahead).headers
+      const needsHeaders = ahead.headerCount > 0 && (mayHaveHeader ??= ahead.bytes.includes(HEADER_ENDING))
+      const headers = needsHeaders ? records.viewAt(ahead).headers : null
       this.#key?.note(ahead.bytes, ahead.keyStart, ahead.keyLength, headers && this.#header(headers, 'key'))
       this.#value?.note(
         ahead.bytes,

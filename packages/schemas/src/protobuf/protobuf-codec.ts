@@ -6,6 +6,7 @@ import {
   fromBinary,
   type MessageInitShape,
   type MessageShape,
+  ScalarType,
   toBinary,
 } from '@bufbuild/protobuf'
 import { ConfigError } from '@millrace/client'
@@ -74,6 +75,10 @@ function decoderOf<Desc extends DescMessage>(
   const indexes = new MessageIndexes(file, writer)
   const usual = indexes.certainIndexesOf(writer)
   const uncheckedBytesMax = uncheckedBytesMaxOf(writer, reader)
+  // The library returns views for bytes. A handler may change them, and retries and dead letters need the stored record.
+  const needsCopy = reachableFrom([reader]).some(({ fields }) =>
+    fields.some(({ scalar }) => scalar === ScalarType.BYTES),
+  )
   const unusualLength = (payload: Uint8Array): number => {
     const { message, skipBytes } = indexes.read(payload)
     if (message !== writer)
@@ -87,7 +92,7 @@ function decoderOf<Desc extends DescMessage>(
     // The library cuts a plain array faster than a Buffer.
     const body = new Uint8Array(bytes.buffer, bytes.byteOffset + from, bytes.length - from)
     if (body.length > uncheckedBytesMax) checkWire(reader, body)
-    return fromBinary(reader, body)
+    return fromBinary(reader, needsCopy ? body.slice() : body)
   }
 }
 
