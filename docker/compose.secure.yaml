@@ -59,6 +59,8 @@ x-broker-environment: &broker-environment
   MILLRACE_INTER_BROKER_LISTENER_NAME: INTERNAL
   # The engine publishes it on a free port, unless REGISTRY_1_PORT and so on name one.
   MILLRACE_SCHEMA_REGISTRY_LISTENERS: HTTPS://0.0.0.0:8081
+  # The registry checks logins at this listener. A container can't reach the address that HOST advertises.
+  MILLRACE_DASHBOARD_LISTENER_NAME: INTERNAL
   # The command line, in `docker-compose exec broker-1 millrace …`.
   MILLRACE_COMMAND_CONFIG: /secrets/client.properties
 
