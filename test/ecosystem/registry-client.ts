@@ -13,7 +13,7 @@ export interface Sample {
 }
 
 /** A record's value and its header `__value_schema_id`, in hex. */
-export interface HexRecord {
+interface HexRecord {
   readonly value: string
   readonly header: string | null
 }
