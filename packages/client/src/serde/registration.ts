@@ -7,7 +7,9 @@
 import type { Cluster } from '../cluster/cluster.ts'
 import type { Serde } from './serde.ts'
 
+/** What producers and consumers need from a serde that has its schema in a registry. */
 export interface SerdeRegistration<Out, In> {
+  /** Returns the writer for this place. */
   writerAt(site: SerdeSite): SchemaWriter<Out, In>
   /** Returns a new reader, for one batch. */
   readerAt(site: SerdeSite): SchemaReader<Out, In>
@@ -21,6 +23,7 @@ export interface SerdeRegistration<Out, In> {
   ): SerdeRegistration<NewOut, NewIn>
 }
 
+/** The place where a serde is used. It decides the registry and the subject. */
 export interface SerdeSite {
   readonly cluster: Cluster
   readonly topic: string
@@ -34,6 +37,7 @@ export interface SchemaWait {
   readonly onFailure: (error: Error) => void
 }
 
+/** Encodes values at once, and adds the schema's id when that is known. */
 export interface SchemaWriter<Out = unknown, In = never> {
   /** It encodes with a gap for the id. */
   readonly serde: Serde<Out, In>
@@ -51,6 +55,7 @@ export interface SchemaReader<Out = unknown, In = never> {
   readonly isReady: boolean
   /** Rejects with the signal's reason, or if waiting can't help, as in a cluster without a registry. */
   lookUp(wait: SchemaWait): Promise<void>
+  /** Returns the serde for a noted field with this header. */
   serdeFor(header: Uint8Array | null): Serde<Out, In>
 }
 
