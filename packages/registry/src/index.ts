@@ -1,7 +1,15 @@
 export { SCHEMA_LIMITS } from './schema.ts'
 export type { CompatibilityPolicy, Direction, SchemaReference, SchemaSource, SchemaType } from './schema.ts'
-export type { Decision, FormatResult, FormatTask, Operation, RegistryCall, Rights } from './decision.ts'
-export { sortedJson } from './json-value.ts'
+export type {
+  Deciding,
+  Decision,
+  FormatResult,
+  FormatTask,
+  Operation,
+  RegistryCall,
+  Rights,
+} from './decision.ts'
+export { parsedBytes, sortedJson } from './json-value.ts'
 export { type RegistryAnswer, RegistryError } from './registry-error.ts'
 export { RegistryImage } from './registry-image.ts'
 export { decodeRecord, encodeRecord } from './registry-record.ts'

@@ -5,6 +5,25 @@ export type JsonObject = Readonly<Record<string, unknown>>
 export const INT32_MAX = 0x7fff_ffff
 /** A schema is a string in these documents, so only metadata and rules are nested. */
 const DEPTH_MAX = 16
+/** The heap that an empty object in a list takes, which is three characters of JSON. */
+const VALUE_BYTES = 64
+
+/** An upper estimate of the values in a JSON text. Time and memory for parsing grow with these more than with its length. */
+export function valueCount(text: string): number {
+  let count = 0
+  for (let at = 0, isInString = false; at < text.length; at++) {
+    const character = text[at]
+    if (character === '\\') at++
+    else if (character === '"') isInString = !isInString
+    else if (!isInString && (character === ',' || character === '[' || character === '{')) count++
+  }
+  return count
+}
+
+/** An estimate of the heap that a JSON text takes when it is parsed. */
+export function parsedBytes(text: string): number {
+  return text.length + VALUE_BYTES * valueCount(text)
+}
 
 /** @returns undefined for text that is not JSON, or is nested so deeply that it could not be printed again */
 export function parsedOrUndefined(text: string): unknown {

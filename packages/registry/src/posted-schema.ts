@@ -117,12 +117,16 @@ function referencesOf(request: Request, context: DecisionContext): SchemaReferen
   if (given.length > SCHEMA_LIMITS.importsMax)
     throw invalidSchema(`it has more than ${SCHEMA_LIMITS.importsMax} references`)
   const withDeleted = request.flag('deleted') || modeOf(context.image, request.subject) === 'IMPORT'
+  // Finding the latest version sorts the whole subject.
+  const known = new Map<string, StoredVersion>()
   return given.map(({ name, subject: qualified, version }) => {
     const subject = plainSubject(qualified)
-    const found = context.image.version(subject, version, withDeleted)
-    requireReadable(context, subject, found)
+    const place = `${version} ${subject}`
+    const found = known.get(place) ?? context.image.version(subject, version, withDeleted)
+    if (!known.has(place)) requireReadable(context, subject, found)
     if (found === undefined)
       throw invalidSchema(`No schema reference found for subject "${subject}" and version ${version}`)
+    known.set(place, found)
     return { name, subject, version: found.version }
   })
 }

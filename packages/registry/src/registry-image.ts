@@ -25,6 +25,8 @@ export type GuidOf = (content: SchemaContent) => string
 
 /** The heap that the objects and index entries of a version, a reference or a setting take, roughly. */
 const ENTRY_BYTES = 500
+/** V8 hashes a longer string by its length alone, so a map would compare it with every other key of that length. */
+const KEY_LENGTH_MAX = 16_383
 
 export class RegistryImage {
   /** The highest id that was ever given out. */
@@ -33,7 +35,7 @@ export class RegistryImage {
   revision = 0
   /** An estimate of the heap that this image takes. */
   bytes = 0
-  /** Whether Confluent's registry has written to the log. */
+  /** Whether another registry has written to the log. */
   isForeign = false
   readonly guidOf: GuidOf
   /** By subject; null stands for the whole registry. */
@@ -57,6 +59,7 @@ export class RegistryImage {
     switch (record.type) {
       case 'SCHEMA':
         this.#removeVersion(record.subject, record.version)
+        this.isForeign ||= record.isForeign === true
         if (record.value !== null) this.#addVersion(record.subject, record.version, record.value)
         break
       case 'DELETE_SUBJECT':
@@ -74,6 +77,7 @@ export class RegistryImage {
         this.isForeign = true
         break
       case 'SKIPPED':
+        this.lastId = Math.max(this.lastId, record.id ?? 0)
     }
   }
 
@@ -104,11 +108,22 @@ export class RegistryImage {
   }
 
   byText(text: string): StoredSchema[] {
-    return this.#byText.get(text)
+    return this.#byText.get(this.#keyOf(text)).filter(({ schema }) => schema === text)
   }
 
   referrersOf(version: StoredVersion): StoredSchema[] {
     return this.#referrers.get(placeOf(version))
+  }
+
+  #keyOf(schema: string): string {
+    if (schema.length <= KEY_LENGTH_MAX) return schema
+    return this.guidOf({
+      schemaType: 'AVRO',
+      references: [],
+      metadata: undefined,
+      ruleSet: undefined,
+      schema,
+    })
   }
 
   #addVersion(subject: string, version: number, value: SchemaValue): void {
@@ -128,7 +143,7 @@ export class RegistryImage {
     const schema = { id, guid, schemaType, references, metadata, ruleSet, schema: text, versions }
     this.#byId.set(id, schema)
     this.#byGuid.add(guid, schema)
-    this.#byText.add(text, schema)
+    this.#byText.add(this.#keyOf(text), schema)
     for (const reference of references) this.#referrers.add(placeOf(reference), schema)
     this.lastId = Math.max(this.lastId, id)
     this.bytes += bytesOf(schema)
@@ -147,7 +162,7 @@ export class RegistryImage {
     if (schema.versions.size > 0) return
     this.#byId.delete(schema.id)
     this.#byGuid.delete(schema.guid, schema)
-    this.#byText.delete(schema.schema, schema)
+    this.#byText.delete(this.#keyOf(schema.schema), schema)
     for (const reference of schema.references) this.#referrers.delete(placeOf(reference), schema)
     this.bytes -= bytesOf(schema)
   }

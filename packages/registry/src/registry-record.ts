@@ -27,6 +27,8 @@ export type RegistryRecord =
       readonly subject: string
       readonly version: number
       readonly value: SchemaValue | null
+      /** Another registry wrote the record. Confluent's leaves out an empty list of references, and ours never does. */
+      readonly isForeign?: boolean
     }
   | { readonly type: 'CONFIG' | 'MODE'; readonly subject: string | null; readonly value: JsonObject | null }
   /** Soft-deletes the subject's versions up to `version`. */
@@ -36,10 +38,10 @@ export type RegistryRecord =
 
 export type ReadRecord =
   | RegistryRecord
-  /** Confluent's registry writes a NOOP at each start. */
+  /** Confluent's registry writes a NOOP at each start. It has no value, so compaction drops it. */
   | { readonly type: 'FOREIGN_NOOP' }
-  /** @param problem null for a type of record that means nothing here */
-  | { readonly type: 'SKIPPED'; readonly problem: string | null }
+  /** @param problem null for a type of record that means nothing here. @param id of a schema that we can't read */
+  | { readonly type: 'SKIPPED'; readonly problem: string | null; readonly id?: number }
 
 export interface EncodedRecord {
   readonly key: string
@@ -88,9 +90,10 @@ export function decodeRecord(keyText: string | null, valueText: string | null): 
       if (subject === null || !isPositiveInt(version))
         return skipped('its key lacks the subject or the version')
       const schema = value && schemaValueOf(value)
-      return schema === undefined
-        ? skipped('its value is not a schema')
-        : { type, subject, version, value: schema }
+      const isForeign = value !== null && value['references'] === undefined
+      if (schema !== undefined) return { type, subject, version, value: schema, isForeign }
+      const id = value?.['id']
+      return { type: 'SKIPPED', problem: 'its value is not a schema', id: isPositiveInt(id) ? id : 0 }
     }
     default:
       return skipped(null)

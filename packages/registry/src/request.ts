@@ -1,8 +1,10 @@
 /** The parameters, query and body of one call. Every member throws a `RegistryError` that names what is wrong. */
-import { isObject, isPositiveInt, type JsonObject, parsedOrUndefined } from './json-value.ts'
+import { isObject, isPositiveInt, type JsonObject, parsedOrUndefined, valueCount } from './json-value.ts'
 import { RegistryError } from './registry-error.ts'
 
 const SUBJECT_LENGTH_MAX = 1024
+/** The longest list of references has 4,000. */
+const BODY_VALUES_MAX = 50_000
 /** Clients may put the default context, or a wildcard for all contexts, before a subject. */
 const DEFAULT_CONTEXT = /^:[.*]:/
 
@@ -19,8 +21,10 @@ export class Request {
       .split('&')
       .filter(Boolean)
       .map((pair) => pair.split(/=(.*)/s))
-    for (const [name = '', value = ''] of pairs)
-      this.#query.set(name, [...this.options(name), decoded(value)])
+    for (const [name = '', value = ''] of pairs) {
+      if (!this.#query.has(name)) this.#query.set(name, [])
+      this.#query.get(name)!.push(decoded(value))
+    }
     this.#text = body
   }
 
@@ -50,6 +54,11 @@ export class Request {
     // `trim` also removes a byte order mark.
     const text = this.#text.trim()
     if (text === '') throw new RegistryError('UNPROCESSABLE', 'The request has no body.')
+    if (valueCount(text) > BODY_VALUES_MAX)
+      throw new RegistryError(
+        'TOO_LARGE',
+        `The body has more than ${BODY_VALUES_MAX} JSON values. Send the schema as a string.`,
+      )
     const value = parsedOrUndefined(text)
     if (!isObject(value))
       throw new RegistryError('BAD_REQUEST', 'The body is not a JSON object, or is nested too deeply.')

@@ -48,3 +48,21 @@ test("another registry's log is read, and its texts are found in any spacing", (
   expect([r.register('a', 'x y'), r.register('b', 'z', using('loop'))]).toEqual([41, 43])
   expect(r.log.at(-1)!.key).toBe(schema('b', 43, '').key)
 })
+
+test("another registry's log is recognized after compaction has dropped its NOOP", () => {
+  const r = new TestRegistry()
+  r.register('ours', 'x')
+  r.call('DELETE /subjects/ours/versions/1')
+  expect(r.image.isForeign).toBe(false)
+  r.append([
+    { key: '{"keytype":"NOOP","magic":0}', value: null },
+    { key: '{"keytype":"SCHEMA","subject":"a","version":1,"magic":1}', value: '{"id":7,"schema":"y"}' },
+  ])
+  expect(r.compacted().image.isForeign).toBe(true)
+})
+
+test('the id of a schema of an unknown type is not given again', () => {
+  const key = '{"keytype":"SCHEMA","subject":"a","version":1,"magic":1}'
+  const r = new TestRegistry().append([{ key, value: '{"id":7,"schemaType":"XML","schema":"y"}' }])
+  expect(r.register('b', 'x')).toBe(8)
+})

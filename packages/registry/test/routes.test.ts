@@ -1,4 +1,4 @@
-import { beforeEach, describe, expect, test } from 'vitest'
+import { beforeEach, describe, expect, test, vi } from 'vitest'
 import { TestRegistry, using } from './test-registry.ts'
 
 let r: TestRegistry
@@ -193,7 +193,7 @@ test.each<[string, number, unknown?]>([
   ['GET /schemas/ids/x', 40403],
   ['GET /mode/a', 40409],
   ['POST /subjects/a/versions', 422],
-  ['POST /subjects/a/versions', 400, `{"metadata":${'['.repeat(50_000)}${']'.repeat(50_000)}}`],
+  ['POST /subjects/a/versions', 400, `{"metadata":${'['.repeat(40_000)}${']'.repeat(40_000)}}`],
   ['POST /subjects/a/versions', 42201, { schema: { type: 'string' } }],
   ['POST /subjects/a/versions', 42201, { schema: '!' }],
   ['POST /subjects/a/versions', 42201, { schema: 'x', references: [null] }],
@@ -206,4 +206,27 @@ test.each<[string, number, unknown?]>([
 ])('%s is refused with %i, and stores nothing', (line, code, body) => {
   r.register('a', 'x')
   expect([r.code(line, body), r.log.length]).toEqual([code, 1])
+})
+
+test('a body with too many values is refused, but those inside its schema do not count', () => {
+  const padding = Array.from({ length: 60_000 }, () => ({}))
+  expect(r.register('a', 'x\\', { padding })).toBe(42209)
+  expect(r.register('a', `"${JSON.stringify(padding)}`)).toBe(1)
+})
+
+test('a long schema has one id too, until it is deleted for good', () => {
+  const long = 'x'.repeat(20_000)
+  expect([r.register('a', `${long}1`), r.register('b', `${long}2`), r.register('c', `${long}1`)]).toEqual([
+    1, 2, 1,
+  ])
+  for (const query of ['', '?permanent=true']) r.call(`DELETE /subjects/b${query}`)
+  expect(r.register('b', `${long}2`)).toBe(3)
+})
+
+test('a reference that is repeated is looked up once', () => {
+  r.register('base', 'b')
+  const sorts = vi.spyOn(r.image, 'versions')
+  const references = Array.from({ length: 1000 }, (_, i) => ({ name: `n${i}`, subject: 'base', version: -1 }))
+  expect(r.register('top', 't', { references })).toBe(2)
+  expect(sorts.mock.calls.length).toBeLessThan(10)
 })

@@ -82,7 +82,15 @@ function versionOf(id: number) {
   const schemaType = TYPES[number % TYPES.length]!
   const fields = Array.from({ length: 5 + version }, (_, index) => `field_${index}`)
   const schema = textOf(schemaType, `Event${number}`, fields)
-  return { subject: `events-${number}-value`, version, id, schemaType, schema, deleted: false }
+  return {
+    subject: `events-${number}-value`,
+    version,
+    id,
+    schemaType,
+    references: [],
+    schema,
+    deleted: false,
+  }
 }
 
 function textOf(type: (typeof TYPES)[number], title: string, names: readonly string[]): string {

@@ -1,4 +1,5 @@
 import type { JobRunner } from '../env.ts'
+import { nodeTimers } from './timers.ts'
 
 /**
  * Runs jobs on this thread, asynchronously, and blocks the event loop meanwhile. For small machines and embedded
@@ -8,6 +9,8 @@ export const inlineJobs: JobRunner = {
   async run(job, input) {
     // Like a thread pool, never run the job before `run` has returned.
     await Promise.resolve()
+    // One call of the registry may need a thousand jobs in a row, and heartbeats must not wait for all of them.
+    if (job.pool === 'schemas') await new Promise<void>((resolve) => nodeTimers.endOfTurn(resolve))
     return job.run(input)
   },
 }

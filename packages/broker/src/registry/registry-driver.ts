@@ -8,7 +8,7 @@
 import { type Env, messageOf, type NodeId } from '@millrace/base'
 import { BrokerChannel, type DialNode, Permissions, type Requester } from '@millrace/net'
 import { clusterUse, type ResourceUse, topicUse } from '@millrace/protocol'
-import { encodeRecord, RegistryError, routeCall } from '@millrace/registry'
+import { encodeRecord, parsedBytes, RegistryError, routeCall } from '@millrace/registry'
 import type {
   Decision,
   FormatResult,
@@ -19,6 +19,7 @@ import type {
 } from '@millrace/registry'
 import type { BrokerConfig } from '../config.ts'
 import { CallDeadline } from './call-deadline.ts'
+import { DecisionPace } from './decision-pace.ts'
 import { FormatWork } from './format-work.ts'
 import type {
   AppendOutcome,
@@ -66,6 +67,10 @@ const PATIENCE_MS = 1000
 const FOREIGN =
   'Another registry uses the topic _schemas. Use its URL, or stop it for good and set schema.registry.takeover=true on all brokers.'
 const CALLS_MAX = 1000
+/** Only a list is longer than this. */
+const HUGE_ANSWER_LENGTH = 4 * 2 ** 20
+/** Among calls that are under way together. A client that sends many and reads slowly would make us keep all answers. */
+const HUGE_ANSWERS_MAX = 4
 const DEFAULT_HEAP_BYTES = 2 ** 30
 /** Shares of the main thread's heap. A load may take more than writes may, because another broker may have a larger heap. */
 const HEAP_SHARES = { written: 0.15, loaded: 0.3, calls: 0.02 }
@@ -75,12 +80,14 @@ export class RegistryDriver {
   readonly #topic: SchemasTopic
   readonly #reader: SchemasReader
   readonly #formats: FormatWork
+  readonly #pace: DecisionPace
   readonly #permissions: Permissions
   readonly #channel: BrokerChannel
   readonly #writes = new Turns()
   readonly #deadlines = new Set<CallDeadline>()
   readonly #heapBytes: number
   #callBytes = 0
+  #hugeAnswers = 0
   #isClosed = false
 
   constructor(options: RegistryDriverOptions) {
@@ -96,6 +103,7 @@ export class RegistryDriver {
       bytesMax: this.#heapBytes * HEAP_SHARES.loaded,
     })
     this.#formats = new FormatWork(env)
+    this.#pace = new DecisionPace(env)
     this.#permissions = new Permissions({
       env,
       listener: 'broker',
@@ -112,13 +120,13 @@ export class RegistryDriver {
   }
 
   async call(call: BrokerRegistryCall): Promise<RegistryAnswer> {
-    const bytes = call.body.length
     // A call without a body gets in anyway, so that large schemas can't keep readers out.
     if (
       this.#deadlines.size >= CALLS_MAX ||
-      (bytes > 0 && this.#callBytes > this.#heapBytes * HEAP_SHARES.calls)
+      (call.body !== '' && this.#callBytes > this.#heapBytes * HEAP_SHARES.calls)
     )
       return new RegistryError('BUSY', 'The schema registry has too many calls under way. Try again.').answer
+    const [bytes, hugeBefore] = [parsedBytes(call.body), this.#hugeAnswers]
     this.#callBytes += bytes
     const outcome = await this.#within(CALL_TIMEOUT_MS, async (deadline) => {
       const running = { call, routed: routeCall(call), deadline, results: new Map<string, FormatResult>() }
@@ -128,7 +136,13 @@ export class RegistryDriver {
         await deadline.pause(attempt)
       }
     }).finally(() => (this.#callBytes -= bytes))
-    return outcome instanceof RegistryError ? outcome.answer : outcome
+    if (outcome instanceof RegistryError) return outcome.answer
+    if (outcome.body.length <= HUGE_ANSWER_LENGTH) return outcome
+    if (this.#hugeAnswers - hugeBefore >= HUGE_ANSWERS_MAX)
+      return new RegistryError('BUSY', 'Too many large lists are under way. Try again, or ask for pages.')
+        .answer
+    this.#hugeAnswers++
+    return outcome
   }
 
   /** @returns null if the registry can't be read now */
@@ -204,13 +218,18 @@ export class RegistryDriver {
 
   async #decide({ call, routed, deadline, results }: Running): Promise<Decided> {
     for (;;) {
+      while (this.#pace.rest !== null) {
+        deadline.obstacle = 'it is busy with other calls'
+        await this.#pace.rest
+        deadline.check()
+      }
       const { image } = this.#reader
       const { revision } = image
       const isForeign = image.isForeign && !this.#options.config.takesOverRegistry
       // Tools ask over the wire by themselves, and must not change their ways because of another registry's topic.
       if (isForeign && call.isOverHttp !== true) throw new RegistryError('NONE_OFFERED', FOREIGN)
       const deciding = routed.decide({ image, rights: this.#rightsOf(call.requester) })
-      for (let step = deciding.next(); ;) {
+      for (let step = this.#pace.step(deciding); ;) {
         if (step.done === true && isForeign && step.value.records.length > 0)
           throw new RegistryError('NOT_PERMITTED', FOREIGN)
         if (step.done === true) return { ...step.value, position: this.#reader.position }
@@ -218,7 +237,7 @@ export class RegistryDriver {
         const result = results.get(key) ?? (await this.#formats.run(task, deadline))
         results.set(key, result)
         if (this.#reader.image !== image || image.revision !== revision) break
-        step = deciding.next(result)
+        step = this.#pace.step(deciding, result)
       }
     }
   }
