@@ -134,7 +134,7 @@ describe.skipIf(browser === null)('records in the dashboard', () => {
       .waitFor()
     await page.getByRole('button', { name: 'Send to another topic' }).click()
     await page.getByLabel('Topic', { exact: true }).fill('raw-copy')
-    await page.getByText('millrace produce raw-copy').waitFor()
+    await page.getByText('millrace produce raw-copy --json --raw').waitFor()
     await runCommand(page)
     await page.getByRole('button', { name: 'Send', exact: true }).click()
     await notice(page, 'Sent to raw-copy: partition 0, offset 1')

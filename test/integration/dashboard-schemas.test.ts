@@ -244,6 +244,28 @@ it('the registry’s own topic can only be looked at', async () => {
   expect(error).toContain('_schemas belongs to the cluster')
 })
 
+it('beside Confluent’s registry, topics and records have no schemas and no problem', async () => {
+  await using other = await startEmbeddedServer({ settings: { 'http.listeners': '127.0.0.1:0' } })
+  await using owner = new Admin({ bootstrap: other.bootstrap })
+  await using sender = new Producer({ bootstrap: other.bootstrap })
+  await owner.createTopics([{ name: '_schemas', partitions: 1, configs: { 'cleanup.policy': 'compact' } }])
+  await sender.sendMany('_schemas', [
+    { key: '{"keytype":"NOOP","magic":0}', value: null },
+    {
+      key: '{"keytype":"SCHEMA","subject":"a-value","version":1,"magic":1}',
+      value: JSON.stringify({ id: 7, ...avro('int') }),
+    },
+  ])
+  await sender.send('a', { value: framed(7, '02'), partition: 0 })
+  expect(await post('schemas', { topic: 'a' }, other.httpUrl!)).toEqual({ subjects: [], problem: null })
+  const { value, decoded } = await post(
+    'read-record',
+    { topic: 'a', partition: 0, offset: 0 },
+    other.httpUrl!,
+  )
+  expect([value, decoded]).toEqual([framed(7, '02').toString(), undefined])
+})
+
 function avro(schema: object | string) {
   return { schemaType: 'AVRO', schema: JSON.stringify(schema), references: [] } as const
 }
@@ -269,16 +291,13 @@ function stored(topic: string): Promise<(Buffer | null)[]> {
   return Array.fromAsync(consumer.read(topic, { from: 'beginning', until: 'end' }), ({ value }) => value)
 }
 
-async function post(path: string, body: object): Promise<Record<string, unknown>> {
+async function post(path: string, body: object, url = server.httpUrl!): Promise<Record<string, unknown>> {
   const request = {
     method: 'POST',
-    headers: { 'x-millrace-dashboard': '1', origin: server.httpUrl! },
+    headers: { 'x-millrace-dashboard': '1', origin: url },
     body: JSON.stringify(body),
   }
-  return (await (await fetch(`${server.httpUrl}/dashboard/${path}`, request)).json()) as Record<
-    string,
-    unknown
-  >
+  return (await (await fetch(`${url}/dashboard/${path}`, request)).json()) as Record<string, unknown>
 }
 
 /** @param offset waits until the record is stored there */

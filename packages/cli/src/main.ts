@@ -1,7 +1,6 @@
 #!/usr/bin/env node
 /** Entry of the command line: answers `--version` itself, leaves everything else to the program. */
 import { dirname } from 'node:path'
-import { maybeExit } from './program/early-exit.ts'
 import { isNodeTooOld, NODE_NEEDED, versionLine } from './version.ts'
 
 const argv = process.argv.slice(2)
@@ -34,7 +33,6 @@ if (isNodeTooOld(process.versions.node)) {
   // A broker's shards are worker threads, which find the cache only through this variable.
   if (directory !== undefined) process.env['NODE_COMPILE_CACHE'] ??= dirname(directory)
   const { runProgram } = await import('./program/program.ts')
-  const exitCode = await runProgram(argv)
-  if (exitCode !== 0) process.exitCode = exitCode
-  await maybeExit()
+  const { runToExit } = await import('./program/early-exit.ts')
+  await runToExit(() => runProgram(argv))
 }

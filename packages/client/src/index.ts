@@ -139,7 +139,7 @@ export type {
 export { rawTopic, topic } from './serde/topic.ts'
 export type { RawTopic, Topic, TopicSerdes } from './serde/topic.ts'
 export type { NodeSecurityReport } from '@millrace/protocol'
-export { SCHEMA_HEADERS, schemaHeaderOf } from './serde/schema-header.ts'
+export { mayNameSchema, SCHEMA_HEADERS, schemaHeaderOf } from './serde/schema-header.ts'
 export { registeredSerde, registrationOf, schemaWaits } from './serde/registration.ts'
 export type {
   SchemaReader,

@@ -3,7 +3,11 @@ import type { Consumer, GroupReader, IsolationLevel } from '@millrace/consumer-c
 import { usageError } from '../program/cli-error.ts'
 import { defineCommand } from '../program/command.ts'
 import { integer, partitionList, separator } from '../options/options.ts'
-import { addRegistryOptions, RAW_HELP, type RecordSchemaOptions } from '../options/registry-options.ts'
+import {
+  addDecodingOptions,
+  addRegistryOptions,
+  type RecordSchemaOptions,
+} from '../options/registry-options.ts'
 import {
   MESSAGE_FORMATS,
   type MessageFormat,
@@ -120,9 +124,10 @@ function configure(command: Command): void {
       ).choices([...VALUE_FORMATS]),
     )
     .option('--key-separator <text>', 'between key and value with --format key-value', separator, '\t')
-    .optionsGroup('Schemas (records that have one are shown as JSON; JSON output adds the field "decoded"):')
-    .option('--decode', 'also decode with --format value or key-value in a pipe, where they print bytes')
-    .addOption(new Option('--raw', RAW_HELP).conflicts('decode'))
+  addDecodingOptions(
+    command,
+    'also decode into a pipe with --format value or key-value, or with the schema.registry.url in the file of --config',
+  )
   addRegistryOptions(command)
 }
 

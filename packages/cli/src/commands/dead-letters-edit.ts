@@ -51,7 +51,7 @@ export default defineCommand<Options>({
       .option('--remove-header <key>', 'leave out a header; repeatable', collect)
       .option('--execute', 'send the message; without this option, only show it')
     addTopicOption(command)
-    addEncodingOptions(command)
+    addEncodingOptions(command, "the letter's own, or else ")
     addRegistryOptions(command)
   },
 
@@ -103,14 +103,21 @@ async function edit(
     encoding = AUTO,
   } = options
   const isTyped = (key ?? value ?? valueFile) !== undefined
-  const encoders = isTyped ? await encodersOf(letter.failure.origin.topic, options, signal) : NO_ENCODERS
   const removed = new Set([...header.keys(), ...removeHeader])
+  const replaced = {
+    key: key === undefined ? null : letter.key,
+    value: (value ?? valueFile) === undefined ? null : letter.value,
+    headers: letter.originalHeaders.filter((each) => !removed.has(each.key)),
+  }
+  const encoders = isTyped
+    ? await encodersOf(letter.failure.origin.topic, options, signal, replaced)
+    : NO_ENCODERS
   const stored = (part: 'key' | 'value', typed: string | Buffer | undefined): Buffer | null => {
     if (typed === undefined) return letter[part]
     const encoder = encoders[part]
     if (encoder === null) return Buffer.from(typed)
-    // The new bytes begin with their schema's id, and readers would prefer an old id in this header.
-    removed.add(`__${part}_schema_id`)
+    // A subject's encoder puts its id before the bytes, and readers would prefer an old id in this header.
+    if ('subject' in encoder) removed.add(`__${part}_schema_id`)
     return Buffer.from(
       encodeTyped(encoder, Buffer.from(typed), (problem, hint) => usageError(`the ${part} ${problem}`, hint)),
     )

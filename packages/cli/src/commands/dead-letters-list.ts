@@ -8,7 +8,11 @@ import {
 } from '../dead-letters/letter-options.ts'
 import { letterJson, letterRow, letterTable } from '../dead-letters/letter-text.ts'
 import { integer } from '../options/options.ts'
-import { addRegistryOptions, RAW_HELP, type RecordSchemaOptions } from '../options/registry-options.ts'
+import {
+  addDecodingOptions,
+  addRegistryOptions,
+  type RecordSchemaOptions,
+} from '../options/registry-options.ts'
 import { usageError } from '../program/cli-error.ts'
 import { defineCommand } from '../program/command.ts'
 import { type DecodedRecord, RecordDecoding } from '../records/record-decoding.ts'
@@ -41,12 +45,11 @@ export default defineCommand<Options>({
         `stop after this many (default: ${ROWS_DEFAULT}; all in JSON, one on each line)`,
         integer(1),
       )
-      .option('--raw', RAW_HELP)
     addLetterOptions(command, 'also list letters that were redriven').option(
       '--include-discarded',
       'also list letters that were discarded',
     )
-    addRegistryOptions(command)
+    addRegistryOptions(addDecodingOptions(command))
   },
 
   async run({ args: [group], options, output }) {

@@ -1,6 +1,10 @@
 import { addTopicOption, type LetterTopicOptions, parsePlace } from '../dead-letters/letter-options.ts'
 import { letterJson, letterText } from '../dead-letters/letter-text.ts'
-import { addRegistryOptions, RAW_HELP, type RecordSchemaOptions } from '../options/registry-options.ts'
+import {
+  addDecodingOptions,
+  addRegistryOptions,
+  type RecordSchemaOptions,
+} from '../options/registry-options.ts'
 import { defineCommand } from '../program/command.ts'
 import { RecordDecoding } from '../records/record-decoding.ts'
 
@@ -18,8 +22,8 @@ export default defineCommand<LetterTopicOptions & RecordSchemaOptions>({
         'the letter, as `dead-letters list` names it',
         (text) => (parsePlace(text), text),
       )
-    addTopicOption(command).option('--raw', RAW_HELP)
-    addRegistryOptions(command)
+    addTopicOption(command)
+    addRegistryOptions(addDecodingOptions(command))
   },
 
   async run({ args: [group = '', place = ''], options, output }) {

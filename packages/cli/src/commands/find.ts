@@ -1,6 +1,10 @@
 import type { Command } from 'commander'
 import { integer } from '../options/options.ts'
-import { addRegistryOptions, RAW_HELP, type RecordSchemaOptions } from '../options/registry-options.ts'
+import {
+  addDecodingOptions,
+  addRegistryOptions,
+  type RecordSchemaOptions,
+} from '../options/registry-options.ts'
 import { usageError } from '../program/cli-error.ts'
 import { defineCommand } from '../program/command.ts'
 import { MessagePrinter, type RawMessage } from '../records/message-printer.ts'
@@ -104,8 +108,7 @@ function configure(command: Command): void {
     )
     .option('--partition <number>', 'only this partition', integer(0, 0x7fffffff))
     .option('--max <count>', 'stop after this many matches', integer(1, MATCHES_MAX), 100)
-    .option('--raw', RAW_HELP)
-  addRegistryOptions(command)
+  addRegistryOptions(addDecodingOptions(command))
 }
 
 function startOf(

@@ -1,5 +1,6 @@
 import { KEYLESS_GO, requireConfigs } from '../cluster/topic-configs.ts'
 import { usageError } from '../program/cli-error.ts'
+import { maybeWarnOfEmptying } from '../schemas/loss-warning.ts'
 import { defineCommand } from '../program/command.ts'
 import {
   addConnectionOptions,
@@ -40,6 +41,7 @@ export default defineCommand<Options>({
     if (partitions === undefined && set.size === 0 && unset.length === 0) {
       throw usageError('nothing to change', 'Give --partitions, --set or --unset.')
     }
+    maybeWarnOfEmptying(name, { set, remove: unset }, output)
     const { withAdmin } = await import('../connection/client-session.ts')
     const changes = await withAdmin(options, async (admin) => {
       const done: string[] = []

@@ -1,4 +1,5 @@
 import { usageError } from '../program/cli-error.ts'
+import { maybeWarnOfDeletion } from '../schemas/loss-warning.ts'
 import { defineCommand } from '../program/command.ts'
 import { confirm, isInteractive } from '../terminal/confirm.ts'
 import { addConnectionOptions, type ConnectionOptions } from '../options/options.ts'
@@ -19,6 +20,7 @@ export default defineCommand<Options>({
 
   async run({ args, options, output, signal }) {
     const names = [...new Set(args)]
+    maybeWarnOfDeletion(names, output)
     if (options.yes !== true && isInteractive()) {
       await confirm(`Delete ${names.join(', ')} with all records?`, usageError('nothing was deleted'), signal)
     }

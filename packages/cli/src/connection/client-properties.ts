@@ -2,6 +2,7 @@
  * The settings of a connection under Kafka's and librdkafka's keys, from a .properties file and from environment variables.
  * Messages name a key and its place, and never quote the file: any line may hold a secret.
  */
+import { statSync } from 'node:fs'
 import { readFileSync } from 'node:fs'
 import { withoutMark } from '@millrace/base'
 import { configFiles, ConfigProviders, propertyEntries } from '@millrace/credentials/node'
@@ -15,6 +16,9 @@ const LITERAL_LINES =
   /^[ \t]*(?:sasl\.(?:username|password|oauthbearer\.client\.secret)|ssl\.(?:ca|certificate|key)\.location)[ \t]*=.*$/gm
 
 const files = configFiles((_code, message, hint) => configError(message, hint))
+
+/** A command may need its settings several times, but `--config <(…)` can be read only once. */
+const pipeContents = new Map<string, Uint8Array>()
 
 export interface Property {
   readonly value: string
@@ -75,6 +79,11 @@ export class ClientProperties {
     }
   }
 
+  /** Whether the key has a value. It resolves no reference, so it never throws. */
+  has(key: string): boolean {
+    return this.#all([key]).some(({ value }) => value !== '')
+  }
+
   hasAny(prefix: string): boolean {
     return this.#sources.some((source) => [...source.keys()].some((key) => key.startsWith(prefix)))
   }
@@ -124,7 +133,8 @@ export function readNamedFile({ value, origin }: Property): Buffer {
 }
 
 function readProperties(file: string): Map<string, Property> {
-  const bytes = readNamedFile({ value: file, origin: '--config' })
+  const bytes = pipeContents.get(file) ?? readNamedFile({ value: file, origin: '--config' })
+  if (statSync(file, { throwIfNoEntry: false })?.isFile() === false) pipeContents.set(file, bytes)
   const text = files
     .text(bytes, file, { mayBeLatin1: true })
     .replaceAll(LITERAL_LINES, (line) => line.replaceAll('\\', '\\\\'))

@@ -7,6 +7,7 @@ import { CliError, ExitCode } from '../program/cli-error.ts'
 import { interruptSignalIfAny } from '../program/interrupt.ts'
 import { clientOptions, withClientErrors } from './client-session.ts'
 
+const OFFER_ATTEMPTS_MAX = 10
 const LOGIN_HINT =
   'Give the login as basic.auth.user.info=USER:PASSWORD in the file of --config, or as MILLRACE_BASIC_AUTH_USER_INFO.'
 
@@ -45,11 +46,29 @@ export class RegistryConnection implements Disposable {
       // Any answer shows that the address is right.
       if (!(error instanceof RegistryError) || error.status === 0) throw error
     }
+    if (cluster !== null) await requireOffered(api)
     return api
   }
 
   [Symbol.dispose](): void {
     this.#cluster?.close()
+  }
+}
+
+/**
+ * Fails soon if the brokers offer no schemas. They say so at once if another registry owns `_schemas`, and after a second
+ * each time if they have no controller. So a few attempts outlast an election.
+ */
+async function requireOffered(api: RegistryApi): Promise<void> {
+  const { lacksRegistry } = await import('@millrace/schemas/tools')
+  const options = { acceptsDoubt: true, signal: interruptSignalIfAny() }
+  for (let attempts = 1; ; attempts++) {
+    try {
+      await api.call('GET', '/schemas/types', undefined, options)
+      return
+    } catch (error) {
+      if (!lacksRegistry(api, error) || attempts === OFFER_ATTEMPTS_MAX) throw error
+    }
   }
 }
 

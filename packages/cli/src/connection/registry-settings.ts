@@ -23,6 +23,10 @@ export function registrySettings(
   return { url, tls, auth: loginOf(properties) }
 }
 
+export function namesRegistry(file: string | undefined): boolean {
+  return new ClientProperties(file, []).has(`${PREFIX}url`)
+}
+
 function loginOf(properties: ClientProperties): RegistrySettings['auth'] {
   const find = (key: string): Property | undefined => properties.find(PREFIX + key, key)
   const token = find('bearer.auth.token')

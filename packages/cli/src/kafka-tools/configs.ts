@@ -7,6 +7,7 @@ import {
   SCRAM_MECHANISMS,
 } from '@millrace/client'
 import { usageError } from '../program/cli-error.ts'
+import { maybeWarnOfEmptying } from '../schemas/loss-warning.ts'
 import { connectionOf, type KafkaTool, print, withCluster } from './kafka-tool.ts'
 import { choiceOf, pairsOf, type ToolArguments, wholeNumber } from './tool-arguments.ts'
 
@@ -36,6 +37,7 @@ export const configs: KafkaTool = {
     await withCluster(connectionOf(args), output, async (admin) => {
       if (type === 'topic' || type === 'broker') {
         if (change === null) return await describeKeys(admin, type, name, args.has('all'))
+        if (type === 'topic') maybeWarnOfEmptying(name ?? '', change, output)
         await admin.alterConfigs([
           { type, name: name ?? '', set: Object.fromEntries(change.set), remove: change.remove },
         ])

@@ -10,6 +10,7 @@ import type { PartitionDescription, TopicDescription, TopicListing } from '@mill
 import topicCreate from '../commands/topic-create.ts'
 import topicDescribe from '../commands/topic-describe.ts'
 import { CliError, usageError } from '../program/cli-error.ts'
+import { maybeWarnOfDeletion } from '../schemas/loss-warning.ts'
 import type { Output } from '../terminal/output.ts'
 import {
   connectionOf,
@@ -170,8 +171,9 @@ async function alter(admin: Admin, args: ToolArguments): Promise<void> {
     ])
 }
 
-async function remove(admin: Admin, args: ToolArguments): Promise<void> {
+async function remove(admin: Admin, args: ToolArguments, output: Output): Promise<void> {
   const names = (await existing(admin, args)).map(({ name }) => name)
+  maybeWarnOfDeletion(names, output)
   if (names.length > 0) await admin.deleteTopics(names)
 }
 

@@ -24,7 +24,6 @@ export interface EncodingOptions extends RecordSchemaOptions {
   readonly message?: string
 }
 
-export const RAW_HELP = 'do not decode records that have a schema'
 export const schemaVersion = integer(1, 0x7fffffff)
 
 const REGISTRY_VARIABLE = /^MILLRACE_(?:SCHEMA_REGISTRY|BASIC_AUTH|BEARER_AUTH)_/
@@ -39,16 +38,27 @@ export function addRegistryOptions(command: Command): Command {
     .hook('preAction', applySettings)
 }
 
-export function addEncodingOptions(command: Command): Command {
+export function addDecodingOptions(
+  command: Command,
+  decodeHelp = 'also decode with the schema.registry.url in the file of --config',
+): Command {
+  return command
+    .optionsGroup('Schemas (records that have one are shown as JSON; JSON output adds the field "decoded"):')
+    .option('--decode', decodeHelp)
+    .addOption(new Option('--raw', 'do not decode records that have a schema').conflicts('decode'))
+}
+
+/** @param preferred words for the help, about a default that comes before the usual one */
+export function addEncodingOptions(command: Command, preferred = ''): Command {
   return command
     .optionsGroup('Schemas (JSON is encoded if the subject TOPIC-value or TOPIC-key exists):')
     .option('--subject <name>', 'encode values with this subject')
     .option(
       '--schema-version <number>',
-      'encode values with this version (default: the latest)',
+      `encode values with this version (default: ${preferred}the latest)`,
       schemaVersion,
     )
-    .option('--message <name>', 'encode values as this Protobuf message (default: the first)')
+    .option('--message <name>', `encode values as this Protobuf message (default: ${preferred}the first)`)
     .addOption(
       new Option('--raw', 'store the input as it is').conflicts(['subject', 'schemaVersion', 'message']),
     )
@@ -62,6 +72,23 @@ async function applySettings(command: Command): Promise<void> {
     REGISTRY_VARIABLE.test(name) && value ? [[name, value] as const] : [],
   )
   if (url === undefined && file === undefined && variables.length === 0) return
-  const { registrySettings } = await import('../connection/registry-settings.ts')
+  const { namesRegistry, registrySettings } = await import('../connection/registry-settings.ts')
+  if (command.getOptionValue('raw') === true) return
+  // Scripts share their file with applications, so its URL alone must not change their bytes. The cluster's own registry
+  // can't stand in, because its ids mean other schemas.
+  if (!asksForSchemas(command) && namesRegistry(file)) {
+    command.setOptionValue('raw', true)
+    return
+  }
   command.setOptionValue('registry', registrySettings(url, file, [...variables, ...securityVariables()]))
+}
+
+/** A command without the option `--raw` always needs schemas. */
+function asksForSchemas(command: Command): boolean {
+  const flags = ['registry', 'decode', 'subject', 'schemaVersion', 'message']
+  return (
+    !command.options.some(({ long }) => long === '--raw') ||
+    flags.some((name) => command.getOptionValue(name) !== undefined) ||
+    Boolean(process.env['MILLRACE_SCHEMA_REGISTRY_URL'])
+  )
 }

@@ -1,5 +1,5 @@
 /** Decodes records for printing. Nothing is loaded or asked until a record looks as if it had a schema. */
-import { ConfigError } from '@millrace/client'
+import { ConfigError, mayNameSchema } from '@millrace/client'
 import type { DecodedPart, RecordSchemas } from '@millrace/schemas/tools'
 import { RegistryConnection } from '../connection/registry-connection.ts'
 import type { RecordSchemaOptions } from '../options/registry-options.ts'
@@ -44,7 +44,9 @@ export class RecordDecoding implements Disposable {
     records: readonly Parts[],
     { hasKeys } = { hasKeys: true },
   ): Promise<(record: Parts) => DecodedRecord> {
-    const isNeeded = this.#connection !== null && records.some((record) => mayHaveSchema(record, hasKeys))
+    const isNeeded =
+      this.#connection !== null &&
+      records.some((record) => mayNameSchema(record, 'value') || (hasKeys && mayNameSchema(record, 'key')))
     const schemas = isNeeded ? await this.schemas() : null
     if (schemas === null) return () => NOT_DECODED
     const shown = hasKeys ? records : records.map(({ value, headers }) => ({ key: null, value, headers }))
@@ -77,12 +79,4 @@ export class RecordDecoding implements Disposable {
     this.#noted.add(problem)
     this.#output.note(`some records are left as bytes: ${problem}`)
   }
-}
-
-function mayHaveSchema(record: Parts, hasKeys: boolean): boolean {
-  return (
-    record.value?.[0] === 0 ||
-    (hasKeys && record.key?.[0] === 0) ||
-    record.headers.some(({ key }) => key.endsWith('_schema_id'))
-  )
 }

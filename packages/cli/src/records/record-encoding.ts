@@ -1,27 +1,32 @@
 /** Encodes what a person typed with the schemas of a topic. */
 import { isUtf8 } from 'node:buffer'
 import { asBuffer, messageOf } from '@millrace/base'
-import type { RecordEncoder } from '@millrace/schemas/tools'
+import type { PartEncoder, RecordEncoder } from '@millrace/schemas/tools'
 import { RegistryConnection, registryFailure } from '../connection/registry-connection.ts'
 import type { EncodingOptions } from '../options/registry-options.ts'
 import { CliError, usageError } from '../program/cli-error.ts'
+import type { RawMessage } from './message-printer.ts'
+
+type Encoder = RecordEncoder | PartEncoder
 
 /** A part without a schema is null. */
 export interface RecordEncoders {
-  readonly key: RecordEncoder | null
-  readonly value: RecordEncoder | null
+  readonly key: Encoder | null
+  readonly value: Encoder | null
 }
 
 export const NO_ENCODERS: RecordEncoders = { key: null, value: null }
 
 /**
  * Fails while the registry is away, because plain JSON in a topic with a schema would stop its readers.
+ * @param original the record that is edited. Its own schemas are used, unless the options choose one
  * @throws CliError
  */
 export async function encodersOf(
   topic: string,
   options: EncodingOptions & { readonly encoding?: string },
   signal: AbortSignal,
+  original?: Pick<RawMessage, 'key' | 'value' | 'headers'>,
 ): Promise<RecordEncoders> {
   if (options.raw === true || options.encoding === 'binary') return NO_ENCODERS
   const { RecordSchemas } = await import('@millrace/schemas/tools')
@@ -30,9 +35,16 @@ export async function encodersOf(
   using connection = new RegistryConnection(options)
   try {
     const schemas = new RecordSchemas(await connection.api())
+    const like = async (part: 'key' | 'value'): Promise<PartEncoder | null> =>
+      original === undefined
+        ? null
+        : await schemas.encoderLike(topic, original, part, signal).catch((error: unknown) => {
+            throw new CliError('SCHEMA_NOT_FOUND', messageOf(error))
+          })
+    const own = { key: await like('key'), value: isWanted ? null : await like('value') }
     const [key, value] = await Promise.all([
-      schemas.encoderFor(topic, 'key', { signal }),
-      schemas.encoderFor(topic, 'value', { subject, version, message, signal }),
+      own.key ?? schemas.encoderFor(topic, 'key', { signal }),
+      own.value ?? schemas.encoderFor(topic, 'value', { subject, version, message, signal }),
     ])
     if (value !== null || !isWanted) return { key, value }
   } catch (error) {
@@ -54,7 +66,7 @@ export async function encodersOf(
  * @param failure makes the error from words such as "does not fit orders-value version 1: …"
  */
 export function encodeTyped(
-  encoder: RecordEncoder,
+  encoder: Encoder,
   typed: Uint8Array,
   failure: (problem: string, hint: string) => CliError,
 ): Uint8Array {
@@ -67,7 +79,7 @@ export function encodeTyped(
 
 /** Encodes the first of these JSON texts that fits. */
 export function encodeFirst(
-  encoder: RecordEncoder,
+  encoder: Encoder,
   forms: readonly string[],
   failure: (problem: string, hint: string) => CliError,
 ): Uint8Array {
@@ -80,7 +92,17 @@ export function encodeFirst(
     }
   }
   throw failure(
-    `does not fit ${encoder.subject} version ${encoder.version}: ${reason ?? 'it is not text'}`,
-    `See \`millrace schema show ${encoder.subject}\`, or add --raw to store the input as it is.`,
+    `does not fit ${schemaNameOf(encoder)}: ${reason ?? 'it is not text'}`,
+    `See \`millrace schema ${showingOf(encoder)}\`, or add --raw to store the input as it is.`,
   )
+}
+
+export function schemaNameOf(encoder: Encoder): string {
+  return 'subject' in encoder ? `${encoder.subject} version ${encoder.version}` : `schema ${encoder.schemaId}`
+}
+
+/** The `schema` command that shows the encoder's schema. There is none for a GUID. */
+function showingOf(encoder: Encoder): string {
+  if ('subject' in encoder) return `show ${encoder.subject}`
+  return typeof encoder.schemaId === 'number' ? `show --id ${encoder.schemaId}` : 'list'
 }

@@ -9,7 +9,7 @@ import { withoutUtf8Mark } from '@millrace/base'
 import { CliError } from '../program/cli-error.ts'
 import { formatBytes } from '../terminal/units.ts'
 import { CARRIAGE_RETURN, lines, NEWLINE } from './line-reader.ts'
-import { NO_ENCODERS, type RecordEncoders } from './record-encoding.ts'
+import { NO_ENCODERS, type RecordEncoders, schemaNameOf } from './record-encoding.ts'
 import { badLine, type LineParser, lineParser, type LineRecord, notTextLine } from './record-line.ts'
 import { AUTO, BINARY, NO_CHARACTER, utf8Stream } from './text-stream.ts'
 
@@ -60,8 +60,7 @@ export class RecordInput {
     this.#parse = this.#parserWith(encoders)
     for (const part of ['key', 'value'] as const) {
       const encoder = encoders[part]
-      if (encoder !== null)
-        this.#remark(`the schema for ${part}s is ${encoder.subject} version ${encoder.version}`)
+      if (encoder !== null) this.#remark(`the schema for ${part}s is ${schemaNameOf(encoder)}`)
     }
   }
 

@@ -62,6 +62,8 @@ export async function planImport(source: RegistryContents, target: RegistryConte
       conflicts.push(`${place} has id ${version.id} there, and id ${here.id} here`)
     else if (holder !== undefined && !(await isSame(version, holder, target.api)))
       conflicts.push(`id ${version.id} is ${place} there, and another schema here (${placeOf(holder)})`)
+    else if (holder?.guid && version.guid && holder.guid !== version.guid)
+      conflicts.push(`${place} has the GUID ${version.guid} there, and ${holder.guid} here`)
   }
   return {
     conflicts,

@@ -3,10 +3,10 @@ import { registerHooks } from 'node:module'
 import { basename } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { messageOf } from '@millrace/base'
-import { type LocalSchema, localSchemasOf } from '@millrace/schemas/tools'
+import { type LocalSchema, localSchemasOf, sourceOf } from '@millrace/schemas/tools'
 import { usageError } from '../program/cli-error.ts'
 import { exitAfterCommand } from '../program/early-exit.ts'
-import { type FileOptions, isFile, readSchemaFile, sourceOf } from './schema-files.ts'
+import { type FileOptions, isFile, readSchemaFile } from './schema-files.ts'
 
 export interface ProposalOptions extends FileOptions {
   readonly subject?: string
@@ -22,8 +22,8 @@ export interface Proposal {
 }
 
 const MODULE = /\.[cm]?[jt]sx?$/i
-/** Enough for `export default { topics: [orders] }`. */
-const EXPORT_DEPTH_MAX = 4
+/** Getters can make an object endlessly deep. */
+const EXPORT_DEPTH_MAX = 12
 
 /** Every file gives at least one. @throws CliError */
 export async function readProposals(paths: readonly string[], options: ProposalOptions): Promise<Proposal[]> {
@@ -61,14 +61,12 @@ function subjectOf(file: string): string {
 }
 
 async function exportedBy(file: string): Promise<Omit<Proposal, 'file'>[]> {
-  const seen = new Set<unknown>()
-  const visit = (value: unknown, depth: number): Omit<Proposal, 'file'>[] => {
-    if (typeof value !== 'object' || value === null || depth > EXPORT_DEPTH_MAX || seen.has(value)) return []
-    seen.add(value)
-    const own = localSchemasOf(value)
-    return own.length > 0 ? own : membersOf(value).flatMap((member) => visit(member, depth + 1))
-  }
-  const found = visit(await load(file), 0)
+  // A map's loop also visits the entries that it adds, so each object is reached on its shortest path.
+  const depths = new Map<unknown, number>([[await load(file), 0]])
+  for (const [value, depth] of depths)
+    for (const member of depth < EXPORT_DEPTH_MAX ? membersOf(value as object) : [])
+      if (Object(member) === member && !depths.has(member)) depths.set(member, depth + 1)
+  const found = [...depths.keys()].flatMap((value) => localSchemasOf(value))
   if (found.length > 0) return found
   throw usageError(
     `${file} exports no topic with a schema`,
@@ -77,9 +75,15 @@ async function exportedBy(file: string): Promise<Omit<Proposal, 'file'>[]> {
 }
 
 function membersOf(value: object): unknown[] {
+  if (localSchemasOf(value).length > 0) return []
   if (Array.isArray(value) || value instanceof Map || value instanceof Set) return [...value.values()]
   const prototype: unknown = Object.getPrototypeOf(value)
-  return prototype === null || prototype === Object.prototype ? Object.values(value) : []
+  if (prototype === null || prototype === Object.prototype) return Object.values(value)
+  if (ArrayBuffer.isView(value)) return []
+  // A class or an instance may be a whole client, so only its own fields are searched, and its getters are not run.
+  return Object.values(Object.getOwnPropertyDescriptors(value))
+    .map((field): unknown => field.enumerable === true && field.value)
+    .filter((member) => localSchemasOf(member).length > 0)
 }
 
 async function load(file: string): Promise<unknown> {

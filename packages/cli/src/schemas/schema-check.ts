@@ -2,12 +2,11 @@
 import { hash } from 'node:crypto'
 import type { Direction } from '@millrace/registry'
 import { formatOf, sentenceOf } from '@millrace/schema-formats'
-import type { LocalSchema, RegistryApi, StoredSchema } from '@millrace/schemas/tools'
+import { type LocalSchema, type RegistryApi, sourceOf, type StoredSchema } from '@millrace/schemas/tools'
 import { CliError } from '../program/cli-error.ts'
 import { plainText } from '../terminal/plain-text.ts'
 import type { Proposal } from './proposals.ts'
 import { orNull, rulesOf } from './registry-reads.ts'
-import { sourceOf } from './schema-files.ts'
 
 export interface Verdict {
   readonly subject: string

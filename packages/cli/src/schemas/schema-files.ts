@@ -2,7 +2,7 @@
 import { readdirSync, statSync } from 'node:fs'
 import { basename, dirname, extname, join, resolve } from 'node:path'
 import { configFiles } from '@millrace/credentials/node'
-import { SCHEMA_LIMITS, type SchemaSource, type SchemaType } from '@millrace/registry'
+import { SCHEMA_LIMITS, type SchemaType } from '@millrace/registry'
 import {
   formatOf,
   InvalidSchemaError,
@@ -11,7 +11,7 @@ import {
   printJson,
   type SchemaFormat,
 } from '@millrace/schema-formats'
-import type { LocalSchema } from '@millrace/schemas/tools'
+import { type LocalSchema, sourceOf } from '@millrace/schemas/tools'
 import { CliError, usageError } from '../program/cli-error.ts'
 import { formatBytes } from '../terminal/units.ts'
 
@@ -115,20 +115,6 @@ class SchemaFiles {
     }
     return undefined
   }
-}
-
-export function sourceOf(root: Pick<LocalSchema, 'text' | 'imports'>): SchemaSource {
-  const texts = new Map<string, string>()
-  const visit = ({ imports }: typeof root): void => {
-    for (const { name, schema } of imports) {
-      if (!texts.has(name)) visit(schema)
-      if ((texts.get(name) ?? schema.text) !== schema.text)
-        throw new InvalidSchemaError(`two different schemas are imported as ${name}`)
-      texts.set(name, schema.text)
-    }
-  }
-  visit(root)
-  return { text: root.text, imports: Array.from(texts, ([name, text]) => ({ name, text })) }
 }
 
 function readText(path: string): string {

@@ -36,6 +36,12 @@ export class Output {
     if (this.format === 'text') process.stderr.write(plainLines(text) + '\n')
   }
 
+  /** A danger, on standard error. Unlike a note, it is also printed in JSON mode. */
+  warn(message: string): void {
+    const text = paint(['bold', 'red'], `warning: ${plainLines(message)}`, process.stderr)
+    process.stderr.write(`${this.format === 'json' ? plainJson({ warning: { message } }) : text}\n`)
+  }
+
   error({ code, message, hint }: Pick<CliError, 'code' | 'message' | 'hint'>): void {
     if (this.format === 'json') {
       process.stderr.write(plainJson({ error: { code, message, hint } }) + '\n')

@@ -4,12 +4,12 @@ import { beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { jsonLines } from '../run-cli.ts'
 import { avroRecord, schemaRig } from '../schema-rig.ts'
 
-const { bootstrap, cli, succeeds, fails, file } = await schemaRig()
+const { bootstrap, url, cli, succeeds, fails, file } = await schemaRig()
 const BIG = '{"cents":9007199254740993}'
 const CONSUME = 'consume orders --exit-at-end'
 
 beforeAll(async () => {
-  for (const topic of ['orders', 'copy']) {
+  for (const topic of ['orders', 'copy', 'scripted']) {
     await succeeds(`topic create ${topic} --partitions 1`)
     await succeeds(
       `schema register ${file(`${topic}-key.avsc`, '"string"')} ${file(`${topic}-value.avsc`, avroRecord('Order', { cents: 'long' }))}`,
@@ -92,4 +92,40 @@ test('a dead letter is shown and edited as JSON', async () => {
       await succeeds(`dead-letters edit ${place} --value-file ${file('in', '{"cents":2}\n')} --output json`),
     ),
   ).toMatchObject([{ value: '\0\0\0\0\x02\x04', decoded: { value: { cents: 2 } } }])
+})
+
+test('an edited letter keeps its schema and its Protobuf message, unless another is chosen', async () => {
+  const messages = 'syntax = "proto3"; message View { int32 x = 1; } message Click { int32 x = 2; }'
+  await succeeds(`schema register ${file('clicks-value.proto', messages)}`)
+  await succeeds('topic create dlq.stats --partitions 1')
+  const origin = Object.entries({ group: 'stats', topic: 'clicks', partition: '0', offset: '0' })
+  const headers = origin.map(([name, value]) => ({ key: `__dlq.errors.${name}`, value }))
+  const letter = file('in', JSON.stringify({ value: { x: 5 }, headers }))
+  await succeeds(`produce dlq.stats --json --subject clicks-value --message Click --file ${letter}`)
+  await succeeds(`schema register ${file('clicks-value.proto', `${messages} message More {}`)}`)
+  const edit = 'dead-letters edit stats 0:0 --value {"x":6} --output json'
+  const stored = await succeeds('consume dlq.stats --max 1 --raw')
+  expect(jsonLines(await succeeds(edit))).toMatchObject([{ value: `${stored.slice(0, 5)}\x02\x02\x10\x06` }])
+  expect(await succeeds(`${edit} --message View`)).toContain('\\u0000\\b\\u0006')
+})
+
+test.each([url, 'mock://test', `${url}\nbasic.auth.user.info=no-colon`])(
+  'a URL that is only in the settings file changes no record command: %#',
+  async (address) => {
+    const config = `--config ${file('app.properties', `schema.registry.url=${address}`)}`
+    for (const line of [CONSUME, `${CONSUME} --output json`, 'find orders bob'])
+      expect(await cli(`${line} ${config}`)).toEqual(await cli(`${line} --raw`))
+    await succeeds(`produce scripted --file ${file('in', 'no order\n')} ${config}`)
+  },
+)
+
+test("a flag or the variable opts in to the settings file's registry", async () => {
+  const config = `--config ${file('app.properties', `schema.registry.url=${url}`)}`
+  for (const line of [`${CONSUME} --decode`, `${CONSUME} --registry ${url}`, 'find orders cents --decode'])
+    expect(await succeeds(`${line} ${config}`)).toContain(BIG)
+  const produce = `produce scripted --file ${file('in', 'no order\n')} ${config}`
+  expect(await fails(1, `${produce} --subject scripted-value`)).toContain('does not fit')
+  vi.stubEnv('MILLRACE_SCHEMA_REGISTRY_URL', url)
+  onTestFinished(() => void vi.unstubAllEnvs())
+  expect(await fails(1, produce)).toContain('does not fit')
 })

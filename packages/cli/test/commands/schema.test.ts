@@ -1,10 +1,13 @@
+import { execFile } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
+import { promisify } from 'node:util'
 import { RegistryApi, RegistryError } from '@millrace/schemas/tools'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
-import { callCli, runCli } from '../run-cli.ts'
+import { FROM_SOURCES } from '../../../../test/rig/from-sources.ts'
+import { callCli, MAIN, runCli } from '../run-cli.ts'
 import { avroRecord, schemaRig } from '../schema-rig.ts'
 
 const { bootstrap, url, folder, succeeds, fails, file } = await schemaRig()
@@ -84,12 +87,28 @@ describe('check and register', () => {
       import { SchemaRegistry } from '${entry('schemas')}'
       import typed from './typed.js'
       setInterval(() => {}, 1000)
-      export const topics = [topic('typed', { value: new SchemaRegistry().avro(typed) })]`
+      const named = (name) => topic(name, { value: new SchemaRegistry().avro(typed) })
+      export const topics = [named('typed')]
+      export const nested = [[[topics]]]
+      export class Shop { static first = named('static'); second = named('field') }
+      export const shop = new Shop()`
     const result = await runCli(['schema', 'check', file('topics.ts', text), '--bootstrap', bootstrap])
     expect(result).toMatchObject({ code: 1, stderr: expect.stringContaining('email') })
+    expect(result.stdout).toMatch(/static-value[^]*field-value/)
     expect(await fails(2, `schema check ${file('none.mjs', 'export const a = {}')} --allow-new`)).toContain(
       'exports no topic',
     )
+  })
+
+  test('a module that ends the process does not pass', async () => {
+    const result = await runCli([
+      'schema',
+      'check',
+      file('ends.mjs', 'process.exit(0)'),
+      '--bootstrap',
+      bootstrap,
+    ])
+    expect(result).toMatchObject({ code: 2, stderr: expect.stringContaining('process.exit') })
   })
 })
 
@@ -169,4 +188,27 @@ test('an import copies everything, continues after a failure, and stops before a
   const before = await succeeds(EVERYTHING)
   expect(await target.fails(1, `${line} --registry ${url}`)).toContain('id 1 is shop.Z version 1 there')
   expect(await succeeds(EVERYTHING)).toBe(before)
+})
+
+test('an import keeps GUIDs, and reports a schema that has another one here', async () => {
+  const guid = '07070707-0707-0707-0707-070707070707'
+  const put = async (registry: string, id: number, given: { guid?: string }): Promise<void> => {
+    const api = RegistryApi.ofUrl({ url: registry })
+    const schema = avroRecord(`Named${id}`, {})
+    await api.setMode(`g${id}`, 'IMPORT')
+    await api.register(`g${id}`, { schemaType: 'AVRO', schema, references: [], id, version: 1, ...given })
+  }
+  await put(source.url, 900, { guid })
+  await target.succeeds(`schema import ${source.url}`)
+  expect((await RegistryApi.ofUrl({ url: target.url }).schema(guid)).schema).toContain('Named900')
+  await put(source.url, 901, { guid: guid.replaceAll('7', '8') })
+  await put(target.url, 901, {})
+  expect(await target.fails(1, `schema import ${source.url}`)).toContain('has the GUID 08080808')
+})
+
+test('a settings file may be a pipe, which can be read only once', async () => {
+  const pipe = `echo schema.registry.url=${source.url} | "$@" --config /dev/stdin`
+  const command = [process.execPath, ...FROM_SOURCES, MAIN, 'schema', 'list', '--bootstrap', bootstrap]
+  const { stdout } = await promisify(execFile)('sh', ['-c', pipe, 'sh', ...command])
+  expect(stdout).toBe(await source.succeeds('schema list'))
 })

@@ -9,3 +9,17 @@ export function schemaHeaderOf(
 ): Uint8Array | null {
   return headers.findLast(({ key }) => key === SCHEMA_HEADERS[field])?.value ?? null
 }
+
+/** A cheap test that loads no schema code: a header, or a zero byte before an id that is not zero. */
+export function mayNameSchema(
+  record: Readonly<Record<'key' | 'value', Uint8Array | null>> & {
+    readonly headers: Parameters<typeof schemaHeaderOf>[0]
+  },
+  part: 'key' | 'value',
+): boolean {
+  const bytes = record[part]
+  if (bytes === null) return false
+  if (bytes[0] === 0 && bytes.length >= 5 && (bytes[1]! | bytes[2]! | bytes[3]! | bytes[4]!) !== 0)
+    return true
+  return schemaHeaderOf(record.headers, part) !== null
+}

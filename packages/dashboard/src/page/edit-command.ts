@@ -2,6 +2,7 @@
 import type { EditRequest } from '../shared/letter-view.ts'
 import { plainText } from '../shared/plain-text.ts'
 import type { FieldView, HeaderView } from '../shared/record-view.ts'
+import { PARTS } from '../shared/schema-view.ts'
 import { shellWord } from '../shared/shell-word.ts'
 import { millrace } from './commands.ts'
 import { isSameField } from './field-draft.ts'
@@ -18,18 +19,20 @@ export function editCommand(
   stored: readonly HeaderView[],
   addresses: readonly string[],
 ): string | null {
-  // The command would encode with the topic's latest schema, and not with the letter's own.
-  if (encoded.length > 0) return null
   const { key, value, headers = stored } = changes
   const headerFlags = headerOptions(stored, headers)
   if (headerFlags === null || value === null || (key !== undefined && !isWord(key))) return null
   const isPiped = value !== undefined && !isWord(value)
+  // One command either encodes all that it is given, or nothing.
+  const isRaw = PARTS.some((part) => changes[part] !== undefined && !encoded.includes(part))
+  if (encoded.length > 0 && (isRaw || isPiped)) return null
   const options = {
     key: typeof key === 'string' ? key : null,
     ...(isPiped
       ? { 'value-file': '/dev/stdin', encoding: 'binary' }
       : { value: typeof value === 'string' ? value : null }),
     ...headerFlags,
+    raw: isRaw ? true : null,
     execute: true,
   } as const
   const command = millrace('dead-letters edit', [group, `${at.partition}:${at.offset}`], options, addresses)

@@ -1,7 +1,7 @@
 /** Adds the decoded JSON to records, in slices that are small enough to handle in one turn of the event loop. */
-import { schemaHeaderOf } from '@millrace/client'
+import { mayNameSchema } from '@millrace/client'
 import type { RecordSchemas } from '@millrace/schemas/tools'
-import { type DecodedFields, type Part, PARTS } from '../shared/schema-view.ts'
+import { type DecodedFields, PARTS } from '../shared/schema-view.ts'
 import type { RawRecord } from './record-fields.ts'
 
 const SLICE_RECORDS = 500
@@ -64,15 +64,6 @@ export async function decodedRecord(
   record: RawRecord,
 ): Promise<RawRecord> {
   return (await Array.fromAsync(decodedSlices(decoder, topic, [record])))[0]![0]!
-}
-
-/** A cheap test that loads no schema code: a header, or a zero byte before an id that is not zero. */
-export function mayNameSchema(record: RecordBytes, part: Part): boolean {
-  const bytes = record[part]
-  if (bytes === null) return false
-  if (bytes[0] === 0 && bytes.length >= 5 && (bytes[1]! | bytes[2]! | bytes[3]! | bytes[4]!) !== 0)
-    return true
-  return schemaHeaderOf(record.headers, part) !== null
 }
 
 function* slicesOf(records: Iterable<RawRecord>): Generator<RawRecord[]> {

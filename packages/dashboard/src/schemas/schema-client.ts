@@ -4,10 +4,10 @@
  */
 import { asBuffer, messageOf } from '@millrace/base'
 import { nodeClientEnv } from '@millrace/base/node'
-import { type Cluster, SCHEMA_HEADERS, schemaHeaderOf } from '@millrace/client'
+import { type Cluster, mayNameSchema, SCHEMA_HEADERS, schemaHeaderOf } from '@millrace/client'
 import { HttpError } from '@millrace/http'
 import type { RegistryHttpOptions, RegistryTransport } from '@millrace/schemas/tools'
-import { mayNameSchema, type RecordBytes, type SliceDecoder } from '../records/record-decoding.ts'
+import type { RecordBytes, SliceDecoder } from '../records/record-decoding.ts'
 import {
   type DecodedFields,
   PARTS,

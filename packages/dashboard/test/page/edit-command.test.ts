@@ -12,15 +12,30 @@ const commandOf = (changes: LetterChanges, group = 'billing'): string | null =>
 
 test('the command names only what has changed', () => {
   expect(commandOf({ key: '-1', value: '', headers: [stored[0]!, { key: 'v', value: 'a=b' }] })).toBe(
-    "millrace dead-letters edit billing 0:17 --key=-1 --value '' --header v=a=b --remove-header old --execute --bootstrap b:1",
+    "millrace dead-letters edit billing 0:17 --key=-1 --value '' --header v=a=b --remove-header old --raw --execute --bootstrap b:1",
   )
+})
+
+test('the command encodes only what the page would encode', () => {
+  const request = { group: 'g', at: { partition: 0, offset: 1 }, encoded: ['value'] } as const
+  expect(editCommand({ ...request, changes: { value: '1' } }, [], ['b:1'])).toContain('--value 1 --execute')
+  expect(editCommand({ ...request, changes: { key: 'k', value: '1' } }, [], ['b:1'])).toBeNull()
 })
 
 test('a shell takes the user’s text as text', () => {
   const text = "-it's $(echo x) `echo y` \\n"
   const script = `millrace() { printf '%s\\n' "$@"; }; ${commandOf({ value: text }, text)}`
   const words = execFileSync('sh', ['-c', script], { encoding: 'utf8' }).trimEnd().split('\n')
-  expect(words.slice(2)).toEqual([`--value=${text}`, '--execute', '--bootstrap', 'b:1', '--', text, '0:17'])
+  expect(words.slice(2)).toEqual([
+    `--value=${text}`,
+    '--raw',
+    '--execute',
+    '--bootstrap',
+    'b:1',
+    '--',
+    text,
+    '0:17',
+  ])
 })
 
 test.each([

@@ -5,7 +5,7 @@ import { sendCommand } from '../commands.ts'
 import type { Dialog } from '../dialog-view.ts'
 import { act } from '../dialog.ts'
 import { h } from '../element.ts'
-import { type PageContext, subjectsOf } from '../page-context.ts'
+import type { PageContext } from '../page-context.ts'
 import { input, labelled, name, recordLine } from './dialog-parts.ts'
 
 const SUGGESTIONS_MAX = 50
@@ -35,7 +35,7 @@ export function copyDialog(
       const copy = { partition: to === topic ? partition : null, key, value, headers }
       quoted = {
         to,
-        command: sendCommand(to === '' ? 'TOPIC' : to, copy, store.addresses, copyOptions(context, record)),
+        command: sendCommand(to === '' ? 'TOPIC' : to, copy, store.addresses, { raw: true }),
       }
     }
     const where = to === topic ? `It goes to partition ${partition}.` : 'The key decides the partition.'
@@ -69,9 +69,4 @@ export function copyDialog(
       },
     }
   }
-}
-
-/** Without `--raw`, `millrace produce` would encode the stored bytes for a topic that has a schema. */
-export function copyOptions(context: PageContext, { decoded }: RecordView): { readonly raw: true | null } {
-  return { raw: decoded !== undefined || subjectsOf(context).length > 0 ? true : null }
 }

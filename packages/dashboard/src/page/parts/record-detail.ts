@@ -1,6 +1,6 @@
 /** One whole record, with buttons to copy it, send it again, or edit it. */
 import { recordJson, sendCommand } from '../commands.ts'
-import { copyDialog, copyOptions } from '../dialogs/copy-dialog.ts'
+import { copyDialog } from '../dialogs/copy-dialog.ts'
 import { type Child, type Description, h } from '../element.ts'
 import { button, copyButton, link, type PageContext } from '../page-context.ts'
 import { draftOf } from '../record-draft.ts'
@@ -65,7 +65,6 @@ export function recordFields(context: PageContext, record: RecordView): Descript
 function view(context: PageContext, topic: string, record: RecordView): Child {
   const { store } = context
   const { timestamp } = record
-  const options = copyOptions(context, record)
   const canWrite = store.canChange(topic, 'Write')
   const copy = (isElsewhere: boolean) => () => context.open(copyDialog(context, topic, record, isElsewhere))
   return [
@@ -81,7 +80,11 @@ function view(context: PageContext, topic: string, record: RecordView): Child {
       canWrite && button('Edit and send', () => context.edit(draftOf(record))),
       store.canAct && button('Send to another topic', copy(true)),
       copyButton(context, () => recordJson(record), 'Copy as JSON'),
-      copyButton(context, () => sendCommand(topic, record, store.addresses, options), 'Copy as command'),
+      copyButton(
+        context,
+        () => sendCommand(topic, record, store.addresses, { raw: true }),
+        'Copy as command',
+      ),
     ),
     recordFields(context, record),
   ]

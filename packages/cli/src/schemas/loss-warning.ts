@@ -1,0 +1,20 @@
+/** Warns when a command would remove the records of the schema registry's topic. */
+import type { Output } from '../terminal/output.ts'
+
+const SCHEMAS_TOPIC = '_schemas'
+const POLICY = 'cleanup.policy'
+const LOSS = `${SCHEMAS_TOPIC} holds all schemas. Once its records are gone, schema ids are reused, and old records of other topics are read with the WRONG schemas.`
+
+export function maybeWarnOfDeletion(topics: readonly string[], output: Output): void {
+  if (topics.includes(SCHEMAS_TOPIC)) output.warn(LOSS)
+}
+
+/** Neither retention nor DeleteRecords can empty a topic while its policy is only `compact`. */
+export function maybeWarnOfEmptying(
+  topic: string,
+  { set, remove }: { readonly set: ReadonlyMap<string, string>; readonly remove: readonly string[] },
+  output: Output,
+): void {
+  if (topic === SCHEMAS_TOPIC && (set.get(POLICY)?.includes('delete') === true || remove.includes(POLICY)))
+    output.warn(`${LOSS} Keep ${POLICY}=compact, or retention deletes them.`)
+}
