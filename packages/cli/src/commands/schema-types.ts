@@ -72,7 +72,9 @@ export default defineCommand<Options>({
     output.result({ modules }, () =>
       modules
         .map((each) =>
-          plainText(`wrote ${each.file}: ${each.name}, from ${each.subject} version ${each.version}`),
+          plainText(
+            `wrote ${each.file}: the type ${each.name} and the constant ${each.name}Schema, from ${each.subject} version ${each.version}`,
+          ),
         )
         .join('\n'),
     )

@@ -18,7 +18,7 @@ const LITERAL_LINES =
 const files = configFiles((_code, message, hint) => configError(message, hint))
 
 /** A command may need its settings several times, but `--config <(…)` can be read only once. */
-const pipeContents = new Map<string, Uint8Array>()
+const pipeContents = new Map<string, Buffer>()
 
 export interface Property {
   readonly value: string

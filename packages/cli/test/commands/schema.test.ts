@@ -124,7 +124,7 @@ test('a subject is shown, configured, typed and deleted', async () => {
     /BACKWARD +LENIENT +READWRITE/,
   )
   await fails(1, breaking)
-  await succeeds(`schema types life --out ${folder}/types`)
+  expect(await succeeds(`schema types life --out ${folder}/types`)).toContain('LifeValueSchema')
   expect(readFileSync(`${folder}/types/life-value.ts`, 'utf8')).toContain('export const LifeValueSchema')
   await succeeds('schema delete life-value')
   await fails(2, 'schema delete life-value --permanent')
@@ -207,8 +207,9 @@ test('an import keeps GUIDs, and reports a schema that has another one here', as
 })
 
 test('a settings file may be a pipe, which can be read only once', async () => {
+  await source.succeeds(`schema register ${file('piped-value.avsc', '"int"')}`)
   const pipe = `echo schema.registry.url=${source.url} | "$@" --config /dev/stdin`
   const command = [process.execPath, ...FROM_SOURCES, MAIN, 'schema', 'list', '--bootstrap', bootstrap]
   const { stdout } = await promisify(execFile)('sh', ['-c', pipe, 'sh', ...command])
-  expect(stdout).toBe(await source.succeeds('schema list'))
+  expect(stdout).toContain('piped-value')
 })
