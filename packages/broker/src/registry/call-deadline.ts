@@ -7,8 +7,8 @@ const BACKOFF = { initialMs: 5, maxMs: 200 }
 export class CallDeadline {
   /** What the call is waiting for, for the error. */
   obstacle = 'it is still reading its topic'
+  readonly startMs: number
   readonly #env: Pick<Env, 'clock' | 'timers'>
-  readonly #startMs: number
   readonly #endMs: number
   #pauses = 0
   #isCancelled = false
@@ -16,12 +16,12 @@ export class CallDeadline {
 
   constructor(env: Pick<Env, 'clock' | 'timers'>, timeoutMs: number) {
     this.#env = env
-    this.#startMs = env.clock.monoMs()
-    this.#endMs = this.#startMs + timeoutMs
+    this.startMs = env.clock.monoMs()
+    this.#endMs = this.startMs + timeoutMs
   }
 
   get elapsedMs(): number {
-    return this.#env.clock.monoMs() - this.#startMs
+    return this.#env.clock.monoMs() - this.startMs
   }
 
   get leftMs(): number {
