@@ -1,5 +1,6 @@
 /** Avro for the registry. This entry also gives the clients' codec its parser and its rules of resolution. */
 import type { SchemaFormat } from '../schema-format.ts'
+import { checkFormattedSize } from '../source-limits.ts'
 import { incompatibilitiesOf } from './avro-incompatibilities.ts'
 import { avroNames, parseAvro } from './avro-parser.ts'
 import { printAvro } from './avro-printer.ts'
@@ -24,7 +25,9 @@ export type {
 export const avroFormat: SchemaFormat = {
   canonical(source, normalize) {
     const { root, imported } = parseAvro(source)
-    return printAvro(root, (type) => imported.has(type), normalize)
+    const text = printAvro(root, (type) => imported.has(type), normalize)
+    checkFormattedSize(Buffer.byteLength(text))
+    return text
   },
 
   compare({ older, newer, direction }) {

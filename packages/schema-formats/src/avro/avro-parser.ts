@@ -6,6 +6,7 @@
 import { SCHEMA_LIMITS, type SchemaSource } from '@millrace/registry'
 import { isJsonObject, type JsonObject, type JsonValue, parseJson } from '../json-text.ts'
 import { InvalidSchemaError } from '../schema-format.ts'
+import { checkSourceSize } from '../source-limits.ts'
 import { WorkBudget } from '../work-budget.ts'
 import { printAvro } from './avro-printer.ts'
 import {
@@ -44,6 +45,7 @@ const STEPS_PER_NODE = 50
 
 /** @throws InvalidSchemaError */
 export function parseAvro({ text, imports }: SchemaSource): ParsedAvro {
+  checkSourceSize({ text, imports })
   const parser = new AvroParser()
   for (const each of imports) parser.document(each.text, `the reference ${each.name}`)()
   const imported = new Set(parser.defined.values())
@@ -52,6 +54,7 @@ export function parseAvro({ text, imports }: SchemaSource): ParsedAvro {
 
 /** The full names that a schema defines, the outermost first, and those that it needs from other schemas. */
 export function avroNames(text: string): { defined: string[]; needed: string[] } {
+  checkSourceSize({ text, imports: [] })
   const parser = new AvroParser()
   parser.document(text, 'the schema')
   return { defined: [...parser.defined.keys()], needed: parser.undefinedNames() }
@@ -65,8 +68,6 @@ class AvroParser {
   readonly #own = new Map<string, AvroNamed>()
 
   document(text: string, path: string): Link {
-    if (Buffer.byteLength(text) > SCHEMA_LIMITS.textBytesMax)
-      throw new InvalidSchemaError(`${path} is larger than ${SCHEMA_LIMITS.textBytesMax} bytes`)
     this.#own.clear()
     const place = { namespace: '', path, depth: 0 }
     const link = this.#type(parseJson(text, { number: javaNumber }), place)

@@ -1,6 +1,6 @@
 /**
  * Matches a reader's schema with a writer's, by "Schema Resolution" in Avro's specification. The registry's verdict and
- * the clients' decoders both come from this graph, so they agree.
+ * the clients' decoders both come from this graph.
  *
  * Nothing here recurses: named types can form chains that are much longer than a schema's text is deep.
  */

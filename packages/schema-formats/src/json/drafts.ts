@@ -38,12 +38,6 @@ export function checkAgainst(draft: Draft, schema: unknown, place: string): void
   )
 }
 
-/** Compiles the checks of the usual drafts now, instead of at their first use. */
-export function prepareDrafts(): void {
-  validatorOf(7)
-  validatorOf(2020)
-}
-
 function declaredDraftOf(schema: unknown): Draft | undefined {
   const uri = isObject(schema) ? schema['$schema'] : undefined
   if (uri === undefined) return undefined

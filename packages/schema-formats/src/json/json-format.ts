@@ -1,5 +1,6 @@
 /** JSON Schema for the registry: drafts 4, 6, 7, 2019-09 and 2020-12. No `$ref` is fetched, and no `pattern` is run. */
 import type { Incompatibility, SchemaChange, SchemaFormat } from '../schema-format.ts'
+import { checkFormattedSize } from '../source-limits.ts'
 import { inclusionFindings } from './inclusion.ts'
 import { clipped } from './plain-value.ts'
 import { SchemaDocuments } from './schema-documents.ts'
@@ -7,24 +8,17 @@ import { schemaGraphOf } from './schema-graph.ts'
 import { canonicalTextOf } from './schema-text.ts'
 
 // Serdes and tools read schemas through the same graph.
-export { prepareDrafts } from './drafts.ts'
 export { ALL_KINDS, clipped, isMultiple, isObject, keyOf, kindOf, KINDS, typeNamesOf } from './plain-value.ts'
 export { SchemaDocuments } from './schema-documents.ts'
 export { schemaGraphOf } from './schema-graph.ts'
-export {
-  childrenOf,
-  defaultOf,
-  LIST_KEYWORDS,
-  MAP_KEYWORDS,
-  SCALAR_KEYWORDS,
-  type SchemaNode,
-  SINGLE_KEYWORDS,
-} from './schema-node.ts'
+export { childrenOf, defaultOf, type SchemaNode } from './schema-node.ts'
 
 export const jsonFormat: SchemaFormat = {
   canonical(source, normalize) {
     schemaGraphOf(source)
-    return canonicalTextOf(source.text, normalize)
+    const text = canonicalTextOf(source.text, normalize)
+    checkFormattedSize(Buffer.byteLength(text))
+    return text
   },
   compare,
   importsOf: (text) => [...(new SchemaDocuments({ text, imports: [] }).uses().get('') ?? [])],

@@ -1,6 +1,7 @@
 /** A schema and its imports, checked against their drafts. It finds the target of a `$ref`, and fetches nothing. */
 import { SCHEMA_LIMITS, type SchemaSource } from '@millrace/registry'
 import { InvalidSchemaError } from '../schema-format.ts'
+import { checkSourceSize } from '../source-limits.ts'
 import { checkAgainst, checkedDraftOf, type Draft } from './drafts.ts'
 import { isObject, type PlainObject, quoted } from './plain-value.ts'
 import { NAMED_SCHEMAS, plainSchemaOf, UNNAMED_SCHEMAS } from './schema-text.ts'
@@ -40,13 +41,7 @@ export class SchemaDocuments {
   readonly #dynamicAnchorCounts = new Map<string, number>()
 
   constructor({ text, imports }: SchemaSource) {
-    const { importsMax, sourceLengthMax } = SCHEMA_LIMITS
-    if (imports.length > importsMax)
-      throw new InvalidSchemaError(`the schema has more than ${importsMax} references`)
-    if (imports.reduce((sum, each) => sum + each.text.length, text.length) > sourceLengthMax)
-      throw new InvalidSchemaError(
-        `the schema and its references have more than ${sourceLengthMax} characters`,
-      )
+    checkSourceSize({ text, imports })
     this.#main = this.#addDocument('', text)
     for (const each of imports) {
       const resource = this.#addDocument(each.name, each.text)

@@ -109,9 +109,13 @@ export function defaultOf(property: SchemaNode | undefined, budget: WorkBudget):
   if (value === undefined) return undefined
   const key = keyOf(value)
   budget.spend(key.length >> 2)
-  return parts.every((part) => part.kinds & kindOf(value) && part.values?.has(key) !== false)
-    ? value
-    : undefined
+  const fits = (part: SchemaNode): boolean =>
+    (part.kinds & kindOf(value)) !== 0 &&
+    part.values?.has(key) !== false &&
+    [part.anyOf, part.oneOf].every(
+      (members) => members?.some((member) => partsOf([member], budget).every(fits)) ?? true,
+    )
+  return parts.every(fits) ? value : undefined
 }
 
 /** A schema of one value, which states all that other keywords can ask about that value. */

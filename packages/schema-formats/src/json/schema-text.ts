@@ -1,7 +1,5 @@
 /** The text of a JSON Schema: reading it, and printing its canonical form. */
-import { SCHEMA_LIMITS } from '@millrace/registry'
 import { isJsonObject, type JsonValue, parseJson, printJson } from '../json-text.ts'
-import { InvalidSchemaError } from '../schema-format.ts'
 import { LIST_KEYWORDS, MAP_KEYWORDS, SINGLE_KEYWORDS } from './schema-node.ts'
 
 /** The keywords that hold schemas by name. */
@@ -13,8 +11,6 @@ const UNORDERED = new Set(['required', 'type', 'enum'])
 
 /** Numbers become doubles, as in JavaScript's validators. */
 export function plainSchemaOf(text: string): unknown {
-  if (Buffer.byteLength(text) > SCHEMA_LIMITS.textBytesMax)
-    throw new InvalidSchemaError(`the schema has more than ${SCHEMA_LIMITS.textBytesMax} bytes`)
   return parseJson(text, { number: Number })
 }
 

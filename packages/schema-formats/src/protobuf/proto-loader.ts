@@ -17,6 +17,7 @@ import {
   FileDescriptorSetSchema,
 } from '@bufbuild/protobuf/wkt'
 import { SCHEMA_LIMITS, type SchemaSource } from '@millrace/registry'
+import { checkSourceSize } from '../source-limits.ts'
 import { WorkBudget } from '../work-budget.ts'
 import { BUILT_IN_FILES, CONFLUENT_META } from './built-in-files.ts'
 import { at, isMapEntry, type ProtoFile, refuse, shown } from './proto-file.ts'
@@ -45,16 +46,14 @@ export function isSerialized(text: string): boolean {
 
 /** Reads one file without its imports. */
 export function readProto(text: string): OptionContext {
+  checkSourceSize({ text, imports: [] })
   const budget = new WorkBudget(STEPS_MAX)
   return { file: readFile(text, budget), names: null, extensions: withConfluentMeta(NO_EXTENSIONS), budget }
 }
 
 /** @throws InvalidSchemaError */
 export function loadProto(source: SchemaSource, customOptions: CustomOptions = 'none'): LoadedProto {
-  const { importsMax, sourceLengthMax } = SCHEMA_LIMITS
-  if (source.imports.length > importsMax) refuse('', `the schema has more than ${importsMax} imports`)
-  if (source.imports.reduce((sum, { text }) => sum + text.length, source.text.length) > sourceLengthMax)
-    refuse('', `the schema and its imports are longer than ${sourceLengthMax} characters`)
+  checkSourceSize(source)
   return new ProtoLoader(source).load(source.text, customOptions)
 }
 
@@ -133,12 +132,10 @@ class ProtoLoader {
 }
 
 function readFile(text: string, budget: WorkBudget): ProtoFile {
-  const { textBytesMax, depthMax } = SCHEMA_LIMITS
-  if (Buffer.byteLength(text) > textBytesMax) refuse('', `the schema is larger than ${textBytesMax} bytes`)
   if (!isSerialized(text)) return parseProto(text, budget)
   budget.spend(text.length / 2)
   // The file, a field and its options lie around and within the deepest message.
-  const options = { recursionLimit: depthMax + 5 }
+  const options = { recursionLimit: SCHEMA_LIMITS.depthMax + 5 }
   return at('the schema is neither .proto text nor a FileDescriptorProto in base64', () => {
     const proto = fromBinary(FileDescriptorProtoSchema, Buffer.from(text.trim(), 'base64'), options)
     if (proto.name === '' && proto.syntax === '' && proto.messageType.length + proto.enumType.length === 0)

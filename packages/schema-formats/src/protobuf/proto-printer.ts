@@ -11,7 +11,7 @@ import {
   FieldDescriptorProto_Label as Label,
   FieldDescriptorProto_Type as Type,
 } from '@bufbuild/protobuf/wkt'
-import { SCHEMA_LIMITS } from '@millrace/registry'
+import { checkFormattedSize } from '../source-limits.ts'
 import { valueText, type WrittenOption } from './option-syntax.ts'
 import {
   at,
@@ -317,11 +317,9 @@ class ProtoPrinter {
     this.#lines.push(this.#counted(blank + this.#indent + text))
   }
 
-  /** The registry must be able to read its own text again. */
   #counted(text: string): string {
     this.#bytes += Buffer.byteLength(text)
-    if (this.#bytes > SCHEMA_LIMITS.textBytesMax)
-      refuse('', `the formatted schema is larger than ${SCHEMA_LIMITS.textBytesMax} bytes`)
+    checkFormattedSize(this.#bytes)
     return text
   }
 }

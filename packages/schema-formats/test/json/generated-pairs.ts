@@ -134,15 +134,21 @@ export interface Judgement {
   readonly faults: string[]
 }
 
-/** Compares each pair in both directions, and lets ajv judge. The schemas have no defaults: see the rules' tests. */
-export function judgePairs(seed: number, pairs: number): Judgement {
+/** A generated schema, with ajv's verdict on each value. */
+interface Side {
+  readonly text: string
+  readonly valid: readonly boolean[]
+}
+
+export function* validatedPairs(
+  seed: number,
+  pairs: number,
+): Generator<{ sides: Side[]; values: unknown[] }> {
   const generator = new PairGenerator(seed)
   const texts = new Set(
     Array.from({ length: 1500 }, (_, index) => JSON.stringify(generator.value(1 + (index % 3)))),
   )
   const values = [...texts].map((text): unknown => JSON.parse(text))
-  const counts = { yes: 0, no: 0, noWithCounterexample: 0, valuesUnderYes: 0 }
-  const faults: string[] = []
   // Without `allErrors`, ajv skips some keywords for an array that is shorter than its tuple.
   const ajv = new Ajv2020({
     strict: false,
@@ -159,6 +165,15 @@ export function judgePairs(seed: number, pairs: number): Judgement {
       const validate = ajv.compile(JSON.parse(text) as object)
       return { text, valid: values.map((value) => validate(value)) }
     })
+    yield { sides, values }
+  }
+}
+
+/** Compares each pair in both directions, and lets ajv judge. The schemas have no defaults: see the rules' tests. */
+export function judgePairs(seed: number, pairs: number): Judgement {
+  const counts = { yes: 0, no: 0, noWithCounterexample: 0, valuesUnderYes: 0 }
+  const faults: string[] = []
+  for (const { sides, values } of validatedPairs(seed, pairs)) {
     for (const [at, older] of sides.entries()) {
       const newer = sides[1 - at]!
       // Dropping one keyword leaves all others unchanged, unless they refer to the root.

@@ -1,5 +1,5 @@
 import { ConfigError } from '@millrace/client'
-import { InvalidSchemaError } from '@millrace/schema-formats'
+import { ExactNumber, InvalidSchemaError, type JsonValue, printJson } from '@millrace/schema-formats'
 import { avroFormat, avroNames, isNamed, parseAvro } from '@millrace/schema-formats/avro'
 import type { LocalSchema, PayloadCodec, PayloadDecoder } from '../payload-codec.ts'
 import { sourceOf } from '../source-of.ts'
@@ -37,12 +37,15 @@ function textsOf(schema: AvroSchema): string[] {
   if (Object(schema) !== schema) throw new InvalidSchemaError('expected an object, an array or a string')
   const { '~schema': documentText, '~references': references = [] } = schema as Partial<AvroDocument>
   if (documentText !== undefined) return [documentText, ...references]
-  const { rawJSON } = JSON as unknown as { rawJSON: (text: string) => object }
-  return [
-    JSON.stringify(schema, (_, value: unknown) =>
-      typeof value === 'bigint' ? rawJSON(String(value)) : value,
-    ),
-  ]
+  // Node 20 has no `JSON.rawJSON`. So every string gets a letter in front, which tells it from a bigint's digits.
+  const marked = JSON.stringify(schema, (_, value: unknown) =>
+    typeof value === 'bigint' ? `n${value}` : typeof value === 'string' ? `s${value}` : value,
+  )
+  const unmarked = (_: string, value: unknown): unknown => {
+    if (typeof value !== 'string') return value
+    return value.startsWith('n') ? new ExactNumber(value.slice(1)) : value.slice(1)
+  }
+  return [printJson(JSON.parse(marked, unmarked) as JsonValue)]
 }
 
 /** Finds the references that each schema uses. A reference has the name of its outermost type. */

@@ -83,8 +83,11 @@ class Readers {
     return COLLECTION_READERS[reader.kind](this.of(parts[0]!.resolution), this.#limits)
   }
 
-  #branch(union: AvroUnion, { parts }: Resolution): Read {
-    const { resolution } = parts.find((part) => part.resolution.isCompatible) ?? parts[0]!
+  /** As in Java, the branch with the writer's full name wins, even if only a namesake could read every value. */
+  #branch(union: AvroUnion, { writer, parts }: Resolution): Read {
+    const closest = parts[0]!
+    const isOwn = branchName(closest.resolution.reader) === branchName(writer)
+    const { resolution } = isOwn ? closest : (parts.find((part) => part.resolution.isCompatible) ?? closest)
     const read = this.of(resolution)
     const name = branchName(resolution.reader)
     return this.#style === 'raw' || name === 'null' || !isAmbiguous(union)

@@ -113,7 +113,7 @@ class Writers {
   #record(record: AvroRecord): Write {
     let write: Write | undefined
     return (tap, value) => {
-      if (categoryOfValue(value) !== 'object') throw ValueError.expected(describeType(record), value)
+      if (tagOf(value) !== 'Object') throw ValueError.expected(describeType(record), value)
       write ??= avscRecordWriter(
         record.fields.map((field) => ({ name: field.name, write: this.#field(field) })),
       )

@@ -7,6 +7,7 @@ import {
   branchName,
   parseAvro,
 } from '@millrace/schema-formats/avro'
+import { comment, literal } from '../typescript-text.ts'
 import { logicalTypeOf } from './logical-type.ts'
 import { CATEGORIES, isAmbiguous } from './value-style.ts'
 
@@ -102,17 +103,4 @@ function scalarType(type: AvroType, side: Side): string {
   if (logical !== undefined) return logical
   if (type.kind === 'long' && side === 'input') return 'bigint | number'
   return CATEGORIES[type.kind] === 'bytes' ? 'Uint8Array' : CATEGORIES[type.kind]
-}
-
-function literal(text: string): string {
-  const escaped = text
-    .replaceAll(/['\\]/g, String.raw`\$&`)
-    .replaceAll(/[\p{C}\p{Zl}\p{Zp}]/gu, (character) => `\\u{${character.codePointAt(0)!.toString(16)}}`)
-  return `'${escaped}'`
-}
-
-/** The text can neither end the comment nor give the compiler a directive. */
-function comment(doc: string | undefined, margin: string): string {
-  if (!doc) return ''
-  return `${margin}/** ${doc.replaceAll(/[\s\p{C}]+/gu, ' ').replaceAll(/(?<=\*)\/|@/g, String.raw`\$&`)} */\n`
 }

@@ -1,10 +1,8 @@
-/**
- * Fills in the defaults of missing properties. ajv's own option would change the caller's value, skip some unions, and
- * leave the defaults of a member that did not match in others.
- */
+/** Fills in the defaults of missing properties, without changing the caller's value. */
 import { setOwnValue, WorkBudget } from '@millrace/schema-formats'
 import { childrenOf, defaultOf, isObject, type SchemaNode } from '@millrace/schema-formats/json'
-import { type JsonValidator, regExpOf } from './json-validator.ts'
+import { regExpOf } from './json-assertions.ts'
+import type { JsonValidator } from './json-validator.ts'
 
 const STEPS_MAX = 10_000_000
 
@@ -30,13 +28,6 @@ export class JsonDefaults {
     for (const node of this.#defaults.keys())
       for (const parent of parents.get(node)!)
         if (!this.#defaults.has(parent)) this.#defaults.set(parent, new Map())
-  }
-
-  /** The nodes that `fill` asks its validator about. */
-  get conditions(): SchemaNode[] {
-    return [...this.#defaults.keys()].flatMap((node) =>
-      [node.anyOf ?? [], node.oneOf ?? [], node.if ?? []].flat(),
-    )
   }
 
   /** Whether a required property has a default. */
@@ -80,7 +71,7 @@ export class JsonDefaults {
     return filled
   }
 
-  /** The nodes that apply to a value and lead to defaults. Of a union, only the first matching member counts. */
+  /** The nodes that apply to a value and lead to defaults. In a union, only the first matching member counts. */
   #matching(
     nodes: readonly (SchemaNode | undefined)[],
     value: object,

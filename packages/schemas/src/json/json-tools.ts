@@ -3,13 +3,12 @@ import { isUtf8 } from 'node:buffer'
 import { type Context, createContext, Script } from 'node:vm'
 import { messageOf } from '@millrace/base'
 import { isJsonObject, type JsonValue, parseJson, printJson } from '@millrace/schema-formats'
-import { clipped, prepareDrafts, schemaGraphOf } from '@millrace/schema-formats/json'
+import { clipped, schemaGraphOf } from '@millrace/schema-formats/json'
 import type { FormatTools } from '../payload-codec.ts'
 import { jsonTypescript } from './json-typescript.ts'
 import { JsonValidator } from './json-validator.ts'
 
-const COMPILE_MS_MAX = 500
-const VALIDATE_MS_MAX = 250
+const VALIDATE_MS_MAX = 1000
 /** The levels of indentation of all lines together. A schema that needs more stays on one line. */
 const INDENTS_MAX = 4_000_000
 
@@ -22,19 +21,11 @@ export const jsonTools: FormatTools = {
   },
 
   jsonEncoder(writer) {
-    prepareDrafts()
-    const check = withinTime(COMPILE_MS_MAX, 'the schema is too large to compile', () => {
-      const root = schemaGraphOf(writer)
-      const validator = new JsonValidator([root])
-      return (value: unknown) => validator.issueOf(root, value)
-    })
+    const root = schemaGraphOf(writer)
+    const validator = new JsonValidator(root)
     return (json) => {
       const value = parse(json)
-      const issue = withinTime(
-        VALIDATE_MS_MAX,
-        "the schema's patterns or unions are too slow to check this value",
-        () => check(value),
-      )
+      const issue = withinTime(() => validator.issueOf(root, value))
       if (issue !== null)
         throw new TypeError(`${clipped(issue.path.join('.')) || 'the value'}: ${issue.message}`)
       return compact(Buffer.from(json))
@@ -52,18 +43,20 @@ export const jsonTools: FormatTools = {
 let runner: { readonly script: Script; readonly context: Context } | undefined
 
 /** Only the timeout of `vm` can interrupt a regular expression on its own thread. */
-function withinTime<T>(limitMs: number, problem: string, work: () => T, mayRetry = true): T {
+function withinTime<T>(work: () => T, mayRetry = true): T {
   const { script, context } = (runner ??= { script: new Script('work()'), context: createContext() })
   const started = process.cpuUsage()
   context['work'] = work
   try {
-    return script.runInContext(context, { timeout: limitMs, displayErrors: false }) as T
+    return script.runInContext(context, { timeout: VALIDATE_MS_MAX, displayErrors: false }) as T
   } catch (error) {
     if ((error as { code?: string }).code !== 'ERR_SCRIPT_EXECUTION_TIMEOUT') throw error
     // The time also passes while the process is paused, which is not the schema's fault.
-    const wasPaused = process.cpuUsage(started).user / 1000 < limitMs / 10
-    if (wasPaused && mayRetry) return withinTime(limitMs, problem, work, false)
-    throw new RangeError(`${problem} within ${limitMs} ms`)
+    const wasPaused = process.cpuUsage(started).user / 1000 < VALIDATE_MS_MAX / 10
+    if (wasPaused && mayRetry) return withinTime(work, false)
+    throw new RangeError(
+      `the schema's patterns or unions are too slow to check this value within ${VALIDATE_MS_MAX} ms`,
+    )
   } finally {
     context['work'] = undefined
   }

@@ -9,6 +9,7 @@ import {
   type SchemaNode,
   typeNamesOf,
 } from '@millrace/schema-formats/json'
+import { comment, literal } from '../typescript-text.ts'
 
 /** The compiler multiplies out an intersection of unions, and gives up at 100,000 members. */
 const INTERSECTION_WIDTH_MAX = 1000
@@ -50,7 +51,9 @@ class TypeWriter {
     const declarations: string[] = []
     // The map grows during the loop.
     for (const [node, alias] of this.#aliases.set(root, this.#name))
-      declarations.push(`${commentOf(node, '')}export type ${alias} = ${this.#define(node, '').text}\n`)
+      declarations.push(
+        `${comment(node.description, '')}export type ${alias} = ${this.#define(node, '').text}\n`,
+      )
     return declarations
   }
 
@@ -134,7 +137,7 @@ class TypeWriter {
     const lines = [...(node.properties ?? [])].map(([name, property]) => {
       const key =
         (/^[a-z_$][\w$]*$/i.test(name) ? name : literal(name)) + (node.required?.has(name) ? '' : '?')
-      return `${commentOf(property, inner)}${inner}${key}: ${this.#use(property, inner).text}\n`
+      return `${comment(property.description, inner)}${inner}${key}: ${this.#use(property, inner).text}\n`
     })
     const others = [node.additionalProperties, ...(node.patternProperties?.values() ?? [])]
     const hasOthers = others.some((other) => other !== undefined && other.kinds !== 0)
@@ -175,21 +178,4 @@ function literalType(value: unknown): string {
       .join('; ')} }`
   if (typeof value === 'number' && !Number.isFinite(value)) return 'number'
   return typeof value === 'string' ? literal(value) : String(value)
-}
-
-function literal(text: string): string {
-  return `'${visible(text.replace(/['\\]/g, '\\$&'))}'`
-}
-
-/** A description can neither end its comment nor give the compiler a tag. */
-function commentOf({ description }: SchemaNode, margin: string): string {
-  if (!description) return ''
-  return `${margin}/** ${visible(description.replace(/\s+/g, ' ')).replaceAll('*/', '*\\/').replaceAll('@', '\\@')} */\n`
-}
-
-function visible(text: string): string {
-  return text.replace(
-    /[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}]/gu,
-    (character) => `\\u{${character.codePointAt(0)!.toString(16)}}`,
-  )
 }

@@ -1,22 +1,13 @@
 /**
- * Validates values with ajv. It gets the schema's graph as documents of draft 2020-12, so it understands drafts and
- * references exactly as the registry does, and never sees its own extensions, such as `$async`.
+ * Validates values along a schema's graph, so it understands drafts and references exactly as the registry does.
+ * A property that is undefined counts as missing, as in `JSON.stringify`.
+ *
+ * ajv is not used here. Its generated code overflows the stack at about 1,500 properties, and takes exponential time
+ * for recursive unions.
  */
-import { messageOf } from '@millrace/base'
-import { InvalidSchemaError } from '@millrace/schema-formats'
-import {
-  ALL_KINDS,
-  clipped,
-  isMultiple,
-  keyOf,
-  LIST_KEYWORDS,
-  MAP_KEYWORDS,
-  SCALAR_KEYWORDS,
-  type SchemaNode,
-  SINGLE_KEYWORDS,
-  typeNamesOf,
-} from '@millrace/schema-formats/json'
-import { Ajv2020, type ErrorObject, type KeywordDefinition, type ValidateFunction } from 'ajv/dist/2020.js'
+import { ownValue } from '@millrace/schema-formats'
+import { isObject, type SchemaNode } from '@millrace/schema-formats/json'
+import { assertionsOf, type Failure, failureOf, regExpOf } from './json-assertions.ts'
 
 export interface JsonIssue {
   readonly message: string
@@ -25,148 +16,229 @@ export interface JsonIssue {
 
 /** Says whether a required property may be missing. */
 type Exemption = (node: SchemaNode, name: string) => boolean
+/** The names or indexes that a schema has applied to. They are collected only for an `unevaluated…` keyword. */
+type Evaluated = Set<string>
+type Check = (value: unknown, evaluated?: Evaluated) => Failure | null
+/** A value must pass all checks of a rule. */
+type Rule = Check[]
+
+const MISSING = failureOf('is required')
+const BAD_NAME = failureOf('is not an allowed name')
+const SEVERAL = failureOf('must match only one member of oneOf')
+const EXCLUDED = failureOf('must not match the schema under "not"')
 
 export class JsonValidator {
-  readonly #ajv = createAjv()
-  readonly #keys = new Map<SchemaNode, string>()
-  readonly #compiled = new Map<SchemaNode, ValidateFunction>()
+  readonly #rules = new Map<SchemaNode, Rule>()
   readonly #isExempt: Exemption
+  /** The results of shared rules during one validation. */
+  #results: Map<Rule, Map<unknown, Failure | null>> | undefined
 
-  /** @param entries the nodes that values will be checked against @throws InvalidSchemaError */
-  constructor(entries: readonly SchemaNode[], isExempt: Exemption = () => false) {
+  /** @throws InvalidSchemaError */
+  constructor(root: SchemaNode, isExempt: Exemption = () => false) {
     this.#isExempt = isExempt
-    for (const node of entries) this.#keyOf(node)
+    this.#ruleOf(root)
     // The map grows during the loop.
-    for (const [node, key] of this.#keys) this.#ajv.addSchema(this.#schemaOf(node), key)
-    try {
-      // Backwards, most references are compiled before they are used, which keeps ajv's stack low.
-      for (const [node, key] of [...this.#keys].reverse()) this.#compiled.set(node, this.#ajv.getSchema(key)!)
-    } catch (error) {
-      // A pattern is not valid in JavaScript, or the schema is too large for ajv.
-      throw new InvalidSchemaError(`the schema can't be compiled: ${clipped(messageOf(error))}`)
+    for (const [node, rule] of this.#rules) {
+      let checks: Rule = [
+        ...assertionsOf(node),
+        ...this.#objectChecks(node),
+        ...this.#arrayChecks(node),
+        ...this.#logicChecks(node),
+      ]
+      if (node.unevaluatedProperties ?? node.unevaluatedItems) checks = [this.#withUnevaluated(node, checks)]
+      for (const check of node.name === undefined ? checks : [this.#remembered(checks)]) rule.push(check)
     }
   }
 
-  accepts(entry: SchemaNode, value: unknown): boolean {
-    return this.#compiled.get(entry)!(value)
+  /** @param node the root, or a node below it */
+  accepts(node: SchemaNode, value: unknown): boolean {
+    return this.#validate(node, value) === null
   }
 
   /** Returns null for a valid value. */
-  issueOf(entry: SchemaNode, value: unknown): JsonIssue | null {
-    const validate = this.#compiled.get(entry)!
+  issueOf(node: SchemaNode, value: unknown): JsonIssue | null {
+    const failure = this.#validate(node, value)
+    if (failure === null) return null
+    const path: string[] = []
+    for (let { inner } = failure; inner; inner = inner.failure.inner) path.push(String(inner.step))
+    return { message: failure.message, path }
+  }
+
+  #validate(node: SchemaNode, value: unknown): Failure | null {
+    // A validation that hit the time limit did not reach `finally`.
+    this.#results = undefined
     try {
-      if (validate(value)) return null
+      return run(this.#rules.get(node)!, value)
     } catch (error) {
       if ((error as Error).name !== 'RangeError') throw error
-      return { message: 'is nested too deeply', path: [] }
+      return failureOf('is nested too deeply')
+    } finally {
+      this.#results = undefined
     }
-    // Each member of a union has an error. The deepest one that is not about a tag is from the member that was meant.
-    const rank = (error: ErrorObject): number => pathOf(error).length - (error.keyword === 'enum' ? 0.5 : 0)
-    return issueOf(validate.errors!.reduce((best, next) => (rank(next) > rank(best) ? next : best)))
   }
 
-  #keyOf(node: SchemaNode): string {
-    if (!this.#keys.has(node)) this.#keys.set(node, `node${this.#keys.size}`)
-    return this.#keys.get(node)!
+  /** A new rule is empty until the constructor's loop reaches it. */
+  #ruleOf(node: SchemaNode): Rule {
+    if (!this.#rules.has(node)) this.#rules.set(node, [])
+    return this.#rules.get(node)!
   }
 
-  #schemaOf(node: SchemaNode): Record<string, unknown> | false {
-    if (node.kinds === 0) return false
-    const use = (child: SchemaNode): unknown =>
-      child.name !== undefined || (this.#keys.has(child) && child.kinds !== 0)
-        ? { $ref: this.#keyOf(child) }
-        : this.#schemaOf(child)
-    const schema: Record<string, unknown> = {}
-    if (node.kinds !== ALL_KINDS) schema['type'] = typeNamesOf(node.kinds)
-    if (node.values) schema['enum'] = [...node.values.values()]
-    for (const keyword of SCALAR_KEYWORDS) if (keyword in node) schema[keyword] = node[keyword]
-    for (const keyword of SINGLE_KEYWORDS) if (node[keyword]) schema[keyword] = use(node[keyword])
-    for (const keyword of LIST_KEYWORDS) if (node[keyword]) schema[keyword] = node[keyword].map(use)
-    for (const keyword of MAP_KEYWORDS)
-      if (node[keyword])
-        schema[keyword] = Object.fromEntries([...node[keyword]].map(([name, child]) => [name, use(child)]))
-    if (node.required) schema['required'] = [...node.required].filter((name) => !this.#isExempt(node, name))
-    // ajv skips a property of this name.
-    const { properties, patternProperties } = schema as Record<string, Record<string, unknown>>
-    if (node.properties?.has('__proto__'))
-      schema['patternProperties'] = { ...patternProperties, '^(?:__proto__)$': properties!['__proto__'] }
-    return schema
+  /** Without this, each member of a recursive union would check the same nested values again. */
+  #remembered(rule: Rule): Check {
+    return (value, evaluated) => {
+      if (evaluated || typeof value !== 'object') return run(rule, value, evaluated)
+      this.#results ??= new Map()
+      let results = this.#results.get(rule)
+      if (results === undefined) this.#results.set(rule, (results = new Map<unknown, Failure | null>()))
+      let result = results.get(value)
+      if (result === undefined) results.set(value, (result = run(rule, value)))
+      return result
+    }
+  }
+
+  *#objectChecks(node: SchemaNode): Generator<Check> {
+    if (node.properties ?? node.patternProperties ?? node.additionalProperties ?? node.propertyNames)
+      yield this.#propertiesCheck(node)
+    // `required` comes after the properties, so that the wrong members of a union fail at their tags.
+    const required = [...(node.required ?? [])].filter((name) => !this.#isExempt(node, name))
+    if (required.length > 0)
+      yield (value) => {
+        if (isObject(value))
+          for (const name of required) if (ownValue(value, name) === undefined) return below(name, MISSING)
+        return null
+      }
+    for (const [name, dependent] of node.dependentSchemas ?? []) {
+      const rule = this.#ruleOf(dependent)
+      yield (value, evaluated) =>
+        isObject(value) && ownValue(value, name) !== undefined ? run(rule, value, evaluated) : null
+    }
+  }
+
+  #propertiesCheck(node: SchemaNode): Check {
+    const declared = new Map([...(node.properties ?? [])].map(([name, child]) => [name, this.#ruleOf(child)]))
+    const patterns = [...(node.patternProperties ?? [])].map(([pattern, child]) => ({
+      regExp: regExpOf(pattern),
+      rule: this.#ruleOf(child),
+    }))
+    const additional = node.additionalProperties && this.#ruleOf(node.additionalProperties)
+    const names = node.propertyNames && this.#ruleOf(node.propertyNames)
+    const [tag] = [...(node.properties ?? [])].find(([, child]) => child.values?.size === 1) ?? []
+    return (value, evaluated) => {
+      if (!isObject(value)) return null
+      if (tag !== undefined && ownValue(value, tag) !== undefined) {
+        const failure = run(declared.get(tag)!, value[tag])
+        if (failure) return below(tag, failure)
+      }
+      for (const name of Object.keys(value)) {
+        const item = value[name]
+        if (item === undefined) continue
+        if (names && run(names, name)) return below(name, BAD_NAME)
+        const own = declared.get(name)
+        // This stays undefined while no schema has applied.
+        let failure = name === tag ? null : own && run(own, item)
+        for (const { regExp, rule } of patterns) if (regExp.test(name)) failure ??= run(rule, item)
+        if (failure === undefined && additional) failure = run(additional, item)
+        if (failure) return below(name, failure)
+        if (failure === null) evaluated?.add(name)
+      }
+      return null
+    }
+  }
+
+  *#arrayChecks(node: SchemaNode): Generator<Check> {
+    const tuple = (node.prefixItems ?? []).map((child) => this.#ruleOf(child))
+    const rest = node.items && this.#ruleOf(node.items)
+    if (tuple.length > 0 || rest)
+      yield (value, evaluated) => {
+        if (!Array.isArray(value)) return null
+        for (let index = 0; index < value.length; index += 1) {
+          const rule = index < tuple.length ? tuple[index] : rest
+          if (rule === undefined) break
+          const failure = run(rule, value[index])
+          if (failure) return below(index, failure)
+          evaluated?.add(String(index))
+        }
+        return null
+      }
+    const { contains, minContains = 1, maxContains = Infinity } = node
+    if (contains === undefined) return
+    const wanted = this.#ruleOf(contains)
+    yield (value, evaluated) => {
+      if (!Array.isArray(value)) return null
+      const found = [...value.keys()].filter((index) => run(wanted, value[index]) === null)
+      for (const index of found) evaluated?.add(String(index))
+      if (found.length >= minContains && found.length <= maxContains) return null
+      return failureOf(`has too ${found.length < minContains ? 'few' : 'many'} items that match "contains"`)
+    }
+  }
+
+  *#logicChecks(node: SchemaNode): Generator<Check> {
+    for (const rule of (node.allOf ?? []).map((part) => this.#ruleOf(part)))
+      yield (value, evaluated) => run(rule, value, evaluated)
+    for (const keyword of ['anyOf', 'oneOf'] as const) {
+      const members = node[keyword]?.map((member) => this.#ruleOf(member))
+      if (members) yield unionCheck(members, keyword === 'oneOf')
+    }
+    const [excluded, condition, met = [], unmet = []] = [node.not, node.if, node.then, node.else].map(
+      (child) => child && this.#ruleOf(child),
+    )
+    if (excluded) yield (value) => (run(excluded, value) ? null : EXCLUDED)
+    if (condition)
+      yield (value, evaluated) => run(attempt(condition, value, evaluated) ? unmet : met, value, evaluated)
+  }
+
+  #withUnevaluated(node: SchemaNode, others: Rule): Check {
+    const forItems = node.unevaluatedItems && this.#ruleOf(node.unevaluatedItems)
+    const forProperties = node.unevaluatedProperties && this.#ruleOf(node.unevaluatedProperties)
+    return (value, evaluated) => {
+      const rule = Array.isArray(value) ? forItems : isObject(value) && forProperties
+      if (!rule) return run(others, value, evaluated)
+      const own: Evaluated = new Set()
+      const earlier = run(others, value, own)
+      if (earlier) return earlier
+      for (const [name, item] of Object.entries(value as object)) {
+        const failure = own.has(name) || item === undefined ? null : run(rule, item)
+        if (failure) return below(name, failure)
+        evaluated?.add(name)
+      }
+      return null
+    }
   }
 }
 
-export function regExpOf(pattern: string): RegExp {
-  try {
-    return new RegExp(pattern, 'u')
-  } catch {
-    // Other languages allow escapes, such as `\-`, that JavaScript allows only without the flag.
-    return new RegExp(pattern)
+function run(rule: Rule, value: unknown, evaluated?: Evaluated): Failure | null {
+  for (const check of rule) {
+    const failure = check(value, evaluated)
+    if (failure !== null) return failure
+  }
+  return null
+}
+
+/** Like `run`, but a rule that fails evaluates nothing. */
+function attempt(rule: Rule, value: unknown, evaluated: Evaluated | undefined): Failure | null {
+  if (evaluated === undefined) return run(rule, value)
+  const own: Evaluated = new Set()
+  const failure = run(rule, value, own)
+  if (failure === null) for (const name of own) evaluated.add(name)
+  return failure
+}
+
+/** If no member matches, the deepest failure is most likely from the member that was meant. */
+function unionCheck(members: readonly Rule[], isExclusive: boolean): Check {
+  return (value, evaluated) => {
+    let matches = 0
+    let deepest: Failure | null = null
+    for (const member of members) {
+      const failure = attempt(member, value, evaluated)
+      if (failure === null) matches += 1
+      else if (deepest === null || failure.rank > deepest.rank) deepest = failure
+      if (isExclusive && matches > 1) return SEVERAL
+      if (!isExclusive && matches > 0 && evaluated === undefined) return null
+    }
+    return matches > 0 ? null : deepest
   }
 }
 
-function createAjv(): Ajv2020 {
-  const regExp = Object.assign((pattern: string) => regExpOf(pattern), { code: 'regExpOf' })
-  const ajv = new Ajv2020({
-    meta: false,
-    logger: false,
-    strict: false,
-    strictNumbers: true,
-    validateSchema: false,
-    validateFormats: false,
-    ownProperties: true,
-    inlineRefs: false,
-    code: { optimize: false, regExp },
-  })
-  // ajv's own versions divide in binary, and compare all pairs of items.
-  ajv.removeKeyword('multipleOf').addKeyword({
-    keyword: 'multipleOf',
-    type: 'number',
-    errors: false,
-    error: { message: ({ schema }) => `must be a multiple of ${schema as number}` },
-    validate: (divisor: number, value: number) => isMultiple(value, divisor),
-  })
-  ajv.removeKeyword('uniqueItems').addKeyword({
-    keyword: 'uniqueItems',
-    type: 'array',
-    before: 'prefixItems',
-    errors: false,
-    error: { message: 'must not have duplicate items' },
-    validate: (unique: boolean, items: unknown[]) =>
-      !unique || new Set(items.map(keyOf)).size === items.length,
-  })
-  // `required` comes last, so that the wrong members of a union fail at their tags.
-  reorder(ajv, 'required', {})
-  // ajv skips the keywords that follow `prefixItems` if the array is shorter than the tuple.
-  reorder(ajv, 'contains', { before: 'prefixItems' })
-  return ajv
-}
-
-function reorder(ajv: Ajv2020, keyword: string, position: { before?: string }): void {
-  const definition = ajv.getKeyword(keyword) as KeywordDefinition
-  ajv.removeKeyword(keyword).addKeyword({ ...definition, ...position })
-}
-
-function pathOf({ instancePath, params }: ErrorObject): string[] {
-  const path = instancePath
-    .split('/')
-    .slice(1)
-    .map((token) => token.replaceAll('~1', '/').replaceAll('~0', '~'))
-  const name: unknown =
-    params['missingProperty'] ?? params['additionalProperty'] ?? params['unevaluatedProperty']
-  return typeof name === 'string' ? [...path, name] : path
-}
-
-function issueOf(error: ErrorObject): JsonIssue {
-  const path = pathOf(error)
-  switch (error.keyword) {
-    case 'required':
-      return { path, message: 'is required' }
-    case 'additionalProperties':
-    case 'unevaluatedProperties':
-    case 'false schema':
-      return { path, message: 'is not allowed' }
-    case 'enum':
-      return { path, message: clipped(`must be one of ${JSON.stringify(error.params['allowedValues'])}`) }
-    default:
-      return { path, message: clipped(error.message!) }
-  }
+function below(step: string | number, failure: Failure): Failure {
+  return { message: failure.message, rank: failure.rank + 1, inner: { step, failure } }
 }

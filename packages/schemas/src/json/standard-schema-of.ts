@@ -53,10 +53,9 @@ export function standardSchemaOf<T = unknown>(
 function compile<T>(source: SchemaSource): PlainStandardSchema<T> {
   const root = schemaGraphOf(source)
   const defaults = new JsonDefaults(root)
-  const entries = [root, ...defaults.conditions]
-  const exact = new JsonValidator(entries)
+  const exact = new JsonValidator(root)
   const tolerant = defaults.anyRequired
-    ? new JsonValidator(entries, (node, name) => defaults.has(node, name))
+    ? new JsonValidator(root, (node, name) => defaults.has(node, name))
     : null
   const writer = standardOf<T>((value) => {
     const issue = exact.issueOf(root, value)

@@ -3,6 +3,7 @@
  *
  * Clients disagree about a nested message that follows a map. Python and Go count the map's hidden entry type,
  * JavaScript does not, and Java counts it if the schema's text spells it out. We don't count it, and read both.
+ * No index suits all clients, so we refuse to write one that some would take for another declared message.
  */
 import type { DescFile, DescMessage } from '@bufbuild/protobuf'
 import { BinaryReader, BinaryWriter } from '@bufbuild/protobuf/wire'
@@ -18,7 +19,7 @@ interface IndexedMessage {
 /** A field's tag is at least this, because no field has the number 0. */
 const TAG_MIN = 8
 
-export function indexesOf(message: DescMessage): Uint8Array {
+function indexesOf(message: DescMessage): Uint8Array {
   if (message.file.messages[0] === message) return Uint8Array.of(0)
   const path = pathOf(message)
   const writer = new BinaryWriter()
@@ -48,6 +49,16 @@ export class MessageIndexes {
   /** The indexes of `message`, if no client means another message by them. */
   certainIndexesOf(message: DescMessage): Uint8Array | null {
     return this.#messagesAt(pathOf(message)).length === 1 ? indexesOf(message) : null
+  }
+
+  /** @throws if a client would read the indexes as another message */
+  indexesToWrite(message: DescMessage): Uint8Array {
+    const [, other] = this.#messagesAt(pathOf(message))
+    if (other === undefined) return indexesOf(message)
+    throw new Error(
+      `clients in Python, Go and Java may take a ${message.typeName} for a ${other.typeName}, because they count map fields ` +
+        'as nested messages: declare nested messages before all map fields, or use a top-level message',
+    )
   }
 
   read(payload: Uint8Array): IndexedMessage {

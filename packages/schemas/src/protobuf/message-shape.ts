@@ -42,7 +42,8 @@ export function checkShape(
       if (!isObject(held)) throw wrong(member, '{ case, value }')
       const field = member.fields.find(({ localName }) => localName === held.case)
       if (field !== undefined) checkValue(field, held.value, depth)
-      else if (held.case !== undefined) throw wrong(member, 'one of its cases')
+      else if (Object.values(held).some((part) => part !== undefined))
+        throw wrong(member, '{ case, value } with one of its cases')
     } else if (member.fieldKind === 'list') {
       if (!Array.isArray(held)) throw wrong(member, 'an array')
       for (const item of held) checkValue(member, item, depth)

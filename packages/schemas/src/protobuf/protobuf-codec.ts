@@ -19,7 +19,7 @@ import {
   serializeProto,
 } from '@millrace/schema-formats/protobuf'
 import type { LocalSchema, PayloadCodec, PayloadDecoder } from '../payload-codec.ts'
-import { indexesOf, MessageIndexes } from './message-indexes.ts'
+import { MessageIndexes } from './message-indexes.ts'
 import { checkShape, holdsJsonObjects, reachableFrom } from './message-shape.ts'
 
 /** Up to this size, a record that continues a `Struct` again and again takes only milliseconds. */
@@ -35,11 +35,13 @@ export function protobufCodec<Desc extends DescMessage>(
     throw new ConfigError(
       "protobuf() takes a message's schema from @bufbuild/protobuf 2, such as OrderSchema",
     )
-  const indexes = indexesOf(message)
+  let indexes: Uint8Array | undefined
   return {
     schema: localSchemaOf(message.file),
     recordName: message.typeName,
     encode(value, prefix) {
+      // This waits for the first value, because a consumer can read a message that is refused here.
+      indexes ??= new MessageIndexes(message.file).indexesToWrite(message)
       checkShape(message, value)
       return Buffer.concat([prefix, indexes, toBinary(message, create(message, value))])
     },

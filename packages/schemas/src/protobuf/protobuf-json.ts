@@ -16,7 +16,7 @@ import type { SchemaSource } from '@millrace/registry'
 import { ExactNumber, isJsonObject, type JsonValue as ExactJson, parseJson } from '@millrace/schema-formats'
 import { checkWire, loadProto } from '@millrace/schema-formats/protobuf'
 import type { PayloadDecoder } from '../payload-codec.ts'
-import { indexesOf, MessageIndexes } from './message-indexes.ts'
+import { MessageIndexes } from './message-indexes.ts'
 
 const WEIGHT_MAX = 64_000_000
 const ANY = 'google.protobuf.Any'
@@ -53,7 +53,7 @@ export function jsonEncoder(writer: SchemaSource, name?: string): (json: string)
         : `the schema has no message ${name}; it has ${names.join(', ')}`,
     )
   }
-  const indexes = indexesOf(message)
+  const indexes = new MessageIndexes(loaded.desc).indexesToWrite(message)
   let opaque: FileRegistry | undefined
   return (text) => {
     const input = new JsonInput(loaded.registry)

@@ -1,7 +1,7 @@
 import { ConfigError } from '@millrace/client'
 import avsc from 'avsc'
 import fc from 'fast-check'
-import { describe, expect, test } from 'vitest'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { avroCodec } from '../../src/avro/avro-codec.ts'
 import { ENVELOPE, record, source } from './schemas.ts'
 
@@ -73,6 +73,8 @@ describe('values', () => {
     [{ type: 'map', values: 'int' }, new Map([['a', 1]])],
     [{ type: 'enum', name: 'E', symbols: ['A'] }, 'toString'],
     [['int', 'double'], 1],
+    [record({}, 'E'), Promise.resolve({})],
+    [record({}, 'E'), new Map([['a', 1]])],
   ])('%j refuses %s, and names the field', (type, b) => {
     expect(() => encode(record({ a: array(record({ b: type }, 'B')) }), { a: [{ b }] })).toThrow(
       /^a\[0\]\.b: /,
@@ -131,6 +133,22 @@ describe('other writers', () => {
     expect(() => resolve(writer, { a: 'B' }, reader)).toThrow(/^a: .* no symbol B/)
     expect(() => resolve(writer, { a: 1 }, reader)).toThrow("a: the writer's schema writes int")
     expect(() => avroCodec(reader).decoderFor(source(record({ a: 'int' })))).toThrow('writes int')
+  })
+
+  test('a record is never taken for a namesake if the union has its own type', () => {
+    const created = (id: unknown): object => record({ id }, 'orders.Created')
+    const [writer, reader] = [created(['null', 'int']), [record({}, 'users.Created'), created('int')]]
+    expect(resolve(writer, { id: 1 }, reader)).toEqual({ 'orders.Created': { id: 1 } })
+    expect(() => resolve(writer, { id: null }, reader)).toThrow('writes null')
+  })
+
+  test('a default can be a bigint without JSON.rawJSON, which Node 20 lacks', () => {
+    vi.stubGlobal('JSON', { parse: JSON.parse, stringify: JSON.stringify })
+    onTestFinished(() => void vi.unstubAllGlobals())
+    const fields = [{ name: 'a', type: 'long', doc: '"1n"', default: -(2n ** 63n) }]
+    expect(avroCodec({ ...record({}), fields }).schema.text).toContain(
+      String.raw`"doc":"\"1n\"","default":-9223372036854775808}`,
+    )
   })
 
   test('another scale or unit keeps the value, or fails the record', () => {

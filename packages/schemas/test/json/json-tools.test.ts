@@ -33,11 +33,14 @@ test('a slow pattern is stopped, and the encoder works afterwards', () => {
   expect(encode('"a"')).toHaveLength(3)
 })
 
-test('compiling a huge schema is stopped', () => {
-  const text = JSON.stringify({ anyOf: Array.from({ length: 30_000 }, (_, minimum) => ({ minimum })) })
-  const imports = ['a', 'b', 'c'].map((name) => ({ name, text }))
-  const source = { ...sourceOf({ allOf: imports.map(({ name }) => ({ $ref: name })) }), imports }
-  expect(() => jsonTools.jsonEncoder(source)).toThrow('too large to compile')
+test('an object with thousands of properties is validated', () => {
+  const properties = Object.fromEntries(
+    Array.from({ length: 3000 }, (_, index) => [`p${index}`, { type: 'string', maxLength: 3 }]),
+  )
+  const encode = jsonTools.jsonEncoder(sourceOf({ properties, additionalProperties: false }))
+  expect(encode('{"p2999":""}')).toHaveLength(12)
+  expect(() => encode('{"p2999":1}')).toThrow('p2999: must be string')
+  expect(() => encode('{"p3000":""}')).toThrow('p3000: is not allowed')
 })
 
 test('a schema is indented, unless that would multiply its size', () => {

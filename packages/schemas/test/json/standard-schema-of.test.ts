@@ -31,6 +31,33 @@ test.each<[string, object | string, unknown, unknown]>([
   ["ajv's extensions", { $async: true, type: 'string' }, '', 1],
   ["another language's escapes", { pattern: '^a\\-b$' }, 'a-b', 'ab'],
   ['a wrong default', { properties: { a: { type: 'string', default: null } } }, {}, { a: null }],
+  ['undefined properties', { additionalProperties: false, maxProperties: 0 }, { a: undefined }, { a: null }],
+  ['NaN', { type: 'number' }, 0.5, Number.NaN],
+  [
+    'unevaluated properties of a failed member',
+    {
+      anyOf: [true, { properties: { a: true }, maxProperties: 1 }],
+      properties: { b: true },
+      unevaluatedProperties: false,
+    },
+    { a: 1 },
+    { a: 1, b: 1 },
+  ],
+  [
+    'unevaluated properties of a neighbour',
+    {
+      allOf: [{ properties: { a: true } }, { unevaluatedProperties: { const: 1 } }],
+      unevaluatedProperties: false,
+    },
+    { b: 1 },
+    { a: 2 },
+  ],
+  [
+    'unevaluated items',
+    { prefixItems: [true], if: { contains: { const: 2 } }, unevaluatedItems: false },
+    [1, 2],
+    [1, 2, 3],
+  ],
   ['inherited names', { required: ['valueOf'] }, { valueOf: 1 }, {}],
   ['__proto__', '{"properties":{"__proto__":{"type":"string"}}}', {}, JSON.parse('{"__proto__":1}')],
   ['a very deep value', { items: { $ref: '#' } }, [[]], JSON.parse('['.repeat(1e5) + ']'.repeat(1e5))],
@@ -55,4 +82,29 @@ test('a wrong schema is refused at once', () => {
   expect(() => standardSchemaOf({ $ref: 'a' }, { a: { items: { $ref: 'b' } }, b: { $ref: 'a' } })).toThrow(
     'circle',
   )
+})
+
+test('a recursive union visits each level once, also if its tag is declared last', () => {
+  const oneOf = ['a', 'b'].map((kind) => ({
+    allOf: [{ properties: { child: { $ref: '#' } } }, { properties: { kind: { const: kind } } }],
+  }))
+  const visitsAt = (depth: number): number => {
+    let visits = 0
+    let value: object = {
+      get kind() {
+        visits += 1
+        return 'a'
+      },
+    }
+    for (let level = 0; level < depth; level += 1) value = { kind: 'b', child: value }
+    expect(read({ oneOf }, value)).toHaveProperty('value')
+    return visits
+  }
+  expect(visitsAt(12)).toBe(visitsAt(1))
+})
+
+test('a value with a key such as valueOf is compared with listed objects', () => {
+  const schema = { enum: [{ valueOf: 1 }, { constructor: {} }] }
+  for (const value of schema.enum) expect(read(schema, value)).toHaveProperty('value')
+  expect(read(schema, { valueOf: 2 })).toHaveProperty('issues')
 })

@@ -12,7 +12,7 @@ test.each([
   ['Order', { id: 2n ** 53n + 1n }, '00 08 8180808080808010'],
   ['Order', {}, '00'],
   ['Refund', { reason: 'a' }, '0202 0a0161'],
-  ['Order.Gift', { count: 3 }, '040002 0803'],
+  ['Order.Line', { sku: 'a' }, '040000 0a0161'],
 ])('a %s has its indexes between the prefix and its fields', (name, value, payload) => {
   expect(protobufCodec(messageOf(SHOP, `shop.${name}`)).encode(value, hex('ff'))).toEqual(
     hex(`ff ${payload}`),
@@ -41,6 +41,15 @@ test('the indexes of Python and Go, which count map entries, are read too', () =
   expect(read('Order.Gift', '040004 0803')).toMatchObject({ count: 3 })
   expect(() => read('Order.Gift', '040002 0a0161')).toThrow('holds a shop.Order.Line, not a shop.Order.Gift')
   expect(read('Order', '0200 0801')).toMatchObject({ id: 1n })
+})
+
+test('a message is read but not written if other clients would take it for its neighbour', () => {
+  expect(read('Order.Gift', '040002 0803')).toMatchObject({ count: 3 })
+  expect(() => protobufCodec(messageOf(SHOP, 'shop.Order.Gift')).encode({}, hex(''))).toThrow(
+    'for a shop.Order.Line',
+  )
+  const moved = proto3('message A { message B {} message C {} map<bool, bool> m = 1; }')
+  expect(protobufCodec(messageOf(moved, 'A.C')).encode({}, hex(''))).toEqual(hex('040002'))
 })
 
 test('a record without indexes is read if its fields tell the message', () => {
@@ -98,6 +107,7 @@ test.each([
   ['Order.prices', { prices: new Map() }],
   ['Money.cents', { prices: { a: { cents: 0.5 } } }],
   ['Order.payment', { payment: { case: 'cash', value: 1 } }],
+  ['Order.payment', { payment: { state: 1 } }],
   ['Order.extra', { extra: { at: new Date(0) } }],
   ['Order.extra is nested deeper', { extra: circle }],
   ['Order.parent is nested deeper', circle],

@@ -35,6 +35,10 @@ test('a message is named with or without its package', () => {
   expect(() => tools.jsonEncoder(SHOP, 'Money')).toThrow('no message Money; it has shop.Order, shop.Refund')
 })
 
+test('a message with ambiguous indexes is not written', () => {
+  expect(() => tools.jsonEncoder(SHOP, 'Order.Gift')).toThrow('for a shop.Order.Line')
+})
+
 test('wrong JSON names the field', () => {
   expect(() => encode('{"note":1}')).toThrow('shop.Order.note')
   expect(() => encode('{"note":12345678901234567890}')).toThrow('shop.Order.note')

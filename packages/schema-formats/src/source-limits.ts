@@ -1,0 +1,23 @@
+/** The limits on size that all formats share. Each function throws an `InvalidSchemaError`. */
+import { SCHEMA_LIMITS, type SchemaSource } from '@millrace/registry'
+import { InvalidSchemaError } from './schema-format.ts'
+
+const { importsMax, sourceLengthMax, textBytesMax } = SCHEMA_LIMITS
+
+export function checkSourceSize({ text, imports }: SchemaSource): void {
+  checkBytes(Buffer.byteLength(text), 'the schema')
+  if (imports.length > importsMax)
+    throw new InvalidSchemaError(`the schema has more than ${importsMax} references`)
+  if (imports.reduce((sum, each) => sum + each.text.length, text.length) > sourceLengthMax)
+    throw new InvalidSchemaError(`the schema and its references have more than ${sourceLengthMax} characters`)
+  for (const each of imports) checkBytes(Buffer.byteLength(each.text), `the reference ${each.name}`)
+}
+
+/** Formatting can make a text longer, and the registry must be able to read its own text again. */
+export function checkFormattedSize(sizeBytes: number): void {
+  checkBytes(sizeBytes, 'the formatted schema')
+}
+
+function checkBytes(sizeBytes: number, what: string): void {
+  if (sizeBytes > textBytesMax) throw new InvalidSchemaError(`${what} is larger than ${textBytesMax} bytes`)
+}

@@ -1,0 +1,108 @@
+/** The checks for the keywords that hold no schema: types, listed values, bounds and patterns. */
+import { messageOf } from '@millrace/base'
+import { InvalidSchemaError } from '@millrace/schema-formats'
+import {
+  ALL_KINDS,
+  clipped,
+  isMultiple,
+  isObject,
+  keyOf,
+  kindOf,
+  type SchemaNode,
+  typeNamesOf,
+} from '@millrace/schema-formats/json'
+
+export interface Failure {
+  readonly message: string
+  /** The length of the path. It is half a step less for a listed value, which is often the tag of a union. */
+  readonly rank: number
+  /** The first step of the path, and the failure as seen from there. */
+  readonly inner?: { readonly step: string | number; readonly failure: Failure }
+}
+
+type Assertion = (value: unknown) => Failure | null
+
+const NUMBER_RULES = [
+  ['minimum', '>=', (value: number, limit: number) => value >= limit],
+  ['maximum', '<=', (value: number, limit: number) => value <= limit],
+  ['exclusiveMinimum', '>', (value: number, limit: number) => value > limit],
+  ['exclusiveMaximum', '<', (value: number, limit: number) => value < limit],
+  ['multipleOf', 'a multiple of', isMultiple],
+] as const
+
+/** A size is null for a value of another type. */
+const SIZES = [
+  ['Length', 'characters', (value: unknown) => (typeof value === 'string' ? charactersIn(value) : null)],
+  ['Items', 'items', (value: unknown) => (Array.isArray(value) ? value.length : null)],
+  [
+    'Properties',
+    'properties',
+    (value: unknown) =>
+      isObject(value) ? Object.values(value).filter((item) => item !== undefined).length : null,
+  ],
+] as const
+
+export function failureOf(message: string, rank = 0): Failure {
+  return { message: clipped(message), rank }
+}
+
+export function assertionsOf(node: SchemaNode): Assertion[] {
+  const { kinds, values, pattern } = node
+  const assertions: Assertion[] = []
+  const add = (message: string, holds: (value: unknown) => boolean, rank = 0): void => {
+    const failure = failureOf(message, rank)
+    assertions.push((value) => (holds(value) ? null : failure))
+  }
+  if (kinds !== ALL_KINDS) {
+    const failure = failureOf(kinds === 0 ? 'is not allowed' : `must be ${typeNamesOf(kinds).join(' or ')}`)
+    // NaN and Infinity would be written as null.
+    assertions.push((value) =>
+      kinds & kindOf(value) && (typeof value !== 'number' || Number.isFinite(value)) ? null : failure,
+    )
+  }
+  if (values) {
+    const plain = new Set(values.values())
+    add(
+      `must be one of [${[...values.keys()].join()}]`,
+      (value) => (typeof value === 'object' ? values.has(keyOf(value)) : plain.has(value)),
+      -0.5,
+    )
+  }
+  for (const [keyword, relation, holds] of NUMBER_RULES) {
+    const limit = node[keyword]
+    if (limit !== undefined)
+      add(`must be ${relation} ${limit}`, (value) => typeof value !== 'number' || holds(value, limit))
+  }
+  for (const [unit, noun, sizeOf] of SIZES) {
+    const [min, max] = [node[`min${unit}`], node[`max${unit}`]]
+    if (min !== undefined) add(`must have at least ${min} ${noun}`, (value) => (sizeOf(value) ?? min) >= min)
+    if (max !== undefined) add(`must have at most ${max} ${noun}`, (value) => (sizeOf(value) ?? max) <= max)
+  }
+  if (pattern !== undefined) {
+    const regExp = regExpOf(pattern)
+    add(`must match pattern "${pattern}"`, (value) => typeof value !== 'string' || regExp.test(value))
+  }
+  if (node.uniqueItems)
+    add(
+      'must not have duplicate items',
+      (value) => !Array.isArray(value) || new Set(value.map(keyOf)).size === value.length,
+    )
+  return assertions
+}
+
+/** @throws InvalidSchemaError */
+export function regExpOf(pattern: string, flags = 'u'): RegExp {
+  try {
+    return new RegExp(pattern, flags)
+  } catch (error) {
+    // Other languages allow escapes, such as `\-`, that JavaScript allows only without the flag.
+    if (flags !== '') return regExpOf(pattern, '')
+    throw new InvalidSchemaError(`a pattern is not valid in JavaScript: ${clipped(messageOf(error))}`)
+  }
+}
+
+function charactersIn(text: string): number {
+  let count = 0
+  for (let at = 0; at < text.length; at += text.codePointAt(at)! > 0xffff ? 2 : 1) count += 1
+  return count
+}

@@ -1,0 +1,18 @@
+/** Puts a schema's text into generated TypeScript so that it stays text. */
+
+export function literal(text: string): string {
+  return `'${visible(text.replace(/['\\]/g, '\\$&'))}'`
+}
+
+/** The text can neither end its comment nor give the compiler a directive. */
+export function comment(text: string | undefined, margin: string): string {
+  if (!text) return ''
+  return `${margin}/** ${visible(text.replace(/\s+/g, ' ')).replace(/(?<=\*)\/|@/g, '\\$&')} */\n`
+}
+
+function visible(text: string): string {
+  return text.replace(
+    /[\p{C}\p{Zl}\p{Zp}]/gu,
+    (character) => `\\u{${character.codePointAt(0)!.toString(16)}}`,
+  )
+}
