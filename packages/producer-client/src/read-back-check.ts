@@ -44,7 +44,7 @@ export class ReadBackCheck {
       } catch (error) {
         const message =
           `consumers of topic ${topic.name} can't read what is sent: as stored, the ${field} fails its own schema ` +
-          `(${messageOf(error)}). The schema must accept what JSON makes of it, as z.coerce.date() does and z.date() does not`
+          `(${messageOf(error)}). The schema must accept what JSON makes of it: a Date becomes a string, and undefined in an array becomes null`
         return this.#warnings.warn(`schema:${topic.name}`, message, { topic: topic.name, field, error })
       }
     }

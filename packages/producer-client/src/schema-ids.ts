@@ -101,7 +101,9 @@ export class SchemaLookups {
       // Other handlers may wait behind this send, in a flush or for their turn at a transaction.
       schemaWaits().count++
     }
+    schemaWaits().running++
     const end = (): void => {
+      schemaWaits().running--
       if (this.#running.get(name) !== running) return
       this.#running.delete(name)
       this.#onEnd()

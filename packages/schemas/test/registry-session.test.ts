@@ -293,3 +293,16 @@ it('a new id is asked for again, because a node of another registry may lag', ()
     await expect(sim.records(output)).rejects.toThrow('has no schema 2')
     expect(fake.requests).toHaveLength(20)
   }))
+
+it('a handler that ignores its signal piles up no sends during an outage', () =>
+  withRig(async (rig) => {
+    const { sim, producer, consumer } = rig
+    await producer.send('in', { value: '' })
+    const run = consumer.run('in', () => producer.send(output, { value: { n: 0 } }), {
+      ...STRICT,
+      timeoutMs: 2000,
+    })
+    await awayForTwoMinutes(rig)
+    await sim.waitFor(() => run.status().handled === 1)
+    expect(await sim.records(output)).toHaveLength(1)
+  }))

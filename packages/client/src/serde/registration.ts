@@ -79,10 +79,17 @@ function refuse(): never {
 
 const WAITS: unique symbol = Symbol.for('millrace.schemaWaits')
 
+interface SchemaWaitCounts {
+  /** Rises whenever a send has to wait for a schema's id. */
+  count: number
+  /** The look-ups for which sends wait now. */
+  running: number
+}
+
 /**
- * Rises whenever a send of this process has to wait for a schema's id. A run reads it to tell whether a handler's timeout
- * may be the registry's fault. It is a global, because the handler's producer may have another copy of this module.
+ * A run reads these counts of the process to tell whether a handler's timeout may be the registry's fault. They are a global,
+ * because the handler's producer may have another copy of this module.
  */
-export function schemaWaits(): { count: number } {
-  return ((globalThis as { [WAITS]?: { count: number } })[WAITS] ??= { count: 0 })
+export function schemaWaits(): SchemaWaitCounts {
+  return ((globalThis as { [WAITS]?: SchemaWaitCounts })[WAITS] ??= { count: 0, running: 0 })
 }

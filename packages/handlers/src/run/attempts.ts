@@ -47,6 +47,8 @@ export interface AttemptsOptions {
 
 /** How long a handler has to end after `timeoutMs`, before it is left behind. */
 const GRACE_MS = 1000
+/** The grace while sends wait for a schema's id. It outlasts the default `maxBlockMs`. */
+const REGISTRY_GRACE_MS = 65_000
 /** Each attempt that is left behind may hold memory and a connection. A higher `concurrency` raises this limit. */
 const LEFT_BEHIND_MAX = 1000
 
@@ -157,10 +159,14 @@ export class Attempts {
   }
 
   /** JavaScript can't stop a handler. One that ignores its signal counts as failed, and gives up its place and its key. */
-  #awaitEnd(running: Running, timeoutMs: number): void {
+  #awaitEnd(running: Running, timeoutMs: number, graceMs = GRACE_MS): void {
     const { timers, warnings, concurrency } = this.#options
+    const mayAwaitId = this.#schemaWaits.running > 0 && this.#schemaWaits.count !== running.schemaWaitCount
     running.timer = timers.after(GRACE_MS, () => {
       running.timer = null
+      // Each further attempt would add its sends to the line, and all would be delivered after the outage.
+      if (mayAwaitId && graceMs < REGISTRY_GRACE_MS)
+        return this.#awaitEnd(running, timeoutMs, graceMs + GRACE_MS)
       const { message } = running.task.jobs[0]!
       const { topic, partition, offset } = message
       const what = `the handler of the message at offset ${offset} of ${partitionName(message)} ignores its signal after timeoutMs (${timeoutMs})`
