@@ -71,7 +71,9 @@ export class SubjectId {
       throw error
     })
     if (latest !== null) requireNoWriterRules(latest.id, latest.ruleSet)
-    const stored = await api.withReferences(schema, { ...options, register: autoRegister })
+    const stored = await api
+      .withReferences(schema, { ...options, register: autoRegister })
+      .catch(explainImport)
     const { id, ruleSet } = await (autoRegister
       ? api.receiptFor(subject, stored, options)
       : api.lookUp(subject, stored, options))
@@ -85,4 +87,11 @@ export class SubjectId {
     const text = `the subject ${subject} does not have this schema, and autoRegister is off. Register it with: millrace schema register FILE, where FILE is the module that exports the topic`
     return new RegistryError(text, error.status, error.errorCode, error)
   }
+}
+
+/** Each import has a subject of its own, which the permissions for the topic don't cover. */
+function explainImport(error: unknown): never {
+  if (!(error instanceof RegistryError) || error.status !== 403) throw error
+  const text = `${error.message}. That subject is an import of the schema: an administrator can register both first, with millrace schema register FILE`
+  throw new RegistryError(text, error.status, error.errorCode, error)
 }

@@ -158,3 +158,14 @@ it('refuses options and uses that cannot work', () => {
   expect(() => count.encode({ n: 1 })).toThrow('topic()')
   expect([null, 1, topic, topic('in')].flatMap(localSchemasOf)).toEqual([])
 })
+
+it('a send that may not register an import names the remedy', () =>
+  withRig(async ({ fake, producer }) => {
+    vi.spyOn(fake, 'answer').mockImplementation(({ method }) =>
+      Promise.resolve(refusal(method === 'GET' ? 40_401 : 40_301)),
+    )
+    const value = registry.avro({ type: 'array', items: 'shop.Count' }, { references: [COUNT] })
+    await expect(producer.send(topic('in', { value }), { value: [] })).rejects.toThrow(
+      'millrace schema register',
+    )
+  }))
