@@ -23,6 +23,8 @@ export interface Rights {
 export interface DecisionContext {
   readonly image: RegistryImage
   readonly rights: Rights
+  /** A longer list of schemas is refused. */
+  readonly listLengthMax: number
 }
 
 export interface Decision {
@@ -35,7 +37,7 @@ export interface Decision {
 /** Work that needs a parser. It runs in a job, because it may take a second. */
 export type FormatTask = { readonly type: SchemaType } & (
   | { readonly task: 'canonical'; readonly source: SchemaSource; readonly normalize: boolean }
-  | { readonly task: 'serialized'; readonly source: SchemaSource }
+  | { readonly task: 'serialized' | 'inlined'; readonly source: SchemaSource }
   | {
       readonly task: 'compare'
       readonly older: SchemaSource

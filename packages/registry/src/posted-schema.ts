@@ -25,6 +25,7 @@ const EXTRAS_LENGTH_MAX = 65_536
 const reprinted = {
   plain: new WeakMap<StoredSchema, string | null>(),
   normalized: new WeakMap<StoredSchema, string | null>(),
+  inlined: new WeakMap<StoredSchema, string | null>(),
 }
 
 export function* postedSchema(request: Request, context: DecisionContext): Deciding<PostedSchema> {
@@ -38,7 +39,7 @@ export function* postedSchema(request: Request, context: DecisionContext): Decid
   if (normalize) references.sort(byName)
   const given = contentOf(request.body, references)
   if (!normalize && sameSchema(image, given) !== undefined) return { content: given, normalize }
-  const result = yield* printed(image, given, 'posted', normalize)
+  const result = yield* printed(image, given, 'posted', formOf(normalize))
   if ('invalid' in result) throw invalidSchema(result.invalid)
   return { content: { ...given, schema: withinLimit(result.texts[0]!) }, normalize }
 }
@@ -67,14 +68,18 @@ export function* versionWith(
   const wanted = rest(content)
   const exact = versions.findLast(({ schema }) => schema.schema === content.schema && rest(schema) === wanted)
   if (exact !== undefined) return exact
-  const known = normalize ? reprinted.normalized : reprinted.plain
+  // Java's generated classes carry a schema with all its references written out.
+  const mayBeInlined = content.schemaType === 'AVRO' && content.references.length === 0 && !normalize
   const guidOf = (schema: string): string =>
     image.guidOf({ ...content, references: [], metadata: undefined, ruleSet: undefined, schema })
   const guid = guidOf(content.schema)
   for (const version of versions.toReversed()) {
     const { schema } = version
-    if ((known.has(schema) && known.get(schema) !== guid) || rest(schema) !== wanted) continue
-    const result = yield* printed(image, schema, schema.guid, normalize)
+    const form = mayBeInlined && schema.references.length > 0 ? 'inlined' : formOf(normalize)
+    const known = reprinted[form]
+    if (known.has(schema) && known.get(schema) !== guid) continue
+    if (rest(form === 'inlined' ? { ...schema, references: [] } : schema) !== wanted) continue
+    const result = yield* printed(image, schema, schema.guid, form)
     const text = 'texts' in result ? result.texts[0]! : null
     known.set(schema, text && guidOf(text))
     if (text === content.schema) return version
@@ -82,17 +87,41 @@ export function* versionWith(
   return undefined
 }
 
+/** The newest of these versions that is stored as the schema's normalized text. */
+export function* normalizedVersion(
+  image: RegistryImage,
+  { content }: PostedSchema,
+  versions: readonly StoredVersion[],
+): Deciding<StoredVersion | undefined> {
+  const result = yield* printed(image, content, 'posted', 'normalized')
+  if ('invalid' in result) return undefined
+  const normalized = { content: { ...content, schema: result.texts[0]! }, normalize: true }
+  return yield* versionWith(
+    image,
+    normalized,
+    versions.filter(({ schema }) => schema.schema === result.texts[0]),
+  )
+}
+
 function* printed(
   image: RegistryImage,
   content: SchemaContent,
   name: string,
-  normalize: boolean,
+  form: keyof typeof reprinted,
 ): Deciding<FormatResult> {
   const { source, key } = sourceOf(image, content)
+  const type = content.schemaType
   return yield {
-    key: `canonical ${name} ${normalize} ${key}`,
-    task: { task: 'canonical', type: content.schemaType, source, normalize },
+    key: `${form} ${name} ${key}`,
+    task:
+      form === 'inlined'
+        ? { task: form, type, source }
+        : { task: 'canonical', type, source, normalize: form === 'normalized' },
   }
+}
+
+function formOf(normalize: boolean): keyof typeof reprinted {
+  return normalize ? 'normalized' : 'plain'
 }
 
 function contentOf(body: JsonObject, references: readonly SchemaReference[]): SchemaContent {

@@ -2,13 +2,11 @@
 import { allows, mayReadOneOf, requireReadable, requireRight } from './access.ts'
 import { answer, type Deciding, type Decision, type DecisionContext } from './decision.ts'
 import { isObject } from './json-value.ts'
-import { postedSchema, versionWith } from './posted-schema.ts'
+import { normalizedVersion, postedSchema, versionWith } from './posted-schema.ts'
 import { RegistryError } from './registry-error.ts'
 import type { RegistryImage, StoredSchema, StoredVersion } from './registry-image.ts'
 import { plainSubject, type Request } from './request.ts'
 import { invalidSchema, sourceOf } from './schema-source.ts'
-
-const LISTING_LENGTH_MAX = 16_000_000
 
 export function handleSubjects(request: Request, context: DecisionContext): Decision {
   const subjects = subjectsOf(request, context).filter((subject) =>
@@ -50,7 +48,10 @@ export function* handleLookUp(request: Request, context: DecisionContext): Decid
   const withDeleted = request.flag('deleted')
   if (image.version(subject, -1, withDeleted) === undefined) requireRight(context, 'Describe', subject)
   const versions = versionsOf(image, subject, withDeleted)
-  const found = yield* versionWith(image, yield* postedSchema(request, context), versions)
+  const posted = yield* postedSchema(request, context)
+  // The schema may have been registered with `normalize`.
+  const found =
+    (yield* versionWith(image, posted, versions)) ?? (yield* normalizedVersion(image, posted, versions))
   requireReadable(context, subject, found)
   if (found === undefined) throw new RegistryError('SCHEMA_NOT_FOUND', 'Schema not found')
   return answer(shownVersion(found, yield* textOf(found.schema, request, context)))
@@ -76,7 +77,7 @@ export function handleSchemas(request: Request, context: DecisionContext): Decis
   const texts = request.page(versions).map((version, index) => {
     const text = JSON.stringify(shownVersion(version))
     length += text.length
-    if (length <= LISTING_LENGTH_MAX) return text
+    if (index === 0 || length <= context.listLengthMax) return text
     throw new RegistryError(
       'TOO_LARGE',
       `The list is too large. Ask for pages, with offset and a limit below ${index + 1}.`,

@@ -24,6 +24,21 @@ describe('registering', () => {
     expect(r.register('a', 'x y')).toBe(1)
   })
 
+  test('a look-up finds a version that was normalized, or that has references where the caller has their text', () => {
+    r.call('POST /subjects/a/versions?normalize=true', { schema: 'y x' })
+    r.register('b', 'z', using('a'))
+    expect([
+      r.call('POST /subjects/a', { schema: 'y x' }).id,
+      r.call('POST /subjects/b', { schema: 'x y|z' }).id,
+    ]).toEqual([1, 2])
+    expect(r.code('POST /subjects/b', { schema: 'z' })).toBe(40403)
+  })
+
+  test('a long list needs pages, and a page of one always fits', () => {
+    for (const name of ['a', 'b']) r.register(name, name.repeat(20_000))
+    expect([r.code('GET /schemas'), r.code('GET /schemas?limit=1')]).toEqual([42209, 200])
+  })
+
   test('a new version needs the same few tasks in a long subject', () => {
     r.call('PUT /config', { compatibility: 'none' })
     for (let i = 0; i < 100; i++) r.register('a', `v${i}`)

@@ -12,7 +12,7 @@ import type { EncodedRecord, FormatResult, FormatTask, Rights } from '../src/ind
 const wordsOf = (text: string) => text.trim().split(/\s+/)
 
 function format(task: FormatTask): FormatResult {
-  if (task.task === 'serialized')
+  if (task.task === 'serialized' || task.task === 'inlined')
     return { texts: [[...task.source.imports, task.source].map(({ text }) => text).join('|')] }
   if (task.task === 'canonical') {
     const words = wordsOf(task.source.text)
@@ -55,7 +55,11 @@ export class TestRegistry {
     }
     try {
       const text = typeof body === 'string' ? body : (JSON.stringify(body) ?? '')
-      const deciding = routeCall({ method, path, body: text }).decide({ image: this.image, rights })
+      const deciding = routeCall({ method, path, body: text }).decide({
+        image: this.image,
+        rights,
+        listLengthMax: 10_000,
+      })
       let step = deciding.next()
       for (; step.done !== true; this.tasks++) step = deciding.next(format(step.value.task))
       this.append(step.value.records.map(encodeRecord))

@@ -25,7 +25,7 @@ export const formatTask: Job<FormatTask, FormatResult> = {
 
 function textsOf(format: SchemaFormat, task: FormatTask): string[] {
   if (task.task === 'canonical') return [format.canonical(task.source, task.normalize)]
-  if (task.task === 'serialized') return [format.serialized?.(task.source) ?? task.source.text]
+  if (task.task !== 'compare') return [format[task.task]?.(task.source) ?? task.source.text]
   const found = format.compare(task)
   const shown = found.slice(0, SENTENCES_MAX).map((each) => sentenceOf(each).slice(0, SENTENCE_LENGTH_MAX))
   return found.length > shown.length ? [...shown, 'There are more problems than these.'] : shown

@@ -15,6 +15,8 @@ export interface SchemaFormat {
   importsOf(text: string): string[]
   /** The answer to `format=serialized`, if the language has such a form. */
   serialized?(source: SchemaSource): string
+  /** The canonical text with all references written out, if the language has such a form. */
+  inlined?(source: SchemaSource): string
 }
 
 export interface SchemaChange {

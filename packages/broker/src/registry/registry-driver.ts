@@ -67,6 +67,7 @@ const PATIENCE_MS = 1000
 const FOREIGN =
   'Another registry uses the topic _schemas. Use its URL, or stop it for good and set schema.registry.takeover=true on all brokers.'
 const CALLS_MAX = 1000
+const LIST_LENGTH_MAX = 16_000_000
 /** Only a list is longer than this. */
 const HUGE_ANSWER_LENGTH = 4 * 2 ** 20
 /** Among calls that are under way together. A client that sends many and reads slowly would make us keep all answers. */
@@ -228,7 +229,8 @@ export class RegistryDriver {
       const isForeign = image.isForeign && !this.#options.config.takesOverRegistry
       // Tools ask over the wire by themselves, and must not change their ways because of another registry's topic.
       if (isForeign && call.isOverHttp !== true) throw new RegistryError('NONE_OFFERED', FOREIGN)
-      const deciding = routed.decide({ image, rights: this.#rightsOf(call.requester) })
+      const listLengthMax = Math.min(LIST_LENGTH_MAX, this.#heapBytes * HEAP_SHARES.calls)
+      const deciding = routed.decide({ image, rights: this.#rightsOf(call.requester), listLengthMax })
       for (let step = this.#pace.step(deciding); ;) {
         if (step.done === true && isForeign && step.value.records.length > 0)
           throw new RegistryError('NOT_PERMITTED', FOREIGN)

@@ -35,5 +35,7 @@ export const avroFormat: SchemaFormat = {
     return incompatibilitiesOf(resolveAvro(parseAvro(reader).root, parseAvro(writer).root), direction)
   },
 
+  inlined: (source) => printAvro(parseAvro(source).root, () => false, false),
+
   importsOf: (text) => avroNames(text).needed,
 }

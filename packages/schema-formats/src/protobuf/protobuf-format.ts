@@ -11,7 +11,7 @@ import { compareFiles } from './protobuf-compatibility.ts'
 export { loadProto }
 export { checkWire, fitting, haveSameWireTypes } from './wire-check.ts'
 
-export const protobufFormat: Required<SchemaFormat> = {
+export const protobufFormat: Omit<Required<SchemaFormat>, 'inlined'> = {
   canonical(source, normalize) {
     const loaded = loadProto(source, 'own file')
     checkRules(loaded)

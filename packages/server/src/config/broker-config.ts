@@ -8,6 +8,7 @@ import { configTable } from './server-config.ts'
 import {
   defaultShardHeapBytes,
   fittedBufferBytes,
+  lastingHeapBytes,
   mainHeapBytes,
   SHARD_HEAP_BYTES_MIN,
   shardCount,
@@ -35,7 +36,7 @@ export function brokerConfig(
     clientListeners,
     shards: shardCount(values.shards),
     shardHeapBytes: shardHeapBytes(loaded),
-    mainHeapBytes: mainHeapBytes(),
+    mainHeapBytes: lastingHeapBytes(),
     measuresRequests: values['http.listeners'].length > 0,
     staticEntries: loaded.explicit,
     brokerKeys: configTable,
