@@ -457,7 +457,8 @@ declare class DiskError extends Error {
 }
 /**
  * CPU-heavy, stateless, abortable work (≥ 0.5 ms) off the event loop. `codec`: validate and recompress batches.
- * `maintenance`: recovery scans, index rebuilds. Production runs them in thread pools, the simulator inline.
+ * `maintenance`: recovery scans, index rebuilds. `schemas`: the registry's checks. Production runs them in thread pools,
+ * the simulator inline.
  */
 interface JobRunner {
   run<Input, Output>(job: Job<Input, Output>, input: Input): Promise<Output>;
@@ -466,7 +467,7 @@ interface JobRunner {
  * A pure function and the URL of its module, so that any thread can load it. Input and output are structured-cloned.
  */
 interface Job<Input, Output> {
-  readonly pool: 'codec' | 'maintenance';
+  readonly pool: 'codec' | 'maintenance' | 'schemas';
   /** `file:` URL of a module that has the function as its default export. */
   readonly module: string;
   readonly run: (input: Input) => Output | Promise<Output>;
@@ -3272,6 +3273,19 @@ declare const apis: {
   }>, {
     readonly controller: "quorum";
   }>;
+  readonly SchemaRegistry: Api<"SchemaRegistry", BodiesOf<{
+    method: Field$1<string, string, false>;
+    path: Field$1<string, string, false>;
+    body: Field$1<Buffer<ArrayBufferLike>, Uint8Array<ArrayBufferLike>, false>;
+    isForwarded: Field$1<boolean, boolean, true>;
+  }, {
+    throttleTimeMs: Field$1<number, number, true>;
+    errorCode: Field$1<number, number, true>;
+    status: Field$1<number, number, false>;
+    body: Field$1<Buffer<ArrayBufferLike>, Uint8Array<ArrayBufferLike>, false>;
+  }>, {
+    readonly broker: "any-shard";
+  }>;
 };
 type Apis = typeof apis;
 type ApiName = keyof Apis;
@@ -4033,12 +4047,19 @@ interface ClientOptions {
   /** How connections are opened; default: over `env.net`. For tests and tunnels. */
   readonly dial?: Dial | undefined;
 }
+/** `ClientOptions` with the defaults filled in. Secrets are left out, because applications may print a client. */
+type ResolvedClientOptions = { readonly [Key in Exclude<keyof ClientOptions, 'bootstrap' | 'env' | 'dial' | 'tls' | 'ssl' | 'sasl' | 'log' | 'findBrokers' | 'retryPause' | 'onEvent'>]-?: NonNullable<ClientOptions[Key]>; };
 /** What every asynchronous call of the clients accepts. */
 interface CallOptions {
   /** Time limit for the whole call with its retries; default `apiTimeoutMs` of the client. */
   readonly timeoutMs?: number | undefined;
   /** Aborting rejects the call with the signal's reason. What has been sent may still take effect. */
   readonly signal?: AbortSignal | undefined;
+}
+/** `CallOptions` with the duration turned into a point on the monotonic clock. */
+interface CallScope {
+  readonly deadlineMs: number;
+  readonly signal: AbortSignal | undefined;
 }
 /** The resources of a request, each with the operation in the words of `millrace acl`. */
 interface Needs {
@@ -4051,6 +4072,14 @@ interface Needs {
   readonly cluster?: string;
 }
 type Need = readonly [operation: string, name: string];
+declare class ClientEvents {
+  #private;
+  /** @param listener gets every event of this client */
+  constructor(client: ClientIdentity, listener?: (event: ClientEvent) => void);
+  /** Callers check this before frequent events, to avoid building fields that no listener needs. */
+  hasSubscribers(name: ClientEventName): boolean;
+  publish<Name extends ClientEventName>(name: Name, fields: ClientEventFields[Name]): void;
+}
 /**
  * Subscribes to one event of all clients in this thread, or with `'*'` to every event. The listener runs in the middle of the
  * client's work: it should count or log, and not call the client.
@@ -4060,6 +4089,23 @@ type Need = readonly [operation: string, name: string];
  * @example `onClientEvent('retry', ({ operation, error }) => console.warn(operation, error.message))`
  */
 export declare function onClientEvent<Name extends ClientEventName = ClientEventName>(name: Name | '*', listener: (event: ClientEvent<NoInfer<Name>>) => void): () => void;
+/** Reports a client's warnings, without repeating recent ones. */
+declare class Warnings {
+  #private;
+  /** @param logger null: warnings go to `process.emitWarning` */
+  constructor(logger: Logger$1 | null);
+  /**
+   * Does nothing if this cause has already been reported.
+   * @param cause tells warnings apart, such as `schema:orders`; never shown
+   * @param message must make sense without `fields`, which only a logger gets
+   */
+  warn(cause: string, message: string, fields?: object): void;
+  /**
+   * Marks the problem as solved, so that a logger gets the warning again if the problem returns. `process.emitWarning`
+   * never repeats a warning.
+   */
+  clear(cause: string): void;
+}
 type MetadataResponse = ResponseOf<'Metadata'>;
 /** A topic in the `MetadataCache`. */
 interface TopicMetadata {
@@ -4124,6 +4170,93 @@ declare class MetadataCache {
   applyLeaderHint({ topic, partition, leader, leaderEpoch }: LeaderHint): boolean;
   /** Adds the brokers that an answer lists with its leader hints. The last metadata may not have them yet. */
   addBrokers(brokers: readonly BrokerMetadata[]): void;
+}
+/** The options of a client's connections to a cluster. */
+interface ClusterOptions$1 extends ClientOptions {
+  /** Whether asking for an unknown topic may create it, where the broker allows that too. */
+  readonly allowAutoTopicCreation: boolean;
+  /** How events name this client. Default `admin`. */
+  readonly kind?: ClientIdentity['kind'];
+}
+/** Options of one request through a `Cluster`. */
+interface ClusterRequestOptions {
+  /** Each lane has its own connections, so its requests never wait for another lane's. Default: the shared lane. */
+  readonly lane?: string | undefined;
+  /** Default: `requestTimeoutMs` of the client. */
+  readonly timeoutMs?: number | undefined;
+  readonly signal?: AbortSignal | undefined;
+  /** See `RequestOptions.onPooled`. */
+  readonly onPooled?: RequestOptions['onPooled'];
+}
+/** A client's connections and metadata. Producer, consumer and admin client send their requests through it. */
+declare class Cluster {
+  #private;
+  readonly env: ClientEnv;
+  readonly options: ResolvedClientOptions;
+  readonly kind: NonNullable<ClusterOptions$1['kind']>;
+  readonly metadata: MetadataCache;
+  readonly events: ClientEvents;
+  readonly warnings: Warnings;
+  readonly retryPause: ClientOptions['retryPause'];
+  /** Nothing is connected before the first request. */
+  constructor(options: ClusterOptions$1);
+  get isClosed(): boolean;
+  /** Null before the first connection. */
+  get wire(): Wire | null;
+  /** The deadline and signal of one call. The default limit is `apiTimeoutMs`. */
+  scope(options?: CallOptions): CallScope;
+  /** Reaches any broker and learns about the others. */
+  connect(scope: CallScope): Promise<void>;
+  /** Adds `topics` to the topics of interest, and fetches metadata for all of them. Does not retry. */
+  refresh(topics?: readonly string[]): Promise<void>;
+  /**
+   * Refreshes in the background. A failure is only logged, because a caller that needs the answer asks again.
+   * @param topics as for `refresh`
+   * @returns resolves when the refresh has ended, even if it failed
+   */
+  refreshSoon(topics?: readonly string[]): Promise<void>;
+  /** Refreshes the metadata in the background if it is too old. */
+  refreshIfStale(): void;
+  /**
+   * @returns the topic, from the cache when it is there
+   * @throws BrokerError UNKNOWN_TOPIC_OR_PARTITION when it has not appeared within `unknownTopicTimeoutMs`
+   */
+  topic(name: string, scope: CallScope): Promise<TopicMetadata>;
+  /** The address for a partition's requests; undefined while no leader is known. */
+  route(topic: string, partition: number): Endpoint | undefined;
+  /** Sends a request to one address, without retries. */
+  request<Name extends ApiName>(endpoint: Endpoint, api: Name, body: RequestInputOf<Name>, options?: ClusterRequestOptions): Promise<ResponseOf<Name>>;
+  /** An open connection to one address. */
+  link(endpoint: Endpoint, { lane, signal }?: ClusterRequestOptions): Promise<Link>;
+  /** Sends a request to any reachable broker, without retries. Prefers brokers with an open connection. */
+  requestAny<Name extends ApiName>(api: Name, body: RequestInputOf<Name>, { signal, timeoutMs }?: Omit<ClusterRequestOptions, 'lane'>): Promise<ResponseOf<Name>>;
+  /** Marks the last answer as unhelpful. Its broker may be cut off, so other brokers are asked first from now on. */
+  doubtLastAnswer(): void;
+  /**
+   * Sends a request to the active controller, without retries. If the controller is unknown, sends it to any broker,
+   * which forwards it.
+   */
+  requestController<Name extends ApiName>(api: Name, body: RequestInputOf<Name>, signal: AbortSignal): Promise<ResponseOf<Name>>;
+  /**
+   * Runs `attempt` until it succeeds, fails for good, times out or is aborted. Errors that point to stale metadata
+   * trigger a refresh. The signal passed to `attempt` aborts when the call ends early.
+   */
+  retrying<T>(what: string, scope: CallScope, attempt: (signal: AbortSignal) => Promise<T>): Promise<T>;
+  /** Closes the connections that were opened for `lane`. */
+  closeLane(lane: string): void;
+  /** Closes each connection once its requests are answered. A later call connects again. */
+  disconnect(): void;
+  /** Closes all connections; requests in flight reject. */
+  close(): void;
+  /**
+   * The permissions that a request needs, for its `BrokerError`.
+   * @param names the resources of the operation; without them, it is an operation on the cluster
+   */
+  needs(operation: string, names?: {
+    topic?: string | undefined;
+    group?: string | undefined;
+    transactionalId?: string;
+  }): Needs;
 }
 /**
  * `read_committed` ignores the records of open and aborted transactions. The log then ends at its last stable offset,
@@ -4862,6 +4995,8 @@ declare const CLIENT_ERROR_CODES: {
   PRODUCER_FENCED: [string, string];
   READ_ONLY: [string, string];
   REDRIVE_PROGRESS_LOST: [string, string];
+  REGISTRY_REFUSED: [string, string];
+  REGISTRY_UNAVAILABLE: [string, string];
   SASL: [string, string];
   SEND_MANY: [string, string];
   SUPERSEDED: [string, string];
@@ -5120,6 +5255,12 @@ interface TopicSerdes<Key, Value, KeyInput, ValueInput> {
 export declare function topic<Key = Buffer | null, Value = Buffer | null, KeyInput = RawInput, ValueInput = RawInput, Name extends string = string>(name: Name, serdes?: TopicSerdes<Key, Value, KeyInput, ValueInput>): Topic<Key, Value, KeyInput, ValueInput, Name>;
 /** The raw topic for a name. Returns the same object for the same name, up to `RAW_TOPICS_MAX` names. */
 export declare function rawTopic(name: string): RawTopic;
+/** A look-up is retried until it has an answer, or until all that wait for it have aborted. */
+interface SchemaWait {
+  readonly signal: AbortSignal;
+  /** Called for each failure that will be retried. */
+  readonly onFailure: (error: Error) => void;
+}
 /** Kafka's names of the strategies. `RoundRobinAssigner` is kafkajs's name for `roundrobin`. */
 type AssignorName = 'cooperative-sticky' | 'range' | 'roundrobin' | 'RoundRobinAssigner';
 /** Commits from this offset on carry this epoch. */
@@ -5348,11 +5489,12 @@ interface AbortedTransaction {
  * - `corrupt`: CORRUPT_MESSAGE (damaged, so a retry may help)
  * - `invalid-record`: INVALID_RECORD
  * - `invalid-timestamp`: INVALID_TIMESTAMP
+ * - `no-schema`, `unknown-schema` (a record breaks a `SchemaRule`): INVALID_RECORD
  * - `too-large`: MESSAGE_TOO_LARGE
  * - `unsupported-compression`: UNSUPPORTED_COMPRESSION_TYPE
  * - `unsupported-format` (message sets v0 and v1): depends on the API; INVALID_RECORD for Produce
  */
-type BatchErrorKind = 'corrupt' | 'invalid-record' | 'invalid-timestamp' | 'too-large' | 'unsupported-compression' | 'unsupported-format';
+type BatchErrorKind = 'corrupt' | 'invalid-record' | 'invalid-timestamp' | 'no-schema' | 'unknown-schema' | 'too-large' | 'unsupported-compression' | 'unsupported-format';
 interface BatchError {
   readonly kind: BatchErrorKind;
   /** A readable explanation in one sentence. */
@@ -5430,6 +5572,10 @@ declare class RecordReader implements Iterable<RecordView> {
    * @throws CorruptRecordError at a malformed record; the earlier ones are valid
    */
   read(): RecordView | null;
+  /** A second cursor over the same bytes, for a pass that makes no object for each record. Call it before `read`. */
+  lookAhead(): RecordCursor;
+  /** The record at which a cursor from `lookAhead` stands. */
+  viewAt(cursor: RecordCursor): RecordView;
   /** @throws CorruptRecordError, as `read` */
   [Symbol.iterator](): Iterator<RecordView, undefined>;
 }
@@ -5510,6 +5656,19 @@ export declare class Message<Key, Value, Name extends string = string> {
    * expressed in JSON becomes `{ error, base64 }`.
    */
   toJSON(): object;
+}
+declare class WriterSchemas<Key, Value> {
+  #private;
+  private constructor();
+  /** Null for a source that uses no registry. */
+  static of<Key, Value>(cluster: Cluster, source: MessageSource<Key, Value>): WriterSchemas<Key, Value> | null;
+  get isReady(): boolean;
+  /** Stops at a malformed record, which the delivery reports when it gets there. @returns the source for these records */
+  noteBatch(records: RecordReader, offset: number, endOffset: number): MessageSource<Key, Value>;
+  /** @returns the source for this record */
+  noteRecord(record: MessageRecord): MessageSource<Key, Value>;
+  /** Rejects as `SchemaReader.lookUp` does. */
+  lookUp(wait: SchemaWait): Promise<void>;
 }
 /** The next record to read is not there: it was deleted by retention, or never written. */
 export declare class OffsetOutOfRangeError extends MillraceError {
@@ -5694,6 +5853,9 @@ declare class PartitionCursor {
   fail(): void;
   /** The error was reported. The next request for a message retries from the same position. */
   recover(): void;
+  /** Drops the fetched records, and fetches nothing until `endSchemaWait` or the next generation. */
+  beginSchemaWait(): void;
+  endSchemaWait(): void;
   onRequestEnd(request: object): void;
   onSuccess(): void;
   /** Cancels the backoff if the leader has changed since the failed fetch. */
@@ -5729,7 +5891,7 @@ interface GroupReaderStatus extends ReaderStatus {
 }
 /** What a reader waits for, and since when. */
 interface ReaderWait {
-  readonly for: 'broker' | 'leader' | 'topic' | 'coordinator' | 'rebalance' | 'handler' | 'callback' | 'commit' | 'transaction';
+  readonly for: 'broker' | 'leader' | 'topic' | 'coordinator' | 'rebalance' | 'handler' | 'callback' | 'commit' | 'transaction' | 'registry';
   readonly since: number;
   readonly message: string;
   readonly topic?: string | undefined;
@@ -5755,7 +5917,7 @@ interface StoredBatch {
 declare class OpenBatch<Key, Value> {
   #private;
   readonly cursor: PartitionCursor;
-  readonly source: MessageSource<Key, Value>;
+  source: MessageSource<Key, Value>;
   readonly sizeInBytes: number;
   readonly isControl: boolean;
   /** The first offset to deliver: the batch's base offset, or the reader's position at opening if that is higher. */
@@ -5788,6 +5950,8 @@ declare class OpenBatch<Key, Value> {
   get header(): RecordBatchView;
   /** Like `next`, for callers that make their own messages. */
   nextRecord(): RecordView | null;
+  /** Notes the schemas that its records name, and decodes with them from now on. Call it before the first `next`. */
+  useSchemas(schemas: WriterSchemas<Key, Value>): void;
   /** Decodes all messages before the first `next`, and stops early if `isNeeded` returns false. Never rejects. */
   validate(isNeeded: () => boolean): Promise<void>;
 }
@@ -6412,6 +6576,8 @@ interface EncodedRecord {
   readonly bytes: number;
   /** Resolves with the refusal of an asynchronous validator, if there is one. */
   readonly check: Promise<Error | null> | null;
+  /** Set if the record lacks a schema's id, and must not be sent before this has resolved. */
+  readonly complete: ((wait: SchemaWait) => Promise<void>) | undefined;
 }
 /**
  * Sends records in batches. Connects on first use. With `enableIdempotence`, each record is stored once, however often
@@ -6430,7 +6596,7 @@ export declare class Producer {
   /** @throws ConfigError for options that cannot work */
   constructor(options: ProducerOptions);
   /** @internal Encodes and copies a record now, so that it can be sent later by its topic's name. @throws as `send` rejects */
-  static encode(topic: string | ProducedTopic<RawInput, RawInput>, record: ProducerRecord<RawInput, RawInput>): EncodedRecord;
+  static encode(topic: string | ProducedTopic<RawInput, RawInput>, record: ProducerRecord<RawInput, RawInput>, cluster?: Cluster): EncodedRecord;
   /** @internal Flushes, and closes the connections so that the process can end. A later call connects again. */
   static disconnect(producer: Producer): Promise<void>;
   /** Bytes of records that are accepted and not acknowledged yet. */
@@ -7495,6 +7661,8 @@ interface RunningNode extends AsyncDisposable {
   readonly httpListener: string | null;
   /** The same with `http://` or `https://`. */
   readonly httpUrl: string | null;
+  /** The URL of its schema registry; null without `schema.registry.listeners`. */
+  readonly schemaRegistryUrl: string | null;
   /** Number of worker threads; 0 if everything runs on the main thread. */
   readonly shards: number;
   readonly quorum: MetadataQuorum;
@@ -7516,6 +7684,8 @@ interface ClusterOptions {
   readonly data?: string;
   /** Settings for every node, with the keys of docs/reference/config.md. */
   readonly settings?: Readonly<Record<string, string | number | boolean>>;
+  /** Each broker serves the schema registry over HTTP, on a free port that it keeps over restarts. Default false. */
+  readonly schemaRegistry?: boolean;
   /** Silent when left out. */
   readonly log?: Logger$1;
 }
@@ -7534,6 +7704,8 @@ interface ClusterNode {
 interface RunningCluster extends AsyncDisposable {
   /** Addresses of all brokers, comma-separated. */
   readonly bootstrap: string;
+  /** The schema registry's URL on broker 1. Reading it throws without the option `schemaRegistry`. */
+  readonly schemaRegistryUrl: string;
   /** Controllers first. */
   readonly nodes: readonly ClusterNode[];
   /** Stops a node as SIGTERM does; harmless when it does not run. */
@@ -7569,6 +7741,8 @@ interface ServerOptions {
   readonly configFile?: string;
   /** Environment variables named MILLRACE_…; none when left out. */
   readonly environment?: Readonly<Record<string, string | undefined>>;
+  /** Serves the schema registry over HTTP at `schemaRegistryUrl`: a free port, unless `schema.registry.listeners` is set. */
+  readonly schemaRegistry?: boolean;
   /** Silent when left out. */
   readonly log?: Logger$1;
 }
@@ -7588,5 +7762,10 @@ export declare function startServer(options: ServerOptions): Promise<RunningServ
  * const producer = new Producer({ bootstrap: server.bootstrap })
  * ```
  */
+export declare function startEmbeddedServer(options: ServerOptions & {
+  readonly schemaRegistry: true;
+}): Promise<RunningServer & {
+  readonly schemaRegistryUrl: string;
+}>;
 export declare function startEmbeddedServer(options?: ServerOptions): Promise<RunningServer>;
 export type { Acks, Acl, AclFilter, AclOperation, AclPatternType, AclPermission, AclResourceType, Assignment, AssignorName, Attempt, BatchAttempt, BatchHandler, BatchOf, BearerToken, BrakeStatus, BreakerOptions, BrokerDescription, BulkRecords, CallOptions, ClientEvent, ClientEventName, ClientIdentity, ClientOptions, ClientQuotas, ClusterDescription, ClusterNode, ClusterOptions, CommittedOffset, Compression, ConfigAlteration, ConfigDescription, ConfigEntry, ConfigResource, ConfigSource, ConfigType, ConsumerOptions, CreateTopicsOptions, CreatedTopic, DeadLetter, DeadLettersOptions, DeleteRecordsTarget, DeletedRecords, DescribeClusterOptions, DescribeConfigsOptions, DiscardOptions, DiscardPlan, Disposal, ElectionOutcome, ElectionType, EncodedField, Failure, FencedProducer, FoundOffset, GroupDescription, GroupListing, GroupMemberDescription, GroupOffset, GroupOffsets, GroupOptions, GroupReaderStatus, Handler, HandlerOptions, HeaderEntry, HeaderValue, HeadersInput, HeldLetters, IsolationLevel, LetterCount, LetterEdit, LetterPlace, LetterSelection, ListLettersOptions, ListTransactionsOptions, Logger, MessageHeader, MessageOf, MillraceErrorCode, MissingTopic, NewAcl, NewPartitions, NewTopic, NewVoter, OffsetQuery, OffsetReset, OffsetSpec, OngoingReassignment, OpenTelemetryApi, Origin, Output, PartitionDescription, PartitionFunction, PartitionOffset, PartitionOffsets, PartitionReassignment, PartitionRef, PartitionRequest, PartitionerOption, PasswordLogin, PlannedError, Position, ProducerDescription, ProducerOptions, ProducerRecord, QuorumDescription, QuorumEndpoint, QuorumReplica, QuotaAlteration, QuotaEntity, QuotaKey, RateLimitOptions, RawInput, RawMessage, RawTopic, ReadOptions, ReaderReset, ReaderStatus, ReaderWait, RecordResult, RedriveOptions, RedrivePlan, RedriveResult, ReplicaCompaction, ReplicaDescription, ReplicaDescriptions, RetryOptions, RunBatchesOptions, RunOptions, RunStatus, RunningCluster, RunningNode, RunningServer, SaslOptions, SchemaInput, SchemaIssue, SchemaOutput, SchemaResult, ScramMechanism, ScramPassword, ScramUser, SendManyResult, Serde, ServerOptions, StandardSchema, StartupErrorCode, StoredRange, SubscribeOptions, TableChange, TableOptions, TlsOptions, TokenLogin, Topic, TopicDescription, TopicListing, TopicPartition, TopicSerdes, Transaction, TransactionDescription, TransactionListing, TransactionToAbort, TransformHandler, TransformOptions, Unfinished, ValidateOptions, VoterKey };

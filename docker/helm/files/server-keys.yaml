@@ -55,6 +55,8 @@ dashboard.read.only: {"type":"boolean"}
 dashboard.listener.name: {"type":"string"}
 dashboard.session.idle.ms: {"type":"int","min":1000,"max":2147483647,"unit":"ms","valid":"1000 … 2147483647"}
 dashboard.session.max.ms: {"type":"int","min":1000,"max":2147483647,"unit":"ms","valid":"1000 … 2147483647"}
+schema.registry.listeners: {"type":"list"}
+schema.registry.takeover: {"type":"boolean"}
 ssl.keystore.location: {"type":"string","scope":"listener"}
 ssl.keystore.type: {"type":"string","scope":"listener"}
 ssl.keystore.password: {"type":"password","scope":"listener"}

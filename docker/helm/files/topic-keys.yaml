@@ -4,6 +4,8 @@ compression.gzip.level: {"type":"int","min":-1,"max":9,"valid":"-1 … 9"}
 compression.lz4.level: {"type":"int","min":1,"max":17,"valid":"1 … 17"}
 compression.type: {"type":"enum","values":["uncompressed","zstd","lz4","snappy","gzip","producer"],"valid":"one of uncompressed, zstd, lz4, snappy, gzip, producer"}
 compression.zstd.level: {"type":"int","min":-131072,"max":22,"valid":"-131072 … 22"}
+confluent.key.schema.validation: {"type":"boolean"}
+confluent.value.schema.validation: {"type":"boolean"}
 delete.retention.ms: {"type":"long","min":0,"unit":"ms","valid":"≥ 0"}
 file.delete.delay.ms: {"type":"long","min":0,"unit":"ms","valid":"≥ 0"}
 flush.messages: {"type":"long","min":1,"unit":"count","valid":"≥ 1"}
