@@ -925,9 +925,6 @@ importers:
       '@millrace/schema-formats':
         specifier: workspace:*
         version: link:../schema-formats
-      ajv:
-        specifier: 'catalog:'
-        version: 8.21.0
       avsc:
         specifier: 'catalog:'
         version: 5.7.9

@@ -11,6 +11,7 @@ import { jsonSchemaOf } from './json/json-schema-of.ts'
 import type { JsonSchemaOptions } from './json/json-schema-of.ts'
 import { standardSchemaOf } from './json/standard-schema-of.ts'
 import type { JsonSchemaDocument } from './json/standard-schema-of.ts'
+import { stripperOf } from './json/zod-stripping.ts'
 import { protobufCodec } from './protobuf/protobuf-codec.ts'
 import { RegistryApi } from './registry-api.ts'
 import { RegistrySession } from './registry-session.ts'
@@ -96,7 +97,10 @@ export class SchemaRegistry {
         : standardSchemaOf(schema, options.references)
     const reading = json(standard, options)
     const writing = standard['~writer'] === undefined ? reading : json(standard['~writer'])
-    return this.#serdeOf(validatorFormat(reading, writing, jsonSchemaOf(standard, options)), options)
+    return this.#serdeOf(
+      validatorFormat(reading, writing, jsonSchemaOf(standard, options), stripperOf(standard)),
+      options,
+    )
   }
 
   #serdeOf<Out, In>(format: SerdeFormat<Out, In>, given: SubjectOptions): Serde<Out, In> {

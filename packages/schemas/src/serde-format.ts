@@ -31,6 +31,7 @@ export function validatorFormat<Out, In>(
   reading: Serde<Out, In>,
   writing: Serde<Out, In>,
   { schema, recordName }: Pick<SerdeFormat<Out, In>, 'schema' | 'recordName'>,
+  strip: (value: In) => In,
 ): SerdeFormat<Out, In> {
   const validation = reading.validation!
   return {
@@ -38,12 +39,12 @@ export function validatorFormat<Out, In>(
     recordName,
     decoderFor: () => (bytes, start) => bytes.toString('utf8', start),
     serdeWith: (read) => ({
-      encode: (value) => withGap(writing.encode(value)),
+      encode: (value) => withGap(writing.encode(strip(value))),
       decode: (stored) => reading.decode(read(stored) as Buffer),
       validation: {
         mayBeAsync: () => validation.mayBeAsync(),
         check: (value) => writing.validation!.check(value),
-        encode: (value) => withGap(validation.encode(value)),
+        encode: (value) => withGap(validation.encode(strip(value))),
         decode: async (stored) => await validation.decode(read(stored) as Buffer),
       },
     }),

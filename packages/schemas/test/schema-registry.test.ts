@@ -169,3 +169,16 @@ it('a send that may not register an import names the remedy', () =>
       'millrace schema register',
     )
   }))
+
+it.each([Boolean, () => Promise.resolve(true)])(
+  'a property that zod strips does not reach the topic (%#)',
+  (rule) =>
+    withRig(async ({ sim, producer }) => {
+      const row = { a: 1, passwordHash: 'secret' }
+      await producer.send(topic('in', { value: registry.json(z.object({ a: z.int() }).refine(rule)) }), {
+        value: row,
+      })
+      const [stored] = await sim.records(topic('in', { value: bytes() }))
+      expect(stored!.value.toString('utf8', 5)).toBe('{"a":1}')
+    }),
+)

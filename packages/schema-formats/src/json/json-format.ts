@@ -12,6 +12,7 @@ export { ALL_KINDS, clipped, isMultiple, isObject, keyOf, kindOf, KINDS, typeNam
 export { SchemaDocuments } from './schema-documents.ts'
 export { schemaGraphOf } from './schema-graph.ts'
 export { childrenOf, defaultOf, type SchemaNode } from './schema-node.ts'
+export { NAMED_SCHEMAS } from './schema-text.ts'
 
 export const jsonFormat: SchemaFormat = {
   canonical(source, normalize) {

@@ -174,9 +174,12 @@ function branchFinder(union: AvroUnion): (value: unknown) => RawBranch {
     }
   }
   const byCategory = indexesOf(union.branches.map(categoryOfType))
+  const long = byCategory.get('bigint')
+  const int = union.branches.findIndex(({ kind }) => kind === 'int')
   return (value) => {
-    const category = categoryOfValue(value)
-    const index = byCategory.get(category) ?? (category === 'number' ? byCategory.get('bigint') : undefined)
+    let index = byCategory.get(categoryOfValue(value))
+    if (typeof value === 'number' && (index === undefined || (index === int && (value | 0) !== value)))
+      index = long ?? index
     if (index === undefined) throw ValueError.expected(`one of ${describeType(union)}`, value)
     return { index, value }
   }

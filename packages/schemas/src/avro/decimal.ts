@@ -28,7 +28,8 @@ export function decimalText(bytes: Buffer, { scale }: DecimalType): string {
 export function decimalBytes(text: unknown, { precision, scale, sizeBytes }: DecimalType): Buffer {
   checkLimits(sizeBytes ?? 0, scale)
   const unscaled = typeof text === 'string' ? scaledInteger(text, scale) : undefined
-  const digitsMax = Math.min(precision, DIGITS_MAX)
+  // Kafka Connect gives Oracle's NUMBER a scale above its precision, and does not keep to that precision.
+  const digitsMax = scale > precision ? DIGITS_MAX : Math.min(precision, DIGITS_MAX)
   if (unscaled === undefined || String(unscaled).replace('-', '').length > digitsMax)
     throw ValueError.expected(
       `a decimal as a string, with a precision of ${digitsMax} and a scale of ${scale}`,

@@ -1,7 +1,9 @@
 /** The JSON Schema of a Standard Schema. It describes the input form, because that is what records hold. */
 import { messageOf } from '@millrace/base'
 import { ConfigError, type StandardSchema } from '@millrace/client'
+import { NAMED_SCHEMAS } from '@millrace/schema-formats/json'
 import type { LocalSchema } from '../payload-codec.ts'
+import type { ZodSchema } from './zod-stripping.ts'
 
 /** How a validator's schema becomes a JSON Schema. */
 export interface JsonSchemaOptions {
@@ -27,6 +29,12 @@ interface Converted {
   readonly definitions?: Readonly<Record<string, Converted>>
 }
 
+interface ZodConversion {
+  readonly zodSchema: ZodSchema
+  readonly jsonSchema: { pattern?: string; allOf?: { pattern?: string }[] }
+}
+
+const CLOCK_TICK_MS = 2
 const REMEDIES = new Map([
   ['valibot', 'wrap it in toStandardJsonSchema() of @valibot/to-json-schema'],
   ['zod', 'use zod 4.2 or later, and import from "zod" instead of "zod/mini" or "zod/v3"'],
@@ -48,7 +56,7 @@ export function jsonSchemaOf(schema: StandardSchema, options: JsonSchemaOptions 
   }
   try {
     const libraryOptions = { ...presetOf(vendor, schema), ...options.libraryOptions }
-    const converted = jsonSchema.input({ target: 'draft-07', libraryOptions })
+    const converted = withoutComputedDefaults(() => jsonSchema.input({ target: 'draft-07', libraryOptions }))
     const target = converted.definitions?.[converted.$ref?.replace('#/definitions/', '') ?? '']
     const title = options.title ?? converted.title ?? target?.title
     const text = JSON.stringify({ ...converted, title })
@@ -65,8 +73,42 @@ export function jsonSchemaOf(schema: StandardSchema, options: JsonSchemaOptions 
   }
 }
 
+/**
+ * A default such as `Date.now` would make a new version at each start. The libraries don't say which defaults are
+ * computed, so this converts twice, a clock tick apart, and drops those that differ.
+ */
+function withoutComputedDefaults(convert: () => Converted): Converted {
+  const text = JSON.stringify(convert())
+  const converted = JSON.parse(text) as Converted
+  if (!text.includes('"default":')) return converted
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, CLOCK_TICK_MS)
+  dropChangedDefaults(converted, convert(), false)
+  return converted
+}
+
+/** @param hasNames whether the keys are names that the user chose, instead of keywords */
+function dropChangedDefaults(first: unknown, second: unknown, hasNames: boolean): void {
+  if (typeof first !== 'object' || first === null) return
+  for (const [key, value] of Object.entries(first)) {
+    const other = (second as Record<string, unknown> | null | undefined)?.[key]
+    if (hasNames || key !== 'default') dropChangedDefaults(value, other, !hasNames && NAMED_SCHEMAS.has(key))
+    else if (JSON.stringify(value) !== JSON.stringify(other)) Reflect.deleteProperty(first, key)
+  }
+}
+
+/** zod drops the flags of a pattern, so other readers would refuse values that it accepts. */
+function dropFlaggedPatterns({ zodSchema, jsonSchema }: ZodConversion): void {
+  for (const { _zod } of zodSchema._zod.def.checks ?? []) {
+    const { pattern } = _zod.def
+    if (pattern === undefined || !/[imsv]/.test(pattern.flags)) continue
+    for (const part of [jsonSchema, ...(jsonSchema.allOf ?? [])])
+      if (part.pattern === pattern.source) delete part.pattern
+  }
+}
+
 /** Makes the libraries agree: a type that JSON can't hold is an error, and a custom check is left out. */
 function presetOf(vendor: string, schema: StandardSchema): object {
+  if (vendor === 'zod') return { override: dropFlaggedPatterns }
   if (vendor === 'valibot') return { overrideAction: ({ jsonSchema }: { jsonSchema: object }) => jsonSchema }
   // ArkType's precompiled validators are not composable, and take no options.
   if (vendor !== 'arktype' || !('pipe' in schema)) return {}

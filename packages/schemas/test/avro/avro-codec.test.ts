@@ -81,6 +81,15 @@ describe('values', () => {
     )
   })
 
+  test('a number that is too large for the int of a union becomes its long', () => {
+    expect(resolve(array(['null', 'int', 'long']), [1, 2 ** 40])).toEqual([1, 2n ** 40n])
+    expect(resolve(['double', 'long'], 2 ** 40)).toBe(2 ** 40)
+  })
+
+  test("a decimal with the scale 127 of Oracle's NUMBER can be written", () => {
+    expect(resolve(decimal(127), '1.5')).toBe('1.5'.padEnd(129, '0'))
+  })
+
   test('each result has the prefix and its own bytes, whatever its size', () => {
     const codec = avroCodec('string')
     const texts = [1, 100_000, 300, 2].map((length) => 'é'.repeat(length))

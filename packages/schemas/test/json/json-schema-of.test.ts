@@ -25,6 +25,26 @@ test("a type that JSON can't hold is refused with its field", () => {
   expect(jsonSchemaOf(dated, { libraryOptions: { unrepresentable: 'any' } }).schema.text).toContain('"at":{}')
 })
 
+test('a computed default is left out, so that each start registers the same schema', () => {
+  const schema = z.object({
+    default: z.object({ id: z.string().default(() => crypto.randomUUID()) }),
+    at: z.number().default(Date.now),
+    tags: z.array(z.string()).default(() => []),
+  })
+  expect(JSON.parse(jsonSchemaOf(schema).schema.text).properties).toEqual({
+    default: { type: 'object', properties: { id: { type: 'string' } } },
+    at: { type: 'number' },
+    tags: { type: 'array', items: { type: 'string' }, default: [] },
+  })
+})
+
+test('a pattern that needs a flag is left out', () => {
+  const patternsOf = (schema: z.ZodType): unknown =>
+    jsonSchemaOf(schema).schema.text.match(/(?<="pattern":")[^"]*/g)
+  expect(patternsOf(z.string().regex(/a/i).describe('a').optional())).toBeNull()
+  expect(patternsOf(z.string().regex(/a/i).regex(/b/u))).toEqual(['b'])
+})
+
 test('a library without a converter is refused with a remedy', () => {
   expect(() => jsonSchemaOf(z3.string())).toThrow(/~standard\.jsonSchema.*zod 4/)
 })

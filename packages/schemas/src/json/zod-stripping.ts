@@ -1,0 +1,87 @@
+/**
+ * Removes the properties that `z.object` strips. A record holds the schema's input, so they would otherwise reach the
+ * topic, and a later version could declare their names with other types.
+ */
+import { ownValue } from '@millrace/schema-formats'
+
+/** The part of zod 4's interface for libraries that we use. */
+export interface ZodSchema {
+  readonly _zod: { readonly def: Definition; readonly innerType?: ZodSchema }
+}
+
+interface Definition extends Partial<
+  Record<'innerType' | 'in' | 'left' | 'right' | 'catchall' | 'element' | 'valueType' | 'rest', ZodSchema>
+> {
+  readonly type: string
+  readonly checks?: readonly ZodSchema[]
+  readonly pattern?: RegExp
+  readonly mode?: string
+  readonly shape?: Readonly<Record<string, ZodSchema>>
+  readonly options?: readonly ZodSchema[]
+  readonly items?: readonly ZodSchema[]
+}
+
+const SCALARS = new Set('string number boolean null undefined literal enum template_literal never'.split(' '))
+const CONTAINERS = new Set(['object', 'record', 'array', 'tuple'])
+const alternatives = new WeakMap<ZodSchema, Definition[]>()
+
+/** The function copies what it changes. For another library's schema, it changes nothing. */
+export function stripperOf(schema: object): <T>(value: T) => T {
+  if (!('_zod' in schema)) return (value) => value
+  return <T>(value: T) => stripped([schema as ZodSchema], value) as T
+}
+
+/** A property stays if any of the schemas could use it. */
+function stripped(schemas: readonly ZodSchema[], value: unknown): unknown {
+  if (typeof value !== 'object' || value === null || 'toJSON' in value) return value
+  const all =
+    schemas.length === 1 ? alternativesOf(schemas[0]!) : [...new Set(schemas.flatMap(alternativesOf))]
+  // `z.unknown`, `z.preprocess` and the like may use any part of the value.
+  if (all.length === 0 || all.some(({ type, mode }) => !CONTAINERS.has(type) || mode === 'loose'))
+    return value
+  if (Array.isArray(value))
+    return value.map((item: unknown, index) =>
+      typeof item === 'object'
+        ? stripped(
+            all.flatMap((each) => each.items?.[index] ?? each.rest ?? each.element ?? []),
+            item,
+          )
+        : item,
+    )
+  let copy: Record<string, unknown> | undefined
+  for (const name of Object.keys(value)) {
+    const item = (value as Record<string, unknown>)[name]
+    let kept = all.some((each) => propertyOf(each, name)) ? item : undefined
+    if (typeof kept === 'object')
+      kept = stripped(
+        all.flatMap((each) => propertyOf(each, name) ?? []),
+        item,
+      )
+    if (kept === item) continue
+    copy ??= { ...value }
+    copy[name] = kept
+  }
+  return copy ?? value
+}
+
+function propertyOf({ shape, catchall, valueType }: Definition, name: string): ZodSchema | undefined {
+  return shape ? (ownValue(shape, name) ?? catchall) : valueType
+}
+
+/** The schemas inside wrappers, unions and intersections that may get an object or an array. */
+function alternativesOf(root: ZodSchema): Definition[] {
+  let found = alternatives.get(root)
+  if (found !== undefined) return found
+  found = []
+  const schemas = new Set([root])
+  for (const { _zod } of schemas) {
+    const { def } = _zod
+    const inner =
+      def.options ??
+      [def.innerType, _zod.innerType, def.in, def.left, def.right].filter((each) => each !== undefined)
+    for (const each of inner) schemas.add(each)
+    if (inner.length === 0 && !SCALARS.has(def.type)) found.push(def)
+  }
+  alternatives.set(root, found)
+  return found
+}
