@@ -50,8 +50,15 @@ export async function encodersOf(
   } catch (error) {
     const failure = await registryFailure(error, options)
     signal.throwIfAborted()
-    // A format throws a plain error for an unknown Protobuf message.
-    if (!(failure instanceof CliError)) throw message === undefined ? failure : usageError(messageOf(failure))
+    // A format throws a plain error for an unknown Protobuf message, and for a schema past its limits.
+    if (!(failure instanceof CliError)) {
+      if (message !== undefined) throw usageError(messageOf(failure))
+      throw new CliError(
+        'INVALID_SCHEMA',
+        `can't encode for ${topic}: ${messageOf(failure)}`,
+        'Send the records from a program, or add --raw to store the input as it is.',
+      )
+    }
     // Every user that may write to a topic may read its subjects, and the producer's error names the missing ACL.
     if (failure.code === 'REGISTRY_DENIED' && options.registry === undefined && !isWanted) return NO_ENCODERS
     const problem = `can't get the schema of ${topic}: ${failure.message}`

@@ -1,5 +1,5 @@
 import { Consumer } from '@millrace/consumer-client'
-import { RegistryApi, RegistryError } from '@millrace/schemas/tools'
+import { RecordSchemas, RegistryApi, RegistryError } from '@millrace/schemas/tools'
 import { beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { jsonLines } from '../run-cli.ts'
 import { avroRecord, schemaRig } from '../schema-rig.ts'
@@ -61,6 +61,12 @@ test('without the registry, consume prints bytes and produce sends nothing', asy
     stdout: await succeeds(`${CONSUME} --raw`),
     stderr: 'some records are left as bytes: it is away\n3 records\n',
   })
+})
+
+test('a schema past the limits of produce is not reported as a defect', async () => {
+  const spy = vi.spyOn(RecordSchemas.prototype, 'encoderFor').mockRejectedValue(new Error('too large'))
+  onTestFinished(() => spy.mockRestore())
+  expect(await fails(1, `produce orders --file ${file('in', '1')}`)).toMatch(/too large\nSend the records/)
 })
 
 test('find searches the decoded text', async () => {

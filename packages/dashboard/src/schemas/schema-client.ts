@@ -1,6 +1,6 @@
 /**
  * A workspace's way to the schema registry. It loads no schema code before its first call, and leaves all work on a
- * schema's text or a record's bytes to its thread.
+ * schema's text or a record's bytes to a thread.
  */
 import { asBuffer, messageOf } from '@millrace/base'
 import { nodeClientEnv } from '@millrace/base/node'
@@ -16,7 +16,10 @@ import {
   type TopicSchemas,
 } from '../shared/schema-view.ts'
 import { SchemaThread } from './schema-thread.ts'
-import { type EncodingJob, REGISTRY_LIMITS } from './thread-messages.ts'
+import { type EncodingJob, REGISTRY_LIMITS, type SchemaJobs } from './thread-messages.ts'
+
+/** All workspaces share one thread, so that its memory does not grow with the number of visitors. */
+let thread: SchemaThread | null = null
 
 /** The user's JSON can't be encoded. The message may quote the JSON, so it must not be logged. */
 export class EncodingError extends HttpError {}
@@ -24,7 +27,6 @@ export class EncodingError extends HttpError {}
 export class SchemaClient implements SliceDecoder {
   readonly #registry: Cluster | RegistryHttpOptions
   #transport: RegistryTransport | null = null
-  #thread: SchemaThread | null = null
   #isClosed = false
 
   constructor(registry: Cluster | RegistryHttpOptions) {
@@ -50,13 +52,13 @@ export class SchemaClient implements SliceDecoder {
   }
 
   async details(question: SchemaQuestion): Promise<SchemaDetails> {
-    return await (await this.#openThread()).run('details', question)
+    return await this.#run('details', question)
   }
 
   /** It never throws: a failure becomes the problem of each field, which is then shown as bytes. */
   async decode(topic: string, records: readonly RecordBytes[]): Promise<readonly DecodedFields[]> {
     try {
-      return await (await this.#openThread()).run('decode', { topic, records: records.map(copyOf) })
+      return await this.#run('decode', { topic, records: records.map(copyOf) })
     } catch (error) {
       const failed = { json: null, problem: messageOf(error) }
       return records.map((record) =>
@@ -68,14 +70,14 @@ export class SchemaClient implements SliceDecoder {
   /** @throws EncodingError that names the wrong field */
   async encode(job: EncodingJob): Promise<Buffer> {
     const schema = 'like' in job.schema ? { like: copyOf(job.schema.like) } : job.schema
-    const encoded = await (await this.#openThread()).run('encode', { ...job, schema })
+    const encoded = await this.#run('encode', { ...job, schema })
     if ('refusal' in encoded) throw new EncodingError(400, encoded.refusal)
     return asBuffer(encoded)
   }
 
   async close(): Promise<void> {
     this.#isClosed = true
-    await this.#thread?.end('the dashboard was closed')
+    if (this.#transport !== null) await thread?.release(this.#transport)
   }
 
   async #openTransport(): Promise<RegistryTransport> {
@@ -86,11 +88,14 @@ export class SchemaClient implements SliceDecoder {
       'callRegistry' in registry ? clusterTransport(registry) : new HttpTransport(registry))
   }
 
-  async #openThread(): Promise<SchemaThread> {
+  async #run<Name extends keyof SchemaJobs>(
+    name: Name,
+    input: Parameters<SchemaJobs[Name]>[0],
+  ): Promise<Awaited<ReturnType<SchemaJobs[Name]>>> {
     const transport = await this.#openTransport()
     if (this.#isClosed) throw new Error('the dashboard was closed')
-    if (this.#thread === null || this.#thread.hasEnded) this.#thread = new SchemaThread(transport)
-    return this.#thread
+    if (thread === null || thread.hasEnded) thread = new SchemaThread()
+    return await thread.run(transport, name, input)
   }
 }
 

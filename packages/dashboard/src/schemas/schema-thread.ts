@@ -1,6 +1,6 @@
 /**
- * The thread that parses schemas and decodes records for one workspace. Users wrote both, and the dashboard shares its
- * own thread with the controller.
+ * The thread that parses schemas and decodes records for all workspaces. Users wrote both, and the dashboard shares its
+ * own thread with the controller. Each transport has its own cache there, and carries the requests of its own jobs.
  *
  * Invariant: every job settles. The thread ends when it is idle, out of memory, or has computed too long without
  * finishing a job.
@@ -9,15 +9,9 @@ import { Worker } from 'node:worker_threads'
 import { messageOf, moduleBeside } from '@millrace/base'
 import type { RegistryTransport } from '@millrace/schemas/tools'
 import { PortCalls } from './port-calls.ts'
-import {
-  type Job,
-  REGISTRY_LIMITS,
-  type RegistryRequest,
-  type SchemaJobs,
-  type TransportFacts,
-} from './thread-messages.ts'
+import { type Job, REGISTRY_LIMITS, type RelayedRequest, type SchemaJobs } from './thread-messages.ts'
 
-const HEAP_MB_MAX = 512
+const HEAP_MB_MAX = 256
 const IDLE_MS = 30_000
 /** This is CPU time, so that a busy machine or a slow registry fails no job. */
 const JOB_CPU_MS_MAX = 5000
@@ -25,23 +19,23 @@ const CHECK_MS = 500
 
 export class SchemaThread {
   readonly #worker: Worker
-  readonly #calls: PortCalls<Job, RegistryRequest>
+  readonly #calls: PortCalls<Job, RelayedRequest>
   readonly #ended = new AbortController()
   readonly #timer: NodeJS.Timeout
+  readonly #clientIds = new Map<RegistryTransport, number>()
+  #lastClientId = 0
   #isOnline = false
   #finishedAtMs = performance.now()
   /** The thread's CPU time at the first check after the last finished job. */
   #startCpuMs: number | null = null
 
-  constructor(transport: RegistryTransport, jobCpuMsMax = JOB_CPU_MS_MAX) {
-    const { addressCount } = transport
+  constructor(jobCpuMsMax = JOB_CPU_MS_MAX) {
     this.#worker = new Worker(new URL(moduleBeside('schemas.worker', import.meta.url)), {
       name: 'dashboard schemas',
-      workerData: { name: 'the schema registry', addressCount } satisfies TransportFacts,
       resourceLimits: { maxOldGenerationSizeMb: HEAP_MB_MAX },
     })
     const fail = (error: unknown): void => void this.end(`the work on the schema failed: ${messageOf(error)}`)
-    this.#calls = new PortCalls(this.#worker, (request) => this.#relay(transport, request))
+    this.#calls = new PortCalls(this.#worker, (request) => this.#relay(request))
     this.#worker.on('online', () => (this.#isOnline = true))
     this.#worker.on('error', fail).unref()
     this.#timer = setInterval(() => void this.#check(jobCpuMsMax).catch(fail), CHECK_MS).unref()
@@ -53,16 +47,26 @@ export class SchemaThread {
   }
 
   async run<Name extends keyof SchemaJobs>(
+    transport: RegistryTransport,
     name: Name,
     input: Parameters<SchemaJobs[Name]>[0],
   ): Promise<Awaited<ReturnType<SchemaJobs[Name]>>> {
     this.#ended.signal.throwIfAborted()
+    const clientId = this.#clientIds.get(transport) ?? ++this.#lastClientId
+    this.#clientIds.set(transport, clientId)
+    const { addressCount } = transport
     try {
-      return await this.#calls.call<ReturnType<SchemaJobs[Name]>>({ name, input })
+      return await this.#calls.call<ReturnType<SchemaJobs[Name]>>({ clientId, addressCount, name, input })
     } finally {
       this.#finishedAtMs = performance.now()
       this.#startCpuMs = null
     }
+  }
+
+  /** Ends the thread if no other transport uses it. */
+  async release(transport: RegistryTransport): Promise<void> {
+    if (this.#clientIds.delete(transport) && this.#clientIds.size === 0)
+      await this.end('the dashboard was closed')
   }
 
   /** @param reason the error of the unfinished jobs */
@@ -88,7 +92,9 @@ export class SchemaThread {
   }
 
   /** The worker retries. The choice of the address is made here, where the transport is. */
-  async #relay(transport: RegistryTransport, request: RegistryRequest): Promise<unknown> {
+  async #relay({ clientId, request }: RelayedRequest): Promise<unknown> {
+    const transport = [...this.#clientIds].find(([, id]) => id === clientId)?.[0]
+    if (transport === undefined) throw new Error('the dashboard was closed')
     const { name } = transport
     const timeout = AbortSignal.timeout(REGISTRY_LIMITS.requestTimeoutMs)
     let isAnswered = false

@@ -1,5 +1,5 @@
 /** The entry of a `SchemaThread`. It has no login and no connection: its parent sends the requests to the registry. */
-import { parentPort, workerData } from 'node:worker_threads'
+import { parentPort } from 'node:worker_threads'
 import { messageOf } from '@millrace/base'
 import { nodeClientEnv } from '@millrace/base/node'
 import { RecordSchemas, RegistryApi } from '@millrace/schemas/tools'
@@ -11,40 +11,55 @@ import {
   type EncodingJob,
   type Job,
   REGISTRY_LIMITS,
-  type RegistryRequest,
+  type RelayedRequest,
   type SchemaJobs,
-  type TransportFacts,
 } from './thread-messages.ts'
 
 /** The parent filters and sends the JSON, which must not take it long. */
 const JSON_CHARACTERS_MAX = 4_000_000
 /** An error may quote a name from the schema, which can be long. */
 const PROBLEM_CHARACTERS = 1000
+const CLIENTS_MAX = 16
 
-const calls = new PortCalls<RegistryRequest, Job>(parentPort!, ({ name, input }) =>
-  jobs[name](input as never),
+const calls = new PortCalls<RelayedRequest, Job>(parentPort!, (job) =>
+  jobsOf(job)[job.name](job.input as never),
 )
-const api = new RegistryApi(
-  { ...(workerData as TransportFacts), send: (request) => calls.call(request) },
-  nodeClientEnv(),
-  // The parent limits each request.
-  { timeoutMs: REGISTRY_LIMITS.timeoutMs },
-)
-const schemas = new RecordSchemas(api)
+/** The most recent clients, oldest first. They share no cache, because their logins may read different schemas. */
+const clients = new Map<number, SchemaJobs>()
 
-const jobs: SchemaJobs = {
-  async decode({ topic, records }) {
-    const decoded = await sliceDecoder(schemas).decode(topic, records)
-    return decoded.map(({ key, value }) => ({
-      ...(key && { key: bounded(key) }),
-      ...(value && { value: bounded(value) }),
-    }))
-  },
-  encode,
-  details: (question) => schemaDetails(api, question),
+function jobsOf(job: Job): SchemaJobs {
+  const jobs = clients.get(job.clientId) ?? newJobs(job)
+  clients.delete(job.clientId)
+  clients.set(job.clientId, jobs)
+  if (clients.size > CLIENTS_MAX) clients.delete(clients.keys().next().value!)
+  return jobs
 }
 
-async function encode({ topic, part, json, schema }: EncodingJob): ReturnType<SchemaJobs['encode']> {
+function newJobs({ clientId, addressCount }: Job): SchemaJobs {
+  const api = new RegistryApi(
+    { name: 'the schema registry', addressCount, send: (request) => calls.call({ clientId, request }) },
+    nodeClientEnv(),
+    // The parent limits each request.
+    { timeoutMs: REGISTRY_LIMITS.timeoutMs },
+  )
+  const schemas = new RecordSchemas(api)
+  return {
+    async decode({ topic, records }) {
+      const decoded = await sliceDecoder(schemas).decode(topic, records)
+      return decoded.map(({ key, value }) => ({
+        ...(key && { key: bounded(key) }),
+        ...(value && { value: bounded(value) }),
+      }))
+    },
+    encode: (job) => encode(schemas, job),
+    details: (question) => schemaDetails(api, question),
+  }
+}
+
+async function encode(
+  schemas: RecordSchemas,
+  { topic, part, json, schema }: EncodingJob,
+): ReturnType<SchemaJobs['encode']> {
   if ('like' in schema) {
     // Encoding the same JSON again can give other bytes, and those would be another key.
     const decode = await schemas.prepare(topic, [schema.like])

@@ -24,9 +24,16 @@ export interface SchemaJobs {
   details(input: SchemaQuestion): Promise<SchemaDetails>
 }
 
-export type RegistryRequest = Parameters<RegistryTransport['send']>[0]
+/** A request that the parent sends with the login of this client. */
+export interface RelayedRequest {
+  readonly clientId: number
+  readonly request: Parameters<RegistryTransport['send']>[0]
+}
 
-/** The worker's `workerData`. */
-export type TransportFacts = Omit<RegistryTransport, 'send' | 'onFailed'>
-
-export type Job = { readonly name: keyof SchemaJobs; readonly input: unknown }
+export interface Job {
+  /** It stands for one workspace's login, and is never reused. */
+  readonly clientId: number
+  readonly addressCount: number
+  readonly name: keyof SchemaJobs
+  readonly input: unknown
+}
