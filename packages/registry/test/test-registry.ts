@@ -47,7 +47,7 @@ export class TestRegistry {
     )
   }
 
-  call(line: string, body?: unknown): any {
+  call(line: string, body?: unknown) {
     const [method, path] = line.split(' ') as [string, string]
     const rights: Rights = {
       allows: (operation, topic) => this.granted?.includes(`${operation} ${topic}`) ?? true,

@@ -78,8 +78,7 @@ export class SchemasTopic {
       configs: [],
     }
     const request = { topics: [topic], timeoutMs: QUESTION_TIMEOUT_MS, validateOnly: true }
-    const { errorCode = ErrorCode.NONE } = (await controller.request('CreateTopics', request, REQUESTER))
-      .topics[0]!
+    const { errorCode } = (await controller.request('CreateTopics', request, REQUESTER)).topics[0]!
     if (errorInfo(errorCode).retriable) return 'no controller answers'
     this.isAnnounced = errorCode === ErrorCode.TOPIC_ALREADY_EXISTS
     return this.isAnnounced ? 'this broker has not learned of the topic _schemas yet' : null

@@ -15,7 +15,7 @@ function ask(
   line: string,
   body?: unknown,
   headers: Record<string, string> = {},
-): Promise<any> {
+): Promise<Record<string, unknown> & { id?: number }> {
   const [method, path] = line.split(' ')
   return new Promise((resolve, reject) => {
     const options = { method, agent: false, headers: { 'content-type': 'application/json', ...headers } }
