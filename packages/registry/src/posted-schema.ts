@@ -79,7 +79,14 @@ export function* versionWith(
     const known = reprinted[form]
     if (known.has(schema) && known.get(schema) !== guid) continue
     if (rest(form === 'inlined' ? { ...schema, references: [] } : schema) !== wanted) continue
-    const result = yield* printed(image, schema, schema.guid, form)
+    let result
+    try {
+      result = yield* printed(image, schema, schema.guid, form)
+    } catch (error) {
+      // A mirrored version may lack a reference. That is no fault of the posted schema.
+      if (error instanceof RegistryError) continue
+      throw error
+    }
     const text = 'texts' in result ? result.texts[0]! : null
     known.set(schema, text && guidOf(text))
     if (text === content.schema) return version

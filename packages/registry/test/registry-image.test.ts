@@ -66,3 +66,12 @@ test('the id of a schema of an unknown type is not given again', () => {
   const r = new TestRegistry().append([{ key, value: '{"id":7,"schemaType":"XML","schema":"y"}' }])
   expect(r.register('b', 'x')).toBe(8)
 })
+
+test('a mirrored version that has lost its reference does not block its subject', () => {
+  const key = '{"keytype":"SCHEMA","subject":"a","version":1,"magic":1}'
+  const r = new TestRegistry().append([
+    { key, value: JSON.stringify({ id: 7, schema: 'y', ...using('gone') }) },
+  ])
+  r.call('PUT /config/a', { compatibility: 'NONE' })
+  expect(r.register('a', 'x')).toBe(8)
+})
