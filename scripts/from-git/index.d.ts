@@ -5195,16 +5195,6 @@ export declare function int32(): Serde<number>;
 export declare function int64(): Serde<number>;
 /** A uuid in its 36-character text form, as Kafka's UUIDSerializer writes it. */
 export declare function uuid(): Serde<string>;
-/**
- * Adds null to the values of `inner`, for tombstones of a compacted topic and for optional keys.
- *
- * @example
- * ```ts
- * const profiles = topic('profiles', { key: string(), value: nullable(json(profileSchema)) })
- * await producer.send(profiles, { key: 'ada', value: null })
- * ```
- */
-export declare function nullable<Out, In>(inner: Serde<Out, In>): Serde<Out | null, In | null>;
 /** Options of the serde `json`. */
 interface JsonOptions {
   /**
@@ -5227,6 +5217,16 @@ export declare function json(): Serde<unknown>;
 export declare function json<Schema extends StandardSchema>(schema: Schema, options?: JsonOptions): Serde<SchemaOutput<Schema>, SchemaInput<Schema>>;
 /** JSON of type `T` without a check at run time: for trusted topics, when every microsecond counts. */
 export declare function json<T>(): Serde<T>;
+/**
+ * Adds null to the values of `inner`, for tombstones of a compacted topic and for optional keys.
+ *
+ * @example
+ * ```ts
+ * const profiles = topic('profiles', { key: string(), value: nullable(json(profileSchema)) })
+ * await producer.send(profiles, { key: 'ada', value: null })
+ * ```
+ */
+export declare function nullable<Out, In>(inner: Serde<Out, In>): Serde<Out | null, In | null>;
 /** `Key` and `Value` are what consumers get; `KeyInput` and `ValueInput` what producers pass. `Name` tells topics apart. */
 interface Topic<Key, Value, KeyInput = Key, ValueInput = Value, Name extends string = string> {
   readonly name: Name;

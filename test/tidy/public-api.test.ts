@@ -24,7 +24,7 @@ it('installed from git, it has the dependencies of the published command line an
   const workspace = readFileSync(join(root, 'pnpm-workspace.yaml'), 'utf8')
   const versions = (names: readonly string[]): Record<string, string | undefined> =>
     Object.fromEntries(
-      names.map((name) => [name, new RegExp(`^  '?${name}'?: (.*)$`, 'm').exec(workspace)?.[1]]),
+      names.map((name) => [name, new RegExp(`^  '?${name}'?: (\\d.*)$`, 'm').exec(workspace)?.[1]]),
     )
   // Plain versions, because only pnpm knows what `catalog:` means, and only in this repository.
   expect(manifest.dependencies).toEqual(versions([...Object.keys(cli.dependencies!), ...PAGE_LIBRARIES]))

@@ -17,7 +17,11 @@ it('no assertion about types stands where it could not fail', () => {
   const unchecked = globSync(['packages/*/test/**/*.test.ts', 'test/{integration,sim}/*.test.ts'], {
     cwd: root,
   })
-  const asserts = (path) => /expectTypeOf|@ts-expect-error/.test(readFileSync(join(root, path), 'utf8'))
+  const asserts = (path) => {
+    const text = readFileSync(join(root, path), 'utf8')
+    // The tests of generated TypeScript hold such assertions as text, and compile them.
+    return /expectTypeOf|@ts-expect-error/.test(text) && !text.includes('.typescript(')
+  }
   expect(unchecked.filter(asserts)).toEqual([])
 })
 

@@ -127,7 +127,8 @@ export type { RetryPause } from './retry/retry-policy.ts'
 export type { BearerToken, PasswordLogin, SaslOptions, TokenLogin } from './security/sasl-options.ts'
 export { json } from './serde/json.ts'
 export type { JsonOptions } from './serde/json.ts'
-export { bytes, int32, int64, nullable, raw, string, uuid } from './serde/serde.ts'
+export { nullable } from './serde/nullable.ts'
+export { bytes, int32, int64, raw, string, uuid } from './serde/serde.ts'
 export type { RawInput, Serde, SerdeValidation } from './serde/serde.ts'
 export type {
   SchemaInput,

@@ -50,7 +50,7 @@ export type FormatTask = { readonly type: SchemaType } & (
 /** `texts` has the one printed schema, or a sentence for each incompatibility. */
 export type FormatResult = { readonly texts: readonly string[] } | { readonly invalid: string }
 
-export interface FormatQuestion {
+interface FormatQuestion {
   /** Within one call, questions with the same key have the same result. */
   readonly key: string
   readonly task: FormatTask

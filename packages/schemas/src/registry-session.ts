@@ -77,6 +77,21 @@ export class RegistrySession {
     }
   }
 
+  /** Asks once whether an id in use has been deleted, and warns if it has. Never rejects. */
+  async isGone(id: number, subject: string): Promise<boolean> {
+    const { env, warnings, closing } = this.#cluster
+    try {
+      await this.#api.schema(id, { signal: closing })
+      return false
+    } catch (error) {
+      const isGone = error instanceof RegistryError && error.errorCode === 40_403
+      const text = `schema ${id} of ${subject} was deleted permanently while in use: new consumers can't decode its records`
+      if (isGone) warnings.warn(`registry:gone:${id}`, text)
+      else env.log.debug({ error, id }, 'a schema id could not be checked')
+      return isGone
+    }
+  }
+
   #start(lookUp: LookUp<unknown>): Running {
     const running = { waiters: new Set<Waiter>(), abort: new AbortController(), isAsking: false }
     this.#running.set(lookUp.key, running)

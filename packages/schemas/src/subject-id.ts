@@ -16,6 +16,8 @@ export interface SubjectSchema {
 
 /** Sends fail at once for this long after a refusal. Then the registry is asked again, because it may have changed. */
 const REFUSAL_MS = 1000
+/** How often a producer that is sending asks whether its id still exists. */
+const CHECK_MS = 60_000
 /** The registry's mode is IMPORT or READONLY. */
 const NOT_PERMITTED = 42_205
 
@@ -23,6 +25,7 @@ export class SubjectId {
   readonly #session: RegistrySession
   readonly #wanted: SubjectSchema
   #answer: { readonly outcome: number | Error; readonly era: object; readonly atMs: number } | null = null
+  #checkedAtMs = 0
 
   constructor(session: RegistrySession, wanted: SubjectSchema) {
     this.#session = session
@@ -34,6 +37,7 @@ export class SubjectId {
     if (this.#answer?.era !== this.#session.era) return false
     const { outcome, atMs } = this.#answer
     if (typeof outcome !== 'number') return this.#session.nowMs - atMs < REFUSAL_MS && outcome
+    if (this.#session.nowMs - this.#checkedAtMs >= CHECK_MS) void this.#check(outcome)
     encoded[1] = outcome >>> 24
     encoded[2] = outcome >>> 16
     encoded[3] = outcome >>> 8
@@ -60,6 +64,14 @@ export class SubjectId {
       return this.#explained(error)
     })
     this.#answer = { outcome, era: this.#session.era, atMs: this.#session.nowMs }
+    this.#checkedAtMs = this.#answer.atMs
+  }
+
+  /** Nobody can read a record with the id of a schema that was deleted for good. Sends don't wait for this check. */
+  async #check(id: number): Promise<void> {
+    this.#checkedAtMs = this.#session.nowMs
+    if ((await this.#session.isGone(id, this.#wanted.subject)) && this.#answer?.outcome === id)
+      this.#answer = null
   }
 
   async #ask(api: RegistryApi, signal: AbortSignal): Promise<number> {

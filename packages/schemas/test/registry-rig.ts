@@ -18,7 +18,7 @@ export function refusal(code: number): RegistryAnswer {
   }
 }
 
-export class FakeRegistry {
+class FakeRegistry {
   readonly requests: string[] = []
   /** What every request meets instead of the registry. */
   fault: RegistryAnswer | Error | 'silence' | null = null

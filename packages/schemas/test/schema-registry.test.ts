@@ -43,6 +43,18 @@ it('a client forgets its ids when another cluster has taken the address', () =>
     expect((await sim.records(topic('in', { value: bytes() }))).map(({ value }) => value[4])).toEqual([1, 9])
   }))
 
+it('a producer notices that its schema is gone, but keeps its id through an outage', () =>
+  withRig(async ({ sim, fake, producer, warnings }) => {
+    for (const change of [{}, { fault: refusal(50_001) }, { fault: null, firstId: 9 }, {}]) {
+      Object.assign(fake, change)
+      await producer.send(counts, { value: { n: 0 } })
+      await sim.sleep(61_000)
+    }
+    const stored = await sim.records(topic('in', { value: bytes() }))
+    expect(stored.map(({ value }) => value[4])).toEqual([1, 1, 1, 9])
+    expect(warnings).toEqual([expect.stringContaining('schema 1 of in-value was deleted permanently')])
+  }))
+
 it('a batch may mix writers, and a record that no schema explains fails alone', () =>
   withRig(async ({ producer, consumer }) => {
     const newer = registry.avro({ ...COUNT, fields: [{ name: 'by', type: 'string' }, ...COUNT.fields] })

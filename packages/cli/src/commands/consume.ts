@@ -8,11 +8,11 @@ import {
   addRegistryOptions,
   type RecordSchemaOptions,
 } from '../options/registry-options.ts'
+import type { RawMessage } from '../records/raw-message.ts'
 import {
   MESSAGE_FORMATS,
   type MessageFormat,
   MessagePrinter,
-  type RawMessage,
   VALUE_FORMATS,
   type ValueFormat,
 } from '../records/message-printer.ts'

@@ -1,6 +1,6 @@
 /** Prints a record as Kafka's DefaultMessageFormatter does. */
 import { CliError, usageError } from '../program/cli-error.ts'
-import type { RawMessage } from '../records/message-printer.ts'
+import type { RawMessage } from '../records/raw-message.ts'
 import type { Output } from '../terminal/output.ts'
 import { plainLines } from '../terminal/plain-text.ts'
 import { warnOfUnknownProperties, type ToolArguments } from './tool-arguments.ts'

@@ -1,7 +1,7 @@
 /** Messages as `consume` prints them, collected into one chunk of output for each batch. */
-import type { Message } from '@millrace/consumer-client'
 import { plainJson, plainLines, plainText } from '../terminal/plain-text.ts'
 import { compactJson } from './json-text.ts'
+import type { RawMessage } from './raw-message.ts'
 import { type DecodedRecord, NOT_DECODED } from './record-decoding.ts'
 import {
   type PrintedRecord,
@@ -30,11 +30,6 @@ export interface PrinterOptions {
   /** Whether the output is a terminal. Control characters are escaped there; programs get the raw bytes. */
   readonly isTerminal: boolean
 }
-
-export type RawMessage = Pick<
-  Message<Buffer | null, Buffer | null>,
-  'topic' | 'partition' | 'key' | 'value' | 'headers'
-> & { readonly offset: number; readonly timestamp: number }
 
 const NEWLINE = Buffer.from('\n')
 const NULL = Buffer.from('null')

@@ -4,7 +4,7 @@ import type { DecodedPart, RecordSchemas } from '@millrace/schemas/tools'
 import { RegistryConnection } from '../connection/registry-connection.ts'
 import type { RecordSchemaOptions } from '../options/registry-options.ts'
 import type { Output } from '../terminal/output.ts'
-import type { RawMessage } from './message-printer.ts'
+import type { RawMessage } from './raw-message.ts'
 
 type Parts = Pick<RawMessage, 'key' | 'value' | 'headers'>
 

@@ -5,7 +5,7 @@ import type { PartEncoder, RecordEncoder } from '@millrace/schemas/tools'
 import { RegistryConnection, registryFailure } from '../connection/registry-connection.ts'
 import type { EncodingOptions } from '../options/registry-options.ts'
 import { CliError, usageError } from '../program/cli-error.ts'
-import type { RawMessage } from './message-printer.ts'
+import type { RawMessage } from './raw-message.ts'
 
 type Encoder = RecordEncoder | PartEncoder
 

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { MessagePrinter, type PrinterOptions, type RawMessage } from '../../src/records/message-printer.ts'
+import type { RawMessage } from '../../src/records/raw-message.ts'
+import { MessagePrinter, type PrinterOptions } from '../../src/records/message-printer.ts'
 import { lineParser } from '../../src/records/record-line.ts'
 
 function message(value: string | null, key = 'k'): RawMessage {

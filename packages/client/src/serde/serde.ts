@@ -4,7 +4,6 @@
  * other clients read what these wrote.
  */
 import { isBytes, readInt64, writeInt64 } from '@millrace/base'
-import { registeredSerde, registrationOf } from './registration.ts'
 
 /**
  * `Out` is what consumers get, `In` is what producers pass; they differ only where a schema transforms.
@@ -80,32 +79,6 @@ export function int64(): Serde<number> {
 /** A uuid in its 36-character text form, as Kafka's UUIDSerializer writes it. */
 export function uuid(): Serde<string> {
   return uuidSerde
-}
-
-/**
- * Adds null to the values of `inner`, for tombstones of a compacted topic and for optional keys.
- *
- * @example
- * ```ts
- * const profiles = topic('profiles', { key: string(), value: nullable(json(profileSchema)) })
- * await producer.send(profiles, { key: 'ada', value: null })
- * ```
- */
-export function nullable<Out, In>(inner: Serde<Out, In>): Serde<Out | null, In | null> {
-  const registration = registrationOf(inner)
-  if (registration !== undefined) return registeredSerde(registration.wrapped(nullable))
-  const serde: Serde<Out | null, In | null> = {
-    encode: (value) => (value === null ? null : inner.encode(value)),
-    decode: (stored) => (stored === null ? null : inner.decode(stored)),
-  }
-  const { validation } = inner
-  if (validation === undefined) return serde
-  return withValidation(serde, {
-    mayBeAsync: () => validation.mayBeAsync(),
-    check: (value) => (value === null ? null : validation.check(value)),
-    encode: (value) => (value === null ? null : validation.encode(value)),
-    decode: (stored) => (stored === null ? Promise.resolve(null) : validation.decode(stored)),
-  })
 }
 
 /** Rejects null, for serdes that have no null value. */

@@ -5,7 +5,7 @@
 import type { WorkBudget } from '../work-budget.ts'
 import { ALL_KINDS, isObject, keyOf, kindOf } from './plain-value.ts'
 
-export const NUMBER_KEYWORDS = [
+const NUMBER_KEYWORDS = [
   'minimum',
   'maximum',
   'exclusiveMinimum',

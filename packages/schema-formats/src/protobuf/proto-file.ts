@@ -1,7 +1,6 @@
 /** One Protobuf file as a descriptor, whether it came as text or in base64, and the ways to walk through it. */
 import { type DescMessage, isFieldSet, type Message, ScalarType } from '@bufbuild/protobuf'
 import * as wkt from '@bufbuild/protobuf/wkt'
-import { InvalidSchemaError } from '../schema-format.ts'
 import type { WrittenOption } from './option-syntax.ts'
 
 export interface ProtoFile {
@@ -18,10 +17,6 @@ export interface OptionOwner {
 }
 
 export type Container = wkt.FileDescriptorProto | wkt.DescriptorProto
-
-export const FIELD_NUMBER_MAX = 2 ** 29 - 1
-export const ENUM_NUMBER_MAX = 2 ** 31 - 1
-export const IDENTIFIER = /^[A-Za-z_]\w*$/
 
 export const SCALAR_TYPES: ReadonlyMap<string, number> = new Map(
   Object.entries(ScalarType).flatMap(([name, type]) =>
@@ -71,23 +66,4 @@ export function has(
 /** Proto3's `optional` has a hidden oneof, which does not count. */
 export function isInOneof(field: wkt.FieldDescriptorProto): boolean {
   return has(field, 'oneofIndex') && !field.proto3Optional
-}
-
-export function refuse(place: string, problem: string): never {
-  throw new InvalidSchemaError(place === '' ? problem : `${place}: ${problem}`)
-}
-
-/** Names the place in any error of `action`. The libraries report bad input with plain errors. */
-export function at<T>(place: string, action: () => T): T {
-  try {
-    return action()
-  } catch (error) {
-    if (!(error instanceof Error)) throw error
-    return refuse(place, error.message.slice(0, 2000))
-  }
-}
-
-/** Quotes a piece of the input for an error message. */
-export function shown(text: string): string {
-  return JSON.stringify(text.length > 200 ? `${text.slice(0, 200)}…` : text)
 }

@@ -2,7 +2,7 @@
 import { fromText } from '@bufbuild/protobuf/txtpb'
 import * as wkt from '@bufbuild/protobuf/wkt'
 import { FieldDescriptorProto_Type as Type } from '@bufbuild/protobuf/wkt'
-import { IDENTIFIER, refuse, shown } from './proto-file.ts'
+import { IDENTIFIER, refuse, shown } from './proto-refusal.ts'
 
 const ESCAPES = new Map([
   ['\n', '\\n'],

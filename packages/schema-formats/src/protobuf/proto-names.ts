@@ -6,17 +6,8 @@ import {
   type FileDescriptorProto,
 } from '@bufbuild/protobuf/wkt'
 import type { WorkBudget } from '../work-budget.ts'
-import {
-  type Container,
-  fieldsOf,
-  has,
-  IDENTIFIER,
-  messagesOf,
-  type OptionOwner,
-  refuse,
-  SCALAR_TYPES,
-  shown,
-} from './proto-file.ts'
+import { IDENTIFIER, refuse, shown } from './proto-refusal.ts'
+import { type Container, fieldsOf, has, messagesOf, type OptionOwner, SCALAR_TYPES } from './proto-file.ts'
 
 type Kind = 'package' | 'message' | 'enum' | 'service' | 'extension'
 

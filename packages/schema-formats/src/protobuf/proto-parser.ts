@@ -7,16 +7,13 @@ import {
 } from '@bufbuild/protobuf/wkt'
 import type { WorkBudget } from '../work-budget.ts'
 import { readOption, type WrittenOption } from './option-syntax.ts'
+import { at, ENUM_NUMBER_MAX, FIELD_NUMBER_MAX, refuse } from './proto-refusal.ts'
 import {
-  at,
   type Container,
-  ENUM_NUMBER_MAX,
-  FIELD_NUMBER_MAX,
   mapEntryName,
   messagesOf,
   type OptionOwner,
   type ProtoFile,
-  refuse,
   SCALAR_TYPES,
 } from './proto-file.ts'
 import { defaultValueOf, unquoted } from './proto-literals.ts'

@@ -13,11 +13,9 @@ import {
 } from '@bufbuild/protobuf/wkt'
 import { checkFormattedSize } from '../source-limits.ts'
 import { valueText, type WrittenOption } from './option-syntax.ts'
+import { at, ENUM_NUMBER_MAX, FIELD_NUMBER_MAX, refuse } from './proto-refusal.ts'
 import {
-  at,
   type Container,
-  ENUM_NUMBER_MAX,
-  FIELD_NUMBER_MAX,
   fieldsOf,
   has,
   isInOneof,
@@ -25,7 +23,6 @@ import {
   mapEntryName,
   messagesOf,
   type OptionOwner,
-  refuse,
 } from './proto-file.ts'
 import { defaultLiteral, quoted } from './proto-literals.ts'
 import { compareText, type OptionContext, optionsOf } from './proto-options.ts'

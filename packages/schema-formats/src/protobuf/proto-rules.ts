@@ -6,17 +6,8 @@ import {
   FieldDescriptorProto_Label as Label,
   FieldDescriptorProto_Type as Type,
 } from '@bufbuild/protobuf/wkt'
-import {
-  type Container,
-  FIELD_NUMBER_MAX,
-  fieldsOf,
-  has,
-  IDENTIFIER,
-  isInOneof,
-  messagesOf,
-  refuse,
-  shown,
-} from './proto-file.ts'
+import { FIELD_NUMBER_MAX, IDENTIFIER, refuse, shown } from './proto-refusal.ts'
+import { type Container, fieldsOf, has, isInOneof, messagesOf } from './proto-file.ts'
 import type { LoadedProto } from './proto-loader.ts'
 
 /** Numbers that one declaration takes, from `start` up to but without `end`. */

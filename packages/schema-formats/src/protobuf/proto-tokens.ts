@@ -2,7 +2,7 @@
 import { SCHEMA_LIMITS } from '@millrace/registry'
 import protobuf from 'protobufjs'
 import type { WorkBudget } from '../work-budget.ts'
-import { at, ENUM_NUMBER_MAX, IDENTIFIER, refuse, shown } from './proto-file.ts'
+import { at, ENUM_NUMBER_MAX, IDENTIFIER, refuse, shown } from './proto-refusal.ts'
 import { unquoted } from './proto-literals.ts'
 
 const STRING_OR_COMMENT = /"(?:[^"\\\n]|\\.)*(")?|'(?:[^'\\\n]|\\.)*(')?|\/\/[^\n]*|\/\*[^]*?(?:(\*\/)|$)/g

@@ -32,7 +32,7 @@ test('a generated schema gives its types to the codec', () => {
   const codec = protobufCodec(TimestampSchema)
   const decode = codec.decoderFor({ text: codec.schema.text, imports: [] })
   expect(decode(Buffer.from(codec.encode({ seconds: 5n }, hex(''))), 0).seconds).toBe(5n)
-  // @ts-expect-error: a message instead of its schema
+  // This passes a message instead of its schema.
   expect(() => protobufCodec({ seconds: 5n })).toThrow('such as OrderSchema')
 })
 
