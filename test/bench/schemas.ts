@@ -2,7 +2,7 @@
  * Schemas: our decoding beside kafkajs with its add-on and beside the bare libraries, and the time that a fresh broker
  * needs to load its registry. Exit code 1: a goal is missed. The first run installs the add-on into .cache.
  *
- *   node --conditions=source test/bench/schemas.ts [--rounds 3] [--records 100000] [--versions 10000,100000] [--only decoding|loading]
+ *   node --conditions=source test/bench/schemas.ts [--rounds 5] [--records 300000] [--versions 10000,100000] [--only decoding|loading]
  */
 import { availableParallelism } from 'node:os'
 import { scriptArguments } from '../rig/script-arguments.ts'
@@ -12,8 +12,8 @@ import { measureLoading } from './schemas/loading.ts'
 
 const { values: flags } = scriptArguments(import.meta.filename, {
   options: {
-    rounds: { type: 'string', default: '3' },
-    records: { type: 'string', default: '100000' },
+    rounds: { type: 'string', default: '5' },
+    records: { type: 'string', default: '300000' },
     versions: { type: 'string', default: '10000,100000' },
     only: { type: 'string' },
   },

@@ -15,13 +15,18 @@ export function avroCodec<const S extends AvroSchema, const R extends readonly A
     const [text, ...references] = [schema, ...(options.references ?? [])].flatMap(textsOf)
     const local = linked(text!, references)
     const { root } = parseAvro(sourceOf(local))
+    // All consumers share it. Each compiled copy would give its records another shape, which slows the code that reads them.
+    let own: PayloadDecoder<unknown> | undefined
     return {
       schema: local,
       recordName: isNamed(root) ? root.fullName : null,
       encode: payloadEncoder(root, 'program'),
       decoderFor: (writer) => {
         const isOwn = writer.text === local.text && writer.imports.length === 0
-        return payloadDecoder(root, isOwn ? root : parseAvro(writer).root, 'program') as PayloadDecoder<never>
+        const decoder = isOwn
+          ? (own ??= payloadDecoder(root, root, 'program'))
+          : payloadDecoder(root, parseAvro(writer).root, 'program')
+        return decoder as PayloadDecoder<never>
       },
     }
   } catch (error) {

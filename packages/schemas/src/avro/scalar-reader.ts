@@ -3,6 +3,7 @@ import type { AvroFixed, AvroPrimitive } from '@millrace/schema-formats/avro'
 import { avscPrimitive, type Read, type Tap } from './avsc-types.ts'
 import { logicalTypeOf } from './logical-type.ts'
 import { readLong, readLongAsNumber } from './long.ts'
+import { readString } from './string-reader.ts'
 import { ValueError } from './value-error.ts'
 import type { ValueStyle } from './value-style.ts'
 
@@ -31,7 +32,7 @@ function rawReader(reader: Scalar, writer: Scalar): Read {
   if (reader.kind === 'long') return readLong
   if (writer.kind === 'long') return readLongAsNumber
   if (writer.kind === 'int') return readInt
-  return avscPrimitive(reader.kind === 'string' ? 'string' : writer.kind).read
+  return reader.kind === 'string' ? readString : avscPrimitive(writer.kind).read
 }
 
 function readInt(tap: Tap): number {

@@ -18,6 +18,15 @@ const DATE = { type: 'int', logicalType: 'date' }
 const LIST = record({ next: ['null', 'L'] }, 'L')
 
 describe('values', () => {
+  test('strings of any length and alphabet come back, wherever they lie in the record', () => {
+    const text = fc.oneof(fc.string({ maxLength: 60, size: 'max' }), fc.string({ unit: 'binary' }))
+    fc.assert(
+      fc.property(fc.array(text, { minLength: 20 }), (texts) => {
+        expect(resolve(array('string'), texts)).toEqual(texts)
+      }),
+    )
+  })
+
   test.each([
     [record({ a: 'long', b: 'string' }), { a: 27n, b: 'foo' }, '3606666f6f'],
     ['long', -(2n ** 63n), 'ffffffffffffffffff01'],

@@ -1,0 +1,31 @@
+/**
+ * Most of the time for a record goes into Node's native call for each string. So short ASCII strings that lie near each
+ * other share one call.
+ */
+import type { Tap } from './avsc-types.ts'
+
+/** A string may keep its whole window alive, so the window is small. */
+const WINDOW_BYTES = 192
+const SHORT_BYTES = 48
+
+export function readString(tap: Tap): string {
+  const { buf, pos } = tap
+  const size = tap.readLong()
+  const start = tap.pos
+  const end = start + size
+  if (!(size >= 0 && size <= SHORT_BYTES && end <= buf.length && isAscii(buf, start, end))) {
+    tap.pos = pos
+    return tap.readString()
+  }
+  tap.pos = end
+  let { window } = tap
+  if (window === undefined || start < window.start || end > window.start + window.text.length)
+    window = tap.window = { start, text: buf.toString('latin1', start, start + WINDOW_BYTES) }
+  return window.text.slice(start - window.start, end - window.start)
+}
+
+function isAscii(bytes: Buffer, start: number, end: number): boolean {
+  let bits = 0
+  for (let at = start; at < end; at++) bits |= bytes[at]!
+  return bits < 0x80
+}
