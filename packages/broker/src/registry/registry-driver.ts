@@ -197,6 +197,10 @@ export class RegistryDriver {
     return await this.#forward(running, position.leader)
   }
 
+  get #isForeign(): boolean {
+    return this.#reader.image.isForeign && !this.#options.config.takesOverRegistry
+  }
+
   /** The answer while the end of the log can't be read; null if the call has to wait. */
   async #secondBest(running: Running): Promise<RegistryAnswer | null> {
     const { call, routed, deadline } = running
@@ -207,6 +211,7 @@ export class RegistryDriver {
         'This broker knows no schemas, but no controller confirms that there are none. Try again.',
       )
     }
+    if (this.#isForeign && call.isOverHttp !== true) throw new RegistryError('NONE_OFFERED', FOREIGN)
     if (!routed.isLasting) return null
     try {
       return { status: 200, body: (await this.#decide(running)).body }
@@ -226,7 +231,7 @@ export class RegistryDriver {
       }
       const { image } = this.#reader
       const { revision } = image
-      const isForeign = image.isForeign && !this.#options.config.takesOverRegistry
+      const isForeign = this.#isForeign
       // Tools ask over the wire by themselves, and must not change their ways because of another registry's topic.
       if (isForeign && call.isOverHttp !== true) throw new RegistryError('NONE_OFFERED', FOREIGN)
       const listLengthMax = Math.min(LIST_LENGTH_MAX, this.#heapBytes * HEAP_SHARES.calls)

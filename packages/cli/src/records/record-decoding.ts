@@ -77,6 +77,6 @@ export class RecordDecoding implements Disposable {
   #note(problem: string): void {
     if (this.#noted.size >= NOTES_MAX || this.#noted.has(problem)) return
     this.#noted.add(problem)
-    this.#output.note(`some records are left as bytes: ${problem}`)
+    this.#output.warn(`some records are left as bytes: ${problem}`)
   }
 }

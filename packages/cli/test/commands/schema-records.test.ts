@@ -59,7 +59,7 @@ test('without the registry, consume prints bytes and produce sends nothing', asy
   expect(await cli(CONSUME)).toEqual({
     code: 0,
     stdout: await succeeds(`${CONSUME} --raw`),
-    stderr: 'some records are left as bytes: it is away\n3 records\n',
+    stderr: 'warning: some records are left as bytes: it is away\n3 records\n',
   })
 })
 
