@@ -101,10 +101,10 @@ it('with a held level an update can be undone, and only an upgrade closes the wa
   const order = [...cluster.controllers, ...cluster.brokers]
 
   for (const node of order) {
-    if (node === order.at(-1)) expect((await feature('upgrade')).output).toContain(`version 2: ${node.id}.`)
+    if (node === order.at(-1)) expect((await feature('upgrade')).output).toContain(`version 3: ${node.id}.`)
     await move(node, installedMain(), HOLD)
   }
-  expect((await feature('upgrade', '--dry-run')).output).toContain('can rise from 0 to 2')
+  expect((await feature('upgrade', '--dry-run')).output).toContain('can rise from 0 to 3')
 
   for (const node of order.toReversed()) await move(node, released)
   expect((await feature('upgrade')).output).toContain('Update every node first')
@@ -118,7 +118,7 @@ it('with a held level an update can be undone, and only an upgrade closes the wa
     const { stdout, stderr } = await runTool(tool[0]!, tool.slice(1))
     expect(stdout.toString(), stderr).toContain('millrace.version was upgraded to 1.')
   }
-  expect((await feature('upgrade')).output).toMatch(/has risen from [01] to 2/)
+  expect((await feature('upgrade')).output).toMatch(/has risen from [01] to 3/)
   const read = await runMillrace([
     'consume',
     'load',
