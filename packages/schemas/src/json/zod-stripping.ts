@@ -32,13 +32,17 @@ export function stripperOf(schema: object): <T>(value: T) => T {
 }
 
 /** A property stays if any of the schemas could use it. */
-function stripped(schemas: readonly ZodSchema[], value: unknown): unknown {
-  if (typeof value !== 'object' || value === null || 'toJSON' in value) return value
+function stripped(schemas: readonly ZodSchema[], given: unknown): unknown {
+  if (typeof given !== 'object' || given === null) return given
   const all =
     schemas.length === 1 ? alternativesOf(schemas[0]!) : [...new Set(schemas.flatMap(alternativesOf))]
   // `z.unknown`, `z.preprocess` and the like may use any part of the value.
   if (all.length === 0 || all.some(({ type, mode }) => !CONTAINERS.has(type) || mode === 'loose'))
-    return value
+    return given
+  // The record gets the result of `toJSON`. For an ORM's model, that is the whole row.
+  const { toJSON } = given as { toJSON?: () => unknown }
+  const value = typeof toJSON === 'function' ? toJSON.call(given) : given
+  if (typeof value !== 'object' || value === null) return given
   if (Array.isArray(value))
     return value.map((item: unknown, index) =>
       typeof item === 'object'
@@ -61,7 +65,7 @@ function stripped(schemas: readonly ZodSchema[], value: unknown): unknown {
     copy ??= { ...value }
     copy[name] = kept
   }
-  return copy ?? value
+  return copy ?? given
 }
 
 function propertyOf({ shape, catchall, valueType }: Definition, name: string): ZodSchema | undefined {

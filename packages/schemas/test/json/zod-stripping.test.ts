@@ -8,6 +8,9 @@ const tree: z.ZodType = z.lazy(() => z.object({ next: tree.optional() }))
 
 test.each<[string, z.ZodType, unknown, unknown]>([
   ['an object', user, row, { a: 1 }],
+  ['a model with toJSON', z.array(user), [{ a: 1, toJSON: () => row }], [{ a: 1 }]],
+  ['data named toJSON', user, { ...row, toJSON: 1 }, { a: 1 }],
+  ['a date', z.object({ at: z.coerce.date() }), { at: new Date(0) }, { at: new Date(0).toJSON() }],
   ['wrappers', user.refine(Boolean).nullable().default(null).readonly(), row, { a: 1 }],
   ['a transform', user.transform(({ a }) => ({ b: a })), row, { a: 1 }],
   [
