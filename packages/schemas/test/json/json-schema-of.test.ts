@@ -43,6 +43,8 @@ test('a pattern that needs a flag is left out', () => {
     jsonSchemaOf(schema).schema.text.match(/(?<="pattern":")[^"]*/g)
   expect(patternsOf(z.string().regex(/a/i).describe('a').optional())).toBeNull()
   expect(patternsOf(z.string().regex(/a/i).regex(/b/u))).toEqual(['b'])
+  expect(patternsOf(z.email({ pattern: /a/i }))).toBeNull()
+  expect(patternsOf(z.stringFormat('code', /a/i))).toBeNull()
 })
 
 test('a library without a converter is refused with a remedy', () => {
