@@ -36,11 +36,13 @@ export function typeNamesOf(kinds: number): string[] {
     .map(([name]) => (name === 'fraction' ? 'number' : name))
 }
 
-/** Equal values have equal keys. */
+/** Equal values have equal keys. A property that is undefined counts as missing. */
 export function keyOf(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map(keyOf).join(',')}]`
   if (!isObject(value)) return typeof value === 'string' ? JSON.stringify(value) : String(value)
-  const names = Object.keys(value).sort()
+  const names = Object.keys(value)
+    .filter((name) => value[name] !== undefined)
+    .sort()
   return `{${names.map((name) => `${JSON.stringify(name)}:${keyOf(value[name])}`).join(',')}}`
 }
 

@@ -32,6 +32,8 @@ test.each<[string, object | string, unknown, unknown]>([
   ["another language's escapes", { pattern: '^a\\-b$' }, 'a-b', 'ab'],
   ['a wrong default', { properties: { a: { type: 'string', default: null } } }, {}, { a: null }],
   ['undefined properties', { additionalProperties: false, maxProperties: 0 }, { a: undefined }, { a: null }],
+  ['undefined in a listed object', { const: {} }, { a: undefined }, { a: null }],
+  ['undefined in unique items', { uniqueItems: true }, [{}, { a: null }], [{}, { a: undefined }]],
   ['NaN', { type: 'number' }, 0.5, Number.NaN],
   [
     'unevaluated properties of a failed member',
