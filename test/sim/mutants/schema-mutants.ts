@@ -4,6 +4,7 @@ import type { Mutant } from './mutant.ts'
 const DRIVER = 'packages/broker/src/registry/registry-driver.ts'
 const READER = 'packages/broker/src/registry/schemas-reader.ts'
 const STORE = 'packages/broker/src/registry/schemas-partition.ts'
+const WRITERS = 'packages/broker/src/registry/former-writers.ts'
 const DELETING = 'packages/registry/src/deleting.ts'
 const REGISTERING = 'packages/registry/src/registering.ts'
 const SUBJECT = 'packages/partition/src/schemas/subject-ids.ts'
@@ -81,7 +82,21 @@ export const schemaMutants: readonly Mutant[] = [
     trap: 0,
     foundBy: 'scenario registry-moved',
     title: 'a new leader writes while a removed one still has its lease',
-    edits: [{ file: STORE, find: 'formerWriters.mayMiss(partition.image.isr)', replace: 'false' }],
+    edits: [{ file: STORE, find: 'formerWriters.mayMiss(partition)', replace: 'false' }],
+  },
+  {
+    id: 'registry-trusts-silent-follower',
+    trap: 0,
+    foundBy: 'scenario registry-moved-late',
+    title: 'a new leader writes before the former one has fetched from it',
+    edits: [{ file: WRITERS, find: 'endOffset === NO_OFFSET', replace: 'false' }],
+  },
+  {
+    id: 'registry-misses-election',
+    trap: 0,
+    foundBy: 'scenario registry-brief-leader',
+    title: 'a new leader waits only for the last leader that it has seen',
+    edits: [{ file: WRITERS, find: 'partition.leaderEpoch > former.leaderEpoch + 1', replace: 'false' }],
   },
   {
     id: 'registry-ignores-revision',

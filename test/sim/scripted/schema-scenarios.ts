@@ -1,5 +1,5 @@
 /** The schema registry and an insisting topic, in orders of events that random faults seldom reach. */
-import { assert, nodeId } from '@millrace/base'
+import { assert, type NodeId, nodeId } from '@millrace/base'
 import type { NewTopic } from '@millrace/client'
 import { SCHEMAS_TOPIC } from '@millrace/metadata'
 import { Producer } from '@millrace/producer-client'
@@ -81,6 +81,33 @@ class Stage {
 
   #newClient(): RawClient {
     return new RawClient(this.#cluster, `client${++this.#clients}`)
+  }
+}
+
+/** Moves `_schemas`. Unlike the admin client, it neither asks a broker that is cut off, nor waits for it. */
+class Operator {
+  readonly #client: RawClient
+  readonly #broker: NodeId
+
+  constructor(cluster: SimCluster, broker = 2) {
+    this.#client = new RawClient(cluster, 'operator')
+    this.#broker = nodeId(broker)
+    this.#client.perform(({ cluster: client }) => client.refresh())
+  }
+
+  reassign(replicas: readonly number[]): void {
+    const partitions = [{ partitionIndex: 0, replicas: replicas.map(nodeId) }]
+    const request = { topics: [{ name: SCHEMAS_TOPIC, partitions }], timeoutMs: 30 }
+    this.#client.perform(({ cluster }) =>
+      cluster.request(cluster.metadata.broker(this.#broker)!, 'AlterPartitionReassignments', request),
+    )
+  }
+
+  electPreferred(): void {
+    const request = { topicPartitions: [{ topic: SCHEMAS_TOPIC, partitions: [0] }], timeoutMs: 30 }
+    this.#client.perform(({ cluster }) =>
+      cluster.request(cluster.metadata.broker(this.#broker)!, 'ElectLeaders', request),
+    )
   }
 }
 
@@ -178,17 +205,46 @@ function movedStore(stage: Stage, cluster: SimCluster): void {
   stage.createStore([1, 2, 3])
   stage.register(1, 'first', 1)
   const [reader, writer] = [stage.connect(1), stage.connect(2)]
-  const operator = new RawClient(cluster, 'operator')
-  operator.perform(({ cluster: client }) => client.refresh())
+  const operator = new Operator(cluster)
   cluster.world.network.clog('n101', 'n1', 1200)
-  const topics = [{ name: SCHEMAS_TOPIC, partitions: [{ partitionIndex: 0, replicas: [2, 3].map(nodeId) }] }]
-  operator.perform(({ cluster: client }) =>
-    client.request(client.metadata.broker(nodeId(2))!, 'AlterPartitionReassignments', {
-      topics,
-      timeoutMs: 1000,
-    }),
-  )
+  operator.reassign([2, 3])
   cluster.world.runFor(100)
+  const known = writer((client) => client.register('second', order(2)))()
+  assert(known !== null, 'no broker has taken over')
+  reader((client) => client.read(known, 'id'))()
+}
+
+function movedBeforeCommit(stage: Stage, cluster: SimCluster): void {
+  stage.createStore([1, 2, 3])
+  stage.register(1, 'first', 1)
+  cluster.world.runFor(1000)
+  const [reader, writer] = [stage.connect(1), stage.connect(2)]
+  const operator = new Operator(cluster)
+  cluster.world.network.clog('n101', 'n1', 1200)
+  operator.reassign([2, 1, 3])
+  operator.electPreferred()
+  const registering = writer((client) => client.register('second', order(2)))
+  cluster.world.runFor(100)
+  operator.reassign([2, 3])
+  const known = registering()
+  assert(known !== null, 'no broker has taken over')
+  reader((client) => client.read(known, 'id'))()
+}
+
+function briefLeader(stage: Stage, cluster: SimCluster): void {
+  const { world } = cluster
+  stage.createStore([3, 1, 2])
+  stage.register(1, 'first', 1)
+  world.runFor(1000)
+  const [reader, writer] = [stage.connect(1), stage.connect(2)]
+  const operator = new Operator(cluster, 3)
+  world.network.clog('n101', 'n2', 400)
+  operator.reassign([1, 3, 2])
+  operator.electPreferred()
+  world.runFor(100)
+  world.network.clog('n101', 'n1', 1200)
+  operator.reassign([2, 3])
+  world.runFor(400)
   const known = writer((client) => client.register('second', order(2)))()
   assert(known !== null, 'no broker has taken over')
   reader((client) => client.read(known, 'id'))()
@@ -252,6 +308,16 @@ export const schemaScenarios: readonly ScriptedScenario[] = [
     unreadRecords,
   ),
   scenario('registry-moved', 'a leader that has not heard of its removal denies no schema', movedStore),
+  scenario(
+    'registry-moved-late',
+    'a former leader that leaves the ISR during a change denies no schema',
+    movedBeforeCommit,
+  ),
+  scenario(
+    'registry-brief-leader',
+    'a leader that its successor never saw in office denies no schema',
+    briefLeader,
+  ),
   scenario(
     'registry-compacted',
     'after a compaction, a deleted schema stays deleted and its id stays used',

@@ -2,11 +2,12 @@
  * The brokers that led `_schemas` a moment ago. Such a broker answers reads from its own log until it hears of its
  * successor, or its `LeaderLease` ends. It would deny a schema that the successor has acknowledged meanwhile.
  *
- * A fenced broker has no lease, and a commit waits for a broker in the ISR. That leaves a broker that was reassigned or
- * is shutting down, and the successor waits for its lease.
+ * So the successor waits until each of them is fenced, fetches from it, or has no lease. Being in the ISR is not enough:
+ * the broker could leave it before the commit.
  */
-import { type Clock, NO_NODE, type NodeId } from '@millrace/base'
+import { type Clock, NO_OFFSET, type NodeId } from '@millrace/base'
 import { type MetadataImage, SCHEMAS_TOPIC } from '@millrace/metadata'
+import type { Partition } from '@millrace/partition'
 
 export class FormerWriters {
   readonly #clock: Clock
@@ -19,17 +20,25 @@ export class FormerWriters {
   }
 
   onImage(before: MetadataImage, after: MetadataImage): void {
-    const leader = before.partition(SCHEMAS_TOPIC, 0)?.leader ?? NO_NODE
+    const former = before.partition(SCHEMAS_TOPIC, 0)
     const partition = after.partition(SCHEMAS_TOPIC, 0)
     if (partition === undefined) return this.#leaseEndsMs.clear()
-    if (leader !== partition.leader)
-      this.#leaseEndsMs.set(leader, this.#clock.monoMs() + this.#sessionTimeoutMs)
+    if (former === undefined) return
+    const endMs = this.#clock.monoMs() + this.#sessionTimeoutMs
+    // One update may cover several elections, and any broker may have won those in between.
+    if (partition.leaderEpoch > former.leaderEpoch + 1)
+      for (const { id } of after.brokers.values()) this.#leaseEndsMs.set(id, endMs)
+    else if (former.leader !== partition.leader) this.#leaseEndsMs.set(former.leader, endMs)
+    this.#leaseEndsMs.delete(partition.leader)
     for (const id of this.#leaseEndsMs.keys())
       if (after.brokers.get(id)?.fenced !== false) this.#leaseEndsMs.delete(id)
   }
 
-  /** Whether a commit by these replicas could pass unseen by a broker that still acts as the leader. */
-  mayMiss(isr: readonly NodeId[]): boolean {
-    return [...this.#leaseEndsMs].some(([id, endMs]) => this.#clock.monoMs() < endMs && !isr.includes(id))
+  /** Whether a commit could pass unseen by a broker that still acts as the leader. */
+  mayMiss({ replica }: Partition): boolean {
+    const informed = replica.followers().flatMap(({ id, endOffset }) => (endOffset === NO_OFFSET ? [] : id))
+    return [...this.#leaseEndsMs].some(
+      ([id, endMs]) => this.#clock.monoMs() < endMs && !informed.includes(id),
+    )
   }
 }

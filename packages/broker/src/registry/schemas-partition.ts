@@ -45,7 +45,7 @@ export async function appendSchemas(
   const topic = topics.find(SCHEMAS_TOPIC, position.topicId)
   const partition = ledPartition(topic, 0, position.leaderEpoch)
   if (typeof partition === 'number' || topic?.id !== position.topicId) return null
-  if (formerWriters.mayMiss(partition.image.isr))
+  if (formerWriters.mayMiss(partition))
     return { kind: 'refused', reason: 'its former leader may not know of the change yet' }
   partition.writeStaged()
   if (partition.log.logEndOffset !== position.endOffset)
