@@ -1,6 +1,6 @@
 /** Finds out whether a registry would accept schemas and their imports. It writes nothing. */
 import { hash } from 'node:crypto'
-import type { Direction } from '@millrace/registry'
+import type { Direction, SchemaSource, SchemaType } from '@millrace/registry'
 import { formatOf, sentenceOf } from '@millrace/schema-formats'
 import { type LocalSchema, type RegistryApi, sourceOf, type StoredSchema } from '@millrace/schemas/tools'
 import { CliError } from '../program/cli-error.ts'
@@ -24,6 +24,14 @@ export interface Verdict {
 export async function checkProposals(api: RegistryApi, proposals: readonly Proposal[]): Promise<Verdict[]> {
   const verdicts = new Map<string, Verdict>()
   const visited = new Map<LocalSchema, Verdict>()
+  const additions = new Map<string, Proposal[]>()
+  const judge = async (proposal: Proposal, imports: readonly Verdict[]): Promise<Verdict> => {
+    const earlier = additions.get(proposal.subject) ?? []
+    const verdict = await check(api, proposal, imports, earlier)
+    if (verdict.status === 'new' || verdict.status === 'compatible')
+      additions.set(proposal.subject, [...earlier, proposal])
+    return verdict
+  }
   const visit = async (proposal: Proposal): Promise<Verdict> => {
     const { subject, schema } = proposal
     const known = visited.get(schema)
@@ -32,7 +40,7 @@ export async function checkProposals(api: RegistryApi, proposals: readonly Propo
     for (const each of schema.imports)
       imports.push(await visit({ ...proposal, subject: each.name, schema: each.schema }))
     const key = `${subject}\n${hash('sha256', JSON.stringify(sourceOf(schema)))}`
-    const verdict = verdicts.get(key) ?? (await check(api, proposal, imports))
+    const verdict = verdicts.get(key) ?? (await judge(proposal, imports))
     verdicts.set(key, verdict)
     visited.set(schema, verdict)
     return verdict
@@ -41,7 +49,13 @@ export async function checkProposals(api: RegistryApi, proposals: readonly Propo
   return [...verdicts.values()]
 }
 
-async function check(api: RegistryApi, proposal: Proposal, imports: readonly Verdict[]): Promise<Verdict> {
+/** @param earlier the proposals that would be added to this subject first */
+async function check(
+  api: RegistryApi,
+  proposal: Proposal,
+  imports: readonly Verdict[],
+  earlier: readonly Proposal[],
+): Promise<Verdict> {
   const { subject, file, schema, normalize } = proposal
   const fresh: Verdict = { subject, file, status: 'new', version: null, compatibility: null, reasons: [] }
   // The look-up comes first, because it needs no right for the subject of an import that is in use.
@@ -52,14 +66,15 @@ async function check(api: RegistryApi, proposal: Proposal, imports: readonly Ver
   if (versions.length === 0) {
     const format = await formatOf(schema.type)
     format.canonical(sourceOf(schema), normalize)
-    return fresh
+    if (earlier.length === 0) return fresh
   }
   const rules = await rulesOf(api, subject)
   const { isCompatible, messages } =
-    stored === null
-      ? await compareHere(api, proposal, versions, rules)
+    stored === null || earlier.length > 0
+      ? await compareHere(api, proposal, [...versions, ...earlier], rules)
       : await api.compatibility(subject, stored, { normalize })
-  const compared = { ...fresh, version: versions.at(-1)!, compatibility: rules.compatibility }
+  if (isCompatible && versions.length === 0) return fresh
+  const compared = { ...fresh, version: versions.at(-1) ?? null, compatibility: rules.compatibility }
   return isCompatible
     ? { ...compared, status: 'compatible' }
     : { ...compared, status: 'incompatible', reasons: messages }
@@ -75,7 +90,7 @@ function storedForm({ type, text }: LocalSchema, imports: readonly Verdict[]): S
 async function compareHere(
   api: RegistryApi,
   { subject, schema }: Proposal,
-  versions: readonly number[],
+  versions: readonly (number | Proposal)[],
   { compatibility, policy }: Awaited<ReturnType<typeof rulesOf>>,
 ): ReturnType<RegistryApi['compatibility']> {
   const [kind, transitive] = compatibility.split('_')
@@ -84,19 +99,26 @@ async function compareHere(
   const newer = sourceOf(schema)
   const compared = transitive === undefined ? versions.slice(-1) : versions.toReversed()
   for (const version of kind === 'NONE' ? [] : compared) {
-    const stored = await api.version(subject, version)
-    if (stored.schemaType !== schema.type)
-      return {
-        isCompatible: false,
-        messages: [`Version ${version} is ${stored.schemaType}, and this schema is ${schema.type}.`],
-      }
-    const older = await api.sourceOf(stored)
+    const { name, type, older } = await predecessor(api, subject, version)
+    if (type !== schema.type)
+      return { isCompatible: false, messages: [`This schema is ${schema.type}, and ${name} is ${type}.`] }
     const messages = directions
       .flatMap((direction) => format.compare({ older, newer, direction, policy }))
-      .map((each) => `${sentenceOf(each)} [${compatibility}, against version ${version}]`)
+      .map((each) => `${sentenceOf(each)} [${compatibility}, against ${name}]`)
     if (messages.length > 0) return { isCompatible: false, messages }
   }
   return { isCompatible: true, messages: [] }
+}
+
+async function predecessor(
+  api: RegistryApi,
+  subject: string,
+  version: number | Proposal,
+): Promise<{ name: string; type: SchemaType; older: SchemaSource }> {
+  if (typeof version !== 'number')
+    return { name: version.file, type: version.schema.type, older: sourceOf(version.schema) }
+  const stored = await api.version(subject, version)
+  return { name: `version ${version}`, type: stored.schemaType, older: await api.sourceOf(stored) }
 }
 
 export function verdictText({ subject, status, version, compatibility }: Verdict): string {

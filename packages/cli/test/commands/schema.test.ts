@@ -59,6 +59,17 @@ describe('check and register', () => {
     },
   )
 
+  test('schemas for one subject are also compared with each other', async () => {
+    const [int, long, double] = ['int', 'long', 'double'].map((id) =>
+      file(`${id}/twice-value.avsc`, avroRecord('Twice', { id })),
+    )
+    expect(await fails(1, `schema check ${long} ${int} --allow-new`)).toContain(`against ${long}`)
+    await fails(2, `schema check ${int} ${long}`)
+    await succeeds(`schema register ${int}`)
+    expect(await fails(1, `schema register ${double} ${long}`)).toContain('Nothing was registered')
+    expect(await succeeds(`schema register ${long} ${double}`)).toContain('registered version 3')
+  })
+
   test('a file from Windows with comments is the same schema', async () => {
     const text = avroRecord('Saved', { id: 'int' })
     await succeeds(`schema register ${file('saved.avsc', text)} --topic saved`)
