@@ -9,6 +9,7 @@ export interface RegistryCall {
   readonly path: string
   /** JSON, or empty. */
   readonly body: string
+  readonly isOverHttp?: true
 }
 
 export type Operation = 'Describe' | 'Write' | 'Delete' | 'DescribeConfigs' | 'AlterConfigs'
@@ -22,6 +23,8 @@ export interface Rights {
 
 export interface DecisionContext {
   readonly image: RegistryImage
+  /** `schema.registry.takeover` */
+  readonly takesOver: boolean
   readonly rights: Rights
   /** A longer list of schemas is refused. */
   readonly listLengthMax: number
@@ -54,6 +57,8 @@ interface FormatQuestion {
   /** Within one call, questions with the same key have the same result. */
   readonly key: string
   readonly task: FormatTask
+  /** The core remembers what it needs of the result. Keeping all such results for a call could fill the heap. */
+  readonly isRemembered?: boolean
 }
 
 /**

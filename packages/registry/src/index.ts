@@ -3,6 +3,7 @@ export type { CompatibilityPolicy, Direction, SchemaReference, SchemaSource, Sch
 export type {
   Deciding,
   Decision,
+  DecisionContext,
   FormatResult,
   FormatTask,
   Operation,
@@ -10,6 +11,7 @@ export type {
   Rights,
 } from './decision.ts'
 export { parsedBytes, sortedJson } from './json-value.ts'
+export { requireInUse, requireOffered } from './ownership.ts'
 export { type RegistryAnswer, RegistryError } from './registry-error.ts'
 export { RegistryImage } from './registry-image.ts'
 export { decodeRecord, encodeRecord } from './registry-record.ts'

@@ -120,6 +120,7 @@ function* printed(
   const type = content.schemaType
   return yield {
     key: `${form} ${name} ${key}`,
+    isRemembered: name !== 'posted',
     task:
       form === 'inlined'
         ? { task: form, type, source }

@@ -2,6 +2,7 @@
 import { handleCompatibility } from './compatibility.ts'
 import { answer, type Deciding, type Decision, type DecisionContext, type RegistryCall } from './decision.ts'
 import { handleDeleteSubject, handleDeleteVersion } from './deleting.ts'
+import { requireOffered, requireOwnToWrite } from './ownership.ts'
 import * as reading from './reading.ts'
 import { handleRegister } from './registering.ts'
 import { RegistryError } from './registry-error.ts'
@@ -51,7 +52,8 @@ const ROUTES = Object.entries<Readonly<Record<string, Handler>>>({
 }).map(([path, handlers]) => ({ pattern: segmentsOf(path), handlers: new Map(Object.entries(handlers)) }))
 
 /** @throws RegistryError */
-export function routeCall({ method, path: url, body }: RegistryCall): RoutedCall {
+export function routeCall(call: RegistryCall): RoutedCall {
+  const { method, path: url, body } = call
   const [path = '', query = ''] = url.split(/\?(.*)/s)
   const segments = segmentsOf(path)
   const route = ROUTES.find(
@@ -74,8 +76,11 @@ export function routeCall({ method, path: url, body }: RegistryCall): RoutedCall
     isLasting:
       handler === reading.handleSchema || (handler === reading.handleVersion && request.version !== -1),
     *decide(context) {
+      requireOffered(call, context)
       const outcome = handler(request, context)
-      return 'records' in outcome ? outcome : yield* outcome
+      const decision = 'records' in outcome ? outcome : yield* outcome
+      requireOwnToWrite(decision, context)
+      return decision
     },
   }
 }

@@ -57,6 +57,7 @@ export class TestRegistry {
       const text = typeof body === 'string' ? body : (JSON.stringify(body) ?? '')
       const deciding = routeCall({ method, path, body: text }).decide({
         image: this.image,
+        takesOver: true,
         rights,
         listLengthMax: 10_000,
       })

@@ -6,7 +6,8 @@ import type { SchemaType } from '@millrace/registry'
 import { toolsOf } from './format-tools.ts'
 import { type Frame, frameOf, prefixOf, type SchemaId } from './framing.ts'
 import type { RegistryApi, SchemaVersion } from './registry-api.ts'
-import { isNotFound } from './registry-error.ts'
+import { PROBABLY_EMPTY } from './registry-calls.ts'
+import { isNotFound, RegistryError } from './registry-error.ts'
 import { requireNoWriterRules } from './rule-set.ts'
 import { lacksRegistry, type MissingSchema, type WriterSchema, WriterSchemas } from './writer-schemas.ts'
 
@@ -51,7 +52,7 @@ interface EncoderChoice {
 }
 
 interface RecordSchemasOptions {
-  /** Called whenever a decoder returns a problem. */
+  /** Called whenever a decoder returns a problem, or a subject is taken for absent without proof. */
   readonly onProblem?: (problem: string) => void
   readonly nowMs?: () => number
 }
@@ -93,6 +94,11 @@ export class RecordSchemas {
     }
   }
 
+  /** @throws the registry's error if any look-up got no answer, so that decoders may lack schemas that exist */
+  requireNoOutage(): void {
+    this.#writers.requireNoOutage()
+  }
+
   /** @returns null if there is no such subject, or the cluster has no registry @throws RegistryError */
   async encoderFor(topic: string, part: Part, choice: EncoderChoice = {}): Promise<RecordEncoder | null> {
     const { subject = `${topic}-${part}`, message, signal } = choice
@@ -100,6 +106,8 @@ export class RecordSchemas {
     try {
       stored = await this.#api.version(subject, choice.version ?? 'latest', { acceptsDoubt: true, signal })
     } catch (error) {
+      if (error instanceof RegistryError && error.errorCode === PROBABLY_EMPTY)
+        this.#onProblem?.(error.message)
       const isAbsent =
         isNotFound(error) && (choice.version === undefined || error.errorCode === SUBJECT_NOT_FOUND)
       if (isAbsent || lacksRegistry(this.#api, error)) return null

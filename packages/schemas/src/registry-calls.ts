@@ -28,14 +28,16 @@ export interface RegistryLimits {
 }
 
 export interface RegistryCallOptions extends CallOptions {
-  /** Does not retry `PROBABLY_EMPTY`, so that topics without schemas stay usable while no controller is active. */
+  /** Does not retry if the broker `offersNone`, so that topics without schemas stay usable. */
   readonly acceptsDoubt?: boolean
   /** Whether a successful answer has the expected shape. One that has not counts as a proxy's. */
   readonly fits?: (answer: Record<string, unknown>) => boolean
 }
 
-/** The `error_code` of a broker that knows no schemas, and has no controller to confirm that there are none. */
+/** The `error_code` of a broker that knows no schemas, and can't confirm that there are none. */
 export const PROBABLY_EMPTY = 50_090
+/** The `error_code` of a broker that leaves `_schemas` to another registry. */
+const FOREIGN_TOPIC = 50_091
 export const BACKOFF = { initialMs: 100, maxMs: 2000 } as const
 const MESSAGE_LENGTH_MAX = 8000
 
@@ -74,7 +76,7 @@ export class RegistryCalls {
         return parsed(await this.#send(request, deadlineMs, options.signal), name, options) as T
       } catch (error) {
         if (!(error instanceof RegistryError) || !error.retriable) throw error
-        if (options.acceptsDoubt === true && error.errorCode === PROBABLY_EMPTY) throw error
+        if (options.acceptsDoubt === true && offersNone(error)) throw error
         this.#transport.onFailed?.(name)
         const hasOther = attempts < addressCount
         const waitMs = hasOther ? 0 : backoffMs(BACKOFF, attempts, rng.u32())
@@ -108,6 +110,10 @@ export class RegistryCalls {
       throw new RegistryError(`${name} can't be reached: ${messageOf(error)}`, 0, null, error)
     }
   }
+}
+
+export function offersNone({ errorCode }: RegistryError): boolean {
+  return errorCode === PROBABLY_EMPTY || errorCode === FOREIGN_TOPIC
 }
 
 function parsed({ status, body }: RegistryAnswer, name: string, { fits }: RegistryCallOptions): unknown {

@@ -12,7 +12,7 @@ import { toolsOf } from './format-tools.ts'
 import type { SchemaId } from './framing.ts'
 import type { PayloadDecoder } from './payload-codec.ts'
 import type { RegistryApi } from './registry-api.ts'
-import { PROBABLY_EMPTY } from './registry-calls.ts'
+import { offersNone } from './registry-calls.ts'
 import { isNotFound, RegistryError } from './registry-error.ts'
 
 export interface WriterSchema {
@@ -44,6 +44,14 @@ interface Period {
   listingFailure: MissingSchema | null
 }
 
+interface Outage {
+  /** No request is made before this time. */
+  readonly endMs: number
+  readonly error: unknown
+  /** Null if the cluster has no registry. */
+  readonly failure: MissingSchema | null
+}
+
 /** How long a failure is remembered. */
 const PERIOD_MS = 15_000
 const PERIOD_MISSES_MAX = 16
@@ -64,11 +72,7 @@ export class WriterSchemas {
   readonly #fields = new Map<string, Field>()
   readonly #schemas = new Map<SchemaId, WriterSchema>()
   #sourcesLength = 0
-  /** No request is made before `endMs`. `failure` is null if the cluster has no registry. */
-  #outage: { readonly endMs: number; readonly failure: MissingSchema | null } = {
-    endMs: -Infinity,
-    failure: null,
-  }
+  #outage: Outage = { endMs: -Infinity, error: null, failure: null }
 
   constructor(api: RegistryApi, nowMs: () => number) {
     this.#api = api
@@ -105,6 +109,11 @@ export class WriterSchemas {
       if ('decode' in schema) field.ids.add(id)
     }
     return found
+  }
+
+  /** @throws the error of the last outage, if there was one */
+  requireNoOutage(): void {
+    if (this.#outage.error !== null) throw this.#outage.error
   }
 
   #fieldOf(subject: string): Field {
@@ -182,14 +191,14 @@ export class WriterSchemas {
       error instanceof RegistryError ? error.retriable && error.status !== 403 : error instanceof ConfigError
     if (!isOutage) return { problem: `${what}: ${messageOf(error)}`, isUnknown: isNotFound(error) }
     const failure = lacksRegistry(this.#api, error) ? null : { problem: messageOf(error), isUnknown: false }
-    this.#outage = { endMs: this.#nowMs() + PERIOD_MS, failure }
+    this.#outage = { endMs: this.#nowMs() + PERIOD_MS, error, failure }
     return failure
   }
 }
 
 /** Whether the cluster has no registry, or has never used it. Over HTTP, a `ConfigError` means wrong TLS options. */
 export function lacksRegistry(api: RegistryApi, error: unknown): boolean {
-  if (error instanceof RegistryError) return error.errorCode === PROBABLY_EMPTY
+  if (error instanceof RegistryError) return offersNone(error)
   return error instanceof ConfigError && !api.isOverHttp
 }
 

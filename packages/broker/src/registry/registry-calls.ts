@@ -10,7 +10,6 @@ export interface BrokerRegistryCall extends RegistryCall {
   readonly requester: Requester
   /** Another broker has passed the call on, so this one must not. */
   readonly isForwarded: boolean
-  readonly isOverHttp?: true
 }
 
 /** The schemas of a subject's versions, without the deleted ones. */

@@ -8,9 +8,17 @@
 import { type Env, messageOf, type NodeId } from '@millrace/base'
 import { BrokerChannel, type DialNode, Permissions, type Requester } from '@millrace/net'
 import { clusterUse, type ResourceUse, topicUse } from '@millrace/protocol'
-import { encodeRecord, parsedBytes, RegistryError, routeCall } from '@millrace/registry'
+import {
+  encodeRecord,
+  parsedBytes,
+  RegistryError,
+  requireInUse,
+  requireOffered,
+  routeCall,
+} from '@millrace/registry'
 import type {
   Decision,
+  DecisionContext,
   FormatResult,
   Operation,
   RegistryAnswer,
@@ -64,9 +72,9 @@ type Attempt = RegistryAnswer | string
 const CALL_TIMEOUT_MS = 10_000
 /** How long a call waits for the end of the log if it has a second-best answer. */
 const PATIENCE_MS = 1000
-const FOREIGN =
-  'Another registry uses the topic _schemas. Use its URL, or stop it for good and set schema.registry.takeover=true on all brokers.'
 const CALLS_MAX = 1000
+/** With more calls under way, none is tried again. That leaves room for known ids during an outage. */
+const RETRYING_CALLS_MAX = 800
 const LIST_LENGTH_MAX = 16_000_000
 /** Only a list is longer than this. */
 const HUGE_ANSWER_LENGTH = 4 * 2 ** 20
@@ -134,6 +142,7 @@ export class RegistryDriver {
       for (;;) {
         const attempt = await this.#attempt(running)
         if (typeof attempt !== 'string') return attempt
+        if (this.#deadlines.size > RETRYING_CALLS_MAX) deadline.giveUp(attempt)
         await deadline.pause(attempt)
       }
     }).finally(() => (this.#callBytes -= bytes))
@@ -180,9 +189,13 @@ export class RegistryDriver {
 
   async #attempt(running: Running): Promise<Attempt> {
     const { call, deadline } = running
-    const reading = this.#reader.catchUp()
+    const reading = this.#reader.catchUp().catch((error: unknown) => {
+      if (error instanceof RegistryError) this.#requireInUse(call, error.message)
+      throw error
+    })
     if ((await deadline.waitAtMost(PATIENCE_MS, reading)) !== null) {
       const attempt = (await this.#secondBest(running)) ?? (await deadline.wait(reading))
+      if (typeof attempt === 'string' && deadline.elapsedMs >= PATIENCE_MS) this.#requireInUse(call, attempt)
       if (attempt !== null) return attempt
     }
     const { records, body, position } = await this.#decide(running)
@@ -197,8 +210,13 @@ export class RegistryDriver {
     return await this.#forward(running, position.leader)
   }
 
-  get #isForeign(): boolean {
-    return this.#reader.image.isForeign && !this.#options.config.takesOverRegistry
+  get #ownership(): Pick<DecisionContext, 'image' | 'takesOver'> {
+    return { image: this.#reader.image, takesOver: this.#options.config.takesOverRegistry }
+  }
+
+  #requireInUse(call: BrokerRegistryCall, obstacle: string): void {
+    if (this.#topic.leadership() === null) return
+    requireInUse(call, this.#ownership, this.#topic.wasCreatedHere(), obstacle)
   }
 
   /** The answer while the end of the log can't be read; null if the call has to wait. */
@@ -211,7 +229,7 @@ export class RegistryDriver {
         'This broker knows no schemas, but no controller confirms that there are none. Try again.',
       )
     }
-    if (this.#isForeign && call.isOverHttp !== true) throw new RegistryError('NONE_OFFERED', FOREIGN)
+    requireOffered(call, this.#ownership)
     if (!routed.isLasting) return null
     try {
       return { status: 200, body: (await this.#decide(running)).body }
@@ -231,19 +249,19 @@ export class RegistryDriver {
       }
       const { image } = this.#reader
       const { revision } = image
-      const isForeign = this.#isForeign
-      // Tools ask over the wire by themselves, and must not change their ways because of another registry's topic.
-      if (isForeign && call.isOverHttp !== true) throw new RegistryError('NONE_OFFERED', FOREIGN)
       const listLengthMax = Math.min(LIST_LENGTH_MAX, this.#heapBytes * HEAP_SHARES.calls)
-      const deciding = routed.decide({ image, rights: this.#rightsOf(call.requester), listLengthMax })
+      const deciding = routed.decide({
+        ...this.#ownership,
+        rights: this.#rightsOf(call.requester),
+        listLengthMax,
+      })
       for (let step = this.#pace.step(deciding); ;) {
-        if (step.done === true && isForeign && step.value.records.length > 0)
-          throw new RegistryError('NOT_PERMITTED', FOREIGN)
         if (step.done === true) return { ...step.value, position: this.#reader.position }
-        const { key, task } = step.value
+        const { key, task, isRemembered } = step.value
         const result = results.get(key) ?? (await this.#formats.run(task, deadline))
         results.set(key, result)
         if (this.#reader.image !== image || image.revision !== revision) break
+        if (isRemembered === true) results.delete(key)
         step = this.#pace.step(deciding, result)
       }
     }

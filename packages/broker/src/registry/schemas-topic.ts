@@ -18,6 +18,7 @@ export interface SchemasTopicOptions extends CoordinatorTopicDependencies {
 
 const REQUESTER = localRequester('schema-registry', 7)
 const QUESTION_TIMEOUT_MS = 1000
+const SEGMENT_BYTES = 64 * 2 ** 20
 
 export class SchemasTopic {
   /** Whether a controller has said that the topic exists, which this broker's metadata may not show yet. */
@@ -27,7 +28,7 @@ export class SchemasTopic {
 
   constructor(options: SchemasTopicOptions) {
     const { replicationFactor } = options.config.groups.topic
-    const sizes = { segmentBytes: 64 * 2 ** 20, batchBytesMax: 8 * 2 ** 20 }
+    const sizes = { segmentBytes: SEGMENT_BYTES, batchBytesMax: 8 * 2 ** 20 }
     const layout = { name: SCHEMAS_TOPIC, partitions: 1, replicationFactor, minInSyncReplicas: 2, ...sizes }
     this.#options = options
     this.#creation = new CoordinatorTopic(
@@ -42,6 +43,13 @@ export class SchemasTopic {
     const partition = topic?.partitions[0]
     if (topic === undefined || partition === undefined) return null
     return { topicId: topic.id, leader: partition.leader, leaderEpoch: partition.leaderEpoch }
+  }
+
+  /** Other registries set no segment size. A config key for this purpose would be unknown to earlier releases. */
+  wasCreatedHere(): boolean {
+    return (
+      this.#options.image().configs.forTopic(SCHEMAS_TOPIC).get('segment.bytes') === String(SEGMENT_BYTES)
+    )
   }
 
   tombstonesLastMs(): number {

@@ -28,7 +28,6 @@ interface Options extends RecordSchemaOptions {
   readonly exitAtEnd?: true
   readonly isolationLevel: IsolationLevel
   readonly format?: MessageFormat
-  readonly decode?: true
   readonly keySeparator: string
   readonly valueFormat?: ValueFormat
 }

@@ -10,6 +10,7 @@ import { RecordDecoding } from '../records/record-decoding.ts'
 import { encodersOf, encodeTyped, NO_ENCODERS } from '../records/record-encoding.ts'
 import { printedRecord, readableRecord, visibleText, withDecoded } from '../records/record-format.ts'
 import { AUTO, encodingName } from '../records/text-stream.ts'
+import type { Output } from '../terminal/output.ts'
 import { plainJson, plainText } from '../terminal/plain-text.ts'
 
 interface Options extends LetterTopicOptions, EncodingOptions {
@@ -70,7 +71,7 @@ export default defineCommand<Options>({
       if (letter.isRedriven || letter.isDiscarded) throw closed
       const missing = removeHeader?.find((name) => !letter.originalHeaders.some((each) => each.key === name))
       if (missing !== undefined) throw usageError(`letter ${place} has no header ${missing}`)
-      const edited = await edit(letter, options, signal)
+      const edited = await edit(letter, options, output, signal)
       const executed = options.execute === true
       if (executed && (await letters.redrive({ at, edit: () => edited })).sent === 0) throw closed
       const record = printedRecord({ ...edited, offset: letter.offset, timestamp: letter.timestamp })
@@ -92,6 +93,7 @@ export default defineCommand<Options>({
 async function edit(
   letter: DeadLetter,
   options: Options,
+  output: Output,
   signal: AbortSignal,
 ): Promise<Pick<DeadLetter, 'key' | 'value' | 'headers'>> {
   const {
@@ -110,7 +112,7 @@ async function edit(
     headers: letter.originalHeaders.filter((each) => !removed.has(each.key)),
   }
   const encoders = isTyped
-    ? await encodersOf(letter.failure.origin.topic, options, signal, replaced)
+    ? await encodersOf(letter.failure.origin.topic, options, { output, signal }, replaced)
     : NO_ENCODERS
   const stored = (part: 'key' | 'value', typed: string | Buffer | undefined): Buffer | null => {
     if (typed === undefined) return letter[part]

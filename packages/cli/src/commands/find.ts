@@ -79,6 +79,8 @@ export default defineCommand<Options>({
                 matches += 1
                 const message = { ...record, topic, headers: [...record.headers] }
                 written = written.then(() => print(message))
+                // A failure is thrown below, when the search has ended.
+                void Promise.allSettled([written])
               },
               onProgress(fraction, records) {
                 searched = records
@@ -91,6 +93,7 @@ export default defineCommand<Options>({
     } finally {
       await written
     }
+    await decoding.requireComplete()
     bar.clear()
     output.note(
       `${formatCount(matches)} found in ${plural(searched, 'record')}${isCut ? '; raise --max to search on' : ''}`,

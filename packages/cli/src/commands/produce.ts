@@ -65,7 +65,7 @@ export default defineCommand<Options>({
     const input = new RecordInput(options, (remark) => output.note(remark))
     let startedMs = 0
     const result = await withProducer(options, RECORD_BYTES_MAX, async (producer) => {
-      input.encodeWith(await encodersOf(topic, options, signal))
+      input.encodeWith(await encodersOf(topic, options, { output, signal }))
       await input.check(signal)
       startedMs = performance.now()
       return await producer.sendMany(topic, input.records(), { signal })

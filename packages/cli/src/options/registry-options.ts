@@ -16,6 +16,7 @@ export interface RegistryOptions extends ConnectionOptions {
 
 export interface RecordSchemaOptions extends RegistryOptions {
   readonly raw?: true
+  readonly decode?: true
 }
 
 export interface EncodingOptions extends RecordSchemaOptions {
@@ -44,7 +45,7 @@ export function addDecodingOptions(
 ): Command {
   return command
     .optionsGroup('Schemas (records that have one are shown as JSON; JSON output adds the field "decoded"):')
-    .option('--decode', decodeHelp)
+    .option('--decode', `${decodeHelp}; fail while the registry is away`)
     .addOption(new Option('--raw', 'do not decode records that have a schema').conflicts('decode'))
 }
 

@@ -1,7 +1,7 @@
 /** Decodes records for printing. Nothing is loaded or asked until a record looks as if it had a schema. */
 import { ConfigError, mayNameSchema } from '@millrace/client'
 import type { DecodedPart, RecordSchemas } from '@millrace/schemas/tools'
-import { RegistryConnection } from '../connection/registry-connection.ts'
+import { RegistryConnection, registryFailure } from '../connection/registry-connection.ts'
 import type { RecordSchemaOptions } from '../options/registry-options.ts'
 import type { Output } from '../terminal/output.ts'
 import type { RawMessage } from './raw-message.ts'
@@ -16,19 +16,21 @@ export interface DecodedRecord {
 
 export const NOT_DECODED: DecodedRecord = { key: null, value: null }
 
-/** After this time records are printed as bytes. */
+/** After this time records are printed as bytes, unless `--decode` is given. */
 const LOOKUP_MS_MAX = 5000
 const NOTES_MAX = 5
 
 export class RecordDecoding implements Disposable {
   readonly #connection: RegistryConnection | null
+  readonly #options: RecordSchemaOptions
   readonly #output: Output
   readonly #noted = new Set<string>()
   #schemas: Promise<RecordSchemas | null> | null = null
 
   constructor(options: RecordSchemaOptions, output: Output) {
-    const timeout = Math.min(options.timeout, LOOKUP_MS_MAX)
+    const timeout = options.decode === true ? options.timeout : Math.min(options.timeout, LOOKUP_MS_MAX)
     this.#connection = options.raw === true ? null : new RegistryConnection({ ...options, timeout })
+    this.#options = options
     this.#output = output
   }
 
@@ -51,11 +53,22 @@ export class RecordDecoding implements Disposable {
     if (schemas === null) return () => NOT_DECODED
     const shown = hasKeys ? records : records.map(({ value, headers }) => ({ key: null, value, headers }))
     const decode = await schemas.prepare(topic, shown)
+    await this.requireComplete()
     return (record) => ({ key: hasKeys ? decode(record, 'key') : null, value: decode(record, 'value') })
   }
 
   async decode(topic: string, record: Parts): Promise<DecodedRecord> {
     return (await this.prepare(topic, [record]))(record)
+  }
+
+  /** @throws CliError with `--decode` if the registry was away. A script would get bytes, and its group would move on */
+  async requireComplete(): Promise<void> {
+    const schemas = this.#options.decode === true ? await this.#schemas : null
+    try {
+      schemas?.requireNoOutage()
+    } catch (error) {
+      throw await registryFailure(error, this.#options)
+    }
   }
 
   [Symbol.dispose](): void {

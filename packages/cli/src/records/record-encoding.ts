@@ -5,6 +5,7 @@ import type { PartEncoder, RecordEncoder } from '@millrace/schemas/tools'
 import { RegistryConnection, registryFailure } from '../connection/registry-connection.ts'
 import type { EncodingOptions } from '../options/registry-options.ts'
 import { CliError, usageError } from '../program/cli-error.ts'
+import type { Output } from '../terminal/output.ts'
 import type { RawMessage } from './raw-message.ts'
 
 type Encoder = RecordEncoder | PartEncoder
@@ -25,7 +26,7 @@ export const NO_ENCODERS: RecordEncoders = { key: null, value: null }
 export async function encodersOf(
   topic: string,
   options: EncodingOptions & { readonly encoding?: string },
-  signal: AbortSignal,
+  { output, signal }: { readonly output: Output; readonly signal: AbortSignal },
   original?: Pick<RawMessage, 'key' | 'value' | 'headers'>,
 ): Promise<RecordEncoders> {
   if (options.raw === true || options.encoding === 'binary') return NO_ENCODERS
@@ -34,11 +35,13 @@ export async function encodersOf(
   const isWanted = (subject ?? version ?? message) !== undefined
   using connection = new RegistryConnection(options)
   try {
-    const schemas = new RecordSchemas(await connection.api())
+    const doubts: string[] = []
+    const schemas = new RecordSchemas(await connection.api(), { onProblem: (doubt) => doubts.push(doubt) })
     const like = async (part: 'key' | 'value'): Promise<PartEncoder | null> =>
       original === undefined
         ? null
         : await schemas.encoderLike(topic, original, part, signal).catch((error: unknown) => {
+            schemas.requireNoOutage()
             throw new CliError('SCHEMA_NOT_FOUND', messageOf(error))
           })
     const own = { key: await like('key'), value: isWanted ? null : await like('value') }
@@ -46,6 +49,9 @@ export async function encodersOf(
       own.key ?? schemas.encoderFor(topic, 'key', { signal }),
       own.value ?? schemas.encoderFor(topic, 'value', { subject, version, message, signal }),
     ])
+    const [doubt] = doubts
+    if (doubt !== undefined && isWanted) throw new CliError('REGISTRY_UNAVAILABLE', doubt)
+    if (doubt !== undefined) output.warn(`the input is stored as it is, because ${doubt}`)
     if (value !== null || !isWanted) return { key, value }
   } catch (error) {
     const failure = await registryFailure(error, options)

@@ -50,7 +50,7 @@ test('produce names the line and the field of a wrong value', async () => {
   expect(await fails(1, `${line} --subject odrers`)).toContain('no subject odrers')
 })
 
-test('without the registry, consume prints bytes and produce sends nothing', async () => {
+test('without the registry, consume prints bytes unless it must decode, and produce sends nothing', async () => {
   const spy = vi
     .spyOn(RegistryApi.prototype, 'call')
     .mockRejectedValue(new RegistryError('it is away', 503, null))
@@ -61,6 +61,16 @@ test('without the registry, consume prints bytes and produce sends nothing', asy
     stdout: await succeeds(`${CONSUME} --raw`),
     stderr: 'warning: some records are left as bytes: it is away\n3 records\n',
   })
+  for (const filter of ['$.cents>5', 'bob'])
+    expect(await fails(3, `find orders ${filter} --decode`)).toContain('it is away')
+  const member = 'consume orders --group script --max 1 --format value --decode'
+  expect(await cli(member)).toMatchObject({
+    code: 3,
+    stdout: '',
+    stderr: expect.stringContaining('it is away'),
+  })
+  spy.mockRestore()
+  expect(await succeeds(member)).toBe('{"cents":1}\n')
 })
 
 test('a schema past the limits of produce is not reported as a defect', async () => {

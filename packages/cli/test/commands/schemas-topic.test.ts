@@ -1,4 +1,6 @@
+import { startCluster } from '@millrace/server'
 import { expect, test } from 'vitest'
+import { callCli } from '../run-cli.ts'
 import { schemaRig } from '../schema-rig.ts'
 
 const { cli, succeeds, fails, file } = await schemaRig()
@@ -22,6 +24,32 @@ test("beside Confluent's registry, records stay bytes and `schema` says why", as
   // Retries for the whole timeout would outlast the test.
   expect(await fails(3, 'schema list --timeout 600000')).toContain('Another registry uses the topic _schemas')
 })
+
+test.each([
+  ['topic create _schemas --partitions 1 --replication-factor 1', 0, /warning: .*stored as it is.*no leader/],
+  [`schema register ${file('a-value.avsc', '"int"')}`, 1, /can't get the schema of a/],
+])(
+  'while _schemas has no leader, produce stops only if the registry made it: %#',
+  async (creation, code, words) => {
+    await using cluster = await startCluster({
+      brokers: 2,
+      controllers: 1,
+      settings: { 'offsets.topic.replication.factor': 1 },
+    })
+    const brokers = () => cluster.nodes.filter(({ role, server }) => role === 'broker' && server !== null)
+    const run = (line: string) =>
+      callCli([...line.split(' '), '--bootstrap', brokers()[0]!.server!.bootstrap])
+    // Broker 2 never gets to read the topic.
+    await cluster.stop(2)
+    expect(await run(creation)).toMatchObject({ code: 0 })
+    await cluster.restart(2)
+    await cluster.stop(1)
+    expect(await run('topic create a --partitions 1 --replication-factor 1')).toMatchObject({ code: 0 })
+    expect(
+      await run(`produce a --file ${file('in', '1')} --timeout ${code === 0 ? 15_000 : 2000}`),
+    ).toMatchObject({ code, stderr: expect.stringMatching(words) })
+  },
+)
 
 test('commands that lose the schemas warn that their ids will be reused', async () => {
   expect((await cli('topic alter _schemas --set segment.ms=3600000')).stderr).toBe('')

@@ -17,6 +17,7 @@ import { loadTls } from '../node/node-certificates.ts'
 import type { NodeView } from '../node/node.ts'
 import { type HttpAnswer, HttpServer, send } from './http-server.ts'
 import { loginRules, ownAddress, ownListener } from './own-listener.ts'
+import { UnreadAnswers } from './unread-answers.ts'
 
 const MEDIA_TYPES = [
   'application/vnd.schemaregistry.v1+json',
@@ -38,6 +39,7 @@ export class RegistryHttp {
   readonly #access: HttpAccess
   readonly #server: HttpServer
   readonly #warnings = new LogLimiter(10_000)
+  readonly #unread = new UnreadAnswers()
   #node: NodeView | null = null
   #logins: HeaderLogins | null = null
   #heldBytes = 0
@@ -92,7 +94,9 @@ export class RegistryHttp {
     const { request, response } = call
     const type = MEDIA_TYPES.find((each) => request.headers.accept?.includes(each) === true) ?? MEDIA_TYPES[0]
     try {
-      send(response, { ...(await this.#answer(call)), type })
+      const answer = await this.#answer(call)
+      this.#unread.add(response, answer.body)
+      send(response, { ...answer, type })
     } catch (error) {
       // The caller has hung up in the middle of its body.
       if (error === request.errored) return true

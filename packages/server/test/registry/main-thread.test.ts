@@ -2,6 +2,9 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
 import { silentLog } from '@millrace/base/node'
 import { localRequester } from '@millrace/net'
 import { afterAll, beforeAll, expect, test } from 'vitest'
@@ -70,4 +73,23 @@ test('only a few huge lists are answered at once', async () => {
 test('a body counts with the heap that it takes when it is parsed', async () => {
   const answers = await crowd(100, 'POST /', { padding: Array.from({ length: 20_000 }, () => ({})) })
   expect(new Set(answers.map(({ status }) => status))).toEqual(new Set([200, 429]))
+})
+
+test('a look-up does not keep the texts of all versions that it has written out', async () => {
+  setFlagsFromString('--expose-gc')
+  const collect = runInNewContext('gc') as () => void
+  const heapBytes = () => (collect(), process.memoryUsage().heapUsed)
+  const references = [{ name: 'F', subject: 'large0', version: 1 }]
+  await call('PUT /config/many', { compatibility: 'NONE' })
+  for (let i = 0; i < 40; i++) {
+    const schema = JSON.stringify({ type: 'record', name: 'R', fields: [{ name: `f${i}`, type: 'F' }] })
+    await call('POST /subjects/many/versions', { schema, references })
+  }
+  const before = heapBytes()
+  const lookUp = call('POST /subjects/many', { schema: '"int"' })
+  // Each version takes at least one turn, so the look-up is still under way afterwards.
+  for (let i = 0; i < 38; i++) await nextTurn()
+  expect(heapBytes() - before).toBeLessThan(10_000_000)
+  const sampledTurn = turn
+  expect((await lookUp).turn).toBeGreaterThan(sampledTurn)
 })

@@ -1,4 +1,6 @@
-import { request } from 'node:http'
+import { once } from 'node:events'
+import { get, type IncomingMessage, request } from 'node:http'
+import { connect } from 'node:net'
 import { expect, onTestFinished, test } from 'vitest'
 import { Admin, type ClientOptions, Cluster } from '../../../client/src/index.ts'
 import { Producer } from '../../../producer-client/src/index.ts'
@@ -63,8 +65,28 @@ test('every broker takes changes and sees them at once, and readers outlast the 
   const unknown = ask(urlOf(leader), 'GET /schemas/ids/99').finally(() => (isAnswered = true))
   await ask(urlOf(leader), 'GET /schemas/ids/1')
   expect(isAnswered).toBe(false)
+  // Calls that wait leave room for those that need not.
+  const crowd = connect(Number(new URL(urlOf(leader)!).port), '127.0.0.1')
+  await new Promise((sent) => crowd.write('GET /subjects HTTP/1.1\r\nHost: a\r\n\r\n'.repeat(1000), sent))
+  await expect
+    .poll(async () => (await ask(urlOf(leader), 'GET /schemas/ids/1')).status, { timeout: 5000 })
+    .toBe(200)
+  crowd.destroy()
   await cluster.restart(leader)
   expect(await unknown).toMatchObject({ error_code: 40403 })
+})
+
+test('answers that nobody reads are dropped, the oldest first', async () => {
+  await using server = await startEmbeddedServer({ settings: LISTENER })
+  const url = server.schemaRegistryUrl
+  const schema = JSON.stringify({ type: 'fixed', name: 'F', size: 1, doc: 'x'.repeat(900_000) })
+  for (let i = 0; i < 16; i++) await ask(url, `POST /subjects/s${i}/versions`, { schema })
+  const unread: IncomingMessage[] = []
+  onTestFinished(() => unread.forEach((response) => response.destroy()))
+  for (let i = 0; i < 10; i++)
+    unread.push((await once(get(`${url}/schemas`, { agent: false }), 'response'))[0])
+  await expect(unread[0]!.toArray()).rejects.toThrow('aborted')
+  expect(JSON.parse((await unread[1]!.toArray()).join(''))).toHaveLength(16)
 })
 
 test('it works with shards and jobs on threads, and on both wires', async () => {

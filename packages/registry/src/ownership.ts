@@ -1,0 +1,39 @@
+/**
+ * What the registry does with a `_schemas` that another registry uses, or may use. Tools ask over a broker's port by
+ * themselves, and must not change their ways because of such a topic.
+ */
+import type { Decision, DecisionContext, RegistryCall } from './decision.ts'
+import { RegistryError } from './registry-error.ts'
+
+type Ownership = Pick<DecisionContext, 'image' | 'takesOver'>
+
+const FOREIGN =
+  'Another registry uses the topic _schemas. Use its URL, or stop it for good and set schema.registry.takeover=true on all brokers.'
+
+export function requireOffered(call: RegistryCall, ownership: Ownership): void {
+  if (isForeign(ownership) && call.isOverHttp !== true) throw new RegistryError('FOREIGN_TOPIC', FOREIGN)
+}
+
+export function requireOwnToWrite({ records }: Decision, ownership: Ownership): void {
+  if (isForeign(ownership) && records.length > 0) throw new RegistryError('NOT_PERMITTED', FOREIGN)
+}
+
+/**
+ * For a call that can't read the log. Only a registry that is known to be in use may hold a tool up.
+ * @param wasCreatedHere whether this cluster's registry has created the topic
+ */
+export function requireInUse(
+  call: RegistryCall,
+  ownership: Ownership,
+  wasCreatedHere: boolean,
+  obstacle: string,
+): void {
+  requireOffered(call, ownership)
+  if (call.isOverHttp === true || call.method !== 'GET') return
+  if (wasCreatedHere || ownership.takesOver || ownership.image.lastId > 0) return
+  throw new RegistryError('NONE_OFFERED', `This broker knows no schemas, but there may be some: ${obstacle}`)
+}
+
+function isForeign({ image, takesOver }: Ownership): boolean {
+  return image.isForeign && !takesOver
+}
