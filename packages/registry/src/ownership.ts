@@ -11,7 +11,7 @@ const FOREIGN =
   'Another registry uses the topic _schemas. Use its URL, or stop it for good and set schema.registry.takeover=true on all brokers.'
 
 export function requireOffered(call: RegistryCall, ownership: Ownership): void {
-  if (isForeign(ownership) && call.isOverHttp !== true) throw new RegistryError('FOREIGN_TOPIC', FOREIGN)
+  if (isForeign(ownership) && call.isOverHttp !== true) throw new RegistryError('NONE_OFFERED', FOREIGN)
 }
 
 export function requireOwnToWrite({ records }: Decision, ownership: Ownership): void {
@@ -31,7 +31,7 @@ export function requireInUse(
   requireOffered(call, ownership)
   if (call.isOverHttp === true || call.method !== 'GET') return
   if (wasCreatedHere || ownership.takesOver || ownership.image.lastId > 0) return
-  throw new RegistryError('NONE_OFFERED', `This broker knows no schemas, but there may be some: ${obstacle}`)
+  throw new RegistryError('OWNER_UNKNOWN', `This broker knows no schemas, but there may be some: ${obstacle}`)
 }
 
 function isForeign({ image, takesOver }: Ownership): boolean {

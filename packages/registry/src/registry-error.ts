@@ -31,8 +31,8 @@ const CODES = {
   TIMEOUT: 50002,
   /** Ours: this broker offers no schemas, though there may be some. Tools then show bytes, and serdes wait. */
   NONE_OFFERED: 50090,
-  /** Ours: the same, because another registry uses `_schemas`. */
-  FOREIGN_TOPIC: 50091,
+  /** Ours: `_schemas` can't be read, and may be another registry's. The command line warns, and goes on. */
+  OWNER_UNKNOWN: 50091,
 } as const
 
 export interface RegistryAnswer {

@@ -6,8 +6,8 @@ import type { SchemaType } from '@millrace/registry'
 import { toolsOf } from './format-tools.ts'
 import { type Frame, frameOf, prefixOf, type SchemaId } from './framing.ts'
 import type { RegistryApi, SchemaVersion } from './registry-api.ts'
-import { PROBABLY_EMPTY } from './registry-calls.ts'
-import { isNotFound, RegistryError } from './registry-error.ts'
+import { isOwnerUnknown } from './registry-calls.ts'
+import { isNotFound } from './registry-error.ts'
 import { requireNoWriterRules } from './rule-set.ts'
 import { lacksRegistry, type MissingSchema, type WriterSchema, WriterSchemas } from './writer-schemas.ts'
 
@@ -94,7 +94,7 @@ export class RecordSchemas {
     }
   }
 
-  /** @throws the registry's error if any look-up got no answer, so that decoders may lack schemas that exist */
+  /** @throws the registry's error if any look-up got no answer or was denied, so that decoders may lack schemas that exist */
   requireNoOutage(): void {
     this.#writers.requireNoOutage()
   }
@@ -106,8 +106,10 @@ export class RecordSchemas {
     try {
       stored = await this.#api.version(subject, choice.version ?? 'latest', { acceptsDoubt: true, signal })
     } catch (error) {
-      if (error instanceof RegistryError && error.errorCode === PROBABLY_EMPTY)
-        this.#onProblem?.(error.message)
+      if (isOwnerUnknown(error)) {
+        this.#onProblem?.(messageOf(error))
+        return null
+      }
       const isAbsent =
         isNotFound(error) && (choice.version === undefined || error.errorCode === SUBJECT_NOT_FOUND)
       if (isAbsent || lacksRegistry(this.#api, error)) return null

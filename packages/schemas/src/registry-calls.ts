@@ -28,16 +28,16 @@ export interface RegistryLimits {
 }
 
 export interface RegistryCallOptions extends CallOptions {
-  /** Does not retry if the broker `offersNone`, so that topics without schemas stay usable. */
+  /** Does not retry `NONE_OFFERED` and `OWNER_UNKNOWN`, so that topics without schemas stay usable. */
   readonly acceptsDoubt?: boolean
   /** Whether a successful answer has the expected shape. One that has not counts as a proxy's. */
   readonly fits?: (answer: Record<string, unknown>) => boolean
 }
 
-/** The `error_code` of a broker that knows no schemas, and can't confirm that there are none. */
-export const PROBABLY_EMPTY = 50_090
-/** The `error_code` of a broker that leaves `_schemas` to another registry. */
-const FOREIGN_TOPIC = 50_091
+/** The `error_code` of a broker that leaves `_schemas` to another registry, or knows no such topic and has no controller. */
+export const NONE_OFFERED = 50_090
+/** The `error_code` of a broker that can't read a `_schemas` that may be another registry's. */
+const OWNER_UNKNOWN = 50_091
 export const BACKOFF = { initialMs: 100, maxMs: 2000 } as const
 const MESSAGE_LENGTH_MAX = 8000
 
@@ -76,7 +76,8 @@ export class RegistryCalls {
         return parsed(await this.#send(request, deadlineMs, options.signal), name, options) as T
       } catch (error) {
         if (!(error instanceof RegistryError) || !error.retriable) throw error
-        if (options.acceptsDoubt === true && offersNone(error)) throw error
+        if (options.acceptsDoubt === true && (isOwnerUnknown(error) || error.errorCode === NONE_OFFERED))
+          throw error
         this.#transport.onFailed?.(name)
         const hasOther = attempts < addressCount
         const waitMs = hasOther ? 0 : backoffMs(BACKOFF, attempts, rng.u32())
@@ -112,8 +113,8 @@ export class RegistryCalls {
   }
 }
 
-export function offersNone({ errorCode }: RegistryError): boolean {
-  return errorCode === PROBABLY_EMPTY || errorCode === FOREIGN_TOPIC
+export function isOwnerUnknown(error: unknown): boolean {
+  return error instanceof RegistryError && error.errorCode === OWNER_UNKNOWN
 }
 
 function parsed({ status, body }: RegistryAnswer, name: string, { fits }: RegistryCallOptions): unknown {

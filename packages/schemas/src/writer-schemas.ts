@@ -12,7 +12,7 @@ import { toolsOf } from './format-tools.ts'
 import type { SchemaId } from './framing.ts'
 import type { PayloadDecoder } from './payload-codec.ts'
 import type { RegistryApi } from './registry-api.ts'
-import { offersNone } from './registry-calls.ts'
+import { NONE_OFFERED } from './registry-calls.ts'
 import { isNotFound, RegistryError } from './registry-error.ts'
 
 export interface WriterSchema {
@@ -47,7 +47,6 @@ interface Period {
 interface Outage {
   /** No request is made before this time. */
   readonly endMs: number
-  readonly error: unknown
   /** Null if the cluster has no registry. */
   readonly failure: MissingSchema | null
 }
@@ -72,7 +71,8 @@ export class WriterSchemas {
   readonly #fields = new Map<string, Field>()
   readonly #schemas = new Map<SchemaId, WriterSchema>()
   #sourcesLength = 0
-  #outage: Outage = { endMs: -Infinity, error: null, failure: null }
+  #outage: Outage = { endMs: -Infinity, failure: null }
+  #unanswered: Error | null = null
 
   constructor(api: RegistryApi, nowMs: () => number) {
     this.#api = api
@@ -111,9 +111,9 @@ export class WriterSchemas {
     return found
   }
 
-  /** @throws the error of the last outage, if there was one */
+  /** @throws the last error that left open whether a schema exists */
   requireNoOutage(): void {
-    if (this.#outage.error !== null) throw this.#outage.error
+    if (this.#unanswered !== null) throw this.#unanswered
   }
 
   #fieldOf(subject: string): Field {
@@ -187,18 +187,20 @@ export class WriterSchemas {
   }
 
   #onFailure(error: unknown, what: string): MissingSchema | null {
+    if (error instanceof ConfigError || (error instanceof RegistryError && error.retriable))
+      this.#unanswered = error
     const isOutage =
       error instanceof RegistryError ? error.retriable && error.status !== 403 : error instanceof ConfigError
     if (!isOutage) return { problem: `${what}: ${messageOf(error)}`, isUnknown: isNotFound(error) }
     const failure = lacksRegistry(this.#api, error) ? null : { problem: messageOf(error), isUnknown: false }
-    this.#outage = { endMs: this.#nowMs() + PERIOD_MS, error, failure }
+    this.#outage = { endMs: this.#nowMs() + PERIOD_MS, failure }
     return failure
   }
 }
 
 /** Whether the cluster has no registry, or has never used it. Over HTTP, a `ConfigError` means wrong TLS options. */
 export function lacksRegistry(api: RegistryApi, error: unknown): boolean {
-  if (error instanceof RegistryError) return offersNone(error)
+  if (error instanceof RegistryError) return error.errorCode === NONE_OFFERED
   return error instanceof ConfigError && !api.isOverHttp
 }
 

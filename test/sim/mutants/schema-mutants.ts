@@ -96,7 +96,7 @@ export const schemaMutants: readonly Mutant[] = [
     trap: 0,
     foundBy: 'scenario registry-brief-leader',
     title: 'a new leader waits only for the last leader that it has seen',
-    edits: [{ file: WRITERS, find: 'partition.leaderEpoch > former.leaderEpoch + 1', replace: 'false' }],
+    edits: [{ file: WRITERS, find: 'partition.leaderEpoch > leaderEpoch + 1', replace: 'false' }],
   },
   {
     id: 'registry-ignores-revision',

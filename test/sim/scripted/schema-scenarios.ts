@@ -84,7 +84,7 @@ class Stage {
   }
 }
 
-/** Moves `_schemas`. Unlike the admin client, it neither asks a broker that is cut off, nor waits for it. */
+/** Creates and moves `_schemas`. Unlike the admin client, it neither asks a broker that is cut off, nor waits for it. */
 class Operator {
   readonly #client: RawClient
   readonly #broker: NodeId
@@ -93,6 +93,15 @@ class Operator {
     this.#client = new RawClient(cluster, 'operator')
     this.#broker = nodeId(broker)
     this.#client.perform(({ cluster: client }) => client.refresh())
+  }
+
+  create(name: string, replicas: readonly number[]): void {
+    const assignments = [{ partitionIndex: 0, brokerIds: replicas.map(nodeId) }]
+    const configs = [{ name: 'cleanup.policy', value: 'compact' }]
+    const topics = [{ name, numPartitions: -1, replicationFactor: -1, assignments, configs }]
+    this.#client.perform(({ cluster }) =>
+      cluster.request(cluster.metadata.broker(this.#broker)!, 'CreateTopics', { topics, timeoutMs: 30 }),
+    )
   }
 
   reassign(replicas: readonly number[]): void {
@@ -250,17 +259,27 @@ function briefLeader(stage: Stage, cluster: SimCluster): void {
   reader((client) => client.read(known, 'id'))()
 }
 
+function unseenCreation(stage: Stage, cluster: SimCluster): void {
+  const { world } = cluster
+  const [reader, writer] = [stage.connect(1), stage.connect(2)]
+  const operator = new Operator(cluster, 3)
+  world.network.clog('n101', 'n2', 400)
+  // This change uses up the fetch that broker 2 has under way.
+  operator.create('other', [3])
+  operator.create(SCHEMAS_TOPIC, [1, 2, 3])
+  world.runFor(100)
+  world.network.clog('n101', 'n1', 1200)
+  operator.reassign([2, 3])
+  world.runFor(400)
+  const known = writer((client) => client.register('first', order(1)))()
+  assert(known !== null, 'no broker has taken over')
+  reader((client) => client.read(known, 'id'))()
+}
+
 function lateMetadata(stage: Stage, cluster: SimCluster): void {
   const reader = stage.connect(3)
   cluster.world.network.clog('n101', 'n3', 1200)
-  const assignments = [{ partitionIndex: 0, brokerIds: [nodeId(1)] }]
-  const configs = [{ name: 'cleanup.policy', value: 'compact' }]
-  const topics = [{ name: SCHEMAS_TOPIC, numPartitions: -1, replicationFactor: -1, assignments, configs }]
-  // The admin client might ask broker 3, and wait for it.
-  new RawClient(cluster, 'operator').perform(async ({ cluster: client }) => {
-    await client.refresh()
-    await client.request(client.metadata.broker(nodeId(1))!, 'CreateTopics', { topics, timeoutMs: 100 })
-  })
+  new Operator(cluster, 1).create(SCHEMAS_TOPIC, [1])
   const known = stage.register(1, 'first', 1)
   reader((client) => client.read(known, 'id'))()
 }
@@ -317,6 +336,11 @@ export const schemaScenarios: readonly ScriptedScenario[] = [
     'registry-brief-leader',
     'a leader that its successor never saw in office denies no schema',
     briefLeader,
+  ),
+  scenario(
+    'registry-unseen-creation',
+    'a first leader that its successor never saw in office denies no schema',
+    unseenCreation,
   ),
   scenario(
     'registry-compacted',

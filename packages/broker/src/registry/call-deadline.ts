@@ -58,11 +58,6 @@ export class CallDeadline {
     this.check()
   }
 
-  giveUp(obstacle: string): never {
-    this.obstacle = obstacle
-    throw this.#timeout()
-  }
-
   check(): void {
     if (this.leftMs === 0) throw this.#timeout()
   }

@@ -5,7 +5,7 @@
  * So the successor waits until each of them is fenced, fetches from it, or has no lease. Being in the ISR is not enough:
  * the broker could leave it before the commit.
  */
-import { type Clock, NO_OFFSET, type NodeId } from '@millrace/base'
+import { type Clock, NO_LEADER_EPOCH, NO_NODE, NO_OFFSET, type NodeId } from '@millrace/base'
 import { type MetadataImage, SCHEMAS_TOPIC } from '@millrace/metadata'
 import type { Partition } from '@millrace/partition'
 
@@ -20,15 +20,14 @@ export class FormerWriters {
   }
 
   onImage(before: MetadataImage, after: MetadataImage): void {
-    const former = before.partition(SCHEMAS_TOPIC, 0)
+    const { leader = NO_NODE, leaderEpoch = NO_LEADER_EPOCH } = before.partition(SCHEMAS_TOPIC, 0) ?? {}
     const partition = after.partition(SCHEMAS_TOPIC, 0)
     if (partition === undefined) return this.#leaseEndsMs.clear()
-    if (former === undefined) return
     const endMs = this.#clock.monoMs() + this.#sessionTimeoutMs
     // One update may cover several elections, and any broker may have won those in between.
-    if (partition.leaderEpoch > former.leaderEpoch + 1)
+    if (partition.leaderEpoch > leaderEpoch + 1)
       for (const { id } of after.brokers.values()) this.#leaseEndsMs.set(id, endMs)
-    else if (former.leader !== partition.leader) this.#leaseEndsMs.set(former.leader, endMs)
+    else if (leader !== partition.leader) this.#leaseEndsMs.set(leader, endMs)
     this.#leaseEndsMs.delete(partition.leader)
     for (const id of this.#leaseEndsMs.keys())
       if (after.brokers.get(id)?.fenced !== false) this.#leaseEndsMs.delete(id)

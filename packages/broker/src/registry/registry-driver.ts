@@ -73,8 +73,8 @@ const CALL_TIMEOUT_MS = 10_000
 /** How long a call waits for the end of the log if it has a second-best answer. */
 const PATIENCE_MS = 1000
 const CALLS_MAX = 1000
-/** With more calls under way, none is tried again. That leaves room for known ids during an outage. */
-const RETRYING_CALLS_MAX = 800
+/** Further calls give up soon. That leaves room for known ids during an outage. */
+const PATIENT_CALLS_MAX = 800
 const LIST_LENGTH_MAX = 16_000_000
 /** Only a list is longer than this. */
 const HUGE_ANSWER_LENGTH = 4 * 2 ** 20
@@ -137,12 +137,12 @@ export class RegistryDriver {
       return new RegistryError('BUSY', 'The schema registry has too many calls under way. Try again.').answer
     const [bytes, hugeBefore] = [parsedBytes(call.body), this.#hugeAnswers]
     this.#callBytes += bytes
-    const outcome = await this.#within(CALL_TIMEOUT_MS, async (deadline) => {
+    const timeoutMs = this.#deadlines.size < PATIENT_CALLS_MAX ? CALL_TIMEOUT_MS : PATIENCE_MS
+    const outcome = await this.#within(timeoutMs, async (deadline) => {
       const running = { call, routed: routeCall(call), deadline, results: new Map<string, FormatResult>() }
       for (;;) {
         const attempt = await this.#attempt(running)
         if (typeof attempt !== 'string') return attempt
-        if (this.#deadlines.size > RETRYING_CALLS_MAX) deadline.giveUp(attempt)
         await deadline.pause(attempt)
       }
     }).finally(() => (this.#callBytes -= bytes))

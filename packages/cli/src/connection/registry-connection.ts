@@ -60,14 +60,15 @@ export class RegistryConnection implements Disposable {
  * each time if they have no controller. So a few attempts outlast an election.
  */
 async function requireOffered(api: RegistryApi): Promise<void> {
-  const { lacksRegistry } = await import('@millrace/schemas/tools')
+  const { isOwnerUnknown, lacksRegistry } = await import('@millrace/schemas/tools')
   const options = { acceptsDoubt: true, signal: interruptSignalIfAny() }
   for (let attempts = 1; ; attempts++) {
     try {
       await api.call('GET', '/schemas/types', undefined, options)
       return
     } catch (error) {
-      if (!lacksRegistry(api, error) || attempts === OFFER_ATTEMPTS_MAX) throw error
+      if (!(lacksRegistry(api, error) || isOwnerUnknown(error)) || attempts === OFFER_ATTEMPTS_MAX)
+        throw error
     }
   }
 }

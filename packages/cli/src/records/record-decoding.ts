@@ -80,6 +80,7 @@ export class RecordDecoding implements Disposable {
     try {
       return new RecordSchemas(await connection.api(), { onProblem: (problem) => this.#note(problem) })
     } catch (error) {
+      if (this.#options.decode === true) throw await registryFailure(error, this.#options)
       // A settings file that is shared with an application may have a URL such as mock://.
       if (!(error instanceof ConfigError)) throw error
       this.#note(error.message)

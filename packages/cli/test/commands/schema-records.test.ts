@@ -73,6 +73,25 @@ test('without the registry, consume prints bytes unless it must decode, and prod
   expect(await succeeds(member)).toBe('{"cents":1}\n')
 })
 
+test.each([
+  [403, 40_301],
+  [500, 50_091],
+])(
+  'after status %i with code %i, bytes come with a warning, and never with --decode',
+  async (status, code) => {
+    const spy = vi
+      .spyOn(RegistryApi.prototype, 'call')
+      .mockRejectedValue(new RegistryError('not now', status, code))
+    onTestFinished(() => spy.mockRestore())
+    expect(await cli(CONSUME)).toMatchObject({ code: 0, stderr: expect.stringMatching(/warning.*not now/) })
+    expect(await fails(3, `${CONSUME} --decode`)).toContain('not now')
+  },
+)
+
+test('--decode fails with an invalid URL', async () => {
+  await fails(2, `${CONSUME} --decode --registry mock://a`)
+})
+
 test('a schema past the limits of produce is not reported as a defect', async () => {
   const spy = vi.spyOn(RecordSchemas.prototype, 'encoderFor').mockRejectedValue(new Error('too large'))
   onTestFinished(() => spy.mockRestore())
