@@ -73,7 +73,7 @@ export const schemaMutants: readonly Mutant[] = [
   {
     id: 'registry-trusts-new-leader',
     trap: 0,
-    foundBy: 'schemas seed 4',
+    foundBy: 'scenario registry-new-leader',
     title: "a new leader's first high watermark is taken for the end",
     edits: [{ file: READER, find: 'isEndSure && ', replace: '' }],
   },

@@ -259,6 +259,19 @@ function briefLeader(stage: Stage, cluster: SimCluster): void {
   reader((client) => client.read(known, 'id'))()
 }
 
+function newLeader(stage: Stage, cluster: SimCluster): void {
+  stage.createStore([1, 2, 3])
+  stage.register(1, 'first', 1)
+  const reader = stage.connect(2)
+  const operator = new Operator(cluster)
+  operator.reassign([2, 1, 3])
+  const known = stage.register(1, 'second', 2)
+  // Broker 2 has the record, but does not learn that it is committed.
+  cluster.world.network.clog('n1', 'n2', 500)
+  operator.electPreferred()
+  reader((client) => client.read(known, 'id'))()
+}
+
 function unseenCreation(stage: Stage, cluster: SimCluster): void {
   const { world } = cluster
   const [reader, writer] = [stage.connect(1), stage.connect(2)]
@@ -342,6 +355,7 @@ export const schemaScenarios: readonly ScriptedScenario[] = [
     'a first leader that its successor never saw in office denies no schema',
     unseenCreation,
   ),
+  scenario('registry-new-leader', 'a new leader with an old high watermark denies no schema', newLeader),
   scenario(
     'registry-compacted',
     'after a compaction, a deleted schema stays deleted and its id stays used',
