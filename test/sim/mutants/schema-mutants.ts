@@ -5,6 +5,7 @@ const DRIVER = 'packages/broker/src/registry/registry-driver.ts'
 const READER = 'packages/broker/src/registry/schemas-reader.ts'
 const STORE = 'packages/broker/src/registry/schemas-partition.ts'
 const WRITERS = 'packages/broker/src/registry/former-writers.ts'
+const FETCH = 'packages/broker/src/handlers/fetch-read.ts'
 const DELETING = 'packages/registry/src/deleting.ts'
 const REGISTERING = 'packages/registry/src/registering.ts'
 const SUBJECT = 'packages/partition/src/schemas/subject-ids.ts'
@@ -90,6 +91,13 @@ export const schemaMutants: readonly Mutant[] = [
     foundBy: 'scenario registry-moved-late',
     title: 'a new leader writes before the former one has fetched from it',
     edits: [{ file: WRITERS, find: 'endOffset === NO_OFFSET', replace: 'false' }],
+  },
+  {
+    id: 'registry-reads-without-lease',
+    trap: 0,
+    foundBy: 'scenario registry-fenced',
+    title: 'a fenced leader takes recent fetches as proof that it still leads',
+    edits: [{ file: FETCH, find: 'this.#asksForEnd && topic === SCHEMAS_TOPIC', replace: 'false' }],
   },
   {
     id: 'registry-misses-election',

@@ -17,7 +17,7 @@ import { brokerRegistrar } from '../schemas/broker-registrar.ts'
 import { EAGER_COMPACTION } from '../transactions/topics.ts'
 import { RawClient } from './raw-client.ts'
 import { RawProducer } from './raw-producer.ts'
-import { cutOff, reconnect, restart, type ScriptedScenario } from './scripted-cluster.ts'
+import { cutOff, reconnect, restart, type ScriptedScenario, separate } from './scripted-cluster.ts'
 
 /** The controller would otherwise give `_schemas` a replica on every broker. */
 const FIXED_REPLICAS = new Map([[101, { 'offsets.topic.replication.factor': 1 }]])
@@ -259,6 +259,39 @@ function briefLeader(stage: Stage, cluster: SimCluster): void {
   reader((client) => client.read(known, 'id'))()
 }
 
+function fencedLeader(stage: Stage, cluster: SimCluster): void {
+  const { world } = cluster
+  stage.createStore([1, 2, 3])
+  stage.register(1, 'first', 1)
+  const [reader, writer] = [stage.connect(1), stage.connect(2)]
+  separate(cluster, 'n1', ['n101'])
+  world.runUntil(
+    () => cluster.active!.quorum!.image.partition(SCHEMAS_TOPIC, 0)!.leader !== 1,
+    5000,
+    'a new leader',
+  )
+  const known = writer((client) => client.register('second', order(2)))()
+  assert(known !== null, 'no broker has taken over')
+  reader((client) => client.read(known, 'id'))()
+  reconnect(cluster, cluster.node(1))
+  world.runFor(10_000)
+}
+
+function noController(stage: Stage, cluster: SimCluster): void {
+  stage.createStore([1, 2, 3])
+  stage.register(1, 'first', 1)
+  cluster.node(101).kill()
+  cluster.world.runFor(5000)
+  const { status } = new RawClient(cluster, 'reader').perform(async ({ cluster: client }) => {
+    await client.refresh()
+    const call = { method: 'GET', path: '/schemas/ids/1', body: Buffer.alloc(0) }
+    return await client.request(client.metadata.broker(nodeId(3))!, 'SchemaRegistry', call)
+  })
+  assert(status === 200, `a stored id got status ${status}`)
+  cluster.node(101).start()
+  cluster.world.runFor(10_000)
+}
+
 function newLeader(stage: Stage, cluster: SimCluster): void {
   stage.createStore([1, 2, 3])
   stage.register(1, 'first', 1)
@@ -356,6 +389,16 @@ export const schemaScenarios: readonly ScriptedScenario[] = [
     unseenCreation,
   ),
   scenario('registry-new-leader', 'a new leader with an old high watermark denies no schema', newLeader),
+  scenario(
+    'registry-fenced',
+    'a leader without a lease denies no schema, although it has just had followers',
+    fencedLeader,
+  ),
+  scenario(
+    'registry-no-controller',
+    'without a controller, a broker serves ids that it had not read',
+    noController,
+  ),
   scenario(
     'registry-compacted',
     'after a compaction, a deleted schema stays deleted and its id stays used',

@@ -5,6 +5,7 @@
  */
 import { NO_OFFSET, ZERO_UUID } from '@millrace/base'
 import type { BufferPool, FileRange, Offset } from '@millrace/base'
+import { SCHEMAS_TOPIC } from '@millrace/metadata'
 import type { RequestContext, Requester } from '@millrace/net'
 import { ErrorCode } from '@millrace/protocol'
 import type { RequestOf, ResponseInputOf } from '@millrace/protocol'
@@ -78,6 +79,8 @@ export class FetchRead {
   readonly #rangeBytesMin: number | null
   readonly #isReplica: boolean
   readonly #isDebugging: boolean
+  /** The reader wants an answer even without records, as the schema registry does. */
+  readonly #asksForEnd: boolean
   readonly #namesLeaders: boolean
   readonly #reads: SuccessfulRead[] = []
   #hints: LeaderHints | null = null
@@ -101,6 +104,7 @@ export class FetchRead {
     this.#rangeBytesMin = connection?.sendsFiles === true ? dependencies.config.rangeBytesMin : null
     this.isCommittedOnly = request.isolationLevel === READ_COMMITTED
     this.#isReplica = request.replicaId >= 0 || request.replicaState.replicaId >= 0
+    this.#asksForEnd = request.minBytes === 0
     const readerId = Math.min(request.replicaId, request.replicaState.replicaId)
     this.#isDebugging = readerId === DEBUGGING_CONSUMER && apiVersion >= FOLLOWERS_SINCE_VERSION
     this.#namesLeaders = apiVersion >= LEADERS_SINCE_VERSION
@@ -360,8 +364,10 @@ export class FetchRead {
     return end === undefined ? response : { ...response, highWatermark: end, lastStableOffset: end }
   }
 
-  #isInDoubt({ image }: Partition): boolean {
-    return !this.#isDebugging && this.#dependencies.cluster.mayHaveNewLeader(image)
+  #isInDoubt({ topic, image }: Partition): boolean {
+    // From an outdated end, the registry would deny a schema, and good records would become dead letters.
+    const needsLease = this.#asksForEnd && topic === SCHEMAS_TOPIC
+    return !this.#isDebugging && this.#dependencies.cluster.mayHaveNewLeader(image, needsLease)
   }
 
   /** A leader that may have been replaced still serves committed records, but does not say where they end. */

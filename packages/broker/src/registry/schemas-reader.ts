@@ -84,8 +84,11 @@ export class SchemasReader {
         if (position.endOffset > 0) continue
       }
       copy.position = this.#replay(copy.image, position, answer.batches)
-      if (answer.highWatermark < 0)
+      if (answer.highWatermark < 0) {
+        // That lasts as long as there is no controller. Meanwhile, the ids that were read can be served.
+        if (this.#current.position === null) this.#current = copy
         return 'the leader of its topic _schemas is not sure yet where the log ends'
+      }
       // Beside records, a new leader reports a high watermark that may be behind its predecessor's. It is current once
       // a record of the leader's own epoch is committed. Without one, ask again: an empty answer has no such flaw.
       const isEndSure = answer.batches.length === 0 || copy.position.lastEpoch === leadership.leaderEpoch

@@ -144,10 +144,13 @@ export class ClusterView {
   /**
    * Whether a partition that this broker leads may have a new leader, with records that are unknown here. A
    * successor would have stopped fetching from this broker.
+   * @param needsLease fetches don't count, because it takes a second to notice that they have stopped
    */
-  mayHaveNewLeader({ isr, eligibleLeaderReplicas }: PartitionImage): boolean {
+  mayHaveNewLeader({ isr, eligibleLeaderReplicas }: PartitionImage, needsLease = false): boolean {
     if (!this.mayBeFenced) return false
-    return [...isr, ...eligibleLeaderReplicas].some((id) => !this.isSelf(id) && !this.isFollowing(id))
+    return [...isr, ...eligibleLeaderReplicas].some(
+      (id) => !this.isSelf(id) && (needsLease || !this.isFollowing(id)),
+    )
   }
 
   /**
