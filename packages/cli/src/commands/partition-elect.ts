@@ -22,6 +22,8 @@ interface ElectedPartition extends ElectionOutcome {
 }
 
 const LOSS = `An unclean election elects a replica that may lack acknowledged records. They are lost for good: replicas that have them are truncated when they come back. If such a replica can be started again, start it instead.`
+const MAY_STEP_DOWN =
+  'A damaged replica counts as leader until it has refused to lead. If `millrace partition list` shows `no leader`, run this again.'
 
 export default defineCommand<Options>({
   examples: [
@@ -99,7 +101,7 @@ function outcomeText(type: string, partitions: readonly ElectedPartition[]): str
   const spared = partitions.length - elected.length
   const lines = elected.map(({ topic, partition, leader }) => `${topic}-${partition} is led by ${leader} now`)
   if (spared > 0) lines.push(`${plural(spared, 'partition')} needed no ${type} election`)
-  return lines.length === 0
-    ? `no partition needs ${type === 'unclean' ? 'an' : 'a'} ${type} election`
-    : lines.join('\n')
+  if (lines.length === 0) lines.push(`no partition needs ${type === 'unclean' ? 'an' : 'a'} ${type} election`)
+  if (type === 'unclean') lines.push(MAY_STEP_DOWN)
+  return lines.join('\n')
 }
