@@ -1,5 +1,5 @@
 /** The group coordinator's config keys and settings. */
-import { configArea, type ConfigOf, INT_MAX, intKey, longKey } from '@millrace/base'
+import { configArea, type ConfigOf, enumKey, INT_MAX, intKey, listKey, longKey } from '@millrace/base'
 
 export { transactionCoordinatorArea } from './transactions/transaction-config.ts'
 
@@ -32,6 +32,57 @@ export const groupCoordinatorArea = configArea(
       text: "How late a member's next heartbeat may be after all its connections have closed. Applies only to clients that send heartbeats in the background, and never extends a session. Raise it if a proxy in front of the brokers takes longer to restart. (ours)",
     }),
     'group.max.size': intKey({ default: INT_MAX, min: 1, text: 'The maximum number of members of a group.' }),
+    'group.consumer.session.timeout.ms': intKey({
+      default: 45_000,
+      min: 1,
+      unit: 'ms',
+      text: 'A member that uses `group.protocol=consumer` is removed if it sends no heartbeat for this long.',
+    }),
+    'group.consumer.min.session.timeout.ms': intKey({
+      default: 6000,
+      min: 1,
+      unit: 'ms',
+      text: "Lowest `consumer.session.timeout.ms` of a group. Kafka's default is 45 s.",
+    }),
+    'group.consumer.max.session.timeout.ms': intKey({
+      default: 1_800_000,
+      min: 1,
+      unit: 'ms',
+      text: "Highest `consumer.session.timeout.ms` of a group. Kafka's default is 60 s.",
+    }),
+    'group.consumer.heartbeat.interval.ms': intKey({
+      default: 2000,
+      min: 1,
+      unit: 'ms',
+      text: "Time between the heartbeats of a member that uses `group.protocol=consumer`; at most a third of its session. It is shorter while the group changes. Kafka's default is 5 s.",
+    }),
+    'group.consumer.min.heartbeat.interval.ms': intKey({
+      default: 100,
+      min: 1,
+      unit: 'ms',
+      text: "Lowest `consumer.heartbeat.interval.ms` of a group. Kafka's default is 5 s.",
+    }),
+    'group.consumer.max.heartbeat.interval.ms': intKey({
+      default: 15_000,
+      min: 1,
+      unit: 'ms',
+      text: 'Highest `consumer.heartbeat.interval.ms` of a group.',
+    }),
+    'group.consumer.max.size': intKey({
+      default: INT_MAX,
+      min: 1,
+      text: 'The maximum number of members of a group that uses `group.protocol=consumer`.',
+    }),
+    'group.consumer.assignors': listKey({
+      values: ['uniform', 'range'],
+      default: ['uniform', 'range'],
+      text: 'The assignors that members may name in `group.remote.assignor`. The first is the default.',
+    }),
+    'group.consumer.migration.policy': enumKey({
+      values: ['bidirectional', 'upgrade', 'downgrade', 'disabled'],
+      default: 'bidirectional',
+      text: 'Whether a group with members may change from the classic protocol to the consumer protocol (`upgrade`), and back (`downgrade`).',
+    }),
     'offset.metadata.max.bytes': intKey({
       default: 4096,
       min: 0,
@@ -63,6 +114,15 @@ export const groupCoordinatorArea = configArea(
     initialRebalanceDelayMs: values['group.initial.rebalance.delay.ms'],
     reconnectTimeoutMs: values['group.reconnect.timeout.ms'],
     groupMaxSize: values['group.max.size'],
+    consumerSessionTimeoutMs: values['group.consumer.session.timeout.ms'],
+    consumerMinSessionTimeoutMs: values['group.consumer.min.session.timeout.ms'],
+    consumerMaxSessionTimeoutMs: values['group.consumer.max.session.timeout.ms'],
+    consumerHeartbeatIntervalMs: values['group.consumer.heartbeat.interval.ms'],
+    consumerMinHeartbeatIntervalMs: values['group.consumer.min.heartbeat.interval.ms'],
+    consumerMaxHeartbeatIntervalMs: values['group.consumer.max.heartbeat.interval.ms'],
+    consumerMaxSize: values['group.consumer.max.size'],
+    consumerAssignors: values['group.consumer.assignors'],
+    consumerMigrationPolicy: values['group.consumer.migration.policy'],
     offsetMetadataMaxBytes: values['offset.metadata.max.bytes'],
     offsetsRetentionMs: values['offsets.retention.minutes'] * MINUTE_MS,
     offsetsRetentionCheckIntervalMs: values['offsets.retention.check.interval.ms'],

@@ -16,7 +16,7 @@ import type { CoordinatorEffect } from './effect.ts'
 import type { CoordinatorEvent, Now } from './event.ts'
 import { GroupStore } from './group-store.ts'
 import { handleRequest, refuseWhileLoading } from './handle-request.ts'
-import type { TopicsView } from './message.ts'
+import type { GroupCluster, TopicsView } from './message.ts'
 import { DeletedTopics } from './offsets/deleted-topics.ts'
 import { OffsetExpiry } from './offsets/offset-expiry.ts'
 import { refusal } from './refusal.ts'
@@ -28,6 +28,8 @@ export interface GroupCoordinatorOptions {
   readonly topics: TopicsView
   /** The used fraction of the memory that the shard's coordinators share (1: full). Omit it for no limit. */
   readonly shardFill?: () => number
+  /** Omit it for a cluster that allows everything and has no configs of groups. */
+  readonly cluster?: GroupCluster
 }
 
 /** If a timer fires more than this late, the process has stalled. The members' silence then proves nothing. */

@@ -55,6 +55,23 @@ export interface Requester {
    * itself.
    */
   readonly heartbeatsInBackground?: boolean
+  /** Limits the topics that the sender's pattern can match. Absent if everything is allowed. */
+  readonly topicAccess?: TopicAccess
+}
+
+export interface TopicAccess {
+  /** Differs whenever the principal, its host or the ACLs differ. */
+  readonly key: string
+  /** Decides by the current ACLs. */
+  mayDescribe(topic: string): boolean
+}
+
+/** What the cluster's metadata says about groups. It is asked at every heartbeat. */
+export interface GroupCluster {
+  /** Null if the feature level allows groups of the consumer protocol. Otherwise the error message. */
+  consumerGroupsRefusal(): string | null
+  /** The values that this group's config overrides. */
+  groupConfig(groupId: string): { readonly sessionTimeoutMs?: number; readonly heartbeatIntervalMs?: number }
 }
 
 /** The existing topics. A metadata image's topics satisfy this interface. */
