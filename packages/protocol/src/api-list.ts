@@ -13,6 +13,8 @@ import { apiVersions } from './api/api-versions.ts'
 import { beginQuorumEpoch } from './api/begin-quorum-epoch.ts'
 import { brokerHeartbeat } from './api/broker-heartbeat.ts'
 import { brokerRegistration } from './api/broker-registration.ts'
+import { consumerGroupDescribe } from './api/consumer-group-describe.ts'
+import { consumerGroupHeartbeat } from './api/consumer-group-heartbeat.ts'
 import { createAcls } from './api/create-acls.ts'
 import { createPartitions } from './api/create-partitions.ts'
 import { createTopics } from './api/create-topics.ts'
@@ -80,6 +82,8 @@ export type * from './api/api-versions.ts'
 export type * from './api/begin-quorum-epoch.ts'
 export type * from './api/broker-heartbeat.ts'
 export type * from './api/broker-registration.ts'
+export type * from './api/consumer-group-describe.ts'
+export type * from './api/consumer-group-heartbeat.ts'
 export type * from './api/create-acls.ts'
 export type * from './api/create-partitions.ts'
 export type * from './api/create-topics.ts'
@@ -191,6 +195,8 @@ export const apis = {
   DescribeTransactions: describeTransactions,
   ListTransactions: listTransactions,
   AllocateProducerIds: allocateProducerIds,
+  ConsumerGroupHeartbeat: consumerGroupHeartbeat,
+  ConsumerGroupDescribe: consumerGroupDescribe,
   ListConfigResources: listConfigResources,
   DescribeTopicPartitions: describeTopicPartitions,
   AddRaftVoter: addRaftVoter,

@@ -1,0 +1,57 @@
+/**
+ * ConsumerGroupHeartbeat: a member joins a consumer group, stays in it, learns its partitions, or leaves (KIP-848). In
+ * both directions, a null field means "the same as in the last heartbeat".
+ */
+import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
+import { array, int16, int32, string, struct, uuid } from '../schema/field.ts'
+import { onGroups, topicUse } from '../schema/resource.ts'
+
+const topicPartitions = struct({ topicId: uuid(), partitions: array(int32()) })
+
+export const consumerGroupHeartbeat = defineApi({
+  key: 68,
+  name: 'ConsumerGroupHeartbeat',
+  servedBy: { broker: 'group-coordinator' },
+  versions: '0-1',
+  flexible: '0+',
+  served: '0-1',
+  request: {
+    groupId: string(),
+    /** The member makes up its own id (KIP-1082). In version 0 it may join with an empty one, and gets one in the answer. */
+    memberId: string(),
+    /** 0 joins, −1 leaves, and −2 says that a static member leaves and will be back. */
+    memberEpoch: int32(),
+    instanceId: string({ nullable: '0+', default: null }),
+    rackId: string({ nullable: '0+', default: null }),
+    /** How long the member may take to give up partitions; −1 if unchanged. */
+    rebalanceTimeoutMs: int32({ default: -1 }),
+    subscribedTopicNames: array(string(), { nullable: '0+', default: null }),
+    /** A pattern in RE2 syntax. The empty string removes it. */
+    subscribedTopicRegex: string({ versions: '1+', nullable: '1+', default: null }),
+    serverAssignor: string({ nullable: '0+', default: null }),
+    /** The partitions that the member owns now. */
+    topicPartitions: array(topicPartitions, { nullable: '0+', default: null }),
+  },
+  response: {
+    throttleTimeMs: int32({ default: 0 }),
+    errorCode: int16({ default: 0 }),
+    errorMessage: string({ nullable: '0+', default: null }),
+    memberId: string({ nullable: '0+', default: null }),
+    memberEpoch: int32({ default: 0 }),
+    heartbeatIntervalMs: int32({ default: 0 }),
+    /** The partitions that the member may use. It must give up all others. */
+    assignment: struct({ topicPartitions: array(topicPartitions) }, { nullable: '0+', default: null }),
+    /** The group's session timeout; −1 if the broker doesn't say. Not part of Kafka's schema. */
+    sessionTimeoutMs: int32({ default: -1, nativeOnly: true }),
+  },
+  route: { key: ({ groupId }) => groupId },
+  // The coordinator itself filters the topics that a pattern matches.
+  resources: ({ groupId, subscribedTopicNames }) => [
+    ...onGroups('Read', [groupId]),
+    ...(subscribedTopicNames ?? []).map((name) => topicUse('Describe', { name })),
+  ],
+  refuse: (_request, { errorCode, errorMessage }) => ({ errorCode, errorMessage }),
+})
+
+export type ConsumerGroupHeartbeatRequest = RequestBody<typeof consumerGroupHeartbeat>
+export type ConsumerGroupHeartbeatResponse = ResponseBody<typeof consumerGroupHeartbeat>
