@@ -18,6 +18,8 @@ const STOP_MS = 150_000
  * `file.delete.delay.ms`, which is a minute for an auto-created topic.
  */
 const DROPPED_MS = 90_000
+/** Covers a stalled sync and a fetch that times out. */
+const CATCH_UP_MS = 10_000
 const LOOK_MS = 500
 const LAST_VALUE = 'last'
 const PARTITION_FOLDER = /^(.+)-(\d+)$/
@@ -228,7 +230,15 @@ function checkLogs({ nodes, checks }: SimCluster): void {
   }
 }
 
-function checkImages({ nodes, checks }: SimCluster): void {
+/**
+ * Every running node must know all committed topics. The cluster was at rest, but the checks since then may have
+ * changed the metadata: a group's first member creates the offsets topic. So the nodes get time to fetch that.
+ * @throws Violation if a node does not catch up
+ */
+export function checkImages({ world, nodes, checks }: SimCluster): void {
+  const ends = (): number[] =>
+    nodes.flatMap(({ quorum, running }) => (quorum && running ? quorum.current().endOffset : []))
+  world.runUntil(() => new Set(ends()).size <= 1, CATCH_UP_MS, 'the same metadata on all nodes')
   for (const { id, quorum, running } of nodes) {
     if (quorum === null || running === null) continue
     const { image } = quorum.current()

@@ -1,7 +1,9 @@
 /** Quorum traps that random faults rarely hit, or that no single-step invariant shows (`docs/internals/traps.md`). */
 import { assert, nodeId } from '@millrace/base'
 import { featureLevel } from '@millrace/metadata'
+import { checkImages } from '../run/end-checks.ts'
 import { RawClient } from './raw-client.ts'
+import { ScriptedClient } from './scripted-client.ts'
 import { cutOff, reconnect, requireActive, restart, type ScriptedScenario } from './scripted-cluster.ts'
 
 const MINUTE_MS = 60_000
@@ -176,6 +178,21 @@ const heldLevel = (role: string, id: number): ScriptedScenario => ({
   },
 })
 
+const lateImage: ScriptedScenario = {
+  id: 'image-catches-up',
+  title: 'a controller that has just missed a new topic has it when the images are compared',
+  shape: {},
+  script(cluster) {
+    const late = cluster.controllers.find((node) => node !== cluster.active)!
+    late.machine.pause()
+    new ScriptedClient(cluster).createTopic('data', 1, 1)
+    assert(late.quorum!.image.topics.byName('data') === undefined, 'a paused node has learned of a topic')
+    late.machine.resume()
+    checkImages(cluster)
+    cluster.world.runFor(1)
+  },
+}
+
 export const quorumScenarios: readonly ScriptedScenario[] = [
   flapping,
   deafLeader,
@@ -187,4 +204,5 @@ export const quorumScenarios: readonly ScriptedScenario[] = [
   wallClock,
   heldLevel('controller', 103),
   heldLevel('broker', 2),
+  lateImage,
 ]
