@@ -1,6 +1,6 @@
 /**
- * IncrementalAlterConfigs: changes single keys of topics and brokers (KIP-339). Each resource is changed completely or
- * not at all, and its resulting configuration must be valid as a whole.
+ * IncrementalAlterConfigs: changes single keys of topics, brokers and groups (KIP-339). Each resource is changed
+ * completely or not at all, and its resulting configuration must be valid as a whole.
  */
 import {
   ALL_BROKERS,
@@ -10,6 +10,9 @@ import {
   type ConfigTable,
   effectiveBrokerConfig,
   effectiveTopicConfig,
+  groupConfigTable,
+  groupVersionTooLow,
+  invalidGroupConfig,
   invalidTopicConfig,
   invalidTopicName,
   type MetadataRecord,
@@ -18,7 +21,7 @@ import {
 import { type NodeId } from '@millrace/base'
 import { ErrorCode, metadataRecord, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
 import { fitToLevel } from './config-levels.ts'
-import { tooLongValue, tooMuchConfig } from './config-limits.ts'
+import { GroupConfigRoom, tooLongValue, tooMuchConfig } from './config-limits.ts'
 import { changesForConfig } from './config-consequences.ts'
 import { CORDON_KEY } from './cordon.ts'
 import { type Decision, type DecisionContext, isRefusal, type Refusal, refusal } from './decision.ts'
@@ -42,13 +45,15 @@ interface Target {
   currentList(name: string): readonly string[]
   /** Why the resource can't have this configuration; null if it can. */
   invalid(entries: ConfigEntries): string | null
+  /** The last check of a valid configuration. It may remove entries that have no effect. */
+  admit?(entries: Map<string, string>): Refusal | null
 }
 
 /**
  * Errors per resource: INVALID_REQUEST (named twice, of an unknown type, an unknown operation, a key that needs a
  * restart, too long a value), UNKNOWN_TOPIC_OR_PARTITION, INVALID_TOPIC_EXCEPTION, BROKER_ID_NOT_REGISTERED,
- * INVALID_CONFIG, POLICY_VIOLATION (the change would damage an internal topic). Every resource gets POLICY_VIOLATION if
- * the request sets too much at once.
+ * INVALID_CONFIG, POLICY_VIOLATION (the change would damage an internal topic, or too many groups have configs). Every
+ * resource gets POLICY_VIOLATION if the request sets too much at once.
  */
 export function handleIncrementalAlterConfigs(
   request: Request,
@@ -57,6 +62,7 @@ export function handleIncrementalAlterConfigs(
   const records: MetadataRecord[] = []
   const times = new Map<string, number>()
   const tooMuch = tooMuchConfig(request.resources)
+  const groupRoom = new GroupConfigRoom(context.image)
   for (const resource of request.resources)
     times.set(identity(resource), (times.get(identity(resource)) ?? 0) + 1)
   const responses = request.resources.map((resource): Result => {
@@ -65,7 +71,7 @@ export function handleIncrementalAlterConfigs(
       times.get(identity(resource))! > 1
         ? refusal(ErrorCode.INVALID_REQUEST, 'Each resource must appear at most once.')
         : null
-    const changed = tooMuch ?? duplicate ?? changedEntries(resource, context)
+    const changed = tooMuch ?? duplicate ?? changedEntries(resource, context, groupRoom)
     if (isRefusal(changed)) return { resourceType, resourceName, ...changed }
     if (!request.validateOnly) records.push(...changed.records)
     return { resourceType, resourceName, errorCode: ErrorCode.NONE, errorMessage: null }
@@ -82,8 +88,9 @@ function identity({ resourceType, resourceName }: Resource): string {
 function changedEntries(
   resource: Resource,
   context: DecisionContext,
+  groupRoom: GroupConfigRoom,
 ): { records: MetadataRecord[] } | Refusal {
-  const target = findTarget(resource, context)
+  const target = findTarget(resource, context, groupRoom)
   if (isRefusal(target)) return target
   const entries = new Map(target.entries)
   const changed = new Set<string>()
@@ -98,11 +105,7 @@ function changedEntries(
   }
   const invalid = target.invalid(entries)
   if (invalid !== null) return refusal(ErrorCode.INVALID_CONFIG, invalid)
-  const isTopic = resource.resourceType === ConfigResourceType.TOPIC
-  const forbidden = isTopic
-    ? (fitToLevel(entries, context.image) ??
-      internalConfigProblem(resource.resourceName, target.entries, entries))
-    : null
+  const forbidden = target.admit?.(entries) ?? null
   if (forbidden !== null) return forbidden
   return { records: [...changed].flatMap((name) => changeRecord(resource, name, target.entries, entries)) }
 }
@@ -156,12 +159,18 @@ function unknownKey(name: string, target: Target): Refusal {
   return refusal(ErrorCode.INVALID_CONFIG, `Unknown configuration ${name}.${target.keys.suggestion(name)}`)
 }
 
-function findTarget(resource: Resource, context: DecisionContext): Target | Refusal {
+function findTarget(
+  resource: Resource,
+  context: DecisionContext,
+  groupRoom: GroupConfigRoom,
+): Target | Refusal {
   switch (resource.resourceType) {
     case ConfigResourceType.TOPIC:
       return findTopic(resource.resourceName, context)
     case ConfigResourceType.BROKER:
       return findBroker(resource, context)
+    case ConfigResourceType.GROUP:
+      return findGroup(resource.resourceName, context, groupRoom)
     default:
       return refusal(ErrorCode.INVALID_REQUEST, `Unsupported resource type: ${resource.resourceType}`)
   }
@@ -185,6 +194,31 @@ function findTopic(topic: string, { image, config }: DecisionContext): Target | 
       return elements(effectiveTopicConfig(name, key, entries, sources).value)
     },
     invalid: invalidTopicConfig,
+    admit: (changed) => fitToLevel(changed, image) ?? internalConfigProblem(topic, entries, changed),
+  }
+}
+
+/** The group need not exist. */
+function findGroup(
+  groupId: string,
+  { image, config }: DecisionContext,
+  room: GroupConfigRoom,
+): Target | Refusal {
+  if (groupId === '') return refusal(ErrorCode.INVALID_REQUEST, "A group's id can't be empty.")
+  const entries = image.configs.forResource(ConfigResourceType.GROUP, groupId)
+  const sources = brokerConfigSources(image, config.nodeId, config.staticEntries)
+  return {
+    keys: groupConfigTable,
+    entries,
+    currentList: (name) => elements(entries.get(name) ?? null),
+    invalid(changed) {
+      if (changed.size === 0) return null
+      return (
+        groupVersionTooLow(image, 'Configs of groups') ??
+        invalidGroupConfig(changed, { keys: config.brokerKeys, sources })
+      )
+    },
+    admit: (changed) => room.take(groupId, entries, changed),
   }
 }
 

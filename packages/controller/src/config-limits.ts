@@ -1,7 +1,13 @@
 /**
  * Limits how much configuration one request may set, because every node keeps it in memory and it is written in one
- * append.
+ * append. Groups have a limit for the whole cluster too, because a group need not exist to have a configuration.
  */
+import {
+  type ConfigEntries,
+  CONFIGURED_GROUPS_MAX,
+  configuredGroups,
+  type MetadataImage,
+} from '@millrace/metadata'
 import { ErrorCode } from '@millrace/protocol'
 import { type Refusal, refusal } from './decision.ts'
 
@@ -14,6 +20,8 @@ interface ConfigSetting {
 const REQUEST_LENGTH_MAX = 2 ** 20
 /** Limit on one value, as in Kafka. */
 const VALUE_LENGTH_MAX = 32_767
+/** Limit on a group's id and its values together. */
+const GROUP_LENGTH_MAX = 512
 
 /** @returns POLICY_VIOLATION for the whole request if it sets too much; otherwise null */
 export function tooMuchConfig(
@@ -37,4 +45,35 @@ export function tooLongValue(name: string, value: string): Refusal | null {
     ErrorCode.INVALID_REQUEST,
     `The value of ${name} would be ${value.length} characters long, and at most ${VALUE_LENGTH_MAX} are allowed.`,
   )
+}
+
+const TOO_MANY_GROUPS = refusal(
+  ErrorCode.POLICY_VIOLATION,
+  `At most ${CONFIGURED_GROUPS_MAX} groups can have configs. Delete those of unused groups.`,
+)
+const TOO_LONG_GROUP = refusal(
+  ErrorCode.INVALID_REQUEST,
+  `A group's id and its config values may have ${GROUP_LENGTH_MAX} characters together.`,
+)
+
+/** The room for configs of groups, during one request. */
+export class GroupConfigRoom {
+  readonly #image: MetadataImage
+  /** The number of groups with a configuration; null until it is needed. */
+  #count: number | null = null
+
+  constructor(image: MetadataImage) {
+    this.#image = image
+  }
+
+  /** Accounts for a change of one group. @returns why there is no room for it; otherwise null */
+  take(groupId: string, before: ConfigEntries, after: ConfigEntries): Refusal | null {
+    if (after.size > 0 && [groupId, ...after.values()].join('').length > GROUP_LENGTH_MAX)
+      return TOO_LONG_GROUP
+    const added = Number(after.size > 0) - Number(before.size > 0)
+    this.#count ??= [...configuredGroups(this.#image)].length
+    if (added > 0 && this.#count >= CONFIGURED_GROUPS_MAX) return TOO_MANY_GROUPS
+    this.#count += added
+    return null
+  }
 }

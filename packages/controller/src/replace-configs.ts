@@ -1,4 +1,4 @@
-/** AlterConfigs: replaces all configs of a topic or broker. Keys that the request omits go back to their defaults. */
+/** AlterConfigs: replaces all configs of a topic, broker or group. Omitted keys go back to their defaults. */
 import type { RequestOf, ResponseInputOf } from '@millrace/protocol'
 import { handleIncrementalAlterConfigs, Operation } from './alter-configs.ts'
 import type { Decision, DecisionContext } from './decision.ts'

@@ -1,15 +1,14 @@
 /**
  * UpdateFeatures: raises `millrace.version`, also above any `feature.level.hold` (KIP-584). The level never falls, and
- * `transaction.version` follows from it. As in Kafka 4, one refused update refuses the whole request.
+ * Kafka's features follow from it. As in Kafka 4, one refused update refuses the whole request.
  */
 import {
   FEATURE_LEVEL_MAX,
   FEATURE_NAME,
   featureLevel,
+  KAFKA_FEATURES,
   readableLevel,
-  TRANSACTION_FEATURE,
-  TRANSACTIONS_LEVEL,
-  transactionVersion,
+  versionAtLevel,
 } from '@millrace/metadata'
 import { ErrorCode, metadataRecord, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
 import { type Decision, type DecisionContext, type Refusal, refusal } from './decision.ts'
@@ -53,10 +52,11 @@ function updateProblem(update: Update, level: number, context: DecisionContext):
   const { feature, maxVersionLevel, upgradeType } = update
   if (!UPGRADE_TYPES.has(upgradeType)) return `There is no upgrade type ${upgradeType}.`
   if (feature === FEATURE_NAME) return levelProblem(level, context)
-  if (feature !== TRANSACTION_FEATURE)
+  const derived = KAFKA_FEATURES.find(({ name }) => name === feature)
+  if (derived === undefined)
     return `The feature ${feature.slice(0, NAME_LENGTH_MAX)} can't be changed here. Millrace has one level for all its formats: ${FEATURE_NAME}.`
-  if (maxVersionLevel === transactionVersion(level)) return null
-  return `${TRANSACTION_FEATURE} can't be set by itself. It is ${transactionVersion(TRANSACTIONS_LEVEL)} from ${FEATURE_NAME} ${TRANSACTIONS_LEVEL} on, and 0 before.`
+  if (maxVersionLevel === versionAtLevel(derived, level)) return null
+  return `${feature} can't be set by itself. It is ${derived.version} from ${FEATURE_NAME} ${derived.fromLevel} on, and 0 before.`
 }
 
 function levelProblem(level: number, { image, voterLevels }: DecisionContext): string | null {

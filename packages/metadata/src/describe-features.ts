@@ -2,7 +2,7 @@
 import type { ResponseInputOf } from '@millrace/protocol'
 import { FEATURE_LEVEL_MAX, FEATURE_NAME, featureLevel } from './feature-level.ts'
 import type { MetadataImage } from './image/metadata-image.ts'
-import { TRANSACTION_FEATURE, transactionVersion } from './transactions-level.ts'
+import { KAFKA_FEATURES, versionAtLevel } from './kafka-features.ts'
 
 type Features = Pick<
   ResponseInputOf<'ApiVersions'>,
@@ -12,11 +12,11 @@ type Features = Pick<
 export function describeFeatures(image: MetadataImage): Features {
   const levels = [
     { name: FEATURE_NAME, max: FEATURE_LEVEL_MAX, level: featureLevel(image) },
-    {
-      name: TRANSACTION_FEATURE,
-      max: transactionVersion(FEATURE_LEVEL_MAX),
-      level: transactionVersion(featureLevel(image)),
-    },
+    ...KAFKA_FEATURES.map((feature) => ({
+      name: feature.name,
+      max: feature.version,
+      level: versionAtLevel(feature, featureLevel(image)),
+    })),
   ]
   return {
     // Java clients before 3.9 throw if `minVersion` is 0.

@@ -10,6 +10,13 @@ export {
   resolveTopicConfig,
 } from './config/effective-config.ts'
 export {
+  CONFIGURED_GROUPS_MAX,
+  configuredGroups,
+  groupConfigTable,
+  groupOverrides,
+  invalidGroupConfig,
+} from './config/group-config.ts'
+export {
   isThrottled,
   replicationThrottleKeys,
   replicationThrottleTable,
@@ -72,11 +79,12 @@ export {
   unreadableLevel,
 } from './feature-level.ts'
 export {
+  groupVersionTooLow,
   hasTransactions,
-  TRANSACTION_FEATURE,
+  KAFKA_FEATURES,
   TRANSACTIONS_LEVEL,
-  transactionVersion,
-} from './transactions-level.ts'
+  versionAtLevel,
+} from './kafka-features.ts'
 export { laggingReplicas } from './lagging-replicas.ts'
 export { describeFeatures } from './describe-features.ts'
 export { type ListenerKey, parseListenerKey } from './config/listener-key.ts'

@@ -1,13 +1,12 @@
-/** ListConfigResources v0–1 (KIP-1142): topics and registered brokers. Nothing else has a configuration here. */
-import { ConfigResourceType } from '@millrace/metadata'
+/** ListConfigResources v0–1 (KIP-1142): topics, registered brokers, and the groups that have set a key. */
+import { ConfigResourceType, configuredGroups } from '@millrace/metadata'
 import type { RequestContext } from '@millrace/net'
 import { ErrorCode, type Handler, refuse } from '@millrace/protocol'
 import type { ClusterView } from '../view/cluster-view.ts'
 
-const { TOPIC, BROKER } = ConfigResourceType
+const { TOPIC, BROKER, GROUP } = ConfigResourceType
 const BROKER_LOGGER = 8
 const CLIENT_METRICS = 16
-const GROUP = 32
 const KNOWN_TYPES: readonly number[] = [TOPIC, BROKER, BROKER_LOGGER, CLIENT_METRICS, GROUP]
 
 export function listConfigResourcesHandler({
@@ -25,6 +24,12 @@ export function listConfigResourcesHandler({
         ? Array.from(names, (name) => ({ resourceType, resourceName: String(name) }))
         : []
     const topicNames = Array.from(topics.values(), ({ name }) => name)
-    return { configResources: [...listed(BROKER, brokers.keys()), ...listed(TOPIC, topicNames)] }
+    return {
+      configResources: [
+        ...listed(GROUP, configuredGroups(cluster.image)),
+        ...listed(BROKER, brokers.keys()),
+        ...listed(TOPIC, topicNames),
+      ],
+    }
   }
 }

@@ -389,7 +389,11 @@ describe('ApiVersions', () => {
   it('does not offer the newer transaction protocol while a node is too old for transactions', async () => {
     await using fixture = await ShardFixture.open()
     const { supportedFeatures, finalizedFeatures } = await fixture.send('ApiVersions', {}, { version: 3 })
-    expect(supportedFeatures.map(({ name }) => name)).toEqual(['millrace.version', 'transaction.version'])
+    expect(supportedFeatures.map(({ name }) => name)).toEqual([
+      'millrace.version',
+      'transaction.version',
+      'group.version',
+    ])
     expect(finalizedFeatures).toEqual([])
   })
 })

@@ -35,6 +35,7 @@ test('a held level stays until `feature upgrade`, and what needs a higher one na
   expect(JSON.parse((await cli('feature describe --output json')).stdout)).toEqual([
     { name: 'millrace.version', level: 3, supportedLevelMax: 3 },
     { name: 'transaction.version', level: 2, supportedLevelMax: 2 },
+    { name: 'group.version', level: 1, supportedLevelMax: 1 },
   ])
   expect((await cli(setQuota)).code).toBe(0)
   expect((await cli('feature upgrade')).stdout).toBe('millrace.version is at 3 already\n')

@@ -15,6 +15,7 @@ import {
   effectiveBrokerConfig,
   effectiveTopicConfig,
 } from './effective-config.ts'
+import { CONFIGURED_GROUPS_MAX, effectiveGroupConfig, groupConfigTable } from './group-config.ts'
 import { topicConfigTable } from './topic-config-keys.ts'
 
 export interface DescribingBroker {
@@ -41,6 +42,8 @@ const TYPE_NUMBER: Readonly<Record<ConfigType, number>> = {
   password: 9,
 }
 
+const TOO_MANY_GROUPS = `Ask for at most ${CONFIGURED_GROUPS_MAX} groups at once.`
+
 /**
  * A resource that is requested more than once is described once: a description is a thousand times larger than a name.
  */
@@ -52,8 +55,16 @@ export function describeConfigs(
   const distinct = new Map(
     request.resources.map((resource) => [`${resource.resourceType} ${resource.resourceName}`, resource]),
   )
+  const resources = [...distinct.values()]
+  // Any name is a group with a description, so the cluster's size does not limit the answer.
+  const isGroup = ({ resourceType }: Resource): boolean => resourceType === ConfigResourceType.GROUP
+  const hasTooManyGroups = resources.filter(isGroup).length > CONFIGURED_GROUPS_MAX
   return {
-    results: [...distinct.values()].map((resource) => describeResource(resource, request, image, broker)),
+    results: resources.map((resource) =>
+      hasTooManyGroups && isGroup(resource)
+        ? refused(resource, ErrorCode.INVALID_REQUEST, TOO_MANY_GROUPS)
+        : describeResource(resource, request, image, broker),
+    ),
   }
 }
 
@@ -68,6 +79,8 @@ function describeResource(
       return describeTopic(resource, request, image, broker)
     case ConfigResourceType.BROKER:
       return describeBroker(resource, request, image, broker)
+    case ConfigResourceType.GROUP:
+      return describeGroup(resource, request, image, broker)
     default:
       return refused(
         resource,
@@ -94,6 +107,23 @@ function describeTopic(
   const sources = brokerConfigSources(image, broker.id, broker.staticEntries)
   const configs = requestedKeys(resource, topicConfigTable).map(([name, key]) =>
     configEntry(effectiveTopicConfig(name, key, own, sources), false, request),
+  )
+  return { ...described(resource), configs }
+}
+
+/** The group need not exist. */
+function describeGroup(
+  resource: Resource,
+  request: Request,
+  image: MetadataImage,
+  broker: DescribingBroker,
+): Result {
+  const { resourceName: groupId } = resource
+  if (groupId === '') return refused(resource, ErrorCode.INVALID_REQUEST, "A group's id can't be empty.")
+  const own = image.configs.forResource(ConfigResourceType.GROUP, groupId)
+  const node = { keys: broker.keys, sources: brokerConfigSources(image, broker.id, broker.staticEntries) }
+  const configs = requestedKeys(resource, groupConfigTable).map(([name]) =>
+    configEntry(effectiveGroupConfig(name, own, node), false, request),
   )
   return { ...described(resource), configs }
 }

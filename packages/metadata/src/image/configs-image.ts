@@ -3,7 +3,7 @@ import type { NodeId } from '@millrace/base'
 import { PersistentMap } from './persistent-map.ts'
 
 /** Numbers as in Kafka's protocol. */
-export const ConfigResourceType = { TOPIC: 2, BROKER: 4 } as const
+export const ConfigResourceType = { TOPIC: 2, BROKER: 4, GROUP: 32 } as const
 export type ConfigResourceType = (typeof ConfigResourceType)[keyof typeof ConfigResourceType]
 
 /**

@@ -4,7 +4,9 @@
  */
 import { defineApi } from '../schema/define-api.ts'
 import { array, int16, int32, int8, string, struct } from '../schema/field.ts'
-import { onCluster, TOPIC_CONFIG, topicUse } from '../schema/resource.ts'
+import { onCluster, onConfigs } from '../schema/resource.ts'
+
+const CLIENT_METRICS = 16
 
 export const listConfigResources = defineApi({
   key: 74,
@@ -23,7 +25,7 @@ export const listConfigResources = defineApi({
     configResources: array(
       struct({
         resourceName: string(),
-        resourceType: int8({ versions: '1+', default: 16, ignorable: true }),
+        resourceType: int8({ versions: '1+', default: CLIENT_METRICS, ignorable: true }),
       }),
     ),
   },
@@ -31,10 +33,10 @@ export const listConfigResources = defineApi({
   permissions: {
     visible: (response, permit) => ({
       ...response,
-      configResources: response.configResources.filter(
-        ({ resourceType, resourceName: name }) =>
-          resourceType !== TOPIC_CONFIG ||
-          permit.allows({ ...topicUse('Describe', { name }), orElse: topicUse('DescribeConfigs', { name }) }),
+      configResources: response.configResources.filter(({ resourceType = CLIENT_METRICS, resourceName }) =>
+        onConfigs('DescribeConfigs', [{ resourceType, resourceName }]).every((use) =>
+          permit.allows({ ...use, orElse: { ...use, operation: 'Describe' } }),
+        ),
       ),
     }),
   },

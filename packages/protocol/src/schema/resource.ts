@@ -77,7 +77,7 @@ export function onTransactions(
   return (transactionalIds ?? [null]).map((name) => ({ operation, type: 'transactional-id', name }))
 }
 
-export const TOPIC_CONFIG = 2
+const TOPIC_CONFIG = 2
 const GROUP_CONFIG = 32
 
 /** The configuration of anything but a topic or a group belongs to the cluster. */

@@ -1,0 +1,83 @@
+/**
+ * The keys that a group of the consumer protocol can set (KIP-848). The key `consumer.X` has its default in the broker's
+ * `group.consumer.X`, and its bounds in `group.consumer.min.X` and `group.consumer.max.X`.
+ */
+import { intKey } from '@millrace/base'
+import { type ConfigEntries, ConfigResourceType } from '../image/configs-image.ts'
+import type { MetadataImage } from '../image/metadata-image.ts'
+import { ConfigTable } from './config-table.ts'
+import {
+  type BrokerConfigSources,
+  ConfigSource,
+  type EffectiveConfig,
+  effectiveBrokerConfig,
+} from './effective-config.ts'
+
+const SESSION = 'consumer.session.timeout.ms'
+const HEARTBEAT = 'consumer.heartbeat.interval.ms'
+/** Stands for the broker's value. No group can set it. */
+const INHERITED = 0
+const DURATION = { default: INHERITED, min: 1, unit: 'ms', update: 'dynamic' } as const
+
+export const groupConfigTable = new ConfigTable({
+  [HEARTBEAT]: intKey({ ...DURATION, text: "Time between a member's heartbeats." }),
+  [SESSION]: intKey({ ...DURATION, text: 'A member is removed if it is silent for this long.' }),
+})
+
+/** Every thread of every node keeps the configs in memory, and they outlive their groups. */
+export const CONFIGURED_GROUPS_MAX = 10_000
+
+/** The configuration of the node that supplies the defaults and the bounds. */
+interface NodeConfig {
+  readonly keys: ConfigTable
+  readonly sources: BrokerConfigSources
+}
+
+/** The values that a group has set itself. */
+export function groupOverrides(
+  { configs }: Pick<MetadataImage, 'configs'>,
+  groupId: string,
+): { sessionTimeoutMs?: number; heartbeatIntervalMs?: number } {
+  const own = configs.forResource(ConfigResourceType.GROUP, groupId)
+  return {
+    ...(own.has(SESSION) && { sessionTimeoutMs: Number(own.get(SESSION)) }),
+    ...(own.has(HEARTBEAT) && { heartbeatIntervalMs: Number(own.get(HEARTBEAT)) }),
+  }
+}
+
+/** The ids of the groups that have set a key. */
+export function* configuredGroups({ configs }: Pick<MetadataImage, 'configs'>): Generator<string> {
+  for (const { type, name } of configs.resources()) if (type === ConfigResourceType.GROUP) yield name
+}
+
+/** @param name a key of `groupConfigTable` */
+export function effectiveGroupConfig(name: string, own: ConfigEntries, node: NodeConfig): EffectiveConfig {
+  const inherited = { ...ofNode(`group.${name}`, node), name, key: groupConfigTable.key(name)! }
+  const value = own.get(name)
+  if (value === undefined) return inherited
+  const synonym = { name, value, source: ConfigSource.GROUP }
+  return { ...inherited, ...synonym, synonyms: [synonym, ...inherited.synonyms] }
+}
+
+/** @returns why a group can't have this configuration; null if it can */
+export function invalidGroupConfig(own: ConfigEntries, node: NodeConfig): string | null {
+  for (const [name, text] of own) {
+    const problem = groupConfigTable.invalidEntry(name, text) ?? outOfBounds(name, Number(text), node)
+    if (problem !== null) return problem
+  }
+  const valueOf = (name: string): number => Number(effectiveGroupConfig(name, own, node).value)
+  if (valueOf(HEARTBEAT) < valueOf(SESSION)) return null
+  return `${HEARTBEAT} (${valueOf(HEARTBEAT)}) must be less than ${SESSION} (${valueOf(SESSION)}).`
+}
+
+function outOfBounds(name: string, value: number, node: NodeConfig): string | null {
+  const min = ofNode(name.replace('consumer.', 'group.consumer.min.'), node)
+  const max = ofNode(name.replace('consumer.', 'group.consumer.max.'), node)
+  if (value < Number(min.value)) return `${name} must be at least ${min.value} (${min.name}), not ${value}.`
+  if (value > Number(max.value)) return `${name} must be at most ${max.value} (${max.name}), not ${value}.`
+  return null
+}
+
+function ofNode(name: string, { keys, sources }: NodeConfig): EffectiveConfig {
+  return effectiveBrokerConfig(name, keys.key(name)!, sources)
+}

@@ -1,0 +1,36 @@
+/**
+ * Kafka's features, by which clients choose their protocols. They are not stored: each is turned on by the feature level
+ * at which every node can read its records.
+ */
+import { featureLevel, needsLevel } from './feature-level.ts'
+import type { MetadataImage } from './image/metadata-image.ts'
+
+export const TRANSACTIONS_LEVEL = 2
+const CONSUMER_GROUPS_LEVEL = 3
+
+interface KafkaFeature {
+  readonly name: string
+  /** The feature's version from `fromLevel` on. It is 0 before. */
+  readonly version: number
+  readonly fromLevel: number
+}
+
+export const KAFKA_FEATURES: readonly KafkaFeature[] = [
+  // Each transaction has its own epoch (KIP-890).
+  { name: 'transaction.version', version: 2, fromLevel: TRANSACTIONS_LEVEL },
+  // Groups may use the consumer protocol (KIP-848).
+  { name: 'group.version', version: 1, fromLevel: CONSUMER_GROUPS_LEVEL },
+]
+
+export function versionAtLevel({ version, fromLevel }: KafkaFeature, level: number): number {
+  return level >= fromLevel ? version : 0
+}
+
+export function hasTransactions(image: Pick<MetadataImage, 'features'>): boolean {
+  return featureLevel(image) >= TRANSACTIONS_LEVEL
+}
+
+/** Null if the cluster has `group.version` 1. Otherwise the error message. @param what in the plural */
+export function groupVersionTooLow(image: Pick<MetadataImage, 'features'>, what: string): string | null {
+  return featureLevel(image) >= CONSUMER_GROUPS_LEVEL ? null : needsLevel(what, CONSUMER_GROUPS_LEVEL)
+}
