@@ -26,7 +26,7 @@ interface ClientWorkaround {
 /** The broker lets kafkajs step over at most this many missing offsets at the end of a log. */
 export const STEPPED_OFFSETS_MAX = 100
 
-/** These libraries send heartbeats on time whatever their application does, and reconnect by themselves. */
+/** In both group protocols, these libraries send heartbeats whatever their application does, and reconnect by themselves. */
 const BACKGROUND_HEARTBEATS = new Set([NATIVE_CLIENT_NAME, 'apache-kafka-java', 'librdkafka'])
 /** Confluent's clients for Python, Go, .NET and JavaScript are librdkafka under another name. */
 const CONFLUENT_PREFIX = 'confluent-kafka-'
@@ -100,7 +100,8 @@ export const clientWorkarounds = {
   keepSilentMember: {
     title: 'A silent group member without a connection',
     problem:
-      "kafkajs sends no heartbeat while a handler runs. So the broker can't tell a crash from a connection that a proxy has closed.",
+      'kafkajs sends no heartbeat while a handler runs, and @platformatic/kafka none while the event loop is blocked. ' +
+      "So the broker can't tell a crash from a connection that a proxy has closed.",
     remedy:
       'The member stays until its session ends, as with Kafka. It is not removed early by `group.reconnect.timeout.ms`.',
     clients: "all clients except Millrace's, Kafka's Java client, librdkafka and Confluent's clients",

@@ -169,6 +169,8 @@ describe('a listener', () => {
       'UnregisterBroker',
       'DescribeTransactions',
       'ListTransactions',
+      'ConsumerGroupHeartbeat',
+      'ConsumerGroupDescribe',
       'ListConfigResources',
       'DescribeTopicPartitions',
       'AddRaftVoter',

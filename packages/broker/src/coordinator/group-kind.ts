@@ -1,8 +1,15 @@
 /** Consumer groups as a kind of coordinator: `__consumer_offsets`, its records, and the core of `@millrace/coordinator`. */
 import type { Entropy } from '@millrace/base'
 import { coordinatorError, GroupCoordinator, refusal } from '@millrace/coordinator'
-import type { GroupCall, GroupResponse, TransactionMarker } from '@millrace/coordinator'
-import { type CoordinatorRecord, decodeCoordinatorRecord, encodeCoordinatorRecord } from '@millrace/protocol'
+import type { GroupCall, GroupCluster, GroupResponse, TransactionMarker } from '@millrace/coordinator'
+import { groupOverrides, groupVersionTooLow, type MetadataImage } from '@millrace/metadata'
+import type { Permissions, Requester } from '@millrace/net'
+import {
+  type CoordinatorRecord,
+  decodeCoordinatorRecord,
+  encodeCoordinatorRecord,
+  topicUse,
+} from '@millrace/protocol'
 import type { ShardConfig } from '../config.ts'
 import { clientWorkarounds } from '../client-workarounds.ts'
 import type { CoordinatorKind } from './runtime/coordinator-kind.ts'
@@ -19,8 +26,13 @@ const BATCH_BYTES_MAX = 4 * 1024 * 1024
 /** From this version on, TxnOffsetCommit itself adds the offsets' partition to the transaction (KIP-890). */
 const ADDING_VERSION = 5
 
+interface RoutedCall extends GroupCall {
+  /** The sender of a ConsumerGroupHeartbeat. The coordinator's shard looks up which topics it may describe. */
+  readonly subscriber?: Requester
+}
+
 export interface Groups {
-  readonly call: GroupCall
+  readonly call: RoutedCall
   readonly response: GroupResponse
   readonly record: CoordinatorRecord
   readonly view: Pick<GroupCoordinator, 'groups'>
@@ -28,13 +40,23 @@ export interface Groups {
   readonly outcome: never
 }
 
-/** @param shardFill how full the budget of the shard's groups is, as a fraction */
+interface GroupDependencies {
+  readonly entropy: Entropy
+  readonly permissions: Pick<Permissions, 'of' | 'cacheKey'>
+  readonly verify: TransactionalCalls<GroupCall>['verify']
+  readonly image: () => MetadataImage
+  /** How full the budget of the shard's groups is, as a fraction. */
+  readonly shardFill: () => number
+}
+
 export function groupKind(
   { groups }: Pick<ShardConfig, 'groups'>,
-  entropy: Entropy,
-  shardFill: () => number,
-  verify: TransactionalCalls<GroupCall>['verify'],
+  { entropy, permissions, verify, image, shardFill }: GroupDependencies,
 ): CoordinatorKind<Groups> {
+  const cluster: GroupCluster = {
+    consumerGroupsRefusal: () => groupVersionTooLow(image(), 'Groups with group.protocol=consumer'),
+    groupConfig: (groupId) => groupOverrides(image(), groupId),
+  }
   return {
     noun: 'group',
     topic: { name: GROUPS_TOPIC, ...groups.topic, minInSyncReplicas: 2, batchBytesMax: BATCH_BYTES_MAX },
@@ -56,17 +78,19 @@ export function groupKind(
       },
       verify,
     },
-    newCore: (topics) => new GroupCoordinator({ config: groups.coordinator, topics, shardFill }),
-    callOf: (request, { requester: { clientId, remote }, connection }, connectionId) => ({
+    newCore: (topics) => new GroupCoordinator({ config: groups.coordinator, topics, shardFill, cluster }),
+    callOf: (request, { requester, connection }, connectionId) => ({
       request,
       requester: {
-        clientId,
-        clientHost: `/${remote.host.replace(/^::ffff:/, '')}`,
+        clientId: requester.clientId,
+        clientHost: `/${requester.remote.host.replace(/^::ffff:/, '')}`,
         connectionId,
         heartbeatsInBackground: !clientWorkarounds.keepSilentMember.appliesTo(connection ?? {}),
       },
-      memberUuid: request.api === 'JoinGroup' ? javaUuid(entropy) : '',
+      memberUuid: mayNeedMemberId(request) ? javaUuid(entropy) : '',
+      ...(request.api === 'ConsumerGroupHeartbeat' && { subscriber: requester }),
     }),
+    completeCall: (call) => withTopicAccess(call, permissions),
     refusal,
     commitError: coordinatorError,
   }
@@ -79,6 +103,20 @@ export function markerCall(marker: TransactionMarker): GroupCall {
     requester: { clientId: null, clientHost: '', connectionId: -1 },
     memberUuid: '',
   }
+}
+
+function withTopicAccess(call: RoutedCall, permissions: GroupDependencies['permissions']): GroupCall {
+  const { subscriber } = call
+  if (subscriber === undefined) return call
+  const key = permissions.cacheKey(subscriber)
+  if (key === null) return call
+  const mayDescribe = (name: string): boolean =>
+    permissions.of(subscriber).allows(topicUse('Describe', { name }))
+  return { ...call, requester: { ...call.requester, topicAccess: { key, mayDescribe } } }
+}
+
+function mayNeedMemberId({ api, body }: GroupCall['request']): boolean {
+  return api === 'JoinGroup' || (api === 'ConsumerGroupHeartbeat' && body.memberId === '')
 }
 
 /** A random UUID in Java's format, which people know from Kafka's member ids. */

@@ -7,7 +7,7 @@
  */
 import type { BufferPool, Env } from '@millrace/base'
 import type { MarkerResponse, StoredGroup, StoredTransaction } from '@millrace/coordinator'
-import type { Connection } from '@millrace/net'
+import type { Connection, Permissions } from '@millrace/net'
 import type { Deadlines, Partition, TransactionMarker } from '@millrace/partition'
 import type { ShardConfig } from '../config.ts'
 import { markersInFlightMax, type StateBytes } from '../heap-shares.ts'
@@ -33,6 +33,7 @@ interface ShardCoordinatorsOptions extends Pick<CoordinatorTopicDependencies, 'c
   readonly config: ShardConfig
   readonly cluster: Pick<ClusterView, 'image' | 'mayHaveNewLeader'>
   readonly topics: TopicTable
+  readonly permissions: Permissions
   readonly deadlines: Deadlines
   readonly pool: BufferPool
   readonly verifier: Pick<TransactionVerifier, 'verify'>
@@ -81,8 +82,15 @@ export class ShardCoordinators {
       this.makeRoomSoon()
       return budget.fill()
     }
-    const verify: TransactionVerifier['verify'] = (write) => options.verifier.verify(write)
-    this.groups = this.#serve(groupKind(config, env.entropy, fillOf(this.groupBudget), verify))
+    this.groups = this.#serve(
+      groupKind(config, {
+        entropy: env.entropy,
+        permissions: options.permissions,
+        verify: (write) => options.verifier.verify(write),
+        image: () => options.cluster.image,
+        shardFill: fillOf(this.groupBudget),
+      }),
+    )
     this.#markers = new MarkerSender({
       clock: env.clock,
       timers: env.timers,

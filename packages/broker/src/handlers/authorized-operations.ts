@@ -1,7 +1,7 @@
 /** The operations that a caller may perform on a resource (KIP-430). Bit n stands for Kafka's operation number n. */
 import type { Permissions, RequestContext } from '@millrace/net'
 import { AclOperationCode, CLUSTER_NAME, clusterUse, ErrorCode } from '@millrace/protocol'
-import type { Handler, Operation, Permit } from '@millrace/protocol'
+import type { Handler, Operation, Permit, RequestOf, ResponseInputOf } from '@millrace/protocol'
 import { promised } from '../forwarding/shard-peers.ts'
 
 const OF_CONFIGS = ['DescribeConfigs', 'AlterConfigs'] as const
@@ -23,22 +23,26 @@ export function clusterOperations(permit: Permit): number {
   return permit.allows(clusterUse('Describe')) ? authorizedOperations(permit, 'cluster', CLUSTER_NAME) : 0
 }
 
+type DescribingApi = 'DescribeGroups' | 'ConsumerGroupDescribe'
+
 /** Adds the operations to the coordinators' answer, because coordinators know nothing of ACLs. */
-export function withGroupOperations(
-  describe: Handler<'DescribeGroups', RequestContext>,
+export function withGroupOperations<N extends DescribingApi>(
+  describe: Handler<N, RequestContext>,
   permissions: Permissions,
-): Handler<'DescribeGroups', RequestContext> {
+): Handler<N, RequestContext> {
   return (request, context) => {
     const answer = describe(request, context)
-    if (!request.includeAuthorizedOperations) return answer
-    return promised<'DescribeGroups'>(answer).then((response) => {
+    // The compiler can't see through `N` that both APIs have these fields.
+    if (!(request as RequestOf<DescribingApi>).includeAuthorizedOperations) return answer
+    return promised<N>(answer).then((answered) => {
+      const response = answered as ResponseInputOf<DescribingApi>
       const permit = permissions.of(context.requester)
       const groups = response.groups.map((group) =>
         group.errorCode === ErrorCode.NONE
           ? { ...group, authorizedOperations: authorizedOperations(permit, 'group', group.groupId) }
           : group,
       )
-      return { ...response, groups }
+      return { ...response, groups } as ResponseInputOf<N>
     })
   }
 }

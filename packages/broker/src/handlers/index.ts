@@ -126,6 +126,7 @@ export function brokerHandlers(
       ? routed.DeleteTopics
       : (request, { requester }) => refuse('DeleteTopics', request, deletionDisabled(requester.apiVersion)),
     DescribeGroups: withGroupOperations(routed.DescribeGroups, permissions),
+    ConsumerGroupDescribe: withGroupOperations(routed.ConsumerGroupDescribe, permissions),
     // The request's bytes are views of receive memory, which is reused before the request is forwarded.
     AlterUserScramCredentials: ({ deletions, upsertions }, context) => {
       const own = (bytes: Buffer): Buffer => Buffer.from(new Uint8Array(bytes).buffer)

@@ -210,12 +210,13 @@ export class ShardRequests {
   }
 
   #newCoordinators(): ShardCoordinators {
-    const { env, config, cluster, topics, deadlines, pool } = this.#context
+    const { env, config, cluster, topics, permissions, deadlines, pool } = this.#context
     return new ShardCoordinators({
       env,
       config,
       cluster,
       topics,
+      permissions,
       deadlines,
       pool,
       controller: this.#newControllerChannel(),

@@ -53,6 +53,8 @@ export class Permissions {
   /** By principal, then by host. */
   readonly #callers = new Map<string, Map<string, CallerAccess>>()
   #indexed: AclSet | null = null
+  /** Counts the changes of `#indexed`. */
+  #aclVersion = 0
   #remembered = 0
 
   constructor(options: PermissionsOptions) {
@@ -91,6 +93,16 @@ export class Permissions {
     return this.#callers.get(principal)?.get(remote.host) ?? this.#newCaller(principal, remote.host)
   }
 
+  /**
+   * A key under which this thread may cache the requester's permissions. It changes with the ACLs.
+   * @returns null if no ACL can restrict the requester
+   */
+  cacheKey(requester: Requester): string | null {
+    // `of` also brings `#aclVersion` up to date.
+    if (!this.hasAuthorizer || this.of(requester) === UNRESTRICTED) return null
+    return `${this.#aclVersion} ${requester.remote.host} ${requester.principal}`
+  }
+
   /** Whether the requester says that it is a node, and may act as one. */
   isNode(requester: Requester): boolean {
     const asNode = { operation: 'ClusterAction', type: 'cluster', name: 'kafka-cluster' } as const
@@ -122,6 +134,7 @@ export class Permissions {
     for (const acl of before?.valuesNotIn(acls) ?? []) index.remove(acl)
     for (const acl of before === null ? acls.values() : acls.valuesNotIn(before)) index.add(acl)
     this.#indexed = acls
+    this.#aclVersion++
     this.#forget()
   }
 

@@ -15,6 +15,8 @@ export const consumerGroupHeartbeat = defineApi({
   versions: '0-1',
   flexible: '0+',
   served: '0-1',
+  // As for OffsetCommit: one member may own every partition of a large group, and it can't split its heartbeat.
+  entries: { max: 150_000 },
   request: {
     groupId: string(),
     /** The member makes up its own id (KIP-1082). In version 0 it may join with an empty one, and gets one in the answer. */

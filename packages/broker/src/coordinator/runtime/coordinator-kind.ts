@@ -51,6 +51,8 @@ export interface CoordinatorKind<T extends CoordinatorTypes> {
   newCore(topics: TopicsView): Core<T>
   /** Builds the call for a request. It runs on the shard that has the client's connection. */
   callOf(request: T['call']['request'], context: RequestContext, connectionId: number): T['call']
+  /** Adds to a call what can't be cloned. It runs on the coordinator's shard, just before the core gets the call. */
+  completeCall?(call: T['call']): T['call']
   /** The response to a request that failed as a whole. */
   refusal(request: T['call']['request'], errorCode: ErrorCode): T['response']
   /** Translates a partition's error, or a timeout, into the error that clients of this API expect. */

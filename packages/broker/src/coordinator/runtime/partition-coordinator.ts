@@ -107,7 +107,7 @@ export class PartitionCoordinator<T extends CoordinatorTypes> implements Partiti
     // A successor may have newer offsets, members and epochs. Even a refusal by the old state could be wrong, and fatal.
     else if (this.#dependencies.mayHaveNewLeader(this.#partition))
       this.#refuse(requestId, ErrorCode.COORDINATOR_NOT_AVAILABLE)
-    else this.#step({ kind: 'request', requestId, ...call })
+    else this.#step({ kind: 'request', requestId, ...(this.#kind.completeCall?.(call) ?? call) })
   }
 
   onConnectionClosed(connectionId: number): void {

@@ -11,17 +11,12 @@ import { RecordBatchBuilder } from '@millrace/record'
 import { expect, test } from 'vitest'
 import { IMAGE, PartitionRig } from '../../../../partition/test/partition-rig.ts'
 import { batchOf } from '../../../../partition/test/support/batches.ts'
-import { groupKind, type Groups } from '../../../src/coordinator/group-kind.ts'
+import type { Groups } from '../../../src/coordinator/group-kind.ts'
 import { recordBatchesOf } from '../../../src/coordinator/runtime/coordinator-records.ts'
 import { PartitionCoordinator } from '../../../src/coordinator/runtime/partition-coordinator.ts'
-import { testConfig } from '../../support/config.ts'
+import { testGroupKind } from '../../support/group-kind.ts'
 
-const GROUPS = groupKind(
-  testConfig('/data'),
-  { bytes: (count) => new Uint8Array(count) },
-  () => 0,
-  () => Promise.reject(new Error('no transactions')),
-)
+const GROUPS = testGroupKind(() => Promise.reject(new Error('no transactions')))
 const REQUESTER = { clientId: 'test', clientHost: '/127.0.0.1', connectionId: 1 }
 const HEARTBEAT: GroupRequest = {
   api: 'Heartbeat',

@@ -4,10 +4,10 @@ import { silentLog } from '@millrace/base/node'
 import { coordinatorRecord, ErrorCode } from '@millrace/protocol'
 import { expect, test } from 'vitest'
 import { IMAGE, PartitionRig } from '../../../../partition/test/partition-rig.ts'
-import { groupKind, type Groups, markerCall } from '../../../src/coordinator/group-kind.ts'
+import { type Groups, markerCall } from '../../../src/coordinator/group-kind.ts'
 import { recordBatchesOf } from '../../../src/coordinator/runtime/coordinator-records.ts'
 import { PartitionCoordinator } from '../../../src/coordinator/runtime/partition-coordinator.ts'
-import { testConfig } from '../../support/config.ts'
+import { testGroupKind } from '../../support/group-kind.ts'
 
 const TOPIC = { name: 't', id: ZERO_UUID, partitions: { length: 1 } }
 const UNSTABLE = 'unstable'
@@ -26,12 +26,7 @@ class Rig {
   readonly questions: { readonly adds: boolean; answer(errorCode: ErrorCode): void }[] = []
   /** Whether the load yields after each read. */
   isSlow = false
-  readonly #kind = groupKind(
-    testConfig('/data'),
-    { bytes: (count) => new Uint8Array(count) },
-    () => 0,
-    ({ adds }) => new Promise((answer) => this.questions.push({ adds, answer })),
-  )
+  readonly #kind = testGroupKind(({ adds }) => new Promise((answer) => this.questions.push({ adds, answer })))
   readonly #coordinator: PartitionCoordinator<Groups>
   #extraMs = 0
   #leaderEpoch = IMAGE.leaderEpoch as number
