@@ -353,6 +353,8 @@ importers:
         specifier: 'catalog:'
         version: 1.6.4(@algolia/client-search@5.67.0)(@types/node@24.10.1)(@typescript/typescript6@6.0.2)(lightningcss@1.33.0)(postcss@8.5.33)(search-insights@2.17.3)
 
+  packages/assignor: {}
+
   packages/base:
     dependencies:
       '@millrace/credentials':
@@ -563,6 +565,9 @@ importers:
 
   packages/coordinator:
     dependencies:
+      '@millrace/assignor':
+        specifier: workspace:*
+        version: link:../assignor
       '@millrace/base':
         specifier: workspace:*
         version: link:../base
@@ -698,6 +703,9 @@ importers:
 
   packages/member:
     dependencies:
+      '@millrace/assignor':
+        specifier: workspace:*
+        version: link:../assignor
       '@millrace/base':
         specifier: workspace:*
         version: link:../base

@@ -1,0 +1,80 @@
+/** What every assignor takes and returns. `T` is a topic's name or its id. */
+
+/** Sorted partition numbers by topic. No list is empty. */
+export type Assignment<T extends string> = ReadonlyMap<T, readonly number[]>
+
+export interface Assignee<T extends string> {
+  readonly memberId: string
+  /** Null: the member is not static (KIP-345). */
+  readonly instanceId: string | null
+  /** Its subscription. An array that many members share is read only once. */
+  readonly topics: readonly T[]
+  /** Its last assignment. It may name partitions that are gone, and topics that the member no longer wants. */
+  readonly previous: Assignment<T>
+}
+
+/** One member's assignment while it is being built. */
+export class Share<T extends string> {
+  readonly member: Assignee<T>
+  /** The member's place in the order of assignment, which breaks all ties. */
+  rank = 0
+  readonly partitions = new Map<T, number[]>()
+
+  constructor(member: Assignee<T>) {
+    this.member = member
+  }
+
+  count(topic: T): number {
+    return this.partitions.get(topic)?.length ?? 0
+  }
+
+  add(topic: T, partition: number): void {
+    append(this.partitions, topic, partition)
+  }
+
+  removeLast(topic: T): number {
+    const partitions = this.partitions.get(topic)!
+    if (partitions.length === 1) this.partitions.delete(topic)
+    return partitions.pop()!
+  }
+
+  toAssignment(): Assignment<T> {
+    const { previous } = this.member
+    let isSame = previous.size === this.partitions.size
+    for (const [topic, partitions] of this.partitions) {
+      if (partitions.length > 1) partitions.sort((one, other) => one - other)
+      const before = previous.get(topic)
+      isSame &&= before?.length === partitions.length && before.every((old, at) => old === partitions[at])
+    }
+    return isSame ? previous : this.partitions
+  }
+}
+
+/**
+ * @param fill gets an empty share for each member, by rank
+ * @returns the assignments in the order of `members`; a member's `previous` itself where nothing changed
+ */
+export function buildAssignments<T extends string>(
+  members: readonly Assignee<T>[],
+  fill: (shares: readonly Share<T>[]) => void,
+): Assignment<T>[] {
+  const shares = members.map((member) => new Share(member))
+  const ranked = shares.toSorted((one, other) => compareMembers(one.member, other.member))
+  ranked.forEach((share, rank) => (share.rank = rank))
+  fill(ranked)
+  return shares.map((share) => share.toAssignment())
+}
+
+export function append<Key, Value>(lists: Map<Key, Value[]>, key: Key, value: Value): void {
+  const list = lists.get(key)
+  if (list === undefined) lists.set(key, [value])
+  else list.push(value)
+}
+
+/** Static members first, by their instance id, so that a restart with a new member id changes nothing. */
+function compareMembers(one: Assignee<string>, other: Assignee<string>): number {
+  if ((one.instanceId === null) !== (other.instanceId === null)) return one.instanceId === null ? 1 : -1
+  const a = one.instanceId ?? one.memberId
+  const b = other.instanceId ?? other.memberId
+  return a < b ? -1 : a > b ? 1 : 0
+}

@@ -1,0 +1,31 @@
+import { type Assignee, type Assignment, buildAssignments } from './assignment.ts'
+import { poolsOf } from './pool.ts'
+
+/**
+ * Every subscriber gets a contiguous range of each topic, and the first subscribers get the remainder. Topics of equal
+ * size are assigned alike, so that applications can join them by key.
+ *
+ * @returns the assignments in the order of `members`; a member's `previous` itself where nothing changed
+ */
+export function assignRange<T extends string>(
+  members: readonly Assignee<T>[],
+  partitionCounts: ReadonlyMap<T, number>,
+): Assignment<T>[] {
+  return buildAssignments(members, (shares) => {
+    for (const { topics, cohorts, subscriberCount } of poolsOf(shares, partitionCounts)) {
+      // A topic of n partitions reaches only its first n subscribers.
+      const reach = [...topics.values()].reduce((most, count) => Math.max(most, count))
+      const subscribers = cohorts
+        .slice(0, reach)
+        .flatMap((cohort) => cohort.slice(0, reach))
+        .sort((one, other) => one.rank - other.rank)
+      for (const [topic, count] of topics) {
+        const size = Math.floor(count / subscriberCount)
+        for (let index = 0, partition = 0; partition < count; index++) {
+          const end = partition + size + (index < count % subscriberCount ? 1 : 0)
+          for (; partition < end; partition++) subscribers[index]!.add(topic, partition)
+        }
+      }
+    }
+  })
+}

@@ -1,0 +1,24 @@
+import { type Assignee, type Assignment, buildAssignments } from './assignment.ts'
+
+/**
+ * Assigns the partitions of all topics to the members in turn, skipping members that don't subscribe to the topic.
+ * Only classic groups have this assignor.
+ *
+ * @returns the assignments in the order of `members`; a member's `previous` itself where nothing changed
+ */
+export function assignRoundRobin<T extends string>(
+  members: readonly Assignee<T>[],
+  partitionCounts: ReadonlyMap<T, number>,
+): Assignment<T>[] {
+  return buildAssignments(members, (shares) => {
+    const subscriptions = shares.map(({ member }) => new Set(member.topics))
+    let turn = 0
+    for (const topic of [...partitionCounts.keys()].sort()) {
+      if (!subscriptions.some((topics) => topics.has(topic))) continue
+      for (let partition = 0; partition < partitionCounts.get(topic)!; partition++) {
+        while (!subscriptions[turn % shares.length]!.has(topic)) turn++
+        shares[turn++ % shares.length]!.add(topic, partition)
+      }
+    }
+  })
+}

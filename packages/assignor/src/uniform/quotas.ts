@@ -1,0 +1,125 @@
+/**
+ * Decides how many partitions of each pool each member gets. It only counts, so a partition that changes hands twice
+ * here moves once at most.
+ */
+import type { Share } from '../assignment.ts'
+import type { Cohort } from '../pool.ts'
+import type { Holding, Stock } from './stock.ts'
+import { Tournament } from './tournament.ts'
+
+/**
+ * No further balancing pass begins after this many steps, which take about 10 ms. One pass balances a single pool. With
+ * several pools, a move in one can allow a move in another. If the steps run out, the next assignment continues.
+ */
+const STEPS_MAX = 100_000
+
+/** Sets the `quota` of every holding. */
+export function setQuotas<T extends string>(memberCount: number, stocks: readonly Stock<T>[]): void {
+  const loads = new Loads(memberCount, stocks)
+  // Pools with few subscribers go first, before those subscribers fill up with partitions of other pools.
+  for (const stock of stocks.toSorted((one, other) => one.pool.subscriberCount - other.pool.subscriberCount))
+    loads.deal(stock)
+  // A partition that was free costs nothing to pass on, so try those before any owner has to give one up.
+  loads.balance(stocks, ({ quota, held }) => quota > held)
+  loads.balance(stocks, ({ quota }) => quota > 0)
+}
+
+type CanGive<T extends string> = (holding: Holding<T>) => boolean
+
+/** A member's load is the sum of its quotas. */
+class Loads<T extends string> {
+  /** The loads, by rank. */
+  readonly #loads: Int32Array
+  /** For each rank, the contest for the least load in that member's cohort. */
+  readonly #cohorts: (Tournament<Share<T>> | undefined)[]
+  #steps = 0
+
+  constructor(memberCount: number, stocks: readonly Stock<T>[]) {
+    this.#loads = new Int32Array(memberCount)
+    this.#cohorts = Array.from({ length: memberCount })
+    for (const { holdings } of stocks)
+      for (const { share, quota } of holdings.values()) this.#loads[share.rank]! += quota
+  }
+
+  /** Counts each free partition for the least loaded subscriber. */
+  deal(stock: Stock<T>): void {
+    if (stock.free.size === 0) return
+    const receivers = this.#receivers(stock)
+    for (const { length } of stock.free.values()) {
+      for (let left = length; left > 0; left--)
+        this.#change(stock.holdingOf(receivers.winner.winner), 1, receivers)
+    }
+  }
+
+  /** The most loaded members give first, so that few partitions move. */
+  balance(stocks: readonly Stock<T>[], canGive: CanGive<T>): void {
+    this.#steps = 0
+    while (this.#steps < STEPS_MAX) {
+      const uneven = stocks
+        .map((stock) => ({ stock, ...this.#extremes(stock, canGive) }))
+        .filter(({ least, most }) => most - least > 1)
+        .sort((one, other) => other.most - one.most)
+      if (uneven.length === 0) return
+      for (const { stock } of uneven) this.#level(stock, canGive)
+    }
+  }
+
+  /** The loads of the least loaded subscriber, and of the most loaded one that can give. */
+  #extremes({ pool, holdings }: Stock<T>, canGive: CanGive<T>): { least: number; most: number } {
+    let [least, most] = [Infinity, 0]
+    for (const cohort of pool.cohorts) least = Math.min(least, this.#load(this.#contest(cohort).winner))
+    for (const holding of holdings.values())
+      if (canGive(holding)) most = Math.max(most, this.#load(holding.share))
+    this.#steps += pool.cohorts.length + holdings.size
+    return { least, most }
+  }
+
+  #level(stock: Stock<T>, canGive: CanGive<T>): void {
+    const weight = (holding: Holding<T>): number => (canGive(holding) ? this.#load(holding.share) : 0)
+    const givers = new Tournament(
+      [...stock.holdings.values()],
+      (one, other) => weight(other) - weight(one) || one.share.rank - other.share.rank,
+    )
+    const receivers = this.#receivers(stock)
+    while (weight(givers.winner) - this.#load(receivers.winner.winner) > 1) {
+      const giver = givers.winner
+      const receiver = stock.holdingOf(receivers.winner.winner)
+      this.#change(giver, -1, receivers)
+      this.#change(receiver, 1, receivers)
+      givers.update(giver)
+      givers.update(receiver)
+    }
+  }
+
+  #change(holding: Holding<T>, by: number, receivers: Tournament<Tournament<Share<T>>>): void {
+    const { share } = holding
+    holding.quota += by
+    this.#loads[share.rank]! += by
+    this.#steps++
+    const cohort = this.#cohorts[share.rank]!
+    cohort.update(share)
+    receivers.update(cohort)
+  }
+
+  /** The winner of its winner is the pool's least loaded subscriber. */
+  #receivers({ pool }: Stock<T>): Tournament<Tournament<Share<T>>> {
+    const contests = pool.cohorts.map((cohort) => this.#contest(cohort))
+    return new Tournament(contests, (one, other) => this.#compare(one.winner, other.winner))
+  }
+
+  #contest(cohort: Cohort<T>): Tournament<Share<T>> {
+    const known = this.#cohorts[cohort[0]!.rank]
+    if (known !== undefined) return known
+    const contest = new Tournament(cohort, (one, other) => this.#compare(one, other))
+    for (const { rank } of cohort) this.#cohorts[rank] = contest
+    return contest
+  }
+
+  #compare(one: Share<T>, other: Share<T>): number {
+    return this.#load(one) - this.#load(other) || one.rank - other.rank
+  }
+
+  #load({ rank }: Share<T>): number {
+    return this.#loads[rank]!
+  }
+}

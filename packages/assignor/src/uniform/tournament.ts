@@ -1,0 +1,33 @@
+/** Finds the best of a fixed list of items while their scores change, in logarithmic time for each change. */
+export class Tournament<Item> {
+  /** A binary tree: node n holds the better of nodes 2n and 2n + 1. The items are its second half. */
+  readonly #nodes: Item[]
+  readonly #leaves = new Map<Item, number>()
+  readonly #compare: (one: Item, other: Item) => number
+
+  /**
+   * @param items at least one
+   * @param compare negative if the first item is the better one
+   */
+  constructor(items: readonly Item[], compare: (one: Item, other: Item) => number) {
+    this.#nodes = items.concat(items)
+    this.#compare = compare
+    items.forEach((item, index) => this.#leaves.set(item, items.length + index))
+    for (let node = items.length - 1; node > 0; node--) this.#play(node)
+  }
+
+  get winner(): Item {
+    return this.#nodes[1]!
+  }
+
+  /** Call it after the item's score has changed. It ignores an item that is not in the list. */
+  update(item: Item): void {
+    for (let node = (this.#leaves.get(item) ?? 0) >> 1; node > 0; node >>= 1) this.#play(node)
+  }
+
+  #play(node: number): void {
+    const left = this.#nodes[2 * node]!
+    const right = this.#nodes[2 * node + 1]!
+    this.#nodes[node] = this.#compare(left, right) <= 0 ? left : right
+  }
+}

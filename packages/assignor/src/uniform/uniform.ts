@@ -1,0 +1,108 @@
+/**
+ * The sticky assignor: members keep their partitions as far as balance allows. It first decides how many partitions
+ * each member gets (`quotas.ts`), and then which ones.
+ *
+ * Topics differ in their traffic: a run's retry topics are mostly idle. So where a partition has to move anyway, the
+ * choice also evens out each topic by itself. No partition moves for that reason alone.
+ */
+import { append, type Assignee, type Assignment, buildAssignments } from '../assignment.ts'
+import { poolsOf } from '../pool.ts'
+import { setQuotas } from './quotas.ts'
+import { type Holding, keepPrevious, type Stock } from './stock.ts'
+import { Tournament } from './tournament.ts'
+
+/**
+ * With equal subscriptions, loads differ by one at most, and as few partitions as possible move. Otherwise it moves
+ * partitions, within a limit on its work, until no owner has two more than another subscriber of the same topic.
+ *
+ * The time is O(n log n), where n counts the members, the partitions and the entries of the distinct `topics` arrays.
+ *
+ * @returns the assignments in the order of `members`; a member's `previous` itself where nothing changed
+ */
+export function assignUniform<T extends string>(
+  members: readonly Assignee<T>[],
+  partitionCounts: ReadonlyMap<T, number>,
+): Assignment<T>[] {
+  return buildAssignments(members, (shares) => {
+    const stocks = keepPrevious(shares, poolsOf(shares, partitionCounts))
+    setQuotas(shares.length, stocks)
+    for (const stock of stocks) {
+      const holdings = [...stock.holdings.values()]
+      const receivers = holdings.filter(({ held, quota }) => held < quota)
+      if (receivers.length === 0) continue
+      release(
+        stock,
+        holdings.filter(({ held, quota }) => held > quota),
+        receivers,
+      )
+      handOut(stock, receivers)
+    }
+  })
+}
+
+/** Each giver frees its surplus, from the topics in which it is furthest above both the average and the receivers. */
+function release<T extends string>(
+  { pool, free }: Stock<T>,
+  givers: readonly Holding<T>[],
+  receivers: readonly Holding<T>[],
+): void {
+  const received = new Map<T, number>()
+  for (const { share, topics } of receivers)
+    for (const topic of topics) received.set(topic, (received.get(topic) ?? 0) + share.count(topic))
+  for (const giver of givers) {
+    const excessOf = (topic: T): number => {
+      const count = giver.share.count(topic)
+      const average = pool.topics.get(topic)! / pool.subscriberCount
+      const supply = (received.get(topic) ?? 0) + (free.get(topic)?.length ?? 0) + 1
+      return count === 0 ? -Number.MAX_VALUE : count - Math.max(average, supply / receivers.length)
+    }
+    const offers = new Tournament(
+      giver.topics.map((topic) => ({ topic, excess: excessOf(topic) })),
+      (one, other) => other.excess - one.excess,
+    )
+    for (; giver.held > giver.quota; giver.held--) {
+      const offer = offers.winner
+      append(free, offer.topic, giver.share.removeLast(offer.topic))
+      offer.excess = excessOf(offer.topic)
+      offers.update(offer)
+    }
+  }
+}
+
+/** Each free partition goes to the receiver with the fewest of its topic, and among those to the one with the most room. */
+function handOut<T extends string>({ free }: Stock<T>, receivers: readonly Holding<T>[]): void {
+  // `count` is the receiver's number of partitions in the topic that is being handed out.
+  const bids = receivers.map(({ share, topics, held, quota }) => ({
+    share,
+    topics,
+    room: quota - held,
+    count: 0,
+  }))
+  const holders = new Map<T, typeof bids>()
+  for (const bid of bids) for (const topic of bid.topics) append(holders, topic, bid)
+  const contest = new Tournament(
+    bids,
+    (one, other) =>
+      (one.room > 0 && other.room > 0 ? one.count - other.count : 0) ||
+      other.room - one.room ||
+      one.share.rank - other.share.rank,
+  )
+  for (const [topic, partitions] of free) {
+    const counted = holders.get(topic) ?? []
+    for (const bid of counted) {
+      bid.count = bid.share.count(topic)
+      contest.update(bid)
+    }
+    for (const partition of partitions) {
+      const bid = contest.winner
+      bid.share.add(topic, partition)
+      bid.room--
+      if (bid.count++ === 0) counted.push(bid)
+      contest.update(bid)
+    }
+    for (const bid of counted) {
+      bid.count = 0
+      contest.update(bid)
+    }
+  }
+}
