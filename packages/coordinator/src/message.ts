@@ -78,6 +78,9 @@ export interface GroupCluster {
 export interface TopicsView {
   byName(name: string): TopicView | undefined
   byId(id: Uuid): TopicView | undefined
+  values(): Iterable<TopicView>
+  /** At least the topics that `other` lacks. It is fast for two views of one cluster that differ little. */
+  valuesNotIn(other: this): Iterable<TopicView>
 }
 
 export interface TopicView {

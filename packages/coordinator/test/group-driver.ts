@@ -46,6 +46,8 @@ export function topicsNamed(names: readonly string[], generation = 0, partitionC
   return {
     byName: (name) => topics.find((topic) => topic.name === name),
     byId: (id) => topics.find((topic) => topic.id === id),
+    values: () => topics,
+    valuesNotIn: () => topics,
   }
 }
 

@@ -3,97 +3,130 @@
  * one follows all paths at once (Thompson's construction), in time proportional to text length × pattern size.
  *
  * The library re2js (2.10) is linear too, but it can't pause, and a shard must keep serving. Within our limits it blocks
- * for 3.6 s on one id of 32,767 characters, where the longest slice here takes 22 ms. Compiling a pattern of 2,000
- * characters can cost it 1.3 s, or over 300 MB.
+ * for 3.6 s on one id of 32,767 characters. Compiling a pattern of 2,000 characters
+ * can cost it 1.3 s, or over 300 MB.
  */
-import { parsePattern, PatternError, type PatternNode } from './pattern-parser.ts'
+import { parsePattern, PatternError, type PatternLeaf, type PatternNode } from './pattern-parser.ts'
+import { END, PatternRun, type State } from './pattern-run.ts'
 
-type State =
-  | { readonly kind: 'character' | 'position'; readonly test: RegExp; readonly next: State }
-  | { readonly kind: 'fork'; readonly next: State[] }
-  | { readonly kind: 'end' }
-
-/** Limit on the pattern's size with all repeats written out. */
-const NODES_MAX = 10_000
-/** `filter` pauses after visiting this many states: a few milliseconds. */
-const SLICE_STEPS = 50_000
-
-const END: State = { kind: 'end' }
+/** Limit on the parts that a pattern gains when its repeats are written out. */
+const REPEATED_PARTS_MAX = 10_000
+/** The parser limits groups, but repeats can nest without them, as in `a*(?i)*`. */
+const DEPTH_MAX = 500
+const STATE_BYTES = 120
+/** A compiled `RegExp`. */
+const LEAF_BYTES = 1500
 
 export class LinearPattern {
-  readonly #start: State
-  #nodes = 0
+  readonly #states: State[] = [{ leaf: null, next: [] }]
+  readonly #leafIds = new Map<PatternLeaf, number>()
+  readonly #start: number
+  #partsLeft: number
 
   /** @throws PatternError */
   constructor(source: string) {
-    this.#start = this.#compile(parsePattern(source), END)
+    this.#partsLeft = source.length + REPEATED_PARTS_MAX
+    this.#start = this.#compile(parsePattern(source), END, 0)
+  }
+
+  /** An estimate of its memory. */
+  get bytes(): number {
+    return this.#states.length * STATE_BYTES + this.#leafIds.size * LEAF_BYTES
   }
 
   /** Keeps an item if its whole text matches. It yields between slices of work, so that its caller can let others run. */
-  *filter<Item>(items: Iterable<Item>, textOf: (item: Item) => string): Generator<void, Item[]> {
-    const matching: Item[] = []
-    let steps = 0
-    for (const item of items) {
-      const text = textOf(item)
-      let states = reachable([this.#start], text, 0)
-      let index = 0
-      for (const character of text) {
-        steps += states.size
-        if (steps >= SLICE_STEPS) {
-          steps = 0
-          yield
-        }
-        index += character.length
-        const next: State[] = []
-        for (const state of states)
-          if (state.kind === 'character' && state.test.test(character)) next.push(state.next)
-        states = reachable(next, text, index)
-        if (states.size === 0) break
-      }
-      if (states.has(END)) matching.push(item)
-    }
-    return matching
+  filter<Item>(items: Iterable<Item>, textOf: (item: Item) => string): Generator<void, Item[]> {
+    return this.newRun().filter(items, textOf)
+  }
+
+  newRun(): PatternRun {
+    return new PatternRun(this.#states, this.#start)
   }
 
   /** @returns the state from which `node` is matched and `next` follows */
-  #compile(node: PatternNode, next: State): State {
-    if (++this.#nodes > NODES_MAX) throw new PatternError('it has too many repeats')
+  #compile(node: PatternNode, next: number, depth: number): number {
+    this.#countPart()
+    if (depth > DEPTH_MAX) throw new PatternError('its repeats are nested too deeply')
     switch (node.kind) {
       case 'character':
       case 'position':
-        return { ...node, next }
+        return this.#add(node, [next])
       case 'sequence':
-        return node.parts.reduceRight((rest, part) => this.#compile(part, rest), next)
+        return this.#sequence(node.parts, next, depth + 1)
       case 'choice':
-        return { kind: 'fork', next: node.parts.map((part) => this.#compile(part, next)) }
+        return this.#choice(node.parts, next, depth + 1)
       case 'repeat':
-        return this.#repeat(node, next)
+        return this.#repeat(node, next, depth + 1)
     }
   }
 
-  #repeat({ part, min, max }: Extract<PatternNode, { kind: 'repeat' }>, next: State): State {
-    let start = next
-    if (max === Infinity) {
-      const loop: State = { kind: 'fork', next: [next] }
-      loop.next.push(this.#compile(part, loop))
-      start = loop
-    } else {
-      for (let count = min; count < max; count++)
-        start = { kind: 'fork', next: [this.#compile(part, start), next] }
+  #sequence(parts: readonly PatternNode[], next: number, depth: number): number {
+    return parts.reduceRight((rest, part) => this.#compile(part, rest, depth), next)
+  }
+
+  /** Alternatives share the states of a common beginning, so a list of a thousand names is only a few paths at a time. */
+  #choice(alternatives: readonly PatternNode[], next: number, depth: number): number {
+    const start = this.#add(null, [])
+    const branches = new Map<string, number>()
+    for (const alternative of alternatives) {
+      const parts = this.#flatten(alternative, [])
+      let [state, shared] = [start, 0]
+      for (const part of parts) {
+        if (!('test' in part)) break
+        this.#countPart()
+        const key = `${state} ${this.#idOf(part)}`
+        if (!branches.has(key)) branches.set(key, this.#link(state, this.#add(part, [])))
+        state = branches.get(key)!
+        shared++
+      }
+      this.#link(state, this.#sequence(parts.slice(shared), next, depth))
     }
-    for (let count = 0; count < min; count++) start = this.#compile(part, start)
     return start
   }
-}
 
-/** The given states, and all that follow them at this index without taking a character. */
-function reachable(from: readonly State[], text: string, index: number): Set<State> {
-  const states = new Set(from)
-  for (const state of states) {
-    if (state.kind === 'fork') for (const next of state.next) states.add(next)
-    if (state.kind !== 'position') continue
-    state.test.lastIndex = index
-    if (state.test.test(text)) states.add(state.next)
+  #flatten(node: PatternNode, parts: PatternNode[]): PatternNode[] {
+    if (node.kind === 'sequence') {
+      this.#countPart()
+      for (const part of node.parts) this.#flatten(part, parts)
+    } else parts.push(node)
+    return parts
   }
-  return states
+
+  #repeat({ part, min, max }: Extract<PatternNode, { kind: 'repeat' }>, next: number, depth: number): number {
+    let [start, copies] = [next, min]
+    if (max === Infinity) {
+      const loop = this.#add(null, [next])
+      const body = this.#link(loop, this.#compile(part, loop, depth))
+      // The loop's body also serves as the last required copy.
+      start = copies-- > 0 ? body : loop
+    } else {
+      for (let count = min; count < max; count++)
+        start = this.#add(null, [this.#compile(part, start, depth), next])
+    }
+    for (; copies > 0; copies--) start = this.#compile(part, start, depth)
+    return start
+  }
+
+  #add(leaf: PatternLeaf | null, next: number[]): number {
+    if (leaf !== null) this.#idOf(leaf)
+    return this.#states.push({ leaf, next }) - 1
+  }
+
+  /** @returns `to` */
+  #link(from: number, to: number): number {
+    const state = this.#states[from]!
+    // The first push would reserve room for 17 elements, and most states need one.
+    if (state.next.length === 0) state.next = [to]
+    else state.next.push(to)
+    return to
+  }
+
+  #idOf(leaf: PatternLeaf): number {
+    if (!this.#leafIds.has(leaf)) this.#leafIds.set(leaf, this.#leafIds.size)
+    return this.#leafIds.get(leaf)!
+  }
+
+  #countPart(): void {
+    if (--this.#partsLeft < 0) throw new PatternError('it has too many repeats')
+  }
 }

@@ -1,10 +1,14 @@
-/** Reads a regular expression in RE2's syntax, which Kafka's clients send, into a tree. */
+/** Reads a regular expression into a tree. The syntax is that of RE2J, the library with which Kafka reads patterns. */
+
+/** A `character` matches one code point. A `position` matches between characters. Equal leaves are one object. */
+export interface PatternLeaf {
+  readonly kind: 'character' | 'position'
+  /** A sticky expression. For a position, it tells only word characters, newlines, others and the text's ends apart. */
+  readonly test: RegExp
+}
 
 export type PatternNode =
-  /** Matches one code point. */
-  | { readonly kind: 'character'; readonly test: RegExp }
-  /** Matches between characters. `test` is sticky. */
-  | { readonly kind: 'position'; readonly test: RegExp }
+  | PatternLeaf
   | { readonly kind: 'sequence' | 'choice'; readonly parts: readonly PatternNode[] }
   | { readonly kind: 'repeat'; readonly part: PatternNode; readonly min: number; readonly max: number }
 
@@ -13,11 +17,31 @@ export class PatternError extends Error {
   override readonly name = 'PatternError'
 }
 
-const LENGTH_MAX = 2000
+/** Kafka's limit on a string. librdkafka and franz-go join all patterns of a subscription into one. */
+const LENGTH_MAX = 32_767
+/** Limit on the total length of the distinct characters and classes, each of which V8 has to compile. */
+const LEAVES_LENGTH_MAX = 2000
 const DEPTH_MAX = 100
 const COUNT_MAX = 1000
 /** A class such as `\pL` has hundreds of ranges. V8 needs seconds and a gigabyte to compile 600 of them in one bracket. */
 const UNICODE_CLASSES_MAX = 32
+
+/** A count with a leading zero is ordinary text. A lazy repeat accepts the same texts as a greedy one. */
+const REPEAT = /^(?:([*+?])|\{(0|[1-9]\d*)(?:,(0|[1-9]\d*|))?\})\??/
+
+const TEXT_START: PatternLeaf = { kind: 'position', test: /^/y }
+const TEXT_END: PatternLeaf = { kind: 'position', test: /$/y }
+/** A key that starts with `m` holds under that flag. */
+const POSITIONS: ReadonlyMap<string, PatternLeaf> = new Map([
+  ['^', TEXT_START],
+  ['$', TEXT_END],
+  ['\\A', TEXT_START],
+  ['\\z', TEXT_END],
+  ['m^', { kind: 'position', test: /(?<![^\n])/y }],
+  ['m$', { kind: 'position', test: /(?![^\n])/y }],
+  ['\\b', { kind: 'position', test: /\b/y }],
+  ['\\B', { kind: 'position', test: /\B/y }],
+])
 
 const POSIX_CLASSES: ReadonlyMap<string, string> = new Map(
   Object.entries({
@@ -52,11 +76,16 @@ class PatternParser {
   /** The letters of the flags in force. */
   #flags = ''
   #unicodeClasses = 0
+  readonly #groupNames = new Set<string>()
+  /** The leaves so far, by their flags and their source in JavaScript's syntax. */
+  readonly #leaves = new Map<string, PatternLeaf>()
+  #leavesLength = 0
+  /** The length of the source from its last `:]` on. Any `[:` in a class before that place opens a POSIX class. */
+  readonly #posixTail: number
 
   constructor(source: string) {
-    this.#rest = source.replaceAll(/\\Q(.*?)(?:\\E|$)|\\./gs, (escape, quoted?: string) =>
-      quoted === undefined ? escape : quoted.replaceAll(/[^\w\P{ASCII}]/gu, '\\$&'),
-    )
+    this.#rest = source
+    this.#posixTail = source.length - source.lastIndexOf(':]')
   }
 
   get isAtEnd(): boolean {
@@ -67,49 +96,58 @@ class PatternParser {
     if (depth > DEPTH_MAX) throw new PatternError('its groups are nested too deeply')
     const parts = [this.#sequence(depth)]
     while (this.#take(/^\|/)) parts.push(this.#sequence(depth))
-    return { kind: 'choice', parts }
+    return parts.length === 1 ? parts[0]! : { kind: 'choice', parts }
   }
 
   #sequence(depth: number): PatternNode {
     const parts: PatternNode[] = []
+    let mayRepeat = true
     while (!/^(?:$|[|)])/.test(this.#rest)) {
-      const flags = this.#take(/^\(\?([imsU]*)(?:-([imsU]+))?\)/)
-      if (flags === null) parts.push(this.#repeated(this.#atom(depth)))
-      else this.#setFlags(flags)
+      const repeat = this.#take(REPEAT)
+      if (repeat !== null && (!mayRepeat || parts.length === 0))
+        throw new PatternError('a repeat has nothing to repeat')
+      // RE2J does not repeat a { without a backslash, even where it is ordinary text.
+      mayRepeat = repeat === null && !this.#rest.startsWith('{')
+      if (repeat === null) this.#addNext(parts, depth)
+      else parts.push(repeated(parts.pop()!, repeat))
     }
     return { kind: 'sequence', parts }
   }
 
-  /** A lazy repeat accepts the same texts as a greedy one. */
-  #repeated(part: PatternNode): PatternNode {
-    const sign = this.#take(/^([*+?])\??/)?.[1]
-    if (sign !== undefined)
-      return { kind: 'repeat', part, min: sign === '+' ? 1 : 0, max: sign === '?' ? 1 : Infinity }
-    const counts = this.#take(/^\{(\d+)(?:,(\d*))?\}\??/)
-    if (counts === null) return part
-    const min = Number(counts[1])
-    const max = counts[2] === '' ? Infinity : Number(counts[2] ?? min)
-    if (min > max || (max === Infinity ? min : max) > COUNT_MAX)
-      throw new PatternError(`${counts[0]} is not a valid count`)
-    return { kind: 'repeat', part, min, max }
+  /** Flags and an empty quotation add nothing, so a repeat after them applies to the part before. */
+  #addNext(parts: PatternNode[], depth: number): void {
+    const text = (this.#take(/^([\w-]+)/) ?? this.#take(/^\\Q(.*?)(?:\\E|$)/s))?.[1]
+    if (text !== undefined) {
+      for (const character of text) parts.push(this.#characterOf(escaped(character.codePointAt(0)!), 1))
+      return
+    }
+    const flags = this.#take(/^\(\?([imsU]*)(?:-([imsU]+))?\)/)
+    if (flags === null) parts.push(this.#atom(depth))
+    else this.#setFlags(flags)
   }
 
   #atom(depth: number): PatternNode {
-    if (/^(?:[*+?]|\{\d+(?:,\d*)?\})/.test(this.#rest))
-      throw new PatternError('a repeat has nothing to repeat')
-    const group = this.#take(/^\((?:\?P?<\w+>|\?([imsU]*)(?:-([imsU]+))?:)?/)
+    const group = this.#take(/^\((?:\?([imsU]*)(?:-([imsU]+))?:|\?P?<(\w+)>|(?!\?))/)
     if (group !== null) return this.#group(group, depth)
+    if (this.#rest.startsWith('('))
+      throw new PatternError(`${this.#rest.slice(0, 4)} does not open a group that RE2 has`)
     const position = this.#take(/^(?:[$^]|\\[AzbB])/)?.[0]
-    if (position !== undefined) {
-      const source = position.replace('\\A', '(?<![^])').replace('\\z', '(?![^])')
-      return { kind: 'position', test: new RegExp(source, this.#flags.includes('m') ? 'my' : 'y') }
-    }
-    if (this.#take(/^\./)) return this.#characterOf(this.#flags.includes('s') ? '[^]' : '[^\\n]')
+    if (position !== undefined)
+      return POSITIONS.get(this.#flags.includes('m') && position.length === 1 ? `m${position}` : position)!
+    if (this.#take(/^\./)) return this.#characterOf(this.#flags.includes('s') ? '[^]' : '[^\\n]', 1)
+    const { length } = this.#rest
     const bracket = this.#take(/^\[\^?/)?.[0]
-    return this.#characterOf(bracket === undefined ? this.#character() : this.#characterClass(bracket))
+    const source =
+      bracket === undefined ? (this.#namedClass() ?? this.#character()) : this.#characterClass(bracket)
+    return this.#characterOf(source, length - this.#rest.length)
   }
 
   #group(opening: RegExpExecArray, depth: number): PatternNode {
+    const name = opening[3]
+    if (name !== undefined) {
+      if (this.#groupNames.has(name)) throw new PatternError('two groups have the same name')
+      this.#groupNames.add(name)
+    }
     const outerFlags = this.#flags
     this.#setFlags(opening)
     const inner = this.choice(depth + 1)
@@ -129,42 +167,68 @@ class PatternParser {
     let source = opening
     // A ] at the start is an ordinary character.
     do {
-      const posix = this.#take(/^\[:(\^?)(\w+):\]/)
-      if (posix === null) source += this.#character()
-      else if (POSIX_CLASSES.has(posix[2]!)) source += `[${posix[1]}${POSIX_CLASSES.get(posix[2]!)}]`
-      else throw new PatternError(`${posix[0]} is not a class`)
-      if (source.endsWith('}') && this.#take(/^-(?!\])/)) source += `-${this.#character()}`
+      const named = this.#posixClass() ?? this.#namedClass()
+      source += named ?? this.#character()
+      if (named === null && this.#take(/^-(?!\])/)) source += `-${this.#character()}`
     } while (!this.#take(/^\]/))
     return `${source}]`
   }
 
-  /** @returns one character, or a class such as `\d`, in JavaScript's syntax */
-  #character(): string {
-    const named = this.#take(/^\\[dDsSwW]/)?.[0]
-    if (named !== undefined) return named
-    const property = this.#take(/^\\([pP])(?:([A-Z])|\{(\w+)\})/)
-    if (property !== null) {
-      if (++this.#unicodeClasses > UNICODE_CLASSES_MAX)
-        throw new PatternError(`it has more than ${UNICODE_CLASSES_MAX} Unicode classes`)
-      const name = property[2] ?? property[3]!
-      return `[\\${property[1]}{${name.length <= 2 || name === 'Any' ? name : `Script=${name}`}}]`
-    }
-    const hex = this.#take(/^\\x(?:([\da-fA-F]{2})|\{([\da-fA-F]+)\})/)
-    if (hex !== null) return `\\u{${hex[1] ?? hex[2]}}`
-    const control = this.#take(/^\\([atnvfr])/)?.[1]
-    const plain =
-      control === undefined
-        ? this.#take(/^(?:[^\\]|\\[^\dA-Za-z])/u)?.[0]
-        : '\x07\t\n\v\f\r'['atnvfr'.indexOf(control)]
-    if (plain === undefined)
-      throw new PatternError(this.isAtEnd ? 'a [ has no ]' : `${this.#rest.slice(0, 2)} is not supported`)
-    return `\\u{${plain.codePointAt(plain.startsWith('\\') ? 1 : 0)!.toString(16)}}`
+  #posixClass(): string | null {
+    if (!this.#rest.startsWith('[:') || this.#rest.length < this.#posixTail) return null
+    const [, negation, name = ''] = this.#take(/^\[:(\^?)(\w+):\]/) ?? []
+    if (!POSIX_CLASSES.has(name)) throw new PatternError('a POSIX class has an unknown name')
+    return `[${negation}${POSIX_CLASSES.get(name)}]`
   }
 
-  /** JavaScript's engine is safe here: it tests one character against one class, so it can't backtrack. */
-  #characterOf(source: string): PatternNode {
+  /** @returns a class such as `\d` or `\pL` in JavaScript's syntax; null if none is next */
+  #namedClass(): string | null {
+    const letter = this.#take(/^\\([dDsSwW])/)?.[1]
+    // JavaScript's \s has more characters.
+    if (letter === 's' || letter === 'S') return `[${letter === 'S' ? '^' : ''}\\t\\n\\f\\r ]`
+    if (letter !== undefined) return `\\${letter}`
+    const property = this.#take(/^\\([pP])(?:([A-Z])|\{(\^?)(\w+)\})/)
+    if (property === null) return null
+    if (++this.#unicodeClasses > UNICODE_CLASSES_MAX)
+      throw new PatternError(`it has more than ${UNICODE_CLASSES_MAX} Unicode classes`)
+    const name = property[2] ?? property[4]!
+    const isNegated = (property[1] === 'P') !== (property[3] === '^')
+    const isCategory = /^(?!Cn)(?:[CLMNPSZ][a-z]?|Any)$/.test(name)
+    return `[${isNegated ? '^' : ''}\\p{${isCategory ? name : `Script=${name}`}}]`
+  }
+
+  /** @returns one character in JavaScript's syntax */
+  #character(): string {
+    const plain = this.#take(/^(?:([^\\])|\\([^\dA-Za-z]))/u)
+    if (plain !== null) return escaped((plain[1] ?? plain[2]!).codePointAt(0)!)
+    const hex = this.#take(/^\\x(?:([\da-fA-F]{2})|\{([\da-fA-F]+)\})/)
+    if (hex !== null) return `\\u{${hex[1] ?? hex[2]}}`
+    // A single digit other than 0 would be a backreference, which RE2 does not have.
+    const octal = this.#take(/^\\([0-7]{2,3}|0)/)?.[1]
+    if (octal !== undefined) return escaped(Number.parseInt(octal, 8))
+    const control = this.#take(/^\\([atnvfr])/)?.[1]
+    if (control !== undefined) return escaped('\x07\t\n\v\f\r'.charCodeAt('atnvfr'.indexOf(control)))
+    throw new PatternError(this.isAtEnd ? 'a [ has no ]' : `${this.#rest.slice(0, 2)} is not supported`)
+  }
+
+  /**
+   * JavaScript's engine is safe here: it tests one character against one class, so it can't backtrack.
+   *
+   * @param length how many characters of the pattern `source` stands for
+   */
+  #characterOf(source: string, length: number): PatternLeaf {
+    const flags = this.#flags.includes('i') ? 'ivy' : 'vy'
+    const known = this.#leaves.get(flags + source)
+    if (known !== undefined) return known
+    this.#leavesLength += length
+    if (this.#leavesLength > LEAVES_LENGTH_MAX)
+      throw new PatternError(
+        `its distinct characters and classes are longer than ${LEAVES_LENGTH_MAX} characters`,
+      )
     try {
-      return { kind: 'character', test: new RegExp(source, this.#flags.includes('i') ? 'iv' : 'v') }
+      const leaf: PatternLeaf = { kind: 'character', test: new RegExp(source, flags) }
+      this.#leaves.set(flags + source, leaf)
+      return leaf
     } catch (error) {
       // For example, a range is in the wrong order.
       throw new PatternError('a character class is not valid', { cause: error })
@@ -176,4 +240,18 @@ class PatternParser {
     if (match !== null) this.#rest = this.#rest.slice(match[0].length)
     return match
   }
+}
+
+function repeated(part: PatternNode, [, sign, least, most]: RegExpExecArray): PatternNode {
+  if (sign !== undefined)
+    return { kind: 'repeat', part, min: sign === '+' ? 1 : 0, max: sign === '?' ? 1 : Infinity }
+  const min = Number(least)
+  const max = most === '' ? Infinity : Number(most ?? min)
+  if (min > max) throw new PatternError('the counts of a repeat are in the wrong order')
+  if ((most === '' ? min : max) > COUNT_MAX) throw new PatternError(`a repeat counts beyond ${COUNT_MAX}`)
+  return { kind: 'repeat', part, min, max }
+}
+
+function escaped(codePoint: number): string {
+  return `\\u{${codePoint.toString(16)}}`
 }

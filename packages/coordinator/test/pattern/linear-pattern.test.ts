@@ -47,6 +47,7 @@ it.for([
   '((a{99}){99}){99}',
   '((){1000}){1000}',
   '('.repeat(500),
+  `a${'*(?i)'.repeat(600)}`,
 ])('refuses %s', (source) => expect(() => new LinearPattern(source)).toThrow(PatternError))
 
 it("agrees with JavaScript's engine on the syntax that both have", () => {
@@ -72,7 +73,7 @@ it("agrees with JavaScript's engine on the syntax that both have", () => {
 })
 
 it('survives a pattern that makes backtracking explode, and pauses within one long text', () => {
-  const { matching, pauses } = filter('(a*)*(a|aa)+b', ['a'.repeat(10_000)])
+  const { matching, pauses } = filter('(a*)*(a|aa)+a{500}b', ['a'.repeat(10_000)])
   expect(matching).toEqual([])
   expect(pauses).toBeGreaterThan(0)
 })
@@ -84,7 +85,8 @@ it.for(['\\pL', '\\P{Greek}'])('takes at most 32 classes like %s, because they c
 })
 
 it.for<[string, (size: number) => string, number]>([
-  ['characters', (size) => 'a'.repeat(size), 2000],
+  ['characters', (size) => 'a'.repeat(size), 32_767],
+  ['characters in distinct classes', (size) => `[${'a'.repeat(size - 2)}]`.repeat(2), 2000],
   ['nested groups', (size) => '('.repeat(size) + ')'.repeat(size), 100],
   ['repeats', (size) => `a{${size}}`, 1000],
   ['optional repeats', (size) => `a{0,${size}}`, 1000],
@@ -96,5 +98,10 @@ it.for<[string, (size: number) => string, number]>([
 
 it('does not pause for little work', () => {
   expect(filter('a*', ['a'.repeat(100)]).pauses).toBe(0)
-  expect(filter('a*', ['a'.repeat(20_000)]).pauses).toBe(1)
+  expect(
+    filter(
+      'a*',
+      Array.from({ length: 40 }, () => 'a'.repeat(20_000)),
+    ).pauses,
+  ).toBe(1)
 })

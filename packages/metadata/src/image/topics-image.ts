@@ -54,6 +54,14 @@ export class TopicsImage {
     return this.#byName.values()
   }
 
+  /**
+   * The topics that are missing or different in `other`. It is fast if one image derives from the other.
+   * @unpublished
+   */
+  valuesNotIn(other: TopicsImage): IterableIterator<TopicImage> {
+    return this.#byName.valuesNotIn(other.#byName)
+  }
+
   partition(topicName: string, index: number): PartitionImage | undefined {
     return this.#byName.get(topicName)?.partitions[index]
   }

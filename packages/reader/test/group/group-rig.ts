@@ -99,6 +99,8 @@ export class GroupRig {
       topics: {
         byName: (name) => (topics.has(name) ? view(topics.get(name)!) : undefined),
         byId: (id) => [...topics.values()].filter(({ topicId }) => topicId === id).map(view)[0],
+        values: () => [...topics.values()].map(view),
+        valuesNotIn: () => [...topics.values()].map(view),
       },
     })
     this.#step({ kind: 'loaded', records: [...this.#log], isLast: true })

@@ -61,7 +61,12 @@ function counters(topic: string) {
     deadlines: rig.deadlines,
     pool: rig.pool,
     logger: silentLog,
-    topics: () => ({ byName: () => undefined, byId: () => undefined }),
+    topics: () => ({
+      byName: () => undefined,
+      byId: () => undefined,
+      values: () => [],
+      valuesNotIn: () => [],
+    }),
     mayHaveNewLeader: () => false,
   })
   runtime.onOpened(rig.partition)

@@ -49,7 +49,12 @@ class Rig {
       deadlines: this.rig.deadlines,
       logger: { ...silentLog, warn: (_fields, message) => void this.warnings.push(message) },
       pool: new BufferPool({ maxPooledBytes: 1 << 20 }),
-      topics: () => ({ byName: () => undefined, byId: () => undefined }),
+      topics: () => ({
+        byName: () => undefined,
+        byId: () => undefined,
+        values: () => [],
+        valuesNotIn: () => [],
+      }),
       mayHaveNewLeader: () => false,
     })
     this.rig.partition.observe(this.coordinator)

@@ -39,7 +39,12 @@ class Rig {
       deadlines,
       logger: silentLog,
       pool: new BufferPool({ maxPooledBytes: 1 << 20 }),
-      topics: () => ({ byName: () => TOPIC, byId: () => TOPIC }),
+      topics: () => ({
+        byName: () => TOPIC,
+        byId: () => TOPIC,
+        values: () => [TOPIC],
+        valuesNotIn: () => [],
+      }),
       mayHaveNewLeader: () => false,
     })
     partition.observe(this.#coordinator)

@@ -1,0 +1,180 @@
+/**
+ * Matches many texts against one compiled pattern, in slices. It remembers each set of states that it reaches, and where
+ * each ASCII character leads from there (a lazy DFA). So most characters cost one look into a table.
+ *
+ * A core has no clock, so work is counted in steps of about 5 ns.
+ */
+import type { PatternLeaf } from './pattern-parser.ts'
+
+export interface State {
+  /** What must match before `next` follows; null if nothing has to. */
+  readonly leaf: PatternLeaf | null
+  /** Indexes of states. */
+  next: number[]
+}
+
+/** The index of the state in which the whole pattern has matched. */
+export const END = 0
+
+const SLICE_STEPS = 600_000
+const TEXT_STEPS = 40
+const STATE_STEPS = 12
+/** The fixed cost of a character that is not in the table. */
+const MISS_STEPS = 200
+
+/** When the remembered sets grow past this size, the run forgets them all. Their numbers thus fit in 16 bits. */
+const CACHE_BYTES_MAX = 4 << 20
+const ASCII = 128
+const SET_BYTES = 2 * ASCII + 150
+
+/** Numbers of sets. The table holds `UNKNOWN` for a character that has not been tried. */
+const [UNKNOWN, DEAD, FIRST] = [0, 1, 2]
+
+interface StateSet {
+  /** The states that the last character led to. */
+  readonly states: readonly number[]
+  /** Whether a text that ends here matches; null until one does end here. */
+  accepts: boolean | null
+}
+
+export class PatternRun {
+  /** The work so far. */
+  steps = 0
+  /** How many texts it has begun. */
+  texts = 0
+  #pauseAt = SLICE_STEPS
+  readonly #states: readonly State[]
+  readonly #sets: StateSet[]
+  readonly #numbers = new Map<string, number>()
+  /** The next set, at `ASCII` × set + character. */
+  #table = new Uint16Array(4 * ASCII)
+  #cacheBytes = 0
+  /** For each state, the last value of `#mark` under which it was listed. */
+  readonly #marks: Float64Array
+  #mark = 0
+  /** The set that the current text has reached. */
+  #set = FIRST
+
+  constructor(states: readonly State[], start: number) {
+    this.#states = states
+    this.#marks = new Float64Array(states.length)
+    this.#sets = [[], [], [start]].map((initial) => ({ states: initial, accepts: null }))
+  }
+
+  /** An estimate of its memory. */
+  get bytes(): number {
+    return this.#cacheBytes + this.#marks.byteLength
+  }
+
+  /** Counts work. @returns true if that ends a slice, so that the caller should pause */
+  spend(steps: number): boolean {
+    this.steps += steps
+    if (this.steps < this.#pauseAt) return false
+    this.#pauseAt = this.steps + SLICE_STEPS
+    return true
+  }
+
+  /** Keeps an item if its whole text matches. It yields after each slice, within a text too. */
+  *filter<Item>(items: Iterable<Item>, textOf: (item: Item) => string): Generator<void, Item[]> {
+    const matching: Item[] = []
+    for (const item of items) {
+      const text = textOf(item)
+      this.texts++
+      this.#set = FIRST
+      let index = 0
+      do {
+        if (this.spend(TEXT_STEPS)) yield
+        index = this.#advance(text, index)
+      } while (index < text.length)
+      const set = this.#sets[this.#set]!
+      set.accepts ??= this.#reachable(set.states, text, text.length).includes(END)
+      if (set.accepts) matching.push(item)
+    }
+    return matching
+  }
+
+  /** Follows the table, and then takes the first character that is not in it. @returns the index at which to go on */
+  #advance(text: string, from: number): number {
+    const table = this.#table
+    let set = this.#set
+    let index = from
+    for (; index < text.length; index++) {
+      const code = text.charCodeAt(index)
+      const next = code < ASCII ? table[set * ASCII + code]! : UNKNOWN
+      if (next === UNKNOWN) break
+      set = next
+    }
+    this.steps += index - from
+    this.#set = set
+    if (set === DEAD || index === text.length) return text.length
+    const code = text.codePointAt(index)!
+    const states = this.#following(this.#sets[set]!.states, text, index)
+    const isFull = this.#cacheBytes > CACHE_BYTES_MAX
+    if (isFull) this.#forget()
+    this.#set = this.#numberOf(states, text[index]!)
+    if (code < ASCII && !isFull) this.#table[set * ASCII + code] = this.#set
+    return index + (code > 0xffff ? 2 : 1)
+  }
+
+  /** The states to which the character at this index leads. */
+  #following(from: readonly number[], text: string, index: number): number[] {
+    const reachable = this.#reachable(from, text, index)
+    const states: number[] = []
+    this.#mark++
+    for (const state of reachable) {
+      const { leaf, next } = this.#states[state]!
+      if (leaf?.kind === 'character' && holds(leaf, text, index)) this.#list(next, states)
+    }
+    this.steps += MISS_STEPS
+    return states
+  }
+
+  /** The given states, and all that follow them at this index without taking a character. */
+  #reachable(from: readonly number[], text: string, index: number): number[] {
+    const states: number[] = []
+    this.#mark++
+    this.#list(from, states)
+    for (const state of states) {
+      const { leaf, next } = this.#states[state]!
+      if (leaf === null || (leaf.kind === 'position' && holds(leaf, text, index))) this.#list(next, states)
+    }
+    return states
+  }
+
+  #list(states: readonly number[], into: number[]): void {
+    this.steps += states.length * STATE_STEPS
+    for (const state of states) {
+      if (this.#marks[state] !== this.#mark) into.push(state)
+      this.#marks[state] = this.#mark
+    }
+  }
+
+  /** Positions such as `\b` depend on the kind of the last character, so that kind tells sets apart too. */
+  #numberOf(states: readonly number[], last: string): number {
+    if (states.length === 0) return DEAD
+    const key = (last === '\n' ? 'n' : /\w/.test(last) ? 'w' : '') + Int32Array.from(states).sort().join()
+    const known = this.#numbers.get(key)
+    if (known !== undefined) return known
+    const number = this.#sets.push({ states: [...states], accepts: null }) - 1
+    this.#numbers.set(key, number)
+    this.#cacheBytes += SET_BYTES + 8 * states.length + key.length
+    if (number * ASCII === this.#table.length) {
+      const table = new Uint16Array(2 * this.#table.length)
+      table.set(this.#table)
+      this.#table = table
+    }
+    return number
+  }
+
+  #forget(): void {
+    this.#sets.length = FIRST + 1
+    this.#numbers.clear()
+    this.#table.fill(UNKNOWN)
+    this.#cacheBytes = 0
+  }
+}
+
+function holds({ test }: PatternLeaf, text: string, index: number): boolean {
+  test.lastIndex = index
+  return test.test(text)
+}

@@ -1,0 +1,140 @@
+/**
+ * The topics that a subscription's pattern matches (KIP-848). As in Kafka, it must match the whole name. The work is
+ * done in slices of a few milliseconds, one for each call, and only what differs between two views is looked at.
+ */
+import type { TopicsView, TopicView } from '../message.ts'
+import { LinearPattern } from './linear-pattern.ts'
+import { PatternError } from './pattern-parser.ts'
+import type { PatternRun } from './pattern-run.ts'
+
+/**
+ * A search may take this many of `PatternRun`'s steps, and `NAME_STEPS_MAX` more for each name that it has reached.
+ * An ordinary pattern needs about a tenth of the latter, so the number of topics alone never causes a refusal.
+ */
+const STEPS_MAX = 20_000_000
+const NAME_STEPS_MAX = 1000
+const LOOK_UP_STEPS = 100
+const COMPARE_STEPS = 8
+/** This many names are sorted without a pause. */
+const SORT_NAMES_MAX = 1024
+const SORT_STEPS = Math.log2(SORT_NAMES_MAX) * COMPARE_STEPS
+
+type Sliced<Result> = Generator<void, Result>
+
+interface Search {
+  readonly topics: TopicsView
+  readonly run: PatternRun
+  readonly slices: Sliced<readonly string[]>
+}
+
+export class TopicPattern {
+  readonly #pattern: LinearPattern
+  /** The view in which `#names` were found; null before the first result. */
+  #topics: TopicsView | null = null
+  #names: readonly string[] = []
+  #search: Search | null = null
+  #refusal: PatternError | null = null
+
+  /** @param source in RE2's syntax @throws PatternError */
+  constructor(source: string) {
+    this.#pattern = new LinearPattern(source)
+  }
+
+  /** An estimate of its memory, which `match` changes. The names' characters belong to the view. */
+  get bytes(): number {
+    const run = this.#search?.run
+    return this.#pattern.bytes + 8 * this.#names.length + (run === undefined ? 0 : run.bytes + 8 * run.texts)
+  }
+
+  /**
+   * A search ends on the view on which it began, or else changing metadata could restart it for ever. So if the
+   * changes since then take more than a slice, the result is that of the earlier view, and later calls catch up.
+   *
+   * @returns the sorted names, as the same array while they are unchanged; null if it needs more calls
+   * @throws PatternError if the pattern takes too much work, and then in every later call too
+   */
+  match(topics: TopicsView): readonly string[] | null {
+    if (this.#refusal !== null) throw this.#refusal
+    if (topics !== this.#topics && !this.#slice(topics)) return null
+    if (topics !== this.#topics) this.#slice(topics)
+    return this.#names
+  }
+
+  /** @returns whether a search has ended */
+  #slice(latest: TopicsView): boolean {
+    if (this.#search === null) {
+      const run = this.#pattern.newRun()
+      this.#search = { topics: latest, run, slices: this.#find(latest, run) }
+    }
+    const slice = this.#search.slices.next()
+    if (slice.done !== true) return false
+    this.#topics = this.#search.topics
+    this.#names = slice.value
+    this.#search = null
+    return true
+  }
+
+  *#find(topics: TopicsView, run: PatternRun): Sliced<readonly string[]> {
+    const before = this.#topics
+    if (before === null) return yield* this.#matching(topics.values(), run)
+    const added = yield* this.#matching(yield* onlyIn(topics, before, run), run)
+    const removed = yield* this.#matching(yield* onlyIn(before, topics, run), run)
+    return yield* merged(yield* merged(this.#names, removed, run), added, run)
+  }
+
+  /** @returns the sorted names that match */
+  *#matching(topics: Iterable<TopicView>, run: PatternRun): Sliced<readonly string[]> {
+    const { steps, texts } = run
+    const filtering = run.filter(namesOf(topics), (name) => name)
+    for (let slice = filtering.next(); ; slice = filtering.next()) {
+      if (slice.done === true) return yield* sorted(slice.value, run)
+      if (run.steps - steps > STEPS_MAX + (run.texts - texts) * NAME_STEPS_MAX) {
+        this.#search = null
+        this.#refusal = new PatternError('it takes too long to match against the names of the topics')
+        throw this.#refusal
+      }
+      yield
+    }
+  }
+}
+
+function* namesOf(topics: Iterable<TopicView>): Generator<string> {
+  for (const { name } of topics) yield name
+}
+
+/** The topics of one view with names that the other lacks. */
+function* onlyIn(one: TopicsView, other: TopicsView, run: PatternRun): Sliced<TopicView[]> {
+  const topics: TopicView[] = []
+  for (const topic of one.valuesNotIn(other)) {
+    if (other.byName(topic.name) === undefined) topics.push(topic)
+    if (run.spend(LOOK_UP_STEPS)) yield
+  }
+  return topics
+}
+
+/** A merge sort, because `sort` can't pause. */
+function* sorted(names: string[], run: PatternRun): Sliced<readonly string[]> {
+  if (names.length > SORT_NAMES_MAX) {
+    const half = names.length >> 1
+    return yield* merged(yield* sorted(names.slice(0, half), run), yield* sorted(names.slice(half), run), run)
+  }
+  if (run.spend(names.length * SORT_STEPS)) yield
+  return names.sort()
+}
+
+/** Merges two sorted lists, and drops the names that are in both. @returns `one` itself if `other` is empty */
+function* merged(
+  one: readonly string[],
+  other: readonly string[],
+  run: PatternRun,
+): Sliced<readonly string[]> {
+  if (other.length === 0) return one
+  const names: string[] = []
+  let [left, right] = [0, 0]
+  while (left < one.length && right < other.length) {
+    if (one[left] === other[right]) [left, right] = [left + 1, right + 1]
+    else names.push(one[left]! < other[right]! ? one[left++]! : other[right++]!)
+    if (run.spend(COMPARE_STEPS)) yield
+  }
+  return names.concat(one.slice(left), other.slice(right))
+}
