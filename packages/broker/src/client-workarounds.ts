@@ -64,6 +64,28 @@ export const clientWorkarounds = {
     appliesTo: ({ apiVersion }: Pick<Client, 'apiVersion'>): boolean => apiVersion === 11,
     file: 'broker/src/handlers/empty-tail.ts',
   },
+  nameLeaderAsReplica: {
+    title: 'A follower that can no longer serve a consumer',
+    problem:
+      'After NOT_LEADER_OR_FOLLOWER, kafkajs and librdkafka 2.0 keep asking the same follower for five minutes. ' +
+      "After a follower's OFFSET_OUT_OF_RANGE, kafkajs resets its offset.",
+    remedy: 'The follower answers without an error, and names the leader as the preferred replica.',
+    clients: "clients in the broker's rack, except Millrace's",
+    appliesTo: ({ wire, clientSoftwareName }: Client): boolean =>
+      wire !== 'native' && clientSoftwareName !== NATIVE_CLIENT_NAME,
+    file: 'broker/src/handlers/rack-reader.ts',
+  },
+  refreshStaleLeader: {
+    title: 'A consumer that takes a follower for the leader',
+    problem:
+      "librdkafka 2.0 sends no leader epoch, so a former leader can't tell that the client's metadata is outdated. " +
+      'Only an error makes the client refresh it.',
+    remedy: 'One in three answers that would name the leader is NOT_LEADER_OR_FOLLOWER instead.',
+    clients: 'clients that give a name, but no leader epoch',
+    appliesTo: ({ clientSoftwareName }: Client): boolean =>
+      Boolean(clientSoftwareName) && clientSoftwareName !== NATIVE_CLIENT_NAME,
+    file: 'broker/src/handlers/rack-reader.ts',
+  },
   assumeOneRequestInFlight: {
     title: 'A producer that the partition does not know',
     problem:

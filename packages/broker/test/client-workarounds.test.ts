@@ -2,15 +2,22 @@ import { NATIVE_CLIENT_NAME } from '@millrace/protocol'
 import { expect, it } from 'vitest'
 import { clientWorkarounds } from '../src/client-workarounds.ts'
 
-const FOR_NAMELESS = ['removeAbortedBatches', 'assumeOneRequestInFlight', 'holdMetadata', 'keepSilentMember']
+const FOR_NAMELESS = [
+  'removeAbortedBatches',
+  'assumeOneRequestInFlight',
+  'holdMetadata',
+  'keepSilentMember',
+  'nameLeaderAsReplica',
+]
+const FOR_NAMED = ['holdMetadata', 'nameLeaderAsReplica', 'refreshStaleLeader']
 
 it.for([
   [NATIVE_CLIENT_NAME, 'native', 17, []],
-  ['apache-kafka-java', 'kafka', 17, ['holdMetadata']],
-  ['librdkafka', 'kafka', 12, ['holdMetadata']],
-  ['confluent-kafka-python', 'kafka', 16, ['holdMetadata']],
-  ['kgo', 'kafka', 17, ['holdMetadata', 'keepSilentMember']],
-  ['platformatic-kafka', 'kafka', 17, ['removeAbortedBatches', 'holdMetadata', 'keepSilentMember']],
+  ['apache-kafka-java', 'kafka', 17, FOR_NAMED],
+  ['librdkafka', 'kafka', 12, FOR_NAMED],
+  ['confluent-kafka-python', 'kafka', 16, FOR_NAMED],
+  ['kgo', 'kafka', 17, [...FOR_NAMED, 'keepSilentMember']],
+  ['platformatic-kafka', 'kafka', 17, ['removeAbortedBatches', ...FOR_NAMED, 'keepSilentMember']],
   ['', 'kafka', 11, [...FOR_NAMELESS, 'hideEmptyBatches', 'stopBeforeWideGap']],
   ['', 'kafka', 10, [...FOR_NAMELESS, 'hideEmptyBatches']],
   ['', 'native', 17, ['assumeOneRequestInFlight', 'keepSilentMember']],

@@ -286,6 +286,7 @@ export class Partition implements ReplicaEvents {
     const { leaderEpoch } = this.#image
     this.#image = image
     this.replica.update(image, settings)
+    if (!this.replica.isInSync) this.wakeFetches()
     if (image.leaderEpoch !== leaderEpoch) this.#early.reset()
     if (this.isLed) this.#releaseEarly()
     else if (image.leaderEpoch !== leaderEpoch && image.leader !== this.#nodeId) this.#early.refuseAll()

@@ -3,6 +3,8 @@ export class TopicTraffic {
   recordsIn = 0
   bytesIn = 0
   bytesOut = 0
+  /** The part of `bytesOut` that followers served. */
+  followerBytesOut = 0
   /** Batches that were answered with an error. */
   failedAppends = 0
   replicationBytesIn = 0
@@ -12,6 +14,7 @@ export class TopicTraffic {
     this.recordsIn += other.recordsIn
     this.bytesIn += other.bytesIn
     this.bytesOut += other.bytesOut
+    this.followerBytesOut += other.followerBytesOut
     this.failedAppends += other.failedAppends
     this.replicationBytesIn += other.replicationBytesIn
     this.replicationBytesOut += other.replicationBytesOut

@@ -36,8 +36,8 @@ export interface ConsumerOptions extends ClientOptions, GroupOptions, TracingOpt
    */
   readonly isolationLevel?: IsolationLevel | undefined
   /**
-   * This consumer's rack, as named in `broker.rack`. Apache Kafka with a `replica.selector.class` then lets it read
-   * from a replica in that rack (KIP-392). Default: none, so it reads from leaders.
+   * This consumer's rack, as named in `broker.rack`. It then reads from replicas in that rack (KIP-392). Apache Kafka
+   * needs a `replica.selector.class` for that. Default: none, so it reads from leaders.
    */
   readonly rack?: string | undefined
   /** Whether each batch's checksum is verified. Default true. */

@@ -71,7 +71,7 @@ export type ReplicationEvent =
   /**
    * Answer the waiting fetches of followers that have an old high watermark. The driver chooses when to send this
    * event. Sending it at once costs a quiet partition one more round trip per append. If it is never sent, followers
-   * learn the high watermark only with the next records.
+   * learn the high watermark only with the next records. A fetch with `hasReaders` does not wait for this event.
    */
   | { readonly kind: 'tell-high-watermark' }
 

@@ -39,6 +39,8 @@ export interface FollowerFetch {
   readonly highWatermark: Offset
   /** The follower can store no records. It still follows the leader's log start, because deleting records frees space. */
   readonly isDiskFull?: boolean
+  /** Consumers read from the follower, so a new high watermark is worth an answer of its own. The driver sets this. */
+  readonly hasReaders?: boolean
 }
 
 /**

@@ -13,7 +13,7 @@ import type { ReplicationEvent } from './event.ts'
 import type { AckError, AppendRefusal, EpochEnd, EpochStart, FetchError, FollowerFetch } from './message.ts'
 import { LeaderRecoveryState } from './partition-state.ts'
 import type { PartitionState } from './partition-state.ts'
-import { Replica } from './replica.ts'
+import { leastIsrSize, Replica } from './replica.ts'
 import type { ReplicaOptions } from './replica-options.ts'
 import { Follower } from './roles/follower.ts'
 import { Leader } from './roles/leader.ts'
@@ -87,6 +87,26 @@ export class PartitionReplica {
     return this.#leader?.isHighWatermarkCurrent ?? false
   }
 
+  /**
+   * Whether this replica follows, and consumers may read below its high watermark (KIP-392). Outside the ISR it may lag
+   * without limit, or hold records that an unclean election has dropped.
+   */
+  get isReadableFollower(): boolean {
+    const { id, log } = this.#replica
+    if (this.#follower === null || this.#follower.isLeftBehind) return false
+    return this.isr.includes(id) && !log.isCutting && log.damagedFrom === null
+  }
+
+  /**
+   * Whether this in-sync follower holds records that its leader may have committed without telling it yet. While the ISR
+   * is too small, nothing is committed.
+   */
+  get awaitsHighWatermark(): boolean {
+    const { log, config, owedEndOffset } = this.#replica
+    const hasMore = log.highWatermark < log.logEndOffset || owedEndOffset !== null
+    return hasMore && this.#partition !== null && this.isr.length >= leastIsrSize(config, this.#partition)
+  }
+
   /** Whether this replica leads but has most likely been replaced: see `Leader`. */
   get isDoubted(): boolean {
     return this.#leader?.isDoubted ?? false
@@ -142,6 +162,11 @@ export class PartitionReplica {
 
   followers(): FollowerDescription[] {
     return this.#leader?.followers.map(({ id, endOffset }) => ({ id, endOffset })) ?? []
+  }
+
+  /** The followers that a consumer at `offset` may be sent to; none unless we lead. */
+  readableFollowers(offset: Offset): NodeId[] {
+    return this.#leader?.readableFollowers(offset) ?? []
   }
 
   /** Call before each append. @returns null if the append may proceed */

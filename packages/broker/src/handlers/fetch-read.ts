@@ -3,14 +3,14 @@
  *
  * Owns: the pooled memory and the file ranges of the records read, until `release`. Must not know: waiting, connections.
  */
-import { NO_OFFSET, ZERO_UUID } from '@millrace/base'
+import { NO_NODE, NO_OFFSET, ZERO_UUID } from '@millrace/base'
 import type { BufferPool, FileRange, Offset } from '@millrace/base'
 import { SCHEMAS_TOPIC } from '@millrace/metadata'
 import type { RequestContext, Requester } from '@millrace/net'
 import { ErrorCode } from '@millrace/protocol'
 import type { RequestOf, ResponseInputOf } from '@millrace/protocol'
 import { Partition } from '@millrace/partition'
-import type { PartitionRead, TopicTraffic } from '@millrace/partition'
+import type { PartitionRead } from '@millrace/partition'
 import type { AbortedTransaction, RangeOptions, RangeRead } from '@millrace/storage'
 import { clientWorkarounds } from '../client-workarounds.ts'
 import { ledPartition } from '../view/topic-table.ts'
@@ -19,6 +19,7 @@ import type { TopicEntry, TopicTable } from '../view/topic-table.ts'
 import { withoutAbortedBatches } from './aborted-batches.ts'
 import { batchAcross, isUnreadableTail } from './empty-tail.ts'
 import { LeaderHints } from './leader-hints.ts'
+import { RackReader } from './rack-reader.ts'
 import type { UnsentRecords } from '../unsent-records.ts'
 
 type FetchRequest = RequestOf<'Fetch'>
@@ -65,8 +66,8 @@ export class FetchRead {
   /** Bytes of records read. */
   bytes = 0
   /**
-   * Whether the response must be sent without waiting. True if a partition has an error, a diverging epoch, cold
-   * records, or more records than fit.
+   * Whether the response must be sent without waiting. True if a partition has an error, a diverging epoch, a
+   * preferred replica, cold records, or more records than fit.
    */
   mustAnswer: boolean
   readonly isCommittedOnly: boolean
@@ -82,6 +83,8 @@ export class FetchRead {
   /** The reader wants an answer even without records, as the schema registry does. */
   readonly #asksForEnd: boolean
   readonly #namesLeaders: boolean
+  readonly #rackReader: RackReader | null
+  readonly #rotation: number
   readonly #reads: SuccessfulRead[] = []
   #hints: LeaderHints | null = null
   #bytesLeft: number
@@ -108,6 +111,9 @@ export class FetchRead {
     const readerId = Math.min(request.replicaId, request.replicaState.replicaId)
     this.#isDebugging = readerId === DEBUGGING_CONSUMER && apiVersion >= FOLLOWERS_SINCE_VERSION
     this.#namesLeaders = apiVersion >= LEADERS_SINCE_VERSION
+    const isConsumer = !this.#isReplica && !this.#isDebugging
+    this.#rackReader = isConsumer ? RackReader.of(request.rackId, requester, dependencies.cluster) : null
+    this.#rotation = rotation
     this.#bytesLeft = Math.min(request.maxBytes, dependencies.unsentRecords.answerBytesMax)
     this.mustAnswer = request.topics.length === 0
     this.responses = this.#readTopics(request.topics, rotation)
@@ -126,7 +132,10 @@ export class FetchRead {
 
   /** Adds the records to the traffic metrics. */
   countSent(): void {
-    for (const { traffic, bytes } of this.#reads) traffic.bytesOut += bytes
+    for (const { partition, bytes } of this.#reads) {
+      partition.traffic.bytesOut += bytes
+      if (this.#isAtFollower(partition)) partition.traffic.followerBytesOut += bytes
+    }
   }
 
   /** Returns the memory of the records to the pool. */
@@ -173,14 +182,26 @@ export class FetchRead {
           ? this.#failed(request, partition)
           : this.#readPartition(partition, request)
       responses[position] =
-        response.errorCode === ErrorCode.NONE || topic === undefined || !this.#namesLeaders
+        response.errorCode === ErrorCode.NONE || topic === undefined
           ? response
-          : this.#hinted(topic, response)
+          : this.#hinted(topic, request, response)
     }
     return responses
   }
 
-  #hinted({ name, id }: TopicEntry, response: PartitionResponse): PartitionResponse {
+  /** Tells a refused reader where the leader is. */
+  #hinted(topic: TopicEntry, request: PartitionRequest, response: PartitionResponse): PartitionResponse {
+    if (this.#rackReader !== null && response.errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER) {
+      const leader = this.#rackReader.wayBack(
+        topic,
+        request.partition,
+        request.currentLeaderEpoch,
+        this.#rotation,
+      )
+      if (leader !== NO_NODE) return { ...response, errorCode: ErrorCode.NONE, preferredReadReplica: leader }
+    }
+    if (!this.#namesLeaders) return response
+    const { name, id } = topic
     this.#hints ??= new LeaderHints(this.#dependencies.cluster, this.#requester.listener)
     return { ...response, ...this.#hints.of(response.errorCode, name, id, response.partitionIndex) }
   }
@@ -191,10 +212,32 @@ export class FetchRead {
     if (this.#isReplica) return ErrorCode.NOT_LEADER_OR_FOLLOWER
     const slot = topic.slots[partition]
     if (this.#isDebugging && slot instanceof Partition) return slot
-    return ledPartition(topic, partition, currentLeaderEpoch)
+    const led = ledPartition(topic, partition, currentLeaderEpoch)
+    const isFollower = led === ErrorCode.NOT_LEADER_OR_FOLLOWER && slot instanceof Partition
+    return isFollower && this.#rackReader?.isServedBy(slot) === true ? slot : led
+  }
+
+  #isAtFollower(partition: Partition): boolean {
+    return this.#rackReader !== null && !partition.isLed
   }
 
   #readPartition(partition: Partition, request: PartitionRequest): PartitionResponse {
+    const misplaced = this.#checkPosition(partition, request)
+    if (this.#isAtFollower(partition)) {
+      // Only the leader may make a reader give up its offset.
+      if (misplaced !== null) return this.#failed(request, ErrorCode.NOT_LEADER_OR_FOLLOWER)
+      partition.replica.onFollowerRead()
+      return this.#readLog(partition, request)
+    }
+    if (misplaced !== null) return misplaced
+    const follower = this.#rackReader?.preferredFollower(partition, request.fetchOffset) ?? NO_NODE
+    if (follower === NO_NODE) return this.#readLog(partition, request)
+    this.mustAnswer = true
+    return { ...this.#answered(partition, request, NO_RECORDS), preferredReadReplica: follower }
+  }
+
+  /** @returns null if the reader's offset and epoch lie in this log; otherwise the response that says why not */
+  #checkPosition(partition: Partition, request: PartitionRequest): PartitionResponse | null {
     const { fetchOffset, lastFetchedEpoch } = request
     const { log } = partition
     const { logStartOffset } = log
@@ -215,7 +258,7 @@ export class FetchRead {
     // This check comes after the epoch check. A reader that is ahead of a truncated log then gets the diverging epoch,
     // which tells it where to continue.
     if (fetchOffset > log.logEndOffset) return this.#aheadOfLog(request)
-    return this.#readLog(partition, request)
+    return null
   }
 
   /**
@@ -275,7 +318,7 @@ export class FetchRead {
     }
     this.#bytesLeft -= records.length
     if (nextOffset < options.endOffset) this.#isCutShort = true
-    this.#reads.push({ read, traffic: partition.traffic, bytes: records.length })
+    this.#reads.push({ read, partition, bytes: records.length })
     this.bytes += records.length
     return this.#answered(partition, request, records, aborted)
   }
@@ -321,7 +364,7 @@ export class FetchRead {
     }
     if (atLeastOneBatch && records.length === 0) this.#lacksRoom = true
     if (nextOffset < endOffset) this.#isCutShort = true
-    if (records.length > 0) this.#reads.push({ read, traffic: partition.traffic, bytes: records.length })
+    if (records.length > 0) this.#reads.push({ read, partition, bytes: records.length })
     else read.release()
     this.bytes += records.length
     return this.#answered(partition, request, records, aborted)
@@ -354,13 +397,17 @@ export class FetchRead {
   /**
    * Nothing more can be read now. A new leader's high watermark may be below committed records, so it reports none
    * until it is current. A reader such as `kcat -e` would otherwise stop there, as if it had read everything. For the
-   * same reason, a leader that may have been replaced sends the reader to look for the new one.
+   * same reason, a leader that may have been replaced sends the reader to look for the new one, and a follower reports
+   * no end while it holds records that may be committed already.
    * @param shownEnd replaces the partition's high watermark and last stable offset
    */
   #atEnd(partition: Partition, request: PartitionRequest, shownEnd?: Offset): PartitionResponse {
     if (this.#isInDoubt(partition)) return this.#failed(request, ErrorCode.NOT_LEADER_OR_FOLLOWER)
     const response = this.#answered(partition, request, NO_RECORDS)
-    const end = partition.isHighWatermarkCurrent || this.#isDebugging ? shownEnd : NO_OFFSET
+    const isCurrent = this.#isAtFollower(partition)
+      ? !partition.replica.awaitsHighWatermark
+      : partition.isHighWatermarkCurrent
+    const end = isCurrent || this.#isDebugging ? shownEnd : NO_OFFSET
     return end === undefined ? response : { ...response, highWatermark: end, lastStableOffset: end }
   }
 
@@ -404,7 +451,7 @@ interface PooledRecords {
 
 interface SuccessfulRead {
   readonly read: PooledRecords | RangeRead
-  readonly traffic: TopicTraffic
+  readonly partition: Partition
   readonly bytes: number
 }
 

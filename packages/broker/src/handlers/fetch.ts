@@ -13,6 +13,7 @@
  *   waits until another thread has loaded them.
  * - Sessions (KIP-227) are answered with session id 0, so that clients send complete requests; a request that relies on
  *   a session gets FETCH_SESSION_ID_NOT_FOUND.
+ * - A consumer that names its rack may be sent to a follower (KIP-392): see `rack-reader.ts`.
  * - Followers use the same API: see `replica-fetch/replica-serving.ts`.
  * - From version 13 on topics are named by id; an unknown one is UNKNOWN_TOPIC_ID.
  */

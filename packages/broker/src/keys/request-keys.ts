@@ -1,5 +1,7 @@
 /** Config keys that limit single requests and their responses. */
-import { configArea, INT_MAX, intKey } from '@millrace/base'
+import { configArea, INT_MAX, intKey, optionalStringKey } from '@millrace/base'
+
+const RACK_AWARE_SELECTOR = 'org.apache.kafka.common.replica.RackAwareReplicaSelector'
 
 export const requestArea = configArea(
   {
@@ -17,6 +19,9 @@ export const requestArea = configArea(
       unit: 'bytes',
       text: "From this size on, a partition's records in a fetch response go from the page cache to the socket without a copy, if their batches average at least an eighth of this size. It needs Linux and a connection without TLS. The largest value turns it off. (ours)",
     }),
+    'replica.selector.class': optionalStringKey({
+      text: "If this is unset or `org.apache.kafka.common.replica.RackAwareReplicaSelector`, a consumer that sets `client.rack` reads from an in-sync replica with the same `broker.rack`. With any other value, it reads from leaders. Kafka's name for that, and its default, is `org.apache.kafka.common.replica.LeaderSelector`.",
+    }),
     'max.request.partition.size.limit': intKey({
       default: 2000,
       min: 1,
@@ -26,6 +31,7 @@ export const requestArea = configArea(
   (values) => ({
     fetchResponseBytesMax: values['fetch.max.bytes'],
     rangeBytesMin: values['sendfile.min.bytes'],
+    selectsByRack: (values['replica.selector.class'] ?? RACK_AWARE_SELECTOR) === RACK_AWARE_SELECTOR,
     pagePartitionsMax: values['max.request.partition.size.limit'],
   }),
 )

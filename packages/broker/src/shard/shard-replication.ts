@@ -35,7 +35,17 @@ export class ShardReplication {
       metadataWaits.onChange()
       if (config.shards > 1) void supervisor.leaderLost({ shard: start.shard, leaderId, isLost })
     }
-    this.#fetcher = new ReplicaFetcher({ env, dialNode, nodeId, clusterId, pool, quota, onLostChanged })
+    const takesReaders = (): boolean => cluster.rack !== null && cluster.allowsFollowerReads
+    this.#fetcher = new ReplicaFetcher({
+      env,
+      dialNode,
+      nodeId,
+      clusterId,
+      pool,
+      quota,
+      onLostChanged,
+      takesReaders,
+    })
     this.lostLeaders = new LostLeaders(env.clock, this.#fetcher, cluster.image)
     cluster.lostForMs = (id) => this.lostLeaders.lostForMs(id)
     this.#proposals = new AlterPartitionQueue({
@@ -47,6 +57,8 @@ export class ShardReplication {
     })
     this.serving = this.#newServing()
     cluster.isFollowing = (id) => this.serving.isFollowing(id)
+    cluster.takesReaders = (id) => this.serving.takesReaders(id)
+    cluster.isConnectedTo = (id) => this.#fetcher.isConnected(id)
   }
 
   onImage(image: MetadataImage): void {

@@ -36,7 +36,10 @@ export interface BrokerAddress {
 /** Where a client connected. The client is given the other brokers' addresses for the same listener. */
 export type CameIn = Pick<Requester, 'listener' | 'local'>
 
-type ViewConfig = Pick<ShardConfig, 'nodeId' | 'clusterId' | 'rack' | 'listener' | 'clientListeners'>
+type ViewConfig = Pick<
+  ShardConfig,
+  'nodeId' | 'clusterId' | 'rack' | 'selectsByRack' | 'listener' | 'clientListeners'
+>
 
 export class ClusterView {
   readonly #config: ViewConfig
@@ -49,6 +52,10 @@ export class ClusterView {
   lostForMs: (id: NodeId) => number | null = () => null
   /** Whether a broker still fetches from this shard. */
   isFollowing: (id: NodeId) => boolean = () => false
+  /** Whether a broker that fetches from this shard has just said that it serves the consumers of its rack. */
+  takesReaders: (id: NodeId) => boolean = () => false
+  /** Whether this shard's followers have a connection to a leader. */
+  isConnectedTo: (id: NodeId) => boolean = () => false
 
   constructor(config: ViewConfig) {
     this.#config = config
@@ -139,6 +146,15 @@ export class ClusterView {
   /** Whether the controller may have given this broker's leaderships away, although the image does not show it. */
   get mayBeFenced(): boolean {
     return this.standing !== 'in-session' || this.isLeaseOver()
+  }
+
+  get rack(): string | null {
+    return this.#config.rack
+  }
+
+  /** Whether this broker names followers to consumers, and serves as one. Both rely on the ISRs of its image. */
+  get allowsFollowerReads(): boolean {
+    return this.#config.selectsByRack && !this.mayBeFenced
   }
 
   /**

@@ -27,6 +27,7 @@ interface Options extends RecordSchemaOptions {
   readonly max?: number
   readonly exitAtEnd?: true
   readonly isolationLevel: IsolationLevel
+  readonly rack?: string
   readonly format?: MessageFormat
   readonly keySeparator: string
   readonly valueFormat?: ValueFormat
@@ -79,6 +80,7 @@ export default defineCommand<Options>({
       await withConsumer(options, (consumer) => print(consumer, topic, options, write, signal), {
         group: options.group,
         isolationLevel: options.isolationLevel,
+        rack: options.rack,
       })
     } finally {
       output.note(plural(printed, 'record'))
@@ -102,6 +104,7 @@ function configure(command: Command): void {
     .option('--partitions <list>', 'only these, such as 0,2,5-7 (default: all)', partitionList)
     .option('--max <count>', 'stop after this many records', integer(1))
     .option('--exit-at-end', 'stop after the records that existed at the start')
+    .option('--rack <name>', 'read from replicas on brokers with this broker.rack, where there are any')
     .addOption(
       new Option(
         '--isolation-level <level>',

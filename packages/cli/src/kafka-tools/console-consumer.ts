@@ -36,6 +36,7 @@ export const consoleConsumer: KafkaTool = {
     const level =
       args.value('isolation-level') ?? connection.properties.value('isolation.level') ?? 'read_uncommitted'
     const isolationLevel = choiceOf(level, '--isolation-level', ['read_committed', 'read_uncommitted'])
+    const rack = connection.properties.value('client.rack')
     await awaitBrokers(connection, output)
 
     const idle = new AbortController()
@@ -60,7 +61,7 @@ export const consoleConsumer: KafkaTool = {
       }
     }
     try {
-      if (max !== 0) await withConsumer(connection, consume, { group: source.group, isolationLevel })
+      if (max !== 0) await withConsumer(connection, consume, { group: source.group, isolationLevel, rack })
     } finally {
       clearTimeout(timer)
       if (idle.signal.aborted)

@@ -66,6 +66,8 @@ const REOPEN_PAUSE_MS = 1000
  * milliseconds, multiplied by this factor.
  */
 const FETCH_IDS_PER_MS = 1000
+/** A follower counts as read for this long after a consumer's fetch, which is longer than such a fetch waits. */
+const READERS_STAY_MS = 30_000
 
 export class ReplicaDriver implements FetchingReplica, ServingReplica {
   readonly topic: string
@@ -93,6 +95,8 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
   #isClaimed = false
   /** A log start offset that is not on disk yet. It is kept here so that it survives when the core is replaced. */
   #unflushedStartOffset: Offset | null = null
+  /** The time of the last consumer's fetch from this replica as a follower; null if there was none. */
+  #readAtMs: number | null = null
   readonly #waiting = new WaitingFetches()
 
   constructor(options: ReplicaDriverOptions) {
@@ -172,6 +176,28 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
   /** The followers as this leader sees them; empty if it does not lead. */
   followers(): FollowerDescription[] {
     return this.#core.followers()
+  }
+
+  readableFollowers(offset: Offset): NodeId[] {
+    return this.#core.readableFollowers(offset)
+  }
+
+  /** After a failed write, the core's high watermark can be past the log's end for a moment. */
+  get isReadableFollower(): boolean {
+    return this.#core.isReadableFollower && this.highWatermark <= this.log.logEndOffset
+  }
+
+  get awaitsHighWatermark(): boolean {
+    return this.#core.awaitsHighWatermark
+  }
+
+  get hasReaders(): boolean {
+    return this.#readAtMs !== null && this.#dependencies.clock.monoMs() - this.#readAtMs < READERS_STAY_MS
+  }
+
+  /** A consumer fetches from this follower. */
+  onFollowerRead(): void {
+    this.#readAtMs = this.#dependencies.clock.monoMs()
   }
 
   get wantsTick(): boolean {
@@ -489,7 +515,7 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
   #appendFetched({ data, endOffset }: FetchedRecords): void {
     const batches = data as Buffer
     try {
-      this.log.appendAsFollower(batches)
+      this.log.appendAsFollower(batches, this.hasReaders)
       this.log.writeStaged()
     } catch (error) {
       if (!(error instanceof DiskError)) throw error

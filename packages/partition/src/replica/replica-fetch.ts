@@ -13,6 +13,8 @@ export interface FetchingReplica {
   readonly isThrottledAsFollower: boolean
   /** Whether it is in the ISR, according to the metadata. */
   readonly isInSync: boolean
+  /** Whether consumers have read from it lately. */
+  readonly hasReaders?: boolean
   /**
    * Never throws. `answer.records.data` is a `Buffer` of checked batches that may be used only during the call.
    * @param answer null if the leader did not answer

@@ -95,6 +95,8 @@ export const fetch = defineApi({
              * from here. Not part of Kafka's schema.
              */
             writtenEndOffset: offset({ versions: '17+', tag: 10_001, default: NO_OFFSET, ignorable: true }),
+            /** Consumers read from this follower, so it wants each high watermark at once. Not part of Kafka's schema. */
+            hasReaders: bool({ versions: '17+', tag: 10_002, default: false, ignorable: true }),
           }),
         ),
       }),
@@ -124,6 +126,8 @@ export const fetch = defineApi({
     /** The `feature.level.hold` of a replica of the metadata log; −1 without one. Not part of Kafka's schema. */
     heldFeatureLevel: int16({ versions: '17+', tag: 10_002, default: -1, ignorable: true }),
     ...foundingFields('17+', 10_003),
+    /** The follower's broker serves the consumers of its rack at present. Not part of Kafka's schema. */
+    takesReaders: bool({ versions: '17+', tag: 10_006, default: false, ignorable: true }),
   },
   response: {
     throttleTimeMs: int32({ versions: '1+', default: 0, ignorable: true }),

@@ -140,8 +140,12 @@ export class FetchOutcomes {
   ): void {
     const { divergingEpoch, records, abortedTransactions } = answer
     this.#onSuccess(cursor)
-    cursor.onReadableEnd(readableEnd(answer, this.#options), this.#env.clock.monoMs())
-    cursor.heldBack.onFetched(cursor.readableEnd, answer.highWatermark, cursor.readableEndAtMs)
+    const reportedEnd = readableEnd(answer, this.#options)
+    // A follower may not know the end that its leader has reported.
+    if (!cursor.readReplica.isFollower || reportedEnd >= cursor.readableEnd) {
+      cursor.onReadableEnd(reportedEnd, this.#env.clock.monoMs())
+      cursor.heldBack.onFetched(cursor.readableEnd, answer.highWatermark, cursor.readableEndAtMs)
+    }
     if (this.#maybeFollow(cursor, answer)) return
     if (divergingEpoch.endOffset >= 0) return this.#onParted(cursor, divergingEpoch)
     if (records === null || records.length === 0) return cursor.askForEndAgain()
@@ -190,9 +194,11 @@ export class FetchOutcomes {
     const { topic, partition, readReplica } = cursor
     const nowMs = this.#env.clock.monoMs()
     this.#env.log.debug({ topic, partition, error }, 'the follower cannot be read: asking the leader')
-    // A follower learns the high watermark a moment after the leader. That is no reason to avoid the follower.
-    const isBehind = error instanceof BrokerError && error.errorCode === ErrorCode.OFFSET_NOT_AVAILABLE
-    if (!isBehind) return readReplica.avoid(nowMs)
+    // A follower learns the high watermark a moment after the leader, and may learn of an election before we do.
+    // Neither is a reason to avoid the follower.
+    const errorCode = error instanceof BrokerError ? error.errorCode : null
+    if (errorCode !== ErrorCode.OFFSET_NOT_AVAILABLE && errorCode !== ErrorCode.FENCED_LEADER_EPOCH)
+      return readReplica.avoid(nowMs)
     readReplica.forget()
     cursor.retryAtMs = nowMs + Math.max(1, this.#cluster.options.retryBackoffMs)
   }

@@ -55,7 +55,10 @@ export function currentLimits(
   for (const { fetchBytesMax, blockedSinceMs } of all)
     if (fetchBytesMax === 0)
       maxWaitMs = Math.min(maxWaitMs, Math.max(BLOCKED_WAIT_MS_MIN, Math.floor(nowMs - blockedSinceMs)))
-  const needsLeader = targets.some(({ cursor }) => cursor.readReplica.isAvoided(nowMs))
+  // A follower serves only readers that name its rack. As a leader, that broker sends no such reader away.
+  const needsLeader =
+    targets.some(({ cursor }) => cursor.readReplica.isAvoided(nowMs)) &&
+    !targets.some(({ cursor }) => cursor.readReplica.isFollower)
   return { ...options, maxWaitMs, rack: needsLeader ? '' : options.rack }
 }
 

@@ -53,6 +53,11 @@ export class Follower {
     return this.#isPausing
   }
 
+  /** Whether the leader has committed without this replica. A hanging disk also holds up the metadata that says so. */
+  get isLeftBehind(): boolean {
+    return this.#leaderHighWatermark > this.#replica.acknowledgedEndOffset
+  }
+
   onEnter(): void {
     const { log } = this.#replica
     // Flush the records that were written under another role or flush policy, because nothing else will flush them.

@@ -118,6 +118,15 @@ export class Leader {
     return this.isr.confirmed.length >= leastIsrSize(this.#replica.config, this.#partition)
   }
 
+  /** The in-sync followers that hold every committed record from `offset` on. */
+  readableFollowers(offset: Offset): NodeId[] {
+    if (!this.isHighWatermarkCurrent) return []
+    return this.#followers
+      .filter((one) => this.isr.isConfirmed(one.id) && this.#isEligible(one) && !this.#hasLost(one))
+      .filter(({ logStartOffset, endOffset }) => logStartOffset <= offset && offset <= endOffset)
+      .map(({ id }) => id)
+  }
+
   onEnter(): void {
     if (!this.#replica.log.isCutting) this.#beginEpoch()
   }
@@ -209,7 +218,7 @@ export class Leader {
     this.#maybeRaiseHighWatermark()
     this.#maybeReleaseDeletions()
     if (this.#mayChangeIsr(follower)) this.#maybePropose()
-    if (this.#hasNewsFor(fetch)) this.#replyRecords(follower, fetch)
+    if (this.#hasNewsFor(fetch) || this.#readersWaitAt(follower, fetch)) this.#replyRecords(follower, fetch)
     else follower.waiting = fetch
     this.#maybeHandOver()
   }
@@ -272,6 +281,13 @@ export class Leader {
     return (readOffsetOf(fetch) < log.logEndOffset && !isDiskFull) || logStartOffset < log.logStartOffset
   }
 
+  /** Whether the follower's consumers wait for the high watermark. One that is not current may not be sent at all. */
+  #readersWaitAt(follower: FollowerProgress, { hasReaders = false }: FollowerFetch): boolean {
+    return (
+      hasReaders && follower.highWatermark < this.#replica.log.highWatermark && this.isHighWatermarkCurrent
+    )
+  }
+
   #replyRecords(follower: FollowerProgress, fetch: FollowerFetch): void {
     const { logStartOffset, logEndOffset, highWatermark } = this.#replica.log
     follower.waiting = null
@@ -314,6 +330,10 @@ export class Leader {
     if (waits.length > 0) replica.emit({ kind: 'release', waits })
     this.#stalledSinceMs = this.#waits.isEmpty ? Infinity : replica.nowMs
     this.#hasStalled = false
+    for (const follower of this.#followers) {
+      const { waiting } = follower
+      if (waiting !== null && this.#readersWaitAt(follower, waiting)) this.#replyRecords(follower, waiting)
+    }
   }
 
   /**

@@ -42,7 +42,7 @@ const HARMLESS = {
     metadata.log.segment.min.bytes metadata.log.segment.ms metadata.max.idle.interval.ms metadata.max.retention.*`,
   'features that no client can use here': `
     delegation.token.* eligible.leader.replicas.enable group.consumer.* group.share.* group.streams.* remote.*
-    replica.selector.class sasl.kerberos.* share.* transaction.two.phase.commit.enable unstable.*`,
+    sasl.kerberos.* share.* transaction.two.phase.commit.enable unstable.*`,
   'checks that are always made': `
     early.start.listeners transaction.partition.verification.enable`,
   'how a node gets its own login: a node with peers and without one refuses to start': `

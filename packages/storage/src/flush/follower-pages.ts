@@ -1,5 +1,5 @@
 /**
- * Keeps busy followers from filling the page cache. Nobody reads a follower's records unless it becomes leader. So only
+ * Keeps busy followers from filling the page cache. A follower without consumers is not read until it leads. So only
  * the newest ones stay in the cache, and the next appends reuse the pages of the older ones. In a virtual machine, a write
  * to a reused page costs as little as a quarter of a write to a new one.
  *

@@ -101,14 +101,14 @@ export class LogAppender {
   }
 
   /** As follower: keeps what the leader stamped. @throws DiskError from starting a segment */
-  appendAsFollower(batches: Buffer): AppendInfo {
+  appendAsFollower(batches: Buffer, hasReaders: boolean): AppendInfo {
     const { config, epochs } = this.#options
     const settings = config()
     this.#measure(batches, this.#segments.active.endOffset)
     this.#rollFor(batches.length, settings)
     const { active } = this.#segments
     // The cleaner reads a compacted log again, and so does a coordinator that takes over.
-    const isReadAgain = settings.cleanupPolicy.includes('compact')
+    const isReadAgain = hasReaders || settings.cleanupPolicy.includes('compact')
     active.fetchedFrom = isReadAgain ? null : Math.min(active.fetchedFrom ?? Infinity, active.writtenBytes)
     const baseOffset = this.#view.at(batches, 0).baseOffset
     const view = this.#view

@@ -295,10 +295,13 @@ export class Log {
     return this.#appender.append(batches, leaderEpoch)
   }
 
-  /** Like `append`, for a follower. The batches keep the leader's offsets and epochs, and must continue the log. */
-  appendAsFollower(batches: Buffer): AppendInfo {
+  /**
+   * Like `append`, for a follower. The batches keep the leader's offsets and epochs, and must continue the log.
+   * @param hasReaders consumers read this log, so its pages stay in the cache
+   */
+  appendAsFollower(batches: Buffer, hasReaders = false): AppendInfo {
     this.#assertAppendable()
-    return this.#appender.appendAsFollower(batches)
+    return this.#appender.appendAsFollower(batches, hasReaders)
   }
 
   /**

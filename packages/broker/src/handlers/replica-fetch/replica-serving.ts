@@ -40,7 +40,7 @@ export class ReplicaServing {
   readonly #options: ReplicaServingOptions
   readonly #sessions = new Map<Connection, ReplicaSession>()
   /** The first and last request of each follower since its last silence. */
-  readonly #asking = new Map<NodeId, { readonly firstMs: number; lastMs: number }>()
+  readonly #asking = new Map<NodeId, { readonly firstMs: number; lastMs: number; takesReaders: boolean }>()
 
   constructor(options: ReplicaServingOptions) {
     this.#options = options
@@ -56,7 +56,7 @@ export class ReplicaServing {
     // A copy of a cluster has the same topics, and its brokers may still dial the original's addresses.
     if (request.clusterId !== null && request.clusterId !== this.#options.clusterId)
       return { errorCode: ErrorCode.INCONSISTENT_CLUSTER_ID, responses: [] }
-    this.#noteRequest(request.replicaState.replicaId)
+    this.#noteRequest(request.replicaState.replicaId, request.takesReaders)
     const session = this.#sessionOf(context.connection)
     session.onRequest(request.maxBytes)
     for (const { topicId, partitions } of request.forgottenTopicsData) {
@@ -83,6 +83,12 @@ export class ReplicaServing {
     return this.#options.clock.monoMs() - asking.lastMs <= SILENCE_MAX_MS
   }
 
+  /** Whether the broker's last request is recent, and said that it serves the consumers of its rack. */
+  takesReaders(id: NodeId): boolean {
+    const asking = this.#asking.get(id)
+    return asking?.takesReaders === true && this.#options.clock.monoMs() - asking.lastMs <= SILENCE_MAX_MS
+  }
+
   /** The throttled replicas or the rates may have changed. */
   onThrottlesChanged(): void {
     for (const session of this.#sessions.values()) session.onThrottlesChanged()
@@ -94,13 +100,15 @@ export class ReplicaServing {
   }
 
   /** Only registered brokers are noted, so that made-up ids take no memory. */
-  #noteRequest(id: NodeId): void {
+  #noteRequest(id: NodeId, takesReaders: boolean): void {
     const { cluster, clock } = this.#options
     if (!cluster.image.brokers.has(id)) return
     const nowMs = clock.monoMs()
     const asking = this.#asking.get(id)
-    if (asking !== undefined && nowMs - asking.lastMs <= SILENCE_MAX_MS) asking.lastMs = nowMs
-    else this.#asking.set(id, { firstMs: nowMs, lastMs: nowMs })
+    if (asking !== undefined && nowMs - asking.lastMs <= SILENCE_MAX_MS) {
+      asking.lastMs = nowMs
+      asking.takesReaders = takesReaders
+    } else this.#asking.set(id, { firstMs: nowMs, lastMs: nowMs, takesReaders })
   }
 
   #sessionOf(connection: Connection): ReplicaSession {
@@ -161,6 +169,7 @@ export class ReplicaServing {
       logStartOffset,
       highWatermark,
       isDiskFull: bytesMax === 0,
+      hasReaders: asked.hasReaders,
     }
     replica.onReplicaFetch({ replicaId, brokerEpoch, fetchId, leaderEpoch, ...position }, session)
   }

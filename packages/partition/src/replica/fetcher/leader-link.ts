@@ -37,6 +37,8 @@ export interface LeaderLinkOptions {
   readonly clusterId: string
   readonly leaderId: NodeId
   readonly pool: BufferPool
+  /** Whether leaders may send the consumers of this broker's rack here. Default: false. */
+  readonly takesReaders?: () => boolean
   /** The leader's current address; null if it has none. */
   endpoint(): Endpoint | null
   /** `response` is valid only during the call. It is null if no response arrived. */
@@ -253,6 +255,7 @@ export class LeaderLink {
           topics,
           forgottenTopicsData,
           flushReports,
+          takesReaders: this.#options.takesReaders?.(),
         },
         { timeoutMs: SILENCE_MAX_MS, onProgress: () => this.#giveSignOfLife(connection) },
       )

@@ -95,6 +95,7 @@ export class PendingFetches {
         // Asking for no bytes is how a follower says that its disk is full.
         partitionMaxBytes: fetch.isDiskFull === true ? 0 : bytesMax,
         fetchId,
+        hasReaders: replica.hasReaders,
       }
       listIn(mapIn(byEpoch, fetch.brokerEpoch), replica.topicId).push(asked)
       this.#atLeader.add(key)

@@ -18,6 +18,8 @@ export interface ReplicaFetcherOptions {
   readonly nodeId: NodeId
   readonly clusterId: string
   readonly pool: BufferPool
+  /** Whether leaders may send the consumers of this broker's rack here. Default: false. */
+  readonly takesReaders?: () => boolean
   /** The broker's quota for fetching. */
   readonly quota: ReplicationQuota
   /** Called when a leader is most likely dead, or turns out to be alive. */

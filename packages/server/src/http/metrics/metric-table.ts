@@ -56,6 +56,11 @@ export const trafficMetrics = {
     'Bytes that consumers were sent.',
     TOPIC,
   ),
+  followerBytesOut: counter(
+    'millrace_follower_read_bytes_total',
+    "Bytes that followers on this broker sent to consumers in its rack. They are a part of the topic's bytes out.",
+    TOPIC,
+  ),
   failedAppends: counter(
     'kafka_server_brokertopicmetrics_failedproducerequests_total',
     'Produced batches that were refused. Producers retry most of them.',

@@ -319,6 +319,7 @@ const NO_TRAFFIC: Readonly<Record<keyof typeof trafficMetrics, number>> = {
   recordsIn: 0,
   bytesIn: 0,
   bytesOut: 0,
+  followerBytesOut: 0,
   failedAppends: 0,
   replicationBytesIn: 0,
   replicationBytesOut: 0,
