@@ -42,7 +42,12 @@ export function nodePlans(shape: ClusterShape): NodePlan[] {
     isController: has(id, 'controller'),
     isBroker: has(id, 'broker'),
     flushPolicies,
-    settings: { ...common(shape), ...nodeSettings(roles, id), ...shape.ownSettings?.get(id) },
+    settings: {
+      ...common(shape),
+      ...nodeSettings(roles, id),
+      ...(shape.racks !== undefined && { 'broker.rack': rackOf(id, shape.racks) }),
+      ...shape.ownSettings?.get(id),
+    },
     shardHeapBytes: shape.shardHeapBytes,
   }))
 }
@@ -60,6 +65,11 @@ export function loadPlan({ settings, flushPolicies }: NodePlan): Promise<LoadedC
     })
   }
   return Promise.all(flushPolicies.map(load))
+}
+
+/** @param position a node's id, or a client's number */
+export function rackOf(position: number, racks: number): string {
+  return `rack-${position % racks}`
 }
 
 function machineOf(id: number): string {

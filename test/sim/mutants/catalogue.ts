@@ -12,6 +12,7 @@ import { handlerMutants } from './handler-mutants.ts'
 import { journalMutants } from './journal-mutants.ts'
 import { kafkajsMutants } from './kafkajs-mutants.ts'
 import { producerMutants } from './producer-mutants.ts'
+import { rackMutants } from './rack-mutants.ts'
 import { raftMutants } from './raft-mutants.ts'
 import { replicationMutants } from './replication-mutants.ts'
 import { schemaMutants } from './schema-mutants.ts'
@@ -27,6 +28,7 @@ export const catalogue: readonly Mutant[] = [
   ...journalMutants,
   ...clusterMutants,
   ...replicationMutants,
+  ...rackMutants,
   ...producerMutants,
   ...securityMutants,
   ...topicMutants,

@@ -6,11 +6,9 @@ import { planFaults } from '../fault/fault-plan.ts'
 import { schemaConfig } from '../schemas/schema-load.ts'
 import { planWorkload, targetsOf } from '../workload/workload-plan.ts'
 import type { Scenario } from './scenario.ts'
-import { type SwarmConfig, swarmConfig } from './swarm-config.ts'
+import { FRESH_SEEDS_FROM, type SwarmConfig, swarmConfig } from './swarm-config.ts'
 
 const FAULTS_FROM_MS = 300
-/** Known and pinned seeds lie below this one, and nearly all fresh seeds above. */
-const FRESH_SEEDS_FROM = 1_000_000
 /** An odd number, so that these seeds fall to both workers. */
 const SCHEMAS_ONE_IN = 15
 /** Most runs with schemas have no faults until then, or many would end before their first schema. */

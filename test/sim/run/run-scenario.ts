@@ -2,7 +2,9 @@
 import { EventKind, simulate, Violation, type World } from '@millrace/sim'
 import { type LoadedPlans, loadPlans, SimCluster } from '../cluster/sim-cluster.ts'
 import { clusterTarget, markLosses, settleMachines } from '../cluster/cluster-target.ts'
+import { rackOf } from '../cluster/node-plan.ts'
 import { Nemesis } from '../fault/nemesis.ts'
+import { FollowerReads } from '../invariant/follower-reads.ts'
 import { SchemaRun } from '../schemas/schema-run.ts'
 import { neededAcls } from '../security/needed-acls.ts'
 import { SecurityRun } from '../security/security-run.ts'
@@ -100,6 +102,7 @@ class Run {
   transactions: TransactionRun | null = null
   security: SecurityRun | null = null
   schemas: SchemaRun | null = null
+  followerReads: FollowerReads | null = null
   readonly #world: World
   readonly #scenario: Scenario
   readonly #clients = new Map<string, SimClient>()
@@ -120,7 +123,9 @@ class Run {
       isKept: (topic, partition) => this.#isKept(topic, partition),
       retentionMs: (topic) => this.#retentionMs(topic),
     })
-    const { load, chaosMs } = scenario.config
+    const { load, chaosMs, racks } = scenario.config
+    const rackAt = (position: number): string | undefined =>
+      racks === undefined ? undefined : rackOf(position, racks)
     const access = { bootstrap, hasLogin: scenario.config.security !== undefined }
     this.#members = new GroupMembers({
       world,
@@ -143,17 +148,37 @@ class Run {
       (load.flushPolicies === true && !this.#groups.areCommitsKept())
     for (const name of consumerNames(load)) {
       const machine = world.addNode(name)
-      this.#consumers.set(name, new SimMember({ machine, ...access, history: this.#groups, canForget }))
+      this.#consumers.set(
+        name,
+        new SimMember({
+          machine,
+          ...access,
+          history: this.#groups,
+          canForget,
+          rack: rackAt(this.#consumers.size),
+        }),
+      )
     }
     for (const name of [...adminNames(load), ...producerNames(load), READER]) {
       const machine = world.addNode(name)
       const { batchBytesMax } = load
-      this.#clients.set(name, new SimClient({ machine, ...access, history: this.history, batchBytesMax }))
+      this.#clients.set(
+        name,
+        new SimClient({
+          machine,
+          ...access,
+          history: this.history,
+          batchBytesMax,
+          rack: rackAt(this.#clients.size),
+        }),
+      )
     }
   }
 
   toTheEnd(): void {
     const { config, operations, faults } = this.#scenario
+    using followerReads = config.racks === undefined ? null : new FollowerReads(this.cluster)
+    this.followerReads = followerReads
     using transactions = this.#startTransactions()
     this.cluster.start()
     this.#secure()
@@ -297,6 +322,7 @@ function result(world: World, run: Run | null, violation: Violation | null): Run
       ...(run?.transactions?.outcomes ?? run?.history.outcomes),
       ...run?.security?.outcomes,
       ...run?.schemas?.outcomes,
+      ...(run?.followerReads && { 'reads from followers': run.followerReads.count }),
     },
     elections: run?.cluster.checks.quorum.elections ?? 0,
     violation: violation === null ? null : report(violation, world),

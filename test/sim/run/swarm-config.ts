@@ -46,6 +46,8 @@ export interface SwarmConfig {
   readonly cleanerMs?: number
   /** `sendfile.min.bytes`; default: the broker's own, which few simulated answers reach. */
   readonly sendfileBytes?: number
+  /** Brokers and consumers are spread over this many racks. Default: they have none. */
+  readonly racks?: number
   /** Only in the runs of `--security`. */
   readonly security?: SecurityLoad
   readonly load: LoadConfig
@@ -101,6 +103,8 @@ interface FaultConfig {
   readonly everyMs: number
 }
 
+/** Known and pinned seeds lie below this one, and nearly all fresh seeds above. */
+export const FRESH_SEEDS_FROM = 1_000_000
 /** Room for one or two records. */
 const SMALL_BATCH_BYTES = 100
 export const FLUSH_POLICIES: readonly FlushPolicy[] = ['commit', 'interval', 'os']
@@ -134,6 +138,7 @@ export function swarmConfig(seed: number): SwarmConfig {
     shortOneIn: of('short').below(4) === 0 ? 20 : 0,
     ...(of('sendfile').below(3) === 0 && { sendfileBytes: oneOf(of('sendfile-bytes'), [1, 200]) }),
     ...((load.deletions || load.expiry) && { retentionCheckMs: 500 + of('retention').below(3000) }),
+    ...(seed >= FRESH_SEEDS_FROM && of('racks').below(2) === 0 && { racks: 2 + of('rack-count').below(2) }),
     load,
     faults: faultConfig(of('faults')),
     chaosMs: 10_000 + of('chaos').below(25_000),

@@ -12,6 +12,7 @@ import { journalScenarios } from './journal-scenarios.ts'
 import { logScenarios } from './log-scenarios.ts'
 import { producerScenarios } from './producer-scenarios.ts'
 import { quorumScenarios } from './quorum-scenarios.ts'
+import { rackScenarios } from './rack-scenarios.ts'
 import { reassignmentScenarios } from './reassignment-scenarios.ts'
 import { replicaScenarios } from './replica-scenarios.ts'
 import { restScenarios } from './rest-scenarios.ts'
@@ -33,6 +34,7 @@ export const scriptedScenarios: readonly ScriptedScenario[] = [
   ...journalScenarios,
   ...replicaScenarios,
   ...followerFlushScenarios,
+  ...rackScenarios,
   ...reassignmentScenarios,
   ...failoverScenarios,
   ...freezeScenarios,

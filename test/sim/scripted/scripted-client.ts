@@ -15,7 +15,11 @@ export class ScriptedClient {
   readonly #client: SimClient
 
   /** @param name the name of its machine */
-  constructor(cluster: SimCluster, name = 'client', options: Pick<SimClientOptions, 'batchBytesMax'> = {}) {
+  constructor(
+    cluster: SimCluster,
+    name = 'client',
+    options: Pick<SimClientOptions, 'batchBytesMax' | 'rack'> = {},
+  ) {
     const { world, checks, bootstrap } = cluster
     this.#cluster = cluster
     this.#client = new SimClient({

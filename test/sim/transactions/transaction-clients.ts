@@ -57,6 +57,11 @@ export class TransactionClients {
     this.operator.start((env) => this.#operate(env))
   }
 
+  /** The consumers are in the first broker's rack, if it has one. */
+  get #rack(): string | undefined {
+    return this.#cluster.brokers[0]!.plan.settings['broker.rack']?.toString()
+  }
+
   /** @param main gets a name that is new with each start */
   #add(name: string, main: (env: Env, proc: string) => Promise<void>): SimNode {
     const machine = this.#cluster.world.addNode(name)
@@ -90,7 +95,14 @@ export class TransactionClients {
     const rng = env.rng.fork('fate')
     const member = { group: 'copiers', sessionTimeoutMs: 6000, heartbeatIntervalMs: 500 }
     for (;;) {
-      const consumer = new Consumer({ ...IMPATIENT, ...member, env, bootstrap, offsetReset: 'earliest' })
+      const consumer = new Consumer({
+        ...IMPATIENT,
+        ...member,
+        env,
+        bootstrap,
+        offsetReset: 'earliest',
+        rack: this.#rack,
+      })
       const run = consumer.transform(
         LEDGER,
         async ({ value }, output) => {
@@ -110,7 +122,12 @@ export class TransactionClients {
   }
 
   async #follow(env: Env, proc: string): Promise<void> {
-    const consumer = new Consumer({ env, bootstrap: this.#cluster.bootstrap, offsetReset: 'earliest' })
+    const consumer = new Consumer({
+      env,
+      bootstrap: this.#cluster.bootstrap,
+      offsetReset: 'earliest',
+      rack: this.#rack,
+    })
     const read = async (): Promise<void> => {
       const reader = consumer.assign(READ.map((partition) => ({ ...partition, from: 'beginning' })))
       for await (const batch of reader.batches()) {

@@ -25,6 +25,7 @@ export interface SimClientOptions {
   /** Logs in as the user with the name of its machine. */
   readonly hasLogin?: boolean
   readonly history: History
+  readonly rack?: string | undefined
   /** The producer's batch size, if not its default. A small one puts several batches of a partition in flight. */
   readonly batchBytesMax?: number | undefined
 }
@@ -65,7 +66,7 @@ export class SimClient {
           maxBlockMs: API_TIMEOUT_MS,
           ...batchLimits(this.#options.batchBytesMax),
         }),
-        consumer: new Consumer({ ...options, offsetReset: 'earliest' }),
+        consumer: new Consumer({ ...options, offsetReset: 'earliest', rack: this.#options.rack }),
       }
     })
   }

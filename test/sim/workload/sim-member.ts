@@ -10,6 +10,7 @@ import type { MemberOperation } from './operation.ts'
 export interface SimMemberOptions {
   readonly machine: SimNode
   readonly bootstrap: string
+  readonly rack?: string | undefined
   /** Logs in as the user with the name of its machine. */
   readonly hasLogin?: boolean
   readonly history: GroupHistory
@@ -116,6 +117,7 @@ export class SimMember {
     const consumer = new Consumer({
       bootstrap: this.#options.bootstrap,
       clientId: this.machine.name,
+      rack: this.#options.rack,
       ...(this.#options.hasLogin && { sasl: loginOf(this.machine.name) }),
       env,
       requestTimeoutMs: REQUEST_TIMEOUT_MS,

@@ -1,0 +1,92 @@
+/** Bugs in reads from followers (KIP-392). */
+import type { Mutant } from './mutant.ts'
+
+const FETCH = 'packages/broker/src/handlers/fetch-read.ts'
+const READER = 'packages/broker/src/handlers/rack-reader.ts'
+const REPLICA = 'packages/replication/src/partition-replica.ts'
+const LEADER = 'packages/replication/src/roles/leader.ts'
+
+export const rackMutants: readonly Mutant[] = [
+  {
+    id: 'follower-serves-its-tail',
+    trap: 0,
+    foundBy: 'scenario rack-uncommitted',
+    title: 'A follower serves records above its high watermark',
+    edits: [
+      {
+        file: FETCH,
+        find: 'partition.lastStableOffset : partition.highWatermark',
+        replace:
+          'partition.lastStableOffset : partition.isLed ? partition.highWatermark : partition.log.logEndOffset',
+      },
+    ],
+  },
+  {
+    id: 'follower-names-old-end',
+    trap: 0,
+    foundBy: 'scenario rack-uncommitted',
+    title: 'A follower names an end below records that may be committed',
+    edits: [{ file: FETCH, find: '!partition.replica.awaitsHighWatermark', replace: 'true' }],
+  },
+  {
+    id: 'follower-ignores-transactions',
+    trap: 0,
+    foundBy: 'scenario rack-transactions',
+    title: 'A follower serves an open transaction to a reader of committed records',
+    edits: [
+      {
+        file: FETCH,
+        find: 'const endOffset = this.isCommittedOnly',
+        replace: 'const endOffset = partition.isLed && this.isCommittedOnly',
+      },
+    ],
+  },
+  {
+    id: 'follower-resets-reader',
+    trap: 0,
+    foundBy: 'scenario rack-no-reset',
+    title: "A follower's OFFSET_OUT_OF_RANGE makes a reader give up its offset",
+    edits: [
+      {
+        file: FETCH,
+        find: 'if (misplaced !== null) return this.#failed(request, ErrorCode.NOT_LEADER_OR_FOLLOWER)',
+        replace: 'if (misplaced !== null) return misplaced',
+      },
+    ],
+  },
+  {
+    id: 'follower-serves-outside-isr',
+    trap: 0,
+    foundBy: 'scenario rack-unclean',
+    title: 'A restarted follower serves its log before it has compared it with that of an unclean leader',
+    edits: [{ file: REPLICA, find: 'this.isr.includes(id) && ', replace: '' }],
+  },
+  {
+    id: 'follower-keeps-readers-behind',
+    trap: 0,
+    foundBy: 'scenario rack-lagging',
+    title: 'A follower with a hanging disk keeps its readers',
+    edits: [{ file: REPLICA, find: ' || this.#follower.isLeftBehind', replace: '' }],
+  },
+  {
+    id: 'follower-serves-without-leader',
+    trap: 0,
+    foundBy: 'scenario rack-cut-off',
+    title: 'A follower that is cut off from its leader keeps its readers',
+    edits: [{ file: READER, find: ' && this.#cluster.isConnectedTo(partition.image.leader)', replace: '' }],
+  },
+  {
+    id: 'leader-names-unwilling-follower',
+    trap: 0,
+    foundBy: 'scenario rack-turned-off',
+    title: 'A leader sends readers to a follower that sends them back',
+    edits: [{ file: READER, find: ' && cluster.takesReaders(id)', replace: '' }],
+  },
+  {
+    id: 'readers-wait-for-tick',
+    trap: 0,
+    foundBy: 'scenario rack-reads',
+    title: "A follower's readers get a record only with the next tick",
+    edits: [{ file: LEADER, find: 'hasReaders &&', replace: 'false &&' }],
+  },
+]
