@@ -67,6 +67,18 @@ export interface PulseTask {
   /** TLS options for the connection, as returned by `TlsDialler.options`. */
   readonly tls?: TlsOptions | undefined
   readonly login?: SaslSecret | undefined
+  /** Set if `frame` is a ConsumerGroupHeartbeat. Each answer may raise the epoch that the next request must carry. */
+  readonly epoch?: SharedEpoch | undefined
+}
+
+/** Each array is one number in shared memory, which only the heartbeat thread writes. */
+export interface SharedEpoch {
+  /** The position of the member epoch in the frame. */
+  readonly at: number
+  /** The highest member epoch in the thread's answers. */
+  readonly latest: Int32Array
+  /** Rises with each of the thread's requests and answers. */
+  readonly activity: Int32Array
 }
 
 /**

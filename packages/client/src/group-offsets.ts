@@ -18,4 +18,6 @@ export interface GroupOffsets {
   readonly generationId: number
   readonly groupInstanceId: string | null
   readonly offsets: readonly GroupOffset[]
+  /** Gives the member's present epoch in the consumer protocol, or −1 if it is out of the group. @unpublished */
+  readonly currentEpoch?: (() => Promise<number>) | undefined
 }

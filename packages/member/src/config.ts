@@ -4,6 +4,11 @@ import type { AssignorOffers } from './assignor/custom-assignors.ts'
 
 export interface MemberConfig {
   readonly group: string
+  readonly groupProtocol: 'classic' | 'consumer'
+  /** The assignor that a member of the consumer protocol asks for; null for the brokers' default. */
+  readonly serverAssignor: string | null
+  /** Makes a random id for a member of the consumer protocol. */
+  readonly newMemberId: () => string
   /** Null: the member is not static (KIP-345). */
   readonly groupInstanceId: string | null
   readonly rack: string | null

@@ -5,6 +5,8 @@ import type { AssignorInput } from './assignor/custom-assignors.ts'
 import type { TopicPartition } from './partitions-by-topic.ts'
 
 export type GroupApi =
+  | 'ConsumerGroupHeartbeat'
+  | 'DescribeConfigs'
   | 'DescribeGroups'
   | 'JoinGroup'
   | 'SyncGroup'
@@ -28,7 +30,7 @@ export interface MemberRequest<Api extends GroupApi = GroupApi> {
 /** The identity that commits carry. */
 export interface MemberIdentity {
   readonly memberId: string
-  /** −1: the member is in no generation. */
+  /** The generation, or the member epoch in the consumer protocol; −1 if the member has none. */
   readonly generationId: number
   readonly groupInstanceId: string | null
 }
@@ -43,6 +45,18 @@ export interface StoredOffset extends TopicPartition {
 export interface Commit extends MemberIdentity {
   readonly group: string
   readonly offsets: readonly StoredOffset[]
+}
+
+export interface PartitionsOfTopicId {
+  readonly topicId: Uuid
+  readonly partitions: number[]
+}
+
+/** What the heartbeat thread needs in the consumer protocol. */
+export interface ConsumerPulse {
+  /** The partitions that the member claims. It is the same array while they are the same. */
+  readonly topicPartitions: PartitionsOfTopicId[]
+  readonly intervalMs: number
 }
 
 export type Callback = 'onAssigned' | 'onRevoked' | 'onLost'
@@ -93,7 +107,7 @@ export type MemberEffect =
   /** The member is ready to read its first assignment. */
   | { readonly kind: 'ready' }
   /** The identity for the heartbeat thread, which sends while this thread is busy; null stops it. */
-  | { readonly kind: 'pulse'; readonly identity: MemberIdentity | null }
+  | { readonly kind: 'pulse'; readonly identity: MemberIdentity | null; readonly consumer?: ConsumerPulse }
   /** The application's loops throw this problem. Unless `isFinal` is set, a new loop can continue reading. */
   | { readonly kind: 'throw'; readonly problem: Problem; readonly isFinal: boolean }
   /** The last effect, except for `settle`. `thrown` is what a callback threw while the member was closing. */
@@ -107,7 +121,7 @@ export type MemberEffect =
     }
   | { readonly kind: 'clear'; readonly cause: string }
   | { readonly kind: 'notice'; readonly notice: MemberNotice }
-  /** The member has its assignment for a generation. None of the new partitions is started yet. */
+  /** A classic member has its assignment for a generation. None of the new partitions is started yet. */
   | { readonly kind: 'joined'; readonly generation: Generation }
 
 export interface Generation {

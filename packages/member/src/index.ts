@@ -5,6 +5,7 @@ export type { MemberConfig } from './config.ts'
 export type {
   Callback,
   Commit,
+  ConsumerPulse,
   Ending,
   Generation,
   MemberEffect,

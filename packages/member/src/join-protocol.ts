@@ -1,11 +1,17 @@
 /**
- * How a member gets and keeps its place in a group. The classic protocol is one way, and KIP-848 can be another: the
+ * How a member gets and keeps its place in a group: by the classic protocol, or by the consumer protocol (KIP-848). The
  * code for partitions, callbacks and commits knows only this interface.
  */
 import type { MemberIdentity, Problem } from './effect.ts'
 import type { TopicPartition } from './partitions-by-topic.ts'
 
+/** How long a member tries to leave the group. After that, it lets its session expire. */
+export const LEAVE_TIMEOUT_MS = 5_000
+/** The minimum heartbeat timeout, so that a busy broker has time to answer even if the session is short. */
+const HEARTBEAT_TIMEOUT_MS_MIN = 3_000
+
 export interface JoinProtocol {
+  readonly timing: { readonly sessionTimeoutMs: number; readonly heartbeatIntervalMs: number }
   readonly identity: MemberIdentity
   /** Whether the coordinator may take a commit with `identity` now. */
   readonly canCommit: boolean
@@ -30,6 +36,8 @@ export interface JoinProtocol {
    * is lost
    */
   onCommitRefused(errorCode: number, sentAs: MemberIdentity): boolean
+  /** The heartbeat thread has spoken for the member. Only needed where a heartbeat can change the membership. */
+  onPulsed?(memberEpoch: number): void
 }
 
 /** The rest of the member, as a join protocol sees it. */
@@ -48,4 +56,9 @@ export interface JoinHost {
   onLost(): void
   /** The protocol has failed with an error that no retry would fix. */
   onFatal(problem: Problem): void
+}
+
+/** The timeout is short: if the coordinator is silent, there must be time left in the session to reach its successor. */
+export function heartbeatTimeoutMs(requestTimeoutMs: number, sessionTimeoutMs: number): number {
+  return Math.min(requestTimeoutMs, Math.max(HEARTBEAT_TIMEOUT_MS_MIN, Math.ceil(sessionTimeoutMs / 3)))
 }

@@ -10,6 +10,7 @@ import { assert, type LeaderEpoch } from '@millrace/base'
 import { ClassicProtocol } from './classic/classic-protocol.ts'
 import { Commits } from './commits.ts'
 import type { MemberConfig } from './config.ts'
+import { ConsumerProtocol } from './consumer/consumer-protocol.ts'
 import type { MemberEffect, MemberIdentity, Problem } from './effect.ts'
 import type { MemberEvent } from './event.ts'
 import type { JoinHost, JoinProtocol } from './join-protocol.ts'
@@ -89,7 +90,8 @@ export class Member {
 
   constructor(
     config: MemberConfig,
-    makeProtocol: MakeProtocol = (...parts) => new ClassicProtocol(...parts),
+    makeProtocol: MakeProtocol = (...parts) =>
+      config.groupProtocol === 'consumer' ? new ConsumerProtocol(...parts) : new ClassicProtocol(...parts),
   ) {
     const outbox = (this.#outbox = new Outbox(config))
     const owned = this.#owned
@@ -145,7 +147,7 @@ export class Member {
   status(nowMs: number): MemberStatus {
     const { identity, renewedAtMs } = this.#protocol
     const isLive = this.#phase === 'active' || this.#phase === 'closing'
-    const hasSession = nowMs < renewedAtMs + this.#outbox.config.sessionTimeoutMs
+    const hasSession = nowMs < renewedAtMs + this.#protocol.timing.sessionTimeoutMs
     return {
       isJoined: isLive && hasSession && identity.generationId >= 0,
       identity,
@@ -179,6 +181,8 @@ export class Member {
         return
       case 'timer':
         return
+      case 'pulsed':
+        return this.#protocol.onPulsed?.(event.memberEpoch)
       case 'metadata-changed':
         this.#topics.lookSoon()
         return
@@ -322,7 +326,7 @@ export class Member {
    */
   #checkSession(): void {
     const outbox = this.#outbox
-    const { sessionTimeoutMs } = outbox.config
+    const { sessionTimeoutMs } = this.#protocol.timing
     const isInDoubt = this.#owned.size > 0 && outbox.isDue(this.#protocol.renewedAtMs + sessionTimeoutMs)
     this.#ownership.mayDeliver = !isInDoubt
     if (!isInDoubt || !outbox.isDue(this.#stalledAtMs + sessionTimeoutMs / 2)) return
@@ -375,7 +379,7 @@ export class Member {
    */
   #silence(): Problem | null {
     const sinceMs = Math.max(this.#closingSinceMs, this.#outbox.answeredAtMs ?? 0, this.#stalledAtMs)
-    const afterMs = CLOSING_SILENCE_MS + this.#outbox.config.heartbeatIntervalMs
+    const afterMs = CLOSING_SILENCE_MS + this.#protocol.timing.heartbeatIntervalMs
     if (!this.#outbox.isDue(sinceMs + afterMs)) return null
     return { kind: 'timeout', what: 'commit offsets', afterMs, last: this.#outbox.outage?.problem ?? null }
   }

@@ -163,9 +163,9 @@ export class Retry {
     return this.#outbox.isDue(this.#atMs)
   }
 
-  onFailure(problem: Problem): void {
+  onFailure(problem: Problem, delayMsMax = Infinity): void {
     const attempts = ++this.#failures
-    const delayMs = Math.max(1, this.#outbox.config.backoffMs(attempts))
+    const delayMs = Math.max(1, Math.min(delayMsMax, this.#outbox.config.backoffMs(attempts)))
     this.#atMs = this.#outbox.nowMs + delayMs
     this.last = problem
     this.#outbox.notice({ name: 'retry', operation: this.#operation, attempts, delayMs, problem })

@@ -18,7 +18,7 @@ const LOOK_FOR_MISSING_MS = 1_000
 const REPLACED_IDS_MAX = 1_000
 
 export class TopicWatch {
-  /** The topics of the subscription, in a stable order. */
+  /** The topics of the subscription, in a stable order. The array is replaced only when they change. */
   subscribed: readonly string[]
   clusterId: string | null = null
   /** Number of the last metadata refresh ("look") that was answered; 0 before the first answer. */
@@ -143,7 +143,8 @@ export class TopicWatch {
     const matching = [...states.keys()].filter(
       (topic) => !named.has(topic) && this.partitionCount(topic) > 0 && isSelected(topic),
     )
-    this.subscribed = [...named, ...matching.sort()]
+    const subscribed = [...named, ...matching.sort()]
+    if (subscribed.join() !== this.subscribed.join()) this.subscribed = subscribed
     for (const topic of named) this.#checkNamed(topic)
     if (this.subscribed.length === 0) this.#onMissing('', 'no topic matches its pattern')
     else this.#onPresent('')

@@ -13,6 +13,7 @@ class Rig {
   host!: JoinHost
   readonly protocol = {
     identity: { memberId: 'me', generationId: 1, groupInstanceId: null },
+    timing: { sessionTimeoutMs: 45_000, heartbeatIntervalMs: 1000 },
     canCommit: true,
     renewedAtMs: 0,
     rebalancingSinceMs: null,

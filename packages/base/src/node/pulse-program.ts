@@ -250,7 +250,7 @@ const SASL_AUTHENTICATE = {
   version: 0
 };
 const ANSWER_BYTES_MAX = 65536;
-const ERROR_CODE_AT = 8;
+const ERROR_CODE_AT$1 = 8;
 async function logIn(socket, secret) {
   await ask(socket, SASL_HANDSHAKE, sized(2, secret.mechanism));
   const exchange = async (message) => {
@@ -281,7 +281,7 @@ async function ask(socket, { key, version }, body) {
     answer = Buffer.concat([answer, chunk]);
     if (answer.length >= 4 && answer.length >= 4 + Math.min(answer.readInt32BE(0), ANSWER_BYTES_MAX)) break;
   }
-  const errorCode = answer.readInt16BE(ERROR_CODE_AT);
+  const errorCode = answer.readInt16BE(ERROR_CODE_AT$1);
   if (errorCode !== 0) throw new LoginRefusal(\`the broker refuses the login with error \${errorCode}\`);
   return answer.subarray(10);
 }
@@ -289,6 +289,30 @@ function sized(width, content) {
   const bytes = Buffer.concat([Buffer.alloc(width), Buffer.from(content)]);
   bytes.writeUIntBE(bytes.length - width, 0, width);
   return bytes;
+}
+const ERROR_CODE_AT = 13;
+function withEpoch(frame, { at, latest, activity }) {
+  const copy = Buffer.from(frame);
+  copy.writeInt32BE(Math.max(copy.readInt32BE(at), Atomics.load(latest, 0)), at);
+  Atomics.add(activity, 0, 1);
+  return copy;
+}
+function epochReader({ latest, activity }) {
+  let unread = Buffer.alloc(0);
+  return (chunk) => {
+    unread = Buffer.concat([unread, chunk]);
+    while (unread.length >= 4 && unread.length >= 4 + unread.readUInt32BE(0)) {
+      const answer = unread.subarray(0, 4 + unread.readUInt32BE(0));
+      unread = unread.subarray(answer.length);
+      Atomics.store(latest, 0, Math.max(Atomics.load(latest, 0), epochIn(answer)));
+      Atomics.add(activity, 0, 1);
+    }
+  };
+}
+function epochIn(answer) {
+  let at = 15;
+  for (let field = 0; field < 2; field++) at += Math.max(1, answer[at] ?? 0);
+  return at + 4 <= answer.length && answer.readInt16BE(ERROR_CODE_AT) === 0 ? answer.readInt32BE(at) : 0;
 }
 const ADDRESS_TIMEOUT_MS = 1500;
 var RunningPulse = class {
@@ -310,13 +334,13 @@ var RunningPulse = class {
     this.#socket?.destroy();
   }
   #onInterval() {
-    const { frame, intervalMs, lastsMs } = this.#task;
+    const { intervalMs, lastsMs } = this.#task;
     const beats = Atomics.load(this.#beats, 0);
     this.#quietMs = beats === this.#seenBeats ? this.#quietMs + intervalMs : 0;
     this.#seenBeats = beats;
     if (this.#quietMs < 2 * intervalMs || this.#quietMs > lastsMs) this.#socket?.destroy();
     else if (this.#socket === null) this.#open();
-    else if (this.#isReady) this.#socket.write(frame);
+    else if (this.#isReady) this.#send(this.#socket);
   }
   #open() {
     const socket = dial(this.#task);
@@ -331,10 +355,16 @@ var RunningPulse = class {
     });
   }
   async #onOpen(socket) {
-    const { login, frame } = this.#task;
+    const { login, epoch } = this.#task;
     if (login !== void 0) await logIn(socket, login);
     this.#isReady = true;
-    socket.write(frame);
+    if (epoch !== void 0) socket.on("data", epochReader(epoch));
+    this.#send(socket);
+  }
+  #send(socket) {
+    const { frame, epoch } = this.#task;
+    if (epoch !== void 0 && Atomics.load(this.#beats, 0) !== this.#seenBeats) return;
+    socket.write(epoch === void 0 ? frame : withEpoch(frame, epoch));
   }
 };
 function dial({ endpoint: { host, port }, tls }) {

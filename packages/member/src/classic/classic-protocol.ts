@@ -10,6 +10,7 @@ import type { ResponseOf } from '@millrace/protocol'
 import type { Assignor, GroupMember } from '../assignor/assignor.ts'
 import { assignors } from '../assignor/assignors.ts'
 import type { Generation, MemberIdentity, Problem } from '../effect.ts'
+import { LEAVE_TIMEOUT_MS } from '../join-protocol.ts'
 import type { JoinHost, JoinProtocol } from '../join-protocol.ts'
 import { isRetriableCode, Retry } from '../outbox.ts'
 import type { Completion, Outbox } from '../outbox.ts'
@@ -51,8 +52,6 @@ const PROTOCOL_TYPE = 'consumer'
 const NO_GENERATION = -1
 /** Extra time beyond the rebalance timeout, for the broker to finish the generation. */
 const JOIN_GRACE_MS = 5_000
-/** How long a member tries to leave the group. After that, it lets its session expire. */
-const LEAVE_TIMEOUT_MS = 5_000
 /** How long a leaving member waits for a pending JoinGroup answer, which carries its member id. */
 const LAST_ANSWER_MS = 2_000
 /** The leader starts the second round of a cooperative rebalance if no member has started it within this time. */
@@ -107,6 +106,10 @@ export class ClassicProtocol implements JoinProtocol {
         if (!isRetriable || this.#round.step !== 'none') this.#onRoundFailure(problem, isRetriable)
       },
     })
+  }
+
+  get timing(): JoinProtocol['timing'] {
+    return this.#outbox.config
   }
 
   get identity(): MemberIdentity {

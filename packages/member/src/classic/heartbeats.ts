@@ -4,6 +4,7 @@
  */
 import { ErrorCode } from '@millrace/protocol'
 import type { MemberIdentity, Problem } from '../effect.ts'
+import { heartbeatTimeoutMs } from '../join-protocol.ts'
 import { isRetriableCode } from '../outbox.ts'
 import type { Outbox } from '../outbox.ts'
 
@@ -13,9 +14,6 @@ export interface HeartbeatListener {
   /** The coordinator could not be reached, or is another broker now. */
   onFailure(problem: Problem, isRetriable: boolean): void
 }
-
-/** The minimum heartbeat timeout, so that a busy broker has time to answer even if the session is short. */
-const TIMEOUT_MS_MIN = 3_000
 
 export class Heartbeats {
   /** The time at which the last request that renewed the session was sent. */
@@ -45,8 +43,7 @@ export class Heartbeats {
     const outbox = this.#outbox
     if (this.#isSending || identity.memberId === '' || !outbox.isDue(this.#atMs)) return
     const { group: groupId, requestTimeoutMs, sessionTimeoutMs } = outbox.config
-    // Use a short timeout. If the coordinator is silent, there must be time left in the session to reach its successor.
-    const timeoutMs = Math.min(requestTimeoutMs, Math.max(TIMEOUT_MS_MIN, Math.ceil(sessionTimeoutMs / 3)))
+    const timeoutMs = heartbeatTimeoutMs(requestTimeoutMs, sessionTimeoutMs)
     const sentAtMs = outbox.nowMs
     this.#isSending = true
     this.postpone()

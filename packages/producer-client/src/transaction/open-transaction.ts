@@ -5,7 +5,7 @@
  * Invariant: `prepare` resolves only if every send has been stored, whether or not the body has awaited it.
  */
 import { TopicMap } from '@millrace/base'
-import { abortable, ConfigError, MillraceError, partitionName } from '@millrace/client'
+import { abortable, BrokerError, ConfigError, MillraceError, partitionName } from '@millrace/client'
 import type { CallOptions, GroupOffsets, TopicPartition } from '@millrace/client'
 import type { Intake } from '../intake.ts'
 import { endedError } from './transaction-errors.ts'
@@ -75,7 +75,7 @@ export class OpenTransaction {
 
   /** Called when the body has resolved. Resolves when only the commit is missing. @throws the first failure */
   async prepare(): Promise<void> {
-    const { session, intake, deadlineMs } = this.#options
+    const { intake } = this.#options
     const { signal } = this.#failing
     this.#isSealed = true
     signal.throwIfAborted()
@@ -83,7 +83,7 @@ export class OpenTransaction {
       void intake.drain()
       await abortable(new Promise<void>((resolve) => (this.#whenStored = resolve)), signal)
     }
-    for (const offsets of this.#offsets) await session.sendOffsets(offsets, { deadlineMs, signal })
+    for (const offsets of this.#offsets) await this.#sendOffsets(offsets)
     signal.throwIfAborted()
     // From now on, a partition's next owner waits for this transaction. One that came earlier has not seen its offsets.
     const lost = this.#offsets.flatMap(({ offsets }) => offsets).find((each) => each.signal?.aborted === true)
@@ -134,9 +134,36 @@ export class OpenTransaction {
       this.fail(problem)
       throw problem
     }
-    const { group, memberId, generationId, groupInstanceId, offsets } = given
+    const { group, memberId, generationId, groupInstanceId, currentEpoch, offsets } = given
     if (offsets.length > 0)
-      this.#offsets.push({ group, memberId, generationId, groupInstanceId, offsets: [...offsets] })
+      this.#offsets.push({
+        group,
+        memberId,
+        generationId,
+        groupInstanceId,
+        currentEpoch,
+        offsets: [...offsets],
+      })
+  }
+
+  /**
+   * Kafka 4.2 refuses an earlier member epoch even for partitions that have stayed with the member. Such offsets are
+   * sent again with the present epoch, so that other members' joins don't abort the transaction.
+   */
+  async #sendOffsets({ currentEpoch, ...given }: GroupOffsets): Promise<void> {
+    const { session, deadlineMs } = this.#options
+    const { signal } = this.#failing
+    for (let { generationId } = given; ;) {
+      try {
+        return await session.sendOffsets({ ...given, generationId }, { deadlineMs, signal })
+      } catch (error) {
+        const isStale = error instanceof BrokerError && error.code === 'ILLEGAL_GENERATION'
+        if (!isStale || currentEpoch === undefined) throw error
+        const epoch = await abortable(currentEpoch(), signal)
+        if (epoch <= generationId || given.offsets.some((each) => each.signal?.aborted !== false)) throw error
+        generationId = epoch
+      }
+    }
   }
 
   async #add(): Promise<void> {

@@ -5,11 +5,20 @@
  * of a connection in order, so heartbeats and commits would wait behind a JoinGroup until the rebalance is over.
  */
 import type { Endpoint, Offset } from '@millrace/base'
-import { ConnectionError, findCoordinator, partitionName, TimeoutError } from '@millrace/client'
+import {
+  ConnectionError,
+  findCoordinator,
+  MillraceError,
+  partitionName,
+  TimeoutError,
+} from '@millrace/client'
 import type { Cluster } from '@millrace/client'
 import { answeredName, type Commit, type MemberRequest } from '@millrace/member'
 import { ErrorCode, type ResponseOf } from '@millrace/protocol'
 import type { CommitSink } from './group-work.ts'
+
+const NO_CONSUMER_PROTOCOL =
+  "the group's coordinator lacks the consumer protocol (KIP-848), which came with Apache Kafka 4.0: update the brokers, or use groupProtocol: 'classic'"
 
 export class CoordinatorLink implements CommitSink {
   readonly #cluster: Cluster
@@ -42,6 +51,12 @@ export class CoordinatorLink implements CommitSink {
     } catch (error) {
       const isGone = error instanceof ConnectionError || error instanceof TimeoutError
       if (isGone && this.#endpoint === endpoint) this.forget()
+      if (
+        api === 'ConsumerGroupHeartbeat' &&
+        error instanceof MillraceError &&
+        error.code === 'UNSUPPORTED_VERSION'
+      )
+        throw new MillraceError('UNSUPPORTED_VERSION', NO_CONSUMER_PROTOCOL, false, error)
       throw error
     }
   }

@@ -13,6 +13,17 @@ export interface GroupOptions {
   /** Name of the group (Kafka's `group.id`). Its members share the partitions, and resume at its committed offsets. */
   readonly group?: string | undefined
   /**
+   * How the group shares its partitions. With `consumer` (KIP-848; Millrace, or Apache Kafka 4), the brokers assign them,
+   * and no member waits for the whole group. The brokers then decide what `sessionTimeoutMs`, `heartbeatIntervalMs` and
+   * `assignors` set, so these options are refused. Default `classic`.
+   */
+  readonly groupProtocol?: 'classic' | 'consumer' | undefined
+  /**
+   * The brokers' assignor that this member votes for, such as `uniform` or `range` (Kafka's `group.remote.assignor`).
+   * Only with `groupProtocol: 'consumer'`. Default: the brokers' first one, normally `uniform`.
+   */
+  readonly serverAssignor?: string | undefined
+  /**
    * A name for this member that outlives its process (KIP-345). After a restart within `sessionTimeoutMs` it gets the
    * same partitions back without a rebalance. It must be unique among running members.
    */
@@ -75,12 +86,17 @@ export interface SubscribeOptions {
 
 /** `GroupOptions` with the defaults filled in. */
 export interface ResolvedGroupOptions extends Required<
-  Omit<{ readonly [Key in keyof GroupOptions]-?: NonNullable<GroupOptions[Key]> }, 'groupInstanceId'>
+  Omit<
+    { readonly [Key in keyof GroupOptions]-?: NonNullable<GroupOptions[Key]> },
+    'groupInstanceId' | 'serverAssignor'
+  >
 > {
   readonly groupInstanceId: string | null
+  readonly serverAssignor: string | null
 }
 
 const DEFAULTS = {
+  groupProtocol: 'classic' as 'classic' | 'consumer',
   sessionTimeoutMs: 45_000,
   heartbeatIntervalMs: 1_000,
   maxPollIntervalMs: 300_000,
@@ -89,7 +105,12 @@ const DEFAULTS = {
   autoCommit: true as boolean,
 }
 
-export const GROUP_OPTION_NAMES: readonly string[] = ['group', 'groupInstanceId', ...Object.keys(DEFAULTS)]
+export const GROUP_OPTION_NAMES: readonly string[] = [
+  'group',
+  'groupInstanceId',
+  'serverAssignor',
+  ...Object.keys(DEFAULTS),
+]
 
 export const SUBSCRIBE_OPTION_NAMES: readonly string[] = Object.keys({
   from: true,
@@ -102,6 +123,13 @@ export const SUBSCRIBE_OPTION_NAMES: readonly string[] = Object.keys({
   onLost: true,
 } satisfies Record<keyof SubscribeOptions, true>)
 
+/** The options of the classic protocol, and what replaces each in the consumer protocol. */
+const CLASSIC_ONLY = [
+  ['sessionTimeoutMs', "the group's config consumer.session.timeout.ms"],
+  ['heartbeatIntervalMs', "the group's config consumer.heartbeat.interval.ms"],
+  ['assignors', "serverAssignor: 'uniform' or 'range'"],
+] as const
+
 const INT32_MAX = 2 ** 31 - 1
 
 /** @throws ConfigError naming the option and what it accepts */
@@ -112,6 +140,7 @@ export function resolveGroupOptions(options: GroupOptions): ResolvedGroupOptions
       "a member needs the name of its group: new Consumer({ bootstrap, group: 'billing' })",
     )
   if (groupInstanceId === '') throw new ConfigError('groupInstanceId must not be empty')
+  requireProtocol(options)
   const resolved = withDefaults(DEFAULTS, options)
   requireBetween('sessionTimeoutMs', resolved.sessionTimeoutMs, 1, INT32_MAX)
   requireBetween('heartbeatIntervalMs', resolved.heartbeatIntervalMs, 1, INT32_MAX)
@@ -127,7 +156,33 @@ export function resolveGroupOptions(options: GroupOptions): ResolvedGroupOptions
     throw new ConfigError(
       `assignors must be some of ${names.join(', ')}, not ${JSON.stringify(unknown ?? [])}`,
     )
-  return { ...resolved, group, groupInstanceId: groupInstanceId ?? null }
+  return {
+    ...resolved,
+    group,
+    groupInstanceId: groupInstanceId ?? null,
+    serverAssignor: options.serverAssignor ?? null,
+  }
+}
+
+function requireProtocol(options: GroupOptions): void {
+  const { groupProtocol = 'classic', serverAssignor } = options
+  if (groupProtocol === 'classic') {
+    if (serverAssignor === undefined) return
+    throw new ConfigError(
+      "serverAssignor needs groupProtocol: 'consumer'; the classic protocol takes assignors",
+    )
+  }
+  if (groupProtocol !== 'consumer')
+    throw new ConfigError(
+      `groupProtocol must be 'classic' or 'consumer', not ${JSON.stringify(groupProtocol)}`,
+    )
+  if (serverAssignor !== undefined && (typeof serverAssignor !== 'string' || serverAssignor === ''))
+    throw new ConfigError("serverAssignor must be the name of an assignor, such as 'uniform' or 'range'")
+  for (const [name, replacement] of CLASSIC_ONLY)
+    if (options[name] !== undefined)
+      throw new ConfigError(
+        `${name} is only for groupProtocol: 'classic'. With 'consumer', leave it out, and set ${replacement} if the default does not suit`,
+      )
 }
 
 /** @throws ConfigError for options that cannot work */

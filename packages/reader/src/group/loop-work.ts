@@ -112,7 +112,8 @@ export class LoopWork implements GroupWork {
         return offset < 0 ? [] : { topic, partition, offset, ...member.marksAt(cursor, offset), signal: lost }
       },
     )
-    return { group: group.group, ...member.status().identity, offsets }
+    const { identity } = member.status()
+    return { group: group.group, ...identity, ...member.renewalOf(identity), offsets }
   }
 
   #commit(upTo: CommitTarget | null): Promise<void> {

@@ -7,7 +7,7 @@
  */
 import { backoffMs, type TimerId } from '@millrace/base'
 import { ClosedError, isRetriable, partitionName } from '@millrace/client'
-import type { Cluster, TopicPartition } from '@millrace/client'
+import type { Cluster, GroupOffsets, TopicPartition } from '@millrace/client'
 import { Member } from '@millrace/member'
 import type { Callback, CommitPoint, MemberConfig, MemberEffect } from '@millrace/member'
 import type { AssignorInput, AssignorOffers, GivenOffset, MemberAssignment } from '@millrace/member'
@@ -47,6 +47,8 @@ export interface MemberDriverOptions {
 
 type Effect<Kind> = Extract<MemberEffect, { kind: Kind }>
 
+const MEMBER_ID_BYTES = 16
+
 export class MemberDriver implements PartitionSource {
   readonly callback = new RunningCallback()
   readonly options: MemberDriverOptions
@@ -61,6 +63,8 @@ export class MemberDriver implements PartitionSource {
   readonly #closed = Promise.withResolvers<void>()
   #ready = quietly(Promise.withResolvers<void>())
   #reader!: ReaderControls
+  /** Resolves when the member has seen the outcome of its latest ConsumerGroupHeartbeat. */
+  #heartbeat: Promise<void> | undefined
   #isReady = false
   #isStepping = false
   #nextCommitId = 1
@@ -84,6 +88,7 @@ export class MemberDriver implements PartitionSource {
       ...group,
       ...subscription,
       rack: rack === '' ? null : rack,
+      newMemberId: () => Buffer.from(cluster.env.entropy.bytes(MEMBER_ID_BYTES)).toString('base64url'),
       requestTimeoutMs,
       commitTimeoutMs: apiTimeoutMs,
       closeTimeoutMs: work.drainMs,
@@ -152,6 +157,19 @@ export class MemberDriver implements PartitionSource {
     return this.#member.marksAt(partition, offset)
   }
 
+  /** Lets a transaction follow the member's epoch, which rises with every change in a group of the consumer protocol. */
+  renewalOf({ memberId }: MemberIdentity): Pick<GroupOffsets, 'currentEpoch'> {
+    if (this.options.group.groupProtocol === 'classic') return {}
+    return {
+      currentEpoch: async () => {
+        await this.#heartbeat
+        this.report()
+        const { identity } = this.status()
+        return identity.memberId === memberId ? identity.generationId : -1
+      },
+    }
+  }
+
   /** @param upTo null: everything that was handed out */
   commit(upTo: CommitPoint | null): Promise<void> {
     return this.#askToCommit((commitId) => ({ kind: 'commit', commitId, upTo }))
@@ -194,7 +212,12 @@ export class MemberDriver implements PartitionSource {
     this.#isStepping = true
     try {
       for (let next = this.#events.shift(); next !== undefined; next = this.#events.shift()) {
-        const effects = this.#member.step(this.#cluster.env.clock.monoMs(), this.#progress(), next)
+        const effects = this.#member.step(
+          this.#cluster.env.clock.monoMs(),
+          this.#progress(),
+          ...this.#pulse.takeEvents(),
+          next,
+        )
         for (const effect of effects) this.#run(effect)
         this.#work.onStep?.(this.#member.mayDeliver)
       }
@@ -218,6 +241,7 @@ export class MemberDriver implements PartitionSource {
     const cluster = this.#cluster
     switch (effect.kind) {
       case 'send':
+        return this.#send(effect)
       case 'commit':
       case 'look-up':
       case 'assign':
@@ -252,7 +276,9 @@ export class MemberDriver implements PartitionSource {
         this.#reader.onFirstAssignment()
         return this.#ready.resolve()
       case 'pulse':
-        return effect.identity === null ? this.#pulse.end() : this.#pulse.onAlive(effect.identity)
+        return effect.identity === null
+          ? this.#pulse.end()
+          : this.#pulse.onAlive(effect.identity, effect.consumer)
       case 'throw':
         return this.#throw(errorOf(effect.problem, this.#cluster), effect.isFinal)
       case 'closed':
@@ -272,6 +298,11 @@ export class MemberDriver implements PartitionSource {
       case 'notice':
         return this.#publish(effect.notice)
     }
+  }
+
+  #send(effect: Effect<'send'>): void {
+    const asking = this.#ask(effect)
+    if (effect.request.api === 'ConsumerGroupHeartbeat') this.#heartbeat = asking
   }
 
   async #ask(effect: Effect<'send' | 'commit' | 'look-up' | 'assign'>): Promise<void> {
@@ -296,7 +327,8 @@ export class MemberDriver implements PartitionSource {
 
   #answerTo(effect: Effect<'send' | 'commit' | 'assign'>): Promise<unknown> {
     const { work, subscription } = this.options
-    if (effect.kind === 'commit') return (work.commitSink ?? this.#link).commit(effect.commit)
+    if (effect.kind === 'commit')
+      return (work.commitSink ?? this.#link).commit({ ...effect.commit, ...this.renewalOf(effect.commit) })
     if (effect.kind === 'assign') return subscription.customAssignors!.assign(effect)
     const { request } = effect
     return request.api === 'Heartbeat' ? this.#beat(request) : this.#link.request(request)

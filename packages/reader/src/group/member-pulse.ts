@@ -1,7 +1,7 @@
 /** Heartbeats that don't depend on the application's event loop: another thread sends them while this one is busy. */
-import type { Endpoint, Pulse } from '@millrace/base'
+import type { Endpoint, Pulse, PulseTask } from '@millrace/base'
 import type { Cluster } from '@millrace/client'
-import type { MemberIdentity } from '@millrace/member'
+import type { ConsumerPulse, MemberEvent, MemberIdentity } from '@millrace/member'
 import { encodeKafkaRequest } from '@millrace/protocol'
 import type { CoordinatorLink } from './coordinator-link.ts'
 import type { ResolvedGroupOptions } from './group-options.ts'
@@ -15,8 +15,10 @@ export class MemberPulse {
   readonly #options: ResolvedGroupOptions
   readonly #pulse: Pulse | null
   #endpoint: Endpoint | null = null
-  #memberId = ''
-  #generationId = -1
+  /** What the thread's present task was made of. */
+  #inputs: readonly unknown[] = []
+  #epoch: PulseTask['epoch']
+  #seenActivity = 0
 
   constructor(cluster: Cluster, link: CoordinatorLink, options: ResolvedGroupOptions) {
     this.#cluster = cluster
@@ -25,33 +27,67 @@ export class MemberPulse {
     this.#pulse = cluster.env.pulse?.() ?? null
   }
 
-  /** Call it when this thread has sent a heartbeat or has joined. Passes a new identity on to the heartbeat thread. */
-  onAlive({ memberId, generationId, groupInstanceId }: MemberIdentity): void {
+  /** Call it at least once in each interval while this thread runs. Passes what has changed on to the heartbeat thread. */
+  onAlive(identity: MemberIdentity, consumer?: ConsumerPulse): void {
     if (this.#pulse === null) return
     this.#pulse.beat()
-    const { endpoint } = this.#link
-    const isKnown =
-      endpoint === this.#endpoint && memberId === this.#memberId && generationId === this.#generationId
-    if (isKnown || endpoint === null) return
-    this.#endpoint = endpoint
-    this.#memberId = memberId
-    this.#generationId = generationId
-    const { group: groupId, heartbeatIntervalMs, maxPollIntervalMs } = this.#options
-    const { clientId } = this.#cluster.options
-    const version = groupInstanceId === null ? HEARTBEAT_VERSION.dynamic : HEARTBEAT_VERSION.static
-    const body = { groupId, generationId, memberId, groupInstanceId }
-    const frame = Buffer.concat(
-      encodeKafkaRequest('Heartbeat', version, { correlationId: 1, clientId }, body),
-    )
+    const endpoint = this.#link.endpoint ?? this.#endpoint
+    const { heartbeatIntervalMs, maxPollIntervalMs: lastsMs } = this.#options
     // Send as often as the main thread does. Once the member's main connection closes, a coordinator waits little more
     // than one interval for the next heartbeat.
-    const intervalMs = heartbeatIntervalMs
-    this.#pulse.begin({ endpoint, frame, intervalMs, lastsMs: maxPollIntervalMs })
+    const intervalMs = consumer?.intervalMs ?? heartbeatIntervalMs
+    const inputs = [endpoint, identity.memberId, identity.generationId, consumer?.topicPartitions, intervalMs]
+    if (endpoint === null || inputs.every((input, at) => input === this.#inputs[at])) return
+    this.#endpoint = endpoint
+    this.#inputs = inputs
+    const request = consumer === undefined ? this.#classic(identity) : this.#consumer(identity, consumer)
+    this.#pulse.begin({ endpoint, intervalMs, lastsMs, ...request })
+  }
+
+  /** What the heartbeat thread has done since the last call. */
+  takeEvents(): MemberEvent[] {
+    const epoch = this.#epoch
+    if (epoch === undefined) return []
+    const activity = Atomics.load(epoch.activity, 0)
+    if (activity === this.#seenActivity) return []
+    this.#seenActivity = activity
+    return [{ kind: 'pulsed', memberEpoch: Atomics.load(epoch.latest, 0) }]
   }
 
   /** Stops the other thread's heartbeats until the next `onAlive`. */
   end(): void {
     this.#endpoint = null
+    this.#inputs = []
+    this.#epoch = undefined
+    this.#seenActivity = 0
     this.#pulse?.end()
+  }
+
+  #classic(identity: MemberIdentity): Pick<PulseTask, 'frame'> {
+    const version = identity.groupInstanceId === null ? HEARTBEAT_VERSION.dynamic : HEARTBEAT_VERSION.static
+    const body = { groupId: this.#options.group, ...identity }
+    return { frame: Buffer.concat(encodeKafkaRequest('Heartbeat', version, this.#header, body)) }
+  }
+
+  /** The request names the partitions, so that it passes even if an unread answer has raised the epoch. */
+  #consumer(
+    { memberId, generationId, groupInstanceId: instanceId }: MemberIdentity,
+    { topicPartitions }: ConsumerPulse,
+  ): Pick<PulseTask, 'frame' | 'epoch'> {
+    const body = { groupId: this.#options.group, memberId, instanceId, topicPartitions }
+    const encode = (memberEpoch: number): Buffer =>
+      Buffer.concat(encodeKafkaRequest('ConsumerGroupHeartbeat', 0, this.#header, { ...body, memberEpoch }))
+    const frame = encode(generationId)
+    this.#epoch ??= {
+      // A frame with the inverted epoch first differs where the epoch begins.
+      at: encode(~generationId).findIndex((byte, at) => byte !== frame[at]),
+      latest: new Int32Array(new SharedArrayBuffer(4)),
+      activity: new Int32Array(new SharedArrayBuffer(4)),
+    }
+    return { frame, epoch: this.#epoch }
+  }
+
+  get #header(): { readonly correlationId: number; readonly clientId: string } {
+    return { correlationId: 1, clientId: this.#cluster.options.clientId }
   }
 }

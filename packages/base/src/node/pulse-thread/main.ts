@@ -8,6 +8,7 @@ import { parentPort } from 'node:worker_threads'
 import { contextOptions, serverCheck } from '@millrace/credentials/node'
 import type { PulseTask } from '../../env.ts'
 import { logIn } from './log-in.ts'
+import { epochReader, withEpoch } from './member-epoch.ts'
 
 export interface PulseMessage {
   readonly id: number
@@ -42,21 +43,21 @@ class RunningPulse {
   }
 
   #onInterval(): void {
-    const { frame, intervalMs, lastsMs } = this.#task
+    const { intervalMs, lastsMs } = this.#task
     const beats = Atomics.load(this.#beats, 0)
     this.#quietMs = beats === this.#seenBeats ? this.#quietMs + intervalMs : 0
     this.#seenBeats = beats
     // Start sending only after two intervals without a beat: a single interval may simply fall between two beats.
     if (this.#quietMs < 2 * intervalMs || this.#quietMs > lastsMs) this.#socket?.destroy()
     else if (this.#socket === null) this.#open()
-    else if (this.#isReady) this.#socket.write(frame)
+    else if (this.#isReady) this.#send(this.#socket)
   }
 
   #open(): void {
     const socket = dial(this.#task)
     this.#socket = socket
     this.#isReady = false
-    // Answers and errors are dropped: the main thread gets the same ones when it is back. If the connection breaks, or the
+    // Errors are dropped: the main thread gets the same ones when it is back. If the connection breaks, or the
     // broker closes it at the end of a session, the next interval opens a new one.
     socket.on('data', () => {}).on('error', () => socket.destroy())
     socket.on('close', () => {
@@ -68,10 +69,18 @@ class RunningPulse {
   }
 
   async #onOpen(socket: Socket): Promise<void> {
-    const { login, frame } = this.#task
+    const { login, epoch } = this.#task
     if (login !== undefined) await logIn(socket, login)
     this.#isReady = true
-    socket.write(frame)
+    if (epoch !== undefined) socket.on('data', epochReader(epoch))
+    this.#send(socket)
+  }
+
+  #send(socket: Socket): void {
+    const { frame, epoch } = this.#task
+    // The main thread may have come back while this one was connecting, and then the frame may be out of date.
+    if (epoch !== undefined && Atomics.load(this.#beats, 0) !== this.#seenBeats) return
+    socket.write(epoch === undefined ? frame : withEpoch(frame, epoch))
   }
 }
 

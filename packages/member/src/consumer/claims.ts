@@ -1,0 +1,122 @@
+/**
+ * The partitions that a member reports as its own, by topic id, and their translation into the names that the rest of the
+ * member uses.
+ *
+ * Invariant: a partition is claimed from the answer that assigns it until it is revoked and released, even if the member
+ * has not started it yet. The coordinator may hand an unclaimed partition to another member at once.
+ */
+import type { Uuid } from '@millrace/base'
+import type { PartitionsOfTopicId } from '../effect.ts'
+import type { JoinHost } from '../join-protocol.ts'
+import type { Outbox } from '../outbox.ts'
+import { nameOf } from '../partitions-by-topic.ts'
+import type { TopicPartition } from '../partitions-by-topic.ts'
+import type { TopicWatch } from '../topic-watch.ts'
+
+interface Claim {
+  readonly topicId: Uuid
+  readonly partition: number
+}
+
+export class Claims {
+  /** The claims as a heartbeat carries them. The array is replaced whenever they change. */
+  list: PartitionsOfTopicId[] = []
+  /** The earliest time at which the coordinator can have begun to wait for a release; Infinity if it waits for none. */
+  revokingSinceMs = Infinity
+  readonly #outbox: Outbox
+  readonly #topics: TopicWatch
+  readonly #host: JoinHost
+  /** Null before the first assignment. */
+  #assigned: Map<string, Claim> | null = null
+  #claimed = new Map<string, Claim>()
+  /** A name stays while its id is claimed, so that a broker with old metadata can't take a partition away. */
+  #names = new Map<Uuid, string>()
+  /** The names of the partitions that `takeAssignment` returned last; null before the first. */
+  #taken: ReadonlySet<string> | null = null
+  /** Number of the metadata refresh ("look") that the assignment was last translated with; −1 for a new assignment. */
+  #translatedLook = -1
+  #failedTranslations = 0
+  #lookAtMs = Infinity
+
+  constructor(outbox: Outbox, topics: TopicWatch, host: JoinHost) {
+    this.#outbox = outbox
+    this.#topics = topics
+    this.#host = host
+  }
+
+  onAssignment(assignment: readonly PartitionsOfTopicId[], askedAtMs: number): void {
+    const claims = assignment.flatMap(({ topicId, partitions }) =>
+      partitions.map((partition) => [`${topicId} ${partition}`, { topicId, partition }] as const),
+    )
+    const before = this.#assigned
+    if (before?.size === claims.length && claims.every(([key]) => before.has(key))) return
+    this.#assigned = new Map(claims)
+    this.#translatedLook = -1
+    this.#failedTranslations = 0
+    this.#claim(new Map([...this.#claimed, ...claims]))
+    const isRevoking = this.#claimed.size > this.#assigned.size
+    this.revokingSinceMs = isRevoking ? Math.min(this.revokingSinceMs, askedAtMs) : Infinity
+  }
+
+  /** @returns the assigned partitions by name; null if they are the same as at the last call */
+  takeAssignment(): TopicPartition[] | null {
+    const isNew = this.#assigned !== null && this.#translatedLook !== this.#topics.answeredLook
+    const partitions = isNew ? this.#translate() : null
+    if (this.#outbox.isDue(this.#lookAtMs)) {
+      this.#lookAtMs = Infinity
+      this.#topics.lookSoon()
+    }
+    const taken = this.#taken
+    // The first assignment makes the member ready, so it waits for one look at an unknown topic.
+    if (partitions === null || (taken === null && this.#failedTranslations === 1)) return null
+    if (taken?.size === partitions.length && partitions.every((each) => taken.has(nameOf(each)))) return null
+    this.#taken = new Set(partitions.map(nameOf))
+    return partitions
+  }
+
+  /** Stops claiming the revoked partitions once the member has released them all. */
+  dropReleased(): void {
+    if (this.revokingSinceMs === Infinity) return
+    const assigned = this.#assigned!
+    const owned = new Set(this.#host.owned().map(nameOf))
+    for (const [key, claim] of this.#claimed) {
+      const revoked = assigned.has(key) ? null : this.#placeOf(claim)
+      if (revoked !== null && owned.has(nameOf(revoked))) return
+    }
+    this.revokingSinceMs = Infinity
+    this.#claim(assigned)
+  }
+
+  /** @param claimed a superset or a subset of the present claims */
+  #claim(claimed: Map<string, Claim>): void {
+    if (claimed.size === this.#claimed.size) return
+    this.#claimed = claimed
+    this.list = [...Map.groupBy(claimed.values(), ({ topicId }) => topicId)].map(([topicId, claims]) => ({
+      topicId,
+      partitions: claims.map(({ partition }) => partition),
+    }))
+  }
+
+  #translate(): TopicPartition[] {
+    const topics = this.#topics
+    const { nowMs, config } = this.#outbox
+    const names = new Map(topics.subscribed.map((topic) => [topics.topicId(topic), topic]))
+    for (const { topicId } of this.list) {
+      const name = this.#names.get(topicId)
+      if (name !== undefined) names.set(topicId, name)
+    }
+    this.#names = names
+    this.#translatedLook = topics.answeredLook
+    const partitions = [...this.#assigned!.values()].flatMap((claim) => this.#placeOf(claim) ?? [])
+    if (partitions.length === this.#assigned!.size) this.#failedTranslations = 0
+    else if (this.#failedTranslations++ === 0) this.#lookAtMs = nowMs
+    else this.#lookAtMs = nowMs + config.backoffMs(this.#failedTranslations)
+    return partitions
+  }
+
+  /** Null if the id is unknown, or if its name now means another topic, which the coordinator assigns separately. */
+  #placeOf({ topicId, partition }: Claim): TopicPartition | null {
+    const topic = this.#names.get(topicId)
+    return topic === undefined || this.#topics.isReplaced(topic, topicId) ? null : { topic, partition }
+  }
+}

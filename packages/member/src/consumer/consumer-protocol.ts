@@ -1,0 +1,313 @@
+/**
+ * Kafka 4's way into a group (KIP-848): the coordinator assigns the partitions, and heartbeats carry the whole exchange.
+ * The member matches its patterns itself and subscribes by name, because a broker can't run a JavaScript RegExp.
+ *
+ * Owns: member id and member epoch. Must not know: offsets, callbacks, the states of partitions.
+ * Invariants: one heartbeat is in flight at a time. A member id is used for one stay in the group, so a late request of an
+ * earlier stay can't affect this one.
+ */
+import { ErrorCode } from '@millrace/protocol'
+import type { RequestInputOf, ResponseOf } from '@millrace/protocol'
+import type { MemberIdentity, Problem } from '../effect.ts'
+import { heartbeatTimeoutMs, LEAVE_TIMEOUT_MS } from '../join-protocol.ts'
+import type { JoinHost, JoinProtocol } from '../join-protocol.ts'
+import { isRetriableCode, Retry } from '../outbox.ts'
+import type { Outbox } from '../outbox.ts'
+import type { TopicWatch } from '../topic-watch.ts'
+import { Claims } from './claims.ts'
+import { explained, mayAdmitLater, MEMBERSHIP_ERRORS } from './refusals.ts'
+import { SessionTiming } from './session-timing.ts'
+
+type Answer = ResponseOf<'ConsumerGroupHeartbeat'>
+
+interface Sent {
+  readonly memberEpoch: number
+  readonly atMs: number
+  readonly isFull: boolean
+}
+
+const EPOCH = { join: 0, leave: -1, leaveForAWhile: -2 } as const
+/** The heartbeat thread takes up to three of its intervals to step in, so a session must hold more than three. */
+const PULSES_PER_SESSION = 5
+
+export class ConsumerProtocol implements JoinProtocol {
+  readonly timing: SessionTiming
+  renewedAtMs = -Infinity
+  rebalancingSinceMs: number | null = null
+  hasLeft = true
+  readonly #outbox: Outbox
+  readonly #topics: TopicWatch
+  readonly #host: JoinHost
+  readonly #retry: Retry
+  #claims: Claims
+  /** Empty between two stays. */
+  #memberId = ''
+  /** Negative while the coordinator has yet to confirm the end of this stay. */
+  #memberEpoch: number = EPOCH.join
+  #requestId: number | null = null
+  #heartbeatAtMs = -Infinity
+  #pulseAtMs = -Infinity
+  #pulsedClaims: Claims['list'] | null = null
+  /** What the last full heartbeat said. */
+  #reported: { readonly topics: readonly string[]; readonly claims: Claims['list'] } | null = null
+  /**
+   * Heartbeats are full until this time. The coordinator tells of a new assignment only once, unless the request is full,
+   * and it may tell a request that we have given up, or the heartbeat thread.
+   */
+  #doubtUntilMs = -Infinity
+  #isWindingDown = false
+  #leaveByMs: number | null = null
+
+  constructor(outbox: Outbox, topics: TopicWatch, host: JoinHost) {
+    this.#outbox = outbox
+    this.#topics = topics
+    this.#host = host
+    this.#retry = new Retry(outbox, `send a heartbeat to group ${outbox.config.group}`)
+    this.#claims = new Claims(outbox, topics, host)
+    this.timing = new SessionTiming(outbox)
+  }
+
+  get identity(): MemberIdentity {
+    const generationId = this.#isMember ? this.#memberEpoch : -1
+    return { memberId: this.#memberId, generationId, groupInstanceId: this.#outbox.config.groupInstanceId }
+  }
+
+  get canCommit(): boolean {
+    return this.#isMember
+  }
+
+  enter(): void {
+    this.hasLeft = false
+    this.#awaitAssignment()
+  }
+
+  windDown(): void {
+    this.#isWindingDown = true
+  }
+
+  leave(reason: string, isUnreachable: boolean): void {
+    if (this.hasLeft) return
+    if (isUnreachable) return this.#onLeft()
+    if (this.#leaveByMs !== null) return
+    this.#leaveByMs = this.#outbox.nowMs + LEAVE_TIMEOUT_MS
+    if (this.#isMember) this.#outbox.notice({ name: 'leave', reason })
+    // Only a closing member keeps its place. One that is stuck wants the others to take its partitions.
+    this.#endStay(this.#isWindingDown)
+  }
+
+  onExpired(): void {
+    if (this.hasLeft || this.#leaveByMs !== null) return
+    this.#endStay(true)
+    this.#awaitAssignment()
+  }
+
+  /** A commit may have raced a new epoch, so only a heartbeat decides whether the partitions are lost. */
+  onCommitRefused(errorCode: number, sentAs: MemberIdentity): boolean {
+    if (!MEMBERSHIP_ERRORS.has(errorCode)) return false
+    if (sentAs.generationId === this.#memberEpoch) this.#doubt()
+    return true
+  }
+
+  onPulsed(memberEpoch: number): void {
+    if (!this.#isMember) return
+    this.#raiseEpoch(memberEpoch)
+    this.#doubt()
+  }
+
+  advance(): void {
+    if (this.hasLeft) return
+    const outbox = this.#outbox
+    if (this.#leaveByMs !== null && (this.#memberId === '' || outbox.isDue(this.#leaveByMs)))
+      return this.#onLeft()
+    if (this.#isMember) this.#reconcile()
+    if (this.#requestId !== null || !this.#retry.isDue) return
+    if (this.#memberEpoch < 0) return this.#sendLeave()
+    if (!this.#isMember && (this.#isWindingDown || this.#topics.answeredLook === 0)) return
+    const hasNews = this.#hasNews()
+    if (hasNews || outbox.isDue(this.#heartbeatAtMs))
+      this.#sendHeartbeat(hasNews || outbox.nowMs < this.#doubtUntilMs)
+  }
+
+  get #isMember(): boolean {
+    return this.#memberEpoch > 0
+  }
+
+  #awaitAssignment(): void {
+    if (this.rebalancingSinceMs !== null || this.#isWindingDown) return
+    this.rebalancingSinceMs = this.#outbox.nowMs
+    this.#outbox.notice({ name: 'rebalance' })
+  }
+
+  #reconcile(): void {
+    const outbox = this.#outbox
+    const claims = this.#claims
+    const partitions = claims.takeAssignment()
+    if (partitions !== null) {
+      this.#awaitAssignment()
+      this.rebalancingSinceMs = null
+      outbox.notice({ name: 'join', memberId: this.#memberId, generationId: this.#memberEpoch })
+      this.#host.onAssignment(partitions)
+    }
+    claims.dropReleased()
+    // The coordinator removes the member at this time, and the next heartbeat may be seconds away.
+    if (outbox.isDue(claims.revokingSinceMs + this.#host.rebalanceTimeoutMs())) return this.#onFenced()
+    this.timing.advance()
+    if (claims.list !== this.#pulsedClaims || outbox.isDue(this.#pulseAtMs)) this.#pulse()
+  }
+
+  /** Runs on its own timer, because the coordinator's interval may be too long to notice a blocked event loop in time. */
+  #pulse(): void {
+    const outbox = this.#outbox
+    const shareMs = Math.ceil(this.timing.sessionTimeoutMs / PULSES_PER_SESSION)
+    const intervalMs = Math.min(outbox.config.heartbeatIntervalMs, shareMs)
+    const topicPartitions = (this.#pulsedClaims = this.#claims.list)
+    outbox.isDue((this.#pulseAtMs = outbox.nowMs + intervalMs))
+    outbox.emit({ kind: 'pulse', identity: this.identity, consumer: { topicPartitions, intervalMs } })
+  }
+
+  /* ------------------------------------------------ heartbeats */
+
+  #hasNews(): boolean {
+    const reported = this.#reported
+    return (
+      !this.#isMember || reported?.claims !== this.#claims.list || reported.topics !== this.#topics.subscribed
+    )
+  }
+
+  #doubt(): void {
+    const { nowMs, config } = this.#outbox
+    this.#doubtUntilMs = nowMs + Math.max(this.timing.sessionTimeoutMs, config.requestTimeoutMs)
+    this.#reported = null
+  }
+
+  #sendHeartbeat(isFull: boolean): void {
+    const { config, nowMs } = this.#outbox
+    this.#memberId ||= config.newMemberId()
+    const { topics, claims } = (this.#reported = {
+      topics: this.#topics.subscribed,
+      claims: this.#claims.list,
+    })
+    const sent = { memberEpoch: this.#memberEpoch, atMs: nowMs, isFull }
+    const fields = isFull && {
+      rackId: config.rack,
+      rebalanceTimeoutMs: this.#host.rebalanceTimeoutMs(),
+      subscribedTopicNames: [...topics],
+      serverAssignor: config.serverAssignor,
+      topicPartitions: claims,
+    }
+    this.#send({ ...fields }, (answer) =>
+      answer.errorCode === ErrorCode.NONE ? this.#onAccepted(answer, sent) : this.#onRefused(answer, sent),
+    )
+  }
+
+  /** @param onAnswer gets every answer but those with a retriable error */
+  #send(fields: Partial<RequestInputOf<'ConsumerGroupHeartbeat'>>, onAnswer: (answer: Answer) => void): void {
+    const outbox = this.#outbox
+    const { group: groupId, groupInstanceId: instanceId, requestTimeoutMs } = outbox.config
+    const body = { ...fields, groupId, instanceId, memberId: this.#memberId, memberEpoch: this.#memberEpoch }
+    const completion = {
+      onAnswer: (answer: Answer) => {
+        this.#requestId = null
+        if (isRetriableCode(answer.errorCode))
+          this.#onFailure(outbox.refusal(answer.errorCode, 'heartbeat'), true)
+        else onAnswer(answer)
+      },
+      onFailure: (problem: Problem, isRetriable: boolean) => this.#onFailure(problem, isRetriable),
+    }
+    const timeoutMs = heartbeatTimeoutMs(requestTimeoutMs, this.timing.sessionTimeoutMs)
+    this.#requestId = outbox.send('ConsumerGroupHeartbeat', body, completion, { timeoutMs })
+  }
+
+  #onAccepted(answer: Answer, sent: Sent): void {
+    const outbox = this.#outbox
+    if (answer.memberEpoch <= 0)
+      return this.#onFailure({ kind: 'bad-answer', message: 'the coordinator sent no member epoch' }, false)
+    if (!this.#isMember) outbox.clear('join')
+    this.#retry.reset()
+    this.renewedAtMs = sent.atMs
+    this.timing.onHeartbeat(answer)
+    this.#heartbeatAtMs = sent.atMs + this.timing.heartbeatIntervalMs
+    // The heartbeat thread has got further while this answer lay unread, so its partitions may have moved on.
+    if (answer.memberEpoch < this.#memberEpoch) return this.#doubt()
+    this.#raiseEpoch(answer.memberEpoch)
+    if (answer.assignment !== null) this.#claims.onAssignment(answer.assignment.topicPartitions, sent.atMs)
+  }
+
+  #raiseEpoch(memberEpoch: number): void {
+    if (memberEpoch <= this.#memberEpoch) return
+    this.#memberEpoch = memberEpoch
+    this.#pulseAtMs = -Infinity
+  }
+
+  #onRefused(answer: Answer, sent: Sent): void {
+    const outbox = this.#outbox
+    const { errorCode } = answer
+    const problem = explained(outbox.refusal(errorCode, this.#isMember ? 'heartbeat' : 'join'), answer)
+    if (errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED) {
+      // The look fails the member if the topic was named, and drops it if a pattern had matched it.
+      this.#topics.lookSoon()
+      return this.#onFailure(problem, true)
+    }
+    if (!this.#isMember) return this.#onJoinRefused(answer, problem)
+    if (!MEMBERSHIP_ERRORS.has(errorCode)) return this.#onFailure(problem, false)
+    // A coordinator accepts the previous epoch only together with the member's partitions.
+    const mayBeBehind = !sent.isFull || sent.memberEpoch < this.#memberEpoch
+    if (errorCode === ErrorCode.FENCED_MEMBER_EPOCH && mayBeBehind) this.#doubt()
+    else this.#onFenced()
+  }
+
+  #onJoinRefused(answer: Answer, problem: Problem): void {
+    const outbox = this.#outbox
+    if (!mayAdmitLater(answer)) return this.#onFailure(problem, false)
+    // An unanswered try may have got in, and then the member stands in its own way.
+    if (outbox.nowMs < this.#doubtUntilMs) this.#endStay(true)
+    else outbox.warn('join', `a member is waiting to join group ${outbox.config.group}`, problem)
+    this.#retry.onFailure(problem)
+  }
+
+  #onFailure(problem: Problem, isRetriable: boolean): void {
+    this.#requestId = null
+    if (!isRetriable && this.#memberEpoch < 0) return this.#forgetStay()
+    this.#doubt()
+    this.#retry.onFailure(problem, this.timing.sessionTimeoutMs / PULSES_PER_SESSION)
+    if (!isRetriable) this.#host.onFatal(problem)
+  }
+
+  #onFenced(): void {
+    this.#host.onLost()
+    this.onExpired()
+  }
+
+  /* ------------------------------------------------ leaving */
+
+  /** The member also leaves before it joins again. Otherwise its old id would hold the partitions for a session. */
+  #endStay(keepsPlace: boolean): void {
+    if (this.#memberId === '') return
+    const isStatic = this.#outbox.config.groupInstanceId !== null
+    this.#memberEpoch = isStatic && keepsPlace ? EPOCH.leaveForAWhile : EPOCH.leave
+    if (this.#requestId !== null) this.#outbox.cancel(this.#requestId)
+    this.#requestId = null
+    this.#outbox.emit({ kind: 'pulse', identity: null })
+    this.#retry.reset()
+  }
+
+  #sendLeave(): void {
+    // Any final error means that the coordinator has no such member, or that only the session's end can remove it.
+    this.#send({}, () => this.#forgetStay())
+  }
+
+  #forgetStay(): void {
+    this.#memberId = ''
+    this.#memberEpoch = EPOCH.join
+    this.#doubtUntilMs = -Infinity
+    this.#claims = new Claims(this.#outbox, this.#topics, this.#host)
+  }
+
+  /** If the leave was not confirmed, the member sends it again before its next join. */
+  #onLeft(): void {
+    this.#endStay(this.#isWindingDown)
+    this.#leaveByMs = null
+    this.rebalancingSinceMs = null
+    this.hasLeft = true
+  }
+}

@@ -1,0 +1,92 @@
+/**
+ * The session timeout and the heartbeat interval, which the brokers set in the consumer protocol. A member must know its
+ * session timeout, or it would go on delivering after others have got its partitions.
+ *
+ * Millrace's own wire has the timeout in every heartbeat's answer. Otherwise the member reads the group's config, and
+ * assumes a short session until it has.
+ */
+import { ErrorCode } from '@millrace/protocol'
+import type { ResponseOf } from '@millrace/protocol'
+import type { Problem } from '../effect.ts'
+import { isRetriableCode } from '../outbox.ts'
+import type { Outbox } from '../outbox.ts'
+
+const GROUP_RESOURCE = 32
+const SESSION_KEY = 'consumer.session.timeout.ms'
+/** Kafka's defaults allow no group fewer heartbeats in a session: at most 15 s apart, in at least 45 s. */
+const ASSUMED_HEARTBEATS = 3
+const ASSUMED_MS_MIN = 6_000
+const INTERVAL_MS_MIN = 10
+/** An operator may change the config at any time. */
+const ASK_AGAIN_MS = 30_000
+/** Brokers log each refusal. */
+const ASK_AFTER_REFUSAL_MS = 3_600_000
+
+export class SessionTiming {
+  heartbeatIntervalMs: number
+  readonly #outbox: Outbox
+  #toldMs: number | null = null
+  #assumedMs = ASSUMED_MS_MIN
+  #askAtMs = -Infinity
+
+  constructor(outbox: Outbox) {
+    this.#outbox = outbox
+    this.heartbeatIntervalMs = outbox.config.heartbeatIntervalMs
+  }
+
+  get sessionTimeoutMs(): number {
+    return this.#toldMs ?? this.#assumedMs
+  }
+
+  onHeartbeat({ heartbeatIntervalMs, sessionTimeoutMs }: ResponseOf<'ConsumerGroupHeartbeat'>): void {
+    this.heartbeatIntervalMs = Math.max(INTERVAL_MS_MIN, heartbeatIntervalMs)
+    this.#assumedMs = Math.max(ASSUMED_MS_MIN, ASSUMED_HEARTBEATS * heartbeatIntervalMs)
+    if (sessionTimeoutMs > 0) this.#onTold(sessionTimeoutMs)
+    // No session is that short, so the config has changed.
+    else if (heartbeatIntervalMs >= this.sessionTimeoutMs) {
+      this.#toldMs = null
+      this.#askAtMs = -Infinity
+    }
+  }
+
+  advance(): void {
+    const outbox = this.#outbox
+    if (!outbox.isDue(this.#askAtMs)) return
+    this.#askAtMs = Infinity
+    const resource = {
+      resourceType: GROUP_RESOURCE,
+      resourceName: outbox.config.group,
+      configurationKeys: [SESSION_KEY],
+    }
+    outbox.send(
+      'DescribeConfigs',
+      { resources: [resource], includeSynonyms: false, includeDocumentation: false },
+      {
+        onAnswer: ({ results: [result] }) => {
+          const toldMs = Number(result?.configs.find(({ name }) => name === SESSION_KEY)?.value)
+          if (toldMs > 0) return this.#onTold(toldMs)
+          const errorCode = result?.errorCode || ErrorCode.INVALID_CONFIG
+          this.#onFailure(
+            { kind: 'refused', errorCode, what: `read ${SESSION_KEY}` },
+            isRetriableCode(errorCode),
+          )
+        },
+        onFailure: (problem, isRetriable) => this.#onFailure(problem, isRetriable),
+      },
+    )
+  }
+
+  #onTold(sessionTimeoutMs: number): void {
+    this.#toldMs = sessionTimeoutMs
+    this.#askAtMs = this.#outbox.nowMs + ASK_AGAIN_MS
+  }
+
+  #onFailure(problem: Problem, isRetriable: boolean): void {
+    const { nowMs, config } = this.#outbox
+    this.#askAtMs = nowMs + (isRetriable ? config.heartbeatIntervalMs : ASK_AFTER_REFUSAL_MS)
+    if (isRetriable) return
+    this.#toldMs = null
+    const message = `a member can't read the session timeout of group ${config.group}, so it gives up its partitions after only ${this.#assumedMs} ms without an answer. Allow this client DescribeConfigs on the group`
+    this.#outbox.warn('session', message, problem)
+  }
+}
