@@ -7,6 +7,7 @@ import { existsSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { promisify } from 'node:util'
+import { Admin } from '@millrace/client'
 import { root } from './broker-process.ts'
 import { freePort, isFree } from './free-port.ts'
 import { downloadKafka, type KafkaVersion, SHORT_RUN_SERVER_JVM } from './java.ts'
@@ -47,7 +48,7 @@ export class KafkaCluster implements AsyncDisposable {
     this.#disinherit = bequeath(['sh', '-c', '"$0" down; rm -rf "$KAFKA_DATA"', script], env)
   }
 
-  /** Resolves when every broker accepts connections. */
+  /** Resolves when every broker accepts connections and knows the brokers. */
   static async start({
     name,
     settings,
@@ -78,6 +79,7 @@ export class KafkaCluster implements AsyncDisposable {
     try {
       const controllers = version === '2.8' ? [] : ['--controllers', '1']
       await run(script, ['up', '--version', version, '--nodes', String(nodes), ...controllers], { env })
+      if (version === '2.8') for (let id = 1; id <= nodes; id++) await awaitBrokers(cluster.port(id), nodes)
       return cluster
     } catch (error) {
       await cluster[Symbol.asyncDispose]()
@@ -128,6 +130,20 @@ export class KafkaCluster implements AsyncDisposable {
     if (isAlive(pid)) process.kill(pid, 'SIGKILL')
     while (isAlive(pid)) await delay(10)
     rmSync(file)
+  }
+}
+
+/**
+ * With ZooKeeper, a broker reports that it has started before the controller has sent it the list of brokers. Until
+ * then it refuses new topics: "Replication factor: 1 larger than available brokers: 0".
+ */
+async function awaitBrokers(port: number, count: number): Promise<void> {
+  const signal = AbortSignal.timeout(120_000)
+  for (;;) {
+    // A new client asks its bootstrap address, and no other broker.
+    await using admin = new Admin({ bootstrap: `127.0.0.1:${port}` })
+    if ((await admin.describeCluster({ signal })).brokers.length >= count) return
+    await delay(50)
   }
 }
 
