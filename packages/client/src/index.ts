@@ -34,12 +34,9 @@ export type {
   UpgradeFeaturesOptions,
 } from './admin/feature-operations.ts'
 export type { ReplicaCompaction, ReplicaDescription, ReplicaDescriptions } from './admin/describe-replicas.ts'
-export type {
-  CommittedOffset,
-  GroupDescription,
-  GroupListing,
-  GroupMemberDescription,
-} from './admin/group-operations.ts'
+export type { CommittedOffset, GroupListing } from './admin/group-operations.ts'
+export type { GroupDescription, GroupMemberDescription } from './admin/group-description.ts'
+export { describeGroups } from './admin/describe-groups.ts'
 export { listGroupOffsets } from './admin/group-operations.ts'
 export { describeTopics, isUnderReplicated } from './admin/describe-topics.ts'
 export type { PartitionDescription, TopicDescription } from './admin/describe-topics.ts'

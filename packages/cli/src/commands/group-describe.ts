@@ -1,16 +1,18 @@
+import { Option } from 'commander'
 import type { WaitingLetters } from '../dead-letters/waiting-letters.ts'
 import { defineCommand } from '../program/command.ts'
 import type { GroupProgress } from '../groups/group-progress.ts'
+import { configTable, groupConfigs } from '../groups/group-configs.ts'
+import { memberTable, partitionTable } from '../groups/group-tables.ts'
 import { addConnectionOptions, type ConnectionOptions, integer } from '../options/options.ts'
 import { plainText } from '../terminal/plain-text.ts'
-import { table } from '../terminal/table.ts'
 import { formatCount, plural } from '../terminal/units.ts'
 
 interface Options extends ConnectionOptions {
   readonly watch?: number | true
+  readonly members?: true
+  readonly configs?: true
 }
-
-type Member = NonNullable<GroupProgress['partitions'][number]['member']>
 
 const BRAKE_TEXTS = {
   breaker: 'its breaker is open, because its handler keeps failing: the error is in its log',
@@ -18,11 +20,13 @@ const BRAKE_TEXTS = {
   'rate-limit': 'it is at its rateLimit',
 } as const
 const WATCH_SECONDS = 2
-/** Characters of a random id that are enough to tell the members of one group apart. */
-const DISTINCT_CHARACTERS = 8
 
 export default defineCommand<Options>({
-  examples: ['millrace group describe billing', 'millrace group describe billing --watch'],
+  examples: [
+    'millrace group describe billing',
+    'millrace group describe billing --watch',
+    'millrace group describe billing --members',
+  ],
 
   interruptible: true,
 
@@ -33,6 +37,12 @@ export default defineCommand<Options>({
         '--watch [seconds]',
         `keep refreshing, and show how the lag changes (every ${WATCH_SECONDS} s)`,
         integer(1, 3600),
+      )
+      .option('--members', 'list the members instead of the partitions')
+      .addOption(
+        new Option('--configs', "show only the group's configuration, which `group alter` changes").conflicts(
+          ['members', 'watch'],
+        ),
       )
     addConnectionOptions(command)
   },
@@ -46,16 +56,20 @@ export default defineCommand<Options>({
         import('@millrace/consumer-client'),
       ])
     await withAdmin(options, async (admin) => {
+      if (options.configs === true) {
+        const configs = await groupConfigs(admin, group)
+        return output.result({ group, configs }, () => configTable(configs))
+      }
       await using consumer = new Consumer(clientOptions(options))
       const show = async (earlier: GroupProgress | null): Promise<GroupProgress> => {
         const [progress, deadLetters] = await Promise.all([
           groupProgress(admin, group, options.timeout),
           waitingLetters(consumer, group, options.timeout),
         ])
-        output.result(
-          { ...progress, deadLetters },
-          () => `${earlier === null ? '' : '\n'}${text(progress, earlier)}${lettersText(group, deadLetters)}`,
-        )
+        output.result({ ...progress, deadLetters }, () => {
+          const rows = (options.members === true ? memberTable : partitionTable)(progress)
+          return `${earlier === null ? '' : '\n'}${summary(progress, earlier)}${rows === null ? '' : `\n${rows}`}${lettersText(group, deadLetters)}`
+        })
         return progress
       }
       const { watch } = options
@@ -111,42 +125,21 @@ function strandedText({ state, partitions }: GroupProgress): string {
   return `\n${plural(count, 'retry waits', 'retries wait')} in ${topics}, which no member reads: if that lasts, check that the members are runs that may read and write there, and that kafkajs does not lead the group`
 }
 
-function text(progress: GroupProgress, before: GroupProgress | null): string {
-  const { group, state, members, assignor, waitingFor, partitions } = progress
-  const dealt = assignor === '' ? '' : `, partitions assigned by ${assignor}`
-  const waits = waitingFor === null ? '' : `\n${waitingFor}`
+function summary(progress: GroupProgress, before: GroupProgress | null): string {
+  const { group, state, members, assignor, waitingFor } = progress
+  const dealt = assignor === '' || members === 0 ? '' : `, partitions assigned by ${plainText(assignor)}`
+  const waits = waitingFor === null ? '' : `\n${plainText(waitingFor)}`
   const brakes = progress.brakes.map((reason) => `\n${BRAKE_TEXTS[reason]}`).join('')
-  const head = `${group} is ${words(state)}, with ${plural(members, 'member')}${dealt}; ${lagText(progress, before)}${waits}${brakes}${heldText(progress)}${strandedText(progress)}`
-  if (partitions.length === 0) return head
-  const nameOf = memberNames(partitions.flatMap(({ member }) => member ?? []))
-  const rows = partitions.map(({ topic, partition, offset, endOffset, lag, member }) => [
-    topic,
-    partition,
-    offset ?? '-',
-    endOffset ?? '-',
-    lag ?? '-',
-    member === null ? 'nobody' : nameOf(member),
-    member?.host ?? '',
-  ])
-  const columns = [
-    { title: 'TOPIC' },
-    { title: 'PARTITION', align: 'right' },
-    { title: 'OFFSET', align: 'right' },
-    { title: 'END', align: 'right' },
-    { title: 'LAG', align: 'right' },
-    { title: 'READ BY' },
-    { title: 'HOST' },
-  ] as const
-  return `${head}\n${table(columns, rows)}`
+  return `${group} is ${words(state)}, with ${plural(members, 'member')}${dealt}; ${lagText(progress, before)}${protocolText(progress)}${waits}${brakes}${heldText(progress)}${strandedText(progress)}`
 }
 
-/** Names each member by its client id. If several share one, the start of the member id's random part is added. */
-function memberNames(members: readonly Member[]): (member: Member) => string {
-  return ({ memberId, groupInstanceId, clientId }) => {
-    if (groupInstanceId !== null) return groupInstanceId
-    const hasNamesake = members.some((other) => other.clientId === clientId && other.memberId !== memberId)
-    return hasNamesake ? memberId.slice(0, clientId.length + 1 + DISTINCT_CHARACTERS) : clientId
-  }
+function protocolText({ type, groupEpoch, assignmentEpoch, memberList }: GroupProgress): string {
+  if (type !== 'consumer') return ''
+  const classic = memberList.filter(({ protocol }) => protocol === 'classic').length
+  const mixed = classic === 0 ? '' : `, with ${plural(classic, 'classic member')}`
+  const patterns = new Set(memberList.flatMap(({ pattern }) => pattern ?? []))
+  const follows = [...patterns].map((pattern) => `; pattern ${plainText(pattern)}`).join('')
+  return `\nit uses the consumer protocol${mixed}; group epoch ${groupEpoch}, assignment epoch ${assignmentEpoch}${follows}`
 }
 
 /** Turns `PreparingRebalance` into `preparing rebalance`. */

@@ -14,10 +14,21 @@ export default defineCommand<ConnectionOptions>({
     const groups = await withAdmin(options, (admin) => admin.listGroups())
     if (groups.length === 0) output.note('no groups yet; `millrace consume TOPIC --group NAME` makes one')
     if (groups.length === 0 && output.format === 'text') return
+    const hasTypes = groups.some(({ type }) => type !== 'classic')
     output.result({ groups }, () =>
       table(
-        [{ title: 'GROUP' }, { title: 'STATE' }, { title: 'PROTOCOL' }],
-        groups.map(({ group, state, protocolType }) => [group, state, protocolType || '-']),
+        [
+          { title: 'GROUP' },
+          { title: 'STATE' },
+          { title: 'PROTOCOL' },
+          ...(hasTypes ? [{ title: 'TYPE' }] : []),
+        ],
+        groups.map(({ group, state, protocolType, type }) => [
+          group,
+          state,
+          protocolType || '-',
+          ...(hasTypes ? [type] : []),
+        ]),
       ),
     )
   },

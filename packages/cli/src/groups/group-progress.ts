@@ -5,6 +5,8 @@ import { partitionName } from '@millrace/client'
 import { retryTopic } from '@millrace/consumer-client'
 import { partitionRanges, type PlacedPartition } from '../partitions/partition-ranges.ts'
 
+export type MemberName = Pick<GroupMemberDescription, 'memberId' | 'groupInstanceId' | 'clientId' | 'host'>
+
 interface PartitionProgress extends TopicPartition {
   /** Null: the group has committed nothing here. */
   readonly offset: number | null
@@ -21,11 +23,14 @@ interface PartitionProgress extends TopicPartition {
   /** Whether it is in one of the group's retry topics. */
   readonly isRetry: boolean
   /** Null: no member reads it at the moment. */
-  readonly member: Pick<GroupMemberDescription, 'memberId' | 'groupInstanceId' | 'clientId' | 'host'> | null
+  readonly member: MemberName | null
+  /** Only in a group of type `consumer`: the member that reads it after the rebalance, or null. */
+  readonly target?: MemberName | null
 }
 
-export interface GroupProgress extends Pick<GroupDescription, 'group' | 'state' | 'assignor' | 'waitingFor'> {
+export interface GroupProgress extends Omit<GroupDescription, 'members'> {
   readonly members: number
+  readonly memberList: readonly GroupMemberDescription[]
   /** What holds back its runs, according to their latest commits. */
   readonly brakes: readonly BrakeReason[]
   readonly partitions: readonly PartitionProgress[]
@@ -34,13 +39,12 @@ export interface GroupProgress extends Pick<GroupDescription, 'group' | 'state' 
 /** @throws BrokerError GROUP_ID_NOT_FOUND */
 export async function groupProgress(admin: Admin, group: string, timeoutMs: number): Promise<GroupProgress> {
   const [described] = await admin.describeGroups([group])
-  const { state, assignor, waitingFor, members } = described!
+  const { type, members } = described!
   const committed = await admin.listGroupOffsets(group)
-  const owners = new Map(
-    members.flatMap((member) => member.partitions.map((place) => [partitionName(place), { place, member }])),
-  )
+  const owners = ownersOf(members, 'partitions')
+  const targets = ownersOf(members, 'targetPartitions')
   const places = new Map<string, TopicPartition>(committed.map((place) => [partitionName(place), place]))
-  for (const [name, { place }] of owners) places.set(name, place)
+  for (const [name, { place }] of [...owners, ...targets]) places.set(name, place)
   const offsets = new Map(committed.map((place) => [partitionName(place), place.offset]))
   const existing = await placed(admin, group, places)
   const found = existing.length === 0 ? [] : await admin.findPendingOffsets(group, existing)
@@ -76,6 +80,7 @@ export async function groupProgress(admin: Admin, group: string, timeoutMs: numb
       isPending: pending.has(name),
       isRetry: isRetryTopic(group, topic),
       member: memberOf(owners.get(name)?.member),
+      ...(type === 'consumer' && { target: memberOf(targets.get(name)?.member) }),
     }
   })
   partitions.sort((one, other) =>
@@ -84,14 +89,25 @@ export async function groupProgress(admin: Admin, group: string, timeoutMs: numb
   // A member that has died leaves its note behind.
   const owned = committed.filter((place) => owners.has(partitionName(place)))
   const brakes = [...new Set(owned.flatMap(({ metadata }) => brakeIn(metadata ?? null) ?? []))]
-  return { group, state, assignor, waitingFor, members: members.length, brakes, partitions }
+  return { ...described!, members: members.length, memberList: members, brakes, partitions }
+}
+
+function ownersOf(
+  members: readonly GroupMemberDescription[],
+  share: 'partitions' | 'targetPartitions',
+): Map<string, { readonly place: TopicPartition; readonly member: GroupMemberDescription }> {
+  return new Map(
+    members.flatMap((member) =>
+      (member[share] ?? []).map((place) => [partitionName(place), { place, member }]),
+    ),
+  )
 }
 
 function isRetryTopic(group: string, topic: string): boolean {
   return topic === retryTopic(group, Number(/\d+$/.exec(topic)?.[0] ?? 0))
 }
 
-function memberOf(member: GroupMemberDescription | undefined): PartitionProgress['member'] {
+function memberOf(member: GroupMemberDescription | undefined): MemberName | null {
   if (member === undefined) return null
   const { memberId, groupInstanceId, clientId, host } = member
   return { memberId, groupInstanceId, clientId, host }

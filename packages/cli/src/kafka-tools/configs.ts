@@ -1,4 +1,4 @@
-/** `kafka-configs`: the keys of topics and brokers, the quotas of users and clients, and SCRAM passwords. */
+/** `kafka-configs`: the keys of topics, brokers and groups, the quotas of users and clients, and SCRAM passwords. */
 import {
   type Admin,
   type ConfigEntry,
@@ -11,7 +11,7 @@ import { maybeWarnOfEmptying } from '../schemas/loss-warning.ts'
 import { connectionOf, type KafkaTool, print, withCluster } from './kafka-tool.ts'
 import { choiceOf, pairsOf, type ToolArguments, wholeNumber } from './tool-arguments.ts'
 
-const TYPES = ['topic', 'broker', 'user', 'client'] as const
+const TYPES = ['topic', 'broker', 'user', 'client', 'group'] as const
 
 interface Entity {
   readonly type: (typeof TYPES)[number]
@@ -25,7 +25,7 @@ interface Change {
 }
 
 export const configs: KafkaTool = {
-  options: `describe alter all entity-type= entity-name= entity-default topic= broker= user= client= broker-defaults
+  options: `describe alter all entity-type= entity-name= entity-default topic= broker= user= client= group= broker-defaults
     user-defaults client-defaults add-config= delete-config=`,
 
   async run(args, output) {
@@ -35,7 +35,7 @@ export const configs: KafkaTool = {
     if (change !== null && entities.some((entity) => entity.name === undefined))
       throw usageError('--alter needs --entity-name or --entity-default')
     await withCluster(connectionOf(args), output, async (admin) => {
-      if (type === 'topic' || type === 'broker') {
+      if (type === 'topic' || type === 'broker' || type === 'group') {
         if (change === null) return await describeKeys(admin, type, name, args.has('all'))
         if (type === 'topic') maybeWarnOfEmptying(name ?? '', change, output)
         await admin.alterConfigs([
@@ -96,14 +96,15 @@ function changeOf(args: ToolArguments): Change {
 
 async function describeKeys(
   admin: Admin,
-  type: 'topic' | 'broker',
+  type: 'topic' | 'broker' | 'group',
   wanted: Entity['name'],
   all: boolean,
 ): Promise<void> {
-  const everyName = async (): Promise<string[]> =>
-    type === 'topic'
-      ? (await admin.listTopics()).map(({ name }) => name)
-      : [...(await admin.describeCluster()).brokers.map(({ nodeId }) => String(nodeId)), '']
+  const everyName = async (): Promise<string[]> => {
+    if (type === 'topic') return (await admin.listTopics()).map(({ name }) => name)
+    if (type === 'group') return (await admin.listGroups()).map(({ group }) => group)
+    return [...(await admin.describeCluster()).brokers.map(({ nodeId }) => String(nodeId)), '']
+  }
   for (const name of wanted === undefined ? await everyName() : [wanted ?? '']) {
     const [described] = await admin.describeConfigs([{ type, name }], { includeSynonyms: true })
     const own: ConfigSource = name === '' ? 'dynamic-default-broker' : `dynamic-${type}`

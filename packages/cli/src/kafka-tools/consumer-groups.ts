@@ -22,7 +22,7 @@ const DURATION = /^P(?=.*\d)(?:(\d+)D)?(?:T(?:(\d+)H)?(?:(\d+)M)?(?:(\d+(?:\.\d+
 const DURATION_UNITS_MS = [86_400_000, 3_600_000, 60_000, 1000]
 
 export const consumerGroups: KafkaTool = {
-  options: `list describe delete reset-offsets group= all-groups offsets members state? topic= all-topics to-earliest
+  options: `list describe delete reset-offsets group= all-groups offsets members state? type? topic= all-topics to-earliest
     to-latest to-current to-offset= to-datetime= by-duration= shift-by= dry-run execute timeout=`,
 
   async run(args, output) {
@@ -59,18 +59,21 @@ export const consumerGroups: KafkaTool = {
 }
 
 async function list(admin: Admin, args: ToolArguments): Promise<void> {
-  const wanted = args.value('state')?.toLowerCase()
+  const fields = (['type', 'state'] as const).filter((field) => args.has(field))
   const groups = (await admin.listGroups())
     .filter(({ protocolType }) => protocolType === 'consumer' || protocolType === '')
-    .filter(({ state }) => !wanted || wanted.split(',').includes(state.toLowerCase()))
-  if (wanted === undefined) print(groups.map(({ group }) => group))
-  else
-    print(
-      table(
-        { GROUP: 25, STATE: 20 },
-        groups.map(({ group, state }) => [group, state]),
-      ),
+    .filter((listing) =>
+      fields.every((field) => {
+        const wanted = args.value(field)?.toLowerCase()
+        return !wanted || wanted.split(',').includes(listing[field].toLowerCase())
+      }),
     )
+  if (fields.length === 0) return print(groups.map(({ group }) => group))
+  const rows = groups.map((listing) => [
+    listing.group,
+    ...fields.map((field) => listing[field].replace(/^./, (first) => first.toUpperCase())),
+  ])
+  print(table({ GROUP: 25, ...Object.fromEntries(fields.map((field) => [field.toUpperCase(), 20])) }, rows))
 }
 
 async function find(admin: Admin, group: string): Promise<GroupDescription | null> {

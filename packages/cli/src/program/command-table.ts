@@ -268,6 +268,16 @@ export const commandTable: readonly (CommandEntry | CommandGroup | CommandFamily
         load: () => import('../commands/group-reset-offsets.ts'),
       },
       {
+        name: 'alter',
+        summary: 'change the configuration of a group that uses the consumer protocol',
+        load: () => import('../commands/group-alter.ts'),
+      },
+      {
+        name: 'remove-member',
+        summary: 'remove static members, so that their partitions move at once',
+        load: () => import('../commands/group-remove-member.ts'),
+      },
+      {
         name: 'delete',
         summary: 'delete groups with their committed offsets',
         load: () => import('../commands/group-delete.ts'),

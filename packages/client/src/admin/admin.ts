@@ -23,6 +23,8 @@ import { deleteRecords } from './delete-records.ts'
 import type { DeletedRecords, DeleteRecordsTarget } from './delete-records.ts'
 import { describeFeatures, type FeatureDescription, upgradeFeatures } from './feature-operations.ts'
 import type { FeatureUpgrade, UpgradeFeaturesOptions } from './feature-operations.ts'
+import { describeGroups } from './describe-groups.ts'
+import type { GroupDescription } from './group-description.ts'
 import { describeReplicas } from './describe-replicas.ts'
 import type { ReplicaDescriptions } from './describe-replicas.ts'
 import { describeTopics } from './describe-topics.ts'
@@ -33,12 +35,12 @@ import {
   alterGroupOffsets,
   deleteGroupOffsets,
   deleteGroups,
-  describeGroups,
   findPendingOffsets,
   listGroupOffsets,
   listGroups,
+  removeGroupMembers,
 } from './group-operations.ts'
-import type { CommittedOffset, GroupDescription, GroupListing } from './group-operations.ts'
+import type { CommittedOffset, GroupListing } from './group-operations.ts'
 import { addVoter, describeQuorum, removeVoter } from './quorum-operations.ts'
 import type { NewVoter, QuorumDescription, VoterKey } from './quorum-operations.ts'
 import { alterClientQuotas, describeClientQuotas } from './quota-operations.ts'
@@ -201,7 +203,7 @@ export class Admin {
     return listPartitionReassignments(this.#cluster, partitions, this.#cluster.scope(options))
   }
 
-  /** The configuration of topics or brokers, with the source of each value. */
+  /** The configuration of topics, brokers or groups, with the source of each value. */
   describeConfigs(
     resources: readonly ConfigResource[],
     options: DescribeConfigsOptions = {},
@@ -257,7 +259,11 @@ export class Admin {
     return listGroups(this.#cluster, this.#cluster.scope(options), options.broker)
   }
 
-  /** State and members, in the order of `groups`. @throws BrokerError GROUP_ID_NOT_FOUND */
+  /**
+   * State and members, in the order of `groups`.
+   * @throws BrokerError GROUP_ID_NOT_FOUND; TOPIC_AUTHORIZATION_FAILED if a group of type `consumer` reads a topic that
+   * the client may not describe
+   */
   describeGroups(
     groups: readonly string[],
     options: CallOptions & { readonly includeRaw?: boolean | undefined } = {},
@@ -329,6 +335,19 @@ export class Admin {
     options: CallOptions = {},
   ): Promise<void> {
     return deleteGroupOffsets(this.#cluster, group, partitions, this.#cluster.scope(options))
+  }
+
+  /**
+   * Removes static members, so that their partitions move to others before their sessions end. Stop them first: a
+   * member that still runs joins again.
+   * @throws BrokerError UNKNOWN_MEMBER_ID
+   */
+  removeGroupMembers(
+    group: string,
+    groupInstanceIds: readonly string[],
+    options: CallOptions = {},
+  ): Promise<void> {
+    return removeGroupMembers(this.#cluster, group, groupInstanceIds, this.#cluster.scope(options))
   }
 
   /** Removes groups without members, with their offsets. @throws BrokerError NON_EMPTY_GROUP, GROUP_ID_NOT_FOUND */

@@ -1,4 +1,4 @@
-/** Reading and changing the configs of topics and brokers. */
+/** Reading and changing the configs of topics, brokers and groups. */
 import type { Endpoint } from '@millrace/base'
 import type { RequestInputOf, ResponseOf } from '@millrace/protocol'
 import type { Cluster } from '../cluster/cluster.ts'
@@ -11,11 +11,11 @@ import type { Outcome } from '../cluster/settle.ts'
 import { replacementOf } from './replace-configs.ts'
 import { requireList, warnOfUnknownFields } from './require-list.ts'
 
-/** The topic or broker that configs belong to: `{ type: 'topic', name: 'flights' }` or `{ type: 'broker', name: '1' }`. */
+/** The topic, broker or group that configs belong to, such as `{ type: 'topic', name: 'flights' }`. */
 export interface ConfigResource {
   /** `broker-logger`: the log levels of a broker of Apache Kafka (KIP-412). */
-  readonly type: 'topic' | 'broker' | 'broker-logger'
-  /** The topic's name, or the broker's node id. Empty for the defaults of all brokers. */
+  readonly type: 'topic' | 'broker' | 'broker-logger' | 'group'
+  /** The name of the topic or group, or the broker's node id. Empty for the defaults of all brokers. */
   readonly name: string
 }
 
@@ -65,7 +65,7 @@ export interface DescribeConfigsOptions extends CallOptions {
   readonly includeSynonyms?: boolean | undefined
 }
 
-const RESOURCE_TYPE = { topic: 2, broker: 4, 'broker-logger': 8 } as const
+const RESOURCE_TYPE = { topic: 2, broker: 4, 'broker-logger': 8, group: 32 } as const
 const OPERATION = { set: 0, remove: 1, append: 2, subtract: 3 } as const
 
 const CONFIG_SOURCES = [
@@ -76,6 +76,8 @@ const CONFIG_SOURCES = [
   'static-broker',
   'default',
   'dynamic-broker-logger',
+  'dynamic-client-metrics',
+  'dynamic-group',
 ] as const
 
 const CONFIG_TYPES = [
@@ -311,7 +313,8 @@ function byTarget<Resource extends ConfigResource>(
 ): Map<string | null, Resource[]> {
   const targets = new Map<string | null, Resource[]>()
   for (const resource of resources) {
-    const target = resource.type !== 'topic' && resource.name !== '' ? resource.name : null
+    const isBroker = resource.type === 'broker' || resource.type === 'broker-logger'
+    const target = isBroker && resource.name !== '' ? resource.name : null
     const group = targets.get(target)
     if (group === undefined) targets.set(target, [resource])
     else group.push(resource)
@@ -349,7 +352,7 @@ function resourceOf(answer: {
   readonly resourceType: number
   readonly resourceName: string
 }): ConfigResource {
-  const type = (['broker', 'broker-logger'] as const).find(
+  const type = (['broker', 'broker-logger', 'group'] as const).find(
     (each) => RESOURCE_TYPE[each] === answer.resourceType,
   )
   return { type: type ?? 'topic', name: answer.resourceName }
@@ -360,5 +363,5 @@ function resourceKey({ type, name }: ConfigResource): string {
 }
 
 function configNeeds(cluster: Cluster, operation: string, { type, name }: ConfigResource): Needs {
-  return cluster.needs(operation, type === 'topic' ? { topic: name } : undefined)
+  return cluster.needs(operation, type === 'topic' || type === 'group' ? { [type]: name } : undefined)
 }

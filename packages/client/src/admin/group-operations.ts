@@ -1,7 +1,7 @@
-/** Consumer groups: listing, describing and deleting them, and reading and changing their offsets. */
+/** Consumer groups: listing and deleting them, removing members, and reading and changing their offsets. */
 import { NO_LEADER_EPOCH, ZERO_UUID } from '@millrace/base'
 import type { Offset, Uuid } from '@millrace/base'
-import { decodeConsumerAssignment, ErrorCode } from '@millrace/protocol'
+import { ErrorCode } from '@millrace/protocol'
 import type { ApiName, RequestInputOf, ResponseOf } from '@millrace/protocol'
 import { requireBetween } from '../client-options.ts'
 import { byTopic, partitionName } from '../cluster/topic-partition.ts'
@@ -18,31 +18,15 @@ import { requireList } from './require-list.ts'
 /** One group in the result of `listGroups`. */
 export interface GroupListing {
   readonly group: string
-  /** Kafka's name: `Stable`, `Empty`, `PreparingRebalance`, `CompletingRebalance`, …; empty on brokers before 2.6. */
+  /** `classic`, or `consumer` if the broker assigns the partitions (KIP-848). Apache Kafka also lists `share` and `streams`. */
+  readonly type: string
+  /**
+   * Kafka's name, such as `Stable` or `Empty`; empty on brokers before 2.6. A rebalance is `PreparingRebalance` and
+   * `CompletingRebalance` in a classic group, and `Assigning` and `Reconciling` in one of type `consumer`.
+   */
   readonly state: string
   /** `consumer` for groups that share partitions. */
   readonly protocolType: string
-}
-
-/** A member of a group, with its assignment. */
-export interface GroupMemberDescription {
-  readonly memberId: string
-  /** Null: the member is not static. */
-  readonly groupInstanceId: string | null
-  readonly clientId: string
-  readonly host: string
-  readonly partitions: readonly TopicPartition[]
-  /** Only with `includeRaw`: the fields as the coordinator sent them, for protocols with their own encoding. */
-  readonly raw?: { readonly host: string; readonly metadata: Uint8Array; readonly assignment: Uint8Array }
-}
-
-/** A group's state and members. */
-export interface GroupDescription extends GroupListing {
-  /** The assignment strategy, such as `range`; empty unless the group is stable. */
-  readonly assignor: string
-  readonly members: readonly GroupMemberDescription[]
-  /** The members that a rebalance waits for, if the broker reports them, as Millrace does; else null. */
-  readonly waitingFor: string | null
 }
 
 export interface CommittedOffset extends TopicPartition {
@@ -64,79 +48,11 @@ export async function listGroups(cluster: Cluster, scope: CallScope, only?: numb
     const found = new Map<string, GroupListing>()
     for (const { errorCode, groups } of answers) {
       if (errorCode !== ErrorCode.NONE) throw new BrokerError(errorCode, 'list groups')
-      for (const { groupId: group, groupState: state, protocolType } of groups)
-        found.set(group, { group, state, protocolType })
+      for (const { groupId: group, groupState: state, protocolType, groupType } of groups)
+        found.set(group, { group, state, protocolType, type: groupType.toLowerCase() || 'classic' })
     }
     return [...found.values()].sort((one, other) => (one.group < other.group ? -1 : 1))
   })
-}
-
-export async function describeGroups(
-  cluster: Cluster,
-  groups: readonly string[],
-  includeRaw: boolean,
-  scope: CallScope,
-): Promise<GroupDescription[]> {
-  requireList('describeGroups', groups, 'billing')
-  const batch = { what: 'describe groups', keys: groups }
-  return await settle(cluster, batch, scope, async (pending, signal) => {
-    const answers = await Promise.all(
-      pending.map((group) => askCoordinator(cluster, group, 'DescribeGroups', { groups: [group] }, signal)),
-    )
-    return new Map(
-      answers.flatMap((answer) =>
-        answer.groups.map((found) => {
-          // Older brokers describe an unknown group as dead.
-          const isMissing = found.errorCode === ErrorCode.NONE && found.groupState === 'Dead'
-          const errorCode = isMissing ? ErrorCode.GROUP_ID_NOT_FOUND : found.errorCode
-          const what = `describe group ${found.groupId}`
-          return [
-            found.groupId,
-            outcomeOf(
-              errorCode,
-              what,
-              null,
-              () => descriptionOf(found, includeRaw),
-              cluster.needs('describe', { group: found.groupId }),
-            ),
-          ] as const
-        }),
-      ),
-    )
-  })
-}
-
-function descriptionOf(
-  found: ResponseOf<'DescribeGroups'>['groups'][number],
-  includeRaw: boolean,
-): GroupDescription {
-  const { groupId: group, groupState: state, protocolType, protocolData: assignor, members } = found
-  return {
-    group,
-    state,
-    protocolType,
-    assignor,
-    waitingFor: found.errorMessage || null,
-    members: members.map(
-      ({ memberId, groupInstanceId, clientId, clientHost, memberMetadata, memberAssignment }) => ({
-        memberId,
-        groupInstanceId,
-        clientId,
-        host: clientHost.replace(/^\//, ''),
-        partitions: protocolType === 'consumer' ? partitionsOf(memberAssignment) : [],
-        ...(includeRaw && {
-          raw: { host: clientHost, metadata: memberMetadata, assignment: memberAssignment },
-        }),
-      }),
-    ),
-  }
-}
-
-function partitionsOf(assignment: Uint8Array): TopicPartition[] {
-  const { assignedPartitions } = decodeConsumerAssignment(assignment)
-  return assignedPartitions.flatMap(({ topic, partitions }) =>
-    partitions.map((partition) => ({ topic, partition })),
-  )
 }
 
 /** The group's committed offsets, sorted by topic and partition; empty if the group doesn't exist. */
@@ -343,6 +259,30 @@ export async function deleteGroups(
           ] as const
         }),
       ),
+    )
+  })
+}
+
+export async function removeGroupMembers(
+  cluster: Cluster,
+  group: string,
+  groupInstanceIds: readonly string[],
+  scope: CallScope,
+): Promise<void> {
+  requireList('removeGroupMembers', groupInstanceIds, 'billing-0')
+  const batch = { what: `remove members of group ${group}`, keys: [...new Set(groupInstanceIds)] }
+  await settle(cluster, batch, scope, async (pending, signal) => {
+    const reason = 'removed by an administrator'
+    const members = pending.map((groupInstanceId) => ({ memberId: '', groupInstanceId, reason }))
+    const response = await askCoordinator(cluster, group, 'LeaveGroup', { groupId: group, members }, signal)
+    requireNone(response.errorCode, batch.what, cluster.needs('read', { group }))
+    return new Map(
+      response.members.map(({ groupInstanceId, errorCode }) => {
+        const what = `remove ${groupInstanceId} from group ${group}`
+        const message =
+          errorCode === ErrorCode.UNKNOWN_MEMBER_ID ? 'it has no static member of this name' : null
+        return [groupInstanceId ?? '', outcomeOf(errorCode, what, message, () => null)]
+      }),
     )
   })
 }

@@ -186,6 +186,23 @@ export interface ReadingView {
   /** What holds back the group's members, by their latest commits. If they differ, this is the most serious reason. */
   readonly brake: 'breaker' | 'retry-after' | 'rate-limit' | null
   readonly partitions: readonly ReadPartitionView[]
+  /** Absent for a classic group, and for one without members. */
+  readonly consumerGroup?: ConsumerGroupView
+  /** A sentence about the members that a rebalance waits for; absent if none is known. */
+  readonly waitingFor?: string
+}
+
+/** A group in which the broker assigns the partitions (KIP-848). */
+export interface ConsumerGroupView {
+  readonly groupEpoch: number
+  readonly assignmentEpoch: number
+  readonly assignor: string
+  /** The first few of its members' patterns. */
+  readonly patterns: readonly string[]
+  /** The number of members that speak the classic protocol. */
+  readonly classicMembers: number
+  /** The longest wait for a member; 0 if there is none, or the broker does not report it. */
+  readonly waitedForMs: number
 }
 
 /**
@@ -215,6 +232,8 @@ interface ReadPartitionView {
   readonly lag: number | null
   /** Client id and host of the member that reads it; null if there is none. */
   readonly member: string | null
+  /** The member that it moves to; absent unless it moves. */
+  readonly target?: string
 }
 
 export type EventKind = 'broker' | 'election' | 'isr' | 'rebalance' | 'topic' | 'watch' | 'action'

@@ -8,7 +8,7 @@ import type {
 } from '@millrace/client'
 import type { NodeSecurityView, ProblemView, ReadingView, StandstillView } from '../shared/cluster-view.ts'
 import { shellWord } from '../shared/shell-word.ts'
-import { nameIn } from '../shared/plain-text.ts'
+import { nameIn, plainText } from '../shared/plain-text.ts'
 import { count, plural } from '../shared/quantities.ts'
 import { securityProblems } from './node-security.ts'
 import { transactionProblems } from './transaction-problems.ts'
@@ -64,6 +64,7 @@ export function problemsOf(facts: Facts): Problem[] {
     ...transactionProblems(facts.transactions, facts.now, facts.isRestricted),
     ...faultProblems(facts.faults),
     ...unseenGroups(facts.groupFailures),
+    ...stuckRebalances(facts),
     ...facts.readings
       .toSorted(byUrgency)
       .flatMap((reading) =>
@@ -259,6 +260,27 @@ function unseenGroups(failures: Facts['groupFailures']): Problem[] {
       help: `The lag below may be missing or out of date. The last attempt failed: ${failures.reason}`,
     },
   ]
+}
+
+/** A member that is restarted or finishes a slow batch needs less than this. */
+const REBALANCE_PATIENCE_MS = 60_000
+
+function stuckRebalances({ readings, now }: Facts): Problem[] {
+  const byGroup = new Map(readings.map((reading) => [reading.group, reading]))
+  return [...byGroup.values()].flatMap(({ group, consumerGroup, waitingFor }) => {
+    const waitedForMs = consumerGroup?.waitedForMs ?? 0
+    if (waitingFor === undefined || waitedForMs < REBALANCE_PATIENCE_MS) return []
+    return {
+      ...problem(
+        `rebalance ${group}`,
+        'warning',
+        `A member holds up the rebalance of group ${nameIn(group)}`,
+      ),
+      since: now - waitedForMs,
+      help: `The group is ${plainText(waitingFor)}. Partitions that don’t move are not affected.`,
+      command: `millrace group describe ${shellWord(group)} --members`,
+    }
+  })
 }
 
 /** Why a braked group stands still or falls behind. More members or a skipped record would rarely help. */

@@ -2,7 +2,7 @@
 import { BRAKE_REASONS, brakeIn } from '@millrace/base'
 import type { TopicDescription } from '@millrace/client'
 import { hasStoppedAt, noteIn } from '@millrace/member'
-import type { ReadingView, TopicOwner } from '../shared/cluster-view.ts'
+import type { ConsumerGroupView, ReadingView, TopicOwner } from '../shared/cluster-view.ts'
 import { commitKey, type GroupSeen, type Offsets, placeKey, type Skipped } from './cluster-reader.ts'
 
 export type Reading = Omit<ReadingView, 'lagPerSecond' | 'standstill'>
@@ -14,6 +14,8 @@ export interface SkippedSeen {
 
 export const NOTHING_SKIPPED: SkippedSeen = { beforeEnd: new Map(), beforeDueEnd: new Map() }
 
+const PATTERNS_MAX = 3
+
 interface Bounds {
   readonly starts: Offsets
   readonly ends: Offsets
@@ -24,12 +26,18 @@ interface Bounds {
 
 /** One reading for each existing topic that the group reads or has offsets for. */
 export function readingsOf(
-  { group, state, members, offsets }: GroupSeen,
+  seen: GroupSeen,
   topics: ReadonlyMap<string, TopicDescription>,
   topicOwners: ReadonlyMap<string, TopicOwner>,
   { starts, ends, dueEnds, skipped }: Bounds,
 ): Reading[] {
-  const owners = ownersOf(members)
+  const { group, state, members, offsets, waitingFor } = seen
+  const owners = ownersOf(members, 'partitions')
+  const targets = ownersOf(members, 'targetPartitions')
+  const details = {
+    ...(seen.type === 'consumer' && members.length > 0 && { consumerGroup: consumerGroupOf(seen) }),
+    ...(waitingFor !== null && { waitingFor }),
+  }
   const committed = new Map(
     offsets.map(({ topic, partition, offset }) => [placeKey(topic, partition), offset]),
   )
@@ -38,7 +46,10 @@ export function readingsOf(
       .filter(({ metadata = null, offset }) => hasStoppedAt(noteIn(metadata), offset))
       .map(({ topic, partition }) => placeKey(topic, partition)),
   )
-  const places = [...offsets, ...members.flatMap(({ partitions }) => partitions)]
+  const places = [
+    ...offsets,
+    ...members.flatMap(({ partitions, targetPartitions = [] }) => [...partitions, ...targetPartitions]),
+  ]
   return [...new Set(places.map(({ topic }) => topic))].flatMap((topic) => {
     const described = topics.get(topic)
     if (described === undefined) return []
@@ -49,25 +60,24 @@ export function readingsOf(
       const key = placeKey(topic, partition)
       const offset = committed.get(key) ?? null
       const member = owners.get(key) ?? null
-      if (offset === null && member === null) return []
+      const target = targets.get(key)
+      if (offset === null && member === null && target === undefined) return []
+      const place = {
+        partition,
+        offset,
+        member,
+        ...(target !== undefined && target !== member && { target }),
+      }
       const end = ends.get(key)
       const dueEnd = hasDelay ? dueEnds.get(key) : end
-      if (end === undefined || dueEnd === undefined) return [{ partition, offset, member, lag: null }]
+      if (end === undefined || dueEnd === undefined) return [{ ...place, lag: null }]
       const next = Math.max(offset ?? 0, starts.get(key) ?? 0)
       const recordsBefore = (endOffset: number, among: Skipped): number =>
         Math.max(0, endOffset - next - (among.get(commitKey(topic, partition, offset ?? -1))?.count ?? 0))
       const all = recordsBefore(end, skipped.beforeEnd)
       const due = hasDelay ? recordsBefore(dueEnd, skipped.beforeDueEnd) : all
       delayed += Math.max(0, all - due)
-      return [
-        {
-          partition,
-          offset,
-          member,
-          lag: offset === null ? null : due,
-          ...(stopped.has(key) && { isStopped: true }),
-        },
-      ]
+      return [{ ...place, lag: offset === null ? null : due, ...(stopped.has(key) && { isStopped: true }) }]
     })
     const lags = partitions.flatMap(({ lag }) => (lag === null ? [] : [lag]))
     const lag = lags.length === 0 ? null : lags.reduce((total, one) => total + one, 0)
@@ -78,16 +88,35 @@ export function readingsOf(
         : [],
     )
     const brake = BRAKE_REASONS.find((reason) => brakes.includes(reason)) ?? null
-    return [{ group, topic, state, members: members.length, lag, delayed, brake, partitions }]
+    return [{ group, topic, state, members: members.length, lag, delayed, brake, partitions, ...details }]
   })
 }
 
+function consumerGroupOf({
+  groupEpoch = 0,
+  assignmentEpoch = 0,
+  assignor,
+  members,
+}: GroupSeen): ConsumerGroupView {
+  return {
+    groupEpoch,
+    assignmentEpoch,
+    assignor,
+    patterns: [...new Set(members.flatMap(({ pattern }) => pattern ?? []))].slice(0, PATTERNS_MAX),
+    classicMembers: members.filter(({ protocol }) => protocol === 'classic').length,
+    waitedForMs: members.reduce((longest, { waitedForMs }) => Math.max(longest, waitedForMs ?? 0), 0),
+  }
+}
+
 /** The name of each partition's member, by `placeKey`. Members with the same client id and host are numbered. */
-function ownersOf(members: GroupSeen['members']): Map<string, string> {
+function ownersOf(
+  members: GroupSeen['members'],
+  share: 'partitions' | 'targetPartitions',
+): Map<string, string> {
   const owners = new Map<string, string>()
   const counts = new Map<string, number>()
-  for (const { clientId, host, partitions } of members) {
-    const name = `${clientId} (${host})`
+  for (const { clientId, host, protocol, [share]: partitions = [] } of members) {
+    const name = `${clientId} (${host}${protocol === 'classic' ? ', classic' : ''})`
     const nth = (counts.get(name) ?? 0) + 1
     counts.set(name, nth)
     for (const { topic, partition } of partitions)

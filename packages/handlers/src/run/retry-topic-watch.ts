@@ -7,7 +7,7 @@
  * group reads nothing that this consumer can't handle.
  */
 import { messageOf } from '@millrace/base'
-import { delay, isRetriable } from '@millrace/client'
+import { BrokerError, delay, isRetriable } from '@millrace/client'
 import type { Admin, Cluster } from '@millrace/client'
 import { retryDelayMs } from '../failures/topic-names.ts'
 import { handlesTopic } from './route.ts'
@@ -78,7 +78,7 @@ export class RetryTopicWatch {
         await delay(cluster.env.timers, isIdle ? IDLE_LIST_MS : LIST_MS, signal)
         const assigned = isIdle ? null : await this.#assigned(signal)
         const names = (await admin().listTopics({ signal })).map(({ name }) => name)
-        if (assigned !== null) this.#warnOfStranding(assigned, names)
+        if (assigned !== null && assigned !== 'hidden') this.#warnOfStranding(assigned, names)
         await this.update(names, signal)
       } catch (error) {
         // The member reports outages. The run goes on with the topics that it has, and the next round tries again.
@@ -89,12 +89,22 @@ export class RetryTopicWatch {
     }
   }
 
-  /** The topics that the group's members read; null during a rebalance, because only a stable group shows its assignment. */
-  async #assigned(signal: AbortSignal): Promise<ReadonlySet<string> | null> {
-    const { admin, group } = this.#options
-    const { state, members } = (await admin().describeGroups([group], { signal }))[0]!
-    if (state !== 'Stable') return null
-    return new Set(members.flatMap(({ partitions }) => partitions.map(({ topic }) => topic)))
+  /**
+   * The topics that the group's members read; null during a rebalance, because only a stable group shows its assignment.
+   * A group of type `consumer` is `hidden` from a client that may not describe all of them.
+   */
+  async #assigned(signal: AbortSignal): Promise<ReadonlySet<string> | 'hidden' | null> {
+    const { cluster, admin, group } = this.#options
+    try {
+      const { state, members } = (await admin().describeGroups([group], { signal }))[0]!
+      if (state !== 'Stable') return null
+      return new Set(members.flatMap(({ partitions }) => partitions.map(({ topic }) => topic)))
+    } catch (error) {
+      if (!(error instanceof BrokerError) || error.code !== 'TOPIC_AUTHORIZATION_FAILED') throw error
+      const text = `another member of group ${group} reads a topic that is hidden from this client, so this run can't tell whether all retry topics are read: allow this client to describe all topics of the group`
+      cluster.warnings.warn('run:hidden', text)
+      return 'hidden'
+    }
   }
 
   /** @param names all topics that the client may describe, listed after `assigned` */
@@ -131,6 +141,8 @@ export class RetryTopicWatch {
     if (topics.length === 0 || !routes.every(isPlain)) return []
     const read = await this.#assigned(signal)
     if (read === null) return this.found
+    // The hidden topic may belong to another service.
+    if (read === 'hidden') return []
     const unread = topics.filter((topic) => this.found.includes(topic) || !read.has(topic))
     const kin = routes.filter(({ transform }) => (transform === null) === (route.transform === null))
     const foreign = [...read].find(

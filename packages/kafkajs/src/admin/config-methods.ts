@@ -30,6 +30,8 @@ const SOURCES: Readonly<Record<ConfigEntry['source'], ConfigSource>> = {
   'static-broker': ConfigSource.STATIC_BROKER_CONFIG,
   default: ConfigSource.DEFAULT_CONFIG,
   'dynamic-broker-logger': ConfigSource.DYNAMIC_BROKER_LOGGER_CONFIG,
+  'dynamic-client-metrics': ConfigSource.UNKNOWN,
+  'dynamic-group': ConfigSource.UNKNOWN,
 }
 
 export async function describeConfigs(

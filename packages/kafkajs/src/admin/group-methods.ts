@@ -1,5 +1,5 @@
 /** The admin's methods for groups. */
-import type { Admin as Client } from '@millrace/client'
+import type { Admin as Client, GroupDescription as Described } from '@millrace/client'
 import { ErrorCode } from '@millrace/protocol'
 import { KafkaJSDeleteGroupsError } from '../errors/error-classes.ts'
 import { protocolError } from '../errors/protocol-error.ts'
@@ -15,6 +15,11 @@ import { check, checkList, isText } from './arguments.ts'
 import { failuresOf, hasCode } from './failures.ts'
 
 const UNKNOWN_GROUP = { state: 'Dead', protocolType: '', assignor: '', members: [] }
+/** kafkajs knows only the states of classic groups. */
+const CLASSIC_STATES: ReadonlyMap<string, ConsumerGroupState> = new Map([
+  ['Assigning', 'PreparingRebalance'],
+  ['Reconciling', 'CompletingRebalance'],
+])
 
 export async function listGroups({ client }: Call): Promise<{ groups: GroupOverview[] }> {
   const groups = await client.listGroups()
@@ -26,11 +31,16 @@ export async function describeGroups({ client }: Call, groupIds: string[]): Prom
   return { groups: await Promise.all(groupIds.map((groupId) => describeGroup(client, groupId))) }
 }
 
-export async function describeGroup(
-  client: Client,
+export function describeGroup(client: Client, groupId: string): Promise<GroupDescription> {
+  return groupDescription(groupId, client.describeGroups([groupId], { includeRaw: true }))
+}
+
+/** @param describing a call for this one group, with `includeRaw` */
+export async function groupDescription(
   groupId: string,
+  describing: Promise<Described[]>,
 ): Promise<GroupDescription & { errorCode: number }> {
-  const [found] = await client.describeGroups([groupId], { includeRaw: true }).catch((error: unknown) => {
+  const [found] = await describing.catch((error: unknown) => {
     if (hasCode(error, ErrorCode.GROUP_ID_NOT_FOUND)) return [UNKNOWN_GROUP]
     throw error
   })
@@ -38,7 +48,7 @@ export async function describeGroup(
   return {
     errorCode: ErrorCode.NONE,
     groupId,
-    state: state as ConsumerGroupState,
+    state: CLASSIC_STATES.get(state) ?? (state as ConsumerGroupState),
     protocolType,
     protocol: assignor,
     members: members.map(({ memberId, clientId, raw }) => ({

@@ -1,7 +1,7 @@
 /** A consumer's connections. As in kafkajs, any call opens them, also after `disconnect`. */
-import { BrokerError, Cluster, findCoordinator } from '@millrace/client'
+import { Cluster, describeGroups } from '@millrace/client'
 import type { ClientOptions } from '@millrace/client'
-import { ErrorCode } from '@millrace/protocol'
+import { groupDescription } from '../admin/group-methods.ts'
 import { toKafkaJSError } from '../errors/to-kafkajs-error.ts'
 import { hasDied } from '../has-died.ts'
 import type { GroupDescription } from '../types/admin.ts'
@@ -86,35 +86,9 @@ export class Connection {
     }
   }
 
-  async describeGroup(groupId: string): Promise<GroupDescription> {
-    const what = `describe group ${groupId}`
-    const group = await this.call((cluster) =>
-      cluster.retrying(what, cluster.scope(), async (signal) => {
-        const coordinator = await findCoordinator(cluster, groupId, signal)
-        const { groups } = await cluster.request(
-          coordinator,
-          'DescribeGroups',
-          { groups: [groupId] },
-          { signal },
-        )
-        const { errorCode } = groups[0]!
-        // Newer brokers refuse an unknown group. The versions that kafkajs speaks describe it as dead.
-        if (errorCode === ErrorCode.NONE || errorCode === ErrorCode.GROUP_ID_NOT_FOUND) return groups[0]!
-        throw new BrokerError(errorCode, what, null, cluster.needs('describe', { group: groupId }))
-      }),
+  describeGroup(groupId: string): Promise<GroupDescription> {
+    return this.call((cluster) =>
+      groupDescription(groupId, describeGroups(cluster, [groupId], true, cluster.scope())),
     )
-    const members = group.members.map(({ memberId, clientId, clientHost, ...bytes }) => ({
-      memberId,
-      clientId,
-      clientHost,
-      memberMetadata: Buffer.from(bytes.memberMetadata),
-      memberAssignment: Buffer.from(bytes.memberAssignment),
-    }))
-    const state = (
-      group.errorCode === ErrorCode.NONE ? group.groupState : 'Dead'
-    ) as GroupDescription['state']
-    const { protocolType, protocolData: protocol } = group
-    const description = { errorCode: ErrorCode.NONE, groupId, state, protocolType, protocol, members }
-    return description
   }
 }

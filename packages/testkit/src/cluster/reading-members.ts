@@ -2,7 +2,7 @@
  * Tracks which clients have begun to read which partitions. Brokers know a partition's owner, but not whether that
  * member has found its start offset yet. A member that starts at the end would miss a record that is sent before then.
  *
- * Owns: its notes on the requests to one cluster in this process. Must not know: the members of a group.
+ * Owns: its notes on the requests to one cluster in this process. Must not know: a group's assignment.
  */
 import { formatEndpoint, type TopicPartition } from '@millrace/client'
 import { requestChannel, type ServedRequest } from '@millrace/net'
@@ -12,11 +12,15 @@ export interface ReadPartition extends TopicPartition {
   readonly topicId: string
 }
 
+type Heartbeat = Extract<ServedRequest['request'], { api: 'ConsumerGroupHeartbeat' }>['body']
+
 export class ReadingMembers {
   readonly #addresses: ReadonlySet<string>
   #count = 0
-  /** By group: the value of `#count` at its last SyncGroup request. */
+  /** By group: the value of `#count` at the last request that showed a rebalance. */
   readonly #synced = new Map<string, number>()
+  /** By member of the consumer protocol: the partitions that it last reported. Some clients repeat them at every heartbeat. */
+  readonly #owned = new Map<string, string>()
   /** By client and partition: the value of `#count` at its last Fetch request. */
   readonly #fetched = new Map<string, number>()
 
@@ -43,11 +47,29 @@ export class ReadingMembers {
     if (!this.#addresses.has(formatEndpoint(requester.local))) return
     this.#count += 1
     if (request.api === 'SyncGroup') this.#synced.set(request.body.groupId, this.#count)
+    if (request.api === 'ConsumerGroupHeartbeat' && this.#noteChange(request.body))
+      this.#synced.set(request.body.groupId, this.#count)
     if (request.api !== 'Fetch') return
     for (const { topic, topicId, partitions } of request.body.topics) {
       for (const { partition } of partitions)
         this.#fetched.set(keyOf(requester.clientId ?? '', topic || topicId, partition), this.#count)
     }
+  }
+
+  /** @returns whether the member joins, leaves, or reports other partitions than before */
+  #noteChange({ memberId, memberEpoch, topicPartitions }: Heartbeat): boolean {
+    if (memberEpoch <= 0) {
+      this.#owned.delete(memberId)
+      return true
+    }
+    if (topicPartitions === null) return false
+    const before = this.#owned.get(memberId)
+    const names = topicPartitions.flatMap(({ topicId, partitions }) =>
+      partitions.map((index) => `${topicId}-${index}`),
+    )
+    const owned = names.sort().join()
+    this.#owned.set(memberId, owned)
+    return owned !== before
   }
 }
 

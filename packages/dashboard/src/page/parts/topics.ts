@@ -1,5 +1,5 @@
 /** The topics with their traffic, and below each one the groups that read it, worst first. */
-import type { ReadingView, TopicView } from '../../shared/cluster-view.ts'
+import type { ConsumerGroupView, ReadingView, TopicView } from '../../shared/cluster-view.ts'
 import { offsetDialog } from '../dialogs/offset-dialog.ts'
 import { createTopicDialog } from '../dialogs/topic-dialogs.ts'
 import { type Description, h } from '../element.ts'
@@ -130,11 +130,26 @@ function groupItem(context: PageContext, reading: ReadingView): Description {
     ),
     reading.brake !== null &&
       h('p', { key: 'brake', class: `failures ${reading.brake}` }, BRAKES[reading.brake]),
+    reading.waitingFor !== undefined &&
+      h('p', { key: 'waiting', class: 'failures' }, `The rebalance is ${plainText(reading.waitingFor)}`),
     groupFailures(context, group),
+    isOpen && reading.consumerGroup !== undefined && protocolLine(reading.consumerGroup, state),
     isOpen && partitionTable(reading),
     isOpen && groupTopics(context, group),
     isOpen && context.store.canAct && groupActions(context, reading),
   )
+}
+
+function protocolLine(view: ConsumerGroupView, state: string): Description {
+  const { groupEpoch, assignmentEpoch, assignor, patterns, classicMembers } = view
+  const facts = [
+    `Consumer protocol${classicMembers === 0 ? '' : `, with ${plural(classicMembers, 'classic member')}`}`,
+    state.toLowerCase(),
+    `epoch ${groupEpoch}${assignmentEpoch === groupEpoch ? '' : `, assigned for ${assignmentEpoch}`}`,
+    `${assignor} assignor`,
+    ...patterns.map((pattern) => `pattern ${pattern}`),
+  ]
+  return h('p', { key: 'protocol', class: 'failures' }, plainText(facts.join(' · ')))
 }
 
 function groupActions(context: PageContext, { group, topic }: ReadingView): Description {
@@ -183,14 +198,19 @@ function partitionTable({ partitions }: ReadingView): Description {
     h(
       'tbody',
       null,
-      partitions.map(({ partition, lag, offset, member }) =>
+      partitions.map(({ partition, lag, offset, member, target }) =>
         h(
           'tr',
           { key: partition },
           h('td', null, partition),
           h('td', { class: 'bar', style: { '--part': (lag ?? 0) / most } }, lag === null ? '–' : count(lag)),
           h('td', null, offset === null ? '–' : count(offset)),
-          h('td', { class: 'member' }, member === null ? 'nobody' : h('bdi', null, plainText(member))),
+          h(
+            'td',
+            { class: 'member' },
+            member === null ? 'nobody' : h('bdi', null, plainText(member)),
+            target !== undefined && h('span', null, ', moves to ', h('bdi', null, plainText(target))),
+          ),
         ),
       ),
     ),

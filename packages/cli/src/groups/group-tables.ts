@@ -1,0 +1,93 @@
+/** The tables of `group describe`. Each is null if it would have no rows. */
+import type { GroupMemberDescription, TopicPartition } from '@millrace/client'
+import { type Cell, type Column, table } from '../terminal/table.ts'
+import { formatAge } from '../terminal/units.ts'
+import type { GroupProgress, MemberName } from './group-progress.ts'
+
+/** Characters of a random id that are enough to tell the members of one group apart. */
+const DISTINCT_CHARACTERS = 8
+/** The epoch of a static member that has left and may come back. */
+const AWAY_EPOCH = -2
+
+export function partitionTable({ partitions, memberList }: GroupProgress): string | null {
+  if (partitions.length === 0) return null
+  const nameOf = memberNames(memberList)
+  const moves = partitions.map(({ member, target = null }) =>
+    target === null || target.memberId === member?.memberId ? [] : [nameOf(target)],
+  )
+  const rows = partitions.map(({ topic, partition, offset, endOffset, lag, member }, at) => [
+    topic,
+    partition,
+    offset ?? '-',
+    endOffset ?? '-',
+    lag ?? '-',
+    member === null ? 'nobody' : nameOf(member),
+    member?.host ?? '',
+    ...moves[at]!,
+  ])
+  const columns: Column[] = [
+    { title: 'TOPIC' },
+    { title: 'PARTITION', align: 'right' },
+    { title: 'OFFSET', align: 'right' },
+    { title: 'END', align: 'right' },
+    { title: 'LAG', align: 'right' },
+    { title: 'READ BY' },
+    { title: 'HOST' },
+  ]
+  if (moves.some((cells) => cells.length > 0)) columns.push({ title: 'MOVES TO' })
+  return table(columns, rows)
+}
+
+export function memberTable({ type, memberList }: GroupProgress): string | null {
+  if (memberList.length === 0) return null
+  const nameOf = memberNames(memberList)
+  const titles = ['MEMBER', 'HOST', 'STATIC', 'PARTITIONS']
+  if (type === 'consumer') titles.push('TARGET', 'PROTOCOL', 'EPOCH', 'WAITED FOR')
+  const rows = memberList.map((member) => [
+    nameOf(member),
+    member.host,
+    member.groupInstanceId === null ? 'no' : 'yes',
+    partitionsText(member.partitions),
+    ...(type === 'consumer' ? rebalanceCells(member) : []),
+  ])
+  return table(
+    titles.map((title) => ({ title })),
+    rows,
+  )
+}
+
+function rebalanceCells(member: GroupMemberDescription): Cell[] {
+  const { targetPartitions = [], protocol, memberEpoch = 0, waitedForMs = null } = member
+  return [
+    partitionsText(targetPartitions),
+    protocol ?? '-',
+    memberEpoch === AWAY_EPOCH ? 'away' : memberEpoch,
+    waitedForMs === null ? '-' : formatAge(waitedForMs),
+  ]
+}
+
+/** One word, such as `flights:0-2,5;trips:1`. */
+function partitionsText(places: readonly TopicPartition[]): string {
+  const topics = [...Map.groupBy(places, ({ topic }) => topic)].map(([topic, inTopic]) => {
+    const runs: [first: number, last: number][] = []
+    for (const { partition } of inTopic.toSorted((one, other) => one.partition - other.partition)) {
+      const run = runs.at(-1)
+      if (run?.[1] === partition - 1) run[1] = partition
+      else runs.push([partition, partition])
+    }
+    return `${topic}:${runs.map(([first, last]) => (first === last ? first : `${first}-${last}`)).join()}`
+  })
+  return topics.toSorted().join(';') || '-'
+}
+
+/** Names each member by its client id. If several share one, the start of the member id's random part is added. */
+function memberNames(members: readonly MemberName[]): (member: MemberName) => string {
+  const byClientId = Map.groupBy(members, ({ clientId }) => clientId)
+  return ({ memberId, groupInstanceId, clientId }) => {
+    if (groupInstanceId !== null) return groupInstanceId
+    if (byClientId.get(clientId)!.length === 1) return clientId
+    // Only the ids of classic members begin with the client id.
+    const random = memberId.startsWith(`${clientId}-`) ? memberId.slice(clientId.length + 1) : memberId
+    return `${clientId}-${random.slice(0, DISTINCT_CHARACTERS)}`
+  }
+}

@@ -1,0 +1,181 @@
+/** One shape for groups of both types, made from the answers of DescribeGroups and ConsumerGroupDescribe. */
+import {
+  decodeConsumerAssignment,
+  encodeConsumerAssignment,
+  encodeConsumerSubscription,
+} from '@millrace/protocol'
+import type { ResponseOf } from '@millrace/protocol'
+import { byTopic, partitionName } from '../cluster/topic-partition.ts'
+import type { TopicPartition } from '../cluster/topic-partition.ts'
+import type { GroupListing } from './group-operations.ts'
+
+/** A member of a group, with its assignment. The fields from `protocol` on exist only in groups of type `consumer`. */
+export interface GroupMemberDescription {
+  readonly memberId: string
+  /** Null: the member is not static. */
+  readonly groupInstanceId: string | null
+  readonly clientId: string
+  readonly host: string
+  /** The partitions that it owns now, including `revoking`. */
+  readonly partitions: readonly TopicPartition[]
+  /** Only with `includeRaw`: the fields in the form of DescribeGroups, for protocols with their own encoding. */
+  readonly raw?: { readonly host: string; readonly metadata: Uint8Array; readonly assignment: Uint8Array }
+  /** The protocol that this member speaks. Null on Apache Kafka before 4.0. */
+  readonly protocol?: 'classic' | 'consumer' | null
+  /** The assignment epoch that it has reached; −2 for a static member that has left and may come back. */
+  readonly memberEpoch?: number
+  /** The topics that it subscribes to by name. */
+  readonly topics?: readonly string[]
+  /** The pattern that the broker matches topics against. */
+  readonly pattern?: string | null
+  /** The partitions that it will own after the rebalance. */
+  readonly targetPartitions?: readonly TopicPartition[]
+  /** The partitions that it still has to give up. Only Millrace reports them, on its native wire. */
+  readonly revoking?: readonly TopicPartition[]
+  /** How long the rebalance has waited for it. Null if it doesn't wait, and where `revoking` is not reported. */
+  readonly waitedForMs?: number | null
+}
+
+/** A group's state and members. */
+export interface GroupDescription extends GroupListing {
+  /** The assignment strategy, such as `range`. A classic group has one only while it is stable. */
+  readonly assignor: string
+  readonly members: readonly GroupMemberDescription[]
+  /** A sentence about the members that a rebalance waits for, or null. For classic groups only Millrace reports them. */
+  readonly waitingFor: string | null
+  /** Only for type `consumer`. It rises whenever members, subscriptions or topics change. */
+  readonly groupEpoch?: number
+  /** Only for type `consumer`: the group epoch for which the members' target partitions were computed. */
+  readonly assignmentEpoch?: number
+}
+
+type ClassicGroup = ResponseOf<'DescribeGroups'>['groups'][number]
+type ConsumerGroup = ResponseOf<'ConsumerGroupDescribe'>['groups'][number]
+type ConsumerMember = Required<Omit<GroupMemberDescription, 'raw'>>
+
+const MEMBER_TYPES = ['classic', 'consumer'] as const
+const AWAY_EPOCH = -2
+/** The most members that `waitingFor` names, and the most partitions for each. */
+const NAMED_MAX = 3
+
+export function classicDescription(found: ClassicGroup, includeRaw: boolean): GroupDescription {
+  const { groupId: group, groupState: state, protocolType, protocolData: assignor, members } = found
+  return {
+    group,
+    type: 'classic',
+    state,
+    protocolType,
+    assignor,
+    waitingFor: found.errorMessage || null,
+    members: members.map(
+      ({ memberId, groupInstanceId, clientId, clientHost, memberMetadata, memberAssignment }) => ({
+        memberId,
+        groupInstanceId,
+        clientId,
+        host: hostOf(clientHost),
+        partitions: protocolType === 'consumer' ? decodePartitions(memberAssignment) : [],
+        ...(includeRaw && {
+          raw: { host: clientHost, metadata: memberMetadata, assignment: memberAssignment },
+        }),
+      }),
+    ),
+  }
+}
+
+export function consumerDescription(found: ConsumerGroup, includeRaw: boolean): GroupDescription {
+  const { groupId: group, groupState: state, groupEpoch, assignmentEpoch } = found
+  const members = found.members.map((each) => {
+    const member = consumerMember(each)
+    return includeRaw ? { ...member, raw: rawOf(member, each.clientHost) } : member
+  })
+  return {
+    group,
+    type: 'consumer',
+    state,
+    protocolType: 'consumer',
+    assignor: found.assignorName,
+    waitingFor: state === 'Stable' ? null : waitingFor(members, assignmentEpoch),
+    groupEpoch,
+    assignmentEpoch,
+    members,
+  }
+}
+
+function consumerMember(found: ConsumerGroup['members'][number]): ConsumerMember {
+  const [assigned, targetPartitions, revoking] = [
+    found.assignment,
+    found.targetAssignment,
+    found.revoking,
+  ].map(({ topicPartitions }) =>
+    topicPartitions.flatMap(({ topicName: topic, partitions }) =>
+      partitions.map((partition) => ({ topic, partition })),
+    ),
+  )
+  return {
+    memberId: found.memberId,
+    groupInstanceId: found.instanceId,
+    clientId: found.clientId,
+    host: hostOf(found.clientHost),
+    partitions: [...assigned!, ...revoking!],
+    protocol: MEMBER_TYPES[found.memberType] ?? null,
+    memberEpoch: found.memberEpoch,
+    topics: found.subscribedTopicNames,
+    pattern: found.subscribedTopicRegex || null,
+    targetPartitions: targetPartitions!,
+    revoking: revoking!,
+    waitedForMs: found.waitedForMs < 0 ? null : found.waitedForMs,
+  }
+}
+
+function rawOf(
+  { topics, partitions }: ConsumerMember,
+  host: string,
+): NonNullable<GroupMemberDescription['raw']> {
+  const assignedPartitions = byTopic(partitions).map(([topic, places]) => ({
+    topic,
+    partitions: places.map(({ partition }) => partition),
+  }))
+  return {
+    host,
+    metadata: encodeConsumerSubscription({ topics: [...topics] }),
+    assignment: encodeConsumerAssignment({ assignedPartitions }),
+  }
+}
+
+/**
+ * Kafka's wire shows only the epochs: a member stays in its old one until it has given up what it must. Members that
+ * have reached the new epoch and lack partitions are themselves waiting, so they are not named.
+ */
+function waitingFor(members: readonly ConsumerMember[], assignmentEpoch: number): string | null {
+  const late = members
+    .filter(({ waitedForMs, memberEpoch }) => waitedForMs !== null || memberEpoch < assignmentEpoch)
+    .sort((one, other) => (other.waitedForMs ?? -1) - (one.waitedForMs ?? -1))
+  if (late.length === 0) return null
+  const named = late.slice(0, NAMED_MAX).map((member) => {
+    const { groupInstanceId, clientId, host, waitedForMs } = member
+    const time = waitedForMs === null ? '' : ` (${Math.floor(waitedForMs / 1000)} s so far)`
+    return `${groupInstanceId ?? clientId} at ${host} to ${nextStep(member)}${time}`
+  })
+  if (late.length > NAMED_MAX) named.push(`${late.length - NAMED_MAX} more`)
+  return `waiting for ${named.join('; for ')}`
+}
+
+function nextStep({ memberEpoch, partitions, targetPartitions, revoking }: ConsumerMember): string {
+  if (memberEpoch === AWAY_EPOCH) return 'come back'
+  const kept = new Set(targetPartitions.map((place) => partitionName(place)))
+  const owed = revoking.length > 0 ? revoking : partitions.filter((place) => !kept.has(partitionName(place)))
+  if (owed.length === 0) return 'confirm its new assignment'
+  const named = owed.slice(0, NAMED_MAX).map((place) => partitionName(place))
+  return `give up ${named.join(', ')}${owed.length > NAMED_MAX ? ` and ${owed.length - NAMED_MAX} more` : ''}`
+}
+
+function hostOf(clientHost: string): string {
+  return clientHost.replace(/^\//, '')
+}
+
+function decodePartitions(assignment: Uint8Array): TopicPartition[] {
+  const { assignedPartitions } = decodeConsumerAssignment(assignment)
+  return assignedPartitions.flatMap(({ topic, partitions }) =>
+    partitions.map((partition) => ({ topic, partition })),
+  )
+}

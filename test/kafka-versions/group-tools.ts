@@ -1,0 +1,81 @@
+/** The command line and the kafkajs admin on groups of the consumer protocol (KIP-848). */
+import { Admin } from '@millrace/client'
+import { AssignerProtocol, Kafka } from '@millrace/kafkajs'
+import { expect, it } from 'vitest'
+import { callCli } from '../../packages/cli/test/run-cli.ts'
+import { stallGroup } from '../rig/stalled-group.ts'
+import type { BrokerUnderTest } from './broker-under-test.ts'
+
+const PATIENCE = { timeout: 60_000 }
+
+/** @returns what the command prints, with its exit code unless that is 0 */
+async function printed({ bootstrap }: BrokerUnderTest, line: string): Promise<string> {
+  const args = line.startsWith('kafka-') ? `kafka-tool -- ${line} --bootstrap-server` : `${line} --bootstrap`
+  const { code, stdout, stderr } = await callCli([...args.split(' '), bootstrap])
+  return code === 0 ? stdout : `exit ${code}: ${stderr}`
+}
+
+export function groupTools(broker: () => BrokerUnderTest): void {
+  const run = (line: string): Promise<string> => printed(broker(), line)
+
+  it('shows which member a rebalance waits for, and removes it', async () => {
+    await using _ = await stallGroup(broker().bootstrap, 'stalled')
+    const isOurs = broker().version === 'millrace'
+    const text = await run('group describe stalled')
+    expect(text).toMatch(
+      /with 2 members, partitions assigned by range.*\nit uses the consumer protocol; group epoch \d.*pattern <b>/,
+    )
+    expect(text).toMatch(
+      isOurs ? /for slow at \S+ to give up stalled-1 \(\d+ s so far\)/ : /for slow at \S+ to confirm/,
+    )
+    expect(text).toMatch(isOurs ? /^stalled +1 .* slow +\S+ +young$/m : /^stalled +1 .* nobody +young$/m)
+    expect(await run('group describe stalled --members')).toMatch(
+      /^young +\S+ +yes +- +stalled:1 +consumer +\d/m,
+    )
+    expect(await run('group list')).toMatch(/^stalled +\w+ing +consumer +consumer$/m)
+    expect(await run('kafka-consumer-groups --list --type consumer')).toMatch(/^stalled +Consumer/m)
+    expect(await run('kafka-consumer-groups --list --type classic')).not.toContain('stalled')
+    expect(await run('group remove-member stalled slo')).toMatch(/^exit 1.*no static member/)
+    expect(await run('group remove-member stalled slow young')).toContain('removed young')
+    expect(await run('group describe stalled')).toContain('stalled is empty')
+    expect(await run('group reset-offsets stalled --topic stalled --to earliest --execute')).toMatch(/^TOPIC/)
+    expect(await run('group delete stalled')).toBe('deleted group stalled\n')
+  })
+
+  it('never takes a running group for an empty one', async () => {
+    const { bootstrap } = broker()
+    await using _ = await stallGroup(bootstrap, 'busy')
+    expect(await run('group reset-offsets busy --topic busy --to earliest --execute')).toMatch(
+      /^exit 1.*stop them first/,
+    )
+    expect(await run('group delete busy')).toMatch(/^exit 1.*stop them first/)
+    expect(
+      await run('kafka-consumer-groups --reset-offsets --group busy --topic busy --to-earliest'),
+    ).toContain('is inactive')
+    const kafka = new Kafka({ brokers: [bootstrap] })
+    await using stack = new AsyncDisposableStack()
+    const admin = stack.adopt(kafka.admin(), (each) => each.disconnect())
+    await expect(admin.resetOffsets({ groupId: 'busy', topic: 'busy', earliest: true })).rejects.toThrow(
+      /no running instances, current state: \w+Rebalance/,
+    )
+    const consumer = stack.adopt(kafka.consumer({ groupId: 'busy' }), (each) => each.disconnect())
+    const slow = (await consumer.describeGroup()).members.find(({ clientId }) => clientId === 'slow')!
+    expect(AssignerProtocol.MemberAssignment.decode(slow.memberAssignment)?.assignment['busy']).toContain(0)
+  })
+
+  it('configures a group before it exists', async () => {
+    const key = 'consumer.session.timeout.ms'
+    expect(await run(`group alter tuned --set ${key}=50000`)).toContain('altered group tuned')
+    await expect
+      .poll(() => run('group describe tuned --configs'), PATIENCE)
+      .toMatch(/session.timeout.ms +50000 +dynamic-group/)
+    expect(await run('kafka-configs --describe --group tuned')).toContain(`${key}=50000`)
+    expect(await run(`group alter tuned --set ${key}=1`)).toMatch(/^exit 1/)
+    expect(await run('group alter tuned --unset session.timeout.ms')).toMatch(/^exit 1.*no configuration/)
+    await using admin = new Admin({ bootstrap: broker().bootstrap })
+    await admin.alterConfigs([{ type: 'group', name: 'tuned', remove: [key] }])
+    await expect
+      .poll(() => run('group describe tuned --configs'), PATIENCE)
+      .toMatch(/consumer.session.timeout.ms +45000/)
+  })
+}
