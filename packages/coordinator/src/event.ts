@@ -32,7 +32,7 @@ export interface LoadedMarker {
 export interface GroupCall {
   readonly request: GroupRequest | MarkerRequest
   readonly requester: Requester
-  /** A random value, new for each JoinGroup, that becomes the end of a new member's id. Empty for other requests. */
+  /** A random value, new for each request to join, that becomes the end of a new member's id. Empty for other requests. */
   readonly memberUuid: string
 }
 

@@ -4,18 +4,17 @@
  *
  * Owns: the cycle of a write (append, replay, answer) and the one timer. Must not know: the log, the network, clocks.
  * Invariant: `store` is what a replay of the log yields. Nothing but a replay changes it.
- *
- * The new group protocol (KIP-848) will add handlers and record types, and use the same cycle.
  */
 import { assert, type Offset } from '@millrace/base'
 import { ErrorCode } from '@millrace/protocol'
-import { expireMembers, onConnectionClosed } from './classic/expire-members.ts'
-import { LiveGroups } from './classic/live-groups.ts'
+import { restoreGroup } from './classic/rebalance.ts'
 import type { GroupCoordinatorConfig } from './coordinator-config.ts'
 import type { CoordinatorEffect } from './effect.ts'
 import type { CoordinatorEvent, Now } from './event.ts'
 import { GroupStore } from './group-store.ts'
 import { handleRequest, refuseWhileLoading } from './handle-request.ts'
+import { type Host, LiveGroups } from './live-groups.ts'
+import { expireMembers, onConnectionClosed } from './member-timers.ts'
 import type { GroupCluster, TopicsView } from './message.ts'
 import { DeletedTopics } from './offsets/deleted-topics.ts'
 import { OffsetExpiry } from './offsets/offset-expiry.ts'
@@ -31,6 +30,8 @@ export interface GroupCoordinatorOptions {
   /** Omit it for a cluster that allows everything and has no configs of groups. */
   readonly cluster?: GroupCluster
 }
+
+const OPEN_CLUSTER: GroupCluster = { consumerGroupsRefusal: () => null, groupConfig: () => ({}) }
 
 /** If a timer fires more than this late, the process has stalled. The members' silence then proves nothing. */
 const LATE_MS = 1000
@@ -60,7 +61,7 @@ function appendOf(writes: readonly Write[]): CoordinatorEffect {
 export class GroupCoordinator {
   readonly store = new GroupStore()
   readonly #deletedTopics = new DeletedTopics(this.store)
-  readonly #shardFill: () => number
+  readonly #host: Host
   #config: GroupCoordinatorConfig
   #topics: TopicsView
   /** Null until the log is loaded. */
@@ -72,8 +73,8 @@ export class GroupCoordinator {
   /** No deadline is checked before this time; null if nothing is postponed. */
   #postponedToMonoMs: number | null = null
 
-  constructor({ config, topics, shardFill = () => 0 }: GroupCoordinatorOptions) {
-    this.#shardFill = shardFill
+  constructor({ config, topics, shardFill = () => 0, cluster = OPEN_CLUSTER }: GroupCoordinatorOptions) {
+    this.#host = { shardFill, cluster }
     this.#config = config
     this.#topics = topics
   }
@@ -145,8 +146,11 @@ export class GroupCoordinator {
     }
     if (!isLast) return
     const { monoMs } = turn.now
-    const live = new LiveGroups(this.#config, this.store, monoMs, this.#shardFill)
-    for (const group of this.store.groups()) live.load(group, monoMs)
+    const live = new LiveGroups(this.#config, this.store, monoMs, this.#host)
+    for (const group of this.store.groups()) {
+      if (group.consumer === null) restoreGroup(live, group, turn)
+      else live.followConsumerGroup(group.groupId, monoMs)
+    }
     this.#active = { live, expiry: new OffsetExpiry(live, monoMs) }
   }
 
@@ -159,7 +163,7 @@ export class GroupCoordinator {
     const isPostponed = lateMs > LATE_MS && this.#postponedToMonoMs === null
     this.#postponedToMonoMs = isPostponed ? turn.now.monoMs + LATE_MS : null
     if (isPostponed) return
-    expireMembers(this.#active.live, turn)
+    expireMembers(this.#active.live, this.#topics, turn)
     this.#deletedTopics.run(turn)
     this.#active.expiry.run(turn, this.#topics)
   }

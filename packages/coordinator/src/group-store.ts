@@ -7,12 +7,15 @@
  */
 import { NO_LEADER_EPOCH, NO_TIMESTAMP, type Offset, type ProducerId, ZERO_UUID } from '@millrace/base'
 import { coordinatorRecord, type CoordinatorRecord } from '@millrace/protocol'
+import type { ConsumerRecord } from './consumer/records.ts'
+import { StoredConsumerGroup } from './consumer/stored-consumer-group.ts'
 import { PendingOffsets, type ReadonlyPendingOffsets } from './pending-offsets.ts'
 import { groupBytes, metadataBytes, offsetBytes, topicBytes } from './state-bytes.ts'
 import type { CommittedOffset, GroupMetadataValue, OffsetKey, StoredGroup } from './stored-group.ts'
 
 interface MutableGroup extends StoredGroup {
   metadata: GroupMetadataValue | null
+  consumer: StoredConsumerGroup | null
   readonly offsets: Map<string, Map<number, CommittedOffset>>
   endOffset: Offset
 }
@@ -80,9 +83,8 @@ export class GroupStore {
         )
       case 'GroupMetadata':
         return this.#replayMetadata(record.key.group, record.value)
-      case 'ConsumerGroupMetadata':
-        // Groups of the new protocol (KIP-848) are not coordinated yet, and nothing writes their records.
-        return
+      default:
+        return this.#replayConsumer(record)
     }
   }
 
@@ -157,24 +159,37 @@ export class GroupStore {
     this.#maybeForget(group)
   }
 
+  #replayConsumer(record: ConsumerRecord): void {
+    const group = this.#getOrCreate(record.key.groupId)
+    const consumer = group.consumer ?? new StoredConsumerGroup(group.groupId)
+    this.#bytes -= consumer.bytes
+    consumer.replay(record)
+    this.#bytes += consumer.bytes
+    consumer.endOffset = this.#endOffset
+    group.endOffset = this.#endOffset
+    group.consumer = consumer.bytes === 0 ? null : consumer
+    this.#maybeForget(group)
+  }
+
   #getOrCreate(groupId: string): MutableGroup {
     const known = this.#groups.get(groupId)
     if (known !== undefined) return known
-    const group = { groupId, metadata: null, offsets: new Map(), endOffset: this.#endOffset }
+    const group = { groupId, metadata: null, consumer: null, offsets: new Map(), endOffset: this.#endOffset }
     this.#groups.set(groupId, group)
     this.#bytes += groupBytes(groupId)
     return group
   }
 
-  #maybeForget({ groupId, metadata, offsets }: MutableGroup): void {
-    if (metadata !== null || offsets.size > 0 || this.#pending.hasGroup(groupId)) return
+  #maybeForget({ groupId, metadata, consumer, offsets }: MutableGroup): void {
+    if (metadata !== null || consumer !== null || offsets.size > 0 || this.#pending.hasGroup(groupId)) return
     this.#groups.delete(groupId)
     this.#bytes -= groupBytes(groupId)
   }
 
   /** The records that a fully compacted log of this state would have, without those of open transactions. */
   *records(): IterableIterator<CoordinatorRecord> {
-    for (const { groupId: group, metadata, offsets } of this.#groups.values()) {
+    for (const { groupId: group, metadata, consumer, offsets } of this.#groups.values()) {
+      if (consumer !== null) yield* consumer.records()
       if (metadata !== null) yield coordinatorRecord('GroupMetadata', { group }, metadata)
       for (const [topic, partitions] of offsets) {
         for (const [partition, value] of partitions) {

@@ -5,13 +5,17 @@ import { ErrorCode } from '@millrace/protocol'
 import { handleHeartbeat } from './classic/heartbeat.ts'
 import { handleJoinGroup } from './classic/join-group.ts'
 import { handleLeaveGroup } from './classic/leave-group.ts'
-import type { LiveGroups } from './classic/live-groups.ts'
+import type { LiveGroups } from './live-groups.ts'
 import { handleSyncGroup } from './classic/sync-group.ts'
+import { handleConsumerGroupDescribe } from './consumer/consumer-group-describe.ts'
+import { handleConsumerGroupHeartbeat } from './consumer/consumer-group-heartbeat.ts'
 import type { CoordinatorEvent } from './event.ts'
 import { handleDeleteGroups } from './groups/delete-groups.ts'
 import { handleDescribeGroups } from './groups/describe-groups.ts'
 import { handleListGroups } from './groups/list-groups.ts'
 import type { TopicsView } from './message.ts'
+import { handleMixedJoin } from './mixed/classic-join.ts'
+import { handleMixedHeartbeat, handleMixedLeave, handleMixedSync } from './mixed/classic-requests.ts'
 import { handleOffsetCommit } from './offsets/offset-commit.ts'
 import { handleOffsetDelete } from './offsets/offset-delete.ts'
 import { handleOffsetFetch } from './offsets/offset-fetch.ts'
@@ -24,20 +28,37 @@ export type RequestEvent = Extract<CoordinatorEvent, { readonly kind: 'request' 
 export function handleRequest(live: LiveGroups, topics: TopicsView, turn: Turn, event: RequestEvent): void {
   const { requestId, requester, memberUuid } = event
   const { api, version, body } = event.request
-  const context = { live, turn, requestId, version, requester }
+  const context = { live, topics, turn, requestId, version, requester }
   switch (api) {
-    case 'JoinGroup':
-      return handleJoinGroup({ ...context, request: body, memberUuid })
-    case 'SyncGroup':
-      return handleSyncGroup({ ...context, request: body })
-    case 'Heartbeat':
-      return turn.respond(requestId, { errorCode: handleHeartbeat(live, turn, body, requester) })
-    case 'LeaveGroup':
+    case 'ConsumerGroupHeartbeat':
+      return handleConsumerGroupHeartbeat({ ...context, request: body, memberUuid })
+    case 'ConsumerGroupDescribe':
+      return handleConsumerGroupDescribe(context, requestId, body)
+    case 'JoinGroup': {
+      const join = { ...context, request: body, memberUuid }
+      const stored = live.store.get(body.groupId)?.consumer
+      return stored ? handleMixedJoin(join, stored) : handleJoinGroup(join)
+    }
+    case 'SyncGroup': {
+      const mixed = live.consumers.get(body.groupId)
+      return mixed ? handleMixedSync(context, mixed, body) : handleSyncGroup({ ...context, request: body })
+    }
+    case 'Heartbeat': {
+      const mixed = live.consumers.get(body.groupId)
+      const errorCode = mixed
+        ? handleMixedHeartbeat(context, mixed, body)
+        : handleHeartbeat(live, turn, body, requester)
+      return turn.respond(requestId, { errorCode })
+    }
+    case 'LeaveGroup': {
+      const mixed = live.consumers.get(body.groupId)
+      if (mixed) return handleMixedLeave(context, mixed, body)
       return turn.respond(requestId, handleLeaveGroup(live, turn, version, body))
+    }
     case 'OffsetCommit':
-      return handleOffsetCommit({ ...context, request: body, topics })
+      return handleOffsetCommit({ ...context, request: body })
     case 'TxnOffsetCommit':
-      return handleTxnOffsetCommit({ ...context, request: body, topics })
+      return handleTxnOffsetCommit({ ...context, request: body })
     case 'WriteTxnMarkers':
       return handleMarker(live, turn, requestId, body)
     case 'OffsetFetch':
@@ -54,7 +75,7 @@ export function handleRequest(live: LiveGroups, topics: TopicsView, turn: Turn, 
 }
 
 /**
- * Refuses a request while the log is loading. Heartbeats succeed, as in Kafka, because members need not react
+ * Refuses a request while the log is loading. Classic heartbeats succeed, as in Kafka, because members need not react
  * to the load.
  */
 export function refuseWhileLoading(turn: Turn, { requestId, request }: RequestEvent): void {

@@ -3,16 +3,11 @@
  * have to stop unbounded growth.
  */
 import type { ClassicMember } from './classic/classic-member.ts'
+import { ENTRY_BYTES, protocolBytes, textBytes } from './entry-bytes.ts'
 import type { CommittedOffset, GroupMetadataValue, OffsetKey } from './stored-group.ts'
 
-/** Estimated size of an object with a few numbers, including its entry in a map. */
-const ENTRY_BYTES = 120
 /** A committed offset with its timestamps and topic id. After loading, each offset has its own copy of the id. */
 const OFFSET_BYTES = 200
-
-function textBytes(text: string | null): number {
-  return text === null ? 0 : 2 * text.length
-}
 
 export function groupBytes(groupId: string): number {
   return 3 * ENTRY_BYTES + textBytes(groupId)
@@ -45,13 +40,6 @@ export function memberBytes({
 }: ClassicMember): number {
   const names = textBytes(memberId) + textBytes(groupInstanceId) + textBytes(clientId) + textBytes(clientHost)
   return 4 * ENTRY_BYTES + names + protocolBytes(protocols)
-}
-
-export function protocolBytes(protocols: ClassicMember['protocols']): number {
-  return protocols.reduce(
-    (sum, { name, metadata }) => sum + 2 * ENTRY_BYTES + textBytes(name) + metadata.length,
-    0,
-  )
 }
 
 export function metadataBytes({ members, protocolType, protocol }: GroupMetadataValue): number {

@@ -1,6 +1,7 @@
 /** A group as it is stored in the log. Only `GroupStore` changes it, and only by replaying records. */
 import type { Offset } from '@millrace/base'
 import type { CoordinatorRecordOf } from '@millrace/protocol'
+import type { StoredConsumerGroup } from './consumer/stored-consumer-group.ts'
 
 type DecodedMetadata = NonNullable<CoordinatorRecordOf<'GroupMetadata'>['value']>
 type DecodedMember = DecodedMetadata['members'][number]
@@ -20,8 +21,10 @@ export type OffsetKey = CoordinatorRecordOf<'OffsetCommit'>['key']
 
 export interface StoredGroup {
   readonly groupId: string
-  /** Null for a group that only commits offsets and never had members. */
+  /** Set for a classic group. */
   readonly metadata: GroupMetadataValue | null
+  /** Set for a group of the consumer protocol. A group that never had members has neither. */
+  readonly consumer: StoredConsumerGroup | null
   /** Committed offsets by topic and partition, without pending ones. A topic without offsets has no entry. */
   readonly offsets: ReadonlyMap<string, ReadonlyMap<number, CommittedOffset>>
   /**

@@ -18,7 +18,7 @@ import {
 import { groupCoordinatorArea, type GroupCoordinatorConfig } from '../src/coordinator-config.ts'
 import type { CoordinatorEvent, LoadedMarker, LoadedRecord } from '../src/event.ts'
 import { GroupCoordinator } from '../src/group-coordinator.ts'
-import type { GroupApiName, GroupRequest, TopicsView } from '../src/message.ts'
+import type { GroupApiName, GroupRequest, TopicAccess, TopicsView } from '../src/message.ts'
 
 const CONFIG: GroupCoordinatorConfig = {
   ...groupCoordinatorArea.defaults,
@@ -70,10 +70,13 @@ interface AppendError {
 export interface From {
   readonly connectionId?: number
   readonly clientId?: string
+  readonly topicAccess?: TopicAccess
   readonly heartbeatsInBackground?: boolean
 }
 
 const NEWEST: Readonly<Record<GroupApiName, number>> = {
+  ConsumerGroupHeartbeat: 1,
+  ConsumerGroupDescribe: 1,
   JoinGroup: 9,
   SyncGroup: 5,
   Heartbeat: 4,
@@ -214,7 +217,7 @@ export class GroupDriver {
     api: N,
     body: RequestInputOf<N>,
     version = NEWEST[api],
-    { connectionId = 1, clientId = 'client', heartbeatsInBackground = true }: From = {},
+    { connectionId = 1, clientId = 'client', heartbeatsInBackground = true, topicAccess }: From = {},
   ): Sent<N> {
     const header = { correlationId: 1, clientId }
     const frame = Buffer.concat(encodeKafkaRequest(api, version, header, body))
@@ -227,7 +230,7 @@ export class GroupDriver {
       kind: 'request',
       requestId,
       request: { api, version, body: request.body } as unknown as GroupRequest,
-      requester: { clientId, clientHost: '/127.0.0.1', connectionId, heartbeatsInBackground },
+      requester: { clientId, clientHost: '/127.0.0.1', connectionId, heartbeatsInBackground, topicAccess },
       memberUuid: `uuid${requestId}`,
     })
     // The frame's memory is used again.

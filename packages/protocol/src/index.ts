@@ -68,6 +68,7 @@ export {
   decodeConsumerSubscription,
   encodeConsumerAssignment,
   encodeConsumerSubscription,
+  NEW_PARTITIONS_TAG,
 } from './consumer-protocol/consumer-protocol.ts'
 export type { ConsumerAssignment, ConsumerSubscription } from './consumer-protocol/consumer-protocol.ts'
 export { DecodeError } from './decode-error.ts'

@@ -8,13 +8,11 @@
  */
 import { type TimestampMs } from '@millrace/base'
 import { subscribedTopics } from '@millrace/protocol'
+import { CONSUMER, type Group } from '../group.ts'
 import type { GroupMetadataValue } from '../stored-group.ts'
 import { type ClassicMember, metadataFor, type Protocol } from './classic-member.ts'
 
 export type ClassicGroupState = 'Empty' | 'PreparingRebalance' | 'CompletingRebalance' | 'Stable'
-
-/** Protocol type of consumers. The coordinator can decode their metadata. */
-const CONSUMER = 'consumer'
 
 /** A member id that was given out by MEMBER_ID_REQUIRED, and has not joined yet (KIP-394). */
 export interface PendingMember {
@@ -26,7 +24,8 @@ export interface PendingMember {
   sessionDeadlineMonoMs: number
 }
 
-export class ClassicGroup {
+export class ClassicGroup implements Group {
+  readonly type = 'classic'
   readonly groupId: string
   state: ClassicGroupState = 'Empty'
   generationId: number
@@ -107,23 +106,6 @@ export class ClassicGroup {
     return common.size > 0
   }
 
-  /** Each member votes for the first of its protocols that all support. Most votes win; ties go to the first. */
-  chooseProtocol(members: Iterable<Pick<ClassicMember, 'protocols'>> = this.members.values()): string | null {
-    const all = [...members]
-    const known = new Map<string, number>()
-    for (const { protocols } of all) {
-      for (const name of new Set(protocols.map((protocol) => protocol.name)))
-        known.set(name, (known.get(name) ?? 0) + 1)
-    }
-    const votes = new Map<string, number>()
-    for (const { protocols } of all) {
-      const choice = protocols.find(({ name }) => known.get(name) === all.length)
-      if (choice !== undefined) votes.set(choice.name, (votes.get(choice.name) ?? 0) + 1)
-    }
-    const [winner] = [...votes].sort(([, a], [, b]) => b - a)
-    return winner?.[0] ?? null
-  }
-
   /** All topics that any member subscribes to; null if the subscriptions can't be decoded. */
   subscribedTopics(): ReadonlySet<string> | null {
     if (this.protocolType !== CONSUMER) return null
@@ -170,4 +152,21 @@ export class ClassicGroup {
 /** All of a member's protocols name the same topics, so reading the first is enough. */
 export function topicsOf(protocols: readonly Protocol[]): readonly string[] | null {
   return protocols.length === 0 ? null : subscribedTopics(protocols[0]!.metadata)
+}
+
+/** Each member votes for the first of its protocols that all support. Most votes win; ties go to the first. */
+export function commonProtocol(members: Iterable<Pick<ClassicMember, 'protocols'>>): string | null {
+  const all = [...members]
+  const known = new Map<string, number>()
+  for (const { protocols } of all) {
+    for (const name of new Set(protocols.map((protocol) => protocol.name)))
+      known.set(name, (known.get(name) ?? 0) + 1)
+  }
+  const votes = new Map<string, number>()
+  for (const { protocols } of all) {
+    const choice = protocols.find(({ name }) => known.get(name) === all.length)
+    if (choice !== undefined) votes.set(choice.name, (votes.get(choice.name) ?? 0) + 1)
+  }
+  const [winner] = [...votes].sort(([, a], [, b]) => b - a)
+  return winner?.[0] ?? null
 }

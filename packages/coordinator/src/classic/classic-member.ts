@@ -1,6 +1,7 @@
 /** A member of a classic group, in this leader epoch. Its session, timers and parked requests are not in the log. */
 import type { Offset } from '@millrace/base'
 import type { RequestOf } from '@millrace/protocol'
+import type { Session } from '../connections.ts'
 import type { Requester } from '../message.ts'
 import type { StoredMember } from '../stored-group.ts'
 
@@ -22,9 +23,7 @@ interface ParkedJoin extends ParkedRequest {
   readonly committedOffset: Offset
 }
 
-export interface ClassicMember {
-  readonly groupId: string
-  readonly memberId: string
+export interface ClassicMember extends Session {
   readonly groupInstanceId: string | null
   readonly clientId: string
   readonly clientHost: string
@@ -47,17 +46,6 @@ export interface ClassicMember {
   isNew: boolean
   /** The member is removed at this time, unless it has a parked request. */
   sessionDeadlineMonoMs: number
-  /** The open connections that its requests came over, oldest first. Empty after loading. */
-  connectionIds: readonly number[]
-  /**
-   * Whether one of the member's connections came from a client library that sends heartbeats even while the application
-   * is busy.
-   */
-  heartbeatsInBackground: boolean
-  /** Time of the member's last heartbeat or SyncGroup; null if it has sent neither in this generation. */
-  lastHeartbeatMonoMs: number | null
-  /** The last two pauses between its heartbeats, oldest first. */
-  heartbeatGapsMs: readonly number[]
 }
 
 type JoinRequest = RequestOf<'JoinGroup'>

@@ -3,27 +3,20 @@
  * connection closes.
  */
 import { ErrorCode } from '@millrace/protocol'
+import { type Contact, measuredIntervalMs, RETURN_MS_MIN } from '../connections.ts'
 import type { Turn } from '../turn.ts'
 import type { ClassicGroup } from './classic-group.ts'
 import type { ClassicMember } from './classic-member.ts'
-import type { LiveGroups } from './live-groups.ts'
+import type { LiveGroups } from '../live-groups.ts'
 import { maybeCompleteJoin, onMembersChanged, prepareRebalance, writeEmpty } from './rebalance.ts'
 
-/** Minimum time that a member or a pending member id is kept after its connection has closed. */
-const RETURN_MS_MIN = 3000
-/** The default heartbeat interval of most clients. */
-const USUAL_HEARTBEAT_MS = 3000
-
-/** Checks the groups that have a deadline due. */
-export function expireMembers(live: LiveGroups, turn: Turn): void {
-  for (const groupId of live.deadlines.due(turn.now.monoMs)) {
-    const group = live.get(groupId)
-    if (group === undefined) continue
-    expireIn(live, group, turn)
-    const next = nextDeadline(group)
-    if (next < Infinity && live.get(groupId) === group) live.deadlines.add(groupId, next)
-    live.maybeForget(group)
-  }
+export function expireClassicMembers(live: LiveGroups, turn: Turn, groupId: string): void {
+  const group = live.get(groupId)
+  if (group === undefined) return
+  expireIn(live, group, turn)
+  const next = nextDeadline(group)
+  if (next < Infinity && live.get(groupId) === group) live.deadlines.add(groupId, next)
+  live.maybeForget(group)
 }
 
 function expireIn(live: LiveGroups, group: ClassicGroup, turn: Turn): void {
@@ -72,20 +65,18 @@ function nextDeadline(group: ClassicGroup): number {
   return next
 }
 
-/**
- * A closed connection doesn't prove that a member is dead: it may have other connections, or a proxy may have
- * restarted. The member's session is shortened only if it has no connection left and its client would soon send another
- * heartbeat. Static members keep their session, because they may be restarted without a rebalance.
- */
-export function onConnectionClosed(live: LiveGroups, turn: Turn, connectionId: number): void {
-  for (const contact of live.takeContacts(connectionId)) {
-    const group = live.get(contact.groupId)
-    const member = group?.members.get(contact.memberId)
-    // The member may be gone: an earlier iteration may have completed a rebalance that removed it.
-    if (member === contact) loseConnection(live, group!, turn, member, connectionId)
-    else if (group?.pendingMembers.get(contact.memberId) === contact) {
-      live.shortenSession(contact, turn.now.monoMs + RETURN_MS_MIN)
-    }
+export function onClassicDisconnected(
+  live: LiveGroups,
+  turn: Turn,
+  contact: Contact,
+  connectionId: number,
+): void {
+  const group = live.get(contact.groupId)
+  const member = group?.members.get(contact.memberId)
+  // The member may be gone: another member of the same connection may have completed a rebalance that removed it.
+  if (member === contact) loseConnection(live, group!, turn, member, connectionId)
+  else if (group?.pendingMembers.get(contact.memberId) === contact) {
+    live.shortenSession(contact, turn.now.monoMs + RETURN_MS_MIN)
   }
 }
 
@@ -113,16 +104,6 @@ function loseConnection(
   const { reconnectTimeoutMs } = live.config
   live.shortenSession(
     member,
-    monoMs + Math.max(RETURN_MS_MIN, heartbeatIntervalMs(member) + reconnectTimeoutMs),
+    monoMs + Math.max(RETURN_MS_MIN, measuredIntervalMs(member) + reconnectTimeoutMs),
   )
-}
-
-/**
- * Estimates the member's heartbeat interval, which clients don't report. One measured gap is not enough,
- * because it can be too short: the first gap after SyncGroup, or a gap between heartbeats from two threads.
- * Until two are measured, the usual interval counts. A guess that is too short costs one rebalance; a long one would
- * stall partitions whenever a worker crashes at its start.
- */
-function heartbeatIntervalMs({ heartbeatGapsMs }: ClassicMember): number {
-  return Math.max(...heartbeatGapsMs, heartbeatGapsMs.length < 2 ? USUAL_HEARTBEAT_MS : 0)
 }

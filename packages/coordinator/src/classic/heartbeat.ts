@@ -1,8 +1,9 @@
 /** Heartbeat v0–4: renews the member's session and tells it whether to rejoin. */
 import { ErrorCode, type RequestOf } from '@millrace/protocol'
+import { noteHeartbeat } from '../connections.ts'
 import type { Requester } from '../message.ts'
 import type { Turn } from '../turn.ts'
-import type { LiveGroups } from './live-groups.ts'
+import type { LiveGroups } from '../live-groups.ts'
 import { memberOf } from './validate-member.ts'
 
 export function handleHeartbeat(
@@ -17,9 +18,7 @@ export function handleHeartbeat(
   if (typeof member === 'number') return member
   if (request.generationId !== group!.generationId) return ErrorCode.ILLEGAL_GENERATION
   const { monoMs } = turn.now
-  if (member.lastHeartbeatMonoMs !== null)
-    member.heartbeatGapsMs = [...member.heartbeatGapsMs.slice(-1), monoMs - member.lastHeartbeatMonoMs]
-  member.lastHeartbeatMonoMs = monoMs
+  noteHeartbeat(member, monoMs)
   live.heardOver(member, requester)
   live.renewSession(member, monoMs)
   return group!.state === 'PreparingRebalance' ? ErrorCode.REBALANCE_IN_PROGRESS : ErrorCode.NONE

@@ -11,12 +11,12 @@ import type { Offset, TimestampMs } from '@millrace/base'
 import { coordinatorRecord, ErrorCode, type RequestOf } from '@millrace/protocol'
 import type { Requester } from '../message.ts'
 import { coordinatorError, refusedJoin } from '../refusal.ts'
-import { protocolBytes } from '../state-bytes.ts'
+import { protocolBytes } from '../entry-bytes.ts'
 import type { GroupMetadataValue } from '../stored-group.ts'
 import { AT_ONCE, type Turn } from '../turn.ts'
-import { type ClassicGroup, topicsOf } from './classic-group.ts'
+import { type ClassicGroup, commonProtocol, topicsOf } from './classic-group.ts'
 import { type ClassicMember, hasSameProtocols, newMember } from './classic-member.ts'
-import type { LiveGroups } from './live-groups.ts'
+import type { LiveGroups } from '../live-groups.ts'
 import { awaitNewMembers, joinResponse, membersForLeader, onMembersChanged } from './rebalance.ts'
 import { memberOf } from './validate-member.ts'
 
@@ -54,12 +54,8 @@ export interface Join {
 
 export function handleJoinGroup(join: Join): void {
   const { live, request } = join
-  const { minSessionTimeoutMs, maxSessionTimeoutMs } = live.config
-  if (request.groupId === '') return refuse(join, ErrorCode.INVALID_GROUP_ID)
-  if (request.sessionTimeoutMs < minSessionTimeoutMs || request.sessionTimeoutMs > maxSessionTimeoutMs) {
-    return refuse(join, ErrorCode.INVALID_SESSION_TIMEOUT)
-  }
-  if (request.protocols.length > PROTOCOLS_MAX) return refuse(join, ErrorCode.INCONSISTENT_GROUP_PROTOCOL)
+  const errorCode = joinError(join)
+  if (errorCode !== ErrorCode.NONE) return refuse(join, errorCode)
   const known = live.get(request.groupId)
   if (known === undefined && request.memberId !== '') return refuse(join, ErrorCode.UNKNOWN_MEMBER_ID)
   // A restarted static member already has a place in the group.
@@ -76,7 +72,23 @@ export function handleJoinGroup(join: Join): void {
   live.maybeForget(group)
 }
 
-function refuse(
+/** The checks that need no group. */
+export function joinError({ live: { config }, request }: Join): ErrorCode {
+  if (request.groupId === '') return ErrorCode.INVALID_GROUP_ID
+  if (
+    request.sessionTimeoutMs < config.minSessionTimeoutMs ||
+    request.sessionTimeoutMs > config.maxSessionTimeoutMs
+  )
+    return ErrorCode.INVALID_SESSION_TIMEOUT
+  return request.protocols.length > PROTOCOLS_MAX ? ErrorCode.INCONSISTENT_GROUP_PROTOCOL : ErrorCode.NONE
+}
+
+export function newMemberId({ request, requester, memberUuid }: Join): string {
+  const name = request.groupInstanceId ?? requester.clientId ?? ''
+  return `${name.length > NAME_CHARS_MAX ? '' : name}-${memberUuid}`
+}
+
+export function refuse(
   { turn, requestId, version, request }: Join,
   errorCode: ErrorCode,
   memberId = request.memberId,
@@ -124,8 +136,7 @@ function turnAway(join: Join, group: ClassicGroup | undefined, memberId: string)
 function joinAnew(join: Join, group: ClassicGroup): void {
   const { live, turn, request, requester, version } = join
   const { groupInstanceId } = request
-  const name = groupInstanceId ?? requester.clientId ?? ''
-  const memberId = `${name.length > NAME_CHARS_MAX ? '' : name}-${join.memberUuid}`
+  const memberId = newMemberId(join)
   if (groupInstanceId !== null) {
     const former = group.members.get(group.staticMembers.get(groupInstanceId) ?? '')
     if (former !== undefined) return comeBack(join, group, former, memberId)
@@ -172,7 +183,7 @@ function writeMemberId(
 }
 
 /** The record of a group that has never had an assignment. */
-function neverAssigned(nowMs: TimestampMs): GroupMetadataValue {
+export function neverAssigned(nowMs: TimestampMs): GroupMetadataValue {
   return {
     protocolType: '',
     generation: 0,
@@ -276,7 +287,7 @@ function comeBack(join: Join, group: ClassicGroup, former: ClassicMember, member
  */
 function changesAssignment(group: ClassicGroup, former: ClassicMember, member: ClassicMember): boolean {
   const members = [...group.members.values()].map((each) => (each === former ? member : each))
-  if (group.chooseProtocol(members) !== group.protocolName) return true
+  if (commonProtocol(members) !== group.protocolName) return true
   const [before, now] = [topicsOf(former.protocols), topicsOf(member.protocols)]
   if (group.protocolType !== 'consumer' || before === null || now === null) return false
   const topics = new Set(now)

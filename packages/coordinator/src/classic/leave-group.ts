@@ -6,9 +6,9 @@
 import { ErrorCode, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
 import type { Turn } from '../turn.ts'
 import type { ClassicGroup } from './classic-group.ts'
-import type { LiveGroups } from './live-groups.ts'
+import type { LiveGroups } from '../live-groups.ts'
 import { onMembersChanged } from './rebalance.ts'
-import { memberOf } from './validate-member.ts'
+import { memberOf, type Roster } from './validate-member.ts'
 
 type Leaving = Pick<RequestOf<'LeaveGroup'>['members'][number], 'memberId' | 'groupInstanceId'>
 
@@ -20,12 +20,10 @@ export function handleLeaveGroup(
 ): ResponseInputOf<'LeaveGroup'> {
   if (request.groupId === '') return { errorCode: ErrorCode.INVALID_GROUP_ID }
   const group = live.get(request.groupId)
-  const leaving = version >= 3 ? request.members : [{ memberId: request.memberId, groupInstanceId: null }]
   const sizeBefore = group?.members.size
-  const members = leaving.map(({ memberId, groupInstanceId }) => ({
-    memberId,
-    groupInstanceId,
-    errorCode: leave(live, group, turn, { memberId, groupInstanceId }),
+  const members = leavingMembers(version, request).map((leaving) => ({
+    ...leaving,
+    errorCode: leave(live, group, turn, leaving),
   }))
   if (group !== undefined && members.some(({ errorCode }) => errorCode === ErrorCode.NONE)) {
     // A pending member id that leaves starts no rebalance, but it may let a running one complete.
@@ -33,6 +31,26 @@ export function handleLeaveGroup(
       onMembersChanged(live, group, turn)
     live.maybeForget(group)
   }
+  return leaveResponse(version, members)
+}
+
+export function leavingMembers(version: number, request: RequestOf<'LeaveGroup'>): Leaving[] {
+  if (version < 3) return [{ memberId: request.memberId, groupInstanceId: null }]
+  return request.members.map(({ memberId, groupInstanceId }) => ({ memberId, groupInstanceId }))
+}
+
+export function memberIdOf(
+  { staticMembers }: Roster<object>,
+  { memberId, groupInstanceId }: Leaving,
+): string {
+  const isNamedByInstance = memberId === '' && groupInstanceId !== null
+  return isNamedByInstance ? (staticMembers.get(groupInstanceId) ?? '') : memberId
+}
+
+export function leaveResponse(
+  version: number,
+  members: readonly (Leaving & { readonly errorCode: ErrorCode })[],
+): ResponseInputOf<'LeaveGroup'> {
   return version >= 3 ? { errorCode: ErrorCode.NONE, members } : { errorCode: members[0]!.errorCode }
 }
 
@@ -44,9 +62,7 @@ function leave(
 ): ErrorCode {
   if (group === undefined) return ErrorCode.UNKNOWN_MEMBER_ID
   if (live.removePending(group, memberId)) return ErrorCode.NONE
-  const isNamedByInstance = memberId === '' && groupInstanceId !== null
-  const id = isNamedByInstance ? (group.staticMembers.get(groupInstanceId) ?? '') : memberId
-  const member = memberOf(group, id, groupInstanceId)
+  const member = memberOf(group, memberIdOf(group, { memberId, groupInstanceId }), groupInstanceId)
   if (typeof member === 'number') return member
   live.refuseParked(turn, member, ErrorCode.UNKNOWN_MEMBER_ID)
   live.removeMember(group, member)

@@ -4,15 +4,23 @@
  */
 import { type TimestampMs } from '@millrace/base'
 import { coordinatorRecord, ErrorCode, type ResponseInputOf } from '@millrace/protocol'
+import type { StoredGroup } from '../stored-group.ts'
 import type { Turn } from '../turn.ts'
-import type { ClassicGroup, ClassicGroupState } from './classic-group.ts'
+import { type ClassicGroup, type ClassicGroupState, commonProtocol } from './classic-group.ts'
 import { type ClassicMember, metadataFor, NO_ASSIGNMENT } from './classic-member.ts'
-import type { LiveGroups } from './live-groups.ts'
+import type { LiveGroups } from '../live-groups.ts'
 
 /** The first rebalance of an empty group completes once no new member has joined for this long. */
 const QUIET_MS = 500
 /** Pause before retrying the write that marks a group as empty. */
 const RETRY_WRITE_MS = 1000
+
+/** Brings a group back from its record. A record without a leader was made from a consumer-protocol group. */
+export function restoreGroup(live: LiveGroups, stored: StoredGroup, turn: Turn): void {
+  live.load(stored, turn.now.monoMs)
+  const group = live.get(stored.groupId)
+  if (group?.leaderId === null) prepareRebalance(live, group, turn)
+}
 
 /** Members joined, left or changed their protocols: starts a rebalance, or tries to complete the running one. */
 export function onMembersChanged(live: LiveGroups, group: ClassicGroup, turn: Turn): void {
@@ -74,7 +82,7 @@ function completeJoin(live: LiveGroups, group: ClassicGroup, turn: Turn): void {
   group.leaderId = leader.memberId
   group.joinDeadlineMonoMs = Infinity
   group.generationId++
-  group.protocolName = group.chooseProtocol()
+  group.protocolName = commonProtocol(group.members.values())
   enter(group, 'CompletingRebalance', monoMs)
   group.syncDeadlineMonoMs = monoMs + group.rebalanceTimeoutMs
   live.deadlines.add(group.groupId, group.syncDeadlineMonoMs)

@@ -10,7 +10,7 @@ import { metadataBytes } from '../state-bytes.ts'
 import type { Turn } from '../turn.ts'
 import type { ClassicGroup } from './classic-group.ts'
 import { type ClassicMember, NO_ASSIGNMENT } from './classic-member.ts'
-import type { LiveGroups } from './live-groups.ts'
+import type { LiveGroups } from '../live-groups.ts'
 import { enter } from './rebalance.ts'
 import { memberOf } from './validate-member.ts'
 

@@ -1,13 +1,18 @@
 import { ErrorCode } from '@millrace/protocol'
-import type { ClassicGroup } from './classic-group.ts'
-import type { ClassicMember } from './classic-member.ts'
+
+/** The members of a group of either protocol. */
+export interface Roster<Member> {
+  readonly members: ReadonlyMap<string, Member>
+  /** Member ids by group.instance.id. */
+  readonly staticMembers: ReadonlyMap<string, string>
+}
 
 /** @returns the member that a request names, or an error if it is unknown or another member took its instance id */
-export function memberOf(
-  group: ClassicGroup | undefined,
+export function memberOf<Member extends object>(
+  group: Roster<Member> | undefined,
   memberId: string,
   groupInstanceId: string | null,
-): ClassicMember | ErrorCode {
+): Member | ErrorCode {
   if (group === undefined) return ErrorCode.UNKNOWN_MEMBER_ID
   if (groupInstanceId !== null) {
     const current = group.staticMembers.get(groupInstanceId)

@@ -3,7 +3,7 @@
  * offsets for one turn, some are deleted and the client is told to retry.
  */
 import { ErrorCode, type RequestOf } from '@millrace/protocol'
-import type { LiveGroups } from '../classic/live-groups.ts'
+import type { LiveGroups } from '../live-groups.ts'
 import { Tombstones } from '../offsets/tombstones.ts'
 import { coordinatorError } from '../refusal.ts'
 import { AT_ONCE, type Turn } from '../turn.ts'
@@ -41,6 +41,6 @@ export function handleDeleteGroups(
 }
 
 function refusalFor(live: LiveGroups, groupId: string): ErrorCode {
-  if ((live.get(groupId)?.members.size ?? 0) > 0) return ErrorCode.NON_EMPTY_GROUP
+  if (live.withMembers(groupId) !== undefined) return ErrorCode.NON_EMPTY_GROUP
   return live.store.get(groupId) === undefined ? ErrorCode.GROUP_ID_NOT_FOUND : ErrorCode.NONE
 }

@@ -1,5 +1,6 @@
 /**
  * DescribeGroups v0–6. A group that doesn't exist is Dead up to v5, and GROUP_ID_NOT_FOUND from v6 on (KIP-1043).
+ * So is a group of the consumer protocol, which ConsumerGroupDescribe describes.
  * Member metadata is returned only for stable groups. During a rebalance, v6 uses the error message to name the members
  * that the group waits for.
  */
@@ -7,7 +8,7 @@ import type { Offset } from '@millrace/base'
 import { ErrorCode, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
 import type { ClassicGroup } from '../classic/classic-group.ts'
 import { metadataFor } from '../classic/classic-member.ts'
-import type { LiveGroups } from '../classic/live-groups.ts'
+import type { LiveGroups } from '../live-groups.ts'
 import type { Turn } from '../turn.ts'
 
 type DescribedGroup = ResponseInputOf<'DescribeGroups'>['groups'][number]
@@ -39,11 +40,12 @@ function describe(live: LiveGroups, groupId: string, version: number): Described
   const stored = live.store.get(groupId)
   if (group !== undefined && group.members.size > 0) return describeMembers(group, version)
   const nobody = { errorCode: ErrorCode.NONE, groupId, protocolData: '', members: [] }
-  if (stored !== undefined) {
+  if (stored?.consumer === null) {
     return { ...nobody, groupState: 'Empty', protocolType: stored.metadata?.protocolType ?? '' }
   }
   if (version < 6) return { ...nobody, groupState: 'Dead', protocolType: '' }
-  const missing = { errorCode: ErrorCode.GROUP_ID_NOT_FOUND, errorMessage: 'There is no such group.' }
+  const errorMessage = stored ? 'The group uses the consumer protocol.' : 'There is no such group.'
+  const missing = { errorCode: ErrorCode.GROUP_ID_NOT_FOUND, errorMessage }
   return { ...nobody, ...missing, groupState: 'Dead', protocolType: '' }
 }
 

@@ -2,11 +2,9 @@
  * ListGroups v0–5: the groups of this partition; the driver merges the lists of all partitions. Filters ignore case.
  */
 import { ErrorCode, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
-import type { ClassicGroup } from '../classic/classic-group.ts'
-import type { LiveGroups } from '../classic/live-groups.ts'
+import { CONSUMER, type Group } from '../group.ts'
+import type { LiveGroups } from '../live-groups.ts'
 import type { StoredGroup } from '../stored-group.ts'
-
-const CLASSIC = 'classic'
 
 /** All states and types that a group can have here. */
 const FILTER_WORDS: ReadonlySet<string> = new Set([
@@ -14,7 +12,10 @@ const FILTER_WORDS: ReadonlySet<string> = new Set([
   'preparingrebalance',
   'completingrebalance',
   'stable',
-  CLASSIC,
+  'assigning',
+  'reconciling',
+  'classic',
+  'consumer',
 ])
 
 /**
@@ -36,7 +37,7 @@ export function handleListGroups(
 ): ResponseInputOf<'ListGroups'> {
   const isWanted = (filter: readonly string[], value: string) =>
     filter.length === 0 || filter.some((wanted) => wanted.toLowerCase() === value.toLowerCase())
-  const groups = isWanted(typesFilter, CLASSIC) ? [...listed(live)] : []
+  const groups = [...listed(live)].filter(({ groupType }) => isWanted(typesFilter, groupType))
   return {
     errorCode: ErrorCode.NONE,
     groups: groups.filter(({ groupState }) => isWanted(statesFilter, groupState)),
@@ -44,21 +45,21 @@ export function handleListGroups(
 }
 
 function* listed(live: LiveGroups) {
-  for (const { groupId, metadata } of live.store.groups()) {
-    yield listedGroup(groupId, live.get(groupId), metadata)
+  for (const stored of live.store.groups()) {
+    yield listedGroup(stored.groupId, live.withMembers(stored.groupId), stored)
   }
   // New groups are not in the store until their first assignment.
   for (const group of live.all()) {
     const isNew = live.store.get(group.groupId) === undefined && group.members.size > 0
-    if (isNew) yield listedGroup(group.groupId, group, null)
+    if (isNew) yield listedGroup(group.groupId, group)
   }
 }
 
-function listedGroup(groupId: string, group: ClassicGroup | undefined, metadata: StoredGroup['metadata']) {
+function listedGroup(groupId: string, group: Group | undefined, stored?: StoredGroup) {
   return {
     groupId,
-    protocolType: group?.protocolType ?? metadata?.protocolType ?? '',
+    protocolType: stored?.consumer ? CONSUMER : (group?.protocolType ?? stored?.metadata?.protocolType ?? ''),
     groupState: group?.state ?? 'Empty',
-    groupType: CLASSIC,
+    groupType: group?.type ?? (stored?.consumer ? 'consumer' : 'classic'),
   }
 }

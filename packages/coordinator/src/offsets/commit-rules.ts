@@ -1,7 +1,7 @@
 /** The rules that OffsetCommit and TxnOffsetCommit share. */
 import { NO_TIMESTAMP, type TimestampMs } from '@millrace/base'
 import { ErrorCode, type RequestOf } from '@millrace/protocol'
-import type { LiveGroups } from '../classic/live-groups.ts'
+import type { LiveGroups } from '../live-groups.ts'
 import type { TopicView } from '../message.ts'
 import type { CommittedOffset } from '../stored-group.ts'
 import type { Turn } from '../turn.ts'
@@ -65,7 +65,7 @@ export function committedOffsetOf(
 /** Postpones the expiry of a group without members. Only stored groups are tracked, so a refused commit leaves nothing. */
 export function noteActivity(live: LiveGroups, turn: Turn, groupId: string): void {
   if (live.store.get(groupId) === undefined) live.quiet.remove(groupId)
-  else if ((live.get(groupId)?.members.size ?? 0) === 0) live.quiet.disturb(groupId, turn.now.monoMs)
+  else if (live.withMembers(groupId) === undefined) live.quiet.disturb(groupId, turn.now.monoMs)
 }
 
 interface AnsweredTopic {

@@ -6,8 +6,10 @@
  */
 import { NO_LEADER_EPOCH, NO_TIMESTAMP, type Offset, type TimestampMs, ZERO_UUID } from '@millrace/base'
 import { coordinatorRecord, type CoordinatorRecord, ErrorCode, type RequestOf } from '@millrace/protocol'
-import type { LiveGroups } from '../classic/live-groups.ts'
+import type { LiveGroups } from '../live-groups.ts'
 import { memberOf } from '../classic/validate-member.ts'
+import type { ConsumerGroup } from '../consumer/consumer-group.ts'
+import { epochError } from '../consumer/offset-fencing.ts'
 import type { TopicsView, TopicView } from '../message.ts'
 import { placeOf } from '../pending-offsets.ts'
 import { coordinatorError, refusal } from '../refusal.ts'
@@ -39,7 +41,7 @@ export interface Commit {
 
 export function handleOffsetCommit(commit: Commit): void {
   const { live, turn, requestId, version, request } = commit
-  const errorCode = validate(live, turn, version, request)
+  const errorCode = validate(commit)
   if (errorCode !== ErrorCode.NONE) {
     return turn.respond(requestId, refusal({ api: 'OffsetCommit', version, body: request }, errorCode))
   }
@@ -72,10 +74,13 @@ export function handleOffsetCommit(commit: Commit): void {
 }
 
 /**
- * A member's commit renews its session. A commit without member and generation is allowed only for an empty group.
+ * A classic member's commit renews its session. A commit without member and generation is allowed only for an empty group.
  */
-function validate(live: LiveGroups, turn: Turn, version: number, request: Request): ErrorCode {
+function validate(commit: Commit): ErrorCode {
+  const { live, turn, version, request } = commit
   const { groupId, memberId, groupInstanceId, generationIdOrMemberEpoch: generationId } = request
+  const consumerGroup = live.consumers.get(groupId)
+  if (consumerGroup !== undefined) return validateEpoch(commit, consumerGroup)
   const group = live.get(groupId)
   const isEmpty = group === undefined || group.state === 'Empty'
   if (isEmpty && generationId < 0) return ErrorCode.NONE
@@ -90,6 +95,20 @@ function validate(live: LiveGroups, turn: Turn, version: number, request: Reques
   if (group!.state === 'CompletingRebalance') return ErrorCode.REBALANCE_IN_PROGRESS
   live.renewSession(member, turn.now.monoMs)
   return ErrorCode.NONE
+}
+
+function validateEpoch({ topics, turn, version, request }: Commit, group: ConsumerGroup): ErrorCode {
+  const { memberId, generationIdOrMemberEpoch: epoch } = request
+  const classic = group.stored.members.get(memberId)?.classicMemberMetadata
+  if (classic === null && version < 9) return ErrorCode.UNSUPPORTED_VERSION
+  const errorCode = epochError(group.stored, memberId, epoch, () =>
+    request.topics.map((topic) => ({
+      topicId: requestedTopic(topics, topic, version)?.id,
+      partitions: topic.partitions.map(({ partitionIndex }) => partitionIndex),
+    })),
+  )
+  if (classic && errorCode === ErrorCode.NONE) group.renew(group.members.get(memberId)!, turn.now.monoMs)
+  return errorCode
 }
 
 /** @returns the partition's error code. On success a record is added, unless the same offset is stored already. */

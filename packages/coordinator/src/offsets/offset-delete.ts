@@ -3,7 +3,7 @@
  * is not an error. Pending offsets are deleted too, so their transaction's commit does not bring an offset back.
  */
 import { ErrorCode, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
-import type { LiveGroups } from '../classic/live-groups.ts'
+import type { LiveGroups } from '../live-groups.ts'
 import type { TopicsView } from '../message.ts'
 import { coordinatorError } from '../refusal.ts'
 import { AT_ONCE, type Turn } from '../turn.ts'
@@ -18,8 +18,8 @@ export function handleOffsetDelete(
 ): void {
   const { groupId } = request
   const stored = live.store.get(groupId)
-  const group = live.get(groupId)
-  const isEmpty = group === undefined || group.state === 'Empty'
+  const group = live.withMembers(groupId)
+  const isEmpty = group === undefined
   const refuse = (to: Turn, errorCode: ErrorCode) => to.respond(requestId, { errorCode, topics: [] })
   if (stored === undefined && isEmpty) return refuse(turn, ErrorCode.GROUP_ID_NOT_FOUND)
   if (!isEmpty && group.protocolType !== 'consumer') return refuse(turn, ErrorCode.NON_EMPTY_GROUP)

@@ -8,7 +8,7 @@
  * Nothing expires during a rebalance. A commit with its own retention time (OffsetCommit v2–4) uses that
  * time. An offset stays while an open transaction commits to its partition, and so does the group.
  */
-import type { LiveGroups } from '../classic/live-groups.ts'
+import type { LiveGroups } from '../live-groups.ts'
 import type { TopicsView } from '../message.ts'
 import type { CommittedOffset, StoredGroup } from '../stored-group.ts'
 import type { Turn } from '../turn.ts'
@@ -97,21 +97,21 @@ export class OffsetExpiry {
         else if (!tombstones.addOffset(group.groupId, topic, partition)) return false
       }
     }
-    if (kept === 0 && !hasPending && this.#live.get(group.groupId) === undefined)
-      tombstones.addMetadata(group)
+    const isInUse = this.#live.get(group.groupId) !== undefined || this.#live.consumers.has(group.groupId)
+    if (kept === 0 && !hasPending && !isInUse) tombstones.addMetadata(group)
     return true
   }
 
   /** @returns null while none of the group's offsets may expire */
-  #retentionStart({ groupId, metadata }: StoredGroup, monoMs: number): RetentionStart | null {
+  #retentionStart({ groupId, metadata, consumer }: StoredGroup, monoMs: number): RetentionStart | null {
     const { offsetsRetentionMs } = this.#live.config
-    const group = this.#live.get(groupId)
-    if (group === undefined || group.state === 'Empty') {
+    const group = this.#live.withMembers(groupId)
+    if (group === undefined) {
       if (!this.#live.quiet.isQuiet(groupId, monoMs, offsetsRetentionMs)) return null
       // The last member has just left. Until that is written, the stored time is that of an earlier generation.
-      if (group !== undefined && group.retryWriteMonoMs < Infinity) return null
+      if ((this.#live.get(groupId)?.retryWriteMonoMs ?? Infinity) < Infinity) return null
       const hadMembers = metadata !== null && metadata.protocolType !== ''
-      const emptySince = hadMembers ? metadata.currentStateTimestamp : -1
+      const emptySince = hadMembers ? metadata.currentStateTimestamp : (consumer?.emptySinceMs ?? -1)
       return (_topic, { commitTimestamp }) => (emptySince >= 0 ? emptySince : commitTimestamp)
     }
     if (group.state !== 'Stable') return null

@@ -12,6 +12,7 @@
  */
 import { NO_LEADER_EPOCH, NO_OFFSET, type Uuid, ZERO_UUID } from '@millrace/base'
 import { ErrorCode, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
+import { epochError } from '../consumer/offset-fencing.ts'
 import type { GroupStore } from '../group-store.ts'
 import type { TopicsView } from '../message.ts'
 import type { CommittedOffset } from '../stored-group.ts'
@@ -47,8 +48,34 @@ export function handleOffsetFetch(
     ({ groupId, topics: asked }) => asked !== null || (!whole.has(groupId) && whole.add(groupId).size > 0),
   )
   return {
-    groups: groups.map(({ groupId, topics: asked }) => ({ groupId, topics: offsetsOf(groupId, asked) })),
+    groups: groups.map((group) => {
+      const { groupId } = group
+      const errorCode = memberError(fetch, group)
+      return {
+        groupId,
+        errorCode,
+        topics: errorCode === ErrorCode.NONE ? offsetsOf(groupId, group.topics) : [],
+      }
+    }),
   }
+}
+
+/** From v9 on, a member of a consumer-protocol group names itself. Tools name no member. */
+function memberError(
+  { store, topics, version }: Fetch,
+  { groupId, memberId, memberEpoch, topics: asked }: Request['groups'][number],
+): ErrorCode {
+  const group = store.get(groupId)?.consumer
+  if (!group) return ErrorCode.NONE
+  // Some classic members give their id without an epoch.
+  const hasNoEpoch = memberId === null || Boolean(group.members.get(memberId)?.classicMemberMetadata)
+  if (hasNoEpoch && memberEpoch < 0) return ErrorCode.NONE
+  const named = () =>
+    asked?.map((topic) => ({
+      topicId: requestedTopic(topics, topic, version)?.id,
+      partitions: topic.partitionIndexes,
+    })) ?? null
+  return epochError(group, memberId ?? '', memberEpoch, named)
 }
 
 function askedOffsets(

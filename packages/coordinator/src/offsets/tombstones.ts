@@ -31,11 +31,12 @@ export class Tombstones {
     return true
   }
 
-  /** Deletes the group's own record, if it has one. */
-  addMetadata({ groupId, metadata }: StoredGroup): void {
-    if (metadata === null) return
-    this.records.push(coordinatorRecord('GroupMetadata', { group: groupId }, null))
-    this.#bytes += RECORD_BYTES + groupId.length
+  /** Deletes the own records of a group without members, if it has any. */
+  addMetadata({ groupId, metadata, consumer }: StoredGroup): void {
+    const records: CoordinatorRecord[] = consumer?.tombstones() ?? []
+    if (metadata !== null) records.push(coordinatorRecord('GroupMetadata', { group: groupId }, null))
+    this.records.push(...records)
+    this.#bytes += records.length * (RECORD_BYTES + groupId.length)
   }
 
   /** Deletes all records of the group. @returns false if there was no room for all of it */

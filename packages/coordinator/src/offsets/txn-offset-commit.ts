@@ -5,8 +5,9 @@
  * An unchanged offset is written too, because the transaction must win over every earlier commit.
  */
 import { coordinatorRecord, type CoordinatorRecord, ErrorCode, type RequestOf } from '@millrace/protocol'
-import type { LiveGroups } from '../classic/live-groups.ts'
+import type { LiveGroups } from '../live-groups.ts'
 import { memberOf } from '../classic/validate-member.ts'
+import { epochError } from '../consumer/offset-fencing.ts'
 import type { TopicsView, TopicView, TransactionMarker } from '../message.ts'
 import { placeOf } from '../pending-offsets.ts'
 import { coordinatorError, refusal } from '../refusal.ts'
@@ -30,7 +31,7 @@ interface TxnCommit {
 
 export function handleTxnOffsetCommit(commit: TxnCommit): void {
   const { live, turn, requestId, version, request } = commit
-  const errorCode = validate(live, request)
+  const errorCode = validate(commit)
   if (errorCode !== ErrorCode.NONE) {
     return turn.respond(requestId, refusal({ api: 'TxnOffsetCommit', version, body: request }, errorCode))
   }
@@ -62,14 +63,23 @@ export function handleTxnOffsetCommit(commit: TxnCommit): void {
  * Fences a producer if its consumer has lost its place in the group (KIP-447). A commit that names no member always
  * passes, because versions before 3 can't name one.
  */
-function validate(
-  live: LiveGroups,
-  { groupId, memberId, groupInstanceId, generationId }: Request,
-): ErrorCode {
+function validate({ live, topics, request }: TxnCommit): ErrorCode {
+  const { groupId, memberId, groupInstanceId, generationId } = request
   if (groupId === '') return ErrorCode.INVALID_GROUP_ID
   const group = live.get(groupId)
-  const isEmpty = group === undefined || group.state === 'Empty'
+  const isEmpty = live.withMembers(groupId) === undefined
   if (generationId < 0 && (isEmpty || (memberId === '' && groupInstanceId === null))) return ErrorCode.NONE
+  const consumerGroup = live.consumers.get(groupId)
+  if (consumerGroup !== undefined) {
+    const errorCode = epochError(consumerGroup.stored, memberId, generationId, () =>
+      request.topics.map(({ name, partitions }) => ({
+        topicId: topics.byName(name)?.id,
+        partitions: partitions.map(({ partitionIndex }) => partitionIndex),
+      })),
+    )
+    // Producers don't know STALE_MEMBER_EPOCH.
+    return errorCode === ErrorCode.STALE_MEMBER_EPOCH ? ErrorCode.ILLEGAL_GENERATION : errorCode
+  }
   if (group === undefined && live.store.get(groupId) === undefined) return ErrorCode.ILLEGAL_GENERATION
   const member = memberOf(group, memberId, groupInstanceId)
   if (typeof member === 'number') return member

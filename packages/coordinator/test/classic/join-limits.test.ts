@@ -41,7 +41,7 @@ it('an unused member id that is given back leaves nothing behind', () => {
     { errorCode: 0 },
   ])
   expect([driver.core.bytes, driver.core.live!.pendingOn(1), driver.timerAtMonoMs]).toEqual([0, 0, null])
-  expect([...driver.core.live!.takeContacts(1)]).toEqual([])
+  expect([...driver.core.live!.connections.take(1)]).toEqual([])
 })
 
 describe('when memory is full', () => {

@@ -41,6 +41,12 @@ export function checkCore({ store, live }: GroupCoordinator, log: readonly LogEn
     pendingMembers += group.pendingMembers.size
     if (group.state === 'Stable') requireSameMembers(group, store)
   }
+  for (const { groupId, consumer } of store.groups()) {
+    const group = live!.consumers.get(groupId)
+    const [sessions, members] = [group, consumer].map((each) => [...(each?.members.keys() ?? [])].sort())
+    requireSame(sessions, members, `sessions and members of group ${groupId}`)
+    bytes += group?.bytes ?? 0
+  }
   requireSame(live!.bytes, bytes, 'counted bytes of members')
   requireSame(live!.pendingMembers, pendingMembers, 'ids that were given out')
 }

@@ -7,16 +7,11 @@ import {
   encodeConsumerSubscription,
 } from '@millrace/protocol'
 import type { ResponseOf } from '@millrace/protocol'
+import { NEW_PARTITIONS_TAG } from '@millrace/protocol'
 import type { Assignor, GroupMember } from '../assignor/assignor.ts'
 import type { MemberConfig } from '../config.ts'
 import { fromList, toList, topicPartitions } from '../partitions-by-topic.ts'
 import type { TopicPartition } from '../partitions-by-topic.ts'
-
-/**
- * The ASCII bytes `mnew`. An assignment's user data starts with them if it lists new partitions. Other clients'
- * assignors ignore it.
- */
-const NEW_PARTITIONS_TAG = [0x6d, 0x6e, 0x65, 0x77]
 
 export interface Deal {
   readonly assignments: { memberId: string; assignment: Uint8Array }[]

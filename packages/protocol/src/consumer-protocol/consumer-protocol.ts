@@ -1,8 +1,9 @@
 /**
- * The payloads that consumers in a classic group exchange through JoinGroup and SyncGroup. Brokers pass them on unread.
+ * The payloads that consumers in a classic group exchange through JoinGroup and SyncGroup.
  * Each starts with an int16 version. An unknown newer version is read as the newest known one, and the remaining bytes
  * are ignored.
  */
+import { DecodeError } from '../decode-error.ts'
 import { KafkaReader } from '../kafka/reader.ts'
 import { recordCodec } from '../kafka/record-codec.ts'
 import { KafkaWriter } from '../kafka/writer.ts'
@@ -43,6 +44,12 @@ const assignment = defineRecord({
   },
 })
 
+/**
+ * The ASCII bytes `mnew`. An assignment's user data starts with them if it lists new partitions. Other clients'
+ * assignors ignore it.
+ */
+export const NEW_PARTITIONS_TAG: readonly number[] = [0x6d, 0x6e, 0x65, 0x77]
+
 export type ConsumerSubscription = Readonly<RecordValue<typeof subscription>>
 export type ConsumerAssignment = Readonly<RecordValue<typeof assignment>>
 
@@ -59,8 +66,12 @@ export function decodeConsumerSubscription(from: Uint8Array): ConsumerSubscripti
   return decode(subscription, from) as ConsumerSubscription
 }
 
-export function encodeConsumerAssignment(given: RecordInput<typeof assignment>): Uint8Array {
-  return encode(assignment, given)
+/** @param versionMax the newest version that the member reads */
+export function encodeConsumerAssignment(
+  given: RecordInput<typeof assignment>,
+  versionMax = Infinity,
+): Uint8Array {
+  return encode(assignment, given, Math.min(versionMax, assignment.versions.max))
 }
 
 /** Empty bytes are the assignment of a member that the leader did not mention. @throws DecodeError */
@@ -83,5 +94,6 @@ function decode(schema: RecordSchema, from: Uint8Array): unknown {
   // Copy the bytes, because the response buffer that holds them will be reused.
   const reader = new KafkaReader(Buffer.from(from))
   const version = Math.min(reader.int16(), schema.versions.max)
+  if (version < 0) throw new DecodeError(`${version} is no version of ${schema.name}`)
   return recordCodec(schema, version)!.decode(reader)
 }

@@ -81,8 +81,7 @@ function writtenVersion(record: CoordinatorRecord): number {
       return record.value === null || record.value.expireTimestamp < 0 ? 4 : 1
     case 'GroupMetadata':
       return 3
-    case 'LegacyOffsetCommit':
-    case 'ConsumerGroupMetadata':
+    default:
       return 0
   }
 }

@@ -1,15 +1,102 @@
-import { int32, int64, string } from '../schema/field.ts'
+/** The records of a group that uses the consumer protocol (KIP-848). */
+import { array, bytes, clampedInt64, int32, int64, int8, string, struct, uuid } from '../schema/field.ts'
 import { defineRecord } from '../schema/define-record.ts'
 
-/** A consumer group of the new protocol (KIP-848), and its epoch. */
-export const consumerGroupMetadata = defineRecord({
+const groupKey = { groupId: string() }
+const memberKey = { groupId: string(), memberId: string() }
+
+const metadata = defineRecord({
   key: 3,
   name: 'ConsumerGroupMetadata',
   versions: '0',
-  keyFields: { groupId: string() },
+  keyFields: groupKey,
   fields: {
     epoch: int32(),
-    /** Hash of the subscribed topics, by which the coordinator sees that they changed. */
-    metadataHash: int64({ tag: 0, default: 0 }),
+    /** Hash of the subscribed topics, by which the coordinator sees that they changed. Kafka uses all 64 bits. */
+    metadataHash: clampedInt64({ tag: 0, default: 0 }),
   },
 })
+
+const memberMetadata = defineRecord({
+  key: 5,
+  name: 'ConsumerGroupMemberMetadata',
+  versions: '0',
+  keyFields: memberKey,
+  fields: {
+    instanceId: string({ nullable: '0+' }),
+    rackId: string({ nullable: '0+' }),
+    clientId: string(),
+    clientHost: string(),
+    subscribedTopicNames: array(string()),
+    subscribedTopicRegex: string({ nullable: '0+' }),
+    rebalanceTimeoutMs: int32({ default: -1 }),
+    serverAssignor: string({ nullable: '0+' }),
+    /** Set for a member that speaks the classic protocol. */
+    classicMemberMetadata: struct(
+      { sessionTimeoutMs: int32(), supportedProtocols: array(struct({ name: string(), metadata: bytes() })) },
+      { tag: 0, nullable: '0+', default: null },
+    ),
+    /** Ours: the matches of its pattern that the member may describe. Null if it may describe them all. */
+    permittedMatches: array(string(), { tag: 10_000, nullable: '0+', default: null }),
+  },
+})
+
+const targetMetadata = defineRecord({
+  key: 6,
+  name: 'ConsumerGroupTargetAssignmentMetadata',
+  versions: '0',
+  keyFields: groupKey,
+  fields: {
+    assignmentEpoch: int32(),
+    /** In a group without members, the time at which the last one left. 0 if unknown. */
+    assignmentTimestamp: int64({ tag: 0, default: 0 }),
+  },
+})
+
+const targetOfMember = defineRecord({
+  key: 7,
+  name: 'ConsumerGroupTargetAssignmentMember',
+  versions: '0',
+  keyFields: memberKey,
+  fields: { topicPartitions: array(struct({ topicId: uuid(), partitions: array(int32()) })) },
+})
+
+const heldPartitions = array(
+  struct({
+    topicId: uuid(),
+    partitions: array(int32()),
+    /** For each partition, the member's epoch when it got the partition (KIP-1251). */
+    assignmentEpochs: array(int32(), { tag: 0, nullable: '0+', default: null }),
+  }),
+)
+
+const currentAssignment = defineRecord({
+  key: 8,
+  name: 'ConsumerGroupCurrentMemberAssignment',
+  versions: '0',
+  keyFields: memberKey,
+  fields: {
+    memberEpoch: int32(),
+    previousMemberEpoch: int32(),
+    state: int8(),
+    assignedPartitions: heldPartitions,
+    partitionsPendingRevocation: heldPartitions,
+  },
+})
+
+const regularExpression = defineRecord({
+  key: 16,
+  name: 'ConsumerGroupRegularExpression',
+  versions: '0',
+  keyFields: { groupId: string(), regularExpression: string() },
+  fields: { topics: array(string()), version: int64(), timestamp: int64() },
+})
+
+export const consumerGroupRecords = [
+  metadata,
+  memberMetadata,
+  targetMetadata,
+  targetOfMember,
+  currentAssignment,
+  regularExpression,
+] as const

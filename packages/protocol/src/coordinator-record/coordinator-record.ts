@@ -4,7 +4,7 @@
  */
 import { defaultsFor, type RecordInput, type RecordKey, type RecordValue } from '../schema/define-record.ts'
 import type { RecordSchema } from '../schema/define-record.ts'
-import { consumerGroupMetadata } from './consumer-group-metadata.ts'
+import { consumerGroupRecords } from './consumer-group-metadata.ts'
 import { groupMetadata } from './group-metadata.ts'
 import { legacyOffsetCommit, offsetCommit } from './offset-commit.ts'
 
@@ -12,7 +12,7 @@ export const coordinatorRecordSchemas = [
   legacyOffsetCommit,
   offsetCommit,
   groupMetadata,
-  consumerGroupMetadata,
+  ...consumerGroupRecords,
 ] as const
 
 type Schema = (typeof coordinatorRecordSchemas)[number]

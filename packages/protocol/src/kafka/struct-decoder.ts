@@ -107,7 +107,8 @@ function typeDecoder(type: TypeSpec, format: WireFormat, nullable: boolean, name
 
 function nullableStructDecoder(fields: readonly FieldSpec[], format: WireFormat): Decoder {
   const decode = structDecoder(fields, format)
-  return (reader) => (reader.int8() < 0 ? null : decode(reader))
+  // Null is −1, or 0 in a tagged field.
+  return (reader) => (reader.int8() <= 0 ? null : decode(reader))
 }
 
 function stringDecoder({ flexible }: WireFormat, nullable: boolean, name: string): Decoder {

@@ -52,7 +52,12 @@ function tagEncoder(
     .filter((field) => field.tag !== null)
     .sort((a, b) => a.tag! - b.tag!)
     .map((field) => {
-      assert(!holdsBlob(field.type), `${field.name}: bytes and records can't be in a tagged field`)
+      assert(!holdsRecords(field.type), `${field.name}: records can't be in a tagged field`)
+      if (field.type.kind === 'struct' && includesVersion(field.nullable, format.version)) {
+        // Here Kafka marks null with 0, and would read a missing tag as a struct of defaults.
+        const encode = nullableStructEncoder(field.type.fields, format, 0)
+        return { name: field.name, tag: field.tag!, isDefault: () => false, encode }
+      }
       return {
         name: field.name,
         tag: field.tag!,
@@ -73,10 +78,10 @@ function tagEncoder(
   }
 }
 
-function holdsBlob(type: TypeSpec): boolean {
-  if (type.kind === 'array') return holdsBlob(type.element)
-  if (type.kind === 'struct') return type.fields.some((field) => holdsBlob(field.type))
-  return type.kind === 'bytes' || type.kind === 'records'
+function holdsRecords(type: TypeSpec): boolean {
+  if (type.kind === 'array') return holdsRecords(type.element)
+  if (type.kind === 'struct') return type.fields.some((field) => holdsRecords(field.type))
+  return type.kind === 'records'
 }
 
 function fieldEncoder(field: FieldSpec, format: WireFormat): Encoder {
@@ -104,10 +109,10 @@ function typeEncoder(type: TypeSpec, format: WireFormat, nullable: boolean, name
   }
 }
 
-function nullableStructEncoder(fields: readonly FieldSpec[], format: WireFormat): Encoder {
+function nullableStructEncoder(fields: readonly FieldSpec[], format: WireFormat, nullMark = -1): Encoder {
   const encode = structEncoder(fields, format)
-  return (writer, value) => {
-    writer.int8(value === null ? -1 : 1)
+  return (writer, value = null) => {
+    writer.int8(value === null ? nullMark : 1)
     if (value !== null) encode(writer, value)
   }
 }

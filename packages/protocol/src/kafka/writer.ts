@@ -22,6 +22,7 @@ export class KafkaWriter {
   private start = 0
   private chunks: Chunk[] = []
   private chunkBytes = 0
+  private openTags = 0
   /**
    * The message's first chunk, which holds its four length bytes. Null while the whole message is in one chunk; the
    * length bytes are then at `start`.
@@ -34,6 +35,7 @@ export class KafkaWriter {
     this.chunks = []
     this.chunkBytes = 0
     this.first = null
+    this.openTags = 0
     this.reserve(4)
     this.position += 4
   }
@@ -194,7 +196,8 @@ export class KafkaWriter {
     const size = value.length
     if (compact) this.uvarint(size + 1)
     else this.int32(size)
-    if (size >= REFERENCED_BYTES || value instanceof FileRange) return this.reference(value)
+    if ((size >= REFERENCED_BYTES && this.openTags === 0) || value instanceof FileRange)
+      return this.reference(value)
     this.reserve(size)
     this.bytes.set(value, this.position)
     this.position += size
@@ -208,14 +211,16 @@ export class KafkaWriter {
     this.start = this.position
   }
 
-  /** Writes a tagged field. Its size is known only after `write` has produced the content, which must not be a blob. */
+  /** Writes a tagged field. Its size is known only after `write` has produced the content, so bytes in it are copied. */
   tagged(tag: number, write: () => void): void {
     this.uvarint(tag)
     // Keep the position relative to `start`, because the message moves if the buffer grows. Reserve one byte for the
     // size, which is nearly always enough.
     const before = this.position - this.start
     this.byte(0)
+    this.openTags++
     write()
+    this.openTags--
     this.reserve(4)
     const content = this.start + before + 1
     const size = this.position - content

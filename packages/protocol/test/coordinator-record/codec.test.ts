@@ -39,10 +39,9 @@ const title = ({ record, version, fill }: Vector) => `${record} v${version} (${f
 
 /** The versions that are written; others are only read. */
 const WRITTEN: Readonly<Record<string, readonly number[]>> = {
-  LegacyOffsetCommit: [0],
+  ...Object.fromEntries(names.map((name) => [name, [0]])),
   OffsetCommit: [1, 4],
   GroupMetadata: [3],
-  ConsumerGroupMetadata: [0],
 }
 
 /** Byte arrays as Kafka's JSON has them. */
@@ -72,6 +71,8 @@ describe('coordinator records made by Kafka', () => {
       expect(text(encoded.key)).toBe(key)
       // By default the first version with a time to expire has none, and is written in the last one.
       if (!WRITTEN[record]!.includes(version) || (version === 1 && fill === 'default')) return
+      // Kafka's default is a classic member without protocols, which no coordinator writes. We read it as no classic member.
+      if (record === 'ConsumerGroupMemberMetadata' && fill === 'default') return
       expect(text(encoded.value)).toBe(value)
     },
   )

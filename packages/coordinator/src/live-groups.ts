@@ -1,27 +1,27 @@
 /**
- * The classic groups that have members or pending member ids, with their sessions, deadlines and connections.
- * Rebalancing is in `rebalance.ts`.
+ * The groups that have members or pending member ids, with their sessions, deadlines and connections, and the limits on
+ * their memory. A group is classic or uses the consumer protocol, never both.
  *
  * This is soft state: each new leader rebuilds it from the groups in the log, and starts all sessions afresh.
  */
 import { ErrorCode } from '@millrace/protocol'
-import type { GroupCoordinatorConfig } from '../coordinator-config.ts'
-import { GroupChecks } from '../group-checks.ts'
-import type { GroupStore } from '../group-store.ts'
-import type { Requester } from '../message.ts'
-import { QuietGroups } from '../quiet-groups.ts'
-import { refusedJoin, refusedSync } from '../refusal.ts'
-import { groupBytes, memberBytes, pendingBytes } from '../state-bytes.ts'
-import type { StoredGroup } from '../stored-group.ts'
-import type { Turn } from '../turn.ts'
-import { ClassicGroup, type PendingMember } from './classic-group.ts'
-import { type ClassicMember, loadedMember, whatMemberSays } from './classic-member.ts'
+import { Connections, type Contact, type Session } from './connections.ts'
+import { ConsumerGroup } from './consumer/consumer-group.ts'
+import type { GroupCoordinatorConfig } from './coordinator-config.ts'
+import { GroupChecks } from './group-checks.ts'
+import type { GroupStore } from './group-store.ts'
+import type { Group } from './group.ts'
+import type { GroupCluster, Requester } from './message.ts'
+import { QuietGroups } from './quiet-groups.ts'
+import { refusedJoin, refusedSync } from './refusal.ts'
+import { groupBytes, memberBytes, pendingBytes } from './state-bytes.ts'
+import type { StoredGroup } from './stored-group.ts'
+import type { Turn } from './turn.ts'
+import { ClassicGroup, type PendingMember } from './classic/classic-group.ts'
+import { type ClassicMember, loadedMember, whatMemberSays } from './classic/classic-member.ts'
 
 /** Like Kafka's group.new.member.join.timeout. A new member sends no heartbeats while its JoinGroup waits. */
 const NEW_MEMBER_JOIN_TIMEOUT_MS = 5 * 60_000
-
-/** Connections that are remembered for one member. Clients use three at most. */
-const MEMBER_CONNECTIONS_MAX = 8
 
 /**
  * Limit on pending member ids in all groups of the partition. Past it, the oldest id is dropped, and its
@@ -38,23 +38,38 @@ const PENDING_OFFSETS_FILL_MAX = 1.2
 /** The rest of the shard's budget is kept for new and small groups, so that the offsets of large ones can't lock them out. */
 const LARGE_GROUPS_FILL_MAX = 0.9
 
-type Contact = ClassicMember | PendingMember
+/** The last margin: running groups of the consumer protocol may still take up new topics and partitions. */
+const TOPICS_FILL_MAX = 1.4
+
+/** What a coordinator asks its broker. */
+export interface Host {
+  /** The used fraction of the memory that the shard's coordinators share (1: full). */
+  readonly shardFill: () => number
+  readonly cluster: GroupCluster
+}
 
 export class LiveGroups {
   config: GroupCoordinatorConfig
   readonly store: GroupStore
   readonly deadlines = new GroupChecks()
+  readonly connections = new Connections()
+  readonly cluster: GroupCluster
   readonly quiet: QuietGroups
   readonly #groups = new Map<string, ClassicGroup>()
-  /** Members and pending member ids, by the connections that their requests came over. */
-  readonly #contacts = new Map<number, Set<Contact>>()
+  readonly #consumers = new Map<string, ConsumerGroup>()
   /** Pending member ids (given out, but not yet used to join), oldest first. */
   readonly #pending = new Set<PendingMember>()
   readonly #pendingByConnection = new Map<number, number>()
   readonly #shardFill: () => number
   #bytes = 0
 
-  constructor(config: GroupCoordinatorConfig, store: GroupStore, nowMonoMs: number, shardFill: () => number) {
+  constructor(
+    config: GroupCoordinatorConfig,
+    store: GroupStore,
+    nowMonoMs: number,
+    { shardFill, cluster }: Host,
+  ) {
+    this.cluster = cluster
     this.#shardFill = shardFill
     this.config = config
     this.quiet = new QuietGroups(nowMonoMs)
@@ -64,6 +79,10 @@ export class LiveGroups {
   /** Rough size in memory. */
   get bytes(): number {
     return this.#bytes
+  }
+
+  countBytes(change: number): void {
+    this.#bytes += change
   }
 
   /** Ids that were given out and not used, in all groups. */
@@ -91,6 +110,44 @@ export class LiveGroups {
   hasRoomForMembers(): boolean {
     return this.#bytes < this.config.stateBytesMax && this.#shardFill() < MEMBERS_FILL_MAX
   }
+
+  /** Whether a group of the consumer protocol may grow. Its members are stored state, but get the margin of members. */
+  hasRoomForConsumers(groupId: string, cause: 'members' | 'topics'): boolean {
+    if (this.store.get(groupId) === undefined && !this.hasRoomForState()) return false
+    const fill = Math.max((this.store.bytes + this.#bytes) / this.config.stateBytesMax, this.#shardFill())
+    return fill < (cause === 'members' ? MEMBERS_FILL_MAX : TOPICS_FILL_MAX)
+  }
+
+  /** The group of either protocol, if it has members. */
+  withMembers(groupId: string): Group | undefined {
+    const group = this.#consumers.get(groupId) ?? this.#groups.get(groupId)
+    return group?.members.size === 0 ? undefined : group
+  }
+
+  // Groups of the consumer protocol
+
+  /** Those that have members. */
+  get consumers(): ReadonlyMap<string, ConsumerGroup> {
+    return this.#consumers
+  }
+
+  /** Creates or drops a group's soft state, to agree with the log. @returns the group, if it has members */
+  followConsumerGroup(groupId: string, nowMonoMs: number): ConsumerGroup | undefined {
+    const stored = this.store.get(groupId)?.consumer
+    const known = this.#consumers.get(groupId)
+    if (!stored || stored.members.size === 0) {
+      known?.close()
+      if (this.#consumers.delete(groupId)) this.quiet.disturb(groupId, nowMonoMs)
+      return undefined
+    }
+    if (known !== undefined) return known
+    const group = new ConsumerGroup(stored, this, nowMonoMs)
+    this.#consumers.set(groupId, group)
+    for (const memberId of stored.members.keys()) group.follow(memberId, nowMonoMs)
+    return group
+  }
+
+  // Classic groups
 
   get(groupId: string): ClassicGroup | undefined {
     return this.#groups.get(groupId)
@@ -159,12 +216,12 @@ export class LiveGroups {
 
   #register(member: ClassicMember): void {
     this.#bytes += memberBytes(member)
-    this.#connect(member)
+    this.connections.add(member)
   }
 
   #unregister(member: ClassicMember): void {
     this.#bytes -= memberBytes(member)
-    this.#disconnect(member)
+    this.connections.remove(member)
   }
 
   // Ids that were given out
@@ -185,7 +242,7 @@ export class LiveGroups {
     group.pendingMembers.set(pending.memberId, pending)
     this.#pending.add(pending)
     this.#countPending(pending, 1)
-    this.#connect(pending)
+    this.connections.add(pending)
     this.deadlines.add(group.groupId, pending.sessionDeadlineMonoMs)
   }
 
@@ -196,7 +253,7 @@ export class LiveGroups {
     group.pendingMembers.delete(memberId)
     this.#pending.delete(pending)
     this.#countPending(pending, -1)
-    this.#disconnect(pending)
+    this.connections.remove(pending)
     return true
   }
 
@@ -229,38 +286,17 @@ export class LiveGroups {
   }
 
   /** Records that a request of the member came over this connection. */
-  heardOver(member: ClassicMember, { connectionId, heartbeatsInBackground }: Requester): void {
-    if (heartbeatsInBackground === true) member.heartbeatsInBackground = true
-    if (member.connectionIds.includes(connectionId)) return
-    this.#disconnect(member)
-    // Never drop the connection of a parked request: we must notice when it closes.
-    const parkedOn = (member.parkedJoin ?? member.parkedSync)?.connectionId
-    const isFull = member.connectionIds.length >= MEMBER_CONNECTIONS_MAX
-    const dropped = isFull ? member.connectionIds.find((id) => id !== parkedOn) : undefined
-    member.connectionIds = [...member.connectionIds.filter((id) => id !== dropped), connectionId]
-    this.#connect(member)
+  heardOver(member: ClassicMember, requester: Requester): void {
+    this.connections.heardOver(member, requester, (member.parkedJoin ?? member.parkedSync)?.connectionId)
   }
 
-  /** Forgets the connection. @returns the members and unused ids that used it */
-  takeContacts(connectionId: number): Iterable<Contact> {
-    const contacts = this.#contacts.get(connectionId) ?? []
-    this.#contacts.delete(connectionId)
-    return contacts
-  }
-
-  #connect(contact: Contact): void {
-    for (const connectionId of contact.connectionIds) {
-      const contacts = this.#contacts.get(connectionId)
-      if (contacts === undefined) this.#contacts.set(connectionId, new Set([contact]))
-      else contacts.add(contact)
-    }
-  }
-
-  #disconnect(contact: Contact): void {
-    for (const connectionId of contact.connectionIds) {
-      const contacts = this.#contacts.get(connectionId)
-      contacts?.delete(contact)
-      if (contacts?.size === 0) this.#contacts.delete(connectionId)
+  /** A group has changed its protocol. Its members go on with their connections. */
+  carrySessionsOver(former: readonly Session[], members: ReadonlyMap<string, Session>): void {
+    for (const from of former) {
+      const to = members.get(from.memberId)
+      if (to === undefined) continue
+      this.connections.carryOver(from, to)
+      this.deadlines.add(to.groupId, to.sessionDeadlineMonoMs)
     }
   }
 

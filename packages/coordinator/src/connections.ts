@@ -1,0 +1,92 @@
+/** Which connections each member uses, so that a dead member is noticed long before its session ends. */
+import type { Requester } from './message.ts'
+
+/** Connections that are remembered for one member. Clients use three at most. */
+const MEMBER_CONNECTIONS_MAX = 8
+/** Minimum time that a member or a pending member id is kept after its connection has closed. */
+export const RETURN_MS_MIN = 3000
+/** The default heartbeat interval of most classic clients. */
+const USUAL_HEARTBEAT_MS = 3000
+
+/** A member of any protocol, or a member id that was given out. */
+export interface Contact {
+  readonly groupId: string
+  readonly memberId: string
+  /** The open connections that its requests came over, oldest first. Empty after loading. */
+  readonly connectionIds: readonly number[]
+  sessionDeadlineMonoMs: number
+}
+
+export interface Session extends Contact {
+  connectionIds: readonly number[]
+  /** Whether one of its connections came from a library that sends heartbeats even while the application is busy. */
+  heartbeatsInBackground: boolean
+  /** Time of the member's last heartbeat or SyncGroup; null if it has sent neither in this generation. */
+  lastHeartbeatMonoMs: number | null
+  /** The last two pauses between its heartbeats, oldest first. */
+  heartbeatGapsMs: readonly number[]
+}
+
+export class Connections {
+  readonly #contacts = new Map<number, Set<Contact>>()
+
+  add(contact: Contact): void {
+    for (const connectionId of contact.connectionIds) {
+      const contacts = this.#contacts.get(connectionId)
+      if (contacts === undefined) this.#contacts.set(connectionId, new Set([contact]))
+      else contacts.add(contact)
+    }
+  }
+
+  remove(contact: Contact): void {
+    for (const connectionId of contact.connectionIds) {
+      const contacts = this.#contacts.get(connectionId)
+      contacts?.delete(contact)
+      if (contacts?.size === 0) this.#contacts.delete(connectionId)
+    }
+  }
+
+  /** @param parkedOn the connection of a parked request. It is never dropped: we must notice when it closes. */
+  heardOver(session: Session, { connectionId, heartbeatsInBackground }: Requester, parkedOn?: number): void {
+    if (heartbeatsInBackground === true) session.heartbeatsInBackground = true
+    if (session.connectionIds.includes(connectionId)) return
+    this.remove(session)
+    const isFull = session.connectionIds.length >= MEMBER_CONNECTIONS_MAX
+    const dropped = isFull ? session.connectionIds.find((id) => id !== parkedOn) : undefined
+    session.connectionIds = [...session.connectionIds.filter((id) => id !== dropped), connectionId]
+    this.add(session)
+  }
+
+  /** A group changes its protocol, and `to` continues the session of the same member. */
+  carryOver(from: Session, to: Session): void {
+    to.connectionIds = from.connectionIds
+    to.heartbeatsInBackground = from.heartbeatsInBackground
+    to.heartbeatGapsMs = from.heartbeatGapsMs
+    // A member without a connection may be dead, and gets no more time than it had.
+    if (from.connectionIds.length === 0) to.sessionDeadlineMonoMs = from.sessionDeadlineMonoMs
+    this.add(to)
+  }
+
+  /** Forgets the connection. @returns the members and unused ids that used it */
+  take(connectionId: number): Iterable<Contact> {
+    const contacts = this.#contacts.get(connectionId) ?? []
+    this.#contacts.delete(connectionId)
+    return contacts
+  }
+}
+
+export function noteHeartbeat(session: Session, nowMonoMs: number): void {
+  if (session.lastHeartbeatMonoMs !== null)
+    session.heartbeatGapsMs = [...session.heartbeatGapsMs.slice(-1), nowMonoMs - session.lastHeartbeatMonoMs]
+  session.lastHeartbeatMonoMs = nowMonoMs
+}
+
+/**
+ * Estimates a classic member's heartbeat interval, which clients don't report. One measured gap is not enough,
+ * because it can be too short: the first gap after SyncGroup, or a gap between heartbeats from two threads.
+ * Until two are measured, the usual interval counts. A guess that is too short costs one rebalance; a long one would
+ * stall partitions whenever a worker crashes at its start.
+ */
+export function measuredIntervalMs({ heartbeatGapsMs }: Session): number {
+  return Math.max(...heartbeatGapsMs, heartbeatGapsMs.length < 2 ? USUAL_HEARTBEAT_MS : 0)
+}

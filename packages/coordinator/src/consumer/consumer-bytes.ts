@@ -1,0 +1,39 @@
+/** Rough sizes in memory of the parts of a consumer-protocol group, with their entries in the group's indexes. */
+import { ENTRY_BYTES, protocolBytes, textBytes } from '../entry-bytes.ts'
+import type { CurrentAssignment, MemberMetadata } from './consumer-member.ts'
+import type { Target } from './partitions.ts'
+
+/** The group's tables, while they are empty. */
+export const CONSUMER_GROUP_BYTES = 16 * ENTRY_BYTES
+const PARTITION_BYTES = 40
+
+export function namesBytes(names: readonly string[]): number {
+  return names.reduce((sum, name) => sum + ENTRY_BYTES / 2 + name.length, ENTRY_BYTES)
+}
+
+export function subscriptionBytes(member: MemberMetadata): number {
+  const texts = [
+    member.instanceId,
+    member.rackId,
+    member.clientId,
+    member.clientHost,
+    member.subscribedTopicRegex,
+  ]
+  return (
+    texts.reduce((sum, text) => sum + textBytes(text), 0) +
+    namesBytes(member.subscribedTopicNames) +
+    namesBytes(member.permittedMatches ?? []) +
+    protocolBytes(member.classicMemberMetadata?.supportedProtocols ?? [])
+  )
+}
+
+export function targetBytes(target: Target): number {
+  let bytes = ENTRY_BYTES
+  for (const partitions of target.values()) bytes += ENTRY_BYTES + PARTITION_BYTES * partitions.length
+  return bytes
+}
+
+export function currentBytes({ assigned, revoking }: CurrentAssignment): number {
+  const topics = [...assigned.values(), ...revoking.values()]
+  return topics.reduce((sum, { size }) => sum + 3 * ENTRY_BYTES + PARTITION_BYTES * size, 2 * ENTRY_BYTES)
+}

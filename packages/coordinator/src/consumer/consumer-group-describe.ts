@@ -1,0 +1,82 @@
+/** ConsumerGroupDescribe v0–1. A classic group gets GROUP_ID_NOT_FOUND, after which clients ask DescribeGroups. */
+import type { Offset } from '@millrace/base'
+import { ErrorCode, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
+import type { ConsumerGroup, MemberSession } from './consumer-group.ts'
+import { MemberState } from './consumer-member.ts'
+import type { Context } from './group-change.ts'
+import { listHolding, listTarget, type TopicPartitions } from './partitions.ts'
+import { assignorOf } from './target-assignment.ts'
+
+type DescribedGroup = ResponseInputOf<'ConsumerGroupDescribe'>['groups'][number]
+
+const MemberType = { CLASSIC: 0, CONSUMER: 1 } as const
+
+export function handleConsumerGroupDescribe(
+  context: Context,
+  requestId: number,
+  request: RequestOf<'ConsumerGroupDescribe'>,
+): void {
+  const { live, turn } = context
+  let endOffset = 0
+  const groups = [...new Set(request.groupIds)].map((groupId) => {
+    endOffset = Math.max(endOffset, live.store.get(groupId)?.consumer?.endOffset ?? 0)
+    return describe(context, groupId)
+  })
+  turn.respond(requestId, { groups }, endOffset as Offset)
+}
+
+function describe(context: Context, groupId: string): DescribedGroup {
+  const { live } = context
+  const stored = live.store.get(groupId)?.consumer
+  if (!stored) {
+    const exists = (live.store.get(groupId) ?? live.withMembers(groupId)) !== undefined
+    const errorMessage = exists ? 'The group uses the classic protocol.' : 'There is no such group.'
+    const blank = { groupState: '', groupEpoch: 0, assignmentEpoch: 0, assignorName: '', members: [] }
+    return { ...blank, groupId, errorCode: ErrorCode.GROUP_ID_NOT_FOUND, errorMessage }
+  }
+  const group = live.consumers.get(groupId)
+  return {
+    errorCode: ErrorCode.NONE,
+    groupId,
+    groupState: group?.state ?? 'Empty',
+    groupEpoch: stored.epoch,
+    assignmentEpoch: stored.assignmentEpoch,
+    assignorName: assignorOf(stored.members.values(), live.config),
+    members: group
+      ? [...group.members.values()].map((session) => describeMember(context, group, session))
+      : [],
+  }
+}
+
+function describeMember(
+  { topics, turn }: Context,
+  { stored, stateSinceMonoMs }: ConsumerGroup,
+  { memberId, awaitedSinceMonoMs }: MemberSession,
+): DescribedGroup['members'][number] {
+  const member = stored.members.get(memberId)!
+  const { memberEpoch, state, assigned, revoking } = stored.current(memberId)
+  const named = (list: readonly TopicPartitions[]) => ({
+    topicPartitions: list.flatMap(({ topicId, partitions }) => {
+      const topicName = topics.byId(topicId)?.name
+      return topicName === undefined
+        ? []
+        : { topicId, topicName, partitions: partitions.toSorted((a, b) => a - b) }
+    }),
+  })
+  const isAwaited = state === MemberState.UNREVOKED || memberEpoch !== stored.assignmentEpoch
+  return {
+    memberId,
+    instanceId: member.instanceId,
+    rackId: member.rackId,
+    memberEpoch,
+    clientId: member.clientId,
+    clientHost: member.clientHost,
+    subscribedTopicNames: member.subscribedTopicNames,
+    subscribedTopicRegex: member.subscribedTopicRegex,
+    assignment: named(listHolding(assigned)),
+    targetAssignment: named(listTarget(stored.target(memberId))),
+    memberType: member.classicMemberMetadata === null ? MemberType.CONSUMER : MemberType.CLASSIC,
+    revoking: named(listHolding(revoking)),
+    waitedForMs: isAwaited ? Math.round(turn.now.monoMs - (awaitedSinceMonoMs ?? stateSinceMonoMs)) : -1,
+  }
+}

@@ -1,0 +1,228 @@
+/**
+ * The soft state of a consumer-protocol group that has members: their sessions and deadlines, and what was last
+ * checked. The members themselves are hard state, in `stored`. A new leader starts all sessions afresh.
+ */
+import { type Connections, measuredIntervalMs, RETURN_MS_MIN, type Session } from '../connections.ts'
+import type { GroupCoordinatorConfig } from '../coordinator-config.ts'
+import { ENTRY_BYTES } from '../entry-bytes.ts'
+import type { GroupChecks } from '../group-checks.ts'
+import { CONSUMER, type Group } from '../group.ts'
+import type { GroupCluster, Requester, TopicsView } from '../message.ts'
+import type { TopicPattern } from '../pattern/topic-pattern.ts'
+import { MemberState } from './consumer-member.ts'
+import { heartbeatIntervalMs } from './heartbeat-interval.ts'
+import type { StoredConsumerGroup } from './stored-consumer-group.ts'
+import { metadataHashOf } from './target-assignment.ts'
+
+const SESSION_BYTES = 6 * ENTRY_BYTES
+
+export interface MemberSession extends Session {
+  /** Since when the group has waited for it to revoke, join or sync. It is removed after its rebalance timeout. */
+  awaitedSinceMonoMs: number | null
+  /** Since when it has waited for partitions. */
+  waitingSinceMonoMs: number | null
+  /** When it was told to send its next heartbeat. Null for a classic member. */
+  heartbeatDueMonoMs: number | null
+  /** All its connections have closed. False after loading, when none is known. */
+  isDisconnected: boolean
+  /** What its stored `permittedMatches` were last checked against. */
+  permittedFor: { readonly matches: readonly string[]; readonly accessKey: string } | null
+}
+
+/** What all groups of a coordinator share. */
+interface Surroundings {
+  readonly config: GroupCoordinatorConfig
+  readonly cluster: GroupCluster
+  readonly deadlines: GroupChecks
+  readonly connections: Connections
+  countBytes(change: number): void
+}
+
+export class ConsumerGroup implements Group {
+  readonly type = 'consumer'
+  readonly protocolType = CONSUMER
+  readonly groupId: string
+  readonly stored: StoredConsumerGroup
+  readonly members = new Map<string, MemberSession>()
+  /** When the group's epoch last rose. */
+  stateSinceMonoMs: number
+  /** A large group's target is not computed again before this time. */
+  nextTargetMonoMs = -Infinity
+  /** False once the classic form of the group has proved too large for one batch. */
+  fitsClassicRecord = true
+  readonly #around: Surroundings
+  readonly #patterns = new Map<string, { readonly pattern: TopicPattern; readonly bytes: number }>()
+  #disconnectedAtMonoMs = -Infinity
+  /** The stored target is known to fit these topics. */
+  #checkedTopics: TopicsView | null = null
+
+  constructor(stored: StoredConsumerGroup, around: Surroundings, nowMonoMs: number) {
+    this.groupId = stored.groupId
+    this.stored = stored
+    this.#around = around
+    this.stateSinceMonoMs = nowMonoMs
+  }
+
+  get state(): 'Assigning' | 'Reconciling' | 'Stable' {
+    const { stored } = this
+    if (stored.assignmentEpoch < stored.epoch) return 'Assigning'
+    for (const memberId of this.members.keys()) {
+      const { state, memberEpoch } = stored.current(memberId)
+      if (state !== MemberState.STABLE || memberEpoch !== stored.assignmentEpoch) return 'Reconciling'
+    }
+    return 'Stable'
+  }
+
+  /** For the members that speak the consumer protocol. Classic members choose their own. */
+  get sessionTimeoutMs(): number {
+    const { cluster, config } = this.#around
+    return cluster.groupConfig(this.groupId).sessionTimeoutMs ?? config.consumerSessionTimeoutMs
+  }
+
+  /** Rough size in memory, without the stored group. Its surroundings keep the sum. */
+  get bytes(): number {
+    return [...this.#patterns.values()].reduce(
+      (sum, { bytes }) => sum + bytes,
+      this.members.size * SESSION_BYTES,
+    )
+  }
+
+  subscribedTopics(): ReadonlySet<string> {
+    return this.stored.subscribedTopics()
+  }
+
+  /** Whether the subscribed topics have changed since the target was computed. */
+  hasNewTopics(topics: TopicsView): boolean {
+    if (topics === this.#checkedTopics) return false
+    if (metadataHashOf(this.subscribedTopics(), topics) !== this.stored.metadataHash) return true
+    this.#checkedTopics = topics
+    return false
+  }
+
+  // Sessions
+
+  /** Starts, adjusts or ends a member's session after its records have changed. */
+  follow(memberId: string, nowMonoMs: number): void {
+    const member = this.stored.members.get(memberId)
+    if (member === undefined) return this.#endSession(memberId)
+    const session = this.members.get(memberId) ?? this.#startSession(memberId, nowMonoMs)
+    if (member.classicMemberMetadata !== null) return
+    if (this.stored.current(memberId).state === MemberState.UNREVOKED) this.waitFor(session, nowMonoMs)
+    else session.awaitedSinceMonoMs = null
+  }
+
+  #startSession(memberId: string, nowMonoMs: number): MemberSession {
+    const session: MemberSession = {
+      groupId: this.groupId,
+      memberId,
+      sessionDeadlineMonoMs: Infinity,
+      connectionIds: [],
+      heartbeatsInBackground: false,
+      lastHeartbeatMonoMs: null,
+      heartbeatGapsMs: [],
+      awaitedSinceMonoMs: null,
+      waitingSinceMonoMs: null,
+      heartbeatDueMonoMs: null,
+      isDisconnected: false,
+      permittedFor: null,
+    }
+    this.members.set(memberId, session)
+    this.#around.countBytes(SESSION_BYTES)
+    this.renew(session, nowMonoMs)
+    return session
+  }
+
+  #endSession(memberId: string): void {
+    const session = this.members.get(memberId)
+    if (session === undefined) return
+    this.members.delete(memberId)
+    this.#around.connections.remove(session)
+    this.#around.countBytes(-SESSION_BYTES)
+  }
+
+  renew(session: MemberSession, nowMonoMs: number): void {
+    const classic = this.stored.members.get(session.memberId)!.classicMemberMetadata
+    session.sessionDeadlineMonoMs = nowMonoMs + (classic?.sessionTimeoutMs ?? this.sessionTimeoutMs)
+    this.#around.deadlines.add(this.groupId, session.sessionDeadlineMonoMs)
+  }
+
+  /** A valid request of the member has arrived. */
+  heardFrom(memberId: string, requester: Requester, nowMonoMs: number): MemberSession {
+    const session = this.members.get(memberId)!
+    session.isDisconnected = false
+    this.#around.connections.heardOver(session, requester)
+    this.renew(session, nowMonoMs)
+    return session
+  }
+
+  /** Starts the member's rebalance timeout, unless it is running. */
+  waitFor(session: MemberSession, nowMonoMs: number): void {
+    session.awaitedSinceMonoMs ??= nowMonoMs
+    this.#around.deadlines.add(this.groupId, this.deadlineOf(session))
+  }
+
+  /** The time at which the member is removed. */
+  deadlineOf({ memberId, sessionDeadlineMonoMs, awaitedSinceMonoMs }: MemberSession): number {
+    const { rebalanceTimeoutMs } = this.stored.members.get(memberId)!
+    return Math.min(sessionDeadlineMonoMs, (awaitedSinceMonoMs ?? Infinity) + rebalanceTimeoutMs)
+  }
+
+  /** @returns the time until the member is to send its next heartbeat */
+  scheduleHeartbeat(session: MemberSession, isWaiting: boolean, nowMonoMs: number): number {
+    const { cluster, config } = this.#around
+    const configuredMs =
+      cluster.groupConfig(this.groupId).heartbeatIntervalMs ?? config.consumerHeartbeatIntervalMs
+    session.waitingSinceMonoMs = isWaiting ? (session.waitingSinceMonoMs ?? nowMonoMs) : null
+    const intervalMs = heartbeatIntervalMs({
+      configuredMs: Math.min(configuredMs, Math.ceil(this.sessionTimeoutMs / 3)),
+      members: this.members.size,
+      settledForMs: nowMonoMs - Math.max(this.stateSinceMonoMs, this.#disconnectedAtMonoMs),
+      waitedMs: session.waitingSinceMonoMs === null ? null : nowMonoMs - session.waitingSinceMonoMs,
+    })
+    session.heartbeatDueMonoMs = nowMonoMs + intervalMs
+    return intervalMs
+  }
+
+  onDisconnected(memberId: string, connectionId: number, nowMonoMs: number): void {
+    const session = this.members.get(memberId)!
+    session.connectionIds = session.connectionIds.filter((id) => id !== connectionId)
+    if (session.connectionIds.length > 0) return
+    session.isDisconnected = true
+    if (this.stored.members.get(memberId)!.instanceId !== null || !session.heartbeatsInBackground) return
+    this.#disconnectedAtMonoMs = nowMonoMs
+    const dueMonoMs = Math.max(
+      nowMonoMs,
+      session.heartbeatDueMonoMs ?? nowMonoMs + measuredIntervalMs(session),
+    )
+    const returnMonoMs = Math.max(
+      nowMonoMs + RETURN_MS_MIN,
+      dueMonoMs + this.#around.config.reconnectTimeoutMs,
+    )
+    session.sessionDeadlineMonoMs = Math.min(session.sessionDeadlineMonoMs, returnMonoMs)
+    this.#around.deadlines.add(this.groupId, session.sessionDeadlineMonoMs)
+  }
+
+  // Compiled patterns, which remember what they have matched
+
+  pattern(source: string): TopicPattern | undefined {
+    return this.#patterns.get(source)?.pattern
+  }
+
+  keepPattern(source: string, pattern: TopicPattern): void {
+    const { bytes } = pattern
+    this.#around.countBytes(bytes - (this.#patterns.get(source)?.bytes ?? 0))
+    this.#patterns.set(source, { pattern, bytes })
+  }
+
+  dropPattern(source: string): void {
+    this.#around.countBytes(-(this.#patterns.get(source)?.bytes ?? 0))
+    this.#patterns.delete(source)
+  }
+
+  /** Gives back all that the group has in its surroundings. */
+  close(): void {
+    for (const memberId of this.members.keys()) this.#endSession(memberId)
+    for (const source of this.#patterns.keys()) this.dropPattern(source)
+    this.#around.deadlines.remove(this.groupId)
+  }
+}

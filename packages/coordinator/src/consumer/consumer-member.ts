@@ -1,0 +1,91 @@
+/** A member of a consumer-protocol group as the log has it: what it asked for, and what it holds. */
+import type { CoordinatorRecordOf } from '@millrace/protocol'
+import { type Holding, NONE } from './partitions.ts'
+
+type Decoded = NonNullable<CoordinatorRecordOf<'ConsumerGroupMemberMetadata'>['value']>
+
+/** Its lists of topics are sorted. Its `subscribedTopicRegex` is empty or null if it has none. */
+export interface MemberMetadata extends Omit<
+  Decoded,
+  'subscribedTopicNames' | 'permittedMatches' | 'classicMemberMetadata'
+> {
+  readonly subscribedTopicNames: readonly string[]
+  readonly permittedMatches: readonly string[] | null
+  readonly classicMemberMetadata: {
+    readonly sessionTimeoutMs: number
+    readonly supportedProtocols: readonly { readonly name: string; readonly metadata: Uint8Array }[]
+  } | null
+}
+
+export const MemberState = {
+  STABLE: 0,
+  /** It has to give partitions up, and keeps its epoch until it has. */
+  UNREVOKED: 1,
+  /** It waits for partitions that other members still hold. */
+  UNRELEASED: 2,
+} as const
+
+export const JOIN_EPOCH = 0
+export const LEAVE_EPOCH = -1
+/** A static member has left for a while. Its partitions wait for it until its session ends. */
+export const AWAY_EPOCH = -2
+
+export interface CurrentAssignment {
+  readonly memberEpoch: number
+  /** The epoch that the member still has if the last answer was lost. */
+  readonly previousMemberEpoch: number
+  readonly state: number
+  readonly assigned: Holding
+  readonly revoking: Holding
+}
+
+export const UNASSIGNED: CurrentAssignment = {
+  memberEpoch: JOIN_EPOCH,
+  previousMemberEpoch: JOIN_EPOCH,
+  state: MemberState.STABLE,
+  assigned: NONE,
+  revoking: NONE,
+}
+
+export const NEW_MEMBER: MemberMetadata = {
+  instanceId: null,
+  rackId: null,
+  clientId: '',
+  clientHost: '',
+  subscribedTopicNames: [],
+  subscribedTopicRegex: '',
+  rebalanceTimeoutMs: -1,
+  serverAssignor: null,
+  classicMemberMetadata: null,
+  permittedMatches: null,
+}
+
+export function sortedNames(names: readonly string[]): string[] {
+  return [...new Set(names)].sort()
+}
+
+export function sameNames(a: readonly string[] | null, b: readonly string[] | null): boolean {
+  return a === b || (a !== null && a.length === b?.length && a.every((name, i) => name === b[i]))
+}
+
+/** Whether the assignor would treat both alike. */
+export function sameSubscription(a: MemberMetadata, b: MemberMetadata): boolean {
+  return (
+    sameNames(a.subscribedTopicNames, b.subscribedTopicNames) &&
+    sameNames(a.permittedMatches, b.permittedMatches) &&
+    a.subscribedTopicRegex === b.subscribedTopicRegex &&
+    a.serverAssignor === b.serverAssignor
+  )
+}
+
+export function sameMetadata(a: MemberMetadata, b: MemberMetadata): boolean {
+  return (
+    sameSubscription(a, b) &&
+    a.instanceId === b.instanceId &&
+    a.rackId === b.rackId &&
+    a.clientId === b.clientId &&
+    a.clientHost === b.clientHost &&
+    a.rebalanceTimeoutMs === b.rebalanceTimeoutMs &&
+    a.classicMemberMetadata === b.classicMemberMetadata
+  )
+}

@@ -1,0 +1,249 @@
+/**
+ * One operation's changes to a consumer-protocol group, before they are in the log. Later steps of the operation read
+ * the group through it. The stored group stays as it is until the records are replayed.
+ *
+ * A large write may take several batches, and a crash may keep only the first ones. So the records are ordered: the
+ * group's epoch comes first, and the target's epoch comes after the targets. What is half done is then computed again.
+ */
+import type { Offset } from '@millrace/base'
+import { coordinatorRecord, type CoordinatorRecord } from '@millrace/protocol'
+import type { LiveGroups } from '../live-groups.ts'
+import type { TopicsView } from '../message.ts'
+import type { Turn, Write } from '../turn.ts'
+import { namesBytes, subscriptionBytes, targetBytes } from './consumer-bytes.ts'
+import type { CurrentAssignment, MemberMetadata } from './consumer-member.ts'
+import { JOIN_EPOCH, NEW_MEMBER, sameMetadata, sameNames, sameSubscription } from './consumer-member.ts'
+import type { Target } from './partitions.ts'
+import { reconcile, type Report } from './reconcile.ts'
+import { currentRecord, matchesRecord, memberRecord, targetRecord } from './records.ts'
+import type { StoredConsumerGroup } from './stored-consumer-group.ts'
+import { computeTarget } from './target-assignment.ts'
+
+/**
+ * After a target that took at least this much work, the next one waits in proportion. Otherwise each of a thousand
+ * joining members would have all partitions assigned anew.
+ */
+const LARGE_WORK = 1000
+const PAUSE_MS_PER_WORK = 0.05
+const PAUSE_MS_MAX = 2000
+
+export interface Context {
+  readonly live: LiveGroups
+  readonly topics: TopicsView
+  readonly turn: Turn
+}
+
+/** Turns a classic group into the group that the change starts from. */
+export interface Conversion {
+  readonly records: readonly CoordinatorRecord[]
+  onAppended(turn: Turn): void
+}
+
+export class GroupChange {
+  /** The group before the change. */
+  readonly base: StoredConsumerGroup
+  readonly #context: Context
+  readonly #conversion: Conversion | null
+  readonly #removed = new Set<string>()
+  readonly #members = new Map<string, MemberMetadata>()
+  readonly #targets = new Map<string, Target>()
+  readonly #currents = new Map<string, CurrentAssignment>()
+  readonly #matches = new Map<string, readonly string[]>()
+  #raisesEpoch: boolean
+  #isAtomic: boolean
+  /** A member has a target that it must not get any more, so the next target can't wait. */
+  #isUrgent = false
+  #newTarget: { readonly metadataHash: number; readonly work: number } | null = null
+  #growthBytes = 0
+
+  constructor(context: Context, base: StoredConsumerGroup, conversion: Conversion | null = null) {
+    this.#context = context
+    this.base = base
+    this.#conversion = conversion
+    this.#isAtomic = conversion !== null
+    this.#raisesEpoch = base.epoch === 0 || conversion !== null
+  }
+
+  get #epoch(): number {
+    return this.base.epoch + (this.#raisesEpoch ? 1 : 0)
+  }
+
+  get #assignmentEpoch(): number {
+    return this.#newTarget === null ? this.base.assignmentEpoch : this.#epoch
+  }
+
+  get #size(): number {
+    const added = [...this.#members.keys()].filter((memberId) => !this.base.members.has(memberId))
+    return this.base.members.size + added.length - this.#removed.size
+  }
+
+  /** A copy of the whole table. */
+  get members(): Map<string, MemberMetadata> {
+    const members = new Map([...this.base.members, ...this.#members])
+    for (const memberId of this.#removed) members.delete(memberId)
+    return members
+  }
+
+  member(memberId: string): MemberMetadata | undefined {
+    return this.#members.get(memberId) ?? this.base.members.get(memberId)
+  }
+
+  target(memberId: string): Target {
+    return this.#targets.get(memberId) ?? this.base.target(memberId)
+  }
+
+  current(memberId: string): CurrentAssignment {
+    return this.#currents.get(memberId) ?? this.base.current(memberId)
+  }
+
+  matches(pattern: string): readonly string[] | undefined {
+    return this.#matches.get(pattern) ?? this.base.matches(pattern)
+  }
+
+  setMember(memberId: string, member: MemberMetadata): void {
+    const before = this.member(memberId)
+    if (before !== undefined && sameMetadata(before, member)) return
+    this.#members.set(memberId, member)
+    this.#growthBytes += subscriptionBytes(member) - subscriptionBytes(before ?? NEW_MEMBER)
+    if (sameSubscription(before ?? NEW_MEMBER, member)) return
+    this.#raisesEpoch = true
+    this.#isUrgent = before !== undefined
+  }
+
+  setCurrent(memberId: string, current: CurrentAssignment): void {
+    if (current !== this.current(memberId)) this.#currents.set(memberId, current)
+  }
+
+  setMatches(pattern: string, topics: readonly string[]): void {
+    const before = this.matches(pattern) ?? null
+    if (sameNames(before, topics)) return
+    this.#matches.set(pattern, topics)
+    this.#growthBytes += namesBytes(topics) - namesBytes(before ?? [])
+    this.#raisesEpoch = true
+  }
+
+  remove(memberId: string): void {
+    this.#removed.add(memberId)
+    this.#raisesEpoch = true
+  }
+
+  /** A static member's new instance takes over its partitions. The other members notice nothing. */
+  replace(formerId: string, memberId: string): void {
+    // If the id was another member's, that member's target needs a new owner.
+    if (this.base.members.has(memberId)) this.#raisesEpoch = true
+    this.#members.set(memberId, this.member(formerId)!)
+    this.#targets.set(memberId, this.target(formerId))
+    this.#currents.set(memberId, { ...this.current(formerId), memberEpoch: JOIN_EPOCH })
+    this.#removed.add(formerId)
+    this.#isAtomic = true
+  }
+
+  /** Brings the group's target up to date, and moves the member toward it. */
+  advance(memberId: string, report: Report): void {
+    this.#updateTarget()
+    const goal = { target: this.target(memberId), assignmentEpoch: this.#assignmentEpoch }
+    this.setCurrent(memberId, reconcile(this.base, this.current(memberId), goal, report))
+  }
+
+  #updateTarget(): void {
+    const { live, topics, turn } = this.#context
+    const group = live.consumers.get(this.base.groupId)
+    if (this.#assignmentEpoch === this.#epoch) {
+      if (group?.hasNewTopics(topics) === false) return
+      this.#raisesEpoch = true
+    }
+    if (group !== undefined && turn.now.monoMs < group.nextTargetMonoMs && !this.#isUrgent) return
+    const { changed, ...newTarget } = computeTarget(this, topics, live.config)
+    this.#newTarget = newTarget
+    for (const [memberId, target] of changed) {
+      this.#growthBytes += targetBytes(target) - targetBytes(this.target(memberId))
+      this.#targets.set(memberId, target)
+    }
+  }
+
+  /** Null if the limits allow the change. Otherwise the message for GROUP_MAX_SIZE_REACHED. */
+  lackOfRoom(): string | null {
+    const { live } = this.#context
+    const { consumerMaxSize } = live.config
+    const size = this.#size
+    const addsMember = size > this.base.members.size
+    if (addsMember && size > consumerMaxSize)
+      return `The group has its maximum of ${consumerMaxSize} members (group.consumer.max.size).`
+    if (!addsMember && this.#growthBytes <= 0) return null
+    // A running group may grow further by itself, with its topics, than by what its members ask for.
+    const cause = addsMember || this.#isUrgent ? 'members' : 'topics'
+    return live.hasRoomForConsumers(this.base.groupId, cause)
+      ? null
+      : 'The coordinator has no memory left for groups. Delete unused groups, or give the broker more memory.'
+  }
+
+  /** Writes the change, if there is one. `onAppended` gets the offset that an answer has to wait for. */
+  write({ onAppended, onRefused }: Pick<Write, 'onAppended' | 'onRefused'>): void {
+    const { turn } = this.#context
+    const unused = this.#unusedPatterns()
+    const records = [...this.#records(unused)]
+    if (records.length === 0) return onAppended(turn, this.base.endOffset)
+    turn.write({
+      records,
+      isAtomic: this.#isAtomic,
+      onAppended: (answer: Turn, endOffset: Offset) => {
+        this.#conversion?.onAppended(answer)
+        this.#updateSoftState(answer.now.monoMs, unused)
+        onAppended(answer, endOffset)
+      },
+      onRefused,
+    })
+  }
+
+  *#records(unusedPatterns: readonly string[]): Generator<CoordinatorRecord> {
+    const { groupId } = this.base
+    yield* this.#conversion?.records ?? []
+    const { metadataHash } = this.#newTarget ?? this.base
+    if (this.#raisesEpoch || metadataHash !== this.base.metadataHash)
+      yield coordinatorRecord('ConsumerGroupMetadata', { groupId }, { epoch: this.#epoch, metadataHash })
+    for (const memberId of this.#removed)
+      yield* [currentRecord, targetRecord, memberRecord].map((record) => record(groupId, memberId, null))
+    for (const [memberId, member] of this.#members) yield memberRecord(groupId, memberId, member)
+    for (const pattern of unusedPatterns) yield matchesRecord(groupId, pattern, null)
+    for (const [pattern, topics] of this.#matches) yield matchesRecord(groupId, pattern, topics)
+    for (const [memberId, target] of this.#targets) yield targetRecord(groupId, memberId, target)
+    // When the last member leaves, the time is written too: the retention of the offsets counts from it.
+    if (this.#newTarget !== null || this.#size === 0) {
+      const value = {
+        assignmentEpoch: this.#assignmentEpoch,
+        assignmentTimestamp: this.#context.turn.now.wallMs,
+      }
+      yield coordinatorRecord('ConsumerGroupTargetAssignmentMetadata', { groupId }, value)
+    }
+    for (const [memberId, current] of this.#currents) yield currentRecord(groupId, memberId, current)
+  }
+
+  #unusedPatterns(): string[] {
+    const uses = new Map<string, number>()
+    const count = (member: MemberMetadata | undefined, change: number): void => {
+      const pattern = member?.subscribedTopicRegex
+      if (pattern) uses.set(pattern, (uses.get(pattern) ?? this.base.usesOf(pattern)) + change)
+    }
+    for (const memberId of [...this.#removed, ...this.#members.keys()])
+      count(this.base.members.get(memberId), -1)
+    for (const member of this.#members.values()) count(member, 1)
+    return [...uses.keys()].filter((pattern) => uses.get(pattern) === 0)
+  }
+
+  #updateSoftState(nowMonoMs: number, unusedPatterns: readonly string[]): void {
+    const group = this.#context.live.followConsumerGroup(this.base.groupId, nowMonoMs)
+    if (group === undefined) return
+    for (const memberId of this.#currents.keys()) {
+      // Each revocation gets the whole rebalance timeout.
+      const session = group.members.get(memberId)
+      if (session !== undefined) session.awaitedSinceMonoMs = null
+    }
+    for (const memberId of [...this.#removed, ...this.#members.keys(), ...this.#currents.keys()])
+      group.follow(memberId, nowMonoMs)
+    for (const pattern of unusedPatterns) group.dropPattern(pattern)
+    if (this.#raisesEpoch) group.stateSinceMonoMs = nowMonoMs
+    const work = this.#newTarget?.work ?? 0
+    if (work >= LARGE_WORK)
+      group.nextTargetMonoMs = nowMonoMs + Math.min(PAUSE_MS_MAX, work * PAUSE_MS_PER_WORK)
+  }
+}

@@ -1,0 +1,34 @@
+/**
+ * Whether a member of a consumer-protocol group may commit or fetch offsets with the epoch that it names.
+ *
+ * A heartbeat can raise the epoch while such a request is on its way. So an older epoch is good for the partitions
+ * that the member has held ever since (KIP-1251). Kafka 4.2 refuses it, which aborts transactions for no reason.
+ */
+import type { Uuid } from '@millrace/base'
+import { ErrorCode } from '@millrace/protocol'
+import type { StoredConsumerGroup } from './stored-consumer-group.ts'
+
+interface NamedPartitions {
+  /** Undefined for a topic that doesn't exist. Its partitions get their own error. */
+  readonly topicId: Uuid | undefined
+  readonly partitions: readonly number[]
+}
+
+/** @param named the request's partitions; null for all of the group's. It is called only for an older epoch. */
+export function epochError(
+  group: StoredConsumerGroup,
+  memberId: string,
+  epoch: number,
+  named: () => readonly NamedPartitions[] | null,
+): ErrorCode {
+  const member = group.members.get(memberId)
+  if (member === undefined) return ErrorCode.UNKNOWN_MEMBER_ID
+  const { memberEpoch, assigned, revoking } = group.current(memberId)
+  if (epoch === memberEpoch) return ErrorCode.NONE
+  const heldSince = (topicId: Uuid, partition: number): number =>
+    assigned.get(topicId)?.get(partition) ?? revoking.get(topicId)?.get(partition) ?? Infinity
+  const isHeld = ({ topicId, partitions }: NamedPartitions): boolean =>
+    topicId === undefined || partitions.every((partition) => heldSince(topicId, partition) <= epoch)
+  if (epoch > 0 && epoch < memberEpoch && named()?.every(isHeld) === true) return ErrorCode.NONE
+  return member.classicMemberMetadata === null ? ErrorCode.STALE_MEMBER_EPOCH : ErrorCode.ILLEGAL_GENERATION
+}

@@ -1,0 +1,70 @@
+/** Sets of partitions, by topic id, and their forms in requests and records. No set has an empty entry for a topic. */
+import type { Assignment } from '@millrace/assignor'
+import type { Uuid } from '@millrace/base'
+
+/** The partitions that a member is to have in the end. */
+export type Target = Assignment<Uuid>
+
+/** The partitions that a member has, each with the member's epoch when it got the partition. */
+export type Holding = ReadonlyMap<Uuid, ReadonlyMap<number, number>>
+
+export interface TopicPartitions {
+  readonly topicId: Uuid
+  readonly partitions: readonly number[]
+}
+
+interface HeldPartitions extends TopicPartitions {
+  readonly assignmentEpochs?: readonly number[] | null
+}
+
+export const NONE: ReadonlyMap<Uuid, never> = new Map<Uuid, never>()
+
+export function holds(holding: Holding, topicId: Uuid, partition: number): boolean {
+  return holding.get(topicId)?.has(partition) === true
+}
+
+export function put(
+  into: Map<Uuid, Map<number, number>>,
+  topicId: Uuid,
+  partition: number,
+  value: number,
+): void {
+  const partitions = into.get(topicId)
+  if (partitions === undefined) into.set(topicId, new Map([[partition, value]]))
+  else partitions.set(partition, value)
+}
+
+export function somePartition(
+  list: readonly TopicPartitions[],
+  test: (topicId: Uuid, partition: number) => boolean,
+): boolean {
+  return list.some(({ topicId, partitions }) => partitions.some((partition) => test(topicId, partition)))
+}
+
+/** @param epoch for partitions that come without one */
+export function holdingOf(list: readonly HeldPartitions[], epoch: number): Holding {
+  const holding = new Map<Uuid, Map<number, number>>()
+  for (const { topicId, partitions, assignmentEpochs } of list)
+    partitions.forEach((partition, i) => put(holding, topicId, partition, assignmentEpochs?.[i] ?? epoch))
+  return holding.size === 0 ? NONE : holding
+}
+
+export function listHolding(holding: Holding): TopicPartitions[] {
+  return [...holding].map(([topicId, epochs]) => ({ topicId, partitions: [...epochs.keys()] }))
+}
+
+export function listWithEpochs(holding: Holding): HeldPartitions[] {
+  return listHolding(holding).map((each) => ({
+    ...each,
+    assignmentEpochs: [...holding.get(each.topicId)!.values()],
+  }))
+}
+
+export function targetOf(list: readonly TopicPartitions[]): Target {
+  const filled = list.filter(({ partitions }) => partitions.length > 0)
+  return new Map(filled.map(({ topicId, partitions }) => [topicId, partitions.toSorted((a, b) => a - b)]))
+}
+
+export function listTarget(target: Target): TopicPartitions[] {
+  return [...target].map(([topicId, partitions]) => ({ topicId, partitions }))
+}

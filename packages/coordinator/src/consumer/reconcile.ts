@@ -1,0 +1,79 @@
+/**
+ * Moves one member a step toward its target. It first gives up what it is to lose. Then it gets the target's epoch, and
+ * each new partition as soon as no other member holds it. So a partition never has two owners, and the partitions that
+ * stay are never interrupted.
+ */
+import type { Uuid } from '@millrace/base'
+import { type CurrentAssignment, MemberState } from './consumer-member.ts'
+import {
+  type Holding,
+  holds,
+  NONE,
+  put,
+  somePartition,
+  type Target,
+  type TopicPartitions,
+} from './partitions.ts'
+import type { StoredConsumerGroup } from './stored-consumer-group.ts'
+
+/** What a member says of itself. */
+export interface Report {
+  readonly memberEpoch: number
+  /** Null: unchanged since its last report. */
+  readonly owned: readonly TopicPartitions[] | null
+}
+
+interface Goal {
+  readonly target: Target
+  readonly assignmentEpoch: number
+}
+
+/** @returns `current` itself if nothing changes. Likewise, `assigned` is the same object unless it changes. */
+export function reconcile(
+  group: StoredConsumerGroup,
+  current: CurrentAssignment,
+  { target, assignmentEpoch }: Goal,
+  { memberEpoch: previousMemberEpoch, owned }: Report,
+): CurrentAssignment {
+  if (current.state === MemberState.STABLE && current.memberEpoch === assignmentEpoch) return current
+  if (stillOwns(owned, current.revoking)) return current
+  const { kept, revoking } = split(current.assigned, target)
+  if (stillOwns(owned, revoking))
+    return { ...current, previousMemberEpoch, state: MemberState.UNREVOKED, assigned: kept, revoking }
+
+  let state: number = MemberState.STABLE
+  let isChanged = revoking.size > 0
+  for (const [topicId, partitions] of target) {
+    for (const partition of partitions) {
+      if (holds(kept, topicId, partition)) continue
+      const ownHold = holds(current.revoking, topicId, partition) ? 1 : 0
+      if (group.holdersOf(topicId, partition) > ownHold) state = MemberState.UNRELEASED
+      else {
+        put(kept, topicId, partition, assignmentEpoch)
+        isChanged = true
+      }
+    }
+  }
+  if (!isChanged && state === current.state && current.memberEpoch === assignmentEpoch) return current
+  const assigned = isChanged ? kept : current.assigned
+  return { memberEpoch: assignmentEpoch, previousMemberEpoch, state, assigned, revoking: NONE }
+}
+
+function stillOwns(owned: Report['owned'], revoking: Holding): boolean {
+  if (revoking.size === 0) return false
+  return owned === null || somePartition(owned, (topicId, partition) => holds(revoking, topicId, partition))
+}
+
+function split(
+  assigned: Holding,
+  target: Target,
+): Record<'kept' | 'revoking', Map<Uuid, Map<number, number>>> {
+  const kept = new Map<Uuid, Map<number, number>>()
+  const revoking = new Map<Uuid, Map<number, number>>()
+  for (const [topicId, partitions] of assigned) {
+    const wanted = new Set(target.get(topicId))
+    for (const [partition, epoch] of partitions)
+      put(wanted.has(partition) ? kept : revoking, topicId, partition, epoch)
+  }
+  return { kept, revoking }
+}

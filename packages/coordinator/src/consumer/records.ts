@@ -1,0 +1,44 @@
+/** Makes the log records of a consumer-protocol group. A value of null makes the tombstone. */
+import { coordinatorRecord, type CoordinatorRecord } from '@millrace/protocol'
+import type { CurrentAssignment, MemberMetadata } from './consumer-member.ts'
+import { listTarget, listWithEpochs, type Target } from './partitions.ts'
+
+export type ConsumerRecord = Extract<CoordinatorRecord, { readonly type: `ConsumerGroup${string}` }>
+
+export function memberRecord(
+  groupId: string,
+  memberId: string,
+  value: MemberMetadata | null,
+): ConsumerRecord {
+  return coordinatorRecord('ConsumerGroupMemberMetadata', { groupId, memberId }, value)
+}
+
+export function targetRecord(groupId: string, memberId: string, target: Target | null): ConsumerRecord {
+  const value = target && { topicPartitions: listTarget(target) }
+  return coordinatorRecord('ConsumerGroupTargetAssignmentMember', { groupId, memberId }, value)
+}
+
+export function currentRecord(
+  groupId: string,
+  memberId: string,
+  current: CurrentAssignment | null,
+): ConsumerRecord {
+  const value = current && {
+    memberEpoch: current.memberEpoch,
+    previousMemberEpoch: current.previousMemberEpoch,
+    state: current.state,
+    assignedPartitions: listWithEpochs(current.assigned),
+    partitionsPendingRevocation: listWithEpochs(current.revoking),
+  }
+  return coordinatorRecord('ConsumerGroupCurrentMemberAssignment', { groupId, memberId }, value)
+}
+
+/** Kafka uses the version and the time to match a pattern again now and then. We do so whenever topics change. */
+export function matchesRecord(
+  groupId: string,
+  pattern: string,
+  topics: readonly string[] | null,
+): ConsumerRecord {
+  const value = topics && { topics, version: 0, timestamp: 0 }
+  return coordinatorRecord('ConsumerGroupRegularExpression', { groupId, regularExpression: pattern }, value)
+}

@@ -1,0 +1,39 @@
+/** Removes members from a consumer-protocol group: they leave, fall silent, or keep the others waiting too long. */
+import { downgrade } from '../mixed/downgrade.ts'
+import type { Write } from '../turn.ts'
+import type { ConsumerGroup } from './consumer-group.ts'
+import { type Context, GroupChange } from './group-change.ts'
+
+const RETRY_WRITE_MS = 1000
+
+/** If only classic members remain, the group may turn classic. That also happens when there is no member to remove. */
+export function removeMembers(
+  context: Context,
+  group: ConsumerGroup,
+  memberIds: readonly string[],
+  outcome: Pick<Write, 'onAppended' | 'onRefused'>,
+): void {
+  if (downgrade(context, group, new Set(memberIds), outcome)) return
+  const change = new GroupChange(context, group.stored)
+  for (const memberId of memberIds) change.remove(memberId)
+  change.write(outcome)
+}
+
+export function expireConsumerMembers(context: Context, group: ConsumerGroup): void {
+  const { live, turn } = context
+  const { monoMs } = turn.now
+  const expired: string[] = []
+  let nextMonoMs = Infinity
+  for (const session of group.members.values()) {
+    const deadlineMonoMs = group.deadlineOf(session)
+    if (deadlineMonoMs <= monoMs) expired.push(session.memberId)
+    else nextMonoMs = Math.min(nextMonoMs, deadlineMonoMs)
+  }
+  if (nextMonoMs < Infinity) live.deadlines.add(group.groupId, nextMonoMs)
+  // A removed member may join again with the same id. Its new epoch must be higher, or its late commits would pass.
+  if (expired.length > 0) group.nextTargetMonoMs = -Infinity
+  removeMembers(context, group, expired, {
+    onAppended: () => {},
+    onRefused: () => live.deadlines.add(group.groupId, monoMs + RETRY_WRITE_MS),
+  })
+}

@@ -1,0 +1,203 @@
+/**
+ * The hard state of one consumer-protocol group. Only `replay` changes it.
+ *
+ * Each type of record has its own table, and the indexes count instead of naming an owner. So the result does not
+ * depend on the order in which compaction has left the records.
+ */
+import type { Offset, Uuid } from '@millrace/base'
+import { coordinatorRecord, type CoordinatorRecordOf } from '@millrace/protocol'
+import { ENTRY_BYTES, textBytes } from '../entry-bytes.ts'
+import {
+  CONSUMER_GROUP_BYTES,
+  currentBytes,
+  namesBytes,
+  subscriptionBytes,
+  targetBytes,
+} from './consumer-bytes.ts'
+import { type CurrentAssignment, type MemberMetadata, UNASSIGNED } from './consumer-member.ts'
+import { holdingOf, NONE, type Target, targetOf } from './partitions.ts'
+import { type ConsumerRecord, currentRecord, matchesRecord, memberRecord, targetRecord } from './records.ts'
+
+type ValueOf<Type extends ConsumerRecord['type']> = CoordinatorRecordOf<Type>['value']
+
+export class StoredConsumerGroup {
+  readonly groupId: string
+  /** The offset after the last record of the group, not counting commits. Answers to its members wait for it. */
+  endOffset = 0 as Offset
+  #metadata: ValueOf<'ConsumerGroupMetadata'> = null
+  #targetMetadata: ValueOf<'ConsumerGroupTargetAssignmentMetadata'> = null
+  readonly #members = new Map<string, MemberMetadata>()
+  readonly #targets = new Map<string, Target>()
+  readonly #currents = new Map<string, CurrentAssignment>()
+  readonly #matches = new Map<string, readonly string[]>()
+
+  readonly #staticMembers = new Map<string, string>()
+  readonly #holders = new Map<Uuid, Map<number, number>>()
+  readonly #topicUses = new Map<string, number>()
+  readonly #patternUses = new Map<string, number>()
+  #classicMembers = 0
+  #tableBytes = 0
+
+  constructor(groupId: string) {
+    this.groupId = groupId
+  }
+
+  /** Rises whenever the target has to be computed again. */
+  get epoch(): number {
+    return this.#metadata?.epoch ?? 0
+  }
+
+  /** Hash of the topics that the target was computed for. */
+  get metadataHash(): number {
+    return this.#metadata?.metadataHash ?? 0
+  }
+
+  /** The group's epoch when the target was computed. */
+  get assignmentEpoch(): number {
+    return this.#targetMetadata?.assignmentEpoch ?? 0
+  }
+
+  /** For a group without members, the time at which the last one left; −1 if unknown. */
+  get emptySinceMs(): number {
+    return this.#targetMetadata?.assignmentTimestamp || -1
+  }
+
+  get members(): ReadonlyMap<string, MemberMetadata> {
+    return this.#members
+  }
+
+  /** Member ids by group.instance.id. */
+  get staticMembers(): ReadonlyMap<string, string> {
+    return this.#staticMembers
+  }
+
+  /** How many members speak the classic protocol. */
+  get classicMembers(): number {
+    return this.#classicMembers
+  }
+
+  /** Zero once all its records are deleted. */
+  get bytes(): number {
+    const isGone = this.#tableBytes === 0 && this.#metadata === null && this.#targetMetadata === null
+    return isGone ? 0 : CONSUMER_GROUP_BYTES + this.#tableBytes
+  }
+
+  target(memberId: string): Target {
+    return this.#targets.get(memberId) ?? NONE
+  }
+
+  current(memberId: string): CurrentAssignment {
+    return this.#currents.get(memberId) ?? UNASSIGNED
+  }
+
+  /** The topics that a pattern matches; undefined until they are known. */
+  matches(pattern: string): readonly string[] | undefined {
+    return this.#matches.get(pattern)
+  }
+
+  usesOf(pattern: string): number {
+    return this.#patternUses.get(pattern) ?? 0
+  }
+
+  /** How many members have the partition, assigned or still to be revoked. */
+  holdersOf(topicId: Uuid, partition: number): number {
+    return this.#holders.get(topicId)?.get(partition) ?? 0
+  }
+
+  subscribedTopics(): Set<string> {
+    const topics = new Set(this.#topicUses.keys())
+    for (const pattern of this.#patternUses.keys())
+      for (const topic of this.#matches.get(pattern) ?? []) topics.add(topic)
+    return topics
+  }
+
+  replay({ type, key, value }: ConsumerRecord): void {
+    switch (type) {
+      case 'ConsumerGroupMetadata':
+        this.#metadata = value
+        return
+      case 'ConsumerGroupTargetAssignmentMetadata':
+        this.#targetMetadata = value
+        return
+      case 'ConsumerGroupMemberMetadata':
+        this.#indexMember(key.memberId, -1)
+        this.#set(this.#members, key.memberId, value, subscriptionBytes)
+        return this.#indexMember(key.memberId, 1)
+      case 'ConsumerGroupTargetAssignmentMember':
+        return this.#set(this.#targets, key.memberId, value && targetOf(value.topicPartitions), targetBytes)
+      case 'ConsumerGroupCurrentMemberAssignment':
+        this.#indexHolder(key.memberId, -1)
+        this.#set(this.#currents, key.memberId, value && currentOf(value), currentBytes)
+        return this.#indexHolder(key.memberId, 1)
+      case 'ConsumerGroupRegularExpression':
+        return this.#set(this.#matches, key.regularExpression, value && value.topics, namesBytes)
+    }
+  }
+
+  #set<Value>(
+    table: Map<string, Value>,
+    key: string,
+    value: Value | null,
+    bytesOf: (value: Value) => number,
+  ): void {
+    // The group's id counts too, because one write may repeat it for every entry.
+    const keyBytes = ENTRY_BYTES + textBytes(key) + this.groupId.length
+    const before = table.get(key)
+    if (before !== undefined) this.#tableBytes -= keyBytes + bytesOf(before)
+    if (value === null) return void table.delete(key)
+    this.#tableBytes += keyBytes + bytesOf(value)
+    table.set(key, value)
+  }
+
+  #indexMember(memberId: string, change: 1 | -1): void {
+    const member = this.#members.get(memberId)
+    if (member === undefined) return
+    for (const topic of member.subscribedTopicNames) count(this.#topicUses, topic, change)
+    if (member.subscribedTopicRegex) count(this.#patternUses, member.subscribedTopicRegex, change)
+    if (member.classicMemberMetadata !== null) this.#classicMembers += change
+    if (member.instanceId === null) return
+    if (change > 0) this.#staticMembers.set(member.instanceId, memberId)
+    else if (this.#staticMembers.get(member.instanceId) === memberId)
+      this.#staticMembers.delete(member.instanceId)
+  }
+
+  #indexHolder(memberId: string, change: 1 | -1): void {
+    const { assigned, revoking } = this.current(memberId)
+    for (const [topicId, partitions] of [...assigned, ...revoking]) {
+      const holders = this.#holders.get(topicId) ?? new Map<number, number>()
+      for (const partition of partitions.keys()) count(holders, partition, change)
+      if (holders.size === 0) this.#holders.delete(topicId)
+      else this.#holders.set(topicId, holders)
+    }
+  }
+
+  /** The records that a fully compacted log of the group would have. */
+  *records(): IterableIterator<ConsumerRecord> {
+    const { groupId } = this
+    if (this.#metadata !== null) yield coordinatorRecord('ConsumerGroupMetadata', { groupId }, this.#metadata)
+    for (const [pattern, topics] of this.#matches) yield matchesRecord(groupId, pattern, topics)
+    for (const [memberId, member] of this.#members) yield memberRecord(groupId, memberId, member)
+    if (this.#targetMetadata !== null)
+      yield coordinatorRecord('ConsumerGroupTargetAssignmentMetadata', { groupId }, this.#targetMetadata)
+    for (const [memberId, target] of this.#targets) yield targetRecord(groupId, memberId, target)
+    for (const [memberId, current] of this.#currents) yield currentRecord(groupId, memberId, current)
+  }
+
+  /** The records that delete the group, but not its offsets. */
+  tombstones(): ConsumerRecord[] {
+    return [...this.records()].reverse().map((record) => ({ ...record, value: null }))
+  }
+}
+
+function currentOf(value: NonNullable<ValueOf<'ConsumerGroupCurrentMemberAssignment'>>): CurrentAssignment {
+  const { memberEpoch, previousMemberEpoch, state } = value
+  const assigned = holdingOf(value.assignedPartitions, memberEpoch)
+  const revoking = holdingOf(value.partitionsPendingRevocation, memberEpoch)
+  return { memberEpoch, previousMemberEpoch, state, assigned, revoking }
+}
+
+function count<Key>(counts: Map<Key, number>, key: Key, change: number): void {
+  const sum = (counts.get(key) ?? 0) + change
+  if (sum === 0) counts.delete(key)
+  else counts.set(key, sum)
+}

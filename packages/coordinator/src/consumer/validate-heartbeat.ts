@@ -1,0 +1,89 @@
+/** The checks of ConsumerGroupHeartbeat: of the request by itself, and of its member and epoch. */
+import { ErrorCode, type RequestOf } from '@millrace/protocol'
+import type { GroupCoordinatorConfig } from '../coordinator-config.ts'
+import { AWAY_EPOCH, JOIN_EPOCH } from './consumer-member.ts'
+import { holds, somePartition } from './partitions.ts'
+import type { StoredConsumerGroup } from './stored-consumer-group.ts'
+
+type Request = RequestOf<'ConsumerGroupHeartbeat'>
+
+/** Ids become keys of records, and parts of classic messages. Both have strings of 32,767 bytes at most. */
+const ID_CHARS_MAX = 10_000
+const TOPICS_MAX = 100_000
+
+export interface Refusal {
+  readonly errorCode: ErrorCode
+  readonly errorMessage: string
+}
+
+export const UNKNOWN_MEMBER: Refusal = {
+  errorCode: ErrorCode.UNKNOWN_MEMBER_ID,
+  errorMessage: 'The group has no such member. It must give up its partitions and join again.',
+}
+
+export function requestRefusal(
+  request: Request,
+  version: number,
+  config: GroupCoordinatorConfig,
+): Refusal | null {
+  const errorMessage = idProblem(request, version) ?? fieldProblem(request)
+  if (errorMessage !== null) return { errorCode: ErrorCode.INVALID_REQUEST, errorMessage }
+  const offered: readonly string[] = config.consumerAssignors
+  if (request.serverAssignor === null || offered.includes(request.serverAssignor)) return null
+  return {
+    errorCode: ErrorCode.UNSUPPORTED_ASSIGNOR,
+    errorMessage: `The broker has no such assignor. It offers: ${offered.join(', ')}.`,
+  }
+}
+
+function idProblem(
+  { groupId, memberId, instanceId, rackId, memberEpoch }: Request,
+  version: number,
+): string | null {
+  const getsMemberId = version === 0 && memberEpoch === JOIN_EPOCH && memberId === ''
+  const ids = { memberId: getsMemberId ? null : memberId, groupId, instanceId, rackId }
+  for (const [name, id] of Object.entries(ids)) {
+    if (id === null) continue
+    if (id.trim() === '') return `${name} must not be empty.`
+    if (id.length > ID_CHARS_MAX) return `${name} has more than ${ID_CHARS_MAX} characters.`
+  }
+  return null
+}
+
+function fieldProblem(request: Request): string | null {
+  const { memberEpoch, subscribedTopicNames } = request
+  if (memberEpoch < AWAY_EPOCH) return `${memberEpoch} is no member epoch.`
+  if (memberEpoch === AWAY_EPOCH && request.instanceId === null)
+    return 'Only a static member can leave for a while.'
+  if ((subscribedTopicNames?.length ?? 0) > TOPICS_MAX)
+    return `A member can name ${TOPICS_MAX} topics at most.`
+  if (memberEpoch !== JOIN_EPOCH) return null
+  if (request.rebalanceTimeoutMs === -1) return 'A joining member must give its rebalance timeout.'
+  if (request.topicPartitions?.length !== 0) return 'A joining member must give an empty list of partitions.'
+  const isSubscribed = subscribedTopicNames !== null || request.subscribedTopicRegex !== null
+  return isSubscribed ? null : 'A joining member must give topic names or a pattern.'
+}
+
+/** For every request but a join. */
+export function memberRefusal(group: StoredConsumerGroup, request: Request): Refusal | null {
+  const { memberId, instanceId, memberEpoch, topicPartitions } = request
+  const knownId = instanceId === null ? memberId : group.staticMembers.get(instanceId)
+  if (knownId === undefined || !group.members.has(knownId)) return UNKNOWN_MEMBER
+  if (knownId !== memberId)
+    return {
+      errorCode: ErrorCode.FENCED_INSTANCE_ID,
+      errorMessage: 'Another member has taken this group.instance.id.',
+    }
+  const { assigned, revoking, ...current } = group.current(memberId)
+  if (memberEpoch < 0 || memberEpoch === current.memberEpoch) return null
+  const hasLostAnswer =
+    memberEpoch < current.memberEpoch &&
+    memberEpoch === current.previousMemberEpoch &&
+    topicPartitions !== null &&
+    !somePartition(topicPartitions, (id, index) => !holds(assigned, id, index) && !holds(revoking, id, index))
+  if (hasLostAnswer) return null
+  return {
+    errorCode: ErrorCode.FENCED_MEMBER_EPOCH,
+    errorMessage: `The member's epoch is ${current.memberEpoch}, not ${memberEpoch}. It must give up its partitions and join again.`,
+  }
+}

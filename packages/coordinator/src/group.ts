@@ -1,0 +1,16 @@
+/** What the code for offsets and for listing knows of a group, whichever protocol its members speak. */
+export interface Group {
+  readonly groupId: string
+  readonly type: 'classic' | 'consumer'
+  /** Kafka's name of the state. Both types have `Empty` and `Stable`. */
+  readonly state: string
+  readonly protocolType: string | null
+  readonly members: { readonly size: number }
+  /** The subscriptions have not changed since this time. */
+  readonly stateSinceMonoMs: number
+  /** All topics that any member subscribes to; null if they are not known. */
+  subscribedTopics(): ReadonlySet<string> | null
+}
+
+/** Protocol type of consumers. The coordinator can decode their metadata. */
+export const CONSUMER = 'consumer'

@@ -1,0 +1,76 @@
+/** Translates between the payloads of classic members, which name topics, and the state of a consumer-protocol group. */
+import { asBuffer } from '@millrace/base'
+import { DecodeError, decodeConsumerAssignment, decodeConsumerSubscription } from '@millrace/protocol'
+import { type ConsumerAssignment, encodeConsumerAssignment } from '@millrace/protocol'
+import { topicsOf } from '../classic/classic-group.ts'
+import type { ClassicMember, Protocol } from '../classic/classic-member.ts'
+import { type MemberMetadata, NEW_MEMBER, sortedNames } from '../consumer/consumer-member.ts'
+import { type Holding, listHolding, type TopicPartitions } from '../consumer/partitions.ts'
+import type { TopicsView } from '../message.ts'
+
+interface Translated {
+  readonly metadata: MemberMetadata
+  /** What it owned when it joined. Only members that rebalance cooperatively own anything then. */
+  readonly owned: readonly TopicPartitions[]
+}
+
+/** @returns null if the member's metadata is no consumer's subscription */
+export function translateMember(member: ClassicMember, topics: TopicsView): Translated | null {
+  const { protocols, sessionTimeoutMs } = member
+  const names = topicsOf(protocols)
+  if (names === null) return null
+  // Some clients give a version of their own, and write only the first version's fields.
+  const subscription = unlessMalformed(() => decodeConsumerSubscription(protocols[0]!.metadata))
+  return {
+    owned: withTopicIds(subscription?.ownedPartitions ?? [], topics),
+    metadata: {
+      ...NEW_MEMBER,
+      instanceId: member.groupInstanceId,
+      rackId: subscription?.rackId || null,
+      clientId: member.clientId,
+      clientHost: member.clientHost,
+      subscribedTopicNames: sortedNames(names),
+      rebalanceTimeoutMs: member.rebalanceTimeoutMs,
+      classicMemberMetadata: { sessionTimeoutMs, supportedProtocols: protocols },
+    },
+  }
+}
+
+/** @returns null if the bytes are no consumer's assignment */
+export function readAssignment(bytes: Uint8Array): ConsumerAssignment | null {
+  return unlessMalformed(() => decodeConsumerAssignment(bytes))
+}
+
+/** The assignment has the version of the member's subscription. */
+export function assignmentBytes(
+  assigned: Holding,
+  protocols: readonly Protocol[],
+  topics: TopicsView,
+): Uint8Array {
+  const assignedPartitions = listHolding(assigned).flatMap(({ topicId, partitions }) => {
+    const topic = topics.byId(topicId)?.name
+    return topic === undefined ? [] : { topic, partitions }
+  })
+  return encodeConsumerAssignment({ assignedPartitions }, asBuffer(protocols[0]!.metadata).readInt16BE())
+}
+
+/** Leaves out the partitions that don't exist. */
+export function withTopicIds(
+  list: ConsumerAssignment['assignedPartitions'],
+  topics: TopicsView,
+): TopicPartitions[] {
+  return list.flatMap(({ topic, partitions }) => {
+    const view = topics.byName(topic)
+    const existing = partitions.filter((index) => index >= 0 && index < (view?.partitions.length ?? 0))
+    return existing.length === 0 ? [] : { topicId: view!.id, partitions: existing }
+  })
+}
+
+function unlessMalformed<Value>(decode: () => Value): Value | null {
+  try {
+    return decode()
+  } catch (error) {
+    if (error instanceof DecodeError) return null
+    throw error
+  }
+}

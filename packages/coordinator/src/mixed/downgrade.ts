@@ -1,0 +1,96 @@
+/**
+ * A consumer-protocol group with only classic members turns classic again, and rebalances.
+ *
+ * A classic group has one generation, and a member with another would lose its partitions without committing. So,
+ * unlike in Kafka, the change waits until all members have the same epoch.
+ */
+import type { TimestampMs } from '@millrace/base'
+import { coordinatorRecord, ErrorCode } from '@millrace/protocol'
+import { commonProtocol } from '../classic/classic-group.ts'
+import { metadataFor } from '../classic/classic-member.ts'
+import { restoreGroup } from '../classic/rebalance.ts'
+import type { ConsumerGroup } from '../consumer/consumer-group.ts'
+import type { Context } from '../consumer/group-change.ts'
+import type { StoredConsumerGroup } from '../consumer/stored-consumer-group.ts'
+import { CONSUMER } from '../group.ts'
+import type { GroupMetadataValue } from '../stored-group.ts'
+import type { Write } from '../turn.ts'
+import { assignmentBytes } from './classic-payloads.ts'
+
+/** Writes the classic group, without the leaving members. @returns false if the group has to stay as it is */
+export function downgrade(
+  context: Context,
+  group: ConsumerGroup,
+  leaving: ReadonlySet<string>,
+  { onAppended, onRefused }: Pick<Write, 'onAppended' | 'onRefused'>,
+): boolean {
+  const { live, turn } = context
+  const { stored, groupId } = group
+  const { consumerMigrationPolicy: policy, groupMaxSize } = live.config
+  const size = stored.members.size - leaving.size
+  if (policy === 'upgrade' || policy === 'disabled' || !group.fitsClassicRecord) return false
+  if (size === 0 || size > Math.min(stored.classicMembers, groupMaxSize)) return false
+  const staying = [...group.members.values()].filter(({ memberId }) => !leaving.has(memberId))
+  const metadata = classicMetadata(
+    context,
+    stored,
+    staying.map(({ memberId }) => memberId),
+  )
+  if (metadata === null) return false
+  turn.write({
+    records: [...stored.tombstones(), coordinatorRecord('GroupMetadata', { group: groupId }, metadata)],
+    isAtomic: true,
+    onAppended: (answer, endOffset) => {
+      live.followConsumerGroup(groupId, answer.now.monoMs)
+      restoreGroup(live, live.store.get(groupId)!, answer)
+      live.carrySessionsOver(staying, live.get(groupId)!.members)
+      onAppended(answer, endOffset)
+    },
+    onRefused: (answer, errorCode) => {
+      const isUnfit =
+        errorCode === ErrorCode.MESSAGE_TOO_LARGE || errorCode === ErrorCode.UNKNOWN_SERVER_ERROR
+      if (isUnfit) group.fitsClassicRecord = false
+      onRefused(answer, isUnfit ? ErrorCode.COORDINATOR_LOAD_IN_PROGRESS : errorCode)
+    },
+  })
+  return true
+}
+
+/** @returns null unless all these members are classic, and have the same epoch */
+function classicMetadata(
+  { topics, turn }: Context,
+  stored: StoredConsumerGroup,
+  memberIds: readonly string[],
+): GroupMetadataValue | null {
+  const generation = stored.current(memberIds[0]!).memberEpoch
+  const members = memberIds.flatMap((memberId) => {
+    const { classicMemberMetadata: classic, ...member } = stored.members.get(memberId)!
+    if (classic === null || stored.current(memberId).memberEpoch !== generation) return []
+    return {
+      ...member,
+      memberId,
+      protocols: classic.supportedProtocols,
+      sessionTimeoutMs: classic.sessionTimeoutMs,
+    }
+  })
+  const protocol = members.length === memberIds.length ? commonProtocol(members) : null
+  if (protocol === null) return null
+  return {
+    protocolType: CONSUMER,
+    generation,
+    protocol,
+    // No leader has made this assignment. That tells a later coordinator too that the group has to rebalance.
+    leader: null,
+    currentStateTimestamp: turn.now.wallMs as TimestampMs,
+    members: members.map((member) => ({
+      memberId: member.memberId,
+      groupInstanceId: member.instanceId,
+      clientId: member.clientId,
+      clientHost: member.clientHost,
+      rebalanceTimeout: member.rebalanceTimeoutMs,
+      sessionTimeout: member.sessionTimeoutMs,
+      subscription: metadataFor(member, protocol),
+      assignment: assignmentBytes(stored.current(member.memberId).assigned, member.protocols, topics),
+    })),
+  }
+}

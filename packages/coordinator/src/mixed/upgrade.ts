@@ -1,0 +1,110 @@
+/**
+ * The first member that speaks the consumer protocol turns a classic group into a consumer-protocol group. The classic
+ * members keep their partitions, and their generation becomes their epoch.
+ */
+import { coordinatorRecord, ErrorCode, NEW_PARTITIONS_TAG } from '@millrace/protocol'
+import type { ClassicGroup } from '../classic/classic-group.ts'
+import type { ClassicMember } from '../classic/classic-member.ts'
+import { MemberState } from '../consumer/consumer-member.ts'
+import { type Context, GroupChange } from '../consumer/group-change.ts'
+import { holdingOf, holds, listHolding, targetOf } from '../consumer/partitions.ts'
+import { type ConsumerRecord, currentRecord, memberRecord, targetRecord } from '../consumer/records.ts'
+import { StoredConsumerGroup } from '../consumer/stored-consumer-group.ts'
+import { CONSUMER } from '../group.ts'
+import type { LiveGroups } from '../live-groups.ts'
+import type { TopicsView } from '../message.ts'
+import type { Turn } from '../turn.ts'
+import { readAssignment, translateMember, withTopicIds } from './classic-payloads.ts'
+
+/** Some clients put data into the assignments of these assignors, and work without it. */
+const STICKY_ASSIGNORS: ReadonlySet<string | null> = new Set(['sticky', 'cooperative-sticky'])
+
+/** Also serves for a group that is new, or has only offsets. @returns the change to go on with, or an error message */
+export function upgrade(context: Context, groupId: string): GroupChange | string {
+  const { live, topics } = context
+  const classic = live.get(groupId)
+  const base = new StoredConsumerGroup(groupId)
+  if (classic === undefined && !live.store.get(groupId)?.metadata) return new GroupChange(context, base)
+  if (classic !== undefined && classic.members.size > 0) {
+    const problem = policyProblem(live, classic) ?? copyMembers(classic, base, topics)
+    if (problem !== null)
+      return `The group's members use the classic protocol, and it can't change: ${problem}.`
+  }
+  return new GroupChange(context, base, {
+    records: [coordinatorRecord('GroupMetadata', { group: groupId }, null), ...base.records()],
+    onAppended: (turn) => classic && moveSessions(live, turn, classic),
+  })
+}
+
+function policyProblem({ config }: LiveGroups, { protocolType }: ClassicGroup): string | null {
+  const policy = config.consumerMigrationPolicy
+  if (policy === 'downgrade' || policy === 'disabled') return `group.consumer.migration.policy is ${policy}`
+  return protocolType === CONSUMER ? null : 'they are not consumers'
+}
+
+/** @returns null, or why the members can't be copied */
+function copyMembers(classic: ClassicGroup, into: StoredConsumerGroup, topics: TopicsView): string | null {
+  const { groupId, generationId: epoch } = classic
+  into.replay(coordinatorRecord('ConsumerGroupMetadata', { groupId }, { epoch }))
+  into.replay(
+    coordinatorRecord('ConsumerGroupTargetAssignmentMetadata', { groupId }, { assignmentEpoch: epoch }),
+  )
+  for (const member of classic.members.values()) {
+    // It owns nothing yet, and may not know its id. It joins again.
+    if (member.isNew) continue
+    const records = recordsOf(classic, member, topics)
+    if (records === null)
+      return 'they use an assignor with data of its own. Switch them to a standard assignor first'
+    for (const record of records) into.replay(record)
+  }
+  return null
+}
+
+function recordsOf(
+  { groupId, generationId: epoch, protocolName }: ClassicGroup,
+  member: ClassicMember,
+  topics: TopicsView,
+): ConsumerRecord[] | null {
+  const translated = translateMember(member, topics)
+  const assignment = readAssignment(member.assignment)
+  if (translated === null || assignment === null) return null
+  if (needsUserData(assignment.userData, protocolName)) return null
+  const assigned = holdingOf(withTopicIds(assignment.assignedPartitions, topics), epoch)
+  // Amid a cooperative rebalance, a member still reads partitions that its assignment lacks.
+  const surplus = translated.owned.map(({ topicId, partitions }) => ({
+    topicId,
+    partitions: partitions.filter((partition) => !holds(assigned, topicId, partition)),
+  }))
+  const revoking = holdingOf(surplus, epoch)
+  const state = revoking.size > 0 ? MemberState.UNREVOKED : MemberState.STABLE
+  return [
+    memberRecord(groupId, member.memberId, translated.metadata),
+    targetRecord(groupId, member.memberId, targetOf(listHolding(assigned))),
+    currentRecord(groupId, member.memberId, {
+      memberEpoch: epoch,
+      previousMemberEpoch: epoch,
+      state,
+      assigned,
+      revoking,
+    }),
+  ]
+}
+
+function needsUserData(userData: Uint8Array | null, protocolName: string | null): boolean {
+  if (userData === null || userData.length === 0 || STICKY_ASSIGNORS.has(protocolName)) return false
+  return !NEW_PARTITIONS_TAG.every((byte, i) => userData[i] === byte)
+}
+
+function moveSessions(live: LiveGroups, turn: Turn, classic: ClassicGroup): void {
+  const { monoMs } = turn.now
+  const members = [...classic.members.values()]
+  for (const member of members) {
+    live.refuseParked(turn, member, ErrorCode.REBALANCE_IN_PROGRESS)
+    live.removeMember(classic, member)
+  }
+  for (const memberId of classic.pendingMembers.keys()) live.removePending(classic, memberId)
+  classic.retryWriteMonoMs = Infinity
+  live.maybeForget(classic)
+  const group = live.followConsumerGroup(classic.groupId, monoMs)!
+  live.carrySessionsOver(members, group.members)
+}

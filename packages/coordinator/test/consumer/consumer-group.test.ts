@@ -1,0 +1,221 @@
+/** Time, faults and limits in groups of the consumer protocol. test/oracle compares the plain answers with Kafka's. */
+import { ErrorCode } from '@millrace/protocol'
+import { describe, expect, it } from 'vitest'
+import { DAY_MS, GroupDriver, topicsNamed } from '../group-driver.ts'
+import { commit, committed, txnCommit } from '../members.ts'
+import { described, Member, memberIds, settle } from './consumers.ts'
+
+const REFUSED = { errorCode: ErrorCode.NOT_ENOUGH_REPLICAS, isRefused: true }
+
+function pair(fieldsOfA = {}) {
+  const driver = new GroupDriver()
+  const [a, b] = settle(new Member(driver, 'a', fieldsOfA), new Member(driver, 'b'))
+  return { driver, a, b }
+}
+
+/** Member a has been told to give up two partitions, and b waits for them. */
+function handover() {
+  const driver = new GroupDriver()
+  const [a, b] = [new Member(driver, 'a'), new Member(driver, 'b')]
+  a.beat()
+  b.beat()
+  a.send()
+  return { driver, a, b }
+}
+
+function changeTopics(driver, topics) {
+  driver.topics = topics
+  driver.step({ kind: 'metadata', topics })
+}
+
+describe('a handover', () => {
+  it('waits until the owner has let go, and says so', () => {
+    const { driver, a, b } = handover()
+    driver.advance(700)
+    a.beat()
+    b.beat()
+    expect(b.owned).toEqual([])
+    const { groupState, members } = described(driver)
+    expect([groupState, members.map(({ memberEpoch }) => memberEpoch)]).toEqual(['Reconciling', [1, 2]])
+    a.beat()
+    b.beat()
+    expect([...a.owned, ...b.owned].toSorted((x, y) => x - y)).toEqual([0, 1, 2, 3])
+    expect(described(driver).groupState).toBe('Stable')
+  })
+
+  it.for([false, true])('removes an owner that never lets go (after a failover: %s)', (failsOver) => {
+    const { driver, a, b } = handover()
+    if (failsOver) driver.failOver()
+    driver.advance(19_999)
+    expect(a.send().errorCode).toBe(0)
+    driver.advance(1)
+    b.beat()
+    expect([memberIds(driver), b.owned]).toEqual([['b'], [0, 1, 2, 3]])
+  })
+
+  it('is told only once it is committed', () => {
+    const { driver, a } = pair()
+    driver.commitUpTo(driver.log.length)
+    expect(new Member(driver, 'c').send()).toBeNull()
+    expect(a.send()).toBeNull()
+  })
+
+  it('survives several lost answers in a row', () => {
+    const { driver, a } = pair()
+    for (const id of ['c', 'd', 'e']) {
+      new Member(driver, id, { subscribedTopicNames: ['u'] }).beat()
+      expect(a.send().memberEpoch).toBeGreaterThan(a.epoch)
+    }
+  })
+
+  it('ends well wherever a crash cuts the log', () => {
+    const { driver, b } = pair()
+    settle(new Member(driver, 'c'), b)
+    b.beat({ memberEpoch: -1 })
+    for (let length = 0; length <= driver.log.length; length++) {
+      const next = new GroupDriver()
+      next.log.push(...driver.log.slice(0, length))
+      next.failOver()
+      const members = settle(...['a', 'b', 'c'].map((id) => new Member(next, id)))
+      expect(
+        members.flatMap(({ owned }) => owned).toSorted((x, y) => x - y),
+        `${length} records`,
+      ).toEqual([0, 1, 2, 3])
+    }
+  })
+})
+
+describe('the heartbeat interval', () => {
+  it('is shortest for a waiting member, and returns to the configured one', () => {
+    const { driver, a, b } = handover()
+    expect(b.beat().heartbeatIntervalMs).toBeLessThan(a.beat().heartbeatIntervalMs)
+    settle(a, b)
+    expect(b.beat().heartbeatIntervalMs).toBeLessThan(1000)
+    driver.advance(30_000)
+    expect(b.beat().heartbeatIntervalMs).toBe(2000)
+  })
+
+  it('fits into the session three times', () => {
+    const driver = new GroupDriver({ consumerSessionTimeoutMs: 600 })
+    expect(new Member(driver, 'a').beat().heartbeatIntervalMs).toBe(200)
+  })
+})
+
+describe('a closed connection', () => {
+  it('ends a member within four seconds, unless it comes back', () => {
+    const { driver, a, b } = pair()
+    driver.advance(30_000)
+    for (const member of settle(a, b)) driver.close(member.from.connectionId)
+    driver.advance(3999)
+    expect(b.beat().errorCode).toBe(0)
+    driver.advance(1)
+    expect(memberIds(driver)).toEqual(['b'])
+  })
+
+  it('lets a static member restart at once, without a rebalance', () => {
+    const { driver, a } = pair({ instanceId: 'i' })
+    const next = new Member(driver, 'next', { instanceId: 'i' })
+    expect(next.beat().errorCode).toBe(ErrorCode.UNRELEASED_INSTANCE_ID)
+    driver.close(a.from.connectionId)
+    driver.advance(20_000)
+    next.beat()
+    expect([next.epoch, next.owned]).toEqual([a.epoch, a.owned])
+    expect(a.beat().errorCode).toBe(ErrorCode.FENCED_INSTANCE_ID)
+  })
+})
+
+it('a refused write changes nothing, and a removal is tried again', () => {
+  const { driver } = pair()
+  const { bytes } = driver.core
+  driver.appendError = REFUSED
+  expect(new Member(driver, 'c').beat().errorCode).toBe(ErrorCode.COORDINATOR_NOT_AVAILABLE)
+  driver.advance(50_000)
+  expect([memberIds(driver), driver.core.bytes]).toEqual([['a', 'b'], bytes])
+  driver.appendError = null
+  driver.advance(1000)
+  expect(described(driver).groupState).toBe('Empty')
+})
+
+describe('offsets', () => {
+  it('can be committed with an older epoch only for a partition that was held ever since', () => {
+    const { driver, a, b } = pair()
+    const [kept, gained] = [a.owned[0], b.owned[0]].map((partitionIndex) => ({
+      memberId: 'a',
+      generationId: 1,
+      partitionIndex,
+    }))
+    b.beat({ memberEpoch: -1 })
+    a.beat()
+    expect([commit(driver, 5, kept), txnCommit(driver, 6, kept)]).toEqual([0, 0])
+    expect(commit(driver, 5, gained)).toBe(ErrorCode.STALE_MEMBER_EPOCH)
+    expect(txnCommit(driver, 5, gained)).toBe(ErrorCode.ILLEGAL_GENERATION)
+  })
+
+  it('are kept for the retention after the last member has left, and then nothing remains', () => {
+    const driver = new GroupDriver({ consumerSessionTimeoutMs: 20 * DAY_MS, offsetsRetentionMs: DAY_MS })
+    const [a] = settle(new Member(driver, 'a', { subscribedTopicNames: [], subscribedTopicRegex: 't.*' }))
+    commit(driver, 5, { memberId: 'a', generationId: a.epoch })
+    driver.advance(3 * DAY_MS)
+    a.beat({ memberEpoch: -1 })
+    expect([driver.core.live.bytes, driver.core.live.deadlines.size]).toEqual([0, 0])
+    driver.failOver()
+    driver.advance(0.9 * DAY_MS)
+    expect(committed(driver)).toBe(5)
+    driver.advance(0.2 * DAY_MS)
+    expect([committed(driver), driver.core.bytes]).toEqual([-1, 0])
+  })
+})
+
+describe('topics', () => {
+  it('that grew while no coordinator ran are assigned', () => {
+    const { driver, a, b } = pair()
+    driver.topics = topicsNamed(['t'], 0, 6)
+    driver.failOver()
+    expect(settle(a, b).map(({ owned }) => owned.length)).toEqual([3, 3])
+  })
+
+  it('that nobody subscribes to cause no write', () => {
+    const { driver, a } = pair()
+    const { length } = driver.log
+    changeTopics(driver, topicsNamed(['t', 'v']))
+    a.beat()
+    expect(driver.log).toHaveLength(length)
+  })
+
+  it('that match a pattern go only to the members that may describe them', () => {
+    const driver = new GroupDriver({}, topicsNamed(['u']))
+    const fields = { subscribedTopicNames: [], subscribedTopicRegex: 't' }
+    const topicAccess = { key: 'denied', mayDescribe: () => topicAccess.key === 'allowed' }
+    const [a, b] = settle(new Member(driver, 'a', fields), new Member(driver, 'b', fields, { topicAccess }))
+    changeTopics(driver, topicsNamed(['t', 'u']))
+    a.beat()
+    expect(b.beat().assignment.topicPartitions).toEqual([])
+    expect(settle(a, b).map(({ owned }) => owned.length)).toEqual([4, 0])
+    topicAccess.key = 'allowed'
+    expect(settle(a, b).map(({ owned }) => owned.length)).toEqual([2, 2])
+  })
+})
+
+describe('limits', () => {
+  it('refuse new groups first, then new members, and let a running group take up new partitions', () => {
+    const { driver, a, b } = pair()
+    driver.budgetFill = 1
+    expect(new Member(driver, 'x', { groupId: 'new' }).beat().errorCode).toBe(
+      ErrorCode.GROUP_MAX_SIZE_REACHED,
+    )
+    const [c] = settle(new Member(driver, 'c'))
+    driver.budgetFill = 1.25
+    expect(new Member(driver, 'd').beat().errorMessage).toMatch(/no memory left/)
+    changeTopics(driver, topicsNamed(['t'], 0, 6))
+    expect(settle(a, b, c).map(({ owned }) => owned.length)).toEqual([2, 2, 2])
+  })
+
+  it('keep the records of a large group in proportion to its members', () => {
+    const driver = new GroupDriver({}, topicsNamed(['t'], 0, 2000))
+    const members = Array.from({ length: 200 }, (_, i) => new Member(driver, `m${i}`))
+    for (const member of members) member.beat()
+    driver.advance(1000)
+    expect(new Set(settle(...members).map(({ owned }) => owned.length))).toEqual(new Set([10]))
+    expect(driver.log.length).toBeLessThan(7 * members.length)
+  })
+})

@@ -1,0 +1,101 @@
+/** A running group changes its protocol. */
+import { ErrorCode } from '@millrace/protocol'
+import { expect, it } from 'vitest'
+import { GroupDriver, topicsNamed } from '../group-driver.ts'
+import { commit, describeGroup, join, joinWithId } from '../members.ts'
+import { ClassicMember, described, Member, memberIds, settle } from './consumers.ts'
+
+function mixed(config = {}) {
+  const driver = new GroupDriver(config)
+  const [classic, modern] = settle(new ClassicMember(driver), new Member(driver, 'modern'))
+  return { driver, classic, modern }
+}
+
+it('a classic member keeps what it is still revoking when the group changes', () => {
+  const driver = new GroupDriver()
+  const classic = new ClassicMember(driver)
+  classic.join()
+  classic.sync([0, 1])
+  const [modern] = settle(new Member(driver, 'modern'))
+  expect(modern.owned).toEqual([])
+  expect(settle(classic, modern).map(({ owned }) => owned)).toEqual([
+    [0, 1],
+    [2, 3],
+  ])
+})
+
+it('a parked join is answered when the group changes', () => {
+  const driver = new GroupDriver()
+  const classic = new ClassicMember(driver)
+  const protocols = driver.core.live.get('g').members.get(classic.memberId).protocols
+  const { sent, memberId } = joinWithId(driver, { protocols })
+  new Member(driver, 'modern').beat()
+  expect(sent.response.errorCode).toBe(ErrorCode.REBALANCE_IN_PROGRESS)
+  expect(join(driver, { memberId, protocols }).response.errorCode).toBe(0)
+})
+
+it('a dead classic member is noticed by its connection, across both changes', () => {
+  const driver = new GroupDriver()
+  const classic = new ClassicMember(driver)
+  settle(new Member(driver, 'modern'))[0].beat({ memberEpoch: -1 })
+  driver.close(classic.from.connectionId)
+  driver.advance(5000)
+  expect([describeGroup(driver).groupState, driver.core.live.bytes]).toEqual(['Empty', 0])
+})
+
+it('a removed classic member learns that its partitions are gone', () => {
+  const { driver, classic } = mixed()
+  driver.advance(30_000)
+  expect(memberIds(driver)).toEqual(['modern'])
+  expect(classic.join().errorCode).toBe(ErrorCode.UNKNOWN_MEMBER_ID)
+})
+
+it('the rebalance after the way back survives a failover', () => {
+  const { driver, classic, modern } = mixed()
+  modern.beat({ memberEpoch: -1 })
+  driver.failOver()
+  expect(commit(driver, 5, classic)).toBe(0)
+  expect(classic.heartbeat()).toBe(ErrorCode.REBALANCE_IN_PROGRESS)
+  expect(classic.join().leader).toBe(classic.memberId)
+})
+
+it('the way back waits until no member would lose its generation', () => {
+  const { driver, classic, modern } = mixed()
+  const late = new ClassicMember(driver)
+  modern.beat({ memberEpoch: -1 })
+  expect([described(driver).errorCode, commit(driver, 5, classic)]).toEqual([0, 0])
+  settle(classic, late)
+  driver.advance(0)
+  expect(describeGroup(driver).groupState).toBe('PreparingRebalance')
+  expect([commit(driver, 6, classic), commit(driver, 6, late)]).toEqual([0, 0])
+})
+
+it('a removed member can return to a group that has turned classic', () => {
+  const { driver, modern } = mixed()
+  driver.close(modern.from.connectionId)
+  driver.advance(4000)
+  expect(modern.beat().errorCode).toBe(ErrorCode.UNKNOWN_MEMBER_ID)
+})
+
+it('classic members that may not go back still get new partitions', () => {
+  const { driver, classic, modern } = mixed({ consumerMigrationPolicy: 'upgrade' })
+  modern.beat({ memberEpoch: -1 })
+  settle(classic)
+  driver.step({ kind: 'metadata', topics: topicsNamed(['t'], 0, 6) })
+  expect(settle(classic)[0].owned).toHaveLength(6)
+})
+
+it('the policy can forbid the change', () => {
+  const { modern } = mixed({ consumerMigrationPolicy: 'disabled' })
+  expect(modern.beat().errorMessage).toMatch(/migration.policy is disabled/)
+})
+
+it.for([{ version: 3 }, { groupInstanceId: 'i' }])(
+  'a classic member takes an empty group over: %o',
+  (options) => {
+    const driver = new GroupDriver()
+    settle(new Member(driver, 'modern'))[0].beat({ memberEpoch: -1 })
+    expect(join(driver, options).response).toMatchObject({ errorCode: 0, generationId: 1 })
+    expect(driver.core.store.get('g').consumer).toBeNull()
+  },
+)
