@@ -18,8 +18,11 @@ export interface Pool<T extends string> {
 
 /** A linked list of cohorts. Topics with the same cohorts share one list. */
 interface Subscribers<T extends string> {
+  /** Null in the empty list. */
+  readonly rest: Subscribers<T> | null
   readonly cohort: Cohort<T>
-  readonly rest: Subscribers<T> | undefined
+  /** The latest list that has this one as its rest. */
+  longer: Subscribers<T> | null
 }
 
 /** It leaves out topics without subscribers. The order of its arguments' topics does not matter. */
@@ -27,39 +30,35 @@ export function poolsOf<T extends string>(
   shares: readonly Share<T>[],
   partitionCounts: ReadonlyMap<T, number>,
 ): Pool<T>[] {
-  const subscribers = subscribersByTopic(shares)
+  const none: Subscribers<T> = { rest: null, cohort: [], longer: null }
+  const byTopic = new Map([...partitionCounts.keys()].sort().map((topic) => [topic, { list: none }]))
+  const cohorts = new Map<readonly T[], Share<T>[]>()
+  for (const share of shares) append(cohorts, share.member.topics, share)
+  for (const [topics, cohort] of cohorts) {
+    for (const topic of topics) {
+      const entry = byTopic.get(topic)
+      if (entry !== undefined) entry.list = extended(entry.list, cohort)
+    }
+  }
   const pools = new Map<Subscribers<T>, Pool<T>>()
-  for (const topic of [...partitionCounts.keys()].sort()) {
-    const list = subscribers.get(topic)
-    if (list === undefined) continue
+  for (const [topic, { list }] of byTopic) {
+    if (list === none) continue
     if (!pools.has(list)) pools.set(list, emptyPool(list))
     pools.get(list)!.topics.set(topic, partitionCounts.get(topic)!)
   }
   return [...pools.values()]
 }
 
-function subscribersByTopic<T extends string>(shares: readonly Share<T>[]): Map<T, Subscribers<T>> {
-  const cohorts = new Map<readonly T[], Share<T>[]>()
-  for (const share of shares) append(cohorts, share.member.topics, share)
-  const subscribers = new Map<T, Subscribers<T>>()
-  for (const [topics, cohort] of cohorts) {
-    const extended = new Map<Subscribers<T> | undefined, Subscribers<T>>()
-    for (const topic of topics) {
-      const rest = subscribers.get(topic)
-      // A subscription may name a topic twice.
-      if (rest?.cohort === cohort) continue
-      const list = extended.get(rest) ?? { cohort, rest }
-      extended.set(rest, list)
-      subscribers.set(topic, list)
-    }
-  }
-  return subscribers
+function extended<T extends string>(list: Subscribers<T>, cohort: Cohort<T>): Subscribers<T> {
+  // A subscription may name a topic twice.
+  if (list.cohort === cohort) return list
+  if (list.longer?.cohort !== cohort) list.longer = { rest: list, cohort, longer: null }
+  return list.longer
 }
 
 function emptyPool<T extends string>(list: Subscribers<T>): Pool<T> {
   const cohorts: Cohort<T>[] = []
-  for (let link: Subscribers<T> | undefined = list; link !== undefined; link = link.rest)
-    cohorts.push(link.cohort)
+  for (let link = list; link.rest !== null; link = link.rest) cohorts.push(link.cohort)
   const subscriberCount = cohorts.reduce((sum, cohort) => sum + cohort.length, 0)
   return { topics: new Map(), cohorts: cohorts.reverse(), subscriberCount }
 }

@@ -160,12 +160,26 @@ describe('uniform', () => {
       expect([...counts.keys()].map((topic) => own.get(topic)?.length)).toEqual([40, 4, 2])
   })
 
-  it('stops balancing a long chain of subscriptions, and continues the next time', () => {
-    // Member n shares one topic with each neighbour, so load travels slowly from the large topics to the small ones.
-    const counts = new Map(upTo(400).map((at) => [`t${at}`, 1 + (at >> 1)]))
-    const members = upTo(400).map((at) => member(at, [`t${at}`, `t${at + 1}`]))
+  it('takes nothing from a member with its fair share, although a new member could have its topic', () => {
+    const counts = new Map(Object.entries({ a: 9, b: 9, c: 6 }))
+    const owners = [...counts].map(([topic, count], id) => member(id, [topic], { [topic]: upTo(count) }))
+    const assignments = assignUniform([...owners, member(3, TOPICS)], counts)
+    expect(assignments.map(loadOf)).toEqual([6, 6, 6, 6])
+    expect(assignments[2]).toBe(owners[2]!.previous)
+  })
+
+  it('limits its work on a long chain of subscriptions, and continues the next time', () => {
+    // Each member shares a topic with each neighbour, so load travels slowly towards the one that has none.
+    const counts = new Map(upTo(500).map((at) => [`t${at}`, at < 60 ? 2000 : 1]))
+    const members = upTo(500).map((at) =>
+      member(at, [`t${at - 1}`, `t${at}`], { [`t${at}`]: upTo(counts.get(`t${at}`)!) }),
+    )
+    const loadsOf = (all: Assignment<string>[]) =>
+      all.map((own) => sum([...own.values()].map(({ length }) => length)))
+    const unevenness = (all: Assignment<string>[]) => sum(loadsOf(all).map((load) => load ** 2))
     const first = assignUniform(members, counts)
-    expect(sum(first.map(loadOf))).toBe(sum([...counts.values()]))
+    expect(sum(loadsOf(first))).toBe(sum([...counts.values()]))
+    expect(unevenness(assignUniform(after(members, first), counts))).toBeLessThan(unevenness(first))
   })
 })
 

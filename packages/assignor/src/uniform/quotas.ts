@@ -12,6 +12,8 @@ import { Tournament } from './tournament.ts'
  * several pools, a move in one can allow a move in another. If the steps run out, the next assignment continues.
  */
 const STEPS_MAX = 100_000
+/** Within this many steps, a pass makes only the best move of all pools. That is slower, but moves fewer partitions. */
+const CAREFUL_STEPS_MAX = 40_000
 
 /** Sets the `quota` of every holding. */
 export function setQuotas<T extends string>(memberCount: number, stocks: readonly Stock<T>[]): void {
@@ -25,6 +27,15 @@ export function setQuotas<T extends string>(memberCount: number, stocks: readonl
 }
 
 type CanGive<T extends string> = (holding: Holding<T>) => boolean
+
+/** A partition of `stock` could go from its most loaded giver to its least loaded subscriber. */
+interface Move<T extends string> {
+  readonly stock: Stock<T>
+  readonly giver: Holding<T>
+  readonly receiver: Share<T>
+  /** How many more partitions of the pool the giver has. */
+  readonly gap: number
+}
 
 /** A member's load is the sum of its quotas. */
 class Loads<T extends string> {
@@ -55,23 +66,41 @@ class Loads<T extends string> {
   balance(stocks: readonly Stock<T>[], canGive: CanGive<T>): void {
     this.#steps = 0
     while (this.#steps < STEPS_MAX) {
-      const uneven = stocks
-        .map((stock) => ({ stock, ...this.#extremes(stock, canGive) }))
-        .filter(({ least, most }) => most - least > 1)
-        .sort((one, other) => other.most - one.most)
-      if (uneven.length === 0) return
-      for (const { stock } of uneven) this.#level(stock, canGive)
+      const moves = stocks
+        .map((stock) => this.#bestMove(stock, canGive))
+        .filter((move) => move !== null)
+        .sort(
+          (one, other) =>
+            this.#load(other.giver.share) - this.#load(one.giver.share) ||
+            this.#load(one.receiver) - this.#load(other.receiver) ||
+            other.gap - one.gap,
+        )
+      const [best] = moves
+      if (best === undefined) return
+      if (stocks.length > 1 && this.#steps < CAREFUL_STEPS_MAX) {
+        this.#change(best.giver, -1)
+        this.#change(best.stock.holdingOf(best.receiver), 1)
+      } else for (const { stock } of moves) this.#level(stock, canGive)
     }
   }
 
-  /** The loads of the least loaded subscriber, and of the most loaded one that can give. */
-  #extremes({ pool, holdings }: Stock<T>, canGive: CanGive<T>): { least: number; most: number } {
-    let [least, most] = [Infinity, 0]
-    for (const cohort of pool.cohorts) least = Math.min(least, this.#load(this.#contest(cohort).winner))
+  /** @returns null if no move makes the loads more even */
+  #bestMove(stock: Stock<T>, canGive: CanGive<T>): Move<T> | null {
+    const { pool, holdings } = stock
+    this.#steps += holdings.size
+    let giver: Holding<T> | null = null
     for (const holding of holdings.values())
-      if (canGive(holding)) most = Math.max(most, this.#load(holding.share))
-    this.#steps += pool.cohorts.length + holdings.size
-    return { least, most }
+      if (canGive(holding) && (giver === null || this.#load(holding.share) > this.#load(giver.share)))
+        giver = holding
+    if (giver === null) return null
+    this.#steps += pool.cohorts.length
+    let receiver = giver.share
+    for (const cohort of pool.cohorts) {
+      const { winner } = this.#contest(cohort)
+      if (this.#compare(winner, receiver) < 0) receiver = winner
+    }
+    if (this.#load(giver.share) - this.#load(receiver) < 2) return null
+    return { stock, giver, receiver, gap: giver.quota - (holdings.get(receiver)?.quota ?? 0) }
   }
 
   #level(stock: Stock<T>, canGive: CanGive<T>): void {
@@ -91,14 +120,14 @@ class Loads<T extends string> {
     }
   }
 
-  #change(holding: Holding<T>, by: number, receivers: Tournament<Tournament<Share<T>>>): void {
+  #change(holding: Holding<T>, by: number, receivers?: Tournament<Tournament<Share<T>>>): void {
     const { share } = holding
     holding.quota += by
     this.#loads[share.rank]! += by
     this.#steps++
     const cohort = this.#cohorts[share.rank]!
     cohort.update(share)
-    receivers.update(cohort)
+    receivers?.update(cohort)
   }
 
   /** The winner of its winner is the pool's least loaded subscriber. */
