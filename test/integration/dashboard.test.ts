@@ -24,6 +24,7 @@ import {
   type ServedDashboard,
 } from '../rig/dashboard-page.ts'
 import { QUICK_COORDINATORS } from '../rig/quick-coordinators.ts'
+import { stallGroup } from '../rig/stalled-group.ts'
 
 const browser = await openBrowser()
 /** What is searched. */
@@ -253,6 +254,20 @@ describe.skipIf(browser === null)('the dashboard', () => {
     await problem.getByRole('link', { name: /first record that waits/ }).click()
     await page.getByRole('article').getByText('a', { exact: true }).waitFor()
     await admin.deleteGroups([group])
+    expect(failures).toEqual([])
+    await page.close()
+  })
+
+  it('shows which member a rebalance waits for, and where partitions move', async () => {
+    const { page, failures } = await open()
+    await using _ = await stallGroup(bootstrap, 'stalled')
+    const group = page.locator('.group').filter({ hasText: /waiting for slow at \S+ to give up stalled-1/ })
+    await group.getByRole('link').click()
+    await group.getByText(/^Consumer protocol · reconciling .* pattern <b>/).waitFor()
+    await group.getByRole('cell', { name: /^slow .*moves to young/ }).waitFor()
+    await using admin = new Admin({ bootstrap })
+    await admin.removeGroupMembers('stalled', ['slow', 'young'])
+    await admin.deleteTopics(['stalled'])
     expect(failures).toEqual([])
     await page.close()
   })

@@ -32,6 +32,7 @@ const CASES: [when: string, changes: Record<string, string>, firing: string[], t
   ['the controllers have no leader', { [ACTIVE]: '0+0x40' }, ['NoActiveController']],
   ['a group hangs', { [LAG]: '2993+0x40' }, ['ConsumerStandsStill']],
   ['a group falls behind', { [LAG]: '2000+100x40' }, ['ConsumerFallsBehind']],
+  ['a rebalance hangs', { millrace_consumergroup_rebalance_seconds: '0+60x40' }, ['RebalanceWaits']],
   ['a group catches up', { [LAG]: '9000-100x40' }, []],
   [
     'writes are refused',

@@ -1,6 +1,7 @@
 /** The command line and the kafkajs admin on groups of the consumer protocol (KIP-848). */
 import { Admin } from '@millrace/client'
 import { AssignerProtocol, Kafka } from '@millrace/kafkajs'
+import { Producer } from '@millrace/producer-client'
 import { expect, it } from 'vitest'
 import { callCli } from '../../packages/cli/test/run-cli.ts'
 import { stallGroup } from '../rig/stalled-group.ts'
@@ -61,6 +62,20 @@ export function groupTools(broker: () => BrokerUnderTest): void {
     const consumer = stack.adopt(kafka.consumer({ groupId: 'busy' }), (each) => each.disconnect())
     const slow = (await consumer.describeGroup()).members.find(({ clientId }) => clientId === 'slow')!
     expect(AssignerProtocol.MemberAssignment.decode(slow.memberAssignment)?.assignment['busy']).toContain(0)
+  })
+
+  it.each([
+    ['ours', 'consume ours --max 1 --group-protocol consumer'],
+    [
+      'java',
+      'kafka-console-consumer --topic java --from-beginning --max-messages 1 --consumer-property group.protocol=CONSUMER',
+    ],
+  ])('consumes with the consumer protocol, and shows the lag: %s', async (name, command) => {
+    await run(`topic create ${name} --partitions 1`)
+    await using producer = new Producer({ bootstrap: broker().bootstrap })
+    await producer.sendMany(name, [{ value: 'a' }, { value: 'b' }])
+    expect(await run(`${command} --group ${name}`)).toBe('a\n')
+    expect(await run(`group describe ${name}`)).toContain('1 record behind\nit uses the consumer protocol')
   })
 
   it('configures a group before it exists', async () => {

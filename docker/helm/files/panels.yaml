@@ -29,6 +29,9 @@ graphs:
   - title: Consumer lag
     unit: short
     query: sum by (consumergroup, topic) (kafka_consumergroup_lag)
+  - title: Waiting rebalances
+    unit: s
+    query: max by (consumergroup) (millrace_consumergroup_rebalance_seconds)
   - title: Produce time, 99th percentile
     unit: ms
     query: max by (pod) (kafka_network_requestmetrics_totaltimems{request="Produce",quantile="0.99"})

@@ -5,6 +5,7 @@ export type { CoordinatorEvent, CoreEvent, GroupCall, LoadedMarker, LoadedRecord
 export { GroupStore } from './group-store.ts'
 export { withShortFilters } from './groups/list-groups.ts'
 export type * from './message.ts'
+export type { Group } from './group.ts'
 export type { StoredGroup } from './stored-group.ts'
 export { coordinatorError, refusal } from './refusal.ts'
 export { LinearPattern } from './pattern/linear-pattern.ts'

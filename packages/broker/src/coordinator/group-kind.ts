@@ -35,7 +35,7 @@ export interface Groups {
   readonly call: RoutedCall
   readonly response: GroupResponse
   readonly record: CoordinatorRecord
-  readonly view: Pick<GroupCoordinator, 'groups'>
+  readonly view: Pick<GroupCoordinator, 'groups' | 'live'>
   readonly task: never
   readonly outcome: never
 }

@@ -6,7 +6,7 @@
  * Invariant: coordinators on every shard are notified when a connection closes, after its last request.
  */
 import type { BufferPool, Env } from '@millrace/base'
-import type { MarkerResponse, StoredGroup, StoredTransaction } from '@millrace/coordinator'
+import type { Group, MarkerResponse, StoredGroup, StoredTransaction } from '@millrace/coordinator'
 import type { Connection, Permissions } from '@millrace/net'
 import type { Deadlines, Partition, TransactionMarker } from '@millrace/partition'
 import type { ShardConfig } from '../config.ts'
@@ -132,9 +132,12 @@ export class ShardCoordinators {
     })
   }
 
-  /** The groups that this shard coordinates, as stored in the log. */
-  *storedGroups(): Generator<StoredGroup> {
-    for (const { view } of this.groups.runtime.coordinators()) if (view !== null) yield* view.groups()
+  /** The groups that this shard coordinates, as stored in the log, each with its live state if it has members. */
+  *storedGroups(): Generator<readonly [StoredGroup, Group | undefined]> {
+    for (const { view } of this.groups.runtime.coordinators()) {
+      if (view === null) continue
+      for (const stored of view.groups()) yield [stored, view.live?.withMembers(stored.groupId)]
+    }
   }
 
   /** The transactional ids that this shard coordinates, as stored in the log. */

@@ -3,7 +3,7 @@
  * thousands of objects take longer to clone than to create.
  */
 import { brakeIn, type BrakeReason, type DurationCounts, type Timers } from '@millrace/base'
-import type { StoredGroup } from '@millrace/coordinator'
+import type { Group, StoredGroup } from '@millrace/coordinator'
 import type { ListenerLogins } from '@millrace/login'
 import type { ApiMetrics, SentBytes } from '@millrace/net'
 import type { Partition, TopicTraffic } from '@millrace/partition'
@@ -78,11 +78,19 @@ export interface CommitTable {
   readonly groups: readonly string[]
   /** The member count of each group. */
   readonly members: readonly number[]
+  /** The states of the groups that have members. */
+  readonly states: readonly GroupState[]
   readonly topics: readonly string[]
   /** What holds back the runs of groups that have members, and in how many partitions of a topic. */
   readonly brakes: readonly GroupBrake[]
   /** `COMMIT_COLUMNS` numbers per committed offset. */
   readonly cells: Float64Array
+}
+
+interface GroupState extends Pick<Group, 'type' | 'state'> {
+  readonly group: string
+  /** The time since the change that the group is rebalancing for; 0 while it is stable. */
+  readonly rebalanceMs: number
 }
 
 interface GroupBrake {
@@ -125,15 +133,25 @@ export async function partitionTable(
   return { topics: topics.all, cells: Float64Array.from(cells), held }
 }
 
-export async function commitTable(groups: Iterable<StoredGroup>, timers: Timers): Promise<CommitTable> {
+export async function commitTable(
+  groups: Iterable<readonly [StoredGroup, Group | undefined]>,
+  timers: Timers,
+  nowMonoMs: number,
+): Promise<CommitTable> {
   const topics = new Names()
   const names: string[] = []
   const members: number[] = []
+  const states: GroupState[] = []
   const brakes: GroupBrake[] = []
   const cells: number[] = []
-  for (const { groupId, metadata, offsets } of groups) {
+  for (const [{ groupId, offsets }, live] of groups) {
     const group = names.push(groupId) - 1
-    members.push(metadata?.members.length ?? 0)
+    members.push(live?.members.size ?? 0)
+    if (live !== undefined) {
+      const { type, state, stateSinceMonoMs } = live
+      const rebalanceMs = state === 'Stable' ? 0 : Math.max(0, nowMonoMs - stateSinceMonoMs)
+      states.push({ group: groupId, type, state, rebalanceMs })
+    }
     for (const [name, partitions] of offsets) {
       const topic = topics.place(name)
       const counts = new Map<BrakeReason, number>()
@@ -148,7 +166,7 @@ export async function commitTable(groups: Iterable<StoredGroup>, timers: Timers)
         brakes.push({ group: groupId, topic: name, reason, partitions: count })
     }
   }
-  return { groups: names, members, brakes, topics: topics.all, cells: Float64Array.from(cells) }
+  return { groups: names, members, states, brakes, topics: topics.all, cells: Float64Array.from(cells) }
 }
 
 class Names {

@@ -147,7 +147,7 @@ export class Shard implements ShardControl {
         ...this.#requests.coordinators.notices.counts,
         droppedProducers: this.#storage.producerBudget.droppedCount,
       },
-      commits: await commitTable(this.#requests.coordinators.storedGroups(), timers),
+      commits: await commitTable(this.#requests.coordinators.storedGroups(), timers, clock.monoMs()),
       transactions: transactionMetrics(
         this.#requests.coordinators.storedTransactions(),
         clock.wallMs(),

@@ -23,6 +23,7 @@ import { plural } from '../terminal/units.ts'
 interface Options extends RecordSchemaOptions {
   readonly from: StartPosition
   readonly group?: string
+  readonly groupProtocol?: 'classic' | 'consumer'
   readonly partitions?: readonly number[]
   readonly max?: number
   readonly exitAtEnd?: true
@@ -56,6 +57,8 @@ export default defineCommand<Options>({
         'a member of a group cannot choose its partitions or stop at their end',
         'Leave out --partitions and --exit-at-end, or --group. --max stops after a number of records.',
       )
+    if (options.groupProtocol !== undefined && options.group === undefined)
+      throw usageError('--group-protocol is for members of a group', 'Add --group NAME.')
     if (options.valueFormat === 'json' && format !== 'json') {
       throw usageError('--value-format json is for JSON output', 'Add --output json.')
     }
@@ -79,6 +82,7 @@ export default defineCommand<Options>({
     try {
       await withConsumer(options, (consumer) => print(consumer, topic, options, write, signal), {
         group: options.group,
+        groupProtocol: options.groupProtocol,
         isolationLevel: options.isolationLevel,
         rack: options.rack,
       })
@@ -100,6 +104,12 @@ function configure(command: Command): void {
     .option(
       '--group <name>',
       'share the partitions with the other members of this group, and continue from its committed offsets; --from applies to partitions without one',
+    )
+    .addOption(
+      new Option(
+        '--group-protocol <protocol>',
+        'consumer: the broker assigns the partitions, as in Kafka 4 (default: classic)',
+      ).choices(['classic', 'consumer']),
     )
     .option('--partitions <list>', 'only these, such as 0,2,5-7 (default: all)', partitionList)
     .option('--max <count>', 'stop after this many records', integer(1))

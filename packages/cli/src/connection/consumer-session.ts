@@ -8,7 +8,7 @@ import type { ConnectionOptions } from '../options/options.ts'
 export async function withConsumer<Result>(
   options: ConnectionOptions,
   work: (consumer: Consumer) => Promise<Result>,
-  consumerOptions: Pick<ConsumerOptions, 'group' | 'isolationLevel' | 'log' | 'rack'> = {},
+  consumerOptions: Pick<ConsumerOptions, 'group' | 'groupProtocol' | 'isolationLevel' | 'log' | 'rack'> = {},
 ): Promise<Result> {
   const { Consumer } = await import('@millrace/consumer-client')
   return await withClientErrors(options, async () => {

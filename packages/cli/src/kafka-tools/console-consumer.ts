@@ -37,6 +37,9 @@ export const consoleConsumer: KafkaTool = {
       args.value('isolation-level') ?? connection.properties.value('isolation.level') ?? 'read_uncommitted'
     const isolationLevel = choiceOf(level, '--isolation-level', ['read_committed', 'read_uncommitted'])
     const rack = connection.properties.value('client.rack')
+    const protocol = connection.properties.value('group.protocol')?.toLowerCase() ?? 'classic'
+    const groupProtocol =
+      source.group === undefined ? undefined : choiceOf(protocol, 'group.protocol', ['classic', 'consumer'])
     await awaitBrokers(connection, output)
 
     const idle = new AbortController()
@@ -61,7 +64,8 @@ export const consoleConsumer: KafkaTool = {
       }
     }
     try {
-      if (max !== 0) await withConsumer(connection, consume, { group: source.group, isolationLevel, rack })
+      if (max !== 0)
+        await withConsumer(connection, consume, { group: source.group, groupProtocol, isolationLevel, rack })
     } finally {
       clearTimeout(timer)
       if (idle.signal.aborted)

@@ -105,3 +105,26 @@ test('groups and topics are described while partitions have no leader, or one th
   })
   expect(topic).toMatchObject({ code: 0, stdout: expect.stringMatching(/ 0 +\d .*\? +\? /) })
 })
+
+test('group describe shows the protocol of each member in a mixed group', async () => {
+  await using server = await startEmbeddedServer()
+  const { bootstrap } = server
+  await using admin = new Admin({ bootstrap })
+  await admin.createTopics([{ name: 'words', partitions: 6 }])
+  await using young = new Consumer({
+    bootstrap,
+    group: 'mixed',
+    clientId: 'young',
+    groupProtocol: 'consumer',
+  })
+  await using old = new Consumer({ bootstrap, group: 'mixed', clientId: 'old', heartbeatIntervalMs: 50 })
+  for (const consumer of [young, old]) await consumer.subscribe('words').connect()
+  await vi.waitFor(async () => {
+    const { stdout } = await callCli(['group', 'describe', 'mixed', '--members', '--bootstrap', bootstrap])
+    expect(stdout).toMatch(
+      /^mixed is stable.*\nit uses the consumer protocol, with 1 classic member;.*\nMEMBER/,
+    )
+    expect(stdout).toMatch(/^young +\S+ +no +words:0-2 +words:0-2 +consumer /m)
+    expect(stdout).toMatch(/^old +\S+ +no +words:3-5 +words:3-5 +classic /m)
+  }, 60_000)
+})

@@ -1,5 +1,7 @@
-import { describe, expect, it } from 'vitest'
+import { Admin, BrokerError } from '@millrace/client'
+import { describe, expect, it, vi } from 'vitest'
 import { AssignerProtocol, Kafka } from '../../../kafkajs/src/index.ts'
+import { ErrorCode } from '../../../protocol/src/index.ts'
 import { inSimulation, sorted } from './run-rig.ts'
 
 const delayed = (delayMs) => ({ retry: { attempts: 1, delaysMs: [delayMs] }, onFailure: 'dead-letter' })
@@ -170,4 +172,19 @@ it("warns if the group's leader assigns only its own topics, as kafkajs does", (
     expect(warnings).toContainEqual(expect.stringMatching(/assigns retry.billing.5000 to nobody/))
     await leader.disconnect()
     await sim.waitFor(() => topicsOf(run).includes('retry.billing.5000'))
+  }))
+
+it('a plain run of the consumer protocol adopts a retry topic, and gives it back when the group reads a hidden topic', () =>
+  inSimulation(async ({ sim, consumer, warnings }) => {
+    await sim.createTopic('retry.billing.5000')
+    const run = consumer({ groupProtocol: 'consumer', sessionTimeoutMs: undefined }).run(
+      'orders',
+      () => undefined,
+    )
+    await sim.waitFor(() => topicsOf(run).includes('retry.billing.5000'))
+    const refusal = new BrokerError(ErrorCode.TOPIC_AUTHORIZATION_FAILED, 'describe group billing')
+    using _ = vi.spyOn(Admin.prototype, 'describeGroups').mockRejectedValue(refusal)
+    await sim.sleep(60_000)
+    expect(topicsOf(run)).toEqual(['orders'])
+    expect(warnings).toContainEqual(expect.stringMatching(/reads a topic that is hidden/))
   }))

@@ -106,6 +106,27 @@ describe('a consumer group', () => {
     await Promise.all(reading)
   })
 
+  it('of the consumer protocol is not ready because an earlier member has read', () =>
+    simulate({ seed: 1 }, async (cluster) => {
+      await cluster.createTopic('orders')
+      const options = {
+        bootstrap: cluster.bootstrap,
+        group: 'billing',
+        clientId: 'app',
+        groupProtocol: 'consumer',
+      } as const
+      const first = new Consumer(options)
+      first.run('orders', () => undefined)
+      await cluster.consumerReady('billing')
+      await first.close()
+      await using second = new Consumer(options)
+      const reading = Array.fromAsync(second.subscribe('orders', { onAssigned: () => cluster.sleep(5000) }))
+      await expect(cluster.consumerReady('billing', { timeoutMs: 2000 })).rejects.toThrow('has not begun')
+      await cluster.consumerReady('billing')
+      await second.close()
+      await reading
+    }))
+
   it('that is not says why', () =>
     simulate({ seed: 1 }, async (cluster) => {
       const ready = (): Promise<void> => cluster.consumerReady('billing', { timeoutMs: 100 })

@@ -213,6 +213,16 @@ export const groupMetrics = {
   members: gauge('kafka_consumergroup_members', 'Members of each group that this broker coordinates.', [
     'consumergroup',
   ]),
+  state: gauge(
+    'millrace_consumergroup_state',
+    'Always 1, for each group that has members. The type is `classic` or `consumer`, and the state is as in `millrace group list`.',
+    ['consumergroup', 'type', 'state'],
+  ),
+  rebalance: gauge(
+    'millrace_consumergroup_rebalance_seconds',
+    'How long a rebalance has waited for members. It starts again with each phase of a classic group, and with each epoch of a group of type `consumer`. 0 for a stable group, and absent without members.',
+    ['consumergroup'],
+  ),
   lag: gauge(
     'kafka_consumergroup_lag',
     'Records after the committed offsets of a group, summed over all partitions in which the group has committed. Records before the start of a log do not count, nor do the markers of transactions and aborted records.',

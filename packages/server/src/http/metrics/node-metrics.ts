@@ -214,6 +214,17 @@ export class NodeMetrics {
         await out.breathe()
       }
     }
+    const states = all.flatMap(({ commits }) => commits.states)
+    out.begin(groupMetrics.state)
+    for (const { group: consumergroup, type, state } of states) {
+      out.add(groupMetrics.state, 1, labelText({ consumergroup, type, state }))
+      await out.breathe()
+    }
+    out.begin(groupMetrics.rebalance)
+    for (const { group: consumergroup, rebalanceMs } of states) {
+      out.add(groupMetrics.rebalance, Math.round(rebalanceMs) / 1000, labelText({ consumergroup }))
+      await out.breathe()
+    }
     out.begin(groupMetrics.braked)
     for (const { group, topic, reason, partitions } of all.flatMap(({ commits }) => commits.brakes))
       out.add(groupMetrics.braked, partitions, labelText({ consumergroup: group, topic, reason }))

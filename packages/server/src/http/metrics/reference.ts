@@ -68,6 +68,12 @@ export const alerts: readonly Alert[] = [
     text: 'Records wait for a group that has members and commits nothing. The dashboard links to the first of them.',
   },
   {
+    name: 'RebalanceWaits',
+    expression: 'millrace_consumergroup_rebalance_seconds > 120',
+    lasts: '1m',
+    text: 'A member holds up the rebalance of its group. Find it with millrace group describe.',
+  },
+  {
     name: 'TransactionHoldsReadersUp',
     expression: 'millrace_partition_open_transaction_seconds > 300',
     lasts: '1m',

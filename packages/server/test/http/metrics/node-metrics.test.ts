@@ -1,5 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { PATIENT_WITH_BROKERS } from '../../../../../test/rig/patient-settings.ts'
+import { stallGroup } from '../../../../../test/rig/stalled-group.ts'
 import { openTransaction, transactionalTopic, whenStableAt } from '../../../../cli/test/transaction-rig.ts'
 import { Admin } from '../../../../client/src/index.ts'
 import { Consumer } from '../../../../consumer-client/src/index.ts'
@@ -91,6 +92,8 @@ test('a cluster tells who wrote and read how much, how far groups are behind, an
   const { stableLag, holderAge, openAge } = transactionMetrics
   expect(declared.filter((name) => !told.includes(name))).toEqual([
     ...Object.values(securityMetrics).map(({ name }) => name),
+    'millrace_consumergroup_state',
+    'millrace_consumergroup_rebalance_seconds',
     'millrace_consumergroup_braked_partitions',
     stableLag.name,
     holderAge.name,
@@ -173,4 +176,20 @@ test('a broker names the transaction that holds readers up, and counts no marker
   expect(
     [...(await scrape(httpListener)).keys()].filter((name) => /stableoffset|open_transaction/.test(name)),
   ).toEqual([])
+})
+
+test('a broker shows the members and states of groups of both types, and a rebalance that waits', async () => {
+  await using server = await startEmbeddedServer({ settings: { 'http.listeners': '127.0.0.1:0' } })
+  await using _ = await stallGroup(server.bootstrap, 'new')
+  await using consumer = new Consumer({ bootstrap: server.bootstrap, group: 'old' })
+  await consumer.subscribe('new').connect()
+  const samples = await scrape(server.httpListener)
+  expect(Object.fromEntries(samples)).toMatchObject({
+    'kafka_consumergroup_members{consumergroup="new"}': 2,
+    'kafka_consumergroup_members{consumergroup="old"}': 1,
+    'millrace_consumergroup_state{consumergroup="new",type="consumer",state="Reconciling"}': 1,
+    'millrace_consumergroup_state{consumergroup="old",type="classic",state="Stable"}': 1,
+    'millrace_consumergroup_rebalance_seconds{consumergroup="old"}': 0,
+  })
+  expect(samples.get('millrace_consumergroup_rebalance_seconds{consumergroup="new"}')).toBeGreaterThan(0)
 })
