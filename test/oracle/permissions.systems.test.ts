@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, it } from 'vitest'
 import { freePort } from '../rig/free-port.ts'
 import { KafkaCluster } from '../rig/kafka-cluster.ts'
 import { Comparison, javaWorks } from './comparison.ts'
-import { prepare } from './permission-table/callers.ts'
+import { LONG_SESSIONS, prepare } from './permission-table/callers.ts'
 import { Callers, RECORDING, tableRows } from './permission-table/table.ts'
 
 const SCRAM = 'org.apache.kafka.common.security.scram.ScramLoginModule required;'
@@ -21,6 +21,7 @@ describe.runIf(javaWorks())('Apache Kafka', () => {
       listeners: [`SASL_PLAINTEXT://127.0.0.1:${ports.broker}`],
       controllerListeners: [`GUARDED://127.0.0.1:${ports.controller}`],
       settings: {
+        ...LONG_SESSIONS,
         'controller.listener.names': 'CONTROLLER,GUARDED',
         'listener.security.protocol.map':
           'CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SASL_PLAINTEXT:SASL_PLAINTEXT,GUARDED:SASL_PLAINTEXT',

@@ -8,7 +8,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { freePort } from '../rig/free-port.ts'
 import type { RawWire } from '../rig/raw-connection.ts'
 import { Comparison } from './comparison.ts'
-import { PASSWORD, prepare } from './permission-table/callers.ts'
+import { LONG_SESSIONS, PASSWORD, prepare } from './permission-table/callers.ts'
 import { permissionDifferences } from './permission-table/differences.ts'
 import { Callers, RECORDING, tableRows } from './permission-table/table.ts'
 
@@ -20,6 +20,7 @@ const callers = new Map<RawWire, Callers>()
 beforeAll(async () => {
   const ports = { broker: await freePort(), controller: await freePort() }
   const settings = {
+    ...LONG_SESSIONS,
     'process.roles': 'broker,controller',
     'controller.quorum.voters': `1@127.0.0.1:${ports.controller}`,
     listeners: `SASL_PLAINTEXT://127.0.0.1:${ports.broker},CONTROLLER://127.0.0.1:${ports.controller}`,

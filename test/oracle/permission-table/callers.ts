@@ -4,9 +4,24 @@
  */
 import { Admin, type AclOperation, type NewAcl, type SaslOptions } from '@millrace/client'
 import { Producer } from '@millrace/producer-client'
+import { expect } from 'vitest'
+import { RawConnection } from '../../rig/raw-connection.ts'
+import { logIn } from '../../rig/raw-login.ts'
+import { joinAlone } from '../../rig/raw-member.ts'
 
 export const PASSWORD = 'the same for all'
 export const NAMES = ['open', 'secret'] as const
+/** Groups of the consumer protocol, with the topics that their one member reads. */
+export const READING_GROUPS = {
+  'open-reads-open': ['open'],
+  'open-reads-both': NAMES,
+  'secret-reads-open': ['open'],
+}
+/** Those members send no heartbeats, so the brokers need these settings. */
+export const LONG_SESSIONS = {
+  'group.consumer.session.timeout.ms': 900_000,
+  'group.consumer.max.session.timeout.ms': 900_000,
+}
 
 /** For each user: the operations allowed on resources that start with `open`, and those allowed on the cluster. */
 const RIGHTS = {
@@ -51,6 +66,11 @@ function aclsOf(user: User): NewAcl[] {
   ]
 }
 
+interface SuperUser {
+  readonly bootstrap: string
+  readonly sasl?: SaslOptions & { readonly username: string }
+}
+
 export interface Prepared extends AsyncDisposable {
   /** By the topic's name. */
   readonly topicIds: ReadonlyMap<string, string>
@@ -61,7 +81,7 @@ export interface Prepared extends AsyncDisposable {
  * transaction touches both topics. Each user also gets two topics that it may try to delete.
  * @param superUser how a super user connects
  */
-export async function prepare(superUser: { bootstrap: string; sasl?: SaslOptions }): Promise<Prepared> {
+export async function prepare(superUser: SuperUser): Promise<Prepared> {
   await using admin = new Admin(superUser)
   await admin.createAcls(USERS.flatMap(aclsOf))
   await admin.setScramUsers(
@@ -82,8 +102,23 @@ export async function prepare(superUser: { bootstrap: string; sasl?: SaslOptions
       running,
     )
   }
+  await prepareConsumerGroups(superUser)
   const topicIds = new Map(created.map(({ name, topicId }) => [name, topicId]))
   return { topicIds, [Symbol.asyncDispose]: () => running.disposeAsync() }
+}
+
+/** Starts `READING_GROUPS`, and gives the groups of `NAMES` a config. */
+async function prepareConsumerGroups({ bootstrap, sasl }: SuperUser): Promise<void> {
+  using connection = await RawConnection.open(Number(bootstrap.split(':').at(-1)), 'kafka')
+  if (sasl !== undefined) await logIn(connection, sasl.username, PASSWORD)
+  const configs = [{ name: 'consumer.heartbeat.interval.ms', value: '10000', configOperation: 0 }]
+  const resources = NAMES.map((resourceName) => ({ resourceType: 32, resourceName, configs }))
+  const { responses } = await connection.request('IncrementalAlterConfigs', 1, {
+    resources,
+    validateOnly: false,
+  })
+  expect(responses).toMatchObject([{ errorCode: 0 }, { errorCode: 0 }])
+  for (const [groupId, topics] of Object.entries(READING_GROUPS)) await joinAlone(connection, groupId, topics)
 }
 
 /** The transaction stays open until `running` is disposed of. */

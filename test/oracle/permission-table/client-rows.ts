@@ -1,6 +1,7 @@
 /** The rows for what producers and consumers send. */
 import { RecordBatchBuilder } from '@millrace/record'
 import { batchOf } from '../scenario.ts'
+import { READING_GROUPS } from './callers.ts'
 import { MIXED, type Row, row } from './row.ts'
 
 const records = batchOf([{ value: 'v' }])
@@ -18,6 +19,7 @@ const withIndexes = MIXED.map((name) => ({ name, partitionIndexes: [0] }))
 const COMMITTED = [{ partitionIndex: 0, committedOffset: 0, committedMetadata: '' }]
 const committed = MIXED.map((name) => ({ name, partitions: COMMITTED }))
 const STRANGER = { groupId: 'open-idle', generationId: 1, memberId: 'stranger' }
+const BEAT = { groupId: 'open-reads-open', memberId: 'stranger', memberEpoch: 1 }
 /** No coordinator knows this producer, so its requests change nothing. */
 const UNKNOWN_PRODUCER = { transactionalId: 'open-unknown', producerId: 999_999, producerEpoch: 0 }
 const ALL_OPERATIONS = { includeTopicAuthorizedOperations: true, includeClusterAuthorizedOperations: true }
@@ -100,6 +102,32 @@ const groups: Row[] = [
   row('SyncGroup', 3, { ...STRANGER, assignments: [] }),
   row('Heartbeat', 3, STRANGER),
   row('LeaveGroup', 2, STRANGER),
+  row('ConsumerGroupHeartbeat', 0, BEAT),
+  row('ConsumerGroupHeartbeat', 1, { ...BEAT, subscribedTopicNames: ['open'] }),
+  row(
+    'ConsumerGroupHeartbeat',
+    1,
+    { ...BEAT, subscribedTopicNames: ['open', 'secret'] },
+    'with a forbidden topic',
+  ),
+  row(
+    'ConsumerGroupHeartbeat',
+    1,
+    { ...BEAT, subscribedTopicNames: ['secret-missing'] },
+    'with a missing topic',
+  ),
+  row('ConsumerGroupHeartbeat', 1, { ...BEAT, subscribedTopicRegex: 'secret.*' }, 'with a pattern'),
+  row(
+    'ConsumerGroupHeartbeat',
+    1,
+    { ...BEAT, groupId: 'secret', subscribedTopicNames: MIXED },
+    'for a forbidden group',
+  ),
+  row('ConsumerGroupDescribe', 0, { groupIds: Object.keys(READING_GROUPS) }),
+  row('ConsumerGroupDescribe', 1, {
+    groupIds: [...MIXED, ...Object.keys(READING_GROUPS)],
+    includeAuthorizedOperations: true,
+  }),
   row('OffsetCommit', 8, { groupId: 'open', topics: committed }),
   row('OffsetCommit', 8, { groupId: 'secret', topics: committed }, 'for a forbidden group'),
   row('OffsetCommit', 10, ({ topicIds }) => ({

@@ -8,6 +8,7 @@ const TIMEOUT = { timeoutMs: 10_000 }
 const configResources = [
   ...MIXED.map((resourceName) => ({ resourceType: TOPIC, resourceName })),
   { resourceType: GROUP, resourceName: 'secret-group' },
+  { resourceType: GROUP, resourceName: 'open-group' },
   { resourceType: BROKER, resourceName: '' },
 ]
 const unchanged = {
@@ -53,6 +54,7 @@ const topics: Row[] = [
   row('AlterConfigs', 2, unchanged),
   row('IncrementalAlterConfigs', 1, unchanged),
   row('ListConfigResources', 1, { resourceTypes: [TOPIC] }),
+  row('ListConfigResources', 1, { resourceTypes: [GROUP] }, 'of groups'),
 ]
 
 const cluster: Row[] = [

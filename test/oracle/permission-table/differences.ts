@@ -13,8 +13,7 @@ function differs(key: string, reason: string, cells: Readonly<Record<string, str
   return [key, { reason, millrace: { ...kafka, ...Object.fromEntries(own) } }]
 }
 
-const HIDDEN =
-  'a topic that the caller may not describe is not listed; Kafka lists all topics to whoever may ask'
+const HIDDEN = 'what the caller may not describe is not listed; Kafka lists everything to whoever may ask'
 
 export const permissionDifferences: ReadonlyMap<string, AcceptedDifference> = new Map([
   differs(
@@ -31,6 +30,7 @@ export const permissionDifferences: ReadonlyMap<string, AcceptedDifference> = ne
     },
   ),
   differs('broker: ListConfigResources v1', HIDDEN, { 'describe,alter,all': 'open' }),
+  differs('broker: ListConfigResources v1 of groups', HIDDEN, { 'describe,alter,all': 'open' }),
   differs('broker: DescribeLogDirs v4', HIDDEN, { 'describe,alter,all': 'open' }),
   ...['broker', 'controller'].map((listener) =>
     differs(
