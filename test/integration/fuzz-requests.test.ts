@@ -1,6 +1,12 @@
 /** Known seeds of the request fuzzer. `pnpm fuzz --minutes 20` tries fresh ones. */
+import { seededRng } from '@millrace/base'
+import { ErrorCode } from '@millrace/protocol'
+import { startEmbeddedServer } from '@millrace/server'
 import { expect, it } from 'vitest'
+import { extremeRequest } from '../fuzz/requests/extreme-request.ts'
 import { fuzzRequests } from '../fuzz/requests/fuzz-requests.ts'
+import { createRealThings } from '../fuzz/requests/real-things.ts'
+import { RawConnection } from '../rig/raw-connection.ts'
 
 it.each([4])(
   'no extreme request of seed %i ends a node, holds it up, or costs much more than its size',
@@ -11,3 +17,21 @@ it.each([4])(
     expect(answered).toBeGreaterThan(requests / 2)
   },
 )
+
+it('fuzzed heartbeats act as a member, join its group, and join a classic group', async () => {
+  await using server = await startEmbeddedServer()
+  const port = Number(server.bootstrap.split(':').at(-1))
+  using connection = await RawConnection.open(port, 'kafka')
+  const aim = { api: 'ConsumerGroupHeartbeat', listener: 'broker', wire: 'kafka' } as const
+  const accepted = new Set<string>()
+  for (let seed = 0; seed < 40 && accepted.size < 3; seed++) {
+    const things = await createRealThings({ broker: port, controller: port }, `real${seed}`)
+    const { version, body } = extremeRequest(aim, things, seededRng(seed), 100)
+    const request = body as { groupId: string; memberId: string; memberEpoch: number }
+    if ((await connection.request(aim.api, version, request)).errorCode !== ErrorCode.NONE) continue
+    if (request.groupId === things.classicMember.groupId) accepted.add('classic')
+    if (request.groupId === things.consumerMember.groupId)
+      accepted.add(request.memberEpoch === 0 ? 'newcomer' : 'member')
+  }
+  expect(accepted).toEqual(new Set(['member', 'newcomer', 'classic']))
+})

@@ -24,6 +24,8 @@ export interface Aim {
 }
 
 export interface ExtremeRequest {
+  readonly version: number
+  readonly body: unknown
   readonly frame: Buffer
   /** The version, and what is extreme about it. */
   readonly text: string
@@ -55,7 +57,7 @@ export function extremeRequest(aim: Aim, things: RealThings, rng: Rng, entriesMa
   const frame = Buffer.concat(
     encode(aim.api, version, { correlationId: 1, clientId: 'fuzzer' }, body as never),
   )
-  return { frame, text: [`v${version}`, ...plan.notes].join(', ') }
+  return { version, body, frame, text: [`v${version}`, ...plan.notes].join(', ') }
 }
 
 class RequestPlan {
@@ -75,7 +77,7 @@ class RequestPlan {
     this.#version = version
     this.#things = things
     this.#rng = rng
-    this.#usual = usualValues(aim.api, aim.listener === 'controller', things)
+    this.#usual = usualValues(aim.api, aim.listener === 'controller', things, rng.fork('usual'))
     const places = this.#places({ kind: 'struct', fields: apiOf(aim.api).request }, '')
     for (const isList of [true, false]) {
       const paths = places.filter((place) => place.endsWith('[]') === isList)
@@ -114,6 +116,7 @@ class RequestPlan {
 
   #list(element: Type, path: string, repeats: number, isNullable: boolean): Maker {
     if (!this.#chosen.has(`${path}[]`)) {
+      if (this.#usual(`${path}[]`)?.[0] === 0) return () => []
       if (isNullable && this.#rng.below(4) === 0) return () => null
       const isLeftOut = /assignments$|configurationKeys$|Filter$/.test(path) && this.#rng.below(2) === 0
       if (isLeftOut || repeats > this.#elementsLeft) return () => []

@@ -39,6 +39,7 @@ const HEARTBEAT_WAIT_MS = 700
 const RUINING: readonly ApiName[] = [
   'JoinGroup',
   'LeaveGroup',
+  'ConsumerGroupHeartbeat',
   'DeleteTopics',
   'DeleteRecords',
   'AlterPartitionReassignments',

@@ -1,25 +1,32 @@
 /**
- * Creates a topic with records, a group with a member and offsets, and an open transaction, so that fuzzed requests get past the first
- * look-up.
+ * Creates a topic with records, a group of each protocol with a member and offsets, and an open transaction, so that fuzzed
+ * requests get past the first look-up.
  */
 import { offset, type Uuid } from '@millrace/base'
 import { Admin } from '@millrace/client'
-import { encodeConsumerSubscription, ErrorCode } from '@millrace/protocol'
+import { encodeConsumerAssignment, encodeConsumerSubscription, ErrorCode } from '@millrace/protocol'
 import { RecordBatchBuilder } from '@millrace/record'
 import { RawConnection } from '../../rig/raw-connection.ts'
+import { joinAlone } from '../../rig/raw-member.ts'
 import type { Ports } from './target.ts'
+
+export interface RealMember {
+  readonly groupId: string
+  readonly memberId: string
+  /** In a classic group, the generation. */
+  readonly memberEpoch: number
+}
 
 export interface RealThings {
   readonly ports: Ports
   readonly clusterId: string
   readonly topic: string
   readonly topicId: Uuid
-  readonly groupId: string
-  readonly memberId: string
-  readonly generationId: number
+  readonly classicMember: RealMember
+  readonly consumerMember: RealMember
   readonly subscription: Uint8Array
   readonly batch: Uint8Array
-  /** The transaction's id is the group's name. */
+  /** The transaction's id is the topic's name. */
   readonly producerId: number
   readonly producerEpoch: number
 }
@@ -32,7 +39,9 @@ export async function createRealThings(ports: Ports, name: string): Promise<Real
   const [created] = await admin.createTopics([{ name, partitions: PARTITIONS }])
   const { clusterId } = await admin.describeCluster()
   // A commit waits until the group's coordinator can write.
-  await admin.alterGroupOffsets(name, [{ topic: name, partition: 0, offset: 0 }])
+  const consumerGroupId = `${name}-consumer`
+  for (const groupId of [name, consumerGroupId])
+    await admin.alterGroupOffsets(groupId, [{ topic: name, partition: 0, offset: 0 }])
   using connection = await RawConnection.open(ports.broker, 'kafka')
   const builder = new RecordBatchBuilder({ maxBytes: 1000 })
   builder.tryAppend(Date.now(), 'key', 'value')
@@ -50,7 +59,12 @@ export async function createRealThings(ports: Ports, name: string): Promise<Real
     protocols: [{ name: 'range', metadata: subscription }],
   })
   const member = { groupId: name, memberId }
-  const assignments = [{ memberId, assignment: Buffer.alloc(10_000) }]
+  // Only a group with a readable assignment can change its protocol. Readers skip the padding.
+  const assignment = Buffer.concat(
+    [encodeConsumerAssignment({ assignedPartitions: [{ topic: name, partitions: indexes }] })],
+    10_000,
+  )
+  const assignments = [{ memberId, assignment }]
   const { errorCode } = await connection.request('SyncGroup', 2, { ...member, generationId, assignments })
   if (errorCode !== ErrorCode.NONE) throw new Error(`a new group got the error ${errorCode}`)
   const partitions = indexes.map((partitionIndex) => ({
@@ -70,8 +84,8 @@ export async function createRealThings(ports: Ports, name: string): Promise<Real
     clusterId: clusterId ?? '',
     topic: name,
     topicId: created!.topicId,
-    ...member,
-    generationId,
+    classicMember: { ...member, memberEpoch: generationId },
+    consumerMember: await joinAlone(connection, consumerGroupId, [name]),
     subscription,
     batch,
   }

@@ -74,7 +74,7 @@ async function end(): Promise<Cost> {
 }
 
 // A crowded machine must not get the broker fenced.
-const settings = { 'broker.session.timeout.ms': 120_000 }
+const settings = { 'broker.session.timeout.ms': 120_000, 'group.consumer.session.timeout.ms': 300_000 }
 const cluster = await startCluster({ brokers: 1, controllers: 1, settings, data: process.argv[2]!, log })
 setInterval(tick, TICK_MS)
 process.on('disconnect', () => process.exit())

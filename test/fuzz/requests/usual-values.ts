@@ -1,6 +1,7 @@
 /** Typical values for request fields, by field name. Fields that are not named here get their defaults. */
+import type { Rng } from '@millrace/base'
 import type { ApiName } from '@millrace/protocol'
-import type { RealThings } from './real-things.ts'
+import type { RealMember, RealThings } from './real-things.ts'
 
 const BROKER = 1
 const CONTROLLER = 101
@@ -12,11 +13,18 @@ const QUORUM_APIS: readonly ApiName[] = [
   'FetchSnapshot',
 ]
 
+/** The last ones are costly for a careless matcher. */
+const PATTERNS = ['real.*', '.*', '', '(.*)*(.*)*x', '(.?){900}.{90}', '((\\pL{30}){30}){30}']
+
+/** The values for the paths that match. For a list's path, which ends in `[]`, `[0]` keeps the list empty. */
+type Rule = readonly [RegExp, readonly unknown[]]
+
 /** @returns for a field's path, such as `.topics.name`, the values to choose from; undefined where none are known */
 export function usualValues(
   api: ApiName,
   isController: boolean,
   things: RealThings,
+  rng: Rng,
 ): (path: string) => readonly unknown[] | undefined {
   const isQuorum = QUORUM_APIS.includes(api) || (api === 'Fetch' && isController)
   const topic = isQuorum
@@ -24,7 +32,14 @@ export function usualValues(
     : api === 'CreateTopics'
       ? `${things.topic}-new`
       : things.topic
-  const rules: readonly (readonly [RegExp, readonly unknown[]])[] = [
+  // Either protocol's requests also go to the other protocol's group.
+  const isToConsumerGroup = rng.below(4) < (api.startsWith('ConsumerGroup') ? 3 : 1)
+  const member = isToConsumerGroup ? things.consumerMember : things.classicMember
+  const rules: readonly Rule[] = [
+    ...(api === 'ConsumerGroupHeartbeat'
+      ? heartbeatRules(member, !isToConsumerGroup || rng.below(3) === 0)
+      : []),
+    ...(api.endsWith('Configs') && isToConsumerGroup ? groupConfigRules(member) : []),
     [
       /\.configs\.name$|\.configurationKeys$/,
       ['retention.ms', 'cleanup.policy', 'leader.replication.throttled.replicas'],
@@ -34,11 +49,11 @@ export function usualValues(
     [/\.protocols\.metadata$/, [things.subscription]],
     [/\.protocolType$/, ['consumer']],
     [/\.(listeners|leaderEndpoints)\.name$/, ['CONTROLLER', 'PLAINTEXT']],
-    [/\.(name|topic|topicName|topicNames|resourceName)$/, [topic]],
+    [/\.(name|topic|topicName|topicNames|subscribedTopicNames|resourceName)$/, [topic]],
     [/\.topicId$/, [things.topicId]],
-    [/\.(groupId|groups|groupsNames|key|coordinatorKeys)$/, [things.groupId]],
-    [/\.memberId$/, [things.memberId, things.memberId, '']],
-    [/\.generationId/, [things.generationId]],
+    [/\.(groupIds?|groups|groupsNames|key|coordinatorKeys)$/, [member.groupId]],
+    [/\.memberId$/, [member.memberId, member.memberId, '']],
+    [/\.(generationId|memberEpoch)/, [member.memberEpoch]],
     [/\.clusterId$/, [things.clusterId]],
     [/\.records$/, [things.batch]],
     [/\.(brokerId|brokerIds|replicas|newIsr)$/, [BROKER, BROKER, BROKER + 1]],
@@ -54,9 +69,29 @@ export function usualValues(
     [/axBytes$|Limit$/, [1_000_000]],
     [/\.clientSoftware/, ['fuzzer']],
     [/\.groupInstanceId$/, [null]],
-    [/ransactionalIds?$/, api === 'Produce' ? [null] : [things.groupId]],
+    [/ransactionalIds?$/, api === 'Produce' ? [null] : [things.topic]],
     [/roducerId$/, [things.producerId]],
     [/roducerEpoch$/, [things.producerEpoch]],
   ]
   return (path) => rules.find(([pattern]) => pattern.test(path))?.[1]
+}
+
+function heartbeatRules({ memberId, memberEpoch }: RealMember, isJoining: boolean): Rule[] {
+  return [
+    [/\.memberId$/, isJoining ? ['newcomer', 'newcomer', memberId] : [memberId]],
+    [/\.memberEpoch$/, [isJoining ? 0 : memberEpoch]],
+    [/\.instanceId$/, isJoining ? [null, 'instance'] : [null]],
+    [/\.topicPartitions\[]$/, [isJoining ? 0 : 1]],
+    [/\.subscribedTopicRegex$/, [...PATTERNS, ...PATTERNS.map(() => null)]],
+    [/\.serverAssignor$/, [null, 'uniform', 'range']],
+  ]
+}
+
+function groupConfigRules({ groupId }: RealMember): Rule[] {
+  return [
+    [/\.resourceType$/, [32]],
+    [/\.resourceName$/, [groupId]],
+    [/\.configs\.name$|\.configurationKeys$/, ['consumer.session.timeout.ms']],
+    [/\.configs\.value$/, ['400000']],
+  ]
 }
