@@ -27,6 +27,7 @@ const HARMLESS = {
     add.partitions.to.txn.* background.threads controlled.shutdown.enable controlled.shutdown.max.retries
     controlled.shutdown.retry.backoff.ms controller.performance.* controller.quorum.append.linger.ms
     controller.quorum.retry.backoff.ms controller.socket.timeout.ms delete.records.purgatory.* fetch.purgatory.*
+    group.consumer.regex.refresh.interval.ms
     group.coordinator.* internal.metadata.* log.cleaner.io.buffer.* log.cleaner.threads log.dir.failure.timeout.ms
     log.flush.start.offset.checkpoint.interval.ms log.initial.task.delay.ms max.incremental.fetch.session.cache.slots
     num.io.threads num.network.threads num.replica.* offsets.load.buffer.size offsets.topic.compression.codec
@@ -41,7 +42,7 @@ const HARMLESS = {
   'how long the metadata log keeps records that a snapshot covers': `
     metadata.log.segment.min.bytes metadata.log.segment.ms metadata.max.idle.interval.ms metadata.max.retention.*`,
   'features that no client can use here': `
-    delegation.token.* eligible.leader.replicas.enable group.consumer.* group.share.* group.streams.* remote.*
+    delegation.token.* eligible.leader.replicas.enable group.share.* group.streams.* remote.*
     sasl.kerberos.* share.* transaction.two.phase.commit.enable unstable.*`,
   'checks that are always made': `
     early.start.listeners transaction.partition.verification.enable`,
