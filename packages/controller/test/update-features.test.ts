@@ -58,6 +58,7 @@ test.for<[Update[], string]>([
   [[[FEATURE_NAME, FEATURE_LEVEL_MAX + 1]], `only up to ${FEATURE_LEVEL_MAX}`],
   [[[FEATURE_NAME, 2, 0]], 'no upgrade type 0'],
   [[['transaction.version', 2]], "can't be set by itself"],
+  [[['group.version', 1]], 'It is 1 from millrace.version 3 on'],
   [
     [
       [FEATURE_NAME, 2],

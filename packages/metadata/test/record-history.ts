@@ -89,6 +89,9 @@ export const recordHistory: fc.Arbitrary<MetadataRecord[]> = steps.map((all) => 
         break
       case 'brokerConfig':
         records.push(config(4, step.value === 0 ? '' : '1', step.value === 2 ? null : '3'))
+        records.push(
+          config(ConfigResourceType.GROUP, 'shop:billing', step.value === 1 ? null : String(step.value)),
+        )
         break
       default: {
         const [name, topic] = [...topics][step.pick % Math.max(1, topics.size)] ?? []

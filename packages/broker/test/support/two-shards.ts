@@ -1,6 +1,6 @@
 import { MessageChannel } from 'node:worker_threads'
 import { threadPort } from '../../src/node/thread-port.ts'
-import { SharedBroker, ShardFixture } from './shard-fixture.ts'
+import { type FixtureOptions, SharedBroker, ShardFixture } from './shard-fixture.ts'
 
 /** Two shards on one thread, joined as those of two threads are. Partition 0 of a topic is on shard 0, 1 on shard 1. */
 export class TwoShards implements AsyncDisposable {
@@ -16,11 +16,11 @@ export class TwoShards implements AsyncDisposable {
 
   static async open(
     flushPolicy: 'commit' | 'os' = 'os',
-    { fetchResponseBytesMax = 1 << 20 } = {},
+    changes: FixtureOptions['config'] = {},
   ): Promise<TwoShards> {
     const broker = new SharedBroker()
     broker.shardOf = (partition) => partition % 2
-    const config = { shards: 2, fetchResponseBytesMax }
+    const config = { shards: 2, fetchResponseBytesMax: 1 << 20, ...changes }
     const first = await ShardFixture.open({ broker, config, flushPolicy, shard: 0 })
     const second = await ShardFixture.open({ broker, config, flushPolicy, shard: 1 })
     broker.metadata.createTopic('t', 2)
