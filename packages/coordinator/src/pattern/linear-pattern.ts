@@ -26,7 +26,7 @@ export class LinearPattern {
   /** @throws PatternError */
   constructor(source: string) {
     this.#partsLeft = source.length + REPEATED_PARTS_MAX
-    this.#start = this.#compile(parsePattern(source), END, 0)
+    this.#start = this.#add(null, [this.#compile(parsePattern(source), END, 0)])
   }
 
   /** An estimate of its memory. */
@@ -72,16 +72,28 @@ export class LinearPattern {
       const parts = this.#flatten(alternative, [])
       let [state, shared] = [start, 0]
       for (const part of parts) {
-        if (!('test' in part)) break
-        this.#countPart()
-        const key = `${state} ${this.#idOf(part)}`
-        if (!branches.has(key)) branches.set(key, this.#link(state, this.#add(part, [])))
+        const leaf = part.kind === 'repeat' ? part.part : part
+        if (!('test' in leaf)) break
+        const key = `${state} ${this.#idOf(leaf)} ${part.kind === 'repeat' ? `${part.min} ${part.max}` : ''}`
+        if (branches.has(key)) this.#countPart()
+        else branches.set(key, this.#branch(state, part, depth))
         state = branches.get(key)!
         shared++
       }
       this.#link(state, this.#sequence(parts.slice(shared), next, depth))
     }
     return start
+  }
+
+  /** Lets `part` follow a state. @returns the state to which the parts after it are linked */
+  #branch(from: number, part: PatternNode, depth: number): number {
+    if ('test' in part) {
+      this.#countPart()
+      return this.#link(from, this.#add(part, []))
+    }
+    const end = this.#add(null, [])
+    this.#link(from, this.#compile(part, end, depth))
+    return end
   }
 
   #flatten(node: PatternNode, parts: PatternNode[]): PatternNode[] {

@@ -31,7 +31,7 @@ const SET_BYTES = 2 * ASCII + 150
 const [UNKNOWN, DEAD, FIRST] = [0, 1, 2]
 
 interface StateSet {
-  /** The states that the last character led to. */
+  /** The states that took the last character; at first only the start. */
   readonly states: readonly number[]
   /** Whether a text that ends here matches; null until one does end here. */
   accepts: boolean | null
@@ -116,24 +116,20 @@ export class PatternRun {
     return index + (code > 0xffff ? 2 : 1)
   }
 
-  /** The states to which the character at this index leads. */
+  /** The states that take the character at this index. */
   #following(from: readonly number[], text: string, index: number): number[] {
-    const reachable = this.#reachable(from, text, index)
-    const states: number[] = []
-    this.#mark++
-    for (const state of reachable) {
-      const { leaf, next } = this.#states[state]!
-      if (leaf?.kind === 'character' && holds(leaf, text, index)) this.#list(next, states)
-    }
     this.steps += MISS_STEPS
-    return states
+    return this.#reachable(from, text, index).filter((state) => {
+      const { leaf } = this.#states[state]!
+      return leaf?.kind === 'character' && holds(leaf, text, index)
+    })
   }
 
-  /** The given states, and all that follow them at this index without taking a character. */
+  /** All states that follow the given ones at this index, without taking a character. */
   #reachable(from: readonly number[], text: string, index: number): number[] {
     const states: number[] = []
     this.#mark++
-    this.#list(from, states)
+    for (const state of from) this.#list(this.#states[state]!.next, states)
     for (const state of states) {
       const { leaf, next } = this.#states[state]!
       if (leaf === null || (leaf.kind === 'position' && holds(leaf, text, index))) this.#list(next, states)
@@ -152,6 +148,7 @@ export class PatternRun {
   /** Positions such as `\b` depend on the kind of the last character, so that kind tells sets apart too. */
   #numberOf(states: readonly number[], last: string): number {
     if (states.length === 0) return DEAD
+    this.steps += states.length * STATE_STEPS
     const key = (last === '\n' ? 'n' : /\w/.test(last) ? 'w' : '') + Int32Array.from(states).sort().join()
     const known = this.#numbers.get(key)
     if (known !== undefined) return known

@@ -8,10 +8,11 @@ import { PatternError } from './pattern-parser.ts'
 import type { PatternRun } from './pattern-run.ts'
 
 /**
- * A search may take this many of `PatternRun`'s steps, and `NAME_STEPS_MAX` more for each name that it has reached.
- * An ordinary pattern needs about a tenth of the latter, so the number of topics alone never causes a refusal.
+ * A search may take this many of `PatternRun`'s steps, and more for each character of the pattern and for each name
+ * that it has reached. An ordinary pattern needs a tenth of the last, so the number of topics never causes a refusal.
  */
 const STEPS_MAX = 20_000_000
+const CHARACTER_STEPS_MAX = 3000
 const NAME_STEPS_MAX = 1000
 const LOOK_UP_STEPS = 100
 const COMPARE_STEPS = 8
@@ -29,6 +30,7 @@ interface Search {
 
 export class TopicPattern {
   readonly #pattern: LinearPattern
+  readonly #stepsMax: number
   /** The view in which `#names` were found; null before the first result. */
   #topics: TopicsView | null = null
   #names: readonly string[] = []
@@ -38,6 +40,7 @@ export class TopicPattern {
   /** @param source in RE2's syntax @throws PatternError */
   constructor(source: string) {
     this.#pattern = new LinearPattern(source)
+    this.#stepsMax = STEPS_MAX + source.length * CHARACTER_STEPS_MAX
   }
 
   /** An estimate of its memory, which `match` changes. The names' characters belong to the view. */
@@ -88,7 +91,7 @@ export class TopicPattern {
     const filtering = run.filter(namesOf(topics), (name) => name)
     for (let slice = filtering.next(); ; slice = filtering.next()) {
       if (slice.done === true) return yield* sorted(slice.value, run)
-      if (run.steps - steps > STEPS_MAX + (run.texts - texts) * NAME_STEPS_MAX) {
+      if (run.steps - steps > this.#stepsMax + (run.texts - texts) * NAME_STEPS_MAX) {
         this.#search = null
         this.#refusal = new PatternError('it takes too long to match against the names of the topics')
         throw this.#refusal

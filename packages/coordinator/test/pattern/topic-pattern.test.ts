@@ -24,9 +24,11 @@ function finish(pattern: TopicPattern, viewAt: (call: number) => TopicsView) {
   throw new Error('the search does not end')
 }
 
-function randomNames(count: number, length: number): string[] {
+function randomNames(count: number, length: number, letters = 'ab'): string[] {
   const random = seededRng(1)
-  return Array.from({ length: count }, () => Array.from({ length }, () => 'ab'[random.below(2)]).join(''))
+  return Array.from({ length: count }, () =>
+    Array.from({ length }, () => letters[random.below(letters.length)]).join(''),
+  )
 }
 
 const MANY = Array.from(
@@ -64,6 +66,16 @@ it.for<[string, string, string[]]>([
   const { names, calls } = finish(new TopicPattern(source), () => MANY_VIEW)
   expect(names.join() === expected.toSorted().join()).toBe(true)
   expect(calls).toBeGreaterThan(5)
+})
+
+it.for<[string, (words: string[]) => string]>([
+  ['librdkafka', (words) => words.map((word) => `(^.*${word}.*)`).join('|')],
+  ['franz-go', (words) => `.*(?:${words.map((word) => `(?:${word})`).join('|')}).*`],
+])('finds 1,000 unrelated words within names, as %s asks for them', ([, joined]) => {
+  const names = randomNames(2000, 20, 'abcdefghijklmnopqrstuvwxyz')
+  const [view, wanted] = [viewOf(names), names.slice(1000)]
+  const pattern = new TopicPattern(joined(wanted.map((name) => name.slice(2, 18))))
+  expect(finish(pattern, () => view).names).toEqual(wanted.sort())
 })
 
 it('does not look at the same view again, and takes one call for a new topic', () => {
