@@ -7,9 +7,10 @@ import { Admin } from '@millrace/client'
 import { Consumer } from '@millrace/consumer-client'
 import type { ConsumerOptions, GroupReader, SubscribeOptions } from '@millrace/consumer-client'
 import { Producer } from '@millrace/producer-client'
-import { afterAll, beforeAll, expect, it, vi } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { root } from '../rig/broker-process.ts'
 import { findKcat } from '../rig/tool.ts'
+import { consumerProtocolCases } from './consumer-protocol-cases.ts'
 
 const kcat = findKcat()
 const PARTITIONS = 6
@@ -20,6 +21,7 @@ type Raw = Buffer | null
 let bootstrap: string
 let producer: Producer
 let names = 0
+let protocol: Partial<ConsumerOptions> = { heartbeatIntervalMs: 200 }
 
 /** Call it once in a file. @param start gives its broker to `running`, and returns the broker's address */
 export function consumerGroupCases(start: (running: AsyncDisposableStack) => Promise<string>): void {
@@ -35,6 +37,12 @@ export function consumerGroupCases(start: (running: AsyncDisposableStack) => Pro
   troubledMembers()
   strategies()
   administration()
+  describe('with the consumer protocol', () => {
+    beforeAll(() => void (protocol = { groupProtocol: 'consumer' }))
+    handovers()
+    commits()
+    consumerProtocolCases(() => bootstrap)
+  })
 }
 
 /** A topic of its own, and a group for it. */
@@ -65,7 +73,7 @@ class Member {
     subscribe: SubscribeOptions = {},
     process: (value: number, member: Member) => Promise<void> | void = () => {},
   ) {
-    this.consumer = new Consumer({ bootstrap, heartbeatIntervalMs: 200, ...options })
+    this.consumer = new Consumer({ bootstrap, ...protocol, ...options })
     this.reader = this.consumer.subscribe(options.topic, subscribe)
     this.done = this.#run(process)
   }
@@ -158,7 +166,7 @@ function commits(): void {
   it('does not take back what was committed before a loop was left', async () => {
     const { topic, group } = await fresh()
     await send(topic, 0, 60)
-    const consumer = new Consumer({ bootstrap, group })
+    const consumer = new Consumer({ bootstrap, group, ...protocol })
     const reader = consumer.subscribe(topic)
     const first = { values: [] as number[] }
     for await (const message of reader) {

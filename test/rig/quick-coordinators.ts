@@ -7,3 +7,11 @@ export const QUICK_COORDINATORS = {
   'offsets.topic.num.partitions': 3,
   'transaction.state.log.num.partitions': 3,
 } as const
+
+/** In the consumer protocol (KIP-848), the brokers set a member's session and heartbeats. */
+export const QUICK_CONSUMER_GROUPS = {
+  'group.consumer.min.session.timeout.ms': 6000,
+  'group.consumer.session.timeout.ms': 6000,
+  'group.consumer.min.heartbeat.interval.ms': 200,
+  'group.consumer.heartbeat.interval.ms': 200,
+} as const

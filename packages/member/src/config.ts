@@ -21,6 +21,8 @@ export interface MemberConfig {
   readonly assignors: readonly AssignorName[]
   /** If set, they replace `assignors`. */
   readonly customAssignors?: AssignorOffers | undefined
+  /** Whether a partition without an offset starts at its end. Only then does it matter which partitions are new. */
+  readonly startsAtEnd: boolean
   readonly commit: 'processed' | 'manual'
   readonly sessionTimeoutMs: number
   readonly heartbeatIntervalMs: number

@@ -5,6 +5,7 @@
  * Invariants: the member joins only after releasing all partitions that it must give up. A closing member finishes a
  * round that has begun, so that its last commit has a generation and its followers get their assignments.
  */
+import type { Uuid } from '@millrace/base'
 import { ErrorCode } from '@millrace/protocol'
 import type { ResponseOf } from '@millrace/protocol'
 import type { Assignor, GroupMember } from '../assignor/assignor.ts'
@@ -85,6 +86,8 @@ export class ClassicProtocol implements JoinProtocol {
   /** Number of the metadata refresh ("look") that a follower is waiting for. Its answer sets `#dealtCounts`. */
   #countsLook: number | null = null
   #secondRoundAtMs = Infinity
+  /** The assignment with its topics' ids if the coordinator made it, as in a group with members of the consumer protocol. */
+  #byCoordinator: readonly (TopicPartition & { readonly topicId: Uuid })[] = []
   /** A coordinator has said that another member took this one's place, and no join has succeeded since. */
   #wasFenced = false
 
@@ -150,6 +153,7 @@ export class ClassicProtocol implements JoinProtocol {
   onExpired(): void {
     this.#abandonRound()
     this.#generationId = NO_GENERATION
+    this.#byCoordinator = []
     this.#outbox.emit({ kind: 'pulse', identity: null })
     this.#needJoin()
   }
@@ -166,6 +170,7 @@ export class ClassicProtocol implements JoinProtocol {
     if (round.step === 'dealing' && round.look <= this.#topics.answeredLook)
       this.#deal(round.joined, round.members)
     if (this.#leaving !== null) return this.#advanceLeaving(this.#leaving)
+    this.#dropReplaced()
     if (!this.#mustJoin && round.step === 'none' && this.#isOutdated()) this.#needJoin()
     if (this.#mustJoin && this.#mayJoin && round.step === 'none') this.#maybeJoin()
     this.#heartbeats.advance(this.identity)
@@ -193,6 +198,15 @@ export class ClassicProtocol implements JoinProtocol {
       return true
     for (const [topic, count] of this.#dealtCounts) if (topics.partitionCount(topic) !== count) return true
     return this.#outbox.isDue(this.#secondRoundAtMs)
+  }
+
+  /** A coordinator assigns by topic id, so it may give a recreated topic's partitions to others before this member rejoins. */
+  #dropReplaced(): void {
+    const kept = this.#byCoordinator.filter(({ topic, topicId }) => !this.#topics.isReplaced(topic, topicId))
+    if (kept.length === this.#byCoordinator.length) return
+    this.#byCoordinator = kept
+    if (this.#isCooperative) this.#host.onAssignment(kept)
+    this.#needJoin()
   }
 
   #maybeJoin(): void {
@@ -255,11 +269,10 @@ export class ClassicProtocol implements JoinProtocol {
     if (joined.skipAssignment) return this.#describe(joined, [...counts.keys()])
     if (this.#outbox.config.customAssignors !== undefined) return this.#dealByApplication(joined)
     const assignor: Assignor | undefined = assignors[joined.protocolName as keyof typeof assignors]
-    if (assignor !== undefined)
-      return this.#sync(
-        joined,
-        dealOut(assignor, members, counts, (each) => this.#topics.isNew(each)),
-      )
+    // The marks are user data, and Kafka admits no member of the consumer protocol while an assignment has any.
+    const isMarked = (each: TopicPartition): boolean =>
+      this.#outbox.config.startsAtEnd && this.#topics.isNew(each)
+    if (assignor !== undefined) return this.#sync(joined, dealOut(assignor, members, counts, isMarked))
     this.#round = NO_ROUND
     const message = `the coordinator chose ${joined.protocolName}, which was not offered`
     this.#host.onFatal({ kind: 'bad-answer', message })
@@ -320,6 +333,10 @@ export class ClassicProtocol implements JoinProtocol {
       const { partitions, unsubscribed } = this.#bySubscription(assigned)
       const generation = { identity, leaderId: leader, protocolName: protocolName ?? '' }
       outbox.emit({ kind: 'joined', generation: { ...generation, partitions, unsubscribed } })
+      this.#byCoordinator =
+        leader === ''
+          ? partitions.map((each) => ({ ...each, topicId: this.#topics.topicId(each.topic) }))
+          : []
       this.#topics.onToldNew(newPartitions(assignment))
       this.#host.onAssignment(partitions)
       // Join again, because other members are waiting for the partitions that this one releases.

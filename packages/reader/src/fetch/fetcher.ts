@@ -25,6 +25,8 @@ interface LeaderGroup {
   readonly targets: FetchTarget[]
   /** The broker must not wait for records, because other partitions may need the connection soon. */
   readonly isStarved?: true
+  /** The fetch serves newcomers beside the leader's running fetches. */
+  readonly isAside?: true
 }
 
 interface LeaderRequests {
@@ -32,6 +34,10 @@ interface LeaderRequests {
   lookups: number
   /** Fetches in flight. */
   inFlight: number
+  /** Whether one of them is for newcomers. */
+  hasAside: boolean
+  /** How many of them wait only briefly: the one for newcomers, and those that began beside it. */
+  brief: number
   /** Sequence number of the last fetch, counted over all leaders. */
   lastTurn: number
   /** The time since which the leader's answers have had no records. */
@@ -40,6 +46,9 @@ interface LeaderRequests {
 
 /** Native answers can overtake each other, so a new fetch need not wait behind one that waits at the broker. */
 const IN_FLIGHT_PER_LEADER = { native: 4, kafka: 1 } as const
+
+/** Fetches wait only this long while newcomers have their own, so that the next fetch can soon cover all partitions. */
+const BRIEF_WAIT_MS = 25
 
 const NOBODY = { leader: NO_NODE, leaderEpoch: NO_LEADER_EPOCH }
 
@@ -211,8 +220,27 @@ export class Fetcher {
 
   #maybeFetch(group: LeaderGroup, maxBytes: number): void {
     const { requests, targets } = group
-    if (requests.inFlight >= IN_FLIGHT_PER_LEADER[this.#cluster.wire ?? 'kafka']) return
-    if (maxBytes === 0) return
+    const ordinary = requests.inFlight - Number(requests.hasAside)
+    if (ordinary >= IN_FLIGHT_PER_LEADER[this.#cluster.wire ?? 'kafka'] || maxBytes === 0)
+      return this.#maybeFetchAside(group, maxBytes)
+    for (const { cursor } of targets) cursor.isNewcomer = false
+    this.#startFetch(group, maxBytes)
+  }
+
+  /** Running fetches may hold the connection, or the memory, for as long as `maxWaitMs`. */
+  #maybeFetchAside(group: LeaderGroup, maxBytes: number): void {
+    const targets = group.targets.filter(({ cursor }) => cursor.isNewcomer)
+    const room = this.#options.prefetchBytes - this.#queue.bytes - this.#reservedBytes
+    if (targets.length === 0 || group.requests.brief > 0 || this.#reservedBytes === 0 || room < 0) return
+    group.requests.hasAside = true
+    this.#startFetch({ ...group, targets, isAside: true }, Math.max(1, Math.floor(maxBytes / 2)))
+  }
+
+  #startFetch(group: LeaderGroup, maxBytes: number): void {
+    const { requests, targets, isStarved, isAside } = group
+    const isBrief = requests.hasAside
+    const waitMsMax = isStarved ? 0 : isBrief ? BRIEF_WAIT_MS : Infinity
+    if (isBrief) requests.brief++
     requests.inFlight++
     requests.lastTurn = ++this.#turns
     // A broker fills an answer in request order. Partitions take turns at being first, so that none starves.
@@ -220,13 +248,21 @@ export class Fetcher {
     targets[0]!.cursor.lastTurn = requests.lastTurn
     for (const { cursor } of targets) cursor.request = targets
     this.#reservedBytes += maxBytes
-    void this.#fetch(group, maxBytes).finally(() => {
+    void this.#fetch(group, maxBytes, waitMsMax).finally(() => {
       for (const { cursor } of targets) cursor.onRequestEnd(targets)
       requests.inFlight--
+      if (isBrief) requests.brief--
+      if (isAside) requests.hasAside = false
       this.#reservedBytes -= maxBytes
       this.#maybeHangUp()
       this.pump()
+      if (isAside && ![...this.#leaders.values()].some(({ hasAside }) => hasAside))
+        this.#cluster.closeLane(this.#asideLane)
     })
+  }
+
+  get #asideLane(): string {
+    return `${this.#lane}-aside`
   }
 
   /** An idle reader holds no connections, because the application may neither iterate again nor close it. */
@@ -245,18 +281,23 @@ export class Fetcher {
   }
 
   /** Never rejects: failures are recorded in the cursors. */
-  async #fetch({ endpoint, requests, targets, isStarved }: LeaderGroup, maxBytes: number): Promise<void> {
+  async #fetch(
+    { endpoint, requests, targets, isAside }: LeaderGroup,
+    maxBytes: number,
+    waitMsMax: number,
+  ): Promise<void> {
     const { metadata, options } = this.#cluster
     const { signal } = this.#stopping
     const memory = new AnswerMemory()
     try {
-      const link = await this.#cluster.link(endpoint, { lane: this.#lane, signal })
+      const lane = isAside && this.#cluster.wire !== 'native' ? this.#asideLane : this.#lane
+      const link = await this.#cluster.link(endpoint, { lane, signal })
       const versionMax = versionOf(link, 'Fetch')
       const current = currentLimits(this.#options, targets, this.#cursors(), this.#env.clock.monoMs())
       const { version, body } = fetchRequest(
         targets,
         metadata,
-        isStarved ? { ...current, maxWaitMs: 0 } : current,
+        { ...current, maxWaitMs: Math.min(current.maxWaitMs, waitMsMax) },
         maxBytes,
         versionMax,
       )
@@ -305,5 +346,5 @@ export class Fetcher {
 }
 
 function newRequests(nowMs: number): LeaderRequests {
-  return { lookups: 0, inFlight: 0, lastTurn: 0, quietSinceMs: nowMs }
+  return { lookups: 0, inFlight: 0, hasAside: false, brief: 0, lastTurn: 0, quietSinceMs: nowMs }
 }

@@ -65,6 +65,8 @@ export class PartitionCursor {
   isSlow = false
   /** Sequence number of the last fetch in which this partition came first. */
   lastTurn = 0
+  /** The partition has just been assigned, and must not wait for a fetch that began without it. */
+  isNewcomer = false
   /** Consecutive failures, the time of the first, and the time of the next try. Times are on the monotonic clock. */
   failures = 0
   failingSinceMs = 0

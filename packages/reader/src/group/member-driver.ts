@@ -87,6 +87,7 @@ export class MemberDriver implements PartitionSource {
     this.#member = new Member({
       ...group,
       ...subscription,
+      startsAtEnd: options.subscribe.from === 'end',
       rack: rack === '' ? null : rack,
       newMemberId: () => Buffer.from(cluster.env.entropy.bytes(MEMBER_ID_BYTES)).toString('base64url'),
       requestTimeoutMs,
@@ -360,6 +361,7 @@ export class MemberDriver implements PartitionSource {
     // records written since the subscription began.
     const start = at === 'default' || (at === 'beginning' && from !== 'end') ? from : at
     const cursor = this.#reader.add(partition, { start, topicId, lost: lost.signal })
+    cursor.isNewcomer = this.options.group.groupProtocol === 'consumer'
     if (isWhole) cursor.offsetReset = 'earliest'
     const storedOffset = typeof at === 'object' ? at.offset : -1
     const shared = { all: this.#work.held, clock: this.#cluster.env.clock, fetchMore: this.#reader.fetchMore }
