@@ -66,7 +66,7 @@ function consumer(options: Partial<ConsumerOptions> = {}): Consumer {
 
 function member(
   options: Partial<ConsumerOptions> = {},
-  topics: string | RegExp = name,
+  topics: string | RegExp | (string | RegExp)[] = name,
   how: SubscribeOptions = {},
 ) {
   const reader = consumer(options).subscribe(topics, how)
@@ -159,11 +159,32 @@ function subscriptions(): void {
     },
   )
 
+  it.each(['consumer', 'classic'] as const)(
+    "with from: 'end', a %s member skips nothing in partitions that appeared just before it",
+    async (groupProtocol) => {
+      const topics = new RegExp(`^${name}(-late)?$`)
+      await producer.send(name, { value: '-1' })
+      const first = member({}, topics, { from: 'end' })
+      await first.connect()
+      await first.close()
+      await member({}, /^nothing$/).connect()
+      await Promise.all([
+        create(`${name}-late`),
+        admin.createPartitions([{ name, totalPartitions: PARTITIONS + 1 }]),
+      ])
+      producer = running.use(new Producer({ bootstrap }))
+      await producer.send(name, { value: String(sent.push(0) - 1), partition: PARTITIONS })
+      await send(`${name}-late`)
+      member({ groupProtocol }, [name, topics], { from: 'end' })
+      await allReadOnce()
+    },
+  )
+
   it('chooses an assignor of the brokers, and says what to do about an unknown one', async () => {
     await member({ serverAssignor: 'range' }).connect()
     expect(await admin.describeGroups([name])).toMatchObject([{ assignor: 'range' }])
     await expect(consumer({ serverAssignor: 'fair' }).subscribe(name).connect()).rejects.toThrow(
-      /UNSUPPORTED_ASSIGNOR.*Set serverAssignor/s,
+      /Set serverAssignor.*UNSUPPORTED_ASSIGNOR/,
     )
   })
 }
@@ -171,17 +192,21 @@ function subscriptions(): void {
 function transactions(): void {
   it("commits a transaction's offsets although the member's epoch has risen since they were taken", async () => {
     await send()
+    await create(`${name}-other`)
     await using writer = new Producer({ bootstrap, transactionalId: name })
     const reader = consumer().subscribe(name, { commit: 'manual', unfinished: 'done' })
     for await (const message of reader) {
       const offsets = reader.offsets(message)
-      await member({}, /^nothing$/).connect()
+      await member({}, `${name}-other`).connect()
       await vi.waitUntil(() => reader.offsets().generationId > offsets.generationId, WAIT)
       await writer.transaction((tx) => tx.addOffsets(offsets))
       break
     }
     await vi.waitFor(
-      async () => expect(await admin.listGroupOffsets(name)).toMatchObject([{ offset: 1 }]),
+      async () =>
+        expect(await admin.listGroupOffsets(name)).toContainEqual(
+          expect.objectContaining({ topic: name, offset: 1 }),
+        ),
       WAIT,
     )
   })

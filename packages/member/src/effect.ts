@@ -88,8 +88,15 @@ export type MemberEffect =
       readonly kind: 'start'
       readonly partition: TopicPartition
       readonly topicId: Uuid
-      /** `default`: at the subscription's `from`. `beginning`: the partition is newer than the subscription. */
-      readonly at: 'default' | 'beginning' | { readonly offset: number; readonly leaderEpoch: LeaderEpoch }
+      /**
+       * `default`: at the subscription's `from`. `beginning`: the partition is newer than the subscription. `agoMs`: it may
+       * be, and starts at the records of that time.
+       */
+      readonly at:
+        | 'default'
+        | 'beginning'
+        | { readonly agoMs: number }
+        | { readonly offset: number; readonly leaderEpoch: LeaderEpoch }
       /** The note that was committed with the offset; empty if there is none. */
       readonly note: string
     }

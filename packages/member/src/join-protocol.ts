@@ -13,6 +13,8 @@ const HEARTBEAT_TIMEOUT_MS_MIN = 3_000
 export interface JoinProtocol {
   readonly timing: { readonly sessionTimeoutMs: number; readonly heartbeatIntervalMs: number }
   readonly identity: MemberIdentity
+  /** Whether the coordinator makes the assignment. It also does so for the classic members of a mixed group. */
+  readonly isAssignedByCoordinator: boolean
   /** Whether the coordinator may take a commit with `identity` now. */
   readonly canCommit: boolean
   /** The member's session lasts for at least `sessionTimeoutMs` from this time. */

@@ -207,6 +207,7 @@ export class Member {
     this.#checkSession()
     this.#checkOutage()
     this.#commits.resumeDeferred()
+    if (this.#phase === 'active') this.#starts.earlier.advance(this.#protocol.isAssignedByCoordinator)
     const unreachable = this.#unreachable() ?? this.#silence()
     const ownership = this.#ownership
     this.#commits.giveUpGiven(unreachable)

@@ -2,6 +2,7 @@
 import type { Uuid } from '@millrace/base'
 import { ErrorCode } from '@millrace/protocol'
 import type { ResponseOf } from '@millrace/protocol'
+import { EarlierOffsets } from './earlier-offsets.ts'
 import type { MemberEffect, Problem } from './effect.ts'
 import { isRetriableCode, Retry } from './outbox.ts'
 import type { Outbox } from './outbox.ts'
@@ -20,6 +21,7 @@ const UNSTABLE_PATIENCE_MS = 30_000
 export class StartOffsets {
   /** The time since which partitions have been waiting for an open transaction's offsets; null if none is. */
   unstableSinceMs: number | null = null
+  readonly earlier: EarlierOffsets
   readonly #outbox: Outbox
   readonly #topics: TopicWatch
   readonly #onFatal: (problem: Problem) => void
@@ -29,6 +31,7 @@ export class StartOffsets {
   constructor(outbox: Outbox, topics: TopicWatch, onFatal: (problem: Problem) => void) {
     this.#outbox = outbox
     this.#topics = topics
+    this.earlier = new EarlierOffsets(outbox, onFatal)
     this.#onFatal = onFatal
     this.#retry = new Retry(outbox, `${WHAT} of group ${outbox.config.group}`)
   }
@@ -38,7 +41,7 @@ export class StartOffsets {
     const watch = this.#topics
     const ready = assigned.filter((each) => each.look <= watch.answeredLook && watch.exists(each))
     if (assigned.length === 0) this.#onStable()
-    if (this.#isFetching || ready.length === 0 || !this.#retry.isDue) return
+    if (this.#isFetching || this.earlier.isPending || ready.length === 0 || !this.#retry.isDue) return
     // Record the topic id before the request, so that the answer is never applied to a later topic of the same name.
     for (const partition of ready) partition.topicId = watch.topicId(partition.topic)
     const topics = toList(ready).map(({ topic, partitions }) => ({
@@ -110,7 +113,7 @@ export class StartOffsets {
     const { group, commit } = this.#outbox.config
     let at: Start
     if (committed === undefined || committed.committedOffset < 0) {
-      at = this.#topics.isNew(partition) ? 'beginning' : 'default'
+      at = this.#topics.isNew(partition) ? 'beginning' : this.earlier.startOf(topic, topicId)
       partition.mustCommitStart = commit === 'processed'
     } else if (marksOtherTopic(committed.metadata, this.#topics.clusterId, topicId)) {
       at = 'beginning'
@@ -120,8 +123,9 @@ export class StartOffsets {
       const message = `group ${group} has offsets of an earlier topic ${topic}, and reads the new one from its beginning`
       this.#outbox.warn(`replaced:${topicId}`, message)
     } else at = { offset: committed.committedOffset, leaderEpoch: committed.committedLeaderEpoch }
-    const note = typeof at === 'object' ? noteIn(committed!.metadata) : ''
-    partition.onStarted(typeof at === 'object' ? at.offset : -1, note)
+    const storedOffset = typeof at === 'object' && 'offset' in at ? at.offset : -1
+    const note = storedOffset >= 0 ? noteIn(committed!.metadata) : ''
+    partition.onStarted(storedOffset, note)
     this.#outbox.emit({ kind: 'start', partition: placeOf(partition), topicId, at, note })
   }
 }

@@ -14,6 +14,7 @@ class Rig {
   readonly protocol = {
     identity: { memberId: 'me', generationId: 1, groupInstanceId: null },
     timing: { sessionTimeoutMs: 45_000, heartbeatIntervalMs: 1000 },
+    isAssignedByCoordinator: false,
     canCommit: true,
     renewedAtMs: 0,
     rebalancingSinceMs: null,

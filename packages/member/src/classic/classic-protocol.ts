@@ -115,6 +115,10 @@ export class ClassicProtocol implements JoinProtocol {
     return this.#outbox.config
   }
 
+  get isAssignedByCoordinator(): boolean {
+    return this.#byCoordinator.length > 0
+  }
+
   get identity(): MemberIdentity {
     const { groupInstanceId } = this.#outbox.config
     return { memberId: this.#memberId, generationId: this.#generationId, groupInstanceId }

@@ -32,6 +32,7 @@ const PULSES_PER_SESSION = 5
 
 export class ConsumerProtocol implements JoinProtocol {
   readonly timing: SessionTiming
+  readonly isAssignedByCoordinator = true
   renewedAtMs = -Infinity
   rebalancingSinceMs: number | null = null
   hasLeft = true

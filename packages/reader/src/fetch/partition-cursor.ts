@@ -37,6 +37,8 @@ export class PartitionCursor {
   epochs: readonly EpochStart[] = []
   /** The offset at which reading began if the start was `end`; −1 for any other start. */
   startOffset = UNKNOWN
+  /** The start counts as `end`, even if the member has moved it a little back. */
+  startsNearEnd = false
   /** Whether the position has ever moved over a record. */
   hasDelivered = false
   /** The reader does not have the partition any more. */
@@ -170,7 +172,7 @@ export class PartitionCursor {
 
   /** The start was looked up. */
   onStart(offset: number): void {
-    if (this.#start === 'end' && this.seekCount === 0) this.startOffset = offset
+    if ((this.#start === 'end' || this.startsNearEnd) && this.seekCount === 0) this.startOffset = offset
     this.position = offset
     this.fetchOffset = offset
     this.isSlow = false

@@ -15,6 +15,7 @@ import type { MemberEvent, MemberIdentity, MemberNotice, MemberRequest, MemberSt
 import { ErrorCode } from '@millrace/protocol'
 import type { PartitionSource, ReaderControls } from '../partition-source.ts'
 import { connectPatiently, type Patience } from '../patience.ts'
+import type { Position } from '../position.ts'
 import { CoordinatorLink } from './coordinator-link.ts'
 import type { ResolvedGroupOptions, SubscribeOptions } from './group-options.ts'
 import type { GroupWork } from './group-work.ts'
@@ -357,15 +358,15 @@ export class MemberDriver implements PartitionSource {
     const lost = new AbortController()
     const isWhole = this.#work.readsFromBeginning?.(partition.topic) === true
     const from = isWhole ? 'beginning' : (this.options.subscribe.from ?? 'beginning')
-    // A newly created partition also starts at `from`, unless `from` is `end`. Starting at the end would skip the
-    // records written since the subscription began.
-    const start = at === 'default' || (at === 'beginning' && from !== 'end') ? from : at
+    const start = startOf(at, from, this.#cluster.env.clock.wallMs())
     const cursor = this.#reader.add(partition, { start, topicId, lost: lost.signal })
     cursor.isNewcomer = this.options.group.groupProtocol === 'consumer'
     if (isWhole) cursor.offsetReset = 'earliest'
-    const storedOffset = typeof at === 'object' ? at.offset : -1
+    const storedOffset = typeof at === 'object' && 'offset' in at ? at.offset : -1
+    const startsAtEnd = from === 'end' && storedOffset < 0 && start !== 'beginning'
+    cursor.startsNearEnd = startsAtEnd
     const shared = { all: this.#work.held, clock: this.#cluster.env.clock, fetchMore: this.#reader.fetchMore }
-    this.#work.onStart({ cursor, note, storedOffset, startsAtEnd: start === 'end', lost, ...shared })
+    this.#work.onStart({ cursor, note, storedOffset, startsAtEnd, lost, ...shared })
   }
 
   #drop({ partition, ending }: Effect<'drop'>): void {
@@ -416,6 +417,16 @@ export class MemberDriver implements PartitionSource {
     const { problem, ...retry } = notice
     events.publish('retry', { ...retry, error: errorOf(problem, this.#cluster) })
   }
+}
+
+/**
+ * A newly created partition also starts at `from`, unless `from` is `end`. Starting at the end would skip the records
+ * written since the subscription began.
+ */
+function startOf(at: Effect<'start'>['at'], from: Position, wallMs: number): Position {
+  if (typeof at === 'object' && 'offset' in at) return at
+  if (at === 'default' || from !== 'end') return from
+  return at === 'beginning' ? at : { timestamp: Math.max(0, Math.floor(wallMs - at.agoMs)) }
 }
 
 /** Marks the promise as handled, because the reader's loops report the failure themselves. */
