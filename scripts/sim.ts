@@ -14,11 +14,13 @@
  *   with --transactions                whole clusters with transactional clients (with --seed, --seeds or --minutes)
  *   with --security                    the same for clusters with logins and ACLs that keep changing
  *   with --schemas                     the same for clients of the schema registry
+ *   with --consumer-protocol           only fresh seeds with groups of KIP-848 (with --minutes; they are the seeds from 3000000000 on)
  *   with --workers N (2)               worker processes for many seeds
  *   with --keep DIR, --no-shrink       where to save the first violation's shrunken scenario; skip shrinking
  *
  * Exit code: 0 without violations, 1 with some, 2 for invalid arguments.
  */
+import { PROTOCOL_SEEDS_FROM } from '../test/sim/run/seed-ranges.ts'
 import { drawScenario, drawSchemaScenario } from '../test/sim/run/draw-scenario.ts'
 import { runScenario } from '../test/sim/run/run-scenario.ts'
 import { runScripted } from '../test/sim/scripted/scripted-cluster.ts'
@@ -42,6 +44,7 @@ import {
 } from './sim/rude.ts'
 
 const SEED_LIMIT = 2 ** 31
+const PROTOCOL_SEEDS = 1_000_000_000
 const KNOWN_SEEDS: SeedRange = { from: 6000, to: 6029 }
 const CHECKED_HANDLER_SEEDS: SeedRange = { from: 100, to: 129 }
 const KNOWN_TRANSACTION_SEEDS: SeedRange = { from: 1, to: 3 }
@@ -77,6 +80,7 @@ const { values, positionals } = scriptArguments(import.meta.filename, {
     transactions: { type: 'boolean', default: false },
     security: { type: 'boolean', default: false },
     schemas: { type: 'boolean', default: false },
+    'consumer-protocol': { type: 'boolean', default: false },
     'no-shrink': { type: 'boolean', default: false },
     keep: { type: 'string', default: REGRESSIONS },
   },
@@ -91,6 +95,10 @@ async function main(): Promise<boolean> {
   if (asked.length > 1)
     usageError(`only one of ${asked.map((mode) => `--${mode}`).join(' and ')} can be done`)
   if (positionals.length > 0 && !values.scripted) usageError(`what is ${positionals.join(' ')}?`)
+  if (values['consumer-protocol'] && (values.minutes === undefined || values.schemas))
+    usageError(
+      `--consumer-protocol goes with --minutes, and not with --schemas; its seeds begin at ${PROTOCOL_SEEDS_FROM}`,
+    )
   const range = values.seeds === undefined ? null : seedRangeOf('--seeds', values.seeds)
   const casts = (['rude', 'handlers', 'kafkajs', 'transactions', 'security', 'schemas'] as const).filter(
     (cast) => values[cast],
@@ -245,5 +253,6 @@ async function check(range: SeedRange): Promise<boolean> {
 }
 
 function freshSeed(): number {
+  if (values['consumer-protocol']) return PROTOCOL_SEEDS_FROM + Math.floor(Math.random() * PROTOCOL_SEEDS)
   return Math.floor(Math.random() * SEED_LIMIT)
 }

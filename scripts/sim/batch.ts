@@ -22,6 +22,8 @@ export interface SeedLine {
   readonly security?: Readonly<Record<string, number>>
   /** What the registry's clients were told; only for runs with schemas. */
   readonly schemas?: Readonly<Record<string, number>>
+  /** What the coordinators did; only for runs with the consumer protocol. */
+  readonly groups?: RunResult['groups']
   readonly violation: {
     readonly message: string
     readonly invariant: string
@@ -53,8 +55,8 @@ export type RunKind =
   | CoreName
 
 export function lineOf({ seed, config }: Scenario, result: RunResult): SeedLine {
-  const { hash, events, virtualMs, faults, violation, outcomes } = result
-  const line = { seed, hash, events, virtualMs, faults, violation }
+  const { hash, events, virtualMs, faults, violation, outcomes, groups } = result
+  const line = { seed, hash, events, virtualMs, faults, violation, groups }
   if (config.schemas !== undefined) return { ...line, schemas: outcomes }
   if (config.security !== undefined) return { ...line, security: outcomes }
   return config.transactions === undefined ? line : { ...line, transactions: outcomes }
@@ -128,6 +130,13 @@ export function combinedHash(lines: readonly SeedLine[]): string {
   return createHash('sha256').update(text).digest('hex').slice(0, 16)
 }
 
+function groupSummary(lines: readonly SeedLine[]): string {
+  const totals = new Map<string, number>()
+  for (const [name, count] of lines.flatMap(({ groups = {} }) => Object.entries(groups)))
+    totals.set(name, (totals.get(name) ?? 0) + count)
+  return [...totals].map(([name, count]) => `${count} ${name}, `).join('')
+}
+
 export function summary(lines: readonly SeedLine[]): string {
   const faults = new Map<string, number>()
   let [events, virtualMs] = [0, 0]
@@ -153,7 +162,7 @@ export function summary(lines: readonly SeedLine[]): string {
     .toSorted(([a], [b]) => a.localeCompare(b))
     .map(([kind, count]) => `${kind} ${count}`)
   return (
-    `${lines.length} seeds, ${events} events, ${(virtualMs / 3_600_000).toFixed(2)} virtual hours, ${transactions}${security}${schemas}` +
+    `${lines.length} seeds, ${events} events, ${(virtualMs / 3_600_000).toFixed(2)} virtual hours, ${transactions}${security}${schemas}${groupSummary(lines)}` +
     `faults: ${byKind.join(', ') || 'none'}; ${failed.length} violations` +
     (failed.length > 0 ? ` (seeds ${failed.join(', ')})` : '')
   )

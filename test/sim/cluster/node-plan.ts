@@ -1,6 +1,7 @@
 /** The configuration of each node of a simulated cluster. */
 import { type ListeningRole, nodeSettings, ONE_THREAD_SETTINGS, planRoles } from '@millrace/base'
 import { type LoadedConfig, loadConfig } from '@millrace/server'
+import { protocolSettings } from '../groups/protocol-plan.ts'
 import type { FlushPolicy, SwarmConfig } from '../run/swarm-config.ts'
 import { securedSettings } from '../security/accounts.ts'
 
@@ -85,6 +86,7 @@ function common(shape: ClusterShape): NodePlan['settings'] {
     'allow.insecure': 'true',
     ...ONE_THREAD_SETTINGS,
     ...(shape.security !== undefined && securedSettings(shape.security)),
+    ...(shape.protocols !== undefined && protocolSettings(shape.protocols)),
     'controller.quorum.fetch.timeout.ms': scaled(1000),
     'controller.quorum.election.timeout.ms': scaled(500),
     'controller.quorum.election.backoff.max.ms': scaled(300),

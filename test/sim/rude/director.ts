@@ -8,7 +8,7 @@ import { Producer } from '@millrace/producer-client'
 import { Bystander } from './bystander.ts'
 import { Judge, nameOf } from './judge.ts'
 import { KafkajsMember } from './kafkajs/kafkajs-member.ts'
-import { HANG_LIMIT_MS, type Life, type RudePlan, SESSION_MS, SLOTS } from './plan.ts'
+import { HANG_LIMIT_MS, type Life, protocolOfLife, type RudePlan, SESSION_MS, SLOTS } from './plan.ts'
 import { quietLog, RudeMember, type Run } from './rude-member.ts'
 import { sleep, slotMachine, type Stage, within } from './stage.ts'
 
@@ -85,7 +85,9 @@ class Director {
   }
 
   #newMember(env: Env, life: Life, name: string): RudeMember | KafkajsMember {
-    return new (this.#run.plan.isKafkajs === true ? KafkajsMember : RudeMember)(this.#run, env, life, name)
+    const { plan } = this.#run
+    const isKafkajs = plan.isKafkajs === true && protocolOfLife(plan, life).isClassic
+    return new (isKafkajs ? KafkajsMember : RudeMember)(this.#run, env, life, name)
   }
 
   async #live(slot: number, env: Env): Promise<void> {

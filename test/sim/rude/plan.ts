@@ -1,6 +1,7 @@
 /** What the misbehaving applications of one run do, as data drawn from a seed. It knows nothing of the simulator. */
 import { type Rng, seededRng } from '@millrace/base'
 import type { AssignorName } from '@millrace/consumer-client'
+import { drawProtocols, type MemberProtocol, protocolOf, type ProtocolPlan } from '../groups/protocol-plan.ts'
 
 /** One process, from its start to its orderly stop. */
 export interface Life {
@@ -31,8 +32,10 @@ export interface RudeFault {
 
 export interface RudePlan {
   readonly seed: number
-  /** The applications use the kafkajs API, which has no static members and ignores `assignor`. */
+  /** The classic members use the kafkajs API, which has no static members and ignores `assignor`. */
   readonly isKafkajs?: boolean
+  /** Absent if all group members are classic. */
+  readonly protocols?: ProtocolPlan | undefined
   readonly assignor: AssignorName
   readonly commit: 'processed' | 'manual'
   readonly unfinished: 'done' | 'again'
@@ -62,6 +65,7 @@ export function drawRudePlan(seed: number, isBrief = false): RudePlan {
   const lives = SLOTS * (isBrief ? 2 : 2 + rng.below(3))
   return {
     seed,
+    ...drawProtocols(seed),
     assignor: pick(rng, ASSIGNORS),
     commit: pick(rng, ['processed', 'manual'] as const),
     unfinished: pick(rng, ['done', 'again'] as const),
@@ -82,7 +86,18 @@ export function drawRudePlan(seed: number, isBrief = false): RudePlan {
 export function drawKafkajsPlan(seed: number): RudePlan {
   const plan = drawRudePlan(seed)
   const lives = plan.lives.map((life) => ({ ...life, byBatches: life.seed % 2 === 0 }))
-  return { ...plan, isKafkajs: true, lives }
+  // They have no other protocol, so a rolling change replaces them with our own consumers, and back.
+  const protocols = plan.protocols && ({ ...plan.protocols, mix: 'rolling' } as const)
+  return { ...plan, isKafkajs: true, lives, protocols }
+}
+
+/** The last member is not among the plan's lives. It takes either protocol in a mixed group. */
+export function protocolOfLife<L extends Pick<Life, 'slot'>>(
+  { protocols, lives, seed }: Pick<RudePlan, 'protocols' | 'seed'> & { readonly lives: readonly L[] },
+  life: L,
+): MemberProtocol {
+  const start = lives.includes(life) ? Math.floor(lives.indexOf(life) / SLOTS) : seed
+  return protocolOf(protocols, `slot${life.slot}`, start)
 }
 
 function drawLife(rng: Rng, slot: number, durationMsMax: number): Life {

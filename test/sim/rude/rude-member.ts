@@ -3,7 +3,7 @@ import { type Env, type Rng, seededRng } from '@millrace/base'
 import { Admin, type TopicPartition } from '@millrace/client'
 import { Consumer, type GroupReader, type Message, type MessageBatch } from '@millrace/consumer-client'
 import { codeOf, type Judge, nameOf, type Place } from './judge.ts'
-import { HANG_LIMIT_MS, type Life, pick, type RudePlan, SESSION_MS } from './plan.ts'
+import { HANG_LIMIT_MS, type Life, pick, protocolOfLife, type RudePlan, SESSION_MS } from './plan.ts'
 import { sleep, slotMachine, type Stage } from './stage.ts'
 
 /** What all applications of a run share. The group has the topic's name. */
@@ -51,19 +51,22 @@ export class RudeMember {
     this.#isMeddling = life.meddles
     const client = { bootstrap: stage.bootstrap, env, clientId: name, log: quietLog(() => {}) }
     this.#admin = new Admin(client)
+    const protocol = protocolOfLife(plan, life)
     this.#consumer = new Consumer({
       ...client,
       group: topic,
       groupInstanceId: life.isStatic ? slotMachine(life.slot) : undefined,
-      assignors: [plan.assignor],
-      sessionTimeoutMs: SESSION_MS,
-      heartbeatIntervalMs: 500,
+      ...protocol.options({
+        assignors: [plan.assignor],
+        sessionTimeoutMs: SESSION_MS,
+        heartbeatIntervalMs: 500,
+      }),
       maxPollIntervalMs: plan.hangs ? HANG_LIMIT_MS : undefined,
       // A process that starts amid an outage has never reached a broker, and would give up.
       noBrokerTimeoutMs: plan.faults.length > 0 ? 3_600_000 : undefined,
     })
     const ways = { commit: plan.commit, unfinished: plan.unfinished }
-    this.reader = this.#consumer.subscribe(topic, {
+    this.reader = this.#consumer.subscribe(protocol.subscription([topic]), {
       ...ways,
       signal: this.#abort.signal,
       onAssigned: (partitions) => {

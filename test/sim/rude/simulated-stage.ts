@@ -2,6 +2,7 @@
 import type { Env } from '@millrace/base'
 import { EventKind } from '@millrace/sim'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
+import { GroupWatch } from '../groups/group-watch.ts'
 import { runScripted } from '../scripted/scripted-cluster.ts'
 import { playRudePlan } from './director.ts'
 import { playHandlerPlan } from './handlers/handler-director.ts'
@@ -27,7 +28,7 @@ export function runKafkajsSeed(seed: number): Promise<Judge> {
   return runPlan(drawKafkajsPlan(seed), playRudePlan)
 }
 
-async function runPlan<Plan extends Pick<RudePlan, 'seed' | 'faults'>>(
+async function runPlan<Plan extends Pick<RudePlan, 'seed' | 'faults' | 'protocols'>>(
   plan: Plan,
   play: (plan: Plan, stage: Stage, env: Env) => Promise<Judge>,
 ): Promise<Judge> {
@@ -35,12 +36,20 @@ async function runPlan<Plan extends Pick<RudePlan, 'seed' | 'faults'>>(
   let judge: Judge | undefined
   const script = (cluster: SimCluster): void => {
     const { world } = cluster
+    const watch = plan.protocols && new GroupWatch(cluster, plan.protocols)
+    using _watching = watch?.start()
     const names = ['director', ...Array.from({ length: SLOTS }, (_, slot) => slotMachine(slot))]
     for (const name of names) world.addNode(name).start(() => {})
     judge = world.perform(world.node('director'), (env) => play(plan, stageOf(cluster), env), RUN_MS_MAX)
+    watch?.checkStates()
   }
   await runScripted(
-    { id: 'rude', title: 'the consumer keeps its promises', shape: { controllers: 1, brokers }, script },
+    {
+      id: 'rude',
+      title: 'the consumer keeps its promises',
+      shape: { controllers: 1, brokers, protocols: plan.protocols },
+      script,
+    },
     plan.seed,
   )
   return judge!

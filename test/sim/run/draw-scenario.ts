@@ -6,7 +6,8 @@ import { planFaults } from '../fault/fault-plan.ts'
 import { schemaConfig } from '../schemas/schema-load.ts'
 import { planWorkload, targetsOf } from '../workload/workload-plan.ts'
 import type { Scenario } from './scenario.ts'
-import { FRESH_SEEDS_FROM, type SwarmConfig, swarmConfig } from './swarm-config.ts'
+import { FRESH_SEEDS_FROM, PROTOCOL_SEEDS_FROM } from './seed-ranges.ts'
+import { type SwarmConfig, swarmConfig } from './swarm-config.ts'
 
 const FAULTS_FROM_MS = 300
 /** An odd number, so that these seeds fall to both workers. */
@@ -15,7 +16,8 @@ const SCHEMAS_ONE_IN = 15
 const WARM_UP_MS = 3000
 
 export function drawScenario(seed: number): Scenario {
-  if (seed >= FRESH_SEEDS_FROM && seed % SCHEMAS_ONE_IN === 0) return drawSchemaScenario(seed)
+  if (seed >= FRESH_SEEDS_FROM && seed < PROTOCOL_SEEDS_FROM && seed % SCHEMAS_ONE_IN === 0)
+    return drawSchemaScenario(seed)
   return scenarioOf(seed, swarmConfig(seed))
 }
 

@@ -5,6 +5,7 @@
 import { partitionName, type TopicPartition } from '@millrace/client'
 import type { MetadataImage } from '@millrace/metadata'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
+import type { GroupWatch } from '../groups/group-watch.ts'
 import { type GroupHistory, GROUPS_TOPIC } from '../workload/group-history.ts'
 import type { History, Stored } from '../workload/history.ts'
 import { minInsyncReplicas } from '../workload/operation.ts'
@@ -19,6 +20,7 @@ export interface GroupParts {
   readonly members: readonly SimMember[]
   /** Fetches the committed offsets. */
   readonly client: SimClient
+  readonly watch: GroupWatch | null
 }
 
 /** Time for former members to expire, for a rebalance, and for the retry of a lost request. */
@@ -36,6 +38,7 @@ export function checkMemberships(parts: GroupParts): void {
   if (joined.length === 0) return
   for (const member of joined) member.start()
   waitFor(parts, 'group-whole', WHOLE_MS, () => brokenGroup(parts, joined))
+  waitFor(parts, 'group-settles', WHOLE_MS, () => unsettledGroup(parts, joined))
   waitFor(parts, 'group-skips-nothing', PROCESSED_MS, () => missedMessage(parts, joined))
   // Without a coordinator, a leaving member would search for one for a minute.
   const isServed = areGroupsServed(parts)
@@ -46,6 +49,7 @@ export function checkMemberships(parts: GroupParts): void {
   }
   world.runUntil(() => joined.every(({ machine }) => !machine.isAlive), LEAVE_MS, 'the end of all members')
   checkCommitted(parts, joined, owed)
+  waitFor({ ...parts, members: [] }, 'group-empties', WHOLE_MS, () => unsettledGroup(parts, joined))
 }
 
 /**
@@ -150,6 +154,19 @@ function brokenGroup(parts: GroupParts, members: readonly SimMember[]): string |
       const owners = ownedBy.get(name) ?? []
       if (owners.length !== 1) return `${name} belongs to [${owners.join()}] in ${group}`
     }
+  }
+  return null
+}
+
+/** Describes a group that still rebalances, or has other members than the running ones; null if there is none. */
+function unsettledGroup(parts: GroupParts, members: readonly SimMember[]): string | null {
+  if (parts.watch === null || !areGroupsServed(parts)) return null
+  for (const group of byGroup(members).keys()) {
+    const running = members.filter(
+      ({ membership, machine }) => membership!.group === group && machine.isAlive,
+    )
+    const problem = parts.watch.unsettled(group, running.length)
+    if (problem !== null) return `${group}: ${problem}`
   }
   return null
 }

@@ -5,6 +5,7 @@ import { clusterTarget, markLosses, settleMachines } from '../cluster/cluster-ta
 import { rackOf } from '../cluster/node-plan.ts'
 import { Nemesis } from '../fault/nemesis.ts'
 import { FollowerReads } from '../invariant/follower-reads.ts'
+import { GroupWatch } from '../groups/group-watch.ts'
 import { SchemaRun } from '../schemas/schema-run.ts'
 import { neededAcls } from '../security/needed-acls.ts'
 import { SecurityRun } from '../security/security-run.ts'
@@ -44,6 +45,8 @@ export interface RunResult {
   /** Faults that took effect, by kind. */
   readonly faults: Readonly<Record<string, number>>
   readonly outcomes: Readonly<Record<string, number>>
+  /** What the coordinators did; only for runs with the consumer protocol. */
+  readonly groups: Readonly<Record<string, number>> | undefined
   readonly elections: number
   readonly violation: ViolationReport | null
   /** The last log lines; empty unless the run failed. */
@@ -99,6 +102,8 @@ class Run {
   readonly cluster: SimCluster
   readonly history: History
   readonly nemesis: Nemesis
+  /** Null if all group members are classic. */
+  readonly watch: GroupWatch | null
   transactions: TransactionRun | null = null
   security: SecurityRun | null = null
   schemas: SchemaRun | null = null
@@ -123,9 +128,10 @@ class Run {
       isKept: (topic, partition) => this.#isKept(topic, partition),
       retentionMs: (topic) => this.#retentionMs(topic),
     })
-    const { load, chaosMs, racks } = scenario.config
+    const { load, chaosMs, racks, protocols } = scenario.config
     const rackAt = (position: number): string | undefined =>
       racks === undefined ? undefined : rackOf(position, racks)
+    this.watch = protocols === undefined ? null : new GroupWatch(this.cluster, protocols)
     const access = { bootstrap, hasLogin: scenario.config.security !== undefined }
     this.#members = new GroupMembers({
       world,
@@ -133,6 +139,7 @@ class Run {
       count: load.producers === 0 ? 0 : (load.groupMembers ?? 0),
       topics: Array.from({ length: load.dataTopics }, (_, i) => dataTopic(i)),
       chaosMs,
+      protocols,
       rng: world.rng('group'),
       isKept: (topic, partition) => this.#isKept(topic, partition),
       violate: (invariant, details) => checks.violate(invariant, details),
@@ -156,6 +163,8 @@ class Run {
           history: this.#groups,
           canForget,
           rack: rackAt(this.#consumers.size),
+          protocols,
+          claims: this.watch?.claims,
         }),
       )
     }
@@ -179,6 +188,7 @@ class Run {
     const { config, operations, faults } = this.#scenario
     using followerReads = config.racks === undefined ? null : new FollowerReads(this.cluster)
     this.followerReads = followerReads
+    using _watching = this.watch?.start()
     using transactions = this.#startTransactions()
     this.cluster.start()
     this.#secure()
@@ -209,7 +219,9 @@ class Run {
       groups: this.#groups,
       members: [...this.#consumers.values()],
       client: reader,
+      watch: this.watch,
     })
+    this.watch?.checkStates()
     checkEnd(this.cluster, this.history, reader)
     checkRemade(this.cluster, this.history, reader)
     const hasWallJumps = config.faults.kinds.includes('wall-jump')
@@ -324,6 +336,7 @@ function result(world: World, run: Run | null, violation: Violation | null): Run
       ...run?.schemas?.outcomes,
       ...(run?.followerReads && { 'reads from followers': run.followerReads.count }),
     },
+    groups: run?.watch?.counts,
     elections: run?.cluster.checks.quorum.elections ?? 0,
     violation: violation === null ? null : report(violation, world),
     log: violation === null ? '' : world.logText(),

@@ -5,9 +5,11 @@
 import { type Rng, seededRng } from '@millrace/base'
 import type { FaultKind } from '../fault/fault-event.ts'
 import { swarmKinds } from '../fault/fault-plan.ts'
+import { drawProtocols, type ProtocolPlan } from '../groups/protocol-plan.ts'
 import type { SchemaLoad } from '../schemas/schema-load.ts'
 import type { SecurityLoad } from '../security/accounts.ts'
 import type { TransactionLoad } from '../transactions/transaction-load.ts'
+import { FRESH_SEEDS_FROM } from './seed-ranges.ts'
 
 /** See `log.flush.policy`. */
 export type FlushPolicy = 'commit' | 'interval' | 'os'
@@ -55,6 +57,8 @@ export interface SwarmConfig {
   readonly transactions?: TransactionLoad
   /** Only in the runs of `--schemas`. */
   readonly schemas?: SchemaLoad
+  /** Absent if all group members are classic. */
+  readonly protocols?: ProtocolPlan | undefined
   readonly faults: FaultConfig
   /** Length of the first phase. */
   readonly chaosMs: number
@@ -103,8 +107,6 @@ interface FaultConfig {
   readonly everyMs: number
 }
 
-/** Known and pinned seeds lie below this one, and nearly all fresh seeds above. */
-export const FRESH_SEEDS_FROM = 1_000_000
 /** Room for one or two records. */
 const SMALL_BATCH_BYTES = 100
 export const FLUSH_POLICIES: readonly FlushPolicy[] = ['commit', 'interval', 'os']
@@ -114,7 +116,9 @@ export function swarmConfig(seed: number): SwarmConfig {
   const rng = seededRng(seed).fork('swarm')
   const of = (label: string): Rng => rng.fork(label)
   const isSmall = of('small').below(2) === 0
-  const load = loadConfig(of('load'))
+  const { protocols } = drawProtocols(seed)
+  const usual = loadConfig(of('load'))
+  const load = protocols === undefined ? usual : withGroups(usual, of('protocol-load'))
   return {
     controllers: oneOf(of('controllers'), CONTROLLERS),
     brokers: 1 + of('brokers').below(3) + of('more-brokers').below(4),
@@ -140,6 +144,7 @@ export function swarmConfig(seed: number): SwarmConfig {
     ...((load.deletions || load.expiry) && { retentionCheckMs: 500 + of('retention').below(3000) }),
     ...(seed >= FRESH_SEEDS_FROM && of('racks').below(2) === 0 && { racks: 2 + of('rack-count').below(2) }),
     load,
+    ...(protocols !== undefined && { protocols }),
     faults: faultConfig(of('faults')),
     chaosMs: 10_000 + of('chaos').below(25_000),
   }
@@ -173,6 +178,11 @@ function loadConfig(rng: Rng): LoadConfig {
     }),
     ...(rng.fork('batches').below(2) === 0 && { batchBytesMax: SMALL_BATCH_BYTES }),
   }
+}
+
+/** Makes sure that a group has records to read, and several members. */
+function withGroups(load: LoadConfig, rng: Rng): LoadConfig {
+  return { ...load, producers: Math.max(1, load.producers), consumers: 3 + rng.below(3) }
 }
 
 function faultConfig(rng: Rng): FaultConfig {

@@ -1,5 +1,6 @@
 /** All scenarios that are written by hand. */
 import { compactionScenarios } from './compaction-scenarios.ts'
+import { consumerGroupScenarios } from './consumer-group-scenarios.ts'
 import { diskScenarios } from './disk-scenarios.ts'
 import { failoverScenarios } from './failover-scenarios.ts'
 import { fileScenarios } from './file-scenarios.ts'
@@ -47,5 +48,6 @@ export const scriptedScenarios: readonly ScriptedScenario[] = [
   ...transactionScenarios,
   ...compactionScenarios,
   ...groupScenarios,
+  ...consumerGroupScenarios,
   ...schemaScenarios,
 ]

@@ -11,6 +11,7 @@ import { runRawTransactor } from '../../rig/transactions/raw-transactor.ts'
 import { IMPATIENT, pause, type TransactorOptions, unlessFailed } from '../../rig/transactions/transactor.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 import { shuffled } from '../fault/shuffled.ts'
+import { protocolOf, type ProtocolPlan } from '../groups/protocol-plan.ts'
 import {
   ALL,
   COORDINATOR_TOPICS,
@@ -39,7 +40,12 @@ export class TransactionClients {
   #hasTopics = false
 
   /** Starts them all. */
-  constructor(cluster: SimCluster, load: TransactionLoad, history: TransactionHistory) {
+  constructor(
+    cluster: SimCluster,
+    load: TransactionLoad,
+    history: TransactionHistory,
+    protocols?: ProtocolPlan,
+  ) {
     this.#cluster = cluster
     this.#load = load
     this.#history = history
@@ -51,7 +57,9 @@ export class TransactionClients {
         runRawTransactor(options, generation),
       )
     for (let i = 1; i <= load.transformers; i += 1)
-      this.transformers.push(this.#add(`transformer${i}`, (env) => this.#transform(env)))
+      this.transformers.push(
+        this.#add(`transformer${i}`, (env) => this.#transform(env, `transformer${i}`, protocols)),
+      )
     this.reader = this.#add('follower', (env, proc) => this.#follow(env, proc))
     this.operator = cluster.world.addNode('operator')
     this.operator.start((env) => this.#operate(env))
@@ -89,12 +97,16 @@ export class TransactionClients {
     )
   }
 
-  async #transform(env: Env): Promise<void> {
+  async #transform(env: Env, name: string, protocols?: ProtocolPlan): Promise<void> {
     const { bootstrap } = this.#cluster
     const { timeoutMs: transactionTimeoutMs, pauseMsMax } = this.#load
     const rng = env.rng.fork('fate')
-    const member = { group: 'copiers', sessionTimeoutMs: 6000, heartbeatIntervalMs: 500 }
-    for (;;) {
+    for (let start = this.#cluster.world.node(name).lives - 1; ; start += 1) {
+      const protocol = protocolOf(protocols, name, start)
+      const member = {
+        group: 'copiers',
+        ...protocol.options({ sessionTimeoutMs: 6000, heartbeatIntervalMs: 500 }),
+      }
       const consumer = new Consumer({
         ...IMPATIENT,
         ...member,
@@ -104,7 +116,7 @@ export class TransactionClients {
         rack: this.#rack,
       })
       const run = consumer.transform(
-        LEDGER,
+        protocol.subscription([LEDGER]),
         async ({ value }, output) => {
           output.send(COPIES, { partition: 0, value })
           if (rng.below(4) === 0) await pause(env, rng.below(100))

@@ -33,6 +33,7 @@ const BROKERS = [1, 2, 3, 3, 3, 3, 4]
 export function drawTransactionScenario(seed: number): Scenario {
   const config = swarmConfig(seed)
   const rng = seededRng(seed).fork('transactions')
+  const load = drawLoad(rng)
   const scenario = scenarioOf(seed, {
     ...config,
     controllers: config.controllers === 5 ? 3 : config.controllers,
@@ -41,7 +42,8 @@ export function drawTransactionScenario(seed: number): Scenario {
     retentionCheckMs: 500 + rng.fork('retention').below(3000),
     chaosMs: 8000 + rng.fork('chaos').below(12_000),
     load: { admins: 1, producers: 0, operations: 0, topicNames: 1, dataTopics: 0, voterChanges: false },
-    transactions: drawLoad(rng),
+    transactions:
+      config.protocols === undefined ? load : { ...load, transformers: Math.max(2, load.transformers) },
   })
   const faultsFromMs = rng.fork('early-faults').below(5) === 0 ? 0 : WARM_UP_MS
   return { ...scenario, faults: scenario.faults.filter(({ atMs }) => atMs >= faultsFromMs) }

@@ -62,7 +62,7 @@ export class TransactionRun implements Disposable {
     this.history = new TransactionHistory(() => world.nowMs)
     this.#ambushRng = world.rng('ambush')
     this.#watch = new ReplicaWatch(cluster, (node) => this.#maybeAmbush(node))
-    this.#clients = new TransactionClients(cluster, load, this.history)
+    this.#clients = new TransactionClients(cluster, load, this.history, options.config.protocols)
     this.#examiner = world.addNode('examiner')
     this.#examiner.start(() => {})
     this.#nemesis = new Nemesis(world.scheduler, worldTarget(world))

@@ -9,6 +9,7 @@
 import { Consumer } from '@millrace/consumer-client'
 import type { Env, Rng } from '@millrace/base'
 import { EventKind, type SimNode, type World } from '@millrace/sim'
+import { type MemberProtocol, protocolOf, type ProtocolPlan } from '../groups/protocol-plan.ts'
 import { isOfFaults, loginOf } from '../security/accounts.ts'
 import { memberNames, READERS_GROUP } from './names.ts'
 
@@ -17,6 +18,8 @@ export interface GroupMembersOptions {
   readonly bootstrap: string
   /** Each member logs in as the user with the name of its machine. */
   readonly hasLogin?: boolean
+  /** Absent if all group members are classic. */
+  readonly protocols?: ProtocolPlan | undefined
   readonly count: number
   readonly topics: readonly string[]
   /** No member is killed after this time. */
@@ -57,7 +60,7 @@ export class GroupMembers {
   start(): void {
     const { world, chaosMs, rng } = this.#options
     for (const [index, machine] of this.#machines.entries()) {
-      machine.start((env) => void this.#work(env, machine.name))
+      machine.start((env) => void this.#work(env, machine))
       for (let i = 0; i < KILLS_PER_MEMBER; i += 1) {
         const draw = rng.fork(`kill/${index}/${i}`)
         const atMs = draw.below(chaosMs)
@@ -68,10 +71,10 @@ export class GroupMembers {
     }
   }
 
-  async #read(consumer: Consumer): Promise<void> {
+  async #read(consumer: Consumer, protocol: MemberProtocol): Promise<void> {
     /** Each partition's committed offset when this member got it. */
     const starts = new Map<string, number>()
-    const reader = consumer.subscribe(this.#options.topics, {
+    const reader = consumer.subscribe(protocol.subscription(this.#options.topics), {
       commit: 'manual',
       onAssigned: (partitions) => {
         for (const place of partitions) starts.set(nameOf(place), this.#committed.get(nameOf(place)) ?? 0)
@@ -106,7 +109,8 @@ export class GroupMembers {
     for (const machine of this.#machines) machine.kill()
   }
 
-  async #work(env: Env, clientId: string): Promise<never> {
+  async #work(env: Env, { name: clientId, lives }: SimNode): Promise<never> {
+    const protocol = protocolOf(this.#options.protocols, clientId, lives - 1)
     for (;;) {
       await using consumer = new Consumer({
         env,
@@ -114,11 +118,13 @@ export class GroupMembers {
         bootstrap: this.#options.bootstrap,
         group: READERS_GROUP,
         ...(this.#options.hasLogin && { sasl: loginOf(clientId) }),
-        sessionTimeoutMs: SESSION_TIMEOUT_MS,
-        heartbeatIntervalMs: HEARTBEAT_INTERVAL_MS,
+        ...protocol.options({
+          sessionTimeoutMs: SESSION_TIMEOUT_MS,
+          heartbeatIntervalMs: HEARTBEAT_INTERVAL_MS,
+        }),
       })
       try {
-        await this.#read(consumer)
+        await this.#read(consumer, protocol)
       } catch (error) {
         // The consumer gave up during an outage, or its partition was deleted. Start over, as an application would.
         if (!isOfFaults(error)) throw error

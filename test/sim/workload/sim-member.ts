@@ -3,6 +3,8 @@ import type { Env } from '@millrace/base'
 import { MillraceError, partitionName, type TopicPartition } from '@millrace/client'
 import { Consumer, type GroupReader } from '@millrace/consumer-client'
 import type { SimNode } from '@millrace/sim'
+import type { OwnerClaims } from '../groups/owner-claims.ts'
+import { protocolOf, type ProtocolPlan } from '../groups/protocol-plan.ts'
 import { loginOf } from '../security/accounts.ts'
 import type { GroupHistory } from './group-history.ts'
 import type { MemberOperation } from './operation.ts'
@@ -13,6 +15,9 @@ export interface SimMemberOptions {
   readonly rack?: string | undefined
   /** Logs in as the user with the name of its machine. */
   readonly hasLogin?: boolean
+  /** Absent if all group members are classic. */
+  readonly protocols?: ProtocolPlan | undefined
+  readonly claims?: OwnerClaims | undefined
   readonly history: GroupHistory
   /**
    * A power cut may lose acknowledged records, including those with the ids of static members. Such a member is then
@@ -114,6 +119,8 @@ export class SimMember {
   }
 
   async #run(env: Env, { group, topics, assignor, instanceId, commitEvery, workMs }: Join): Promise<void> {
+    const { history, protocols, claims, machine } = this.#options
+    const protocol = protocolOf(protocols, machine.name, machine.lives - 1)
     const consumer = new Consumer({
       bootstrap: this.#options.bootstrap,
       clientId: this.machine.name,
@@ -124,18 +131,22 @@ export class SimMember {
       noBrokerTimeoutMs: NO_BROKER_MS,
       group,
       groupInstanceId: instanceId ?? undefined,
-      sessionTimeoutMs: SESSION_MS,
       maxPollIntervalMs: REBALANCE_MS,
-      heartbeatIntervalMs: HEARTBEAT_MS,
       commitIntervalMs: COMMIT_MS,
-      assignors: [assignor],
+      ...protocol.options({
+        assignors: [assignor],
+        sessionTimeoutMs: SESSION_MS,
+        heartbeatIntervalMs: HEARTBEAT_MS,
+      }),
     })
-    const { history } = this.#options
     /** The offset that each newly assigned partition must at least start at, until its first message arrives. */
     const expected = new Map<string, number>()
-    const reader: Reader = consumer.subscribe(topics, {
+    const release = (partitions: readonly TopicPartition[]): void => claims?.release(machine, partitions)
+    const reader: Reader = consumer.subscribe(protocol.subscription(topics), {
       commit: commitEvery === 0 ? 'processed' : 'manual',
+      ...(claims && { onRevoked: release, onLost: release }),
       onAssigned: (partitions) => {
+        claims?.claim(machine, group, reader.status().memberId, partitions)
         for (const partition of partitions) {
           expected.set(partitionName(partition), history.committed(group, partition))
           this.#processedEnds.delete(partitionName(partition))

@@ -1,6 +1,7 @@
 /** What the misbehaving handlers of one run do, as data drawn from a seed. It knows nothing of the simulator. */
 import { type Rng, seededRng } from '@millrace/base'
 import type { AssignorName } from '@millrace/consumer-client'
+import { drawProtocols, type ProtocolPlan } from '../../groups/protocol-plan.ts'
 import { ASSIGNORS, pick, type RudeFault, SLOTS } from '../plan.ts'
 import { type BrakePlan, drawBrake } from './brake-plan.ts'
 
@@ -40,6 +41,8 @@ export interface Version {
 
 export interface HandlerPlan {
   readonly seed: number
+  /** Absent if all group members are classic. */
+  readonly protocols?: ProtocolPlan | undefined
   readonly assignor: AssignorName
   readonly partitions: number
   readonly keys: number
@@ -102,6 +105,7 @@ function drawSteadyPlan(seed: number, isBrief: boolean): HandlerPlan {
   const lifeMsMax = isBrief ? 4000 : hasFaults || hasKillers ? 20_000 : 8000
   return {
     seed,
+    ...drawProtocols(seed),
     assignor: pick(rng, ASSIGNORS),
     partitions: 1 + rng.below(4),
     keys: pick(rng, [1, 3, 10, 1000]),

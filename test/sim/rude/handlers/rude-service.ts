@@ -9,7 +9,7 @@ import {
   Run,
 } from '@millrace/consumer-client'
 import { codeOf } from '../judge.ts'
-import { HANG_LIMIT_MS, pick, SESSION_MS } from '../plan.ts'
+import { HANG_LIMIT_MS, pick, protocolOfLife, SESSION_MS } from '../plan.ts'
 import { quietLog } from '../rude-member.ts'
 import { sleep, slotMachine, type Stage, within } from '../stage.ts'
 import { askedDelaysMs, OUTAGE_MAX_MS } from './brake-plan.ts'
@@ -83,9 +83,11 @@ export class RudeService {
       log: { ...quietLog(() => {}), warn: (_fields: object, text: string) => this.#onWarning(text) },
       group: topic,
       groupInstanceId: life.isStatic ? slotMachine(life.slot) : undefined,
-      assignors: [plan.assignor],
-      sessionTimeoutMs: SESSION_MS,
-      heartbeatIntervalMs: 500,
+      ...protocolOfLife(plan, life).options({
+        assignors: [plan.assignor],
+        sessionTimeoutMs: SESSION_MS,
+        heartbeatIntervalMs: 500,
+      }),
       commitIntervalMs: life.commitIntervalMs,
       prefetchBytes: life.prefetchBytes,
       maxPollIntervalMs: plan.hangs ? HANG_LIMIT_MS : undefined,
@@ -119,7 +121,8 @@ export class RudeService {
     }
     const { attempts, backoffMs, onFailure, brake } = plan
     const { delaysMs, readsExtraTopic } = versionOf(plan, this.#life)
-    const topics = readsExtraTopic ? [sources.main, sources.extra] : [sources.main]
+    const names = readsExtraTopic ? [sources.main, sources.extra] : [sources.main]
+    const topics = protocolOfLife(plan, this.#life).subscription(names)
     const isThrottled = brake !== null && brake.throttledOneIn !== null
     const options = {
       order: order === 'function' ? orderOf : order,
