@@ -32,6 +32,7 @@ function describe(context: Context, groupId: string): DescribedGroup {
     const exists = (live.store.get(groupId) ?? live.withMembers(groupId)) !== undefined
     const errorMessage = exists ? 'The group uses the classic protocol.' : 'There is no such group.'
     const blank = { groupState: '', groupEpoch: 0, assignmentEpoch: 0, assignorName: '', members: [] }
+    if (groupId === '') return { ...blank, groupId, errorCode: ErrorCode.INVALID_GROUP_ID }
     return { ...blank, groupId, errorCode: ErrorCode.GROUP_ID_NOT_FOUND, errorMessage }
   }
   const group = live.consumers.get(groupId)

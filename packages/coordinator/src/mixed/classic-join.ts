@@ -41,6 +41,8 @@ export function handleMixedJoin(join: Join & Context, stored: StoredConsumerGrou
     const mayBeNew = groupInstanceId === null && translated.owned.length === 0
     if (typeof known === 'number' && !mayBeNew) return refuse(join, known)
   } else if (formerId !== undefined) change.replace(formerId, memberId)
+  else if (stored.members.size >= join.live.config.consumerMaxSize)
+    return refuse(join, ErrorCode.GROUP_MAX_SIZE_REACHED)
   else if (groupInstanceId === null && version >= 4)
     return refuse(join, ErrorCode.MEMBER_ID_REQUIRED, memberId)
 
