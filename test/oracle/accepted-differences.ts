@@ -8,6 +8,11 @@ export interface AcceptedDifference {
   readonly millrace: unknown
 }
 
+/** Makes our transcript from Kafka's. @param lines ours, by their number, which counts from 1 */
+export function withLines(lines: Readonly<Record<number, string>>): (kafka: readonly string[]) => string[] {
+  return (kafka) => kafka.map((line, index) => lines[index + 1] ?? line)
+}
+
 /** Numbers of DescribeConfigs. */
 const DYNAMIC_BROKER = 2
 const DYNAMIC_DEFAULT_BROKER = 3

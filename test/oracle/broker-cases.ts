@@ -3,17 +3,23 @@ import { describe, it } from 'vitest'
 import { RawConnection } from '../rig/raw-connection.ts'
 import { acceptedDifferences } from './accepted-differences.ts'
 import { Comparison } from './comparison.ts'
+import { consumerGroupDifferences } from './consumer-group-differences.ts'
 import { plain, type Scenario, type World } from './scenario.ts'
 import { compaction } from './scenarios/compaction.ts'
 import { configs } from './scenarios/configs.ts'
 import { doubles } from './scenarios/doubles.ts'
 import { features } from './scenarios/features.ts'
 import { fetching } from './scenarios/fetch.ts'
+import { groupConfigs } from './scenarios/group-configs.ts'
 import { consumerGroups, GROUP_SETTINGS } from './scenarios/groups.ts'
+import { CONSUMER_GROUP_SETTINGS, heartbeats } from './scenarios/heartbeats.ts'
+import { memberEpochs } from './scenarios/member-epochs.ts'
+import { mixedGroups } from './scenarios/mixed-groups.ts'
 import { newestVersions } from './scenarios/newest-versions.ts'
 import { offsets } from './scenarios/offsets.ts'
 import { producing } from './scenarios/produce.ts'
 import { quotas } from './scenarios/quotas.ts'
+import { subscriptions } from './scenarios/subscriptions.ts'
 import { topics } from './scenarios/topics.ts'
 import { TRANSACTION_SETTINGS, transactions } from './scenarios/transactions.ts'
 import { users } from './scenarios/users.ts'
@@ -33,13 +39,18 @@ const groups: Readonly<Record<string, readonly Scenario[]>> = {
   quotas,
   features,
   users,
+  heartbeats,
+  subscriptions,
+  'member epochs': memberEpochs,
+  'mixed groups': mixedGroups,
+  'group configs': groupConfigs,
 }
 export const keys = Object.entries(groups).flatMap(([group, scenarios]) =>
   scenarios.map(({ name }) => `${group}: ${name}`),
 )
 export const comparison = new Comparison(
   'kafka-4.2.0.json',
-  new Map([...acceptedDifferences, ...transactionDifferences]),
+  new Map([...acceptedDifferences, ...transactionDifferences, ...consumerGroupDifferences]),
 )
 
 export const HOUR_MS = 3_600_000
@@ -49,6 +60,7 @@ export const SETTINGS = {
   // The records have old timestamps, so a retention check would delete them in the middle of a scenario.
   'log.retention.check.interval.ms': HOUR_MS,
   ...GROUP_SETTINGS,
+  ...CONSUMER_GROUP_SETTINGS,
   ...TRANSACTION_SETTINGS,
 }
 

@@ -4,8 +4,8 @@ import { ErrorCode, type RequestInputOf } from '@millrace/protocol'
 import { createTopic, errorName, type Scenario, scenario, type World } from './scenario.ts'
 
 /** Longer than a scenario may take: no member expires unless the scenario asks for it. */
-const TIMEOUT_MS = 300_000
-const LOOK_MS = 20
+export const TIMEOUT_MS = 300_000
+export const LOOK_MS = 20
 
 interface Commit {
   readonly topic?: string
@@ -29,7 +29,7 @@ export function groupScenario(
 }
 
 /** The first question for a coordinator creates `__consumer_offsets`, which has one partition here. */
-async function untilLoaded({ connection }: World): Promise<void> {
+export async function untilLoaded({ connection }: World): Promise<void> {
   for (;;) {
     const found = await connection.request('FindCoordinator', 3, { key: 'any' })
     const fetched = await connection.request('OffsetFetch', 7, { groupId: 'any', topics: null })
@@ -38,16 +38,18 @@ async function untilLoaded({ connection }: World): Promise<void> {
   }
 }
 
-class GroupTranscript {
+export class GroupTranscript {
   readonly lines: string[] = []
   readonly groupId: string
   readonly topic: string
-  readonly #world: World
-  readonly #memberIds = new Map<string, string>()
+  protected readonly world: World
+  protected readonly memberIds = new Map<string, string>()
+  /** The generation or member epoch that each member was last told. */
+  protected readonly epochs = new Map<string, number>()
   #generationId = -1
 
   constructor(world: World, topic: string) {
-    this.#world = world
+    this.world = world
     this.topic = topic
     this.groupId = world.topicName('group')
   }
@@ -70,10 +72,10 @@ class GroupTranscript {
     changes: Partial<RequestInputOf<'JoinGroup'>> = {},
     version = 9,
   ): Promise<() => Promise<void>> {
-    const connection = await this.#world.open()
+    const connection = await this.world.open()
     const request = {
-      ...this.#member(name),
-      memberId: this.#memberIds.get(name) ?? '',
+      ...this.member(name),
+      memberId: this.memberIds.get(name) ?? '',
       sessionTimeoutMs: TIMEOUT_MS,
       rebalanceTimeoutMs: TIMEOUT_MS,
       protocolType: 'consumer',
@@ -85,16 +87,17 @@ class GroupTranscript {
       const { errorCode, memberId, generationId, protocolName, leader, members, skipAssignment } =
         await connection.response('JoinGroup', version)
       if (errorCode === ErrorCode.NONE || errorCode === ErrorCode.MEMBER_ID_REQUIRED)
-        this.#memberIds.set(name, memberId)
+        this.memberIds.set(name, memberId)
       if (errorCode !== ErrorCode.NONE) return this.note(`join ${name}`, errorCode)
       this.#generationId = generationId
-      const names = members.map((member) => this.#nameOf(member.memberId)).sort()
+      this.epochs.set(name, generationId)
+      const names = members.map((member) => this.nameOf(member.memberId)).sort()
       this.note(
         `join ${name}`,
         errorCode,
         generationId,
         protocolName,
-        this.#nameOf(leader),
+        this.nameOf(leader),
         names,
         skipAssignment,
       )
@@ -115,32 +118,32 @@ class GroupTranscript {
 
   /** Assigns to each member its own name. */
   async sync(name: string, changes: Partial<RequestInputOf<'SyncGroup'>> = {}): Promise<void> {
-    const assignments = [...this.#memberIds].map(([each, memberId]) => ({
+    const assignments = [...this.memberIds].map(([each, memberId]) => ({
       memberId,
       assignment: Buffer.from(each),
     }))
     const request = {
-      ...this.#member(name),
+      ...this.member(name),
       protocolType: 'consumer',
       protocolName: 'range',
       assignments,
       ...changes,
     }
-    const { errorCode, assignment } = await this.#world.connection.request('SyncGroup', 5, request)
-    this.note(`sync ${name}`, errorCode, Buffer.from(assignment).toString())
+    const { errorCode, assignment } = await this.world.connection.request('SyncGroup', 5, request)
+    this.note(`sync ${name}`, errorCode, this.assignmentText(assignment))
   }
 
   async heartbeat(name: string, changes: Partial<RequestInputOf<'Heartbeat'>> = {}): Promise<void> {
-    const { errorCode } = await this.#world.connection.request('Heartbeat', 4, {
-      ...this.#member(name),
+    const { errorCode } = await this.world.connection.request('Heartbeat', 4, {
+      ...this.member(name),
       ...changes,
     })
     this.note(`heartbeat ${name}`, errorCode)
   }
 
   async leave(names: readonly string[], version = 5): Promise<void> {
-    const members = names.map((name) => this.#member(name))
-    const answer = await this.#world.connection.request('LeaveGroup', version, { ...members[0]!, members })
+    const members = names.map((name) => this.member(name))
+    const answer = await this.world.connection.request('LeaveGroup', version, { ...members[0]!, members })
     this.note(`leave ${names.join(', ')}`, answer.errorCode, errorsOf(answer.members))
   }
 
@@ -150,15 +153,15 @@ class GroupTranscript {
       topic = this.topic,
       partition = 0,
       metadata = '',
-      generationId = this.#generationId,
+      generationId = this.member(name ?? '').generationId,
       version = 9,
     } = commit
     const partitions = [
       { partitionIndex: partition, committedOffset, committedLeaderEpoch: 0, committedMetadata: metadata },
     ]
-    const { topics } = await this.#world.connection.request('OffsetCommit', version, {
+    const { topics } = await this.world.connection.request('OffsetCommit', version, {
       groupId: this.groupId,
-      ...(name !== null && { ...this.#member(name), generationIdOrMemberEpoch: generationId }),
+      ...(name !== null && { ...this.member(name), generationIdOrMemberEpoch: generationId }),
       topics: [{ name: topic, partitions }],
     } as never)
     this.note(`commit ${committedOffset} by ${name ?? 'a tool'}`, topics[0]!.partitions[0]!.errorCode)
@@ -169,7 +172,7 @@ class GroupTranscript {
     const topics = partitionIndexes && [{ name: this.topic, partitionIndexes }]
     const asked = { groupId: this.groupId, topics }
     const request = version < 8 ? asked : { groups: [asked, { groupId: 'unknown', topics }] }
-    const answer = await this.#world.connection.request('OffsetFetch', version, {
+    const answer = await this.world.connection.request('OffsetFetch', version, {
       ...request,
       requireStable: true,
     })
@@ -190,33 +193,33 @@ class GroupTranscript {
 
   async deleteOffset(name = this.topic, partitionIndex = 0): Promise<void> {
     const request = { groupId: this.groupId, topics: [{ name, partitions: [{ partitionIndex }] }] }
-    const { errorCode, topics } = await this.#world.connection.request('OffsetDelete', 0, request)
+    const { errorCode, topics } = await this.world.connection.request('OffsetDelete', 0, request)
     this.note('delete offset', errorCode, errorsOf(topics.flatMap(({ partitions }) => partitions)))
   }
 
   async delete(groupId = this.groupId): Promise<void> {
-    const { results } = await this.#world.connection.request('DeleteGroups', 2, { groupsNames: [groupId] })
+    const { results } = await this.world.connection.request('DeleteGroups', 2, { groupsNames: [groupId] })
     this.note('delete', results[0]!.errorCode)
   }
 
   async describe(version = 6, groupId = this.groupId): Promise<void> {
-    const { groups } = await this.#world.connection.request('DescribeGroups', version, { groups: [groupId] })
+    const { groups } = await this.world.connection.request('DescribeGroups', version, { groups: [groupId] })
     const { errorCode, groupState, protocolType, protocolData, members } = groups[0]!
     const described = members.map((member) =>
       [
-        this.#nameOf(member.memberId),
+        this.nameOf(member.memberId),
         member.groupInstanceId,
         member.clientId,
         member.clientHost,
         member.memberMetadata.length > 0,
-        Buffer.from(member.memberAssignment).toString(),
+        this.assignmentText(member.memberAssignment),
       ].join('|'),
     )
     this.note(`describe v${version}`, errorCode, groupState, protocolType, protocolData, described.sort())
   }
 
   async list(filters: RequestInputOf<'ListGroups'> = {}): Promise<void> {
-    const { errorCode, groups } = await this.#world.connection.request('ListGroups', 5, filters)
+    const { errorCode, groups } = await this.world.connection.request('ListGroups', 5, filters)
     const own = groups.find(({ groupId }) => groupId === this.groupId)
     this.note(
       'list',
@@ -228,21 +231,25 @@ class GroupTranscript {
 
   async until(state: string): Promise<void> {
     for (;;) {
-      const { groups } = await this.#world.connection.request('DescribeGroups', 5, { groups: [this.groupId] })
+      const { groups } = await this.world.connection.request('DescribeGroups', 5, { groups: [this.groupId] })
       if (groups[0]!.groupState === state) return
       await delay(LOOK_MS)
     }
   }
 
   /** `NAME@INSTANCE` is a static member. A name that has not joined serves as its own member id. */
-  #member(name: string) {
+  protected member(name: string) {
     const [bare, groupInstanceId = null] = name.split('@')
-    const memberId = this.#memberIds.get(name) ?? bare!
+    const memberId = this.memberIds.get(name) ?? bare!
     return { groupId: this.groupId, generationId: this.#generationId, memberId, groupInstanceId }
   }
 
-  #nameOf(memberId: string): string {
-    return [...this.#memberIds].find(([, id]) => id === memberId)?.[0] ?? memberId
+  protected assignmentText(assignment: Uint8Array): string {
+    return Buffer.from(assignment).toString()
+  }
+
+  protected nameOf(memberId: string): string {
+    return [...this.memberIds].find(([, id]) => id === memberId)?.[0] ?? memberId
   }
 }
 

@@ -1,11 +1,9 @@
 /** The intended differences in the scenarios of transactions. Each names the lines of the transcript that are ours. */
-import type { AcceptedDifference } from './accepted-differences.ts'
+import { type AcceptedDifference, withLines } from './accepted-differences.ts'
 
 /** @param lines each replaces Kafka's line of the same number */
 function differing(name: string, reason: string, ...lines: readonly string[]): [string, AcceptedDifference] {
-  const ours = new Map(lines.map((line) => [Number.parseInt(line), line]))
-  const millrace = (kafka: readonly string[]): string[] =>
-    kafka.map((line, index) => ours.get(index + 1) ?? line)
+  const millrace = withLines(Object.fromEntries(lines.map((line) => [Number.parseInt(line), line])))
   return [`transactions: ${name}`, { reason, millrace }]
 }
 

@@ -13,7 +13,7 @@ interface DescribedConfigs {
   }[]
 }
 
-async function describeConfigs(
+export async function describeConfigs(
   world: World,
   resourceName: string,
   keys: string[] | null,
@@ -62,7 +62,7 @@ export async function alter(
 }
 
 /** AlterConfigs, which replaces all of them. */
-async function replace(
+export async function replace(
   world: World,
   resourceName: string,
   configs: readonly { readonly name: string; readonly value: string | null }[],

@@ -10,7 +10,7 @@ export const GROUP_SETTINGS = {
   'group.max.size': 2,
 }
 /** The last version of JoinGroup in which a member joins without asking for an id first. */
-const AT_ONCE = 3
+export const AT_ONCE = 3
 
 export const consumerGroups = [
   groupScenario('coordinators are found, one or several at a time', async (group, { connection }) => {
