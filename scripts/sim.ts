@@ -53,6 +53,10 @@ const KNOWN_SECURITY_SEEDS: SeedRange = { from: 1, to: 3 }
 const CHECKED_SECURITY_SEEDS: SeedRange = { from: 4, to: 20 }
 const KNOWN_SCHEMA_SEEDS: SeedRange = { from: 1, to: 2 }
 const CHECKED_SCHEMA_SEEDS: SeedRange = { from: 3, to: 16 }
+/** A rolling change of protocol, a group of only new members, and a mixed one with patterns. */
+const KNOWN_PROTOCOL_SEEDS: SeedRange = { from: 3_000_000_001, to: 3_000_000_003 }
+const KNOWN_PROTOCOL_TRANSACTION_SEEDS: SeedRange = { from: 3_000_000_001, to: 3_000_000_001 }
+const CHECKED_PROTOCOL_SEEDS: SeedRange = { from: 3_000_000_004, to: 3_000_000_011 }
 const DRAWS = {
   seeds: drawScenario,
   schemas: drawSchemaScenario,
@@ -232,6 +236,10 @@ async function checkAllKnown(): Promise<boolean> {
     await checkKnown('transactions', drawn('transactions', KNOWN_TRANSACTION_SEEDS)),
     await checkKnown('security', drawn('security', KNOWN_SECURITY_SEEDS)),
     await checkKnown('schemas', drawn('schemas', KNOWN_SCHEMA_SEEDS)),
+    await checkKnown('consumer protocol', [
+      ...drawn('seeds', KNOWN_PROTOCOL_SEEDS),
+      ...drawn('transactions', KNOWN_PROTOCOL_TRANSACTION_SEEDS),
+    ]),
     await huntRude('rude', KNOWN_RUDE_SEEDS),
     await huntRude('handlers', KNOWN_HANDLER_SEEDS),
     await huntRude('kafkajs', KNOWN_KAFKAJS_SEEDS),
@@ -246,6 +254,9 @@ async function check(range: SeedRange): Promise<boolean> {
     transactions,
     await batch('security', CHECKED_SECURITY_SEEDS),
     await batch('schemas', CHECKED_SCHEMA_SEEDS),
+    await batch('security', CHECKED_PROTOCOL_SEEDS),
+    await batch('transactions', CHECKED_PROTOCOL_SEEDS),
+    await huntRude('handlers', seedsOf('handlers', CHECKED_PROTOCOL_SEEDS)),
     await checkRepeatable(),
     await huntSample(workers),
     await batch('seeds', range),

@@ -20,14 +20,18 @@ interface RudeRange {
   readonly seconds?: number
 }
 
-/** For the check: seeds that have found a fault, and those that find the consumer's planted bugs. */
-export const KNOWN_RUDE_SEEDS: readonly number[] = [1, 3, 8, 10, 19, 24, 67, 421]
+/** For the check: seeds that have found a fault or find the consumer's planted bugs, and some with the consumer protocol. */
+export const KNOWN_RUDE_SEEDS: readonly number[] = [
+  1, 3, 8, 10, 19, 24, 67, 421, 3_000_000_001, 3_000_000_002,
+]
 
 /** The same for `run` and `runBatches`. In 139, 333 and 449, messages kill the process. 11 and 30 have a canary, 17 and 30 a brake. */
-export const KNOWN_HANDLER_SEEDS: readonly number[] = [1, 4, 5, 11, 17, 30, 139, 333, 449, 1917141201]
+export const KNOWN_HANDLER_SEEDS: readonly number[] = [
+  1, 4, 5, 11, 17, 30, 139, 333, 449, 1917141201, 3_000_000_003,
+]
 
 /** The same for kafkajs programs. 5 grows the topic, 16 creates it again, and 21 has an outage and a crash. */
-export const KNOWN_KAFKAJS_SEEDS: readonly number[] = [1, 5, 16, 21, 23]
+export const KNOWN_KAFKAJS_SEEDS: readonly number[] = [1, 5, 16, 21, 23, 3_000_000_001]
 
 export function* seedsOf(
   cast: Cast,

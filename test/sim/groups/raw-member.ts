@@ -1,4 +1,4 @@
-/** A member of the consumer protocol that sends only the requests that a scenario tells it to. */
+/** A member of the consumer protocol that sends only the requests that a scenario tells it to. It expects one broker. */
 import { assert } from '@millrace/base'
 import { type ApiName, ErrorCode, type RequestInputOf, type ResponseOf } from '@millrace/protocol'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
@@ -14,6 +14,7 @@ type Owned = NonNullable<ResponseOf<'ConsumerGroupHeartbeat'>['assignment']>['to
 
 export class RawMember {
   memberEpoch = 0
+  rebalanceTimeoutMs = REVOKE_MS
   /** Its latest assignment. */
   assigned: Owned = []
   readonly #cluster: SimCluster
@@ -36,7 +37,7 @@ export class RawMember {
       groupId: GROUP,
       memberId: this.#memberId,
       memberEpoch: this.memberEpoch,
-      rebalanceTimeoutMs: REVOKE_MS,
+      rebalanceTimeoutMs: this.rebalanceTimeoutMs,
       subscribedTopicNames: [TOPIC],
       topicPartitions: owned,
     })
@@ -73,10 +74,6 @@ export class RawMember {
   }
 
   #ask<Name extends ApiName>(api: Name, body: RequestInputOf<Name>): ResponseOf<Name> {
-    return this.#client.perform(async ({ cluster }) => {
-      const { coordinators } = await cluster.requestAny('FindCoordinator', { coordinatorKeys: [GROUP] })
-      const { host, port } = coordinators[0]!
-      return await cluster.request({ host, port }, api, body)
-    })
+    return this.#client.perform(({ cluster }) => cluster.requestAny(api, body))
   }
 }

@@ -3,6 +3,7 @@
  * Most are bugs that other systems have had (docs/internals/traps.md). Some need a scripted scenario, because random faults would take too
  * long to produce the right order of events.
  */
+import { consumerGroupMutants } from './consumer-group-mutants.ts'
 import type { Mutant } from './mutant.ts'
 import { clusterMutants } from './cluster-mutants.ts'
 import { consumerMutants } from './consumer-mutants.ts'
@@ -33,6 +34,7 @@ export const catalogue: readonly Mutant[] = [
   ...securityMutants,
   ...topicMutants,
   ...groupMutants,
+  ...consumerGroupMutants,
   ...consumerMutants,
   ...handlerMutants,
   ...kafkajsMutants,

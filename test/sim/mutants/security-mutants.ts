@@ -75,8 +75,8 @@ export const securityMutants: readonly Mutant[] = [
     edits: [
       {
         file: PERMISSIONS,
-        find: '    this.#indexed = acls\n    this.#forget()',
-        replace: '    this.#indexed = acls',
+        find: '    this.#aclVersion++\n    this.#forget()',
+        replace: '    this.#aclVersion++',
       },
     ],
   },

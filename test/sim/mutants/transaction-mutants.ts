@@ -189,7 +189,7 @@ export const transactionMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'packages/reader/src/group/member-driver.ts',
-        find: '(work.commitSink ?? this.#link).commit(effect.commit)',
+        find: '(work.commitSink ?? this.#link).commit({ ...effect.commit, ...this.renewalOf(effect.commit) })',
         replace:
           'this.#link.commit(effect.commit).then((codes) => work.commitSink?.commit(effect.commit) ?? codes)',
       },

@@ -17,6 +17,8 @@ const SETTLED_MS = 30_000
 /** Longer than two heartbeats, so that a member that gives up a partition too early is seen. */
 const WORK_MS = 1500
 const MESSAGES = 600
+/** Each comparison with the log draws another result of compaction. */
+const COMPACTIONS = 20
 const ROLLING: ProtocolPlan = {
   seed: 1,
   mix: 'rolling',
@@ -114,6 +116,18 @@ const grown = watched('grown-topic', 'new partitions get an owner', (cluster) =>
   member.awaitPartitions(totalPartitions)
 })
 
+const reordered = watched(
+  'reordered-records',
+  "a member keeps its partitions if compaction leaves them before the member's own record",
+  (cluster, watch) => {
+    const member = new RawMember(cluster, 'first')
+    member.awaitPartitions(PARTITIONS)
+    member.rebalanceTimeoutMs += 1
+    assert(member.heartbeat() === ErrorCode.NONE, 'the new timeout is refused')
+    for (let i = 0; i < COMPACTIONS; i += 1) watch.checkStates()
+  },
+)
+
 /** Starts three of our own consumers, which always have a message in hand. */
 function startBusyMembers(cluster: SimCluster, { claims }: GroupWatch, protocols: ProtocolPlan): SimMember[] {
   const { world, bootstrap, checks } = cluster
@@ -205,6 +219,7 @@ export const consumerGroupScenarios: readonly ScriptedScenario[] = [
   stubborn,
   silent,
   grown,
+  reordered,
   rolling,
   cutOff,
 ]
