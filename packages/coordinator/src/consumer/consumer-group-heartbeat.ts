@@ -26,6 +26,9 @@ import { memberRefusal, type Refusal, requestRefusal, UNKNOWN_MEMBER } from './v
 
 type Request = RequestOf<'ConsumerGroupHeartbeat'>
 
+const TOO_LARGE =
+  "The group's records are too large. Subscribe to fewer topics, or raise max.message.bytes of __consumer_offsets."
+
 interface Heartbeat extends Context {
   readonly requestId: number
   readonly version: number
@@ -51,7 +54,13 @@ function refused(error: Pick<Refusal, 'errorCode'>) {
 
 function refuseWrite({ requestId }: Heartbeat): Write['onRefused'] {
   return (turn, error) =>
-    turn.respond(requestId, refused({ errorCode: coordinatorError('ConsumerGroupHeartbeat', error) }))
+    turn.respond(
+      requestId,
+      refused({
+        errorCode: coordinatorError('ConsumerGroupHeartbeat', error),
+        ...(error === ErrorCode.MESSAGE_TOO_LARGE && { errorMessage: TOO_LARGE }),
+      }),
+    )
 }
 
 function join(heartbeat: Heartbeat): Refusal | null {

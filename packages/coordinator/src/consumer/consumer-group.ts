@@ -44,7 +44,7 @@ export class ConsumerGroup implements Group {
   readonly groupId: string
   readonly stored: StoredConsumerGroup
   readonly members = new Map<string, MemberSession>()
-  /** When the group's epoch last rose. */
+  /** When the group's epoch last rose, or a static member left. */
   stateSinceMonoMs: number
   /** A large group's target is not computed again before this time. */
   nextTargetMonoMs = -Infinity

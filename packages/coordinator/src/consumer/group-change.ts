@@ -12,7 +12,14 @@ import type { TopicsView } from '../message.ts'
 import type { Turn, Write } from '../turn.ts'
 import { namesBytes, subscriptionBytes, targetBytes } from './consumer-bytes.ts'
 import type { CurrentAssignment, MemberMetadata } from './consumer-member.ts'
-import { JOIN_EPOCH, NEW_MEMBER, sameMetadata, sameNames, sameSubscription } from './consumer-member.ts'
+import {
+  AWAY_EPOCH,
+  JOIN_EPOCH,
+  NEW_MEMBER,
+  sameMetadata,
+  sameNames,
+  sameSubscription,
+} from './consumer-member.ts'
 import type { Target } from './partitions.ts'
 import { reconcile, type Report } from './reconcile.ts'
 import { currentRecord, matchesRecord, memberRecord, targetRecord } from './records.ts'
@@ -241,7 +248,8 @@ export class GroupChange {
     for (const memberId of [...this.#removed, ...this.#members.keys(), ...this.#currents.keys()])
       group.follow(memberId, nowMonoMs)
     for (const pattern of unusedPatterns) group.dropPattern(pattern)
-    if (this.#raisesEpoch) group.stateSinceMonoMs = nowMonoMs
+    const isAway = [...this.#currents.values()].some(({ memberEpoch }) => memberEpoch === AWAY_EPOCH)
+    if (this.#raisesEpoch || isAway) group.stateSinceMonoMs = nowMonoMs
     const work = this.#newTarget?.work ?? 0
     if (work >= LARGE_WORK)
       group.nextTargetMonoMs = nowMonoMs + Math.min(PAUSE_MS_MAX, work * PAUSE_MS_PER_WORK)

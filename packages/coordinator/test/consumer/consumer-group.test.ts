@@ -136,6 +136,19 @@ it('a refused write changes nothing, and a removal is tried again', () => {
   expect(described(driver).groupState).toBe('Empty')
 })
 
+it('a write that is too large names the remedy', () => {
+  const driver = new GroupDriver()
+  driver.appendError = { errorCode: ErrorCode.MESSAGE_TOO_LARGE, isRefused: true }
+  expect(new Member(driver, 'a').beat().errorMessage).toMatch(/max.message.bytes/)
+})
+
+it('the wait for a static member counts from when it left', () => {
+  const { driver, a } = pair({ instanceId: 'i' })
+  driver.advance(20_000)
+  a.beat({ memberEpoch: -2 })
+  expect(driver.core.live.withMembers('g').stateSinceMonoMs).toBe(driver.monoMs)
+})
+
 describe('offsets', () => {
   it('can be committed with an older epoch only for a partition that was held ever since', () => {
     const { driver, a, b } = pair()
