@@ -109,7 +109,11 @@ it('the number of groups with configs is limited, and a deletion makes room', as
   const { alter, describe } = await open()
   const groupIds = Array.from({ length: CONFIGURED_GROUPS_MAX + 1 }, (_, index) => `g${index}`)
   const full = refusal(ErrorCode.POLICY_VIOLATION, 'At most 10000 groups')
-  expect((await alter(groupIds, { [SESSION]: '7000' })).slice(-2)).toMatchObject([DONE, full])
+  expect((await alter(groupIds.slice(0, 1001), {}))[0]).toMatchObject(
+    refusal(ErrorCode.POLICY_VIOLATION, 'at most 1000 groups'),
+  )
+  for (let from = 0; from < CONFIGURED_GROUPS_MAX; from += 1000)
+    await alter(groupIds.slice(from, from + 1000), { [SESSION]: '7000' })
   expect(await alter(['g0', 'new'], { [SESSION]: '8000' })).toMatchObject([DONE, full])
   await alter(['g0'], { [SESSION]: null })
   expect(await alter(['new', 'newer'], { [SESSION]: '8000' })).toMatchObject([DONE, full])

@@ -21,7 +21,7 @@ import {
 import { type NodeId } from '@millrace/base'
 import { ErrorCode, metadataRecord, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
 import { fitToLevel } from './config-levels.ts'
-import { GroupConfigRoom, tooLongValue, tooMuchConfig } from './config-limits.ts'
+import { GroupConfigRoom, tooLongValue, tooManyGroups, tooMuchConfig } from './config-limits.ts'
 import { changesForConfig } from './config-consequences.ts'
 import { CORDON_KEY } from './cordon.ts'
 import { type Decision, type DecisionContext, isRefusal, type Refusal, refusal } from './decision.ts'
@@ -61,7 +61,7 @@ export function handleIncrementalAlterConfigs(
 ): Decision<Response> {
   const records: MetadataRecord[] = []
   const times = new Map<string, number>()
-  const tooMuch = tooMuchConfig(request.resources)
+  const tooMuch = tooMuchConfig(request.resources) ?? tooManyGroups(request.resources)
   const groupRoom = new GroupConfigRoom(context.image)
   for (const resource of request.resources)
     times.set(identity(resource), (times.get(identity(resource)) ?? 0) + 1)

@@ -4,6 +4,7 @@
  */
 import {
   type ConfigEntries,
+  ConfigResourceType,
   CONFIGURED_GROUPS_MAX,
   configuredGroups,
   type MetadataImage,
@@ -22,6 +23,8 @@ const REQUEST_LENGTH_MAX = 2 ** 20
 const VALUE_LENGTH_MAX = 32_767
 /** Limit on a group's id and its values together. */
 const GROUP_LENGTH_MAX = 512
+/** Any name is a group, so the cluster's size does not limit the work of validating a request. */
+const GROUPS_PER_REQUEST_MAX = 1000
 
 /** @returns POLICY_VIOLATION for the whole request if it sets too much; otherwise null */
 export function tooMuchConfig(
@@ -47,7 +50,14 @@ export function tooLongValue(name: string, value: string): Refusal | null {
   )
 }
 
-const TOO_MANY_GROUPS = refusal(
+/** @returns POLICY_VIOLATION for the whole request if it names too many groups; otherwise null */
+export function tooManyGroups(resources: readonly { readonly resourceType: number }[]): Refusal | null {
+  const groups = resources.filter(({ resourceType }) => resourceType === ConfigResourceType.GROUP)
+  if (groups.length <= GROUPS_PER_REQUEST_MAX) return null
+  return refusal(ErrorCode.POLICY_VIOLATION, `Change at most ${GROUPS_PER_REQUEST_MAX} groups at once.`)
+}
+
+const NO_ROOM = refusal(
   ErrorCode.POLICY_VIOLATION,
   `At most ${CONFIGURED_GROUPS_MAX} groups can have configs. Delete those of unused groups.`,
 )
@@ -72,7 +82,7 @@ export class GroupConfigRoom {
       return TOO_LONG_GROUP
     const added = Number(after.size > 0) - Number(before.size > 0)
     this.#count ??= [...configuredGroups(this.#image)].length
-    if (added > 0 && this.#count >= CONFIGURED_GROUPS_MAX) return TOO_MANY_GROUPS
+    if (added > 0 && this.#count >= CONFIGURED_GROUPS_MAX) return NO_ROOM
     this.#count += added
     return null
   }
