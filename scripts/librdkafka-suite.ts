@@ -3,9 +3,11 @@
  * when one failed. Fetches and builds librdkafka first, once, which takes some minutes.
  *
  *   node --conditions=source scripts/librdkafka-suite.ts [0102 0113 …] [--jobs 2] [--clusters default,noautocreate,secured]
- *     [--bootstrap HOST:PORT,…]
+ *     [--group-protocol classic|consumer] [--bootstrap HOST:PORT,…]
  *
- * Numbers select tests. The tests need three clusters: one that creates topics on first use, one that does not, and one
+ * Numbers select tests. Without numbers, `--group-protocol consumer` runs only the tests that use groups.
+ *
+ * The tests need three clusters: one that creates topics on first use, one that does not, and one
  * with TLS, logins and ACLs. `--bootstrap` uses running brokers, such as Apache Kafka's, for the first, and leaves out the
  * others. Needs gcc, make, python3, openssl, a JDK and Debian's libssl-dev, zlib1g-dev, libzstd-dev, libcurl4-openssl-dev
  * and rapidjson-dev. Each test's output is in .cache/librdkafka/logs.
@@ -16,7 +18,13 @@ import { builtSuite } from './librdkafka/built-suite.ts'
 import { partial } from './librdkafka/missing-features.ts'
 import { startSecuredCluster } from './librdkafka/secured-cluster.ts'
 import { lastSecuredTests, type SecuredTest, securedTests } from './librdkafka/secured-tests.ts'
-import { runTests, type Scenario, type TestResult, testNumbers } from './librdkafka/test-runner.ts'
+import {
+  runTests,
+  type Scenario,
+  type TestResult,
+  testNumbers,
+  usesGroups,
+} from './librdkafka/test-runner.ts'
 
 const CLUSTERS = ['default', 'noautocreate', 'secured']
 const SETTINGS = {
@@ -24,21 +32,33 @@ const SETTINGS = {
   'default.replication.factor': '3',
   'auto.create.topics.enable': 'true',
 }
+/** Test 0101 expects these names. */
+const RACKS = new Map([1, 2, 3].map((id) => [id, { 'broker.rack': `RACK${id}` }]))
 
 const { values, positionals } = scriptArguments(import.meta.filename, {
   allowPositionals: true,
   options: {
     jobs: { type: 'string', default: '2' },
     clusters: { type: 'string', default: CLUSTERS.join() },
+    'group-protocol': { type: 'string', default: 'classic' },
     bootstrap: { type: 'string' },
   },
 })
 const clusters = values.clusters.split(',')
 if (!clusters.every((name) => CLUSTERS.includes(name)))
   refuseArguments(import.meta.filename, `--clusters takes ${CLUSTERS.join(', ')}; not ${values.clusters}`)
+const protocol =
+  (['classic', 'consumer'] as const).find((name) => name === values['group-protocol']) ??
+  refuseArguments(
+    import.meta.filename,
+    `--group-protocol takes classic or consumer; not ${values['group-protocol']}`,
+  )
 
 const suite = builtSuite()
-const numbers = positionals.length > 0 ? positionals : testNumbers(suite)
+const numbers =
+  positionals.length > 0
+    ? positionals
+    : testNumbers(suite).filter((number) => protocol === 'classic' || usesGroups(suite, number))
 const openNumbers = numbers.filter((number) => securedTests.every((test) => test.number !== number))
 const results: TestResult[] = []
 
@@ -48,7 +68,7 @@ if (values.bootstrap !== undefined) {
   for (const scenario of ['default', 'noautocreate'] as const) {
     if (!clusters.includes(scenario) || openNumbers.length === 0) continue
     const settings = { ...SETTINGS, 'auto.create.topics.enable': scenario === 'default' }
-    await using cluster = await Cluster.start({ settings })
+    await using cluster = await Cluster.start({ settings, ownSettings: RACKS })
     await runOpen(scenario, cluster.bootstrap)
   }
   if (clusters.includes('secured')) await runSecured()
@@ -61,8 +81,8 @@ for (const result of [...failed!, ...leftOut!]) console.log(lineOf(result))
 process.exitCode = failed!.length === 0 ? 0 : 1
 
 function runOpen(scenario: Scenario, bootstrap: string): Promise<void> {
-  const place = { suite, scenario, client: { 'bootstrap.servers': bootstrap } }
-  return runAll(openNumbers, (number) => runTests(number, place, partial[number]))
+  const place = { suite, scenario, protocol, client: { 'bootstrap.servers': bootstrap } }
+  return runAll(openNumbers, (number) => runTests(number, place, partial(protocol)[number]))
 }
 
 async function runSecured(): Promise<void> {
@@ -73,7 +93,11 @@ async function runSecured(): Promise<void> {
   await using running = new AsyncDisposableStack()
   const { clients, env } = await startSecuredCluster(running, SETTINGS)
   const run = async ({ number, login, part }: SecuredTest): Promise<TestResult[]> => {
-    const found = await runTests(number, { suite, scenario: 'default', client: clients[login], env }, part)
+    const found = await runTests(
+      number,
+      { suite, scenario: 'default', protocol, client: clients[login], env },
+      part,
+    )
     return found.map((result) => ({ ...result, name: `${result.name} (${login})` }))
   }
   for (const tests of stages) await runAll(tests, run)

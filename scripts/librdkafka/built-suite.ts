@@ -16,7 +16,8 @@ export function builtSuite(): string {
   console.log(`fetching and building the tests of ${PACKAGE} ${VERSION}`)
   mkdirSync(join(folder, VERSION), { recursive: true })
   run(join(folder, VERSION), `npm pack --silent ${PACKAGE}@${VERSION} && tar xzf *.tgz && rm *.tgz`)
-  run(librdkafka, './configure && make -j2 libs && make -j2 -C tests build')
+  run(librdkafka, './configure --disable-optimization --disable-debug-symbols')
+  run(librdkafka, 'make -j2 libs && make -j2 -C tests build')
   return tests
 }
 

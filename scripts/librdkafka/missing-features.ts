@@ -3,10 +3,7 @@
  * here.
  */
 
-/** By number: what the whole test is about. */
-export const leftOut: Readonly<Record<string, string>> = {
-  '0101': 'fetching from followers',
-}
+export type GroupProtocol = 'classic' | 'consumer'
 
 export interface PartialTest {
   /** Names of subtests, or parts of names. */
@@ -15,7 +12,8 @@ export interface PartialTest {
 }
 
 /** By number: tests of which a part is run. */
-export const partial: Readonly<Record<string, PartialTest>> = {
+export const partial = (protocol: GroupProtocol): Readonly<Record<string, PartialTest>> => ({
+  '0019': { subtests: ['do_test_list_groups:'], without: 'the part that needs no broker' },
   '0081': {
     subtests: [
       'unclean_destroy',
@@ -23,15 +21,17 @@ export const partial: Readonly<Record<string, PartialTest>> = {
       'DeleteTopics',
       'CreatePartitions',
       'DescribeConfigs:',
+      'DescribeConfigs_groups',
       'DeleteRecords',
       'ListConsumerGroups:',
-      'DescribeConsumerGroups:',
+      // The suite itself has this part only for classic groups.
+      ...(protocol === 'classic' ? ['DescribeConsumerGroups:'] : []),
       'DescribeTopics',
       'DescribeCluster',
       'DeleteGroups',
       'ConsumerGroupOffsets',
       'ListOffsets',
     ],
-    without: 'what needs a login, group configs and a Kerberos key of brokers',
+    without: 'what needs a login or a Kerberos key of brokers',
   },
-}
+})

@@ -1,18 +1,21 @@
 /** Runs tests of librdkafka's suite, with one process for each test number. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { closeSync, existsSync, mkdirSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { closeSync, existsSync, globSync, mkdirSync, openSync } from 'node:fs'
+import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
 import { root } from '../../test/rig/broker-process.ts'
 import { downloadKafka, kafkaJars } from '../../test/rig/java.ts'
-import { leftOut, type PartialTest } from './missing-features.ts'
+import type { GroupProtocol, PartialTest } from './missing-features.ts'
 
 /** The newest one before share groups, which are not there yet. */
 const KAFKA_VERSION = '4.1.0'
 /** The longest test takes nine minutes on two busy cores. */
 const TIMEOUT_MS = 1_200_000
 const WITH_JAVA_PRODUCER = '0098'
+/** Test 0101 only prints its failed checks, and passes even if the leader served every record. */
+const PRINTED_FAILURE = /\[0101_[^\]]*\] ((?:rxbytes was not|expecting |message consumed out of)[^[\n]*)/
 const LOGS = join(root, '.cache/librdkafka/logs')
 
 /** How the cluster is set up, in the suite's words. */
@@ -22,6 +25,7 @@ export interface TestPlace {
   /** The folder with `test-runner`. */
   readonly suite: string
   readonly scenario: Scenario
+  readonly protocol: GroupProtocol
   /** librdkafka's properties, with `bootstrap.servers`. */
   readonly client: Readonly<Record<string, string>>
   /** Further variables for the tests. */
@@ -47,17 +51,19 @@ export function testNumbers(suite: string): string[] {
   return [...new Set([...list].filter(([, , flag]) => flag !== 'TEST_F_LOCAL').map(([, number]) => number!))]
 }
 
+/** Whether a test of this number joins a group or commits offsets, judged by its source. */
+export function usesGroups(suite: string, number: string): boolean {
+  const sign = /subscribe|[_>]commit(Sync|_queue|ted)?\(|test_consumer_group_protocol|test_consume_msgs_easy/
+  const sources = globSync(`${number}-*.{c,cpp}`, { cwd: suite })
+  return sources.some((file) => sign.test(readFileSync(join(suite, file), 'utf8')))
+}
+
 /** @returns nothing where the scenario has no test of this number */
 export async function runTests(
   number: string,
   place: TestPlace,
   part: PartialTest | undefined,
 ): Promise<TestResult[]> {
-  const feature = leftOut[number]
-  if (feature !== undefined) {
-    if (place.scenario !== 'default') return []
-    return [{ name: number, state: 'left out', seconds: 0, note: `needs ${feature}` }]
-  }
   if (number === WITH_JAVA_PRODUCER) downloadKafka('4.2')
   if (part === undefined) return await runProcess(number, place)
   const results: TestResult[] = []
@@ -77,11 +83,11 @@ function together(results: readonly TestResult[], { without }: PartialTest): Tes
 
 async function runProcess(
   number: string,
-  { suite, scenario, client, env }: TestPlace,
+  { suite, scenario, protocol, client, env }: TestPlace,
   subtest?: string,
 ): Promise<TestResult[]> {
   mkdirSync(LOGS, { recursive: true })
-  const words = [number, scenario, client['sasl.mechanism'], subtest?.replaceAll(/\W/g, '')]
+  const words = [number, scenario, protocol, client['sasl.mechanism'], subtest?.replaceAll(/\W/g, '')]
   const path = join(LOGS, words.filter(Boolean).join('-'))
   const [conf, log, report] = [`${path}.conf`, `${path}.log`, `${path}.json`]
   writeFileSync(
@@ -101,6 +107,7 @@ async function runProcess(
       ...env,
       ...(subtest !== undefined && { SUBTESTS: subtest }),
       TESTS: number,
+      TEST_CONSUMER_GROUP_PROTOCOL: protocol,
       TEST_KAFKA_VERSION: KAFKA_VERSION,
       // The suite cuts this path after 127 characters.
       TEST_REPORT: relative(suite, report),
@@ -132,7 +139,9 @@ function resultsIn({ tests }: Report, number: string, said: string): TestResult[
   for (const [name, { state, duration }] of Object.entries(tests)) {
     if (!name.startsWith(`${number}_`)) continue
     const result = { name, seconds: duration }
-    if (state === 'PASSED') results.push({ ...result, state: 'passed', note: '' })
+    const printed = PRINTED_FAILURE.exec(said)?.[1]
+    if (printed !== undefined) results.push({ ...result, state: 'failed', note: printed })
+    else if (state === 'PASSED') results.push({ ...result, state: 'passed', note: '' })
     else if (state !== 'SKIPPED') results.push({ ...result, state: 'failed', note: failureOf(name, said) })
     else {
       // The suite silently skips tests that belong to another scenario.
