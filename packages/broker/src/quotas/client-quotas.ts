@@ -38,7 +38,12 @@ const HOLD_MS_MAX = 15_000
 /** The longest mute after a fetch or a refusal. It is well below any group's session timeout. */
 const SHORT_MUTE_MS_MAX = 1000
 /** The requests that a client needs to find its brokers and to stay in its group. */
-const VITAL_APIS: ReadonlySet<ApiName> = new Set(['Metadata', 'FindCoordinator', 'Heartbeat'])
+const VITAL_APIS: ReadonlySet<ApiName> = new Set([
+  'Metadata',
+  'FindCoordinator',
+  'Heartbeat',
+  'ConsumerGroupHeartbeat',
+])
 /** `request_percentage` 1 allows this many milliseconds of work in a second. */
 const MS_PER_PERCENT = 10
 const LOG_INTERVAL_MS = 60_000

@@ -269,9 +269,13 @@ describe('request_percentage', () => {
     rig.heartbeatMs = 100
     rig.connect('a').heartbeat()
     await rig.world.settle()
-    const peers = [rig.connect('a').produce(1, 10), rig.connect('a').heartbeat()]
+    const peers = [
+      rig.connect('a').produce(1, 10),
+      rig.connect('a').heartbeat(),
+      rig.connect('a').consumerGroupHeartbeat(),
+    ]
     await rig.world.advance(999)
-    expect(peers.map(({ responses }) => responses.length)).toEqual([0, 1])
+    expect(peers.map(({ responses }) => responses.length)).toEqual([0, 1, 1])
     await rig.world.advance(1)
     expect(peers[0]!.responses).toHaveLength(1)
   })

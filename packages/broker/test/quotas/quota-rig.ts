@@ -100,7 +100,7 @@ export class QuotaRig {
     }
     this.#busyMs += this.heartbeatMs
     count(1)
-    return { errorCode: 0 }
+    return { errorCode: 0, memberEpoch: 1, heartbeatIntervalMs: 2000 }
   }
 }
 
@@ -125,6 +125,10 @@ export class QuotaPeer extends RawPeer {
 
   heartbeat(count = 1): this {
     return this.#repeat(count, 'Heartbeat', 4, { groupId: 'g', generationId: 1, memberId: 'm' })
+  }
+
+  consumerGroupHeartbeat(): this {
+    return this.#repeat(1, 'ConsumerGroupHeartbeat', 1, { groupId: 'g', memberId: 'm', memberEpoch: 1 })
   }
 
   get sentCount(): number {
