@@ -55,8 +55,8 @@ export type CoreEvent<Call, Stored> =
     }
   /** Answered by exactly one `respond`, sooner or later, unless its connection closes. */
   | ({ readonly kind: 'request'; readonly requestId: number } & Call)
-  /** The connection closed. Its parked requests get no response. */
-  | { readonly kind: 'connection-closed'; readonly connectionId: number }
+  /** The connection closed. Its parked requests get no response; the oldest had waited for `unansweredMs`. */
+  | { readonly kind: 'connection-closed'; readonly connectionId: number; readonly unansweredMs?: number }
   /** The deadline of the latest `timer` effect has passed. An early event is harmless. */
   | { readonly kind: 'timer' }
   /** Topics were created, deleted or got more partitions. */

@@ -116,7 +116,9 @@ export class GroupCoordinator {
           ? refuseWhileLoading(turn, event)
           : handleRequest(live, this.#topics, turn, event)
       case 'connection-closed':
-        return live === null ? undefined : onConnectionClosed(live, turn, event.connectionId)
+        return live === null
+          ? undefined
+          : onConnectionClosed(live, turn, event.connectionId, event.unansweredMs)
       case 'timer':
         return this.#timer(turn)
       case 'metadata':

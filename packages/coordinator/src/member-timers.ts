@@ -19,10 +19,15 @@ export function expireMembers(live: LiveGroups, topics: TopicsView, turn: Turn):
  * restarted. The member's session is shortened only if it has no connection left and its client would soon send another
  * heartbeat. Static members keep their session, because they may be restarted without a rebalance.
  */
-export function onConnectionClosed(live: LiveGroups, turn: Turn, connectionId: number): void {
+export function onConnectionClosed(
+  live: LiveGroups,
+  turn: Turn,
+  connectionId: number,
+  unansweredMs = 0,
+): void {
   for (const contact of live.connections.take(connectionId)) {
     const group = live.consumers.get(contact.groupId)
     if (group === undefined) onClassicDisconnected(live, turn, contact, connectionId)
-    else group.onDisconnected(contact.memberId, connectionId, turn.now.monoMs)
+    else group.onDisconnected(contact.memberId, connectionId, unansweredMs, turn.now.monoMs)
   }
 }

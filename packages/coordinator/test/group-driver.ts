@@ -276,12 +276,12 @@ export class GroupDriver {
     return response
   }
 
-  close(connectionId: number): void {
+  close(connectionId: number, unansweredMs = 0): void {
     for (const [requestId, sent] of this.#sent) {
       if (sent.connectionId === connectionId) this.#sent.delete(requestId)
     }
     this.#held = this.#held.filter(({ requestId }) => this.#sent.has(requestId))
-    this.step({ kind: 'connection-closed', connectionId })
+    this.step({ kind: 'connection-closed', connectionId, unansweredMs })
   }
 
   /** Lets time pass, with every timer on the way. */

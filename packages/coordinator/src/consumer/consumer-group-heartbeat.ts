@@ -155,6 +155,9 @@ function update(heartbeat: Heartbeat, change: GroupChange, memberId: string): Re
     onAppended: (turn, endOffset) => {
       const group = live.consumers.get(request.groupId)!
       const session = group.heardFrom(memberId, requester, turn.now.monoMs)
+      // The last answer may be lost with its connection. After a timeout, librdkafka doesn't ask for it by a full request.
+      const hasReconnected = session.heartbeatConnectionId !== requester.connectionId
+      session.heartbeatConnectionId = requester.connectionId
       matched?.remember(group)
       const isWaiting =
         state === MemberState.UNRELEASED ||
@@ -166,7 +169,7 @@ function update(heartbeat: Heartbeat, change: GroupChange, memberId: string): Re
         memberEpoch,
         heartbeatIntervalMs: group.scheduleHeartbeat(session, isWaiting, turn.now.monoMs),
         sessionTimeoutMs: group.sessionTimeoutMs,
-        assignment: tellsAssignment ? { topicPartitions: listHolding(assigned) } : null,
+        assignment: tellsAssignment || hasReconnected ? { topicPartitions: listHolding(assigned) } : null,
       }
       turn.respond(requestId, response, endOffset)
     },

@@ -15,6 +15,11 @@ import type { StoredConsumerGroup } from './stored-consumer-group.ts'
 import { metadataHashOf } from './target-assignment.ts'
 
 const SESSION_BYTES = 6 * ENTRY_BYTES
+/**
+ * librdkafka waits only one heartbeat interval for an answer. Then it closes the connection, and pauses for up to 10 s
+ * before the next one. So a connection that closes during a slow answer is no sign of a crash.
+ */
+const SLOW_ANSWER = { fromMs: 200, returnMs: 15_000 }
 
 export interface MemberSession extends Session {
   /** Since when the group has waited for it to revoke, join or sync. It is removed after its rebalance timeout. */
@@ -23,6 +28,10 @@ export interface MemberSession extends Session {
   waitingSinceMonoMs: number | null
   /** When it was told to send its next heartbeat. Null for a classic member. */
   heartbeatDueMonoMs: number | null
+  /** The connection of its last accepted heartbeat. Null after loading. */
+  heartbeatConnectionId: number | null
+  /** Until this time, a closed connection does not remove it. See `SLOW_ANSWER`. */
+  excusedUntilMonoMs: number
   /** All its connections have closed. False after loading, when none is known. */
   isDisconnected: boolean
   /** What its stored `permittedMatches` were last checked against. */
@@ -123,6 +132,8 @@ export class ConsumerGroup implements Group {
       awaitedSinceMonoMs: null,
       waitingSinceMonoMs: null,
       heartbeatDueMonoMs: null,
+      heartbeatConnectionId: null,
+      excusedUntilMonoMs: -Infinity,
       isDisconnected: false,
       permittedFor: null,
     }
@@ -183,8 +194,9 @@ export class ConsumerGroup implements Group {
     return intervalMs
   }
 
-  onDisconnected(memberId: string, connectionId: number, nowMonoMs: number): void {
+  onDisconnected(memberId: string, connectionId: number, unansweredMs: number, nowMonoMs: number): void {
     const session = this.members.get(memberId)!
+    if (unansweredMs >= SLOW_ANSWER.fromMs) session.excusedUntilMonoMs = nowMonoMs + SLOW_ANSWER.returnMs
     session.connectionIds = session.connectionIds.filter((id) => id !== connectionId)
     if (session.connectionIds.length > 0) return
     session.isDisconnected = true
@@ -196,6 +208,7 @@ export class ConsumerGroup implements Group {
     )
     const returnMonoMs = Math.max(
       nowMonoMs + RETURN_MS_MIN,
+      session.excusedUntilMonoMs,
       dueMonoMs + this.#around.config.reconnectTimeoutMs,
     )
     session.sessionDeadlineMonoMs = Math.min(session.sessionDeadlineMonoMs, returnMonoMs)

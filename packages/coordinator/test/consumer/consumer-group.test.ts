@@ -29,6 +29,18 @@ function changeTopics(driver, topics) {
 }
 
 describe('a handover', () => {
+  it('repeats a lost assignment once on a new connection, even for a heartbeat without fields', () => {
+    const { driver, a, b } = handover()
+    const told = ({ memberId, epoch }: Member, connectionId: number) =>
+      driver.ask('ConsumerGroupHeartbeat', { groupId: 'g', memberId, memberEpoch: epoch }, 1, {
+        connectionId,
+      }).assignment?.topicPartitions[0].partitions
+    expect([told(a, 7), told(a, 7)]).toEqual([[0, 1], undefined])
+    settle(a)
+    b.send()
+    expect([told(b, 8), told(b, 8)]).toEqual([[2, 3], undefined])
+  })
+
   it('waits until the owner has let go, and says so', () => {
     const { driver, a, b } = handover()
     driver.advance(700)
@@ -110,6 +122,18 @@ describe('a closed connection', () => {
     expect(b.beat().errorCode).toBe(0)
     driver.advance(1)
     expect(memberIds(driver)).toEqual(['b'])
+  })
+
+  it('leaves 15 s to a member that gave up on a slow answer, even if its next connection closes too', () => {
+    const { driver, a, b } = pair()
+    driver.close(a.from.connectionId, 200)
+    driver.close(b.from.connectionId, 199)
+    a.beat()
+    driver.close(a.from.connectionId)
+    driver.advance(14_999)
+    expect(memberIds(driver)).toEqual(['a'])
+    driver.advance(1)
+    expect(memberIds(driver)).toEqual([])
   })
 
   it('lets a static member restart at once, without a rebalance', () => {

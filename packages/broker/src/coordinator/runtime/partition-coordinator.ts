@@ -20,6 +20,7 @@ import { whenVerified } from './transactional-calls.ts'
 interface WaitingRequest<T extends CoordinatorTypes> {
   readonly call: T['call']
   readonly answer: LateAnswer<T['response']>
+  readonly sinceMonoMs: number
 }
 
 type AppendEffect<T extends CoordinatorTypes> = Extract<
@@ -89,7 +90,7 @@ export class PartitionCoordinator<T extends CoordinatorTypes> implements Partiti
     if (this.#core === null) return notCoordinator(this.#kind, call.request)
     const answer = new LateAnswer<T['response']>()
     const requestId = this.#nextRequestId++
-    this.#waiting.set(requestId, { call, answer })
+    this.#waiting.set(requestId, { call, answer, sinceMonoMs: this.#dependencies.clock.monoMs() })
     const { transactions } = this.#kind
     if (transactions === undefined) this.#pass(requestId)
     else if (this.#afterLoad === null) {
@@ -111,11 +112,14 @@ export class PartitionCoordinator<T extends CoordinatorTypes> implements Partiti
   }
 
   onConnectionClosed(connectionId: number): void {
+    let unansweredMs = 0
     // Answer the requests although the client is gone. Another shard may have forwarded them, and would keep waiting.
-    for (const [requestId, { call }] of this.#waiting) {
-      if (call.requester.connectionId === connectionId) this.#refuse(requestId, ErrorCode.NOT_COORDINATOR)
+    for (const [requestId, { call, sinceMonoMs }] of this.#waiting) {
+      if (call.requester.connectionId !== connectionId) continue
+      unansweredMs = Math.max(unansweredMs, this.#dependencies.clock.monoMs() - sinceMonoMs)
+      this.#refuse(requestId, ErrorCode.NOT_COORDINATOR)
     }
-    this.#step({ kind: 'connection-closed', connectionId })
+    this.#step({ kind: 'connection-closed', connectionId, unansweredMs })
   }
 
   /** Gives the core an event of its own kind. Never call it while a core is handling an event. */
