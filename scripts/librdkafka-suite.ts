@@ -13,6 +13,7 @@
  * and rapidjson-dev. Each test's output is in .cache/librdkafka/logs.
  */
 import { Cluster } from '../test/rig/cluster.ts'
+import { PATIENT } from '../test/rig/patient-settings.ts'
 import { refuseArguments, scriptArguments } from '../test/rig/script-arguments.ts'
 import { builtSuite } from './librdkafka/built-suite.ts'
 import { partial } from './librdkafka/missing-features.ts'
@@ -28,6 +29,7 @@ import {
 
 const CLUSTERS = ['default', 'noautocreate', 'secured']
 const SETTINGS = {
+  ...PATIENT,
   'num.partitions': '4',
   'default.replication.factor': '3',
   'auto.create.topics.enable': 'true',
@@ -68,7 +70,7 @@ if (values.bootstrap !== undefined) {
   for (const scenario of ['default', 'noautocreate'] as const) {
     if (!clusters.includes(scenario) || openNumbers.length === 0) continue
     const settings = { ...SETTINGS, 'auto.create.topics.enable': scenario === 'default' }
-    await using cluster = await Cluster.start({ settings, ownSettings: RACKS })
+    await using cluster = await Cluster.start({ controllers: 1, settings, ownSettings: RACKS })
     await runOpen(scenario, cluster.bootstrap)
   }
   if (clusters.includes('secured')) await runSecured()

@@ -10,7 +10,7 @@ import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Authority } from '../../test/rig/certificates.ts'
-import { Cluster } from '../../test/rig/cluster.ts'
+import { Cluster, type ClusterOptions } from '../../test/rig/cluster.ts'
 import { freePort } from '../../test/rig/free-port.ts'
 import { AUDIENCE, ISSUER, TokenIssuer } from '../../test/rig/token-issuer.ts'
 import type { Login } from './secured-tests.ts'
@@ -33,7 +33,7 @@ export interface SecuredCluster {
 /** @param running stops the cluster, and deletes its files */
 export async function startSecuredCluster(
   running: AsyncDisposableStack,
-  settings: Settings,
+  settings: ClusterOptions['settings'],
 ): Promise<SecuredCluster> {
   const folder = mkdtempSync(join(tmpdir(), 'millrace-librdkafka-'))
   running.defer(() => rmSync(folder, { recursive: true, force: true }))

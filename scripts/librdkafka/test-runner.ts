@@ -51,11 +51,11 @@ export function testNumbers(suite: string): string[] {
   return [...new Set([...list].filter(([, , flag]) => flag !== 'TEST_F_LOCAL').map(([, number]) => number!))]
 }
 
-/** Whether a test of this number joins a group or commits offsets, judged by its source. */
+/** Whether a test of this number joins a group or commits offsets on a real cluster, judged by its source. */
 export function usesGroups(suite: string, number: string): boolean {
   const sign = /subscribe|[_>]commit(Sync|_queue|ted)?\(|test_consumer_group_protocol|test_consume_msgs_easy/
   const sources = globSync(`${number}-*.{c,cpp}`, { cwd: suite })
-  return sources.some((file) => sign.test(readFileSync(join(suite, file), 'utf8')))
+  return sources.some((file) => !file.includes('_mock') && sign.test(readFileSync(join(suite, file), 'utf8')))
 }
 
 /** @returns nothing where the scenario has no test of this number */
@@ -145,7 +145,7 @@ function resultsIn({ tests }: Report, number: string, said: string): TestResult[
     else if (state !== 'SKIPPED') results.push({ ...result, state: 'failed', note: failureOf(name, said) })
     else {
       // The suite silently skips tests that belong to another scenario.
-      const why = new RegExp(`\\[${name} */.*SKIPPING TEST: (.*)`).exec(said)?.[1]
+      const why = new RegExp(`\\[${name} */.*SKIPPING TEST: ([^[\\n]*)`).exec(said)?.[1]
       if (why !== undefined && !why.includes('negative test flags'))
         results.push({ ...result, state: 'left out', note: why })
     }
