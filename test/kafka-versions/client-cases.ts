@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe } from 'vitest'
 import { administering } from './administering.ts'
 import { startBroker, type BrokerUnderTest, type BrokerVersion } from './broker-under-test.ts'
-import { groupTools } from './group-tools.ts'
+import { groupTools, groupToolsOnOldBrokers } from './group-tools.ts'
 import { groups } from './groups.ts'
 import { handlers } from './handlers.ts'
 import { kafkajsGuide } from './kafkajs-guide.ts'
@@ -31,6 +31,7 @@ export function clientCases(version: BrokerVersion, isThorough = false): void {
   if (version === '2.8') describe('reading old segments', () => oldSegments(current))
   describe('groups', () => groups(current))
   if (version === 'millrace' || version === '4.2') describe('tools for groups', () => groupTools(current))
+  if (version === '2.8') describe('tools for groups', () => groupToolsOnOldBrokers(current))
   describe('handlers', () => handlers(current))
   describe('administering', () => administering(current))
   if (version !== '2.8') describe('docs/build/from-kafkajs.md', () => kafkajsGuide(current))

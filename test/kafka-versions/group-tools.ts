@@ -20,7 +20,7 @@ export function groupTools(broker: () => BrokerUnderTest): void {
   const run = (line: string): Promise<string> => printed(broker(), line)
 
   it('shows which member a rebalance waits for, and removes it', async () => {
-    await using _ = await stallGroup(broker().bootstrap, 'stalled')
+    await using _stalled = await stallGroup(broker().bootstrap, 'stalled')
     const isOurs = broker().version === 'millrace'
     const text = await run('group describe stalled')
     expect(text).toMatch(
@@ -37,7 +37,7 @@ export function groupTools(broker: () => BrokerUnderTest): void {
     expect(await run('kafka-consumer-groups --list --type consumer')).toMatch(/^stalled +Consumer/m)
     expect(await run('kafka-consumer-groups --list --type classic')).not.toContain('stalled')
     expect(await run('group remove-member stalled slo')).toMatch(/^exit 1.*no static member/)
-    expect(await run('group remove-member stalled slow young')).toContain('removed young')
+    expect(await run('group remove-member stalled young slow')).toContain('removed young')
     expect(await run('group describe stalled')).toContain('stalled is empty')
     expect(await run('group reset-offsets stalled --topic stalled --to earliest --execute')).toMatch(/^TOPIC/)
     expect(await run('group delete stalled')).toBe('deleted group stalled\n')
@@ -45,7 +45,7 @@ export function groupTools(broker: () => BrokerUnderTest): void {
 
   it('never takes a running group for an empty one', async () => {
     const { bootstrap } = broker()
-    await using _ = await stallGroup(bootstrap, 'busy')
+    await using _stalled = await stallGroup(bootstrap, 'busy')
     expect(await run('group reset-offsets busy --topic busy --to earliest --execute')).toMatch(
       /^exit 1.*stop them first/,
     )
@@ -85,12 +85,22 @@ export function groupTools(broker: () => BrokerUnderTest): void {
       .poll(() => run('group describe tuned --configs'), PATIENCE)
       .toMatch(/session.timeout.ms +50000 +dynamic-group/)
     expect(await run('kafka-configs --describe --group tuned')).toContain(`${key}=50000`)
-    expect(await run(`group alter tuned --set ${key}=1`)).toMatch(/^exit 1/)
+    expect(await run(`group alter tuned --set ${key}=1`)).toMatch(/^exit 1.*INVALID_CONFIG\)\n$/)
     expect(await run('group alter tuned --unset session.timeout.ms')).toMatch(/^exit 1.*no configuration/)
     await using admin = new Admin({ bootstrap: broker().bootstrap })
     await admin.alterConfigs([{ type: 'group', name: 'tuned', remove: [key] }])
     await expect
       .poll(() => run('group describe tuned --configs'), PATIENCE)
       .toMatch(/consumer.session.timeout.ms +45000/)
+  })
+}
+
+export function groupToolsOnOldBrokers(broker: () => BrokerUnderTest): void {
+  it('says that the brokers are too old', async () => {
+    expect(await printed(broker(), 'group describe tuned --configs')).toContain('too old to configure groups')
+    await printed(broker(), 'topic create too-old')
+    expect(await printed(broker(), 'consume too-old --group g --group-protocol consumer')).toMatch(
+      /^exit 1.*use the classic group protocol/s,
+    )
   })
 }

@@ -1,8 +1,10 @@
-/** A group of the consumer protocol that stays in the middle of a rebalance, because its heartbeats are sent by hand. */
+/** A group of the consumer protocol that stays in the middle of a rebalance, because a member never gives up a partition. */
+import { setTimeout as delay } from 'node:timers/promises'
 import { Admin, Cluster, findCoordinator } from '@millrace/client'
 import { ErrorCode, type RequestInputOf } from '@millrace/protocol'
 import { expect, vi } from 'vitest'
 
+const HEARTBEAT_MS = 50
 const PATIENCE = { timeout: 60_000 }
 
 type Fields = Partial<RequestInputOf<'ConsumerGroupHeartbeat'>>
@@ -15,7 +17,7 @@ export async function stallGroup(bootstrap: string, name: string): Promise<Async
   await using admin = new Admin({ bootstrap })
   await admin.createTopics([{ name, partitions: 2 }])
   await using stack = new AsyncDisposableStack()
-  /** @returns a function that sends heartbeats until the member is assigned this many partitions */
+  /** @returns a function that waits until the member is assigned this many partitions */
   const member = (id: string, fields: Fields = {}): ((count: number) => Promise<void>) => {
     const cluster = new Cluster({ bootstrap, clientId: id, allowAutoTopicCreation: false })
     stack.defer(() => cluster.close())
@@ -27,16 +29,26 @@ export async function stallGroup(bootstrap: string, name: string): Promise<Async
       topicPartitions: [],
       ...fields,
     }
-    let memberEpoch = 0
-    return (count) =>
-      vi.waitFor(async () => {
+    let assigned = -1
+    let errorCode: number = ErrorCode.NONE
+    const stop = new AbortController()
+    // It never reports its partitions, and does not join again after it was removed.
+    const beating = (async () => {
+      for (let memberEpoch = 0; !stop.signal.aborted; await delay(HEARTBEAT_MS)) {
         const request = { groupId: name, memberId: `id-${id}`, memberEpoch, ...(memberEpoch === 0 && join) }
-        const coordinator = await findCoordinator(cluster, name, undefined)
-        const answer = await cluster.request(coordinator, 'ConsumerGroupHeartbeat', request, {})
-        expect(answer.errorCode, answer.errorMessage ?? '').toBe(ErrorCode.NONE)
-        memberEpoch = answer.memberEpoch
-        expect(answer.assignment?.topicPartitions.flatMap(({ partitions }) => partitions)).toHaveLength(count)
-      }, PATIENCE)
+        const answer = await cluster.retrying('send a heartbeat', cluster.scope(), async (signal) =>
+          cluster.request(await findCoordinator(cluster, name, signal), 'ConsumerGroupHeartbeat', request, {
+            signal,
+          }),
+        )
+        errorCode = answer.errorCode
+        if (errorCode === ErrorCode.NONE) memberEpoch = answer.memberEpoch
+        assigned =
+          answer.assignment?.topicPartitions.flatMap(({ partitions }) => partitions).length ?? assigned
+      }
+    })()
+    stack.defer(() => (stop.abort(), beating))
+    return (count) => vi.waitFor(() => expect(assigned, `error ${errorCode}`).toBe(count), PATIENCE)
   }
   const slow = member('slow')
   await slow(2)

@@ -83,6 +83,8 @@ const LEADERLESS_HINT =
   'Start controllers until a majority of controller.quorum.voters runs, and check that they reach each other: their logs name the ones that do not answer.'
 const DISK_HINT =
   'The disk of that broker is full or broken: its log says which. `millrace topic delete` makes room, and so does a shorter retention.ms.'
+const GROUP_CONFIGS_HINT = 'These brokers are too old to configure groups. Apache Kafka needs version 4.0.'
+const CLASSIC_OPTION = "groupProtocol: 'classic'"
 const UNANSWERED_HINT =
   'The cluster was reached. `millrace cluster describe` shows which brokers are up, and `millrace partition list --leaderless` which partitions have no leader.'
 
@@ -138,6 +140,13 @@ function asCliError(error: MillraceError, { bootstrap }: ConnectionOptions): Cli
   if (isStorageFailure(error)) return new CliError('KAFKA_STORAGE_ERROR', error.message, DISK_HINT)
   if (error.code === 'TLS' || error.code === 'SASL')
     return new CliError(error.code, withSettingNames(error.message), SETTINGS_HINT)
+  // The usual hints are about topics and about older features.
+  if (error.message.includes(CLASSIC_OPTION))
+    return new CliError(error.code, error.message.replace(CLASSIC_OPTION, 'the classic group protocol'))
+  if (error.code === 'INVALID_CONFIG' && error.message.startsWith('alter configs of group '))
+    return new CliError(error.code, error.message)
+  if (error.code === 'INVALID_REQUEST' && /^describe configs of group [^:]/.test(error.message))
+    return new CliError(error.code, error.message, GROUP_CONFIGS_HINT)
   const unreachable = error.code === 'CONNECTION' || error.code === 'TIMEOUT'
   const hint = unreachable
     ? `Start a broker there with \`millrace broker\`, or name another address than ${bootstrap} with --bootstrap.`

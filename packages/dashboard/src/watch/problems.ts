@@ -277,7 +277,7 @@ function stuckRebalances({ readings, now }: Facts): Problem[] {
         `A member holds up the rebalance of group ${nameIn(group)}`,
       ),
       since: now - waitedForMs,
-      help: `The group is ${plainText(waitingFor)}. Partitions that don’t move are not affected.`,
+      help: `The group is ${plainText(waitingFor)}.`,
       command: `millrace group describe ${shellWord(group)} --members`,
     }
   })

@@ -183,7 +183,7 @@ it('a plain run of the consumer protocol adopts a retry topic, and gives it back
     )
     await sim.waitFor(() => topicsOf(run).includes('retry.billing.5000'))
     const refusal = new BrokerError(ErrorCode.TOPIC_AUTHORIZATION_FAILED, 'describe group billing')
-    using _ = vi.spyOn(Admin.prototype, 'describeGroups').mockRejectedValue(refusal)
+    using _spy = vi.spyOn(Admin.prototype, 'describeGroups').mockRejectedValue(refusal)
     await sim.sleep(60_000)
     expect(topicsOf(run)).toEqual(['orders'])
     expect(warnings).toContainEqual(expect.stringMatching(/reads a topic that is hidden/))

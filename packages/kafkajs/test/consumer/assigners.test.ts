@@ -61,5 +61,13 @@ test.each([
   cluster.intercept('FindCoordinator', () => ({ coordinators: [coordinator] }))
   const group = { groupId: 'g', groupState: '', protocolType: '', protocolData: '', members: [] }
   cluster.intercept('DescribeGroups', () => ({ groups: [{ ...group, errorCode: ErrorCode[code] }] }))
+  const missing = {
+    ...group,
+    errorCode: ErrorCode.GROUP_ID_NOT_FOUND,
+    groupEpoch: 0,
+    assignmentEpoch: 0,
+    assignorName: '',
+  }
+  cluster.intercept('ConsumerGroupDescribe', () => ({ groups: [missing] }))
   expect(await cluster.until(Promise.allSettled([connection.describeGroup('g')]))).toMatchObject([expected])
 })
