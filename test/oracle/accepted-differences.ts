@@ -97,7 +97,7 @@ export const acceptedDifferences: ReadonlyMap<string, AcceptedDifference> = new 
 const LAST_IN_SYNC =
   'the last member of the ISR stays in it when its broker is gone: it alone may lead again, as with Kafka, which moves it to the eligible replicas (KIP-966)'
 const NO_FOLLOWER_FETCH =
-  'consumers are not served by followers, which KIP-392 leaves to the configuration: they are told who leads'
+  'a follower serves only the consumers of its own rack: any other has outdated metadata, and is told the leader'
 
 /** The same for clusters of three. */
 export const acceptedClusterDifferences: ReadonlyMap<string, AcceptedDifference> = new Map<
@@ -144,17 +144,6 @@ export const acceptedClusterDifferences: ReadonlyMap<string, AcceptedDifference>
           leader: -1,
           endpoints: [],
         },
-      },
-    },
-  ],
-  [
-    'all live: epochs: a consumer with a rack at a follower, by version',
-    {
-      reason: NO_FOLLOWER_FETCH,
-      millrace: {
-        'version 10': 'NOT_LEADER_OR_FOLLOWER',
-        'version 11': 'NOT_LEADER_OR_FOLLOWER',
-        'version 12': 'NOT_LEADER_OR_FOLLOWER',
       },
     },
   ],

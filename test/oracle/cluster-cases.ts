@@ -50,6 +50,7 @@ export const SETTINGS = {
   'auto.create.topics.enable': false,
   'auto.leader.rebalance.enable': false,
   'default.replication.factor': 3,
+  'replica.selector.class': 'org.apache.kafka.common.replica.RackAwareReplicaSelector',
 }
 
 export function clusterCases(side: 'millrace' | 'kafka', start: () => Promise<ClusterProcesses>): void {

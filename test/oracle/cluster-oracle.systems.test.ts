@@ -5,7 +5,12 @@ import { clusterCases, comparison, keys, SETTINGS } from './cluster-cases.ts'
 import { javaWorks } from './comparison.ts'
 
 /** Kafka notices a killed broker only when its session ends. */
-const settings = { ...SETTINGS, 'broker.session.timeout.ms': 4000, 'broker.heartbeat.interval.ms': 400 }
+const settings = {
+  ...SETTINGS,
+  'broker.rack': 'rack-{node}',
+  'broker.session.timeout.ms': 4000,
+  'broker.heartbeat.interval.ms': 400,
+}
 
 describe.runIf(javaWorks())('Apache Kafka', () => {
   afterAll(() => comparison.save(keys))

@@ -5,9 +5,10 @@ import { clusterCases, comparison, keys, SETTINGS } from './cluster-cases.ts'
 
 /** A slow broker must not be fenced. A killed one is noticed at once, because its port refuses. */
 const settings = { ...SETTINGS, 'broker.session.timeout.ms': 10_000 }
+const ownSettings = new Map([1, 2, 3].map((id) => [id, { 'broker.rack': `rack-${id}` }]))
 
 clusterCases('millrace', async () => {
-  const cluster = await Cluster.start({ controllers: 1, settings })
+  const cluster = await Cluster.start({ controllers: 1, settings, ownSettings })
   return {
     port: (broker) => cluster.node(broker).port,
     pid: (broker) => cluster.node(broker).pid,

@@ -31,6 +31,10 @@ const BACKGROUND_HEARTBEATS = new Set([NATIVE_CLIENT_NAME, 'apache-kafka-java', 
 /** Confluent's clients for Python, Go, .NET and JavaScript are librdkafka under another name. */
 const CONFLUENT_PREFIX = 'confluent-kafka-'
 
+function isForeign({ wire, clientSoftwareName }: Client): boolean {
+  return wire !== 'native' && clientSoftwareName !== NATIVE_CLIENT_NAME
+}
+
 export const clientWorkarounds = {
   removeAbortedBatches: {
     title: 'Aborted records',
@@ -64,6 +68,24 @@ export const clientWorkarounds = {
     appliesTo: ({ apiVersion }: Pick<Client, 'apiVersion'>): boolean => apiVersion === 11,
     file: 'broker/src/handlers/empty-tail.ts',
   },
+  keepOldClientAtLeader: {
+    title: "A dead follower in the consumer's rack",
+    problem:
+      'kafkajs and librdkafka 2.0 wait up to five minutes for a dead follower before they ask the leader.',
+    remedy: 'The leader names no follower to them, unless `replica.selector.class` is set.',
+    clients: 'clients that use Fetch version 11 without a leader epoch',
+    appliesTo: ({ apiVersion }: Client): boolean => apiVersion === 11,
+    file: 'broker/src/handlers/rack-reader.ts',
+  },
+  serveReturningConsumer: {
+    title: "A follower that the consumer can't reach",
+    problem:
+      'The client asks the leader again, with the same rack, and would be sent to the same follower for ever.',
+    remedy: 'From 1 s to 30 s after it has named a follower, the leader serves that connection itself.',
+    clients: "all clients except Millrace's, which leave their rack out instead",
+    appliesTo: isForeign,
+    file: 'broker/src/handlers/rack-reader.ts',
+  },
   nameLeaderAsReplica: {
     title: 'A follower that can no longer serve a consumer',
     problem:
@@ -71,8 +93,7 @@ export const clientWorkarounds = {
       "After a follower's OFFSET_OUT_OF_RANGE, kafkajs resets its offset.",
     remedy: 'The follower answers without an error, and names the leader as the preferred replica.',
     clients: "clients in the broker's rack, except Millrace's",
-    appliesTo: ({ wire, clientSoftwareName }: Client): boolean =>
-      wire !== 'native' && clientSoftwareName !== NATIVE_CLIENT_NAME,
+    appliesTo: isForeign,
     file: 'broker/src/handlers/rack-reader.ts',
   },
   refreshStaleLeader: {

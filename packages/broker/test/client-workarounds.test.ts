@@ -8,8 +8,9 @@ const FOR_NAMELESS = [
   'holdMetadata',
   'keepSilentMember',
   'nameLeaderAsReplica',
+  'serveReturningConsumer',
 ]
-const FOR_NAMED = ['holdMetadata', 'nameLeaderAsReplica', 'refreshStaleLeader']
+const FOR_NAMED = ['holdMetadata', 'nameLeaderAsReplica', 'serveReturningConsumer', 'refreshStaleLeader']
 
 it.for([
   [NATIVE_CLIENT_NAME, 'native', 17, []],
@@ -18,7 +19,7 @@ it.for([
   ['confluent-kafka-python', 'kafka', 16, FOR_NAMED],
   ['kgo', 'kafka', 17, [...FOR_NAMED, 'keepSilentMember']],
   ['platformatic-kafka', 'kafka', 17, ['removeAbortedBatches', ...FOR_NAMED, 'keepSilentMember']],
-  ['', 'kafka', 11, [...FOR_NAMELESS, 'hideEmptyBatches', 'stopBeforeWideGap']],
+  ['', 'kafka', 11, [...FOR_NAMELESS, 'hideEmptyBatches', 'stopBeforeWideGap', 'keepOldClientAtLeader']],
   ['', 'kafka', 10, [...FOR_NAMELESS, 'hideEmptyBatches']],
   ['', 'native', 17, ['assumeOneRequestInFlight', 'keepSilentMember']],
 ] as const)(

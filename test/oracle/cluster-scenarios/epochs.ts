@@ -101,16 +101,29 @@ export const epochs: ClusterScenarios = {
       await metadataApplied(world)
       return fetching(await world.at(2), topic, { none: -1, current: 0, future: 1 })
     }),
-    clusterScenario(
-      'a consumer with a rack is not sent elsewhere, as nothing chooses replicas',
-      async (world) => {
-        const topic = await createAssigned(world, 'rack', [[1, 2]])
-        await produce(await world.at(1), topic, batchOf([{ value: 'a' }]))
-        const response = await fetchFrom(await world.at(1), topic, 0, { rackId: 'rack-2' })
-        const { errorCode, preferredReadReplica, records } = response.responses[0]!.partitions[0]!
-        return { error: errorName(errorCode), preferredReadReplica, hasRecords: records!.length > 0 }
-      },
-    ),
+    clusterScenario('the leader sends a consumer to the follower in its rack', async (world) => {
+      const topic = await createAssigned(world, 'rack', [[1, 2]])
+      const leader = await world.at(1)
+      await produce(leader, topic, batchOf([{ value: 'a' }]))
+      const answers: Record<string, unknown> = {}
+      for (const [rackId, offset] of [
+        ['rack-1', 0],
+        ['rack-3', 0],
+        ['rack-2', 5],
+        ['rack-2', 0],
+      ] as const) {
+        const response = await fetchFrom(leader, topic, offset, { rackId })
+        const { errorCode, preferredReadReplica, highWatermark, records } =
+          response.responses[0]!.partitions[0]!
+        answers[`${rackId} at ${offset}`] = {
+          error: errorName(errorCode),
+          preferredReadReplica,
+          highWatermark,
+          hasRecords: records!.length > 0,
+        }
+      }
+      return answers
+    }),
     clusterScenario('who compares replicas, at a follower, by version', async (world) => {
       const topic = await createAssigned(world, 'compared', [[1, 2]])
       await produce(await world.at(1), topic, batchOf([{ value: 'a' }]))

@@ -14,12 +14,12 @@ import type { PartitionRead } from '@millrace/partition'
 import type { AbortedTransaction, RangeOptions, RangeRead } from '@millrace/storage'
 import { clientWorkarounds } from '../client-workarounds.ts'
 import { ledPartition } from '../view/topic-table.ts'
-import type { BrokerAddress, ClusterView } from '../view/cluster-view.ts'
+import type { BrokerAddress } from '../view/cluster-view.ts'
 import type { TopicEntry, TopicTable } from '../view/topic-table.ts'
 import { withoutAbortedBatches } from './aborted-batches.ts'
 import { batchAcross, isUnreadableTail } from './empty-tail.ts'
 import { LeaderHints } from './leader-hints.ts'
-import { RackReader } from './rack-reader.ts'
+import { RackReader, type RackReaderDependencies } from './rack-reader.ts'
 import type { UnsentRecords } from '../unsent-records.ts'
 
 type FetchRequest = RequestOf<'Fetch'>
@@ -27,13 +27,12 @@ type PartitionRequest = FetchRequest['topics'][number]['partitions'][number]
 type TopicResponse = ResponseInputOf<'Fetch'>['responses'][number]
 type PartitionResponse = TopicResponse['partitions'][number]
 
-export interface FetchReadDependencies {
+export interface FetchReadDependencies extends RackReaderDependencies {
   readonly topics: TopicTable
-  readonly cluster: ClusterView
   readonly pool: BufferPool
   /** Limits the record bytes of one response, whatever the client asks for. */
   readonly unsentRecords: UnsentRecords
-  readonly config: { readonly rangeBytesMin: number }
+  readonly config: RackReaderDependencies['config'] & { readonly rangeBytesMin: number }
 }
 
 export interface FetchPass {
@@ -112,7 +111,7 @@ export class FetchRead {
     this.#isDebugging = readerId === DEBUGGING_CONSUMER && apiVersion >= FOLLOWERS_SINCE_VERSION
     this.#namesLeaders = apiVersion >= LEADERS_SINCE_VERSION
     const isConsumer = !this.#isReplica && !this.#isDebugging
-    this.#rackReader = isConsumer ? RackReader.of(request.rackId, requester, dependencies.cluster) : null
+    this.#rackReader = isConsumer ? RackReader.of(request.rackId, requester, dependencies) : null
     this.#rotation = rotation
     this.#bytesLeft = Math.min(request.maxBytes, dependencies.unsentRecords.answerBytesMax)
     this.mustAnswer = request.topics.length === 0
@@ -230,7 +229,9 @@ export class FetchRead {
       return this.#readLog(partition, request)
     }
     if (misplaced !== null) return misplaced
-    const follower = this.#rackReader?.preferredFollower(partition, request.fetchOffset) ?? NO_NODE
+    const follower =
+      this.#rackReader?.preferredFollower(partition, request.fetchOffset, request.currentLeaderEpoch) ??
+      NO_NODE
     if (follower === NO_NODE) return this.#readLog(partition, request)
     this.mustAnswer = true
     return { ...this.#answered(partition, request, NO_RECORDS), preferredReadReplica: follower }

@@ -14,6 +14,13 @@ import type { Partition } from '@millrace/partition'
 import { clientWorkarounds } from '../client-workarounds.ts'
 import type { ClusterView } from '../view/cluster-view.ts'
 import type { TopicEntry } from '../view/topic-table.ts'
+import type { Redirections } from './redirections.ts'
+
+export interface RackReaderDependencies {
+  readonly cluster: ClusterView
+  readonly redirections: Redirections
+  readonly config: { readonly redirectsOldClients: boolean }
+}
 
 const FOLLOWER_READS_LEVEL = 3
 /** The share of answers that keep their error, for `refreshStaleLeader`. */
@@ -23,27 +30,30 @@ export class RackReader {
   readonly #rack: string
   readonly #requester: Requester
   readonly #cluster: ClusterView
+  readonly #dependencies: RackReaderDependencies
 
-  private constructor(rack: string, requester: Requester, cluster: ClusterView) {
+  private constructor(rack: string, requester: Requester, dependencies: RackReaderDependencies) {
     this.#rack = rack
     this.#requester = requester
-    this.#cluster = cluster
+    this.#cluster = dependencies.cluster
+    this.#dependencies = dependencies
   }
 
   /** @returns null if only leaders serve this consumer */
-  static of(rack: string, requester: Requester, cluster: ClusterView): RackReader | null {
-    if (rack === '' || featureLevel(cluster.image) < FOLLOWER_READS_LEVEL) return null
-    return new RackReader(rack, requester, cluster)
+  static of(rack: string, requester: Requester, dependencies: RackReaderDependencies): RackReader | null {
+    if (rack === '' || featureLevel(dependencies.cluster.image) < FOLLOWER_READS_LEVEL) return null
+    return new RackReader(rack, requester, dependencies)
   }
 
   /** At the leader. @returns the follower that the consumer should read from, or `NO_NODE` */
-  preferredFollower(partition: Partition, fetchOffset: Offset): NodeId {
+  preferredFollower(partition: Partition, fetchOffset: Offset, claimedEpoch: LeaderEpoch): NodeId {
     const cluster = this.#cluster
     if (this.#isNear || !this.#allowsFollowers(partition)) return NO_NODE
     const near = partition.replica
       .readableFollowers(fetchOffset)
       .filter((id) => cluster.image.brokers.get(id)?.rack === this.#rack && cluster.takesReaders(id))
-    return near.length === 0 ? NO_NODE : near[partition.index % near.length]!
+    if (near.length === 0 || !this.#maySendAway(partition, claimedEpoch)) return NO_NODE
+    return near[partition.index % near.length]!
   }
 
   /** At a follower. Without a connection to its leader, it would not learn of new records. */
@@ -69,6 +79,16 @@ export class RackReader {
         : claimedEpoch !== image.leaderEpoch
     const leader = cluster.shownLeader(image)
     return needsMetadata || cluster.isSelf(leader) ? NO_NODE : leader
+  }
+
+  #maySendAway({ topicId, index }: Partition, claimedEpoch: LeaderEpoch): boolean {
+    const { keepOldClientAtLeader, serveReturningConsumer } = clientWorkarounds
+    const { config, redirections } = this.#dependencies
+    const isOld = claimedEpoch === NO_LEADER_EPOCH && keepOldClientAtLeader.appliesTo(this.#requester)
+    if (isOld && !config.redirectsOldClients) return false
+    if (!serveReturningConsumer.appliesTo(this.#requester)) return true
+    const { host, port } = this.#requester.remote
+    return redirections.admit(`${host} ${port} ${topicId} ${index}`)
   }
 
   get #isNear(): boolean {

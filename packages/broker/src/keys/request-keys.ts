@@ -20,7 +20,7 @@ export const requestArea = configArea(
       text: "From this size on, a partition's records in a fetch response go from the page cache to the socket without a copy, if their batches average at least an eighth of this size. It needs Linux and a connection without TLS. The largest value turns it off. (ours)",
     }),
     'replica.selector.class': optionalStringKey({
-      text: "If this is unset or `org.apache.kafka.common.replica.RackAwareReplicaSelector`, a consumer that sets `client.rack` reads from an in-sync replica with the same `broker.rack`. With any other value, it reads from leaders. Kafka's name for that, and its default, is `org.apache.kafka.common.replica.LeaderSelector`.",
+      text: "If this is unset or `org.apache.kafka.common.replica.RackAwareReplicaSelector`, a consumer that sets `client.rack` reads from an in-sync replica with the same `broker.rack`. kafkajs and librdkafka 2.0 do so only if it is set. With any other value, consumers read from leaders. Kafka's name for that, and its default, is `org.apache.kafka.common.replica.LeaderSelector`.",
     }),
     'max.request.partition.size.limit': intKey({
       default: 2000,
@@ -32,6 +32,7 @@ export const requestArea = configArea(
     fetchResponseBytesMax: values['fetch.max.bytes'],
     rangeBytesMin: values['sendfile.min.bytes'],
     selectsByRack: (values['replica.selector.class'] ?? RACK_AWARE_SELECTOR) === RACK_AWARE_SELECTOR,
+    redirectsOldClients: values['replica.selector.class'] === RACK_AWARE_SELECTOR,
     pagePartitionsMax: values['max.request.partition.size.limit'],
   }),
 )

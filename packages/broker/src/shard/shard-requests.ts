@@ -14,6 +14,7 @@ import { ShardCoordinators } from '../coordinator/shard-coordinators.ts'
 import { ShardPeers } from '../forwarding/shard-peers.ts'
 import { brokerHandlers, type LocalHandlers, localHandlers } from '../handlers/index.ts'
 import { withPartitionRoom } from '../handlers/partition-room.ts'
+import { Redirections } from '../handlers/redirections.ts'
 import { TopicCreation } from '../handlers/topic-creation.ts'
 import { UnsentRecords } from '../unsent-records.ts'
 import type { ReplicaServing } from '../handlers/replica-fetch/replica-serving.ts'
@@ -140,6 +141,7 @@ export class ShardRequests {
       deadlines,
       unsentRecords: this.#unsentRecords,
       compactionOf: (partition) => this.#storage.cleaner.stateOf(partition),
+      redirections: new Redirections(env.clock),
       replicaServing: this.#replicaServing,
       verifier: this.#verifier,
       writeMarker: (partition, marker) =>

@@ -25,13 +25,14 @@ async function rig(options: Partial<ConsumerOptions> = {}, script: PartitionAnsw
     ]
     return { responses: topics.map(({ topic, topicId }) => ({ topic, topicId, partitions })) }
   })
-  const messages = consumer.read('flights', { from: { offset: 0 } }).messages()
+  const reader = consumer.read('flights', { from: { offset: 0 } })
+  const messages = reader.messages()
   const readTenMore = async (): Promise<void> => {
     fill(cluster, 10)
     expect(await cluster.until(take(messages, 10), 1000)).toEqual(numbers(0, 10))
   }
   await readTenMore()
-  return { cluster, asked, readTenMore }
+  return { cluster, asked, reader, readTenMore }
 }
 
 describe('a consumer with a rack', () => {
@@ -57,6 +58,16 @@ describe('a consumer with a rack', () => {
   it('comes back at once to a follower that was a moment behind', async () => {
     const { asked } = await rig({}, [{ errorCode: ErrorCode.OFFSET_NOT_AVAILABLE }])
     expect(asked).toEqual([LEADER, FOLLOWER, LEADER, FOLLOWER])
+  })
+
+  it('does not avoid a follower that knew of an election first', async () => {
+    const { asked } = await rig({}, [{ errorCode: ErrorCode.FENCED_LEADER_EPOCH }])
+    expect(asked).toEqual([LEADER, FOLLOWER, LEADER, FOLLOWER])
+  })
+
+  it('does not lower its lag when a follower names an older end', async () => {
+    const { reader } = await rig({}, [{ highWatermark: offset(25) }])
+    expect(reader.lag()).toMatchObject([{ lag: 15 }])
   })
 
   it('reads on when the follower dies, though the leader still names it', async () => {
