@@ -5,7 +5,7 @@
  *
  * Level 0: releases from before feature levels. Level 1: nodes report the highest level that they can read, and broker
  * registrations record whether the disk is full. Level 2: ACLs, SCRAM credentials, client quotas and transactions.
- * Level 3: topics that insist on schemas, groups of the consumer protocol, and configs of groups.
+ * Level 3: topics that insist on schemas, groups of the consumer protocol, configs of groups, and reads from followers.
  *
  * To add a record type, or a version of one: raise `FEATURE_LEVEL_MAX` (once in a release), enter the type in
  * `RECORD_LEVELS`, and let the decision that writes it ask `mayWrite` first. The metadata log refuses a record that

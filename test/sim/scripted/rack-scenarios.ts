@@ -188,6 +188,14 @@ function cutOffFollower(stage: Stage): void {
   }
 }
 
+function unreachable({ cluster, client }: Stage): void {
+  const seen = client.follow('data')
+  cluster.world.runFor(200)
+  separate(cluster, 'n2', ['client'])
+  client.produce('data', ['second'])
+  cluster.world.runUntil(() => seen.length === 2, 6000, 'the reader to leave the follower')
+}
+
 function uncleanTail(stage: Stage): void {
   const { cluster, client } = stage
   const { world } = cluster
@@ -223,6 +231,7 @@ export const rackScenarios: readonly ScriptedScenario[] = [
   scenario('rack-no-reset', 'only the leader says that an offset is out of range', noReset),
   scenario('rack-lagging', 'readers leave a follower with a hanging disk', lagging),
   scenario('rack-cut-off', 'a follower without its leader or a controller serves nobody', cutOffFollower),
+  scenario('rack-unreachable', 'a reader soon leaves a follower that does not answer', unreachable),
   scenario('rack-unclean', 'a follower does not serve what an unclean election has dropped', uncleanTail),
   scenario('rack-turned-off', 'a follower with the leader selector is not named', leaderOnly, {
     ownSettings: new Map([[2, LEADER_SELECTOR]]),

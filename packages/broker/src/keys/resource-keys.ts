@@ -47,7 +47,7 @@ export const resourceArea = configArea(
       default: 33_554_432,
       min: -1,
       unit: 'bytes',
-      text: "How many of their newest bytes a shard's followers keep in the page cache, while they get more than that in two seconds. Dropping older bytes saves CPU and leaves the cache to the leaders. After a failover they are read from disk. Compacted topics are not affected. With -1, nothing is dropped. (ours)",
+      text: "How many of their newest bytes a shard's followers without consumers keep in the page cache, while they get more than that in two seconds. Dropping older bytes saves CPU and leaves the cache to the leaders. After a failover they are read from disk. Compacted topics are not affected. With -1, nothing is dropped. (ours)",
     }),
     'shard.restart.backoff.ms': longKey({
       default: 100,

@@ -54,6 +54,8 @@ const NOBODY = { leader: NO_NODE, leaderEpoch: NO_LEADER_EPOCH }
 
 /** After this long without records, check the metadata: a leader that is cut off keeps answering, with nothing new. */
 const QUIET_MS = 5000
+/** No election ends the wait for a silent follower, and the leader has the same records. */
+const FOLLOWER_TIMEOUT_MS = 5000
 
 export class Fetcher {
   readonly #env: ClientEnv
@@ -301,7 +303,9 @@ export class Fetcher {
         maxBytes,
         versionMax,
       )
-      const timeoutMs = options.requestTimeoutMs + this.#options.maxWaitMs
+      const asksFollower = targets.some(({ cursor }) => cursor.readReplica.isFollower)
+      const answerMs = Math.min(options.requestTimeoutMs, asksFollower ? FOLLOWER_TIMEOUT_MS : Infinity)
+      const timeoutMs = answerMs + this.#options.maxWaitMs
       const limits = { timeoutMs, signal, onPooled: memory.onPooled, version }
       const onAnswered = this.#policy.onFetch?.(targets[0]!.cursor.leader)
       const response = await link.request('Fetch', body, limits)

@@ -67,7 +67,7 @@ describe('a consumer with a rack', () => {
 
   it('does not lower its lag when a follower names an older end', async () => {
     const { reader } = await rig({}, [{ highWatermark: offset(25) }])
-    expect(reader.lag()).toMatchObject([{ lag: 15 }])
+    expect(reader.lag()).toBe(15)
   })
 
   it('reads on when the follower dies, though the leader still names it', async () => {
