@@ -85,7 +85,11 @@ async function createTopics(
 
 function pauseFigures(pausesMs: readonly number[]): Record<string, number> {
   const sorted = pausesMs.toSorted((a, b) => a - b)
-  return { 'median ms': sorted[sorted.length >> 1]!, 'max ms': sorted.at(-1)!, count: sorted.length }
+  return {
+    'median ms': sorted[sorted.length >> 1] ?? Number.NaN,
+    'max ms': sorted.at(-1) ?? Number.NaN,
+    count: sorted.length,
+  }
 }
 
 const roll: Part = {

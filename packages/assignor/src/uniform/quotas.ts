@@ -8,7 +8,7 @@ import type { Holding, Stock } from './stock.ts'
 import { Tournament } from './tournament.ts'
 
 /**
- * No further balancing pass begins after this many steps, which take about 10 ms. One pass balances a single pool. With
+ * No further balancing pass begins after this many comparisons and moves. One pass balances a single pool. With
  * several pools, a move in one can allow a move in another. If the steps run out, the next assignment continues.
  */
 const STEPS_MAX = 100_000

@@ -3,8 +3,7 @@
  * one follows all paths at once (Thompson's construction), in time proportional to text length × pattern size.
  *
  * The library re2js (2.10) is linear too, but it can't pause, and a shard must keep serving. Within our limits it blocks
- * for 3.6 s on one id of 32,767 characters. Compiling a pattern of 2,000 characters
- * can cost it 1.3 s, or over 300 MB.
+ * for 3.6 s on one id of 32,767 characters. Compiling a pattern of 2,000 characters can cost it 1.3 s, or over 300 MB.
  */
 import { parsePattern, PatternError, type PatternLeaf, type PatternNode } from './pattern-parser.ts'
 import { END, PatternRun, type State } from './pattern-run.ts'

@@ -12,7 +12,7 @@ function viewOf(names: readonly string[]): TopicsView {
     byId: (id) => topics.get(id),
     values: () => topics.values(),
     // The topic `a` stands for one that has changed, for example its leader.
-    valuesNotIn: (other) => topics.values().filter(({ name }) => name === 'a' || !other.byName(name)),
+    valuesNotIn: (other) => [...topics.values()].filter(({ name }) => name === 'a' || !other.byName(name)),
   }
 }
 
