@@ -11,7 +11,7 @@ export function testGroupKind(
     entropy: { bytes: (count) => new Uint8Array(count) },
     permissions: { of: () => ({ allows: () => true, errorFor: () => ErrorCode.NONE }), cacheKey: () => null },
     verify,
-    image: () => MetadataImage.EMPTY,
+    image: () => MetadataImage.empty('test-cluster'),
     shardFill: () => 0,
   })
 }
