@@ -13,6 +13,7 @@ import { MemberState } from './consumer-member.ts'
 import { heartbeatIntervalMs } from './heartbeat-interval.ts'
 import type { StoredConsumerGroup } from './stored-consumer-group.ts'
 import { metadataHashOf } from './target-assignment.ts'
+import { TargetPace } from './target-pace.ts'
 
 const SESSION_BYTES = 6 * ENTRY_BYTES
 /**
@@ -55,8 +56,7 @@ export class ConsumerGroup implements Group {
   readonly members = new Map<string, MemberSession>()
   /** When the group's epoch last rose, or a static member left. */
   stateSinceMonoMs: number
-  /** A large group's target is not computed again before this time. */
-  nextTargetMonoMs = -Infinity
+  readonly pace = new TargetPace()
   /** False once the classic form of the group has proved too large for one batch. */
   fitsClassicRecord = true
   readonly #around: Surroundings
@@ -187,6 +187,7 @@ export class ConsumerGroup implements Group {
     const intervalMs = heartbeatIntervalMs({
       configuredMs: Math.min(configuredMs, Math.ceil(this.sessionTimeoutMs / 3)),
       members: this.members.size,
+      targetInMs: this.stored.assignmentEpoch < this.stored.epoch ? this.pace.expectedWaitMs(nowMonoMs) : 0,
       settledForMs: nowMonoMs - Math.max(this.stateSinceMonoMs, this.#disconnectedAtMonoMs),
       waitedMs: session.waitingSinceMonoMs === null ? null : nowMonoMs - session.waitingSinceMonoMs,
     })

@@ -26,14 +26,6 @@ import { currentRecord, matchesRecord, memberRecord, targetRecord } from './reco
 import type { StoredConsumerGroup } from './stored-consumer-group.ts'
 import { computeTarget } from './target-assignment.ts'
 
-/**
- * After a target that took at least this much work, the next one waits in proportion. Otherwise each of a thousand
- * joining members would have all partitions assigned anew.
- */
-const LARGE_WORK = 1000
-const PAUSE_MS_PER_WORK = 0.05
-const PAUSE_MS_MAX = 2000
-
 export interface Context {
   readonly live: LiveGroups
   readonly topics: TopicsView
@@ -159,7 +151,7 @@ export class GroupChange {
       if (group?.hasNewTopics(topics) === false) return
       this.#raisesEpoch = true
     }
-    if (group !== undefined && turn.now.monoMs < group.nextTargetMonoMs && !this.#isUrgent) return
+    if (group?.pace.isDue(turn.now.monoMs) === false && !this.#isUrgent) return
     const { changed, ...newTarget } = computeTarget(this, topics, live.config)
     this.#newTarget = newTarget
     for (const [memberId, target] of changed) {
@@ -250,8 +242,7 @@ export class GroupChange {
     for (const pattern of unusedPatterns) group.dropPattern(pattern)
     const isAway = [...this.#currents.values()].some(({ memberEpoch }) => memberEpoch === AWAY_EPOCH)
     if (this.#raisesEpoch || isAway) group.stateSinceMonoMs = nowMonoMs
-    const work = this.#newTarget?.work ?? 0
-    if (work >= LARGE_WORK)
-      group.nextTargetMonoMs = nowMonoMs + Math.min(PAUSE_MS_MAX, work * PAUSE_MS_PER_WORK)
+    if (this.#newTarget !== null) group.pace.onComputed(this.#newTarget.work, nowMonoMs)
+    else if (this.#raisesEpoch && this.#members.size > 0) group.pace.putOff(nowMonoMs)
   }
 }

@@ -16,15 +16,23 @@ const WAITED_SHARE = 0.05
 interface Situation {
   readonly configuredMs: number
   readonly members: number
+  /** The likely wait for a target that was put off; otherwise 0. */
+  readonly targetInMs: number
   /** Time since the group changed, or since a member lost its connections. */
   readonly settledForMs: number
   /** How long the member has been waiting for partitions; null if it isn't. */
   readonly waitedMs: number | null
 }
 
-export function heartbeatIntervalMs({ configuredMs, members, settledForMs, waitedMs }: Situation): number {
+export function heartbeatIntervalMs({
+  configuredMs,
+  members,
+  targetInMs,
+  settledForMs,
+  waitedMs,
+}: Situation): number {
   if (waitedMs === null && settledForMs >= UNSETTLED_FOR_MS) return configuredMs
   const { intervalMs, msPerMember } = waitedMs === null ? UNSETTLED : WAITING
-  const wantedMs = Math.max(intervalMs, members * msPerMember, (waitedMs ?? 0) * WAITED_SHARE)
+  const wantedMs = Math.max(intervalMs, members * msPerMember, targetInMs, (waitedMs ?? 0) * WAITED_SHARE)
   return Math.min(configuredMs, Math.ceil(wantedMs))
 }

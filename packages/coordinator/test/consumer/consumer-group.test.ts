@@ -247,10 +247,21 @@ describe('limits', () => {
     expect(settle(a, b, c).map(({ owned }) => owned.length)).toEqual([2, 2, 2])
   })
 
+  it('put a target off for five seconds at most', () => {
+    const driver = new GroupDriver({}, topicsNamed(['t'], 0, 1000))
+    for (let i = 0; i <= 50; i++) {
+      expect(new Member(driver, `m${i}`).beat().memberEpoch).toBe(i < 50 ? 1 : 51)
+      driver.advance(100)
+    }
+  })
+
   it('keep the records of a large group in proportion to its members', () => {
     const driver = new GroupDriver({}, topicsNamed(['t'], 0, 2000))
     const members = Array.from({ length: 200 }, (_, i) => new Member(driver, `m${i}`))
-    for (const member of members) member.beat()
+    for (const member of members) {
+      member.beat()
+      driver.advance(20)
+    }
     driver.advance(1000)
     expect(new Set(settle(...members).map(({ owned }) => owned.length))).toEqual(new Set([10]))
     expect(driver.log.length).toBeLessThan(7 * members.length)
