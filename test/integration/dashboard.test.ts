@@ -260,7 +260,8 @@ describe.skipIf(browser === null)('the dashboard', () => {
 
   it('shows which member a rebalance waits for, and where partitions move', async () => {
     const { page, failures } = await open()
-    await using _stalled = await stallGroup(bootstrap, 'stalled')
+    await using stack = new AsyncDisposableStack()
+    stack.use(await stallGroup(bootstrap, 'stalled'))
     const group = page.locator('.group').filter({ hasText: /waiting for slow at \S+ to give up stalled-1/ })
     await group.getByRole('link').click()
     await group.getByText(/^Consumer protocol · reconciling .* pattern <b>/).waitFor()

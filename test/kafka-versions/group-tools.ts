@@ -20,7 +20,8 @@ export function groupTools(broker: () => BrokerUnderTest): void {
   const run = (line: string): Promise<string> => printed(broker(), line)
 
   it('shows which member a rebalance waits for, and removes it', async () => {
-    await using _stalled = await stallGroup(broker().bootstrap, 'stalled')
+    await using stack = new AsyncDisposableStack()
+    stack.use(await stallGroup(broker().bootstrap, 'stalled'))
     const isOurs = broker().version === 'millrace'
     const text = await run('group describe stalled')
     expect(text).toMatch(
@@ -45,7 +46,8 @@ export function groupTools(broker: () => BrokerUnderTest): void {
 
   it('never takes a running group for an empty one', async () => {
     const { bootstrap } = broker()
-    await using _stalled = await stallGroup(bootstrap, 'busy')
+    await using stack = new AsyncDisposableStack()
+    stack.use(await stallGroup(bootstrap, 'busy'))
     expect(await run('group reset-offsets busy --topic busy --to earliest --execute')).toMatch(
       /^exit 1.*stop them first/,
     )
@@ -54,7 +56,6 @@ export function groupTools(broker: () => BrokerUnderTest): void {
       await run('kafka-consumer-groups --reset-offsets --group busy --topic busy --to-earliest'),
     ).toContain('is inactive')
     const kafka = new Kafka({ brokers: [bootstrap] })
-    await using stack = new AsyncDisposableStack()
     const admin = stack.adopt(kafka.admin(), (each) => each.disconnect())
     await expect(admin.resetOffsets({ groupId: 'busy', topic: 'busy', earliest: true })).rejects.toThrow(
       /no running instances, current state: \w+Rebalance/,

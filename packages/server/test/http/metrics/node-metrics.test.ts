@@ -180,7 +180,8 @@ test('a broker names the transaction that holds readers up, and counts no marker
 
 test('a broker shows the members and states of groups of both types, and a rebalance that waits', async () => {
   await using server = await startEmbeddedServer({ settings: { 'http.listeners': '127.0.0.1:0' } })
-  await using _stalled = await stallGroup(server.bootstrap, 'new')
+  await using stack = new AsyncDisposableStack()
+  stack.use(await stallGroup(server.bootstrap, 'new'))
   await using consumer = new Consumer({ bootstrap: server.bootstrap, group: 'old' })
   await consumer.subscribe('new').connect()
   const samples = await scrape(server.httpListener)
