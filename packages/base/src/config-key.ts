@@ -43,6 +43,8 @@ export interface ConfigKey<Value = unknown> {
   readonly max?: number
   /** The allowed values of an enum, or of each element of a list. */
   readonly values?: readonly string[]
+  /** The enum's lowercase values may be written in any case. */
+  readonly ignoresCase?: true
   /** The rule that a list must match. */
   readonly form?: ListForm
   /** The empty text means "not set", which is null. */
@@ -123,7 +125,7 @@ export function optionalStringKey(options: Omit<KeyOptions<null>, 'default'>): C
 
 /** One of a few words. */
 export function enumKey<const Word extends string>(
-  options: KeyOptions<NoInfer<Word>> & { readonly values: readonly Word[] },
+  options: KeyOptions<NoInfer<Word>> & { readonly values: readonly Word[]; readonly ignoresCase?: true },
 ): ConfigKey<Word> {
   return { type: 'enum', update: 'restart', ...options }
 }
@@ -198,7 +200,7 @@ function parseByType(key: ConfigKey, given: string): ParsedConfig {
     case 'double':
       return parseDouble(key, text)
     case 'enum':
-      return parseWord(key.values ?? [], text)
+      return parseWord(key.values ?? [], key.ignoresCase === true ? text.toLowerCase() : text)
     case 'list':
       return parseList(key, text)
     case 'string':

@@ -5,6 +5,13 @@ export { transactionCoordinatorArea } from './transactions/transaction-config.ts
 
 const MINUTE_MS = 60_000
 
+const ASSIGNOR_NAMES: ReadonlyMap<string, 'uniform' | 'range'> = new Map([
+  ['uniform', 'uniform'],
+  ['range', 'range'],
+  ['org.apache.kafka.coordinator.group.assignor.UniformAssignor', 'uniform'],
+  ['org.apache.kafka.coordinator.group.assignor.RangeAssignor', 'range'],
+])
+
 export const groupCoordinatorArea = configArea(
   {
     'group.min.session.timeout.ms': intKey({
@@ -74,13 +81,13 @@ export const groupCoordinatorArea = configArea(
       text: 'The maximum number of members of a group that uses `group.protocol=consumer`.',
     }),
     'group.consumer.assignors': listKey({
-      values: ['uniform', 'range'],
       default: ['uniform', 'range'],
-      text: 'The assignors that members may name in `group.remote.assignor`. The first is the default.',
+      text: 'The assignors that members may name in `group.remote.assignor`. The first is the default. Millrace has `uniform` and `range`, also under their class names in Kafka. Other entries have no effect.',
     }),
     'group.consumer.migration.policy': enumKey({
       values: ['bidirectional', 'upgrade', 'downgrade', 'disabled'],
       default: 'bidirectional',
+      ignoresCase: true,
       text: 'Whether a group with members may change from the classic protocol to the consumer protocol (`upgrade`), and back (`downgrade`).',
     }),
     'offset.metadata.max.bytes': intKey({
@@ -121,7 +128,7 @@ export const groupCoordinatorArea = configArea(
     consumerMinHeartbeatIntervalMs: values['group.consumer.min.heartbeat.interval.ms'],
     consumerMaxHeartbeatIntervalMs: values['group.consumer.max.heartbeat.interval.ms'],
     consumerMaxSize: values['group.consumer.max.size'],
-    consumerAssignors: values['group.consumer.assignors'],
+    consumerAssignors: values['group.consumer.assignors'].flatMap((name) => ASSIGNOR_NAMES.get(name) ?? []),
     consumerMigrationPolicy: values['group.consumer.migration.policy'],
     offsetMetadataMaxBytes: values['offset.metadata.max.bytes'],
     offsetsRetentionMs: values['offsets.retention.minutes'] * MINUTE_MS,
