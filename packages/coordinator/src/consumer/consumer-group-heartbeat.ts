@@ -102,11 +102,13 @@ function resume(heartbeat: Heartbeat): Refusal | null {
   }
   const refusal = memberRefusal(group.stored, request)
   if (refusal !== null) return refusal
-  // The member is alive, even if the write that follows is refused.
+  if (request.memberEpoch > 0) {
+    const problem = update(heartbeat, new GroupChange(heartbeat, group.stored), request.memberId)
+    // Its session must run out if this goes on, because it can't be told to give up partitions.
+    if (problem !== null) return problem
+  } else leave(heartbeat, group)
+  // The member is alive, even if the log refuses the write.
   group.heardFrom(request.memberId, requester, turn.now.monoMs)
-  if (request.memberEpoch > 0)
-    return update(heartbeat, new GroupChange(heartbeat, group.stored), request.memberId)
-  leave(heartbeat, group)
   return null
 }
 

@@ -52,6 +52,7 @@ export class GroupChange {
   #isAtomic: boolean
   /** A member has a target that it must not get any more, so the next target can't wait. */
   #isUrgent = false
+  #changesSubscription = false
   #newTarget: { readonly metadataHash: number; readonly work: number } | null = null
   #growthBytes = 0
 
@@ -106,7 +107,18 @@ export class GroupChange {
     this.#growthBytes += subscriptionBytes(member) - subscriptionBytes(before ?? NEW_MEMBER)
     if (sameSubscription(before ?? NEW_MEMBER, member)) return
     this.#raisesEpoch = true
-    this.#isUrgent = before !== undefined
+    this.#changesSubscription = true
+    this.#isUrgent = !this.#subscribesToAll(member, this.target(memberId))
+  }
+
+  #subscribesToAll(member: MemberMetadata, target: Target): boolean {
+    if (target.size === 0) return true
+    const matches = member.permittedMatches ?? this.matches(member.subscribedTopicRegex ?? '') ?? []
+    const names = new Set([...member.subscribedTopicNames, ...matches])
+    return [...target.keys()].every((topicId) => {
+      const topic = this.#context.topics.byId(topicId)
+      return topic === undefined || names.has(topic.name)
+    })
   }
 
   setCurrent(memberId: string, current: CurrentAssignment): void {
@@ -154,8 +166,10 @@ export class GroupChange {
     if (group?.pace.isDue(turn.now.monoMs) === false && !this.#isUrgent) return
     const { changed, ...newTarget } = computeTarget(this, topics, live.config)
     this.#newTarget = newTarget
+    // With the same topics, partitions only change hands. Refusing that would end a running group.
+    const mayGrow = newTarget.metadataHash !== this.base.metadataHash
     for (const [memberId, target] of changed) {
-      this.#growthBytes += targetBytes(target) - targetBytes(this.target(memberId))
+      if (mayGrow) this.#growthBytes += targetBytes(target) - targetBytes(this.target(memberId))
       this.#targets.set(memberId, target)
     }
   }
@@ -170,7 +184,7 @@ export class GroupChange {
       return `The group has its maximum of ${consumerMaxSize} members (group.consumer.max.size).`
     if (!addsMember && this.#growthBytes <= 0) return null
     // A running group may grow further by itself, with its topics, than by what its members ask for.
-    const cause = addsMember || this.#isUrgent ? 'members' : 'topics'
+    const cause = addsMember || this.#changesSubscription ? 'members' : 'topics'
     return live.hasRoomForConsumers(this.base.groupId, cause)
       ? null
       : 'The coordinator has no memory left for groups. Delete unused groups, or give the broker more memory.'

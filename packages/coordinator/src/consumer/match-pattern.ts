@@ -30,12 +30,20 @@ export function matchPattern(
   { memberId, source, access }: Subscriber,
 ): Matched {
   const group = live.consumers.get(change.base.groupId)
-  const pattern = group?.pattern(source) ?? new TopicPattern(source)
+  const known = group?.pattern(source)
+  const pattern = known ?? new TopicPattern(source)
+  const countedBytes = known?.bytes ?? 0
   const found = pattern.match(topics)
+  // A short pattern can take megabytes. Without room for it, the next heartbeat starts again.
+  const keepIn = (holder: ConsumerGroup): void =>
+    pattern.bytes <= countedBytes || live.hasRoomForConsumers(holder.groupId, 'topics')
+      ? holder.keepPattern(source, pattern)
+      : holder.dropPattern(source)
+  if (known !== undefined) keepIn(group!)
   if (found !== null) change.setMatches(source, found)
   const matches = change.matches(source) ?? []
   const accessKey = access?.key ?? ''
-  const member = change.member(memberId)
+  const member = change.base.members.get(memberId)
   const checked = group?.members.get(memberId)?.permittedFor
   const isChecked =
     member?.subscribedTopicRegex === source && checked?.matches === matches && checked.accessKey === accessKey
@@ -43,7 +51,7 @@ export function matchPattern(
     isComplete: found !== null,
     permittedMatches: isChecked ? member.permittedMatches : permittedOf(matches, access),
     remember: (written) => {
-      written.keepPattern(source, pattern)
+      if (known === undefined) keepIn(written)
       written.members.get(memberId)!.permittedFor = { matches, accessKey }
     },
   }

@@ -66,7 +66,7 @@ export function computeTarget(
   const changed = new Map<string, Target>()
   let work = sum(counts.values())
   assignees.forEach(({ memberId, topics: topicIds, previous }, i) => {
-    work += 1 + topicIds.length
+    work += 1 + Math.max(topicIds.length, members.get(memberId)!.subscribedTopicNames.length)
     if (targets[i] !== previous) changed.set(memberId, targets[i]!)
   })
   return { changed, metadataHash: metadataHashOf(watched, topics), work }

@@ -1,7 +1,7 @@
 /**
  * Deletes expired committed offsets, and groups that have nothing left. An offset's retention starts:
  *
- * - in a group that became empty: when the last member left;
+ * - in a group that became empty: when the last member left, or, with the consumer protocol, at a later commit;
  * - in a group that never had members: at its commit;
  * - in a stable group, if no member subscribes to the topic: at its commit.
  *
@@ -110,8 +110,10 @@ export class OffsetExpiry {
       if (!this.#live.quiet.isQuiet(groupId, monoMs, offsetsRetentionMs)) return null
       // The last member has just left. Until that is written, the stored time is that of an earlier generation.
       if ((this.#live.get(groupId)?.retryWriteMonoMs ?? Infinity) < Infinity) return null
+      if (consumer !== null)
+        return (_topic, { commitTimestamp }) => Math.max(consumer.emptySinceMs, commitTimestamp)
       const hadMembers = metadata !== null && metadata.protocolType !== ''
-      const emptySince = hadMembers ? metadata.currentStateTimestamp : (consumer?.emptySinceMs ?? -1)
+      const emptySince = hadMembers ? metadata.currentStateTimestamp : -1
       return (_topic, { commitTimestamp }) => (emptySince >= 0 ? emptySince : commitTimestamp)
     }
     if (group.state !== 'Stable') return null

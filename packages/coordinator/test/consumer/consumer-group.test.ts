@@ -188,6 +188,17 @@ describe('offsets', () => {
     expect(txnCommit(driver, 5, gained)).toBe(ErrorCode.ILLEGAL_GENERATION)
   })
 
+  it('that were set after the last member left get their whole retention', () => {
+    const driver = new GroupDriver({ offsetsRetentionMs: DAY_MS })
+    const [a] = settle(new Member(driver, 'a'))
+    commit(driver, 5, { memberId: 'a', generationId: a.epoch })
+    a.beat({ memberEpoch: -1 })
+    driver.advance(0.9 * DAY_MS)
+    commit(driver, 6)
+    driver.advance(0.9 * DAY_MS)
+    expect(committed(driver)).toBe(6)
+  })
+
   it('are kept for the retention after the last member has left, and then nothing remains', () => {
     const driver = new GroupDriver({ consumerSessionTimeoutMs: 20 * DAY_MS, offsetsRetentionMs: DAY_MS })
     const [a] = settle(new Member(driver, 'a', { subscribedTopicNames: [], subscribedTopicRegex: 't.*' }))
