@@ -100,7 +100,7 @@ function resume(heartbeat: Heartbeat): Refusal | null {
     if (stored?.consumer || (stored?.metadata && request.memberEpoch > 0)) return UNKNOWN_MEMBER
     return { errorCode: ErrorCode.GROUP_ID_NOT_FOUND, errorMessage: 'There is no such consumer group.' }
   }
-  const refusal = memberRefusal(group.stored, request)
+  const refusal = memberRefusal(group.stored, request, group.hasReconnected(request.memberId, requester))
   if (refusal !== null) return refusal
   if (request.memberEpoch > 0) {
     const problem = update(heartbeat, new GroupChange(heartbeat, group.stored), request.memberId)
@@ -157,9 +157,8 @@ function update(heartbeat: Heartbeat, change: GroupChange, memberId: string): Re
     onAppended: (turn, endOffset) => {
       const group = live.consumers.get(request.groupId)!
       const session = group.heardFrom(memberId, requester, turn.now.monoMs)
-      // The last answer may be lost with its connection. After a timeout, librdkafka doesn't ask for it by a full request.
-      const hasReconnected = session.heartbeatConnectionId !== requester.connectionId
-      session.heartbeatConnectionId = requester.connectionId
+      const hasReconnected = group.hasReconnected(memberId, requester)
+      if (hasReconnected) group.onReconnected(session, requester, turn.now.monoMs)
       matched?.remember(group)
       const isWaiting =
         state === MemberState.UNRELEASED ||

@@ -31,7 +31,7 @@ export interface MemberSession extends Session {
   heartbeatDueMonoMs: number | null
   /** The connection of its last accepted heartbeat. Null after loading. */
   heartbeatConnectionId: number | null
-  /** Until this time, a closed connection does not remove it. See `SLOW_ANSWER`. */
+  /** Until this time, a closed connection does not remove it, and its interval is not shortened. See `SLOW_ANSWER`. */
   excusedUntilMonoMs: number
   /** All its connections have closed. False after loading, when none is known. */
   isDisconnected: boolean
@@ -185,6 +185,7 @@ export class ConsumerGroup implements Group {
       cluster.groupConfig(this.groupId).heartbeatIntervalMs ?? config.consumerHeartbeatIntervalMs
     session.waitingSinceMonoMs = isWaiting ? (session.waitingSinceMonoMs ?? nowMonoMs) : null
     const intervalMs = heartbeatIntervalMs({
+      mayTimeOut: nowMonoMs < session.excusedUntilMonoMs,
       configuredMs: Math.min(configuredMs, Math.ceil(this.sessionTimeoutMs / 3)),
       members: this.members.size,
       targetInMs: this.stored.assignmentEpoch < this.stored.epoch ? this.pace.expectedWaitMs(nowMonoMs) : 0,
@@ -193,6 +194,19 @@ export class ConsumerGroup implements Group {
     })
     session.heartbeatDueMonoMs = nowMonoMs + intervalMs
     return intervalMs
+  }
+
+  /**
+   * Whether this heartbeat has another connection than the last one, so that the last answer may be lost. Other clients
+   * then send a full request, but librdkafka doesn't after a timeout.
+   */
+  hasReconnected(memberId: string, { connectionId }: Requester): boolean {
+    return this.members.get(memberId)?.heartbeatConnectionId !== connectionId
+  }
+
+  onReconnected(session: MemberSession, { connectionId }: Requester, nowMonoMs: number): void {
+    if (session.heartbeatConnectionId !== null) session.excusedUntilMonoMs = nowMonoMs + SLOW_ANSWER.returnMs
+    session.heartbeatConnectionId = connectionId
   }
 
   onDisconnected(memberId: string, connectionId: number, unansweredMs: number, nowMonoMs: number): void {

@@ -14,6 +14,8 @@ const WAITING = { intervalMs: 50, msPerMember: 1 }
 const WAITED_SHARE = 0.05
 
 interface Situation {
+  /** The member has lately given up a connection, perhaps because it takes the interval as its timeout. */
+  readonly mayTimeOut: boolean
   readonly configuredMs: number
   readonly members: number
   /** The likely wait for a target that was put off; otherwise 0. */
@@ -25,13 +27,14 @@ interface Situation {
 }
 
 export function heartbeatIntervalMs({
+  mayTimeOut,
   configuredMs,
   members,
   targetInMs,
   settledForMs,
   waitedMs,
 }: Situation): number {
-  if (waitedMs === null && settledForMs >= UNSETTLED_FOR_MS) return configuredMs
+  if (mayTimeOut || (waitedMs === null && settledForMs >= UNSETTLED_FOR_MS)) return configuredMs
   const { intervalMs, msPerMember } = waitedMs === null ? UNSETTLED : WAITING
   const wantedMs = Math.max(intervalMs, members * msPerMember, targetInMs, (waitedMs ?? 0) * WAITED_SHARE)
   return Math.min(configuredMs, Math.ceil(wantedMs))

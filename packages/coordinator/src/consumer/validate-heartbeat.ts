@@ -65,7 +65,11 @@ function fieldProblem(request: Request): string | null {
 }
 
 /** For every request but a join. */
-export function memberRefusal(group: StoredConsumerGroup, request: Request): Refusal | null {
+export function memberRefusal(
+  group: StoredConsumerGroup,
+  request: Request,
+  hasReconnected: boolean,
+): Refusal | null {
   const { memberId, instanceId, memberEpoch, topicPartitions } = request
   const knownId = instanceId === null ? memberId : group.staticMembers.get(instanceId)
   if (knownId === undefined || !group.members.has(knownId)) return UNKNOWN_MEMBER
@@ -79,8 +83,11 @@ export function memberRefusal(group: StoredConsumerGroup, request: Request): Ref
   const hasLostAnswer =
     memberEpoch < current.memberEpoch &&
     memberEpoch === current.previousMemberEpoch &&
-    topicPartitions !== null &&
-    !somePartition(topicPartitions, (id, index) => !holds(assigned, id, index) && !holds(revoking, id, index))
+    (topicPartitions !== null || hasReconnected) &&
+    !somePartition(
+      topicPartitions ?? [],
+      (id, index) => !holds(assigned, id, index) && !holds(revoking, id, index),
+    )
   if (hasLostAnswer) return null
   return {
     errorCode: ErrorCode.FENCED_MEMBER_EPOCH,

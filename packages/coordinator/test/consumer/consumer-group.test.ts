@@ -114,6 +114,25 @@ describe('the heartbeat interval', () => {
 })
 
 describe('a closed connection', () => {
+  it('gives a member that comes back the whole interval for 15 s', () => {
+    const { driver, a } = pair()
+    Object.assign(a.from, { connectionId: 7 })
+    expect(a.beat().heartbeatIntervalMs).toBe(2000)
+    driver.advance(15_000)
+    expect(a.beat().heartbeatIntervalMs).toBe(400)
+  })
+
+  it('excuses the previous epoch in a heartbeat without fields', () => {
+    const { driver, a, b } = pair()
+    b.send({ memberEpoch: -1 })
+    a.send()
+    const ask = (memberEpoch: number, from) =>
+      driver.ask('ConsumerGroupHeartbeat', { groupId: 'g', memberId: 'a', memberEpoch }, 1, from)
+    expect(ask(a.epoch, a.from).errorCode).toBe(ErrorCode.FENCED_MEMBER_EPOCH)
+    expect(ask(a.epoch - 1, { connectionId: 7 }).errorCode).toBe(ErrorCode.FENCED_MEMBER_EPOCH)
+    expect(ask(a.epoch, { connectionId: 7 })).toMatchObject({ errorCode: 0, memberEpoch: a.epoch + 1 })
+  })
+
   it('ends a member within four seconds, unless it comes back', () => {
     const { driver, a, b } = pair()
     driver.advance(30_000)
