@@ -68,8 +68,8 @@ export interface TopicAccess {
 
 /** What the cluster's metadata says about groups. It is asked at every heartbeat. */
 export interface GroupCluster {
-  /** Null if the feature level allows groups of the consumer protocol. Otherwise the error message. */
-  consumerGroupsRefusal(): string | null
+  /** Null if the feature level allows groups of the consumer protocol. */
+  consumerGroupsRefusal(): { readonly errorCode: ErrorCode; readonly errorMessage: string } | null
   /** The values that this group's config overrides. */
   groupConfig(groupId: string): { readonly sessionTimeoutMs?: number; readonly heartbeatIntervalMs?: number }
 }

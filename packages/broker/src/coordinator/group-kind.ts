@@ -2,12 +2,13 @@
 import type { Entropy } from '@millrace/base'
 import { coordinatorError, GroupCoordinator, refusal } from '@millrace/coordinator'
 import type { GroupCall, GroupCluster, GroupResponse, TransactionMarker } from '@millrace/coordinator'
-import { groupOverrides, groupVersionTooLow, type MetadataImage } from '@millrace/metadata'
+import { featureLevel, groupOverrides, groupVersionTooLow, type MetadataImage } from '@millrace/metadata'
 import type { Permissions, Requester } from '@millrace/net'
 import {
   type CoordinatorRecord,
   decodeCoordinatorRecord,
   encodeCoordinatorRecord,
+  ErrorCode,
   topicUse,
 } from '@millrace/protocol'
 import type { ShardConfig } from '../config.ts'
@@ -49,12 +50,24 @@ interface GroupDependencies {
   readonly shardFill: () => number
 }
 
+/**
+ * A new cluster is at level 0 until every controller has reported its own level. UNSUPPORTED_VERSION would end a member
+ * that joins in that moment, so it gets an error that clients retry.
+ */
+function levelRefusal(image: MetadataImage): ReturnType<GroupCluster['consumerGroupsRefusal']> {
+  const errorMessage = groupVersionTooLow(image, 'Groups with group.protocol=consumer')
+  if (errorMessage === null) return null
+  const errorCode =
+    featureLevel(image) === 0 ? ErrorCode.COORDINATOR_NOT_AVAILABLE : ErrorCode.UNSUPPORTED_VERSION
+  return { errorCode, errorMessage }
+}
+
 export function groupKind(
   { groups }: Pick<ShardConfig, 'groups'>,
   { entropy, permissions, verify, image, shardFill }: GroupDependencies,
 ): CoordinatorKind<Groups> {
   const cluster: GroupCluster = {
-    consumerGroupsRefusal: () => groupVersionTooLow(image(), 'Groups with group.protocol=consumer'),
+    consumerGroupsRefusal: () => levelRefusal(image()),
     groupConfig: (groupId) => groupOverrides(image(), groupId),
   }
   return {

@@ -39,12 +39,10 @@ interface Heartbeat extends Context {
 
 export function handleConsumerGroupHeartbeat(heartbeat: Heartbeat): void {
   const { live, turn, requestId, version, request } = heartbeat
-  const errorMessage = live.cluster.consumerGroupsRefusal()
   const refusal =
-    errorMessage !== null
-      ? { errorCode: ErrorCode.UNSUPPORTED_VERSION, errorMessage }
-      : (requestRefusal(request, version, live.config) ??
-        (request.memberEpoch === JOIN_EPOCH ? join : resume)(heartbeat))
+    live.cluster.consumerGroupsRefusal() ??
+    requestRefusal(request, version, live.config) ??
+    (request.memberEpoch === JOIN_EPOCH ? join : resume)(heartbeat)
   if (refusal !== null) turn.respond(requestId, refused(refusal))
 }
 

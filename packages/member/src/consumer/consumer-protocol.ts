@@ -210,7 +210,7 @@ export class ConsumerProtocol implements JoinProtocol {
       onAnswer: (answer: Answer) => {
         this.#requestId = null
         if (isRetriableCode(answer.errorCode))
-          this.#onFailure(outbox.refusal(answer.errorCode, 'heartbeat'), true)
+          this.#onFailure(explained(outbox.refusal(answer.errorCode, 'heartbeat'), answer), true)
         else onAnswer(answer)
       },
       onFailure: (problem: Problem, isRetriable: boolean) => this.#onFailure(problem, isRetriable),
