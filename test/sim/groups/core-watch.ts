@@ -34,7 +34,7 @@ export class CoreWatch {
   readonly #observer: CoreObserver
   readonly #log: (LoadedRecord | LoadedMarker)[] = []
   readonly #groups = new Map<string, LoggedGroup>()
-  /** The group of each unanswered ConsumerGroupHeartbeat, by request id. */
+  /** The sender of each unanswered ConsumerGroupHeartbeat, by request id. */
   readonly #heartbeats = new Map<number, { readonly groupId: string; readonly memberId: string }>()
   #append: Append | null = null
   #comparedLength = 0

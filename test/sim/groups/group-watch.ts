@@ -14,7 +14,7 @@ interface Watched {
   readonly life: number
 }
 
-export class GroupWatch {
+export class GroupWatch implements Disposable {
   readonly claims: OwnerClaims
   /** What was judged. Only groups that keep a member count as upgraded or downgraded. */
   readonly counts: Record<Counted, number> = {
@@ -28,6 +28,7 @@ export class GroupWatch {
   readonly #plan: ProtocolPlan
   readonly #observer: CoreObserver
   readonly #watched = new Map<GroupCoordinator, Watched>()
+  readonly #step = Object.getOwnPropertyDescriptor(GroupCoordinator.prototype, 'step')!
 
   constructor(cluster: SimCluster, plan: ProtocolPlan) {
     this.#plan = plan
@@ -41,10 +42,9 @@ export class GroupWatch {
     }
   }
 
-  /** Call it before the offsets topic exists, and dispose of the result after the run. */
-  start(): Disposable {
-    const original = Object.getOwnPropertyDescriptor(GroupCoordinator.prototype, 'step')!
-    const step = original.value as GroupCoordinator['step']
+  /** Call it before the offsets topic exists, and dispose of the watch after the run. */
+  start(): this {
+    const step = this.#step.value as GroupCoordinator['step']
     const watchOf = (core: GroupCoordinator): CoreWatch => this.#watchOf(core)
     const { checks } = this.#cluster
     const plan = this.#plan
@@ -61,9 +61,11 @@ export class GroupWatch {
         throw error
       }
     }
-    return {
-      [Symbol.dispose]: () => void Object.defineProperty(GroupCoordinator.prototype, 'step', original),
-    }
+    return this
+  }
+
+  [Symbol.dispose](): void {
+    Object.defineProperty(GroupCoordinator.prototype, 'step', this.#step)
   }
 
   /** Says why the group is not at rest with so many members; null if it is. */

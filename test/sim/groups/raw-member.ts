@@ -1,5 +1,5 @@
 /** A member of the consumer protocol that sends only the requests that a scenario tells it to. It expects one broker. */
-import { assert } from '@millrace/base'
+import { assert, type Offset } from '@millrace/base'
 import { type ApiName, ErrorCode, type RequestInputOf, type ResponseOf } from '@millrace/protocol'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 import { RawClient } from '../scripted/raw-client.ts'
@@ -67,7 +67,11 @@ export class RawMember {
       memberId: this.#memberId,
       generationIdOrMemberEpoch: memberEpoch,
       topics: [
-        { name: TOPIC, topicId, partitions: [{ partitionIndex, committedOffset: 1, committedMetadata: '' }] },
+        {
+          name: TOPIC,
+          topicId,
+          partitions: [{ partitionIndex, committedOffset: 1 as Offset, committedMetadata: '' }],
+        },
       ],
     })
     return topics[0]!.partitions[0]!.errorCode

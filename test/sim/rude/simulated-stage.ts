@@ -36,8 +36,7 @@ async function runPlan<Plan extends Pick<RudePlan, 'seed' | 'faults' | 'protocol
   let judge: Judge | undefined
   const script = (cluster: SimCluster): void => {
     const { world } = cluster
-    const watch = plan.protocols && new GroupWatch(cluster, plan.protocols)
-    using _watching = watch?.start()
+    using watch = plan.protocols && new GroupWatch(cluster, plan.protocols).start()
     const names = ['director', ...Array.from({ length: SLOTS }, (_, slot) => slotMachine(slot))]
     for (const name of names) world.addNode(name).start(() => {})
     judge = world.perform(world.node('director'), (env) => play(plan, stageOf(cluster), env), RUN_MS_MAX)

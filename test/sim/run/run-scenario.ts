@@ -188,7 +188,7 @@ class Run {
     const { config, operations, faults } = this.#scenario
     using followerReads = config.racks === undefined ? null : new FollowerReads(this.cluster)
     this.followerReads = followerReads
-    using _watching = this.watch?.start()
+    using watch = this.watch?.start()
     using transactions = this.#startTransactions()
     this.cluster.start()
     this.#secure()
@@ -221,7 +221,7 @@ class Run {
       client: reader,
       watch: this.watch,
     })
-    this.watch?.checkStates()
+    watch?.checkStates()
     checkEnd(this.cluster, this.history, reader)
     checkRemade(this.cluster, this.history, reader)
     const hasWallJumps = config.faults.kinds.includes('wall-jump')

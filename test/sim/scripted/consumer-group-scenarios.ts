@@ -34,8 +34,7 @@ function watched(
   play: (cluster: SimCluster, watch: GroupWatch) => void,
 ): ScriptedScenario {
   const script = (cluster: SimCluster): void => {
-    const watch = new GroupWatch(cluster, ROLLING)
-    using _watching = watch.start()
+    using watch = new GroupWatch(cluster, ROLLING).start()
     const client = new ScriptedClient(cluster)
     client.createTopic(TOPIC, PARTITIONS)
     client.commit(GROUP, TOPIC, 0)
