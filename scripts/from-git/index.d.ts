@@ -191,6 +191,17 @@ interface PulseTask {
   /** TLS options for the connection, as returned by `TlsDialler.options`. */
   readonly tls?: TlsOptions | undefined;
   readonly login?: SaslSecret | undefined;
+  /** Set if `frame` is a ConsumerGroupHeartbeat. Each answer may raise the epoch that the next request must carry. */
+  readonly epoch?: SharedEpoch | undefined;
+}
+/** Each array is one number in shared memory, which only the heartbeat thread writes. */
+interface SharedEpoch {
+  /** The position of the member epoch in the frame. */
+  readonly at: number;
+  /** The highest member epoch in the thread's answers. */
+  readonly latest: Int32Array;
+  /** Rises with each of the thread's requests and answers. */
+  readonly activity: Int32Array;
 }
 /**
  * SASL credentials: Kafka's name of the mechanism, plus the one message to send (PLAIN, OAUTHBEARER) or the inputs for
@@ -765,12 +776,14 @@ declare const apis: {
         highWatermark: Offset;
         fetchId: number;
         writtenEndOffset: Offset;
+        hasReaders: boolean;
       }[];
     }[], readonly {
       readonly partitions: readonly {
         readonly currentLeaderEpoch?: LeaderEpoch | undefined;
         readonly fetchId?: number | undefined;
         readonly fetchOffset: Offset;
+        readonly hasReaders?: boolean | undefined;
         readonly highWatermark?: Offset | undefined;
         readonly lastFetchedEpoch?: LeaderEpoch | undefined;
         readonly logStartOffset?: Offset | undefined;
@@ -807,6 +820,7 @@ declare const apis: {
       readonly topicId: Uuid;
     }[], true>;
     heldFeatureLevel: Field$1<number, number, true>;
+    takesReaders: Field$1<boolean, boolean, true>;
   }, {
     throttleTimeMs: Field$1<number, number, true>;
     errorCode: Field$1<number, number, true>;
@@ -3123,6 +3137,138 @@ declare const apis: {
   }>, {
     readonly controller: "active-controller";
   }>;
+  readonly ConsumerGroupHeartbeat: Api<"ConsumerGroupHeartbeat", BodiesOf<{
+    groupId: Field$1<string, string, false>;
+    memberId: Field$1<string, string, false>;
+    memberEpoch: Field$1<number, number, false>;
+    instanceId: Field$1<string | null, string | null, true>;
+    rackId: Field$1<string | null, string | null, true>;
+    rebalanceTimeoutMs: Field$1<number, number, true>;
+    subscribedTopicNames: Field$1<string[] | null, readonly string[] | null, true>;
+    subscribedTopicRegex: Field$1<string | null, string | null, true>;
+    serverAssignor: Field$1<string | null, string | null, true>;
+    topicPartitions: Field$1<{
+      topicId: Uuid;
+      partitions: number[];
+    }[] | null, readonly {
+      readonly partitions: readonly number[];
+      readonly topicId: Uuid;
+    }[] | null, true>;
+  }, {
+    throttleTimeMs: Field$1<number, number, true>;
+    errorCode: Field$1<number, number, true>;
+    errorMessage: Field$1<string | null, string | null, true>;
+    memberId: Field$1<string | null, string | null, true>;
+    memberEpoch: Field$1<number, number, true>;
+    heartbeatIntervalMs: Field$1<number, number, true>;
+    assignment: Field$1<{
+      topicPartitions: {
+        topicId: Uuid;
+        partitions: number[];
+      }[];
+    } | null, {
+      readonly topicPartitions: readonly {
+        readonly partitions: readonly number[];
+        readonly topicId: Uuid;
+      }[];
+    } | null, true>;
+    sessionTimeoutMs: Field$1<number, number, true>;
+  }>, {
+    readonly broker: "group-coordinator";
+  }>;
+  readonly ConsumerGroupDescribe: Api<"ConsumerGroupDescribe", BodiesOf<{
+    groupIds: Field$1<string[], readonly string[], false>;
+    includeAuthorizedOperations: Field$1<boolean, boolean, true>;
+  }, {
+    throttleTimeMs: Field$1<number, number, true>;
+    groups: Field$1<{
+      errorCode: number;
+      errorMessage: string | null;
+      groupId: string;
+      groupState: string;
+      groupEpoch: number;
+      assignmentEpoch: number;
+      assignorName: string;
+      members: {
+        memberId: string;
+        instanceId: string | null;
+        rackId: string | null;
+        memberEpoch: number;
+        clientId: string;
+        clientHost: string;
+        subscribedTopicNames: string[];
+        subscribedTopicRegex: string | null;
+        assignment: {
+          topicPartitions: {
+            topicId: Uuid;
+            topicName: string;
+            partitions: number[];
+          }[];
+        };
+        targetAssignment: {
+          topicPartitions: {
+            topicId: Uuid;
+            topicName: string;
+            partitions: number[];
+          }[];
+        };
+        memberType: number;
+        revoking: {
+          topicPartitions: {
+            topicId: Uuid;
+            topicName: string;
+            partitions: number[];
+          }[];
+        };
+        waitedForMs: number;
+      }[];
+      authorizedOperations: number;
+    }[], readonly {
+      readonly assignmentEpoch: number;
+      readonly assignorName: string;
+      readonly authorizedOperations?: number | undefined;
+      readonly errorCode: number;
+      readonly errorMessage?: string | null | undefined;
+      readonly groupEpoch: number;
+      readonly groupId: string;
+      readonly groupState: string;
+      readonly members: readonly {
+        readonly assignment: {
+          readonly topicPartitions: readonly {
+            readonly partitions: readonly number[];
+            readonly topicId: Uuid;
+            readonly topicName: string;
+          }[];
+        };
+        readonly clientHost: string;
+        readonly clientId: string;
+        readonly instanceId?: string | null | undefined;
+        readonly memberEpoch: number;
+        readonly memberId: string;
+        readonly memberType?: number | undefined;
+        readonly rackId?: string | null | undefined;
+        readonly revoking: {
+          readonly topicPartitions: readonly {
+            readonly partitions: readonly number[];
+            readonly topicId: Uuid;
+            readonly topicName: string;
+          }[];
+        };
+        readonly subscribedTopicNames: readonly string[];
+        readonly subscribedTopicRegex?: string | null | undefined;
+        readonly targetAssignment: {
+          readonly topicPartitions: readonly {
+            readonly partitions: readonly number[];
+            readonly topicId: Uuid;
+            readonly topicName: string;
+          }[];
+        };
+        readonly waitedForMs?: number | undefined;
+      }[];
+    }[], false>;
+  }>, {
+    readonly broker: "group-coordinator";
+  }>;
   readonly ListConfigResources: Api<"ListConfigResources", BodiesOf<{
     resourceTypes: Field$1<number[], readonly number[], true>;
   }, {
@@ -4316,11 +4462,11 @@ interface ClusterDescription {
   /** Sorted by id. */
   readonly brokers: readonly BrokerDescription[];
 }
-/** The topic or broker that configs belong to: `{ type: 'topic', name: 'flights' }` or `{ type: 'broker', name: '1' }`. */
+/** The topic, broker or group that configs belong to, such as `{ type: 'topic', name: 'flights' }`. */
 interface ConfigResource {
   /** `broker-logger`: the log levels of a broker of Apache Kafka (KIP-412). */
-  readonly type: 'topic' | 'broker' | 'broker-logger';
-  /** The topic's name, or the broker's node id. Empty for the defaults of all brokers. */
+  readonly type: 'topic' | 'broker' | 'broker-logger' | 'group';
+  /** The name of the topic or group, or the broker's node id. Empty for the defaults of all brokers. */
   readonly name: string;
 }
 /** A configuration key, with its value and the value's source. */
@@ -4363,7 +4509,7 @@ interface DescribeConfigsOptions extends CallOptions {
   /** Adds `synonyms` to each config. Default false. */
   readonly includeSynonyms?: boolean | undefined;
 }
-declare const CONFIG_SOURCES: readonly ['unknown', 'dynamic-topic', 'dynamic-broker', 'dynamic-default-broker', 'static-broker', 'default', 'dynamic-broker-logger'];
+declare const CONFIG_SOURCES: readonly ['unknown', 'dynamic-topic', 'dynamic-broker', 'dynamic-default-broker', 'static-broker', 'default', 'dynamic-broker-logger', 'dynamic-client-metrics', 'dynamic-group'];
 declare const CONFIG_TYPES: readonly ['unknown', 'boolean', 'string', 'int', 'short', 'long', 'double', 'list', 'class', 'password'];
 interface DeleteRecordsTarget extends TopicPartition {
   /** Records below this offset are deleted. `end` deletes all current records. */
@@ -4390,6 +4536,66 @@ interface FeatureUpgrade {
 interface UpgradeFeaturesOptions extends CallOptions {
   /** Only checks the upgrade, and changes nothing. */
   readonly validateOnly?: boolean | undefined;
+}
+/** One group in the result of `listGroups`. */
+interface GroupListing {
+  readonly group: string;
+  /** `classic`, or `consumer` if the broker assigns the partitions (KIP-848). Apache Kafka also lists `share` and `streams`. */
+  readonly type: string;
+  /**
+   * Kafka's name, such as `Stable` or `Empty`; empty on brokers before 2.6. A rebalance is `PreparingRebalance` and
+   * `CompletingRebalance` in a classic group, and `Assigning` and `Reconciling` in one of type `consumer`.
+   */
+  readonly state: string;
+  /** `consumer` for groups that share partitions. */
+  readonly protocolType: string;
+}
+interface CommittedOffset extends TopicPartition {
+  /** Offset of the next message that the group will read. */
+  readonly offset: number;
+  readonly metadata: string;
+}
+/** A member of a group, with its assignment. The fields from `protocol` on exist only in groups of type `consumer`. */
+interface GroupMemberDescription {
+  readonly memberId: string;
+  /** Null: the member is not static. */
+  readonly groupInstanceId: string | null;
+  readonly clientId: string;
+  readonly host: string;
+  /** The partitions that it owns now, including `revoking`. */
+  readonly partitions: readonly TopicPartition[];
+  /** Only with `includeRaw`: the fields in the form of DescribeGroups, for protocols with their own encoding. */
+  readonly raw?: {
+    readonly host: string;
+    readonly metadata: Uint8Array;
+    readonly assignment: Uint8Array;
+  };
+  /** The protocol that this member speaks. Null on Apache Kafka before 4.0. */
+  readonly protocol?: 'classic' | 'consumer' | null;
+  /** The assignment epoch that it has reached; −2 for a static member that has left and may come back. */
+  readonly memberEpoch?: number;
+  /** The topics that it subscribes to by name. */
+  readonly topics?: readonly string[];
+  /** The pattern that the broker matches topics against. */
+  readonly pattern?: string | null;
+  /** The partitions that it will own after the rebalance. */
+  readonly targetPartitions?: readonly TopicPartition[];
+  /** The partitions that it still has to give up. Only Millrace reports them, on its native wire. */
+  readonly revoking?: readonly TopicPartition[];
+  /** How long the rebalance has waited for it. Null if it doesn't wait, and where `revoking` is not reported. */
+  readonly waitedForMs?: number | null;
+}
+/** A group's state and members. */
+interface GroupDescription extends GroupListing {
+  /** The assignment strategy, such as `range`. A classic group has one only while it is stable. */
+  readonly assignor: string;
+  readonly members: readonly GroupMemberDescription[];
+  /** A sentence about the members that a rebalance waits for, or null. For classic groups only Millrace reports them. */
+  readonly waitingFor: string | null;
+  /** Only for type `consumer`. It rises whenever members, subscriptions or topics change. */
+  readonly groupEpoch?: number;
+  /** Only for type `consumer`: the group epoch for which the members' target partitions were computed. */
+  readonly assignmentEpoch?: number;
 }
 interface ReplicaDescription extends TopicPartition {
   readonly broker: NodeId;
@@ -4451,42 +4657,6 @@ type ElectionType = 'preferred' | 'unclean';
 interface ElectionOutcome extends TopicPartition {
   /** False if no election was needed. */
   readonly elected: boolean;
-}
-/** One group in the result of `listGroups`. */
-interface GroupListing {
-  readonly group: string;
-  /** Kafka's name: `Stable`, `Empty`, `PreparingRebalance`, `CompletingRebalance`, …; empty on brokers before 2.6. */
-  readonly state: string;
-  /** `consumer` for groups that share partitions. */
-  readonly protocolType: string;
-}
-/** A member of a group, with its assignment. */
-interface GroupMemberDescription {
-  readonly memberId: string;
-  /** Null: the member is not static. */
-  readonly groupInstanceId: string | null;
-  readonly clientId: string;
-  readonly host: string;
-  readonly partitions: readonly TopicPartition[];
-  /** Only with `includeRaw`: the fields as the coordinator sent them, for protocols with their own encoding. */
-  readonly raw?: {
-    readonly host: string;
-    readonly metadata: Uint8Array;
-    readonly assignment: Uint8Array;
-  };
-}
-/** A group's state and members. */
-interface GroupDescription extends GroupListing {
-  /** The assignment strategy, such as `range`; empty unless the group is stable. */
-  readonly assignor: string;
-  readonly members: readonly GroupMemberDescription[];
-  /** The members that a rebalance waits for, if the broker reports them, as Millrace does; else null. */
-  readonly waitingFor: string | null;
-}
-interface CommittedOffset extends TopicPartition {
-  /** Offset of the next message that the group will read. */
-  readonly offset: number;
-  readonly metadata: string;
 }
 /** A controller's address, with the name of its listener. */
 interface QuorumEndpoint extends Endpoint {
@@ -4774,7 +4944,7 @@ export declare class Admin {
   }): Promise<void>;
   /** Reassignments in progress, sorted by topic and partition. `partitions`: null for all. */
   listPartitionReassignments(partitions?: readonly TopicPartition[] | null, options?: CallOptions): Promise<OngoingReassignment[]>;
-  /** The configuration of topics or brokers, with the source of each value. */
+  /** The configuration of topics, brokers or groups, with the source of each value. */
   describeConfigs(resources: readonly ConfigResource[], options?: DescribeConfigsOptions): Promise<ConfigDescription[]>;
   /**
    * Changes the named configs and leaves the others as they are (KIP-339). Kafka before 2.3 can only replace all
@@ -4801,7 +4971,11 @@ export declare class Admin {
   listGroups(options?: CallOptions & {
     readonly broker?: number | undefined;
   }): Promise<GroupListing[]>;
-  /** State and members, in the order of `groups`. @throws BrokerError GROUP_ID_NOT_FOUND */
+  /**
+   * State and members, in the order of `groups`.
+   * @throws BrokerError GROUP_ID_NOT_FOUND; TOPIC_AUTHORIZATION_FAILED if a group of type `consumer` reads a topic that
+   * the client may not describe
+   */
   describeGroups(groups: readonly string[], options?: CallOptions & {
     readonly includeRaw?: boolean | undefined;
   }): Promise<GroupDescription[]>;
@@ -4836,6 +5010,12 @@ export declare class Admin {
   }): Promise<void>;
   /** Deletes a group's offsets for partitions that no member reads. @throws BrokerError GROUP_SUBSCRIBED_TO_TOPIC */
   deleteGroupOffsets(group: string, partitions: readonly TopicPartition[], options?: CallOptions): Promise<void>;
+  /**
+   * Removes static members, so that their partitions move to others before their sessions end. Stop them first: a
+   * member that still runs joins again.
+   * @throws BrokerError UNKNOWN_MEMBER_ID
+   */
+  removeGroupMembers(group: string, groupInstanceIds: readonly string[], options?: CallOptions): Promise<void>;
   /** Removes groups without members, with their offsets. @throws BrokerError NON_EMPTY_GROUP, GROUP_ID_NOT_FOUND */
   deleteGroups(groups: readonly string[], options?: CallOptions): Promise<void>;
   /** The transactional ids of all brokers, sorted, with the state of each. Needs Kafka 3.0. */
@@ -5281,6 +5461,17 @@ interface GroupOptions {
   /** Name of the group (Kafka's `group.id`). Its members share the partitions, and resume at its committed offsets. */
   readonly group?: string | undefined;
   /**
+   * How the group shares its partitions. With `consumer` (KIP-848; Millrace, or Apache Kafka 4), the brokers assign them,
+   * and no member waits for the whole group. The brokers then decide what `sessionTimeoutMs`, `heartbeatIntervalMs` and
+   * `assignors` set, so these options are refused. Default `classic`.
+   */
+  readonly groupProtocol?: 'classic' | 'consumer' | undefined;
+  /**
+   * The brokers' assignor that this member votes for, such as `uniform` or `range` (Kafka's `group.remote.assignor`).
+   * Only with `groupProtocol: 'consumer'`. Default: the brokers' first one, normally `uniform`.
+   */
+  readonly serverAssignor?: string | undefined;
+  /**
    * A name for this member that outlives its process (KIP-345). After a restart within `sessionTimeoutMs` it gets the
    * same partitions back without a rebalance. It must be unique among running members.
    */
@@ -5372,8 +5563,8 @@ interface ConsumerOptions extends ClientOptions, GroupOptions, TracingOptions {
    */
   readonly isolationLevel?: IsolationLevel | undefined;
   /**
-   * This consumer's rack, as named in `broker.rack`. Apache Kafka with a `replica.selector.class` then lets it read
-   * from a replica in that rack (KIP-392). Default: none, so it reads from leaders.
+   * This consumer's rack, as named in `broker.rack`. It then reads from replicas in that rack (KIP-392). Apache Kafka
+   * needs a `replica.selector.class` for that. Default: none, so it reads from leaders.
    */
   readonly rack?: string | undefined;
   /** Whether each batch's checksum is verified. Default true. */
@@ -5753,6 +5944,8 @@ declare class PartitionCursor {
   epochs: readonly EpochStart[];
   /** The offset at which reading began if the start was `end`; −1 for any other start. */
   startOffset: number;
+  /** The start counts as `end`, even if the member has moved it a little back. */
+  startsNearEnd: boolean;
   /** Whether the position has ever moved over a record. */
   hasDelivered: boolean;
   /** The reader does not have the partition any more. */
@@ -5781,6 +5974,8 @@ declare class PartitionCursor {
   isSlow: boolean;
   /** Sequence number of the last fetch in which this partition came first. */
   lastTurn: number;
+  /** The partition has just been assigned, and must not wait for a fetch that began without it. */
+  isNewcomer: boolean;
   /** Consecutive failures, the time of the first, and the time of the next try. Times are on the monotonic clock. */
   failures: number;
   failingSinceMs: number;

@@ -45,6 +45,7 @@ connection.produce.max.bytes: {"type":"int","min":65536,"unit":"bytes","valid":"
 connection.output.max.bytes: {"type":"int","min":65536,"unit":"bytes","valid":"≥ 65536"}
 fetch.max.bytes: {"type":"int","min":1024,"max":2147483647,"unit":"bytes","valid":"1024 … 2147483647"}
 sendfile.min.bytes: {"type":"int","min":1,"max":2147483647,"unit":"bytes","valid":"1 … 2147483647"}
+replica.selector.class: {"type":"string"}
 max.request.partition.size.limit: {"type":"int","min":1,"valid":"≥ 1"}
 quota.window.num: {"type":"int","min":1,"max":3600,"valid":"1 … 3600"}
 quota.window.size.seconds: {"type":"int","min":1,"max":3600,"valid":"1 … 3600"}
@@ -113,6 +114,15 @@ group.max.session.timeout.ms: {"type":"int","min":0,"unit":"ms","valid":"≥ 0"}
 group.initial.rebalance.delay.ms: {"type":"int","min":0,"unit":"ms","valid":"≥ 0"}
 group.reconnect.timeout.ms: {"type":"int","min":0,"unit":"ms","valid":"≥ 0"}
 group.max.size: {"type":"int","min":1,"valid":"≥ 1"}
+group.consumer.session.timeout.ms: {"type":"int","min":1,"unit":"ms","valid":"≥ 1"}
+group.consumer.min.session.timeout.ms: {"type":"int","min":1,"unit":"ms","valid":"≥ 1"}
+group.consumer.max.session.timeout.ms: {"type":"int","min":1,"unit":"ms","valid":"≥ 1"}
+group.consumer.heartbeat.interval.ms: {"type":"int","min":1,"unit":"ms","valid":"≥ 1"}
+group.consumer.min.heartbeat.interval.ms: {"type":"int","min":1,"unit":"ms","valid":"≥ 1"}
+group.consumer.max.heartbeat.interval.ms: {"type":"int","min":1,"unit":"ms","valid":"≥ 1"}
+group.consumer.max.size: {"type":"int","min":1,"valid":"≥ 1"}
+group.consumer.assignors: {"type":"list"}
+group.consumer.migration.policy: {"type":"enum","values":["bidirectional","upgrade","downgrade","disabled"],"valid":"one of bidirectional, upgrade, downgrade, disabled"}
 offset.metadata.max.bytes: {"type":"int","min":0,"unit":"bytes","valid":"≥ 0"}
 offsets.retention.minutes: {"type":"int","min":1,"valid":"≥ 1"}
 offsets.retention.check.interval.ms: {"type":"long","min":1,"max":2147483647,"unit":"ms","valid":"1 … 2147483647"}
