@@ -68,25 +68,28 @@ export class RackReader {
    * @returns the leader to name as the preferred replica; `NO_NODE` if the consumer should get the error
    */
   wayBack(topic: TopicEntry, index: number, claimedEpoch: LeaderEpoch, chance: number): NodeId {
-    const { nameLeaderAsReplica, refreshStaleLeader } = clientWorkarounds
     const cluster = this.#cluster
     const image = cluster.image.topics.byId(topic.id)?.partitions[index]
-    if (image === undefined || !this.#isNear || !nameLeaderAsReplica.appliesTo(this.#requester))
+    if (
+      image === undefined ||
+      !this.#isNear ||
+      !clientWorkarounds.nameLeaderAsReplica.appliesTo(this.#requester)
+    )
       return NO_NODE
     const needsMetadata =
       claimedEpoch === NO_LEADER_EPOCH
-        ? chance < ERROR_SHARE && refreshStaleLeader.appliesTo(this.#requester)
+        ? chance < ERROR_SHARE && clientWorkarounds.refreshStaleLeader.appliesTo(this.#requester)
         : claimedEpoch !== image.leaderEpoch
     const leader = cluster.shownLeader(image)
     return needsMetadata || cluster.isSelf(leader) ? NO_NODE : leader
   }
 
   #maySendAway({ topicId, index }: Partition, claimedEpoch: LeaderEpoch): boolean {
-    const { keepOldClientAtLeader, serveReturningConsumer } = clientWorkarounds
     const { config, redirections } = this.#dependencies
-    const isOld = claimedEpoch === NO_LEADER_EPOCH && keepOldClientAtLeader.appliesTo(this.#requester)
+    const isOld =
+      claimedEpoch === NO_LEADER_EPOCH && clientWorkarounds.keepOldClientAtLeader.appliesTo(this.#requester)
     if (isOld && !config.redirectsOldClients) return false
-    if (!serveReturningConsumer.appliesTo(this.#requester)) return true
+    if (!clientWorkarounds.serveReturningConsumer.appliesTo(this.#requester)) return true
     const { host, port } = this.#requester.remote
     return redirections.admit(`${host} ${port} ${topicId} ${index}`)
   }

@@ -12,8 +12,12 @@ import { requireList } from './require-list.ts'
 /** Null: there is no such group of this type. */
 type Found = Outcome<GroupDescription> | null
 
-/** Brokers answer UNSUPPORTED_VERSION while groups of type `consumer` are turned off. */
-const MISSING: ReadonlySet<number> = new Set([ErrorCode.GROUP_ID_NOT_FOUND, ErrorCode.UNSUPPORTED_VERSION])
+/** Brokers answer UNSUPPORTED_VERSION while groups of type `consumer` are turned off. Only a classic group can have an empty id. */
+const MISSING: ReadonlySet<number> = new Set([
+  ErrorCode.GROUP_ID_NOT_FOUND,
+  ErrorCode.UNSUPPORTED_VERSION,
+  ErrorCode.INVALID_GROUP_ID,
+])
 
 /** @throws BrokerError GROUP_ID_NOT_FOUND */
 export async function describeGroups(
