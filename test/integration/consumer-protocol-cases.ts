@@ -165,7 +165,7 @@ function subscriptions(): void {
       const topics = new RegExp(`^${name}(-late)?$`)
       await producer.send(name, { value: '-1' })
       const first = member({}, topics, { from: 'end' })
-      await first.connect()
+      await vi.waitFor(async () => expect(await admin.listGroupOffsets(name)).toHaveLength(PARTITIONS), WAIT)
       await first.close()
       await member({}, /^nothing$/).connect()
       await Promise.all([

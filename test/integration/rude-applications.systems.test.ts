@@ -1,24 +1,34 @@
 /** The simulator's misbehaving applications and their judge, in real time against Apache Kafka. */
 import { nodeEnv } from '@millrace/base/node'
 import { Admin } from '@millrace/client'
+import { drawProtocols } from '../sim/groups/protocol-plan.ts'
 import { playHandlerPlan } from '../sim/rude/handlers/handler-director.ts'
 import { drawHandlerPlan } from '../sim/rude/handlers/handler-plan.ts'
 import { drawRudePlan } from '../sim/rude/plan.ts'
 import { playRudePlan } from '../sim/rude/director.ts'
 import type { Stage } from '../sim/rude/stage.ts'
+import { PROTOCOL_SEEDS_FROM } from '../sim/run/seed-ranges.ts'
 import { expect, it } from 'vitest'
 import { javaWorks } from '../oracle/comparison.ts'
 import { KafkaCluster } from '../rig/kafka-cluster.ts'
-import { QUICK_COORDINATORS } from '../rig/quick-coordinators.ts'
+import { QUICK_CONSUMER_GROUPS, QUICK_COORDINATORS } from '../rig/quick-coordinators.ts'
 
 const SEEDS = [1, 2, 3, 4, 5, 6, 7, 8]
+const CANDIDATES = Array.from({ length: 500 }, (_, at) => PROTOCOL_SEEDS_FROM + at)
+const PROTOCOL_SEEDS = ['consumer', 'rolling', 'random'].flatMap((mix) =>
+  CANDIDATES.filter((seed) => drawProtocols(seed).protocols?.mix === mix).slice(0, 3),
+)
 /** All applications share this thread, so one that computes stops the others, too. */
 const COMPUTE_MS_MAX = 50
 
-it.runIf(javaWorks())(
-  'the consumer keeps its promises to applications that misbehave, on Apache Kafka',
-  async () => {
-    const settings = { ...QUICK_COORDINATORS, 'auto.create.topics.enable': false }
+it.runIf(javaWorks()).each([
+  ['classic groups', SEEDS],
+  ['the consumer protocol and mixed groups', PROTOCOL_SEEDS],
+])(
+  'the consumer keeps its promises to applications that misbehave, on Apache Kafka, with %s',
+  async (_, seeds) => {
+    expect(seeds.length).toBeGreaterThanOrEqual(SEEDS.length)
+    const settings = { ...QUICK_COORDINATORS, ...QUICK_CONSUMER_GROUPS, 'auto.create.topics.enable': false }
     await using kafka = await KafkaCluster.start({ name: 'kafka-rude', nodes: 1, settings })
     const env = nodeEnv()
     const bootstrap = `127.0.0.1:${kafka.port(1)}`
@@ -47,9 +57,9 @@ it.runIf(javaWorks())(
       handlers: (seed: number) => playHandlerPlan(drawHandlerPlan(seed, true), stage, env),
     }
     for (const [cast, play] of Object.entries(casts)) {
-      const judges = await Promise.all(SEEDS.map(play))
+      const judges = await Promise.all(seeds.map(play))
       const violations = judges.flatMap((judge, i) =>
-        [...judge.violations].map(([promise, text]) => `${cast} seed ${SEEDS[i]}: [${promise}] ${text}`),
+        [...judge.violations].map(([promise, text]) => `${cast} seed ${seeds[i]}: [${promise}] ${text}`),
       )
       expect(violations).toEqual([])
       for (const judge of judges) expect(judge.handledCount).toBeGreaterThan(0)

@@ -17,6 +17,8 @@ const LOOK_BACK_MS = 60_000
 export class EarlierOffsets {
   /** Whether partitions must wait for the answer before they start. */
   isPending = false
+  /** The time at which the application was told that the member is ready; −Infinity before that. */
+  readyAtMs = -Infinity
   readonly #outbox: Outbox
   readonly #onFatal: (problem: Problem) => void
   readonly #retry: Retry
@@ -38,9 +40,14 @@ export class EarlierOffsets {
   startOf(topic: string, topicId: string): 'default' | { readonly agoMs: number } {
     const { config, nowMs } = this.#outbox
     const known = this.#topics
-    if (known === null || known.size === 0) return 'default'
-    const mayBeNew = known.has(topic) || known.has(topicId) || !config.topics.includes(topic)
-    return mayBeNew ? { agoMs: nowMs - this.#sinceMs + LOOK_BACK_MS } : 'default'
+    if (known === null) return 'default'
+    const mayBeNew =
+      known.has(topic) || known.has(topicId) || (known.size > 0 && !config.topics.includes(topic))
+    if (mayBeNew) return { agoMs: nowMs - this.#sinceMs + LOOK_BACK_MS }
+    // The first assignment lacks a topic that the coordinator has not heard of yet, and the application may be writing
+    // already. The extra millisecond covers the rounding of timestamps.
+    const agoMs = nowMs - this.readyAtMs + 1
+    return agoMs < LOOK_BACK_MS ? { agoMs } : 'default'
   }
 
   advance(isAssignedByCoordinator: boolean): void {

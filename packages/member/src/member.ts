@@ -230,6 +230,7 @@ export class Member {
       this.#outbox.isDue(ownership.call.sinceMs + this.#outbox.config.maxPollIntervalMs)
     if (this.#isReady || !this.#hasAssignment || this.#phase !== 'active' || !ownership.isSettled) return
     this.#isReady = true
+    this.#starts.earlier.readyAtMs = this.#outbox.nowMs
     this.#outbox.emit({ kind: 'ready' })
   }
 

@@ -51,7 +51,7 @@ function playCoordinator(cluster, described) {
   return group
 }
 
-async function start({ options = {}, onRevoked = () => {}, described = SESSION, first = [] } = {}) {
+async function start({ options = {}, onRevoked, described = SESSION, first = [], from } = {}) {
   const rig = await GroupRig.start(3)
   const { cluster } = rig
   const group = playCoordinator(cluster, described)
@@ -61,8 +61,12 @@ async function start({ options = {}, onRevoked = () => {}, described = SESSION, 
   const env = { ...cluster.env, pulse: () => ({ begin: (task) => (seen.task = task), beat() {}, end() {} }) }
   const consumer = rig.consumer({ groupProtocol: 'consumer', env, log, maxWaitMs: 10_000, ...options })
   onTestFinished(() => cluster.until(consumer.close()))
-  const reader = consumer.subscribe('flights', { onRevoked, onLost: (lost) => void seen.lost.push(...lost) })
-  await cluster.until(reader.connect())
+  const reader = consumer.subscribe('flights', {
+    from,
+    onRevoked,
+    onLost: (lost) => void seen.lost.push(...lost),
+  })
+  const connectedAtMs = await cluster.until(reader.connect().then(() => env.clock.wallMs()))
   void Array.fromAsync(reader, ({ partition }) => seen.messages.push(partition))
   await cluster.advance(100)
   await cluster.until(reader.commit())
@@ -73,6 +77,7 @@ async function start({ options = {}, onRevoked = () => {}, described = SESSION, 
     reader,
     seen,
     beats,
+    connectedAtMs,
     assign: (epoch, partitions) => Object.assign(group, { epoch, partitions, isTold: false }),
     owned: () => reader.partitions.map(({ partition }) => partition),
     claimed: () =>
@@ -154,6 +159,15 @@ describe('a change of the assignment', () => {
     await cluster.advance(1)
     expect(beats().at(-1)).toMatchObject({ memberEpoch: 4, topicPartitions: [{ partitions: [0] }] })
     expect(owned()).toEqual([0])
+  })
+
+  it("that follows connect() starts from: 'end' at the time of connect()", async () => {
+    const { cluster, assign, connectedAtMs } = await start({ from: 'end' })
+    assign(2, [0, 1])
+    await cluster.advance(INTERVAL_MS)
+    const [{ timestamp }] = cluster.requests('ListOffsets').at(-1).topics[0].partitions
+    expect(timestamp).toBeLessThan(connectedAtMs)
+    expect(timestamp).toBeGreaterThan(connectedAtMs - 20)
   })
 
   it('does not fail a commit with the epoch before', async () => {
