@@ -19,6 +19,8 @@ export interface CoreObserver {
   /** Decides what compaction leaves. */
   readonly rng: Rng
   violate(invariant: string, details: string): void
+  /** Whether faults may have taken acknowledged records, and with them a partition's owner. */
+  mayHaveLost(): boolean
   count(what: Counted): void
   onRemoved(memberId: string): void
 }
@@ -152,7 +154,7 @@ export class CoreWatch {
       if (type !== 'OffsetCommit' || value === null) continue
       const [owner] = group.holdersOf(`${value.topicId}/${key.partition}`)
       if (owner === memberId) this.#observer.count('commits of owners')
-      else
+      else if (!this.#observer.mayHaveLost())
         this.#observer.violate(
           'owner-commits',
           `${memberId} commits ${value.offset} of ${key.topic}-${key.partition}, which belongs to ${owner ?? 'no member'}`,

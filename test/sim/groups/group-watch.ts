@@ -2,6 +2,7 @@
 import { GroupCoordinator } from '../../../packages/coordinator/src/index.ts'
 import type { ClusterNode } from '../cluster/cluster-node.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
+import { GROUPS_TOPIC } from '../workload/group-history.ts'
 import { withBrokerPattern } from './broker-patterns.ts'
 import { type CoreObserver, CoreWatch, type Counted } from './core-watch.ts'
 import { LoggedGroup } from './logged-group.ts'
@@ -33,10 +34,12 @@ export class GroupWatch implements Disposable {
   constructor(cluster: SimCluster, plan: ProtocolPlan) {
     this.#plan = plan
     this.#cluster = cluster
-    this.claims = new OwnerClaims(cluster)
+    const mayHaveLost = (): boolean => cluster.brokers.some((broker) => broker.mayHaveLost(GROUPS_TOPIC))
+    this.claims = new OwnerClaims(cluster, mayHaveLost)
     this.#observer = {
       rng: cluster.world.rng('remainders'),
       violate: (invariant, details) => cluster.checks.violate(invariant, details),
+      mayHaveLost,
       count: (what) => void (this.counts[what] += 1),
       onRemoved: (memberId) => this.claims.onRemoved(memberId),
     }

@@ -5,7 +5,6 @@
 import { partitionName, type TopicPartition } from '@millrace/client'
 import type { SimNode } from '@millrace/sim'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
-import { GROUPS_TOPIC } from '../workload/group-history.ts'
 
 interface Claim {
   readonly machine: SimNode
@@ -21,11 +20,13 @@ const ANSWER_MS = 10_000
 
 export class OwnerClaims {
   readonly #cluster: SimCluster
+  readonly #mayHaveLost: () => boolean
   readonly #claims = new Set<Claim>()
   /** When each member id was last removed. */
   readonly #removedMs = new Map<string | null, number>()
 
-  constructor(cluster: SimCluster) {
+  constructor(cluster: SimCluster, mayHaveLost: () => boolean) {
+    this.#mayHaveLost = mayHaveLost
     this.#cluster = cluster
   }
 
@@ -39,9 +40,9 @@ export class OwnerClaims {
     memberId: string | null,
     partitions: readonly TopicPartition[],
   ): void {
-    const { world, checks, brokers } = this.#cluster
+    const { world, checks } = this.#cluster
     // A coordinator that has lost records has forgotten owners.
-    if (brokers.some((broker) => broker.mayHaveLost(GROUPS_TOPIC))) return
+    if (this.#mayHaveLost()) return
     for (const partition of partitions.map(partitionName)) {
       const claim = { machine, life: machine.lives, group, memberId, partition, sinceMs: world.nowMs }
       for (const other of this.#claims) {
