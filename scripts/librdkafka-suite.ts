@@ -31,6 +31,8 @@ const CLUSTERS = ['default', 'noautocreate', 'secured']
 const SETTINGS = {
   ...PATIENT,
   'num.partitions': '4',
+  // In test 0113, a member that stops polling does not leave. Its session must end well within the test's 30 s.
+  'group.consumer.session.timeout.ms': '10000',
   'default.replication.factor': '3',
   'auto.create.topics.enable': 'true',
 }

@@ -81,6 +81,11 @@ export class GroupMember implements AsyncDisposable {
     return this.#output.split('\n').slice(0, -1)
   }
 
+  /** What it has written to stderr. */
+  get errors(): string {
+    return this.#errors
+  }
+
   /** It leaves the group. */
   stop(): Promise<void> {
     return this.#end('SIGTERM')

@@ -32,6 +32,7 @@ const ORDER: Readonly<Record<string, readonly string[]>> = {
   systems: [
     'kafka-versions.systems',
     'kafka-streams.systems',
+    'consumer-protocol.systems',
     'mirror-maker.systems',
     'cluster-oracle.systems',
     'rude-applications.systems',

@@ -1,0 +1,37 @@
+/**
+ * Installs the programs in group-clients. Each is a member of a group, with a client that has Kafka 4's group protocol.
+ *
+ * Their arguments are the bootstrap, the group, `classic` or `consumer`, a topic or a pattern that begins with `^`, and an
+ * instance id or an empty string. They print each value on a line, and `heartbeat` for each heartbeat. They commit twice a
+ * second, leave on SIGTERM, and exit at the first error that the client reports.
+ */
+import { join } from 'node:path'
+import { run } from '../rig/installed-packages.ts'
+import { SHORT_RUN_JVM } from '../rig/java.ts'
+import { kafkaClassPath } from './java-program.ts'
+
+export const CLIENTS = ['Java', 'librdkafka', 'franz-go', 'platformatic'] as const
+export type Client = (typeof CLIENTS)[number]
+export type Commands = Readonly<Record<Client, readonly string[]>>
+
+/** It contains librdkafka. */
+const CONFLUENT_KAFKA = 'confluent-kafka==2.16.2'
+
+const source = (name: string): string => join(import.meta.dirname, 'group-clients', name)
+
+export async function installClients(folder: string): Promise<Commands> {
+  const jars = kafkaClassPath(['kafka-clients'])
+  if (jars === null) throw new Error("Kafka's Java client needs a JDK and Maven")
+  const [python, franzGo] = [join(folder, 'python'), join(folder, 'franz-go')]
+  await Promise.all([
+    run('javac', ['-cp', jars, '-d', folder, source('Member.java')]),
+    run('python3', ['-m', 'pip', 'install', '--quiet', '--no-compile', '--target', python, CONFLUENT_KAFKA]),
+    run('go', ['build', '-buildvcs=false', '-o', franzGo, '.'], { cwd: source('franz-go') }),
+  ])
+  return {
+    Java: ['java', '-Xmx128m', ...SHORT_RUN_JVM, '-cp', `${folder}:${jars}`, 'Member'],
+    librdkafka: ['env', `PYTHONPATH=${python}`, 'python3', '-u', source('member.py')],
+    'franz-go': [franzGo],
+    platformatic: [process.execPath, source('platformatic.mjs')],
+  }
+}
