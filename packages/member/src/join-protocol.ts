@@ -21,6 +21,8 @@ export interface JoinProtocol {
   readonly renewedAtMs: number
   /** The time since which the member has been waiting for an assignment; null: it has one, or wants none. */
   readonly rebalancingSinceMs: number | null
+  /** Why the coordinator does not admit the member yet. */
+  readonly joinRefusal?: Problem | undefined
   /** Whether the member is out of the group: it has not entered yet, or `leave` has finished. */
   readonly hasLeft: boolean
   /** Sends what is due. It is called at the end of every step. */

@@ -388,14 +388,20 @@ export class Member {
 
   #waits(): MemberWait[] {
     const { outage, nowMs } = this.#outbox
-    const { rebalancingSinceMs } = this.#protocol
+    const { rebalancingSinceMs, joinRefusal } = this.#protocol
     const { call } = this.#ownership
     const { trouble } = this.#commits
     const waits: MemberWait[] = []
     if (outage !== null)
       waits.push({ for: 'coordinator', message: 'the coordinator does not answer', ...outage })
     if (rebalancingSinceMs !== null)
-      waits.push({ for: 'rebalance', sinceMs: rebalancingSinceMs, message: 'the group is rebalancing' })
+      waits.push({
+        for: 'rebalance',
+        sinceMs: rebalancingSinceMs,
+        ...(joinRefusal
+          ? { message: 'the group does not admit this member yet', problem: joinRefusal }
+          : { message: 'the group is rebalancing' }),
+      })
     for (const [topic, sinceMs] of this.#topics.missingSinceMs) {
       if (topic === '') waits.push({ for: 'topic', sinceMs, message: 'no topic matches the pattern' })
       else waits.push({ for: 'topic', sinceMs, topic, message: `topic ${topic} does not exist` })

@@ -99,6 +99,10 @@ function validate(commit: Commit): ErrorCode {
 
 function validateEpoch({ topics, turn, version, request }: Commit, group: ConsumerGroup): ErrorCode {
   const { memberId, generationIdOrMemberEpoch: epoch } = request
+  // Kafka calls a displaced static member unknown. It would join again without its id, and displace its successor.
+  const isDisplaced =
+    !group.members.has(memberId) && group.stored.staticMembers.has(request.groupInstanceId ?? '')
+  if (isDisplaced) return ErrorCode.FENCED_INSTANCE_ID
   const classic = group.stored.members.get(memberId)?.classicMemberMetadata
   if (classic === null && version < 9) return ErrorCode.UNSUPPORTED_VERSION
   const errorCode = epochError(group.stored, memberId, epoch, () =>

@@ -85,6 +85,23 @@ it('classic members that may not go back still get new partitions', () => {
   expect(settle(classic)[0].owned).toHaveLength(6)
 })
 
+it("a displaced static member's commit is fenced", () => {
+  const driver = new GroupDriver()
+  const { memberId } = join(driver, { groupInstanceId: 'i' }).response
+  new Member(driver, 'modern', { instanceId: 'i' }).beat()
+  const topics = [
+    { name: 't', partitions: [{ partitionIndex: 0, committedOffset: 1, committedMetadata: '' }] },
+  ]
+  const answer = driver.ask('OffsetCommit', {
+    groupId: 'g',
+    memberId,
+    groupInstanceId: 'i',
+    generationIdOrMemberEpoch: 1,
+    topics,
+  })
+  expect(answer.topics[0].partitions[0].errorCode).toBe(ErrorCode.FENCED_INSTANCE_ID)
+})
+
 it('the policy can forbid the change', () => {
   const { modern } = mixed({ consumerMigrationPolicy: 'disabled' })
   expect(modern.beat().errorMessage).toMatch(/migration.policy is disabled/)

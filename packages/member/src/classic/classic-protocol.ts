@@ -164,7 +164,10 @@ export class ClassicProtocol implements JoinProtocol {
 
   onCommitRefused(errorCode: number, sentAs: MemberIdentity): boolean {
     if (errorCode !== ErrorCode.REBALANCE_IN_PROGRESS && !LOSING_ERRORS.has(errorCode)) return false
-    if (this.#isCurrent(sentAs)) this.#onRefused(errorCode, 'commit offsets')
+    // In a mixed group, Kafka calls a displaced static member unknown. Without its id, it would displace its successor.
+    const keepsId = errorCode === ErrorCode.UNKNOWN_MEMBER_ID && sentAs.groupInstanceId !== null
+    if (this.#isCurrent(sentAs))
+      this.#onRefused(keepsId ? ErrorCode.ILLEGAL_GENERATION : errorCode, 'commit offsets')
     return true
   }
 

@@ -35,6 +35,7 @@ export class ConsumerProtocol implements JoinProtocol {
   readonly isAssignedByCoordinator = true
   renewedAtMs = -Infinity
   rebalancingSinceMs: number | null = null
+  joinRefusal: Problem | undefined
   hasLeft = true
   readonly #outbox: Outbox
   readonly #topics: TopicWatch
@@ -56,6 +57,7 @@ export class ConsumerProtocol implements JoinProtocol {
    * and it may tell a request that we have given up, or the heartbeat thread.
    */
   #doubtUntilMs = -Infinity
+  #wasDisplaced = false
   #isWindingDown = false
   #leaveByMs: number | null = null
 
@@ -225,6 +227,8 @@ export class ConsumerProtocol implements JoinProtocol {
       return this.#onFailure({ kind: 'bad-answer', message: 'the coordinator sent no member epoch' }, false)
     if (!this.#isMember) outbox.clear('join')
     this.#retry.reset()
+    this.#wasDisplaced = false
+    this.joinRefusal = undefined
     this.renewedAtMs = sent.atMs
     this.timing.onHeartbeat(answer)
     this.#heartbeatAtMs = sent.atMs + this.timing.heartbeatIntervalMs
@@ -251,6 +255,7 @@ export class ConsumerProtocol implements JoinProtocol {
     }
     if (!this.#isMember) return this.#onJoinRefused(answer, problem)
     if (!MEMBERSHIP_ERRORS.has(errorCode)) return this.#onFailure(problem, false)
+    if (errorCode === ErrorCode.FENCED_INSTANCE_ID) return this.#onDisplaced(problem)
     // A coordinator accepts the previous epoch only together with the member's partitions.
     const mayBeBehind = !sent.isFull || sent.memberEpoch < this.#memberEpoch
     if (errorCode === ErrorCode.FENCED_MEMBER_EPOCH && mayBeBehind) this.#doubt()
@@ -260,6 +265,7 @@ export class ConsumerProtocol implements JoinProtocol {
   #onJoinRefused(answer: Answer, problem: Problem): void {
     const outbox = this.#outbox
     if (!mayAdmitLater(answer)) return this.#onFailure(problem, false)
+    this.joinRefusal = problem
     // An unanswered try may have got in, and then the member stands in its own way.
     if (outbox.nowMs < this.#doubtUntilMs) this.#endStay(true)
     else outbox.warn('join', `a member is waiting to join group ${outbox.config.group}`, problem)
@@ -272,6 +278,18 @@ export class ConsumerProtocol implements JoinProtocol {
     this.#doubt()
     this.#retry.onFailure(problem, this.timing.sessionTimeoutMs / PULSES_PER_SESSION)
     if (!isRetriable) this.#host.onFatal(problem)
+  }
+
+  /** Joining again would displace the successor. A deposed coordinator may know an older id, so it takes two answers. */
+  #onDisplaced(problem: Problem): void {
+    if (this.#wasDisplaced) {
+      this.#host.onLost()
+      this.#onLeft()
+      return this.#host.onFatal(problem)
+    }
+    this.#wasDisplaced = true
+    this.#outbox.emit({ kind: 'forget-coordinator', distrust: true })
+    this.#doubt()
   }
 
   #onFenced(): void {

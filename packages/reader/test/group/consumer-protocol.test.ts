@@ -231,6 +231,16 @@ describe('a member loses its partitions', () => {
   )
 })
 
+it.each([
+  [1, [0]],
+  [2, []],
+])('a static member that is displaced by %i answers does not join again', async (count, left) => {
+  const { cluster, group, owned, beats } = await start({ options: { groupInstanceId: 'a' } })
+  for (let i = 0; i < count; i++) group.next.push({ errorCode: ErrorCode.FENCED_INSTANCE_ID })
+  await cluster.advance(2 * INTERVAL_MS)
+  expect([beats().filter(({ memberEpoch }) => memberEpoch === 0).length, owned()]).toEqual([1, left])
+})
+
 describe('a join', () => {
   it('frees the instance id that its own unanswered try holds', async () => {
     const first = ['drop', { errorCode: ErrorCode.UNRELEASED_INSTANCE_ID }]
