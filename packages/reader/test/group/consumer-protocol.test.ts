@@ -67,7 +67,7 @@ async function start({ options = {}, onRevoked, described = SESSION, first = [],
     onLost: (lost) => void seen.lost.push(...lost),
   })
   const connectedAtMs = await cluster.until(reader.connect().then(() => env.clock.wallMs()))
-  void Array.fromAsync(reader, ({ partition }) => seen.messages.push(partition))
+  const reading = Array.fromAsync(reader, ({ partition }) => seen.messages.push(partition))
   await cluster.advance(100)
   await cluster.until(reader.commit())
   const beats = () => cluster.requests('ConsumerGroupHeartbeat')
@@ -75,6 +75,7 @@ async function start({ options = {}, onRevoked, described = SESSION, first = [],
     cluster,
     group,
     reader,
+    reading,
     seen,
     beats,
     connectedAtMs,
@@ -231,14 +232,14 @@ describe('a member loses its partitions', () => {
   )
 })
 
-it.each([
-  [1, [0]],
-  [2, []],
-])('a static member that is displaced by %i answers does not join again', async (count, left) => {
-  const { cluster, group, owned, beats } = await start({ options: { groupInstanceId: 'a' } })
-  for (let i = 0; i < count; i++) group.next.push({ errorCode: ErrorCode.FENCED_INSTANCE_ID })
+it('a static member fails if two answers in a row say that it is displaced', async () => {
+  const { cluster, group, owned, reading } = await start({ options: { groupInstanceId: 'a' } })
+  const displaced = { errorCode: ErrorCode.FENCED_INSTANCE_ID }
+  group.next.push(displaced)
   await cluster.advance(2 * INTERVAL_MS)
-  expect([beats().filter(({ memberEpoch }) => memberEpoch === 0).length, owned()]).toEqual([1, left])
+  expect(owned()).toEqual([0])
+  group.next.push(displaced, displaced)
+  await expect(cluster.until(reading, 100)).rejects.toMatchObject({ code: 'FENCED_INSTANCE_ID' })
 })
 
 describe('a join', () => {
