@@ -239,7 +239,7 @@ it('a static member fails if two answers in a row say that it is displaced', asy
   await cluster.advance(2 * INTERVAL_MS)
   expect(owned()).toEqual([0])
   group.next.push(displaced, displaced)
-  await expect(cluster.until(reading, 100)).rejects.toMatchObject({ code: 'FENCED_INSTANCE_ID' })
+  await expect(cluster.until(reading)).rejects.toMatchObject({ code: 'FENCED_INSTANCE_ID' })
 })
 
 describe('a join', () => {
