@@ -152,6 +152,19 @@ export const clientWorkarounds = {
       !BACKGROUND_HEARTBEATS.has(clientSoftwareName) && !clientSoftwareName.startsWith(CONFLUENT_PREFIX),
     file: 'broker/src/coordinator/group-kind.ts',
   },
+  allowHeartbeatTimeout: {
+    title: 'A heartbeat that times out',
+    problem:
+      'With `group.protocol=consumer`, librdkafka waits only one heartbeat interval for an answer. Then it closes the ' +
+      'connection, and can take many seconds to open another.',
+    remedy:
+      'The interval is not shortened for a member that has partitions. After a slow answer, a late heartbeat or a new ' +
+      "connection, the member keeps its whole session. On slow brokers, raise the group's `consumer.heartbeat.interval.ms`.",
+    clients: "librdkafka and Confluent's clients",
+    appliesTo: ({ clientSoftwareName = '' }: Pick<Client, 'clientSoftwareName'>): boolean =>
+      clientSoftwareName === 'librdkafka' || clientSoftwareName.startsWith(CONFLUENT_PREFIX),
+    file: 'broker/src/coordinator/group-kind.ts',
+  },
   acceptRepeatedNonce: {
     title: 'A repeated SCRAM nonce',
     problem: 'librdkafka before 2.6.1 repeats its own nonce in its final SCRAM message.',

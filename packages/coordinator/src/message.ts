@@ -55,6 +55,8 @@ export interface Requester {
    * itself.
    */
   readonly heartbeatsInBackground?: boolean
+  /** True if the client's library waits only one heartbeat interval for the answer to ConsumerGroupHeartbeat. */
+  readonly intervalIsTimeout?: boolean
   /** Limits the topics that the sender's pattern can match. Absent if everything is allowed. */
   readonly topicAccess?: TopicAccess
 }

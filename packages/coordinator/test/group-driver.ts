@@ -70,6 +70,7 @@ interface AppendError {
 export interface From {
   readonly connectionId?: number
   readonly clientId?: string
+  readonly intervalIsTimeout?: boolean
   readonly topicAccess?: TopicAccess
   readonly heartbeatsInBackground?: boolean
 }
@@ -217,7 +218,13 @@ export class GroupDriver {
     api: N,
     body: RequestInputOf<N>,
     version = NEWEST[api],
-    { connectionId = 1, clientId = 'client', heartbeatsInBackground = true, topicAccess }: From = {},
+    {
+      connectionId = 1,
+      clientId = 'client',
+      heartbeatsInBackground = true,
+      topicAccess,
+      intervalIsTimeout,
+    }: From = {},
   ): Sent<N> {
     const header = { correlationId: 1, clientId }
     const frame = Buffer.concat(encodeKafkaRequest(api, version, header, body))
@@ -230,7 +237,14 @@ export class GroupDriver {
       kind: 'request',
       requestId,
       request: { api, version, body: request.body } as unknown as GroupRequest,
-      requester: { clientId, clientHost: '/127.0.0.1', connectionId, heartbeatsInBackground, topicAccess },
+      requester: {
+        clientId,
+        clientHost: '/127.0.0.1',
+        connectionId,
+        heartbeatsInBackground,
+        topicAccess,
+        intervalIsTimeout,
+      },
       memberUuid: `uuid${requestId}`,
     })
     // The frame's memory is used again.

@@ -99,6 +99,9 @@ export function groupKind(
         clientHost: `/${requester.remote.host.replace(/^::ffff:/, '')}`,
         connectionId,
         heartbeatsInBackground: !clientWorkarounds.keepSilentMember.appliesTo(connection ?? {}),
+        intervalIsTimeout:
+          request.api === 'ConsumerGroupHeartbeat' &&
+          clientWorkarounds.allowHeartbeatTimeout.appliesTo(connection ?? {}),
       },
       memberUuid: mayNeedMemberId(request) ? javaUuid(entropy) : '',
       ...(request.api === 'ConsumerGroupHeartbeat' && { subscriber: requester }),

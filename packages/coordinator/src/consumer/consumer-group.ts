@@ -17,10 +17,10 @@ import { TargetPace } from './target-pace.ts'
 
 const SESSION_BYTES = 6 * ENTRY_BYTES
 /**
- * librdkafka waits only one heartbeat interval for an answer. Then it closes the connection, and pauses for up to 10 s
- * before the next one. So a connection that closes during a slow answer is no sign of a crash.
+ * Signs that a member with `intervalIsTimeout` has given up on an answer. It then closes its connection, and may pause
+ * for many seconds before the next one. A stalled broker sees only that the heartbeat is late.
  */
-const SLOW_ANSWER = { fromMs: 200, returnMs: 15_000 }
+const TIMED_OUT = { unansweredMs: 200, lateMs: 1500 }
 
 export interface MemberSession extends Session {
   /** Since when the group has waited for it to revoke, join or sync. It is removed after its rebalance timeout. */
@@ -31,7 +31,8 @@ export interface MemberSession extends Session {
   heartbeatDueMonoMs: number | null
   /** The connection of its last accepted heartbeat. Null after loading. */
   heartbeatConnectionId: number | null
-  /** Until this time, a closed connection does not remove it, and its interval is not shortened. See `SLOW_ANSWER`. */
+  intervalIsTimeout: boolean
+  /** Until this time, a closed connection does not remove it, and its interval is not shortened. See `TIMED_OUT`. */
   excusedUntilMonoMs: number
   /** All its connections have closed. False after loading, when none is known. */
   isDisconnected: boolean
@@ -133,6 +134,7 @@ export class ConsumerGroup implements Group {
       waitingSinceMonoMs: null,
       heartbeatDueMonoMs: null,
       heartbeatConnectionId: null,
+      intervalIsTimeout: false,
       excusedUntilMonoMs: -Infinity,
       isDisconnected: false,
       permittedFor: null,
@@ -161,6 +163,8 @@ export class ConsumerGroup implements Group {
   heardFrom(memberId: string, requester: Requester, nowMonoMs: number): MemberSession {
     const session = this.members.get(memberId)!
     session.isDisconnected = false
+    session.intervalIsTimeout = requester.intervalIsTimeout === true
+    this.#maybeExcuse(session, false, nowMonoMs)
     this.#around.connections.heardOver(session, requester)
     this.renew(session, nowMonoMs)
     return session
@@ -184,8 +188,10 @@ export class ConsumerGroup implements Group {
     const configuredMs =
       cluster.groupConfig(this.groupId).heartbeatIntervalMs ?? config.consumerHeartbeatIntervalMs
     session.waitingSinceMonoMs = isWaiting ? (session.waitingSinceMonoMs ?? nowMonoMs) : null
+    const { assigned, revoking } = this.stored.current(session.memberId)
+    const hasPartitions = assigned.size + revoking.size > 0
     const intervalMs = heartbeatIntervalMs({
-      mayTimeOut: nowMonoMs < session.excusedUntilMonoMs,
+      mayTimeOut: session.intervalIsTimeout && (hasPartitions || nowMonoMs < session.excusedUntilMonoMs),
       configuredMs: Math.min(configuredMs, Math.ceil(this.sessionTimeoutMs / 3)),
       members: this.members.size,
       targetInMs: this.stored.assignmentEpoch < this.stored.epoch ? this.pace.expectedWaitMs(nowMonoMs) : 0,
@@ -205,13 +211,19 @@ export class ConsumerGroup implements Group {
   }
 
   onReconnected(session: MemberSession, { connectionId }: Requester, nowMonoMs: number): void {
-    if (session.heartbeatConnectionId !== null) session.excusedUntilMonoMs = nowMonoMs + SLOW_ANSWER.returnMs
+    this.#maybeExcuse(session, session.heartbeatConnectionId !== null, nowMonoMs)
     session.heartbeatConnectionId = connectionId
+  }
+
+  #maybeExcuse(session: MemberSession, hasOtherSign: boolean, nowMonoMs: number): void {
+    const isLate = nowMonoMs - (session.heartbeatDueMonoMs ?? Infinity) >= TIMED_OUT.lateMs
+    if (session.intervalIsTimeout && (isLate || hasOtherSign))
+      session.excusedUntilMonoMs = nowMonoMs + this.sessionTimeoutMs
   }
 
   onDisconnected(memberId: string, connectionId: number, unansweredMs: number, nowMonoMs: number): void {
     const session = this.members.get(memberId)!
-    if (unansweredMs >= SLOW_ANSWER.fromMs) session.excusedUntilMonoMs = nowMonoMs + SLOW_ANSWER.returnMs
+    this.#maybeExcuse(session, unansweredMs >= TIMED_OUT.unansweredMs, nowMonoMs)
     session.connectionIds = session.connectionIds.filter((id) => id !== connectionId)
     if (session.connectionIds.length > 0) return
     session.isDisconnected = true

@@ -99,7 +99,12 @@ function moveSessions(live: LiveGroups, turn: Turn, classic: ClassicGroup): void
   const { monoMs } = turn.now
   const members = [...classic.members.values()]
   for (const member of members) {
-    live.refuseParked(turn, member, ErrorCode.REBALANCE_IN_PROGRESS)
+    // Kafka answers both with REBALANCE_IN_PROGRESS. For a join, librdkafka passes that to the application, and kcat exits.
+    live.refuseParked(
+      turn,
+      member,
+      member.parkedJoin ? ErrorCode.NOT_COORDINATOR : ErrorCode.REBALANCE_IN_PROGRESS,
+    )
     live.removeMember(classic, member)
   }
   for (const memberId of classic.pendingMembers.keys()) live.removePending(classic, memberId)

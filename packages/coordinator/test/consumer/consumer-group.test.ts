@@ -114,14 +114,6 @@ describe('the heartbeat interval', () => {
 })
 
 describe('a closed connection', () => {
-  it('gives a member that comes back the whole interval for 15 s', () => {
-    const { driver, a } = pair()
-    Object.assign(a.from, { connectionId: 7 })
-    expect(a.beat().heartbeatIntervalMs).toBe(2000)
-    driver.advance(15_000)
-    expect(a.beat().heartbeatIntervalMs).toBe(400)
-  })
-
   it('excuses the previous epoch in a heartbeat without fields', () => {
     const { driver, a, b } = pair()
     b.send({ memberEpoch: -1 })
@@ -143,18 +135,6 @@ describe('a closed connection', () => {
     expect(memberIds(driver)).toEqual(['b'])
   })
 
-  it('leaves 15 s to a member that gave up on a slow answer, even if its next connection closes too', () => {
-    const { driver, a, b } = pair()
-    driver.close(a.from.connectionId, 200)
-    driver.close(b.from.connectionId, 199)
-    a.beat()
-    driver.close(a.from.connectionId)
-    driver.advance(14_999)
-    expect(memberIds(driver)).toEqual(['a'])
-    driver.advance(1)
-    expect(memberIds(driver)).toEqual([])
-  })
-
   it('lets a static member restart at once, without a rebalance', () => {
     const { driver, a } = pair({ instanceId: 'i' })
     const next = new Member(driver, 'next', { instanceId: 'i' })
@@ -164,6 +144,35 @@ describe('a closed connection', () => {
     next.beat()
     expect([next.epoch, next.owned]).toEqual([a.epoch, a.owned])
     expect(a.beat().errorCode).toBe(ErrorCode.FENCED_INSTANCE_ID)
+  })
+})
+
+describe('a member that takes the interval as its timeout', () => {
+  function hasty() {
+    const driver = new GroupDriver()
+    const [a, b] = ['a', 'b'].map((id) => new Member(driver, id, {}, { intervalIsTimeout: true }))
+    return { driver, a, b }
+  }
+
+  it('gets a short one only while it has no partitions and has not timed out', () => {
+    const { a, b } = hasty()
+    expect([a, b].map((member) => member.beat().heartbeatIntervalMs)).toEqual([2000, 50])
+    Object.assign(b.from, { connectionId: 7 })
+    expect(b.beat().heartbeatIntervalMs).toBe(2000)
+  })
+
+  it.for([
+    { silentMs: 2000, unansweredMs: 0, left: [] },
+    { silentMs: 2000, unansweredMs: 200, left: ['a'] },
+    { silentMs: 4000, unansweredMs: 0, left: ['a'] },
+  ])('keeps its session if it closes after a sign of a timeout: %o', ({ silentMs, unansweredMs, left }) => {
+    const { driver, a } = hasty()
+    a.beat()
+    driver.advance(silentMs)
+    a.send()
+    driver.close(a.from.connectionId, unansweredMs)
+    driver.advance(44_000)
+    expect(memberIds(driver)).toEqual(left)
   })
 })
 

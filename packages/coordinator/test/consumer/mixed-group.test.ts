@@ -30,7 +30,7 @@ it('a parked join is answered when the group changes', () => {
   const protocols = driver.core.live.get('g').members.get(classic.memberId).protocols
   const { sent, memberId } = joinWithId(driver, { protocols })
   new Member(driver, 'modern').beat()
-  expect(sent.response.errorCode).toBe(ErrorCode.REBALANCE_IN_PROGRESS)
+  expect(sent.response.errorCode).toBe(ErrorCode.NOT_COORDINATOR)
   expect(join(driver, { memberId, protocols }).response.errorCode).toBe(0)
 })
 
