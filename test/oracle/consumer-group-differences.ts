@@ -102,14 +102,20 @@ export const consumerGroupDifferences: readonly [string, AcceptedDifference][] =
   }),
   differing(
     'mixed groups: an upgrade in the middle of a rebalance',
-    'a member that still waits for its first answer may not know its id, so it is not carried over, and its next join raises the epoch',
+    'a member that still waits for its first answer may not know its id, so it is not carried over, and its next join raises the epoch; kcat exits on the error that Kafka gives it',
     {
+      5: 'join y: NOT_COORDINATOR',
       9: "join y: NONE 3 'range' '' [] false",
       11: "a beats: NONE 'a' 3 't:3' true",
       12: "show: NONE 'Reconciling' 3 3 'range'",
       13: '- a in 3 | has t:3 | target t:3 | reads t // | type 1, instance null, rack null',
       15: '- y in 3 | has t:2 | target t:2 | reads t // | type 0, instance null, rack west',
     },
+  ),
+  differing(
+    'mixed groups: a static classic member fences its former self',
+    "after Kafka's error, the displaced member joins without its id, and displaces its successor",
+    { 10: 'commit 1 by x@one: FENCED_INSTANCE_ID' },
   ),
   differing(
     'mixed groups: bad classic requests are refused',
