@@ -145,7 +145,7 @@ export class LoadedGroup implements AsyncDisposable {
 
   async #send(): Promise<void> {
     await using producer = new Producer({ bootstrap: this.#place.cluster.bootstrap })
-    for (; this.#isSending; this.#round++) {
+    while (this.#isSending) {
       for (const name of this.#topics) {
         const records = PARTITIONS.map((partition) => ({
           partition,
@@ -155,6 +155,7 @@ export class LoadedGroup implements AsyncDisposable {
         this.sent.push(...records.map(({ value }) => value))
       }
       await delay(ROUND_MS)
+      this.#round++
     }
   }
 }
