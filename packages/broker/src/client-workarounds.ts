@@ -158,8 +158,8 @@ export const clientWorkarounds = {
       'With `group.protocol=consumer`, librdkafka waits only one heartbeat interval for an answer. Then it closes the ' +
       'connection, and can take many seconds to open another.',
     remedy:
-      'The interval is not shortened for a member that has partitions. After a slow answer, a late heartbeat or a new ' +
-      "connection, the member keeps its whole session. On slow brokers, raise the group's `consumer.heartbeat.interval.ms`.",
+      'Its interval is never shortened. After a slow answer, a late heartbeat or a new ' +
+      "connection, the member keeps its whole session, and gets 5 s for that long. On slow brokers, raise the group's `consumer.heartbeat.interval.ms`.",
     clients: "librdkafka and Confluent's clients",
     appliesTo: ({ clientSoftwareName = '' }: Pick<Client, 'clientSoftwareName'>): boolean =>
       clientSoftwareName === 'librdkafka' || clientSoftwareName.startsWith(CONFLUENT_PREFIX),

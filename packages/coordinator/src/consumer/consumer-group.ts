@@ -21,6 +21,8 @@ const SESSION_BYTES = 6 * ENTRY_BYTES
  * for many seconds before the next one. A stalled broker sees only that the heartbeat is late.
  */
 const TIMED_OUT = { unansweredMs: 200, lateMs: 1500 }
+/** Kafka's default. */
+const INTERVAL_AFTER_TIMEOUT_MS = 5000
 
 export interface MemberSession extends Session {
   /** Since when the group has waited for it to revoke, join or sync. It is removed after its rebalance timeout. */
@@ -32,7 +34,7 @@ export interface MemberSession extends Session {
   /** The connection of its last accepted heartbeat. Null after loading. */
   heartbeatConnectionId: number | null
   intervalIsTimeout: boolean
-  /** Until this time, a closed connection does not remove it, and its interval is not shortened. See `TIMED_OUT`. */
+  /** Until this time, a closed connection does not remove it, and its interval is longer. See `TIMED_OUT`. */
   excusedUntilMonoMs: number
   /** All its connections have closed. False after loading, when none is known. */
   isDisconnected: boolean
@@ -188,11 +190,11 @@ export class ConsumerGroup implements Group {
     const configuredMs =
       cluster.groupConfig(this.groupId).heartbeatIntervalMs ?? config.consumerHeartbeatIntervalMs
     session.waitingSinceMonoMs = isWaiting ? (session.waitingSinceMonoMs ?? nowMonoMs) : null
-    const { assigned, revoking } = this.stored.current(session.memberId)
-    const hasPartitions = assigned.size + revoking.size > 0
+    const hasTimedOut = nowMonoMs < session.excusedUntilMonoMs
+    const longestMs = Math.max(configuredMs, hasTimedOut ? INTERVAL_AFTER_TIMEOUT_MS : 0)
     const intervalMs = heartbeatIntervalMs({
-      mayTimeOut: session.intervalIsTimeout && (hasPartitions || nowMonoMs < session.excusedUntilMonoMs),
-      configuredMs: Math.min(configuredMs, Math.ceil(this.sessionTimeoutMs / 3)),
+      mayTimeOut: session.intervalIsTimeout,
+      configuredMs: Math.min(longestMs, Math.ceil(this.sessionTimeoutMs / 3)),
       members: this.members.size,
       targetInMs: this.stored.assignmentEpoch < this.stored.epoch ? this.pace.expectedWaitMs(nowMonoMs) : 0,
       settledForMs: nowMonoMs - Math.max(this.stateSinceMonoMs, this.#disconnectedAtMonoMs),

@@ -14,7 +14,7 @@ const WAITING = { intervalMs: 50, msPerMember: 1 }
 const WAITED_SHARE = 0.05
 
 interface Situation {
-  /** The member takes the interval as its timeout, and has partitions to lose or has lately timed out. */
+  /** The member takes the interval as its timeout. */
   readonly mayTimeOut: boolean
   readonly configuredMs: number
   readonly members: number

@@ -154,11 +154,11 @@ describe('a member that takes the interval as its timeout', () => {
     return { driver, a, b }
   }
 
-  it('gets a short one only while it has no partitions and has not timed out', () => {
+  it('never gets a short one, and gets a longer one after a timeout', () => {
     const { a, b } = hasty()
-    expect([a, b].map((member) => member.beat().heartbeatIntervalMs)).toEqual([2000, 50])
+    expect([a, b].map((member) => member.beat().heartbeatIntervalMs)).toEqual([2000, 2000])
     Object.assign(b.from, { connectionId: 7 })
-    expect(b.beat().heartbeatIntervalMs).toBe(2000)
+    expect(b.beat().heartbeatIntervalMs).toBe(5000)
   })
 
   it.for([
