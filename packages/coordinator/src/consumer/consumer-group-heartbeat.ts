@@ -197,8 +197,10 @@ function updateMetadata(heartbeat: Heartbeat, change: GroupChange, memberId: str
   // A restarted static member inherits the partitions, but not a pattern or an assignor that it no longer names.
   const before = request.memberEpoch === JOIN_EPOCH ? NEW_MEMBER : change.member(memberId)!
   const source = request.subscribedTopicRegex ?? before.subscribedTopicRegex
+  const joinsWithNames =
+    change.member(memberId) === undefined && Boolean(request.subscribedTopicNames?.length)
   const matched = source
-    ? matchPattern(heartbeat, change, { memberId, source, access: requester.topicAccess })
+    ? matchPattern(heartbeat, change, { memberId, source, access: requester.topicAccess, joinsWithNames })
     : null
   change.setMember(memberId, {
     instanceId: request.instanceId ?? before.instanceId,

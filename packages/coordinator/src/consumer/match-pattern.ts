@@ -10,7 +10,7 @@ import type { ConsumerGroup } from './consumer-group.ts'
 import type { Context, GroupChange } from './group-change.ts'
 
 export interface Matched {
-  /** False while topics remain to be looked at. */
+  /** False if the next heartbeat may bring more matches. */
   readonly isComplete: boolean
   readonly permittedMatches: readonly string[] | null
   /** Saves the next heartbeat the work. Call it once the change is written. */
@@ -21,19 +21,23 @@ interface Subscriber {
   readonly memberId: string
   readonly source: string
   readonly access: TopicAccess | undefined
+  /** It is new in the group, and names topics besides its pattern. */
+  readonly joinsWithNames: boolean
 }
 
 /** @throws PatternError */
 export function matchPattern(
   { live, topics }: Context,
   change: GroupChange,
-  { memberId, source, access }: Subscriber,
+  { memberId, source, access, joinsWithNames }: Subscriber,
 ): Matched {
   const group = live.consumers.get(change.base.groupId)
   const known = group?.pattern(source)
   const pattern = known ?? new TopicPattern(source)
   const countedBytes = known?.bytes ?? 0
-  const found = pattern.match(topics)
+  const result = pattern.match(topics)
+  // Kafka assigns the named topics first and a new pattern's topics later. librdkafka's test 0045 relies on that.
+  const found = joinsWithNames && change.matches(source) === undefined ? null : result
   // A short pattern can take megabytes. Without room for it, the next heartbeat starts again.
   const keepIn = (holder: ConsumerGroup): void =>
     pattern.bytes <= countedBytes || live.hasRoomForConsumers(holder.groupId, 'topics')

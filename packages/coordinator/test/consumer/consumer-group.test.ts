@@ -258,6 +258,17 @@ describe('topics', () => {
     expect(driver.log).toHaveLength(length)
   })
 
+  it('that a new member names come one heartbeat before those of a new pattern', () => {
+    const driver = new GroupDriver({}, topicsNamed(['t', 'u']))
+    const a = new Member(driver, 'a', { subscribedTopicRegex: 'u' })
+    const first = a.beat()
+    expect([first.assignment.topicPartitions.length, first.heartbeatIntervalMs]).toEqual([1, 50])
+    expect(a.beat().assignment.topicPartitions).toHaveLength(2)
+    // A member that changes its pattern keeps what still matches.
+    const changed = a.beat({ subscribedTopicNames: ['t'], subscribedTopicRegex: 'u+', rebalanceTimeoutMs: 1 })
+    expect(changed.assignment.topicPartitions).toHaveLength(2)
+  })
+
   it('that match a pattern go only to the members that may describe them', () => {
     const driver = new GroupDriver({}, topicsNamed(['u']))
     const fields = { subscribedTopicNames: [], subscribedTopicRegex: 't' }
