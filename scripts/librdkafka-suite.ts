@@ -33,6 +33,8 @@ const SETTINGS = {
   'num.partitions': '4',
   // In test 0113, a member that stops polling does not leave. Its session must end well within the test's 30 s.
   'group.consumer.session.timeout.ms': '10000',
+  // Test 0113 creates two topics 2 s after its members join, and fails if only one heartbeat falls between the two.
+  'group.consumer.heartbeat.interval.ms': '3000',
   'default.replication.factor': '3',
   'auto.create.topics.enable': 'true',
 }
