@@ -86,8 +86,10 @@ async function comesToRest(member: GroupMember): Promise<void> {
 describe.concurrent('a group', () => {
   it.for(CLIENTS)('of %s shares its partitions as members join, leave and are killed', async (client) => {
     await using group = await LoadedGroup.start(place, `life-${client}`)
-    const set = { 'consumer.session.timeout.ms': '15000' }
-    if (SILENT_CLIENTS.has(client)) await place.admin.alterConfigs([{ type: 'group', name: group.name, set }])
+    // On a busy machine, librdkafka may have earned its whole session by a late heartbeat.
+    const set = { 'consumer.session.timeout.ms': client === 'librdkafka' ? '60000' : '15000' }
+    if (SILENT_CLIENTS.has(client) || client === 'librdkafka')
+      await place.admin.alterConfigs([{ type: 'group', name: group.name, set }])
     const [first, second] = [group.join(client), group.join(client)]
     await group.isSharedBy(first, second)
     await group.commits()

@@ -105,10 +105,30 @@ function rebalances(): void {
     const { partitions } = first
     const successor = member({ groupInstanceId: 'a' })
     await vi.waitFor(() => expect(warnings.join()).toContain('its own groupInstanceId'), WAIT)
+    expect(JSON.stringify(successor.status())).toContain('does not admit this member yet')
     await Promise.all([send(), first.close()])
     await successor.connect()
     expect(new Set(successor.partitions)).toEqual(new Set(partitions))
     await allReadOnce()
+  })
+
+  it.for([
+    ['classic', 'consumer'],
+    ['consumer', 'classic'],
+  ] as const)('lets a static %s member give way to its %s successor', async ([from, to]) => {
+    // Kafka can't tell the old member that it is displaced once the group has turned classic.
+    await create(`${name}-other`)
+    await member({}, `${name}-other`).connect()
+    // The old member learns of it by a commit, before its next heartbeat.
+    const slow = from === 'classic' && { heartbeatIntervalMs: 10_000 }
+    const old = consumer({ groupInstanceId: 'a', groupProtocol: from, ...slow }).subscribe(name)
+    const ending = Array.fromAsync(old).catch((error: unknown) => error)
+    await eachHas(6, old)
+    const successor = member({ groupInstanceId: 'a', groupProtocol: to })
+    await successor.connect()
+    await send()
+    expect(await ending).toMatchObject({ code: 'FENCED_INSTANCE_ID' })
+    await eachHas(6, successor)
   })
 
   it('keeps a blocked member through several epochs, and tells it the assignment that it has missed', async () => {

@@ -15,8 +15,8 @@ const FOR_NAMED = ['holdMetadata', 'nameLeaderAsReplica', 'serveReturningConsume
 it.for([
   [NATIVE_CLIENT_NAME, 'native', 17, []],
   ['apache-kafka-java', 'kafka', 17, FOR_NAMED],
-  ['librdkafka', 'kafka', 12, FOR_NAMED],
-  ['confluent-kafka-python', 'kafka', 16, FOR_NAMED],
+  ['librdkafka', 'kafka', 12, [...FOR_NAMED, 'allowHeartbeatTimeout']],
+  ['confluent-kafka-python', 'kafka', 16, [...FOR_NAMED, 'allowHeartbeatTimeout']],
   ['kgo', 'kafka', 17, [...FOR_NAMED, 'keepSilentMember']],
   ['platformatic-kafka', 'kafka', 17, ['removeAbortedBatches', ...FOR_NAMED, 'keepSilentMember']],
   ['', 'kafka', 11, [...FOR_NAMELESS, 'hideEmptyBatches', 'stopBeforeWideGap', 'keepOldClientAtLeader']],

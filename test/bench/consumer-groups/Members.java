@@ -36,7 +36,8 @@ public class Members {
       consumer.subscribe(List.of(topic));
       while (true) {
         var lines = new StringBuilder();
-        for (var partition : consumer.poll(Duration.ofMillis(100)).partitions())
+        // With a longer poll, gaps of that length show up even at rest.
+        for (var partition : consumer.poll(Duration.ofMillis(20)).partitions())
           lines.append(member + " " + partition.partition() + " " + System.currentTimeMillis() + "\n");
         System.out.print(lines);
       }

@@ -22,7 +22,13 @@ import { type Context, GroupChange } from './group-change.ts'
 import { type Matched, matchPattern } from './match-pattern.ts'
 import { listHolding, NONE } from './partitions.ts'
 import { removeMembers } from './remove-members.ts'
-import { memberRefusal, type Refusal, requestRefusal, UNKNOWN_MEMBER } from './validate-heartbeat.ts'
+import {
+  DISPLACED,
+  memberRefusal,
+  type Refusal,
+  requestRefusal,
+  UNKNOWN_MEMBER,
+} from './validate-heartbeat.ts'
 
 type Request = RequestOf<'ConsumerGroupHeartbeat'>
 
@@ -93,6 +99,8 @@ function resume(heartbeat: Heartbeat): Refusal | null {
   const { live, turn, request, requester } = heartbeat
   const group = live.consumers.get(request.groupId)
   if (group === undefined) {
+    const hasSuccessor = live.get(request.groupId)?.staticMembers.has(request.instanceId ?? '') === true
+    if (hasSuccessor && request.memberEpoch > 0) return DISPLACED
     // A group may turn classic when it removes a silent member. Kafka's GROUP_ID_NOT_FOUND would end that member for good.
     const stored = live.store.get(request.groupId)
     if (stored?.consumer || (stored?.metadata && request.memberEpoch > 0)) return UNKNOWN_MEMBER

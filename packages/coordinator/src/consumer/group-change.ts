@@ -133,6 +133,11 @@ export class GroupChange {
     this.#raisesEpoch = true
   }
 
+  /** The operation needs memory outside the log. */
+  expectGrowth(bytes: number): void {
+    this.#growthBytes += bytes
+  }
+
   remove(memberId: string): void {
     this.#removed.add(memberId)
     this.#raisesEpoch = true

@@ -38,13 +38,14 @@ export function matchPattern(
   const result = pattern.match(topics)
   // Kafka assigns the named topics first and a new pattern's topics later. librdkafka's test 0045 relies on that.
   const found = joinsWithNames && change.matches(source) === undefined ? null : result
-  // A short pattern can take megabytes. Without room for it, the next heartbeat starts again.
+  // A short pattern can take megabytes. Without room it is not kept, so an unfinished search is refused.
   const keepIn = (holder: ConsumerGroup): void =>
     pattern.bytes <= countedBytes || live.hasRoomForConsumers(holder.groupId, 'topics')
       ? holder.keepPattern(source, pattern)
       : holder.dropPattern(source)
   if (known !== undefined) keepIn(group!)
-  if (found !== null) change.setMatches(source, found)
+  if (found === null) change.expectGrowth(pattern.bytes - countedBytes)
+  else change.setMatches(source, found)
   const matches = change.matches(source) ?? []
   const accessKey = access?.key ?? ''
   const member = change.base.members.get(memberId)

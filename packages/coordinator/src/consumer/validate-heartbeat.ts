@@ -21,6 +21,11 @@ export const UNKNOWN_MEMBER: Refusal = {
   errorMessage: 'The group has no such member. It must give up its partitions and join again.',
 }
 
+export const DISPLACED: Refusal = {
+  errorCode: ErrorCode.FENCED_INSTANCE_ID,
+  errorMessage: 'Another member has taken this group.instance.id.',
+}
+
 export function requestRefusal(
   request: Request,
   version: number,
@@ -73,11 +78,7 @@ export function memberRefusal(
   const { memberId, instanceId, memberEpoch, topicPartitions } = request
   const knownId = instanceId === null ? memberId : group.staticMembers.get(instanceId)
   if (knownId === undefined || !group.members.has(knownId)) return UNKNOWN_MEMBER
-  if (knownId !== memberId)
-    return {
-      errorCode: ErrorCode.FENCED_INSTANCE_ID,
-      errorMessage: 'Another member has taken this group.instance.id.',
-    }
+  if (knownId !== memberId) return DISPLACED
   const { assigned, revoking, ...current } = group.current(memberId)
   if (memberEpoch < 0 || memberEpoch === current.memberEpoch) return null
   const hasLostAnswer =

@@ -1,5 +1,6 @@
 /** What one member asks for must not stall the others, or take memory and time without a limit. */
 import { seededRng } from '@millrace/base'
+import { ErrorCode } from '@millrace/protocol'
 import { describe, expect, it } from 'vitest'
 import { GroupDriver, topicsNamed } from '../group-driver.ts'
 import { described, Member, memberIds, settle } from './consumers.ts'
@@ -21,6 +22,14 @@ describe('a pattern', () => {
     driver.budgetFill = 1.4
     a.beat({ subscribedTopicRegex })
     expect(driver.core.bytes).toBeLessThanOrEqual(bytes)
+  })
+
+  it('that has no memory to finish its search is an error', () => {
+    const driver = new GroupDriver({}, LONG_NAMES)
+    const a = new Member(driver, 'a', { subscribedTopicRegex: SLOW_PATTERN })
+    a.beat()
+    driver.budgetFill = 1.4
+    expect(a.beat().errorCode).toBe(ErrorCode.GROUP_MAX_SIZE_REACHED)
   })
 
   it('that is refused again and again does not keep the partitions of its member', () => {

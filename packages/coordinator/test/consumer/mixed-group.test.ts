@@ -2,7 +2,7 @@
 import { ErrorCode } from '@millrace/protocol'
 import { expect, it } from 'vitest'
 import { GroupDriver, topicsNamed } from '../group-driver.ts'
-import { commit, describeGroup, join, joinWithId } from '../members.ts'
+import { commit, describeGroup, join, joinWithId, sync } from '../members.ts'
 import { ClassicMember, described, Member, memberIds, settle } from './consumers.ts'
 
 function mixed(config = {}) {
@@ -100,6 +100,16 @@ it("a displaced static member's commit is fenced", () => {
     topics,
   })
   expect(answer.topics[0].partitions[0].errorCode).toBe(ErrorCode.FENCED_INSTANCE_ID)
+})
+
+it('a static member is fenced if its successor has turned the group classic', () => {
+  const driver = new GroupDriver()
+  const [modern] = settle(new Member(driver, 'modern', { instanceId: 'i' }))
+  const { memberId, generationId } = join(driver, { groupInstanceId: 'i' }).response
+  sync(driver, memberId, generationId)
+  driver.advance(0)
+  expect(describeGroup(driver).groupState).toBe('PreparingRebalance')
+  expect(modern.beat().errorCode).toBe(ErrorCode.FENCED_INSTANCE_ID)
 })
 
 it('the policy can forbid the change', () => {
