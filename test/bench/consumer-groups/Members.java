@@ -36,7 +36,7 @@ public class Members {
       consumer.subscribe(List.of(topic));
       while (true) {
         var lines = new StringBuilder();
-        // With a longer poll, gaps of that length show up even at rest.
+        // The poll is short, so that its timeout can't account for a measured pause.
         for (var partition : consumer.poll(Duration.ofMillis(20)).partitions())
           lines.append(member + " " + partition.partition() + " " + System.currentTimeMillis() + "\n");
         System.out.print(lines);

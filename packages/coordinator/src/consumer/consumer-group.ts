@@ -91,7 +91,7 @@ export class ConsumerGroup implements Group {
     return cluster.groupConfig(this.groupId).sessionTimeoutMs ?? config.consumerSessionTimeoutMs
   }
 
-  /** Rough size in memory, without the stored group. Its surroundings keep the sum. */
+  /** Rough size in memory, without the stored group. `LiveGroups` keeps the sum of all groups. */
   get bytes(): number {
     return [...this.#patterns.values()].reduce(
       (sum, { bytes }) => sum + bytes,
@@ -261,7 +261,7 @@ export class ConsumerGroup implements Group {
     this.#patterns.delete(source)
   }
 
-  /** Gives back all that the group has in its surroundings. */
+  /** Removes the group's sessions, patterns and deadline from the coordinator. */
   close(): void {
     for (const memberId of this.members.keys()) this.#endSession(memberId)
     for (const source of this.#patterns.keys()) this.dropPattern(source)
