@@ -115,7 +115,12 @@ export const consumerGroupDifferences: readonly [string, AcceptedDifference][] =
   differing(
     'mixed groups: a static classic member fences its former self',
     "after Kafka's error, the displaced member joins without its id, and displaces its successor",
-    { 10: 'commit 1 by x@one: FENCED_INSTANCE_ID' },
+    { 11: 'commit 1 by x@one: FENCED_INSTANCE_ID' },
+  ),
+  differing(
+    'heartbeats: a static member leaves for a while',
+    'a commit does not show which protocol its displaced member spoke, so it gets the error that a classic one needs',
+    { 17: 'commit 2 by old@one: FENCED_INSTANCE_ID' },
   ),
   differing(
     'mixed groups: bad classic requests are refused',
