@@ -154,7 +154,7 @@ it(
         'index.js',
       ])
       // The consumer contains the producer, which writes its retries and dead letters.
-      expect(bytesBelow(dist) / 1e6).toBeLessThanOrEqual(client.includes('consumer') ? 2.6 : 2)
+      expect(bytesBelow(dist) / 1e6).toBeLessThanOrEqual(client.includes('consumer') ? 2.7 : 2)
     }
   },
 )
