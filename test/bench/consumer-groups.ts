@@ -87,6 +87,7 @@ function pauseFigures(pausesMs: readonly number[]): Record<string, number> {
   const sorted = pausesMs.toSorted((a, b) => a - b)
   return {
     'median ms': sorted[sorted.length >> 1] ?? Number.NaN,
+    'p99 ms': sorted[Math.floor(0.99 * sorted.length)] ?? Number.NaN,
     'max ms': sorted.at(-1) ?? Number.NaN,
     count: sorted.length,
   }
