@@ -82,7 +82,7 @@ export const groupCoordinatorArea = configArea(
     }),
     'group.consumer.assignors': listKey({
       default: ['uniform', 'range'],
-      text: 'The assignors that members may name in `group.remote.assignor`. The first is the default. Millrace has `uniform` and `range`, also under their class names in Kafka. Other entries have no effect.',
+      text: 'The assignors that members may name in `group.remote.assignor`. The first is the default. Millrace has `uniform` and `range`, also under their class names in Kafka. Other entries are ignored with a warning.',
     }),
     'group.consumer.migration.policy': enumKey({
       values: ['bidirectional', 'upgrade', 'downgrade', 'disabled'],
@@ -129,6 +129,7 @@ export const groupCoordinatorArea = configArea(
     consumerMaxHeartbeatIntervalMs: values['group.consumer.max.heartbeat.interval.ms'],
     consumerMaxSize: values['group.consumer.max.size'],
     consumerAssignors: values['group.consumer.assignors'].flatMap((name) => ASSIGNOR_NAMES.get(name) ?? []),
+    unknownAssignors: values['group.consumer.assignors'].filter((name) => !ASSIGNOR_NAMES.has(name)),
     consumerMigrationPolicy: values['group.consumer.migration.policy'],
     offsetMetadataMaxBytes: values['offset.metadata.max.bytes'],
     offsetsRetentionMs: values['offsets.retention.minutes'] * MINUTE_MS,

@@ -42,6 +42,8 @@ export class FakeCluster {
   autoCreatePartitions = 0
   logAppendTime = -1
   nextProducerId = 4000
+  /** The rack of all brokers. */
+  rack: string | null = null
   readonly #brokers = new Map<number, { readonly endpoint: Endpoint; readonly server: Server }>()
   readonly #fenced = new Set<number>()
   readonly #interceptors = new Map<ApiName, Interceptor<ApiName>>()
@@ -66,7 +68,7 @@ export class FakeCluster {
   /** As metadata names them. */
   get brokers(): { nodeId: ReturnType<typeof nodeId>; host: string; port: number }[] {
     const live = [...this.#brokers].filter(([id]) => !this.#fenced.has(id))
-    return live.map(([id, { endpoint }]) => ({ nodeId: nodeId(id), ...endpoint }))
+    return live.map(([id, { endpoint }]) => ({ nodeId: nodeId(id), ...endpoint, rack: this.rack }))
   }
 
   async startBroker(id: number): Promise<void> {

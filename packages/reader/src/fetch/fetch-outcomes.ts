@@ -71,7 +71,7 @@ export class FetchOutcomes {
     memory: AnswerMemory,
   ): void {
     this.#cluster.metadata.addBrokers(response.nodeEndpoints)
-    this.#troubles.answeredAtMs = this.#env.clock.monoMs()
+    this.#troubles.onAnswer(this.#options.rack)
     for (const { cursor, generation } of targets) {
       // A seek or a pause has made this answer obsolete.
       if (cursor.generation !== generation) continue

@@ -20,6 +20,18 @@ export class FetchTroubles {
     this.#isInGroup = isInGroup
   }
 
+  /** A broker has answered a fetch. The first time, this checks the consumer's rack, because a typo would only show on the bill. */
+  onAnswer(rack: string): void {
+    const { env, metadata, warnings } = this.#cluster
+    const isFirst = this.answeredAtMs === null
+    this.answeredAtMs = env.clock.monoMs()
+    if (!isFirst || rack === '') return
+    const racks = new Set(metadata.brokers.flatMap((broker) => broker.rack ?? []))
+    if (racks.size === 0 || racks.has(rack)) return
+    const message = `no running broker is in rack ${rack}, so the consumer reads from leaders. The brokers' racks are ${[...racks].sort().join(', ')}`
+    warnings.warn('rack', message, { rack })
+  }
+
   /** Records a failure that will be retried. */
   onFailure(cursor: PartitionCursor, error: Error, nowMs: number): void {
     cursor.lastError = error

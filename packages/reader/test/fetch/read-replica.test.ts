@@ -36,6 +36,20 @@ async function rig(options: Partial<ConsumerOptions> = {}, script: PartitionAnsw
 }
 
 describe('a consumer with a rack', () => {
+  it.each([
+    ['east', []],
+    [null, []],
+    ['eu-east', [expect.stringMatching(/no running broker is in rack east.* are eu-east$/)]],
+  ])('warns only if the brokers have other racks: %s', async (rack, expected) => {
+    const warnings = []
+    const log = { debug() {}, info() {}, error() {}, warn: (_, text) => warnings.push(text) }
+    const { cluster, consumer } = await readerRig({ rack: 'east', log })
+    cluster.rack = rack
+    fill(cluster, 10)
+    await cluster.until(take(consumer.read('flights', { from: 'beginning' }).messages(), 10))
+    expect(warnings).toEqual(expected)
+  })
+
   it('reads from the follower that the leader names, and asks the leader again after metadataMaxAgeMs', async () => {
     const { cluster, asked, readTenMore } = await rig({ metadataMaxAgeMs: 2000 })
     await readTenMore()

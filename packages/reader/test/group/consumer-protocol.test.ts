@@ -51,7 +51,14 @@ function playCoordinator(cluster, described) {
   return group
 }
 
-async function start({ options = {}, onRevoked, described = SESSION, first = [], from } = {}) {
+async function start({
+  options = {},
+  onRevoked,
+  described = SESSION,
+  first = [],
+  from,
+  topics = 'flights',
+} = {}) {
   const rig = await GroupRig.start(3)
   const { cluster } = rig
   const group = playCoordinator(cluster, described)
@@ -61,7 +68,7 @@ async function start({ options = {}, onRevoked, described = SESSION, first = [],
   const env = { ...cluster.env, pulse: () => ({ begin: (task) => (seen.task = task), beat() {}, end() {} }) }
   const consumer = rig.consumer({ groupProtocol: 'consumer', env, log, maxWaitMs: 10_000, ...options })
   onTestFinished(() => cluster.until(consumer.close()))
-  const reader = consumer.subscribe('flights', {
+  const reader = consumer.subscribe(topics, {
     from,
     onRevoked,
     onLost: (lost) => void seen.lost.push(...lost),
@@ -190,6 +197,15 @@ describe('a change of the assignment', () => {
     await cluster.advance(INTERVAL_MS)
     expect(owned()).toEqual([2])
   })
+})
+
+it.each([
+  ['end', [expect.stringMatching(/topic later does not exist.*may skip its first records/)]],
+  ['beginning', []],
+])('a missing topic is a risk only for a start at the end: %s', async (from, expected) => {
+  const { cluster, seen } = await start({ from, topics: ['flights', 'later'] })
+  await cluster.advance(3000)
+  expect(seen.warnings).toEqual(expected)
 })
 
 describe('a member loses its partitions', () => {

@@ -24,6 +24,9 @@ export function configWarnings(
   const ofNodes = roleWarnings(roles, quorum.autoJoin).concat(
     anonymousNodesWarning(permissions, security) ?? [],
     (broker && memoryWarning(broker.shards, broker.shardHeapBytes ?? 0)) ?? [],
+    (broker?.groups.coordinator.unknownAssignors ?? []).map(
+      (name) => `group.consumer.assignors: ${name} is ignored, because there are only uniform and range`,
+    ),
   )
   const ofUsers = [
     ...permissionWarnings(loaded, permissions, listenersOf(config)),

@@ -102,6 +102,11 @@ test.each([
   expect(inspect(error)).not.toContain('canary')
 })
 
+test('a check warns of an unknown assignor', async () => {
+  const { warnings } = await checkConfig({ configFile: file('group.consumer.assignors=uniform,rnage') })
+  expect(warnings).toEqual([expect.stringContaining('rnage is ignored')])
+})
+
 test('a check reads the certificates, and hides the passwords', async () => {
   const configFile = file(`listeners=SSL://127.0.0.1:9092
 ssl.client.auth=required
