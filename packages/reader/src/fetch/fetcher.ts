@@ -222,8 +222,7 @@ export class Fetcher {
 
   #maybeFetch(group: LeaderGroup, maxBytes: number): void {
     const { requests, targets } = group
-    const ordinary = requests.inFlight - Number(requests.hasAside)
-    if (ordinary >= IN_FLIGHT_PER_LEADER[this.#cluster.wire ?? 'kafka'] || maxBytes === 0)
+    if (ordinaryFetches(requests) >= IN_FLIGHT_PER_LEADER[this.#cluster.wire ?? 'kafka'] || maxBytes === 0)
       return this.#maybeFetchAside(group, maxBytes)
     for (const { cursor } of targets) cursor.isNewcomer = false
     this.#startFetch(group, maxBytes)
@@ -233,7 +232,9 @@ export class Fetcher {
   #maybeFetchAside(group: LeaderGroup, maxBytes: number): void {
     const targets = group.targets.filter(({ cursor }) => cursor.isNewcomer)
     const room = this.#options.prefetchBytes - this.#queue.bytes - this.#reservedBytes
-    if (targets.length === 0 || group.requests.brief > 0 || this.#reservedBytes === 0 || room < 0) return
+    if (targets.length === 0 || group.requests.brief > 0 || room < 0) return
+    // Only beside an ordinary fetch. Otherwise two such fetches could pass the memory between them for ever.
+    if (![...this.#leaders.values()].some((requests) => ordinaryFetches(requests) > 0)) return
     group.requests.hasAside = true
     this.#startFetch({ ...group, targets, isAside: true }, Math.max(1, Math.floor(maxBytes / 2)))
   }
@@ -244,10 +245,12 @@ export class Fetcher {
     const waitMsMax = isStarved ? 0 : isBrief ? BRIEF_WAIT_MS : Infinity
     if (isBrief) requests.brief++
     requests.inFlight++
-    requests.lastTurn = ++this.#turns
+    const turn = ++this.#turns
+    // A fetch for newcomers leaves out the leader's other partitions, so it must not use up their turn.
+    if (!isAside) requests.lastTurn = turn
     // A broker fills an answer in request order. Partitions take turns at being first, so that none starves.
     targets.sort((one, other) => one.cursor.lastTurn - other.cursor.lastTurn)
-    targets[0]!.cursor.lastTurn = requests.lastTurn
+    targets[0]!.cursor.lastTurn = turn
     for (const { cursor } of targets) cursor.request = targets
     this.#reservedBytes += maxBytes
     void this.#fetch(group, maxBytes, waitMsMax).finally(() => {
@@ -347,6 +350,10 @@ export class Fetcher {
       this.pump()
     })
   }
+}
+
+function ordinaryFetches({ inFlight, hasAside }: LeaderRequests): number {
+  return inFlight - Number(hasAside)
 }
 
 function newRequests(nowMs: number): LeaderRequests {

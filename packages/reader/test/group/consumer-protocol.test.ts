@@ -126,6 +126,26 @@ describe('a change of the assignment', () => {
     expect([group.stored.at(-1), claimed()]).toEqual([2, [0]])
   })
 
+  it.each([[[1, 2, 3]], [[1, 2, 2]], [[1, 2, 1]], [[1, 1, 1]]])(
+    'starves no partition if there is memory for only one fetch: leaders %j',
+    async (leaders) => {
+      const { cluster, assign, seen } = await start({ options: { prefetchBytes: 1, maxWaitMs: 470 } })
+      for (const broker of [2, 3]) await cluster.startBroker(broker)
+      leaders.forEach((leader, partition) => cluster.moveLeader('flights', partition, leader))
+      await cluster.advance(6000)
+      for (const count of [2, 3]) {
+        assign(count, [0, 1, 2].slice(0, count))
+        await cluster.advance(2 * INTERVAL_MS)
+      }
+      const fetches = cluster.requests('Fetch').length
+      await cluster.advance(2000)
+      expect(cluster.requests('Fetch').length - fetches).toBeLessThanOrEqual(5)
+      for (const partition of [0, 1, 2]) fill(cluster, 1, partition)
+      await cluster.advance(2000)
+      expect(seen.messages.toSorted()).toEqual([0, 1, 2])
+    },
+  )
+
   it('reads a new partition while the fetch of the others waits, and then with them', async () => {
     const { cluster, assign, seen } = await start()
     const connections = cluster.connectionsOf(1)
