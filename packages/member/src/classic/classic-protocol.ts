@@ -300,6 +300,8 @@ export class ClassicProtocol implements JoinProtocol {
   #describe(joined: Joined, topics: readonly string[]): void {
     const completion = this.#inRound((response: ResponseOf<'DescribeGroups'>) => {
       const errorCode = response.groups[0]?.errorCode ?? ErrorCode.NONE
+      // A member of the consumer protocol has converted the group since the join.
+      if (errorCode === ErrorCode.GROUP_ID_NOT_FOUND) return this.#needJoin()
       if (errorCode !== ErrorCode.NONE) return this.#onRefused(errorCode, 'look at the assignment')
       const assigned = assignedCounts(response)
       this.#dealtCounts = new Map(topics.map((topic) => [topic, assigned.get(topic) ?? 0]))
