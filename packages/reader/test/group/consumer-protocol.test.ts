@@ -142,7 +142,7 @@ describe('a change of the assignment', () => {
       expect(cluster.requests('Fetch').length - fetches).toBeLessThanOrEqual(5)
       for (const partition of [0, 1, 2]) fill(cluster, 1, partition)
       await cluster.advance(2000)
-      expect(seen.messages.toSorted()).toEqual([0, 1, 2])
+      expect(seen.messages.toSorted((a, b) => a - b)).toEqual([0, 1, 2])
     },
   )
 
