@@ -177,12 +177,12 @@ export class TopicWatch {
     const { config, nowMs } = this.#outbox
     const sinceMs = this.missingSinceMs.get(topic) ?? nowMs
     this.missingSinceMs.set(topic, sinceMs)
-    // Only this member knows that the topic is newer than the group, and without a leader it can't tell the others.
-    if (config.startsAtEnd && config.groupProtocol === 'consumer') {
-      const message = `group ${config.group} starts at the end, but ${reason}. A member that joins just as the topic appears may skip its first records: create the topic first, or use from: 'beginning'`
-      this.#outbox.warn(`early-end:${topic}`, message)
-    }
-    if (nowMs - sinceMs >= LOOK_MS)
-      this.#outbox.warn(`topic:${topic}`, `group ${config.group} is waiting: ${reason}`)
+    // Only this member knows that the topic is newer than the group, and only as a classic leader can it tell the others.
+    const risk = config.startsAtEnd
+      ? '. The group starts at the end, so a member that joins just as the topic appears may skip its first records: create the topic first, or start at the beginning'
+      : ''
+    const patienceMs = config.startsAtEnd && config.groupProtocol === 'consumer' ? 0 : LOOK_MS
+    if (nowMs - sinceMs >= patienceMs)
+      this.#outbox.warn(`topic:${topic}`, `group ${config.group} is waiting: ${reason}${risk}`)
   }
 }

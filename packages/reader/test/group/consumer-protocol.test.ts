@@ -228,6 +228,17 @@ it.each([
   expect(seen.warnings).toEqual(expected)
 })
 
+it('a classic member names that risk too, because the next member may convert the group', async () => {
+  const rig = await GroupRig.start()
+  const warnings = []
+  const log = { debug() {}, info() {}, error() {}, warn: (_, text) => warnings.push(text) }
+  const consumer = rig.consumer({ log })
+  onTestFinished(() => rig.cluster.until(consumer.close()))
+  await rig.cluster.until(consumer.subscribe(['flights', 'later'], { from: 'end' }).connect())
+  await rig.cluster.advance(7000)
+  expect(warnings).toEqual([expect.stringMatching(/topic later does not exist.*may skip its first records/)])
+})
+
 describe('a member loses its partitions', () => {
   it.each([
     ["after the group's session", SESSION, 20_000],
