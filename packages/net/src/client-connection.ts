@@ -69,18 +69,16 @@ interface Pending {
   readonly api: ApiName
   readonly version: number
   readonly pooled: boolean
-  timer: TimerId
-  readonly signal: AbortSignal | undefined
-  readonly onResponseBytes: RequestOptions['onResponseBytes']
+  readonly options: RequestOptions
+  /** Takes a `PooledResponse` if `pooled` is set, and otherwise the body. */
+  readonly resolve: (response: unknown) => void
+  readonly reject: (error: unknown) => void
+  /** When the request times out, on the monotonic clock. */
+  dueMs: number
+  /** The connection's byte count when `dueMs` was set. */
+  receivedBytes: number
   onAbort: (() => void) | null
-  /** Null once the request was abandoned. */
-  waiter: Waiter | null
-}
-
-interface Waiter {
-  /** Receives the body, and the pooled buffer that backs it, if any. */
-  resolve(body: ResponseOf<ApiName>, buffer: Buffer | null): void
-  reject(error: unknown): void
+  isSettled: boolean
 }
 
 export class ClientConnection implements ConnEvents {
@@ -95,6 +93,9 @@ export class ClientConnection implements ConnEvents {
   #versions: ReadonlyMap<ApiName, number> = new Map()
   #nextCorrelationId = 1
   #receivedBytes = 0
+  /** One timer serves all requests. A response leaves it running, because a timer for each request is costly. */
+  #timer: TimerId | null = null
+  #timerDueMs = Infinity
   /** Resolves when the work of `exclusively` is over; null if there is none. */
   #exclusive: Promise<void> | null = null
   #failure: ConnectionError | null = null
@@ -168,9 +169,7 @@ export class ClientConnection implements ConnEvents {
     const muted = this.#exclusive ?? this.#mute.over
     if (muted !== null)
       return this.#afterMute(muted, options.signal).then(() => this.request(api, body, options))
-    return new Promise((resolve, reject) => {
-      this.#start(api, body, options, false, { resolve: resolve as Waiter['resolve'], reject })
-    })
+    return this.#start(api, body, options, false) as Promise<ResponseOf<N>>
   }
 
   /** Like `request`, for large responses: the caller releases their memory back to the pool. */
@@ -182,14 +181,7 @@ export class ClientConnection implements ConnEvents {
     const muted = this.#exclusive ?? this.#mute.over
     if (muted !== null)
       return this.#afterMute(muted, options.signal).then(() => this.requestPooled(api, body, options))
-    return new Promise((resolve, reject) => {
-      const answered: Waiter['resolve'] = (answer, buffer) =>
-        resolve({
-          body: answer as ResponseOf<N>,
-          release: buffer === null ? () => {} : () => this.#options.pool.give(buffer),
-        })
-      this.#start(api, body, options, true, { resolve: answered, reject })
-    })
+    return this.#start(api, body, options, true) as Promise<PooledResponse<ResponseOf<N>>>
   }
 
   /** Sends a request that gets no answer (Produce with acks 0); resolves once the operating system has taken it. */
@@ -206,7 +198,7 @@ export class ClientConnection implements ConnEvents {
         if (this.#failure === null) resolve()
         else reject(this.#failure)
       }
-      this.#write(api, body, options.version, onWritten, reject)
+      this.#write(api, body, options.version ?? this.versionOf(api), onWritten, reject)
     })
   }
 
@@ -220,9 +212,7 @@ export class ClientConnection implements ConnEvents {
       return await work({
         versionOf: (api) => this.versionOf(api),
         request: (api, body, options) =>
-          new Promise((resolve, reject) => {
-            this.#start(api, body, options, false, { resolve: resolve as Waiter['resolve'], reject })
-          }),
+          this.#start(api, body, options, false) as Promise<ResponseOf<typeof api>>,
       })
     } finally {
       this.#exclusive = null
@@ -294,66 +284,83 @@ export class ClientConnection implements ConnEvents {
     body: RequestInputOf<N>,
     options: RequestOptions,
     pooled: boolean,
-    waiter: Waiter,
-  ): void {
-    const { signal, onWritten, onResponseBytes } = options
-    if (signal?.aborted === true) {
-      if (onWritten !== undefined) this.#options.env.timers.endOfTurn(onWritten)
-      waiter.reject(signal.reason)
-      return
-    }
-    const written = this.#write(api, body, options.version, onWritten, waiter.reject)
-    if (written === null) return
-    const { correlationId, version } = written
-    const timer = this.#startTimer(correlationId, api, options)
-    const pending: Pending = { api, version, pooled, timer, signal, onResponseBytes, onAbort: null, waiter }
-    if (signal !== undefined) {
-      pending.onAbort = () => this.#abandon(correlationId, signal.reason)
-      signal.addEventListener('abort', pending.onAbort, { once: true })
-    }
-    this.#pending.set(correlationId, pending)
+  ): Promise<unknown> {
+    return new Promise((resolve, reject) => {
+      const { signal, onWritten } = options
+      const { timers, clock } = this.#options.env
+      if (signal?.aborted === true) {
+        if (onWritten !== undefined) timers.endOfTurn(onWritten)
+        return reject(signal.reason as Error)
+      }
+      const version = options.version ?? this.versionOf(api)
+      const correlationId = this.#write(api, body, version, onWritten, reject)
+      if (correlationId === null) return
+      const pending: Pending = {
+        api,
+        version: version!,
+        pooled,
+        options,
+        resolve,
+        reject,
+        dueMs: clock.monoMs() + options.timeoutMs,
+        receivedBytes: this.#receivedBytes,
+        onAbort: null,
+        isSettled: false,
+      }
+      if (signal !== undefined) {
+        pending.onAbort = () => abandon(pending, signal.reason)
+        signal.addEventListener('abort', pending.onAbort)
+      }
+      this.#pending.set(correlationId, pending)
+      if (pending.dueMs < this.#timerDueMs) this.#setTimer(pending.dueMs, options.timeoutMs)
+    })
   }
 
-  #startTimer(
-    correlationId: number,
-    api: ApiName,
-    options: RequestOptions,
-    timeoutMs = options.timeoutMs,
-  ): TimerId {
+  #setTimer(dueMs: number, delayMs: number): void {
     const { timers } = this.#options.env
-    const receivedBytes = this.#receivedBytes
-    // After a pause of the process, timers fire before sockets are read. So let pending responses be read first.
-    return timers.after(timeoutMs, () =>
-      timers.endOfTurn(() => this.#onTimeout(correlationId, api, options, receivedBytes)),
-    )
+    if (this.#timer !== null) timers.cancel(this.#timer)
+    this.#timerDueMs = dueMs
+    this.#timer = timers.after(delayMs, () => {
+      this.#timer = null
+      this.#timerDueMs = Infinity
+      const firedMs = Math.max(dueMs, this.#options.env.clock.monoMs())
+      // After a pause of the process, timers fire before sockets are read. So let pending responses be read first.
+      timers.endOfTurn(() => this.#onTimer(firedMs))
+    })
   }
 
-  /** @param receivedBytes the byte count when the timer started */
-  #onTimeout(correlationId: number, api: ApiName, options: RequestOptions, receivedBytes: number): void {
-    const { timeoutMs, onProgress } = options
-    const pending = this.#pending.get(correlationId)
-    if (pending === undefined || pending.waiter === null) return
-    // The broker does not read requests while it throttles, so the timeout counts from the end of the throttling.
-    const mutedMs = this.#mute.untilMs + timeoutMs - this.#options.env.clock.monoMs()
-    if (mutedMs > 0) {
-      pending.timer = this.#startTimer(correlationId, api, options, mutedMs)
-      return
+  #onTimer(firedMs: number): void {
+    let dueMs = Infinity
+    for (const pending of this.#pending.values()) {
+      if (!pending.isSettled && pending.dueMs <= firedMs) this.#onDue(pending)
+      if (!pending.isSettled) dueMs = Math.min(dueMs, pending.dueMs)
     }
-    if (onProgress === undefined || this.#receivedBytes === receivedBytes)
-      return this.#abandon(correlationId, new RequestTimeoutError(api, this.endpoint, timeoutMs))
-    pending.timer = this.#startTimer(correlationId, api, options)
+    if (dueMs < this.#timerDueMs && this.#failure === null)
+      this.#setTimer(dueMs, Math.max(0, dueMs - this.#options.env.clock.monoMs()))
+  }
+
+  #onDue(pending: Pending): void {
+    const { timeoutMs, onProgress } = pending.options
+    const nowMs = this.#options.env.clock.monoMs()
+    const hasReceived = this.#receivedBytes > pending.receivedBytes
+    pending.receivedBytes = this.#receivedBytes
+    // The broker does not read requests while it throttles, so the timeout counts from the end of the throttling.
+    pending.dueMs = this.#mute.untilMs + timeoutMs
+    if (pending.dueMs > nowMs) return
+    if (onProgress === undefined || !hasReceived)
+      return abandon(pending, new RequestTimeoutError(pending.api, this.endpoint, timeoutMs))
+    pending.dueMs = nowMs + timeoutMs
     onProgress()
   }
 
-  /** @returns null when the request could not be sent: `reject` has been called */
+  /** @returns the correlation id, or null when the request could not be sent: `reject` has been called */
   #write<N extends ApiName>(
     api: N,
     body: RequestInputOf<N>,
-    wantedVersion: number | undefined,
+    version: number | null,
     onWritten: (() => void) | undefined,
     reject: (error: unknown) => void,
-  ): { correlationId: number; version: number } | null {
-    const version = wantedVersion ?? this.versionOf(api)
+  ): number | null {
     try {
       if (this.#failure !== null) throw this.#failure
       if (version === null) throw new UnsupportedApiError(api, this.endpoint)
@@ -362,29 +369,12 @@ export class ClientConnection implements ConnEvents {
       const chunks = this.#wire.encodeRequest(api, version, header, body)
       this.#nextCorrelationId = correlationId === CORRELATION_ID_MAX ? 1 : correlationId + 1
       this.#conn.write(chunks, onWritten)
-      return { correlationId, version }
+      return correlationId
     } catch (error) {
       reject(error)
       if (onWritten !== undefined) this.#options.env.timers.endOfTurn(onWritten)
       return null
     }
-  }
-
-  /** Rejects a request, but keeps its entry so that a late response is still recognized. */
-  #abandon(correlationId: number, error: unknown): void {
-    const pending = this.#pending.get(correlationId)
-    if (pending === undefined) return
-    const waiter = this.#takeWaiter(pending)
-    waiter?.reject(error)
-  }
-
-  #takeWaiter(pending: Pending): Waiter | null {
-    const waiter = pending.waiter
-    if (waiter === null) return null
-    pending.waiter = null
-    this.#options.env.timers.cancel(pending.timer)
-    if (pending.onAbort !== null) pending.signal?.removeEventListener('abort', pending.onAbort)
-    return waiter
   }
 
   #receive(frame: Buffer): void {
@@ -396,11 +386,11 @@ export class ClientConnection implements ConnEvents {
       return
     }
     this.#pending.delete(correlationId!)
-    if (pending.waiter === null) {
+    if (pending.isSettled) {
       this.#heedThrottle(pending, this.#wire.decodeResponse(pending.api, pending.version, frame))
       return
     }
-    pending.onResponseBytes?.(frame.length)
+    pending.options.onResponseBytes?.(frame.length)
     // The response outlives the frame's memory, so take that memory over or copy it.
     const buffer = this.#reader.detach()
     const response = this.#wire.decodeResponse(
@@ -408,14 +398,19 @@ export class ClientConnection implements ConnEvents {
       pending.version,
       buffer === null ? Buffer.from(frame) : frame,
     )
-    const waiter = this.#takeWaiter(pending)!
+    if (response.kind !== 'response')
+      return abandon(
+        pending,
+        this.#corrupt(`a response to ${pending.api} can't be decoded: ${response.reason}`),
+      )
+    markSettled(pending)
     this.#heedThrottle(pending, response)
-    if (response.kind === 'response') {
-      waiter.resolve(response.body, pending.pooled ? buffer : null)
-      return
-    }
-    const error = this.#corrupt(`a response to ${pending.api} can't be decoded: ${response.reason}`)
-    waiter.reject(error)
+    const { body } = response
+    if (!pending.pooled) return pending.resolve(body)
+    pending.resolve({
+      body,
+      release: buffer === null ? releaseNothing : () => this.#options.pool.give(buffer),
+    })
   }
 
   #heedThrottle({ api, version }: Pending, response: ReturnType<Wire['decodeResponse']>): void {
@@ -435,12 +430,26 @@ export class ClientConnection implements ConnEvents {
     if (this.#failure !== null) return
     this.#failure = error
     this.#mute.end()
+    if (this.#timer !== null) this.#options.env.timers.cancel(this.#timer)
     this.#conn.destroy()
     const pending = [...this.#pending.values()]
     this.#pending.clear()
-    for (const request of pending) this.#takeWaiter(request)?.reject(error)
+    for (const request of pending) abandon(request, error)
     const listeners = this.#closeListeners
     this.#closeListeners = []
     for (const listener of listeners) listener(error)
   }
 }
+
+/** Rejects a request. Its entry stays, so that a late response is still recognized. */
+function abandon(pending: Pending, error: unknown): void {
+  markSettled(pending)
+  pending.reject(error)
+}
+
+function markSettled(pending: Pending): void {
+  pending.isSettled = true
+  if (pending.onAbort !== null) pending.options.signal?.removeEventListener('abort', pending.onAbort)
+}
+
+function releaseNothing(): void {}

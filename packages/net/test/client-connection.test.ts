@@ -309,7 +309,7 @@ describe.each(['kafka', 'native'] as const)('requests on the %s wire', (wire) =>
     expect(await run(patient)).toMatchObject({ topics: [] })
     expect(connection.failure).toBeNull()
     expect(connection.inFlightRequests).toBe(0)
-    expect(world.pendingTimers).toBe(1)
+    expect(world.pendingTimers).toBe(2)
   })
 
   it('stop waiting when their signal says so', async () => {

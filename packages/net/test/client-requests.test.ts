@@ -32,7 +32,7 @@ function rig() {
 }
 
 it.each([
-  ['is answered', ({ answer }) => answer(1), 'done'],
+  ['is answered', ({ answer, connection }) => (answer(1), connection.close()), 'done'],
   ['times out', ({ world }) => world.advance(1000), 'RequestTimeoutError'],
   ['loses its connection', ({ connection }) => connection.onClose('reset'), 'ConnectionError'],
 ])('a request that %s leaves no timer, and no listener on a long-lived signal', async (_, end, outcome) => {
@@ -46,6 +46,23 @@ it.each([
     [],
     0,
   ])
+})
+
+it('requests share one timer, and each times out at its own time', async () => {
+  const { world, ask, answer, outcomes } = rig()
+  const after = vi.spyOn(world.timers, 'after')
+  ask()
+  answer(1)
+  await world.advance(400)
+  ask()
+  expect(after).toHaveBeenCalledOnce()
+  ask({ timeoutMs: 100 })
+  const counts: number[] = []
+  for (const stepMs of [99, 1, 899, 1]) {
+    await world.advance(stepMs)
+    counts.push(outcomes.length)
+  }
+  expect([counts, world.pendingTimers]).toEqual([[1, 2, 2, 3], 0])
 })
 
 it('a request that was aborted before it began is not sent, and frees its memory', async () => {
@@ -119,7 +136,7 @@ describe('a throttled connection', () => {
       ask({}, method)
       answer(2, 300)
       answer(3, 200)
-      expect(world.pendingTimers).toBe(1)
+      expect(world.pendingTimers).toBe(2)
       await world.advance(299)
       expect(conn.writes).toHaveLength(3)
       await world.advance(1)
@@ -166,13 +183,14 @@ describe('a throttled connection', () => {
     ])
   })
 
-  it('leaves no timer after a response that the throttling had given more time', async () => {
+  it('sets no further timer after a response that the throttling had given more time', async () => {
     const { world, ask, answer } = rig()
     ask()
     ask()
     answer(1, 100)
     await world.advance(1050)
     answer(2)
+    await world.advance(1000)
     expect(world.pendingTimers).toBe(0)
   })
 })
@@ -195,7 +213,7 @@ describe('connect', () => {
     [0, []],
     [35, ['destroy']],
   ])(
-    'leaves no timer or listener after error %i, and closes what it does not return',
+    'leaves no timer or listener of its own after error %i, and closes what it does not return',
     async (errorCode, calls) => {
       const { signal } = new AbortController()
       const { world, dial, outcome } = dialling(signal)
@@ -214,7 +232,7 @@ describe('connect', () => {
         dial.mock.results[0].value.calls,
         getEventListeners(signal, 'abort'),
         world.pendingTimers,
-      ]).toEqual([calls, [], 0])
+      ]).toEqual([calls, [], errorCode === 0 ? 1 : 0])
     },
   )
 })
