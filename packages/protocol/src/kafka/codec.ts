@@ -1,6 +1,7 @@
 /** The compiled decoders and encoders of every API, by version; each is compiled when it is first needed. */
 import { type ApiName, apiOf } from '../apis.ts'
 import type { Api } from '../schema/define-api.ts'
+import { loopsFor } from '../schema/field-loops.ts'
 import { includesVersion } from '../schema/version-range.ts'
 import { structDecoder, type Decoder, type WireFormat } from './struct-decoder.ts'
 import { structEncoder, type Encoder } from './struct-encoder.ts'
@@ -23,7 +24,14 @@ export function kafkaCodec(name: ApiName, direction: Direction, version: number)
 
 function compile(api: Api, direction: Direction, version: number): MessageCodec | undefined {
   if (!includesVersion(api.versions, version)) return undefined
-  const format = { version, flexible: includesVersion(api.flexible, version) }
+  const format = { version, flexible: includesVersion(api.flexible, version), loops: loopsFor(api.name) }
   const fields = api[direction]
-  return { ...format, decode: structDecoder(fields, format), encode: structEncoder(fields, format) }
+  // A client or a server needs only one half, so each half replaces itself at its first call.
+  const codec: { decode: Decoder; encode: Encoder } & WireFormat = {
+    version,
+    flexible: format.flexible,
+    decode: (reader) => (codec.decode = structDecoder(fields, format))(reader),
+    encode: (writer, value) => (codec.encode = structEncoder(fields, format))(writer, value),
+  }
+  return codec
 }

@@ -85,7 +85,9 @@ export class KafkaReader {
   /** Any 64-bit integer, rounded beyond ±2^53. */
   private wide(): number {
     const high = this.int32()
-    return high * TWO_32 + (this.int32() >>> 0)
+    const low = this.int32()
+    // The product is a double even if it is small, and the engine would then box every field that stores it.
+    return high === low >> 31 ? low : high * TWO_32 + (low >>> 0)
   }
 
   int64(): number {

@@ -7,6 +7,7 @@ import { assert } from '@millrace/base'
 import { DecodeError } from '../decode-error.ts'
 import { entryWeight } from '../entry-budget.ts'
 import { defaultMaker } from '../schema/default-value.ts'
+import { type FieldLoops, plainLoops } from '../schema/field-loops.ts'
 import type { FieldSpec, TypeSpec } from '../schema/field.ts'
 import { sizedArray } from '../schema/sized-array.ts'
 import { includesVersion } from '../schema/version-range.ts'
@@ -25,19 +26,22 @@ export interface WireFormat {
   readonly version: number
   /** Compact lengths, and tagged fields at the end of every struct. */
   readonly flexible: boolean
+  readonly loops?: FieldLoops
 }
 
 export function structDecoder(fields: readonly FieldSpec[], format: WireFormat): Decoder {
-  const names = fields.map((field) => field.name)
-  const decoders = fields.map((field) =>
-    isPlain(field, format) ? fieldDecoder(field, format) : defaultMaker(field),
+  const { loops = plainLoops } = format
+  const readFields = loops.read(
+    fields.map((field) => ({
+      name: field.name,
+      step: isPlain(field, format) ? fieldDecoder(field, format) : defaultMaker(field),
+    })),
   )
-  const count = names.length
-  const readTag = format.flexible ? tagDecoder(fields, format) : null
+  if (!format.flexible) return readFields
+  const readTag = tagDecoder(fields, format)
   return (reader) => {
-    const value: Struct = {}
-    for (let i = 0; i < count; i++) value[names[i]!] = decoders[i]!(reader)
-    if (readTag !== null) readTags(reader, value, readTag)
+    const value = readFields(reader)
+    readTags(reader, value, readTag)
     return value
   }
 }

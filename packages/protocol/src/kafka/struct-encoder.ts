@@ -7,6 +7,7 @@ import { assert, FileRange, isBytes } from '@millrace/base'
 import { EncodeError, UnsupportedFieldError } from '../message.ts'
 import { defaultMaker, defaultTest } from '../schema/default-value.ts'
 import { isErrorMessage, shortened } from '../schema/error-message.ts'
+import { plainLoops } from '../schema/field-loops.ts'
 import type { FieldSpec, ScalarKind, TypeSpec } from '../schema/field.ts'
 import { includesVersion } from '../schema/version-range.ts'
 import type { WireFormat } from './struct-decoder.ts'
@@ -18,29 +19,25 @@ type Struct = Readonly<Record<string, unknown>>
 export function structEncoder(fields: readonly FieldSpec[], format: WireFormat): Encoder {
   const present = fields.filter((field) => includesVersion(field.versions, format.version))
   const plain = present.filter((field) => field.tag === null)
-  const names = plain.map((field) => field.name)
-  const encoders = plain.map((field) => fieldEncoder(field, format))
-  const count = names.length
-  const refuse = lossCheck(fields, format)
-  const writeTags = format.flexible ? tagEncoder(present, format) : null
+  const absent = fields.filter((field) => !field.ignorable && !present.includes(field))
+  const { loops = plainLoops } = format
+  const writeFields = loops.write([
+    ...absent.map((field) => ({ name: field.name, step: lossCheck(field, format) })),
+    ...plain.map((field) => ({ name: field.name, step: fieldEncoder(field, format) })),
+  ])
+  if (!format.flexible) return writeFields
+  const writeTags = tagEncoder(present, format)
   return (writer, value) => {
-    const struct = value as Struct
-    if (refuse !== null) refuse(struct)
-    for (let i = 0; i < count; i++) encoders[i]!(writer, struct[names[i]!])
-    if (writeTags !== null) writeTags(writer, struct)
+    writeFields(writer, value)
+    writeTags(writer, value as Struct)
   }
 }
 
-/** Makes a check that throws if a struct sets a field that this version lacks; null if no field needs the check. */
-function lossCheck(fields: readonly FieldSpec[], { version }: WireFormat): ((struct: Struct) => void) | null {
-  const absent = fields
-    .filter((field) => !field.ignorable && !includesVersion(field.versions, version))
-    .map((field) => ({ name: field.name, isDefault: defaultTest(field) }))
-  if (absent.length === 0) return null
-  return (struct) => {
-    for (const { name, isDefault } of absent) {
-      if (!isDefault(struct[name])) throw new UnsupportedFieldError(`version ${version} has no field ${name}`)
-    }
+/** The encoder of a field that this version lacks. It writes nothing, and throws if the field is set. */
+function lossCheck(field: FieldSpec, { version, loops = plainLoops }: WireFormat): Encoder {
+  const isDefault = defaultTest(field, loops)
+  return (_, value) => {
+    if (!isDefault(value)) throw new UnsupportedFieldError(`version ${version} has no field ${field.name}`)
   }
 }
 
@@ -48,6 +45,7 @@ function tagEncoder(
   present: readonly FieldSpec[],
   format: WireFormat,
 ): (writer: KafkaWriter, struct: Struct) => void {
+  const { loops = plainLoops } = format
   const tagged = present
     .filter((field) => field.tag !== null)
     .sort((a, b) => a.tag! - b.tag!)
@@ -61,16 +59,17 @@ function tagEncoder(
       return {
         name: field.name,
         tag: field.tag!,
-        isDefault: defaultTest(field),
+        isDefault: defaultTest(field, loops),
         encode: fieldEncoder(field, format),
       }
     })
   if (tagged.length === 0) return (writer) => writer.bool(false)
+  const countUsed = loops.trimmedCount(tagged.map(({ name, isDefault }) => ({ name, step: isDefault })))
   return (writer, struct) => {
+    if (countUsed(struct) === 0) return writer.uvarint(0)
     let count = 0
     for (const { name, isDefault } of tagged) if (!isDefault(struct[name])) count++
     writer.uvarint(count)
-    if (count === 0) return
     for (const { name, tag, isDefault, encode } of tagged) {
       const value = struct[name]
       if (!isDefault(value)) writer.tagged(tag, () => encode(writer, value))

@@ -198,6 +198,7 @@ export class KafkaWriter {
     else this.int32(size)
     if ((size >= REFERENCED_BYTES && this.openTags === 0) || value instanceof FileRange)
       return this.reference(value)
+    if (size === 0) return
     this.reserve(size)
     this.bytes.set(value, this.position)
     this.position += size

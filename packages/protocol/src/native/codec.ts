@@ -1,22 +1,31 @@
 /** The compiled native packers and unpackers of every API; each is compiled when it is first needed. */
 import { type ApiName, apiOf } from '../apis.ts'
+import { loopsFor } from '../schema/field-loops.ts'
 import { fieldsPacker, type FieldsPacker } from './struct-packer.ts'
 import { fieldsUnpacker, type FieldsUnpacker } from './struct-unpacker.ts'
 
 type Direction = 'request' | 'response'
 
 interface NativeCodec {
-  readonly pack: FieldsPacker
-  readonly unpack: FieldsUnpacker
+  pack: FieldsPacker
+  unpack: FieldsUnpacker
 }
 
 const codecs = new Map<ApiName, Partial<Record<Direction, NativeCodec>>>()
 
-export function nativeCodec(name: ApiName, direction: Direction): NativeCodec {
+export function nativeCodec(name: ApiName, direction: Direction): Readonly<NativeCodec> {
   let ofApi = codecs.get(name)
   if (ofApi === undefined) codecs.set(name, (ofApi = {}))
-  return (ofApi[direction] ??= {
-    pack: fieldsPacker(apiOf(name)[direction]),
-    unpack: fieldsUnpacker(apiOf(name)[direction], `${name} ${direction}`),
-  })
+  return (ofApi[direction] ??= compile(name, direction))
+}
+
+function compile(name: ApiName, direction: Direction): NativeCodec {
+  const fields = apiOf(name)[direction]
+  const loops = loopsFor(name)
+  // A client or a server needs only one half, so each half replaces itself at its first call.
+  const codec: NativeCodec = {
+    pack: (...args) => (codec.pack = fieldsPacker(fields, loops))(...args),
+    unpack: (...args) => (codec.unpack = fieldsUnpacker(fields, `${name} ${direction}`, loops))(...args),
+  }
+  return codec
 }

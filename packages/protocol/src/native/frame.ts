@@ -126,7 +126,7 @@ export function decodeNativeResponse<N extends ApiName>(
 export function nativeCorrelationId(frame: Buffer): number | null {
   const result = orCorrupt(() => {
     const { start, end } = headerBounds(frame)
-    return peekInteger(frame.subarray(0, end), start, 2)
+    return peekInteger(frame, start, end, 2)
   })
   return typeof result === 'number' ? result : null
 }

@@ -10,19 +10,11 @@ import { DecodeError } from '../decode-error.ts'
 /** The deepest message has ten levels. */
 const MAX_DEPTH = 16
 
-/** Bytes after the type byte of each fixed-size value: nil, booleans, doubles and integers. */
-const FIXED_BYTES = new Map<number, number>([
-  [0xc0, 0],
-  [0xc2, 0],
-  [0xc3, 0],
-  [0xcb, 8],
-  [0xcc, 1],
-  [0xcd, 2],
-  [0xce, 4],
-  [0xd0, 1],
-  [0xd1, 2],
-  [0xd2, 4],
-])
+/** The size of nil, booleans, doubles and integers by their first byte, which it includes; 0 for all other values. */
+const FIXED_SIZES = new Uint8Array(256).fill(1, 0, 0x80).fill(1, 0xe0)
+FIXED_SIZES.set([1, 0, 1, 1], 0xc0) // nil, reserved, false, true
+FIXED_SIZES.set([9, 2, 3, 5], 0xcb) // double, uint8, uint16, uint32
+FIXED_SIZES.set([2, 3, 5], 0xd0) // int8, int16, int32
 
 /** Remaining allowances for the header that is being checked. */
 let arraysLeft = 0
@@ -66,10 +58,10 @@ function checkValue(bytes: Buffer, position: number, end: number, depth: number)
     case 0xdd:
       return checkArray(bytes, content + 4, end, unsigned(bytes, content, end, 4), depth)
     default: {
-      const size = FIXED_BYTES.get(type)
-      if (size === undefined) throw new DecodeError(`the header has a value of type 0x${type.toString(16)}`)
-      if (size > end - content) throw new DecodeError('the header is cut short')
-      return content + size
+      const size = FIXED_SIZES[type]!
+      if (size === 0) throw new DecodeError(`the header has a value of type 0x${type.toString(16)}`)
+      if (size > end - position) throw new DecodeError('the header is cut short')
+      return position + size
     }
   }
 }
@@ -86,7 +78,10 @@ function checkArray(bytes: Buffer, position: number, end: number, count: number,
   valuesLeft -= count
   if (valuesLeft < 0) throw new DecodeError('the header has too many values')
   let next = position
-  for (let i = 0; i < count; i++) next = checkValue(bytes, next, end, depth + 1)
+  for (let i = 0; i < count; i++) {
+    const size = next < end ? FIXED_SIZES[bytes[next]!]! : 0
+    next = size > 0 && size <= end - next ? next + size : checkValue(bytes, next, end, depth + 1)
+  }
   return next
 }
 
@@ -106,23 +101,23 @@ function checkText(bytes: Buffer, position: number, end: number, size: number): 
  * One of the integers at the start of an array, without unpacking it.
  * @throws DecodeError unless the bytes start with an array that has integers up to that index
  */
-export function peekInteger(bytes: Buffer, start: number, index: number): number {
-  const type = bytes[start] ?? 0
+export function peekInteger(bytes: Buffer, start: number, end: number, index: number): number {
+  const type = start < end ? bytes[start]! : 0
   let position = start + (type === 0xdc ? 3 : type === 0xdd ? 5 : 1)
   if (type !== 0xdc && type !== 0xdd && type >> 4 !== 0x9) throw new DecodeError('the header is not an array')
-  for (let i = 0; i < index; i++) position += 1 + integerBytes(bytes, position)
-  const size = integerBytes(bytes, position)
-  if (position + size >= bytes.length) throw new DecodeError('the header is cut short')
+  for (let i = 0; i < index; i++) position += 1 + integerBytes(bytes, position, end)
+  const size = integerBytes(bytes, position, end)
+  if (position + size >= end) throw new DecodeError('the header is cut short')
   const first = bytes[position]!
   if (size === 0) return (first << 24) >> 24
   return first < 0xd0 ? bytes.readUIntBE(position + 1, size) : bytes.readIntBE(position + 1, size)
 }
 
 /** How many bytes follow the type byte of an integer of at most 32 bits. */
-function integerBytes(bytes: Buffer, position: number): number {
-  const type = bytes[position]
-  if (type === undefined) throw new DecodeError('the header is cut short')
+function integerBytes(bytes: Buffer, position: number, end: number): number {
+  if (position >= end) throw new DecodeError('the header is cut short')
+  const type = bytes[position]!
   if (type < 0x80 || type >= 0xe0) return 0
-  if ((type >= 0xcc && type <= 0xce) || (type >= 0xd0 && type <= 0xd2)) return FIXED_BYTES.get(type)!
+  if ((type >= 0xcc && type <= 0xce) || (type >= 0xd0 && type <= 0xd2)) return FIXED_SIZES[type]! - 1
   throw new DecodeError(`the header has a value of type 0x${type.toString(16)}, not an integer`)
 }

@@ -6,15 +6,15 @@
  */
 import { type Chunk, FileRange, isBytes, ZERO_UUID } from '@millrace/base'
 import { EncodeError } from '../message.ts'
-import { defaultMaker, defaultTest } from '../schema/default-value.ts'
+import { defaultMaker, usedFieldCounter } from '../schema/default-value.ts'
 import { isErrorMessage, shortened } from '../schema/error-message.ts'
+import type { FieldLoops } from '../schema/field-loops.ts'
 import { isNullable, type FieldSpec, type TypeSpec } from '../schema/field.ts'
 import { sizedArray } from '../schema/sized-array.ts'
-import { isUuid, valueCheck } from './value-check.ts'
+import { isUuid, valueCheck, withShortcut } from './value-check.ts'
 
 export type Attachments = Chunk[]
 type Packer = (value: unknown, attachments: Attachments) => unknown
-type Struct = Readonly<Record<string, unknown>>
 
 /** Appends the fields of a struct to `target`, or to a new array when that is null. @returns the array */
 export type FieldsPacker = (struct: unknown, target: unknown[] | null, attachments: Attachments) => unknown[]
@@ -28,28 +28,26 @@ export function leastArity(fields: readonly FieldSpec[]): number {
   return fields.reduce((least, field) => (field.optional ? least : Math.max(least, field.position + 1)), 0)
 }
 
-export function fieldsPacker(fields: readonly FieldSpec[]): FieldsPacker {
+export function fieldsPacker(fields: readonly FieldSpec[], loops: FieldLoops): FieldsPacker {
   const ordered = byPosition(fields)
-  const names = ordered.map((field) => field.name)
-  const packers = ordered.map(fieldPacker)
-  const tests = ordered.map(defaultTest)
   const least = leastArity(fields)
-  return (value, target, attachments) => {
-    const struct = value as Struct
-    let arity = names.length
-    while (arity > least && tests[arity - 1]!(struct[names[arity - 1]!])) arity--
-    const base = target === null ? 0 : target.length
+  const countOptional = usedFieldCounter(ordered.slice(least), loops)
+  const packFields = loops.toArray(
+    ordered.map((field) => ({ name: field.name, step: withShortcut(field, fieldPacker(field, loops)) })),
+  )
+  return (struct, target, attachments) => {
+    const arity = least + countOptional(struct)
     const packed = target ?? sizedArray(arity)
-    for (let i = 0; i < arity; i++) packed[base + i] = packers[i]!(struct[names[i]!], attachments)
+    packFields(struct, arity, packed, target === null ? 0 : target.length, attachments)
     return packed
   }
 }
 
-function fieldPacker(field: FieldSpec): Packer {
+function fieldPacker(field: FieldSpec, loops: FieldLoops): Packer {
   const { name, type } = field
   const nullable = isNullable(field)
   const defaultValue = defaultMaker(field)()
-  const packType = typePacker(type, name)
+  const packType = typePacker(type, name, loops)
   const pack: Packer = isErrorMessage(field)
     ? (value, attachments) => packType(shortened(value), attachments)
     : packType
@@ -61,12 +59,12 @@ function fieldPacker(field: FieldSpec): Packer {
   }
 }
 
-function typePacker(type: TypeSpec, name: string): Packer {
+function typePacker(type: TypeSpec, name: string, loops: FieldLoops): Packer {
   switch (type.kind) {
     case 'array':
-      return arrayPacker(type.element, name)
+      return arrayPacker(type.element, name, loops)
     case 'struct':
-      return structPacker(type.fields)
+      return structPacker(type.fields, loops)
     case 'bytes':
     case 'records':
       return (value, attachments) => {
@@ -76,8 +74,9 @@ function typePacker(type: TypeSpec, name: string): Packer {
       }
     case 'uuid':
       return (value) => {
+        if (value === ZERO_UUID) return ''
         if (!isUuid(value)) throw new EncodeError(`${name}: ${String(value)} is not a uuid`)
-        return value === ZERO_UUID ? '' : value
+        return value
       }
     default: {
       const { kind } = type
@@ -90,13 +89,13 @@ function typePacker(type: TypeSpec, name: string): Packer {
   }
 }
 
-function structPacker(fields: readonly FieldSpec[]): Packer {
-  const packFields = fieldsPacker(fields)
+function structPacker(fields: readonly FieldSpec[], loops: FieldLoops): Packer {
+  const packFields = fieldsPacker(fields, loops)
   return (value, attachments) => packFields(value, null, attachments)
 }
 
-function arrayPacker(element: TypeSpec, name: string): Packer {
-  const pack = typePacker(element, name)
+function arrayPacker(element: TypeSpec, name: string, loops: FieldLoops): Packer {
+  const pack = typePacker(element, name, loops)
   return (value, attachments) => {
     if (!Array.isArray(value)) throw new EncodeError(`${name} must be an array`)
     const packed = sizedArray(value.length)

@@ -7,9 +7,10 @@ import { ZERO_UUID } from '@millrace/base'
 import { DecodeError } from '../decode-error.ts'
 import { EntryBudget, entryWeight } from '../entry-budget.ts'
 import { defaultMaker } from '../schema/default-value.ts'
+import type { FieldLoops } from '../schema/field-loops.ts'
 import { isNullable, type FieldSpec, type TypeSpec } from '../schema/field.ts'
 import { byPosition, leastArity } from './struct-packer.ts'
-import { isUuid, valueCheck } from './value-check.ts'
+import { isUuid, valueCheck, withShortcut } from './value-check.ts'
 
 /** Reads the attachments after a frame's header, in order. Also holds the state that the frame's unpackers share. */
 export class AttachmentReader {
@@ -53,40 +54,44 @@ export type FieldsUnpacker = (
   attachments: AttachmentReader,
 ) => object
 
-export function fieldsUnpacker(fields: readonly FieldSpec[], name: string): FieldsUnpacker {
-  const ordered = byPosition(fields)
-  const names = ordered.map((field) => field.name)
-  const unpackers = ordered.map(fieldUnpacker)
-  const defaults = ordered.map(defaultMaker)
-  const count = names.length
+export function fieldsUnpacker(
+  fields: readonly FieldSpec[],
+  name: string,
+  loops: FieldLoops,
+): FieldsUnpacker {
+  const unpackFields = loops.fromArray(
+    byPosition(fields).map((field) => ({
+      name: field.name,
+      step: withShortcut(field, fieldUnpacker(field, loops)),
+    })),
+  )
   const least = leastArity(fields)
   return (values, base, attachments) => {
     const arity = values.length - base
     if (arity < least) throw new DecodeError(`${name} has ${arity} fields, not ${least}`)
-    const struct: Record<string, unknown> = {}
-    for (let i = 0; i < count; i++) {
-      struct[names[i]!] = i < arity ? unpackers[i]!(values[base + i], attachments) : defaults[i]!()
-    }
-    return struct
+    return unpackFields(values, base, attachments)
   }
 }
 
-function fieldUnpacker(field: FieldSpec): Unpacker {
-  const unpack = typeUnpacker(field.type, field.name)
+function fieldUnpacker(field: FieldSpec, loops: FieldLoops): Unpacker {
+  const unpack = typeUnpacker(field.type, field.name, loops)
   const nullable = isNullable(field)
+  const makeDefault = defaultMaker(field)
   return (value, attachments) => {
+    // The array has ended: `checkHeader` admits no value that unpacks as undefined.
+    if (value === undefined) return makeDefault()
     if (value !== null) return unpack(value, attachments)
     if (!nullable) throw new DecodeError(`${field.name} is null`)
     return null
   }
 }
 
-function typeUnpacker(type: TypeSpec, name: string): Unpacker {
+function typeUnpacker(type: TypeSpec, name: string, loops: FieldLoops): Unpacker {
   switch (type.kind) {
     case 'array':
-      return arrayUnpacker(type.element, name)
+      return arrayUnpacker(type.element, name, loops)
     case 'struct': {
-      const unpackFields = fieldsUnpacker(type.fields, name)
+      const unpackFields = fieldsUnpacker(type.fields, name, loops)
       return (value, attachments) => unpackFields(expectArray(value, name), 0, attachments)
     }
     case 'bytes':
@@ -109,8 +114,8 @@ function typeUnpacker(type: TypeSpec, name: string): Unpacker {
   }
 }
 
-function arrayUnpacker(element: TypeSpec, name: string): Unpacker {
-  const unpack = typeUnpacker(element, name)
+function arrayUnpacker(element: TypeSpec, name: string, loops: FieldLoops): Unpacker {
+  const unpack = typeUnpacker(element, name, loops)
   const weight = entryWeight(name, element)
   return (value, attachments) => {
     const packed = expectArray(value, name)

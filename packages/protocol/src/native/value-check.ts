@@ -1,5 +1,5 @@
 /** Which values each scalar type of the field language admits: the native wire carries no types of its own. */
-import type { ScalarKind } from '../schema/field.ts'
+import type { FieldSpec, ScalarKind } from '../schema/field.ts'
 
 type InlineKind = Exclude<ScalarKind, 'uuid' | 'bytes' | 'records'>
 
@@ -23,6 +23,19 @@ function fitsString(text: string): boolean {
 /** @returns a test whether a value is of that type */
 export function valueCheck(kind: InlineKind): (value: unknown) => boolean {
   return checks[kind]
+}
+
+type Conversion<C> = (value: unknown, context: C) => unknown
+
+/**
+ * A valid number or boolean is the same packed and unpacked, so only other values go to `convert`. The result is small
+ * enough for the engine to inline it for every field of a struct.
+ */
+export function withShortcut<C>(field: FieldSpec, convert: Conversion<C>): Conversion<C> {
+  const { kind } = field.type
+  if (kind === 'string' || !(kind in checks)) return convert
+  const isValid = checks[kind as InlineKind]
+  return (value, context) => (isValid(value) ? value : convert(value, context))
 }
 
 const LAST_UUID_CHARS = 'AQgw'

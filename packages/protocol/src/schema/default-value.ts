@@ -1,4 +1,5 @@
 /** Creates the default values of fields, and checks whether a value to be encoded equals its default. */
+import { type FieldLoops, plainLoops } from './field-loops.ts'
 import { isNullable, type FieldSpec } from './field.ts'
 
 /** @returns a function that creates the field's default. Arrays are new each time; structs are shared and frozen */
@@ -31,16 +32,23 @@ function defaultStruct(fields: readonly FieldSpec[]): object {
 /**
  * @returns a function that tests whether a value to encode equals the field's default; undefined counts as the default
  */
-export function defaultTest(field: FieldSpec): (value: unknown) => boolean {
+export function defaultTest(field: FieldSpec, loops: FieldLoops = plainLoops): (value: unknown) => boolean {
   const expected = field.default
   if (field.type.kind === 'struct' && !isNullable(field)) {
-    const tests = field.type.fields.map((inner) => ({ name: inner.name, isDefault: defaultTest(inner) }))
-    return (value) =>
-      value === undefined ||
-      tests.every(({ name, isDefault }) => isDefault((value as Record<string, unknown>)[name]))
+    const countUsed = usedFieldCounter(field.type.fields, loops)
+    return (value) => value === undefined || countUsed(value) === 0
   }
   if (Array.isArray(expected)) {
     return (value) => value === undefined || (Array.isArray(value) && value.length === 0)
   }
   return (value) => value === undefined || value === expected
+}
+
+/** @returns a function that counts a struct's fields up to the last one that differs from its default */
+export function usedFieldCounter(
+  fields: readonly FieldSpec[],
+  loops: FieldLoops,
+): (struct: unknown) => number {
+  if (fields.length === 0) return () => 0
+  return loops.trimmedCount(fields.map((field) => ({ name: field.name, step: defaultTest(field, loops) })))
 }
