@@ -8,12 +8,8 @@ export class DecodeError extends Error {
   override readonly name = 'DecodeError'
 }
 
-/** Runs a decoder. Malformed bytes become a value; our own bugs stay exceptions. */
-export function orCorrupt<T>(decode: () => T): T | CorruptFrame {
-  try {
-    return decode()
-  } catch (error) {
-    if (error instanceof DecodeError) return { kind: 'corrupt', reason: error.message }
-    throw error
-  }
+/** Takes what a decoder threw. Malformed bytes become a value; our own bugs stay exceptions. */
+export function asCorrupt(error: unknown): CorruptFrame {
+  if (error instanceof DecodeError) return { kind: 'corrupt', reason: error.message }
+  throw error
 }

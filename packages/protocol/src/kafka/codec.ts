@@ -19,7 +19,8 @@ const codecs = new Map<ApiName, Record<Direction, (MessageCodec | undefined)[]>>
 export function kafkaCodec(name: ApiName, direction: Direction, version: number): MessageCodec | undefined {
   let ofApi = codecs.get(name)
   if (ofApi === undefined) codecs.set(name, (ofApi = { request: [], response: [] }))
-  return (ofApi[direction][version] ??= compile(apiOf(name), direction, version))
+  const byVersion = direction === 'request' ? ofApi.request : ofApi.response
+  return (byVersion[version] ??= compile(apiOf(name), direction, version))
 }
 
 function compile(api: Api, direction: Direction, version: number): MessageCodec | undefined {

@@ -13,7 +13,7 @@ import {
   type ResponseInputOf,
   type ResponseOf,
 } from '../apis.ts'
-import { orCorrupt } from '../decode-error.ts'
+import { asCorrupt } from '../decode-error.ts'
 import { EntryBudget, limitScale } from '../entry-budget.ts'
 import { ErrorCode } from '../error-code.ts'
 import {
@@ -42,7 +42,7 @@ export function decodeKafkaRequest(
   isCut = false,
   heapBytes = Infinity,
 ): DecodedRequest | BadRequest {
-  return orCorrupt(() => {
+  try {
     const reader = isCut ? KafkaReader.ofHead(frame) : new KafkaReader(frame)
     const apiKey = reader.int16()
     const version = reader.int16()
@@ -59,7 +59,9 @@ export function decodeKafkaRequest(
     reader.entries = EntryBudget.ofRequest(api, frame.length, limitScale(heapBytes))
     const body = codec.decode(reader)
     return { kind: 'request', api, version, correlationId, clientId, body } as DecodedRequest
-  })
+  } catch (error) {
+    return asCorrupt(error)
+  }
 }
 
 /**
@@ -132,13 +134,15 @@ function decodeResponseBody<N extends ApiName>(
   frame: Buffer,
 ): DecodedResponse<N> | CorruptFrame {
   const codec = declaredCodec(api, 'response', version)
-  return orCorrupt(() => {
+  try {
     const reader = new KafkaReader(frame)
     const correlationId = reader.int32()
     if (hasTaggedResponseHeader(api, codec)) reader.taggedFields(() => false)
     const body = codec.decode(reader) as ResponseOf<N>
     return { kind: 'response', correlationId, body }
-  })
+  } catch (error) {
+    return asCorrupt(error)
+  }
 }
 
 /** The correlation id of a response, without decoding it; null if the frame is too short to have one. */

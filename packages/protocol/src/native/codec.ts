@@ -11,12 +11,14 @@ interface NativeCodec {
   unpack: FieldsUnpacker
 }
 
-const codecs = new Map<ApiName, Partial<Record<Direction, NativeCodec>>>()
+const requestCodecs = new Map<ApiName, NativeCodec>()
+const responseCodecs = new Map<ApiName, NativeCodec>()
 
 export function nativeCodec(name: ApiName, direction: Direction): Readonly<NativeCodec> {
-  let ofApi = codecs.get(name)
-  if (ofApi === undefined) codecs.set(name, (ofApi = {}))
-  return (ofApi[direction] ??= compile(name, direction))
+  const codecs = direction === 'request' ? requestCodecs : responseCodecs
+  let codec = codecs.get(name)
+  if (codec === undefined) codecs.set(name, (codec = compile(name, direction)))
+  return codec
 }
 
 function compile(name: ApiName, direction: Direction): NativeCodec {

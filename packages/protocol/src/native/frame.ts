@@ -17,7 +17,7 @@ import {
   type ResponseInputOf,
   type ResponseOf,
 } from '../apis.ts'
-import { DecodeError, orCorrupt } from '../decode-error.ts'
+import { DecodeError, asCorrupt } from '../decode-error.ts'
 import { checkTextBytes, EntryBudget, limitScale } from '../entry-budget.ts'
 import type { BadRequest, CorruptFrame, DecodedRequest, DecodedResponse, RequestHeader } from '../message.ts'
 import { includesVersion } from '../schema/version-range.ts'
@@ -32,8 +32,8 @@ const FRAME_LENGTH_BYTES = 4
 const HEADER_LENGTH_BYTES = 2
 const LONG_HEADER = 0xffff
 
-const isInt16 = (value: unknown): value is number => valueCheck('int16')(value)
-const isInt32 = (value: unknown): value is number => valueCheck('int32')(value)
+const isInt16 = valueCheck('int16') as (value: unknown) => value is number
+const isInt32 = valueCheck('int32') as (value: unknown) => value is number
 const isString = valueCheck('string')
 
 /** @throws EncodeError when a value is not of its declared type */
@@ -69,7 +69,7 @@ export function decodeNativeRequest(
   isCut = false,
   heapBytes = Infinity,
 ): DecodedRequest | BadRequest {
-  return orCorrupt(() => {
+  try {
     const arraysMax = Math.min(REQUEST_ARRAYS_MAX, FREE_ARRAYS + Math.floor(frame.length / BYTES_PER_ARRAY))
     const scale = limitScale(heapBytes)
     if (scale < 1) checkTextBytes(headerBounds(frame).end, scale)
@@ -86,7 +86,9 @@ export function decodeNativeRequest(
     const body = nativeCodec(api, 'request').unpack(values, 4, attachments)
     attachments.finish()
     return { kind: 'request', api, version, correlationId, clientId, body } as DecodedRequest
-  })
+  } catch (error) {
+    return asCorrupt(error)
+  }
 }
 
 /**
@@ -111,7 +113,7 @@ export function decodeNativeResponse<N extends ApiName>(
   version: number,
   frame: Buffer,
 ): DecodedResponse<N> | CorruptFrame {
-  return orCorrupt(() => {
+  try {
     const { apiKey, version: answered, correlationId, values, attachments } = unpackFrame(frame)
     if (apiKey !== apiOf(api).key || answered !== version) {
       throw new DecodeError(`not the response to ${api} version ${version}`)
@@ -119,16 +121,20 @@ export function decodeNativeResponse<N extends ApiName>(
     const body = nativeCodec(api, 'response').unpack(values, 3, attachments) as ResponseOf<N>
     attachments.finish()
     return { kind: 'response', correlationId, body }
-  })
+  } catch (error) {
+    return asCorrupt(error)
+  }
 }
 
 /** The correlation id of a response, without decoding the rest; null if the frame has none. */
 export function nativeCorrelationId(frame: Buffer): number | null {
-  const result = orCorrupt(() => {
+  try {
     const { start, end } = headerBounds(frame)
     return peekInteger(frame, start, end, 2)
-  })
-  return typeof result === 'number' ? result : null
+  } catch (error) {
+    if (error instanceof DecodeError) return null
+    throw error
+  }
 }
 
 function packFrame(header: readonly unknown[], attachments: Attachments): Chunk[] {
@@ -170,7 +176,7 @@ interface UnpackedFrame {
 function unpackFrame(frame: Buffer, arraysMax?: number, isCut = false): UnpackedFrame {
   const { start, end } = headerBounds(frame)
   checkHeader(frame, start, end, arraysMax)
-  const values: unknown = msgpack().unpackr.unpack(frame, { start, end })
+  const values = unpackHeader(frame, start, end)
   if (!Array.isArray(values)) throw new DecodeError('the header is not an array')
   const apiKey: unknown = values[0]
   const version: unknown = values[1]
@@ -179,6 +185,17 @@ function unpackFrame(frame: Buffer, arraysMax?: number, isCut = false): Unpacked
     throw new DecodeError('the header does not start with API key, version and correlation id')
   }
   return { apiKey, version, correlationId, values, attachments: new AttachmentReader(frame, end, isCut) }
+}
+
+/** msgpackr adds a DataView to each buffer that it sees first. Copying a small header to a known buffer costs less. */
+const smallHeader = Buffer.alloc(256)
+
+function unpackHeader(frame: Buffer, start: number, end: number): unknown {
+  const { unpackr } = msgpack()
+  const size = end - start
+  if (size > smallHeader.length) return unpackr.unpack(frame, { start, end })
+  for (let i = 0; i < size; i++) smallHeader[i] = frame[start + i]!
+  return unpackr.unpack(smallHeader, { start: 0, end: size })
 }
 
 function headerBounds(frame: Buffer): { start: number; end: number } {

@@ -51,9 +51,12 @@ function fieldPacker(field: FieldSpec, loops: FieldLoops): Packer {
   const pack: Packer = isErrorMessage(field)
     ? (value, attachments) => packType(shortened(value), attachments)
     : packType
+  let packedDefault: unknown
   return (given, attachments) => {
-    const value = given === undefined ? defaultValue : given
-    if (value !== null) return pack(value, attachments)
+    // A default has no attachments, and msgpackr only reads it, so it is packed once.
+    if (given === undefined && defaultValue !== null)
+      return (packedDefault ??= pack(defaultValue, attachments))
+    if (given !== undefined && given !== null) return pack(given, attachments)
     if (!nullable) throw new EncodeError(`${name} must not be null`)
     return null
   }
@@ -73,11 +76,7 @@ function typePacker(type: TypeSpec, name: string, loops: FieldLoops): Packer {
         return value.length
       }
     case 'uuid':
-      return (value) => {
-        if (value === ZERO_UUID) return ''
-        if (!isUuid(value)) throw new EncodeError(`${name}: ${String(value)} is not a uuid`)
-        return value
-      }
+      return uuidPacker(name)
     default: {
       const { kind } = type
       const isValid = valueCheck(kind)
@@ -86,6 +85,16 @@ function typePacker(type: TypeSpec, name: string, loops: FieldLoops): Packer {
         return value
       }
     }
+  }
+}
+
+function uuidPacker(name: string): Packer {
+  let lastChecked: unknown = ZERO_UUID
+  return (value) => {
+    if (value === ZERO_UUID) return ''
+    if (value === lastChecked) return value
+    if (!isUuid(value)) throw new EncodeError(`${name}: ${String(value)} is not a uuid`)
+    return (lastChecked = value)
   }
 }
 

@@ -98,11 +98,7 @@ function typeUnpacker(type: TypeSpec, name: string, loops: FieldLoops): Unpacker
     case 'records':
       return (value, attachments) => attachments.take(value, name)
     case 'uuid':
-      return (value) => {
-        if (value === '') return ZERO_UUID
-        if (!isUuid(value)) throw new DecodeError(`${name} is not a uuid`)
-        return value
-      }
+      return uuidUnpacker(name)
     default: {
       const { kind } = type
       const isValid = valueCheck(kind)
@@ -111,6 +107,17 @@ function typeUnpacker(type: TypeSpec, name: string, loops: FieldLoops): Unpacker
         return value
       }
     }
+  }
+}
+
+function uuidUnpacker(name: string): Unpacker {
+  let lastChecked: unknown = ZERO_UUID
+  return (value) => {
+    if (value === '') return ZERO_UUID
+    // Return the earlier string, because a `Map` has already computed its hash.
+    if (value === lastChecked) return lastChecked
+    if (!isUuid(value)) throw new DecodeError(`${name} is not a uuid`)
+    return (lastChecked = value)
   }
 }
 
