@@ -7,7 +7,7 @@
 import type * as KafkaJS from 'kafkajs'
 
 export interface Job {
-  /** The name of a package. */
+  /** The name of a package. For single sends also `Producer`, which is our own API, or `bare socket`. */
   readonly library: string
   readonly bootstrap: string
   readonly topic: string
@@ -34,8 +34,7 @@ interface Reading {
 }
 
 const job = JSON.parse(process.argv[2]!) as Job
-const { Kafka, logLevel } = (await import(job.library)) as typeof KafkaJS
-const kafka = new Kafka({ brokers: [job.bootstrap], logLevel: logLevel.NOTHING })
+const text = Buffer.alloc(job.bytes, 'x').toString()
 
 /** Taken at the start, after the warm-up and at the end. */
 const readings: Reading[] = []
@@ -65,20 +64,38 @@ function count(messages: number): void {
   if (done >= phaseEndsAt) nextPhase()
 }
 
-async function produce({ topic, bytes }: Job, batchSize: number): Promise<void> {
-  const value = Buffer.alloc(bytes, 'x').toString()
-  const producer = kafka.producer()
+async function newKafka({ library, bootstrap }: Job): Promise<KafkaJS.Kafka> {
+  const { Kafka, logLevel } = (await import(library)) as typeof KafkaJS
+  return new Kafka({ brokers: [bootstrap], logLevel: logLevel.NOTHING })
+}
+
+async function produceOwn({ bootstrap, topic }: Job): Promise<void> {
+  const { Producer } = await import('@millrace/producer-client')
+  const producer = new Producer({ bootstrap })
+  await producer.connect()
+  nextPhase()
+  for (let order = 0; ; count(1)) await producer.send(topic, { key: `order-${order++}`, value: text })
+}
+
+async function produceBare({ bootstrap, topic }: Job): Promise<void> {
+  const { replaySend } = await import('./bare-sender.ts')
+  replaySend(bootstrap, topic, text, () => count(1))
+  nextPhase()
+}
+
+async function produce({ topic }: Job, batchSize: number): Promise<void> {
+  const producer = (await newKafka(job)).producer()
   await producer.connect()
   nextPhase()
   for (let order = 0; ; count(batchSize)) {
     const messages: KafkaJS.Message[] = []
-    while (messages.length < batchSize) messages.push({ key: `order-${order++}`, value })
+    while (messages.length < batchSize) messages.push({ key: `order-${order++}`, value: text })
     await producer.send({ topic, messages })
   }
 }
 
 async function consume({ topic, bytes, work }: Job): Promise<void> {
-  const consumer = kafka.consumer({ groupId: `bench-${process.pid}` })
+  const consumer = (await newKafka(job)).consumer({ groupId: `bench-${process.pid}` })
   const { promise: failure, reject } = Promise.withResolvers<void>()
   const look = ({ value }: KafkaJS.KafkaMessage): void => {
     if (value?.length === bytes) count(1)
@@ -99,4 +116,6 @@ async function consume({ topic, bytes, work }: Job): Promise<void> {
   await failure
 }
 
-await (typeof job.work === 'number' ? produce(job, job.work) : consume(job))
+if (job.library === 'Producer') await produceOwn(job)
+else if (job.library === 'bare socket') await produceBare(job)
+else await (typeof job.work === 'number' ? produce(job, job.work) : consume(job))

@@ -5,7 +5,8 @@
  *
  * One broker, 3 partitions, acks=all, no compression; broker and client share the machine's cores. The libraries take
  * turns. Each run warms up for as long as it then measures, and `--scale` multiplies both times.
- * Exits with 1 if a load that has a goal is less than 4 times as fast with ours.
+ * Single sends also run with our own `Producer` and its defaults, and with a bare socket (bare-sender.ts) as their limit.
+ * Exits with 1 if ours miss a goal: twice kafkajs's rate for single sends, and 4 times for the other loads.
  */
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
@@ -16,9 +17,8 @@ import { jsonOf, millrace, requireLinux, touchFreeMemory } from '../rig/system.t
 import type { Job, Outcome } from './kafkajs-program.ts'
 import { Samples, short } from './samples.ts'
 
-const GOAL = 4
 const PARTITIONS = 3
-const [THEIRS, OURS] = ['kafkajs', '@millrace/kafkajs']
+const [THEIRS, OURS, OWN_API, LIMIT] = ['kafkajs', '@millrace/kafkajs', 'Producer', 'bare socket']
 /** The most messages in one run, by their size. Consumers find that many in their topic. */
 const RECORDS = new Map([
   [100, 3_000_000],
@@ -26,16 +26,16 @@ const RECORDS = new Map([
 ])
 /** A `send` of one message mostly waits for the broker's answer, whatever the library. */
 const LOADS = [
-  { name: 'send of 500', work: 500, hasGoal: true, phaseMs: 700 },
-  { name: 'send of 100', work: 100, hasGoal: true, phaseMs: 400 },
-  { name: 'send of 1', work: 1, hasGoal: false, phaseMs: 300 },
-  { name: 'eachMessage', work: 'eachMessage', hasGoal: true, phaseMs: 700 },
-  { name: 'eachBatch', work: 'eachBatch', hasGoal: true, phaseMs: 700 },
+  { name: 'send of 500', work: 500, goal: 4, phaseMs: 700 },
+  { name: 'send of 100', work: 100, goal: 4, phaseMs: 400 },
+  { name: 'send of 1', work: 1, goal: 2, phaseMs: 300 },
+  { name: 'eachMessage', work: 'eachMessage', goal: 4, phaseMs: 700 },
+  { name: 'eachBatch', work: 'eachBatch', goal: 4, phaseMs: 700 },
 ] as const
 
 interface Row extends Pick<Job, 'work' | 'records' | 'bytes' | 'phaseMs'> {
   readonly name: string
-  readonly hasGoal: boolean
+  readonly goal: number
 }
 
 const { values: flags } = scriptArguments(import.meta.filename, {
@@ -64,6 +64,10 @@ function chosenRows(): Row[] {
     })),
   ).filter(({ name }) => new RegExp(flags.only).test(name))
   return rows.length > 0 ? rows : refuse(`--only '${flags.only}' matches no load, such as 'eachBatch, 100 B'`)
+}
+
+function challengersOf({ work }: Row): string[] {
+  return work === 1 ? [OURS, OWN_API, LIMIT] : [OURS]
 }
 
 /** Without the condition `source`, so our package runs as it was compiled. */
@@ -96,7 +100,7 @@ class Bench {
     const isProducer = typeof row.work === 'number'
     if (isProducer && row.work !== 1) await touchFreeMemory(row.records * row.bytes)
     for (let round = 0; round < Number(flags.rounds); round++)
-      for (const library of [THEIRS, OURS]) {
+      for (const library of [THEIRS, ...challengersOf(row)]) {
         const topic = await (isProducer
           ? this.#newTopic(`sent-${this.#topicCount++}`)
           : this.#filledTopic(row))
@@ -128,19 +132,19 @@ class Bench {
   }
 }
 
-function judge(rows: readonly Row[], samples: Samples): void {
-  console.log(`\n${OURS} ÷ ${THEIRS}: rate, CPU of the client, and rate with the warm-up`)
-  for (const { name, hasGoal } of rows) {
-    const ratio = (column: string): number =>
-      samples.median(`${name}, ${OURS}`, column) / samples.median(`${name}, ${THEIRS}`, column)
-    const isMet = ratio('messages/s') >= GOAL
-    const verdict = hasGoal ? `goal ${GOAL}×: ${isMet ? 'met' : 'MISSED'}` : 'no goal'
-    const ratios = ['messages/s', 'CPU µs/message', 'with the warm-up'].map((column) =>
-      `${short(ratio(column))}×`.padEnd(9),
-    )
-    console.log(`  ${name.padEnd(22)}${ratios.join('')}${verdict}`)
-    if (hasGoal && !isMet) process.exitCode = 1
-  }
+function judge({ name, goal }: Row, library: string, samples: Samples): void {
+  const ratio = (column: string, other = THEIRS): number =>
+    samples.median(`${name}, ${library}`, column) / samples.median(`${name}, ${other}`, column)
+  const ratios = ['messages/s', 'CPU µs/message', 'with the warm-up'].map((column) =>
+    `${short(ratio(column))}×`.padEnd(9),
+  )
+  const figures = `  ${name.padEnd(22)}${library.padEnd(20)}${ratios.join('')}`
+  if (library === LIMIT) return console.log(`${figures}the limit`)
+  const isMet = ratio('messages/s') >= goal
+  const share = ratio('messages/s', LIMIT)
+  const ofLimit = Number.isNaN(share) ? '' : `, ${short(share)}× the limit`
+  console.log(`${figures}goal ${goal}×: ${isMet ? 'met' : 'MISSED'}${ofLimit}`)
+  if (!isMet) process.exitCode = 1
 }
 
 async function main(): Promise<void> {
@@ -157,7 +161,8 @@ async function main(): Promise<void> {
     for (const row of rows) await bench.measure(row)
     const settings = `flush.policy=${flush}, acks=all, RF 1, ${PARTITIONS} partitions`
     bench.samples.print(`One Millrace broker, ${settings}, ${availableParallelism()} cores`)
-    judge(rows, bench.samples)
+    console.log(`\n÷ ${THEIRS}: rate, CPU of the client, and rate with the warm-up`)
+    for (const row of rows) for (const library of challengersOf(row)) judge(row, library, bench.samples)
   } finally {
     await broker.stop()
   }

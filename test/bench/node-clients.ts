@@ -6,7 +6,7 @@
  * 2 partitions, acks=1, no compression; broker and client share the machine's cores. `--baseline` runs our clients of
  * an older commit as well, and exits with 1 if today's clearly take more CPU. kafkajs and @platformatic/kafka get a
  * quarter of the records, and still take longer than the others need for all. What each client does: client-loads.ts,
- * load.c.
+ * load.c. Also exits with 1 if our consumer at 1 KB is slower than librdkafka, or takes over 1.2 times its CPU.
  */
 import { constants, PerformanceObserver, type NodeGCPerformanceDetail } from 'node:perf_hooks'
 import { Admin } from '@millrace/client'
@@ -34,6 +34,9 @@ const SIZES = [
   { bytes: 100, records: 4_000_000 },
   { bytes: 1024, records: 800_000 },
 ]
+
+/** For our consumers, as ratios to librdkafka's. */
+const GOAL = { bytes: 1024, rateMin: 1, cpuMax: 1.2 }
 
 interface Result {
   readonly records: number
@@ -148,6 +151,19 @@ function printRatios(names: readonly string[], samples: Samples): void {
   }
 }
 
+function judgeConsumers(names: readonly string[], samples: Samples): void {
+  if (!names.includes('consume librdkafka')) return
+  const { bytes, rateMin, cpuMax } = GOAL
+  console.log(`\ngoal at ${bytes} B: ${rateMin}× librdkafka's rate, on at most ${cpuMax}× its CPU`)
+  for (const name of names.filter((candidate) => /^consume millrace [^@]+$/.test(candidate))) {
+    const ratio = (column: string): number =>
+      samples.median(`${name}, ${bytes} B`, column) / samples.median(`consume librdkafka, ${bytes} B`, column)
+    const [isFast, isCheap] = [ratio('records/s') >= rateMin, ratio('CPU s/GB') <= cpuMax]
+    console.log(`  ${name.padEnd(36)}rate ${isFast ? 'met' : 'MISSED'}, CPU ${isCheap ? 'met' : 'MISSED'}`)
+    if (!isFast || !isCheap) process.exitCode = 1
+  }
+}
+
 async function main(): Promise<void> {
   requireLinux()
   const samples = new Samples()
@@ -163,10 +179,9 @@ async function main(): Promise<void> {
     await running.stop()
   }
   samples.print(`Clients against ${system.name}, acks=1, ${PARTITIONS} partitions`)
-  printRatios(
-    all.map(({ name }) => name),
-    samples,
-  )
+  const names = all.map(({ name }) => name)
+  printRatios(names, samples)
+  judgeConsumers(names, samples)
 }
 
 await (flags.run === undefined ? main() : runOne(JSON.parse(flags.run) as Load & { client: string }))
