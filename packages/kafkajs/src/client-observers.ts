@@ -23,11 +23,18 @@ export function clientEventListener(
   instrumentation: Instrumentation | undefined,
 ): (event: ClientEvent) => void {
   let requestCount = 0
-  return (event) => {
+  const answered = `${instrumentation?.kind}.network.request`
+  const timedOut = `${answered}_timeout`
+  const wants = (name: ClientEvent['name']): boolean =>
+    name === 'request' && instrumentation !== undefined
+      ? instrumentation.hasListeners(answered) || instrumentation.hasListeners(timedOut)
+      : name === 'retry'
+  const listener = (event: ClientEvent): void => {
     if (event.name === 'retry') logRetry(logger, event)
     else if (event.name === 'request' && instrumentation !== undefined)
       emitRequest(instrumentation, event, requestCount++)
   }
+  return Object.assign(listener, { wants })
 }
 
 function logRetry(logger: Logger, { operation, error, attempts, delayMs }: ClientEvent<'retry'>): void {

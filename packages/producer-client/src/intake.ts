@@ -29,6 +29,8 @@ export interface IntakeOptions {
   readonly options: ResolvedProducerOptions
   readonly compression: CompressionType
   readonly pool: BufferPool
+  /** Whether to skip lingering while it gains nothing. */
+  readonly adaptsLinger?: boolean
   /** Set if all records belong to transactions. */
   readonly transactions?: TransactionGate | undefined
 }
@@ -66,7 +68,7 @@ export class Intake {
   #timer: TimerId | null = null
   #timerAtMs = Infinity
 
-  constructor({ cluster, options, compression, pool, transactions }: IntakeOptions) {
+  constructor({ cluster, options, compression, pool, adaptsLinger, transactions }: IntakeOptions) {
     this.#cluster = cluster
     this.#options = options
     const { clock } = cluster.env
@@ -81,6 +83,7 @@ export class Intake {
       pool,
       compression,
       onBatchDone,
+      onFirstRecord: adaptsLinger === true ? () => this.#sender.onFirstRecord() : undefined,
       onChanged: (queue) => this.#sender.onChanged(queue),
     })
     this.#sender = new Sender({

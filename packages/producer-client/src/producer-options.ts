@@ -15,7 +15,10 @@ export interface ProducerOptions extends ClientOptions, TracingOptions {
    * the default with it. Turn it off for brokers without producer ids (Kafka before 0.11), or every record fails.
    */
   readonly enableIdempotence?: boolean | undefined
-  /** How long a batch waits for more records. Default 5, and 0 in transactions; 0 sends at the end of the event loop turn. */
+  /**
+   * How long a batch waits for more records; 0 sends at the end of the event loop turn. Default 5, and 0 in transactions
+   * or while waiting gathers nothing, as when each `send` is awaited.
+   */
   readonly lingerMs?: number | undefined
   /** A batch of this size is sent without waiting. Default 65,536. */
   readonly batchBytes?: number | undefined

@@ -64,9 +64,9 @@ export class Producer {
     this.#calls = new SendCalls(this.#cluster, this.#options, tracer)
     const pool = new BufferPool({ maxPooledBytes: this.#options.bufferBytes * POOLED_SHARE })
     this.#intakeOptions = { cluster: this.#cluster, options: this.#options, compression, pool }
-    this.#intake = new Intake(this.#intakeOptions)
     const { transactionalId, transactionTimeoutMs, lingerMs } = options
     this.#transactionOptions = { transactionalId, transactionTimeoutMs, lingerMs: lingerMs ?? undefined }
+    this.#intake = new Intake({ ...this.#intakeOptions, adaptsLinger: typeof lingerMs !== 'number' })
   }
 
   /** @internal Encodes and copies a record now, so that it can be sent later by its topic's name. @throws as `send` rejects */

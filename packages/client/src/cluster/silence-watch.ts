@@ -14,15 +14,21 @@ const SILENCE_MS = 1000
 /** Interval of repeated `onSilent` calls. The caller polls until the cluster drops the broker, which takes a while. */
 const STILL_SILENT_MS = 250
 
+/** A wait for the peer, with the time when its answer becomes due. */
+interface Wait {
+  readonly dueMs: number
+}
+
 export class SilenceWatch {
   readonly #env: Pick<ClientEnv, 'clock' | 'timers'>
   readonly #onSilent: () => void
-  /** The pending waits, each with the time when its answer becomes due. */
-  readonly #waiting = new Set<{ readonly dueMs: number }>()
+  readonly #waiting: Wait[] = []
   #heardAtMs = 0
   /** End of the throttling that the peer has announced. */
   #quietUntilMs = -Infinity
   #timer: TimerId | null = null
+  #timerAtMs = Infinity
+  #keepsTimer = false
   #onIdle: (() => void) | null = null
 
   /** @param onSilent is called repeatedly while the silence lasts */
@@ -33,12 +39,12 @@ export class SilenceWatch {
 
   /** Whether any wait is pending. */
   get isWaiting(): boolean {
-    return this.#waiting.size > 0
+    return this.#waiting.length > 0
   }
 
   /** Whether an answer is due and the peer has sent nothing for `SILENCE_MS`. */
   get isSilent(): boolean {
-    return this.#silentMs() >= SILENCE_MS
+    return this.isWaiting && this.#silentMs() >= SILENCE_MS
   }
 
   /** Expects no answer before `atMs`, so silence counts only from then. −Infinity cancels this. */
@@ -53,20 +59,43 @@ export class SilenceWatch {
   }
 
   /**
-   * Watches a wait that only the peer can end.
+   * Whether the timer may run on between waits, which saves setting one for each request. Allow it only while an open
+   * connection keeps the process alive anyway.
+   */
+  keepTimer(isKept: boolean): void {
+    this.#keepsTimer = isKept
+    if (!this.isWaiting) this.#becomeIdle()
+  }
+
+  /**
+   * Begins a wait that only the peer can end. Pass the result to `end`, once.
    * @param graceMs how long the peer is expected to hold back its answer
    */
-  async during<T>(wait: () => Promise<T>, graceMs = 0): Promise<T> {
-    const waiting = { dueMs: this.#env.clock.monoMs() + graceMs }
-    this.#waiting.add(waiting)
-    if (this.#timer === null) this.#arm(graceMs + SILENCE_MS)
+  begin(graceMs = 0): Wait {
+    const wait = { dueMs: this.#env.clock.monoMs() + graceMs }
+    this.#waiting.push(wait)
+    if (wait.dueMs + SILENCE_MS < this.#timerAtMs) this.#arm(graceMs + SILENCE_MS)
+    return wait
+  }
+
+  end(wait: Wait, isAnswered: boolean): void {
+    const waiting = this.#waiting
+    const last = waiting.pop()!
+    if (last !== wait) waiting[waiting.indexOf(wait)] = last
+    if (waiting.length === 0) this.#becomeIdle()
+    else if (isAnswered) this.#heardAtMs = this.#env.clock.monoMs()
+  }
+
+  /** Watches `work` from its start to its end. */
+  async during<T>(work: () => Promise<T>): Promise<T> {
+    const wait = this.begin()
+    let isAnswered = false
     try {
-      const result = await wait()
-      this.#heardAtMs = this.#env.clock.monoMs()
+      const result = await work()
+      isAnswered = true
       return result
     } finally {
-      this.#waiting.delete(waiting)
-      if (this.#waiting.size === 0) this.#becomeIdle()
+      this.end(wait, isAnswered)
     }
   }
 
@@ -78,18 +107,26 @@ export class SilenceWatch {
   }
 
   #arm(delayMs: number): void {
+    this.#disarm()
+    this.#timerAtMs = this.#env.clock.monoMs() + delayMs
     this.#timer = this.#env.timers.after(delayMs, () => {
       this.#timer = null
-      if (this.#waiting.size === 0) return
+      this.#timerAtMs = Infinity
+      if (this.#waiting.length === 0) return
       const silentMs = this.#silentMs()
       if (silentMs >= SILENCE_MS) this.#onSilent()
       this.#arm(silentMs >= SILENCE_MS ? STILL_SILENT_MS : SILENCE_MS - silentMs)
     })
   }
 
-  #becomeIdle(): void {
+  #disarm(): void {
     if (this.#timer !== null) this.#env.timers.cancel(this.#timer)
     this.#timer = null
+    this.#timerAtMs = Infinity
+  }
+
+  #becomeIdle(): void {
+    if (!this.#keepsTimer) this.#disarm()
     const onIdle = this.#onIdle
     this.#onIdle = null
     onIdle?.()

@@ -14,6 +14,8 @@ export class WatchedLink implements Link {
     this.#link = link
     this.#watch = watch
     this.#events = events
+    watch.keepTimer(link.onceClosed !== undefined)
+    link.onceClosed?.(() => watch.keepTimer(false))
   }
 
   get wire(): Wire {
@@ -41,11 +43,18 @@ export class WatchedLink implements Link {
     const graceMs = api === 'Fetch' ? (body as RequestInputOf<'Fetch'>).maxWaitMs : 0
     const watched = this.#events?.onRequest(api, options.version ?? this.versionOf(api))
     const limits = watched === undefined ? options : { ...options, onResponseBytes: watched.onResponseBytes }
-    const answering = this.#watch.during(() => this.#link.request(api, body, limits), graceMs)
-    watched?.until(answering)
-    const answer = await answering
-    this.#watch.quietUntil(this.mutedUntilMs)
-    return answer
+    const wait = this.#watch.begin(graceMs)
+    let isAnswered = false
+    try {
+      const answering = this.#link.request(api, body, limits)
+      watched?.until(answering)
+      const answer = await answering
+      isAnswered = true
+      this.#watch.quietUntil(this.mutedUntilMs)
+      return answer
+    } finally {
+      this.#watch.end(wait, isAnswered)
+    }
   }
 
   /** `send` is watched too, although it gets no answer: if the peer stops reading, the write never completes. */

@@ -30,9 +30,12 @@ const CHANNELS = {
   close: channel('millrace:client:close'),
 } satisfies Record<ClientEventName, unknown>
 
+/** A listener of this repository's packages may have `wants`, so that no event is built in vain. */
+type Listener = ((event: ClientEvent) => void) & { readonly wants?: (name: ClientEventName) => boolean }
+
 export class ClientEvents {
   readonly #client: ClientIdentity
-  readonly #listener: ((event: ClientEvent) => void) | undefined
+  readonly #listener: Listener | undefined
 
   /** @param listener gets every event of this client */
   constructor(client: ClientIdentity, listener?: (event: ClientEvent) => void) {
@@ -42,7 +45,8 @@ export class ClientEvents {
 
   /** Callers check this before frequent events, to avoid building fields that no listener needs. */
   hasSubscribers(name: ClientEventName): boolean {
-    return this.#listener !== undefined || CHANNELS[name].hasSubscribers
+    const listener = this.#listener
+    return (listener !== undefined && listener.wants?.(name) !== false) || CHANNELS[name].hasSubscribers
   }
 
   publish<Name extends ClientEventName>(name: Name, fields: ClientEventFields[Name]): void {

@@ -1,10 +1,10 @@
 import type { Link } from '@millrace/client'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { VirtualWorld } from '../../../net/test/virtual/world.ts'
 import { SilenceWatch } from '../../src/cluster/silence-watch.ts'
 import { WatchedLink } from '../../src/cluster/watched-link.ts'
 
-function rig() {
+function rig(more = {}) {
   const world = new VirtualWorld()
   const answers: (() => void)[] = []
   const link = {
@@ -18,6 +18,7 @@ function rig() {
       }),
     send: () => new Promise((resolve) => void answers.push(resolve)),
     close: () => {},
+    ...more,
   } satisfies Link
   let alarms = 0
   const watch = new SilenceWatch({ clock: world.clock, timers: world.timers }, () => (alarms += 1))
@@ -118,4 +119,23 @@ describe('a link on which nothing comes back', () => {
     await world.advance(10_000)
     expect(alarms()).toBe(0)
   })
+})
+
+it('requests share a timer, which is never late and ends with the connection', async () => {
+  const onceClosed = vi.fn()
+  const { world, answers, watched, ask, alarms } = rig({ onceClosed })
+  const answered = (request: Promise<unknown>) => (answers.pop()!(), request)
+  await answered(
+    watched.request('Fetch', { maxWaitMs: 5000, minBytes: 1, topics: [] }, { timeoutMs: 60_000 }),
+  )
+  const after = vi.spyOn(world.timers, 'after')
+  await answered(ask())
+  await world.advance(500)
+  const slow = ask()
+  expect(after).toHaveBeenCalledOnce()
+  await world.advance(1000)
+  expect(alarms()).toBe(1)
+  await answered(slow)
+  onceClosed.mock.calls[0][0](null)
+  expect(world.pendingTimers).toBe(0)
 })

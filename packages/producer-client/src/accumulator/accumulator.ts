@@ -27,6 +27,8 @@ export interface AccumulatorOptions {
   readonly deliveryTimeoutMs: number
   readonly compression: CompressionType
   readonly onBatchDone?: BatchListener
+  /** Called before `append` adds a record to an empty accumulator. */
+  readonly onFirstRecord?: (() => void) | undefined
   /** The queue started or completed a batch, so the sender must look at it. */
   readonly onChanged: (queue: PartitionQueue) => void
 }
@@ -47,6 +49,7 @@ export class Accumulator {
   /** A limit below `batchBytesMax` for topics on which a broker refused a larger batch. */
   readonly #learnedBatchBytesMax = new Map<string, number>()
   #bufferedBytes = 0
+  #appendedRecords = 0
 
   constructor(options: AccumulatorOptions) {
     this.#options = options
@@ -54,6 +57,11 @@ export class Accumulator {
 
   get bufferedBytes(): number {
     return this.#bufferedBytes
+  }
+
+  /** The number of calls of `append` so far. */
+  get appendedRecords(): number {
+    return this.#appendedRecords
   }
 
   /** Queues that hold batches, the longest waiting first. */
@@ -75,6 +83,8 @@ export class Accumulator {
     value: RecordData,
     headers: readonly RecordHeaderInput[] | undefined,
   ): ProducerBatch {
+    if (this.#bufferedBytes === 0) this.#options.onFirstRecord?.()
+    this.#appendedRecords++
     const queue = this.#queue(topic, partition)
     const { open } = queue
     if (open !== null && (seemsSameMoment(open, timestamp) || this.#isYoung(open))) {
@@ -134,8 +144,10 @@ export class Accumulator {
    * which never empties, would always be served first.
    */
   take(queue: PartitionQueue, identity: ProducerIdentity | null): ProducerBatch {
-    this.#active.delete(queue)
-    this.#active.add(queue)
+    if (this.#active.size > 1) {
+      this.#active.delete(queue)
+      this.#active.add(queue)
+    }
     return queue.take(identity)
   }
 

@@ -35,7 +35,8 @@ export class PartitionQueue {
   lastTakenBytes = 0
   readonly #limits: QueueLimits
   readonly #batches: ProducerBatch[] = []
-  readonly #inFlight = new Set<ProducerBatch>()
+  /** At most `partitionInFlightMax` batches. A list of so few is cheaper than a set. */
+  #inFlight: ProducerBatch[] = []
   /** Batches sent so far, each counted once. */
   #sentCount = 0
   /** Whether the last of `#batches` may take more records. */
@@ -77,7 +78,7 @@ export class PartitionQueue {
   }
 
   isInFlight(batch: ProducerBatch): boolean {
-    return this.#inFlight.has(batch)
+    return this.#inFlight.includes(batch)
   }
 
   /** Notes the current leader. A new leader cancels the backoff from a failure at the old one. */
@@ -127,7 +128,7 @@ export class PartitionQueue {
     const batch = this.#batches[index]!
     if (index === this.#batches.length - 1) this.#isOpen = false
     if (identity !== null) this.#prepare(batch, identity)
-    this.#inFlight.add(batch)
+    this.#inFlight.push(batch)
     this.lastTakenBytes = batch.sizeInBytes
     batch.wasFirst = index === 0
     batch.leaderEpoch = this.#leaderEpoch
@@ -138,8 +139,8 @@ export class PartitionQueue {
 
   /** An in-flight batch was delivered, or has failed for good. */
   onDone(batch: ProducerBatch): void {
-    this.#inFlight.delete(batch)
-    this.#batches.splice(this.#batches.indexOf(batch), 1)
+    remove(this.#inFlight, batch)
+    remove(this.#batches, batch)
   }
 
   /**
@@ -147,20 +148,20 @@ export class PartitionQueue {
    * changed
    */
   onRetry(batch: ProducerBatch, atMs: number): void {
-    this.#inFlight.delete(batch)
+    remove(this.#inFlight, batch)
     if (batch.leaderEpoch === this.#leaderEpoch) this.#retryAtMs = atMs
   }
 
   /** Replaces an in-flight batch that was too large by `parts`, which take over its sequence numbers. */
   onSplit(batch: ProducerBatch, parts: readonly ProducerBatch[]): void {
-    this.#inFlight.delete(batch)
+    remove(this.#inFlight, batch)
     this.#batches.splice(this.#batches.indexOf(batch), 1, ...parts)
   }
 
   /** Removes and returns the batches that are past their deadline, except those in flight. */
   takeExpired(nowMs: number): ProducerBatch[] {
     const isExpired = (batch: ProducerBatch): boolean =>
-      batch.deadlineMs <= nowMs && !this.#inFlight.has(batch)
+      batch.deadlineMs <= nowMs && !this.#inFlight.includes(batch)
     const expired = this.#batches.filter(isExpired)
     if (expired.length === 0) return expired
     if (expired.at(-1) === this.#batches.at(-1)) this.#isOpen = false
@@ -174,18 +175,18 @@ export class PartitionQueue {
   /** Takes out everything, batches in flight included. */
   takeAll(): ProducerBatch[] {
     this.#isOpen = false
-    this.#inFlight.clear()
+    this.#inFlight = []
     return this.#batches.splice(0)
   }
 
   #nextIndex(): number {
     const count = this.#batches.length
-    if (this.#inFlight.size >= this.#limits.partitionInFlightMax) return NONE
+    if (this.#inFlight.length >= this.#limits.partitionInFlightMax) return NONE
     let index = 0
-    while (index < count && this.#inFlight.has(this.#batches[index]!)) index++
+    while (index < count && this.#inFlight.includes(this.#batches[index]!)) index++
     if (index === count) return NONE
     // After a gap, the new epoch can't begin until no batch of the old epoch is in flight.
-    if (index === 0) return this.sequence.hasGap && this.#inFlight.size > 0 ? NONE : 0
+    if (index === 0) return this.sequence.hasGap && this.#inFlight.length > 0 ? NONE : 0
     const isNew = this.#batches[index]!.attempts === 0
     const isRemembered = this.#sentCount + 1 - this.#batches[0]!.turn < this.#limits.partitionInFlightMax
     return isNew && isRemembered && this.sequence.isProven ? index : NONE
@@ -200,4 +201,10 @@ export class PartitionQueue {
     }
     batch.sequence = this.sequence.assign(batch.recordCount, identity)
   }
+}
+
+function remove(batches: ProducerBatch[], batch: ProducerBatch): void {
+  const index = batches.indexOf(batch)
+  if (index === 0) batches.shift()
+  else if (index > 0) batches.splice(index, 1)
 }

@@ -59,7 +59,7 @@ export class ProducerBatch {
   /**
    * Runs of adjacent records with the same sink: `#sinks[i]` has the records from `#starts[i]` to the next run's start.
    */
-  readonly #sinks: DeliverySink[] = []
+  #sinks: DeliverySink[] = []
   readonly #starts: number[] = []
   #sink: DeliverySink | null = null
   #encoded: Buffer | null = null
@@ -204,7 +204,7 @@ export class ProducerBatch {
     }
     // Drop the references to the sinks. If this batch is in V8's old generation, it keeps them alive until the next
     // full collection, and minor collections keep copying them.
-    this.#sinks.length = 0
+    this.#sinks = []
     this.#sink = null
     this.#finished?.resolve()
   }

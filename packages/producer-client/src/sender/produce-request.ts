@@ -17,8 +17,13 @@ export interface InFlightBatch {
 
 export type PartitionAnswer = ResponseOf<'Produce'>['responses'][number]['partitionResponses'][number]
 
+interface TopicData {
+  readonly name: string
+  readonly topicId: Uuid | undefined
+  readonly partitionData: { readonly index: number; readonly records: Buffer }[]
+}
+
 const OF_ONE_RECORD: ReadonlySet<number> = new Set([ErrorCode.INVALID_RECORD, ErrorCode.INVALID_TIMESTAMP])
-const ACKS_ON_THE_WIRE = { 0: 0, 1: 1, all: -1 } as const
 
 /** @param topicIdOf returns undefined if the brokers give no ids */
 export function produceRequest(
@@ -28,34 +33,45 @@ export function produceRequest(
   topicIdOf: (topic: string) => Uuid | undefined,
   transactionalId: string | null = null,
 ): RequestInputOf<'Produce'> {
-  const byTopic = Map.groupBy(batches, ({ batch }) => batch.topic)
-  return {
-    transactionalId,
-    acks: ACKS_ON_THE_WIRE[acks],
-    timeoutMs,
-    topicData: [...byTopic].map(([name, ofTopic]) => ({
-      name,
-      topicId: topicIdOf(name),
-      partitionData: ofTopic.map(({ batch }) => ({ index: batch.partition, records: batch.encode() })),
-    })),
+  const topicData: TopicData[] = []
+  let topic: TopicData | undefined
+  for (const { batch } of batches.some(isOfOtherTopic) ? byTopic(batches) : batches) {
+    const name = batch.topic
+    const partition = { index: batch.partition, records: batch.encode() }
+    if (topic?.name === name) topic.partitionData.push(partition)
+    else topicData.push((topic = { name, topicId: topicIdOf(name), partitionData: [partition] }))
   }
+  return { transactionalId, acks: acks === 'all' ? -1 : acks, timeoutMs, topicData }
+}
+
+function isOfOtherTopic({ batch }: InFlightBatch, _index: number, all: readonly InFlightBatch[]): boolean {
+  return batch.topic !== all[0]!.batch.topic
+}
+
+function byTopic(batches: readonly InFlightBatch[]): InFlightBatch[] {
+  return [...Map.groupBy(batches, ({ batch }) => batch.topic).values()].flat()
 }
 
 /** Looks up answers by topic and partition, whether the version identifies topics by name or by id. */
 export class ProduceAnswers {
-  readonly #answers = new Map<string, PartitionAnswer>()
+  readonly #answers = new Map<string | undefined, PartitionAnswer[]>()
 
   /** @param request maps topic ids to names, even if the metadata has changed since */
-  constructor(request: RequestInputOf<'Produce'>, response: ResponseOf<'Produce'>) {
-    const names = new Map(request.topicData.map(({ name, topicId }) => [topicId, name]))
-    for (const { name, topicId, partitionResponses } of response.responses) {
-      const topic = name === '' ? names.get(topicId) : name
-      for (const answer of partitionResponses) this.#answers.set(`${topic} ${answer.index}`, answer)
-    }
+  constructor({ topicData }: RequestInputOf<'Produce'>, { responses }: ResponseOf<'Produce'>) {
+    responses.forEach(({ name, topicId, partitionResponses }, index) => {
+      // Brokers usually answer in the order of the request.
+      const asked = topicData[index]
+      const topic =
+        name ||
+        (asked?.topicId === topicId ? asked : topicData.find((each) => each.topicId === topicId))?.name
+      const answers = this.#answers.get(topic) ?? []
+      for (const answer of partitionResponses) answers[answer.index] = answer
+      this.#answers.set(topic, answers)
+    })
   }
 
   of({ topic, partition }: ProducerBatch): PartitionAnswer | undefined {
-    return this.#answers.get(`${topic} ${partition}`)
+    return this.#answers.get(topic)?.[partition]
   }
 }
 

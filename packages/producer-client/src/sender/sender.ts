@@ -5,7 +5,7 @@
  * Owns: when to look for work (one timer, one end-of-turn call), requests in flight. Must not know: how records are
  * encoded, which calls wait for them.
  */
-import { backoffMs, type ClientEnv, type Endpoint, type TimerId } from '@millrace/base'
+import { backoffMs, type ClientEnv, type TimerId } from '@millrace/base'
 import {
   BrokerError,
   brokerTimeoutMs,
@@ -16,7 +16,7 @@ import {
   partitionName,
   TimeoutError,
 } from '@millrace/client'
-import type { Cluster, Link } from '@millrace/client'
+import type { Cluster } from '@millrace/client'
 import { ErrorCode } from '@millrace/protocol'
 import type { ResponseOf } from '@millrace/protocol'
 import type { Accumulator } from '../accumulator/accumulator.ts'
@@ -28,6 +28,8 @@ import type { ResolvedProducerOptions } from '../producer-options.ts'
 import { cappedVersion, concurrentBackoffMs } from '../transaction/coordinator-requests.ts'
 import type { TransactionGate } from '../transaction/transaction-gate.ts'
 import { isOutOfOrder, judgeSequenced, losesIdentity, mayBeStored } from './failure-verdict.ts'
+import { type Leader, type LeaderGroup, Leaders } from './leaders.ts'
+import { LingerGain } from './linger-gain.ts'
 import {
   judgeAnswer,
   leaderHint,
@@ -56,15 +58,6 @@ export interface SenderOptions {
   readonly transactions?: TransactionGate | undefined
 }
 
-/** The queues that can send to one leader now. */
-interface LeaderGroup {
-  readonly endpoint: Endpoint
-  /** Queues that need not wait any more. */
-  readonly ready: PartitionQueue[]
-  /** Queues that could wait, but may join a request that is sent anyway. */
-  readonly willing: PartitionQueue[]
-}
-
 /** Details of a failed try. */
 interface Failure {
   /** Whether any bytes of the request may have reached the broker. */
@@ -88,11 +81,8 @@ export class Sender {
   /** Null without idempotence, and for transactions. */
   readonly #producerIds: ProducerIds | null
   readonly #transactions: TransactionGate | null
-  readonly #inFlight = new Map<string, number>()
-  /** Leaders that throttle this producer, and until when (KIP-219): batches grow meanwhile, and may still expire. */
-  readonly #mutedUntilMs = new Map<string, number>()
-  /** With `acks: 0`, the link last used for each leader. A broker signals a refused batch by closing it. */
-  readonly #unansweredLinks = new Map<string, Link>()
+  readonly #leaders = new Leaders()
+  readonly #lingerGain = new LingerGain()
   #willDrain = false
   #timer: TimerId | null = null
   #timerAtMs = Infinity
@@ -116,14 +106,23 @@ export class Sender {
   wake(): void {
     if (this.#willDrain || this.#stopped) return
     this.#willDrain = true
-    this.#env.timers.endOfTurn(() => {
-      this.#willDrain = false
-      this.#drain()
-    })
+    this.#env.timers.endOfTurn(this.#onEndOfTurn)
+  }
+
+  readonly #onEndOfTurn = (): void => {
+    this.#willDrain = false
+    this.#drain()
+  }
+
+  /** A record is about to enter an empty accumulator. Without these calls, batches always linger. */
+  onFirstRecord(): void {
+    this.#lingerGain.onSpell(this.#accumulator.appendedRecords)
+    this.wake()
   }
 
   /** A queue got its first batch, or a batch became complete. */
   onChanged(queue: PartitionQueue): void {
+    if (this.#willDrain) return
     const readyAtMs = queue.readyAtMs(this.#isUrgent())
     if (readyAtMs === Infinity) return
     if (readyAtMs <= this.#env.clock.monoMs()) this.wake()
@@ -175,7 +174,7 @@ export class Sender {
     // Read the identity once per pass. A partition that runs out of epochs abandons it, but the other partitions can
     // still use it in this pass.
     const identity = this.#producerIds?.current() ?? this.#transactions?.identity ?? null
-    for (const group of this.#groups(nowMs, identity).values()) this.#sendGroup(group, identity)
+    for (const group of this.#groups(nowMs, identity).values()) this.#sendGroup(group, identity, nowMs)
   }
 
   #expire(nowMs: number): void {
@@ -188,9 +187,9 @@ export class Sender {
   }
 
   /** Groups what can be sent by leader, and arms the timer for what cannot be sent yet. */
-  #groups(nowMs: number, identity: ProducerIdentity | null): Map<string, LeaderGroup> {
-    const groups = new Map<string, LeaderGroup>()
-    const isUrgent = this.#isUrgent()
+  #groups(nowMs: number, identity: ProducerIdentity | null): Map<Leader, LeaderGroup> {
+    const groups = new Map<Leader, LeaderGroup>()
+    const isUrgent = this.#lingerGain.onPass(this.#accumulator.appendedRecords) || this.#isUrgent()
     let wakeAtMs = Infinity
     for (const queue of this.#accumulator.active) {
       if (this.#lacksIdentity(queue, identity)) {
@@ -212,9 +211,9 @@ export class Sender {
         continue
       }
       queue.missingSinceMs = Infinity
-      const key = formatEndpoint(endpoint)
-      let group = groups.get(key)
-      if (group === undefined) groups.set(key, (group = { endpoint, ready: [], willing: [] }))
+      const leader = this.#leaders.at(endpoint)
+      let group = groups.get(leader)
+      if (group === undefined) groups.set(leader, (group = { leader, ready: [], willing: [] }))
       ;(isReady ? group.ready : group.willing).push(queue)
     }
     if (wakeAtMs !== Infinity) this.#wakeAt(wakeAtMs)
@@ -257,15 +256,23 @@ export class Sender {
     void this.#cluster.refreshSoon(topics).then(() => this.wake())
   }
 
-  #sendGroup({ endpoint, ready, willing }: LeaderGroup, identity: ProducerIdentity | null): void {
-    const key = formatEndpoint(endpoint)
-    const nowMs = this.#env.clock.monoMs()
-    if (this.#isMuted(key, ready, nowMs)) return
+  #sendGroup(
+    { leader, ready, willing }: LeaderGroup,
+    identity: ProducerIdentity | null,
+    nowMs: number,
+  ): void {
+    if (leader.mutedUntilMs > nowMs) {
+      const deadlineMs = ready.reduce(
+        (atMs, { next }) => Math.min(atMs, next?.deadlineMs ?? Infinity),
+        Infinity,
+      )
+      return this.#wakeAt(Math.min(deadlineMs, leader.mutedUntilMs))
+    }
     let next = 0
-    while (next < ready.length && (this.#inFlight.get(key) ?? 0) < this.#options.inFlightMax) {
+    while (next < ready.length && leader.inFlightRequests < this.#options.inFlightMax) {
       const taken: InFlightBatch[] = []
       const again: PartitionQueue[] = []
-      const room = new RequestRoom(this.#options, this.#inFlight.get(key) ?? 0)
+      const room = new RequestRoom(this.#options, leader.inFlightRequests)
       const take = (queue: PartitionQueue): boolean => {
         if (!room.tryAdd(queue.next!)) return false
         taken.push({ queue, batch: this.#accumulator.take(queue, identity) })
@@ -276,11 +283,11 @@ export class Sender {
       while (next < ready.length && take(ready[next]!)) next++
       while (willing.length > 0 && take(willing.at(-1)!)) willing.pop()
       ready.push(...again)
-      this.#inFlight.set(key, (this.#inFlight.get(key) ?? 0) + 1)
-      const sending = this.#send(endpoint, taken)
+      leader.inFlightRequests++
+      const sending = this.#send(leader, taken)
       this.#transactions?.onRequest(sending)
-      void sending.finally(() => {
-        this.#inFlight.set(key, this.#inFlight.get(key)! - 1)
+      void sending.then(() => {
+        leader.inFlightRequests--
         // Send a full batch before the application fills the next one, so that client and broker work at the same time.
         if (taken.some(({ queue, batch }) => batch.isDone && queue.hasFullBatch)) this.#drain()
         this.#onProgress()
@@ -289,20 +296,8 @@ export class Sender {
     }
   }
 
-  /** Whether the leader throttles us. If so, arms the timer for the throttle's end or the first batch's expiry. */
-  #isMuted(leader: string, ready: readonly PartitionQueue[], nowMs: number): boolean {
-    const untilMs = this.#mutedUntilMs.get(leader)
-    if (untilMs === undefined) return false
-    if (untilMs <= nowMs) {
-      this.#mutedUntilMs.delete(leader)
-      return false
-    }
-    this.#wakeAt(ready.reduce((atMs, queue) => Math.min(atMs, queue.next?.deadlineMs ?? Infinity), untilMs))
-    return true
-  }
-
   /** Never rejects: failures are passed to the batches. */
-  async #send(endpoint: Endpoint, sent: readonly InFlightBatch[]): Promise<void> {
+  async #send(leader: Leader, sent: readonly InFlightBatch[]): Promise<void> {
     const { deliveryTimeoutMs } = this.#options
     const { acks = this.#options.acks, replicationTimeoutMs = Infinity } = sent[0]!.batch.settings ?? {}
     // One request must not take longer than the whole delivery may.
@@ -316,13 +311,18 @@ export class Sender {
         (topic) => this.#cluster.metadata.topic(topic)?.topicId,
         this.#transactions?.transactionalId,
       )
-      if (acks === 0) await this.#requireUnrefused(endpoint)
-      const link = await this.#cluster.link(endpoint, { lane: LANE })
+      if (acks === 0) await this.#requireUnrefused(leader)
+      // Only a lone request may skip the wait. Another one could overtake a request that is still waiting here.
+      const link =
+        leader.inFlightRequests === 1 && leader.link?.isOpen === true
+          ? leader.link
+          : await this.#cluster.link(leader.endpoint, { lane: LANE })
+      leader.link = link
       // The transaction may have been aborted meanwhile.
       if (this.#stopped) return
       hasLeft = true
       if (acks === 0) {
-        this.#unansweredLinks.set(formatEndpoint(endpoint), link)
+        leader.unansweredLink = link
         await link.send('Produce', request, { timeoutMs })
         for (const { queue, batch } of sent)
           this.#settle(queue, batch, () => this.#accumulator.deliver(queue, batch, unacknowledged(batch)))
@@ -332,9 +332,7 @@ export class Sender {
             ? undefined
             : cappedVersion(link, 'Produce', this.#transactions.produceVersionMax)
         const response = await link.request('Produce', request, { timeoutMs, version })
-        const { mutedUntilMs = 0 } = link
-        if (mutedUntilMs > this.#env.clock.monoMs())
-          this.#mutedUntilMs.set(formatEndpoint(endpoint), mutedUntilMs)
+        leader.mutedUntilMs = link.mutedUntilMs ?? -Infinity
         this.#onAnswer(sent, response, new ProduceAnswers(request, response))
       }
     } catch (error) {
@@ -348,18 +346,19 @@ export class Sender {
    * broker may no longer be the leader.
    * @throws ConnectionError after such a refresh, so that the batches are retried at the current leader
    */
-  async #requireUnrefused(endpoint: Endpoint): Promise<void> {
-    const key = formatEndpoint(endpoint)
-    const link = this.#unansweredLinks.get(key)
+  async #requireUnrefused(leader: Leader): Promise<void> {
+    const link = leader.unansweredLink
     if (link?.isOpen !== false) return
     await this.#cluster.refresh()
     // Another request that waited for the same refresh may have opened a new link since.
-    if (this.#unansweredLinks.get(key) === link) this.#unansweredLinks.delete(key)
-    throw new ConnectionError(`${key} closed the connection, perhaps because it refused a record (acks: 0)`)
+    if (leader.unansweredLink === link) leader.unansweredLink = null
+    throw new ConnectionError(
+      `${formatEndpoint(leader.endpoint)} closed the connection, perhaps because it refused a record (acks: 0)`,
+    )
   }
 
   #onAnswer(sent: readonly InFlightBatch[], response: ResponseOf<'Produce'>, answers: ProduceAnswers): void {
-    this.#cluster.metadata.addBrokers(namedBrokers(response))
+    if (response.nodeEndpoints.length > 0) this.#cluster.metadata.addBrokers(namedBrokers(response))
     for (const { queue, batch } of sent) {
       const answer = answers.of(batch)
       if (answer === undefined) {

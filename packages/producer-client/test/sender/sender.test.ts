@@ -98,6 +98,39 @@ it.each([
   },
 )
 
+it.each([
+  [undefined, [1, 2, 3]],
+  [5, [0, 1, 2]],
+])('with lingerMs %s, awaited sends leave at once or linger: %j', async (lingerMs, expected) => {
+  const { cluster, producer } = await warmRig({ lingerMs })
+  const requestCounts: number[] = []
+  while (requestCounts.length < 3) {
+    const sent = producer.send('flights', RECORD)
+    await cluster.advance(1)
+    requestCounts.push(batchSizes(cluster).length)
+    await cluster.until(sent)
+  }
+  expect(requestCounts).toEqual(expected)
+})
+
+it('by default, batches linger again once sends overlap, until that gathers nothing', async () => {
+  const { cluster, producer } = await warmRig()
+  const sendEachMs = async (count: number) => {
+    for (let left = count; left > 0; left--) {
+      void producer.send('flights', RECORD)
+      await cluster.advance(1)
+    }
+  }
+  const release = holdRequests(cluster, 'Produce')
+  await sendEachMs(2)
+  release()
+  for (const count of [3, 3, 1, 1]) {
+    await cluster.advance(20)
+    await sendEachMs(count)
+  }
+  expect(batchSizes(cluster)).toEqual([1, 1, 3, 3, 1, 1])
+})
+
 it('a batch leaves as soon as it reaches batchBytes, and takes the lingering ones along once', async () => {
   const { cluster, producer } = await warmRig({ lingerMs: 1000, batchBytes: 500 }, { partitions: 3 })
   for (const partition of [0, 1, 2]) void producer.send('flights', { ...RECORD, partition })

@@ -1,0 +1,40 @@
+/** What a sender knows about each address that it sends to. Look-ups build no keys, because every request needs one. */
+import type { Endpoint } from '@millrace/base'
+import type { Link } from '@millrace/client'
+import type { PartitionQueue } from '../accumulator/partition-queue.ts'
+
+export class Leader {
+  readonly endpoint: Endpoint
+  inFlightRequests = 0
+  /** Until when it throttles this producer (KIP-219). Batches grow meanwhile, and may still expire. */
+  mutedUntilMs = -Infinity
+  /** The link that was used last. */
+  link: Link | null = null
+  /** The link that was last used with `acks: 0`. A broker signals a refused batch by closing it. */
+  unansweredLink: Link | null = null
+
+  constructor(endpoint: Endpoint) {
+    this.endpoint = endpoint
+  }
+}
+
+/** The queues that can send to one leader now. */
+export interface LeaderGroup {
+  readonly leader: Leader
+  /** Queues that need not wait any more. */
+  readonly ready: PartitionQueue[]
+  /** Queues that could wait, but may join a request that is sent anyway. */
+  readonly willing: PartitionQueue[]
+}
+
+export class Leaders {
+  readonly #byHost = new Map<string, Map<number, Leader>>()
+
+  at(endpoint: Endpoint): Leader {
+    let byPort = this.#byHost.get(endpoint.host)
+    if (byPort === undefined) this.#byHost.set(endpoint.host, (byPort = new Map<number, Leader>()))
+    let leader = byPort.get(endpoint.port)
+    if (leader === undefined) byPort.set(endpoint.port, (leader = new Leader(endpoint)))
+    return leader
+  }
+}

@@ -1,0 +1,25 @@
+/**
+ * Notices when lingering gains nothing, as for a program that awaits each `send`.
+ *
+ * A spell lasts from a record that finds the producer empty until the producer is empty again. If all records of a spell
+ * came before the sender's first pass, the next spell's first pass does not linger. One later record, even during the
+ * round trip, brings lingering back. Arguments count all records that the producer has ever appended.
+ */
+export class LingerGain {
+  #recordsAtFirstPass = -1
+  #isFirstPass = false
+  #wasInVain = false
+
+  onSpell(earlierRecords: number): void {
+    this.#wasInVain = earlierRecords === this.#recordsAtFirstPass
+    this.#isFirstPass = true
+  }
+
+  /** @returns whether this pass should send without lingering */
+  onPass(records: number): boolean {
+    if (!this.#isFirstPass) return false
+    this.#isFirstPass = false
+    this.#recordsAtFirstPass = records
+    return this.#wasInVain
+  }
+}
