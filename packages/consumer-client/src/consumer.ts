@@ -176,7 +176,8 @@ export class Consumer {
     if (options === undefined)
       throw new ConfigError("read needs a start: read('orders', { from: 'beginning' })")
     this.#checkNames('read', options, READ_OPTION_NAMES)
-    return this.#open(planOfRead(topics, options, this.#patience(options.until === undefined)))
+    const plan = planOfRead(topics, options, this.#patience(options.until === undefined))
+    return this.#open({ ...plan, shares: 'batches' })
   }
 
   /**
@@ -235,6 +236,7 @@ export class Consumer {
       value,
       cursors,
       wholeTopics: null,
+      shares: 'batches',
       waitsForTopics: waitsForTopics(missingTopic, isEndless),
       patience: this.#patience(isEndless),
       unfinished,
@@ -458,13 +460,14 @@ export class Consumer {
   #join(plan: MemberPlan, serdesOf: ReaderPlan<unknown, unknown>['serdesOf']): GroupMember {
     const offsetReset = this.#given.offsetReset ?? (plan.subscribe.from === 'end' ? 'latest' : 'earliest')
     const isolationLevel = plan.work.commitSink ? 'read_committed' : this.#options.isolationLevel
+    const shares = plan.work instanceof LoopWork ? 'batches' : undefined
     const joined = new GroupMember({
       ...plan,
       cluster: this.#cluster,
       patience: this.#patience(true),
       lane: `group-${this.#nextLane++}`,
       rack: this.#options.rack,
-      open: (ofReader) => this.#open({ ...ofReader, serdesOf }, { offsetReset, isolationLevel }),
+      open: (ofReader) => this.#open({ ...ofReader, serdesOf, shares }, { offsetReset, isolationLevel }),
     })
     for (const [member, earlier] of this.#members) {
       // Ignore the rejection: a callback's error is already logged, and ends the earlier member's loop.

@@ -39,7 +39,7 @@ export interface ReaderPlan<Key, Value> {
   readonly tracing?: false | undefined
   readonly onFetch?: FetcherOptions['onFetch']
   /** See `OpenOptions`. */
-  readonly sharesAnswers?: boolean
+  readonly shares?: 'batches' | 'chunks' | undefined
 }
 
 export function newCursor(

@@ -132,7 +132,7 @@ export class Reader<
       queue: this.#queue,
       checkCrc: options.checkCrc,
       decompressedBytesMax: options.decompressedBytesMax,
-      sharesAnswers: plan.sharesAnswers,
+      shares: plan.shares,
       sourceOf: (cursor) => this.#sourceOf(cursor),
       onDelivered: () => this.#fetcher.pump(),
       onSliceEnd: () => this.#fetcher.fetchStarved(),

@@ -26,13 +26,16 @@ import type { WriterSchemas } from './writer-schemas.ts'
 export interface OpenOptions {
   readonly checkCrc: boolean
   readonly decompressedBytesMax: number
-  /** Whether the batches of a large chunk stay in their answer. A message that is kept then holds that whole answer in memory. */
-  readonly sharesAnswers?: boolean | undefined
+  /**
+   * What stays in its answer instead of being copied: each large batch, or all batches of a large chunk. A message that is
+   * kept then holds that whole answer in memory. Default: nothing, for readers that keep messages and count their size.
+   */
+  readonly shares?: 'batches' | 'chunks' | undefined
 }
 
-/** A smaller chunk is copied, because that is cheap and lets its answer be recycled. */
-const SHARED_BYTES_MIN = 512 * 1024
-/** A shared chunk holds at most this many times its own size in memory. */
+/** Anything smaller is copied, because that is cheap and lets its answer be recycled. Our producer's full batches are larger. */
+const SHARED_BYTES_MIN = 448 * 1024
+/** A shared batch or chunk holds at most this many times its own size in memory. */
 const SHARED_OVERHEAD_MAX = 5
 
 /** What it takes to read a batch again. */
@@ -207,10 +210,13 @@ function lastOffsetAt(records: Buffer, at: number): number {
 }
 
 /** The bytes of the batch at `chunk.at`. They stay valid, because the application may keep its messages. */
-function lastingBatch({ records, at, end, memory }: FetchedChunk, sharesAnswers: boolean): Buffer {
+function lastingBatch({ records, at, end, memory }: FetchedChunk, shares: OpenOptions['shares']): Buffer {
   const batch = records.subarray(at, at + (batchSizeAt(records, at) ?? records.length))
+  const bytes = shares === 'chunks' ? end : batch.length
   const isShared =
-    sharesAnswers && end >= SHARED_BYTES_MIN && end * SHARED_OVERHEAD_MAX >= records.buffer.byteLength
+    shares !== undefined &&
+    bytes >= SHARED_BYTES_MIN &&
+    bytes * SHARED_OVERHEAD_MAX >= records.buffer.byteLength
   if (!isShared) return Buffer.from(batch)
   memory.keep()
   return batch
@@ -224,9 +230,9 @@ function lastingBatch({ records, at, end, memory }: FetchedChunk, sharesAnswers:
 export function openBatch<Key, Value>(
   chunk: FetchedChunk,
   source: MessageSource<Key, Value>,
-  { checkCrc, decompressedBytesMax, sharesAnswers = false }: OpenOptions,
+  { checkCrc, decompressedBytesMax, shares }: OpenOptions,
 ): OpenBatch<Key, Value> | CorruptBatchError | UnreadableBatchError {
-  const batch = lastingBatch(chunk, sharesAnswers)
+  const batch = lastingBatch(chunk, shares)
   const records = readRecords(batch, { checkCrc, maxDecompressedBytes: decompressedBytesMax })
   if ('kind' in records) return failureOf(chunk, records)
   const stored = { bytes: batch, maxDecompressedBytes: decompressedBytesMax, sizeInBytes: batch.length }

@@ -7,25 +7,28 @@ import { batchOf } from '../reader-rig.ts'
 
 const KIB = 1024
 
-/** A chunk of one batch at the start of an answer. */
-function rig(chunkBytes: number, answerBytes: number, sharesAnswers: boolean) {
+/** A chunk at the start of an answer. */
+function rig(chunkBytes: number, answerBytes: number, shares?: string, batchCount = 1) {
   const answer = Buffer.alloc(answerBytes)
-  const end = batchOf(['x'.repeat(chunkBytes / 2)]).copy(answer)
+  const end = Buffer.concat(Array(batchCount).fill(batchOf(['x'.repeat(chunkBytes / 2 / batchCount)]))).copy(
+    answer,
+  )
   const memory = new AnswerMemory()
   memory.onPooled(() => answer.fill(0))
   const cursor = new PartitionCursor('flights', 0, { offset: 0 }, undefined)
   const chunk = { cursor, records: answer.subarray(0, end), at: 0, end, memory }
-  const open = () => openBatch(chunk, {}, { checkCrc: true, decompressedBytesMax: KIB, sharesAnswers })
+  const open = () => openBatch(chunk, {}, { checkCrc: true, decompressedBytesMax: KIB, shares })
   return { answer, memory, open }
 }
 
 test.each([
-  ['a large chunk is shared', 900, 4096, true, true],
-  ['a large chunk is copied unless sharing is asked for', 900, 4096, false, false],
-  ['a small chunk is copied', 200, 256, true, false],
-  ['a small part of its answer is copied', 900, 8192, true, false],
-])('%s, and its records outlast the release', (_, chunkKib, answerKib, sharesAnswers, isShared) => {
-  const { answer, memory, open } = rig(chunkKib * KIB, answerKib * KIB, sharesAnswers)
+  ['a large chunk is shared', 900, 4096, 'chunks', true],
+  ['a large chunk is copied unless sharing is asked for', 900, 4096, undefined, false],
+  ['a large batch is shared', 500, 2048, 'batches', true],
+  ['a small chunk is copied', 200, 256, 'chunks', false],
+  ['a small part of its answer is copied', 900, 8192, 'chunks', false],
+])('%s, and its records outlast the release', (_, chunkKib, answerKib, shares, isShared) => {
+  const { answer, memory, open } = rig(chunkKib * KIB, answerKib * KIB, shares)
   const value = open().nextRecord().valueBuffer()
   memory.release()
   const wasRecycled = answer.equals(Buffer.alloc(answer.length))
@@ -33,8 +36,16 @@ test.each([
   expect(value.equals(Buffer.alloc((chunkKib * KIB) / 2, 'x'))).toBe(true)
 })
 
+test.each([
+  ['chunks', true],
+  ['batches', false],
+])('if %s are shared, a small batch of a large chunk holds its answer: %s', (shares, isShared) => {
+  const { answer, open } = rig(900 * KIB, 1024 * KIB, shares, 10)
+  expect(open().nextRecord().valueBuffer().buffer === answer.buffer).toBe(isShared)
+})
+
 test('the checksum of a shared batch is checked', () => {
-  const { answer, open } = rig(900 * KIB, 1024 * KIB, true)
+  const { answer, open } = rig(900 * KIB, 1024 * KIB, 'chunks')
   answer[500 * KIB] ^= 1
   expect(open()).toBeInstanceOf(CorruptBatchError)
 })

@@ -75,7 +75,7 @@ export class PortionMember {
       lane: `${lane}-group`,
       rack: options.rack,
       work: this.#newWork(topics, this.#newHost(portionBytes)),
-      open: (plan) => new Reader({ ...plan, onFetch, sharesAnswers: true }, context),
+      open: (plan) => new Reader({ ...plan, onFetch, shares: 'chunks' }, context),
     })
   }
 
