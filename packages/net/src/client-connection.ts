@@ -69,16 +69,23 @@ interface Pending {
   readonly api: ApiName
   readonly version: number
   readonly pooled: boolean
-  readonly options: RequestOptions
-  /** Takes a `PooledResponse` if `pooled` is set, and otherwise the body. */
-  readonly resolve: (response: unknown) => void
-  readonly reject: (error: unknown) => void
   /** When the request times out, on the monotonic clock. */
   dueMs: number
   /** The connection's byte count when `dueMs` was set. */
   receivedBytes: number
   onAbort: (() => void) | null
-  isSettled: boolean
+  /**
+   * Null once the request is settled. Garbage in V8's old generation may still refer to this entry. If the entry led to the
+   * response, only a full collection could free the response's memory.
+   */
+  waiter: Waiter | null
+}
+
+interface Waiter {
+  readonly options: RequestOptions
+  /** Takes a `PooledResponse` if `pooled` is set, and otherwise the body. */
+  readonly resolve: (response: unknown) => void
+  readonly reject: (error: unknown) => void
 }
 
 export class ClientConnection implements ConnEvents {
@@ -299,18 +306,12 @@ export class ClientConnection implements ConnEvents {
         api,
         version: version!,
         pooled,
-        options,
-        resolve,
-        reject,
         dueMs: clock.monoMs() + options.timeoutMs,
         receivedBytes: this.#receivedBytes,
         onAbort: null,
-        isSettled: false,
+        waiter: { options, resolve, reject },
       }
-      if (signal !== undefined) {
-        pending.onAbort = () => abandon(pending, signal.reason)
-        signal.addEventListener('abort', pending.onAbort)
-      }
+      if (signal !== undefined) abandonOnAbort(pending, signal)
       this.#pending.set(correlationId, pending)
       if (pending.dueMs < this.#timerDueMs) this.#setTimer(pending.dueMs, options.timeoutMs)
     })
@@ -332,15 +333,14 @@ export class ClientConnection implements ConnEvents {
   #onTimer(firedMs: number): void {
     let dueMs = Infinity
     for (const pending of this.#pending.values()) {
-      if (!pending.isSettled && pending.dueMs <= firedMs) this.#onDue(pending)
-      if (!pending.isSettled) dueMs = Math.min(dueMs, pending.dueMs)
+      if (pending.waiter !== null && pending.dueMs <= firedMs) this.#onDue(pending, pending.waiter.options)
+      if (pending.waiter !== null) dueMs = Math.min(dueMs, pending.dueMs)
     }
     if (dueMs < this.#timerDueMs && this.#failure === null)
       this.#setTimer(dueMs, Math.max(0, dueMs - this.#options.env.clock.monoMs()))
   }
 
-  #onDue(pending: Pending): void {
-    const { timeoutMs, onProgress } = pending.options
+  #onDue(pending: Pending, { timeoutMs, onProgress }: RequestOptions): void {
     const nowMs = this.#options.env.clock.monoMs()
     const hasReceived = this.#receivedBytes > pending.receivedBytes
     pending.receivedBytes = this.#receivedBytes
@@ -386,11 +386,12 @@ export class ClientConnection implements ConnEvents {
       return
     }
     this.#pending.delete(correlationId!)
-    if (pending.isSettled) {
+    const { waiter } = pending
+    if (waiter === null) {
       this.#heedThrottle(pending, this.#wire.decodeResponse(pending.api, pending.version, frame))
       return
     }
-    pending.options.onResponseBytes?.(frame.length)
+    waiter.options.onResponseBytes?.(frame.length)
     // The response outlives the frame's memory, so take that memory over or copy it.
     const buffer = this.#reader.detach()
     const response = this.#wire.decodeResponse(
@@ -403,11 +404,11 @@ export class ClientConnection implements ConnEvents {
         pending,
         this.#corrupt(`a response to ${pending.api} can't be decoded: ${response.reason}`),
       )
-    markSettled(pending)
+    takeWaiter(pending)
     this.#heedThrottle(pending, response)
     const { body } = response
-    if (!pending.pooled) return pending.resolve(body)
-    pending.resolve({
+    if (!pending.pooled) return waiter.resolve(body)
+    waiter.resolve({
       body,
       release: buffer === null ? releaseNothing : () => this.#options.pool.give(buffer),
     })
@@ -443,13 +444,20 @@ export class ClientConnection implements ConnEvents {
 
 /** Rejects a request. Its entry stays, so that a late response is still recognized. */
 function abandon(pending: Pending, error: unknown): void {
-  markSettled(pending)
-  pending.reject(error)
+  takeWaiter(pending)?.reject(error)
 }
 
-function markSettled(pending: Pending): void {
-  pending.isSettled = true
-  if (pending.onAbort !== null) pending.options.signal?.removeEventListener('abort', pending.onAbort)
+/** A function of its own, so that the listener refers to nothing but the entry. */
+function abandonOnAbort(pending: Pending, signal: AbortSignal): void {
+  pending.onAbort = () => abandon(pending, signal.reason)
+  signal.addEventListener('abort', pending.onAbort)
+}
+
+function takeWaiter(pending: Pending): Waiter | null {
+  const { waiter, onAbort } = pending
+  pending.waiter = null
+  if (onAbort !== null) waiter?.options.signal?.removeEventListener('abort', onAbort)
+  return waiter
 }
 
 function releaseNothing(): void {}

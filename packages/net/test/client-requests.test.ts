@@ -1,5 +1,7 @@
 /** What a client's connection holds back, and what it leaves behind: timers, listeners and memory. */
 import { getEventListeners } from 'node:events'
+import { setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
 import { BufferPool } from '@millrace/base'
 import { advertisedVersions, apis, encodeKafkaResponse } from '@millrace/protocol'
 import { describe, expect, it, vi } from 'vitest'
@@ -253,4 +255,18 @@ it('a response that is read in the turn of its timeout counts', async () => {
   world.timers.endOfTurn = (callback) => (answer(1), endOfTurn(callback))
   await world.advance(1000)
   expect([outcomes, world.pendingTimers]).toEqual([['done'], 0])
+})
+
+it('a listener that was removed from a signal does not keep the response in memory', async () => {
+  setFlagsFromString('--expose-gc')
+  const { connection, answer } = rig()
+  const { signal } = new AbortController()
+  const response = connection
+    .request('ListGroups', {}, { ...LIMITS, version: 2, signal })
+    .then((body) => new WeakRef(body))
+  const listeners = getEventListeners(signal, 'abort')
+  answer(1)
+  await new Promise((resolve) => setImmediate(resolve))
+  runInNewContext('gc')()
+  expect([(await response).deref(), listeners.length]).toEqual([undefined, 1])
 })
