@@ -22,7 +22,7 @@ export interface FieldLoops {
   toArray<C>(
     steps: Steps<(value: unknown, context: C) => unknown>,
   ): (struct: unknown, count: number, values: unknown[], base: number, context: C) => void
-  /** Counts the fields that remain without those at the end whose step returns true. */
+  /** Counts the fields up to the last one for which the step returns false. */
   trimmedCount(steps: Steps<(value: unknown) => boolean>): (struct: unknown) => number
 }
 
