@@ -2,6 +2,7 @@
 import { execFile } from 'node:child_process'
 import { readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import { Admin, type ClientOptions } from '@millrace/client'
 import { root } from '../rig/broker-process.ts'
@@ -87,4 +88,20 @@ export function usedSince(before: readonly Usage[], pids: readonly number[]) {
   const systemSeconds = spent.reduce((sum, usage) => sum + usage.systemSeconds, 0)
   const rssMb = Math.max(...now.map((usage) => usage.rssMb))
   return { userSeconds, cpuSeconds: userSeconds + systemSeconds, rssMb }
+}
+
+/** @returns a function that gives the cores which the nodes have used since this call */
+export function coreMeter({ pids }: Target): () => number {
+  const before = pids.map(usageOf)
+  const startedMs = performance.now()
+  return () => usedSince(before, pids).cpuSeconds / ((performance.now() - startedMs) / 1000)
+}
+
+/** Waits until the nodes are nearly idle, for 2 s at most. They still create or delete files after they have answered. */
+export async function settled(target: Target): Promise<void> {
+  for (let attempt = 0; attempt < 10; attempt++) {
+    const cores = coreMeter(target)
+    await delay(200)
+    if (cores() < 0.3) return
+  }
 }

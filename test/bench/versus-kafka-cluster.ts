@@ -2,8 +2,8 @@
  * A replicated cluster of Millrace (3 controllers + 3 brokers) and one of Apache Kafka (3 combined nodes) under the
  * same load, interleaved in one run on this machine.
  *
- *   node --conditions=source test/bench/versus-kafka-cluster.ts [--rounds 3] [--systems kafka,millrace,millrace-commit]
- *     [--partitions 3,48] [--loads REGEXP] [--scale 1] [--seconds 20] [--warm-up-seconds 60]
+ *   node --conditions=source test/bench/versus-kafka-cluster.ts [--rounds 3] [--systems kafka,millrace,millrace-commit,limit]
+ *     [--partitions 3,48] [--loads REGEXP] [--scale 1] [--seconds 20] [--warm-up-seconds 300]
  *
  * RF 3, min.insync.replicas 2, acks=all. `--loads` chooses among these, by name:
  *
@@ -12,15 +12,18 @@
  *   light 1024 B, light 100 B             as fast as a very light client can (light.c)
  *
  * `kafka` and `millrace` leave the flush to the system, as Kafka does; `millrace-commit` acknowledges what is on the
- * disks of all in-sync replicas; `millrace@COMMIT` and `millrace-commit@COMMIT` are older commits. Every cluster first
- * takes 10,000 records/s for a minute: Kafka's code is slow until it is compiled, and so is ours. All stay up and take
- * turns. Prints medians with their range, then ratios to the first system, and what the flush costs.
+ * disks of all in-sync replicas; `millrace@COMMIT` and `millrace-commit@COMMIT` are older commits. `limit` does only the system
+ * calls that a paced load needs (limit.c). A cluster first repeats each load until its rounds stop improving, but starts
+ * no round after `--warm-up-seconds`: Kafka's code is slow until it is compiled, and so is ours. All stay up and take
+ * turns. Prints medians with their range, then ratios, then the goals of `millrace-commit` beside `kafka`, `limit` and
+ * older commits. Exits with 1 if a goal is missed in a run of three rounds or more.
  */
-import { cpus } from 'node:os'
+import { cpus, tmpdir } from 'node:os'
+import { setTimeout as delay } from 'node:timers/promises'
 import { compiled, jsonOf, requireLinux, touchFreeMemory, usageOf } from '../rig/system.ts'
 import { refuseArguments, scriptArguments } from '../rig/script-arguments.ts'
-import { newTopic, startTarget, type Target, usedSince } from './cluster-target.ts'
-import { Samples, short } from './samples.ts'
+import { coreMeter, newTopic, settled, startTarget, type Target, usedSince } from './cluster-target.ts'
+import { JUDGED_ROUNDS_MIN, Samples, short } from './samples.ts'
 
 const CLIENTS = { librdkafka: 'load', light: 'light' } as const
 const SIZES = [
@@ -28,16 +31,21 @@ const SIZES = [
   { bytes: 100, records: 2_000_000 },
 ]
 const RATES = [1000, 10_000]
+/** A cluster is warm after this many rounds in a row that lower none of its best costs by `IMPROVEMENT_MIN`. */
+const FLAT_ROUNDS = 3
+const IMPROVEMENT_MIN = 0.05
+const JUDGED = 'millrace-commit'
+const LATENCIES = ['acknowledged p50 ms', 'acknowledged p99 ms', 'read p50 ms', 'read p99 ms']
 
 const { values: flags } = scriptArguments(import.meta.filename, {
   options: {
     rounds: { type: 'string', default: '3' },
-    systems: { type: 'string', default: 'kafka,millrace,millrace-commit' },
+    systems: { type: 'string', default: 'kafka,millrace,millrace-commit,limit' },
     partitions: { type: 'string', default: '3,48' },
     loads: { type: 'string', default: '.' },
     scale: { type: 'string', default: '1' },
     seconds: { type: 'string', default: '20' },
-    'warm-up-seconds': { type: 'string', default: '60' },
+    'warm-up-seconds': { type: 'string', default: '300' },
   },
 })
 
@@ -50,6 +58,7 @@ interface PacedResult {
   readonly p50Ms: number
   readonly p99Ms: number
   readonly ackP50Ms: number
+  readonly ackP99Ms: number
 }
 
 /** A topic that exists for one measurement. */
@@ -65,7 +74,18 @@ interface Load {
   readonly name: string
   /** The figures that are compared between systems. */
   readonly compared: readonly string[]
+  /** The figures that fall while a cluster warms up. */
+  readonly costs: readonly string[]
   measure(place: Place): Promise<Figures>
+  measureLimit?(partitions: number): Promise<Figures>
+  goalsBeside(system: string): readonly Goal[]
+}
+
+/** A bound on the ratio of `JUDGED` to another system. */
+interface Goal {
+  readonly column: string
+  readonly bound: 'at most' | 'at least'
+  readonly ratio: number
 }
 
 interface Row {
@@ -78,6 +98,9 @@ function unpaced(client: keyof typeof CLIENTS, bytes: number, records: number): 
   return {
     name: `${client} ${bytes} B`,
     compared: ['records/s', 'nodes CPU s/GB', 'of it user'],
+    costs: ['nodes CPU s/GB'],
+    goalsBeside: (system) =>
+      isOlderCommit(system) ? [{ column: 'records/s', bound: 'at least', ratio: 1 }] : [],
     async measure({ target, topic, partitions }) {
       const produce = (program: string, count: number, size: number): Promise<LoadResult> => {
         const numbers = [count, size, partitions].map(String)
@@ -111,34 +134,75 @@ function unpaced(client: keyof typeof CLIENTS, bytes: number, records: number): 
 
 /** Sends and reads records of 1 KB. */
 function paced(rate: number, seconds: number): Load {
+  const numbers = (partitions: number) => [rate * seconds, 1024, partitions, rate].map(String)
   return {
     name: `paced ${rate}/s`,
-    compared: ['acknowledged p50 ms', 'read p99 ms', 'nodes cores'],
+    compared: [...LATENCIES, 'nodes cores'],
+    // An overloaded cluster uses all cores in every round, and only its latency shows that it improves.
+    costs: ['nodes cores', 'acknowledged p50 ms'],
+    goalsBeside: (system) => (rate === 1000 ? pacedGoals(system) : []),
     async measure({ target, topic, partitions }) {
-      const numbers = [rate * seconds, 1024, partitions, rate].map(String)
-      const before = target.pids.map(usageOf)
-      const startedMs = performance.now()
-      const result = await jsonOf<PacedResult>([
-        compiled('paced'),
-        target.client.bootstrap,
-        topic,
-        ...numbers,
+      const [result, cores] = await Promise.all([
+        jsonOf<PacedResult>([compiled('paced'), target.client.bootstrap, topic, ...numbers(partitions)]),
+        // Like the latencies, the CPU leaves out the first tenth, in which the clients connect.
+        delay((seconds * 1000) / 10).then(() => coreMeter(target)),
       ])
-      const elapsedSeconds = (performance.now() - startedMs) / 1000
-      return {
-        'acknowledged p50 ms': result.ackP50Ms,
-        'read p50 ms': result.p50Ms,
-        'read p99 ms': result.p99Ms,
-        'nodes cores': usedSince(before, target.pids).cpuSeconds / elapsedSeconds,
-      }
+      return pacedFigures(result, cores())
+    },
+    async measureLimit(partitions) {
+      const command = [compiled('limit'), tmpdir(), ...numbers(partitions)]
+      const result = await jsonOf<PacedResult & { readonly cores: number }>(command)
+      return pacedFigures(result, result.cores)
     },
   }
 }
 
-async function measureOnNewTopic(load: Load, place: Place): Promise<Figures> {
+function pacedFigures(result: PacedResult, cores: number): Figures {
+  return {
+    'acknowledged p50 ms': result.ackP50Ms,
+    'acknowledged p99 ms': result.ackP99Ms,
+    'read p50 ms': result.p50Ms,
+    'read p99 ms': result.p99Ms,
+    'nodes cores': cores,
+  }
+}
+
+function pacedGoals(system: string): readonly Goal[] {
+  if (system === 'kafka') return [{ column: 'nodes cores', bound: 'at most', ratio: 0.35 }]
+  if (system === 'limit') return [{ column: 'nodes cores', bound: 'at most', ratio: 2 }]
+  return isOlderCommit(system) ? LATENCIES.map((column) => ({ column, bound: 'at most', ratio: 1 })) : []
+}
+
+function isOlderCommit(system: string): boolean {
+  return system.startsWith(`${JUDGED}@`)
+}
+
+let topicCount = 0
+
+async function measureOnNewTopic(target: Target, { load, partitions }: Row): Promise<Figures> {
+  const topic = `load-${topicCount++}`
   await using made = new AsyncDisposableStack()
-  made.use(await newTopic(place.target, place.topic, place.partitions))
-  return await load.measure(place)
+  made.defer(() => settled(target))
+  made.use(await newTopic(target, topic, partitions))
+  await settled(target)
+  return await load.measure({ target, topic, partitions })
+}
+
+async function warmUp(system: string, target: Target, row: Row): Promise<void> {
+  const deadlineMs = performance.now() + 1000 * Number(flags['warm-up-seconds'])
+  const { costs } = row.load
+  // Only an improvement moves a mark, so that several small steps add up to one.
+  const marks = new Map(costs.map((column) => [column, Infinity]))
+  let flatRounds = 0
+  process.stdout.write(`warming ${system}, ${row.name} (${costs.join(', ')}):`)
+  while (flatRounds < FLAT_ROUNDS && performance.now() < deadlineMs) {
+    const figures = await measureOnNewTopic(target, row)
+    const improved = costs.filter((column) => figures[column]! < (1 - IMPROVEMENT_MIN) * marks.get(column)!)
+    for (const column of improved) marks.set(column, figures[column]!)
+    flatRounds = improved.length > 0 ? 0 : flatRounds + 1
+    process.stdout.write(` ${costs.map((column) => short(figures[column]!)).join(', ')};`)
+  }
+  console.log(flatRounds < FLAT_ROUNDS ? ' CUT SHORT by --warm-up-seconds' : ' warm')
 }
 
 function chosenRows(): readonly Row[] {
@@ -163,14 +227,31 @@ function chosenRows(): readonly Row[] {
 }
 
 function printRatios(samples: Samples, rows: readonly Row[], system: string, base: string): void {
-  console.log(`\n${system} ÷ ${base}`)
-  for (const { name, load } of rows) {
+  const shared = rows.filter(({ load }) => load.measureLimit !== undefined || base !== 'limit')
+  if (shared.length > 0) console.log(`\n${system} ÷ ${base}`)
+  for (const { name, load } of shared) {
     const ratios = load.compared.map((column) => {
       const ratio = samples.median(`${name}, ${system}`, column) / samples.median(`${name}, ${base}`, column)
       return `${column} ${short(ratio)}×`
     })
     console.log(`  ${name}: ${ratios.join(', ')}`)
   }
+}
+
+function judge(samples: Samples, rows: readonly Row[], systems: readonly string[]): void {
+  const isBinding = Number(flags.rounds) >= JUDGED_ROUNDS_MIN
+  console.log(`\ngoals of ${JUDGED}${isBinding ? '' : ' (too few rounds for a verdict)'}`)
+  for (const { name, load } of rows)
+    for (const system of systems)
+      for (const { column, bound, ratio } of load.goalsBeside(system)) {
+        const measured =
+          samples.median(`${name}, ${JUDGED}`, column) / samples.median(`${name}, ${system}`, column)
+        const isMet = bound === 'at most' ? measured <= ratio : measured >= ratio
+        console.log(
+          `  ${isMet ? 'met   ' : 'MISSED'} ${name}: ${column} ${short(measured)}× ${system} (${bound} ${ratio}×)`,
+        )
+        if (isBinding && !isMet) process.exitCode = 1
+      }
 }
 
 async function main(): Promise<void> {
@@ -180,23 +261,27 @@ async function main(): Promise<void> {
   const names = flags.systems.split(',')
   await using running = new AsyncDisposableStack()
   const targets = new Map<string, Target>()
-  for (const name of names) {
+  for (const name of names.filter((each) => each !== 'limit')) {
     const target = running.use(await startTarget(name))
     targets.set(name, target)
-    const warmUp = paced(Math.max(...RATES), Number(flags['warm-up-seconds']))
-    await measureOnNewTopic(warmUp, { target, topic: 'warm-up', partitions: 3 })
+    // The paced loads come last, because other loads make the engines discard compiled code.
+    for (const row of rows.toReversed())
+      if (row.partitions === rows[0]!.partitions) await warmUp(name, target, row)
   }
   for (let round = 0; round < Number(flags.rounds); round++)
-    for (const [index, { name, load, partitions }] of rows.entries())
-      for (const [system, target] of targets) {
-        const place = { target, topic: `load-${index}-${round}`, partitions }
-        samples.add(`${name}, ${system}`, await measureOnNewTopic(load, place))
-      }
+    for (const row of rows) {
+      for (const [system, target] of targets)
+        samples.add(`${row.name}, ${system}`, await measureOnNewTopic(target, row))
+      if (names.includes('limit') && row.load.measureLimit !== undefined)
+        samples.add(`${row.name}, limit`, await row.load.measureLimit(row.partitions))
+    }
   samples.print(`acks=all, RF 3, ${cpus().length} cores shared with the client`)
-  const [first = '', ...others] = names
+  const [first = '', ...others] = targets.keys()
   for (const name of others) printRatios(samples, rows, name, first)
   if (others.includes('millrace') && names.includes('millrace-commit'))
     printRatios(samples, rows, 'millrace-commit', 'millrace')
+  if (names.includes('limit')) for (const name of targets.keys()) printRatios(samples, rows, name, 'limit')
+  if (names.includes(JUDGED)) judge(samples, rows, names)
 }
 
 await main()

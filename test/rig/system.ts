@@ -201,11 +201,11 @@ export function systemsNamed(names: string): System[] {
 }
 
 /** Builds a C program of this folder once per change of its source; says what to install where that fails. */
-export function compiled(name: 'light' | 'load' | 'paced' | 'replay' | 'steady'): string {
+export function compiled(name: 'light' | 'limit' | 'load' | 'paced' | 'replay' | 'steady'): string {
   const folder = join(root, '.cache/bench')
   mkdirSync(folder, { recursive: true })
   const binary = join(folder, name)
-  const libraries = name === 'replay' || name === 'light' ? ['-lpthread'] : ['-lrdkafka', '-lpthread']
+  const libraries = ['light', 'limit', 'replay'].includes(name) ? ['-lpthread'] : ['-lrdkafka', '-lpthread']
   try {
     execFileSync('gcc', ['-O2', join(root, `test/bench/${name}.c`), ...libraries, '-o', binary], {
       stdio: 'pipe',
