@@ -5,11 +5,16 @@
  * Owns: the free buffers, at most `maxPooledBytes`. Must not know: what a buffer is used for. Buffers come in
  * power-of-two sizes from `MIN_POOLED_BYTES` up and own their memory, so that they can be posted and transferred.
  * Invariant: the caller gives a buffer back at most once and does not touch it afterwards.
+ *
+ * Buffers beyond the limit are garbage, but the pool reuses them until the collector takes them. Otherwise a load that
+ * needs more than the limit would allocate all the time, and V8 answers that with one full collection after another.
  */
 import { assert } from './assert.ts'
 
 /** Below this size an ordinary allocation is cheaper than the pool. */
 const MIN_POOLED_BYTES = 16 * 1024
+/** Limits the weak references for each size, because a pool may be given more buffers than it hands out. */
+const SPARES_MAX = 1024
 
 export interface BufferPoolOptions {
   /**
@@ -23,6 +28,8 @@ export class BufferPool {
   readonly #maxPooledBytes: number
   /** Free buffers by the binary logarithm of their size. */
   readonly #free: Buffer[][] = []
+  /** The buffers that did not fit into `#free`, in the same arrangement. */
+  readonly #spares: WeakRef<Buffer>[][] = []
   #pooledBytes = 0
 
   constructor(options: BufferPoolOptions) {
@@ -39,7 +46,7 @@ export class BufferPool {
     assert(minBytes >= 0 && minBytes <= 2 ** 30, `buffer size out of range: ${minBytes}`)
     const exponent = sizeClass(minBytes)
     const buffer = this.#free[exponent]?.pop()
-    if (buffer === undefined) return Buffer.allocUnsafeSlow(1 << exponent)
+    if (buffer === undefined) return this.#takeSpare(exponent) ?? Buffer.allocUnsafeSlow(1 << exponent)
     this.#pooledBytes -= buffer.length
     return buffer
   }
@@ -51,9 +58,23 @@ export class BufferPool {
       buffer.length === 1 << exponent && buffer.buffer.byteLength === buffer.length,
       'not a pooled buffer',
     )
-    if (this.#pooledBytes + buffer.length > this.#maxPooledBytes) return
+    if (this.#pooledBytes + buffer.length > this.#maxPooledBytes) return this.#giveSpare(exponent, buffer)
     this.#pooledBytes += buffer.length
     ;(this.#free[exponent] ??= []).push(buffer)
+  }
+
+  #takeSpare(exponent: number): Buffer | undefined {
+    const spares = this.#spares[exponent] ?? []
+    let buffer: Buffer | undefined
+    while (buffer === undefined && spares.length > 0) buffer = spares.pop()!.deref()
+    return buffer
+  }
+
+  #giveSpare(exponent: number, buffer: Buffer): void {
+    // A weak reference holds its buffer until the turn ends, and one turn may create a thousand pools for one read each.
+    if (this.#maxPooledBytes === 0) return
+    const spares = (this.#spares[exponent] ??= [])
+    if (spares.length < SPARES_MAX) spares.push(new WeakRef(buffer))
   }
 }
 

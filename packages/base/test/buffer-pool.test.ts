@@ -1,5 +1,7 @@
+import { setImmediate } from 'node:timers/promises'
 import { describe, expect, it } from 'vitest'
 import { BufferPool } from '../src/buffer-pool.ts'
+import { trimMemory } from '../src/node/after-start.ts'
 
 const KIB = 1024
 
@@ -26,6 +28,24 @@ describe('BufferPool', () => {
     const buffers = [pool.take(32 * KIB), pool.take(32 * KIB), pool.take(16 * KIB)]
     for (const buffer of buffers) pool.give(buffer)
     expect(pool.pooledBytes).toBe(48 * KIB)
+  })
+
+  it('reuses buffers beyond its limit, each for one user at a time', () => {
+    const pool = new BufferPool({ maxPooledBytes: 16 * KIB })
+    const buffers = [pool.take(1), pool.take(1), pool.take(1), pool.take(32 * KIB)]
+    for (const buffer of buffers) pool.give(buffer)
+    const taken = [1, 1, 1, 1, 32 * KIB].map((bytes) => buffers.indexOf(pool.take(bytes)))
+    expect(taken).toEqual([0, 2, 1, -1, 3])
+  })
+
+  it('leaves buffers beyond its limit to the garbage collector', async () => {
+    const pool = new BufferPool({ maxPooledBytes: 16 * KIB })
+    const given = [pool.take(1), pool.take(1)].map((buffer) => new WeakRef(buffer))
+    given.forEach((buffer) => pool.give(buffer.deref()!))
+    await setImmediate()
+    await trimMemory()
+    expect(given.map((buffer) => buffer.deref()?.length)).toEqual([16 * KIB, undefined])
+    expect([pool.take(1).length, pool.take(1).length]).toEqual([16 * KIB, 16 * KIB])
   })
 
   it('refuses memory that is not its own to give', () => {
