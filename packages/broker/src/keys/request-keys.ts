@@ -17,7 +17,7 @@ export const requestArea = configArea(
       min: 1,
       max: INT_MAX,
       unit: 'bytes',
-      text: "From this size on, a partition's records in a fetch response go from the page cache to the socket without a copy, if their batches average at least an eighth of this size. It needs Linux and a connection without TLS. The largest value turns it off. (ours)",
+      text: "From this size on, a partition's records in a fetch response go from the page cache to the socket without a copy. It needs Linux and a connection without TLS. The largest value turns it off. (ours)",
     }),
     'replica.selector.class': optionalStringKey({
       text: "If this is unset or `org.apache.kafka.common.replica.RackAwareReplicaSelector`, a consumer that sets `client.rack` reads from an in-sync replica with the same `broker.rack`. kafkajs and librdkafka 2.0 do so only if it is set. With any other value, consumers read from leaders. Kafka's name for that, and its default, is `org.apache.kafka.common.replica.LeaderSelector`.",

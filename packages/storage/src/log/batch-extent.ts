@@ -108,19 +108,20 @@ interface GoodRun {
  * empty, and lies below `limit` and `endOffset`. Any other batch is left to the main walk, which can report the
  * problem. A megabyte may hold a thousand batches, so each header costs only four reads here.
  */
-function goodRun(
+export function goodRun(
   bytes: Buffer,
   from: number,
   limit: number,
   startOffset: Offset,
   endOffset: number,
 ): GoodRun {
+  const fields = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
   let at = from
   let nextOffset: number = startOffset
   while (at + RECORD_BATCH_HEADER_BYTES <= limit) {
-    const baseOffset = int32(bytes, at) * 2 ** 32 + (int32(bytes, at + 4) >>> 0)
-    const size = LOG_OVERHEAD + int32(bytes, at + 8)
-    const lastOffsetDelta = int32(bytes, at + 23)
+    const baseOffset = fields.getInt32(at) * 2 ** 32 + fields.getUint32(at + 4)
+    const size = LOG_OVERHEAD + fields.getInt32(at + 8)
+    const lastOffsetDelta = fields.getInt32(at + 23)
     const lastOffset = baseOffset + lastOffsetDelta
     const isGood =
       baseOffset === nextOffset &&
@@ -132,10 +133,6 @@ function goodRun(
     nextOffset = lastOffset + 1
   }
   return { end: at, nextOffset: nextOffset as Offset }
-}
-
-function int32(bytes: Buffer, at: number): number {
-  return (bytes[at]! << 24) | (bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) | bytes[at + 3]!
 }
 
 function orderProblem(expected: Offset, { endOffset, gapsAllowed }: OffsetSpan): string | null {

@@ -11,6 +11,7 @@ import { RECORD_BATCH_HEADER_BYTES, RecordBatchView } from '@millrace/record'
 import { readFully } from '../files/transfer.ts'
 import { headerProblem } from '../segment/batch-scan.ts'
 import type { Segment } from '../segment/segment.ts'
+import { goodRun } from './batch-extent.ts'
 import type { LogParts } from './log-parts.ts'
 import type { ReadOptions } from './log-reader.ts'
 import type { LogStart } from './log-start.ts'
@@ -35,16 +36,17 @@ interface Window {
   readonly length: number
 }
 
-/**
- * Each header costs a system call, so copying is cheaper if batches are small. A walk gives up once it has seen more than
- * `HEADERS_FREE`, plus this many for each `minBytes` that it has passed.
- */
-const HEADERS_PER_MIN_BYTES = 8
-const HEADERS_FREE = 4
+/** Below this size, copying whole batches is cheaper than a system call for each header. */
+const SMALL_BATCH_BYTES = 12 * 1024
+/** A single small batch, such as a transaction's marker, says little about the next ones. */
+const SMALL_IN_ROW_MIN = 3
+/** Small batches are read in pieces that stay in the processor's cache. */
+const PIECE_BYTES = 256 * 1024
 
-/** One header and one view serve all walks, because a walk is synchronous. */
+/** These serve all walks, because a walk is synchronous. */
 const header = Buffer.alloc(RECORD_BATCH_HEADER_BYTES)
 const batch = new RecordBatchView(header)
+let piece: Buffer | null = null
 
 export class LogRanges {
   readonly #parts: LogParts
@@ -142,8 +144,8 @@ export class LogRanges {
     let end = from
     let lastHeaderAt = -1
     let nextOffset = from === 0 ? segment.baseOffset : null
-    for (let headers = 1; end < writtenBytes && end - start < maxBytes; headers++) {
-      if (headers > HEADERS_FREE + (HEADERS_PER_MIN_BYTES * (end - start)) / minBytes) return null
+    let smallInRow = 0
+    while (end < writtenBytes && end - start < maxBytes) {
       if (readFully(disk, file, header, end) < header.length || headerProblem(batch) !== null) return null
       lastHeaderAt = end
       const { baseOffset, lastOffset, sizeInBytes } = batch
@@ -155,6 +157,14 @@ export class LogRanges {
       else if (end + sizeInBytes - start > maxBytes && !(atLeastOneBatch && end === start)) break
       end += sizeInBytes
       nextOffset = (lastOffset + 1) as Offset
+      smallInRow = sizeInBytes < SMALL_BATCH_BYTES ? smallInRow + 1 : 0
+      if (smallInRow < SMALL_IN_ROW_MIN || end === start) continue
+      piece ??= Buffer.allocUnsafeSlow(PIECE_BYTES)
+      const left = Math.max(0, Math.min(writtenBytes, start + maxBytes) - end)
+      const length = readFully(disk, file, piece.subarray(0, left), end)
+      const run = goodRun(piece, 0, length, nextOffset, Math.min(endOffset, writtenEndOffset))
+      end += run.end
+      nextOffset = run.nextOffset
     }
     // Something else may have shortened the file. A header behind the range shows that it has not.
     if (nextOffset === null || end - start < minBytes || (lastHeaderAt < end && disk.size(file) < end))

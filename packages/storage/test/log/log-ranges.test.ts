@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { RECORD_BATCH_HEADER_BYTES } from '@millrace/record'
 import { sentFrom } from '../../../sim/src/disk/sim-pages.ts'
 import type { Log, RangeOptions, RangeRead } from '../../src/index.ts'
@@ -48,7 +48,7 @@ describe('a range of a log', () => {
     }
   })
 
-  it('is not made for few bytes, small batches, a first batch that must fit and does not, or outside the log', () => {
+  it('is not made for few bytes, a first batch that must fit and does not, or outside the log', () => {
     const { log } = filledLog()
     expect(log.ranges.read(optionsOf(log, 0, { minBytes: 6 * BATCH_BYTES }), true)).not.toBeNull()
     expect(log.ranges.read(optionsOf(log, 2, { minBytes: 6 * BATCH_BYTES }), true)).toBeNull()
@@ -56,24 +56,43 @@ describe('a range of a log', () => {
     expect(log.ranges.read(optionsOf(log, 12), true)).toBeNull()
     log.advanceLogStart(offset(4))
     expect(log.ranges.read(optionsOf(log, 3), true)).toBeNull()
-
-    const small = openLog(simDisk())
-    for (let index = 0; index < 50; index++) write(small)
-    expect(small.ranges.read(optionsOf(small, 0, { minBytes: 2000 }), true)).toBeNull()
   })
 
-  it('never holds a batch that an ordinary read refuses, whichever byte of a header is damaged', () => {
-    let refused = 0
-    for (let byte = 0; byte < RECORD_BATCH_HEADER_BYTES; byte++) {
-      const { log, disk } = filledLog()
-      disk.flipBit(FIRST_FILE, 2 * BATCH_BYTES + byte, 3)
-      const range = log.ranges.read(optionsOf(log, 0), true)
-      if (range === null) refused++
-      else expect(bytesOf(range), `byte ${byte}`).toEqual(copied(log, optionsOf(log, 0))!.bytes)
-    }
-    // The base offset, the length, the magic byte and the last offset delta.
-    expect(refused).toBe(8 + 4 + 1 + 4)
+  it('checks many small batches with few reads', () => {
+    const disk = simDisk()
+    const log = openLog(disk, { config: { segmentBytes: 1 << 20 } })
+    for (let index = 0; index < 1500; index++) write(log, batch({ records: 2, valueBytes: 200 }))
+    const pread = vi.spyOn(disk, 'pread')
+    const range = log.ranges.read(optionsOf(log, 0, { minBytes: 100_000 }), true)!
+    expect([range.records.length, range.nextOffset]).toEqual([1500 * BATCH_BYTES, 3000])
+    expect(pread.mock.calls.length).toBeLessThan(12)
   })
+
+  it('reads only the headers of large batches, even with small ones between them', () => {
+    const disk = simDisk()
+    const log = openLog(disk, { config: { segmentBytes: 1 << 20 } })
+    for (let index = 0; index < 20; index++) write(log, batch({ valueBytes: index % 2 === 0 ? 16_000 : 10 }))
+    const pread = vi.spyOn(disk, 'pread')
+    expect(log.ranges.read(optionsOf(log, 0), true)!.nextOffset).toBe(log.logEndOffset)
+    expect(Math.max(...pread.mock.calls.map(([, into]) => into.length))).toBe(RECORD_BATCH_HEADER_BYTES)
+  })
+
+  // The first headers are read one by one, and the later ones together.
+  it.for([2, 4])(
+    'never holds a batch that an ordinary read refuses, whichever byte of header %i is damaged',
+    (index) => {
+      let refused = 0
+      for (let byte = 0; byte < RECORD_BATCH_HEADER_BYTES; byte++) {
+        const { log, disk } = filledLog()
+        disk.flipBit(FIRST_FILE, index * BATCH_BYTES + byte, 3)
+        const range = log.ranges.read(optionsOf(log, 0), true)
+        if (range === null) refused++
+        else expect(bytesOf(range), `byte ${byte}`).toEqual(copied(log, optionsOf(log, 0))!.bytes)
+      }
+      // The base offset, the length, the magic byte and the last offset delta.
+      expect(refused).toBe(8 + 4 + 1 + 4)
+    },
+  )
 
   it('is not made of a file that something else has shortened', () => {
     const { log, disk } = filledLog()
