@@ -6,6 +6,25 @@
 import type { EachBatchPayload } from '../types/consumer.ts'
 
 const INSPECT = Symbol.for('nodejs.util.inspect.custom')
+const WATCH = Symbol('watch')
+
+interface Watched {
+  readonly [WATCH]: { value: unknown; readonly report: () => void }
+}
+
+/**
+ * All watched properties share these functions. V8 keeps accessors in its old generation, so a closure would hold its value,
+ * and with it a whole fetch, until the next full collection.
+ */
+const ACCESSORS = {
+  get(this: Watched): unknown {
+    this[WATCH].report()
+    return this[WATCH].value
+  },
+  set(this: Watched, value: unknown): void {
+    this[WATCH].value = value
+  },
+}
 
 export class BatchHabits {
   /** The handler has called `resolveOffset`, so it says itself how far it has come. */
@@ -32,16 +51,10 @@ export class BatchHabits {
   }
 }
 
+/** Only one property of an object can be watched. */
 function onRead<Target extends object>(target: Target, key: keyof Target, report: () => void): void {
-  let value = target[key]
-  const get = (): typeof value => {
-    report()
-    return value
-  }
-  const set = (given: typeof value): void => {
-    value = given
-  }
-  Object.defineProperty(target, key, { get, set })
+  Object.defineProperty(target, WATCH, { value: { value: target[key], report } })
+  Object.defineProperty(target, key, ACCESSORS)
   // Otherwise `console.log` would show the accessor instead of the value.
   Object.defineProperty(target, INSPECT, { value: plainCopy })
 }

@@ -33,3 +33,10 @@ test('a watched payload prints, clones, compares and changes like any other', ()
   for (const view of [(each) => inspect(each, { depth: 9 }), structuredClone, JSON.stringify, (same) => same])
     expect(view(watched)).toStrictEqual(view(plain))
 })
+
+test('watched messages share their accessors, so that none of those holds a value in memory', () => {
+  const messages = messagesOf(2)
+  new BatchHabits().watch({ batch: { messages } })
+  const [first, last] = messages.map((message) => Object.getOwnPropertyDescriptor(message, 'value'))
+  expect(first).toEqual(last)
+})
