@@ -93,6 +93,9 @@ class Bench {
     const load = { library: OURS, bootstrap: this.#bootstrap, records: 50_000, bytes: 100, phaseMs: null }
     const topic = await this.#newTopic('warm-up')
     for (const work of [20, 'eachBatch'] as const) await runProgram({ ...load, topic, work })
+    // Kafka's wire and idempotence have code of their own in the broker.
+    for (const library of [THEIRS, OWN_API])
+      await runProgram({ ...load, library, topic, work: 1, records: 5000 })
   }
 
   /** Each producer writes a new topic. */
