@@ -325,9 +325,14 @@ export class ClientConnection implements ConnEvents {
       this.#timer = null
       this.#timerDueMs = Infinity
       const firedMs = Math.max(dueMs, this.#options.env.clock.monoMs())
+      if (!this.#isAnyDue(firedMs)) return this.#onTimer(firedMs)
       // After a pause of the process, timers fire before sockets are read. So let pending responses be read first.
       timers.endOfTurn(() => this.#onTimer(firedMs))
     })
+  }
+
+  #isAnyDue(nowMs: number): boolean {
+    return [...this.#pending.values()].some(({ waiter, dueMs }) => waiter !== null && dueMs <= nowMs)
   }
 
   #onTimer(firedMs: number): void {
