@@ -9,6 +9,7 @@ import type { Env, Offset, Uuid } from '@millrace/base'
 import {
   discardRecords,
   FollowerPages,
+  RecentWrites,
   isSmallLog,
   Log,
   NEW_LOG,
@@ -57,6 +58,7 @@ const MANY_LOGS = 100
 export class LogOpener {
   readonly #options: LogOpenerOptions
   readonly #followerPages: FollowerPages | undefined
+  readonly #recentWrites = new RecentWrites()
   readonly #txnIndexCache: TxnIndexCache
   readonly #startingPoints: Map<string, StartingPoint>
 
@@ -156,6 +158,7 @@ export class LogOpener {
       checkpoints: this.#checkpointsFor(identity),
       journal: this.#options.journal,
       followerPages: this.#followerPages,
+      recentWrites: this.#recentWrites,
       endedProducers: this.#options.endedProducers,
       txnIndexCache: this.#txnIndexCache,
       producerIdExpirationMs: this.#options.config.producerIdExpirationMs,

@@ -69,7 +69,7 @@ export class Flusher {
   /** Temporary files of the checkpoints that a round replaces. */
   readonly #temporaryPaths: readonly string[]
   readonly #journalUser: JournalUser | null
-  readonly #dirtySegments = new Set<Segment>()
+  #dirtySegments = new Set<Segment>()
   readonly #dirtyFiles = new Set<string>()
   readonly #dirtyDirectories = new Set<string>()
   /** Names removed from the log's folder since its last sync. */
@@ -303,7 +303,7 @@ export class Flusher {
     const target = this.#options.writtenEndOffset()
     if (target > 0) this.#isUntouched = false
     const epochsVersion = this.#isUntouched ? this.#savedEpochsVersion : this.#options.epochs.version
-    const removedNames = [...this.#removedNames]
+    const removedNames = this.#removedNames.size === 0 ? [] : [...this.#removedNames]
     const compactionsVersion = this.#options.compactions.version
     const offerPages = this.#pagesOfRound()
     const steps = this.#steps(epochsVersion)
@@ -365,12 +365,15 @@ export class Flusher {
     const steps: ((done: DiskDone) => void)[] = []
     const journaled = this.#addJournalStep(steps)
     for (const segment of this.#dirtySegments) this.#addSegmentSteps(segment, segment === journaled, steps)
+    this.#dirtySegments = new Set()
     for (const path of this.#dirtyFiles) {
+      this.#dirtyFiles.delete(path)
       const mark = (): void => this.markFile(path)
       steps.push(this.#orNextRound(mark, (done) => syncPath(disk, path, done)))
     }
     const obstacle = this.#obstacle
     for (const path of this.#dirtyDirectories) {
+      this.#dirtyDirectories.delete(path)
       const isOwn = path === directory
       const mark = (): void => this.markDirectory(path)
       steps.push(
@@ -387,9 +390,6 @@ export class Flusher {
         replaceFile(disk, directory, COMPACTION_CHECKPOINT, compactions.format(), done, obstacle),
       )
     }
-    this.#dirtySegments.clear()
-    this.#dirtyFiles.clear()
-    this.#dirtyDirectories.clear()
     // If there is nothing to sync, sync the active segment anyway. The callback then runs later, never inside
     // `request`.
     if (steps.length === 0) steps.push((done) => disk.sync(this.#options.active().file, done))

@@ -17,7 +17,6 @@ import type { Disk, DiskError, FileId, Uuid } from '@millrace/base'
 import { diskErrorOf, step } from '../files/disk-step.ts'
 import type { DiskDone } from '../files/disk-step.ts'
 import { isOutOfSpace } from '../files/out-of-space.ts'
-import { readFully } from '../files/transfer.ts'
 import { syncDirectory } from '../flush/failed-sync.ts'
 import type { Segment } from '../segment/segment.ts'
 import type { Journal, JournaledLog } from './journal.ts'
@@ -152,11 +151,11 @@ export class JournalUser implements JournaledLog {
   }
 
   #read(ticket: Ticket, into: Buffer, position: number): boolean {
-    const { disk, obstacle } = this.#options
+    const { obstacle } = this.#options
     if (ticket.isEnding || obstacle() !== null) return false
     let read = 0
     // A failed read is no failed flush. The sync of the segment that follows finds out whether the disk works.
-    diskErrorOf(() => (read = readFully(disk, ticket.segment.file, into, position)))
+    diskErrorOf(() => (read = ticket.segment.read(into, position)))
     return read === into.length
   }
 

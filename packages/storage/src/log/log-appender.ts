@@ -15,6 +15,7 @@ import type { LogConfig } from './log-config.ts'
 import type { LogProducers } from '../producer/log-producers.ts'
 import type { RecentBatches } from './recent-batches.ts'
 import type { SegmentList } from './segment-list.ts'
+import type { RecentWrites } from '../segment/recent-writes.ts'
 import { Segment } from '../segment/segment.ts'
 import { isForWantOfSpace, StagedBatches } from './staged-batches.ts'
 
@@ -34,6 +35,7 @@ export interface LogAppenderOptions {
   readonly segments: SegmentList
   readonly epochs: LeaderEpochCache
   readonly recentBatches: RecentBatches
+  readonly recentWrites: RecentWrites | undefined
   readonly flusher: Flusher
   readonly producers: LogProducers
   config(): LogConfig
@@ -64,7 +66,7 @@ export class LogAppender {
   constructor(options: LogAppenderOptions) {
     this.#options = options
     this.#segments = options.segments
-    this.#staged = new StagedBatches(options.disk)
+    this.#staged = new StagedBatches(options.disk, options.recentWrites)
     this.#activeSinceMs = options.clock.monoMs()
   }
 

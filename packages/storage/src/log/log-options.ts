@@ -1,6 +1,7 @@
 /** The options for opening a log. */
 import type { Clock, Disk, DiskError, Logger, Offset, Uuid } from '@millrace/base'
 import type { DiskDone } from '../files/disk-step.ts'
+import type { RecentWrites } from '../segment/recent-writes.ts'
 import type { FollowerPages } from '../flush/follower-pages.ts'
 import type { Journal } from '../journal/journal.ts'
 import type { LogConfig } from './log-config.ts'
@@ -34,6 +35,8 @@ export interface LogOptions {
   readonly journal?: Journal | undefined
   /** Limits what busy followers keep in the page cache. Default: no limit. */
   readonly followerPages?: FollowerPages | undefined
+  /** Serves reads of the log's last small write from memory. Default: all reads go to the file. */
+  readonly recentWrites?: RecentWrites
   /** Limits how many producers of ended transactions a shard's logs remember. Default: no limit. */
   readonly endedProducers?: EndedProducers | undefined
   /** Limits the indexes of aborted transactions that a shard's logs keep in memory. Default: a limit for this log alone. */

@@ -8,7 +8,7 @@
  * and both ends are trimmed by walking the headers.
  */
 import { assert, BufferPool, NO_OFFSET, readInt64 } from '@millrace/base'
-import type { Disk, Offset } from '@millrace/base'
+import type { Offset } from '@millrace/base'
 import { beginEmptyBatchAt, RECORD_BATCH_HEADER_BYTES, RecordBatchView } from '@millrace/record'
 import { type BatchExtent, findExtent } from './batch-extent.ts'
 import type { Corruption } from '../files/corruption.ts'
@@ -16,7 +16,6 @@ import { ReadHints } from './read-hints.ts'
 import { RecentBatches } from './recent-batches.ts'
 import type { SegmentList } from './segment-list.ts'
 import type { Segment } from '../segment/segment.ts'
-import { readFully } from '../files/transfer.ts'
 
 export interface ReadOptions {
   /** May lie inside a batch: the whole batch is returned. */
@@ -102,12 +101,10 @@ export interface ReadRange {
 
 export class LogReader {
   readonly recentBatches = new RecentBatches()
-  readonly #disk: Disk
   readonly #segments: SegmentList
   readonly #hints = new ReadHints()
 
-  constructor(disk: Disk, segments: SegmentList) {
-    this.#disk = disk
+  constructor(segments: SegmentList) {
     this.#segments = segments
   }
 
@@ -241,7 +238,7 @@ export class LogReader {
 
   #fill(buffer: Buffer, wanted: number, segment: Segment, position: number, pool: BufferPool): number {
     try {
-      return readFully(this.#disk, segment.file, buffer.subarray(0, wanted), position)
+      return segment.read(buffer.subarray(0, wanted), position)
     } catch (error) {
       pool.give(buffer)
       throw error

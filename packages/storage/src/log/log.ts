@@ -83,7 +83,7 @@ export class Log {
     this.#segments = SegmentList.open(disk, directory, recovery)
     this.#epochs = new LeaderEpochCache(recovery.epochs)
     this.#compactions = new CompactionHistory(recovery.compactions)
-    this.#reader = new LogReader(disk, this.#segments)
+    this.#reader = new LogReader(this.#segments)
     const durableEnd = options.cleanShutdown
       ? Infinity
       : Math.max(options.recoveryPoint, recovery.logStartOffset)
@@ -119,6 +119,7 @@ export class Log {
       segments: this.#segments,
       epochs: this.#epochs,
       recentBatches: this.#reader.recentBatches,
+      recentWrites: options.recentWrites,
       flusher: this.#flusher,
       producers: this.#producers,
       config: () => this.#config,
@@ -360,7 +361,10 @@ export class Log {
     if (damage !== null && isInRange && options.offset >= damage.offset)
       return { kind: 'corrupt', corruption: damage }
     const endOffset = Math.min(options.endOffset, this.#readableEnd()) as Offset
-    const read = this.#reader.read({ ...options, endOffset }, this.#readRange)
+    const read = this.#reader.read(
+      endOffset < options.endOffset ? { ...options, endOffset } : options,
+      this.#readRange,
+    )
     if (read.kind === 'corrupt') this.#onDamage(read.corruption)
     return read
   }

@@ -8,6 +8,7 @@
 import { DiskError } from '@millrace/base'
 import type { Disk } from '@millrace/base'
 import { isOutOfSpace } from '../files/out-of-space.ts'
+import type { RecentWrites } from '../segment/recent-writes.ts'
 import type { Segment } from '../segment/segment.ts'
 
 /** Size limit of one write call. Larger writes block for unpredictable times. */
@@ -25,10 +26,12 @@ export function isForWantOfSpace(error: DiskError): boolean {
 
 export class StagedBatches {
   readonly #disk: Disk
+  readonly #recentWrites: RecentWrites | undefined
   #chunks: Uint8Array[] = []
   #bytes = 0
 
-  constructor(disk: Disk) {
+  constructor(disk: Disk, recentWrites?: RecentWrites) {
+    this.#recentWrites = recentWrites
     this.#disk = disk
   }
 
@@ -42,7 +45,7 @@ export class StagedBatches {
   }
 
   clear(): void {
-    this.#chunks.length = 0
+    this.#chunks = []
     this.#bytes = 0
   }
 
@@ -52,6 +55,7 @@ export class StagedBatches {
    */
   write(segment: Segment): void {
     const position = segment.writtenBytes
+    const copy = this.#recentWrites?.keep(this.#chunks, this.#bytes, position)
     try {
       const small = this.#bytes <= CALL_BYTES_MAX && this.#chunks.length <= CALL_CHUNKS_MAX
       const written = small ? this.#disk.pwritev(segment.file, this.#chunks, position) : 0
@@ -62,7 +66,7 @@ export class StagedBatches {
     } finally {
       this.clear()
     }
-    segment.onWritten()
+    segment.onWritten(copy)
   }
 
   /** Writes the rest in calls of bounded size, and continues after short writes. */

@@ -14,6 +14,7 @@ import { FileSuffix, segmentFileName } from '../files/file-name.ts'
 import { isDiskFull } from '../files/out-of-space.ts'
 import { LentRanges } from './lent-ranges.ts'
 import { OffsetIndex } from './offset-index.ts'
+import type { RecentWrite } from './recent-writes.ts'
 import { TimeIndex } from './time-index.ts'
 import { readFully } from '../files/transfer.ts'
 
@@ -68,6 +69,7 @@ export class Segment {
   #writtenMaxTimestampOffset: Offset
   /** Largest timestamp of the first batch; undefined until asked for. */
   #firstTimestamp: TimestampMs | undefined
+  #lastWrite: RecentWrite | null = null
   readonly #disk: Disk
   #file: FileId | null = null
 
@@ -167,8 +169,15 @@ export class Segment {
     this.endOffset = (lastOffset + 1) as Offset
   }
 
-  /** The staged batches were written to the file. */
-  onWritten(): void {
+  /** Reads written bytes. @returns their number, which is too small only at the end of the file. @throws DiskError */
+  read(into: Uint8Array, position: number): number {
+    if (this.#lastWrite?.(into, position) === true) return into.length
+    return readFully(this.#disk, this.file, into, position)
+  }
+
+  /** The staged batches were written to the file. @param copy their copy in memory, if there is one */
+  onWritten(copy: RecentWrite | null = null): void {
+    this.#lastWrite = copy
     this.writtenBytes = this.sizeBytes
     this.writtenEndOffset = this.endOffset
     this.#writtenMaxTimestamp = this.maxTimestamp

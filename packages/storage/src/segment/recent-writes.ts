@@ -1,0 +1,39 @@
+/**
+ * Copies of a shard's newest small writes. The journal, the followers and the consumers all read a write just after it
+ * was made, and a copy saves each of them a system call.
+ *
+ * Owns: one ring of bytes. Must not know: files, batches. Invariant: a copy that may be overwritten is never served.
+ */
+
+const RING_BYTES = 256 * 1024
+/** Above this size, the copy costs about as much as it saves. */
+const WRITE_BYTES_MAX = 16 * 1024
+
+export class RecentWrites {
+  #ring: Uint8Array | null = null
+  /** Bytes that were ever used or skipped. */
+  #used = 0
+
+  /** @returns null if the write is too large */
+  keep(chunks: readonly Uint8Array[], size: number, position: number): RecentWrite | null {
+    if (size > WRITE_BYTES_MAX) return null
+    const room = RING_BYTES - (this.#used % RING_BYTES)
+    const keptAt = size > room ? this.#used + room : this.#used
+    const start = keptAt % RING_BYTES
+    const bytes = (this.#ring ??= new Uint8Array(RING_BYTES)).subarray(start, start + size)
+    let end = 0
+    for (const chunk of chunks) {
+      bytes.set(chunk, end)
+      end += chunk.length
+    }
+    this.#used = keptAt + size
+    return (into, from) => {
+      if (from !== position || into.length !== size || this.#used > keptAt + RING_BYTES) return false
+      into.set(bytes)
+      return true
+    }
+  }
+}
+
+/** Fills `into` if it and `position` are exactly this write, and the copy is still there. @returns whether it did */
+export type RecentWrite = (into: Uint8Array, position: number) => boolean
