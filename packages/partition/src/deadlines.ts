@@ -51,6 +51,15 @@ export class Deadlines {
     this.#heap.remove(deadline)
   }
 
+  /** Runs the deadline at the end of this turn, unless it is cancelled before. */
+  hurry(deadline: Deadline): void {
+    this.#timers.endOfTurn(() => {
+      if (deadline.position < 0) return
+      this.cancel(deadline)
+      deadline.onDue()
+    })
+  }
+
   /** Drops all deadlines without running them. Work in flight may still set new deadlines, and those are ignored too. */
   close(): void {
     this.#isClosed = true

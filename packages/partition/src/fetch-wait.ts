@@ -38,10 +38,11 @@ export class FetchWait {
     for (const partition of partitions) partition.fetchWaits.add(this)
   }
 
-  /** `bytes` more can be read from a watched partition. */
+  /** `bytes` more can be read from a watched partition. Partitions that commit in one turn share an answer. */
   onReadable(bytes: number): void {
+    if (this.#missingBytes <= 0) return
     this.#missingBytes -= bytes
-    if (this.#missingBytes <= 0) this.complete()
+    if (this.#missingBytes <= 0) this.#deadlines.hurry(this.#deadline)
   }
 
   /** Answers with what is available: enough arrived, the time is up, or a watched partition left this shard. */

@@ -13,11 +13,14 @@ function watching(missingBytes: number, maxWaitMs: number) {
 }
 
 describe('FetchWait', () => {
-  it('completes once all partitions together have brought enough bytes', () => {
-    const { wait, partitions, completions } = watching(100, 500)
+  it('completes after the turn in which all partitions together have brought enough bytes', () => {
+    const { time, wait, partitions, completions } = watching(100, 500)
     wait.onReadable(60)
+    time.endTurn()
     expect(completions()).toBe(0)
     wait.onReadable(40)
+    expect(completions()).toBe(0)
+    time.endTurn()
     expect(completions()).toBe(1)
     expect(partitions.map(({ fetchWaits }) => fetchWaits.size)).toEqual([0, 0])
   })

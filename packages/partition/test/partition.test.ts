@@ -322,8 +322,10 @@ describe('waiting fetches', () => {
     void new FetchWait(1, 1000, [rig.partition], rig.deadlines, () => (completed = true))
     rig.append(batchOf(['a']))
     rig.write()
+    rig.time.endTurn()
     expect(completed).toBe(false)
     rig.flushed()
+    rig.time.endTurn()
     expect(completed).toBe(true)
   })
 

@@ -31,14 +31,14 @@ export interface FollowerFetch {
    * The end of the follower's log, if it has records that are not flushed yet. The answer continues from here. A leader
    * that doesn't know this field only sends records again, and never counts too many.
    */
-  readonly writtenEndOffset?: Offset
+  readonly writtenEndOffset?: Offset | undefined
   /** Epoch of the follower's last record; −1 if there is none. */
   readonly lastFetchedEpoch: LeaderEpoch
   readonly logStartOffset: Offset
   /** The follower's high watermark (KIP-1166). */
   readonly highWatermark: Offset
   /** The follower can store no records. It still follows the leader's log start, because deleting records frees space. */
-  readonly isDiskFull?: boolean
+  readonly isDiskFull?: boolean | undefined
   /** Consumers read from the follower, so a new high watermark is worth an answer of its own. The driver sets this. */
   readonly hasReaders?: boolean
 }

@@ -147,7 +147,7 @@ export class PartitionReplica {
   get wantsTick(): boolean {
     const role = this.#role
     if (role === null) return false
-    return role.kind === 'leader' ? role.wantsTick : role.isPausing
+    return role.wantsTick
   }
 
   /** Whether a `tell-high-watermark` event would answer any follower's waiting fetch. */

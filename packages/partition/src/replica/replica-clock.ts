@@ -1,6 +1,6 @@
 /**
  * Sends ticks to the replicas that need them: leaders with followers that may be falling behind or don't know the high
- * watermark yet, and followers with a failed fetch.
+ * watermark yet, and followers with a failed fetch or a flush that they wait for.
  *
  * Owns: one timer. It runs only while some replica needs it, so idle replicas cost nothing.
  */
@@ -13,15 +13,16 @@ import type { ReplicaTicks, TickedReplica } from './replica-dependencies.ts'
  */
 const TICK_MS = 20
 /**
- * Followers learn a new high watermark with the next records. If no records follow, it is sent alone after at most this
- * many ticks. Sending it at once would add a second round trip to each append on a quiet partition.
+ * Followers learn a new high watermark with the next records. If no records follow, it is sent alone after this many
+ * ticks. Sending it at once would add a second round trip to each append on a quiet partition.
  */
 const TELL_TICKS = 5
 
 export class ReplicaClock implements ReplicaTicks {
   readonly #timers: Timers
   readonly #wantTick = new Set<TickedReplica>()
-  readonly #untold = new Set<TickedReplica>()
+  /** Each with the tick at which it is due, the earliest first. */
+  readonly #untold = new Map<TickedReplica, number>()
   #timer: TimerId | null = null
   #ticks = 0
 
@@ -32,8 +33,8 @@ export class ReplicaClock implements ReplicaTicks {
   consider(replica: TickedReplica): void {
     if (replica.wantsTick) this.#wantTick.add(replica)
     else this.#wantTick.delete(replica)
-    if (replica.hasUntoldHighWatermark) this.#untold.add(replica)
-    else this.#untold.delete(replica)
+    if (!replica.hasUntoldHighWatermark) this.#untold.delete(replica)
+    else if (!this.#untold.has(replica)) this.#untold.set(replica, this.#ticks + TELL_TICKS)
     if (this.#timer === null && this.#hasWork) this.#timer = this.#timers.after(TICK_MS, () => this.#tick())
   }
 
@@ -57,7 +58,10 @@ export class ReplicaClock implements ReplicaTicks {
     this.#timer = null
     this.#ticks += 1
     for (const replica of [...this.#wantTick]) replica.tick()
-    if (this.#ticks % TELL_TICKS === 0) for (const replica of [...this.#untold]) replica.tellHighWatermark()
+    for (const [replica, dueTick] of this.#untold) {
+      if (dueTick > this.#ticks) break
+      replica.tellHighWatermark()
+    }
     if (this.#timer === null && this.#hasWork) this.#timer = this.#timers.after(TICK_MS, () => this.#tick())
   }
 }

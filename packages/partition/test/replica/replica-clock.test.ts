@@ -52,6 +52,18 @@ describe('the clock of replicas', () => {
     expect(replica.ticks).toBe(0)
   })
 
+  it('sends no high watermark alone while records come every 50 ms', () => {
+    const { time, clock, replica } = rig()
+    for (let round = 0; round < 10; round++) {
+      for (const isUntold of [false, true]) {
+        replica.hasUntoldHighWatermark = isUntold
+        clock.consider(replica)
+      }
+      time.advance(50)
+    }
+    expect(replica.told).toBe(0)
+  })
+
   it('stands still while nobody is to be woken', () => {
     const { time, clock, replica } = rig()
     clock.consider(replica)

@@ -16,6 +16,10 @@ import type { PartitionState } from '../partition-state.ts'
 import type { Replica } from '../replica.ts'
 import { UnflushedAnswers } from '../unflushed-answers.ts'
 
+/** An answer of this size keeps the disk busy, so the next one should arrive meanwhile. */
+const LARGE_ANSWER_BYTES = 64 * 1024
+const SLOW_FLUSH_MS = 20
+
 export class Follower {
   readonly kind = 'follower'
   readonly leaderEpoch: LeaderEpoch
@@ -29,6 +33,15 @@ export class Follower {
   /** The last answer accepted this log, and came from a leader that takes flush reports. */
   #takesFlushReports = false
   readonly #unflushed = new UnflushedAnswers()
+  #fetchedAtMs = 0
+  /** When the running flush began, and how long the last one took. */
+  #flushSinceMs = 0
+  #flushMs = Infinity
+  /**
+   * More records will probably come before the flush ends. Otherwise fetching ahead gains nothing, and costs a flush
+   * report.
+   */
+  #expectsMore = true
   /** Whether the last fetch reported a full disk. */
   #saidDiskFull = false
   /** The last fetch failed: the next tick tries again. */
@@ -49,8 +62,8 @@ export class Follower {
     this.#stop = stop
   }
 
-  get isPausing(): boolean {
-    return this.#isPausing
+  get wantsTick(): boolean {
+    return this.#isPausing || (!this.#expectsMore && !this.#replica.log.isFlushed)
   }
 
   /** Whether the leader has committed without this replica. A hanging disk also holds up the metadata that says so. */
@@ -79,6 +92,8 @@ export class Follower {
 
   onTick(): void {
     this.#isPausing = false
+    // If the disk hangs, only an answer can tell this replica that it `isLeftBehind`.
+    if (this.#replica.nowMs - this.#flushSinceMs >= SLOW_FLUSH_MS) this.#expectsMore = true
     this.#maybeFetch()
   }
 
@@ -93,6 +108,9 @@ export class Follower {
   }
 
   onFlushed(): void {
+    const { nowMs } = this.#replica
+    this.#flushMs = nowMs - this.#flushSinceMs
+    this.#flushSinceMs = nowMs
     this.#unflushed.flushed(this.#replica.log.flushedEndOffset)
     this.#follow()
     this.#maybeFetch()
@@ -154,6 +172,7 @@ export class Follower {
     const isAhead = replica.isFlushedToAck && !log.isFlushed
     if (isAhead && !this.#mayFetchAhead) return
     this.#fetchId = replica.nextFetchId()
+    this.#fetchedAtMs = replica.nowMs
     this.#saidDiskFull = replica.config.isDiskFull ?? false
     // A high watermark that we know applies as soon as the flush ends, so the leader need not send it again.
     const knowsMore = isAhead && this.#leaderHighWatermark > log.highWatermark
@@ -166,14 +185,15 @@ export class Follower {
       lastFetchedEpoch: log.lastRecordEpoch,
       logStartOffset: log.logStartOffset,
       highWatermark: knowsMore ? this.#leaderHighWatermark : log.highWatermark,
-      ...(isAhead && { writtenEndOffset: log.logEndOffset }),
-      ...(this.#saidDiskFull && { isDiskFull: true }),
+      writtenEndOffset: isAhead ? log.logEndOffset : undefined,
+      isDiskFull: this.#saidDiskFull || undefined,
     }
     replica.emit({ kind: 'fetch', leaderId: this.leaderId, fetch: this.#lastFetch })
   }
 
   get #mayFetchAhead(): boolean {
     const { log, config } = this.#replica
+    if (!this.#expectsMore) return false
     if (!this.#takesFlushReports || !this.#unflushed.hasRoom || config.isDiskFull === true) return false
     // The log start follows only flushed records. Until it has, the leader would answer every fetch at once.
     if (this.#leaderLogStartOffset > log.logStartOffset) return false
@@ -201,6 +221,7 @@ export class Follower {
         return
       }
       this.#startInsideBatch = null
+      if (replica.isFlushedToAck) this.#notePace(records)
       replica.log.appendFetched(records)
       replica.emit({ kind: 'append-fetched', records })
       if (replica.isFlushedToAck) {
@@ -212,6 +233,14 @@ export class Follower {
     if (logStartOffset > this.#leaderLogStartOffset) this.#leaderLogStartOffset = logStartOffset
     if (this.#isUnclean && highWatermark !== NO_OFFSET) replica.log.forgiveLoss(this.#leaderHighWatermark)
     this.#follow()
+  }
+
+  /** Call this before the records are appended. */
+  #notePace({ sizeBytes }: FetchedRecords): void {
+    const { log, nowMs } = this.#replica
+    const cameSoon = !log.isFlushed || nowMs - this.#fetchedAtMs <= this.#flushMs
+    this.#expectsMore = cameSoon || sizeBytes >= LARGE_ANSWER_BYTES
+    if (log.isFlushed) this.#flushSinceMs = nowMs
   }
 
   /**

@@ -46,6 +46,46 @@ class Following extends SingleReplica {
   }
 }
 
+describe('a follower with flushes of 2 ms', () => {
+  function receivingAfter(pauseMs: number, sizeBytes = 100) {
+    const single = new Following()
+    single.receive(1)
+    single.nowMs += 2
+    single.flushed()
+    single.nowMs += 50
+    single.receive(2)
+    single.nowMs += 2
+    single.flushed()
+    single.nowMs += pauseMs
+    single.receive(3, { sizeBytes })
+    return single
+  }
+
+  it('acknowledges a rare small answer with its next fetch, without a report', () => {
+    const single = receivingAfter(3)
+    expect(single.kinds).toEqual(['append-fetched', 'flush'])
+    single.flushed()
+    expect(single.kinds).toEqual(['fetch'])
+    expect(single.the('fetch').fetch.fetchOffset).toBe(3)
+    expect(single.replica.wantsTick).toBe(false)
+  })
+
+  it('fetches ahead if records come faster than it flushes, or in bulk', () => {
+    expect(receivingAfter(1).the('fetch').fetch.writtenEndOffset).toBe(3)
+    expect(receivingAfter(50, MIB).the('fetch').fetch.writtenEndOffset).toBe(3)
+  })
+
+  it('fetches ahead after all if the disk hangs', () => {
+    const single = receivingAfter(50)
+    expect(single.step({ kind: 'tick' })).toEqual([])
+    expect(single.replica.wantsTick).toBe(true)
+    single.nowMs += 20
+    single.step({ kind: 'tick' })
+    expect(single.the('fetch').fetch).toMatchObject({ fetchOffset: 2, writtenEndOffset: 3 })
+    expect(single.replica.wantsTick).toBe(false)
+  })
+})
+
 describe('a follower', () => {
   it('fetches on while it flushes, and reports the flush without replacing its fetch', () => {
     const single = new Following()
@@ -80,7 +120,7 @@ describe('a follower', () => {
     single.answer(null)
     expect(single.step({ kind: 'tick' })).toEqual([])
     single.flushed()
-    expect(single.the('fetch').fetch).not.toHaveProperty('writtenEndOffset')
+    expect(single.the('fetch').fetch.writtenEndOffset).toBeUndefined()
   })
 
   it('waits for its disk before it fetches from a new leader, and reports nothing to the old one', () => {
