@@ -218,8 +218,10 @@ interface Clock {
    * use only this clock.
    */
   monoMs(): number;
-  /** Milliseconds since 1970 UTC. It may jump, so use it only for record timestamps, retention and display. */
+  /** Milliseconds since 1970 UTC. It may jump, so never measure a duration with it. */
   wallMs(): number;
+  /** How long this thread has waited for events so far. Absent where work takes no time, as in a simulation. */
+  idleMs?(): number;
 }
 type TimerId = {
   readonly '~brand': 'TimerId';
@@ -6690,7 +6692,10 @@ interface ProducerOptions extends ClientOptions, TracingOptions {
    * the default with it. Turn it off for brokers without producer ids (Kafka before 0.11), or every record fails.
    */
   readonly enableIdempotence?: boolean | undefined;
-  /** How long a batch waits for more records. Default 5, and 0 in transactions; 0 sends at the end of the event loop turn. */
+  /**
+   * How long a batch waits for more records; 0 sends at the end of the event loop turn. Default 5, and 0 in transactions
+   * or while waiting gathers nothing, as when each `send` is awaited.
+   */
   readonly lingerMs?: number | undefined;
   /** A batch of this size is sent without waiting. Default 65,536. */
   readonly batchBytes?: number | undefined;

@@ -157,6 +157,7 @@ codec.inline.max.bytes: {"type":"int","min":0,"max":2147483647,"unit":"bytes","v
 buffer.pool.max.bytes: {"type":"long","min":1048576,"unit":"bytes","valid":"≥ 1048576"}
 log.flush.journal.bytes: {"type":"int","min":0,"max":1073741824,"unit":"bytes","valid":"0 … 1073741824"}
 log.flush.journal.min.partitions: {"type":"int","min":1,"max":2147483647,"valid":"1 … 2147483647"}
+replica.linger.ms: {"type":"int","min":-1,"max":100,"unit":"ms","valid":"-1 … 100"}
 replica.page.cache.bytes: {"type":"long","min":-1,"unit":"bytes","valid":"≥ -1"}
 shard.restart.backoff.ms: {"type":"long","min":1,"max":86400000,"unit":"ms","valid":"1 … 86400000"}
 shard.restart.backoff.max.ms: {"type":"long","min":1,"max":86400000,"unit":"ms","valid":"1 … 86400000"}

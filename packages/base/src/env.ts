@@ -93,8 +93,10 @@ export interface Clock {
    * use only this clock.
    */
   monoMs(): number
-  /** Milliseconds since 1970 UTC. It may jump, so use it only for record timestamps, retention and display. */
+  /** Milliseconds since 1970 UTC. It may jump, so never measure a duration with it. */
   wallMs(): number
+  /** How long this thread has waited for events so far. Absent where work takes no time, as in a simulation. */
+  idleMs?(): number
 }
 
 export type TimerId = { readonly '~brand': 'TimerId' }

@@ -8,6 +8,8 @@ export type { TransactionMarker, VerificationGuard } from './partition-transacti
 export { Partition, type PartitionRead, type PartitionDependencies } from './partition.ts'
 export { AlterPartitionQueue } from './replica/alter-partition-queue.ts'
 export { ReplicaFetcher } from './replica/fetcher/replica-fetcher.ts'
+export { addPartition, type PartitionKey, PartitionMap, type TopicRun } from './replica/partition-map.ts'
+export { ReplicaLinger } from './replica/replica-linger.ts'
 export { ReplicaClock } from './replica/replica-clock.ts'
 export type { ReplicaFetchWaiter, ServingReplica } from './replica/replica-fetch.ts'
 export type {

@@ -90,7 +90,8 @@ export class StagedAppends {
       return
     }
     this.#options.unread.add(this.#log.logEndOffset, bytes)
-    this.#replica.appended(staged.filter(({ requiredAcks }) => requiredAcks === -1))
+    const waits = staged.filter(({ requiredAcks }) => requiredAcks === -1)
+    this.#replica.appended(waits, staged.every(mayLinger) ? bytes : null)
     for (const append of staged) {
       if (append.requiredAcks === -1) continue
       this.#options.acknowledged.acknowledged(append.endOffset)
@@ -157,4 +158,9 @@ export class StagedAppends {
       this.#options.grace.refuse(append, ErrorCode.KAFKA_STORAGE_ERROR, error.message)
     if (this.#log.failure !== null) this.#replica.logFailed()
   }
+}
+
+/** With other acks, an acknowledged record would be on one broker alone for longer. A transaction awaits each of its steps. */
+function mayLinger({ requiredAcks, transaction }: Append): boolean {
+  return requiredAcks === -1 && transaction === null
 }

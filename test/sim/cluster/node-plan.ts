@@ -108,6 +108,7 @@ function common(shape: ClusterShape): NodePlan['settings'] {
       'log.retention.check.interval.ms': String(shape.retentionCheckMs),
     }),
     ...(shape.journalBytes !== undefined && { 'log.flush.journal.bytes': String(shape.journalBytes) }),
+    ...(shape.lingerMs !== undefined && { 'replica.linger.ms': String(shape.lingerMs) }),
     ...(shape.sendfileBytes !== undefined && { 'sendfile.min.bytes': String(shape.sendfileBytes) }),
     ...(shape.journalLogsMin !== undefined && {
       'log.flush.journal.min.partitions': String(shape.journalLogsMin),

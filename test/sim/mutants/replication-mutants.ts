@@ -100,6 +100,19 @@ export const replicationMutants: readonly Mutant[] = [
     ],
   },
   {
+    id: 'linger-outlives-leadership',
+    trap: 0,
+    foundBy: 'scenario linger-and-handover',
+    title: 'A change of the leader overtakes the appends that linger',
+    edits: [
+      {
+        file: 'packages/partition/src/replica/replica-driver.ts',
+        find: '!OVERTAKES_LINGER.has(event.kind)',
+        replace: 'false',
+      },
+    ],
+  },
+  {
     id: 'truncates-to-high-watermark',
     trap: 14,
     foundBy: 'seed 1',

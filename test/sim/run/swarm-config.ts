@@ -34,6 +34,8 @@ export interface SwarmConfig {
   readonly journalBytes?: number
   /** `log.flush.journal.min.partitions`. Simulated loads are light, so two flushes seldom overlap. */
   readonly journalLogsMin?: number
+  /** `replica.linger.ms`. By default nothing lingers, because a simulated thread is never busy. */
+  readonly lingerMs?: number
   readonly autoJoin: boolean
   readonly latencyMs: number
   readonly jitterMs: number
@@ -142,6 +144,8 @@ export function swarmConfig(seed: number): SwarmConfig {
     shortOneIn: of('short').below(4) === 0 ? 20 : 0,
     ...(of('sendfile').below(3) === 0 && { sendfileBytes: oneOf(of('sendfile-bytes'), [1, 200]) }),
     ...((load.deletions || load.expiry) && { retentionCheckMs: 500 + of('retention').below(3000) }),
+    ...(seed >= FRESH_SEEDS_FROM &&
+      of('linger').below(2) === 0 && { lingerMs: oneOf(of('linger-ms'), [8, 8, 100]) }),
     ...(seed >= FRESH_SEEDS_FROM && of('racks').below(2) === 0 && { racks: 2 + of('rack-count').below(2) }),
     load,
     ...(protocols !== undefined && { protocols }),

@@ -56,11 +56,40 @@ const promptReport: ScriptedScenario = {
     for (let round = 0; round < 5; round += 1) {
       world.runFor(1000)
       const sentAtMs = world.nowMs
-      client.produce('data', [String(round)])
+      // Followers fetch ahead after a large answer, and not after a rare small one.
+      client.produce('data', [String(round).padEnd(round % 2 === 0 ? 70_000 : 1, '.')])
       const tookMs = world.nowMs - sentAtMs
       assert(tookMs < 20, `an acknowledgement took ${tookMs} ms, with flushes of 4 ms`)
     }
   },
 }
 
-export const followerFlushScenarios: readonly ScriptedScenario[] = [hangingDisk, promptReport]
+const lingeringLeader: ScriptedScenario = {
+  id: 'linger-and-handover',
+  title: 'a leader hands over while records linger, and every acknowledged record stays',
+  shape: { controllers: 1, brokers: 3, lingerMs: 100 },
+  script(cluster) {
+    const client = new ScriptedClient(cluster)
+    client.createTopic('data', 1, 3, { 'min.insync.replicas': '2' })
+    const kept = new Map<number, string>()
+    for (let round = 0; round < 3; round += 1) {
+      const leader = leaderOf(cluster)!
+      keep(kept, client, [`ends a round ${round}`])
+      const offsets = client.produceSoon('data', [`lingers ${round}`])
+      cluster.world.runFor(10)
+      let isStopped = false
+      leader.stop(() => (isStopped = true))
+      kept.set(offsets()[0]!, `lingers ${round}`)
+      cluster.world.runUntil(() => isStopped, CHANGE_MS, 'the stop')
+      leader.start()
+      requireAllInSync(cluster)
+    }
+    requireRead(client, kept)
+  },
+}
+
+export const followerFlushScenarios: readonly ScriptedScenario[] = [
+  hangingDisk,
+  promptReport,
+  lingeringLeader,
+]

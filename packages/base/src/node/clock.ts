@@ -9,4 +9,5 @@ export const nodeClock: Clock = {
   monoMs: () => now(),
   // Not captured: a test that fakes the date expects its records to carry that date.
   wallMs: () => Date.now(),
+  idleMs: () => performance.nodeTiming.idleTime,
 }

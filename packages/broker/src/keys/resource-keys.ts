@@ -43,6 +43,13 @@ export const resourceArea = configArea(
       max: INT_MAX,
       text: 'A shard creates its flush journal once this many partitions flush small writes at the same time. (ours)',
     }),
+    'replica.linger.ms': intKey({
+      default: -1,
+      min: -1,
+      max: 100,
+      unit: 'ms',
+      text: 'How long a leader may hold small batches with `acks=all`, so that several share one round of replication and one flush. This trades latency for CPU. With -1, a shard waits up to 8 ms, but only while it is busy and its producers keep their rate. With 0, it never waits. (ours)',
+    }),
     'replica.page.cache.bytes': longKey({
       default: 33_554_432,
       min: -1,
@@ -81,6 +88,8 @@ export const resourceArea = configArea(
       bytes: values['log.flush.journal.bytes'],
       logsMin: values['log.flush.journal.min.partitions'],
     },
+    /** −1: the load decides. */
+    replicaLingerMs: values['replica.linger.ms'],
     /** −1: no limit. */
     followerCacheBytes: values['replica.page.cache.bytes'],
     shardRestartBackoffMs: {

@@ -6,7 +6,13 @@
 import { DurationHistogram } from '@millrace/base'
 import type { NodeId } from '@millrace/base'
 import { isAvailable, type MetadataImage } from '@millrace/metadata'
-import { AlterPartitionQueue, ReplicaClock, ReplicaFetcher, ReplicationQuotas } from '@millrace/partition'
+import {
+  AlterPartitionQueue,
+  ReplicaClock,
+  ReplicaFetcher,
+  ReplicaLinger,
+  ReplicationQuotas,
+} from '@millrace/partition'
 import type { ReplicaDependencies } from '@millrace/partition'
 import { ReplicaServing } from '../handlers/replica-fetch/replica-serving.ts'
 import { LostLeaders } from '../view/lost-leaders.ts'
@@ -20,6 +26,7 @@ export class ShardReplication {
   isDiskFull = false
   readonly #context: ShardContext
   readonly #replicaClock: ReplicaClock
+  readonly #linger: ReplicaLinger
   readonly #quotas: ReplicationQuotas
   readonly #fetcher: ReplicaFetcher
   readonly #proposals: AlterPartitionQueue
@@ -29,6 +36,7 @@ export class ShardReplication {
     const { nodeId, clusterId } = config
     this.#context = context
     this.#replicaClock = new ReplicaClock(env.timers)
+    this.#linger = new ReplicaLinger(env, config.replicaLingerMs)
     this.#quotas = new ReplicationQuotas(env.clock, start.quotaMemory)
     const { follower: quota } = this.#quotas
     const onLostChanged = (leaderId: NodeId, isLost: boolean): void => {
@@ -85,6 +93,7 @@ export class ShardReplication {
 
   /** Call this after the replicas have stopped. */
   close(): void {
+    this.#linger.close()
     this.#replicaClock.close()
   }
 
@@ -101,6 +110,7 @@ export class ShardReplication {
       deadlines,
       fetches: this.#fetcher,
       proposals: this.#proposals,
+      linger: this.#linger,
       ticks: this.#replicaClock,
       brokerEpoch: () => this.#context.brokerEpoch,
       brokers: {

@@ -13,6 +13,7 @@ import type {
 import type { Log } from '@millrace/storage'
 import type { Deadlines } from '../deadlines.ts'
 import type { ReplicaFetches } from './replica-fetch.ts'
+import type { ReplicaLinger } from './replica-linger.ts'
 
 /** What all replicas of a shard share. */
 export interface ReplicaDependencies {
@@ -28,6 +29,8 @@ export interface ReplicaDependencies {
   readonly fetches: ReplicaFetches
   readonly proposals: PartitionProposals
   readonly ticks: ReplicaTicks
+  /** Default: every append is replicated at once. */
+  readonly linger?: ReplicaLinger
   readonly config: ReplicationSettings
   /** Whether the broker's disk is full. Default: never. */
   isDiskFull?(): boolean

@@ -68,6 +68,14 @@ const REOPEN_PAUSE_MS = 1000
 const FETCH_IDS_PER_MS = 1000
 /** A follower counts as read for this long after a consumer's fetch, which is longer than such a fetch waits. */
 const READERS_STAY_MS = 30_000
+/** These events can't end a leadership or cut the log, so the core may get them before earlier appends. */
+const OVERTAKES_LINGER = new Set<ReplicationEvent['kind']>([
+  'fetch',
+  'flush-report',
+  'flushed',
+  'tick',
+  'tell-high-watermark',
+])
 
 export class ReplicaDriver implements FetchingReplica, ServingReplica {
   readonly topic: string
@@ -85,6 +93,8 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
   #settings: TopicSettings
   #checkpoint: ReplicaCheckpoint
   readonly #queue: ReplicationEvent[] = []
+  /** Appends that the log has, and the core has not heard of yet. */
+  #lingering: (ReplicationEvent & { readonly kind: 'appended' }) | null = null
   #isStepping = false
   #isStopped = false
   /** This replica was elected, and has not called `onServing` yet. */
@@ -238,11 +248,21 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
     this.#step({ kind: 'config', config: this.#config() })
   }
 
-  /** Batches were written as leader, up to the log's end. */
-  appended(waits: readonly AckWait[]): void {
+  /** Batches were written as leader, up to the log's end. @param lingerBytes their size, if they may linger */
+  appended(waits: readonly AckWait[], lingerBytes: number | null = null): void {
     const { leaderEpoch } = this
-    this.#step({ kind: 'appended', leaderEpoch, endOffset: this.log.logEndOffset, waits })
+    const { linger } = this.#dependencies
+    const all = this.#lingering?.waits.concat(waits) ?? waits
+    this.#lingering = { kind: 'appended', leaderEpoch, endOffset: this.log.logEndOffset, waits: all }
+    if (linger === undefined || lingerBytes === null || this.#image.isr.length === 1) this.endLinger()
+    else linger.add(this, waits.length, lingerBytes)
     this.#flushByPolicy()
+  }
+
+  endLinger(): void {
+    const event = this.#lingering
+    this.#lingering = null
+    if (event !== null) this.#step(event)
   }
 
   /** @param waits released when all in-sync replicas have the new start */
@@ -440,6 +460,7 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
   /** Events that an effect causes are queued until the current event is finished. */
   #step(event: ReplicationEvent): void {
     if (this.#isStopped) return
+    if (this.#lingering !== null && !OVERTAKES_LINGER.has(event.kind)) this.endLinger()
     if (this.#isStepping) {
       this.#queue.push(event)
       return

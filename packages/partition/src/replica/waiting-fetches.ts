@@ -16,13 +16,14 @@ interface Waiting {
 }
 
 export class WaitingFetches {
-  readonly #byFollower = new Map<NodeId, Waiting>()
+  /** An answered fetch leaves null, because deletions would make the map rebuild its table all the time. */
+  readonly #byFollower = new Map<NodeId, Waiting | null>()
 
   /** Replaces the follower's earlier fetch. @returns false if a newer one is already waiting */
   add(fetch: FollowerFetch, waiter: ReplicaFetchWaiter): boolean {
     const { replicaId, brokerEpoch, fetchId } = fetch
-    const known = this.#byFollower.get(replicaId)
-    if (known !== undefined && isOlder(fetch, known)) return false
+    const known = this.#byFollower.get(replicaId) ?? null
+    if (known !== null && isOlder(fetch, known)) return false
     this.#byFollower.set(replicaId, { brokerEpoch, fetchId, waiter })
     return true
   }
@@ -31,7 +32,7 @@ export class WaitingFetches {
   take(replicaId: NodeId, fetchId: number): ReplicaFetchWaiter | null {
     const waiting = this.#byFollower.get(replicaId)
     if (waiting?.fetchId !== fetchId) return null
-    this.#byFollower.delete(replicaId)
+    this.#byFollower.set(replicaId, null)
     return waiting.waiter
   }
 

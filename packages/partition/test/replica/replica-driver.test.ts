@@ -13,6 +13,45 @@ function pair(configs: Readonly<Record<string, string>> = {}) {
   return { leader, follower, waiting: leader.serve(follower) }
 }
 
+describe('appends that linger', () => {
+  it('share one answer, and are acknowledged only when both replicas have flushed them', () => {
+    const { leader, follower, waiting } = pair()
+    const waits = [leader.append('a', 100), leader.append('b', 100)]
+    leader.driver.tick()
+    leader.flushed()
+    expect(leader.replies.size).toBe(0)
+    leader.time.advance(8)
+    leader.answer(follower, waiting)
+    follower.flushed()
+    leader.serve(follower)
+    expect(leader.released).toEqual([])
+    leader.flushed()
+    expect(leader.released).toEqual(waits)
+  })
+
+  it.each([
+    ['an append that may not linger', [100, null]],
+    ['64 KiB', [100, 65_436]],
+    ['16 batches', Array.from({ length: 16 }, () => 100)],
+  ])('leave at once after %s', (_, sizes) => {
+    const { leader, waiting } = pair()
+    for (const bytes of sizes) leader.append('a', bytes)
+    expect(leader.replies.get(waiting)).toMatchObject({ offset: 0, endOffset: sizes.length })
+  })
+
+  it('fail when the leadership ends, and the new follower knows that it has them', () => {
+    const { leader } = pair()
+    const wait = leader.append('a', 100)
+    leader.driver.update(
+      partitionState({ leader: nodeId(2), leaderEpoch: 1 as LeaderEpoch, partitionEpoch: 1 }),
+    )
+    expect(leader.failed).toEqual([[wait, 'NOT_LEADER_OR_FOLLOWER']])
+    leader.time.advance(8)
+    leader.flushed()
+    expect(leader.fetches.at(-1)).toMatchObject({ fetchOffset: 1, lastFetchedEpoch: 0 })
+  })
+})
+
 describe('an append that waits for all in-sync replicas', () => {
   it('is answered once the follower has fetched from behind it, and both have it on disk', () => {
     const { leader, follower, waiting } = pair()

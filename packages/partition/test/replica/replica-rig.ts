@@ -13,6 +13,7 @@ import { SimDisk } from '@millrace/sim'
 import { Log } from '@millrace/storage'
 import { Deadlines } from '../../src/deadlines.ts'
 import { fetchedRecords } from '../../src/replica/fetcher/fetched-records.ts'
+import { ReplicaLinger } from '../../src/replica/replica-linger.ts'
 import { ReplicaClock } from '../../src/replica/replica-clock.ts'
 import { ReplicaDriver, type ReplicaImage } from '../../src/replica/replica-driver.ts'
 import type { ReplicaDependencies } from '../../src/replica/replica-dependencies.ts'
@@ -110,11 +111,11 @@ export class ReplicaRig implements ReplicaFetchWaiter {
   }
 
   /** Appends one record as leader, and waits for all. */
-  append(value: string): AckWait {
+  append(value: string, lingerBytes: number | null = null): AckWait {
     this.log.append(batchOf([value]), this.driver.leaderEpoch)
     this.log.writeStaged()
     const wait = { endOffset: this.log.logEndOffset }
-    this.driver.appended([wait])
+    this.driver.appended([wait], lingerBytes)
     return wait
   }
 
@@ -184,6 +185,7 @@ export class ReplicaRig implements ReplicaFetchWaiter {
           void this.proposals.push({ requestId, isr: newIsr.map(({ id }) => id) }),
         refuseLeadership: (_replica, _epoch, reason) => void this.refusals.push(reason),
       },
+      linger: new ReplicaLinger({ clock: this.time, timers: this.time }, 8),
       ticks: new ReplicaClock(this.time),
       onDoubted: () => void (this.doubts += 1),
       config: replicationArea.defaults,

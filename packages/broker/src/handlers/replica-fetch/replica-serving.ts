@@ -162,7 +162,11 @@ export class ReplicaServing {
     const { fetchId, currentLeaderEpoch: leaderEpoch, partitionMaxBytes: bytesMax } = asked
     session.expect({ replica, replicaId, fetchId, leaderEpoch, bytesMax })
     const { fetchOffset, writtenEndOffset, lastFetchedEpoch, logStartOffset, highWatermark } = asked
-    const position = {
+    const fetch = {
+      replicaId,
+      brokerEpoch,
+      fetchId,
+      leaderEpoch,
       fetchOffset,
       writtenEndOffset,
       lastFetchedEpoch,
@@ -171,6 +175,6 @@ export class ReplicaServing {
       isDiskFull: bytesMax === 0,
       hasReaders: asked.hasReaders,
     }
-    replica.onReplicaFetch({ replicaId, brokerEpoch, fetchId, leaderEpoch, ...position }, session)
+    replica.onReplicaFetch(fetch, session)
   }
 }

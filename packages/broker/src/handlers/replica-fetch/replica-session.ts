@@ -15,12 +15,15 @@ import { ErrorCode } from '@millrace/protocol'
 import type { LateAnswer, NoResponse, ResponseInputOf } from '@millrace/protocol'
 import type { FetchReply } from '@millrace/replication'
 import type { RangeOptions } from '@millrace/storage'
+import { addPartition, PartitionMap } from '@millrace/partition'
 import type {
   Deadline,
   Deadlines,
+  PartitionKey,
   ReplicaFetchWaiter,
   ReplicationQuota,
   ServingReplica,
+  TopicRun,
 } from '@millrace/partition'
 
 export type FetchResponse = ResponseInputOf<'Fetch'>
@@ -40,8 +43,6 @@ export interface ReplicaSessionDependencies {
    */
   readonly quota: ReplicationQuota
 }
-
-type SessionPartition = Pick<ServingReplica, 'topicId' | 'index'>
 
 /** A fetch of the follower that a replica of this shard has to answer. */
 export interface SessionFetch {
@@ -89,7 +90,7 @@ export class ReplicaSession implements ReplicaFetchWaiter {
   readonly #dependencies: ReplicaSessionDependencies
   readonly #onAbsent: (waited: boolean) => void
   /** Fetches by partition, until they are answered, dropped or replaced. */
-  readonly #fetches = new Map<string, { readonly fetch: SessionFetch; isReplied: boolean }>()
+  readonly #fetches = new PartitionMap<{ readonly fetch: SessionFetch; isReplied: boolean }>()
   #ready: Ready[] = []
   /** Replies for replicas that lack committed records. Such replicas are not in sync, whatever the ISR says. */
   #catchingUp: Ready[] = []
@@ -120,7 +121,7 @@ export class ReplicaSession implements ReplicaFetchWaiter {
   }
 
   expect(fetch: SessionFetch): void {
-    this.#fetches.set(keyOf(fetch.replica), { fetch, isReplied: false })
+    this.#fetches.set(fetch.replica, { fetch, isReplied: false })
   }
 
   refuse(topicId: Uuid, response: PartitionResponse): void {
@@ -128,12 +129,16 @@ export class ReplicaSession implements ReplicaFetchWaiter {
     this.#ready.push({ kind: 'refused', topicId, response })
   }
 
-  forget(partition: SessionPartition): void {
-    this.#drop(keyOf(partition))
+  forget(partition: PartitionKey): void {
+    const known = this.#fetches.get(partition)
+    if (known === undefined) return
+    this.#fetches.delete(partition)
+    const { replica, replicaId, fetchId } = known.fetch
+    if (!known.isReplied) replica.onReplicaFetchDropped(replicaId, fetchId)
   }
 
   respond(replica: ServingReplica, fetchId: number, reply: FetchReply): void {
-    const known = this.#fetches.get(keyOf(replica))
+    const known = this.#fetches.get(replica)
     if (known?.fetch.replica !== replica || known.fetch.fetchId !== fetchId) return
     known.isReplied = true
     const { fetch } = known
@@ -145,7 +150,7 @@ export class ReplicaSession implements ReplicaFetchWaiter {
     const cold = this.#coldRead(fetch, reply)
     if (cold === null) return enqueue()
     replica.log.ranges.load(cold, () => {
-      if (this.#fetches.get(keyOf(replica)) === known) enqueue()
+      if (this.#fetches.get(replica) === known) enqueue()
     })
   }
 
@@ -178,7 +183,7 @@ export class ReplicaSession implements ReplicaFetchWaiter {
 
   /** The connection is gone. */
   close(): void {
-    for (const key of [...this.#fetches.keys()]) this.#drop(key)
+    for (const { fetch } of this.#fetches.values()) this.forget(fetch.replica)
     const { deadlines } = this.#dependencies
     for (const { deadline } of this.#parked) deadlines.cancel(deadline)
     this.#cancelWait()
@@ -193,7 +198,7 @@ export class ReplicaSession implements ReplicaFetchWaiter {
     const answer = new SessionAnswer(this.#dependencies)
     const catchUpBytesMax = Math.floor(this.#bytesMax / CATCH_UP_SHARE)
     this.#ready = this.#tellInSync(answer, this.#bytesMax - catchUpBytesMax)
-    this.#catchingUp = this.#tellCatchingUp(answer, catchUpBytesMax)
+    if (this.#catchingUp.length > 0) this.#catchingUp = this.#tellCatchingUp(answer, catchUpBytesMax)
     if (this.hasSomethingToTell) this.#schedule()
     else this.#waitForQuota()
     if (this.#parked.length === 0 && this.#absence === null) this.#awaitRequest(context.connection)
@@ -236,16 +241,9 @@ export class ReplicaSession implements ReplicaFetchWaiter {
 
   /** @returns false when the follower has forgotten or replaced the fetch since */
   #takeReplied(fetch: SessionFetch): boolean {
-    const key = keyOf(fetch.replica)
-    return this.#fetches.get(key)?.fetch === fetch && this.#fetches.delete(key)
-  }
-
-  #drop(key: string): void {
-    const known = this.#fetches.get(key)
-    if (known === undefined) return
-    this.#fetches.delete(key)
-    const { replica, replicaId, fetchId } = known.fetch
-    if (!known.isReplied) replica.onReplicaFetchDropped(replicaId, fetchId)
+    if (this.#fetches.get(fetch.replica)?.fetch !== fetch) return false
+    this.#fetches.delete(fetch.replica)
+    return true
   }
 
   #isHeldUp(ready: Ready): boolean {
@@ -254,8 +252,9 @@ export class ReplicaSession implements ReplicaFetchWaiter {
 
   /** Waits until the quota allows more. A change of the rate cancels the wait. */
   #waitForQuota(): void {
+    if (this.#catchingUp.length === 0 || this.#quotaWait !== null) return
     const { waitMs } = this.#dependencies.quota
-    if (this.#catchingUp.length === 0 || this.#quotaWait !== null || waitMs === Infinity) return
+    if (waitMs === Infinity) return
     this.#quotaWait = this.#after(waitMs, () => {
       this.#quotaWait = null
       this.#schedule()
@@ -302,7 +301,7 @@ export class ReplicaSession implements ReplicaFetchWaiter {
 
   #onAbsence(): void {
     this.#absence = null
-    const waited = this.#fetches.size > 0
+    const waited = !this.#fetches.isEmpty
     this.close()
     this.#onAbsent(waited)
   }
@@ -322,51 +321,58 @@ class SessionAnswer {
   /** Record bytes so far. */
   bytes = 0
   readonly #dependencies: ReplicaSessionDependencies
-  readonly #topics = new Map<Uuid, PartitionResponse[]>()
-  readonly #releases: (() => void)[] = []
+  readonly #responses: TopicRun<PartitionResponse>[] = []
+  readonly #reads: { release(): void }[] = []
 
   constructor(dependencies: ReplicaSessionDependencies) {
     this.#dependencies = dependencies
   }
 
   add(topicId: Uuid, response: PartitionResponse): void {
-    const partitions = this.#topics.get(topicId)
-    if (partitions === undefined) this.#topics.set(topicId, [response])
-    else partitions.push(response)
+    addPartition(this.#responses, topicId, response)
   }
 
-  reply(
-    { replica, fetchId, leaderEpoch, bytesMax }: SessionFetch,
-    reply: FetchReply,
-    bytesLeft: number,
-  ): void {
-    const { logStartOffset } = reply
-    const common = { partitionIndex: replica.index, fetchId, records: NO_RECORDS, logStartOffset }
-    const told = { ...common, errorCode: ErrorCode.NONE, highWatermark: NO_OFFSET, takesFlushReports: true }
-    const add = (response: PartitionResponse): void => this.add(replica.topicId, response)
-    if (reply.kind === 'error') return add({ ...told, errorCode: ErrorCode[reply.error] })
-    if (reply.kind === 'diverging') return add({ ...told, divergingEpoch: reply.end })
-    const { offset, endOffset, highWatermark } = reply
-    if (offset >= endOffset) return add({ ...told, highWatermark })
-    const { pool, rangeBytesMin } = this.#dependencies
-    const range = { offset, endOffset, maxBytes: Math.min(bytesMax, bytesLeft), rangeBytesMin }
-    const read = replica.readForReplica(leaderEpoch, range, pool)
-    if (read.kind === 'failed') return add({ ...told, errorCode: errorOfRead(read.errorCode) })
-    this.#releases.push(() => read.release())
-    this.bytes += read.records.length
-    const { records, droppedTombstonesEnd } = read
-    add({ ...told, highWatermark, records, droppedTombstonesEnd })
+  reply(fetch: SessionFetch, reply: FetchReply, bytesLeft: number): void {
+    this.add(fetch.replica.topicId, this.#responseTo(fetch, reply, bytesLeft))
   }
 
   sentBy(context: ConnectedContext): FetchResponse {
-    const releases = this.#releases
-    if (releases.length > 0) context.afterWritten(() => releases.forEach((release) => release()))
-    return { responses: [...this.#topics].map(([topicId, partitions]) => ({ topicId, partitions })) }
+    const reads = this.#reads
+    if (reads.length > 0) context.afterWritten(() => reads.forEach((read) => read.release()))
+    return { responses: this.#responses }
+  }
+
+  #responseTo(fetch: SessionFetch, reply: FetchReply, bytesLeft: number): PartitionResponse {
+    if (reply.kind === 'error') return { ...responseOf(fetch, reply), errorCode: ErrorCode[reply.error] }
+    if (reply.kind === 'diverging') return { ...responseOf(fetch, reply), divergingEpoch: reply.end }
+    const { offset, endOffset, highWatermark } = reply
+    if (offset >= endOffset) return responseOf(fetch, reply, highWatermark)
+    const { pool, rangeBytesMin } = this.#dependencies
+    const range = { offset, endOffset, maxBytes: Math.min(fetch.bytesMax, bytesLeft), rangeBytesMin }
+    const read = fetch.replica.readForReplica(fetch.leaderEpoch, range, pool)
+    if (read.kind === 'failed') return { ...responseOf(fetch, reply), errorCode: errorOfRead(read.errorCode) }
+    this.#reads.push(read)
+    this.bytes += read.records.length
+    return responseOf(fetch, reply, highWatermark, read)
   }
 }
 
-function keyOf({ topicId, index }: SessionPartition): string {
-  return `${topicId}-${index}`
+function responseOf(
+  { replica, fetchId }: SessionFetch,
+  { logStartOffset }: FetchReply,
+  highWatermark = NO_OFFSET,
+  read?: Pick<PartitionResponse, 'records' | 'droppedTombstonesEnd'>,
+): PartitionResponse {
+  return {
+    partitionIndex: replica.index,
+    errorCode: ErrorCode.NONE,
+    highWatermark,
+    logStartOffset,
+    records: read?.records ?? NO_RECORDS,
+    fetchId,
+    droppedTombstonesEnd: read?.droppedTombstonesEnd,
+    takesFlushReports: true,
+  }
 }
 
 /**

@@ -8,6 +8,7 @@
 import type { Uuid } from '@millrace/base'
 import type { RequestInputOf } from '@millrace/protocol'
 import type { FollowerFetch } from '@millrace/replication'
+import { addPartition, PartitionMap, type TopicRun } from '../partition-map.ts'
 import type { FetchingReplica } from '../replica-fetch.ts'
 
 /** The fetch size of an out-of-sync replica. It is small because a throttle can only hold back whole fetches. */
@@ -21,160 +22,164 @@ export interface SentFetch {
 }
 
 type FetchRequest = RequestInputOf<'Fetch'>
-type TopicRequest = FetchRequest['topics'][number]
-type ForgottenTopic = NonNullable<FetchRequest['forgottenTopicsData']>[number]
+type PartitionRequest = FetchRequest['topics'][number]['partitions'][number]
 type ReportRequest = NonNullable<FetchRequest['flushReports']>[number]
 
 /** The content of one request. All of its fetches and reports have the same broker epoch. */
 export interface FetchNews {
   readonly brokerEpoch: number
-  readonly topics: TopicRequest[]
-  readonly forgottenTopicsData: ForgottenTopic[]
+  readonly topics: TopicRun<PartitionRequest>[]
+  readonly forgottenTopicsData: TopicRun<number>[]
   readonly flushReports: ReportRequest[]
 }
 
 /** An empty request, which only parks at the leader. */
 export const NO_NEWS: FetchNews = { brokerEpoch: -1, topics: [], forgottenTopicsData: [], flushReports: [] }
 
+/** What is pending for one partition. */
+interface Slot {
+  readonly replica: FetchingReplica
+  /** The fetch that the replica waits for. */
+  wanted: SentFetch | null
+  isUnsent: boolean
+  /** The leader holds a fetch, perhaps an outdated one. */
+  isAtLeader: boolean
+  /** An unsent report about a fetch that was sent. */
+  report: FollowerFetch | null
+  /** The slot is in `#changed`. */
+  isChanged: boolean
+}
+
 export class PendingFetches {
-  readonly #fetches = new Map<string, SentFetch>()
-  readonly #unsent = new Set<string>()
-  /** Partitions for which the leader holds a fetch, perhaps an outdated one. */
-  readonly #atLeader = new Set<string>()
-  readonly #forgotten = new Map<string, FetchingReplica>()
-  /** Unsent reports about fetches that were sent. */
-  readonly #reports = new Map<string, Omit<SentFetch, 'isRedirected'>>()
+  readonly #slots = new PartitionMap<Slot>()
+  #changed: Slot[] = []
+  #wantedCount = 0
 
   get isEmpty(): boolean {
-    return this.#fetches.size === 0
+    return this.#wantedCount === 0
   }
 
   get hasUnsent(): boolean {
-    return this.#unsent.size > 0
+    return this.#changed.some(({ isUnsent }) => isUnsent)
   }
 
   /** Replaces any earlier fetch of the same partition. */
   add(sent: SentFetch): void {
-    const key = keyOf(sent.replica.topicId, sent.replica.index)
-    this.#fetches.set(key, sent)
-    this.#unsent.add(key)
-    this.#reports.delete(key)
-    if (this.#forgotten.delete(key)) this.#atLeader.add(key)
+    this.#want(this.#change(sent.replica), sent)
   }
 
   /** @param fetch the newest fetch with a higher `fetchOffset` */
   reportFlush(replica: FetchingReplica, fetch: FollowerFetch): void {
-    const key = keyOf(replica.topicId, replica.index)
-    const sent = this.#fetches.get(key)
+    const slot = this.#change(replica)
     // Also amend a fetch that was sent, because a redirect sends it again.
-    if (sent?.fetch.fetchId === fetch.fetchId) this.#fetches.set(key, { ...sent, fetch })
-    if (!this.#unsent.has(key)) this.#reports.set(key, { replica, fetch })
+    if (slot.wanted?.fetch.fetchId === fetch.fetchId) slot.wanted = { ...slot.wanted, fetch }
+    if (!slot.isUnsent) slot.report = fetch
   }
 
   remove(replica: FetchingReplica): void {
-    const key = keyOf(replica.topicId, replica.index)
-    this.#reports.delete(key)
-    this.#fetches.delete(key)
-    this.#unsent.delete(key)
-    if (this.#atLeader.delete(key)) this.#forgotten.set(key, replica)
+    if (this.#slots.get(replica) !== undefined) this.#want(this.#change(replica), null)
   }
 
   /** Takes all unsent changes, and marks them as sent. */
   takeNews(partitionMaxBytes: number): FetchNews[] {
-    const byEpoch = new Map<number, Map<Uuid, TopicRequest['partitions'][number][]>>()
-    for (const key of this.#unsent) {
-      const { replica, fetch } = this.#fetches.get(key)!
-      const { leaderEpoch: currentLeaderEpoch, fetchOffset, lastFetchedEpoch, fetchId } = fetch
-      const { writtenEndOffset, logStartOffset, highWatermark } = fetch
-      const position = { fetchOffset, writtenEndOffset, lastFetchedEpoch, logStartOffset, highWatermark }
-      const bytesMax = Math.min(partitionMaxBytes, replica.isInSync ? Infinity : CATCH_UP_BYTES_MAX)
-      const asked = {
-        partition: replica.index,
-        currentLeaderEpoch,
-        ...position,
-        // Asking for no bytes is how a follower says that its disk is full.
-        partitionMaxBytes: fetch.isDiskFull === true ? 0 : bytesMax,
-        fetchId,
-        hasReaders: replica.hasReaders,
+    const all: FetchNews[] = []
+    const forgotten: FetchingReplica[] = []
+    for (const slot of this.#changed) {
+      const { replica, wanted, report } = slot
+      if (report !== null) newsOf(all, report.brokerEpoch).flushReports.push(reportRequest(replica, report))
+      if (wanted === null) {
+        if (slot.isAtLeader) forgotten.push(replica)
+        this.#slots.delete(replica)
+      } else if (slot.isUnsent) {
+        const { topics } = newsOf(all, wanted.fetch.brokerEpoch)
+        addPartition(topics, replica.topicId, partitionRequest(wanted, partitionMaxBytes))
+        slot.isAtLeader = true
       }
-      listIn(mapIn(byEpoch, fetch.brokerEpoch), replica.topicId).push(asked)
-      this.#atLeader.add(key)
+      slot.isUnsent = false
+      slot.report = null
+      slot.isChanged = false
     }
-    this.#unsent.clear()
-    const reports = this.#takeReports()
-    for (const brokerEpoch of reports.keys()) mapIn(byEpoch, brokerEpoch)
-    const forgottenTopicsData = this.#takeForgotten()
-    if (byEpoch.size === 0)
-      return forgottenTopicsData.length === 0 ? [] : [{ ...NO_NEWS, forgottenTopicsData }]
-    return [...byEpoch].map(([brokerEpoch, topics], position) => ({
-      brokerEpoch,
-      topics: [...topics].map(([topicId, partitions]) => ({ topicId, partitions })),
-      forgottenTopicsData: position === 0 ? forgottenTopicsData : [],
-      flushReports: reports.get(brokerEpoch) ?? [],
-    }))
+    this.#changed = []
+    for (const { topicId, index } of forgotten)
+      addPartition((all[0] ?? newsOf(all, NO_NEWS.brokerEpoch)).forgottenTopicsData, topicId, index)
+    return all
   }
 
   /** Takes the fetch that a response answers; null if it was cancelled or replaced. */
   takeAnswered(topicId: Uuid, index: number, fetchId: number): SentFetch | null {
-    const key = keyOf(topicId, index)
-    const sent = this.#fetches.get(key)
-    if (sent?.fetch.fetchId !== fetchId) {
+    const slot = this.#slots.get({ topicId, index })
+    if (slot === undefined) return null
+    const { wanted } = slot
+    if (wanted?.fetch.fetchId !== fetchId) {
       // The leader now holds no fetch for this partition, unless a newer one was sent while this response was on its way.
-      if (sent === undefined || this.#unsent.has(key)) this.#atLeader.delete(key)
+      if (slot.isUnsent) slot.isAtLeader = false
       return null
     }
-    this.#fetches.delete(key)
-    this.#atLeader.delete(key)
-    return sent
+    slot.wanted = null
+    slot.isAtLeader = false
+    this.#wantedCount--
+    if (!slot.isChanged) this.#slots.delete(slot.replica)
+    return wanted
   }
 
   /** Takes all fetches, because the leader has lost them. */
   takeAll(): SentFetch[] {
-    const all = [...this.#fetches.values()]
+    const all = this.#slots.values().flatMap(({ wanted }) => wanted ?? [])
     this.clear()
     return all
   }
 
   clear(): void {
-    this.#fetches.clear()
-    this.#unsent.clear()
-    this.#atLeader.clear()
-    this.#forgotten.clear()
-    this.#reports.clear()
+    this.#slots.clear()
+    this.#changed = []
+    this.#wantedCount = 0
   }
 
-  /** @returns the reports by broker epoch */
-  #takeReports(): Map<number, ReportRequest[]> {
-    const byEpoch = new Map<number, ReportRequest[]>()
-    for (const { replica, fetch } of this.#reports.values()) {
-      const { topicId, index: partition } = replica
-      const { leaderEpoch, fetchId, fetchOffset } = fetch
-      listIn(byEpoch, fetch.brokerEpoch).push({ topicId, partition, leaderEpoch, fetchId, fetchOffset })
+  #want(slot: Slot, wanted: SentFetch | null): void {
+    this.#wantedCount += Number(wanted !== null) - Number(slot.wanted !== null)
+    slot.wanted = wanted
+    slot.isUnsent = wanted !== null
+    slot.report = null
+  }
+
+  /** @returns the replica's slot, which the next `takeNews` will look at */
+  #change(replica: FetchingReplica): Slot {
+    let slot = this.#slots.get(replica)
+    if (slot === undefined) {
+      slot = { replica, wanted: null, isUnsent: false, isAtLeader: false, report: null, isChanged: false }
+      this.#slots.set(replica, slot)
     }
-    this.#reports.clear()
-    return byEpoch
-  }
-
-  #takeForgotten(): ForgottenTopic[] {
-    const topics = new Map<Uuid, number[]>()
-    for (const { topicId, index } of this.#forgotten.values()) listIn(topics, topicId).push(index)
-    this.#forgotten.clear()
-    return [...topics].map(([topicId, partitions]) => ({ topicId, partitions }))
+    if (!slot.isChanged) this.#changed.push(slot)
+    slot.isChanged = true
+    return slot
   }
 }
 
-function keyOf(topicId: Uuid, index: number): string {
-  return `${topicId}-${index}`
+function partitionRequest({ replica, fetch }: SentFetch, partitionMaxBytes: number): PartitionRequest {
+  const bytesMax = replica.isInSync ? partitionMaxBytes : Math.min(partitionMaxBytes, CATCH_UP_BYTES_MAX)
+  return {
+    partition: replica.index,
+    currentLeaderEpoch: fetch.leaderEpoch,
+    fetchOffset: fetch.fetchOffset,
+    writtenEndOffset: fetch.writtenEndOffset,
+    lastFetchedEpoch: fetch.lastFetchedEpoch,
+    logStartOffset: fetch.logStartOffset,
+    highWatermark: fetch.highWatermark,
+    // Asking for no bytes is how a follower says that its disk is full.
+    partitionMaxBytes: fetch.isDiskFull === true ? 0 : bytesMax,
+    fetchId: fetch.fetchId,
+    hasReaders: replica.hasReaders,
+  }
 }
 
-function listIn<K, V>(lists: Map<K, V[]>, key: K): V[] {
-  const list = lists.get(key) ?? []
-  lists.set(key, list)
-  return list
+function reportRequest({ topicId, index: partition }: FetchingReplica, fetch: FollowerFetch): ReportRequest {
+  const { leaderEpoch, fetchId, fetchOffset } = fetch
+  return { topicId, partition, leaderEpoch, fetchId, fetchOffset }
 }
 
-function mapIn<K, L, V>(maps: Map<K, Map<L, V>>, key: K): Map<L, V> {
-  const map = maps.get(key) ?? new Map<L, V>()
-  maps.set(key, map)
-  return map
+function newsOf(all: FetchNews[], brokerEpoch: number): FetchNews {
+  for (const news of all) if (news.brokerEpoch === brokerEpoch) return news
+  const news = { brokerEpoch, topics: [], forgottenTopicsData: [], flushReports: [] }
+  all.push(news)
+  return news
 }

@@ -39,7 +39,7 @@ const LINK_IDLE_MAX_MS = 30_000
 export class ReplicaFetcher implements ReplicaFetches {
   readonly #options: ReplicaFetcherOptions
   /** By leader and port. */
-  readonly #links = new Map<string, LeaderLink>()
+  readonly #links = new Map<number, LeaderLink>()
   /**
    * Each replica's route. The map is weak because `cancel` is not called for a replica that stops during a flush.
    */
@@ -208,6 +208,6 @@ function errorOf(code: number): FetchError {
   }
 }
 
-function keyOf({ leaderId, port }: Route): string {
-  return `${leaderId}:${port}`
+function keyOf({ leaderId, port }: Route): number {
+  return leaderId * 2 ** 16 + port
 }

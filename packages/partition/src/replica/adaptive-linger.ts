@@ -1,0 +1,67 @@
+/**
+ * Decides whether a shard's leaders linger. They do if the thread is busy, if batches come often enough to share rounds,
+ * and as long as the producers keep their pace. A producer that awaits each answer would lose its rate to a linger.
+ *
+ * Each cycle begins by measuring the load without a linger. Cycles follow the wall clock, so all brokers measure together:
+ * otherwise one broker's linger would slow the producers down during another's measurement.
+ *
+ * Must not know: partitions, timers. Invariant: once batches fall behind the measured rate, the cycle has no more linger.
+ */
+import type { Clock } from '@millrace/base'
+
+const LINGER_MS = 8
+const CYCLE_MS = 4000
+const MEASUREMENT_MS = 250
+const BUSY_SHARE_MIN = 1 / 3
+/** With fewer batches in a round, a linger would mostly add latency. */
+const ROUND_BATCHES_MIN = 2
+/** The share of the measured rate that producers must keep, and the batches that they may lack by chance. */
+const KEPT_RATE_MIN = 0.85
+const MISSING_BATCHES_MAX = 12
+
+export class AdaptiveLinger {
+  readonly #clock: Clock
+  #cycle = -1
+  #phase: 'measuring' | 'lingering' | 'given-up' = 'measuring'
+  /** When the phase began, the thread's idle time until then, and the batches since. */
+  #sinceMs = 0
+  #idleMs = 0
+  #batches = 0
+  #measuredBatchesPerMs = 0
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+  }
+
+  /** Counts batches that have just arrived. @returns how long they may wait */
+  lingerMsFor(batches: number): number {
+    const nowMs = this.#clock.monoMs()
+    const cycle = Math.floor(this.#clock.wallMs() / CYCLE_MS)
+    const elapsedMs = nowMs - this.#sinceMs
+    this.#batches += batches
+    if (cycle !== this.#cycle) {
+      this.#cycle = cycle
+      this.#begin('measuring', nowMs)
+    } else if (this.#phase === 'measuring' && elapsedMs >= MEASUREMENT_MS) {
+      const busyShare = 1 - (this.#idleMsAt(nowMs) - this.#idleMs) / elapsedMs
+      this.#measuredBatchesPerMs = this.#batches / elapsedMs
+      const pays = busyShare >= BUSY_SHARE_MIN && this.#measuredBatchesPerMs * LINGER_MS >= ROUND_BATCHES_MIN
+      this.#begin(pays ? 'lingering' : 'measuring', nowMs)
+    } else if (this.#phase === 'lingering') {
+      const missing = KEPT_RATE_MIN * this.#measuredBatchesPerMs * elapsedMs - this.#batches
+      if (missing > MISSING_BATCHES_MAX) this.#phase = 'given-up'
+    }
+    return this.#phase === 'lingering' ? LINGER_MS : 0
+  }
+
+  #begin(phase: 'measuring' | 'lingering', nowMs: number): void {
+    this.#phase = phase
+    this.#sinceMs = nowMs
+    this.#idleMs = this.#idleMsAt(nowMs)
+    this.#batches = 0
+  }
+
+  #idleMsAt(nowMs: number): number {
+    return this.#clock.idleMs?.() ?? nowMs
+  }
+}

@@ -1,0 +1,60 @@
+/**
+ * A map by topic id and partition index, for entries that come and go with every record. A `Map` would need a key string
+ * for each look-up, and would rebuild its table after every few deletions.
+ */
+import type { Uuid } from '@millrace/base'
+
+export interface PartitionKey {
+  readonly topicId: Uuid
+  readonly index: number
+}
+
+export class PartitionMap<Value extends object> {
+  readonly #topics = new Map<Uuid, { readonly values: (Value | undefined)[]; size: number }>()
+
+  get isEmpty(): boolean {
+    return this.#topics.size === 0
+  }
+
+  get({ topicId, index }: PartitionKey): Value | undefined {
+    return this.#topics.get(topicId)?.values[index]
+  }
+
+  set({ topicId, index }: PartitionKey, value: Value): void {
+    let topic = this.#topics.get(topicId)
+    if (topic === undefined) this.#topics.set(topicId, (topic = { values: [], size: 0 }))
+    if (topic.values[index] === undefined) topic.size++
+    topic.values[index] = value
+  }
+
+  delete({ topicId, index }: PartitionKey): void {
+    const topic = this.#topics.get(topicId)
+    if (topic?.values[index] === undefined) return
+    topic.values[index] = undefined
+    if (--topic.size === 0) this.#topics.delete(topicId)
+  }
+
+  values(): Value[] {
+    return [...this.#topics.values()].flatMap(({ values }) => values.filter((value) => value !== undefined))
+  }
+
+  clear(): void {
+    this.#topics.clear()
+  }
+}
+
+/** Neighbouring partitions of one topic, in a message between replicas. Such a message may name a topic twice. */
+export interface TopicRun<Partition> {
+  readonly topicId: Uuid
+  readonly partitions: Partition[]
+}
+
+export function addPartition<Partition>(
+  runs: TopicRun<Partition>[],
+  topicId: Uuid,
+  partition: Partition,
+): void {
+  const last = runs.at(-1)
+  if (last?.topicId === topicId) last.partitions.push(partition)
+  else runs.push({ topicId, partitions: [partition] })
+}

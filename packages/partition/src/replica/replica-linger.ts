@@ -1,0 +1,77 @@
+/**
+ * Lets the small appends of a shard's leaders share one round of replication (`replica.linger.ms`). A round costs about
+ * the same for one batch as for several: an answer to each follower, a flush on each replica, and the acknowledgements.
+ *
+ * Rounds begin at multiples of the linger on the wall clock. So a follower gets the records of all its leaders at about the
+ * same time, and flushes them together. Clocks that disagree only lose that saving.
+ *
+ * Owns: the list of leaders that wait, and one timer. Must not know: what they have appended.
+ * Invariant: no append waits for longer than the linger.
+ */
+import type { Clock, Env, TimerId, Timers } from '@millrace/base'
+import { AdaptiveLinger } from './adaptive-linger.ts'
+
+/** A round of this size begins at once, because a larger one would save little more. */
+const ROUND_BATCHES = 16
+const ROUND_BYTES = 64 * 1024
+
+export interface LingeringLeader {
+  /** Begins to replicate what was appended. There may be nothing left. */
+  endLinger(): void
+}
+
+export class ReplicaLinger {
+  readonly #clock: Clock
+  readonly #timers: Timers
+  readonly #linger: Pick<AdaptiveLinger, 'lingerMsFor'>
+  #leaders: LingeringLeader[] = []
+  #timer: TimerId | null = null
+  /** The wall time for which the timer last fired. */
+  #lastRoundMs = 0
+  #batches = 0
+  #bytes = 0
+
+  /** @param lingerMs −1 lets the load decide */
+  constructor({ clock, timers }: Pick<Env, 'clock' | 'timers'>, lingerMs: number) {
+    this.#clock = clock
+    this.#timers = timers
+    this.#linger = lingerMs < 0 ? new AdaptiveLinger(clock) : { lingerMsFor: () => lingerMs }
+  }
+
+  /** Calls `leader.endLinger` when the next round begins, which may be now. */
+  add(leader: LingeringLeader, batches: number, bytes: number): void {
+    const lingerMs = this.#linger.lingerMsFor(batches)
+    this.#leaders.push(leader)
+    this.#batches += batches
+    this.#bytes += bytes
+    if (lingerMs === 0 || this.#batches >= ROUND_BATCHES || this.#bytes >= ROUND_BYTES)
+      return this.#beginRound()
+    this.#timer ??= this.#awaitRound(lingerMs)
+  }
+
+  /** Call this after the replicas have stopped. */
+  close(): void {
+    this.#beginRound()
+  }
+
+  #awaitRound(lingerMs: number): TimerId {
+    const nowMs = this.#clock.wallMs()
+    const roundMs = (Math.floor(nowMs / lingerMs) + 1) * lingerMs
+    // A timer may fire a little early, and the same round must not begin again.
+    return this.#timers.after(roundMs === this.#lastRoundMs ? lingerMs : roundMs - nowMs, () => {
+      this.#timer = null
+      this.#lastRoundMs = roundMs
+      this.#beginRound()
+    })
+  }
+
+  #beginRound(): void {
+    const leaders = this.#leaders
+    if (this.#timer !== null) this.#timers.cancel(this.#timer)
+    this.#timer = null
+    this.#leaders = []
+    this.#batches = 0
+    this.#bytes = 0
+    for (const leader of leaders) leader.endLinger()
+  }
+}
