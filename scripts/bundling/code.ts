@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto'
 import { globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { type InputOptions, type OutputOptions, type Plugin, rolldown } from 'rolldown'
+import { type InputOptions, type OutputChunk, type OutputOptions, type Plugin, rolldown } from 'rolldown'
 import { manifestOf, publishedName } from './packages.ts'
 
 export interface Bundle {
@@ -10,6 +10,8 @@ export interface Bundle {
   /** Compiled entries of those of our packages that are bundled, by specifier; all other packages stay outside. */
   readonly ours: ReadonlyMap<string, string>
   readonly output?: OutputOptions
+  /** Gets the bundler's own chunks. @returns the name of a chunk for each module that should move */
+  readonly regroup?: (chunks: readonly OutputChunk[]) => ReadonlyMap<string, string>
 }
 
 /** The comment that the bundler writes above each module names the folder in which it was built. */
@@ -29,12 +31,13 @@ const FOR_NODE_20: Record<string, [file: string, name: string]> = {
 }
 
 /** @returns text by file name */
-export async function bundle({ input, ours, output }: Bundle): Promise<Map<string, string>> {
+export async function bundle({ input, ours, output, regroup }: Bundle): Promise<Map<string, string>> {
   const isBundled = (id: string): boolean => id.startsWith('.') || id.startsWith('/') || ours.has(id)
   const isOneFile = output?.codeSplitting === false
   const options: InputOptions = {
     input,
     platform: 'node',
+    ...(regroup !== undefined && { preserveEntrySignatures: 'allow-extension' }),
     // Node 20 runs the clients, and Node 18 must get as far as saying that it is too old.
     transform: { target: 'es2022', inject: FOR_NODE_20 },
     plugins: [
@@ -46,20 +49,28 @@ export async function bundle({ input, ours, output }: Bundle): Promise<Map<strin
     external: (id) => !isBundled(id) && !(isOneFile && SCHEMA_LIBRARY.test(id.replace(WRAPPED, ''))),
   }
   const build = await rolldown(options)
-  const { output: files } = await build.generate({
-    format: 'esm',
-    chunkFileNames: '[name]-[hash].js',
-    comments: { legal: true, annotation: true, jsdoc: false },
-    // A class that is renamed to avoid a clash would print as `SerdeError$1`.
-    keepNames: true,
-    ...output,
-  })
+  const generate = async (more?: OutputOptions): Promise<OutputChunk[]> => {
+    const { output: files } = await build.generate({
+      format: 'esm',
+      chunkFileNames: '[name]-[hash].js',
+      comments: { legal: true, annotation: true, jsdoc: false },
+      // A class that is renamed to avoid a clash would print as `SerdeError$1`.
+      keepNames: true,
+      ...output,
+      ...more,
+    })
+    return files.filter((file) => file.type === 'chunk')
+  }
+  let chunks = await generate()
+  if (regroup !== undefined) {
+    const names = regroup(chunks)
+    const groups = [{ debugName: 'regroup', name: (id: string) => names.get(id) }]
+    chunks = await generate({ codeSplitting: { groups, includeDependenciesRecursively: false } })
+  }
   await build.close()
   const trimmed = (code: string): string =>
     (output?.format === 'cjs' ? code.replaceAll(PURE, '') : code).replaceAll(BUILD_PATH, '')
-  return new Map(
-    files.flatMap((file) => (file.type === 'chunk' ? [[file.fileName, inLatin1(trimmed(file.code))]] : [])),
-  )
+  return new Map(chunks.map(({ fileName, code }) => [fileName, inLatin1(trimmed(code))]))
 }
 
 export function replaceModules(folder: string, files: ReadonlyMap<string, string>): void {

@@ -1,8 +1,9 @@
 /*
- * Linux's calls for sending a file's pages to a socket without copying them, as a Node-API addon. Only brokers load it.
+ * Linux's calls for sending a file's pages to a socket without copying them, as a Node-API addon. Only nodes load it.
+ * It also has the few other calls that they need and Node lacks.
  * All arguments are numbers. A negative result is an errno, as the kernel returns it.
  *
- * It is linked against no C library, and calls only functions that glibc and musl both have. `scripts/native` builds it.
+ * It is linked against no C library, and needs only functions that glibc and musl both have. `scripts/native` builds it.
  */
 #define _GNU_SOURCE
 #include <errno.h>
@@ -143,6 +144,11 @@ static int64_t call_probe(const int64_t *a) {
   return result;
 }
 
+/* Only glibc has it. Other C libraries give freed memory back by themselves. */
+extern int malloc_trim(size_t) __attribute__((weak));
+
+static int64_t call_trim(const int64_t *a) { return malloc_trim == NULL ? 0 : malloc_trim(0); }
+
 typedef struct {
   const char *name;
   size_t arguments;
@@ -152,7 +158,7 @@ typedef struct {
 static const call_t calls[] = {
     {"send", 4, call_send},     {"cork", 2, call_cork},   {"cached", 3, call_cached},
     {"detach", 2, call_detach}, {"probe", 1, call_probe}, {"drop", 3, call_drop},
-    {"alone", 1, call_alone},
+    {"alone", 1, call_alone},   {"trim", 0, call_trim},
 };
 
 static napi_value invoke(napi_env env, napi_callback_info info) {

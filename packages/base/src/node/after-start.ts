@@ -8,6 +8,7 @@ import { performance } from 'node:perf_hooks'
 import { getHeapStatistics } from 'node:v8'
 import type { Logger } from '../env.ts'
 import { silentLog } from './log.ts'
+import { sendfileAddon } from './sendfile-addon.ts'
 
 /** The thread counts as calm if it was busy for at most `CALM_UTILIZATION_MAX` of the last `CALM_MS`. */
 const CALM_MS = 2000
@@ -73,4 +74,5 @@ export async function trimMemory(): Promise<void> {
   } finally {
     session.disconnect()
   }
+  sendfileAddon()?.trim()
 }

@@ -15,6 +15,8 @@ export interface SendfileAddon {
   alone(file: number): number
   /** @returns 1 if `send` and `detach` work on the file system of this open folder, else 0 */
   probe(folder: number): number
+  /** Returns the pages that the C library has kept after `free` to the system. @returns 1 if there were any, else 0 */
+  trim(): number
 }
 
 let loaded: ReturnType<typeof ownAddon<SendfileAddon>> | undefined

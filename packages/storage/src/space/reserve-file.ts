@@ -2,7 +2,6 @@
  * `.reserve` in the data folder holds filler bytes. On a full disk it is shrunk to make room for the small writes that
  * a node needs to start, follow the metadata and delete data. Its size is its only state, so any thread can use it.
  */
-import { seededRng } from '@millrace/base'
 import type { Disk } from '@millrace/base'
 import { withFile, writeFully } from '../files/transfer.ts'
 
@@ -65,6 +64,12 @@ function fill(disk: Disk, path: string, bytes: number): void {
 
 /** Random filler bytes, because zeros would take no space on a file system that compresses. */
 function noise(): Buffer {
-  const rng = seededRng(1)
-  return Buffer.from(Uint32Array.from({ length: FILLER_BYTES / 4 }, () => rng.below(2 ** 32)).buffer)
+  const words = new Int32Array(FILLER_BYTES / 4)
+  // This is xorshift32. It runs before V8 has compiled anything, when calls of `seededRng` would delay the start by 30 ms.
+  for (let index = 0, word = 1; index < words.length; index++) {
+    word ^= word << 13
+    word ^= word >>> 17
+    words[index] = word ^= word << 5
+  }
+  return Buffer.from(words.buffer)
 }
