@@ -53,7 +53,7 @@ export class BatchHabits {
 
 /** Only one property of an object can be watched. */
 function onRead<Target extends object>(target: Target, key: keyof Target, report: () => void): void {
-  Object.defineProperty(target, WATCH, { value: { value: target[key], report } })
+  Object.defineProperty(target, WATCH, { value: { value: target[key], report }, configurable: true })
   Object.defineProperty(target, key, ACCESSORS)
   // Otherwise `console.log` would show the accessor instead of the value.
   Object.defineProperty(target, INSPECT, { value: plainCopy })

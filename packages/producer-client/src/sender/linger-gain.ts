@@ -5,13 +5,18 @@
  * came before the sender's first pass, the next spell's first pass does not linger. One later record, even during the
  * round trip, brings lingering back. Arguments count all records that the producer has ever appended.
  */
+
+/** A steady stream with fast answers never overlaps, and looks like awaited sends. Only a trial tells them apart. */
+const SPELLS_PER_TRIAL = 1000
+
 export class LingerGain {
+  #spells = 0
   #recordsAtFirstPass = -1
   #isFirstPass = false
   #wasInVain = false
 
   onSpell(earlierRecords: number): void {
-    this.#wasInVain = earlierRecords === this.#recordsAtFirstPass
+    this.#wasInVain = earlierRecords === this.#recordsAtFirstPass && ++this.#spells % SPELLS_PER_TRIAL !== 0
     this.#isFirstPass = true
   }
 

@@ -131,6 +131,16 @@ it('by default, batches linger again once sends overlap, until that gathers noth
   expect(batchSizes(cluster)).toEqual([1, 1, 3, 3, 1, 1])
 })
 
+it('by default, a steady stream comes to share batches although each answer arrives before the next record', async () => {
+  const { cluster, producer } = await warmRig()
+  for (let left = 1100; left > 0; left--) {
+    void producer.send('flights', RECORD)
+    await cluster.advance(1)
+  }
+  expect(batchSizes(cluster)[500]).toBe(1)
+  expect(batchSizes(cluster).slice(-3)).toEqual([5, 5, 5])
+})
+
 it('a batch leaves as soon as it reaches batchBytes, and takes the lingering ones along once', async () => {
   const { cluster, producer } = await warmRig({ lingerMs: 1000, batchBytes: 500 }, { partitions: 3 })
   for (const partition of [0, 1, 2]) void producer.send('flights', { ...RECORD, partition })

@@ -115,6 +115,7 @@ export function goodRun(
   startOffset: Offset,
   endOffset: number,
 ): GoodRun {
+  if (from >= limit) return { end: from, nextOffset: startOffset }
   const fields = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
   let at = from
   let nextOffset: number = startOffset
