@@ -288,7 +288,12 @@ export class Delivery<Key, Value> {
 
   /** @throws CorruptBatchError, UnreadableBatchError */
   #openAt(chunk: FetchedChunk): OpenBatch<Key, Value> {
-    const batch = openBatch(chunk, this.#options.sourceOf(chunk.cursor), this.#options)
+    const batch = openBatch(
+      chunk,
+      this.#options.sourceOf(chunk.cursor),
+      this.#options,
+      this.#options.queue.bytes,
+    )
     if (batch instanceof Error) throw this.#failed(chunk, batch)
     return batch
   }

@@ -27,8 +27,8 @@ export interface OpenOptions {
   readonly checkCrc: boolean
   readonly decompressedBytesMax: number
   /**
-   * What stays in its answer instead of being copied: each large batch, or all batches of a large chunk. A message that is
-   * kept then holds that whole answer in memory. Default: nothing, for readers that keep messages and count their size.
+   * What stays in its answer instead of being copied: large batches while the reader keeps up, or all batches of a large
+   * chunk. A message that is kept then holds that whole answer in memory. Default: nothing.
    */
   readonly shares?: 'batches' | 'chunks' | undefined
 }
@@ -37,6 +37,8 @@ export interface OpenOptions {
 const SHARED_BYTES_MIN = 448 * 1024
 /** A shared batch or chunk holds at most this many times its own size in memory. */
 const SHARED_OVERHEAD_MAX = 5
+/** With smaller records, the copy is too small a part of the work to be worth any memory. */
+const SHARED_RECORD_BYTES_MIN = 512
 
 /** What it takes to read a batch again. */
 interface StoredBatch {
@@ -210,14 +212,19 @@ function lastOffsetAt(records: Buffer, at: number): number {
 }
 
 /** The bytes of the batch at `chunk.at`. They stay valid, because the application may keep its messages. */
-function lastingBatch({ records, at, end, memory }: FetchedChunk, shares: OpenOptions['shares']): Buffer {
+function lastingBatch(chunk: FetchedChunk, shares: OpenOptions['shares'], queuedBytes: number): Buffer {
+  const { records, at, end, memory } = chunk
   const batch = records.subarray(at, at + (batchSizeAt(records, at) ?? records.length))
+  const answerBytes = records.buffer.byteLength
   const bytes = shares === 'chunks' ? end : batch.length
-  const isShared =
-    shares !== undefined &&
-    bytes >= SHARED_BYTES_MIN &&
-    bytes * SHARED_OVERHEAD_MAX >= records.buffer.byteLength
-  if (!isShared) return Buffer.from(batch)
+  if (shares === undefined || bytes < SHARED_BYTES_MIN || bytes * SHARED_OVERHEAD_MAX < answerBytes)
+    return Buffer.from(batch)
+  // Answers that wait in a long queue reach the old generation. Unless they are recycled, they cost full collections.
+  const isCopyCheaper =
+    shares === 'batches' &&
+    (queuedBytes > 2 * answerBytes ||
+      bytes < SHARED_RECORD_BYTES_MIN * new RecordBatchView(batch).recordCount)
+  if (isCopyCheaper) return Buffer.from(batch)
   memory.keep()
   return batch
 }
@@ -225,14 +232,16 @@ function lastingBatch({ records, at, end, memory }: FetchedChunk, shares: OpenOp
 /**
  * Opens the batch at `chunk.at`.
  *
+ * @param queuedBytes how much has been fetched ahead, including this chunk
  * @returns the batch, or why it cannot be read
  */
 export function openBatch<Key, Value>(
   chunk: FetchedChunk,
   source: MessageSource<Key, Value>,
   { checkCrc, decompressedBytesMax, shares }: OpenOptions,
+  queuedBytes: number,
 ): OpenBatch<Key, Value> | CorruptBatchError | UnreadableBatchError {
-  const batch = lastingBatch(chunk, shares)
+  const batch = lastingBatch(chunk, shares, queuedBytes)
   const records = readRecords(batch, { checkCrc, maxDecompressedBytes: decompressedBytesMax })
   if ('kind' in records) return failureOf(chunk, records)
   const stored = { bytes: batch, maxDecompressedBytes: decompressedBytesMax, sizeInBytes: batch.length }

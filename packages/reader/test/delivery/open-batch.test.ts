@@ -8,16 +8,19 @@ import { batchOf } from '../reader-rig.ts'
 const KIB = 1024
 
 /** A chunk at the start of an answer. */
-function rig(chunkBytes: number, answerBytes: number, shares?: string, batchCount = 1) {
+function rig(chunkBytes: number, answerBytes: number, shares?: string, batchCount = 1, recordCount = 1) {
   const answer = Buffer.alloc(answerBytes)
-  const end = Buffer.concat(Array(batchCount).fill(batchOf(['x'.repeat(chunkBytes / 2 / batchCount)]))).copy(
-    answer,
-  )
+  const end = Buffer.concat(
+    Array(batchCount).fill(
+      batchOf(Array(recordCount).fill('x'.repeat(chunkBytes / 2 / batchCount / recordCount))),
+    ),
+  ).copy(answer)
   const memory = new AnswerMemory()
   memory.onPooled(() => answer.fill(0))
   const cursor = new PartitionCursor('flights', 0, { offset: 0 }, undefined)
   const chunk = { cursor, records: answer.subarray(0, end), at: 0, end, memory }
-  const open = () => openBatch(chunk, {}, { checkCrc: true, decompressedBytesMax: KIB, shares })
+  const open = (queuedBytes = end) =>
+    openBatch(chunk, {}, { checkCrc: true, decompressedBytesMax: KIB, shares }, queuedBytes)
   return { answer, memory, open }
 }
 
@@ -43,6 +46,22 @@ test.each([
   const { answer, open } = rig(900 * KIB, 1024 * KIB, shares, 10)
   expect(open().nextRecord().valueBuffer().buffer === answer.buffer).toBe(isShared)
 })
+
+test.each([
+  [900, 2048, true],
+  [900, 3000, false],
+  [4000, 900, false],
+])(
+  'a large batch of %i records, with %i KiB fetched ahead, is shared: %s',
+  (recordCount, queuedKib, isShared) => {
+    const { answer, open } = rig(900 * KIB, 1024 * KIB, 'batches', 1, recordCount)
+    expect(
+      open(queuedKib * KIB)
+        .nextRecord()
+        .valueBuffer().buffer === answer.buffer,
+    ).toBe(isShared)
+  },
+)
 
 test('the checksum of a shared batch is checked', () => {
   const { answer, open } = rig(900 * KIB, 1024 * KIB, 'chunks')
