@@ -32,7 +32,17 @@ if (flags.keep) {
     refuseArguments(import.meta.filename, `a verdict needs ${JUDGED_ROUNDS_MIN} rounds or more`)
   const commit = hashOf(flags.commit ?? readFileSync(file, 'utf8').trim()).slice(0, 10)
   const runs = [
-    ['versus-kafka.ts', '--client', 'light', '--scale', '2', '--systems', `millrace@${commit},millrace`],
+    [
+      'versus-kafka.ts',
+      '--parts',
+      'loads,idle',
+      '--client',
+      'light',
+      '--scale',
+      '2',
+      '--systems',
+      `millrace@${commit},millrace`,
+    ],
     ['node-clients.ts', '--only', 'millrace (send|messages)', '--baseline', commit],
   ]
   for (const [script, ...args] of runs) {

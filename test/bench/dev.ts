@@ -22,9 +22,9 @@ import { Samples, short } from './samples.ts'
 
 const CONNECTIONS = [3, 60]
 const RECORD_BYTES = 1024
-const RECORDS = 360_000
+const RECORDS = 240_000
 const RATE_SHARE_MIN = 0.8
-/** Each system, and the one whose rate it has to come close to. */
+/** Each system, and the one that it is compared with. */
 const GOALS = [
   ['dev', 'servers'],
   ['servers', 'large-pool'],
@@ -35,7 +35,7 @@ const { values: flags } = scriptArguments(import.meta.filename, {
     rounds: { type: 'string', default: '3' },
     systems: { type: 'string', default: 'servers,large-pool,dev' },
     scale: { type: 'string', default: '1' },
-    'rest-seconds': { type: 'string', default: '15' },
+    'rest-seconds': { type: 'string', default: '10' },
   },
 })
 
@@ -73,7 +73,8 @@ async function start(system: string): Promise<Target> {
 }
 
 async function write(target: Target, light: string, topic: string, connections: number) {
-  await using _ = await newTopic(target, topic, connections)
+  await using made = new AsyncDisposableStack()
+  made.use(await newTopic(target, topic, connections))
   const wanted = Math.round(RECORDS * Number(flags.scale))
   await touchFreeMemory(3 * wanted * RECORD_BYTES)
   const load = [wanted, RECORD_BYTES, connections, 'acks', 'all'].map(String)
@@ -121,9 +122,12 @@ async function main(): Promise<void> {
     for (const [name, target] of targets) samples.add(`at rest, ${name}`, { [column]: privateMb(target) })
   }
   await rest('MB before the load')
+  const order = [...targets]
   for (let round = 0; round <= Number(flags.rounds); round++) {
+    // The systems take turns at going first.
+    order.push(order.shift()!)
     for (const connections of CONNECTIONS) {
-      for (const [name, target] of targets) {
+      for (const [name, target] of order) {
         const figures = await write(target, light, `load-${round}-${connections}`, connections)
         if (round > 0) samples.add(`${connections} connections, ${name}`, figures)
       }

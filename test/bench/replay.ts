@@ -1,9 +1,10 @@
 /**
  * What one request costs a broker: recorded requests replayed from one core, the broker pinned to the other.
  *
- *   node --conditions=source test/bench/replay.ts [--rounds 3] [--systems kafka,millrace]
+ *   node --conditions=source test/bench/replay.ts [--rounds 3] [--systems kafka,millrace] [--only 'fetch 1 MB']
  *
  * Requests: Produce v7 with one batch of 100-byte records, Fetch v4 from offset 0; acks=1, RF 1, no flush to disk.
+ * The fetches read batches of 1 KB. Each broker is warmed with them until its rounds stop improving.
  * Prints µs of the broker's CPU per request, user and system time separately. On a machine with expensive page
  * faults, only the user time is meaningful.
  */
@@ -12,7 +13,8 @@ import { join } from 'node:path'
 import { encodeKafkaRequest } from '@millrace/protocol'
 import { RecordBatchBuilder } from '@millrace/record'
 import { root } from '../rig/broker-process.ts'
-import { Samples } from './samples.ts'
+import { Samples, short } from './samples.ts'
+import { warmUp } from './warm-up.ts'
 import {
   compiled,
   jsonOf,
@@ -22,7 +24,7 @@ import {
   used,
   type RunningSystem,
 } from '../rig/system.ts'
-import { scriptArguments } from '../rig/script-arguments.ts'
+import { refuseArguments, scriptArguments } from '../rig/script-arguments.ts'
 
 interface ReplayResult {
   readonly requests: number
@@ -48,11 +50,13 @@ const fetches: readonly Request[] = [
   { name: 'fetch 64 KB', bytes: 65_536, count: 20_000, window: 4 },
   { name: 'fetch 1 MB', bytes: 1_048_576, count: 3_000, window: 2 },
 ]
+const FETCHED_BATCHES = 10_000
 const topic = 'bench'
 const { values: flags } = scriptArguments(import.meta.filename, {
   options: {
     rounds: { type: 'string', default: '3' },
     systems: { type: 'string', default: 'kafka,millrace' },
+    only: { type: 'string', default: '' },
   },
 })
 
@@ -103,50 +107,62 @@ function requestFiles(): Map<string, string> {
   return files
 }
 
-async function measure(
-  system: RunningSystem,
-  replay: string,
-  files: Map<string, string>,
-  samples: Samples,
-): Promise<void> {
-  const send = (request: Request, count: number): Promise<ReplayResult> =>
-    jsonOf(
-      [replay, String(system.port), files.get(request.name)!, String(count), String(request.window), '2'],
-      '1',
-    )
-  // compilers warm up: the figures are of a broker that has been running for a while
-  for (const request of [...produces, ...fetches]) await send(request, request.count / 2)
-  for (const request of [...produces, ...fetches]) {
-    const before = usageOf(system.pid)
-    const result = await send(request, request.count)
-    const { userSeconds, systemSeconds } = used(before, usageOf(system.pid))
-    samples.add(`${request.name}, ${system.name}`, {
-      'user µs': (userSeconds * 1e6) / result.requests,
-      'system µs': (systemSeconds * 1e6) / result.requests,
-      'requests/s': result.requests / result.seconds,
-    })
+async function measure(system: RunningSystem, replay: string, file: string, { count, window }: Request) {
+  const before = usageOf(system.pid)
+  const result = await jsonOf<ReplayResult>(
+    [replay, String(system.port), file, String(count), String(window), '2'],
+    '1',
+  )
+  const { userSeconds, systemSeconds } = used(before, usageOf(system.pid))
+  return {
+    'user µs': (userSeconds * 1e6) / result.requests,
+    'system µs': (systemSeconds * 1e6) / result.requests,
+    'both µs': ((userSeconds + systemSeconds) * 1e6) / result.requests,
+    'requests/s': result.requests / result.seconds,
   }
+}
+
+function printGoal(samples: Samples, name: string): void {
+  const ratio = (column: string): number =>
+    samples.median(`fetch 1 MB, ${name}`, column) / samples.median('fetch 1 MB, kafka', column)
+  if (name === 'kafka' || Number.isNaN(ratio('both µs'))) return
+  console.log(
+    `fetch 1 MB, ${name} ÷ kafka: user CPU ${short(ratio('user µs'))}×   with system ${short(ratio('both µs'))}× (goal ≤ 1)`,
+  )
 }
 
 async function main(): Promise<void> {
   requireLinux()
+  const requests = [...fetches, ...produces].filter(({ name }) => name.includes(flags.only))
+  if (requests.length === 0)
+    refuseArguments(import.meta.filename, `no request has '${flags.only}' in its name`)
   const replay = compiled('replay')
   const files = requestFiles()
+  const send = (system: RunningSystem, request: Request) =>
+    measure(system, replay, files.get(request.name)!, request)
   const samples = new Samples()
-  for (let round = 0; round < Number(flags.rounds); round++) {
-    for (const system of systemsNamed(flags.systems)) {
-      const running = await system.start({ pin: '0' })
-      try {
-        await running.createTopic(topic, 2)
-        await measure(running, replay, files, samples)
-      } finally {
-        await running.stop()
-      }
+  await using started = new AsyncDisposableStack()
+  const systems: RunningSystem[] = []
+  for (const system of systemsNamed(flags.systems)) {
+    const running = started.adopt(await system.start({ pin: '0' }), (each) => each.stop())
+    await running.createTopic(topic, 2)
+    await send(running, { ...produces[0]!, count: FETCHED_BATCHES })
+    systems.push(running)
+  }
+  for (const request of requests) {
+    for (const system of systems) {
+      // Produce requests get one round, because more would fill the disk.
+      if (produces.includes(request)) await send(system, request)
+      else await warmUp(`${system.name}, ${request.name}`, ['both µs'], () => send(system, request))
     }
+    for (let round = 0; round < Number(flags.rounds); round++)
+      for (const system of systems)
+        samples.add(`${request.name}, ${system.name}`, await send(system, request))
   }
   samples.print(
     'replayed requests, broker pinned to core 0, 2 connections from core 1, acks=1, RF 1, no flush',
   )
+  for (const { name } of systems) printGoal(samples, name)
 }
 
 await main()

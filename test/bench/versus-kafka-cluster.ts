@@ -24,6 +24,7 @@ import { compiled, jsonOf, requireLinux, touchFreeMemory, usageOf } from '../rig
 import { refuseArguments, scriptArguments } from '../rig/script-arguments.ts'
 import { coreMeter, newTopic, settled, startTarget, type Target, usedSince } from './cluster-target.ts'
 import { JUDGED_ROUNDS_MIN, Samples, short } from './samples.ts'
+import { warmUp } from './warm-up.ts'
 
 const CLIENTS = { librdkafka: 'load', light: 'light' } as const
 const SIZES = [
@@ -31,9 +32,6 @@ const SIZES = [
   { bytes: 100, records: 2_000_000 },
 ]
 const RATES = [1000, 10_000]
-/** A cluster is warm after this many rounds in a row that lower none of its best costs by `IMPROVEMENT_MIN`. */
-const FLAT_ROUNDS = 3
-const IMPROVEMENT_MIN = 0.05
 const JUDGED = 'millrace-commit'
 const LATENCIES = ['acknowledged p50 ms', 'acknowledged p99 ms', 'read p50 ms', 'read p99 ms']
 
@@ -188,23 +186,6 @@ async function measureOnNewTopic(target: Target, { load, partitions }: Row): Pro
   return await load.measure({ target, topic, partitions })
 }
 
-async function warmUp(system: string, target: Target, row: Row): Promise<void> {
-  const deadlineMs = performance.now() + 1000 * Number(flags['warm-up-seconds'])
-  const { costs } = row.load
-  // Only an improvement moves a mark, so that several small steps add up to one.
-  const marks = new Map(costs.map((column) => [column, Infinity]))
-  let flatRounds = 0
-  process.stdout.write(`warming ${system}, ${row.name} (${costs.join(', ')}):`)
-  while (flatRounds < FLAT_ROUNDS && performance.now() < deadlineMs) {
-    const figures = await measureOnNewTopic(target, row)
-    const improved = costs.filter((column) => figures[column]! < (1 - IMPROVEMENT_MIN) * marks.get(column)!)
-    for (const column of improved) marks.set(column, figures[column]!)
-    flatRounds = improved.length > 0 ? 0 : flatRounds + 1
-    process.stdout.write(` ${costs.map((column) => short(figures[column]!)).join(', ')};`)
-  }
-  console.log(flatRounds < FLAT_ROUNDS ? ' CUT SHORT by --warm-up-seconds' : ' warm')
-}
-
 function chosenRows(): readonly Row[] {
   const all = [
     ...RATES.map((rate) => paced(rate, Number(flags.seconds))),
@@ -266,7 +247,13 @@ async function main(): Promise<void> {
     targets.set(name, target)
     // The paced loads come last, because other loads make the engines discard compiled code.
     for (const row of rows.toReversed())
-      if (row.partitions === rows[0]!.partitions) await warmUp(name, target, row)
+      if (row.partitions === rows[0]!.partitions)
+        await warmUp(
+          `${name}, ${row.name}`,
+          row.load.costs,
+          () => measureOnNewTopic(target, row),
+          Number(flags['warm-up-seconds']),
+        )
   }
   for (let round = 0; round < Number(flags.rounds); round++)
     for (const row of rows) {

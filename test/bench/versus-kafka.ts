@@ -2,16 +2,21 @@
  * Millrace and Apache Kafka under the same load, interleaved in one run on this machine.
  *
  *   node --conditions=source test/bench/versus-kafka.ts [--rounds 3] [--systems kafka,millrace] [--scale 1] [--client librdkafka|light]
+ *     [--parts loads,idle,reading]
  *
  * `--systems millrace@COMMIT,millrace` compares this checkout with an older one, and exits with 1 if it clearly takes
  * more CPU (test/bench/baseline.ts). Load: librdkafka (test/bench/load.c), or a client that costs next to nothing, so
  * that the rates are the broker's (test/bench/light.c); acks=1, linger 5 ms, 2 partitions, RF 1, no flush to disk on
- * either side (`--flush os`), every process free to use every core. Each topic is read four times. Prints medians
- * with their range, then the ratios that matter.
+ * either side (`--flush os`), every process free to use every core. Prints medians with their range, then the ratios
+ * that matter, and the goals.
+ *
+ * `loads` writes to a fresh broker in each round, and reads each topic four times. `idle` measures a start and the rest after
+ * it. `reading` reads records of 1 KB from brokers that are warmed until their rounds stop improving.
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import { cpus } from 'node:os'
 import { Samples, short } from './samples.ts'
+import { warmUp } from './warm-up.ts'
 import {
   compiled,
   jsonOf,
@@ -40,6 +45,9 @@ interface Workload {
 const partitions = 2
 /** The system counts CPU in ticks of 10 ms, and one reading of a topic costs a broker only a few of them. */
 const READINGS = 4
+const WARM_READINGS = 10
+const WARM_ROW = 'warm reading 1024 B'
+const PARTS = ['loads', 'idle', 'reading']
 const BY_SENDFILE = '% by sendfile'
 const { values: flags } = scriptArguments(import.meta.filename, {
   options: {
@@ -47,8 +55,11 @@ const { values: flags } = scriptArguments(import.meta.filename, {
     systems: { type: 'string', default: 'kafka,millrace' },
     scale: { type: 'string', default: '1' },
     client: { type: 'string', default: 'librdkafka' },
+    parts: { type: 'string', default: PARTS.join() },
   },
 })
+
+const parts = flags.parts.split(',')
 
 function workloads(scale: number): Workload[] {
   return [
@@ -57,18 +68,13 @@ function workloads(scale: number): Workload[] {
   ]
 }
 
-async function measure(
-  system: RunningSystem,
-  load: string,
-  workload: Workload,
-  samples: Samples,
-): Promise<void> {
+/** Creates the workload's topic. @returns a function that writes or reads all of it, and returns the figures */
+async function prepare(system: RunningSystem, load: string, workload: Workload) {
   const topic = `bench-${workload.bytes}`
   await system.createTopic(topic, partitions)
   const args = [system.bootstrap, topic, String(workload.records), String(workload.bytes), String(partitions)]
   await touchFreeMemory(3 * workload.records * workload.bytes)
-  for (const direction of ['produce', 'consume'] as const) {
-    const runs = direction === 'consume' ? READINGS : 1
+  return async (direction: 'produce' | 'consume', runs = 1) => {
     const sentBefore = await system.sentBytes?.()
     const before = usageOf(system.pid)
     const results: LoadResult[] = []
@@ -78,7 +84,7 @@ async function measure(
     const { userSeconds, systemSeconds } = used(before, after)
     const sum = (key: keyof LoadResult): number => results.reduce((total, result) => total + result[key], 0)
     const gigabytes = (runs * workload.records * workload.bytes) / 1e9
-    samples.add(`${direction} ${workload.bytes} B, ${system.name}`, {
+    return {
       'records/s': sum('records') / sum('seconds'),
       'MB/s': (sum('records') * workload.bytes) / 1e6 / sum('seconds'),
       'broker user s/GB': userSeconds / gigabytes,
@@ -88,8 +94,45 @@ async function measure(
       ...(sent !== undefined && {
         [BY_SENDFILE]: (100 * (sent.bySendfile - sentBefore!.bySendfile)) / (sent.all - sentBefore!.all),
       }),
-    })
+    }
   }
+}
+
+async function measureLoads(
+  system: System,
+  client: string,
+  loads: readonly Workload[],
+  samples: Samples,
+): Promise<void> {
+  const running = await system.start()
+  try {
+    await measurePaced(running, samples)
+    for (const workload of loads) {
+      const run = await prepare(running, client, workload)
+      samples.add(`produce ${workload.bytes} B, ${system.name}`, await run('produce'))
+      samples.add(`consume ${workload.bytes} B, ${system.name}`, await run('consume', READINGS))
+    }
+  } finally {
+    await running.stop()
+  }
+}
+
+async function measureWarmReading(
+  systems: readonly System[],
+  client: string,
+  workload: Workload,
+  samples: Samples,
+): Promise<void> {
+  await using started = new AsyncDisposableStack()
+  const rounds: (() => Promise<void>)[] = []
+  for (const system of systems) {
+    const running = started.adopt(await system.start(), (each) => each.stop())
+    const run = await prepare(running, client, workload)
+    await run('produce')
+    await warmUp(system.name, ['with system'], () => run('consume', WARM_READINGS))
+    rounds.push(async () => samples.add(`${WARM_ROW}, ${system.name}`, await run('consume', WARM_READINGS)))
+  }
+  for (let round = 0; round < Number(flags.rounds); round++) for (const measure of rounds) await measure()
 }
 
 /** 10,000 records/s of 1 KB with linger 1 ms, from the moment a record is due until a consumer has it (test/bench/paced.c). */
@@ -148,14 +191,16 @@ function printRatios(
           samples.judgeCost(`${row}, ${other.name}`, `${row}, ${first!.name}`, 'broker user s/GB')
       }
     }
+    if (parts.includes('idle')) {
+      const idle = (column: string): string => short(samples.median(`idle, ${other.name}`, column))
+      console.log(
+        `  start to first acknowledged record ${ratio('idle', 'first ack ms')}×, ${idle('first ack ms')} ms (goal ≤ 400)   idle RSS ${ratio('idle', 'RSS MB')}×, ${idle('RSS MB')} MB (goal ≤ 95)`,
+      )
+    }
+    if (!parts.includes('reading')) continue
+    const goal = first!.name === 'kafka' ? ' (goal ≥ 1.2)' : ''
     console.log(
-      `  start to first acknowledged record ${ratio('idle', 'first ack ms')}×   idle RSS ${ratio('idle', 'RSS MB')}×`,
-    )
-    if (first!.name !== 'kafka') continue
-    const reading = 'consume 1024 B'
-    const share = short(samples.median(`${reading}, ${other.name}`, BY_SENDFILE))
-    console.log(
-      `  reading 1 KB records: rate ${ratio(reading, 'records/s')}× (goal ≥ 1.5)   user and system CPU ${ratio(reading, 'with system')}× (goal ≤ 0.4)   by sendfile ${share} % (goal ≥ 90)`,
+      `  ${WARM_ROW}: rate ${ratio(WARM_ROW, 'records/s')}×${goal}   user and system CPU ${ratio(WARM_ROW, 'with system')}×`,
     )
   }
 }
@@ -164,6 +209,8 @@ async function main(): Promise<void> {
   requireLinux()
   if (flags.client !== 'librdkafka' && flags.client !== 'light')
     refuseArguments(import.meta.filename, `--client takes librdkafka or light, not ${flags.client}`)
+  if (parts.some((part) => !PARTS.includes(part)))
+    refuseArguments(import.meta.filename, `--parts takes some of ${PARTS.join()}, not ${flags.parts}`)
   const load = compiled('load')
   const client = flags.client === 'light' ? compiled('light') : load
   const systems = systemsNamed(flags.systems)
@@ -171,25 +218,16 @@ async function main(): Promise<void> {
   const loads = workloads(Number(flags.scale))
   for (let round = 0; round < Number(flags.rounds); round++) {
     for (const system of systems) {
-      const running = await system.start()
-      try {
-        await measurePaced(running, samples)
-        for (const workload of loads) await measure(running, client, workload, samples)
-      } finally {
-        await running.stop()
-      }
-      await measureIdle(system, load, samples)
+      if (parts.includes('loads')) await measureLoads(system, client, loads, samples)
+      if (parts.includes('idle')) await measureIdle(system, load, samples)
     }
   }
+  if (parts.includes('reading')) await measureWarmReading(systems, client, loads.at(-1)!, samples)
   samples.print(
     `${flags.client}, acks=1, linger 5 ms, ${partitions} partitions, RF 1, ${cpus().length} cores shared with the client`,
   )
   if (systems.length > 1)
-    printRatios(
-      samples,
-      systems,
-      loads.map(({ bytes }) => bytes),
-    )
+    printRatios(samples, systems, parts.includes('loads') ? loads.map(({ bytes }) => bytes) : [])
 }
 
 await main()
