@@ -64,7 +64,8 @@ async function start(system: string): Promise<Target> {
   const main = installedMain(commit)
   if (name === 'dev') return startDev(main)
   const settings = name === 'large-pool' ? { 'buffer.pool.max.bytes': String(2 ** 30) } : {}
-  const cluster = await Cluster.start({ main, settings })
+  // As in `dev`, each node gets a session of its own. Linux may share the cores by session.
+  const cluster = await Cluster.start({ main, settings, ownProcessGroups: true })
   return {
     client: { bootstrap: cluster.bootstrap },
     pids: cluster.nodes.map(({ pid }) => pid),
