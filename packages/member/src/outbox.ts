@@ -145,12 +145,17 @@ export function isRetriableCode(errorCode: number): boolean {
   return errorInfo(errorCode).retriable
 }
 
+/** A coordinator that moves or loads its groups is ready well within this time. */
+const NOT_READY_PATIENCE_MS = 15_000
+
 /** The waits between the tries of one kind of request. */
 export class Retry {
   readonly #outbox: Outbox
   readonly #operation: string
   #failures = 0
   #atMs = -Infinity
+  /** The time of the first answer since the last success which said that the coordinator is not ready. */
+  #notReadySinceMs: number | null = null
   /** Why the last try failed; null if it succeeded. */
   last: Problem | null = null
 
@@ -169,9 +174,15 @@ export class Retry {
     this.#atMs = this.#outbox.nowMs + delayMs
     this.last = problem
     this.#outbox.notice({ name: 'retry', operation: this.#operation, attempts, delayMs, problem })
+    const { nowMs, awayAtMs } = this.#outbox
+    if (problem.kind !== 'refused' || awayAtMs !== nowMs) return
+    this.#notReadySinceMs ??= nowMs
+    if (nowMs - this.#notReadySinceMs >= NOT_READY_PATIENCE_MS)
+      this.#outbox.warn('not-ready', `a member is waiting to ${this.#operation}`, problem)
   }
 
   reset(): void {
+    this.#notReadySinceMs = null
     this.#failures = 0
     this.#atMs = -Infinity
     this.last = null
