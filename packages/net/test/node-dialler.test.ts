@@ -80,6 +80,8 @@ test('unfinished logins are limited in number, and lock nobody out', async () =>
 test('a session without an end needs no timer', async () => {
   const { world, run, dial } = await rig('PLAIN', 0)
   await run(dial(ENDPOINT, DIAL))
+  // The timer of the login's requests runs out first.
+  await world.advance(DIAL.connectTimeoutMs)
   expect(world.pendingTimers, "only the server's").toBe(1)
 })
 

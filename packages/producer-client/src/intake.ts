@@ -308,6 +308,7 @@ export class Intake {
 
   /** @param lookedUp a topic with freshly fetched metadata */
   #advance(lookedUp?: string): void {
+    if (lookedUp !== undefined) this.#sender.expectMore()
     if (this.#admission.size > 0) {
       this.#isFull = false
       this.#admission.advance((topic, record) => this.#enter(topic, record, topic === lookedUp))

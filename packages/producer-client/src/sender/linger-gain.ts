@@ -20,6 +20,11 @@ export class LingerGain {
     this.#isFirstPass = true
   }
 
+  /** The next spell lingers. */
+  forget(): void {
+    this.#recordsAtFirstPass = -1
+  }
+
   /** @returns whether this pass should send without lingering */
   onPass(records: number): boolean {
     if (!this.#isFirstPass) return false

@@ -120,6 +120,11 @@ export class Sender {
     this.wake()
   }
 
+  /** A record has waited for its topic's metadata, and the rest of its `sendMany` follows in a later turn. */
+  expectMore(): void {
+    this.#lingerGain.forget()
+  }
+
   /** A queue got its first batch, or a batch became complete. */
   onChanged(queue: PartitionQueue): void {
     if (this.#willDrain) return
