@@ -20,10 +20,14 @@ export interface Target extends AsyncDisposable {
   readonly pids: readonly number[]
 }
 
-async function millrace(flush: 'os' | 'commit', commit?: string): Promise<Target> {
+async function millrace(
+  flush: 'os' | 'commit',
+  commit?: string,
+  more: Record<string, number> = {},
+): Promise<Target> {
   const cluster = await Cluster.start({
     main: installedMain(commit),
-    settings: { 'log.flush.policy': flush },
+    settings: { 'log.flush.policy': flush, ...more },
   })
   return {
     client: { bootstrap: cluster.bootstrap },
@@ -51,9 +55,10 @@ const systems = new Map<string, () => Promise<Target>>([
   ['kafka', kafka],
   ['millrace', () => millrace('os')],
   ['millrace-commit', () => millrace('commit')],
+  ['millrace-linger', () => millrace('commit', undefined, { 'replica.linger.ms': 8 })],
 ])
 
-/** @param name `kafka`, `millrace` (flush policy `os`), `millrace-commit` or one of the two with `@COMMIT` */
+/** @param name `kafka`, `millrace` (flush policy `os`), `millrace-commit` or one of the two with `@COMMIT`, or `millrace-linger` */
 export function startTarget(name: string): Promise<Target> {
   if (name.startsWith('millrace@')) return millrace('os', name.slice('millrace@'.length))
   if (name.startsWith('millrace-commit@')) return millrace('commit', name.slice('millrace-commit@'.length))

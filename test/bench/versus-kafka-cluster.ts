@@ -12,7 +12,8 @@
  *   light 1024 B, light 100 B             as fast as a very light client can (light.c)
  *
  * `kafka` and `millrace` leave the flush to the system, as Kafka does; `millrace-commit` acknowledges what is on the
- * disks of all in-sync replicas; `millrace@COMMIT` and `millrace-commit@COMMIT` are older commits. `limit` does only the system
+ * disks of all in-sync replicas, and `millrace-linger` adds `replica.linger.ms=8` to that.
+ * `millrace@COMMIT` and `millrace-commit@COMMIT` are older commits. `limit` does only the system
  * calls that a paced load needs (limit.c). A cluster first repeats each load until its rounds stop improving, but starts
  * no round after `--warm-up-seconds`: Kafka's code is slow until it is compiled, and so is ours. All stay up and take
  * turns. Prints medians with their range, then ratios, then the goals of `millrace-commit` beside `kafka`, `limit` and

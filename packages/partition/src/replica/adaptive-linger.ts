@@ -12,7 +12,8 @@ import type { Clock } from '@millrace/base'
 const LINGER_MS = 8
 const CYCLE_MS = 4000
 const MEASUREMENT_MS = 250
-const BUSY_SHARE_MIN = 1 / 3
+/** From here on, requests queue for the thread anyway. Below it a linger saves CPU too, but doubles the latency. */
+const BUSY_SHARE_MIN = 0.75
 /** With fewer batches in a round, a linger would mostly add latency. */
 const ROUND_BATCHES_MIN = 2
 /** The share of the measured rate that producers must keep, and the batches that they may lack by chance. */

@@ -22,16 +22,16 @@ function minuteOf(busyShare: number, pauseMs: (lingerMs: number, nowMs: number) 
 
 describe('an adaptive linger', () => {
   it('holds a steady stream on a busy thread', () => {
-    expect(minuteOf(0.5, () => 3).share).toBeGreaterThan(0.9)
+    expect(minuteOf(0.8, () => 3).share).toBeGreaterThan(0.9)
   })
 
   it('holds most of a stream that arrives at random', () => {
     const rng = seededRng(1)
-    expect(minuteOf(0.5, () => -2 * Math.log((1 + rng.below(10_000)) / 10_000)).share).toBeGreaterThan(0.7)
+    expect(minuteOf(0.8, () => -2 * Math.log((1 + rng.below(10_000)) / 10_000)).share).toBeGreaterThan(0.7)
   })
 
   it('holds nothing if the thread has time, or if batches are rare', () => {
-    expect(minuteOf(0.3, () => 1).share).toBe(0)
+    expect(minuteOf(0.7, () => 1).share).toBe(0)
     expect(minuteOf(1, () => 5).share).toBe(0)
   })
 
@@ -46,7 +46,7 @@ describe('an adaptive linger', () => {
   )
 
   it('ends within a second after the load', () => {
-    const { lingeredAtMs } = minuteOf(0.5, (_, nowMs) => (nowMs < 2000 ? 1 : 50))
+    const { lingeredAtMs } = minuteOf(0.8, (_, nowMs) => (nowMs < 2000 ? 1 : 50))
     expect(lingeredAtMs.at(-1)).toBeGreaterThan(1900)
     expect(lingeredAtMs.at(-1)).toBeLessThan(3000)
   })
