@@ -26,8 +26,7 @@ import {
   withoutBundled,
   workspaceExportsOf,
 } from './bundling/packages.ts'
-import { withRequiredBuiltins } from './bundling/required-builtins.ts'
-import { START_CHUNK, startChunks } from './bundling/start-chunks.ts'
+import { startChunks } from './bundling/start-chunks.ts'
 
 const CLIENTS = ['client', 'producer-client', 'consumer-client']
 /** Libraries of the command line that applications also install alone. */
@@ -82,8 +81,6 @@ async function bundleProgram(folder: string): Promise<void> {
     output: { banner: ({ name, isEntry }) => (isEntry && name === 'index' ? check : '') },
     regroup: startChunks,
   })
-  for (const [name, code] of files)
-    if (name.startsWith(START_CHUNK)) files.set(name, withRequiredBuiltins(code))
   const pages = await Promise.all(libraries.map(bundlePage))
   writes.push(() => replaceModules(folder, new Map([files, ...pages].flatMap((some) => [...some]))))
 }

@@ -8,7 +8,7 @@
 import type { OutputChunk } from 'rolldown'
 
 /** The prefix of the merged chunks' names. */
-export const START_CHUNK = 'start-'
+const START_CHUNK = 'start-'
 
 /** Each start is given by the modules that it begins with. */
 const NODE_STARTS = {
