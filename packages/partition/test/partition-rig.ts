@@ -65,6 +65,8 @@ export class PartitionRig {
   readonly validations: (() => void)[] = []
   /** The thread of the pool dies of what it is given. */
   diesValidating = false
+  /** The batches that were allowed to linger. They go on at once. */
+  lingeredBatches = 0
   /** The questions to the schema registry, oldest first. */
   readonly lookUps: { readonly subject: string; answer(found: RegisteredIds | null): void }[] = []
 
@@ -114,6 +116,12 @@ export class PartitionRig {
         replicas: {
           ...replicaDependencies(this.time, this.deadlines),
           ...(image.replicas.length > 1 && SILENT),
+          linger: {
+            add: (leader, batches) => {
+              this.lingeredBatches += batches
+              leader.endLinger()
+            },
+          },
         },
       },
     })

@@ -192,3 +192,17 @@ describe('a marker', () => {
     expect(new Rig({ 'max.message.bytes': '70' }).end()).toBe(NONE)
   })
 })
+
+it('only a batch with acks=all outside a transaction may linger', async () => {
+  const replicas = [...IMAGE.replicas, nodeId(9)]
+  const rig = new Rig({}, { ...IMAGE, replicas, isr: replicas })
+  rig.send('transactional', 0)
+  await rig.answer()
+  rig.end()
+  const lingered = [[0], [1], [-1, 1], [-1, -1]].map((together) => {
+    for (const acks of together) rig.append(batchOf(['plain']), acks)
+    rig.write()
+    return rig.lingeredBatches
+  })
+  expect(lingered).toEqual([0, 0, 0, 2])
+})
