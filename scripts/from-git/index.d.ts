@@ -6720,7 +6720,7 @@ interface ProducerOptions extends ClientOptions, TracingOptions {
   /**
    * Time limit for delivering a batch, retries included. As in Kafka, it counts from the batch's first record, so later
    * records get less time. No try starts after the limit, but a try in flight gets up to `requestTimeoutMs` to finish,
-   * and `connectTimeoutMs` more if it needs a new connection. Default 120,000.
+   * and as much again if it needs a new connection. Default 120,000.
    */
   readonly deliveryTimeoutMs?: number | undefined;
   /** `none` (default), `gzip`, `snappy`, `lz4` or `zstd`. `zstd` is the best choice for text and JSON. */

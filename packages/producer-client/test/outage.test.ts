@@ -1,6 +1,6 @@
 /** What senders are told when brokers stay away for longer than the producer waits. */
 import { expect, it } from 'vitest'
-import { holdRequests, storedValues, warmRig } from './producer-rig.ts'
+import { holdRequests, refuseProduce, storedValues, warmRig } from './producer-rig.ts'
 
 it.each([
   [undefined, 18],
@@ -30,4 +30,17 @@ it('a record that is unanswered at the close is not said to be unsent', async ()
   const sent = producer.send('flights', { value: 'x' }).catch((error) => error)
   await expect(cluster.until(producer.close({ timeoutMs: 100 }))).rejects.toMatchObject({ code: 'TIMEOUT' })
   expect(await sent).toMatchObject({ code: 'CLOSED', message: expect.stringContaining('may be stored') })
+})
+
+it('a broker that hangs in the handshake does not hold a record past deliveryTimeoutMs', async () => {
+  const { cluster, producer } = await warmRig({ requestTimeoutMs: 500, deliveryTimeoutMs: 1500 })
+  refuseProduce(cluster, 'drop')
+  const release = holdRequests(cluster, 'ApiVersions')
+  const startMs = cluster.env.clock.monoMs()
+  const error = await cluster.until(producer.send('flights', { value: 'late' }).catch((failure) => failure))
+  expect(cluster.env.clock.monoMs() - startMs).toBeCloseTo(1500, -2)
+  expect(error).toMatchObject({ code: 'TIMEOUT', message: expect.stringContaining('still connecting to') })
+  release()
+  await cluster.until(producer.send('flights', { value: 'next' }))
+  expect(storedValues(cluster)).toEqual(['warm', 'next'])
 })

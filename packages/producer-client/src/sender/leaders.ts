@@ -6,6 +6,8 @@ import type { PartitionQueue } from '../accumulator/partition-queue.ts'
 export class Leader {
   readonly endpoint: Endpoint
   inFlightRequests = 0
+  /** How many of them wait for a link. */
+  connectingRequests = 0
   /** Until when it throttles this producer (KIP-219). Batches grow meanwhile, and may still expire. */
   mutedUntilMs = -Infinity
   /** The link that was used last. */

@@ -15,8 +15,9 @@ import {
   needsRefresh,
   partitionName,
   TimeoutError,
+  withinScope,
 } from '@millrace/client'
-import type { Cluster } from '@millrace/client'
+import type { Cluster, Link } from '@millrace/client'
 import { ErrorCode } from '@millrace/protocol'
 import type { ResponseOf } from '@millrace/protocol'
 import type { Accumulator } from '../accumulator/accumulator.ts'
@@ -317,12 +318,16 @@ export class Sender {
         this.#transactions?.transactionalId,
       )
       if (acks === 0) await this.#requireUnrefused(leader)
-      // Only a lone request may skip the wait. Another one could overtake a request that is still waiting here.
-      const link =
-        leader.inFlightRequests === 1 && leader.link?.isOpen === true
-          ? leader.link
-          : await this.#cluster.link(leader.endpoint, { lane: LANE })
-      leader.link = link
+      let { link } = leader
+      // A request must not overtake one that still waits here.
+      if (link?.isOpen !== true || leader.connectingRequests > 0) {
+        leader.connectingRequests++
+        try {
+          leader.link = link = await this.#connect(leader, sent, timeoutMs)
+        } finally {
+          leader.connectingRequests--
+        }
+      }
       // The transaction may have been aborted meanwhile.
       if (this.#stopped) return
       hasLeft = true
@@ -344,6 +349,17 @@ export class Sender {
       if (needsRefresh(error) || error instanceof TimeoutError) this.#refresh()
       for (const { queue, batch } of sent) this.#onFailed(queue, batch, error as Error, { hasLeft })
     }
+  }
+
+  /** Gives up when the first batch expires, but not before `timeoutMs`. The dial goes on for later requests. */
+  #connect({ endpoint }: Leader, sent: readonly InFlightBatch[], timeoutMs: number): Promise<Link> {
+    const expiryMs = sent.reduce((atMs, { batch }) => Math.min(atMs, batch.deadlineMs), Infinity)
+    return withinScope(
+      this.#env,
+      { deadlineMs: Math.max(expiryMs, this.#env.clock.monoMs() + timeoutMs), signal: undefined },
+      () => new ConnectionError(`still connecting to ${formatEndpoint(endpoint)}`, undefined, false),
+      () => this.#cluster.link(endpoint, { lane: LANE }),
+    )
   }
 
   /**
