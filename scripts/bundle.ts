@@ -26,7 +26,8 @@ import {
   withoutBundled,
   workspaceExportsOf,
 } from './bundling/packages.ts'
-import { startChunks } from './bundling/start-chunks.ts'
+import { withRequiredBuiltins } from './bundling/required-builtins.ts'
+import { START_CHUNK, startChunks } from './bundling/start-chunks.ts'
 
 const CLIENTS = ['client', 'producer-client', 'consumer-client']
 /** Libraries of the command line that applications also install alone. */
@@ -81,6 +82,8 @@ async function bundleProgram(folder: string): Promise<void> {
     output: { banner: ({ name, isEntry }) => (isEntry && name === 'index' ? check : '') },
     regroup: startChunks,
   })
+  for (const [name, code] of files)
+    if (name.startsWith(START_CHUNK)) files.set(name, withRequiredBuiltins(code, check))
   const pages = await Promise.all(libraries.map(bundlePage))
   writes.push(() => replaceModules(folder, new Map([files, ...pages].flatMap((some) => [...some]))))
 }

@@ -8,7 +8,7 @@
 import type { OutputChunk } from 'rolldown'
 
 /** The prefix of the merged chunks' names. */
-const START_CHUNK = 'start-'
+export const START_CHUNK = 'start-'
 
 /** Each start is given by the modules that it begins with. */
 const NODE_STARTS = {

@@ -257,7 +257,7 @@ describe('on another Node', () => {
     const folder = join(work, installed)
     writeFileSync(
       join(folder, 'old.cjs'),
-      "Object.defineProperty(process.versions, 'node', { value: '20.19.0' })",
+      "Object.defineProperty(process.versions, 'node', { value: '20.15.0' }); delete process.getBuiltinModule",
     )
     const old = ['--require', './old.cjs']
     const failure = (args: string[]): Promise<string> =>
@@ -265,7 +265,7 @@ describe('on another Node', () => {
         () => 'it runs',
         ({ stderr }: { stderr: string }) => stderr,
       )
-    const message = 'millrace needs Node 24.11 or newer; this is 20.19.0'
+    const message = 'millrace needs Node 24.11 or newer; this is 20.15.0'
     expect(await failure(['--input-type=module', '--eval', "import 'millrace'"])).toContain(message)
     expect(await failure(['--eval', "require('millrace')"])).toContain(message)
     expect(await failure(['node_modules/.bin/millrace', '--help'])).toContain(message)
