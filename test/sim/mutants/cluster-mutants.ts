@@ -98,7 +98,7 @@ export const clusterMutants: readonly Mutant[] = [
   {
     id: 'metadata-goes-back',
     trap: 16,
-    foundBy: 'scenario rolled-while-cut',
+    foundBy: 'scenario metadata-of-replaced-leader',
     title: 'A client accepts an older leader epoch than it knows, and a replaced leader still names itself',
     edits: [
       {

@@ -243,7 +243,7 @@ export const handlerMutants: readonly Mutant[] = [
   {
     id: 'crash-blames-committed-offset',
     trap: 0,
-    foundBy: 'handlers seed 5',
+    foundBy: 'handlers seed 149',
     title: 'H5: A search blames the message at the committed offset for the crashes of a later one',
     edits: [
       {

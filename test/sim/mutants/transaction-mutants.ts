@@ -105,7 +105,7 @@ export const transactionMutants: readonly Mutant[] = [
   {
     id: 'txnindex-not-cut',
     trap: 0,
-    foundBy: 'transactions seed 12',
+    foundBy: 'transactions seed 18',
     title: 'A truncation leaves its aborted transactions in the `.txnindex`',
     edits: [
       {
@@ -132,7 +132,7 @@ export const transactionMutants: readonly Mutant[] = [
   {
     id: 'wait-at-committed-end',
     trap: 0,
-    foundBy: 'transactions seed 18',
+    foundBy: 'transactions seed 139',
     title: 'A wait for a log that is committed already never ends, so markers are not sent',
     edits: [
       {

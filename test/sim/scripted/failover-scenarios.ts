@@ -5,9 +5,10 @@
 import { assert } from '@millrace/base'
 import type { ClusterNode } from '../cluster/cluster-node.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
+import { RawClient } from './raw-client.ts'
 import { CHANGE_MS, leaderOf, partitionOf, requireAllInSync } from './replicated-topic.ts'
 import { ScriptedClient } from './scripted-client.ts'
-import { cutOff, reconnect, restart, type ScriptedScenario } from './scripted-cluster.ts'
+import { cutOff, reconnect, restart, type ScriptedScenario, separate } from './scripted-cluster.ts'
 import { SteadyWriter } from './steady-writer.ts'
 
 const ROUNDS = 3
@@ -126,6 +127,33 @@ const allKilled: ScriptedScenario = {
   },
 }
 
+const staleBroker: ScriptedScenario = {
+  id: 'metadata-of-replaced-leader',
+  title: 'a client keeps the new leader when the replaced one answers its next question',
+  shape: { controllers: 1, brokers: 2 },
+  script(cluster) {
+    new ScriptedClient(cluster).createTopic('data', 1, 2)
+    const former = leaderOf(cluster)!
+    const next = cluster.brokers.find((broker) => broker !== former)!
+    cutOff(cluster, former, true)
+    cluster.world.runFor(FAULT_MS)
+    const asker = new RawClient(cluster, 'asker')
+    for (const unreachable of [former, next]) {
+      cluster.world.network.healAll()
+      cutOff(cluster, former, true)
+      separate(cluster, 'asker', [unreachable.plan.name])
+      const leader = asker.perform(async ({ cluster: client }) => {
+        await client.retrying('refresh', client.scope(), () => client.refresh(['data']))
+        return client.metadata.partition('data', 0)?.leader
+      })
+      assert(
+        leader === next.id,
+        `without broker ${unreachable.id}, the client takes ${leader} for the leader`,
+      )
+    }
+  },
+}
+
 interface Fault {
   begin(leader: ClusterNode): void
   end(leader: ClusterNode): void
@@ -182,4 +210,5 @@ export const failoverScenarios: readonly ScriptedScenario[] = [
   cutFromControllers,
   noControllers,
   allKilled,
+  staleBroker,
 ]
