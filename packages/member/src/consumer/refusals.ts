@@ -34,10 +34,12 @@ const REMEDIES: ReadonlyMap<number, string> = new Map([
   ],
 ])
 
-/** Whether a refused join can succeed once other members have gone. */
+/** Whether a refused join can succeed once the group has changed. */
 export function mayAdmitLater({ errorCode, errorMessage }: Refusal): boolean {
   // Only the message tells a classic group that can't be converted from a group of another kind, such as a share group.
   if (errorCode === ErrorCode.GROUP_ID_NOT_FOUND) return errorMessage?.includes('classic') === true
+  // Kafka 4.2 throws when it converts a classic group that has not finished its first round.
+  if (errorCode === ErrorCode.UNKNOWN_SERVER_ERROR) return true
   return errorCode === ErrorCode.UNRELEASED_INSTANCE_ID || MEMBERSHIP_ERRORS.has(errorCode)
 }
 

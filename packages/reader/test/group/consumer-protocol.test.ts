@@ -303,6 +303,12 @@ describe('a join', () => {
     expect(seen.warnings.join()).toContain(`${errorMessage} Stop the group's other members`)
   })
 
+  it('waits with a warning while Kafka fails to convert a classic group in its first round', async () => {
+    const { seen, owned } = await start({ first: [{ errorCode: ErrorCode.UNKNOWN_SERVER_ERROR }] })
+    expect(seen.warnings.join()).toContain('UNKNOWN_SERVER_ERROR')
+    expect(owned()).toEqual([0])
+  })
+
   it('fails with a remedy on a broker without the API', async () => {
     const rig = await GroupRig.start()
     const apiKeys = advertisedVersions('broker').filter(({ apiKey }) => apiKey !== 68)
