@@ -24,7 +24,10 @@ let names = 0
 let protocol: Partial<ConsumerOptions> = { heartbeatIntervalMs: 200 }
 
 /** Call it once in a file. @param start gives its broker to `running`, and returns the broker's address */
-export function consumerGroupCases(start: (running: AsyncDisposableStack) => Promise<string>): void {
+export function consumerGroupCases(
+  start: (running: AsyncDisposableStack) => Promise<string>,
+  { isKafka = false } = {},
+): void {
   const running = new AsyncDisposableStack()
   beforeAll(async () => {
     bootstrap = await start(running)
@@ -41,7 +44,7 @@ export function consumerGroupCases(start: (running: AsyncDisposableStack) => Pro
     beforeAll(() => void (protocol = { groupProtocol: 'consumer' }))
     handovers()
     commits()
-    consumerProtocolCases(() => bootstrap)
+    consumerProtocolCases(() => bootstrap, isKafka)
   })
 }
 

@@ -25,7 +25,7 @@ let got: number[]
 let warnings: string[]
 
 /** @param address of a broker with `QUICK_CONSUMER_GROUPS` */
-export function consumerProtocolCases(address: () => string): void {
+export function consumerProtocolCases(address: () => string, isKafka: boolean): void {
   beforeEach(async () => {
     bootstrap = address()
     running = new AsyncDisposableStack()
@@ -36,7 +36,7 @@ export function consumerProtocolCases(address: () => string): void {
     await create(name)
   })
   afterEach(() => running.disposeAsync())
-  rebalances()
+  rebalances(isKafka)
   subscriptions()
   transactions()
 }
@@ -77,7 +77,7 @@ function member(
 const eachHas = (count: number, ...members: { partitions: readonly unknown[] }[]) =>
   vi.waitFor(() => members.forEach(({ partitions }) => expect(partitions).toHaveLength(count)), WAIT)
 
-function rebalances(): void {
+function rebalances(isKafka: boolean): void {
   it.each(['cooperative-sticky', 'range'] as const)(
     'switches a running group from %s and back, and reads each record once',
     async (assignor) => {
@@ -92,6 +92,9 @@ function rebalances(): void {
       for (const options of [{}, {}, classic, classic]) {
         members.push(member(options, topics))
         await Promise.all([send(), eachHas(4, ...members)])
+        // When the group turns classic again, Kafka refuses the members that have not reached its epoch.
+        if (isKafka && options === classic)
+          await expect.poll(async () => (await admin.describeGroups([name]))[0]!.state, WAIT).toBe('Stable')
         await Promise.all([send(), members.shift()!.close()])
       }
       await allReadOnce()
