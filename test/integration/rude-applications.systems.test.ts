@@ -28,7 +28,13 @@ it.runIf(javaWorks()).each([
   'the consumer keeps its promises to applications that misbehave, on Apache Kafka, with %s',
   async (_, seeds) => {
     expect(seeds.length).toBeGreaterThanOrEqual(SEEDS.length)
-    const settings = { ...QUICK_COORDINATORS, ...QUICK_CONSUMER_GROUPS, 'auto.create.topics.enable': false }
+    const settings = {
+      ...QUICK_COORDINATORS,
+      ...QUICK_CONSUMER_GROUPS,
+      'auto.create.topics.enable': false,
+      // When a changing group turns classic again, Kafka takes partitions away (docs/build/group-protocols.md).
+      'group.consumer.migration.policy': 'upgrade',
+    }
     await using kafka = await KafkaCluster.start({ name: 'kafka-rude', nodes: 1, settings })
     const env = nodeEnv()
     const bootstrap = `127.0.0.1:${kafka.port(1)}`
