@@ -48,6 +48,8 @@ const PROTOCOL_SEEDS = 1_000_000_000
 const KNOWN_SEEDS: SeedRange = { from: 6000, to: 6029 }
 const CHECKED_HANDLER_SEEDS: SeedRange = { from: 100, to: 129 }
 const KNOWN_TRANSACTION_SEEDS: SeedRange = { from: 1, to: 3 }
+/** A coordinator is still stopping when the faults end. */
+const LATE_STOP_SEED: SeedRange = { from: 738_392_417, to: 738_392_417 }
 const CHECKED_TRANSACTION_SEEDS: SeedRange = { from: 4, to: 24 }
 const KNOWN_SECURITY_SEEDS: SeedRange = { from: 1, to: 3 }
 const CHECKED_SECURITY_SEEDS: SeedRange = { from: 4, to: 20 }
@@ -233,7 +235,10 @@ async function checkAllKnown(): Promise<boolean> {
     ),
     await runWritten([]),
     await checkKnown('seeds', drawn('seeds', KNOWN_SEEDS)),
-    await checkKnown('transactions', drawn('transactions', KNOWN_TRANSACTION_SEEDS)),
+    await checkKnown('transactions', [
+      ...drawn('transactions', KNOWN_TRANSACTION_SEEDS),
+      ...drawn('transactions', LATE_STOP_SEED),
+    ]),
     await checkKnown('security', drawn('security', KNOWN_SECURITY_SEEDS)),
     await checkKnown('schemas', drawn('schemas', KNOWN_SCHEMA_SEEDS)),
     await checkKnown('consumer protocol', [

@@ -169,7 +169,10 @@ export class ClusterNode {
     }
   }
 
-  /** Like SIGTERM. The node stays down. @param onStopped called when the process has ended */
+  /**
+   * Like SIGTERM. The node stays down, unless `start` is called while it is stopping.
+   * @param onStopped called when the process has ended
+   */
   stop(onStopped: () => void): void {
     const { world, checks } = this.#options
     if (!this.machine.isAlive) return
@@ -180,8 +183,10 @@ export class ClusterNode {
     const isOver = (): boolean => this.#life !== life || !this.machine.isAlive
     const ended = (): void => {
       if (isOver()) return
+      const isWantedAgain = this.#mustRun
       this.#end()
       onStopped()
+      if (isWantedAgain) this.start()
     }
     this.machine.run(() => {
       this.#abort.abort(new StartupError('CONTROLLER_UNAVAILABLE', 'stopped while it was starting', ''))
