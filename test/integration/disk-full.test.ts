@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { ErrorCode } from '@millrace/protocol'
 import { RecordBatchBuilder } from '@millrace/record'
-import { afterAll, beforeAll, expect, it } from 'vitest'
+import { afterAll, beforeAll, expect, it, vi } from 'vitest'
 import { BrokerProcess } from '../rig/broker-process.ts'
 import { RawConnection } from '../rig/raw-connection.ts'
 
@@ -97,7 +97,11 @@ it.runIf(mounted)(
     for (const bytes of [200_000, 4000, 10]) {
       while ((await produce(connection, bytes)).errorCode === ErrorCode.NONE);
     }
-    expect(statfsSync(mountPoint).bfree).toBe(0)
+    // The broker frees a few blocks of its reserve whenever it has to write something down.
+    await vi.waitFor(() => {
+      fillDisk()
+      expect(statfsSync(mountPoint).bfree).toBe(0)
+    }, 60_000)
     await connection.request('DeleteTopics', 5, { topicNames: [topic], timeoutMs: 60_000 })
     await expect.poll(() => statfsSync(mountPoint).bfree, { timeout: 60_000 }).toBeGreaterThan(1000)
     const topics = [{ name: topic, numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }]
