@@ -11,8 +11,12 @@ export interface RegistryAccess {
   readonly auth?: string
 }
 
+const TIMED_OUT = '"error_code":50002'
+const ATTEMPTS_MAX = 4
+
 /**
- * Posts the body, or gets the URL if there is none.
+ * Posts the body, or gets the URL if there is none. Tries again if the registry ran out of time, because a first call
+ * starts a thread and loads a format's library, which a busy machine can stretch beyond the registry's limit.
  * @returns the parsed answer @throws Error that starts with the status, unless that is 200
  */
 export async function registryCall(
@@ -20,6 +24,19 @@ export async function registryCall(
   access: RegistryAccess = {},
   body?: object,
 ): Promise<unknown> {
+  for (let attempt = 1; ; attempt++) {
+    const { status, answer } = await exchange(url, access, body)
+    if (status === 200) return JSON.parse(answer)
+    if (attempt === ATTEMPTS_MAX || !answer.includes(TIMED_OUT)) throw new Error(`${status}: ${answer}`)
+    console.warn(`Trying ${url} again after ${answer}`)
+  }
+}
+
+async function exchange(
+  url: string,
+  access: RegistryAccess,
+  body: object | undefined,
+): Promise<{ status: number | undefined; answer: string }> {
   const request = (url.startsWith('https:') ? httpsRequest : httpRequest)(url, {
     ...access,
     agent: false,
@@ -27,9 +44,7 @@ export async function registryCall(
     headers: { 'content-type': 'application/json' },
   })
   const [response] = (await once(request.end(JSON.stringify(body)), 'response')) as [IncomingMessage]
-  const answer = await text(response)
-  if (response.statusCode !== 200) throw new Error(`${response.statusCode}: ${answer}`)
-  return JSON.parse(answer)
+  return { status: response.statusCode, answer: await text(response) }
 }
 
 const SCHEMAS = {
