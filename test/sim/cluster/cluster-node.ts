@@ -171,7 +171,7 @@ export class ClusterNode {
 
   /**
    * Like SIGTERM. The node stays down, unless `start` is called while it is stopping.
-   * @param onStopped called when the process has ended
+   * @param onStopped called when the process has ended, if the node stays down
    */
   stop(onStopped: () => void): void {
     const { world, checks } = this.#options
@@ -185,8 +185,8 @@ export class ClusterNode {
       if (isOver()) return
       const isWantedAgain = this.#mustRun
       this.#end()
-      onStopped()
       if (isWantedAgain) this.start()
+      else onStopped()
     }
     this.machine.run(() => {
       this.#abort.abort(new StartupError('CONTROLLER_UNAVAILABLE', 'stopped while it was starting', ''))
