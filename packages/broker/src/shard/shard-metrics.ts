@@ -2,13 +2,14 @@
  * A shard's counters, and the state of its partitions and groups, gathered on request. They are kept in columns, because
  * thousands of objects take longer to clone than to create.
  */
-import { brakeIn, type BrakeReason, type DurationCounts, type Timers } from '@millrace/base'
+import { brakeIn, type BrakeReason, type DurationCounts, figuresIn, type Timers } from '@millrace/base'
 import type { Group, StoredGroup } from '@millrace/coordinator'
 import type { ListenerLogins } from '@millrace/login'
 import type { ApiMetrics, SentBytes } from '@millrace/net'
 import type { Partition, TopicTraffic } from '@millrace/partition'
 import type { QuotaMetrics } from '../quotas/client-quotas.ts'
 import type { OpenTransaction } from '@millrace/storage'
+import { addFigures, type GroupFigures, noFigures } from './group-figures.ts'
 import type { TransactionMetrics } from './transaction-metrics.ts'
 
 /** One shard's metrics. They must be cloneable, because they are sent to the supervisor's thread. */
@@ -83,6 +84,8 @@ export interface CommitTable {
   readonly topics: readonly string[]
   /** What holds back the runs of groups that have members, and in how many partitions of a topic. */
   readonly brakes: readonly GroupBrake[]
+  /** One for each group with a run that keeps state. */
+  readonly figures: readonly GroupFigures[]
   /** `COMMIT_COLUMNS` numbers per committed offset. */
   readonly cells: Float64Array
 }
@@ -105,6 +108,8 @@ export const COMMIT_COLUMNS = 4
 
 /** Gathering yields to other work after this many rows, which take a fraction of a millisecond. */
 const ROWS_PER_TURN = 5000
+/** Parsing a commit's figures takes about as long as this many rows. */
+const ROWS_PER_FIGURES = 25
 
 export async function partitionTable(
   partitions: Iterable<Partition>,
@@ -143,6 +148,8 @@ export async function commitTable(
   const members: number[] = []
   const states: GroupState[] = []
   const brakes: GroupBrake[] = []
+  const figures: GroupFigures[] = []
+  let rows = 0
   const cells: number[] = []
   for (const [{ groupId, offsets }, live] of groups) {
     const group = names.push(groupId) - 1
@@ -152,6 +159,7 @@ export async function commitTable(
       const rebalanceMs = state === 'Stable' ? 0 : Math.max(0, nowMonoMs - stateSinceMonoMs)
       states.push({ group: groupId, type, state, rebalanceMs })
     }
+    let sum: GroupFigures | null = null
     for (const [name, partitions] of offsets) {
       const topic = topics.place(name)
       const counts = new Map<BrakeReason, number>()
@@ -160,13 +168,26 @@ export async function commitTable(
         const reason = members[group] === 0 ? null : brakeIn(note)
         if (reason !== null) counts.set(reason, (counts.get(reason) ?? 0) + 1)
         cells.push(group, topic, partition, offset)
-        if (cells.length % (ROWS_PER_TURN * COMMIT_COLUMNS) === 0) await nextTurn(timers)
+        const found = figuresIn(note)
+        if (found !== null) addFigures((sum ??= noFigures(groupId)), found, members[group]! > 0)
+        if ((rows += found === null ? 1 : ROWS_PER_FIGURES) < ROWS_PER_TURN) continue
+        rows = 0
+        await nextTurn(timers)
       }
       for (const [reason, count] of counts)
         brakes.push({ group: groupId, topic: name, reason, partitions: count })
     }
+    if (sum !== null) figures.push(sum)
   }
-  return { groups: names, members, states, brakes, topics: topics.all, cells: Float64Array.from(cells) }
+  return {
+    groups: names,
+    members,
+    states,
+    brakes,
+    figures,
+    topics: topics.all,
+    cells: Float64Array.from(cells),
+  }
 }
 
 class Names {

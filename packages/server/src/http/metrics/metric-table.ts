@@ -233,6 +233,35 @@ export const groupMetrics = {
     'Partitions in which the latest commit says that a run is held back. The reason is `breaker`, `retry-after` or `rate-limit`. Absent if there are none, or the group has no members.',
     ['consumergroup', 'topic', 'reason'],
   ),
+  storeKeys: gauge(
+    'millrace_consumergroup_store_keys',
+    "Keys in each store of a run with state, by its latest commits; at most 32 stores of a group. The run's own stores begin with an underscore.",
+    ['consumergroup', 'store'],
+  ),
+  storeBytes: gauge('millrace_consumergroup_store_bytes', 'The size of those keys and their values.', [
+    'consumergroup',
+    'store',
+  ]),
+  eventTime: gauge(
+    'millrace_consumergroup_event_timestamp_seconds',
+    'The lowest event time of the partitions of a run with state. Subtract it from `time()` to see how far it is behind the clock. Absent if the run has none.',
+    ['consumergroup'],
+  ),
+  lateRecords: counter(
+    'millrace_consumergroup_late_records_total',
+    'Records that came too late for a run with state, since its start or `millrace group reset`.',
+    ['consumergroup'],
+  ),
+  restoring: gauge(
+    'millrace_consumergroup_restoring_partitions',
+    'Partitions that handle no messages yet, because their new owner restores their state. 0 if the group has no members.',
+    ['consumergroup'],
+  ),
+  restored: gauge(
+    'millrace_consumergroup_restore_ratio',
+    'How much the slowest of those partitions has restored, from 0 to 1. It is 1 if there is none.',
+    ['consumergroup'],
+  ),
 } as const
 
 export const transactionMetrics = {

@@ -29,6 +29,7 @@ import {
 import { writeQuotaMetrics } from './quota-metrics.ts'
 import { RecentDurations } from './recent-durations.ts'
 import { writeSecurityMetrics } from './security-metrics.ts'
+import { writeStateMetrics } from './state-metrics.ts'
 
 const PHASES = ['total', 'local', 'remote', 'responseQueue'] as const
 /** Partitions counted before yielding to other work. */
@@ -228,6 +229,7 @@ export class NodeMetrics {
     out.begin(groupMetrics.braked)
     for (const { group, topic, reason, partitions } of all.flatMap(({ commits }) => commits.brakes))
       out.add(groupMetrics.braked, partitions, labelText({ consumergroup: group, topic, reason }))
+    await writeStateMetrics(out, all)
     const ranges = localRanges(all)
     await this.#ranges.complete(ranges, missingRanges(all, ranges))
     out.begin(groupMetrics.lag)

@@ -95,6 +95,12 @@ test('a cluster tells who wrote and read how much, how far groups are behind, an
     'millrace_consumergroup_state',
     'millrace_consumergroup_rebalance_seconds',
     'millrace_consumergroup_braked_partitions',
+    'millrace_consumergroup_store_keys',
+    'millrace_consumergroup_store_bytes',
+    'millrace_consumergroup_event_timestamp_seconds',
+    'millrace_consumergroup_late_records_total',
+    'millrace_consumergroup_restoring_partitions',
+    'millrace_consumergroup_restore_ratio',
     stableLag.name,
     holderAge.name,
     openAge.name,
@@ -134,6 +140,31 @@ test('a broker shows the brake of a run, but not one that a dead member has left
     ])
   await run.close()
   expect(await braked()).toEqual([])
+})
+
+test('a broker adds up the figures of a run with state, and shows a restore only while it has members', async () => {
+  await using server = await startEmbeddedServer({ settings: { 'http.listeners': '127.0.0.1:0' } })
+  const { bootstrap, httpListener } = server
+  await using admin = new Admin({ bootstrap })
+  await admin.createTopics([{ name: 'orders', partitions: 3 }, { name: 'other' }])
+  const notes = [';figures:9000,1,70,sums=2/20', ';figures:5500,2,25,sums=3/30', ';figures:,0,']
+  for (const [partition, metadata] of notes.entries())
+    await admin.alterGroupOffsets('sums', [{ topic: 'orders', partition, offset: 0 }], { metadata })
+  const figures = async () =>
+    [...(await scrape(httpListener))]
+      .filter(([name]) => /consumergroup_(store|event|late|restor)/.test(name))
+      .map((sample) => sample.join(' ').replace(/millrace_consumergroup_|consumergroup=/g, ''))
+  expect(await figures()).toEqual([
+    'store_keys{"sums",store="sums"} 5',
+    'store_bytes{"sums",store="sums"} 50',
+    'event_timestamp_seconds{"sums"} 5.5',
+    'late_records_total{"sums"} 3',
+    'restoring_partitions{"sums"} 0',
+    'restore_ratio{"sums"} 1',
+  ])
+  await using consumer = new Consumer({ bootstrap, group: 'sums' })
+  await consumer.subscribe('other').connect()
+  expect((await figures()).slice(4)).toEqual(['restoring_partitions{"sums"} 2', 'restore_ratio{"sums"} 0.25'])
 })
 
 test('a broker names the transaction that holds readers up, and counts no markers as lag', async () => {

@@ -1,0 +1,36 @@
+/** Adds up what a run with state says in the commits of one group. Any client can write such notes, so the result is bounded. */
+import type { StateFigures } from '@millrace/base'
+
+/** A run has up to 16 stores, and a few of its own. */
+const STORES_MAX = 32
+
+export interface GroupFigures {
+  readonly group: string
+  readonly stores: Map<string, { keys: number; bytes: number }>
+  /** The lowest of the partitions, in milliseconds since 1970; null if none has one. */
+  eventTime: number | null
+  late: number
+  /** The number of partitions that are being restored. */
+  restoring: number
+  /** The progress of the restore that has read the least; 100 if there is none. */
+  restorePercent: number
+}
+
+export function noFigures(group: string): GroupFigures {
+  return { group, stores: new Map(), eventTime: null, late: 0, restoring: 0, restorePercent: 100 }
+}
+
+/** @param hasMembers false if the figures were left behind, so that no restore goes on */
+export function addFigures(sum: GroupFigures, figures: StateFigures, hasMembers: boolean): void {
+  const { stores, eventTime, late, restorePercent } = figures
+  for (const { name, keys, bytes } of stores) {
+    const known = sum.stores.get(name)
+    if (known === undefined && sum.stores.size === STORES_MAX) continue
+    sum.stores.set(name, { keys: keys + (known?.keys ?? 0), bytes: bytes + (known?.bytes ?? 0) })
+  }
+  if (eventTime !== null) sum.eventTime = Math.min(eventTime, sum.eventTime ?? eventTime)
+  sum.late += late
+  if (restorePercent === null || !hasMembers) return
+  sum.restoring++
+  sum.restorePercent = Math.min(sum.restorePercent, restorePercent)
+}
