@@ -46,6 +46,7 @@ const RULE_KEYS = {
   '--host': 'hosts',
   '--retries': 'retries',
   '--retry-delays': 'retryDelays',
+  '--state': 'state',
   '--allow-unmatchable': 'allowUnmatchable',
 } as const
 const KEY_OF_OPTION: ReadonlyMap<string, string> = new Map([
@@ -144,6 +145,7 @@ function aclsOf(user: string, rule: FileValue): ReturnType<typeof newAcls> {
     ...(fields.cluster?.flag() && { cluster: true }),
     ...(fields.producer?.flag() && { producer: true }),
     ...(fields.consumer?.flag() && { consumer: true }),
+    ...(fields.state?.flag() && { state: true }),
     ...(fields.deny?.flag() && { deny: true }),
     ...(fields.allowUnmatchable?.flag() && { allowUnmatchable: true }),
     ...(fields.operations && { operation: operationList(fields.operations.texts().join(',')) }),

@@ -18,6 +18,7 @@ export default defineCommand<Options>({
     'millrace acl add shop --producer --topic orders',
     'millrace acl add billing --consumer --topic orders --group billing',
     'millrace acl add billing --consumer --topic orders --group billing --transactional-id-prefix billing-',
+    'millrace acl add sums --consumer --state --topic orders --group sums --transactional-id-prefix sums-',
     'millrace acl add audit --operation read,describe-configs --topic-prefix shop. --host 10.0.0.7',
     'millrace acl add audit --deny --operation all --topic shop.cards',
   ],

@@ -61,7 +61,7 @@ export default defineCommand<Options>({
 
 /** Resources and operations that the options leave out match any. */
 function chooser(options: Options): (acl: Acl) => boolean {
-  if (options.producer === true || options.consumer === true || options.retryDelays !== undefined) {
+  if ((options.producer ?? options.consumer ?? options.state ?? options.retryDelays) !== undefined) {
     // Earlier releases gave `*` and prefixes of groups their retry topics without being asked.
     const { rights } = rightsOf({ ...options, ...(options.consumer && { retries: options.retries ?? true }) })
     const isRight = (acl: Acl): boolean =>

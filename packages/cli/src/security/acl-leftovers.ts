@@ -1,4 +1,5 @@
 /** Finds access that a deletion of ACLs leaves or creates, although its author means to take access away. */
+import { storeTopic } from '@millrace/base'
 import { type Acl, aclText, type Admin } from '@millrace/client'
 import { deadLetterTopic } from '@millrace/consumer-client'
 import { accessPolicy } from './access-policy.ts'
@@ -7,17 +8,21 @@ import { coversResource, isSameResource } from './acl-options.ts'
 /** @param all the ACLs of the same user and permission */
 export function keptLetterNotes(deleting: readonly Acl[], all: readonly Acl[]): string[] {
   const kept = all.filter((acl) => !deleting.includes(acl))
+  const notesOn = (topics: readonly string[], remedy: string): string[] =>
+    kept
+      .filter(({ resourceType, resourceName }) => resourceType === 'topic' && topics.includes(resourceName))
+      .map(({ principal, resourceName }) => `${principal} keeps its rights on ${resourceName}; ${remedy}`)
   const notes = deleting
     .filter(({ permission, resourceType }) => permission === 'allow' && resourceType === 'group')
     .filter((group) => !kept.some((acl) => isSameResource(acl, group)))
     .flatMap(({ resourceName }) => {
-      const topic = deadLetterTopic(resourceName === '*' ? '' : resourceName)
-      return kept.filter((acl) => acl.resourceType === 'topic' && acl.resourceName === topic)
+      const group = resourceName === '*' ? '' : resourceName
+      const stores = storeTopic(group, '')
+      return [
+        ...notesOn([deadLetterTopic(group)], 'with --consumer, the retry and dead-letter topics go too'),
+        ...notesOn([stores, stores.slice(0, -1)], "with --consumer --state, the stores' topics go too"),
+      ]
     })
-    .map(
-      ({ principal, resourceName }) =>
-        `${principal} keeps its rights on ${resourceName}; with --consumer, the retry and dead-letter topics go too`,
-    )
   return [...new Set(notes)]
 }
 

@@ -23,6 +23,7 @@ export interface RightOptions extends ResourceOptions {
   /** True with `--retries`, false with `--no-retries`. */
   readonly retries?: boolean
   readonly retryDelays?: readonly number[]
+  readonly state?: true
 }
 
 /** The operations that mean something for each type of resource, besides `all`. */
@@ -78,6 +79,7 @@ export function addRightOptions(command: Command): void {
       "with --consumer: only the retry topics of these delays, the run's retry.delaysMs (default: any delay)",
       delayList,
     )
+    .option('--state', "with --consumer: also the topics of the groups' stores, for a run with state")
     .option('--operation <list>', ALL_OPERATIONS.join(', '), operationList)
 }
 

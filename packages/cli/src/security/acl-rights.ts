@@ -39,18 +39,20 @@ export function rightsOf(options: RightOptions): Rights {
     options.consumer === true && options.retries !== false
       ? groups.map((group) => aclPresets.retries(group, options.retryDelays, options.retries))
       : []
-  const all = [...rights, ...copies.flatMap((copy) => copy.rights)]
+  const own = [...copies, ...(options.state === true ? groups.map(aclPresets.state) : [])]
+  const all = [...rights, ...own.flatMap((each) => each.rights)]
   return {
     rights: [...new Map(all.map((right) => [JSON.stringify(right), right])).values()],
-    warnings: copies.flatMap(({ warnings }) => warnings),
+    warnings: own.flatMap(({ warnings }) => warnings),
   }
 }
 
 function requireComplete(
-  { producer, consumer, operation, retries, retryDelays }: RightOptions,
+  { producer, consumer, operation, retries, retryDelays, state }: RightOptions,
   resources: readonly AclResource[],
 ): void {
   const has = (type: string): boolean => resources.some(({ resourceType }) => resourceType === type)
+  if (state === true && consumer === undefined) throw usageError('--state goes only with --consumer')
   if (producer === undefined && consumer === undefined && operation === undefined)
     throw usageError('the rights are missing', 'Give --producer, --consumer or --operation.')
   if (consumer === true && !(has('topic') && has('group')))

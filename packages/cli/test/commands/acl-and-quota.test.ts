@@ -19,6 +19,19 @@ async function json(line: string): Promise<Record<string, unknown>> {
 const isAllowed = async (question: string) => (await cli(`acl check ${question}`)).code === 0
 
 describe('acl', () => {
+  test('--state opens the stores of the group, and only --state closes them', async () => {
+    const rights = 'sums --consumer --topic orders --group sums'
+    const mayTrim = (group: string) => isAllowed(`sums --operation delete --topic store.${group}._by`)
+    await json(`acl add ${rights}`)
+    expect(await mayTrim('sums')).toBe(false)
+    await json(`acl add ${rights} --state`)
+    expect([await mayTrim('sums'), await mayTrim('sums2')]).toEqual([true, false])
+    expect((await cli(`acl delete ${rights}`)).stderr).toContain('keeps its rights on store.sums.')
+    expect((await cli('acl delete sums --state --execute')).stderr).toContain('only with --consumer')
+    await json(`acl delete ${rights} --state --execute`)
+    expect(await mayTrim('sums')).toBe(false)
+  })
+
   test('--producer gives what kafka-acls gives, once', async () => {
     const add = 'acl add shop --producer --topic orders --transactional-id-prefix shop-'
     expect((await json(`${add} --dry-run`)).added).toHaveLength(5)

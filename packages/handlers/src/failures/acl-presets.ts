@@ -1,4 +1,5 @@
 /** The rights that producers and consumers need, for `millrace acl` and the testkit. Pure. */
+import { storeTopic } from '@millrace/base'
 import { type Acl, type AclOperation, type AclResourceType, ConfigError } from '@millrace/client'
 import { retryOverlaps } from './retry-overlaps.ts'
 import { deadLetterTopic, redrivenTopic, retryTopic } from './topic-names.ts'
@@ -27,6 +28,11 @@ export const aclPresets: {
    * @throws ConfigError
    */
   readonly retries: (group: AclResource, delaysMs?: readonly number[], isAskedFor?: boolean) => Rights
+  /**
+   * What a run with state, and `millrace group reset`, need on the topics of a group's stores. The prefix `store.GROUP.` also
+   * covers the stores of groups such as `GROUP.eu`, and a warning says so.
+   */
+  readonly state: (group: AclResource) => Rights
   /** Where new ACLs would let the prefixes of one group's retry topics reach the topics of another group. */
   readonly overlaps: typeof retryOverlaps
 } = {
@@ -37,11 +43,14 @@ export const aclPresets: {
     'transactional-id': ['write', 'describe'],
   },
   retries: copyRights,
+  state: storeRights,
   overlaps: retryOverlaps,
 }
 
 /** Reading and writing imply `describe`. */
 const COPIES: readonly AclOperation[] = ['read', 'write', 'create']
+/** A run needs `delete` to trim its repartition topic. */
+const STORES: readonly AclOperation[] = ['create', 'describe', 'describe-configs', 'read', 'write', 'delete']
 const TOPIC_CHARACTERS = /^[A-Za-z0-9._-]+$/
 
 function copyRights(
@@ -100,6 +109,28 @@ function copyRights(
         : [
             `these prefixes would also cover the retry topics of a later group such as "${group}.2x"; --retry-delays allows exact topics instead`,
           ],
+  }
+}
+
+function storeRights({ resourceName: group, patternType }: AclResource): Rights {
+  const isAll = group === '*' && patternType === 'literal'
+  if (!isAll && !TOPIC_CHARACTERS.test(group))
+    return {
+      rights: [],
+      warnings: [`group ${group} gets no topics for stores, because its name is not legal in a topic's name`],
+    }
+  if (!isAll && patternType === 'literal') {
+    const prefix = storeTopic(group, '')
+    return {
+      rights: on(topics(prefix), STORES),
+      warnings: [`the prefix ${prefix} also covers the stores of any group such as "${group}.eu"`],
+    }
+  }
+  // Without the last dot, so that longer names match.
+  const prefix = storeTopic(isAll ? '' : group, '').slice(0, -1)
+  return {
+    rights: on(topics(prefix), STORES),
+    warnings: [`this lets the user read, change and delete all topics that start with "${prefix}"`],
   }
 }
 

@@ -91,3 +91,17 @@ describe("a prefix for one group's delays", () => {
   it('has no remedy if it stands for the groups pay.*, and reaches the group pay', () =>
     expect(toDeny(allow('retry.pay.*'), [group('pay.*', 'ann')], ['retry.pay.5', OTHER])).toEqual([null]))
 })
+
+it.each([
+  ['pay', ['store.pay.*'], '"pay.eu"'],
+  ['pay*', ['store.pay*'], 'all topics that start with "store.pay"'],
+  ['*', ['store.*'], 'all topics that start with "store."'],
+  ['a b', [], 'not legal'],
+])('the rights for the state of the group %s cover %j', (name, topics, text) => {
+  const { rights, warnings } = aclPresets.state(patternOf(name))
+  const operations = ['create', 'describe', 'describe-configs', 'read', 'write', 'delete']
+  expect(rights.map((right) => `${right.operation} ${nameOf(right)}`)).toEqual(
+    topics.flatMap((topic) => operations.map((operation) => `${operation} ${topic}`)),
+  )
+  expect(warnings).toEqual([expect.stringContaining(text)])
+})

@@ -14,6 +14,8 @@ export interface UserRights {
   readonly retries?: boolean | undefined
   /** Limits the groups' retry topics to these delays, as `--retry-delays` does. Default: any delay. */
   readonly retryDelaysMs?: readonly number[] | undefined
+  /** As `--state`: true gives the topics of the groups' stores. */
+  readonly state?: boolean | undefined
   readonly transactionalIds?: readonly string[] | undefined
   /** Any other rules, as for `admin.createAcls`. */
   readonly acls?: readonly Omit<NewAcl, 'principal'>[] | undefined
@@ -29,15 +31,16 @@ export interface UserOptions {
 
 type Resource = Pick<Acl, 'resourceType' | 'resourceName' | 'patternType'>
 
-const KEYS = ['produce', 'consume', 'groups', 'retries', 'retryDelaysMs', 'transactionalIds', 'acls']
+const KEYS = ['produce', 'consume', 'groups', 'retries', 'retryDelaysMs', 'state', 'transactionalIds', 'acls']
 
 /** @throws TypeError, which names the wrong option */
 export function aclsOf(name: string, rights: UserRights): NewAcl[] {
   for (const [key, value] of Object.entries(rights)) {
     if (!KEYS.includes(key)) throw new TypeError(`a user has no right ${key}; there are: ${KEYS.join(', ')}`)
     if (value === undefined) continue
-    if (key === 'retries' && typeof value !== 'boolean') throw new TypeError('retries must be true or false')
-    if (key !== 'retries' && !Array.isArray(value)) throw new TypeError(`${key} must be an array`)
+    const isFlag = key === 'retries' || key === 'state'
+    if (isFlag && typeof value !== 'boolean') throw new TypeError(`${key} must be true or false`)
+    if (!isFlag && !Array.isArray(value)) throw new TypeError(`${key} must be an array`)
   }
   if (name === '*') throw new TypeError('a user cannot be named *, because its ACLs would apply to everyone')
   const groups = resources('group', rights.groups)
@@ -52,6 +55,7 @@ export function aclsOf(name: string, rights: UserRights): NewAcl[] {
     ...(rights.retries === false ? [] : groups).flatMap(
       (group) => aclPresets.retries(group, rights.retryDelaysMs, rights.retries).rights,
     ),
+    ...(rights.state === true ? groups : []).flatMap((group) => aclPresets.state(group).rights),
     ...(rights.acls ?? []),
   ].map((acl) => ({ ...acl, principal: `User:${name}` }))
 }
