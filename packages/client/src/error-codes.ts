@@ -38,6 +38,10 @@ export const CLIENT_ERROR_CODES = {
     'The user may not use the group.',
     '[Grant access](../operate/permissions.md).',
   ],
+  GROUP_HAS_STATE: [
+    'A [redrive](../build/dead-letters.md) would go to a retry topic, which a run with state does not read. Nothing was sent.',
+    'Redrive to the source.',
+  ],
   HANDLER_CRASHED: [
     'The message keeps killing the process, so it went to `onFailure`. The error is in the dead letter, or the `cause` of a `HandlerError`.',
     'Fix the [handler](../build/consuming.md).',

@@ -73,7 +73,10 @@ export default defineCommand<Options>({
       if (missing !== undefined) throw usageError(`letter ${place} has no header ${missing}`)
       const edited = await edit(letter, options, output, signal)
       const executed = options.execute === true
-      if (executed && (await letters.redrive({ at, edit: () => edited })).sent === 0) throw closed
+      const redrive = { at, edit: () => edited }
+      // The plan refuses whatever the redrive would refuse.
+      if ((executed ? (await letters.redrive(redrive)).sent : (await letters.plan(redrive)).letters) === 0)
+        throw closed
       const record = printedRecord({ ...edited, offset: letter.offset, timestamp: letter.timestamp })
       using decoding = new RecordDecoding(options, output)
       const decoded = await decoding.decode(letter.failure.origin.topic, edited)

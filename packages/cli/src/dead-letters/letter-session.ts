@@ -35,6 +35,8 @@ export async function withDeadLetters<Result>(
       { log },
     )
   } catch (error) {
+    if (error instanceof CliError && error.code === 'GROUP_HAS_STATE')
+      throw new CliError(error.code, error.message.replace("to: 'source'", '--to source'))
     if (!(error instanceof CliError) || !HINTS.has(error.code)) throw error
     throw new CliError(error.code, error.message, HINTS.get(error.code))
   }

@@ -287,3 +287,15 @@ test('find searches with the filters of the dashboard, in both directions, and p
   expect(await cli('find sought $.n>')).toMatchObject({ code: 2 })
   expect((await cli('find sought x --partition 5')).stderr).toContain('no partition 5')
 })
+
+test('a group with state refuses a redrive and an edit, and names the option for the source', async () => {
+  await failing('stateful')
+  await cli('topic create store.stateful._checkpoint')
+  for (const more of [[], ['--execute']]) {
+    const redrive = await cli('dead-letters redrive stateful', ...more)
+    expect(redrive).toMatchObject({ code: 1, stderr: expect.stringContaining('with --to source') })
+    const edit = await cli('dead-letters edit stateful 0:0 --value new', ...more)
+    expect(edit).toMatchObject({ code: 1, stderr: expect.stringContaining('keeps state') })
+  }
+  expect(await json('dead-letters redrive stateful --to source')).toMatchObject([{ letters: 3 }])
+})

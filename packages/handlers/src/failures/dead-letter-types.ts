@@ -70,7 +70,7 @@ export interface LetterEdit {
 export interface RedriveOptions extends LetterSelection {
   /**
    * `group`, the default: to `retry.<group>.0`, which only this group's `run` reads. `source`: to the original partition,
-   * without the failure's headers, where every group sees the message again.
+   * without the failure's headers, where every group sees the message again. A group with state needs `source`.
    */
   readonly to?: 'group' | 'source' | undefined
   /**

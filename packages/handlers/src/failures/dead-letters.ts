@@ -23,6 +23,7 @@ import { takeSnapshot } from './redrive-notes.ts'
 import { planRedrive } from './redrive-plan.ts'
 import { redrive } from './redrive.ts'
 import { requireAllowSources } from './source-guard.ts'
+import { requireReadTarget } from './state-guard.ts'
 import { deadLetterTopic, redrivenTopic, requireTopicName } from './topic-names.ts'
 
 const DISCARD_NAMES = ['filter', 'at', 'until', 'timeoutMs', 'signal']
@@ -39,6 +40,7 @@ const redrives = new WeakMap<LetterHost, Map<string, Promise<unknown>>>()
  * Calls reject with a `MillraceError` that has one of these codes, apart from the errors of readers and producers:
  * - `NO_DEAD_LETTER_TOPIC`: the topic does not exist,
  * - `NO_DEAD_LETTER`: a partition and offset name no letter of the group,
+ * - `GROUP_HAS_STATE`: the group keeps state, so a redrive and its plan need `to: 'source'`,
  * - `REDRIVE_PROGRESS_LOST`: it is not known any more which letters were redriven.
  *
  * @example
@@ -113,9 +115,11 @@ export class DeadLetters {
   /** What `redrive` would send, and where. Sends nothing and creates no topic. */
   async plan(options: RedriveOptions = {}): Promise<RedrivePlan> {
     const selection = checked('plan', options, REDRIVE_NAMES)
-    return await this.#call(options, async (call) =>
-      planRedrive(await LetterScan.start(call, selection), selection),
-    )
+    return await this.#call(options, async (call) => {
+      const scan = await LetterScan.start(call, selection)
+      if (scan.stretches.length > 0) await requireReadTarget(call, selection)
+      return await planRedrive(scan, selection)
+    })
   }
 
   /**
@@ -133,7 +137,10 @@ export class DeadLetters {
 
   /** What `discard` would close. Changes nothing. */
   async planDiscard(options: DiscardOptions = {}): Promise<DiscardPlan> {
-    const plan = await this.plan(checked('planDiscard', options, DISCARD_NAMES))
+    const selection = checked('planDiscard', options, DISCARD_NAMES)
+    const plan = await this.#call(options, async (call) =>
+      planRedrive(await LetterScan.start(call, selection), selection),
+    )
     const { group, topic, letters, errors, otherErrors, unreadable, until } = plan
     return { group, topic, letters, errors, otherErrors, unreadable, until }
   }

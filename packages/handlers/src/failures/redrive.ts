@@ -20,6 +20,7 @@ import type { Stretch } from './letter-scan.ts'
 import type { OffsetRange } from './offset-set.ts'
 import type { RedriveNote } from './redrive-notes.ts'
 import { SourceGuard } from './source-guard.ts'
+import { requireReadTarget } from './state-guard.ts'
 import { retryTopic } from './topic-names.ts'
 
 /** A larger copy may be refused and sent again compressed. It is sent alone, so that no other copy overtakes it. */
@@ -33,6 +34,7 @@ export async function redrive(call: LetterCall, options: RedriveOptions): Promis
   try {
     const scan = await LetterScan.start(call, options)
     if (scan.stretches.length === 0) return { sent: 0 }
+    await requireReadTarget(call, options)
     const guard = await SourceGuard.start(call, options)
     return await new Redrive(await prepareNotes(scan, writer, options), writer, guard, options).run()
   } finally {

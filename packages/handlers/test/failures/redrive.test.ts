@@ -27,7 +27,7 @@ describe('what a redrive sends', () => {
     expect(readFailure(first!.headers)).toEqual({ failure: FAILURE, headers: original.headers })
     expect(second).toMatchObject({ key: Buffer.from('gone'), value: null })
     expect(rig.stored('orders')).toEqual([])
-    expect(rig.cluster.requests('FindCoordinator')).toEqual([])
+    expect([...rig.cluster.requests('JoinGroup'), ...rig.cluster.requests('OffsetCommit')]).toEqual([])
   })
 
   test('the source gets the original record in its original partition', async () => {

@@ -1,0 +1,45 @@
+/**
+ * Keeps letters out of the retry topic of a group with state. A key's state lives in its source partition, so such a group
+ * does not read that topic, and the letters would count as redriven although nobody handles them.
+ */
+import { storeTopic } from '@millrace/base'
+import { BrokerError, listGroupOffsets, MillraceError } from '@millrace/client'
+import { fieldIn, noteIn } from '@millrace/member'
+import type { RedriveOptions } from './dead-letter-types.ts'
+import type { LetterCall } from './letter-call.ts'
+import { retryTopic } from './topic-names.ts'
+
+/** @throws MillraceError `GROUP_HAS_STATE` */
+export async function requireReadTarget(call: LetterCall, { to, edit }: RedriveOptions): Promise<void> {
+  if (to === 'source' || !(await hasState(call))) return
+  const remedy =
+    edit === undefined
+      ? "Redrive to the source instead, with to: 'source'"
+      : 'Send the corrected record to the source with a producer, and discard the letter'
+  const text = `group ${call.group} keeps state, so it does not read ${retryTopic(call.group, 0)}. ${remedy}`
+  throw new MillraceError('GROUP_HAS_STATE', text, false)
+}
+
+/**
+ * The checkpoint topic decides. The listing comes first, because a question by name would make the broker log a refusal
+ * for each redrive of a plain group with ACLs. A listing hides topics, though, so the group's commits are asked too.
+ */
+async function hasState(call: LetterCall): Promise<boolean> {
+  const { cluster } = call.host
+  const scope = cluster.scope({ signal: call.signal })
+  const checkpoints = storeTopic(call.group, '_checkpoint')
+  const { topics } = await cluster.retrying('list topics', scope, (signal) =>
+    cluster.requestAny('Metadata', { topics: null, allowAutoTopicCreation: false }, { signal }),
+  )
+  if (topics.some(({ name }) => name === checkpoints)) return true
+  try {
+    const commits = await listGroupOffsets(cluster, call.group, false, scope)
+    if (commits.every(({ metadata }) => fieldIn(noteIn(metadata ?? null), 'state') === null)) return false
+    return (await call.describe(checkpoints)) !== null
+  } catch (error) {
+    // A redrive needs no right on the group or its stores.
+    if (error instanceof BrokerError && error.code === 'GROUP_AUTHORIZATION_FAILED') return false
+    if (error instanceof BrokerError && error.code === 'TOPIC_AUTHORIZATION_FAILED') return true
+    throw error
+  }
+}
