@@ -19,12 +19,18 @@ export default defineCommand<Options>({
 
   async run({ args, options, output, signal }) {
     const groups = [...new Set(args)]
-    if (options.yes !== true && isInteractive()) {
-      const question = `Delete ${groups.join(', ')} with all committed offsets?`
-      await confirm(question, usageError('nothing was deleted'), signal)
-    }
-    const { withAdmin } = await import('../connection/client-session.ts')
-    await withAdmin(options, (admin) => admin.deleteGroups(groups))
+    const [{ withAdmin }, { maybeWarnOfStores }] = await Promise.all([
+      import('../connection/client-session.ts'),
+      import('../groups/store-warnings.ts'),
+    ])
+    await withAdmin(options, async (admin) => {
+      await maybeWarnOfStores(admin, groups, output)
+      if (options.yes !== true && isInteractive()) {
+        const question = `Delete ${groups.join(', ')} with all committed offsets?`
+        await confirm(question, usageError('nothing was deleted'), signal)
+      }
+      await admin.deleteGroups(groups)
+    })
     output.result({ deleted: groups }, () => groups.map((name) => `deleted group ${name}`).join('\n'))
   },
 })

@@ -4,6 +4,7 @@ import { defineCommand } from '../program/command.ts'
 import type { GroupProgress } from '../groups/group-progress.ts'
 import { configTable, groupConfigs } from '../groups/group-configs.ts'
 import { memberTable, partitionTable } from '../groups/group-tables.ts'
+import { stateLines, storeLines } from '../groups/state-text.ts'
 import { addConnectionOptions, type ConnectionOptions, integer } from '../options/options.ts'
 import { plainText } from '../terminal/plain-text.ts'
 import { formatCount, plural } from '../terminal/units.ts'
@@ -68,7 +69,8 @@ export default defineCommand<Options>({
         ])
         output.result({ ...progress, deadLetters }, () => {
           const rows = (options.members === true ? memberTable : partitionTable)(progress)
-          return `${earlier === null ? '' : '\n'}${summary(progress, earlier)}${rows === null ? '' : `\n${rows}`}${lettersText(group, deadLetters)}`
+          const stores = progress.keyedState === null ? '' : storeLines(progress.keyedState)
+          return `${earlier === null ? '' : '\n'}${summary(progress, earlier)}${rows === null ? '' : `\n${rows}`}${stores}${lettersText(group, deadLetters)}`
         })
         return progress
       }
@@ -130,7 +132,8 @@ function summary(progress: GroupProgress, before: GroupProgress | null): string 
   const dealt = assignor === '' || members === 0 ? '' : `, partitions assigned by ${plainText(assignor)}`
   const waits = waitingFor === null ? '' : `\n${plainText(waitingFor)}`
   const brakes = progress.brakes.map((reason) => `\n${BRAKE_TEXTS[reason]}`).join('')
-  return `${group} is ${words(state)}, with ${plural(members, 'member')}${dealt}; ${lagText(progress, before)}${protocolText(progress)}${waits}${brakes}${heldText(progress)}${strandedText(progress)}`
+  const stored = progress.keyedState === null ? '' : stateLines(progress.keyedState)
+  return `${group} is ${words(state)}, with ${plural(members, 'member')}${dealt}; ${lagText(progress, before)}${protocolText(progress)}${waits}${brakes}${stored}${heldText(progress)}${strandedText(progress)}`
 }
 
 function protocolText({ type, groupEpoch, assignmentEpoch, memberList }: GroupProgress): string {

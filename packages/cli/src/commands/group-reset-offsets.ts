@@ -48,12 +48,14 @@ export default defineCommand<Options>({
     const topics = topicChoices(options.topic ?? [], options.partition)
     if ((to === undefined) === (shiftBy === undefined))
       throw usageError('the new position is missing or given twice', 'Give either --to or --shift-by.')
-    const [{ withAdmin }, { planReset }] = await Promise.all([
+    const [{ withAdmin }, { planReset }, { maybeWarnOfRewind }] = await Promise.all([
       import('../connection/client-session.ts'),
       import('../groups/reset-plan.ts'),
+      import('../groups/store-warnings.ts'),
     ])
     const changes = await withAdmin(options, async (admin) => {
       const plan = await planReset(admin, group, { topics, to, shiftBy })
+      await maybeWarnOfRewind(admin, group, plan, output)
       if (execute === true)
         await admin.alterGroupOffsets(
           group,

@@ -2,6 +2,7 @@
 import { brakeIn, type BrakeReason } from '@millrace/base'
 import type { Admin, GroupDescription, GroupMemberDescription, TopicPartition } from '@millrace/client'
 import { partitionName } from '@millrace/client'
+import { type StateTotals, stateTotals } from '@millrace/client/group-state'
 import { retryTopic } from '@millrace/consumer-client'
 import { partitionRanges, type PlacedPartition } from '../partitions/partition-ranges.ts'
 
@@ -28,11 +29,18 @@ interface PartitionProgress extends TopicPartition {
   readonly target?: MemberName | null
 }
 
+export interface KeyedState extends StateTotals {
+  /** How far the event time is behind this machine's clock; negative if it is ahead. */
+  readonly eventTimeBehindMs: number | null
+}
+
 export interface GroupProgress extends Omit<GroupDescription, 'members'> {
   readonly members: number
   readonly memberList: readonly GroupMemberDescription[]
   /** What holds back its runs, according to their latest commits. */
   readonly brakes: readonly BrakeReason[]
+  /** What a run with state says in its latest commits; null for any other group. */
+  readonly keyedState: KeyedState | null
   readonly partitions: readonly PartitionProgress[]
 }
 
@@ -89,7 +97,12 @@ export async function groupProgress(admin: Admin, group: string, timeoutMs: numb
   // A member that has died leaves its note behind.
   const owned = committed.filter((place) => owners.has(partitionName(place)))
   const brakes = [...new Set(owned.flatMap(({ metadata }) => brakeIn(metadata ?? null) ?? []))]
-  return { ...described!, members: members.length, memberList: members, brakes, partitions }
+  const totals = stateTotals(committed, (place) => owners.has(partitionName(place)))
+  const keyedState = totals && {
+    ...totals,
+    eventTimeBehindMs: totals.eventTime === null ? null : Date.now() - totals.eventTime,
+  }
+  return { ...described!, members: members.length, memberList: members, brakes, keyedState, partitions }
 }
 
 function ownersOf(

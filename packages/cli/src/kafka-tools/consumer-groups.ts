@@ -9,6 +9,7 @@ import {
 } from '@millrace/client'
 import { groupProgress } from '../groups/group-progress.ts'
 import { type PlanOptions, planReset } from '../groups/reset-plan.ts'
+import { maybeWarnOfRewind, maybeWarnOfStores } from '../groups/store-warnings.ts'
 import { topicChoices } from '../groups/topic-choice.ts'
 import { CliError, usageError } from '../program/cli-error.ts'
 import { parseMoment } from '../records/moment.ts'
@@ -38,8 +39,9 @@ export const consumerGroups: KafkaTool = {
       const groups = args.has('group')
         ? args.all('group')
         : (await admin.listGroups()).map(({ group }) => group).toSorted()
-      if (plan !== null) return await reset(admin, groups, plan, args.has('execute'))
+      if (plan !== null) return await reset(admin, groups, plan, args.has('execute'), output)
       if (action === 'delete') {
+        await maybeWarnOfStores(admin, groups, output)
         if (groups.length > 0) await admin.deleteGroups(groups)
         return print(`Deletion of requested consumer groups ('${groups.join("', '")}') was successful.`)
       }
@@ -183,6 +185,7 @@ async function reset(
   groups: readonly string[],
   options: PlanOptions,
   executes: boolean,
+  output: Output,
 ): Promise<void> {
   for (const group of groups) {
     const found = await find(admin, group)
@@ -191,7 +194,9 @@ async function reset(
         'NON_EMPTY_GROUP',
         `Assignments can only be reset if the group '${group}' is inactive, but the current state is ${found.state}.`,
       )
-    const offsets = (await planReset(admin, group, options)).map(({ topic, partition, to }) => ({
+    const changes = await planReset(admin, group, options)
+    await maybeWarnOfRewind(admin, group, changes, output)
+    const offsets = changes.map(({ topic, partition, to }) => ({
       topic,
       partition,
       offset: to,

@@ -268,6 +268,11 @@ export const commandTable: readonly (CommandEntry | CommandGroup | CommandFamily
         load: () => import('../commands/group-reset-offsets.ts'),
       },
       {
+        name: 'reset',
+        summary: "make an application with state start again: delete its stores and its group's offsets",
+        load: () => import('../commands/group-reset.ts'),
+      },
+      {
         name: 'alter',
         summary: 'change the configuration of a group that uses the consumer protocol',
         load: () => import('../commands/group-alter.ts'),

@@ -1,0 +1,80 @@
+import type { ResetPlan } from '../groups/application-reset.ts'
+import { addConnectionOptions, type ConnectionOptions } from '../options/options.ts'
+import { usageError } from '../program/cli-error.ts'
+import { defineCommand } from '../program/command.ts'
+import { table } from '../terminal/table.ts'
+import { formatBytes } from '../terminal/units.ts'
+
+interface Options extends ConnectionOptions {
+  readonly execute?: true
+}
+
+const EFFECTS = [
+  "The application then starts without state, and reads its input again from the run's `from`.",
+  'Its output topics stay, and get the results again.',
+]
+
+export default defineCommand<Options>({
+  examples: ['millrace group reset balances', 'millrace group reset balances --execute'],
+
+  configure(command) {
+    command
+      .argument('<group>', 'name of the group, which must have no members')
+      .option('--execute', 'delete the stores and the offsets; without this option, only show the plan')
+    addConnectionOptions(command)
+  },
+
+  async run({ args: [group = ''], options, output, signal }) {
+    if (group === '') throw usageError("the group's name is empty")
+    const executed = options.execute === true
+    const [{ withAdmin }, { hasCheckpoints, membersError, planApplicationReset, resetApplication }] =
+      await Promise.all([import('../connection/client-session.ts'), import('../groups/application-reset.ts')])
+    await withAdmin(options, async (admin) => {
+      const plan = await planApplicationReset(admin, group)
+      const { exists, ...shown } = plan
+      if (!exists && plan.topics.length + plan.transactions.length === 0) {
+        if (output.format === 'json') output.result({ ...shown, executed }, String)
+        return output.note(`nothing to reset: there is no group ${group}, and no store of it`)
+      }
+      if (plan.members > 0) throw membersError(group, plan.members)
+      if (output.format === 'text') output.result(plan, () => planText(plan))
+      if (plan.topics.length > 0 && !hasCheckpoints(plan))
+        output.warn(
+          `group ${group} has no checkpoint topic. Unless an earlier reset was interrupted, these topics may only be named like its stores`,
+        )
+      if (executed)
+        await resetApplication(admin, plan, signal).catch((error: unknown) => {
+          output.note('the reset is not complete: the same command does the rest')
+          throw error
+        })
+      if (output.format === 'json') output.result({ ...shown, executed }, String)
+      output.note(executed ? `group ${group} was reset` : 'nothing was changed: add --execute')
+    })
+  },
+})
+
+function planText({ transactions, topics, offsets }: ResetPlan): string {
+  const right = (title: string) => ({ title, align: 'right' }) as const
+  const stores = table(
+    [{ title: 'TOPIC' }, right('PARTITIONS'), right('SIZE')],
+    topics.map(({ topic, partitions, sizeBytes }) => [
+      topic,
+      partitions,
+      sizeBytes === null ? '?' : formatBytes(sizeBytes),
+    ]),
+  )
+  const commits = table(
+    [{ title: 'TOPIC' }, right('PARTITION'), right('OFFSET')],
+    offsets.map(({ topic, partition, offset }) => [topic, partition, offset]),
+  )
+  return [
+    ...(transactions.length === 0
+      ? []
+      : [`The reset ends the open transactions of former members:\n${transactions.join('\n')}`]),
+    topics.length === 0
+      ? 'The group has no store that you may see.'
+      : `The reset deletes these topics:\n${stores}`,
+    offsets.length === 0 ? 'The group has no offsets.' : `The reset removes these offsets:\n${commits}`,
+    EFFECTS.join('\n'),
+  ].join('\n\n')
+}

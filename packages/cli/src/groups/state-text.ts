@@ -1,0 +1,33 @@
+/** What `group describe` says about a run with state. Pure. */
+import { table } from '../terminal/table.ts'
+import { formatAge, formatBytes, formatCount, plural } from '../terminal/units.ts'
+import type { KeyedState } from './group-progress.ts'
+
+const RESTORES_NAMED = 5
+
+/** Sentences for the summary, each after a line break. */
+export function stateLines({ restoring, eventTime, eventTimeBehindMs, late }: KeyedState): string {
+  const lines: string[] = []
+  if (restoring.length > 0) {
+    const named = restoring
+      .slice(0, RESTORES_NAMED)
+      .map(({ topic, partition, percent }) => `${topic}-${partition} at ${percent} %`)
+    const more = restoring.length > named.length ? ', …' : ''
+    lines.push(
+      `it restores the state of ${plural(restoring.length, 'partition')}: ${named.join(', ')}${more}`,
+    )
+  }
+  if (eventTime !== null && eventTimeBehindMs !== null) {
+    const distance = `${formatAge(Math.abs(eventTimeBehindMs))} ${eventTimeBehindMs < 0 ? 'ahead of' : 'behind'}`
+    lines.push(`its event time is ${new Date(eventTime).toISOString()}, ${distance} the clock`)
+  }
+  if (late > 0) lines.push(`${plural(late, 'record')} came too late`)
+  return lines.map((line) => `\n${line}`).join('')
+}
+
+/** The table after an empty line; empty if there is no store. */
+export function storeLines({ stores }: KeyedState): string {
+  if (stores.length === 0) return ''
+  const rows = stores.map(({ name, keys, bytes }) => [name, formatCount(keys), formatBytes(bytes)])
+  return `\n\n${table([{ title: 'STORE' }, { title: 'KEYS', align: 'right' }, { title: 'SIZE', align: 'right' }], rows)}`
+}

@@ -1,0 +1,35 @@
+/** Warns of changes after which a group's offsets no longer fit its stores. */
+import { shellWord } from '@millrace/base'
+import { type Admin, BrokerError } from '@millrace/client'
+import { hasStores, movesBack } from '@millrace/client/group-state'
+import type { OffsetChange } from '@millrace/client/offset-plan'
+import type { Output } from '../terminal/output.ts'
+
+export async function maybeWarnOfRewind(
+  admin: Admin,
+  group: string,
+  changes: readonly OffsetChange[],
+  output: Output,
+): Promise<void> {
+  if (movesBack(changes) && (await hasStores(admin, group)))
+    output.warn(warning(group, 'with earlier offsets'))
+}
+
+export async function maybeWarnOfStores(
+  admin: Admin,
+  groups: readonly string[],
+  output: Output,
+): Promise<void> {
+  for (const group of groups) {
+    const isStateful = await hasStores(admin, group).catch((error: unknown) => {
+      // The deletion reports a refusal itself, and still deletes the other groups.
+      if (error instanceof BrokerError) return false
+      throw error
+    })
+    if (isStateful) output.warn(warning(group, 'without its offsets'))
+  }
+}
+
+function warning(group: string, condition: string): string {
+  return `group ${group} has stores, so its run will refuse to start ${condition}. \`millrace group reset ${shellWord(group)}\` removes the offsets together with the stores`
+}

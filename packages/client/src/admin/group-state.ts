@@ -1,0 +1,76 @@
+/**
+ * What the command line and the dashboard can see of a run with state. It changes nothing.
+ *
+ * This entry is not published. Bundles copy it, so it must import nothing that has state or an identity, such as a class.
+ */
+import { figuresIn, type StoreFigures, storeTopic } from '@millrace/base'
+import type { TopicPartition } from '../cluster/topic-partition.ts'
+import type { Admin } from './admin.ts'
+
+/** The figures of all partitions of a group, by its latest commits. */
+export interface StateTotals {
+  /** The application's stores by name, and then the run's own, which begin with an underscore. */
+  readonly stores: readonly StoreFigures[]
+  /** The lowest of the partitions, in milliseconds since 1970; null if none has one. */
+  readonly eventTime: number | null
+  readonly late: number
+  /** The partitions that a member is restoring, each with its progress from 0 to 99. The slowest comes first. */
+  readonly restoring: readonly (TopicPartition & { readonly percent: number })[]
+}
+
+type Commit = TopicPartition & { readonly metadata?: string | null | undefined }
+
+/** A note can hold a larger time than a `Date`. */
+const TIME_MAX_MS = 8.64e15
+
+/**
+ * @param isOwned whether a member has the partition now. A member that has died leaves the note of its restore behind.
+ * @returns null if no commit has figures
+ */
+export function stateTotals(
+  commits: readonly Commit[],
+  isOwned: (place: TopicPartition) => boolean,
+): StateTotals | null {
+  const all = commits.flatMap(({ topic, partition, metadata }) => {
+    const figures = figuresIn(metadata ?? null)
+    return figures === null ? [] : [{ ...figures, place: { topic, partition } }]
+  })
+  if (all.length === 0) return null
+  const byName = Map.groupBy(
+    all.flatMap(({ stores }) => stores),
+    ({ name }) => name,
+  )
+  const stores = [...byName].map(([name, parts]) => ({
+    name,
+    keys: parts.reduce((sum, { keys }) => sum + keys, 0),
+    bytes: parts.reduce((sum, { bytes }) => sum + bytes, 0),
+  }))
+  const lowest = all.reduce((time, { eventTime }) => Math.min(time, eventTime ?? Infinity), Infinity)
+  const restoring = all.flatMap(({ place, restorePercent: percent }) =>
+    percent !== null && isOwned(place) ? [{ ...place, percent }] : [],
+  )
+  return {
+    stores: stores.toSorted(ownLast),
+    eventTime: Math.abs(lowest) <= TIME_MAX_MS ? lowest : null,
+    late: all.reduce((sum, { late }) => sum + late, 0),
+    restoring: restoring.toSorted((one, other) => one.percent - other.percent),
+  }
+}
+
+/** Whether the group has stores, as far as the caller may see its topics or its commits. */
+export async function hasStores(admin: Admin, group: string): Promise<boolean> {
+  const checkpoints = storeTopic(group, '_checkpoint')
+  if ((await admin.listTopics()).some(({ name }) => name === checkpoints)) return true
+  return stateTotals(await admin.listGroupOffsets(group), () => false) !== null
+}
+
+/** Whether the group would read records again, which its stores have counted already. */
+export function movesBack(
+  changes: readonly { readonly from: number | null; readonly to: number }[],
+): boolean {
+  return changes.some(({ from, to }) => from !== null && to < from)
+}
+
+function ownLast({ name: one }: StoreFigures, { name: other }: StoreFigures): number {
+  return Number(one.startsWith('_')) - Number(other.startsWith('_')) || (one < other ? -1 : 1)
+}
