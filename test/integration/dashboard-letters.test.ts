@@ -1,4 +1,4 @@
-/** Discards and edits of dead letters, and a run's brake, in a real browser. dashboard-actions.test.ts has the guards. */
+/** Discards and edits of dead letters, and a run's brake and state, in a real browser. dashboard-actions.test.ts has the guards. */
 import { Admin } from '@millrace/client'
 import { Consumer } from '@millrace/consumer-client'
 import { Producer } from '@millrace/producer-client'
@@ -51,6 +51,32 @@ describe.skipIf(browser === null)('closing dead letters in the dashboard', () =>
     await ready(page, 'Discard').click()
     await page.getByText('nothing was discarded').waitFor()
     await page.getByText('No dead letter waits.').waitFor()
+  })
+
+  it('shows the state of a group, sends its letters to their source, and warns of a rewind', async () => {
+    await failing('sums', [{ value: 'a' }])
+    await admin.createTopics(['sums', 'totals'].map((group) => ({ name: `store.${group}._checkpoint` })))
+    const metadata = `;state:1;figures:${Date.now() - 3.5 * 3_600_000},2,40,cents=1500/2500`
+    await admin.alterGroupOffsets('totals', [{ topic: 'sums', partition: 0, offset: 1 }], { metadata })
+    const page = await open('/')
+    await page
+      .getByText(/2.5 kB of state in 1,500 keys · event time .*, 3 h behind the clock · 2 late records/)
+      .waitFor()
+    expect(await page.getByText('Restoring').count()).toBe(0)
+    await page.getByRole('link', { name: /^totals/ }).click()
+    await page.getByRole('table', { name: 'Stores' }).getByText('cents').waitFor()
+    await page.getByRole('button', { name: 'Reset offsets' }).click()
+    await page.getByRole('dialog').getByText('millrace group reset totals').waitFor()
+    await using member = new Consumer({ bootstrap, group: 'totals' })
+    await member.subscribe('sums').connect()
+    await page.getByText('Restoring the state of 1 partition: 40 %').waitFor()
+
+    await open('/?letters=sums&record=0-0')
+    await page.getByRole('button', { name: 'Redrive', exact: true }).click()
+    await page.getByText('1 letter goes to sums.').waitFor()
+    expect(await page.getByText('Edit and redrive').count()).toBe(0)
+    await page.getByLabel('Send to').selectOption('group')
+    await page.getByText('Redrive to the original topic instead').waitFor()
   })
 
   it('edits a value with CRLF and a header, keeps all other bytes, and shows a command that does the same', async () => {

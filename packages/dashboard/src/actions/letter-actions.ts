@@ -1,5 +1,6 @@
 /** Lists a group's dead letters, plans a redrive or a discard, and carries it out. The consumer client does the work. */
 import { HttpError, RequestFields } from '@millrace/http'
+import { MillraceError } from '@millrace/client'
 import { type Consumer, type DeadLetter, HeldLettersError } from '@millrace/consumer-client'
 import type { Clients } from '../clients.ts'
 import { decodedRecord } from '../records/record-decoding.ts'
@@ -42,7 +43,7 @@ export const redrive: Action<RedriveRequest> = {
         (result) => ({ ...result, held: null }),
         (error: unknown) => {
           if (error instanceof HeldLettersError) return error
-          throw error
+          return inPageTerms(error)
         },
       )
     if (sent === 0)
@@ -126,6 +127,7 @@ export async function planRedrive(
   const plan = await consumer
     .deadLetters({ group })
     .plan({ at: at ?? undefined, to, timeoutMs: READ_TIMEOUT_MS, signal })
+    .catch(inPageTerms)
   const { letters, unreadable, until } = plan
   const targets = [...new Set(plan.sources.map(({ target }) => target))]
   const errors = plan.errors.slice(0, ERRORS_SHOWN)
@@ -142,6 +144,15 @@ export async function planDiscard(
     .deadLetters({ group })
     .planDiscard({ at: at ?? undefined, timeoutMs: READ_TIMEOUT_MS, signal })
   return { group, at, until, letters, unreadable, errors: errors.slice(0, ERRORS_SHOWN) }
+}
+
+/** Throws the error again. The refusal for a group with state then names the dialog's choice, instead of an option. */
+export function inPageTerms(error: unknown): never {
+  if (!(error instanceof MillraceError) || error.code !== 'GROUP_HAS_STATE') throw error
+  throw new HttpError(
+    409,
+    error.message.replace(/Redrive to the source.*/, 'Redrive to the original topic instead'),
+  )
 }
 
 function parseSelection(fields: RequestFields): LetterSelection {

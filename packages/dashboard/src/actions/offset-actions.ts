@@ -5,6 +5,7 @@
  */
 import { HttpError, RequestFields } from '@millrace/http'
 import { type Admin, BrokerError } from '@millrace/client'
+import { hasStores, movesBack } from '@millrace/client/group-state'
 import {
   type GroupPosition,
   groupPositions,
@@ -96,7 +97,8 @@ export async function planOffsets(clients: Clients, question: PlanQuestion): Pro
   const changes = await changesOf(admin, positions, wanted)
   const { topicId } = described
   const preview = skipped && recordPreview(await decodedRecord(clients.schemas, topic, skipped))
-  return { group, topic, topicId, changes, members, skipped: preview }
+  const rewindsStores = movesBack(changes) && (await hasStores(admin, group))
+  return { group, topic, topicId, changes, members, rewindsStores, skipped: preview }
 }
 
 /** The lag after a change leaves out markers and aborted records. The distance is in offsets. */

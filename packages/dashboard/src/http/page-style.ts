@@ -221,6 +221,7 @@ summary { cursor: pointer; color: var(--soft); }
 .mention { margin-top: 2px; color: var(--soft); }
 .problems ~ .mention { margin-top: 14px; }
 :is(.mention, .failures, .owned, .letters .progress, .record .when) a { color: var(--accent); }
+.restore progress { width: 120px; height: 8px; margin-left: 10px; accent-color: var(--accent); }
 .failures.breaker { color: var(--warning); font-weight: 600; }
 .failures, .owned { margin: 0 8px 4px 34px; color: var(--soft); font-size: 12.5px; overflow-wrap: anywhere; }
 .owned { margin: 0 8px 8px 32px; }

@@ -47,7 +47,7 @@ export function listTopics(
   return { shown, leftOut: found.length - shown.length }
 }
 
-/** A retry or dead-letter topic appears under its group, unless that would hide a problem, a reader, or the topic. */
+/** A retry, dead-letter or store topic appears under its group, unless that would hide a problem, a reader, or the topic. */
 function isUnderGroup(
   { owner, partitions }: TopicView,
   readings: readonly ReadingView[],

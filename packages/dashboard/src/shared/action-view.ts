@@ -111,6 +111,8 @@ export interface OffsetPlan extends OffsetRequest {
   readonly changes: readonly PlannedChange[]
   /** Client id and host of each member. The plan can be carried out only if there is none. */
   readonly members: readonly string[]
+  /** Whether the plan moves a group with stores backward, so that its run will refuse to start. */
+  readonly rewindsStores: boolean
   /** The record that a `skip` passes. */
   readonly skipped: RecordPreview | null
 }

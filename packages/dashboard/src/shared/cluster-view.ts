@@ -133,11 +133,11 @@ export interface DeadLettersView {
   readonly waiting: number | null
 }
 
-/** The group that keeps its failed messages in a topic. */
+/** The group that keeps its failed messages or its state in a topic. */
 export interface TopicOwner {
   readonly group: string
-  /** `redriven`: the topic remembers which dead letters were redriven. */
-  readonly role: 'retry' | 'dead-letters' | 'redriven'
+  /** `redriven`: the topic remembers which dead letters were redriven. `store`: any topic of a run with state. */
+  readonly role: 'retry' | 'dead-letters' | 'redriven' | 'store'
   /** A record is due this long after its timestamp. */
   readonly delayMs: number
 }
@@ -186,10 +186,23 @@ export interface ReadingView {
   /** What holds back the group's members, by their latest commits. If they differ, this is the most serious reason. */
   readonly brake: 'breaker' | 'retry-after' | 'rate-limit' | null
   readonly partitions: readonly ReadPartitionView[]
+  /** The same in all readings of a group. Absent unless its run keeps state. */
+  readonly keyedState?: KeyedStateView
   /** Absent for a classic group, and for one without members. */
   readonly consumerGroup?: ConsumerGroupView
   /** A sentence about the members that a rebalance waits for; absent if none is known. */
   readonly waitingFor?: string
+}
+
+/** What a run with state says in its latest commits, for all partitions together. */
+export interface KeyedStateView {
+  /** The run's own stores begin with an underscore. */
+  readonly stores: readonly { readonly name: string; readonly keys: number; readonly bytes: number }[]
+  /** The lowest of the partitions; null if none has one. */
+  readonly eventTime: number | null
+  readonly late: number
+  /** The number of partitions that are being restored, and the progress of the slowest; null if there is none. */
+  readonly restore: { readonly partitions: number; readonly percent: number } | null
 }
 
 /** A group in which the broker assigns the partitions (KIP-848). */
@@ -232,6 +245,8 @@ interface ReadPartitionView {
   readonly lag: number | null
   /** Client id and host of the member that reads it; null if there is none. */
   readonly member: string | null
+  /** How much of its state the member has restored, from 0 to 99; absent unless it is restoring. */
+  readonly restorePercent?: number
   /** The member that it moves to; absent unless it moves. */
   readonly target?: string
 }

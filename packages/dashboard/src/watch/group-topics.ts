@@ -1,17 +1,20 @@
-/** Recognises the topics that `consumer.run` and redrives keep for a group. Pure. */
+/** Recognises the topics that runs and redrives keep for a group. Pure. */
+import { storeOfTopic, storeTopic } from '@millrace/base'
 import { deadLetterTopic, redrivenTopic, retryTopic } from '@millrace/consumer-client'
 import type { TopicOwner } from '../shared/cluster-view.ts'
 
-/** By topic. Other programs use such names too, so a topic counts only if its group exists. */
+/** By topic. Other programs use such names too, so a topic counts only if its group exists, and a store only beside its checkpoints. */
 export function topicOwners(
   topics: Iterable<string>,
   groups: readonly { readonly group: string }[],
 ): Map<string, TopicOwner> {
   const names = new Set(groups.map(({ group }) => group))
   const owners = new Map<string, TopicOwner>()
-  for (const topic of topics) {
+  const all = new Set(topics)
+  for (const topic of all) {
     const owner = ownerOf(topic)
-    if (owner !== null && names.has(owner.group)) owners.set(topic, owner)
+    if (owner === null || !names.has(owner.group)) continue
+    if (owner.role !== 'store' || all.has(storeTopic(owner.group, '_checkpoint'))) owners.set(topic, owner)
   }
   return owners
 }
@@ -21,6 +24,7 @@ function ownerOf(topic: string): TopicOwner | null {
   const rest = topic.slice(first + 1)
   if (topic === deadLetterTopic(rest)) return { group: rest, role: 'dead-letters', delayMs: 0 }
   const group = topic.slice(first + 1, last)
+  if (storeOfTopic(group, topic) !== null) return { group, role: 'store', delayMs: 0 }
   if (topic === redrivenTopic(group)) return { group, role: 'redriven', delayMs: 0 }
   const delayMs = Number(topic.slice(last + 1))
   const isDelay = Number.isSafeInteger(delayMs) && delayMs >= 0

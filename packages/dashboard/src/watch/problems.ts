@@ -291,8 +291,16 @@ const BRAKE_HELP = {
   'rate-limit': 'It is at its rateLimit, which applies to each member.',
 } as const
 
+/** Why the group is slow, if it says so itself. */
+function ownReason({ brake, keyedState }: ReadingView): string | null {
+  if (brake !== null) return BRAKE_HELP[brake]
+  const restore = keyedState?.restore ?? null
+  if (restore === null) return null
+  return `It is restoring the state of ${plural(restore.partitions, 'partition')}, and the slowest is at ${restore.percent} %. It goes on by itself.`
+}
+
 function standingStill(reading: ReadingView, standstill: StandstillView): Problem {
-  const { group, topic, lag, members, brake } = reading
+  const { group, topic, lag, members } = reading
   const { partition, offset, since, isSinceExact, isStopped, partitions } = standstill
   const waiting = `${plural(lag ?? 0, 'record')} wait${lag === 1 ? 's' : ''}`
   const what =
@@ -307,9 +315,8 @@ function standingStill(reading: ReadingView, standstill: StandstillView): Proble
     help:
       members === 0
         ? 'Start its consumers, or delete the group if it is no longer needed.'
-        : brake !== null
-          ? BRAKE_HELP[brake]
-          : `Its committed offset has not moved in ${where}. A consumer may hang at a record, or fail on it again and again.`,
+        : (ownReason(reading) ??
+          `Its committed offset has not moved in ${where}. A consumer may hang at a record, or fail on it again and again.`),
     command: `millrace group describe ${shellWord(group)} --watch`,
     topic,
     record: { group, partition, offset, isStopped },
@@ -317,7 +324,7 @@ function standingStill(reading: ReadingView, standstill: StandstillView): Proble
 }
 
 function fallingBehind(reading: ReadingView, { topics }: Facts): Problem[] {
-  const { group, topic, lag, lagPerSecond, members, brake } = reading
+  const { group, topic, lag, lagPerSecond, members } = reading
   if (lag === null || lag < LAG_MIN || lagPerSecond === null || lagPerSecond < GROWTH_MIN_PER_SECOND)
     return []
   const partitions = topics.get(topic)?.partitions.length ?? 0
@@ -332,11 +339,7 @@ function fallingBehind(reading: ReadingView, { topics }: Facts): Problem[] {
       ...problem(`reading ${topic} ${group}`, 'warning', what),
       // The start time is inexact, because a trend becomes visible only some time after it began.
       isSinceExact: false,
-      help: isIdle
-        ? 'Start its consumers.'
-        : brake !== null
-          ? BRAKE_HELP[brake]
-          : helpForSlow(working, partitions),
+      help: isIdle ? 'Start its consumers.' : (ownReason(reading) ?? helpForSlow(working, partitions)),
       command: `millrace group describe ${shellWord(group)} --watch`,
       topic,
     },

@@ -1,8 +1,9 @@
 /** Each group's offsets and lag in the topics that it reads. Pure. */
 import { BRAKE_REASONS, brakeIn } from '@millrace/base'
 import type { TopicDescription } from '@millrace/client'
+import { type StateTotals, stateTotals } from '@millrace/client/group-state'
 import { hasStoppedAt, noteIn } from '@millrace/member'
-import type { ConsumerGroupView, ReadingView, TopicOwner } from '../shared/cluster-view.ts'
+import type { ConsumerGroupView, KeyedStateView, ReadingView, TopicOwner } from '../shared/cluster-view.ts'
 import { commitKey, type GroupSeen, type Offsets, placeKey, type Skipped } from './cluster-reader.ts'
 
 export type Reading = Omit<ReadingView, 'lagPerSecond' | 'standstill'>
@@ -15,6 +16,8 @@ export interface SkippedSeen {
 export const NOTHING_SKIPPED: SkippedSeen = { beforeEnd: new Map(), beforeDueEnd: new Map() }
 
 const PATTERNS_MAX = 3
+/** More than a run has. Any client can write such notes. */
+const STORES_MAX = 32
 
 interface Bounds {
   readonly starts: Offsets
@@ -34,7 +37,12 @@ export function readingsOf(
   const { group, state, members, offsets, waitingFor } = seen
   const owners = ownersOf(members, 'partitions')
   const targets = ownersOf(members, 'targetPartitions')
+  const totals = stateTotals(offsets, ({ topic, partition }) => owners.has(placeKey(topic, partition)))
+  const restores = new Map(
+    totals?.restoring.map(({ topic, partition, percent }) => [placeKey(topic, partition), percent]),
+  )
   const details = {
+    ...(totals !== null && { keyedState: keyedStateOf(totals) }),
     ...(seen.type === 'consumer' && members.length > 0 && { consumerGroup: consumerGroupOf(seen) }),
     ...(waitingFor !== null && { waitingFor }),
   }
@@ -67,6 +75,7 @@ export function readingsOf(
         offset,
         member,
         ...(target !== undefined && target !== member && { target }),
+        ...(restores.has(key) && { restorePercent: restores.get(key)! }),
       }
       const end = ends.get(key)
       const dueEnd = hasDelay ? dueEnds.get(key) : end
@@ -90,6 +99,12 @@ export function readingsOf(
     const brake = BRAKE_REASONS.find((reason) => brakes.includes(reason)) ?? null
     return [{ group, topic, state, members: members.length, lag, delayed, brake, partitions, ...details }]
   })
+}
+
+function keyedStateOf({ stores, eventTime, late, restoring }: StateTotals): KeyedStateView {
+  const restore =
+    restoring.length === 0 ? null : { partitions: restoring.length, percent: restoring[0]!.percent }
+  return { stores: stores.slice(0, STORES_MAX), eventTime, late, restore }
 }
 
 function consumerGroupOf({

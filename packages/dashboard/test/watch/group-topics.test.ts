@@ -32,6 +32,12 @@ it('finds the owner of a topic only if the group exists, also with dots in its n
   ])
 })
 
+it('takes a topic for a store only beside the checkpoints of the same group', () => {
+  const own = ['store.eu.billing._checkpoint', 'store.eu.billing.sums']
+  const owners = topicOwners([...own, 'store.eu.stock'], [{ group: 'eu.billing' }, { group: 'eu' }])
+  expect([...owners]).toEqual(own.map((topic) => [topic, { group: 'eu.billing', role: 'store', delayMs: 0 }]))
+})
+
 /** The group stays at offset 0 of the retry topic, which gets a record each second from `START` on. */
 async function watched(group: string, seconds: number): Promise<ClusterMemory> {
   const memory = new ClusterMemory({ bootstrap: [], isReadOnly: false })

@@ -90,6 +90,8 @@ it.each([
   [';brake:retry-after;other:1', 1, 'Retry-After'],
   ['topic:c:id;brake:rate-limit', 1, 'rateLimit'],
   ['topic:c:id;brake:unknown', 1, 'may hang'],
+  [';state:1;figures:,0,40', 1, 'the slowest is at 40 %'],
+  [';state:1;figures:,0,', 1, 'may hang'],
   ['my own;brake:breaker', 1, 'may hang'],
   ['topic:c:id;brake:breaker', 0, 'Start its consumers'],
 ])('a standstill with the note %s and %i members is explained by "%s"', (metadata, members, help) => {

@@ -3,13 +3,13 @@ import type { OffsetPlan, OffsetTarget, PlannedChange, PlanQuestion } from '../.
 import { readingKey, topicKey } from '../../shared/cluster-view.ts'
 import { plainText } from '../../shared/plain-text.ts'
 import { count, localTime, plural } from '../../shared/quantities.ts'
-import { resetCommand } from '../commands.ts'
+import { millrace, resetCommand } from '../commands.ts'
 import type { Dialog, DialogView } from '../dialog-view.ts'
 import { act } from '../dialog.ts'
 import { type Child, type Description, h } from '../element.ts'
 import type { PageContext } from '../page-context.ts'
 import { Question } from '../question.ts'
-import { input, labelled, name, recordLine, select, table, unanswered } from './dialog-parts.ts'
+import { caution, input, labelled, name, recordLine, select, table, unanswered } from './dialog-parts.ts'
 
 const HOUR_MS = 3_600_000
 const MEMBERS_NAMED = 3
@@ -49,7 +49,8 @@ class Planner {
         !isSkip && this.#controls(),
         !this.#isValid &&
           h('p', { class: 'none' }, to.kind === 'time' ? 'Enter a time.' : 'Enter an offset.'),
-        this.#isValid && (plan === null ? unanswered(this.#plan) : planView(plan)),
+        this.#isValid &&
+          (plan === null ? unanswered(this.#plan) : planView(plan, this.#context.store.addresses)),
       ],
       // A reset would drop the run's note of what it has finished.
       command: isSkip
@@ -127,7 +128,7 @@ class Planner {
   }
 }
 
-function planView(plan: OffsetPlan): Child {
+function planView(plan: OffsetPlan, addresses: readonly string[]): Child {
   const { changes, members, skipped } = plan
   const rows = changes.map((change) => [
     change.partition,
@@ -137,6 +138,12 @@ function planView(plan: OffsetPlan): Child {
   ])
   return [
     members.length > 0 && membersCaution(members),
+    plan.rewindsStores &&
+      caution(
+        h('strong', null, 'The group’s run will refuse to start.'),
+        ' Its stores already include these records. To read the input again, remove the offsets together with the stores: ',
+        h('code', null, millrace('group reset', plan.group, {}, addresses)),
+      ),
     skipped !== null && recordLine(skipped),
     table(['Partition', 'Now', 'New', 'Effect'], rows),
     h('p', { key: 'summary', 'aria-live': 'polite' }, summaryOf(plan)),

@@ -19,7 +19,7 @@ const TARGETS = { group: 'This group only', source: 'The original topic, for eve
 /** @param at null for all letters that wait */
 export function redriveDialog(context: PageContext, group: string, at: LetterPlace | null): Dialog {
   const plan = new Question<RedrivePlanView>('/dashboard/redrive-plan', context.draw)
-  let to: RedriveQuestion['to'] = 'group'
+  let to: RedriveQuestion['to'] = hasStores(context, group) ? 'source' : 'group'
   const replan = (target: string): void => {
     to = target as typeof to
     plan.ask({ group, at, to })
@@ -54,6 +54,11 @@ export function redriveDialog(context: PageContext, group: string, at: LetterPla
       button: { label: 'Redrive', isReady: answer !== null && answer.letters > 0 && !isWaiting, press },
     }
   }
+}
+
+/** Such a group reads no retry topic, so its letters can only go to their source, unchanged. */
+export function hasStores({ store }: PageContext, group: string): boolean {
+  return store.topicsOf(group).some(({ owner }) => owner?.role === 'store')
 }
 
 export function planView({ store }: PageContext, plan: RedrivePlanView): Child {

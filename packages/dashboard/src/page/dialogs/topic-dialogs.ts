@@ -16,6 +16,7 @@ const NEEDS = {
   retry: 'for messages that wait for a retry',
   'dead-letters': 'for its dead letters',
   redriven: 'to know which dead letters were redriven',
+  store: 'for its state. To make it start again, use millrace group reset instead',
 } as const
 
 export function createTopicDialog(context: PageContext): Dialog {

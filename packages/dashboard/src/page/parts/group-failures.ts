@@ -70,12 +70,18 @@ function purposeOf(context: PageContext, topic: string, { group, role, delayMs }
   if (role === 'redriven') return 'remembers which letters were redriven or discarded'
   const reading = context.store.readings.get(readingKey({ group, topic }))
   const [due, delayed] = [reading?.lag ?? 0, reading?.delayed ?? 0]
+  if (role === 'store') return storePurpose(topic, due)
   const counts = [due > 0 && `${count(due)} due`, delayed > 0 && `${count(delayed)} not due yet`].filter(
     Boolean,
   )
   const delay = delayMs < 1000 ? `${delayMs} ms` : duration(delayMs)
   const purpose = delayMs === 0 ? 'takes redriven letters' : `delays retries by ${delay}`
   return counts.length === 0 ? purpose : `${purpose}: ${counts.join(', ')}`
+}
+
+function storePurpose(topic: string, lag: number): string {
+  if (topic.endsWith('._by')) return `regroups its input by key${lag > 0 ? `: ${count(lag)} behind` : ''}`
+  return /\._(source-)?checkpoint$/.test(topic) ? 'ties its state to its offsets' : 'holds a store'
 }
 
 function lettersText({ waiting }: DeadLettersView): string {

@@ -6,7 +6,7 @@ import { millrace } from '../commands.ts'
 import { errorText, name, unanswered } from '../dialogs/dialog-parts.ts'
 import { discardDialog } from '../dialogs/discard-dialog.ts'
 import { editDialog } from '../dialogs/edit-dialog.ts'
-import { redriveDialog } from '../dialogs/redrive-dialog.ts'
+import { hasStores, redriveDialog } from '../dialogs/redrive-dialog.ts'
 import { type Child, type Description, h } from '../element.ts'
 import type { LetterBrowser } from '../letter-browser.ts'
 import { button, copyButton, link, type PageContext } from '../page-context.ts'
@@ -140,7 +140,8 @@ function view(context: PageContext, group: string, letter: LetterDetails): Child
         ? h('strong', null, `This letter was ${isRedriven ? 'redriven' : 'discarded'}.`)
         : context.store.canAct && [
             button('Redrive', () => context.open(redriveDialog(context, group, at))),
-            button('Edit and redrive', () => context.open(editDialog(context, group, letter))),
+            !hasStores(context, group) &&
+              button('Edit and redrive', () => context.open(editDialog(context, group, letter))),
             button('Discard', () => context.open(discardDialog(context, group, at))),
           ],
     ),

@@ -9,6 +9,7 @@ import { ago, count, perSecond, plural, shortCount, size } from '../../shared/qu
 import { topicPlace } from '../place.ts'
 import { listTopics, STEADY_PER_SECOND } from '../topic-order.ts'
 import { groupFailures, groupTopics } from './group-failures.ts'
+import { stateLines, storeTable } from './group-state.ts'
 import { sparkline } from './sparkline.ts'
 
 /** Most topics to list; more would be slow to redraw every second. The search field finds the rest. */
@@ -132,9 +133,11 @@ function groupItem(context: PageContext, reading: ReadingView): Description {
       h('p', { key: 'brake', class: `failures ${reading.brake}` }, BRAKES[reading.brake]),
     reading.waitingFor !== undefined &&
       h('p', { key: 'waiting', class: 'failures' }, `The rebalance is ${plainText(reading.waitingFor)}`),
+    reading.keyedState !== undefined && stateLines(context, reading.keyedState),
     groupFailures(context, group),
     isOpen && reading.consumerGroup !== undefined && protocolLine(reading.consumerGroup, state),
     isOpen && partitionTable(reading),
+    isOpen && reading.keyedState !== undefined && storeTable(reading.keyedState),
     isOpen && groupTopics(context, group),
     isOpen && context.store.canAct && groupActions(context, reading),
   )
@@ -198,7 +201,7 @@ function partitionTable({ partitions }: ReadingView): Description {
     h(
       'tbody',
       null,
-      partitions.map(({ partition, lag, offset, member, target }) =>
+      partitions.map(({ partition, lag, offset, member, target, restorePercent }) =>
         h(
           'tr',
           { key: partition },
@@ -209,6 +212,7 @@ function partitionTable({ partitions }: ReadingView): Description {
             'td',
             { class: 'member' },
             member === null ? 'nobody' : h('bdi', null, plainText(member)),
+            restorePercent !== undefined && `, restoring: ${restorePercent} %`,
             target !== undefined && h('span', null, ', moves to ', h('bdi', null, plainText(target))),
           ),
         ),

@@ -1,0 +1,63 @@
+/** What a run with state says about itself: its restore, its event time, its late records and its stores. */
+import type { KeyedStateView } from '../../shared/cluster-view.ts'
+import { clockTime, count, duration, plural, size } from '../../shared/quantities.ts'
+import { type Child, type Description, h } from '../element.ts'
+import type { PageContext } from '../page-context.ts'
+
+const OWN_STORES: ReadonlyMap<string, string> = new Map([
+  ['_windows', 'open windows'],
+  ['_join', 'records that wait for a partner'],
+  ['_timers', 'timers in event time'],
+  ['_clock-timers', 'timers in clock time'],
+])
+
+/** The lines below a group's row. */
+export function stateLines({ store }: PageContext, state: KeyedStateView): Child {
+  const { stores, eventTime, late, restore } = state
+  const bytes = stores.reduce((sum, each) => sum + each.bytes, 0)
+  const keys = stores.reduce((sum, each) => sum + each.keys, 0)
+  const facts = [
+    stores.length > 0 && `${size(bytes)} of state in ${plural(keys, 'key')}`,
+    eventTime !== null && eventTimeText(eventTime, store.now),
+    late > 0 && plural(late, 'late record'),
+  ].filter((fact) => fact !== false)
+  return [
+    restore !== null && restoreLine(restore),
+    facts.length > 0 && h('p', { key: 'state', class: 'failures' }, facts.join(' · ')),
+  ]
+}
+
+export function storeTable({ stores }: KeyedStateView): Description | null {
+  if (stores.length === 0) return null
+  const most = Math.max(1, ...stores.map(({ bytes }) => bytes))
+  const heads = ['Store', 'Keys', 'Size'].map((name) => h('th', { scope: 'col' }, name))
+  const rows = stores.map(({ name, keys, bytes }) =>
+    h(
+      'tr',
+      { key: name },
+      h('td', null, OWN_STORES.has(name) ? `${name} (${OWN_STORES.get(name)})` : name),
+      h('td', null, count(keys)),
+      h('td', { class: 'bar', style: { '--part': bytes / most } }, size(bytes)),
+    ),
+  )
+  return h(
+    'table',
+    { key: 'stores', class: 'partitions', 'aria-label': 'Stores' },
+    h('thead', null, h('tr', null, heads)),
+    h('tbody', null, rows),
+  )
+}
+
+function restoreLine({ partitions, percent }: NonNullable<KeyedStateView['restore']>): Description {
+  return h(
+    'p',
+    { key: 'restore', class: 'failures restore' },
+    `Restoring the state of ${plural(partitions, 'partition')}: ${partitions > 1 ? 'the slowest is at ' : ''}${percent} %`,
+    h('progress', { max: 100, value: percent, 'aria-label': 'Restore' }),
+  )
+}
+
+function eventTimeText(eventTime: number, now: number): string {
+  const distance = `${duration(Math.abs(now - eventTime))} ${eventTime > now ? 'ahead of' : 'behind'}`
+  return `event time ${clockTime(eventTime, now)}, ${distance} the clock`
+}
