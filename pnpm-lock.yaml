@@ -642,6 +642,9 @@ importers:
       '@millrace/record':
         specifier: workspace:*
         version: link:../record
+      '@millrace/state':
+        specifier: workspace:*
+        version: link:../state
 
   packages/http:
     dependencies:
@@ -999,6 +1002,12 @@ importers:
         version: 2.9.1
 
   packages/sim:
+    dependencies:
+      '@millrace/base':
+        specifier: workspace:*
+        version: link:../base
+
+  packages/state:
     dependencies:
       '@millrace/base':
         specifier: workspace:*

@@ -16,6 +16,7 @@ import type {
 } from '@millrace/credentials'
 import type { Brand } from './brand.ts'
 import { isOfKind, KIND } from './kind.ts'
+import type { StateFiles } from './state-files.ts'
 
 export interface Env {
   readonly clock: Clock
@@ -46,6 +47,8 @@ export interface ClientEnv extends Pick<
 > {
   /** Creates a `Pulse`. Undefined if the environment has no other threads, as in the simulator. */
   readonly pulse?: (() => Pulse) | undefined
+  /** Undefined if a run has to keep all its state in memory, as in the simulator. @unpublished */
+  readonly stateFiles?: StateFiles | undefined
 }
 
 /** Sends heartbeats from another thread while this thread is too busy to send them. */

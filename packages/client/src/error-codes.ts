@@ -7,6 +7,10 @@ import type { ErrorInfo } from '@millrace/protocol'
 /** Our own codes, and those of Kafka's that need advice. */
 export const CLIENT_ERROR_CODES = {
   BAD_ANSWER: ['The broker broke the protocol.', "Report it, with the broker's version."],
+  BAD_EVENT_TIME: [
+    'A message of a run with [state](../state.md#event-time) has no event time, or one too far ahead of the clock.',
+    'Correct the option `time` or the producer, or let `onFailure` put such messages aside.',
+  ],
   BUFFER_FULL: [
     'Too many records or transactions wait in the producer.',
     'Await earlier calls, or use `sendMany`.',
@@ -66,6 +70,10 @@ export const CLIENT_ERROR_CODES = {
     'A record or batch is over a size limit.',
     "Raise `requestBytesMax` and the topic's `max.message.bytes`.",
   ],
+  MISSING_KEY: [
+    'A message of a run with [state](../state.md) has no key, or `by` has returned no string.',
+    'Send it with a key, or let `onFailure` put such messages aside.',
+  ],
   NO_DEAD_LETTER: [
     'The group has no dead letter at that partition and offset.',
     'List the letters to find its place.',
@@ -97,6 +105,10 @@ export const CLIENT_ERROR_CODES = {
   PARTIAL_FAILURE: [
     'Some items of a call have failed. The others are done.',
     "Read each item's error in `failures`.",
+  ],
+  PARTITIONS_DIFFER: [
+    'The topics of a join, or of a transform with state, have different numbers of partitions.',
+    "Copy one into a topic of the other's size.",
   ],
   PARTITION_LOST: [
     'The member no longer has the partition. The commit was not stored, and the next owner gets the messages again.',
@@ -130,6 +142,22 @@ export const CLIENT_ERROR_CODES = {
     '`sendMany` was stopped by an error that is not a `MillraceError`.',
     'Read `cause`; `stored` says which records were acknowledged.',
   ],
+  STATE_DISK: [
+    "A run can't write its state files.",
+    'Make room, or name another `stateDirectory`. No state is lost.',
+  ],
+  STATE_ENDED: [
+    'A transform used `state` or `timers` after its handler had ended.',
+    'Await the work that uses them.',
+  ],
+  STATE_MISMATCH: [
+    "A run's [state](../state.md#when-a-run-refuses-to-go-on) does not fit its input, its offsets or its options, so its results would be wrong.",
+    'Follow the message, or start over with `millrace group reset`.',
+  ],
+  STATE_TOO_LARGE: [
+    "A value does not fit its store's topic, or a key has too many timers.",
+    "Keep less for each key, or raise the topic's `max.message.bytes`.",
+  ],
   SUPERSEDED: [
     'A newer subscription has replaced this reader.',
     'After a `break`, iterate over the same reader instead of subscribing again.',
@@ -137,6 +165,10 @@ export const CLIENT_ERROR_CODES = {
   TIMEOUT: [
     'The call did not finish in time, retries included.',
     'Read `cause` for the last failure. The call may have taken effect, so a record that you send again may be stored twice.',
+  ],
+  TIMER_FAILED: [
+    "A run has stopped, because a timer or a window's result keeps failing. The next run gets it again.",
+    'Read `cause`, and fix the handler.',
   ],
   TLS: [
     'A certificate was rejected, or only one side speaks TLS.',

@@ -50,9 +50,13 @@ import type {
   ValueOf,
 } from '@millrace/reader'
 import type {
+  AggregateOptions,
   BatchHandler,
   DeadLettersOptions,
   Handler,
+  JoinedMessage,
+  JoinedTopic,
+  JoinOptions,
   LetterHost,
   RedriveOptions,
   RedriveResult,
@@ -61,28 +65,18 @@ import type {
   RunCall,
   RunOptions,
   RunPlan,
-  TransformHandler,
+  StateHandler,
   TransformOptions,
 } from '@millrace/handlers'
-import {
-  DeadLetters,
-  handlesTopic,
-  planRoute,
-  requireOneKind,
-  BREAKER_OPTION_NAMES,
-  RATE_LIMIT_OPTION_NAMES,
-  RETRY_OPTION_NAMES,
-  Run,
-  RUN_OPTION_NAMES,
-  RunTopics,
-  TRANSFORM_OPTION_NAMES,
-} from '@millrace/handlers'
+import { DeadLetters, handlesTopic, planRoute, requireOneKind, Run, RunTopics } from '@millrace/handlers'
 import { Table } from './table.ts'
 import type { TableOptions, TableTopic } from './table.ts'
 
 type AnyTopics = OneOrMore<string | RegExp | ConsumedTopic<unknown, unknown>>
 
 type MemberPlan = Omit<GroupMemberOptions, 'cluster' | 'patience' | 'lane' | 'rack' | 'open'>
+
+const RESTORE_OPTIONS = { offsetReset: 'earliest', isolationLevel: 'read_committed', minBytes: 1 } as const
 
 /**
  * Reads partitions from positions that you choose, with `read` and `assign`. Or reads as a member of a group, with
@@ -196,12 +190,8 @@ export class Consumer {
   ): Table<Key, Value, KeyInput> {
     const signal = AbortSignal.any([this.#closing.signal, ...(options.signal ? [options.signal] : [])])
     this.#checkNames('table', options, ['signal'])
-    // A table waits forever for brokers. The application does not await its updates, so it could not react to a
-    // timeout.
-    const open = <K, V>(stored: ConsumedTopic<K, V>, readOptions: ReadOptions): Reader<K, V> =>
-      this.#open(planOfRead(stored, { ...readOptions, tracing: false }, new Patience(Infinity)), {
-        offsetReset: 'error',
-      })
+    const open = <K, V>(stored: ConsumedTopic<K, V>, read: ReadOptions): Reader<K, V> =>
+      this.#openPatiently(stored, read, { offsetReset: 'error' })
     return new Table(
       topic,
       { open, warnings: this.#cluster.warnings, clock: this.#cluster.env.clock },
@@ -326,7 +316,7 @@ export class Consumer {
     options?: NoInfer<RunOptions<Key, Value>>,
   ): Run
   run(topics: AnyTopics, handler: unknown, options: object = {}): Run {
-    return this.#run({ method: 'run', subscription: subscriptionOf('run', topics), handler, options })
+    return this.#run('run', topics, handler, options)
   }
 
   /**
@@ -351,18 +341,14 @@ export class Consumer {
     options?: NoInfer<RunBatchesOptions<Key, Value>>,
   ): Run
   runBatches(topics: AnyTopics, handler: unknown, options: object = {}): Run {
-    return this.#run({
-      method: 'runBatches',
-      subscription: subscriptionOf('runBatches', topics),
-      handler,
-      options,
-    })
+    return this.#run('runBatches', topics, handler, options)
   }
 
   /**
    * Like `run`, but the handler sends records to `output`, and they are stored exactly once. Transactions commit each
    * message's output together with its offset. A failed attempt's output is dropped. The handler itself may be called more
-   * than once for a message, so its other effects can repeat. Reads only committed records.
+   * than once for a message, so its other effects can repeat. Reads only committed records. With `stores` or `onTimer`, each
+   * key has state and timers, which commit together with the output.
    *
    * @throws ConfigError for options that cannot work
    * @example
@@ -375,26 +361,49 @@ export class Consumer {
    */
   transform(
     topics: OneOrMore<string | RegExp>,
-    handler: TransformHandler<Buffer | null, Buffer | null>,
+    handler: StateHandler<Buffer | null, Buffer | null>,
     options?: TransformOptions<Buffer | null, Buffer | null>,
   ): Run
   transform<const Topics extends SeveralTopics>(
     topics: Topics,
-    handler: TransformHandler<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>,
+    handler: StateHandler<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>,
     options?: TransformOptions<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>,
   ): Run
   transform<Key, Value>(
     topics: ConsumedTopic<Key, Value> | readonly ConsumedTopic<Key, Value>[],
-    handler: NoInfer<TransformHandler<Key, Value>>,
+    handler: NoInfer<StateHandler<Key, Value>>,
     options?: NoInfer<TransformOptions<Key, Value>>,
   ): Run
   transform(topics: AnyTopics, handler: unknown, options: object = {}): Run {
-    return this.#run({
-      method: 'transform',
-      subscription: subscriptionOf('transform', topics),
-      handler,
-      options,
-    })
+    return this.#run('transform', topics, handler, options)
+  }
+
+  /**
+   * Sums up a topic's records in windows of event time, for each key, and writes each result exactly once.
+   *
+   * @throws ConfigError for options that cannot work
+   * @example `consumer.aggregate(clicks, { window: { sizeMs: 60_000 }, initial: () => 0, add: (count) => count + 1, to: counts })`
+   */
+  aggregate<Sum, Key = Buffer | null, Value = Buffer | null>(
+    topic: string | ConsumedTopic<Key, Value>,
+    options: AggregateOptions<NoInfer<Key>, NoInfer<Value>, Sum>,
+  ): Run {
+    return this.#run('aggregate', topic, null, options)
+  }
+
+  /**
+   * Pairs the records of two topics that have the same key and are close in event time, and writes each result exactly
+   * once. The topics need the same number of partitions, and the same partitioner.
+   *
+   * @throws ConfigError for options that cannot work
+   * @example `consumer.join(orders, payments, { withinMs: 900_000, combine: (order, payment) => ({ order, payment }), to: paid })`
+   */
+  join<Left extends JoinedTopic, Right extends JoinedTopic, Result, Kind extends 'inner' | 'left' = 'inner'>(
+    left: Left,
+    right: Right,
+    options: JoinOptions<JoinedMessage<Left>, JoinedMessage<Right>, Result, Kind>,
+  ): Run {
+    return this.#run('join', [left, right], null, options)
   }
 
   /**
@@ -476,30 +485,20 @@ export class Consumer {
     return joined
   }
 
-  #run(call: RunCall): Run {
-    const { method, options } = call
-    const given = this.#requireGroup(method)
-    const route = planRoute(call, given, this.#cluster)
-    const group = { ...given, commitIntervalMs: (route.transform ?? given).commitIntervalMs }
-    requireOneKind(route, this.#runs.values())
-    if (this.#closing.signal.aborted) throw new ClosedError('consumer')
-    this.#checkNames(method, options, [
-      ...RUN_OPTION_NAMES,
-      ...(route.isBatch ? ['batchSize', 'batchWaitMs'] : []),
-      ...(route.transform === null ? [] : TRANSFORM_OPTION_NAMES),
-    ])
-    this.#checkNames('retry', options.retry ?? {}, RETRY_OPTION_NAMES)
-    this.#checkNames('rateLimit', options.rateLimit ?? {}, RATE_LIMIT_OPTION_NAMES)
-    if (typeof options.breaker === 'object')
-      this.#checkNames('breaker', options.breaker, BREAKER_OPTION_NAMES)
+  #run(method: RunCall['method'], topics: AnyTopics, handler: unknown, given: object): Run {
+    const options: RunCall['options'] = given
+    const call = { method, subscription: subscriptionOf(method, topics), handler, options }
     const cluster = this.#cluster
+    const { route, group } = planRoute(call, this.#requireGroup(method), cluster)
+    requireOneKind(route, [...this.#runs.values()])
+    if (this.#closing.signal.aborted) throw new ClosedError('consumer')
     if (route.transform !== null && this.#options.isolationLevel !== 'read_committed') {
       const text =
         "a transform reads only committed records, so it ignores isolationLevel: 'read_uncommitted'. Leave that option out, or use run"
       cluster.warnings.warn('transform:isolation', text)
     }
-    const join: RunPlan['join'] = (work, topics, signal) => {
-      const subscription = { ...topics, commit: 'processed' as const }
+    const join: RunPlan['join'] = (work, read, signal) => {
+      const subscription = { ...read, commit: 'processed' as const }
       return this.#join({ group, subscription, subscribe: options, work, signal }, route.serdesOf)
     }
     const isOfSameKind = ({ transform }: Route): boolean =>
@@ -514,6 +513,8 @@ export class Consumer {
       topics: new RunTopics(cluster, this.#clientOptions, group.group, route, () => [...this.#runs.values()]),
       spans: this.#spans,
       prefetchBytes: this.#options.prefetchBytes,
+      maxWaitMs: this.#options.maxWaitMs,
+      read: (topic, read) => this.#openPatiently(topic, read, RESTORE_OPTIONS),
       patience: this.#patience(true),
       signal: options.signal,
       join,
@@ -537,6 +538,15 @@ export class Consumer {
 
   #checkNames(what: string, options: object, known: readonly string[]): void {
     warnOfUnknownOptions(this.#cluster.warnings, what, options, known)
+  }
+
+  /** For tables and stores. The application does not await their updates, so it could not react to a timeout. */
+  #openPatiently<Key, Value>(
+    topic: string | ConsumedTopic<Key, Value>,
+    read: ReadOptions,
+    options: Partial<ResolvedConsumerOptions>,
+  ): Reader<Key, Value> {
+    return this.#open(planOfRead(topic, { ...read, tracing: false }, new Patience(Infinity)), options)
   }
 
   #open<Key, Value>(

@@ -32,6 +32,7 @@ export {
   UnreadableBatchError,
 } from '@millrace/reader'
 export type {
+  AggregateOptions,
   Attempt,
   BatchAttempt,
   BatchHandler,
@@ -46,6 +47,9 @@ export type {
   Handler,
   HandlerOptions,
   HeldLetters,
+  JoinOptions,
+  KeyState,
+  KeyTimers,
   LetterCount,
   LetterEdit,
   LetterPlace,
@@ -54,6 +58,8 @@ export type {
   Origin,
   Output,
   PlannedError,
+  QueryOptions,
+  QueryResult,
   RedriveOptions,
   RedrivePlan,
   RedriveResult,
@@ -62,8 +68,14 @@ export type {
   RunBatchesOptions,
   RunOptions,
   RunStatus,
+  StateAttempt,
+  StateHandler,
+  StateStatus,
+  Store,
+  Timer,
   TransformHandler,
   TransformOptions,
+  WindowResult,
 } from '@millrace/handlers'
 export {
   aclPresets,
@@ -75,6 +87,7 @@ export {
   redrivenTopic,
   retryTopic,
   Run,
+  store,
 } from '@millrace/handlers'
 export { Table } from './table.ts'
 export type { TableOptions } from './table.ts'

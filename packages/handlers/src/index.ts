@@ -35,14 +35,24 @@ export type {
   RunBatchesOptions,
   RunOptions,
 } from './run/run-options.ts'
-export { BREAKER_OPTION_NAMES, RATE_LIMIT_OPTION_NAMES } from './run/brake-settings.ts'
 export type { BrakeStatus } from './run/run-brake.ts'
-export { RETRY_OPTION_NAMES, RUN_OPTION_NAMES } from './run/run-settings.ts'
 export { RunTopics } from './run/run-topics.ts'
 export { Run, type RunPlan, type RunStatus } from './run/run.ts'
-export {
-  TRANSFORM_OPTION_NAMES,
-  type Output,
-  type TransformHandler,
-  type TransformOptions,
-} from './transform/transform-options.ts'
+export type {
+  AggregateOptions,
+  JoinedMessage,
+  JoinedTopic,
+  JoinOptions,
+  KeyState,
+  KeyTimers,
+  QueryOptions,
+  QueryResult,
+  StateAttempt,
+  StateStatus,
+  Store,
+  Timer,
+  WindowResult,
+} from './state/state-options.ts'
+export { store } from './state/store.ts'
+export type { Output } from './transform/output.ts'
+export type { StateHandler, TransformHandler, TransformOptions } from './transform/transform-options.ts'

@@ -1,31 +1,39 @@
-/** Makes a run's route from the arguments of `Consumer.run`. */
-import { ConfigError, rawTopic, registrationOf } from '@millrace/client'
+/** Makes a run's route from the arguments of `Consumer.run` and its relatives. */
+import { ConfigError, rawTopic, registrationOf, warnOfUnknownOptions } from '@millrace/client'
 import type { Cluster, Serde } from '@millrace/client'
 import type { ResolvedGroupOptions, Subscription } from '@millrace/reader'
 import { retryDelayMs } from './failures/topic-names.ts'
-import { resolveTransformSettings } from './transform/transform-options.ts'
+import { WINDOW_OPTION_NAMES } from './state/aggregate-stage.ts'
+import { coPartitioned, planState, STATE_NAMES_BY_METHOD, stateTransformOf } from './state/plan-state.ts'
+import { resolveTransformSettings, TRANSFORM_OPTION_NAMES } from './transform/transform-options.ts'
 import type { TransformHandler, TransformOptions } from './transform/transform-options.ts'
 import { transformOf } from './transform/transform-outcomes.ts'
+import { BREAKER_OPTION_NAMES, RATE_LIMIT_OPTION_NAMES } from './run/brake-settings.ts'
 import { plainOutcomes } from './run/outcomes.ts'
 import type { PlannedRoute } from './run/outcomes.ts'
 import type { Route } from './run/route.ts'
-import { resolveRunSettings } from './run/run-settings.ts'
+import { resolveRunSettings, RETRY_OPTION_NAMES, RUN_OPTION_NAMES } from './run/run-settings.ts'
 import type { AnyRunOptions } from './run/run-settings.ts'
 
 export interface RunCall {
-  readonly method: 'run' | 'runBatches' | 'transform'
+  readonly method: 'run' | 'runBatches' | 'transform' | 'aggregate' | 'join'
   readonly subscription: Subscription<unknown, unknown>
   readonly handler: unknown
   readonly options: AnyRunOptions & TransformOptions<unknown, unknown>
 }
 
-/** @throws ConfigError for arguments that cannot work */
+/** @returns the route, and the options of its member @throws ConfigError for arguments that cannot work */
 export function planRoute(
   { method, subscription, handler, options }: RunCall,
   group: ResolvedGroupOptions,
   cluster: Cluster,
-): PlannedRoute {
-  if (typeof handler !== 'function')
+): { route: PlannedRoute; group: ResolvedGroupOptions } {
+  const isWindowed = method === 'aggregate' || method === 'join'
+  if (isWindowed && (typeof options !== 'object' || (options as unknown) === null))
+    throw new ConfigError(
+      `${method} takes ${method === 'join' ? 'two topics' : 'a topic'}, and then an object of options`,
+    )
+  if (!isWindowed && typeof handler !== 'function')
     throw new ConfigError(
       `${method} takes topics and then a handler: ${method}('orders', async (message) => …)`,
     )
@@ -46,25 +54,62 @@ export function planRoute(
     )
   const untyped = withCopies(rawTopic(''))
   const typed = new Map([...serdes].map(([name, topic]) => [name, withCopies(topic)]))
-  return {
+  const common = {
     handler: handler as Route['handler'],
     isBatch,
     settings,
-    ...(method === 'transform'
-      ? transformOf(handler as TransformHandler<unknown, unknown>, resolveTransformSettings(options), cluster)
-      : { transform: null, outcomes: plainOutcomes }),
+    hasState: false,
     topics,
-    pattern: pattern && ((topic) => pattern(topic) && !isOwn(topic)),
-    serdesOf: (topic) => typed.get(topic) ?? untyped,
+    pattern: pattern && ((topic: string) => pattern(topic) && !isOwn(topic)),
+    serdesOf: (topic: string) => typed.get(topic) ?? untyped,
   }
+  warnOfUnknownNames({ method, options }, cluster)
+  if (method === 'run' || method === 'runBatches')
+    return { route: { ...common, transform: null, outcomes: plainOutcomes }, group }
+  const output = resolveTransformSettings(options)
+  const committing = { ...group, commitIntervalMs: output.commitIntervalMs }
+  const plan = planState({ method, handler, options, route: common }, group.group)
+  if (plan !== null)
+    return {
+      route: { ...common, ...stateTransformOf(common, plan, output, cluster) },
+      group: coPartitioned(committing, plan),
+    }
+  const transform = transformOf(handler as TransformHandler<unknown, unknown>, output, cluster)
+  return { route: { ...common, ...transform }, group: committing }
+}
+
+function warnOfUnknownNames(
+  { method, options }: Pick<RunCall, 'method' | 'options'>,
+  { warnings }: Cluster,
+): void {
+  const own = {
+    run: [],
+    runBatches: ['batchSize', 'batchWaitMs'],
+    ...STATE_NAMES_BY_METHOD,
+  }[method]
+  const ofOutput = method.startsWith('run') ? [] : TRANSFORM_OPTION_NAMES
+  warnOfUnknownOptions(warnings, method, options, [...RUN_OPTION_NAMES, ...ofOutput, ...own])
+  const { retry, rateLimit, breaker, window } = options as typeof options & { readonly window?: unknown }
+  const nested = [
+    ['retry', retry, RETRY_OPTION_NAMES],
+    ['rateLimit', rateLimit, RATE_LIMIT_OPTION_NAMES],
+    ['breaker', breaker, BREAKER_OPTION_NAMES],
+    ['window', window, WINDOW_OPTION_NAMES],
+  ] as const
+  for (const [name, given, known] of nested)
+    if (typeof given === 'object' && given !== null) warnOfUnknownOptions(warnings, name, given, known)
 }
 
 /** Any run of a group may get any partition of its retry topics, and only a transform can write a transform's output. */
-export function requireOneKind(route: Route, others: Iterable<Route>): void {
+export function requireOneKind(route: Route, others: readonly Route[]): void {
+  if (others.some(({ hasState }) => hasState || route.hasState))
+    throw new ConfigError(
+      "a run with state keeps it under its group's name, so it can't share the group: give each run a consumer with a group of its own",
+    )
   const shares = ({ settings }: Route): boolean => settings.copyTopics.length > 0
   const clashes = (other: Route): boolean =>
     shares(other) && (other.transform === null) !== (route.transform === null)
-  if (shares(route) && [...others].some(clashes))
+  if (shares(route) && others.some(clashes))
     throw new ConfigError(
       'a run and a transform with retry or dead-letter topics would share those of their group: give the transform a consumer with a group of its own',
     )

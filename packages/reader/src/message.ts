@@ -4,7 +4,7 @@
  */
 import { asBuffer, messageOf } from '@millrace/base'
 import type { Offset, TimestampMs } from '@millrace/base'
-import { SerdeError } from '@millrace/client'
+import { rawTopic, SerdeError } from '@millrace/client'
 import type { Serde } from '@millrace/client'
 import type { RecordView } from '@millrace/record'
 
@@ -62,6 +62,44 @@ export class Message<Key, Value, Name extends string = string> {
   /** @internal The same record, to be decoded again. */
   static fresh(message: Message<unknown, unknown>): Message<unknown, unknown> {
     return new Message(message.#source, message.#record)
+  }
+
+  /** @internal A message of this partition without a record, for work that no record has caused. */
+  static standIn({
+    topic,
+    partition,
+  }: {
+    readonly topic: string
+    readonly partition: number
+  }): Message<unknown, unknown> {
+    const none = (): null => null
+    const record = {
+      offset: -1,
+      timestamp: -1,
+      headers: [],
+      keyBuffer: none,
+      keyLatin1: none,
+      valueBuffer: none,
+    }
+    return new Message({ ...rawTopic(topic), topic, partition }, record as unknown as MessageRecord)
+  }
+
+  /** @internal The message as it was at its origin, without its last header, which says where that is. */
+  static forwarded(
+    message: Message<unknown, unknown>,
+    {
+      topic,
+      partition,
+      offset,
+      timestamp,
+    }: Pick<MessageSource<unknown, unknown>, 'topic' | 'partition'> & {
+      readonly offset: number
+      readonly timestamp: number
+    },
+  ): Message<unknown, unknown> {
+    const { key, value, lost } = message.#source
+    const record = new ForwardedRecord(message.#record, offset as Offset, timestamp as TimestampMs)
+    return new Message({ topic, partition, key, value, lost }, record)
   }
 
   get topic(): Name {
@@ -157,6 +195,34 @@ export class Message<Key, Value, Name extends string = string> {
         error,
       )
     }
+  }
+}
+
+class ForwardedRecord implements MessageRecord {
+  readonly offset: Offset
+  readonly timestamp: TimestampMs
+  readonly #record: MessageRecord
+
+  constructor(record: MessageRecord, offset: Offset, timestamp: TimestampMs) {
+    this.offset = offset
+    this.timestamp = timestamp
+    this.#record = record
+  }
+
+  get headers(): MessageRecord['headers'] {
+    return this.#record.headers.slice(0, -1)
+  }
+
+  keyBuffer(): Buffer | null {
+    return this.#record.keyBuffer()
+  }
+
+  keyLatin1(): string | null {
+    return this.#record.keyLatin1()
+  }
+
+  valueBuffer(): Buffer | null {
+    return this.#record.valueBuffer()
   }
 }
 

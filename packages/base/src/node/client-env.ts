@@ -9,6 +9,7 @@ import { silentLog } from './log.ts'
 import { nodeNet } from './net.ts'
 import { nodePulse } from './pulse.ts'
 import { nodeEntropy, nodeRng } from './random.ts'
+import { nodeStateFiles } from './state-files.ts'
 import { nodeTimers } from './timers.ts'
 
 /**
@@ -28,6 +29,7 @@ export function nodeClientEnv({ log = silentLog }: { log?: Logger | undefined } 
     net: nodeNet(),
     log,
     pulse: nodePulse,
+    stateFiles: nodeStateFiles,
     saltPassword: saltInThreadPool,
   }
 }

@@ -1,7 +1,7 @@
-/** Creates the retry and dead-letter topics that don't exist yet. They are as durable as the topics that they serve. */
+/** Creates the retry, dead-letter and state topics that don't exist yet. They are as durable as the topics that they serve. */
 import { messageOf } from '@millrace/base'
 import { BrokerError, isRetriable, MillraceError, PartialFailureError } from '@millrace/client'
-import type { Admin, CallOptions, ConfigEntry, NewTopic } from '@millrace/client'
+import type { Admin, CallOptions, ConfigDescription, ConfigEntry, NewTopic } from '@millrace/client'
 
 export interface CopyTopic {
   readonly name: string
@@ -57,13 +57,48 @@ export async function createRedrivenTopic(
   )
 }
 
+/**
+ * Creates the topics of a run's state, each with the inputs' number of partitions.
+ * @throws MillraceError `CREATE_FAILED` with the remedy, or a retriable error
+ */
+export async function createStateTopics(
+  admin: Admin,
+  inputs: readonly string[],
+  partitions: number,
+  missing: readonly Pick<NewTopic, 'name' | 'configs'>[],
+  options: CallOptions,
+): Promise<void> {
+  if (missing.length === 0) return
+  const { configs, replicationFactor } = await modelTopic(admin, inputs, options)
+  for (const { name, configs: own } of missing)
+    await create(
+      admin,
+      'state',
+      { name, partitions, replicationFactor, configs: { ...configs, ...own } },
+      options,
+    )
+}
+
+/** Some configs of these topics; none if this client may not see them. */
+export async function readableConfigs(
+  admin: Admin,
+  topics: readonly string[],
+  names: readonly string[],
+  options: CallOptions,
+): Promise<ConfigDescription[]> {
+  const resources = topics.map((name) => ({ type: 'topic' as const, name }))
+  return topics.length === 0
+    ? []
+    : await unlessRefused(admin.describeConfigs(resources, { ...options, names }))
+}
+
 function keptFor(retentionMs: number): Record<string, string> {
   return { 'cleanup.policy': 'delete', 'retention.ms': String(retentionMs), 'retention.bytes': '-1' }
 }
 
 async function create(
   admin: Admin,
-  kind: 'dead-letter' | 'retry' | 'progress',
+  kind: 'dead-letter' | 'retry' | 'progress' | 'state',
   topic: NewTopic,
   options: CallOptions,
 ): Promise<void> {
@@ -72,7 +107,10 @@ async function create(
   } catch (error) {
     if (!(error instanceof BrokerError) || isRetriable(error)) throw error
     if (error.code === 'INVALID_REPLICATION_FACTOR') throw tooFewBrokers(kind, topic, error)
-    const yourself = kind === 'progress' ? 'Create it yourself with retention.ms=-1' : 'Create it yourself'
+    const policy =
+      topic.configs?.['cleanup.policy'] === 'compact' ? 'cleanup.policy=compact' : 'retention.ms=-1'
+    const needs = { progress: ` with ${policy}`, state: ` with ${topic.partitions} partitions and ${policy}` }
+    const yourself = `Create it yourself${kind === 'progress' || kind === 'state' ? needs[kind] : ''}`
     const remedy = `${yourself}, or allow this client to create it. It also needs to ${kind === 'dead-letter' ? 'write to' : 'read and write'} it`
     // A broker lists only the topics that the client may describe.
     const hidden = error.code.endsWith('AUTHORIZATION_FAILED') ? ' or is hidden from this client' : ''
@@ -100,11 +138,9 @@ async function modelTopic(
   sources: readonly string[],
   options: CallOptions,
 ): Promise<Omit<NewTopic, 'name'>> {
-  const resources = sources.map((name) => ({ type: 'topic' as const, name }))
   const names = ['max.message.bytes', 'min.insync.replicas']
   const topics = sources.length === 0 ? [] : await unlessRefused(admin.describeTopics(sources, options))
-  const described =
-    sources.length === 0 ? [] : await unlessRefused(admin.describeConfigs(resources, { ...options, names }))
+  const described = await readableConfigs(admin, sources, names, options)
   const entries = described.flatMap(({ configs }) => configs)
   const named = (name: string): ConfigEntry[] => entries.filter((entry) => entry.name === name)
   const messageBytes = largest(named('max.message.bytes').map(({ value }) => Number(value)))

@@ -124,8 +124,10 @@ export class Attempts {
   readonly #call = ({ jobs }: MessageTask, attempt: RunningAttempt): unknown => {
     const { kind, message } = jobs[0]!
     const { handler, isBatch, transform } = kind.route
-    if (transform !== null) return this.#callWith(message, transform.call, attempt, jobs[0])
     const { spans } = this.#options
+    if (transform !== null && (spans === null || !jobs[0]!.isMessage))
+      return transform.call(jobs[0]!, attempt)
+    if (transform !== null) return this.#callWith(message, transform.call, attempt, jobs[0])
     if (!isBatch && spans === null) return handler(message as never, attempt as never)
     return this.#callWith(isBatch ? jobs.map(messageOfJob) : message, handler, attempt)
   }

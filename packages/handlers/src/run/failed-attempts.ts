@@ -76,7 +76,7 @@ export class FailedAttempts {
    * A topic refuses the output of a transform's message, which has left the scheduler. A retry would not help, so
    * `onFailure` applies at once. @returns the letter to write, or the error that stops the run
    */
-  onRefused(tried: Tried, error: unknown): PlannedCopy | 'nothing' | HandlerError {
+  onRefused(tried: Tried, error: unknown): PlannedCopy | 'nothing' | Error {
     const job = tried.jobs[0]!
     const { onFailure, deadLetterTopic } = job.kind.route.settings
     job.message = Message.fresh(job.message)
@@ -116,6 +116,7 @@ export class FailedAttempts {
   #judge(task: MessageTask, isRetriable: boolean): Verdict {
     const { route, delayCount, problem } = task.jobs[0]!.kind
     const verdict = judgeFailure(route.settings, task, { isRetriable, delayCount })
+    if (task.jobs[0]!.culprit !== null && verdict.kind !== 'retry') return { kind: 'stop' }
     return verdict.kind === 'skip' && problem?.mayBeSkipped === false ? { kind: 'stop' } : verdict
   }
 
@@ -217,9 +218,20 @@ function isCrash(error: unknown): error is MillraceError {
   return error instanceof MillraceError && error.code === 'HANDLER_CRASHED'
 }
 
-function stopError(task: Tried, error: unknown): HandlerError {
-  const remedy = "Mend the handler, or set onFailure to 'dead-letter' or 'skip'"
-  return new HandlerError(task.jobs[0]!.message, `${failureText(task, error)}. ${remedy}`, error)
+/** The error that stops the run at this job. */
+export function errorAt({ message, culprit }: MessageJob, what: string, cause: unknown): Error {
+  if (culprit === null) return new HandlerError(message, what, cause)
+  const text = `the run has stopped, because ${culprit} in partition ${message.partition} ${what}`
+  return new MillraceError('TIMER_FAILED', text, false, cause)
+}
+
+function stopError(task: Tried, error: unknown): Error {
+  const job = task.jobs[0]!
+  const remedy =
+    job.culprit === null
+      ? "Mend the handler, or set onFailure to 'dead-letter' or 'skip'"
+      : 'Mend the handler: the next run gets it again'
+  return errorAt(job, `${failureText(task, error)}. ${remedy}`, error)
 }
 
 function failureText(task: Tried, error: unknown): string {

@@ -1,7 +1,7 @@
 /** A message in the scheduler, with its handler and its order key. */
 import { ConfigError } from '@millrace/client'
 import { Job } from '@millrace/member'
-import type { OrderKey } from '@millrace/member'
+import type { Feed, OrderKey } from '@millrace/member'
 import { Message } from '@millrace/reader'
 import type { MessageHeader } from '@millrace/reader'
 import type { Failure } from '../failures/failure-headers.ts'
@@ -37,6 +37,10 @@ const OVERHEAD_BYTES = 300
 export class MessageJob extends Job<Treatment> {
   /** The message as it was first stored, even if it comes from a retry topic. */
   message: AnyMessage
+  /** The partition that it comes from. Set right after the construction. */
+  feed!: Feed
+  /** False for the jobs that a run with state makes for itself. They are not counted or traced. */
+  isMessage = true
   /** How many attempts failed before the message went to a retry topic. */
   deliveryCount = 0
   /** The time of its first failure, on the monotonic clock; null if it has not failed. */
@@ -47,6 +51,11 @@ export class MessageJob extends Job<Treatment> {
   constructor(offset: number, key: OrderKey | null, bytes: number, kind: Treatment, message: AnyMessage) {
     super(offset, key, bytes + OVERHEAD_BYTES, kind)
     this.message = message
+  }
+
+  /** What the latest attempt was working on, if not the message. Such work can't be skipped or put aside. */
+  get culprit(): string | null {
+    return null
   }
 
   /** A message from a retry topic may be for another run's handler, which takes fewer messages or only one. */

@@ -1,9 +1,10 @@
 /** What becomes of a run's finished and failed messages. A plain run writes copies at once, and a transform with its commits. */
 import type { ClientOptions, Cluster, TopicPartition } from '@millrace/client'
-import type { CommitSink, PartitionCursor } from '@millrace/reader'
-import type { Tried } from './attempts.ts'
-import type { FailedAttempts, PlannedCopy } from './failed-attempts.ts'
-import type { MessageJob } from './message-job.ts'
+import type { CommitSink, HeldStart, Reader, ReadOptions } from '@millrace/reader'
+import type { QueryOptions, QueryResult, StateStatus, Store } from '../state/state-options.ts'
+import type { FailedAttempts } from './failed-attempts.ts'
+import { PartitionFeed } from './partition-feed.ts'
+import type { FeedHost, PartitionOutcomes } from './partition-feed.ts'
 import type { Route } from './route.ts'
 import type { RunTopics } from './run-topics.ts'
 
@@ -14,32 +15,48 @@ export interface Outcomes {
   readonly uncommittedCount: number
   /** How long the commits have been failing. */
   readonly failingMs: number
-  open(cursor: PartitionCursor, lost: AbortSignal): PartitionOutcomes
+  readonly state?: OutcomesState
+  /** @param delayMs that of the retry topic that the partition belongs to; null for other topics */
+  open(start: HeldStart, feeds: FeedHost, delayMs: number | null): PartitionFeed
   onStep?(): void
   close?(): Promise<void>
 }
 
-/** The outcomes of one partition, for one ownership. */
-export interface PartitionOutcomes {
-  /** Whether a further message may begin; with `job`, whether that one may. */
-  hasRoom(job?: MessageJob): boolean
-  /** The offset that no commit may pass, because the run has stopped there; otherwise Infinity. */
-  stopOffset(): number
-  onFinished?(tried: Tried): void
-  /** Resolves when the job may count as finished. */
-  copy(job: MessageJob, planned: PlannedCopy): Promise<void>
-  onDrop?(): void
+/** What a run asks of its state. */
+export interface OutcomesState {
+  /** Finds or creates the state's topics, before the member joins. */
+  prepare(signal: AbortSignal): Promise<void>
+  /** Whether the run itself writes this input. */
+  isOwnTopic(topic: string): boolean
+  status(): StateStatus
+  query<Value>(store: Store<Value, never>, key: unknown, options: QueryOptions): Promise<QueryResult<Value>>
+}
+
+export interface OffsetMarks {
+  readonly leaderEpoch: number
+  /** The member's part of the metadata, and the run's. */
+  readonly mark: string
+  readonly note: string
 }
 
 export interface OutcomesHost {
   readonly cluster: Cluster
   readonly clientOptions: ClientOptions
   readonly group: string
+  readonly groupInstanceId: string | null
   readonly topics: RunTopics
+  /** How long a broker may hold a fetch. */
+  readonly maxWaitMs: number
+  /** Opens a reader of committed records that outlasts outages. */
+  readonly read: (topic: string, options: ReadOptions) => Reader<Buffer | null, Buffer | null>
+  /** What a commit of this offset would carry now. */
+  readonly marksOf: (feed: PartitionFeed, offset: number) => OffsetMarks
   /** A message that had counted as handled has failed after all. */
   readonly onRefused: FailedAttempts['onRefused']
   /** Makes the member drop these partitions without a commit, and start them again at the group's offsets. */
   readonly reread: (partitions: readonly TopicPartition[]) => void
+  /** Makes a change now, or as soon as the scheduler has returned. */
+  readonly outsideScheduler: (change: () => void) => void
   readonly onRoom: () => void
   readonly stop: (error: Error) => void
 }
@@ -49,10 +66,19 @@ export interface PlannedRoute extends Route {
 }
 
 export function plainOutcomes({ topics }: OutcomesHost): Outcomes {
-  const open: Outcomes['open'] = (_cursor, lost) => ({
+  const outcomesOf = ({ lost }: HeldStart): PartitionOutcomes => ({
     hasRoom: () => true,
     stopOffset: () => Infinity,
-    copy: (job, planned) => topics.write(planned, job.message, lost).then(planned.onStored),
+    copy: (job, planned) => topics.write(planned, job.message, lost.signal).then(planned.onStored),
   })
+  const open: Outcomes['open'] = (start, feeds, delayMs) =>
+    feedWithQueue(start, outcomesOf(start), delayMs, feeds)
   return { commits: null, uncommittedCount: 0, failingMs: 0, open }
+}
+
+/** A feed with a queue of its own. */
+export function feedWithQueue(...parts: ConstructorParameters<typeof PartitionFeed>): PartitionFeed {
+  const feed = new PartitionFeed(...parts)
+  feed.queue = parts[3].addQueue(feed.cursor.name, feed)
+  return feed
 }

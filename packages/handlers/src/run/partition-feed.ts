@@ -8,14 +8,38 @@
 import type { ClientEnv, TimerId } from '@millrace/base'
 import { MillraceError, partitionName } from '@millrace/client'
 import type { SchemaWait } from '@millrace/client'
-import { CrashGuard, type Feed, type OrderKey, type PartitionQueue, ProgressNote } from '@millrace/member'
+import {
+  CrashGuard,
+  type Feed,
+  type Job,
+  type OrderKey,
+  type PartitionQueue,
+  ProgressNote,
+} from '@millrace/member'
 import { type AnyBatch, HeldPartition, type HeldStart, type ReaderWait } from '@millrace/reader'
+import type { Tried } from './attempts.ts'
+import type { PlannedCopy } from './failed-attempts.ts'
 import { fetchLimit } from './fetch-limit.ts'
 import { MessageJob, orderKey } from './message-job.ts'
 import type { Treatment } from './message-job.ts'
-import type { PartitionOutcomes } from './outcomes.ts'
 import type { RetryRecords } from './retry-record.ts'
 import type { AnyMessage } from './route.ts'
+
+/** The outcomes of one partition, for one ownership. */
+export interface PartitionOutcomes {
+  /** Whether a further message may begin; with `job`, whether that one may. */
+  hasRoom(job?: MessageJob): boolean
+  /** The offset that no commit may pass, because the run has stopped there; otherwise Infinity. */
+  stopOffset(): number
+  /** False while the partition waits for its state. */
+  isReady?(): boolean
+  /** Further fields for the note of the partition's commits. */
+  note?(): string
+  onFinished?(tried: Tried): void
+  /** Resolves when the job may count as finished. */
+  copy(job: MessageJob, planned: PlannedCopy): Promise<void>
+  onDrop?(): void
+}
 
 /** What the feeds of one run share. */
 export interface FeedHost {
@@ -27,6 +51,7 @@ export interface FeedHost {
   readonly isSuccessFinal: boolean
   /** Commits the guard's first note, and resolves when it is stored or the partition is gone. */
   readonly onFirstMessage: (feed: PartitionFeed, offset: number) => Promise<void>
+  readonly addQueue: (name: string, feed: Feed) => PartitionQueue
   /** The feed may have a job again. */
   readonly wake: (feed: PartitionFeed) => void
   readonly hasSucceeded: (queue: PartitionQueue, offset: number, message: AnyMessage) => boolean
@@ -44,7 +69,7 @@ export class PartitionFeed extends HeldPartition implements Feed {
   readonly guard: CrashGuard
   readonly progress: ProgressNote
   readonly outcomes: PartitionOutcomes
-  /** Set by the run, right after the construction. */
+  /** Set right after the construction. The inputs of a stream task share theirs. */
   queue!: PartitionQueue
   /** Whether the member has let the partition deliver. Before that it is stopped too, but not for a handover. */
   wasDelivering = false
@@ -84,11 +109,26 @@ export class PartitionFeed extends HeldPartition implements Feed {
 
   /** The offset up to which the partition may be committed; Infinity if all that was handed over is finished. */
   get unfinishedOffset(): number {
-    return Math.min(this.queue.unfinishedOffset, this.#held?.offset ?? Infinity, this.lowestOffset)
+    return Math.min(this.queue.unfinishedOffset, this.unreadOffset)
+  }
+
+  /** The lowest offset of a message that has no job yet; Infinity if there is none. */
+  protected get unreadOffset(): number {
+    return Math.min(this.#held?.offset ?? Infinity, this.lowestOffset)
+  }
+
+  /** Its unfinished jobs. */
+  get jobs(): readonly Job[] {
+    return this.queue.unfinished
   }
 
   get unfinishedCount(): number {
-    return this.queue.unfinishedCount + this.messageCount + (this.#held === null ? 0 : 1)
+    return this.jobs.length + this.messageCount + (this.#held === null ? 0 : 1)
+  }
+
+  /** The offset of the failed message at which the run has stopped; Infinity if there is none. */
+  get stoppedOffset(): number {
+    return this.queue.stoppedOffset
   }
 
   override push(batch: AnyBatch): void {
@@ -103,7 +143,7 @@ export class PartitionFeed extends HeldPartition implements Feed {
 
   /** The messages that were read and are not finished. */
   get unfinished(): readonly { readonly offset: number; readonly failures: number }[] {
-    const jobs = this.queue.unfinished
+    const { jobs } = this
     return this.#held === null ? jobs : [...jobs, { offset: this.#held.offset, failures: this.#failures }]
   }
 
@@ -130,6 +170,10 @@ export class PartitionFeed extends HeldPartition implements Feed {
   close(): void {
     this.#isWaiting = true
     if (this.#timer !== null) this.#host.env.timers.cancel(this.#timer)
+  }
+
+  protected newJob(offset: number, key: OrderKey | null, kind: Treatment, message: AnyMessage): MessageJob {
+    return new MessageJob(offset, key, this.messageBytes, kind, message)
   }
 
   #shift(): AnyMessage | null {
@@ -237,15 +281,16 @@ export class PartitionFeed extends HeldPartition implements Feed {
       kind = { ...kind, problem: { error, mayBeSkipped: true } }
     }
     if (key === undefined) this.#host.onOrderUndefined(message)
-    const job = new MessageJob(offset, key ?? null, this.messageBytes, kind, message)
+    const job = this.newJob(offset, key ?? null, kind, message)
+    job.feed = this
     job.isAlone = isAlone
     job.failures = this.#failures
     return job
   }
 }
 
-export function feedOf({ queue }: MessageJob): PartitionFeed {
-  return queue.feed as PartitionFeed
+export function feedOf({ feed }: MessageJob): PartitionFeed {
+  return feed as PartitionFeed
 }
 
 function fatal(treatment: Treatment, message: AnyMessage): Treatment {

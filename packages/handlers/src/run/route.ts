@@ -12,9 +12,10 @@ export interface Route {
   readonly settings: RunSettings
   /** What a transform does in its own way; null for other runs. */
   readonly transform: {
-    readonly commitIntervalMs: number
     readonly call: (job: { readonly message: AnyMessage; output: unknown }, attempt: Attempt) => unknown
   } | null
+  /** Whether it has stores or timers, or is an aggregate or a join. It then reads no retry topic. */
+  readonly hasState: boolean
   /** The topics that were named. */
   readonly topics: readonly string[]
   /** Selects further topics; null if the run has no patterns. */

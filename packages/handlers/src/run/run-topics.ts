@@ -1,7 +1,7 @@
 /** A run's retry and dead-letter topics: finds or creates them at the start, and writes copies to them. Outlasts outages. */
 import { messageOf } from '@millrace/base'
 import { BrokerError, delay, isRetriable } from '@millrace/client'
-import type { ClientOptions, Cluster } from '@millrace/client'
+import type { Admin, ClientOptions, Cluster } from '@millrace/client'
 import { CopyWriter, isTooLarge } from '../failures/copy-writer.ts'
 import type { Copy } from '../failures/copy-writer.ts'
 import { createCopyTopics } from '../failures/create-topics.ts'
@@ -51,12 +51,21 @@ export class RunTopics {
   async prepare(signal: AbortSignal): Promise<RunSubscription> {
     const { topics, pattern, settings } = this.#route
     const needed = settings.copyTopics
-    await this.#outlast('find its retry and dead-letter topics', signal, async () =>
+    if (this.#route.hasState) {
+      const letters = needed.filter(({ delayMs }) => delayMs === null)
+      await this.outlast('find its dead-letter topic', signal, () => this.#create(letters, signal))
+      return { topics, pattern, foundTopics: () => [] }
+    }
+    await this.outlast('find its retry and dead-letter topics', signal, async () =>
       this.#watch.update(await this.#create(needed, signal), signal),
     )
     this.#watch.start()
     const own = needed.flatMap(({ name, delayMs }) => (delayMs === null ? [] : name))
     return { topics: [...topics, ...own], pattern, foundTopics: () => this.#watch.found }
+  }
+
+  get admin(): Admin {
+    return this.#writer.admin
   }
 
   mayWrite(retryTopic: string): boolean {
@@ -94,7 +103,7 @@ export class RunTopics {
   }
 
   #toTopic<Result>(topic: string, signal: AbortSignal, call: () => Promise<Result>): Promise<Result> {
-    return this.#outlast(`write to ${topic}`, signal, async () => {
+    return this.outlast(`write to ${topic}`, signal, async () => {
       try {
         return await call()
       } catch (error) {
@@ -116,7 +125,8 @@ export class RunTopics {
     return names
   }
 
-  async #outlast<Result>(what: string, signal: AbortSignal, call: () => Promise<Result>): Promise<Result> {
+  /** Calls again after each retriable error, with a warning. */
+  async outlast<Result>(what: string, signal: AbortSignal, call: () => Promise<Result>): Promise<Result> {
     const { warnings, env } = this.#cluster
     for (let failures = 0; ; failures++) {
       try {

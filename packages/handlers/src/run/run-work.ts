@@ -5,6 +5,7 @@
 import { MillraceError } from '@millrace/client'
 import type { ClientOptions, Cluster, TopicPartition } from '@millrace/client'
 import { brakeField, joinFields, Scheduler, stoppedField } from '@millrace/member'
+import type { PartitionQueue } from '@millrace/member'
 import { HeldPartitions } from '@millrace/reader'
 import type { GroupWork, HeldStart, MemberDriver, ProcessSpans } from '@millrace/reader'
 import type { ResolvedGroupOptions, WorkProgress } from '@millrace/reader'
@@ -15,16 +16,16 @@ import { CrashNotes } from './crash-notes.ts'
 import { Dispatcher } from './dispatcher.ts'
 import { FailedAttempts } from './failed-attempts.ts'
 import type { MessageJob } from './message-job.ts'
-import type { Outcomes, PlannedRoute } from './outcomes.ts'
+import type { Outcomes, OutcomesHost, PlannedRoute } from './outcomes.ts'
 import { OverdueAttempts } from './overdue-attempts.ts'
-import { feedOf, PartitionFeed } from './partition-feed.ts'
-import type { FeedHost } from './partition-feed.ts'
+import { feedOf } from './partition-feed.ts'
+import type { FeedHost, PartitionFeed } from './partition-feed.ts'
 import { RetryRecords } from './retry-record.ts'
 import type { Route } from './route.ts'
 import { RunBrake } from './run-brake.ts'
 import type { RunTopics } from './run-topics.ts'
 
-export interface RunWorkOptions {
+export interface RunWorkOptions extends Pick<OutcomesHost, 'read' | 'maxWaitMs'> {
   readonly cluster: Cluster
   /** For the producer of a transform. */
   readonly clientOptions: ClientOptions
@@ -75,7 +76,7 @@ export class RunWork implements GroupWork<PartitionFeed> {
       waitingBytesMax: prefetchBytes,
     }
     const scheduler = (this.scheduler = new Scheduler(config, (queue, hasGaps) =>
-      this.#onDrained(queue.feed as PartitionFeed, hasGaps),
+      this.#onDrained(queue, hasGaps),
     ))
     this.attempts = new Attempts({
       timers: env.timers,
@@ -135,6 +136,12 @@ export class RunWork implements GroupWork<PartitionFeed> {
     return route.outcomes({
       ...this.#options,
       group: group.group,
+      groupInstanceId: group.groupInstanceId,
+      marksOf: (feed, offset) => {
+        const { leaderEpoch, metadata: mark } = this.#member.marksAt(feed, offset)
+        return { leaderEpoch, mark, note: this.progress(feed).note ?? '' }
+      },
+      outsideScheduler: (change) => this.outsideScheduler(change),
       onRefused: (tried, error) => {
         this.handledCount--
         return this.failures.onRefused(tried, error)
@@ -157,6 +164,7 @@ export class RunWork implements GroupWork<PartitionFeed> {
       ),
       isSuccessFinal: this.outcomes.commits === null,
       onFirstMessage: (feed, offset) => this.#notes.onFirstMessage(feed, offset),
+      addQueue: (name, feed) => this.scheduler.add(name, feed),
       wake: (feed) => this.#wake(feed),
       // The output of a transform's late success went with its partition, so the handler must run again.
       hasSucceeded: (queue, offset, message) =>
@@ -173,12 +181,10 @@ export class RunWork implements GroupWork<PartitionFeed> {
 
   /** The messages that were fetched and are not finished, and how many of them a handler has. */
   get counts(): { readonly unfinished: number; readonly running: number } {
-    let [unfinished, running] = [0, 0]
-    for (const feed of this.held.values()) {
-      unfinished += feed.unfinishedCount
-      running += feed.queue.runningCount
-    }
-    return { unfinished, running }
+    const queues = new Set(this.#feeds.map(({ queue }) => queue))
+    const unfinished = this.#feeds.reduce((sum, feed) => sum + feed.unfinishedCount, 0)
+    const running = [...queues].reduce((sum, queue) => sum + queue.runningCount, 0)
+    return { unfinished, running: Math.min(running, unfinished) }
   }
 
   /** The longest time for which a partition's first unfinished message or a transform's commit has been failing; 0 if none has. */
@@ -198,9 +204,10 @@ export class RunWork implements GroupWork<PartitionFeed> {
     return this.#until(() => this.held.bytes < 2 * this.held.bytesMax || this.scheduler.isStarving)
   }
 
-  /** Resolves when no partition still has to look up the end at which it starts; null if none has to. */
-  endsFound(): Promise<void> | null {
-    const isFound = ({ startsAtEnd, cursor }: PartitionFeed): boolean => !startsAtEnd || cursor.position >= 0
+  /** Resolves when no partition still has to look up the end at which it starts, or to restore its state; null if none has to. */
+  startsFound(): Promise<void> | null {
+    const isFound = ({ startsAtEnd, cursor, outcomes }: PartitionFeed): boolean =>
+      (!startsAtEnd || cursor.position >= 0) && outcomes.isReady?.() !== false
     return this.#until(() => this.#feeds.every(isFound))
   }
 
@@ -244,16 +251,17 @@ export class RunWork implements GroupWork<PartitionFeed> {
   }
 
   readsFromBeginning(topic: string): boolean {
-    return retryDelayMs(this.#options.group.group, topic) !== null
+    return (
+      retryDelayMs(this.#options.group.group, topic) !== null ||
+      this.outcomes.state?.isOwnTopic(topic) === true
+    )
   }
 
   onStart(start: HeldStart): void {
-    const { cursor, lost } = start
+    const { cursor } = start
     const delayMs = retryDelayMs(this.#options.group.group, cursor.topic)
     if (delayMs === null) this.#maybeWarnOfCopies(cursor.topic)
-    const feed = new PartitionFeed(start, this.outcomes.open(cursor, lost.signal), delayMs, this.#host)
-    feed.queue = this.scheduler.add(cursor.name, feed)
-    this.held.add(feed)
+    this.held.add(this.outcomes.open(start, this.#host, delayMs))
   }
 
   onStep(mayDeliver: boolean): void {
@@ -272,7 +280,8 @@ export class RunWork implements GroupWork<PartitionFeed> {
   onDrop(feed: PartitionFeed): void {
     if (!feed.queue.isClosed) {
       // A loss that one of its own messages has caused counts as a crash.
-      if (!this.#overdue.concerns(feed.queue)) this.#notes.onLost(feed)
+      if (!this.#overdue.concerns(feed.queue))
+        for (const each of this.#feedsOf(feed.queue, feed)) this.#notes.onLost(each)
       this.#giveUp(feed, `this member no longer has ${feed.cursor.name}`)
     }
     feed.outcomes.onDrop?.()
@@ -281,7 +290,7 @@ export class RunWork implements GroupWork<PartitionFeed> {
   progress(feed: PartitionFeed): WorkProgress {
     const offset = Math.min(feed.unfinishedOffset, feed.outcomes.stopOffset())
     const at = Math.min(offset, feed.cursor.position)
-    const hasStopped = at === Math.min(feed.queue.stoppedOffset, feed.outcomes.stopOffset())
+    const hasStopped = at === Math.min(feed.stoppedOffset, feed.outcomes.stopOffset())
     return {
       unfinished: offset === Infinity ? [] : [offset],
       isInHand: feed.queue.isHolding,
@@ -290,6 +299,7 @@ export class RunWork implements GroupWork<PartitionFeed> {
         brakeField(feed.queue.isClosed ? null : (this.brake?.reason ?? null)),
         hasStopped ? stoppedField(at) : '',
         feed.progress.noteAt(at, feed.unfinished),
+        feed.outcomes.note?.() ?? '',
       ),
     }
   }
@@ -371,7 +381,7 @@ export class RunWork implements GroupWork<PartitionFeed> {
     if (thrown === null && !job.queue.isClosed) feedOf(job).outcomes.onFinished?.(task)
     job.output = null
     if (thrown === null) {
-      this.handledCount += task.jobs.length
+      if (job.isMessage) this.handledCount += task.jobs.length
       this.brake?.core.breaker?.onSucceeded(task)
       this.scheduler.onSettled(task, FINISHED)
     } else this.failures.onThrown(task, thrown)
@@ -403,8 +413,9 @@ export class RunWork implements GroupWork<PartitionFeed> {
     })
   }
 
-  #onDrained(feed: PartitionFeed, hasGaps: boolean): void {
+  #onDrained(queue: PartitionQueue, hasGaps: boolean): void {
     const { cluster, group } = this.#options
+    const feed = this.#feedsOf(queue)[0]!
     const { unfinishedOffset: offset, cursor } = feed
     if (hasGaps && !feed.progress.hasRoom(offset, feed.unfinished, 0)) {
       const text = `group ${group.group} gives up ${cursor.name} while its brake holds the message at offset ${offset} back. The commit can't name all later ones that are finished, so some of those will be delivered again`
@@ -415,11 +426,11 @@ export class RunWork implements GroupWork<PartitionFeed> {
 
   #endDrain(feed: PartitionFeed, isNoted: boolean): void {
     const { cluster, group } = this.#options
-    const { queue, cursor } = feed
+    const { cursor } = feed
     const name = cursor.name
     const repeated = isNoted ? 'those that are still running' : 'the later ones'
-    const text = `group ${group.group} gives up ${name} after drainMs (${this.drainMs}), although the message at offset ${queue.unfinishedOffset} is not finished: it will be delivered again, and so will ${repeated}`
-    cluster.warnings.warn(`run:drain:${name}:${queue.unfinishedOffset}`, text)
+    const text = `group ${group.group} gives up ${name} after drainMs (${this.drainMs}), although the message at offset ${feed.unfinishedOffset} is not finished: it will be delivered again, and so will ${repeated}`
+    cluster.warnings.warn(`run:drain:${name}:${feed.unfinishedOffset}`, text)
     this.#giveUp(feed, `${name} is being handed over, and drainMs has passed`)
   }
 
@@ -430,9 +441,11 @@ export class RunWork implements GroupWork<PartitionFeed> {
   }
 
   #onClosed(feed: PartitionFeed): void {
-    if (feed.drainTimer !== null) this.#options.cluster.env.timers.cancel(feed.drainTimer)
-    feed.close()
-    this.#notes.onClosed(feed)
+    for (const each of this.#feedsOf(feed.queue, feed)) {
+      if (each.drainTimer !== null) this.#options.cluster.env.timers.cancel(each.drainTimer)
+      each.close()
+      this.#notes.onClosed(each)
+    }
     this.#member.onProgress()
     // The timer may have been for one of this partition's retries.
     this.#dispatcher.cancelTimer()
@@ -441,6 +454,12 @@ export class RunWork implements GroupWork<PartitionFeed> {
 
   get #feeds(): PartitionFeed[] {
     return [...this.held.values()]
+  }
+
+  /** The inputs of a stream task share one queue. @param dropped one that may have left `held` already */
+  #feedsOf(queue: PartitionQueue, dropped?: PartitionFeed): PartitionFeed[] {
+    const held = this.#feeds.filter((feed) => feed.queue === queue && feed !== dropped)
+    return dropped === undefined ? held : [dropped, ...held]
   }
 
   #until(holds: () => boolean): Promise<void> | null {

@@ -1,8 +1,9 @@
 /** What `Consumer.run` and `Consumer.transform` return: a group member that passes its messages to a handler, from its start until it is closed. */
-import { ClosedError } from '@millrace/client'
+import { ClosedError, ConfigError } from '@millrace/client'
 import type { Cluster, TopicPartition } from '@millrace/client'
 import type { GroupMember, GroupReaderStatus, Patience } from '@millrace/reader'
 import { connectPatiently } from '@millrace/reader'
+import type { QueryOptions, QueryResult, StateStatus, Store } from '../state/state-options.ts'
 import type { RunSubscription, RunTopics } from './run-topics.ts'
 import type { BrakeStatus } from './run-brake.ts'
 import { RunWork } from './run-work.ts'
@@ -34,6 +35,8 @@ export interface RunStatus {
   readonly delayed: number
   readonly deadLettered: number
   readonly skipped: number
+  /** Its stores, restores, event time and late records; null for a run without state. */
+  readonly state: StateStatus | null
   /** The state of the group member, as `subscribe` reports it; null before the run begins to join. */
   readonly member: GroupReaderStatus | null
 }
@@ -87,7 +90,7 @@ export class Run implements AsyncDisposable {
   }
 
   /**
-   * Resolves when the retry and dead-letter topics exist, and the member has its first partitions, or when the run is closed
+   * Resolves when the retry and dead-letter topics exist, and the member has its first partitions with their state, or when the run is closed
    * before that. With `from: 'end'`, those partitions then miss no later message. Rejects like `done` if the start fails;
    * `done` then needs no handler of its own.
    */
@@ -122,8 +125,27 @@ export class Run implements AsyncDisposable {
       lag,
       handled: work.handledCount,
       ...work.failures.counts,
+      state: work.outcomes.state?.status() ?? null,
       member: member && { ...member, lag, waiting: [...member.waiting, ...ofRetries] },
     }
+  }
+
+  /**
+   * A key's committed value in one of the transform's stores, or the member that has it. Waits while this member restores
+   * the key's partition.
+   *
+   * @param key as a producer of the first topic would pass it, or its bytes
+   * @throws ConfigError; SerdeError; TimeoutError
+   * @example `const found = await run.query(balances, 'ada')`
+   */
+  async query<Value>(
+    store: Store<Value, never>,
+    key: unknown,
+    options: QueryOptions = {},
+  ): Promise<QueryResult<Value>> {
+    const { state } = this.#work.outcomes
+    if (state === undefined) throw new ConfigError('query needs a transform with the option stores')
+    return await state.query(store, key, options)
   }
 
   /** Starts no more attempts, except those that a handover needs. The member keeps its partitions. */
@@ -181,6 +203,7 @@ export class Run implements AsyncDisposable {
     const { signal } = this.#closing
     try {
       await connectPatiently(this.#cluster, this.#plan.patience, signal)
+      await this.#work.outcomes.state?.prepare(signal)
       const subscription = await this.#topics.prepare(signal)
       signal.throwIfAborted()
       this.#member = this.#plan.join(this.#work, subscription, signal)
@@ -199,7 +222,7 @@ export class Run implements AsyncDisposable {
   }
 
   async #onJoined(): Promise<void> {
-    await this.#work.endsFound()
+    await this.#work.startsFound()
     // The wait also ends when a stopping run drops its partitions. Then `ready` follows `done`.
     if (!this.#closing.signal.aborted) this.#joined.resolve()
   }

@@ -1,4 +1,5 @@
 /** The second argument of a handler. Its signal is made only if the handler asks for it, because that takes microseconds. */
+import { ConfigError } from '@millrace/client'
 import type { Origin } from '../failures/failure-headers.ts'
 import type { AnyMessage } from './route.ts'
 import type { Attempt } from './run-options.ts'
@@ -34,5 +35,20 @@ export class RunningAttempt implements Attempt {
     this.#controller ??= new AbortController()
     if (this.#reason !== null) this.#controller.abort(this.#reason)
     return this.#controller.signal
+  }
+
+  /** The type of a transform's attempt has these, with or without state. */
+  get state(): never {
+    throw new ConfigError(
+      "state needs a transform with the option stores: { stores: [store('balances', json())] }",
+    )
+  }
+
+  get timers(): never {
+    throw new ConfigError('timers need a transform with the option onTimer, which handles them')
+  }
+
+  get time(): number {
+    return this.#message.timestamp
   }
 }

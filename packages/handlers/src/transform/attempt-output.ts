@@ -4,7 +4,7 @@ import type { Cluster, RawInput, SchemaWait } from '@millrace/client'
 import { Producer } from '@millrace/producer-client'
 import type { ProducerRecord } from '@millrace/producer-client'
 import type { Attempt } from '../run/run-options.ts'
-import type { Output } from './transform-options.ts'
+import type { Output } from './output.ts'
 
 export interface OutputRecord {
   readonly topic: string

@@ -8,60 +8,25 @@
  */
 import { messageOf } from '@millrace/base'
 import { MillraceError, partitionName } from '@millrace/client'
-import type { GroupOffset, GroupOffsets } from '@millrace/client'
-import { type Commit, withoutNote } from '@millrace/member'
+import type { Commit } from '@millrace/member'
 import { Producer } from '@millrace/producer-client'
 import type { Compression } from '@millrace/producer-client'
 import { ErrorCode } from '@millrace/protocol'
 import type { CommitSink, PartitionCursor } from '@millrace/reader'
 import { compressionAfter, isTooLarge, REQUEST_BYTES_MAX, sharedOptions } from '../failures/copy-writer.ts'
 import type { OutcomesHost } from '../run/outcomes.ts'
-import type { OutputRecord } from './attempt-output.ts'
+import type { AccountCommit, CommitAccount, OutputEntry } from './commit-account.ts'
 import { CommitPace } from './commit-pace.ts'
 import { isFaultOfRecord, isTooSlow, judgeCommit } from './commit-verdict.ts'
-import { firstPart, OutputLedger, LedgerAccount } from './output-ledger.ts'
-import type { LedgerEntry } from './output-ledger.ts'
+import { firstPart, OutputLedger } from './output-ledger.ts'
 import type { TransformSettings } from './transform-options.ts'
 
-/** A failed message's copy for a retry or dead-letter topic. */
-export interface OutputCopy {
-  readonly whole: OutputRecord
-  /** The same without the long parts of the error, for a topic that refuses the whole copy. */
-  readonly short: OutputRecord
-  readonly onStored: () => void
-}
-
-export class PartitionAccount extends LedgerAccount {
-  readonly cursor: PartitionCursor
-  readonly lost: AbortSignal
-  /** The start of its first transaction that was not committed; Infinity after a commit. */
-  uncommittedSinceMs = Infinity
-
-  constructor(cursor: PartitionCursor, lost: AbortSignal) {
-    super()
-    this.cursor = cursor
-    this.lost = lost
-  }
-}
-
-/** The message that an entry belongs to. */
-export interface OutputSource {
-  readonly offset: number
-  /** About how much memory the message takes. */
-  readonly bytes: number
-  /** Follows `onFailure`. @returns what to write in place of the output, or the error that stops the run */
-  onRefused(error: unknown): Promise<OutputCopy | 'nothing' | Error>
-  /** The error that stops the run at this message. */
-  errorAt(what: string, cause: unknown): Error
-}
-
-interface Entry extends LedgerEntry {
-  readonly account: PartitionAccount
-  readonly source: OutputSource
-  records: readonly OutputRecord[]
-  copy: OutputCopy | null
-  /** What a copy needs in order to fit. */
-  compression?: Compression
+/** What a run with state adds. */
+export interface StateRules {
+  /** Whether the member is static, and has the same transactional id after a restart. */
+  readonly isStatic: boolean
+  /** Rejects if nothing may be committed any more, or if that can't be found out now. */
+  readonly check: () => Promise<void>
 }
 
 interface Failure {
@@ -79,10 +44,11 @@ const ID_BYTES = 12
 const SEND_MS = 120_000
 
 export class TransformCommits implements CommitSink {
-  readonly ledger: OutputLedger<Entry>
+  readonly ledger: OutputLedger<OutputEntry>
+  readonly transactionalId: string
   readonly #options: OutcomesHost & { readonly settings: TransformSettings }
-  readonly #transactionalId: string
-  readonly #accounts = new Map<string, PartitionAccount>()
+  readonly #rules: StateRules | null
+  readonly #accounts = new Map<string, CommitAccount>()
   readonly #pace: CommitPace
   #producer: Producer
   #compression: Compression | undefined
@@ -90,11 +56,15 @@ export class TransformCommits implements CommitSink {
   #isClosed = false
 
   /** @throws ConfigError for options that the producer refuses */
-  constructor(host: OutcomesHost, settings: TransformSettings) {
-    const { cluster, group } = host
+  constructor(host: OutcomesHost, settings: TransformSettings, rules: StateRules | null = null) {
+    const { cluster, group, groupInstanceId } = host
     this.#options = { ...host, settings }
     this.ledger = new OutputLedger(settings.outputBytesMax)
-    this.#transactionalId = `${group}-${Buffer.from(cluster.env.entropy.bytes(ID_BYTES)).toString('hex')}`
+    this.#rules = rules
+    this.transactionalId =
+      rules?.isStatic === true
+        ? `${group}-static-${groupInstanceId}`
+        : `${group}-${Buffer.from(cluster.env.entropy.bytes(ID_BYTES)).toString('hex')}`
     this.#compression = settings.compression
     this.#pace = new CommitPace(settings.transactionTimeoutMs)
     this.#producer = this.#newProducer()
@@ -109,40 +79,24 @@ export class TransformCommits implements CommitSink {
     return longestMs < PATIENCE_MS ? 0 : longestMs
   }
 
-  onStart(cursor: PartitionCursor, lost: AbortSignal): PartitionAccount {
-    const account = new PartitionAccount(cursor, lost)
-    this.#accounts.set(partitionName(cursor), account)
-    return account
+  onStart(cursor: PartitionCursor, account: CommitAccount): void {
+    this.#accounts.set(cursor.name, account)
   }
 
-  onDrop(account: PartitionAccount): void {
-    this.#accounts.delete(partitionName(account.cursor))
+  onDrop(account: CommitAccount): void {
+    for (const { name } of account.cursors) this.#accounts.delete(name)
     this.ledger.remove(account)
     this.#options.onRoom()
-  }
-
-  /** If a log was cut back below messages with output, no commit would pass them, so that output is dropped. */
-  onStep(): void {
-    for (const { cursor, highestOffset } of this.#accounts.values())
-      if (cursor.position >= 0 && cursor.position <= highestOffset) this.#options.reread([cursor])
-  }
-
-  addOutput(account: PartitionAccount, source: OutputSource, records: readonly OutputRecord[]): void {
-    const bytes = records.reduce((sum, record) => sum + record.bytes, source.bytes)
-    this.ledger.add({ account, source, offset: source.offset, bytes, records, copy: null })
-  }
-
-  addCopy(account: PartitionAccount, source: OutputSource, copy: OutputCopy): void {
-    const bytes = source.bytes + copy.whole.bytes
-    this.ledger.add({ account, source, offset: source.offset, bytes, records: [copy.whole], copy })
   }
 
   /** Picks the output before it returns, so that it matches the member's state. @throws a retriable error, or the run's last */
   async commit(all: Commit): Promise<number[]> {
     if (this.#fatal !== null) throw this.#fatal
-    const accounts = all.offsets.map((each) => this.#accounts.get(partitionName(each))!)
-    const answerWith = (errorCode: number): number[] => accounts.map(() => errorCode)
-    let left = this.ledger.below(new Map(accounts.map((account, at) => [account, all.offsets[at]!.offset])))
+    const shares = this.#begin(all)
+    const accounts = shares.map(({ account }) => account)
+    const answerWith = (errorCode: number): number[] => all.offsets.map(() => errorCode)
+    let left = this.ledger.below(new Map(shares.map(({ account, endOffset }) => [account, endOffset])))
+    if (this.#rules !== null && left.length > 0) await this.#check(this.#rules, accounts)
     for (;;) {
       const { entries, rest, endOffsets } = firstPart(left, this.#pace.entriesMax)
       const compression = entries[0]?.compression ?? this.#options.settings.compression
@@ -150,10 +104,7 @@ export class TransformCommits implements CommitSink {
         this.#compression = compression
         await this.#renewProducer()
       }
-      const offsets = accounts.map((account, at) =>
-        limited({ ...all.offsets[at]!, signal: account.lost }, endOffsets.get(account) ?? account.stopOffset),
-      )
-      const failure = await this.#transact(accounts, entries, { ...all, offsets })
+      const failure = await this.#transact(all, shares, entries, endOffsets)
       if (failure === null) {
         if (rest.length === 0) return answerWith(ErrorCode.NONE)
         left = rest
@@ -166,25 +117,56 @@ export class TransformCommits implements CommitSink {
     }
   }
 
-  /** @returns null if the transaction is committed */
+  #begin({ offsets }: Commit): AccountCommit[] {
+    const shares = new Map<CommitAccount, AccountCommit>()
+    for (const given of offsets) {
+      const account = this.#accounts.get(partitionName(given))
+      if (account === undefined) throw partitionLost()
+      if (!shares.has(account)) shares.set(account, account.begin(given))
+    }
+    return [...shares.values()]
+  }
+
+  async #check({ check }: StateRules, accounts: readonly CommitAccount[]): Promise<void> {
+    this.#onTry(accounts)
+    try {
+      await check()
+    } catch (error) {
+      if (!this.#isClosed) await this.#onFailed({ error, isOfOutput: false }, accounts, 0)
+      throw error
+    }
+  }
+
+  #onTry(accounts: readonly CommitAccount[]): void {
+    const nowMs = this.#options.cluster.env.clock.monoMs()
+    for (const account of accounts) account.uncommittedSinceMs = Math.min(account.uncommittedSinceMs, nowMs)
+  }
+
+  /** @param endOffsets for the accounts that have entries left out @returns null if the transaction is committed */
   async #transact(
-    accounts: readonly PartitionAccount[],
-    entries: readonly Entry[],
-    offsets: GroupOffsets,
+    all: Commit,
+    shares: readonly AccountCommit[],
+    entries: readonly OutputEntry[],
+    endOffsets: ReadonlyMap<unknown, number>,
   ): Promise<Failure | null> {
     const { cluster, group, onRoom } = this.#options
     const { clock } = cluster.env
     const startMs = clock.monoMs()
-    if (accounts.some(({ isRemoved }) => isRemoved))
-      throw new MillraceError('PARTITION_LOST', 'a partition was given up during its commit', true)
-    for (const account of accounts) account.uncommittedSinceMs = Math.min(account.uncommittedSinceMs, startMs)
+    const accounts = shares.map(({ account }) => account)
+    if (accounts.some(({ isRemoved }) => isRemoved)) throw partitionLost()
+    this.#onTry(accounts)
+    const byAccount = Map.groupBy(entries, ({ account }) => account)
+    const parts = shares.map(({ account, part }) =>
+      part(byAccount.get(account) ?? [], endOffsets.get(account) ?? account.stopOffset),
+    )
     let first: { readonly error: unknown } | undefined
     const onFailed = (error: unknown): void => void (first ??= { error })
     try {
       await this.#producer.transaction((tx) => {
         for (const { records } of entries)
           for (const { topic, record } of records) tx.send(topic, record).catch(onFailed)
-        tx.addOffsets(offsets)
+        for (const part of parts) for (const sending of part.send?.(tx) ?? []) sending.catch(onFailed)
+        tx.addOffsets({ ...all, offsets: parts.flatMap(({ offsets }) => offsets) })
       })
     } catch (error) {
       return { error, isOfOutput: first !== undefined && first.error === error }
@@ -192,6 +174,7 @@ export class TransformCommits implements CommitSink {
     for (const account of accounts) account.uncommittedSinceMs = Infinity
     cluster.warnings.clear(`transform:${group}`)
     this.ledger.onCommitted(entries)
+    for (const part of parts) part.onCommitted?.()
     for (const { copy } of entries) copy?.onStored()
     onRoom()
     if (this.#pace.onCommitted(clock.monoMs() - startMs)) await this.#renewProducer()
@@ -204,7 +187,7 @@ export class TransformCommits implements CommitSink {
   }
 
   /** Replaces the entry's output, or stops the run with the partition's commits held at its message. */
-  async #onRefused(entry: Entry, error: unknown): Promise<void> {
+  async #onRefused(entry: OutputEntry, error: unknown): Promise<void> {
     const { group, onRoom, stop } = this.#options
     const { account, source, offset } = entry
     if (account.isRemoved) return
@@ -229,7 +212,7 @@ export class TransformCommits implements CommitSink {
   /** @returns the group's refusal, for the member @throws as `commit` */
   async #onFailed(
     { error, isOfOutput }: Failure,
-    accounts: readonly PartitionAccount[],
+    accounts: readonly CommitAccount[],
     entryCount: number,
   ): Promise<number> {
     const { cluster, group, reread } = this.#options
@@ -240,7 +223,7 @@ export class TransformCommits implements CommitSink {
     if (verdict.kind === 'reread') {
       const text = `a transform of group ${group} does not know whether its last transaction was committed. It reads again from the group's offsets, so its output stays exact: ${messageOf(error)}`
       cluster.warnings.warn(`transform:${group}`, text, { group, error })
-      reread(accounts.filter(({ isRemoved }) => !isRemoved).map(({ cursor }) => cursor))
+      reread(accounts.filter(({ isRemoved }) => !isRemoved).flatMap(({ cursors }) => cursors))
     } else if (this.failingMs > 0) {
       const text = `a transform of group ${group} can't commit its output, and keeps trying: ${messageOf(error)}`
       cluster.warnings.warn(`transform:${group}`, text, { group, error })
@@ -271,7 +254,7 @@ export class TransformCommits implements CommitSink {
     const { group, stop } = this.#options
     const code = error instanceof MillraceError ? error.code : 'WRITE_FAILED'
     const text = `a transform of group ${group} can't commit: ${messageOf(error)}${remedyFor(error, group)}`
-    this.#fatal = new MillraceError(code, text, false, error)
+    this.#fatal = code === 'STATE_MISMATCH' ? (error as Error) : new MillraceError(code, text, false, error)
     stop(this.#fatal)
     return this.#fatal
   }
@@ -291,7 +274,7 @@ export class TransformCommits implements CommitSink {
     const { timeoutMs } = this.#pace
     return new Producer({
       ...sharedOptions(clientOptions),
-      transactionalId: this.#transactionalId,
+      transactionalId: this.transactionalId,
       transactionTimeoutMs: timeoutMs,
       maxBlockMs: Math.max(SEND_MS, timeoutMs),
       deliveryTimeoutMs: Math.max(SEND_MS, timeoutMs),
@@ -304,7 +287,7 @@ export class TransformCommits implements CommitSink {
 }
 
 /** Makes a copy smaller. @returns whether another try may succeed */
-function shrink(entry: Entry): boolean {
+function shrink(entry: OutputEntry): boolean {
   const compression = compressionAfter(entry.compression ?? 'none')
   if (entry.copy === null || compression === null) return false
   entry.records = [entry.copy.short]
@@ -314,10 +297,8 @@ function shrink(entry: Entry): boolean {
   return true
 }
 
-/** The leader epoch and the crash guard's note belong to the member's offset, so a lower offset gets neither. */
-function limited(given: GroupOffset, endOffset: number): GroupOffset {
-  if (given.offset <= endOffset) return given
-  return { ...given, offset: endOffset, leaderEpoch: -1, metadata: withoutNote(given.metadata ?? '') }
+function partitionLost(): Error {
+  return new MillraceError('PARTITION_LOST', 'a partition was given up during its commit', true)
 }
 
 function remedyFor(error: unknown, group: string): string {

@@ -2,14 +2,19 @@
 import { messageOf } from '@millrace/base'
 import type { Cluster } from '@millrace/client'
 import { Producer } from '@millrace/producer-client'
+import type { HeldStart } from '@millrace/reader'
 import { HandlerError } from '../errors.ts'
 import type { Tried } from '../run/attempts.ts'
 import type { PlannedCopy } from '../run/failed-attempts.ts'
 import type { MessageJob } from '../run/message-job.ts'
+import { feedWithQueue } from '../run/outcomes.ts'
 import type { Outcomes, OutcomesHost, PlannedRoute } from '../run/outcomes.ts'
+import type { PartitionOutcomes } from '../run/partition-feed.ts'
 import { AttemptOutput } from './attempt-output.ts'
+import type { OutputRecord } from './attempt-output.ts'
+import { PartitionAccount } from './commit-account.ts'
+import type { OutputCopy, OutputSource } from './commit-account.ts'
 import { TransformCommits } from './transform-commits.ts'
-import type { OutputCopy, OutputSource, PartitionAccount } from './transform-commits.ts'
 import type { TransformHandler, TransformSettings } from './transform-options.ts'
 
 export function transformOf(
@@ -19,7 +24,6 @@ export function transformOf(
 ): Pick<PlannedRoute, 'transform' | 'outcomes'> {
   return {
     transform: {
-      commitIntervalMs: settings.commitIntervalMs,
       call: (job, attempt) =>
         (job.output = new AttemptOutput(cluster, attempt)).collect((output) =>
           handler(job.message, output, attempt),
@@ -29,30 +33,61 @@ export function transformOf(
   }
 }
 
+export async function encodeCopy(
+  { topics }: OutcomesHost,
+  job: MessageJob,
+  planned: PlannedCopy,
+  lost: AbortSignal,
+): Promise<OutputCopy> {
+  const { to, onStored } = planned
+  const [whole, short] = await topics.copies(planned, job.message, lost)
+  return { whole: Producer.encode(to, whole), short: Producer.encode(to, short), onStored }
+}
+
+/** The records of an attempt that has succeeded. */
+export function recordsOf({ cluster, group }: OutcomesHost, output: AttemptOutput): readonly OutputRecord[] {
+  if (output.hasReturnedRecord) {
+    const text = `a transform's handler of group ${group} has returned a record, which is not written: call output.send(topic, record) instead`
+    cluster.warnings.warn(`transform:returned:${group}`, text)
+  }
+  return output.records
+}
+
 function transformOutcomes(host: OutcomesHost, commits: TransformCommits): Outcomes {
   const { ledger } = commits
-  const encode = async (job: MessageJob, planned: PlannedCopy, lost: AbortSignal): Promise<OutputCopy> => {
-    const { to, onStored } = planned
-    const [whole, short] = await host.topics.copies(planned, job.message, lost)
-    return { whole: Producer.encode(to, whole), short: Producer.encode(to, short), onStored }
+  const accounts = new Set<PartitionAccount>()
+  const add = (
+    account: PartitionAccount,
+    tried: Tried,
+    records: readonly OutputRecord[],
+    copy: OutputCopy | null,
+  ): void => {
+    const { offset, bytes: messageBytes } = tried.jobs[0]!
+    const bytes = records.reduce((sum, record) => sum + record.bytes, messageBytes)
+    ledger.add({ account, source: sourceOf(host, tried, account.lost), offset, bytes, records, copy })
   }
-  const sourceOf = (job: MessageJob, failures: number, lost: AbortSignal): OutputSource => {
-    const errorAt = (what: string, cause: unknown): Error => new HandlerError(job.message, what, cause)
-    const onRefused: OutputSource['onRefused'] = async (error) => {
-      const next = host.onRefused({ jobs: [job], failures }, error)
-      if (next === 'nothing' || next instanceof Error) return next
-      return await encode(job, next, lost).catch((cause: unknown) =>
-        errorAt(`has failed: ${messageOf(error)}. It can't be put aside, because ${messageOf(cause)}`, cause),
-      )
-    }
-    return { offset: job.offset, bytes: job.bytes, errorAt, onRefused }
-  }
-  const onFinished = (account: PartitionAccount, { jobs, failures }: Tried): void => {
-    const { records, hasReturnedRecord } = jobs[0]!.output as AttemptOutput
-    if (records.length > 0) commits.addOutput(account, sourceOf(jobs[0]!, failures, account.lost), records)
-    else if (hasReturnedRecord) {
-      const text = `a transform's handler of group ${host.group} has returned a record, which is not written: call output.send(topic, record) instead`
-      host.cluster.warnings.warn(`transform:returned:${host.group}`, text)
+  const outcomesOf = ({ cursor, lost }: HeldStart): PartitionOutcomes => {
+    const account = new PartitionAccount(cursor, lost.signal)
+    accounts.add(account)
+    commits.onStart(cursor, account)
+    return {
+      hasRoom: (job) =>
+        job === undefined
+          ? !ledger.isFull(account)
+          : !ledger.holdsBack(account, job.offset, job === job.queue.first),
+      stopOffset: () => account.stopOffset,
+      onFinished(tried) {
+        const records = recordsOf(host, tried.jobs[0]!.output as AttemptOutput)
+        if (records.length > 0) add(account, tried, records, null)
+      },
+      async copy(job, planned) {
+        const copy = await encodeCopy(host, job, planned, account.lost)
+        add(account, { jobs: [job], failures: 0 }, [copy.whole], copy)
+      },
+      onDrop() {
+        accounts.delete(account)
+        commits.onDrop(account)
+      },
     }
   }
   return {
@@ -63,21 +98,25 @@ function transformOutcomes(host: OutcomesHost, commits: TransformCommits): Outco
     get failingMs() {
       return commits.failingMs
     },
-    open(cursor, lost) {
-      const account = commits.onStart(cursor, lost)
-      return {
-        hasRoom: (job) =>
-          job === undefined
-            ? !ledger.isFull(account)
-            : !ledger.holdsBack(account, job.offset, job === job.queue.first),
-        stopOffset: () => account.stopOffset,
-        onFinished: (tried) => onFinished(account, tried),
-        copy: async (job, planned) =>
-          commits.addCopy(account, sourceOf(job, 0, lost), await encode(job, planned, lost)),
-        onDrop: () => commits.onDrop(account),
-      }
+    open: (start, feeds, delayMs) => feedWithQueue(start, outcomesOf(start), delayMs, feeds),
+    onStep() {
+      // If a log was cut back below messages with output, no commit would pass them, so that output is dropped.
+      for (const { cursors, highestOffset } of accounts)
+        if (cursors[0].position >= 0 && cursors[0].position <= highestOffset) host.reread(cursors)
     },
-    onStep: () => commits.onStep(),
     close: () => commits.close(),
   }
+}
+
+function sourceOf(host: OutcomesHost, { jobs, failures }: Tried, lost: AbortSignal): OutputSource {
+  const job = jobs[0]!
+  const errorAt = (what: string, cause: unknown): Error => new HandlerError(job.message, what, cause)
+  const onRefused: OutputSource['onRefused'] = async (error) => {
+    const next = host.onRefused({ jobs: [job], failures }, error)
+    if (next === 'nothing' || next instanceof Error) return next
+    return await encodeCopy(host, job, next, lost).catch((cause: unknown) =>
+      errorAt(`has failed: ${messageOf(error)}. It can't be put aside, because ${messageOf(cause)}`, cause),
+    )
+  }
+  return { errorAt, onRefused }
 }

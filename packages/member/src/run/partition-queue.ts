@@ -16,8 +16,8 @@ export class Job<Kind extends object = object> {
   readonly key: OrderKey | null
   /** About how much memory its message takes. */
   readonly bytes: number
-  /** Only jobs of the same kind share a task. */
-  readonly kind: Kind
+  /** Only jobs of the same kind share a task. It must not change after the admission. */
+  kind: Kind
   /** Whether nothing else may run beside it, because it may be what kills the process. */
   isAlone = false
   /** How many attempts with this job alone have failed, including those of earlier owners. */

@@ -1,0 +1,263 @@
+/** State files in SQLite. `node:sqlite` needs no install, and its cache has a limit, whereas a mapped file counts as the process's memory. */
+import { existsSync, lstatSync, mkdirSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import type { DatabaseSync, StatementSync } from 'node:sqlite'
+import { StateFileError } from '../state-files.ts'
+import type { FileTable, StateFile, StateFiles, StateRow, StateTotals } from '../state-files.ts'
+
+type Columns = [key: string, value: string, dueMs: number | null, hash: number]
+
+/** SQLite's result codes. */
+const BUSY = 5
+const DAMAGED: ReadonlySet<number> = new Set([1, 11, 20, 26])
+/** One statement inserts this many rows, which halves the cost of each. */
+const ROWS_PER_INSERT = 64
+/** Every so many staged keys, one is kept, and every so many of those begins a step of the merge. */
+const SAMPLE_ROWS = 1024
+const SAMPLES_PER_STEP = 32
+/** Sorts after every key. */
+const LAST_KEY = '\u0100'
+const COLUMNS = 'key, value, due, hash'
+
+export const nodeStateFiles: StateFiles = {
+  exists: (directory, name) => existsSync(join(directory ?? defaultDirectory(), `${name}.sqlite`)),
+  open(directory, name) {
+    const path = join(directory ?? defaultDirectory(), `${name}.sqlite`)
+    return guarded(path, () => {
+      mkdirSync(directory ?? defaultDirectory(), { recursive: true, mode: 0o700 })
+      if (directory === undefined) requireOwn(defaultDirectory())
+      try {
+        return new SqliteFile(path)
+      } catch (error) {
+        if (codeOf(error) === BUSY) return new SqliteFile('')
+        if (!DAMAGED.has(codeOf(error))) throw error
+        removeFiles(path)
+        return new SqliteFile(path)
+      }
+    })
+  },
+}
+
+function defaultDirectory(): string {
+  return join(tmpdir(), `millrace-state-${process.getuid?.() ?? 'user'}`)
+}
+
+/** Anybody can create a folder of this name first, and would then get our state. */
+function requireOwn(directory: string): void {
+  const { uid } = lstatSync(directory)
+  if (uid !== (process.getuid?.() ?? uid)) throw new Error(`${directory} belongs to another user`)
+}
+
+class SqliteFile implements StateFile {
+  readonly note: string | null
+  /** Empty for a private file. */
+  readonly #path: string
+  readonly #database: DatabaseSync
+  #stagedCount = 0
+
+  constructor(path: string) {
+    const sqlite = process.getBuiltinModule?.('node:sqlite') as typeof import('node:sqlite') | undefined
+    if (sqlite === undefined) throw new Error('state on disk needs Node 22.15 or newer')
+    const database = (this.#database = new sqlite.DatabaseSync(path))
+    this.#path = path
+    try {
+      database.exec(`pragma locking_mode = exclusive; pragma journal_mode = wal; pragma synchronous = normal;
+        pragma journal_size_limit = 16777216; pragma cell_size_check = on;
+        begin immediate; create table if not exists note (id integer primary key, text); commit`)
+      const text = database.prepare('select text from note').get()?.text
+      this.note = typeof text === 'string' ? text : null
+    } catch (error) {
+      database.close()
+      throw error
+    }
+    if (path !== '') rmSync(`${path}-staged`, { force: true })
+  }
+
+  table(name: string): FileTable {
+    const staging = { begin: () => this.#beginStaging(), end: () => this.#endStaging() }
+    return guarded(this.#path, () => new SqliteTable(this.#database, this.#path, name, staging))
+  }
+
+  save(note: string, write: () => void): void {
+    guarded(this.#path, () => {
+      this.#database.exec('begin')
+      write()
+      this.#database.prepare('insert or replace into note values (0, ?)').run(note)
+      this.#database.exec('commit')
+    })
+  }
+
+  close({ removes } = { removes: false }): void {
+    // While the lock is held, so that no other process has begun to use the file. Windows allows that only after the close.
+    const removesFirst = removes && process.platform !== 'win32'
+    if (removesFirst) removeFiles(this.#path)
+    this.#database.close()
+    if (removes && !removesFirst) removeFiles(this.#path)
+  }
+
+  #beginStaging(): void {
+    if (this.#stagedCount++ > 0) return
+    this.#database.prepare('attach ? as staged').run(this.#path && `${this.#path}-staged`)
+    this.#database.exec('pragma staged.journal_mode = off; pragma staged.synchronous = off')
+  }
+
+  #endStaging(): void {
+    if (--this.#stagedCount > 0) return
+    this.#database.exec('detach staged')
+    if (this.#path !== '') rmSync(`${this.#path}-staged`, { force: true })
+  }
+}
+
+interface Staging {
+  begin(): void
+  end(): void
+}
+
+class SqliteTable implements FileTable {
+  readonly #database: DatabaseSync
+  readonly #path: string
+  /** In hexadecimal, because SQL's names ignore case. */
+  readonly #name: string
+  readonly #staging: Staging
+  readonly #statements = new Map<string, StatementSync>()
+  readonly #from: StatementSync
+  readonly #before: StatementSync
+  readonly #samples: string[] = []
+  #runCount = 0
+
+  constructor(database: DatabaseSync, path: string, store: string, staging: Staging) {
+    const name = (this.#name = `t${Buffer.from(store).toString('hex')}`)
+    this.#database = database
+    this.#path = path
+    this.#staging = staging
+    database.exec(`create table if not exists ${name} (key text primary key, value text, due integer, hash integer, bytes integer) without rowid;
+      create index if not exists ${name}_due on ${name} (due) where due is not null`)
+    this.#from = this.#statement(`select ${COLUMNS} from ${name} where key >= ? order by key limit 1`)
+    this.#before = this.#statement(`select ${COLUMNS} from ${name} where key < ? order by key desc limit 1`)
+  }
+
+  near(key: string): StateRow[] {
+    try {
+      const next = rowsOf(this.#from.get(key))
+      return next[0]?.key === key ? next : [...next, ...rowsOf(this.#before.get(key))]
+    } catch (error) {
+      throw fileError(this.#path, error)
+    }
+  }
+
+  dueAfter(dueMs: number, key: string, count: number): StateRow[] {
+    const sql = `select ${COLUMNS} from ${this.#name} where due is not null and (due, key) > (?, ?) order by due, key limit ?`
+    return guarded(this.#path, () => this.#statement(sql).all(dueMs, key, count).flatMap(rowsOf))
+  }
+
+  put(rows: readonly StateRow[]): void {
+    const remove = this.#statement(`delete from ${this.#name} where key = ?`)
+    for (const { key, value } of rows) if (value === null) remove.run(key)
+    this.#insert(
+      this.#name,
+      '',
+      rows.filter(({ value }) => value !== null),
+    )
+  }
+
+  stage(rows: readonly StateRow[]): void {
+    guarded(this.#path, () => {
+      const staged = `staged.s${this.#name}`
+      if (this.#runCount === 0) {
+        this.#staging.begin()
+        const columns =
+          'run integer, key text, value text, due integer, hash integer, bytes integer, primary key (run, key)'
+        this.#database.exec(`create table ${staged} (${columns}) without rowid`)
+      }
+      this.#database.exec('begin')
+      this.#insert(staged, `${this.#runCount++}, `, rows)
+      this.#database.exec('commit')
+      for (let at = 0; at < rows.length; at += SAMPLE_ROWS) this.#samples.push(rows[at]!.key)
+    })
+  }
+
+  *mergeStaged(): Iterable<StateTotals> {
+    if (this.#runCount === 0) return
+    const runs = Array.from({ length: this.#runCount }, (_, run) => run).join()
+    // With max(), SQLite takes the other columns from the row that has the maximum.
+    const merge = `insert into ${this.#name} select ${COLUMNS}, bytes from (select ${COLUMNS}, bytes, max(run) from staged.s${this.#name}
+      where run in (${runs}) and key >= ? and key < ? group by key) where value is not null`
+    const count = `select count(*), coalesce(sum(bytes), 0), coalesce(sum(hash), 0) from ${this.#name} where key >= ? and key < ?`
+    const ends = this.#samples.toSorted().filter((_, at) => at > 0 && at % SAMPLES_PER_STEP === 0)
+    let start = ''
+    for (const end of [...ends, LAST_KEY]) {
+      yield guarded(this.#path, () => {
+        this.#statement(merge).run(start, end)
+        const [keys, bytes, sum] = valuesOf(this.#statement(count).get(start, end)) as number[]
+        return { keys: keys!, bytes: bytes!, checksum: sum! | 0 }
+      })
+      start = end
+    }
+    this.#runCount = this.#samples.length = 0
+    guarded(this.#path, () => this.#staging.end())
+  }
+
+  #insert(table: string, prefix: string, rows: readonly StateRow[]): void {
+    const row = `(${prefix}?, ?, ?, ?, ?)`
+    const inserting = (count: number): StatementSync =>
+      arrays(
+        this.#database.prepare(`insert or replace into ${table} values ${`${row},`.repeat(count - 1)}${row}`),
+      )
+    const [many, one] = [inserting(ROWS_PER_INSERT), inserting(1)]
+    for (let at = 0; at < rows.length;) {
+      const count = rows.length - at >= ROWS_PER_INSERT ? ROWS_PER_INSERT : 1
+      const values: (string | number | null)[] = []
+      for (const end = at + count; at < end; at++) {
+        const { key, value, dueMs, hash } = rows[at]!
+        values.push(key, value, dueMs === Infinity ? null : dueMs, hash, key.length + (value?.length ?? 0))
+      }
+      ;(count === 1 ? one : many).run(...values)
+    }
+  }
+
+  #statement(sql: string): StatementSync {
+    let statement = this.#statements.get(sql)
+    if (statement === undefined) this.#statements.set(sql, (statement = arrays(this.#database.prepare(sql))))
+    return statement
+  }
+}
+
+/** Rows as arrays are quicker, but Node has them only from 22.16 on. */
+function arrays(statement: StatementSync): StatementSync {
+  ;(statement as Partial<StatementSync>).setReturnArrays?.(true)
+  return statement
+}
+
+function valuesOf(found: object | undefined): unknown[] {
+  return Array.isArray(found) ? found : Object.values(found ?? {})
+}
+
+function rowsOf(found: object | undefined): StateRow[] {
+  if (found === undefined) return []
+  const [key, value, dueMs, hash] = valuesOf(found) as Columns
+  return [{ key, value, dueMs: dueMs ?? Infinity, hash }]
+}
+
+function removeFiles(path: string): void {
+  if (path !== '') for (const suffix of ['-wal', '-staged', '']) rmSync(path + suffix, { force: true })
+}
+
+function codeOf(error: unknown): number {
+  return ((error as { errcode?: number }).errcode ?? 0) & 0xff
+}
+
+function guarded<Result>(path: string, call: () => Result): Result {
+  try {
+    return call()
+  } catch (error) {
+    throw fileError(path, error)
+  }
+}
+
+function fileError(path: string, error: unknown): StateFileError {
+  if (error instanceof StateFileError) return error
+  // A damaged number may be too large for JavaScript.
+  const isDamaged = DAMAGED.has(codeOf(error)) || (error as { code?: string }).code === 'ERR_OUT_OF_RANGE'
+  return new StateFileError(`${path || 'a temporary file'}: ${(error as Error).message}`, isDamaged, error)
+}

@@ -1,0 +1,62 @@
+/** Files for the state of a run that does not fit into memory. They are only a cache. Keys and values have one character for each byte. */
+
+export interface StateFiles {
+  /**
+   * Opens or creates a file, and locks it. If another process has it, the result is a private file that lasts until `close`.
+   * @param directory undefined for the default
+   * @throws StateFileError
+   */
+  open(directory: string | undefined, name: string): StateFile
+  exists(directory: string | undefined, name: string): boolean
+}
+
+/** Every method but `close` may throw a `StateFileError`. */
+export interface StateFile {
+  /** The note of the last `save`; null in a new file. */
+  readonly note: string | null
+  table(name: string): FileTable
+  /** Stores the note together with the calls of `put` in `write`: all or nothing. */
+  save(note: string, write: () => void): void
+  close(options?: { readonly removes: boolean }): void
+}
+
+export interface StateRow {
+  readonly key: string
+  /** Null deletes the key. */
+  readonly value: string | null
+  /** Infinity if the row is never due. */
+  readonly dueMs: number
+  /** A signed 32-bit hash of the other fields. */
+  readonly hash: number
+}
+
+export interface StateTotals {
+  readonly keys: number
+  /** The length of all keys and values. */
+  readonly bytes: number
+  /** The sum of all hashes, as a signed 32-bit number. */
+  readonly checksum: number
+}
+
+export interface FileTable {
+  /** The key's row. If it has none: its neighbours, because one of them may be that row with a damaged key. */
+  near(key: string): StateRow[]
+  /** The next rows in the order of `dueMs` and key. */
+  dueAfter(dueMs: number, key: string, count: number): StateRow[]
+  put(rows: readonly StateRow[]): void
+  /** Sets sorted rows aside for an empty table. Unlike `put`, it does not get slower as the table grows. Later rows win. */
+  stage(rows: readonly StateRow[]): void
+  /** Moves the staged rows into the table, a part at each step. @returns the totals of each part */
+  mergeStaged(): Iterable<StateTotals>
+}
+
+export class StateFileError extends Error {
+  override readonly name = 'StateFileError'
+  /** Whether a new file would help. Otherwise the disk is full, or refuses. */
+  readonly isDamaged: boolean
+
+  constructor(message: string, isDamaged: boolean, cause?: unknown) {
+    super(message, { cause })
+    this.isDamaged = isDamaged
+  }
+}

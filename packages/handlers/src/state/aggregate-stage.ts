@@ -1,0 +1,164 @@
+/** The stages of `Consumer.aggregate`. */
+import { isDeepStrictEqual } from 'node:util'
+import { messageOf } from '@millrace/base'
+import { ConfigError, json, requireBetween } from '@millrace/client'
+import { FixedWindows, keyOfEntry, SessionWindows } from '@millrace/state'
+import type { Draft, StateTable, WindowAttempt, Windows } from '@millrace/state'
+import type { Output } from '../transform/output.ts'
+import { forwardingStage, readForwarded } from './repartition.ts'
+import { requireFunction, timeReader } from './stage.ts'
+import type { Stage, StateSettings } from './stage.ts'
+import type { StateJob } from './state-job.ts'
+import type { AggregateOptions } from './state-options.ts'
+import { DURATION_MS_MAX, requireStoreSerde } from './store.ts'
+import { decodeValue, encodeValue, toRaw, toText } from './stored-form.ts'
+import { lateHandler, notPromised, resolveGrace, resultTopic } from './windowed.ts'
+import type { ResultTopic } from './windowed.ts'
+
+export type AnyAggregateOptions = AggregateOptions<unknown, unknown, unknown>
+
+interface Aggregation extends Pick<AnyAggregateOptions, 'initial' | 'add' | 'merge'> {
+  readonly to: ResultTopic
+  readonly resultKey: (stateKey: string) => unknown
+  readonly encode: (sum: unknown) => string
+  readonly decode: (stored: string) => unknown
+}
+
+export const AGGREGATE_OPTION_NAMES: readonly string[] = [
+  'by',
+  'window',
+  'initial',
+  'add',
+  'merge',
+  'serde',
+  'emit',
+]
+export const WINDOW_OPTION_NAMES: readonly string[] = ['sizeMs', 'advanceMs', 'gapMs', 'graceMs']
+
+/** Each record is added to this many windows at most. */
+const OVERLAP_MAX = 1000
+const SUM = "a window's sum"
+
+/** @param byTopic the run's own topic, through which `by` sends the records @throws ConfigError */
+export function aggregateStages(
+  input: string,
+  byTopic: string,
+  options: AnyAggregateOptions,
+  settings: StateSettings,
+): Stage[] {
+  const { by, initial, add, merge } = options
+  if (by !== undefined) requireFunction('by', by, '({ value }) => value.origin')
+  requireFunction('initial', initial, '() => 0')
+  requireFunction('add', add, '(count) => count + 1')
+  const { windows, shape } = windowsOf(options)
+  const to = resultTopic(options.to, [input], by === undefined)
+  const aggregation = { initial, add, merge, to, resultKey: by ? toText : toRaw, ...sumCodec(options) }
+  const onLate = lateHandler(options)
+  const stage: Stage = {
+    inputs: [by ? byTopic : input],
+    kind: by ? 'forwarded' : 'direct',
+    shape: by ? `${shape}, with by` : shape,
+    stores: [{ name: '_windows' }],
+    graceMs: resolveGrace(options.window.graceMs),
+    read: by ? (job, clock) => readForwarded(job, clock, input) : timeReader(settings),
+    keyOf: keyOfEntry,
+    call(job, output) {
+      if (job.slot === null && !job.isMessage) return undefined
+      const attempt = new SumAttempt(aggregation, job, output)
+      if (job.slot !== null) return windows.close(attempt, job.slot.key)
+      return windows.add(attempt, job.timeMs, job.sourceWatermarkMs) ? undefined : onLate(job, output)
+    },
+  }
+  return by ? [forwardingStage(input, byTopic, by, settings), stage] : [stage]
+}
+
+function windowsOf({ window, merge, emit = 'final' }: AnyAggregateOptions): {
+  windows: Windows
+  shape: string
+} {
+  if (emit !== 'final' && emit !== 'updates')
+    throw new ConfigError(`emit must be 'final' or 'updates', not ${JSON.stringify(emit)}`)
+  const given = (window as Partial<Record<'sizeMs' | 'advanceMs' | 'gapMs', number>> | undefined) ?? {}
+  const { sizeMs, advanceMs = sizeMs, gapMs } = given
+  if (gapMs !== undefined && advanceMs === undefined) {
+    requireBetween('window.gapMs', gapMs, 1, DURATION_MS_MAX)
+    requireFunction('merge, which sessions need,', merge, '(earlier, later) => earlier + later')
+    return {
+      windows: new SessionWindows(gapMs, emit === 'updates'),
+      shape: `sessions with a gap of ${gapMs} ms`,
+    }
+  }
+  if (sizeMs === undefined || gapMs !== undefined)
+    throw new ConfigError(
+      'window must be { sizeMs }, { sizeMs, advanceMs } or { gapMs }, each with an optional graceMs',
+    )
+  requireBetween('window.sizeMs', sizeMs, 1, DURATION_MS_MAX)
+  requireBetween('window.advanceMs', advanceMs!, 1, sizeMs)
+  if (sizeMs / advanceMs! > OVERLAP_MAX)
+    throw new ConfigError(
+      `each record would be in ${Math.ceil(sizeMs / advanceMs!)} windows, and ${OVERLAP_MAX} are the limit: raise window.advanceMs`,
+    )
+  const shape = `windows of ${sizeMs} ms${advanceMs === sizeMs ? '' : ` every ${advanceMs} ms`}`
+  return { windows: new FixedWindows(sizeMs, advanceMs!, emit === 'updates'), shape }
+}
+
+function sumCodec({ serde, initial }: AnyAggregateOptions): Pick<Aggregation, 'encode' | 'decode'> {
+  const used = serde ?? json()
+  requireStoreSerde('the option serde', used)
+  const encode = (sum: unknown): string => {
+    const stored = encodeValue(used, sum, SUM)
+    if (stored === null) throw new TypeError('the serde has turned a sum into null')
+    return stored
+  }
+  if (serde !== undefined) return { encode, decode: (stored) => decodeValue(serde, stored, SUM) }
+  const decode = (stored: string): unknown => JSON.parse(toText(stored))
+  const first = notPromised('initial', initial())
+  let problem = 'it would come back changed'
+  try {
+    if (isDeepStrictEqual(structuredClone(decode(encode(first))), structuredClone(first)))
+      return { encode, decode }
+  } catch (error) {
+    problem = messageOf((error as Error).cause ?? error).replace(/\. Is .*/, '')
+  }
+  throw new ConfigError(
+    `sums are stored as JSON, which can't hold what initial returns: ${problem}. Use plain objects, arrays, finite numbers and null, or give the option serde`,
+  )
+}
+
+class SumAttempt implements WindowAttempt {
+  readonly draft: Draft
+  readonly table: StateTable
+  readonly key: string
+  readonly #aggregation: Aggregation
+  readonly #job: StateJob
+  readonly #output: Output
+
+  constructor(aggregation: Aggregation, job: StateJob, output: Output) {
+    this.draft = job.draft!
+    this.table = job.task.tables[0]!
+    this.key = job.requireKey()
+    this.#aggregation = aggregation
+    this.#job = job
+    this.#output = output
+  }
+
+  add(sum: string | null): string {
+    const { initial, add, encode, decode } = this.#aggregation
+    return encode(returned('add', add(sum === null ? initial() : decode(sum), this.#job.message)))
+  }
+
+  merge(earlier: string, later: string): string {
+    const { merge, encode, decode } = this.#aggregation
+    return encode(returned('merge', merge!(decode(earlier), decode(later))))
+  }
+
+  emit(start: number, end: number, sum: string): void {
+    const { to, resultKey, decode } = this.#aggregation
+    this.#output.send(to, { key: resultKey(this.key), value: { start, end, value: decode(sum) } })
+  }
+}
+
+function returned(name: string, sum: unknown): unknown {
+  if (sum === undefined) throw new TypeError(`${name} has returned nothing: return the new sum`)
+  return notPromised(name, sum)
+}

@@ -1,0 +1,302 @@
+/**
+ * The stage of a transform with `stores` or `onTimer`.
+ *
+ * A message's attempt first fires its key's timers that are due. With `concurrency`, the message that sets a timer may
+ * still be running when a later one is admitted, so only then is it known which timers come first.
+ */
+import { ConfigError, MillraceError } from '@millrace/client'
+import type { Serde } from '@millrace/client'
+import { storeTimers, timersOf, without, withTimer } from '@millrace/state'
+import type { Draft, StateTable } from '@millrace/state'
+import type { AnyMessage } from '../run/route.ts'
+import type { Attempt } from '../run/run-options.ts'
+import type { Output } from '../transform/output.ts'
+import { millisecondsOf, requireFunction, timeReader } from './stage.ts'
+import type { Stage, StateSettings } from './stage.ts'
+import type { StateJob } from './state-job.ts'
+import type { KeyedStateOptions, KeyState, KeyTimers, StateAttempt, Store } from './state-options.ts'
+import { store as checkedStore } from './store.ts'
+import { decodeValue, encodeValue, keepField, keptField, mayWait } from './stored-form.ts'
+
+type Options = KeyedStateOptions<unknown, AnyMessage>
+type Handler = (message: AnyMessage, output: Output, attempt: StateAttempt) => unknown
+
+interface Keyed {
+  readonly handler: Handler
+  readonly onTimer: Options['onTimer']
+  /** The index of each store's table. The timers' two tables follow. */
+  readonly indexes: ReadonlyMap<string, number>
+  readonly keySerdes: readonly Serde<unknown, never>[]
+}
+
+/** The figures of this many fit into a commit's note. */
+const STORES_MAX = 16
+/** A key's timers are one entry, which each change writes again. */
+const TIMERS_MAX = 1000
+/** Before one message. A timer that keeps setting itself to the past would never let the event loop run. */
+const FIRINGS_MAX = 100_000
+
+/** @throws ConfigError */
+export function keyedStage(
+  inputs: ReadonlyMap<string, Serde<unknown, never>>,
+  handler: Handler,
+  { stores = [], onTimer }: Options,
+  settings: StateSettings,
+): Stage {
+  requireStores(stores)
+  if (onTimer !== undefined) requireFunction('onTimer', onTimer, '({ key, name }, output, { state }) => …')
+  const indexes = new Map(stores.map(({ name }, index) => [name, index]))
+  const keyed = { handler, onTimer, indexes, keySerdes: [...inputs.values()] }
+  const timerStores = [{ name: '_timers' }, { name: '_clock-timers', isDueByClock: true } as const]
+  const usesTime =
+    onTimer !== undefined ||
+    settings.time !== undefined ||
+    inputs.size > 1 ||
+    stores.some(({ ttlMs }) => ttlMs < Infinity)
+  return {
+    inputs: [...inputs.keys()],
+    kind: 'direct',
+    shape: 'a transform',
+    stores: [...stores, ...(onTimer === undefined ? [] : timerStores)],
+    graceMs: 0,
+    read: usesTime ? timeReader(settings) : (job) => void (job.timeMs = job.message.timestamp),
+    keyOf: (entryKey) => entryKey,
+    call: (job, output, attempt) => new KeyAttempt(keyed, job, output, attempt).run(),
+  }
+}
+
+function requireStores(stores: readonly Store<unknown, never>[]): void {
+  const given: unknown = stores
+  if (
+    !Array.isArray(given) ||
+    given.some((each) => typeof (each as Store<unknown> | null)?.ttlMs !== 'number')
+  )
+    throw new ConfigError("stores must be a list of stores, such as [store('balances', json())]")
+  for (const each of stores) checkedStore(each.name, each.serde, each)
+  if (stores.length > STORES_MAX)
+    throw new ConfigError(
+      `a transform may have ${STORES_MAX} stores, not ${stores.length}: keep several values in one`,
+    )
+  const twice = stores.find(({ name }, at) => stores.findIndex((other) => other.name === name) !== at)
+  if (twice !== undefined) throw new ConfigError(`two stores have the name ${twice.name}: rename one`)
+}
+
+/** One attempt at a job. It is the `state` of the handlers that it calls. */
+class KeyAttempt implements KeyState {
+  readonly #keyed: Keyed
+  readonly #job: StateJob
+  readonly #draft: Draft
+  readonly #output: Output
+  readonly #attempt: Attempt
+  /** The event time from which a time to live counts, and at which it has run out. */
+  #nowMs: number
+  /** The key of the timer that is firing, if its bytes alone can't be decoded. */
+  #keptKey: string | undefined
+  #firingCount = 0
+  #hasEnded = false
+
+  constructor(keyed: Keyed, job: StateJob, output: Output, attempt: Attempt) {
+    this.#keyed = keyed
+    this.#job = job
+    this.#draft = job.draft!
+    this.#output = output
+    this.#attempt = attempt
+    this.#nowMs = job.sourceWatermarkMs
+  }
+
+  run(): unknown {
+    const { table, slot, watermarkMs, task } = this.#job
+    if (table !== null && task.tables.indexOf(table) < this.#keyed.indexes.size) {
+      if (this.#draft.get(table, slot!.key).dueMs <= watermarkMs) this.#draft.delete(table, slot!.key)
+      return undefined
+    }
+    let result: unknown
+    try {
+      result = this.#goOn()
+    } finally {
+      this.#hasEnded = !isThenable(result)
+    }
+    return this.#hasEnded ? result : Promise.resolve(result).finally(() => (this.#hasEnded = true))
+  }
+
+  #goOn(): unknown {
+    const job = this.#job
+    for (let fire = this.#takeTimer(); fire !== null; fire = this.#takeTimer()) {
+      const result = fire()
+      // A job without a message fires one timer, so that other keys' timers keep their place in time.
+      if (job.input < 0) return result
+      if (isThenable(result)) return Promise.resolve(result).then(() => this.#goOn())
+    }
+    if (job.input < 0) return undefined
+    job.timerName = null
+    this.#nowMs = job.sourceWatermarkMs
+    return this.#keyed.handler(job.message, this.#output, new HandlerAttempt(this.#attempt, this, job.timeMs))
+  }
+
+  /** Removes the key's first timer that is due. @returns the call that fires it; null if there is none */
+  #takeTimer(): (() => unknown) | null {
+    const { onTimer, keySerdes } = this.#keyed
+    const job = this.#job
+    if (onTimer === undefined || job.keyOrNull() === null) return null
+    const [byEvent, byClock] = this.#timerTables()
+    const isDue = (table: StateTable, nowMs: number): boolean =>
+      table.mayHaveDue(nowMs) || this.#firingCount > 0
+        ? this.#draft.get(table, job.requireKey()).dueMs <= nowMs
+        : false
+    const table = this.#guarded(() =>
+      isDue(byEvent, job.sourceWatermarkMs) ? byEvent : isDue(byClock, job.task.wallMs) ? byClock : null,
+    )
+    if (table === null) return null
+    const stateKey = job.requireKey()
+    const { timers, key: kept } = timersOf(this.#draft, table, stateKey)
+    const [name, atMs] = timers[0]!
+    storeTimers(this.#draft, table, stateKey, { timers: timers.slice(1), key: kept })
+    job.timerName = name
+    if (++this.#firingCount > FIRINGS_MAX)
+      throw new RangeError(`it has fired ${FIRINGS_MAX} times before one message: set it to a later time`)
+    this.#nowMs = table === byEvent ? atMs : Math.max(job.sourceWatermarkMs, job.newest.timeMs)
+    this.#keptKey = kept
+    const what = "a timer's key"
+    const key =
+      kept === undefined ? decodeValue(keySerdes[0]!, stateKey, what) : keptField(kept, keySerdes[0]!, what)
+    return () => onTimer({ key, name }, this.#output, new HandlerAttempt(this.#attempt, this, atMs))
+  }
+
+  get<Value>(store: Store<Value, never>): Value | undefined {
+    const table = this.#tableOf(store)
+    const { value, dueMs } = this.#guarded(() => this.#draft.get(table, this.#job.requireKey()))
+    return value === null || dueMs <= this.#nowMs
+      ? undefined
+      : decodeValue(store.serde, value, `a value of the store ${store.name}`)
+  }
+
+  set<Input>(store: Store<unknown, Input>, value: Input): void {
+    const table = this.#tableOf(store)
+    const stored = encodeValue(store.serde, value, `a value for the store ${store.name}`)
+    if (stored === null) this.delete(store)
+    else
+      this.#draft.set(
+        table,
+        this.#job.requireKey(),
+        stored,
+        store.ttlMs === Infinity ? Infinity : this.#nowMs + store.ttlMs,
+      )
+  }
+
+  delete(store: Store<unknown, never>): void {
+    const table = this.#tableOf(store)
+    this.#guarded(() => this.#draft.delete(table, this.#job.requireKey()))
+  }
+
+  /** @param at null cancels the timer */
+  setTimer(name: string, at: { readonly eventTime?: unknown; readonly clockTime?: unknown } | null): void {
+    const [byEvent, byClock] = this.#timerTables()
+    const isByEvent = at?.eventTime !== undefined
+    const atMs = millisecondsOf(isByEvent ? at.eventTime : at?.clockTime)
+    if (
+      typeof name !== 'string' ||
+      (at !== null && (atMs === null || (isByEvent && at.clockTime !== undefined)))
+    )
+      throw new ConfigError(
+        "a timer takes a name and one valid time: timers.set('unpaid', { eventTime: time + 60_000 }), or { clockTime: Date.now() + 60_000 }",
+      )
+    const stateKey = this.#job.requireKey()
+    for (const table of [byEvent, byClock]) {
+      const { timers: earlier, key } = this.#guarded(() => timersOf(this.#draft, table, stateKey))
+      const isSet = atMs !== null && isByEvent === (table === byEvent)
+      const timers = isSet ? withTimer(earlier, [name, atMs]) : without(earlier, name)
+      if (timers.length > TIMERS_MAX)
+        throw new MillraceError(
+          'STATE_TOO_LARGE',
+          `a key may have ${TIMERS_MAX} timers: keep the times in a store, and set a timer for the first`,
+        )
+      if (isSet || timers.length < earlier.length)
+        storeTimers(this.#draft, table, stateKey, { timers, key: key ?? this.#keyToKeep() })
+    }
+  }
+
+  #keyToKeep(): string | undefined {
+    const { input, message } = this.#job
+    const { keySerdes } = this.#keyed
+    if (input < 0) return this.#keptKey
+    return mayWait(keySerdes[input]!) ? keepField(message, 'key', keySerdes[input]!) : undefined
+  }
+
+  #timerTables(): [StateTable, StateTable] {
+    this.#requireRunning()
+    const { onTimer, indexes } = this.#keyed
+    if (onTimer === undefined) throw new ConfigError('timers need the option onTimer, which handles them')
+    const { tables } = this.#job.task
+    return [tables[indexes.size]!, tables[indexes.size + 1]!]
+  }
+
+  #tableOf(store: Store<unknown, never>): StateTable {
+    this.#requireRunning()
+    const index = this.#keyed.indexes.get((store as Partial<typeof store> | undefined)?.name ?? '')
+    if (index !== undefined) return this.#job.task.tables[index]!
+    throw new ConfigError(
+      typeof store === 'object'
+        ? `the store ${store.name} is not in the transform's option stores: add it there`
+        : "state takes a store, and uses the message's key by itself: state.get(balances)",
+    )
+  }
+
+  #requireRunning(): void {
+    if (this.#hasEnded)
+      throw new MillraceError(
+        'STATE_ENDED',
+        'state or timers were used after their handler had ended: await the work that uses them',
+      )
+    if (this.#job.task.isClosed)
+      throw new MillraceError('PARTITION_LOST', "this member no longer has the key's partition")
+  }
+
+  #guarded<Result>(read: () => Result): Result {
+    try {
+      return read()
+    } catch (error) {
+      this.#job.task.onError(error)
+      throw error
+    }
+  }
+}
+
+/** The third argument of a handler. */
+class HandlerAttempt implements StateAttempt {
+  readonly time: number
+  readonly #attempt: Attempt
+  readonly #of: KeyAttempt
+
+  constructor(attempt: Attempt, of: KeyAttempt, time: number) {
+    this.time = time
+    this.#attempt = attempt
+    this.#of = of
+  }
+
+  get number(): number {
+    return this.#attempt.number
+  }
+
+  get origin(): Attempt['origin'] {
+    return this.#attempt.origin
+  }
+
+  get signal(): AbortSignal {
+    return this.#attempt.signal
+  }
+
+  get state(): KeyState {
+    return this.#of
+  }
+
+  get timers(): KeyTimers {
+    return {
+      set: (name, at) => this.#of.setTimer(name, (at as typeof at | null) ?? {}),
+      cancel: (name) => this.#of.setTimer(name, null),
+    }
+  }
+}
+
+function isThenable(result: unknown): boolean {
+  return typeof (result as PromiseLike<unknown> | null | undefined)?.then === 'function'
+}

@@ -1,0 +1,90 @@
+/**
+ * How `by` moves records to the partition of their new key, through a topic of the run's own.
+ *
+ * A forwarded record keeps its key, value and headers. One more header has its origin, its new key, and the event time of
+ * its source partition. Records without a key in that header only report that time, to every partition. So a task behind
+ * the topic knows how far each source has come, and a source that is ahead makes no other's records late.
+ */
+import { MillraceError, partitionName } from '@millrace/client'
+import { hashPartition } from '@millrace/producer-client'
+import { Message } from '@millrace/reader'
+import type { EventClock } from '@millrace/state'
+import type { AnyMessage } from '../run/route.ts'
+import type { Output } from '../transform/output.ts'
+import { timeReader } from './stage.ts'
+import type { Stage, StateSettings } from './stage.ts'
+import type { StateJob } from './state-job.ts'
+import { toStored } from './stored-form.ts'
+import { notPromised } from './windowed.ts'
+
+const HEADER = 'millrace.forwarded'
+
+/** In JSON, −Infinity is null. */
+type SourceTime = [partition: number, newestMs: number | null, writtenMs: number | null]
+type Report = [...SourceTime, quietUntilMs: number | null]
+type Forwarded = [...SourceTime, offset: number, timestamp: number, timeMs: number, key: string]
+
+export function forwardingStage(
+  input: string,
+  byTopic: string,
+  by: (message: AnyMessage) => string,
+  settings: StateSettings,
+): Stage {
+  const readTime = timeReader(settings)
+  const forward = ({ message, newest, timeMs, task }: StateJob, output: Output): void => {
+    const key: unknown = notPromised('by', by(message))
+    if (typeof key !== 'string') {
+      const text = `by has returned ${key === null ? 'null' : typeof key} for the message at offset ${message.offset} of ${partitionName(message)}: return a string`
+      throw new MillraceError('MISSING_KEY', text)
+    }
+    const { partition, offset, timestamp } = message
+    const header: Forwarded = [partition, newest.timeMs, newest.writtenMs, offset, timestamp, timeMs, key]
+    const headers = [...message.headers, { key: HEADER, value: JSON.stringify(header) }]
+    output.send(byTopic, { ...message.raw, headers, partition: hashPartition(key, task.partitionCount) })
+  }
+  const report = ({ message, newest, quietUntilMs, task }: StateJob, output: Output): void => {
+    const header: Report = [message.partition, newest.timeMs, newest.writtenMs, quietUntilMs]
+    const headers = { [HEADER]: JSON.stringify(header) }
+    for (let partition = 0; partition < task.partitionCount; partition++)
+      output.send(byTopic, { value: null, headers, partition })
+  }
+  return {
+    inputs: [input],
+    kind: 'forwarding',
+    shape: 'a repartition',
+    stores: [],
+    graceMs: 0,
+    read(job, clock) {
+      // It is counted and traced behind the topic.
+      job.isMessage = false
+      readTime(job, clock)
+    },
+    keyOf: (entryKey) => entryKey,
+    call: (job, output) => (job.input < 0 ? report(job, output) : forward(job, output)),
+  }
+}
+
+/** The `read` of the stage behind the topic. Its job gets the message as it was in `input`. */
+export function readForwarded(job: StateJob, clock: EventClock, input: string): void {
+  const header = headerOf(job)
+  const [partition, newestMs, writtenMs] = header
+  job.source = partition
+  if (newestMs !== null) clock.onRecord(partition, newestMs, writtenMs!)
+  if (header.length === 4) {
+    job.isMessage = false
+    if (header[3] !== null) clock.onQuiet(partition, header[3])
+    return
+  }
+  const [, , , offset, timestamp, timeMs, key] = header
+  job.message = Message.forwarded(job.message, { topic: input, partition, offset, timestamp })
+  job.timeMs = timeMs
+  job.stateKey = toStored(key)
+}
+
+function headerOf({ message, task }: StateJob): Report | Forwarded {
+  const last = message.headers.at(-1)
+  const header = last?.key === HEADER ? (JSON.parse(String(last.value)) as Report | Forwarded) : null
+  if (header !== null && header[0] >= 0 && header[0] < task.partitionCount) return header
+  const text = `the record at offset ${message.offset} of ${partitionName(message)} is not from this run: let nothing else write to that topic, and skip the record`
+  throw new MillraceError('STATE_MISMATCH', text)
+}

@@ -1,0 +1,156 @@
+/**
+ * Reads a partition's checkpoint and stores from their topics, and checks them against each other.
+ *
+ * It reads committed records, up to the end that counts uncommitted ones too. So it waits for every transaction that has
+ * written there, including one whose offsets are committed already and whose marker is still on its way.
+ */
+import { storeTopic } from '@millrace/base'
+import { listOffsets } from '@millrace/client'
+import { Message } from '@millrace/reader'
+import { mismatchOfStart, mismatchOfStores, parseCheckpoint } from '@millrace/state'
+import type { Checkpoint, Mismatch, PartitionState, StateLayout, StateTable } from '@millrace/state'
+import type { OutcomesHost } from '../run/outcomes.ts'
+import type { Stage } from './stage.ts'
+import type { StateCache, StateHolder } from './state-cache.ts'
+import { checkpointStore } from './state-topics.ts'
+import type { StateTopics } from './state-topics.ts'
+
+export interface RestoreHost extends Pick<OutcomesHost, 'cluster' | 'group' | 'topics' | 'read'> {
+  readonly stateTopics: StateTopics
+  readonly cache: StateCache
+  /** Resolves when the restore may read its stores. It calls the result when it is done. */
+  readonly turn: () => Promise<() => void>
+}
+
+export interface Restored {
+  readonly checkpoint: Checkpoint | null
+  readonly tables: readonly StateTable[]
+  readonly mismatch: Mismatch | null
+}
+
+/** The header of a store's record that says when the entry is due. */
+export const DUE_HEADER = 'due'
+export const CHECKPOINT_KEY = 'checkpoint'
+/** The last checkpoint is looked for in this many offsets, and then in as many times more. */
+const TAIL_OFFSETS = 32
+
+export class Restore {
+  /** How many offsets of the stores' topics it has read, of how many. */
+  read = 0
+  total = 0
+  readonly #host: RestoreHost
+  readonly #stage: Stage
+  readonly #holder: StateHolder
+  readonly #signal: AbortSignal
+
+  constructor(host: RestoreHost, stage: Stage, holder: StateHolder, signal: AbortSignal) {
+    this.#host = host
+    this.#stage = stage
+    this.#holder = holder
+    this.#signal = signal
+  }
+
+  /** @throws the signal's reason; StateFileError; what a reader throws for good */
+  async run(layout: StateLayout): Promise<Restored> {
+    const { cache } = this.#host
+    const stage = this.#stage
+    const [checkpointEnd, ...ends] = await this.#ends([
+      checkpointStore(stage),
+      ...stage.stores.map(({ name }) => name),
+    ])
+    const checkpoint = await this.#lastCheckpoint(checkpointEnd!)
+    const ofStart = mismatchOfStart(checkpoint, layout)
+    if (ofStart !== null || ends.length === 0) return { checkpoint, tables: [], mismatch: ofStart }
+    const endTurn = await this.#host.turn()
+    try {
+      for (;;) {
+        const state = this.#take()
+        const isCached = state.tables.some(({ endOffset }) => endOffset > 0)
+        const isAhead = state.tables.some(({ endOffset }, at) => endOffset > ends[at]!)
+        if (!isAhead) await this.#readStores(state, ends)
+        const mismatch = mismatchOfStores(checkpoint, state.tables)
+        if (mismatch === null && !isAhead) return { checkpoint, tables: state.tables, mismatch }
+        cache.discard(this.#holder)
+        // What was cached may have missed deletions that compaction has removed since. Only the topics can be wrong for good.
+        if (!isCached) return { checkpoint, tables: [], mismatch }
+      }
+    } finally {
+      endTurn()
+    }
+  }
+
+  #take(): PartitionState {
+    const { cache, stateTopics } = this.#host
+    this.#signal.throwIfAborted()
+    return cache.take(
+      this.#holder,
+      new Map(this.#stage.stores.map(({ name }) => [name, stateTopics.idOf(name)])),
+    )
+  }
+
+  async #ends(stores: readonly string[]): Promise<number[]> {
+    const { cluster, group, topics } = this.#host
+    const signal = this.#signal
+    const { partition } = this.#holder
+    const queries = stores.map((name) => ({ topic: storeTopic(group, name), partition, at: 'end' as const }))
+    const ends = await topics.outlast('find the ends of its stores', signal, async () => {
+      await this.#host.stateTopics.requireUnchanged(signal)
+      return await listOffsets(cluster, queries, cluster.scope({ signal }), 'read_uncommitted')
+    })
+    return ends.map(({ offset }) => offset)
+  }
+
+  async #lastCheckpoint(endOffset: number): Promise<Checkpoint | null> {
+    for (let count = TAIL_OFFSETS; endOffset > 0; count *= TAIL_OFFSETS) {
+      const offset = Math.max(0, endOffset - count)
+      let last: Checkpoint | null = null
+      await using reader = this.#open(checkpointStore(this.#stage), offset, endOffset)
+      for await (const { raw } of reader) last = parseCheckpoint(String(raw.value)) ?? last
+      if (last !== null || offset === 0) return last
+    }
+    return null
+  }
+
+  async #readStores(state: PartitionState, ends: readonly number[]): Promise<void> {
+    const { cluster, cache } = this.#host
+    const signal = this.#signal
+    this.read = 0
+    this.total = state.tables.reduce((sum, { endOffset }, at) => sum + ends[at]! - endOffset, 0)
+    for (const [at, table] of state.tables.entries()) {
+      if (table.endOffset >= ends[at]!) continue
+      await using reader = this.#open(table.name, table.endOffset, ends[at]!)
+      for await (const batch of reader.batches()) {
+        signal.throwIfAborted()
+        for (const message of batch) replay(table, message)
+        this.#advance(table, batch.endOffset)
+        cache.trim()
+      }
+      signal.throwIfAborted()
+      this.#advance(table, ends[at]!)
+    }
+    for (const _ of state.endRestore()) {
+      await new Promise<void>((resolve) => cluster.env.timers.endOfTurn(resolve))
+      signal.throwIfAborted()
+    }
+  }
+
+  #advance(table: StateTable, endOffset: number): void {
+    this.read += endOffset - table.endOffset
+    table.endOffset = endOffset
+  }
+
+  #open(store: string, offset: number, endOffset: number): ReturnType<RestoreHost['read']> {
+    return this.#host.read(storeTopic(this.#host.group, store), {
+      partitions: [this.#holder.partition],
+      from: offset === 0 ? 'beginning' : { offset },
+      until: { offset: endOffset },
+      signal: this.#signal,
+    })
+  }
+}
+
+function replay(table: StateTable, message: Message<Buffer | null, Buffer | null>): void {
+  const due = message.header(DUE_HEADER)
+  const dueMs = due === undefined || !Number.isSafeInteger(Number(due)) ? Infinity : Number(due)
+  table.replay(Message.keyBytes(message) ?? '', message.value?.toString('latin1') ?? null, dueMs)
+}

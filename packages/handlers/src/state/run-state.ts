@@ -1,0 +1,324 @@
+/** The outcomes of a run with state: it keeps a stream task for each partition, and what those share. */
+import { messageOf } from '@millrace/base'
+import type { TimerId } from '@millrace/base'
+import { abortable, ClosedError, MillraceError, partitionName } from '@millrace/client'
+import type { Serde } from '@millrace/client'
+import type { HeldStart } from '@millrace/reader'
+import type { Mismatch, Stretch } from '@millrace/state'
+import { errorAt } from '../run/failed-attempts.ts'
+import type { Outcomes, OutcomesHost, OutcomesState } from '../run/outcomes.ts'
+import type { FeedHost, PartitionFeed } from '../run/partition-feed.ts'
+import type { OutputSource } from '../transform/commit-account.ts'
+import { TransformCommits } from '../transform/transform-commits.ts'
+import type { TransformSettings } from '../transform/transform-options.ts'
+import { encodeCopy, recordsOf } from '../transform/transform-outcomes.ts'
+import type { Stage, StatePlan } from './stage.ts'
+import { StateCache } from './state-cache.ts'
+import { mismatchError } from './state-errors.ts'
+import type { StateJob } from './state-job.ts'
+import type { QueryOptions, QueryResult, StateStatus, Store } from './state-options.ts'
+import { queryState } from './state-query.ts'
+import { StateTopics } from './state-topics.ts'
+import { StreamTask } from './stream-task.ts'
+import type { TaskHost } from './task-host.ts'
+
+const TICK_MS = 100
+/** Each restore has a reader with its own memory. */
+const RESTORES_MAX = 3
+/** A fetch may take this much longer than `maxWaitMs` before it counts as an outage. */
+const FETCH_SLACK_MS = 1500
+const TRIM_MS = 10_000
+/** A task that still lacks an input after this long causes a warning. */
+const INCOMPLETE_MS = 30_000
+/** About the memory of a stretch and its entry in the ledger. */
+const STRETCH_BYTES = 300
+
+export class RunState implements Outcomes, OutcomesState {
+  readonly state: OutcomesState = this
+  readonly commits: TransformCommits
+  readonly #host: OutcomesHost
+  readonly #plan: StatePlan
+  readonly #keySerde: Serde<unknown, never>
+  readonly #shared: TaskHost<StreamTask>
+  /** By the name of their first input's partition. */
+  readonly #tasks = new Map<string, { readonly task: StreamTask; readonly sinceMs: number }>()
+  /** The messages whose output was refused, by partition and offset, until they are read again. */
+  readonly #refused = new Map<string, Error>()
+  /** What each partition's last restore has found wrong. */
+  readonly #suspicions = new Map<string, string>()
+  /** The offsets up to which the run's own input topic can be deleted, by partition. */
+  readonly #untrimmed = new Map<number, number>()
+  readonly #prepared = Promise.withResolvers<void>()
+  readonly #closing = new AbortController()
+  readonly #waitingRestores: (() => void)[] = []
+  #restoreCount = 0
+  #trimAtMs = 0
+  #timer: TimerId | null = null
+
+  constructor(
+    host: OutcomesHost,
+    plan: StatePlan,
+    settings: TransformSettings,
+    keySerde: Serde<unknown, never>,
+  ) {
+    const { cluster, group, topics } = host
+    const stateTopics = new StateTopics(cluster, group, topics, plan.stages)
+    this.#host = host
+    this.#plan = plan
+    this.#keySerde = keySerde
+    this.commits = new TransformCommits(host, settings, {
+      isStatic: host.groupInstanceId !== null,
+      check: () => stateTopics.requireUnchanged(this.#closing.signal),
+    })
+    const cache = new StateCache({
+      env: cluster.env,
+      settings: plan.settings,
+      fileName: (partition) =>
+        `${group.slice(0, 150)}-${encodeURIComponent(cluster.metadata.clusterId ?? '').slice(0, 40)}-${partition}`,
+      warn: (text) =>
+        cluster.warnings.warn('state:file', `group ${group} can't keep a state file for later: ${text}`),
+    })
+    this.#shared = {
+      ...host,
+      stateTopics,
+      cache,
+      commits: this.commits,
+      settings: plan.settings,
+      outputBytesMax: settings.outputBytesMax,
+      freshMs: host.maxWaitMs + FETCH_SLACK_MS,
+      wallMs: cluster.env.clock.wallMs(),
+      turn: () => this.#turn(),
+      refusalOf: ({ cursor }, offset) =>
+        this.#refused.size === 0 ? undefined : this.#takeRefusal(`${cursor.name}:${offset}`),
+      recordsOf: (output) => recordsOf(host, output),
+      encodeCopy: (job, planned, lost) => encodeCopy(host, job, planned, lost),
+      addStretch: (task, stretch, job) => this.#addStretch(task, stretch, job),
+      onLate: (job) => this.#onLate(job),
+      onRunning: (task) => this.#suspicions.delete(nameOf(task.stage, task.partition)),
+      onMismatch: (task, mismatch, sequence) => this.#onMismatch(task, mismatch, sequence),
+      onCommitted: (task) => this.#onCommitted(task),
+      onClosed: (task) => this.#onClosed(task),
+    }
+  }
+
+  get uncommittedCount(): number {
+    return this.#running().reduce(
+      (sum, { account }) => sum + account.log!.openCount,
+      this.commits.ledger.size,
+    )
+  }
+
+  get failingMs(): number {
+    return this.commits.failingMs
+  }
+
+  async prepare(signal: AbortSignal): Promise<void> {
+    const { topics } = this.#host
+    await this.#shared.stateTopics.prepare(signal)
+    this.#prepared.resolve()
+    // The partitions' offsets and stores would wait for the timeout of a transaction that this member has left open.
+    if (this.#host.groupInstanceId !== null)
+      await topics.outlast('end its last transaction', signal, () =>
+        topics.admin.fenceProducers([this.commits.transactionalId], { signal }),
+      )
+    this.#tick()
+  }
+
+  open(start: HeldStart, feedHost: FeedHost): PartitionFeed {
+    const { topic, partition } = start.cursor
+    const stage = this.#plan.stages.find(({ inputs }) => inputs.includes(topic))!
+    const name = nameOf(stage, partition)
+    const sinceMs = this.#host.cluster.env.clock.monoMs()
+    const known = this.#tasks.get(name) ?? {
+      task: new StreamTask(this.#shared, feedHost, stage, partition),
+      sinceMs,
+    }
+    this.#tasks.set(name, known)
+    const grown = this.#shared.stateTopics.growthOf(topic, partition)
+    if (grown !== null) this.#host.stop(grown)
+    return known.task.add(start)
+  }
+
+  isOwnTopic(topic: string): boolean {
+    return this.#plan.stages.some(({ kind, inputs }) => kind === 'forwarded' && inputs.includes(topic))
+  }
+
+  status(): StateStatus {
+    const stage = this.#plan.stages.at(-1)!
+    const tasks = [...this.#tasks.values()].map(({ task }) => task).filter((task) => task.stage === stage)
+    const running = tasks.filter(({ isRestoring }) => !isRestoring)
+    const sum = (of: (task: StreamTask) => number): number =>
+      running.reduce((total, task) => total + of(task), 0)
+    const eventTime = Math.min(...running.map(({ eventTimeMs }) => eventTimeMs).filter(Number.isFinite))
+    return {
+      restoring: tasks.flatMap(({ isRestoring, partition, restore: { read, total } }) =>
+        isRestoring ? { partition, read, total } : [],
+      ),
+      stores: stage.stores.map(({ name }, at) => ({
+        name,
+        keys: sum(({ tables }) => tables[at]!.totals.keys),
+        bytes: sum(({ tables }) => tables[at]!.totals.bytes),
+      })),
+      memoryBytes: this.#shared.cache.memoryBytes,
+      eventTime: eventTime === Infinity ? null : eventTime,
+      late: sum(({ account }) => account.committed!.lateCount),
+    }
+  }
+
+  async query<Value>(
+    store: Store<Value, never>,
+    key: unknown,
+    options: QueryOptions,
+  ): Promise<QueryResult<Value>> {
+    const { signal } = this.#closing
+    signal.throwIfAborted()
+    const stage = this.#plan.stages.at(-1)!
+    const host = {
+      ...this.#host,
+      stage,
+      keySerde: this.#keySerde,
+      partitionCount: () =>
+        abortable(this.#prepared.promise, signal).then(() => this.#shared.stateTopics.partitionCount),
+      taskOf: (partition: number) => this.#tasks.get(nameOf(stage, partition))?.task,
+    }
+    return await queryState(host, store, key, options)
+  }
+
+  async close(): Promise<void> {
+    this.#closing.abort(new ClosedError('reader'))
+    if (this.#timer !== null) this.#host.cluster.env.timers.cancel(this.#timer)
+    await this.commits.close()
+  }
+
+  #running(): StreamTask[] {
+    return [...this.#tasks.values()].flatMap(({ task }) => (task.isRestoring ? [] : task))
+  }
+
+  #tick(): void {
+    const { cluster, group } = this.#host
+    const { clock, timers } = cluster.env
+    this.#timer = timers.after(TICK_MS, () => this.#tick())
+    this.#shared.wallMs = clock.wallMs()
+    for (const { task, sinceMs } of this.#tasks.values()) {
+      task.onTick()
+      const { feeds, stage, partition } = task
+      if (feeds.length === stage.inputs.length || clock.monoMs() - sinceMs < INCOMPLETE_MS) continue
+      const text = `group ${group} can't handle partition ${partition}, because this member has it only of ${feeds.map(({ topic }) => topic).join(', ')}. All members must read the same topics`
+      cluster.warnings.warn(`state:incomplete:${partition}`, text)
+    }
+    this.#shared.cache.trim()
+    if (this.#untrimmed.size > 0 && clock.monoMs() >= this.#trimAtMs) void this.#trimOwnTopic()
+  }
+
+  async #turn(): Promise<() => void> {
+    if (this.#restoreCount < RESTORES_MAX) this.#restoreCount++
+    else await new Promise<void>((resolve) => this.#waitingRestores.push(resolve))
+    return () => {
+      const next = this.#waitingRestores.shift()
+      if (next === undefined) this.#restoreCount--
+      else next()
+    }
+  }
+
+  #addStretch(task: StreamTask, stretch: Stretch, job: StateJob | null): void {
+    const { records = [], copy = null } = job ?? {}
+    const bytes = records.reduce(
+      (sum, record) => sum + record.bytes,
+      STRETCH_BYTES + stretch.bytes + (job?.bytes ?? 0),
+    )
+    const source = this.#sourceOf(task, job)
+    this.commits.ledger.add({
+      account: task.account,
+      source,
+      offset: stretch.number,
+      bytes,
+      records,
+      copy,
+      stretch,
+    })
+  }
+
+  #sourceOf(task: StreamTask, job: StateJob | null): OutputSource {
+    const stopAt = (what: string, cause: unknown): Error =>
+      job === null
+        ? new MillraceError(
+            'OUTPUT_REFUSED',
+            `the run has stopped, because partition ${task.partition} of its state ${what}`,
+            false,
+            cause,
+          )
+        : errorAt(job, what, cause)
+    const onRefused: OutputSource['onRefused'] = (error) => {
+      if (job === null || job.input < 0)
+        return Promise.resolve(stopAt(`has failed: ${messageOf(error)}`, error))
+      // Later jobs have seen the message's writes. So the task begins again, and this time the message fails at once.
+      this.#refused.set(`${task.feeds[job.input]!.cursor.name}:${job.offset}`, error)
+      task.close()
+      return Promise.resolve('nothing')
+    }
+    return { errorAt: stopAt, onRefused }
+  }
+
+  #takeRefusal(place: string): Error | undefined {
+    const error = this.#refused.get(place)
+    this.#refused.delete(place)
+    return error
+  }
+
+  #onLate({ message, timeMs, sourceWatermarkMs }: StateJob): void {
+    const { cluster, group } = this.#host
+    if (this.#plan.handlesLate) return
+    const behindMs = sourceWatermarkMs + this.#plan.stages.at(-1)!.graceMs - timeMs
+    const text = `group ${group}: the message at offset ${message.offset} of ${partitionName(message)} is late, because it is ${behindMs} ms behind its partition's event time. Raise graceMs, or idleMs if the topic was quiet before it. Only the first late message is logged: status().state.late counts all, and onLate gets them`
+    cluster.warnings.warn(`state:late:${group}`, text)
+  }
+
+  /**
+   * A member that has lost the partition without knowing it sees the next owner's commits, which look like a mismatch.
+   * So only one that a second restore finds again stops the run.
+   */
+  #onMismatch(task: StreamTask, mismatch: Mismatch, sequence: number): void {
+    const name = nameOf(task.stage, task.partition)
+    const suspicion = `${mismatch.kind} ${sequence}`
+    if (this.#suspicions.get(name) === suspicion)
+      return this.#host.stop(mismatchError(this.#host.group, task.partition, mismatch))
+    this.#suspicions.set(name, suspicion)
+    task.close()
+  }
+
+  #onCommitted({ stage, partition, account }: StreamTask): void {
+    if (stage.kind === 'forwarded') this.#untrimmed.set(partition, account.committed!.offsets[0]!)
+    this.#shared.cache.trim()
+  }
+
+  #onClosed(task: StreamTask): void {
+    const { outsideScheduler, reread } = this.#host
+    this.#tasks.delete(nameOf(task.stage, task.partition))
+    this.commits.onDrop(task.account)
+    this.#shared.cache.release(task)
+    outsideScheduler(() => reread(task.account.cursors))
+  }
+
+  async #trimOwnTopic(): Promise<void> {
+    const { cluster, group, topics } = this.#host
+    const topic = this.#plan.stages.at(-1)!.inputs[0]!
+    const { signal } = this.#closing
+    const targets = [...this.#untrimmed].flatMap(([partition, offset]) =>
+      offset < 0 ? [] : { topic, partition, before: offset },
+    )
+    this.#untrimmed.clear()
+    this.#trimAtMs = Infinity
+    try {
+      await topics.admin.deleteRecords(targets, { signal })
+      cluster.warnings.clear('state:trim')
+    } catch (error) {
+      const text = `group ${group} can't delete the records of ${topic} that it has handled, so that topic grows: ${messageOf(error)}`
+      if (!signal.aborted) cluster.warnings.warn('state:trim', text, { error })
+    }
+    this.#trimAtMs = cluster.env.clock.monoMs() + TRIM_MS
+  }
+}
+
+function nameOf({ inputs }: Stage, partition: number): string {
+  return partitionName({ topic: inputs[0]!, partition })
+}

@@ -1,0 +1,104 @@
+/** A stage says what the tasks of some input topics do. A run with state has one, and a second before it if it repartitions. */
+import { isDate } from 'node:util/types'
+import { ConfigError, MillraceError, partitionName, requireBetween, withDefaults } from '@millrace/client'
+import type { EventClock } from '@millrace/state'
+import type { AnyMessage } from '../run/route.ts'
+import type { Attempt } from '../run/run-options.ts'
+import type { Output } from '../transform/output.ts'
+import type { StateJob } from './state-job.ts'
+import type { StateOptions } from './state-options.ts'
+import { DURATION_MS_MAX } from './store.ts'
+
+export interface Stage {
+  /** Each task has the same partition of all of them. */
+  readonly inputs: readonly string[]
+  /**
+   * `direct` reads the application's topics. `forwarding` passes records and reports of its time on to the run's own topic,
+   * and `forwarded` reads that topic.
+   */
+  readonly kind: 'direct' | 'forwarding' | 'forwarded'
+  /** What the entries mean. A task refuses state of another shape. */
+  readonly shape: string
+  readonly stores: readonly { readonly name: string; readonly isDueByClock?: true }[]
+  readonly graceMs: number
+  /** Finds the message's event time and source, and tells the clock. If it throws, the message fails. */
+  readonly read: (job: StateJob, clock: EventClock) => void
+  /** The key that an entry belongs to. */
+  keyOf(entryKey: string): string
+  /** Makes one attempt at a job, on the job's `draft`. */
+  readonly call: (job: StateJob, output: Output, attempt: Attempt) => unknown
+}
+
+export type AnyStateOptions = StateOptions<AnyMessage>
+
+export type StateSettings = typeof DEFAULTS & Pick<AnyStateOptions, 'time' | 'stateDirectory'>
+
+export interface StatePlan {
+  /** The last one has the stores. */
+  readonly stages: readonly Stage[]
+  readonly settings: StateSettings
+  /** Whether the application gets the late records. */
+  readonly handlesLate: boolean
+}
+
+const DEFAULTS = { idleMs: 10_000, futureMaxMs: 3_600_000, stateBytesMax: 32 * 1024 * 1024 }
+
+export const STATE_OPTION_NAMES: readonly string[] = [...Object.keys(DEFAULTS), 'time', 'stateDirectory']
+
+/** @throws ConfigError that names the option */
+export function resolveStateSettings(options: AnyStateOptions): StateSettings {
+  const limits = withDefaults(DEFAULTS, options)
+  const { time, stateDirectory } = options
+  for (const name of ['idleMs', 'futureMaxMs'] as const)
+    if (limits[name] !== Infinity) requireBetween(name, limits[name], 0, DURATION_MS_MAX)
+  if (limits.stateBytesMax !== Infinity)
+    requireBetween('stateBytesMax', limits.stateBytesMax, 0, Number.MAX_SAFE_INTEGER)
+  if (time !== undefined) requireFunction('time', time, '({ value }) => value.createdAt')
+  if (stateDirectory !== undefined && (typeof stateDirectory !== 'string' || stateDirectory === ''))
+    throw new ConfigError('stateDirectory must be the path of a folder')
+  return { ...limits, time, stateDirectory }
+}
+
+/** @throws ConfigError */
+export function requireFunction(name: string, given: unknown, example: string): void {
+  if (typeof given !== 'function') throw new ConfigError(`${name} must be a function, such as ${example}`)
+}
+
+/** The `read` of a stage that takes the times from its messages. Each input is a source. */
+export function timeReader({ time, futureMaxMs }: StateSettings): Stage['read'] {
+  return (job, clock) => {
+    const { message, task } = job
+    const { timestamp } = message
+    const given: unknown = time === undefined ? (timestamp < 0 ? undefined : timestamp) : time(message)
+    const timeMs = millisecondsOf(given)
+    if (timeMs === null) {
+      const remedy =
+        time === undefined
+          ? 'Its record has no timestamp: give the option time'
+          : `The option time has returned ${typeof given === 'string' ? `the text ${JSON.stringify(given.slice(0, 40))}` : String(given)}: return milliseconds since 1970, or a Date`
+      throw badTime(message, `has no event time. ${remedy}`)
+    }
+    if (timeMs > task.wallMs + futureMaxMs)
+      throw badTime(
+        message,
+        `has the event time ${new Date(timeMs).toISOString()}, which is too far ahead of the clock and would make later messages late. Correct the producer's clock, or raise futureMaxMs (${futureMaxMs})`,
+      )
+    job.timeMs = timeMs
+    job.source = job.input
+    clock.onRecord(job.input, timeMs, timestamp < 0 ? task.wallMs : timestamp)
+  }
+}
+
+/** The latest time that a `Date` can hold. */
+const TIME_MS_MAX = 8.64e15
+
+/** @returns null unless it is a valid time */
+export function millisecondsOf(given: unknown): number | null {
+  const timeMs = typeof given === 'number' ? given : isDate(given) ? given.getTime() : NaN
+  return Math.abs(timeMs) <= TIME_MS_MAX ? Math.floor(timeMs) : null
+}
+
+function badTime(message: AnyMessage, problem: string): MillraceError {
+  const text = `the message at offset ${message.offset} of ${partitionName(message)} ${problem}`
+  return new MillraceError('BAD_EVENT_TIME', text)
+}

@@ -1,0 +1,137 @@
+/**
+ * Keeps the partitions' states within `stateBytesMax`, by moving the largest to files. It also keeps a state for a while
+ * after its partition has gone, because most partitions come back after a rebalance or a failed commit.
+ */
+import { StateFileError } from '@millrace/base'
+import type { ClientEnv, StateFile } from '@millrace/base'
+import { PartitionState } from '@millrace/state'
+import type { StateSettings } from './stage.ts'
+
+/** A task, while it has a state. */
+export interface StateHolder {
+  readonly partition: number
+  readonly isRestoring: boolean
+  onError(error: unknown): void
+}
+
+export interface StateCacheOptions {
+  readonly env: Pick<ClientEnv, 'clock' | 'stateFiles'>
+  readonly settings: StateSettings
+  readonly fileName: (partition: number) => string
+  readonly warn: (text: string) => void
+}
+
+const KEPT_IN_MEMORY_MS = 60_000
+const KEPT_ON_DISK_MS = 600_000
+/** After a crash, a restart reads at most about this many changes from the topics. */
+const UNSAVED_MAX = 100_000
+
+export class StateCache {
+  readonly #options: StateCacheOptions
+  readonly #held = new Map<StateHolder, PartitionState>()
+  /** The partitions that have gone. The state is null if it is in a file. */
+  readonly #left = new Map<number, { readonly state: PartitionState | null; readonly untilMs: number }>()
+
+  constructor(options: StateCacheOptions) {
+    this.#options = options
+  }
+
+  get memoryBytes(): number {
+    let bytes = 0
+    for (const state of this.#held.values()) bytes += state.memoryBytes
+    for (const { state } of this.#left.values()) bytes += state?.memoryBytes ?? 0
+    return bytes
+  }
+
+  /**
+   * What is known of the partition's state; an empty one if nothing is.
+   * @param topicIds by store @throws StateFileError
+   */
+  take(holder: StateHolder, topicIds: ReadonlyMap<string, string>): PartitionState {
+    const { env, settings, fileName } = this.#options
+    const kept = this.#left.get(holder.partition)?.state
+    const state = kept ?? new PartitionState(topicIds)
+    this.#left.delete(holder.partition)
+    this.#held.set(holder, state)
+    if (!kept && env.stateFiles?.exists(settings.stateDirectory, fileName(holder.partition)) === true) {
+      const file = this.#open(holder.partition)
+      if (!state.adopt(file)) file.close({ removes: true })
+    }
+    return state
+  }
+
+  /** The holder's state is wrong or damaged. */
+  discard(holder: StateHolder): void {
+    const state = this.#held.get(holder)
+    this.#held.delete(holder)
+    this.#tolerating(() => state?.close({ removes: true }))
+  }
+
+  release(holder: StateHolder): void {
+    const state = this.#held.get(holder)
+    if (state === undefined) return
+    const { hasFile } = state
+    const untilMs = this.#options.env.clock.monoMs() + (hasFile ? KEPT_ON_DISK_MS : KEPT_IN_MEMORY_MS)
+    this.#held.delete(holder)
+    this.#left.set(holder.partition, { state: hasFile ? null : state, untilMs })
+    state.dropUncommitted()
+    // The file is closed at once, because the next owner may be another process on this machine.
+    this.#tolerating(() => state.save())
+    this.#tolerating(() => state.close({ removes: false }))
+  }
+
+  /** Call it when states have grown, and from time to time. */
+  trim(): void {
+    const { env, settings } = this.#options
+    const isOver = (): boolean => this.memoryBytes > settings.stateBytesMax
+    for (const [partition, { state, untilMs }] of this.#left) {
+      if (untilMs > env.clock.monoMs() && (state === null || !isOver())) continue
+      this.#left.delete(partition)
+      if (state === null) this.#tolerating(() => this.#open(partition).close({ removes: true }))
+    }
+    if (env.stateFiles === undefined) return
+    if (isOver())
+      for (const [holder, state] of this.#largestFirst(({ memoryBytes }) => memoryBytes))
+        if (isOver())
+          this.#on(holder, () => state.spill(() => this.#newFile(holder.partition), holder.isRestoring))
+    const unsaved = (state: PartitionState): number => (state.hasFile ? state.unsavedCount : 0)
+    const behind = this.#largestFirst(unsaved).filter(([{ isRestoring }]) => !isRestoring)
+    if (behind.reduce((sum, [, state]) => sum + unsaved(state), 0) > UNSAVED_MAX)
+      this.#on(behind[0]![0], () => behind[0]![1].save())
+  }
+
+  #largestFirst(sizeOf: (state: PartitionState) => number): [StateHolder, PartitionState][] {
+    return [...this.#held]
+      .filter(([, state]) => sizeOf(state) > 0)
+      .sort(([, one], [, other]) => sizeOf(other) - sizeOf(one))
+  }
+
+  #on(holder: StateHolder, change: () => void): void {
+    try {
+      change()
+    } catch (error) {
+      if (!(error instanceof StateFileError)) throw error
+      holder.onError(error)
+    }
+  }
+
+  #open(partition: number): StateFile {
+    const { env, settings, fileName } = this.#options
+    return env.stateFiles!.open(settings.stateDirectory, fileName(partition))
+  }
+
+  /** Another process may have left rows behind. */
+  #newFile(partition: number): StateFile {
+    this.#open(partition).close({ removes: true })
+    return this.#open(partition)
+  }
+
+  /** For a file that no task needs. A failure only makes the next restore longer. */
+  #tolerating(change: () => void): void {
+    try {
+      change()
+    } catch (error) {
+      this.#options.warn((error as Error).message)
+    }
+  }
+}

@@ -1,0 +1,60 @@
+/** The errors with which a run refuses to go on, because its results would be wrong. */
+import { shellWord, storeTopic } from '@millrace/base'
+import { MillraceError, partitionName } from '@millrace/client'
+import type { Mismatch } from '@millrace/state'
+
+function startOver(group: string): string {
+  return `millrace group reset ${shellWord(group)} drops the state, which is then computed again from the records that the input still has`
+}
+
+/** @param remedy what else would help, as the start of a sentence */
+export function stateMismatch(group: string, problem: string, remedy?: string): MillraceError {
+  const remedies = remedy === undefined ? startOver(group) : `${remedy}. Otherwise, ${startOver(group)}`
+  return new MillraceError('STATE_MISMATCH', `group ${group} stops, because ${problem}. ${remedies}`)
+}
+
+export function mismatchError(group: string, partition: number, mismatch: Mismatch): MillraceError {
+  switch (mismatch.kind) {
+    case 'lost':
+      return stateMismatch(
+        group,
+        `the state of partition ${partition} is gone: topics named ${storeTopic(group, '*')} were deleted, or have lost records`,
+      )
+    case 'shape':
+      return stateMismatch(
+        group,
+        `its state is that of ${mismatch.stored}`,
+        'Undo the change, or give this run a new group',
+      )
+    case 'topics':
+      return stateMismatch(
+        group,
+        `its state comes from ${mismatch.stored.join(', ')}`,
+        'Give this run a group of its own',
+      )
+    case 'rewound': {
+      const { input, offset } = mismatch
+      const name = partitionName({ topic: input.topic, partition })
+      const found = input.offset < 0 ? 'has no offset there' : `is at offset ${input.offset}`
+      const problem = `its state includes ${name} up to offset ${offset}, but the group ${found}, so messages would count twice`
+      return stateMismatch(group, problem, `To go on, set the group's offset of ${name} to ${offset}`)
+    }
+    case 'store': {
+      const { name, expected, found } = mismatch
+      const difference =
+        found.keys === expected.keys
+          ? 'other values than were committed'
+          : `${found.keys} keys, but ${expected.keys} were committed`
+      const place = partitionName({ topic: storeTopic(group, name), partition })
+      return stateMismatch(
+        group,
+        `${place} has ${difference}: the topic was deleted, has lost records, or something else writes to it`,
+      )
+    }
+  }
+}
+
+export function grownError(group: string, topic: string, count: number, stateCount: number): MillraceError {
+  const problem = `${topic} has ${count} partitions, but its state has ${stateCount}. Keys have moved to partitions that don't have their state`
+  return stateMismatch(group, problem)
+}

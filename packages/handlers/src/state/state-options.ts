@@ -1,0 +1,198 @@
+/** What applications pass to, and get from, a transform with state, `Consumer.aggregate` and `Consumer.join`. */
+import type { CallOptions, Serde, Topic } from '@millrace/client'
+import type { ConsumedTopic, Message, MessageOf } from '@millrace/reader'
+import type { Attempt, RunOptions } from '../run/run-options.ts'
+import type { Output, OutputOptions } from '../transform/output.ts'
+
+/** A value for each key, which survives crashes and handovers. Make one with `store`. */
+export interface Store<Value, Input = Value> {
+  readonly name: string
+  readonly serde: Serde<Value, Input>
+  /** Infinity if its values don't expire. */
+  readonly ttlMs: number
+}
+
+/** The stores' values for the key of the message or timer. Changes count only if the attempt succeeds. */
+export interface KeyState {
+  /** A new copy each time, so a change needs `set`. @returns undefined if the key has no value */
+  get<Value>(store: Store<Value, never>): Value | undefined
+  /** @throws SerdeError; MillraceError `STATE_TOO_LARGE` */
+  set<Input>(store: Store<unknown, Input>, value: NoInfer<Input>): void
+  delete(store: Store<unknown, never>): void
+}
+
+/** The timers of the key of the message or timer. Changes count only if the attempt succeeds. */
+export interface KeyTimers {
+  /** Replaces the key's timer of this name. Times are milliseconds since 1970. A key may have 1,000 timers. */
+  set(name: string, at: { readonly eventTime: number | Date } | { readonly clockTime: number | Date }): void
+  cancel(name: string): void
+}
+
+/** What a transform's handler gets beside its message or timer. */
+export interface StateAttempt extends Attempt {
+  /** Needs the option `stores`. */
+  readonly state: KeyState
+  /** Needs the option `onTimer`. */
+  readonly timers: KeyTimers
+  /** The message's event time, or the time for which the timer was set. */
+  readonly time: number
+}
+
+/** A timer that is due. */
+export interface Timer<Key> {
+  readonly key: Key
+  readonly name: string
+}
+
+/** The options that all runs with state share. */
+export interface StateOptions<Item> {
+  /** A message's event time, in milliseconds since 1970. Default: the record's timestamp. */
+  readonly time?: ((message: Item) => number | Date) | undefined
+  /**
+   * When a partition has caught up and stays quiet for this long, its event time follows the clock, this far behind.
+   * With Infinity, only records move event time. Default 10,000.
+   */
+  readonly idleMs?: number | undefined
+  /** A message fails if its event time is further ahead of the clock than this. Default 3,600,000. */
+  readonly futureMaxMs?: number | undefined
+  /** Memory for committed state; beyond it, state moves to disk. Default 33,554,432. */
+  readonly stateBytesMax?: number | undefined
+  /** The folder for that state. It is only a cache. Default: a folder in the system's temporary one. */
+  readonly stateDirectory?: string | undefined
+}
+
+/** The options that give a transform state. */
+export interface KeyedStateOptions<Key, Item> extends StateOptions<Item> {
+  /** The stores that the handlers use; at most 16. */
+  readonly stores?: readonly Store<unknown, never>[] | undefined
+  /** Called for each timer that is due, in its key's order. If it keeps failing, the run stops, whatever `onFailure` says. */
+  readonly onTimer?: ((timer: Timer<Key>, output: Output, attempt: StateAttempt) => unknown) | undefined
+}
+
+/** The options that `aggregate` and `join` share. */
+export interface WindowedOptions<Item>
+  extends
+    StateOptions<Item>,
+    OutputOptions,
+    Pick<
+      RunOptions<unknown, unknown>,
+      | 'from'
+      | 'signal'
+      | 'onFailure'
+      | 'retry'
+      | 'timeoutMs'
+      | 'drainMs'
+      | 'onAssigned'
+      | 'onRevoked'
+      | 'onLost'
+    > {
+  /** Gets each record that comes too late. What it sends is stored exactly once. Default: a warning, for the first one. */
+  readonly onLate?: ((message: Item, output: Output) => unknown) | undefined
+}
+
+/** Windows of a fixed size, counted from 1970. They overlap if `advanceMs` is less than `sizeMs`. */
+export interface TimeWindows {
+  readonly sizeMs: number
+  /** The distance between the starts of two windows. Default: `sizeMs`. */
+  readonly advanceMs?: number | undefined
+  /** How far a record may be behind its partition's event time, once its window has ended. Default 1,000. */
+  readonly graceMs?: number | undefined
+}
+
+/** A key's records belong to one session as long as they are at most `gapMs` apart. */
+export interface SessionWindows {
+  readonly gapMs: number
+  /** How far a record may be behind its partition's event time. Default 1,000. */
+  readonly graceMs?: number | undefined
+}
+
+/** The value of a record that `aggregate` writes. */
+export interface WindowResult<Sum> {
+  /** Milliseconds since 1970. In a session, the time of its first record. */
+  readonly start: number
+  /** The first millisecond after the window. In a session, the time of its last record. */
+  readonly end: number
+  readonly value: Sum
+}
+
+/** Options of `consumer.aggregate`. */
+export interface AggregateOptions<Key, Value, Sum> extends WindowedOptions<Message<Key, Value>> {
+  /** The key to group by. Records then pass through a topic of the run's own. Default: the record's key. */
+  readonly by?: ((message: Message<Key, Value>) => string) | undefined
+  readonly window: TimeWindows | SessionWindows
+  /** The sum of a window without records. */
+  readonly initial: () => Sum
+  /** Returns the sum with one more record. It may change and return `sum`. */
+  readonly add: (sum: Sum, message: Message<Key, Value>) => NoInfer<Sum>
+  /** Joins two parts of a session. Sessions need it. */
+  readonly merge?: ((earlier: Sum, later: Sum) => NoInfer<Sum>) | undefined
+  /** How sums are stored while their window is open. Default: JSON. */
+  readonly serde?: Serde<NoInfer<Sum>> | undefined
+  /** Gets the results, under the key that they were grouped by. A name stands for a topic of JSON. */
+  readonly to: string | Topic<unknown, unknown, never, WindowResult<NoInfer<Sum>>>
+  /** `final`, the default: one result when a window closes. `updates`: one for each record. */
+  readonly emit?: 'final' | 'updates' | undefined
+}
+
+/** A side of a join: a typed topic, or a name. */
+export type JoinedTopic = string | ConsumedTopic<unknown, unknown>
+
+export type JoinedMessage<Side> = Side extends string
+  ? Message<Buffer | null, Buffer | null>
+  : MessageOf<Side>
+
+/** Options of `consumer.join`. `Left` and `Right` are the messages of its topics. */
+export interface JoinOptions<
+  Left extends { readonly value: unknown },
+  Right extends { readonly value: unknown },
+  Result,
+  Kind = 'inner',
+> extends WindowedOptions<Left | Right> {
+  /** Two records with the same key are a pair if their times are at most this far apart. */
+  readonly withinMs: number
+  /** How far a record may be behind its partition's event time. Default 1,000. */
+  readonly graceMs?: number | undefined
+  /** With `left`, a left record that has found no partner is combined with null, once none can come. Default `inner`. */
+  readonly kind?: Kind | undefined
+  /** Makes the result from the values of a pair. */
+  readonly combine: (
+    left: Left['value'],
+    right: Kind extends 'left' ? Right['value'] | null : Right['value'],
+  ) => NoInfer<Result>
+  /** Gets the results, under the pair's key. A name stands for a topic of JSON. */
+  readonly to: string | Topic<unknown, unknown, never, Result>
+}
+
+/** Options of a run's `query`. */
+export interface QueryOptions extends CallOptions {
+  /** The key's partition. Default: the one that the default partitioner of Millrace and of Java chooses. */
+  readonly partition?: number | undefined
+}
+
+/** The answer of a run's `query`: the key's committed value, or the member that has its partition. */
+export type QueryResult<Value> =
+  | { readonly isLocal: true; readonly value: Value | undefined }
+  | {
+      readonly isLocal: false
+      readonly partition: number
+      /** Null while no other member has it. */
+      readonly member: {
+        readonly clientId: string
+        readonly groupInstanceId: string | null
+        readonly host: string
+      } | null
+    }
+
+/** The part of a run's `status()` about its state. It covers this member's partitions. */
+export interface StateStatus {
+  /** The partitions that handle no messages yet. `read` and `total` count offsets of the stores' topics. */
+  readonly restoring: readonly { readonly partition: number; readonly read: number; readonly total: number }[]
+  /** What is committed. The run's own stores begin with an underscore. */
+  readonly stores: readonly { readonly name: string; readonly keys: number; readonly bytes: number }[]
+  /** About how much memory the committed state takes. */
+  readonly memoryBytes: number
+  /** The lowest event time of the partitions that have one; null if none has. */
+  readonly eventTime: number | null
+  /** The committed count of records that came too late, since the application's start or reset. */
+  readonly late: number
+}

@@ -1,0 +1,63 @@
+/** Answers a run's `query`: from a task of this member, or with the member that has the key's partition. */
+import { isBytes } from '@millrace/base'
+import { ConfigError, requireBetween, TimeoutError, withinScope } from '@millrace/client'
+import type { Serde } from '@millrace/client'
+import { hashPartition } from '@millrace/producer-client'
+import type { OutcomesHost } from '../run/outcomes.ts'
+import type { Stage } from './stage.ts'
+import type { QueryOptions, QueryResult, Store } from './state-options.ts'
+import { decodeValue, encodeValue, toRaw, toStored } from './stored-form.ts'
+import type { StreamTask } from './stream-task.ts'
+
+export interface QueryHost extends Pick<OutcomesHost, 'cluster' | 'group' | 'topics'> {
+  readonly stage: Stage
+  readonly keySerde: Serde<unknown, never>
+  /** Resolves when the run has found its topics. */
+  readonly partitionCount: () => Promise<number>
+  readonly taskOf: (partition: number) => StreamTask | undefined
+}
+
+/** @throws ConfigError; SerdeError; TimeoutError if the partition's restore takes longer than the call may */
+export async function queryState<Value>(
+  host: QueryHost,
+  store: Store<Value, never>,
+  key: unknown,
+  options: QueryOptions,
+): Promise<QueryResult<Value>> {
+  const { cluster, group, topics, stage, keySerde, taskOf } = host
+  const index = stage.stores.findIndex(
+    ({ name }) => name === (store as Partial<typeof store> | undefined)?.name,
+  )
+  if (index < 0)
+    throw new ConfigError("query takes one of the run's stores, and a key: query(balances, 'ada')")
+  const stateKey = isBytes(key) ? toStored(key) : encodeValue(keySerde, key as never, 'the key of a query')
+  if (stateKey === null)
+    throw new ConfigError('query needs a key, because messages without one have no state')
+  const scope = cluster.scope(options)
+  const tooLong = (): Error => new TimeoutError(`the state of group ${group} is not restored yet`)
+  const partitionCount = await withinScope(cluster.env, scope, tooLong, host.partitionCount)
+  const { partition = hashPartition(toRaw(stateKey), partitionCount) } = options
+  requireBetween('partition', partition, 0, partitionCount - 1)
+  for (let task = taskOf(partition); task !== undefined; task = taskOf(partition)) {
+    const { started } = task
+    if (task.isRestoring) await withinScope(cluster.env, scope, tooLong, () => started.promise)
+    const slot = task.isClosed ? undefined : task.find(index, stateKey)
+    if (task.isClosed) continue
+    const stored = slot === undefined || slot.storedDueMs <= task.eventTimeMs ? null : slot.stored
+    const what = `a value of the store ${store.name}`
+    return { isLocal: true, value: stored === null ? undefined : decodeValue(store.serde, stored, what) }
+  }
+  const [description] = await topics.admin.describeGroups([group], {
+    signal: options.signal,
+    timeoutMs: options.timeoutMs,
+  })
+  const owner = description?.members.find(({ partitions }) =>
+    partitions.some((each) => each.topic === stage.inputs[0] && each.partition === partition),
+  )
+  const member = owner && {
+    clientId: owner.clientId,
+    groupInstanceId: owner.groupInstanceId,
+    host: owner.host,
+  }
+  return { isLocal: false, partition, member: member ?? null }
+}

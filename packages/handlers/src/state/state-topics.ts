@@ -1,0 +1,167 @@
+/** A run's own topics: finds or creates them at the start, and notices when they or the inputs change. */
+import { storeTopic } from '@millrace/base'
+import { BrokerError, MillraceError } from '@millrace/client'
+import type { Cluster, TopicMetadata } from '@millrace/client'
+import { createStateTopics, readableConfigs } from '../failures/create-topics.ts'
+import type { RunTopics } from '../run/run-topics.ts'
+import type { Stage } from './stage.ts'
+import { grownError, stateMismatch } from './state-errors.ts'
+
+/** Kafka's default for `max.message.bytes`. */
+const MESSAGE_BYTES_DEFAULT = 1_048_588
+/** A batch's header, a record's, and the header with the time at which the entry is due. */
+const RECORD_OVERHEAD_BYTES = 128
+/** The open segment is never compacted, and a restore reads it whole. */
+const SEGMENT_BYTES = 32 * 1024 * 1024
+
+export function checkpointStore({ kind }: Stage): string {
+  return kind === 'forwarding' ? '_source-checkpoint' : '_checkpoint'
+}
+
+export class StateTopics {
+  /** The number of partitions of every input, and so of every store; 0 before `prepare`. */
+  partitionCount = 0
+  readonly #cluster: Cluster
+  readonly #group: string
+  readonly #topics: RunTopics
+  /** The application's topics. */
+  readonly #inputs: readonly string[]
+  /** The run's own topics. */
+  readonly #stores: readonly string[]
+  readonly #passed: readonly string[]
+  readonly #ids = new Map<string, string>()
+  readonly #bytesMax = new Map<string, number>()
+
+  constructor(cluster: Cluster, group: string, topics: RunTopics, stages: readonly Stage[]) {
+    this.#cluster = cluster
+    this.#group = group
+    this.#topics = topics
+    this.#inputs = stages[0]!.inputs
+    this.#stores = stages
+      .flatMap((stage) => [checkpointStore(stage), ...stage.stores.map(({ name }) => name)])
+      .map((name) => storeTopic(group, name))
+    this.#passed = stages.flatMap(({ kind, inputs }) => (kind === 'forwarded' ? inputs : []))
+  }
+
+  idOf(store: string): string {
+    return this.#ids.get(storeTopic(this.#group, store))!
+  }
+
+  /** The most bytes of an entry's key and value. */
+  bytesMaxOf(store: string): number {
+    return (
+      (this.#bytesMax.get(storeTopic(this.#group, store)) ?? MESSAGE_BYTES_DEFAULT) - RECORD_OVERHEAD_BYTES
+    )
+  }
+
+  /** Waits for the inputs. @throws MillraceError `PARTITIONS_DIFFER`, `STATE_MISMATCH` or `CREATE_FAILED` */
+  async prepare(signal: AbortSignal): Promise<void> {
+    const topics = this.#topics
+    const own = [...this.#stores, ...this.#passed]
+    await topics.outlast('find its input topics', signal, async () => {
+      this.partitionCount = commonCount(await this.#lookUp(this.#inputs, signal))
+    })
+    await topics.outlast('find the topics of its state', signal, async () => {
+      const { admin } = topics
+      const existing = new Set((await admin.listTopics({ signal })).map(({ name }) => name))
+      const missing = own
+        .filter((name) => !existing.has(name))
+        .map((name) => ({ name, configs: this.#configsOf(name) }))
+      this.#requireCounts(
+        await this.#lookUp(
+          own.filter((name) => existing.has(name)),
+          signal,
+        ),
+      )
+      await createStateTopics(admin, this.#inputs, this.partitionCount, missing, { signal })
+      const found = await this.#lookUp(own, signal)
+      this.#requireCounts(found)
+      for (const { name, topicId } of found) this.#ids.set(name, topicId)
+      await this.#readConfigs(signal)
+    })
+  }
+
+  /**
+   * Call it after messages were handled, and before they are committed. A producer that has moved a key to another
+   * partition knew of the new ones before that, so the brokers do too.
+   * @throws MillraceError `STATE_MISMATCH`, or a retriable error
+   */
+  async requireUnchanged(signal: AbortSignal): Promise<void> {
+    const { metadata } = this.#cluster
+    await this.#cluster.refresh([...this.#inputs, ...this.#ids.keys()])
+    for (const name of this.#inputs) {
+      const grown = this.growthOf(name)
+      if (grown !== null) throw grown
+    }
+    for (const [name, topicId] of this.#ids) {
+      const found = metadata.topic(name) ?? (await this.#unlessDeleted(name, signal))
+      if (found?.topicId !== topicId) throw stateMismatch(this.#group, `the topic ${name} was deleted`)
+    }
+  }
+
+  /** @param partition one that is known to exist @returns the error if partitions were added to the topic */
+  growthOf(topic: string, partition = 0): MillraceError | null {
+    const count = Math.max(partition + 1, this.#cluster.metadata.topic(topic)?.partitions.length ?? 0)
+    return count > this.partitionCount ? grownError(this.#group, topic, count, this.partitionCount) : null
+  }
+
+  #configsOf(name: string): Record<string, string> {
+    return this.#passed.includes(name)
+      ? {
+          'cleanup.policy': 'delete',
+          'retention.ms': '-1',
+          'retention.bytes': '-1',
+          'segment.bytes': String(SEGMENT_BYTES),
+        }
+      : { 'cleanup.policy': 'compact', 'segment.bytes': String(SEGMENT_BYTES) }
+  }
+
+  #requireCounts(own: readonly TopicMetadata[]): void {
+    const other = own.find(({ partitions }) => partitions.length !== this.partitionCount)
+    if (other !== undefined)
+      throw stateMismatch(
+        this.#group,
+        `${this.#inputs[0]} has ${this.partitionCount} partitions, but ${other.name} has ${other.partitions.length}, so keys are not where their state is`,
+      )
+  }
+
+  async #readConfigs(signal: AbortSignal): Promise<void> {
+    const names = ['cleanup.policy', 'max.message.bytes']
+    for (const { name, configs } of await readableConfigs(this.#topics.admin, this.#stores, names, {
+      signal,
+    })) {
+      const [policy, bytesMax] = names.map((key) => configs.find((entry) => entry.name === key)?.value)
+      if (Number(bytesMax) > 0) this.#bytesMax.set(name, Number(bytesMax))
+      if (policy?.includes('delete') === true)
+        throw stateMismatch(
+          this.#group,
+          `retention would delete state from ${name}`,
+          'Set its cleanup.policy to compact',
+        )
+    }
+  }
+
+  async #lookUp(names: readonly string[], signal: AbortSignal): Promise<TopicMetadata[]> {
+    const cluster = this.#cluster
+    await cluster.retrying('look up topics', cluster.scope({ signal }), () => cluster.refresh(names))
+    return await Promise.all(names.map((name) => cluster.topic(name, cluster.scope({ signal }))))
+  }
+
+  /** A broker that has just started may not know a topic yet, so `topic` asks for a while. */
+  async #unlessDeleted(name: string, signal: AbortSignal): Promise<TopicMetadata | undefined> {
+    try {
+      return await this.#cluster.topic(name, this.#cluster.scope({ signal }))
+    } catch (error) {
+      if (error instanceof BrokerError && error.code === 'UNKNOWN_TOPIC_OR_PARTITION') return undefined
+      throw error
+    }
+  }
+}
+
+function commonCount(inputs: readonly TopicMetadata[]): number {
+  const count = inputs[0]!.partitions.length
+  if (inputs.every(({ partitions }) => partitions.length === count)) return count
+  const counts = inputs.map(({ name, partitions }) => `${name} has ${partitions.length}`).join(', ')
+  const text = `topics that share state need the same number of partitions, or a key's records would not meet: ${counts}. Copy one with a transform into a topic of the other's size, and read that copy`
+  throw new MillraceError('PARTITIONS_DIFFER', text)
+}

@@ -1,0 +1,76 @@
+/** Converts to and from the form in which state is kept: a string with one character for each byte. It is far smaller than a `Buffer`. */
+import { deserialize, serialize } from 'node:v8'
+import { asBuffer } from '@millrace/base'
+import { registrationOf, SerdeError } from '@millrace/client'
+import type { Serde } from '@millrace/client'
+import type { AnyMessage } from '../run/route.ts'
+
+const NOT_ASCII = /[\u0080-\uffff]/
+const DEPTH_MAX = 64
+
+/** A kept field begins with one of these. */
+const NULL = '0'
+const BYTES = 'b'
+const CLONE = 'c'
+
+export function toStored(data: string | Uint8Array): string {
+  if (typeof data !== 'string') return asBuffer(data).toString('latin1')
+  return NOT_ASCII.test(data) ? Buffer.from(data).toString('latin1') : data
+}
+
+/** The same bytes, for a record. */
+export function toRaw(stored: string): string | Buffer {
+  return NOT_ASCII.test(stored) ? Buffer.from(stored, 'latin1') : stored
+}
+
+export function toText(stored: string): string {
+  return toRaw(stored).toString()
+}
+
+/** @param what names the value in an error @returns null if the serde stores null @throws SerdeError */
+export function encodeValue<Input>(serde: Serde<unknown, Input>, value: Input, what: string): string | null {
+  try {
+    const encoded = serde.encode(value)
+    if (typeof encoded === 'string' && encoded.includes('null')) requireFinite(value, 0)
+    return encoded === null ? null : toStored(encoded)
+  } catch (error) {
+    throw new SerdeError('encode', what, error)
+  }
+}
+
+/** @throws SerdeError */
+export function decodeValue<Value>(serde: Serde<Value, never>, stored: string | null, what: string): Value {
+  try {
+    return serde.decode(stored === null ? null : Buffer.from(stored, 'latin1'))
+  } catch (error) {
+    throw new SerdeError('decode', what, error)
+  }
+}
+
+/** Whether the serde may have to wait, for a registry or a validator. State is read without waiting. */
+export function mayWait(serde: Serde<unknown, never>): boolean {
+  return registrationOf(serde) !== undefined || serde.validation?.mayBeAsync() === true
+}
+
+/** A message's key or value, in a form that `keptField` can decode later. @throws SerdeError if it can't be decoded now */
+export function keepField(message: AnyMessage, field: 'key' | 'value', serde: Serde<unknown, never>): string {
+  const decoded = message[field]
+  if (mayWait(serde)) return CLONE + toStored(serialize(decoded))
+  const bytes = message.raw[field]
+  return bytes === null ? NULL : BYTES + toStored(bytes)
+}
+
+export function keptField(kept: string, serde: Serde<unknown, never>, what: string): unknown {
+  if (kept.startsWith(CLONE)) return deserialize(Buffer.from(kept.slice(1), 'latin1'))
+  return decodeValue(serde, kept === NULL ? null : kept.slice(1), what)
+}
+
+/** JSON turns NaN into null, with which a sum would silently start again at 0. */
+function requireFinite(value: unknown, depth: number): void {
+  if (typeof value === 'number' && !Number.isFinite(value))
+    throw new TypeError(
+      `it holds ${value}, which JSON would turn into null. Is a field of the message missing?`,
+    )
+  if (typeof value !== 'object' || value === null || depth === DEPTH_MAX || 'toJSON' in value) return
+  for (const inner of Object.values(value)) requireFinite(inner, depth + 1)
+}

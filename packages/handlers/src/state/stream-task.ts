@@ -1,0 +1,354 @@
+/**
+ * One partition of a stage's inputs, with its state, for one ownership. Its inputs share one queue of the scheduler, so
+ * their messages and the timers have one order, and each commit cuts that order in one place.
+ *
+ * Life cycle: waits for all its inputs → restores → runs → closes when it loses any of them.
+ * Invariant: a finished job's writes are seen at once, but go to the ledger only when all earlier jobs have.
+ */
+import { figuresIn, StateFileError, storeTopic } from '@millrace/base'
+import type { StateFigures } from '@millrace/base'
+import { MillraceError, partitionName } from '@millrace/client'
+import { fieldIn } from '@millrace/member'
+import type { Feed, PartitionQueue } from '@millrace/member'
+import type { HeldStart } from '@millrace/reader'
+import { bytesOf, Draft, EventClock, offsetIn, QuietWatch } from '@millrace/state'
+import type { Slot, StateLayout, StateTable } from '@millrace/state'
+import type { FeedHost, PartitionOutcomes } from '../run/partition-feed.ts'
+import type { AttemptOutput } from '../transform/attempt-output.ts'
+import { Restore } from './restore.ts'
+import type { Restored } from './restore.ts'
+import type { Stage } from './stage.ts'
+import type { StateHolder } from './state-cache.ts'
+import { stateMismatch } from './state-errors.ts'
+import type { StateJob, TaskView } from './state-job.ts'
+import { checkpointStore } from './state-topics.ts'
+import { SEQUENCE_FIELD, STEP_FIELD, TaskAccount } from './task-account.ts'
+import { TaskFeed } from './task-feed.ts'
+import type { TaskHost } from './task-host.ts'
+import { TaskInput } from './task-input.ts'
+
+/** An idle task commits again when its event time has moved this far, so that the dashboard shows it. */
+const SHOWN_TIME_MS = 30_000
+/** A stretch without output holds this share of `outputBytesMax`, so that a slow transaction can be halved. */
+const STRETCH_SHARE = 1 / 16
+
+export class StreamTask implements Feed, TaskView, StateHolder {
+  readonly partition: number
+  readonly stage: Stage
+  readonly call: Stage['call']
+  readonly account: TaskAccount
+  readonly restore: Restore
+  /** Settles when the task runs or is closed. */
+  readonly started = Promise.withResolvers<void>()
+  /** In the order of the stage's inputs, once it has all. */
+  readonly feeds: TaskFeed[] = []
+  tables: readonly StateTable[] = []
+  isClosed = false
+  readonly #host: TaskHost<StreamTask>
+  readonly #feedHost: FeedHost
+  readonly #queue: PartitionQueue
+  readonly #closing = new AbortController()
+  #input: TaskInput | null = null
+  #clock: EventClock | null = null
+  /** The first and the last admitted job that the log does not have yet. */
+  #first: StateJob | null = null
+  #last: StateJob | null = null
+  /** The memory of the results of finished jobs that wait for an earlier one. */
+  #waitingBytes = 0
+  #loggedCount = 0
+
+  constructor(host: TaskHost<StreamTask>, feedHost: FeedHost, stage: Stage, partition: number) {
+    this.partition = partition
+    this.stage = stage
+    this.call = stage.call
+    this.#host = host
+    this.#feedHost = feedHost
+    this.#queue = feedHost.addQueue(partitionName({ topic: stage.inputs[0]!, partition }), this)
+    this.account = new TaskAccount(this, { ...host, checkpointStore: checkpointStore(stage) })
+    this.restore = new Restore(host, stage, this, this.#closing.signal)
+  }
+
+  get isRestoring(): boolean {
+    return this.#input === null
+  }
+
+  get wallMs(): number {
+    return this.#host.wallMs
+  }
+
+  get partitionCount(): number {
+    return this.#host.stateTopics.partitionCount
+  }
+
+  /** −Infinity while it has none. */
+  get eventTimeMs(): number {
+    return (this.#clock?.watermarkMs ?? -Infinity) + this.stage.graceMs
+  }
+
+  get figures(): StateFigures | null {
+    if (this.stage.kind === 'forwarding') return null
+    const { read, total } = this.restore
+    if (this.isRestoring) {
+      const restorePercent = Math.min(99, Math.floor((100 * read) / Math.max(1, total)))
+      return { stores: [], eventTime: null, late: 0, ...this.feeds[0]!.figures, restorePercent }
+    }
+    return {
+      stores: this.tables.map(({ name, totals }) => ({ name, ...totals })),
+      eventTime: this.eventTimeMs === -Infinity ? null : this.eventTimeMs,
+      late: this.account.committed!.lateCount,
+      restorePercent: null,
+    }
+  }
+
+  /* ------------------------------------------------ life cycle */
+
+  add(start: HeldStart): TaskFeed {
+    const { settings, freshMs, commits } = this.#host
+    const { inputs } = this.stage
+    const feed = new TaskFeed(
+      start,
+      this.#outcomesOf(inputs.indexOf(start.cursor.topic)),
+      null,
+      this.#feedHost,
+    )
+    const sequence = fieldIn(start.note, SEQUENCE_FIELD)
+    feed.queue = this.#queue
+    feed.quiet = new QuietWatch(settings.idleMs, freshMs)
+    feed.sequence = sequence === null ? null : Number(sequence)
+    feed.figures = figuresIn(`;${start.note}`)
+    feed.readOffset = start.storedOffset
+    commits.onStart(start.cursor, this.account)
+    this.feeds.push(feed)
+    this.feeds.sort((one, other) => inputs.indexOf(one.topic) - inputs.indexOf(other.topic))
+    if (this.feeds.length === inputs.length) void this.#start()
+    return feed
+  }
+
+  async #start(): Promise<void> {
+    const { stage, partitionCount } = this
+    const layout: StateLayout = {
+      shape: stage.shape,
+      inputs: this.feeds.map(({ topic, cursor, storedOffset, sequence }) => ({
+        topic,
+        topicId: cursor.topicId ?? '',
+        offset: storedOffset,
+        sequence,
+      })),
+      sources:
+        stage.kind === 'forwarded'
+          ? Array.from({ length: partitionCount }, (_, at) => String(at))
+          : stage.inputs,
+    }
+    try {
+      const restored = await this.restore.run(layout)
+      if (this.isClosed) return
+      const mismatch =
+        restored.mismatch ?? (this.#hasLostInput(restored, layout) ? ({ kind: 'lost' } as const) : null)
+      if (mismatch === null) this.#run(layout, restored)
+      else this.#host.onMismatch(this, mismatch, restored.checkpoint?.sequence ?? 0)
+    } catch (error) {
+      if (error instanceof StateFileError) this.onError(error)
+      else if (!this.isClosed) this.#host.stop(error as Error)
+    }
+  }
+
+  /** Whether the run's own input topic was created again. Its unread records are gone then. */
+  #hasLostInput({ checkpoint }: Restored, { inputs }: StateLayout): boolean {
+    return (
+      this.stage.kind === 'forwarded' &&
+      checkpoint !== null &&
+      checkpoint.inputs[0]!.topicId !== inputs[0]!.topicId
+    )
+  }
+
+  #run(layout: StateLayout, { checkpoint, tables }: Restored): void {
+    const { cluster, group, settings, freshMs, refusalOf, stop } = this.#host
+    const { stage, feeds } = this
+    const { watermarks, newest } = this.account.onRestored(layout, checkpoint)
+    this.tables = tables
+    this.#clock = new EventClock(watermarks, newest, stage.graceMs)
+    const onRewound = (feed: TaskFeed, offset: number): void =>
+      stop(
+        stateMismatch(
+          group,
+          `${feed.cursor.name} has gone back to offset ${offset}, and the state includes the messages up to ${feed.readOffset}`,
+        ),
+      )
+    const { treatment } = this.#feedHost
+    const shared = { stage, feeds, treatment, freshMs, refusalOf, onRewound, idleMs: settings.idleMs }
+    this.#input = new TaskInput({ ...shared, task: this, eventClock: this.#clock, clock: cluster.env.clock })
+    for (const input of layout.inputs) {
+      const offset = offsetIn(checkpoint, input)
+      if (input.sequence !== null || offset < 0 || input.offset <= offset + 1) continue
+      const name = partitionName({ topic: input.topic, partition: this.partition })
+      const text = `the offset of group ${group} in ${name} was moved to ${input.offset}, so its state lacks the messages from offset ${offset} up to there`
+      cluster.warnings.warn(`state:moved:${name}`, text)
+    }
+    this.started.resolve()
+    this.#host.onRunning(this)
+    this.#feedHost.wake(feeds[0]!)
+  }
+
+  onTick(): void {
+    if (this.#input === null || this.isClosed) return
+    this.#input.onTick()
+    try {
+      if (this.#input.hasWork()) this.#feedHost.wake(this.feeds[0]!)
+    } catch (error) {
+      this.#onStoreError(error)
+    }
+  }
+
+  /** A state file has failed, so nothing that depends on it may be committed. Other errors are ignored. */
+  onError(error: unknown): void {
+    if (!(error instanceof StateFileError) || this.isClosed) return
+    const { cluster, group, cache, stop } = this.#host
+    cache.discard(this)
+    if (error.isDamaged) {
+      const text = `group ${group} restores partition ${this.partition} again, because its state file is damaged: ${error.message}`
+      cluster.warnings.warn(`state:damaged:${this.partition}`, text, { error })
+    } else {
+      const text = `group ${group} can't keep its state on disk: ${error.message}. Make room, name another stateDirectory, or raise stateBytesMax`
+      stop(new MillraceError('STATE_DISK', text, false, error))
+    }
+    this.close()
+  }
+
+  /** Commits nothing more. The member starts the partitions that it still has again, at the group's offsets. */
+  close(): void {
+    if (this.isClosed) return
+    this.isClosed = true
+    this.#closing.abort(new MillraceError('PARTITION_LOST', 'the partition was given up'))
+    this.started.resolve()
+    this.#host.onClosed(this)
+  }
+
+  /* ------------------------------------------------ jobs */
+
+  next(): StateJob | null {
+    if (this.#input === null || this.isClosed) return null
+    this.#logFinished()
+    if (!this.#hasRoom()) return null
+    let job: StateJob | null = null
+    try {
+      job = this.#input.next()
+    } catch (error) {
+      this.#onStoreError(error)
+    }
+    if (job === null) return null
+    if (this.#last === null) this.#first = job
+    else this.#last.following = job
+    return (this.#last = job)
+  }
+
+  /** Closes the task if its file fails. */
+  find(tableIndex: number, key: string): Slot | undefined {
+    try {
+      return this.tables[tableIndex]!.find(key)
+    } catch (error) {
+      return void this.#onStoreError(error)
+    }
+  }
+
+  newDraft(): Draft {
+    return new Draft(this.#requireFit)
+  }
+
+  flush(): void {
+    this.#logFinished()
+    this.#cut(null)
+  }
+
+  onCommitted(): void {
+    this.#host.onCommitted(this)
+  }
+
+  readonly #requireFit = ({ name }: StateTable, bytes: number): void => {
+    const { group, stateTopics } = this.#host
+    const bytesMax = stateTopics.bytesMaxOf(name)
+    if (bytes <= bytesMax) return
+    const text = `a key and its value in the store ${name} take ${bytes} bytes, and its topic has room for ${bytesMax}. Keep less for each key, or raise max.message.bytes of ${storeTopic(group, name)} and restart`
+    throw new MillraceError('STATE_TOO_LARGE', text)
+  }
+
+  #outcomesOf(input: number): PartitionOutcomes {
+    const { account } = this
+    return {
+      hasRoom: (job) => job === undefined || this.#hasRoom(job as StateJob),
+      stopOffset: () =>
+        account.stopOffset === Infinity ? Infinity : Math.max(0, account.committed!.offsets[input]!),
+      isReady: () => !this.isRestoring,
+      note: () => {
+        this.#logFinished()
+        const shown = this.isRestoring
+          ? this.figures?.restorePercent
+          : Math.floor(this.eventTimeMs / SHOWN_TIME_MS)
+        return `${STEP_FIELD}:${this.#loggedCount},${shown},${this.#queue.isClosed}`
+      },
+      onFinished: ({ jobs }) => this.#onFinished(jobs[0] as StateJob),
+      copy: async (job, planned) => {
+        const copy = await this.#host.encodeCopy(job, planned, this.#closing.signal)
+        Object.assign(job, { copy, records: [copy.whole] })
+        this.#waitingBytes += resultBytes(job as StateJob)
+      },
+      onDrop: () => this.close(),
+    }
+  }
+
+  /** The first unfinished job only waits for a commit, and the others also for that job. */
+  #hasRoom(job?: StateJob): boolean {
+    const { commits, outputBytesMax } = this.#host
+    if (this.isClosed || commits.ledger.isFull(this.account)) return false
+    return this.#waitingBytes < outputBytesMax || job === this.#queue.first
+  }
+
+  #onFinished(job: StateJob): void {
+    if (this.isClosed) return
+    const { writes } = job.draft!
+    try {
+      for (const write of writes) write.table.apply(write)
+    } catch (error) {
+      return this.#onStoreError(error)
+    }
+    job.table?.release(job.slot!)
+    job.writes = writes
+    job.records = this.#host.recordsOf(job.output as AttemptOutput)
+    job.isLate = job.seemsLate
+    this.#waitingBytes += resultBytes(job)
+    if (job.isLate) this.#host.onLate(job)
+  }
+
+  #logFinished(): void {
+    const { log } = this.account
+    if (log === null || this.isClosed) return
+    for (let job = this.#first; job !== null && job !== this.#queue.first; job = this.#first) {
+      this.#first = job.following
+      job.following = null
+      if (this.#first === null) this.#last = null
+      this.#waitingBytes -= resultBytes(job)
+      this.#loggedCount++
+      // A job with output gets a stretch of its own, so that a topic's refusal can be traced to it.
+      if (job.records.length > 0) this.#cut(null)
+      log.add(job)
+      if (job.records.length > 0) this.#cut(job)
+      else if (log.openBytes > this.#host.outputBytesMax * STRETCH_SHARE) this.#cut(null)
+    }
+  }
+
+  #cut(job: StateJob | null): void {
+    const { log } = this.account
+    if (log !== null && log.openCount > 0) this.#host.addStretch(this, log.cut(), job)
+  }
+
+  #onStoreError(error: unknown): void {
+    if (!(error instanceof StateFileError)) throw error
+    this.onError(error)
+  }
+}
+
+function resultBytes({ writes, records }: StateJob): number {
+  let bytes = 0
+  for (const write of writes) bytes += bytesOf(write)
+  for (const record of records) bytes += record.bytes
+  return bytes
+}

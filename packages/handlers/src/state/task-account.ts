@@ -1,0 +1,190 @@
+/**
+ * A stream task's part in its member's commits. Whenever the member commits one of the task's partitions, the transaction
+ * gets all of them, as of that moment: their offsets, the changes of the stores, and a checkpoint.
+ */
+import { figuresField, storeTopic } from '@millrace/base'
+import type { StateFigures, StateTotals } from '@millrace/base'
+import type { GroupOffset } from '@millrace/client'
+import { joinFields, withNote } from '@millrace/member'
+import type { ProducerRecord, Transaction } from '@millrace/producer-client'
+import type { PartitionCursor } from '@millrace/reader'
+import { ChangeLog, checkpointAt, lastWrites, positionAt } from '@millrace/state'
+import type { Checkpoint, Position, StateLayout, StateTable, Write } from '@millrace/state'
+import type { OffsetMarks, OutcomesHost } from '../run/outcomes.ts'
+import { CommitAccount } from '../transform/commit-account.ts'
+import type { AccountCommit, CommitPart, OutputEntry } from '../transform/commit-account.ts'
+import { CHECKPOINT_KEY, DUE_HEADER } from './restore.ts'
+import { toRaw } from './stored-form.ts'
+import type { TaskFeed } from './task-feed.ts'
+
+export interface AccountedTask {
+  readonly partition: number
+  readonly feeds: readonly TaskFeed[]
+  readonly tables: readonly StateTable[]
+  /** Null if another task of this partition has the figures. */
+  readonly figures: StateFigures | null
+  /** Passes all jobs that can be committed to the ledger. */
+  flush(): void
+  onCommitted(): void
+}
+
+export interface TaskAccountOptions extends Pick<OutcomesHost, 'group' | 'marksOf'> {
+  readonly checkpointStore: string
+}
+
+/** The field of a commit's note that names its checkpoint. */
+export const SEQUENCE_FIELD = 'state'
+/** The field that changes whenever there is something to commit. Only the member sees it. */
+export const STEP_FIELD = 'step'
+
+interface Marked extends OffsetMarks {
+  readonly feed: TaskFeed
+  readonly offset: number
+}
+
+export class TaskAccount extends CommitAccount {
+  /** These are null until the task's state is restored. */
+  log: ChangeLog | null = null
+  committed: Position | null = null
+  #layout: StateLayout | null = null
+  #checkpoint: Checkpoint | null = null
+  readonly #task: AccountedTask
+  readonly #options: TaskAccountOptions
+
+  constructor(task: AccountedTask, options: TaskAccountOptions) {
+    super()
+    this.#task = task
+    this.#options = options
+  }
+
+  get cursors(): readonly PartitionCursor[] {
+    return this.#task.feeds.map(({ cursor }) => cursor)
+  }
+
+  /** @returns where the task begins */
+  onRestored(layout: StateLayout, checkpoint: Checkpoint | null): Position {
+    this.#layout = layout
+    this.#checkpoint = checkpoint
+    this.committed = positionAt(checkpoint, layout)
+    this.log = new ChangeLog(this.committed)
+    return this.committed
+  }
+
+  begin(): AccountCommit {
+    this.#task.flush()
+    const whole = this.#task.feeds.map((feed, input): Marked => {
+      const finishedOffset = Math.min(feed.unfinishedOffset, feed.cursor.position)
+      // An offset that went back would pair this state with messages that it already includes.
+      const offset = Math.max(finishedOffset, this.log?.offsetOf(input) ?? feed.storedOffset)
+      return { feed, offset, ...this.#options.marksOf(feed, offset) }
+    })
+    return {
+      account: this,
+      endOffset: Infinity,
+      part: (entries, endOffset) => this.#part(whole, entries, endOffset),
+    }
+  }
+
+  #part(whole: readonly Marked[], entries: readonly OutputEntry[], endOffset: number): CommitPart {
+    const stretches = entries.map(({ stretch }) => stretch!)
+    const position = stretches.at(-1)?.end ?? this.committed
+    const limited = (marked: Marked, input: number): Marked => {
+      const offset = position!.offsets[input]!
+      return offset === marked.offset ? marked : { ...marked, offset, leaderEpoch: -1, note: '' }
+    }
+    const marks = endOffset === Infinity ? whole : whole.map(limited)
+    if (stretches.length === 0) return { offsets: this.#offsets(marks, this.#checkpoint, this.#task.figures) }
+
+    const writes = lastWrites(stretches)
+    const totals = new Map(
+      this.#task.tables.map((table) => [table.name, table.totalsWith(writes.get(table) ?? [])]),
+    )
+    const checkpoint = checkpointAt(position!, this.#layout!, this.#checkpoint, totals)
+    const endOffsets = new Map<StateTable, number>()
+    return {
+      offsets: this.#offsets(marks, checkpoint, figuresAfter(this.#task.figures, totals, position!)),
+      send: (transaction) => this.#send(transaction, writes, checkpoint, endOffsets),
+      onCommitted: () => {
+        // The stores have gone back to the cache, and their next owner reads these changes from the topics.
+        if (this.isRemoved) return
+        for (const [table, ofTable] of writes) {
+          table.onCommitted(ofTable)
+          table.endOffset = endOffsets.get(table) ?? table.endOffset
+        }
+        this.committed = position
+        this.#checkpoint = checkpoint
+        this.#task.onCommitted()
+      },
+    }
+  }
+
+  #send(
+    transaction: Transaction,
+    writes: ReadonlyMap<StateTable, readonly Write[]>,
+    checkpoint: Checkpoint,
+    endOffsets: Map<StateTable, number>,
+  ): Promise<unknown>[] {
+    const { group, checkpointStore } = this.#options
+    const { partition } = this.#task
+    const sends = [...writes].map(async ([table, ofTable]) => {
+      const { ranges } = await transaction.sendMany(
+        storeTopic(group, table.name),
+        recordsOf(ofTable, partition),
+      )
+      endOffsets.set(
+        table,
+        Math.max(...ranges.map(({ baseOffset, recordCount }) => baseOffset + recordCount)),
+      )
+    })
+    const record = { key: CHECKPOINT_KEY, value: JSON.stringify(checkpoint), partition }
+    return [...sends, transaction.send(storeTopic(group, checkpointStore), record)]
+  }
+
+  #offsets(
+    marks: readonly Marked[],
+    checkpoint: Checkpoint | null,
+    figures: StateFigures | null,
+  ): GroupOffset[] {
+    return marks.flatMap(({ feed, offset, leaderEpoch, mark, note }, input) => {
+      if (offset < 0) return []
+      const sequence = this.log === null ? feed.sequence : (checkpoint?.sequence ?? 0)
+      const fields = [
+        ...note.split(';').filter((field) => !field.startsWith(`${STEP_FIELD}:`)),
+        sequence === null ? '' : `${SEQUENCE_FIELD}:${sequence}`,
+        input === 0 && figures !== null ? figuresField(figures) : '',
+      ]
+      const { topic, partition, lost: signal } = feed
+      return {
+        topic,
+        partition,
+        offset,
+        leaderEpoch,
+        signal,
+        metadata: withNote(mark, joinFields(...fields)),
+      }
+    })
+  }
+}
+
+function figuresAfter(
+  figures: StateFigures | null,
+  totals: ReadonlyMap<string, StateTotals>,
+  { lateCount }: Position,
+): StateFigures | null {
+  return (
+    figures && { ...figures, late: lateCount, stores: [...totals].map(([name, each]) => ({ name, ...each })) }
+  )
+}
+
+function* recordsOf(
+  writes: readonly Write[],
+  partition: number,
+): Iterable<ProducerRecord<string | Buffer, string | Buffer | null>> {
+  let headers: [string, string][] | undefined
+  let headersDueMs = Infinity
+  for (const { key, value, dueMs } of writes) {
+    if (dueMs !== headersDueMs) headers = dueMs === Infinity ? undefined : [[DUE_HEADER, String(dueMs)]]
+    headersDueMs = dueMs
+    yield { key: toRaw(key), value: value === null ? null : toRaw(value), headers, partition }
+  }
+}

@@ -1,0 +1,57 @@
+/** One input partition of a stream task. It shares its queue with the task's other inputs, and looks one message ahead. */
+import type { StateFigures } from '@millrace/base'
+import type { OrderKey } from '@millrace/member'
+import type { QuietWatch } from '@millrace/state'
+import type { Treatment } from '../run/message-job.ts'
+import { PartitionFeed } from '../run/partition-feed.ts'
+import type { AnyMessage } from '../run/route.ts'
+import { StateJob } from './state-job.ts'
+
+export class TaskFeed extends PartitionFeed {
+  /** The next message's job, which the queue does not have yet. */
+  head: StateJob | null = null
+  /** The task sets these right after the construction. */
+  quiet!: QuietWatch
+  /** The checkpoint that the group's offset was committed with; null if none. */
+  sequence: number | null = null
+  /** The figures that came with the group's offset. */
+  figures: StateFigures | null = null
+  /** The offset after the last message that was read; −1 before the first. */
+  readOffset = -1
+
+  override get unfinishedOffset(): number {
+    let job = this.queue.first as StateJob | null
+    while (job !== null && !this.#isOwn(job)) job = job.after as StateJob | null
+    return Math.min((job ?? this.head)?.offset ?? Infinity, this.unreadOffset)
+  }
+
+  override get jobs(): readonly StateJob[] {
+    const jobs = (this.queue.unfinished as StateJob[]).filter((job) => this.#isOwn(job))
+    return this.head === null ? jobs : [...jobs, this.head]
+  }
+
+  override get stoppedOffset(): number {
+    const { first, stoppedOffset } = this.queue
+    return first !== null && this.#isOwn(first as StateJob) ? stoppedOffset : Infinity
+  }
+
+  /** Whether the broker had no further record when it last answered. */
+  get isCaughtUp(): boolean {
+    const { position, readableEnd, isStopped } = this.cursor
+    const isRead = this.head === null && this.unreadOffset === Infinity
+    return isRead && !isStopped && readableEnd >= 0 && position >= readableEnd
+  }
+
+  protected override newJob(
+    offset: number,
+    key: OrderKey | null,
+    kind: Treatment,
+    message: AnyMessage,
+  ): StateJob {
+    return new StateJob(offset, key, this.messageBytes, kind, message)
+  }
+
+  #isOwn({ feed, input }: StateJob): boolean {
+    return feed === this && input >= 0
+  }
+}

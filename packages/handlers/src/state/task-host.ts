@@ -1,0 +1,32 @@
+/** What the stream tasks of one run share. `Task` is a parameter only so that this file need not import the class. */
+import type { Mismatch, Stretch } from '@millrace/state'
+import type { PlannedCopy } from '../run/failed-attempts.ts'
+import type { MessageJob } from '../run/message-job.ts'
+import type { AttemptOutput, OutputRecord } from '../transform/attempt-output.ts'
+import type { OutputCopy } from '../transform/commit-account.ts'
+import type { TransformCommits } from '../transform/transform-commits.ts'
+import type { RestoreHost } from './restore.ts'
+import type { StateSettings } from './stage.ts'
+import type { StateJob } from './state-job.ts'
+import type { TaskAccountOptions } from './task-account.ts'
+import type { TaskInputOptions } from './task-input.ts'
+
+export interface TaskHost<Task>
+  extends RestoreHost, Pick<TaskAccountOptions, 'marksOf'>, Pick<TaskInputOptions, 'freshMs' | 'refusalOf'> {
+  readonly settings: StateSettings
+  readonly outputBytesMax: number
+  readonly commits: TransformCommits
+  /** The time of day, as of the last tick. */
+  wallMs: number
+  readonly stop: (error: Error) => void
+  readonly recordsOf: (output: AttemptOutput) => readonly OutputRecord[]
+  readonly encodeCopy: (job: MessageJob, planned: PlannedCopy, lost: AbortSignal) => Promise<OutputCopy>
+  /** @param job the one job of a stretch that has output */
+  readonly addStretch: (task: Task, stretch: Stretch, job: StateJob | null) => void
+  readonly onLate: (job: StateJob) => void
+  readonly onRunning: (task: Task) => void
+  /** @param sequence that of the checkpoint that was found */
+  readonly onMismatch: (task: Task, mismatch: Mismatch, sequence: number) => void
+  readonly onCommitted: (task: Task) => void
+  readonly onClosed: (task: Task) => void
+}

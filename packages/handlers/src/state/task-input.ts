@@ -1,0 +1,171 @@
+/**
+ * Decides which job of a stream task comes next: an entry that is due, or else the earliest of its inputs' next messages.
+ *
+ * Invariant: a message is admitted only when every input has a next message or has caught up. So the order does not depend
+ * on which fetch arrives first.
+ */
+import type { Clock } from '@millrace/base'
+import { Message } from '@millrace/reader'
+import { NO_SAMPLE } from '@millrace/state'
+import type { EventClock, Slot, StateTable, TimeSample } from '@millrace/state'
+import type { Treatment } from '../run/message-job.ts'
+import type { AnyMessage } from '../run/route.ts'
+import type { Stage } from './stage.ts'
+import { StateJob } from './state-job.ts'
+import type { TaskView } from './state-job.ts'
+import type { TaskFeed } from './task-feed.ts'
+
+export interface TaskInputOptions {
+  readonly task: TaskView
+  readonly stage: Stage
+  readonly feeds: readonly TaskFeed[]
+  readonly eventClock: EventClock
+  readonly clock: Clock
+  readonly treatment: Treatment
+  readonly idleMs: number
+  /** A broker's word that a partition has no more records counts for this long. */
+  readonly freshMs: number
+  /** The error with which a topic has refused this message's output in an earlier try, if any. */
+  readonly refusalOf: (feed: TaskFeed, offset: number) => Error | undefined
+  readonly onRewound: (feed: TaskFeed, offset: number) => void
+}
+
+/** A forwarding task reports a new time at most this often, because each report is a record for every partition. */
+const REPORT_MS = 500
+const QUIET_REPORT_MS_MAX = 5000
+
+export class TaskInput {
+  readonly #options: TaskInputOptions
+  readonly #message: AnyMessage
+  #isRewound = false
+  #isReportDue = false
+  #quietUntilMs: number | null = null
+  #reported: { readonly atMs: number; readonly newest: TimeSample } = { atMs: -Infinity, newest: NO_SAMPLE }
+
+  constructor(options: TaskInputOptions) {
+    this.#options = options
+    this.#message = Message.standIn(options.feeds[0]!)
+  }
+
+  /** @throws StateFileError */
+  next(): StateJob | null {
+    const { feeds, eventClock } = this.#options
+    let earliest: TaskFeed | null = null
+    let isBlocked = false
+    for (let input = 0; input < feeds.length; input++) {
+      const feed = feeds[input]!
+      const head = feed.head ?? this.#readAhead(feed, input)
+      if (head === null) isBlocked ||= feeds.length > 1 && !this.#isCaughtUp(feed)
+      else if (earliest === null || head.timeMs < earliest.head!.timeMs) earliest = feed
+    }
+    if (this.#isRewound) return null
+    let job = this.#dueJob() ?? (this.#isReportDue ? this.#report() : null)
+    if (job === null) {
+      if (earliest === null || isBlocked) return null
+      job = earliest.head!
+      earliest.head = null
+    }
+    job.watermarkMs = eventClock.watermarkMs
+    job.sourceWatermarkMs = job.input < 0 ? job.watermarkMs : eventClock.watermarkOf(job.source)
+    job.newest = eventClock.newest
+    return job
+  }
+
+  /** Lets the time of quiet inputs follow the clock. */
+  onTick(): void {
+    const { stage, feeds, eventClock, clock, idleMs } = this.#options
+    if (stage.kind === 'forwarded') return
+    const nowMs = clock.monoMs()
+    for (const [input, feed] of feeds.entries()) {
+      const { quiet, cursor } = feed
+      let untilMs: number | null = null
+      if (this.#isCaughtUp(feed) && cursor.heldBack.offset < 0)
+        untilMs = quiet.onCaughtUp(cursor.readableEndAtMs)
+      else quiet.onBusy()
+      this.#quietUntilMs = untilMs === null ? null : Math.floor(clock.wallMs() - (nowMs - untilMs))
+      if (this.#quietUntilMs !== null && stage.kind === 'direct')
+        eventClock.onQuiet(input, this.#quietUntilMs)
+    }
+    if (stage.kind === 'direct') return
+    const { atMs, newest } = this.#reported
+    const quietMs = this.#quietUntilMs === null ? Infinity : Math.min(idleMs / 2, QUIET_REPORT_MS_MAX)
+    this.#isReportDue = nowMs - atMs >= Math.max(REPORT_MS, newest === eventClock.newest ? quietMs : 0)
+  }
+
+  /** Whether a tick may have released a job. @throws StateFileError */
+  hasWork(): boolean {
+    const { task, feeds } = this.#options
+    const hasDue = task.tables.some((_, at) => this.#firstDue(at) !== undefined)
+    return hasDue || this.#isReportDue || feeds.some(({ head }) => head !== null)
+  }
+
+  #firstDue(at: number): Slot | undefined {
+    const { task, stage, eventClock } = this.#options
+    return task.tables[at]!.firstDue(stage.stores[at]!.isDueByClock ? task.wallMs : eventClock.watermarkMs)
+  }
+
+  #isCaughtUp(feed: TaskFeed): boolean {
+    const { clock, freshMs } = this.#options
+    return feed.isCaughtUp && clock.monoMs() - feed.cursor.readableEndAtMs <= freshMs
+  }
+
+  #readAhead(feed: TaskFeed, input: number): StateJob | null {
+    const { task, stage, eventClock, refusalOf, onRewound } = this.#options
+    const job = feed.next() as StateJob | null
+    if (job === null) return null
+    feed.quiet.onBusy()
+    if (job.offset < feed.readOffset) {
+      this.#isRewound = true
+      onRewound(feed, job.offset)
+    }
+    feed.readOffset = job.offset + 1
+    job.task = task
+    job.input = input
+    try {
+      // The crash guard has convicted the message, perhaps for what the application's `time` does with it.
+      if (job.kind.problem === null || stage.kind === 'forwarded') stage.read(job, eventClock)
+      const refusal = refusalOf(feed, job.offset)
+      if (refusal !== undefined) throw refusal
+    } catch (error) {
+      job.kind = { ...job.kind, problem: { error, mayBeSkipped: true } }
+    }
+    return (feed.head = job)
+  }
+
+  #dueJob(): StateJob | null {
+    const { task, stage } = this.#options
+    const { tables } = task
+    let table: StateTable | null = null
+    let slot: Slot | undefined
+    for (let at = 0; at < tables.length; at++) {
+      const first = this.#firstDue(at)
+      if (first === undefined || (slot !== undefined && slot.dueMs <= first.dueMs)) continue
+      table = tables[at]!
+      slot = first
+    }
+    if (slot === undefined) return null
+    const job = this.#jobWithoutMessage(stage.keyOf(slot.key))
+    job.table = table
+    job.slot = slot
+    table!.take(slot)
+    return job
+  }
+
+  #report(): StateJob {
+    const { clock, eventClock } = this.#options
+    const job = this.#jobWithoutMessage(null)
+    job.quietUntilMs = this.#quietUntilMs
+    this.#isReportDue = false
+    this.#reported = { atMs: clock.monoMs(), newest: eventClock.newest }
+    return job
+  }
+
+  #jobWithoutMessage(key: string | null): StateJob {
+    const { task, feeds, treatment } = this.#options
+    const job = new StateJob(-1, key, 0, treatment, this.#message)
+    job.feed = feeds[0]!
+    job.task = task
+    job.isMessage = false
+    return job
+  }
+}

@@ -1,0 +1,85 @@
+/** What a transform's commits know of the partitions that commit together, for one ownership. */
+import type { GroupOffset } from '@millrace/client'
+import { type Commit, withoutNote } from '@millrace/member'
+import type { Compression, Transaction } from '@millrace/producer-client'
+import type { PartitionCursor } from '@millrace/reader'
+import type { Stretch } from '@millrace/state'
+import type { OutputRecord } from './attempt-output.ts'
+import { LedgerAccount } from './output-ledger.ts'
+import type { LedgerEntry } from './output-ledger.ts'
+
+/** A failed message's copy for a retry or dead-letter topic. */
+export interface OutputCopy {
+  readonly whole: OutputRecord
+  /** The same without the long parts of the error, for a topic that refuses the whole copy. */
+  readonly short: OutputRecord
+  readonly onStored: () => void
+}
+
+/** The message that an entry belongs to. */
+export interface OutputSource {
+  /** Follows `onFailure`. @returns what to write in place of the output, or the error that stops the run */
+  onRefused(error: Error): Promise<OutputCopy | 'nothing' | Error>
+  /** The error that stops the run at this message. */
+  errorAt(what: string, cause: unknown): Error
+}
+
+export interface OutputEntry extends LedgerEntry {
+  readonly account: CommitAccount
+  readonly source: OutputSource
+  records: readonly OutputRecord[]
+  copy: OutputCopy | null
+  /** What a copy needs in order to fit. */
+  compression?: Compression
+  /** In a run with state: the changes. `offset` is then the stretch's number. */
+  readonly stretch?: Stretch
+}
+
+/** What one transaction holds for an account, apart from its entries' records. */
+export interface CommitPart {
+  readonly offsets: readonly GroupOffset[]
+  send?(transaction: Transaction): readonly Promise<unknown>[]
+  onCommitted?(): void
+}
+
+/** An account's share of one commit, which may take several transactions. */
+export interface AccountCommit {
+  readonly account: CommitAccount
+  /** The entries below this offset belong to the commit. */
+  readonly endOffset: number
+  /** @param entries the account's, in this transaction @param endOffset its first entry that is left out; else Infinity */
+  readonly part: (entries: readonly OutputEntry[], endOffset: number) => CommitPart
+}
+
+export abstract class CommitAccount extends LedgerAccount {
+  /** The start of its first transaction that was not committed; Infinity after a commit. */
+  uncommittedSinceMs = Infinity
+  abstract readonly cursors: readonly PartitionCursor[]
+  /** @param given the member's offset for one of its partitions */
+  abstract begin(given: Commit['offsets'][number]): AccountCommit
+}
+
+/** One partition of a transform without state. */
+export class PartitionAccount extends CommitAccount {
+  readonly cursors: readonly [PartitionCursor]
+  readonly lost: AbortSignal
+
+  constructor(cursor: PartitionCursor, lost: AbortSignal) {
+    super()
+    this.cursors = [cursor]
+    this.lost = lost
+  }
+
+  begin(given: Commit['offsets'][number]): AccountCommit {
+    const part: AccountCommit['part'] = (_entries, endOffset) => ({
+      offsets: [limited({ ...given, signal: this.lost }, endOffset)],
+    })
+    return { account: this, endOffset: given.offset, part }
+  }
+}
+
+/** The leader epoch and the crash guard's note belong to the member's offset, so a lower offset gets neither. */
+function limited(given: GroupOffset, endOffset: number): GroupOffset {
+  if (given.offset <= endOffset) return given
+  return { ...given, offset: endOffset, leaderEpoch: -1, metadata: withoutNote(given.metadata ?? '') }
+}

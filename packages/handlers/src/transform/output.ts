@@ -1,0 +1,31 @@
+/** How applications write a transform's output. */
+import type { RawInput, Topic } from '@millrace/client'
+import type { Compression, PartitionerOption, ProducerRecord } from '@millrace/producer-client'
+
+/** Collects the records of one attempt. They are written only if the attempt succeeds. */
+export interface Output {
+  /**
+   * Encodes and copies the record at once.
+   * @throws SerdeError; MillraceError `OUTPUT_ENDED` after the handler has returned or thrown
+   */
+  send(topic: string, record: ProducerRecord<RawInput, RawInput>): void
+  send<Key, Value>(
+    topic: Topic<unknown, unknown, Key, Value>,
+    record: NoInfer<ProducerRecord<Key, Value>>,
+  ): void
+}
+
+export interface OutputOptions {
+  /** How often a transaction writes the output and the offsets. It replaces the consumer's own interval. Default 100. */
+  readonly commitIntervalMs?: number | undefined
+  /** After a crash, readers of the output and the partitions' next owner wait for up to this long. Default 10,000. */
+  readonly transactionTimeoutMs?: number | undefined
+  /** Memory for output that is not committed yet, and its messages; beyond it, messages wait. Default 16,777,216. */
+  readonly outputBytesMax?: number | undefined
+  /** How the output is compressed, as for a producer. Default `none`. */
+  readonly compression?: Compression | undefined
+  /** Chooses the partition of an output record, as for a producer. */
+  readonly partitioner?: PartitionerOption | undefined
+  /** Whether output to an unknown topic may create it, if the brokers allow that too. If not, commits wait for the topic. Default true. */
+  readonly allowAutoTopicCreation?: boolean | undefined
+}

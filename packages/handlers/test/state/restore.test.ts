@@ -1,0 +1,233 @@
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { figuresIn } from '@millrace/base'
+import { json, store, string, topic } from '@millrace/consumer-client'
+import { describe, expect, it } from 'vitest'
+import { range } from '../run/run-rig.ts'
+import { addUp, events, results, sums, withState } from './state-rig.ts'
+
+const stores = [sums]
+const STORE = 'store.billing.sums'
+
+/** The key `a` has the sum 3, and no run is left. */
+const withSum = (test) =>
+  withState(async (rig) => {
+    await rig.put([
+      ['a', 1],
+      ['a', 2],
+    ])
+    await (await rig.finished(rig.consumer().transform(events, addUp, { stores }))).close()
+    await test(rig)
+  })
+
+describe('a run refuses to go on', () => {
+  it.each([
+    [
+      'a deleted store',
+      ({ admin }) => admin.deleteTopics([STORE]),
+      /sums-0 has 0 keys, but 1 were committed/,
+    ],
+    [
+      'all topics deleted',
+      ({ admin }) => admin.deleteTopics([STORE, 'store.billing._checkpoint']),
+      /state of partition 0 is gone/,
+    ],
+    [
+      'a foreign record',
+      ({ producer }) => producer.send(STORE, { key: 'a', value: '4' }),
+      /other values than were committed/,
+    ],
+    [
+      'rewound offsets',
+      ({ admin }) => admin.alterGroupOffsets('billing', [{ topic: 'orders', partition: 0, offset: 1 }]),
+      /count twice.*set the group's offset of orders-0 to 2/,
+    ],
+    ['a deleted group', ({ admin }) => admin.deleteGroups(['billing']), /count twice/],
+    [
+      'added partitions',
+      ({ admin }) => admin.createPartitions([{ name: 'orders', totalPartitions: 2 }]),
+      /orders has 2 partitions, but store.billing._checkpoint has 1/,
+    ],
+    [
+      'retention',
+      ({ admin }) =>
+        admin.alterConfigs([{ type: 'topic', name: STORE, set: { 'cleanup.policy': 'delete' } }]),
+      /Set its cleanup.policy to compact/,
+    ],
+  ])('after %s', (_name, damage, text) =>
+    withSum(async (rig) => {
+      await damage(rig)
+      await rig.put([['a', 5]])
+      for (const _ of range(2)) {
+        const error = await rig
+          .consumer()
+          .transform(events, addUp, { stores })
+          .ready.catch((thrown) => thrown)
+        expect(error).toMatchObject({ code: 'STATE_MISMATCH', message: expect.stringMatching(text) })
+        expect(error.message).toContain('millrace group reset billing')
+      }
+      expect(await rig.written()).toHaveLength(2)
+    }),
+  )
+
+  it.each([
+    [
+      'partitions are added',
+      ({ admin }) => admin.createPartitions([{ name: 'orders', totalPartitions: 3 }]),
+      /has 3 partitions, but its state has 2/,
+    ],
+    ['a store is deleted', ({ admin }) => admin.deleteTopics([STORE]), /store.billing.sums was deleted/],
+  ])('and commits nothing more, when %s under it', (_name, damage, text) =>
+    withState(
+      async (rig) => {
+        const run = rig.consumer().transform(events, addUp, { stores })
+        await run.ready
+        await damage(rig)
+        await rig.producer.send(events, { key: 'a', value: 1, partition: 0 })
+        await expect(run.done).rejects.toThrow(text)
+        expect(await rig.written()).toEqual([])
+      },
+      { partitions: 2 },
+    ),
+  )
+
+  it('with topics whose partition counts differ', () =>
+    withState(async ({ sim, consumer }) => {
+      await sim.createTopic('payments', { partitions: 2 })
+      const run = consumer().join(events, 'payments', { withinMs: 1, combine: () => 1, to: results })
+      await expect(run.ready).rejects.toMatchObject({
+        code: 'PARTITIONS_DIFFER',
+        message: expect.stringContaining('orders has 1, payments has 2'),
+      })
+    }))
+
+  it('with the state of other windows or topics', () =>
+    withSum(async ({ sim, consumer }) => {
+      await sim.createTopic('other', { partitions: 1 })
+      const windows = { window: { sizeMs: 1 }, initial: () => 0, add: () => 0, to: results }
+      await expect(consumer().aggregate(events, windows).ready).rejects.toThrow(
+        /its state is that of a transform/,
+      )
+      await expect(consumer().transform('other', addUp, { stores }).ready).rejects.toThrow(
+        /comes from orders/,
+      )
+    }))
+})
+
+it('keeps a store through a deploy without it, and starts a new one empty', () =>
+  withSum(async ({ put, consumer, finished, written }) => {
+    const other = store('other', json())
+    await put([['a', 10]])
+    await (
+      await finished(
+        consumer().transform(events, (_m, _o, { state }) => state.set(other, 1), { stores: [other] }),
+      )
+    ).close()
+    await put([['a', 4]])
+    consumer().transform(events, addUp, { stores })
+    expect((await written(3)).at(-1)).toEqual(['a', 7])
+  }))
+
+it('warns if the offsets were moved past messages, and puts its figures into the commit', () =>
+  withSum(async ({ admin, put, consumer, written, warnings, committed }) => {
+    await put([
+      ['a', 10],
+      ['a', 10],
+      ['a', 4],
+    ])
+    await admin.alterGroupOffsets('billing', [{ topic: 'orders', partition: 0, offset: 4 }])
+    consumer().transform(events, addUp, { stores })
+    expect((await written(3)).at(-1)).toEqual(['a', 7])
+    expect(warnings).toEqual([expect.stringContaining('lacks the messages from offset 2')])
+    const figures = {
+      stores: [{ name: 'sums', keys: 1, bytes: 2 }],
+      eventTime: null,
+      late: 0,
+      restorePercent: null,
+    }
+    expect(figuresIn((await committed()).metadata)).toEqual(figures)
+  }))
+
+describe('state on disk', () => {
+  const KEYS = 3000
+  const MARKER_BYTES = 100
+  const rows = range(KEYS).map((i) => [`k${(i * 7919) % KEYS}`, 1])
+  const onDisk = (test) =>
+    withState(async (rig) => {
+      const fetched = []
+      const onEvent = (event) => event.name === 'fetch' && event.topic === STORE && fetched.push(event.bytes)
+      const options = { stores, stateBytesMax: 50_000, stateDirectory: rig.folder, outputBytesMax: 100_000 }
+      let round = 0
+      /** Adds 1 to each key in a new run. @returns the bytes of the store that it has fetched */
+      const addRound = async () => {
+        fetched.length = 0
+        await rig.put(rows)
+        const run = await rig.finished(rig.withDisk({ onEvent }).transform(events, addUp, options))
+        expect(run.status().state).toMatchObject({ stores: [{ keys: KEYS }] })
+        expect(run.status().state.memoryBytes).toBeLessThanOrEqual(50_000)
+        await run.close()
+        round++
+        expect((await rig.written()).slice((round - 1) * KEYS)).toEqual(rows.map(([key]) => [key, round]))
+        return fetched.reduce((sum, bytes) => sum + bytes, 0)
+      }
+      await addRound()
+      await test({ ...rig, addRound, file: join(rig.folder, readdirSync(rig.folder)[0]) })
+    })
+
+  it('is not read from the topic again, unless the file is gone', () =>
+    onDisk(async ({ addRound, file }) => {
+      expect(await addRound()).toBeLessThan(MARKER_BYTES)
+      writeFileSync(file, '')
+      expect(await addRound()).toBeGreaterThan(KEYS)
+      expect(await addRound()).toBeLessThan(MARKER_BYTES)
+    }))
+
+  it.each([
+    ['its header', (bytes) => bytes.fill(7, 0, 100)],
+    ['a page', (bytes) => bytes.fill(0, 4096 * 6, 4096 * 7)],
+    ['a value', (bytes) => Buffer.from(bytes.toString('latin1').replaceAll('k12341', 'k12349'), 'latin1')],
+    ['a key', (bytes) => Buffer.from(bytes.toString('latin1').replaceAll('k12341', 'x12341'), 'latin1')],
+  ])('is restored from the topic if %s is damaged', (_name, damage) =>
+    onDisk(async ({ addRound, file }) => {
+      writeFileSync(file, damage(readFileSync(file)))
+      expect(await addRound()).toBeGreaterThan(KEYS)
+    }),
+  )
+
+  it('stops with the remedy if its folder is unusable', () =>
+    onDisk(async ({ withDisk, file }) => {
+      const run = withDisk().transform(events, addUp, {
+        stores,
+        stateBytesMax: 0,
+        stateDirectory: join(file, 'x'),
+      })
+      await expect(run.done).rejects.toMatchObject({
+        code: 'STATE_DISK',
+        message: expect.stringContaining('stateDirectory'),
+      })
+    }))
+
+  it('closes windows from the file in order of time', () =>
+    withState(async ({ put, withDisk, folder, finished, written }) => {
+      const timed = topic('orders', { key: string(), value: json() })
+      const options = {
+        window: { sizeMs: 1, graceMs: 5000 },
+        initial: () => 0,
+        add: (n) => n + 1,
+        time: ({ value }) => value,
+        to: results,
+      }
+      const start = () =>
+        withDisk().aggregate(timed, {
+          ...options,
+          idleMs: Infinity,
+          stateBytesMax: 20_000,
+          stateDirectory: folder,
+        })
+      await put(range(KEYS).map((i) => [`k${i % 7}`, (i * 7919) % KEYS]))
+      await (await finished(start())).close()
+      await put([['end', 100_000]])
+      start()
+      expect((await written(KEYS)).map(([, { start: startMs }]) => startMs)).toEqual(range(KEYS))
+    }))
+})

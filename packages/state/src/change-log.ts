@@ -1,0 +1,105 @@
+/**
+ * Cuts a partition's finished jobs into stretches, in the order in which they were admitted. A commit takes whole
+ * stretches, so state, offsets and event time always belong to the same moment.
+ *
+ * Invariant: the driver adds a job only when all earlier ones are added.
+ */
+import type { TimeSample } from './event-clock.ts'
+import type { StateTable, Write } from './state-table.ts'
+
+/** How far a partition has come. */
+export interface Position {
+  /** For each input topic, the offset after its last finished message; −1 if that is not known. */
+  readonly offsets: number[]
+  /** For each source. */
+  readonly watermarks: number[]
+  /** The highest time up to which entries were due. No watermark is below it. */
+  floorMs: number
+  newest: TimeSample
+  lateCount: number
+}
+
+/** A finished job. Its times are those of its admission. */
+export interface Step {
+  /** The index of its message's topic; −1 for a job without a message. */
+  readonly input: number
+  readonly offset: number
+  readonly source: number
+  readonly sourceWatermarkMs: number
+  readonly watermarkMs: number
+  readonly newest: TimeSample
+  readonly isLate: boolean
+  readonly writes: readonly Write[]
+}
+
+export interface Stretch {
+  /** Counts the stretches of one ownership. */
+  readonly number: number
+  /** The last write of each key. */
+  readonly writes: readonly Write[]
+  /** About how much memory the writes take. */
+  readonly bytes: number
+  readonly end: Position
+}
+
+const WRITE_BYTES = 200
+
+export class ChangeLog {
+  /** The jobs and the memory of the stretch that is not cut off yet. */
+  openCount = 0
+  openBytes = 0
+  readonly #position: Position
+  #number = 0
+  #writes: Write[] = []
+
+  constructor(start: Position) {
+    this.#position = copyOf(start)
+  }
+
+  /** The offset after the input's last job. */
+  offsetOf(input: number): number {
+    return this.#position.offsets[input]!
+  }
+
+  add(step: Step): void {
+    const position = this.#position
+    if (step.input >= 0) {
+      position.offsets[step.input] = step.offset + 1
+      position.watermarks[step.source] = step.sourceWatermarkMs
+    }
+    position.floorMs = step.watermarkMs
+    position.newest = step.newest
+    if (step.isLate) position.lateCount++
+    this.openCount++
+    for (const write of step.writes) {
+      const earlier = write.slot.logged
+      write.slot.logged = write
+      write.stretchNumber = this.#number
+      const replaces = earlier !== null && earlier.stretchNumber === this.#number
+      this.#writes[(write.index = replaces ? earlier.index : this.#writes.length)] = write
+      this.openBytes += bytesOf(write) - (replaces ? bytesOf(earlier) : 0)
+    }
+  }
+
+  cut(): Stretch {
+    const [writes, bytes] = [this.#writes, this.openBytes]
+    this.#writes = []
+    this.openCount = this.openBytes = 0
+    return { number: this.#number++, writes, bytes, end: copyOf(this.#position) }
+  }
+}
+
+/** The last write of each key in these stretches, by table. */
+export function lastWrites(stretches: readonly Stretch[]): Map<StateTable, Write[]> {
+  const last = new Map<unknown, Write>()
+  for (const { writes } of stretches) for (const write of writes) last.set(write.slot, write)
+  return Map.groupBy(last.values(), ({ table }) => table)
+}
+
+export function bytesOf({ key, value }: Write): number {
+  return WRITE_BYTES + key.length + (value?.length ?? 0)
+}
+
+function copyOf(position: Position): Position {
+  return { ...position, offsets: position.offsets.slice(), watermarks: position.watermarks.slice() }
+}

@@ -1,0 +1,139 @@
+/**
+ * The record that each commit of a partition's state ends with. It ties the stores to the group's offsets, so that a
+ * restore notices if either was changed behind the application's back.
+ */
+import type { StateTotals } from '@millrace/base'
+import type { Position } from './change-log.ts'
+import { NO_SAMPLE } from './event-clock.ts'
+import { isSameTotals, NO_TOTALS } from './row-hash.ts'
+
+export interface Checkpoint {
+  readonly version: 1
+  /** Counts the partition's checkpoints from 1. The note of the group's offset names it. */
+  readonly sequence: number
+  /** What the entries mean, such as `windows of 60000 ms`. */
+  readonly shape: string
+  readonly inputs: readonly { readonly topic: string; readonly topicId: string; readonly offset: number }[]
+  /** In JSON, −Infinity is null. */
+  readonly watermarks: readonly (readonly [source: string, watermarkMs: number | null])[]
+  readonly floorMs: number | null
+  readonly newest: readonly [timeMs: number | null, writtenMs: number | null]
+  readonly lateCount: number
+  /** It includes the stores of earlier deploys, for a rollback. */
+  readonly stores: readonly (readonly [name: string, totals: StateTotals])[]
+}
+
+/** An input partition, as the group has it. */
+export interface InputStart {
+  readonly topic: string
+  readonly topicId: string
+  /** −1 if the group has no offset. */
+  readonly offset: number
+  /** The checkpoint that the offset was committed with; null if something else has committed it. */
+  readonly sequence: number | null
+}
+
+/** What a partition's state is made from. */
+export interface StateLayout {
+  readonly shape: string
+  readonly inputs: readonly InputStart[]
+  readonly sources: readonly string[]
+}
+
+export type Mismatch =
+  /** The offsets were committed with a later checkpoint than the last one that exists. */
+  | { readonly kind: 'lost' }
+  | { readonly kind: 'shape'; readonly stored: string }
+  | { readonly kind: 'topics'; readonly stored: readonly string[] }
+  /** The state includes messages that the group would read again. */
+  | { readonly kind: 'rewound'; readonly input: InputStart; readonly offset: number }
+  | {
+      readonly kind: 'store'
+      readonly name: string
+      readonly expected: StateTotals
+      readonly found: StateTotals
+    }
+
+export function checkpointAt(
+  position: Position,
+  { shape, inputs, sources }: StateLayout,
+  earlier: Checkpoint | null,
+  totals: ReadonlyMap<string, StateTotals>,
+): Checkpoint {
+  const former = earlier?.inputs.filter(({ topic }) => !inputs.some((input) => input.topic === topic)) ?? []
+  return {
+    version: 1,
+    sequence: (earlier?.sequence ?? 0) + 1,
+    shape,
+    inputs: [
+      ...inputs.map(({ topic, topicId }, at) => ({ topic, topicId, offset: position.offsets[at]! })),
+      ...former,
+    ],
+    watermarks: sources.map((source, at) => [source, position.watermarks[at]!]),
+    floorMs: position.floorMs,
+    newest: [position.newest.timeMs, position.newest.writtenMs],
+    lateCount: position.lateCount,
+    stores: [...new Map([...(earlier?.stores ?? []), ...totals])],
+  }
+}
+
+/** @returns null if the text is no checkpoint */
+export function parseCheckpoint(text: string): Checkpoint | null {
+  try {
+    const found = JSON.parse(text) as Omit<Checkpoint, 'version'> & { version: unknown }
+    const hasLists = [found.inputs, found.watermarks, found.newest, found.stores].every(Array.isArray)
+    return found.version === 1 && hasLists ? (found as Checkpoint) : null
+  } catch {
+    // Somebody else has written to the topic. The caller reports that.
+    return null
+  }
+}
+
+/** Where a new owner begins. */
+export function positionAt(checkpoint: Checkpoint | null, { inputs, sources }: StateLayout): Position {
+  const floorMs = checkpoint?.floorMs ?? -Infinity
+  const watermarks = new Map(checkpoint?.watermarks)
+  const [timeMs = null, writtenMs = null] = checkpoint?.newest ?? []
+  return {
+    offsets: inputs.map(({ offset }) => offset),
+    watermarks: sources.map((source) => Math.max(floorMs, watermarks.get(source) ?? -Infinity)),
+    floorMs,
+    newest: timeMs === null || writtenMs === null ? NO_SAMPLE : { timeMs, writtenMs },
+    lateCount: checkpoint?.lateCount ?? 0,
+  }
+}
+
+/** Compares the last checkpoint with the group's offsets and the application. */
+export function mismatchOfStart(
+  checkpoint: Checkpoint | null,
+  { shape, inputs }: StateLayout,
+): Mismatch | null {
+  if (inputs.some(({ sequence }) => (sequence ?? 0) > (checkpoint?.sequence ?? 0))) return { kind: 'lost' }
+  if (checkpoint === null) return null
+  if (checkpoint.shape !== shape) return { kind: 'shape', stored: checkpoint.shape }
+  const stored = checkpoint.inputs.map(({ topic }) => topic)
+  if (!inputs.some(({ topic }) => stored.includes(topic))) return { kind: 'topics', stored }
+  for (const input of inputs) {
+    const offset = offsetIn(checkpoint, input)
+    if (input.offset < offset) return { kind: 'rewound', input, offset }
+  }
+  return null
+}
+
+/** −1 if the checkpoint does not know this topic. One that was created again has only new records. */
+export function offsetIn(checkpoint: Checkpoint | null, { topic, topicId }: InputStart): number {
+  return checkpoint?.inputs.find((each) => each.topic === topic && each.topicId === topicId)?.offset ?? -1
+}
+
+/** Compares the last checkpoint with the stores that were restored. */
+export function mismatchOfStores(
+  checkpoint: Checkpoint | null,
+  restored: readonly { readonly name: string; readonly totals: StateTotals }[],
+): Mismatch | null {
+  const stores = new Map(checkpoint?.stores)
+  for (const { name, totals: found } of restored) {
+    const expected = stores.get(name) ?? NO_TOTALS
+    if (!isSameTotals(expected, found)) return { kind: 'store', name, expected, found }
+  }
+  return null
+}

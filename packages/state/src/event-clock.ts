@@ -1,0 +1,75 @@
+/**
+ * A partition's event time. Its records come from one or more sources: the topics of a join, or the partitions behind a
+ * repartition. Each source has a watermark: the time of its newest record, less the grace period. A record is judged by
+ * its own source's watermark, and entries are due by the lowest. So neither depends on how the sources are interleaved.
+ *
+ * Invariant: no watermark ever falls.
+ */
+
+/** A record's event time, and the time at which it was written. */
+export interface TimeSample {
+  readonly timeMs: number
+  readonly writtenMs: number
+}
+
+export const NO_SAMPLE: TimeSample = { timeMs: -Infinity, writtenMs: -Infinity }
+
+export class EventClock {
+  /** The lowest of the sources' watermarks; −Infinity while one of them has none. */
+  watermarkMs: number
+  /** The record with the highest event time. */
+  newest: TimeSample
+  readonly #graceMs: number
+  readonly #watermarks: number[]
+  /** For each source, the latest sample that was written before its quiet time, and the next one to try. */
+  readonly #settled: TimeSample[]
+  readonly #next: TimeSample[]
+
+  constructor(watermarks: readonly number[], newest: TimeSample, graceMs: number) {
+    this.#watermarks = [...watermarks]
+    this.#graceMs = graceMs
+    this.#settled = watermarks.map(() => NO_SAMPLE)
+    this.#next = watermarks.map(() => newest)
+    this.newest = newest
+    this.watermarkMs = this.#lowest()
+  }
+
+  watermarkOf(source: number): number {
+    return this.#watermarks[source]!
+  }
+
+  onRecord(source: number, timeMs: number, writtenMs: number): void {
+    if (timeMs > this.newest.timeMs) this.newest = { timeMs, writtenMs }
+    this.#raise(source, timeMs)
+  }
+
+  /**
+   * The source has no unread record that was written before `untilMs`. Its time then runs on from the newest record, as
+   * far as the clock has run since that was written. For live records, that is the clock itself.
+   *
+   * Only a record from before `untilMs` counts. Otherwise a load of history that has reached one source would close the
+   * windows of another, which was quiet a moment ago.
+   */
+  onQuiet(source: number, untilMs: number): void {
+    const passed = [this.newest, this.#next[source]!].find(({ writtenMs }) => writtenMs <= untilMs)
+    if (passed !== undefined) {
+      this.#settled[source] = passed
+      this.#next[source] = this.newest
+    }
+    const { timeMs, writtenMs } = this.#settled[source]!
+    if (timeMs > -Infinity) this.#raise(source, Math.floor(untilMs - Math.max(0, writtenMs - timeMs)))
+  }
+
+  #raise(source: number, timeMs: number): void {
+    const earlier = this.#watermarks[source]!
+    if (timeMs - this.#graceMs <= earlier) return
+    this.#watermarks[source] = timeMs - this.#graceMs
+    if (earlier === this.watermarkMs) this.watermarkMs = this.#lowest()
+  }
+
+  #lowest(): number {
+    let lowest = Infinity
+    for (const watermarkMs of this.#watermarks) if (watermarkMs < lowest) lowest = watermarkMs
+    return lowest
+  }
+}

@@ -1,0 +1,134 @@
+/**
+ * The stores of one partition, and their file once they have outgrown the memory.
+ *
+ * Invariant: the file's note says up to which offset of which topic its rows are complete. Rows and note change together.
+ */
+import type { FileTable, StateFile, StateTotals } from '@millrace/base'
+import { addTotals, NO_TOTALS } from './row-hash.ts'
+import { StateTable } from './state-table.ts'
+
+type SavedTable = readonly [name: string, topicId: string, endOffset: number, totals: StateTotals]
+
+export class PartitionState {
+  readonly tables: readonly StateTable[]
+  #file: StateFile | null = null
+  #fileTables: FileTable[] = []
+  /** Whether a restore is filling a new file. Until `endRestore`, nothing can be looked up, and the totals are wrong. */
+  #isStaging = false
+
+  /** @param topicIds the ids of the stores' topics, by the stores' names */
+  constructor(topicIds: ReadonlyMap<string, string>) {
+    this.tables = [...topicIds].map(([name, topicId]) => Object.assign(new StateTable(name), { topicId }))
+  }
+
+  get hasFile(): boolean {
+    return this.#file !== null
+  }
+
+  get memoryBytes(): number {
+    return this.tables.reduce((sum, table) => sum + table.memoryBytes, 0)
+  }
+
+  get unsavedCount(): number {
+    return this.tables.reduce((sum, table) => sum + table.unsavedCount, 0)
+  }
+
+  /** Whether it holds these stores, from these very topics. */
+  isOf(topicIds: ReadonlyMap<string, string>): boolean {
+    return this.tables.every(({ name, topicId }) => topicIds.get(name) === topicId)
+  }
+
+  /** Goes on from a file of an earlier owner. @returns false if the file is empty, damaged or of other topics */
+  adopt(file: StateFile): boolean {
+    const saved = savedTables(file.note)
+    const known = this.tables.map(({ name }) => saved?.find(([each]) => each === name))
+    const topicIds = new Map(saved?.map(([name, topicId]) => [name, topicId]))
+    if (saved?.length !== this.tables.length || !this.isOf(topicIds)) return false
+    this.#attach(file)
+    for (const [at, table] of this.tables.entries()) {
+      ;[, , table.endOffset, table.totals] = known[at]!
+      table.useFile(this.#fileTables[at]!)
+    }
+    return true
+  }
+
+  /**
+   * Frees the memory.
+   * @param newFile gives an empty file, if there is none yet
+   * @param isRestoring whether nothing is looked up before `endRestore`, which makes a new file much quicker to fill
+   */
+  spill(newFile: () => StateFile, isRestoring: boolean): void {
+    if (this.#file === null) {
+      this.#attach(newFile())
+      this.#isStaging = isRestoring
+      for (const [at, table] of this.tables.entries())
+        if (isRestoring) table.keepsDeletions = true
+        else table.useFile(this.#fileTables[at]!)
+    }
+    if (this.#isStaging) this.#stage()
+    else this.save()
+    for (const table of this.tables) table.evict()
+  }
+
+  /** Call it after the last record of a restore. Each step takes a fraction of a second. */
+  *endRestore(): Iterable<void> {
+    if (!this.#isStaging) return
+    this.#stage()
+    for (const table of this.tables) table.evict()
+    for (const [at, table] of this.tables.entries()) {
+      table.totals = NO_TOTALS
+      for (const part of this.#fileTables[at]!.mergeStaged()) {
+        table.totals = addTotals(table.totals, part)
+        yield
+      }
+      table.useFile(this.#fileTables[at]!)
+    }
+    this.#isStaging = false
+    this.save()
+  }
+
+  /** Brings the file up to date, if there is one. */
+  save(): void {
+    if (this.#file === null || this.#isStaging) return
+    const saved = this.tables.map((each): SavedTable => [
+      each.name,
+      each.topicId,
+      each.endOffset,
+      each.totals,
+    ])
+    this.#file.save(JSON.stringify(saved), () => {
+      for (const [at, table] of this.tables.entries()) this.#fileTables[at]!.put(table.takeDirty())
+    })
+  }
+
+  dropUncommitted(): void {
+    for (const table of this.tables) table.dropUncommitted()
+  }
+
+  /** Nothing may be looked up afterwards, if there was a file. */
+  close({ removes }: { readonly removes: boolean }): void {
+    this.#file?.close({ removes: removes || this.#isStaging })
+    this.#file = null
+  }
+
+  #attach(file: StateFile): void {
+    this.#file = file
+    this.#fileTables = this.tables.map(({ name }) => file.table(name))
+  }
+
+  #stage(): void {
+    for (const [at, table] of this.tables.entries()) this.#fileTables[at]!.stage(table.takeDirty())
+  }
+}
+
+function savedTables(note: string | null): readonly SavedTable[] | null {
+  try {
+    const saved = JSON.parse(note ?? '') as SavedTable[]
+    const isValid = ([, , endOffset, { keys, bytes, checksum }]: SavedTable): boolean =>
+      [endOffset, keys, bytes, checksum].every(Number.isSafeInteger) && endOffset >= 0
+    return saved.every(isValid) ? saved : null
+  } catch {
+    // The file is new, or its note is damaged. Either way the topics have the truth.
+    return null
+  }
+}

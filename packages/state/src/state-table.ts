@@ -1,0 +1,279 @@
+/**
+ * One partition of one store: its committed entries, in memory and perhaps in a file, and above them the writes of
+ * finished messages that are not committed yet. An entry may be due at some time; timers, windows and expiry all use that.
+ *
+ * Must not know: what keys and values mean. They are strings with one character for each byte.
+ * Invariants: `totals` and the file cover only committed entries. A slot that differs from the file, has a write or is
+ * taken stays in memory. A slot is in `#due` exactly if it is due at some time and not taken.
+ */
+import { assert, DueHeap, StateFileError } from '@millrace/base'
+import type { DueEntry, FileTable, StateRow, StateTotals } from '@millrace/base'
+import { rowHash } from './row-hash.ts'
+
+/** A key in memory. */
+export class Slot implements DueEntry {
+  readonly key: string
+  /** The committed entry; null if there is none. */
+  stored: string | null = null
+  storedDueMs = Infinity
+  storedHash = 0
+  /** Whether the file lacks the committed entry. */
+  isDirty = false
+  /** The latest write that is not committed, and the latest of those that a stretch has. */
+  latest: Write | null = null
+  logged: Write | null = null
+  /** Whether a job is on its way because the entry is due. */
+  isTaken = false
+  /** When the present entry is due. */
+  dueMs = Infinity
+  position = -1
+
+  constructor(key: string) {
+    this.key = key
+  }
+
+  /** The present value, committed or not. */
+  get value(): string | null {
+    return this.latest === null ? this.stored : this.latest.value
+  }
+}
+
+export class Write {
+  readonly table: StateTable
+  readonly key: string
+  /** Null deletes the key. */
+  value: string | null
+  dueMs: number
+  /** Set when its attempt has succeeded. */
+  slot!: Slot
+  /** The number of its stretch, and its index there. */
+  stretchNumber = -1
+  index = -1
+  /** Set when a commit takes it. */
+  hash = 0
+
+  constructor(table: StateTable, key: string, value: string | null, dueMs: number) {
+    this.table = table
+    this.key = key
+    this.value = value
+    this.dueMs = dueMs
+  }
+}
+
+/** About the memory of a slot, its strings' headers and its place in the map. */
+const SLOT_BYTES = 200
+const DUE_PAGE_ROWS = 512
+const FIRST_DUE = { dueMs: -Number.MAX_VALUE, key: '' }
+
+export class StateTable {
+  readonly name: string
+  /** The id of the store's topic, and the offset there up to which the committed entries are known. */
+  topicId = ''
+  endOffset = 0
+  memoryBytes = 0
+  /** How many changes a restart would have to read from the topic, because the file lacks them. */
+  unsavedCount = 0
+  /** Whether a deleted key needs its slot, to hide a row that is in the file or staged for it. */
+  keepsDeletions = false
+  #keys = 0
+  #bytes = 0
+  #checksum = 0
+  #slots = new Map<string, Slot>()
+  readonly #due = new DueHeap<Slot>()
+  #takenCount = 0
+  #file: FileTable | null = null
+  /** The file's rows up to here, in the order of their due times, have slots; null if all have. */
+  #dueLoaded: Pick<StateRow, 'dueMs' | 'key'> | null = null
+
+  constructor(name: string) {
+    this.name = name
+  }
+
+  get totals(): StateTotals {
+    return { keys: this.#keys, bytes: this.#bytes, checksum: this.#checksum }
+  }
+
+  set totals({ keys, bytes, checksum }: StateTotals) {
+    this.#keys = keys
+    this.#bytes = bytes
+    this.#checksum = checksum
+  }
+
+  /** The file must have all committed entries that have no dirty slot. */
+  useFile(file: FileTable): void {
+    this.#file = file
+    this.keepsDeletions = true
+    this.#dueLoaded = FIRST_DUE
+  }
+
+  /** @returns undefined if the key is known to have no entry @throws StateFileError */
+  find(key: string): Slot | undefined {
+    const slot = this.#slots.get(key)
+    if (slot !== undefined || this.#file === null || this.#keys === 0) return slot
+    const rows = this.#file.near(key)
+    for (const row of rows) this.#verify(row)
+    return rows[0]?.key === key ? this.#load(rows[0]) : this.#newSlot(key)
+  }
+
+  /** The write's attempt has succeeded, so later attempts see it. @throws StateFileError */
+  apply(write: Write): void {
+    const slot = (write.slot = this.find(write.key) ?? this.#newSlot(write.key))
+    slot.latest = write
+    this.#setDue(slot, write.dueMs)
+  }
+
+  /** The slot that is due first, if that is at or before `nowMs`. @throws StateFileError */
+  firstDue(nowMs: number): Slot | undefined {
+    for (;;) {
+      const first = this.#due.first
+      const loaded = this.#dueLoaded
+      if (loaded === null || loaded.dueMs > nowMs || (first !== undefined && first.dueMs <= loaded.dueMs))
+        return first !== undefined && first.dueMs <= nowMs ? first : undefined
+      const rows = this.#file!.dueAfter(loaded.dueMs, loaded.key, DUE_PAGE_ROWS)
+      for (const row of rows) this.#verify(row)
+      for (const row of rows) if (!this.#slots.has(row.key)) this.#load(row)
+      this.#dueLoaded = rows.length < DUE_PAGE_ROWS ? null : rows.at(-1)!
+    }
+  }
+
+  /** False if no entry is due, which saves the look-up of a key. @throws StateFileError */
+  mayHaveDue(nowMs: number): boolean {
+    return this.#takenCount > 0 || this.firstDue(nowMs) !== undefined
+  }
+
+  /** `firstDue` passes over the slot until `release`. */
+  take(slot: Slot): void {
+    slot.isTaken = true
+    this.#takenCount++
+    this.#due.remove(slot)
+  }
+
+  release(slot: Slot): void {
+    slot.isTaken = false
+    this.#takenCount--
+    if (slot.dueMs !== Infinity) this.#due.add(slot)
+    else this.#maybeForget(slot)
+  }
+
+  /** The totals after a commit of these writes, of which no two have the same key. */
+  totalsWith(writes: readonly Write[]): StateTotals {
+    let { keys, bytes, checksum } = this.totals
+    for (const write of writes) {
+      const { key, value, slot } = write
+      write.hash = rowHash(key, value, write.dueMs)
+      keys += Number(value !== null) - Number(slot.stored !== null)
+      bytes += sizeOf(key, value) - sizeOf(key, slot.stored)
+      checksum = (checksum + write.hash - slot.storedHash) | 0
+    }
+    return { keys, bytes, checksum }
+  }
+
+  /** The writes are committed. They were passed to `totalsWith`. */
+  onCommitted(writes: readonly Write[]): void {
+    for (const write of writes) {
+      const { slot } = write
+      if (slot.latest === write) slot.latest = null
+      if (slot.logged === write) slot.logged = null
+      this.#store(slot, write.value, write.dueMs, write.hash)
+    }
+  }
+
+  /** Applies a committed record of the store's topic. @throws StateFileError */
+  replay(key: string, value: string | null, dueMs: number): void {
+    const slot = this.find(key) ?? this.#newSlot(key)
+    this.#setDue(slot, value === null ? Infinity : dueMs)
+    this.#store(slot, value, slot.dueMs, rowHash(key, value, dueMs))
+  }
+
+  /** The partition is given up, so whatever is not committed now never will be. */
+  dropUncommitted(): void {
+    for (const slot of this.#slots.values()) {
+      if (slot.latest === null && !slot.isTaken) continue
+      slot.latest = slot.logged = null
+      this.#setDue(slot, slot.storedDueMs)
+      if (slot.isTaken) this.release(slot)
+      else this.#maybeForget(slot)
+    }
+  }
+
+  /** The rows that the file lacks, sorted by key. They count as saved from now on. */
+  takeDirty(): StateRow[] {
+    const rows: StateRow[] = []
+    for (const slot of this.#slots.values()) {
+      if (!slot.isDirty) continue
+      slot.isDirty = false
+      rows.push({ key: slot.key, value: slot.stored, dueMs: slot.storedDueMs, hash: slot.storedHash })
+    }
+    this.unsavedCount = 0
+    return rows.sort((one, other) => (one.key < other.key ? -1 : 1))
+  }
+
+  /** Frees the slots that the file can give back. */
+  evict(): void {
+    const slots = this.#slots
+    this.#slots = new Map()
+    this.#due.clear()
+    this.memoryBytes = 0
+    if (this.#file !== null) this.#dueLoaded = FIRST_DUE
+    for (const slot of slots.values()) {
+      assert(!slot.isDirty, 'an entry would leave the memory before the file has it')
+      if (slot.latest === null && !slot.isTaken) continue
+      this.#slots.set(slot.key, slot)
+      this.memoryBytes += SLOT_BYTES + slot.key.length + (slot.stored?.length ?? 0)
+      if (slot.dueMs !== Infinity && !slot.isTaken) this.#due.add(slot)
+    }
+  }
+
+  #store(slot: Slot, value: string | null, dueMs: number, hash: number): void {
+    const { key, stored } = slot
+    this.#keys += Number(value !== null) - Number(stored !== null)
+    this.#bytes += sizeOf(key, value) - sizeOf(key, stored)
+    this.#checksum = (this.#checksum + hash - slot.storedHash) | 0
+    this.memoryBytes += (value?.length ?? 0) - (stored?.length ?? 0)
+    this.unsavedCount++
+    slot.stored = value
+    slot.storedDueMs = dueMs
+    slot.storedHash = hash
+    slot.isDirty = true
+    if (value === null) this.#maybeForget(slot)
+  }
+
+  #maybeForget(slot: Slot): void {
+    if (this.keepsDeletions || slot.stored !== null || slot.latest !== null || slot.isTaken) return
+    this.#slots.delete(slot.key)
+    this.memoryBytes -= SLOT_BYTES + slot.key.length
+  }
+
+  #setDue(slot: Slot, dueMs: number): void {
+    if (slot.dueMs === dueMs) return
+    this.#due.remove(slot)
+    slot.dueMs = dueMs
+    if (dueMs !== Infinity && !slot.isTaken) this.#due.add(slot)
+  }
+
+  #newSlot(key: string): Slot {
+    const slot = new Slot(key)
+    this.#slots.set(key, slot)
+    this.memoryBytes += SLOT_BYTES + key.length
+    return slot
+  }
+
+  #load({ key, value, dueMs, hash }: StateRow): Slot {
+    const slot = this.#newSlot(key)
+    slot.stored = value
+    slot.storedDueMs = dueMs
+    slot.storedHash = hash
+    this.memoryBytes += value!.length
+    this.#setDue(slot, dueMs)
+    return slot
+  }
+
+  #verify({ key, value, dueMs, hash }: StateRow): void {
+    if (typeof key !== 'string' || typeof value !== 'string' || rowHash(key, value, dueMs) !== hash)
+      throw new StateFileError(`an entry of the store ${this.name} does not match its hash`, true)
+  }
+}
+
+function sizeOf(key: string, value: string | null): number {
+  return value === null ? 0 : key.length + value.length
+}

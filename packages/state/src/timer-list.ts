@@ -1,0 +1,37 @@
+/** A key's timers of one kind. They are one entry under that key, which is due with the first of them. */
+import type { Draft } from './draft.ts'
+import type { StateTable } from './state-table.ts'
+
+export type NamedTimer = readonly [name: string, atMs: number]
+
+export interface TimerList {
+  /** In the order in which they fire. */
+  readonly timers: readonly NamedTimer[]
+  /** The decoded key in a stored form, if its bytes alone can't be decoded. */
+  readonly key?: string | undefined
+}
+
+export function timersOf(draft: Draft, table: StateTable, key: string): TimerList {
+  const { value } = draft.get(table, key)
+  return value === null ? { timers: [] } : (JSON.parse(value) as TimerList)
+}
+
+export function storeTimers(draft: Draft, table: StateTable, key: string, list: TimerList): void {
+  const [first] = list.timers
+  if (first === undefined) return draft.delete(table, key)
+  const ascii = JSON.stringify(list).replaceAll(
+    /[\u0080-\uffff]/g,
+    (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
+  )
+  draft.set(table, key, ascii, first[1])
+}
+
+export function without(timers: readonly NamedTimer[], name: string): NamedTimer[] {
+  return timers.filter(([each]) => each !== name)
+}
+
+/** Timers of the same time fire in the order in which they were set. */
+export function withTimer(timers: readonly NamedTimer[], timer: NamedTimer): NamedTimer[] {
+  const others = without(timers, timer[0])
+  return others.toSpliced(others.findLastIndex(([, atMs]) => atMs <= timer[1]) + 1, 0, timer)
+}
