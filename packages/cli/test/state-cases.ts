@@ -111,15 +111,21 @@ export function stateCases(bootstrapOf: () => string): void {
     for (const { left } of [half, orphan]) await expect.poll(left, WAIT).toEqual({ stores: 0, offsets: 0 })
   })
 
-  test("group reset aborts the transaction of a killed member, and not another group's", async () => {
-    const [{ left }] = [await stopped('killed'), await stopped('killed-2')]
-    const own = await leaveOpen(`killed-${'a'.repeat(24)}`, 'killed')
-    const other = await leaveOpen(`killed-2-${'a'.repeat(24)}`, 'killed-2')
-    expect(await cli('group reset killed --execute')).toMatchObject({ code: 0 })
-    await expect(own()).rejects.toThrow(/epoch/i)
-    await other()
-    await expect.poll(left, WAIT).toEqual({ stores: 0, offsets: 0 })
-  })
+  test.each([
+    ['killed', `killed-${'a'.repeat(24)}`, 'killed-2'],
+    ['fixed', 'fixed-static-pod-0', 'fixed-static-pages'],
+  ])(
+    'group reset %s aborts the open transaction %s, and not one of the group %s',
+    async (group, id, neighbour) => {
+      const [{ left }] = [await stopped(group), await stopped(neighbour)]
+      const own = await leaveOpen(id, group)
+      const other = await leaveOpen(`${neighbour}-${'a'.repeat(24)}`, neighbour)
+      expect(await cli(`group reset ${group} --execute`)).toMatchObject({ code: 0 })
+      await expect(own()).rejects.toThrow(/epoch/i)
+      await other()
+      await expect.poll(left, WAIT).toEqual({ stores: 0, offsets: 0 })
+    },
+  )
 
   test('group reset deletes nothing while an unknown transaction could still commit offsets', async () => {
     const { left } = await stopped('foreign')

@@ -31,7 +31,7 @@ export interface ResetPlan {
 
 const CHECKPOINTS: ReadonlySet<string | null> = new Set(['_checkpoint', '_source-checkpoint'])
 const UNFINISHED_STATES = ['Ongoing', 'PrepareCommit', 'PrepareAbort']
-/** What a transform appends to the group's name, to make its transactional id. */
+/** What a transform appends to the group's name, to make its transactional id, unless it is a static member with state. */
 const ID_SUFFIX = /^-[0-9a-f]{24}$/
 /** The markers of a fenced transaction need a moment to reach the group's coordinator. */
 const PENDING_WAIT_MS = 5000
@@ -96,9 +96,13 @@ async function memberCount(admin: Admin, group: string): Promise<number | null> 
 async function unfinishedTransactions(admin: Admin, group: string): Promise<string[]> {
   // Kafka lists none before 3.0. `requireNoPendingOffsets` then notices those that matter.
   const listed = await unless(['UNSUPPORTED_VERSION'], admin.listTransactions({ states: UNFINISHED_STATES }))
-  return (listed ?? [])
+  const ids = (listed ?? []).map(({ transactionalId }) => transactionalId)
+  // An id of a static member may also be one of a group such as `GROUP-static-pages`, so its partitions decide.
+  const named = ids.filter((id) => id.startsWith(`${group}-static-`))
+  const ofStatic = (named.length === 0 ? [] : await admin.describeTransactions(named))
+    .filter(({ partitions }) => partitions.some(({ topic }) => storeOfTopic(group, topic) !== null))
     .map(({ transactionalId }) => transactionalId)
-    .filter((id) => id.startsWith(group) && ID_SUFFIX.test(id.slice(group.length)))
+  return [...ids.filter((id) => id.startsWith(group) && ID_SUFFIX.test(id.slice(group.length))), ...ofStatic]
 }
 
 async function withSizes(admin: Admin, stores: readonly TopicListing[]): Promise<StoreTopic[]> {
