@@ -7,9 +7,9 @@ import { millrace, resetCommand } from '../commands.ts'
 import type { Dialog, DialogView } from '../dialog-view.ts'
 import { act } from '../dialog.ts'
 import { type Child, type Description, h } from '../element.ts'
-import type { PageContext } from '../page-context.ts'
+import { commandLine, type PageContext } from '../page-context.ts'
 import { Question } from '../question.ts'
-import { caution, input, labelled, name, recordLine, select, table, unanswered } from './dialog-parts.ts'
+import { input, labelled, name, recordLine, select, table, unanswered } from './dialog-parts.ts'
 
 const HOUR_MS = 3_600_000
 const MEMBERS_NAMED = 3
@@ -49,8 +49,7 @@ class Planner {
         !isSkip && this.#controls(),
         !this.#isValid &&
           h('p', { class: 'none' }, to.kind === 'time' ? 'Enter a time.' : 'Enter an offset.'),
-        this.#isValid &&
-          (plan === null ? unanswered(this.#plan) : planView(plan, this.#context.store.addresses)),
+        this.#isValid && (plan === null ? unanswered(this.#plan) : planView(this.#context, plan)),
       ],
       // A reset would drop the run's note of what it has finished.
       command: isSkip
@@ -128,7 +127,7 @@ class Planner {
   }
 }
 
-function planView(plan: OffsetPlan, addresses: readonly string[]): Child {
+function planView(context: PageContext, plan: OffsetPlan): Child {
   const { changes, members, skipped } = plan
   const rows = changes.map((change) => [
     change.partition,
@@ -138,12 +137,7 @@ function planView(plan: OffsetPlan, addresses: readonly string[]): Child {
   ])
   return [
     members.length > 0 && membersCaution(members),
-    plan.rewindsStores &&
-      caution(
-        h('strong', null, 'The group’s run will refuse to start.'),
-        ' Its stores already include these records. To read the input again, remove the offsets together with the stores: ',
-        h('code', null, millrace('group reset', plan.group, {}, addresses)),
-      ),
+    plan.rewindsStores && storesCaution(context, plan.group),
     skipped !== null && recordLine(skipped),
     table(['Partition', 'Now', 'New', 'Effect'], rows),
     h('p', { key: 'summary', 'aria-live': 'polite' }, summaryOf(plan)),
@@ -159,6 +153,16 @@ function membersCaution(members: readonly string[]): Description {
     ` Offsets can change only while a group has no members. This one has ${plural(members.length, 'member')}: `,
     h('bdi', null, plainText(members.slice(0, MEMBERS_NAMED).join(', ')) + more),
     '. The plan updates when the group is empty.',
+  )
+}
+
+function storesCaution(context: PageContext, group: string): Description {
+  return h(
+    'div',
+    { key: 'stores', class: 'caution', role: 'alert' },
+    h('strong', null, 'The group’s run will refuse to start.'),
+    ' Its stores already include these records. To read the input again, remove the offsets together with the stores:',
+    commandLine(context, millrace('group reset', group, {}, context.store.addresses)),
   )
 }
 
