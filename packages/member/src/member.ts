@@ -34,6 +34,8 @@ export interface MemberWait {
 export interface MemberStatus {
   /** Whether the member is in a generation, with a session that is known to be alive. */
   readonly isJoined: boolean
+  /** Whether it reads all its assigned partitions, and no others. */
+  readonly isSettled: boolean
   readonly identity: MemberIdentity
   readonly answeredAtMs: number | null
   readonly committedAtMs: number | null
@@ -150,6 +152,7 @@ export class Member {
     const hasSession = nowMs < renewedAtMs + this.#protocol.timing.sessionTimeoutMs
     return {
       isJoined: isLive && hasSession && identity.generationId >= 0,
+      isSettled: this.#ownership.isSettled,
       identity,
       answeredAtMs: this.#outbox.answeredAtMs,
       committedAtMs: this.#commits.storedAtMs,

@@ -71,7 +71,7 @@ export class PartitionState {
   }
 
   /** Call it after the last record of a restore. Each step takes a fraction of a second. */
-  *endRestore(): Iterable<void> {
+  *endRestore(): Iterator<void> {
     if (!this.#isStaging) return
     this.#stage()
     for (const table of this.tables) table.evict()

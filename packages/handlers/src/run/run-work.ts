@@ -208,7 +208,10 @@ export class RunWork implements GroupWork<PartitionFeed> {
   startsFound(): Promise<void> | null {
     const isFound = ({ startsAtEnd, cursor, outcomes }: PartitionFeed): boolean =>
       (!startsAtEnd || cursor.position >= 0) && outcomes.isReady?.() !== false
-    return this.#until(() => this.#feeds.every(isFound))
+    // A restore that finds something wrong drops its partitions, and tries once more.
+    const hasAll = (): boolean =>
+      this.outcomes.state === undefined || this.#member.isClosing || this.#member.status().isSettled
+    return this.#until(() => this.#feeds.every(isFound) && hasAll())
   }
 
   /** Ends the run at a record that can't be read, once the partition's earlier messages are finished and committed. */

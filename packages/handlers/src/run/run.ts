@@ -35,8 +35,8 @@ export interface RunStatus {
   readonly delayed: number
   readonly deadLettered: number
   readonly skipped: number
-  /** Its stores, restores, event time and late records; null for a run without state. */
-  readonly state: StateStatus | null
+  /** Its stores, restores, event time and late records; absent in a run without state. */
+  readonly keyedState?: StateStatus
   /** The state of the group member, as `subscribe` reports it; null before the run begins to join. */
   readonly member: GroupReaderStatus | null
 }
@@ -90,8 +90,8 @@ export class Run implements AsyncDisposable {
   }
 
   /**
-   * Resolves when the retry and dead-letter topics exist, and the member has its first partitions with their state, or when the run is closed
-   * before that. With `from: 'end'`, those partitions then miss no later message. Rejects like `done` if the start fails;
+   * Resolves when the retry and dead-letter topics exist, and the member has its first partitions with their state, or
+   * when the run is closed before that. With `from: 'end'`, those partitions then miss no later message. Rejects like `done` if the start fails;
    * `done` then needs no handler of its own.
    */
   get ready(): Promise<void> {
@@ -125,7 +125,7 @@ export class Run implements AsyncDisposable {
       lag,
       handled: work.handledCount,
       ...work.failures.counts,
-      state: work.outcomes.state?.status() ?? null,
+      ...(work.outcomes.state && { keyedState: work.outcomes.state.status() }),
       member: member && { ...member, lag, waiting: [...member.waiting, ...ofRetries] },
     }
   }

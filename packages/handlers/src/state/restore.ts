@@ -128,7 +128,8 @@ export class Restore {
       signal.throwIfAborted()
       this.#advance(table, ends[at]!)
     }
-    for (const _ of state.endRestore()) {
+    const steps = state.endRestore()
+    while (steps.next().done !== true) {
       await new Promise<void>((resolve) => cluster.env.timers.endOfTurn(resolve))
       signal.throwIfAborted()
     }

@@ -269,7 +269,7 @@ export class RunState implements Outcomes, OutcomesState {
     const { cluster, group } = this.#host
     if (this.#plan.handlesLate) return
     const behindMs = sourceWatermarkMs + this.#plan.stages.at(-1)!.graceMs - timeMs
-    const text = `group ${group}: the message at offset ${message.offset} of ${partitionName(message)} is late, because it is ${behindMs} ms behind its partition's event time. Raise graceMs, or idleMs if the topic was quiet before it. Only the first late message is logged: status().state.late counts all, and onLate gets them`
+    const text = `group ${group}: the message at offset ${message.offset} of ${partitionName(message)} is late, because it is ${behindMs} ms behind its partition's event time. Raise graceMs, or idleMs if the topic was quiet before it. Only the first late message is logged: status().keyedState.late counts all, and onLate gets them`
     cluster.warnings.warn(`state:late:${group}`, text)
   }
 

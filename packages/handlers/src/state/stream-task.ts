@@ -246,7 +246,8 @@ export class StreamTask implements Feed, TaskView, StateHolder {
     try {
       return this.tables[tableIndex]!.find(key)
     } catch (error) {
-      return void this.#onStoreError(error)
+      this.#onStoreError(error)
+      return undefined
     }
   }
 

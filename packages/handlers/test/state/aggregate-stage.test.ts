@@ -73,7 +73,7 @@ it.each([
     const run = consumer().aggregate(events, { ...byValue, window, emit, idleMs: Infinity })
     const found = rowsOf(await written(expected.length)).filter(([key]) => key === 'a')
     expect(found).toEqual(expected.map((row) => ['a', ...row]))
-    expect(run.status()).toMatchObject({ handled: 5, state: { eventTime: 10_000, late: 0 } })
+    expect(run.status()).toMatchObject({ handled: 5, keyedState: { eventTime: 10_000, late: 0 } })
   }),
 )
 
@@ -96,7 +96,7 @@ it('counts late records, hands them over, and keeps the count through a restart 
       ['a', 10, 20, 2],
     ])
     expect(await sim.records('late')).toMatchObject([{ value: '7' }])
-    expect(run.status().state.late).toBe(2)
+    expect(run.status().keyedState.late).toBe(2)
     expect(warnings).toEqual([expect.stringContaining('offset 5 of orders-0 is late')])
   }))
 
@@ -131,7 +131,7 @@ it('lets no time pass while the broker is away, and gives producers idleMs after
     await sim.sleep(5000)
     await put([['a', 2, start + 5000]])
     expect(rowsOf(await written(1))).toEqual([['a', start, start + 10_000, 2]])
-    expect(run.status().state.late).toBe(0)
+    expect(run.status().keyedState.late).toBe(0)
   }))
 
 it.each(['classic', 'consumer'])(
@@ -161,7 +161,7 @@ it.each(['classic', 'consumer'])(
           await sim.sleep(15_000)
         }
         const expected = range(20).map((i) => [`é${i % 2}`, (i >> 1) * 100, (i >> 1) * 100 + 100, 150])
-        expect(rowsOf(await written(20)).sort()).toEqual(expected.sort())
+        expect((await written(20).then(rowsOf)).map(String).sort()).toEqual(expected.map(String).sort())
         expect([...seen]).toEqual(['["orders","k",1]'])
         expect(runs[0].status().handled + runs[1].status().handled).toBe(3003)
         const starts = await admin.listOffsets(

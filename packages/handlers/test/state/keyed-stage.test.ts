@@ -25,7 +25,7 @@ describe('state', () => {
         const found = await written(400)
         for (const ofKey of Map.groupBy(found, ([key]) => key).values())
           expect(ofKey.map(([, sum]) => sum)).toEqual(range(100, 1))
-        expect(second.status().state).toMatchObject({
+        expect(second.status().keyedState).toMatchObject({
           restoring: [],
           stores: [{ name: 'sums', keys: 4, bytes: 20 }],
         })
@@ -114,9 +114,9 @@ describe('state', () => {
       }
       const run = consumer().transform(events, handler, { stores: [seen] })
       expect((await written(4)).map(([, value]) => value)).toEqual([false, true, true, false])
-      expect(run.status().state.stores[0].keys).toBe(1)
+      expect(run.status().keyedState.stores[0].keys).toBe(1)
       await sim.sleep(MINUTE + 11_000)
-      expect(run.status().state.stores[0].keys).toBe(0)
+      expect(run.status().keyedState.stores[0].keys).toBe(0)
     }))
 
   it('answers a query with the committed value, or with the member that has the key', () =>
@@ -214,7 +214,7 @@ describe('timers', () => {
           paid.map((i) => [`k${i}`, 'paid', start + (i + 14) * MINUTE]),
           payments,
         )
-        for (const _ of range(2))
+        for (let member = 0; member < 2; member++)
           consumer({ partitionMaxBytes: 2000 }).transform([events, payments], unpaid, { onTimer })
         expect((await written(20)).map(([key]) => key).sort()).toEqual(
           range(20)
@@ -246,6 +246,29 @@ describe('timers', () => {
       ])
       expect(run.status()).toMatchObject({ handled: 0, lag: 0 })
     }))
+
+  it.each(['clockTime', 'eventTime'])('of a whole day fire in a simulation, through a crash: %s', (kind) =>
+    withState(async ({ sim, put, consumer, written }) => {
+      const hourly = (_item, _output, { timers, time }) => timers.set('hour', { [kind]: time + 60 * MINUTE })
+      const onHour = (timer, output, attempt) => (
+        onTimer(timer, output, attempt),
+        hourly(timer, output, attempt)
+      )
+      const start = Date.now()
+      await put([['a', 1, start]])
+      await sim.fastForward(30 * MINUTE)
+      sim.start(
+        'app',
+        () => consumer({ groupInstanceId: 'app' }).transform(events, hourly, { onTimer: onHour }).done,
+      )
+      await sim.fastForward(12 * 60 * MINUTE)
+      await sim.restart('app')
+      await sim.fastForward(12 * 60 * MINUTE)
+      expect(await written(24)).toEqual(
+        range(24, 1).map((hour) => ['a', ['hour', start + hour * 60 * MINUTE]]),
+      )
+    }),
+  )
 
   it('that keep failing stop the run, even with onFailure, and fire in the next', () =>
     withState(async ({ put, consumer, written }) => {

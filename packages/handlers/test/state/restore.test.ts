@@ -58,7 +58,7 @@ describe('a run refuses to go on', () => {
     withSum(async (rig) => {
       await damage(rig)
       await rig.put([['a', 5]])
-      for (const _ of range(2)) {
+      for (let start = 0; start < 2; start++) {
         const error = await rig
           .consumer()
           .transform(events, addUp, { stores })
@@ -163,8 +163,8 @@ describe('state on disk', () => {
         fetched.length = 0
         await rig.put(rows)
         const run = await rig.finished(rig.withDisk({ onEvent }).transform(events, addUp, options))
-        expect(run.status().state).toMatchObject({ stores: [{ keys: KEYS }] })
-        expect(run.status().state.memoryBytes).toBeLessThanOrEqual(50_000)
+        expect(run.status().keyedState).toMatchObject({ stores: [{ keys: KEYS }] })
+        expect(run.status().keyedState.memoryBytes).toBeLessThanOrEqual(50_000)
         await run.close()
         round++
         expect((await rig.written()).slice((round - 1) * KEYS)).toEqual(rows.map(([key]) => [key, round]))

@@ -27,6 +27,11 @@ export type SimulationFacts = Pick<Simulation, 'seed' | 'bootstrap' | 'brokers' 
 /** The timeout outlasts the session of a crashed group member. */
 const PACE: Pace = { timeoutMs: 120_000, lookMs: 100 }
 
+/** `fastForward` lets this much time pass before each step of the date: enough for a run to fire its timers and commit. */
+const STEP_RUNS_MS = 250
+const STEP_SKIPS_MS_MIN = 10_000
+const STEPS_MAX = 480
+
 export class RunningSimulation implements Simulation {
   readonly seed: number
   readonly bootstrap: string
@@ -81,6 +86,18 @@ export class RunningSimulation implements Simulation {
   async sleep(ms: number): Promise<void> {
     requireDuration('the time to sleep', ms)
     await this.#live.caller().sleep(ms)
+  }
+
+  fastForward(ms: number): Promise<void> {
+    return this.#perform(async () => {
+      requireDuration('the time to skip', ms)
+      const machines = this.#machines
+      const stepMs = Math.max(STEP_SKIPS_MS_MIN, Math.ceil(ms / STEPS_MAX))
+      for (let leftMs = ms; leftMs > 0; leftMs -= stepMs) {
+        await machines.test.sleep(Math.min(leftMs, STEP_RUNS_MS))
+        machines.skip(Math.max(0, Math.min(leftMs, stepMs) - STEP_RUNS_MS))
+      }
+    })
   }
 
   async waitFor(condition: () => unknown, { timeoutMs = PACE.timeoutMs }: WaitOptions = {}): Promise<void> {

@@ -140,6 +140,11 @@ export class SimMachine {
     return () => void this.jumpClock(-deltaMs)
   }
 
+  /** Unlike `jumpClock`, this is no fault, so the timeline leaves it out. */
+  skip(ms: number): void {
+    this.#node.clock.jumpWall(ms)
+  }
+
   #boot(): Life {
     const process = new SimProcess(this.#node, async (env) => {
       life.stop = await this.#options.program(env)

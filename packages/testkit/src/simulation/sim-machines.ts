@@ -2,7 +2,7 @@
 import { inspect } from 'node:util'
 import type { Logger } from '@millrace/base'
 import { type LoadedConfig, startNode } from '@millrace/server'
-import type { World } from '@millrace/sim'
+import type { SimNode, World } from '@millrace/sim'
 import { type Program, SimMachine } from './sim-machine.ts'
 import { SimProcess } from './sim-process.ts'
 import { type Happening, messageOf } from './simulation-error.ts'
@@ -19,12 +19,16 @@ export class SimMachines {
   readonly test: SimProcess
   readonly timeline: Happening[] = []
   readonly #world: World
+  readonly #testNode: SimNode
+  /** How far `skip` has moved all dates. */
+  #skippedMs = 0
   readonly #machines = new Map<Target, SimMachine>()
 
   /** @param main the code of the test's process */
   constructor(world: World, main: () => Promise<void>) {
     this.#world = world
-    this.test = new SimProcess(world.addNode('test'), main)
+    this.#testNode = world.addNode('test')
+    this.test = new SimProcess(this.#testNode, main)
   }
 
   get all(): SimMachine[] {
@@ -46,6 +50,13 @@ export class SimMachines {
     if (found !== undefined) return found
     const known = [...this.#machines.keys()].map((each) => inspect(each)).join(', ')
     throw new RangeError(`there is no node or application ${inspect(target)}; there are: ${known}`)
+  }
+
+  /** Moves the date of every machine forward, including those that are added later. */
+  skip(ms: number): void {
+    this.#skippedMs += ms
+    this.#testNode.clock.jumpWall(ms)
+    for (const machine of this.#machines.values()) machine.skip(ms)
   }
 
   addNode(id: number, config: LoadedConfig, logger: Logger): SimMachine {
@@ -86,6 +97,7 @@ export class SimMachines {
   #add(target: Target, host: string, label: string, program: Program): SimMachine {
     const machine = new SimMachine({ world: this.#world, host, label, program, timeline: this.timeline })
     for (const other of this.#machines.values()) other.onNewHost(host)
+    machine.skip(this.#skippedMs)
     this.#machines.set(target, machine)
     return machine
   }

@@ -47,6 +47,11 @@ export interface Simulation extends ClusterHelpers {
   start(name: string, main: () => unknown, options?: ApplicationOptions): void
   /** Lets this much virtual time pass. */
   sleep(ms: number): Promise<void>
+  /**
+   * Moves the date of all machines forward, in up to 480 steps with a quarter of a second of virtual time before each. A
+   * run's timers and windows follow the date, so a day of them takes seconds. `setTimeout` and timeouts don't follow it.
+   */
+  fastForward(ms: number): Promise<void>
   /** Resolves when `condition` returns something truthy. @throws TimeoutError; what `condition` throws */
   waitFor(condition: () => unknown, options?: WaitOptions): Promise<void>
   /** Causes faults that the seed chooses. Resolves when the time is up and they are repaired. */
