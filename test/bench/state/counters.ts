@@ -1,0 +1,70 @@
+/**
+ * Installs the three programs that count in windows. Their arguments are the bootstrap, the group, the input topic, the
+ * output topic, the state folder, the commit interval and the window's size, both in milliseconds. They decode keys as
+ * strings, leave values as bytes, and write each final window as JSON with `start`, `end` and `value`.
+ */
+import { execFileSync } from 'node:child_process'
+import { existsSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { kafkaClassPath } from '../../ecosystem/java-program.ts'
+import { DOWNLOADS } from '../../rig/java.ts'
+import { exclusively } from '../../rig/shared-folder.ts'
+
+export const SYSTEMS = ['millrace', 'kafka-streams', 'quix-streams'] as const
+export type System = (typeof SYSTEMS)[number]
+
+const KAFKA_STREAMS_VERSION = '4.2.0'
+const QUIX_STREAMS_VERSION = '3.28.1'
+
+export interface Counter {
+  readonly command: readonly string[]
+  readonly conditions: string
+}
+
+const source = (name: string): string => join(import.meta.dirname, name)
+
+/** @param folder takes compiled classes and temporary files */
+export function installCounter(system: System, folder: string, javaHeapMb: number): Counter {
+  if (system === 'kafka-streams') return kafkaStreams(folder, javaHeapMb)
+  if (system === 'quix-streams') return quixStreams()
+  return {
+    command: [process.execPath, source('count-worker.mjs')],
+    conditions: 'aggregate from the compiled packages, with its defaults',
+  }
+}
+
+function kafkaStreams(folder: string, heapMb: number): Counter {
+  const jars = kafkaClassPath(['kafka-streams'], KAFKA_STREAMS_VERSION)
+  if (jars === null) throw new Error('Kafka Streams needs a JDK and Maven')
+  // Java could run the source, but then the compiler's memory would count.
+  execFileSync('javac', ['-cp', jars, '-d', folder, source('WindowedCount.java')], { stdio: 'inherit' })
+  const options = [`-Xmx${heapMb}m`, `-Djava.io.tmpdir=${folder}`, '-cp', `${folder}:${jars}`]
+  return {
+    command: ['java', ...options, 'WindowedCount'],
+    conditions: `${KAFKA_STREAMS_VERSION}, exactly_once_v2, suppress; default RocksDB store, cache and single thread; heap of at most ${heapMb} MB`,
+  }
+}
+
+function quixStreams(): Counter {
+  const venv = join(DOWNLOADS, `quixstreams-${QUIX_STREAMS_VERSION}`)
+  const python = join(venv, 'bin/python')
+  // A venv can't be moved into place, so a file marks it as complete.
+  const stamp = join(venv, 'installed')
+  exclusively(venv, () => {
+    if (existsSync(stamp)) return
+    execFileSync('python3', ['-m', 'venv', '--clear', venv], { stdio: 'inherit' })
+    const install = [
+      'install',
+      '--quiet',
+      '--disable-pip-version-check',
+      `quixstreams==${QUIX_STREAMS_VERSION}`,
+    ]
+    execFileSync(python, ['-m', 'pip', ...install], { stdio: 'inherit' })
+    writeFileSync(stamp, '')
+  })
+  const version = execFileSync(python, ['--version'], { encoding: 'utf8' }).trim()
+  return {
+    command: [python, source('windowed-count.py')],
+    conditions: `${QUIX_STREAMS_VERSION} on ${version}, exactly-once, windows closed by partition; default RocksDB store`,
+  }
+}
