@@ -107,7 +107,12 @@ class KeyAttempt implements KeyState {
   run(): unknown {
     const { table, slot, watermarkMs, task } = this.#job
     if (table !== null && task.tables.indexOf(table) < this.#keyed.indexes.size) {
-      if (this.#draft.get(table, slot!.key).dueMs <= watermarkMs) this.#draft.delete(table, slot!.key)
+      const { key } = slot!
+      const { dueMs } = this.#draft.get(table, key)
+      // A message that was still running at this job's admission may have set an earlier timer, which must see the value.
+      // The value stays due, so another job deletes it after that timer.
+      const timerMs = this.#keyed.onTimer ? this.#draft.get(this.#timerTables()[0], key).dueMs : Infinity
+      if (dueMs <= Math.min(watermarkMs, timerMs)) this.#draft.delete(table, key)
       return undefined
     }
     let result: unknown
