@@ -7,10 +7,11 @@
  *   pnpm sim --replay FILE [--chart]   a saved scenario
  *   pnpm sim --scripted [ID…]          scenarios written by hand
  *   pnpm sim --known                   for the check: saved and scripted scenarios, known seeds of applications, and the first seeds
- *   pnpm sim --check --seeds 1..500    for the long check: 50 seeds twice, planted bugs, handlers, transactions, security, schemas, and then these seeds
+ *   pnpm sim --check --seeds 1..500    for the long check: 50 seeds twice, planted bugs, handlers, state, transactions, security, schemas, and then these seeds
  *   with --rude                        runs misbehaving applications against the consumer (with --seed, --seeds or --minutes)
  *   with --handlers                    the same for applications that use run and runBatches
  *   with --kafkajs                     the same for kafkajs programs
+ *   with --state                       the same for applications with stores, timers, windows and joins
  *   with --transactions                whole clusters with transactional clients (with --seed, --seeds or --minutes)
  *   with --security                    the same for clusters with logins and ACLs that keep changing
  *   with --schemas                     the same for clients of the schema registry
@@ -40,6 +41,7 @@ import {
   KNOWN_HANDLER_SEEDS,
   KNOWN_KAFKAJS_SEEDS,
   KNOWN_RUDE_SEEDS,
+  KNOWN_STATE_SEEDS,
   seedsOf,
 } from './sim/rude.ts'
 
@@ -47,6 +49,7 @@ const SEED_LIMIT = 2 ** 31
 const PROTOCOL_SEEDS = 1_000_000_000
 const KNOWN_SEEDS: SeedRange = { from: 6000, to: 6029 }
 const CHECKED_HANDLER_SEEDS: SeedRange = { from: 100, to: 129 }
+const CHECKED_STATE_SEEDS: SeedRange = { from: 100, to: 119 }
 const KNOWN_TRANSACTION_SEEDS: SeedRange = { from: 1, to: 3 }
 /** A coordinator is still stopping when the faults end. */
 const LATE_STOP_SEED: SeedRange = { from: 738_392_417, to: 738_392_417 }
@@ -83,6 +86,7 @@ const { values, positionals } = scriptArguments(import.meta.filename, {
     rude: { type: 'boolean', default: false },
     handlers: { type: 'boolean', default: false },
     kafkajs: { type: 'boolean', default: false },
+    state: { type: 'boolean', default: false },
     transactions: { type: 'boolean', default: false },
     security: { type: 'boolean', default: false },
     schemas: { type: 'boolean', default: false },
@@ -106,15 +110,16 @@ async function main(): Promise<boolean> {
       `--consumer-protocol goes with --minutes, and not with --schemas; its seeds begin at ${PROTOCOL_SEEDS_FROM}`,
     )
   const range = values.seeds === undefined ? null : seedRangeOf('--seeds', values.seeds)
-  const casts = (['rude', 'handlers', 'kafkajs', 'transactions', 'security', 'schemas'] as const).filter(
-    (cast) => values[cast],
-  )
+  const casts = (
+    ['rude', 'handlers', 'kafkajs', 'state', 'transactions', 'security', 'schemas'] as const
+  ).filter((cast) => values[cast])
   if (casts.length > 1)
     usageError(`only one of ${casts.map((cast) => `--${cast}`).join(' and ')} can be done`)
   if (casts.length > 0 && (values.check || values.known || values.scripted || values.replay !== undefined))
     usageError(`--${casts[0]} goes with --seed, --seeds or --minutes`)
   const kind = (['transactions', 'security', 'schemas'] as const).find((cast) => values[cast]) ?? 'seeds'
   if (values.kafkajs) return await rude('kafkajs', range)
+  if (values.state) return await rude('state', range)
   if (values.rude || values.handlers) return await rude(values.rude ? 'rude' : 'handlers', range)
   if (values.check) return await check(range ?? usageError('--check needs --seeds'))
   if (values.known) return await checkAllKnown()
@@ -248,6 +253,7 @@ async function checkAllKnown(): Promise<boolean> {
     await huntRude('rude', KNOWN_RUDE_SEEDS),
     await huntRude('handlers', KNOWN_HANDLER_SEEDS),
     await huntRude('kafkajs', KNOWN_KAFKAJS_SEEDS),
+    await huntRude('state', KNOWN_STATE_SEEDS),
   ].every(Boolean)
 }
 
@@ -262,6 +268,7 @@ async function check(range: SeedRange): Promise<boolean> {
     await batch('security', CHECKED_PROTOCOL_SEEDS),
     await batch('transactions', CHECKED_PROTOCOL_SEEDS),
     await huntRude('handlers', seedsOf('handlers', CHECKED_PROTOCOL_SEEDS)),
+    await huntRude('state', seedsOf('state', CHECKED_STATE_SEEDS)),
     await checkRepeatable(),
     await huntSample(workers),
     await batch('seeds', range),

@@ -38,6 +38,7 @@ export interface SeedLine {
  * - `rude`: applications that misbehave, by seed.
  * - `handlers`: the same with `run` and `runBatches`.
  * - `kafkajs`: the same with the kafkajs API.
+ * - `state`: applications with stores, timers, windows and joins, by seed.
  * - `transactions`: whole clusters with transactional clients, by seed.
  * - `security`: whole clusters with logins and ACLs, by seed.
  * - `schemas`: whole clusters with clients of the schema registry, by seed.
@@ -49,6 +50,7 @@ export type RunKind =
   | 'rude'
   | 'handlers'
   | 'kafkajs'
+  | 'state'
   | 'transactions'
   | 'security'
   | 'schemas'

@@ -2,14 +2,17 @@
 import { drawHandlerPlan } from '../../test/sim/rude/handlers/handler-plan.ts'
 import { drawKafkajsPlan, drawRudePlan } from '../../test/sim/rude/plan.ts'
 import { runHandlerSeed, runKafkajsSeed, runRudeSeed } from '../../test/sim/rude/simulated-stage.ts'
+import { drawStatePlan } from '../../test/sim/state/state-plan.ts'
+import { runStateSeed } from '../../test/sim/state/state-run.ts'
 
 const monoMs = performance.now.bind(performance)
 
-/** `rude` applications use loops, `handlers` use `run` and `runBatches`, and `kafkajs` that library's API. */
+/** `rude` applications use loops, `handlers` use `run` and `runBatches`, `kafkajs` that library's API, and `state` stores and windows. */
 export const CASTS = {
   rude: { draw: drawRudePlan, run: runRudeSeed },
   handlers: { draw: drawHandlerPlan, run: runHandlerSeed },
   kafkajs: { draw: drawKafkajsPlan, run: runKafkajsSeed },
+  state: { draw: drawStatePlan, run: runStateSeed },
 }
 export type Cast = keyof typeof CASTS
 
@@ -32,6 +35,9 @@ export const KNOWN_HANDLER_SEEDS: readonly number[] = [
 
 /** The same for kafkajs programs. 5 grows the topic, 16 creates it again, and 21 has an outage and a crash. */
 export const KNOWN_KAFKAJS_SEEDS: readonly number[] = [1, 5, 16, 21, 23, 3_000_000_001]
+
+/** The same for applications with state. */
+export const KNOWN_STATE_SEEDS: readonly number[] = [1, 2, 3]
 
 export function* seedsOf(
   cast: Cast,

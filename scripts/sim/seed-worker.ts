@@ -36,7 +36,12 @@ const NOTHING = { seed: 0, hash: '0', events: 0, virtualMs: 0, faults: {}, viola
 
 const core = CORES.find((name) => name === values.kind)
 if (values.kind === 'scripted') await runScenarios()
-else if (values.kind === 'rude' || values.kind === 'handlers' || values.kind === 'kafkajs')
+else if (
+  values.kind === 'rude' ||
+  values.kind === 'handlers' ||
+  values.kind === 'kafkajs' ||
+  values.kind === 'state'
+)
   await runRude(values.kind)
 else if (core !== undefined) await runCore(core)
 else await runSeeds()
