@@ -76,7 +76,12 @@ type AnyTopics = OneOrMore<string | RegExp | ConsumedTopic<unknown, unknown>>
 
 type MemberPlan = Omit<GroupMemberOptions, 'cluster' | 'patience' | 'lane' | 'rack' | 'open'>
 
-const RESTORE_OPTIONS = { offsetReset: 'earliest', isolationLevel: 'read_committed', minBytes: 1 } as const
+const RESTORE_OPTIONS = {
+  offsetReset: 'earliest',
+  isolationLevel: 'read_committed',
+  minBytes: 1,
+  prefetchBytes: 2 * 1024 * 1024,
+} as const
 
 /**
  * Reads partitions from positions that you choose, with `read` and `assign`. Or reads as a member of a group, with

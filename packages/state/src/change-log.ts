@@ -42,7 +42,8 @@ export interface Stretch {
   readonly end: Position
 }
 
-const WRITE_BYTES = 200
+/** About the memory of a write, and of the slot that it keeps in memory. */
+const WRITE_BYTES = 400
 
 export class ChangeLog {
   /** The jobs and the memory of the stretch that is not cut off yet. */

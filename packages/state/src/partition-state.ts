@@ -25,6 +25,10 @@ export class PartitionState {
     return this.#file !== null
   }
 
+  get isStaging(): boolean {
+    return this.#isStaging
+  }
+
   get memoryBytes(): number {
     return this.tables.reduce((sum, table) => sum + table.memoryBytes, 0)
   }

@@ -41,7 +41,7 @@ export interface StatePlan {
   readonly handlesLate: boolean
 }
 
-const DEFAULTS = { idleMs: 10_000, futureMaxMs: 3_600_000, stateBytesMax: 32 * 1024 * 1024 }
+const DEFAULTS = { idleMs: 10_000, futureMaxMs: 3_600_000, stateBytesMax: 16 * 1024 * 1024 }
 
 export const STATE_OPTION_NAMES: readonly string[] = [...Object.keys(DEFAULTS), 'time', 'stateDirectory']
 

@@ -24,7 +24,9 @@ export interface StateCacheOptions {
 const KEPT_IN_MEMORY_MS = 60_000
 const KEPT_ON_DISK_MS = 600_000
 /** After a crash, a restart reads at most about this many changes from the topics. */
-const UNSAVED_MAX = 100_000
+const UNSAVED_MAX = 50_000
+/** A restore that fills a file writes it in parts of this size, which the garbage collector frees while they are young. */
+const STAGED_BYTES_MAX = 2 * 1024 * 1024
 
 export class StateCache {
   readonly #options: StateCacheOptions
@@ -90,10 +92,9 @@ export class StateCache {
       if (state === null) this.#tolerating(() => this.#open(partition).close({ removes: true }))
     }
     if (env.stateFiles === undefined) return
-    if (isOver())
-      for (const [holder, state] of this.#largestFirst(({ memoryBytes }) => memoryBytes))
-        if (isOver())
-          this.#on(holder, () => state.spill(() => this.#newFile(holder.partition), holder.isRestoring))
+    for (const [holder, state] of this.#largestFirst(({ memoryBytes }) => memoryBytes))
+      if (isOver() || (state.isStaging && state.memoryBytes > STAGED_BYTES_MAX))
+        this.#on(holder, () => state.spill(() => this.#newFile(holder.partition), holder.isRestoring))
     const unsaved = (state: PartitionState): number => (state.hasFile ? state.unsavedCount : 0)
     const behind = this.#largestFirst(unsaved).filter(([{ isRestoring }]) => !isRestoring)
     if (behind.reduce((sum, [, state]) => sum + unsaved(state), 0) > UNSAVED_MAX)

@@ -1,5 +1,5 @@
 /** A run's own topics: finds or creates them at the start, and notices when they or the inputs change. */
-import { storeTopic } from '@millrace/base'
+import { storeOfTopic, storeTopic } from '@millrace/base'
 import { BrokerError, MillraceError } from '@millrace/client'
 import type { Cluster, TopicMetadata } from '@millrace/client'
 import { createStateTopics, readableConfigs } from '../failures/create-topics.ts'
@@ -30,6 +30,7 @@ export class StateTopics {
   readonly #stores: readonly string[]
   readonly #passed: readonly string[]
   readonly #ids = new Map<string, string>()
+  /** By store, because each write asks for it. */
   readonly #bytesMax = new Map<string, number>()
 
   constructor(cluster: Cluster, group: string, topics: RunTopics, stages: readonly Stage[]) {
@@ -49,9 +50,7 @@ export class StateTopics {
 
   /** The most bytes of an entry's key and value. */
   bytesMaxOf(store: string): number {
-    return (
-      (this.#bytesMax.get(storeTopic(this.#group, store)) ?? MESSAGE_BYTES_DEFAULT) - RECORD_OVERHEAD_BYTES
-    )
+    return (this.#bytesMax.get(store) ?? MESSAGE_BYTES_DEFAULT) - RECORD_OVERHEAD_BYTES
   }
 
   /** Waits for the inputs. @throws MillraceError `PARTITIONS_DIFFER`, `STATE_MISMATCH` or `CREATE_FAILED` */
@@ -131,7 +130,7 @@ export class StateTopics {
       signal,
     })) {
       const [policy, bytesMax] = names.map((key) => configs.find((entry) => entry.name === key)?.value)
-      if (Number(bytesMax) > 0) this.#bytesMax.set(name, Number(bytesMax))
+      if (Number(bytesMax) > 0) this.#bytesMax.set(storeOfTopic(this.#group, name)!, Number(bytesMax))
       if (policy?.includes('delete') === true)
         throw stateMismatch(
           this.#group,
