@@ -4,6 +4,8 @@ import { resolveClientOptions } from '../../packages/client/src/client-options.t
 import { resolveConsumerOptions } from '../../packages/reader/src/consumer-options.ts'
 import { resolveGroupOptions } from '../../packages/reader/src/group/group-options.ts'
 import { resolveRunSettings } from '../../packages/handlers/src/run/run-settings.ts'
+import { resolveStateSettings } from '../../packages/handlers/src/state/stage.ts'
+import { resolveGrace } from '../../packages/handlers/src/state/windowed.ts'
 import { resolveTransformSettings } from '../../packages/handlers/src/transform/transform-options.ts'
 import { resolveProducerOptions } from '../../packages/producer-client/src/producer-options.ts'
 import { TRANSACTION_TIMEOUT_MS } from '../../packages/producer-client/src/transaction/transactions.ts'
@@ -32,6 +34,8 @@ it('a number that a comment calls the default is the default', () => {
     ...resolveProducerOptions(given),
     ...resolveConsumerOptions(given),
     ...group,
+    ...resolveStateSettings({}),
+    graceMs: resolveGrace(),
     transactionTimeoutMs: TRANSACTION_TIMEOUT_MS,
   }
   // A transform has its own defaults for some options of the clients.

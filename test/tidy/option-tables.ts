@@ -12,6 +12,7 @@ export interface DeclaredOption {
   readonly text: string
 }
 
+const STATE_OPTIONS = 'handlers/src/state/state-options.ts'
 const RUN_OPTIONS = 'handlers/src/run/run-options.ts'
 
 /** Heading, interfaces with spaces between them, and their file below packages/. */
@@ -27,11 +28,11 @@ const TABLES = [
   ['`rateLimit` of a run', 'RateLimitOptions', RUN_OPTIONS],
   ['`breaker` of a run', 'BreakerOptions', RUN_OPTIONS],
   ['`consumer.runBatches`, besides those of `run`', 'RunBatchesOptions', RUN_OPTIONS],
-  [
-    '`consumer.transform`, besides those of `run`',
-    'OutputOptions',
-    'handlers/src/transform/transform-options.ts',
-  ],
+  ['`consumer.transform`, besides those of `run`', 'OutputOptions', 'handlers/src/transform/output.ts'],
+  ['A run with state', 'StateOptions', STATE_OPTIONS],
+  ['`consumer.transform`, for state', 'KeyedStateOptions', STATE_OPTIONS],
+  ['`consumer.aggregate`', 'AggregateOptions WindowedOptions', STATE_OPTIONS],
+  ['`consumer.join`', 'JoinOptions WindowedOptions', STATE_OPTIONS],
   ['`consumer.subscribe`', 'SubscribeOptions', 'reader/src/group/group-options.ts'],
   ['`consumer.read`', 'ReadOptions', 'reader/src/consumer-options.ts'],
   ['`consumer.table`', 'TableOptions', 'consumer-client/src/table.ts'],

@@ -4,7 +4,7 @@ import { Admin, startEmbeddedServer } from 'millrace'
 export interface ExampleCluster extends AsyncDisposable {
   readonly bootstrap: string
   /** Creates a topic with a unique name, so that an example can run again. */
-  createTopic(name: string, partitions: number): Promise<string>
+  createTopic(name: string, partitions: number, configs?: Record<string, string>): Promise<string>
   /** A unique name for a group. */
   groupName(name: string): string
 }
@@ -17,9 +17,9 @@ export async function exampleCluster(): Promise<ExampleCluster> {
   return {
     bootstrap,
     groupName: (name) => `${name}-${run}`,
-    async createTopic(name, partitions) {
+    async createTopic(name, partitions, configs) {
       await using admin = new Admin({ bootstrap })
-      const [topic] = await admin.createTopics([{ name: `${name}-${run}`, partitions }])
+      const [topic] = await admin.createTopics([{ name: `${name}-${run}`, partitions, configs }])
       return topic!.name
     },
     async [Symbol.asyncDispose]() {

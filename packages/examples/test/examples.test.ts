@@ -5,7 +5,7 @@ import { broadcast } from '../src/broadcast.ts'
 import { decoupling } from '../src/decoupling.ts'
 import { peakShaving } from '../src/peak-shaving.ts'
 import { sharing } from '../src/sharing.ts'
-import { streamAnalysis } from '../src/stream-analysis.ts'
+import { unpaidOrders } from '../src/unpaid-orders.ts'
 
 async function printed(example: (print: (line: string) => void) => Promise<void>): Promise<string> {
   const lines: string[] = []
@@ -42,7 +42,18 @@ describe('examples', () => {
     expect(await printed(sharing)).toContain('900 of 900 images have one, 0 were made twice.')
   })
 
-  it('stream analysis takes every flight into account', async () => {
-    expect(await printed(streamAnalysis)).toMatch(/^20,000 flights from \d+ airports/)
+  it('unpaid orders cancels only the order without a payment, after a restart', async () => {
+    const text = await printed(unpaidOrders)
+    expect(
+      text
+        .match(/^ .*/gm)
+        .map((line) => line.trim().replace(/ +/, ' '))
+        .sort(),
+    ).toEqual([
+      'Ada paid: ship it',
+      'Grace paid: ship it',
+      'Linus not paid in time: cancelled',
+      'Linus paid too late: refund it',
+    ])
   })
 })
