@@ -19,9 +19,10 @@ export class TaskFeed extends PartitionFeed {
   /** The offset after the last message that was read; −1 before the first. */
   readOffset = -1
 
+  /** A finished message counts too while it is behind a timer or another input's message, because its output waits for that. */
   override get unfinishedOffset(): number {
     let job = this.queue.first as StateJob | null
-    while (job !== null && !this.#isOwn(job)) job = job.after as StateJob | null
+    while (job !== null && !this.#isOwn(job)) job = job.following
     return Math.min((job ?? this.head)?.offset ?? Infinity, this.unreadOffset)
   }
 
