@@ -5149,6 +5149,7 @@ interface GroupOffsets {
 /** Our own codes, and those of Kafka's that need advice. */
 declare const CLIENT_ERROR_CODES: {
   BAD_ANSWER: [string, string];
+  BAD_EVENT_TIME: [string, string];
   BUFFER_FULL: [string, string];
   CLOSED: [string, string];
   CONFIG: [string, string];
@@ -5159,12 +5160,14 @@ declare const CLIENT_ERROR_CODES: {
   ENCODE: [string, string];
   FENCED_INSTANCE_ID: [string, string];
   GROUP_AUTHORIZATION_FAILED: [string, string];
+  GROUP_HAS_STATE: [string, string];
   HANDLER_CRASHED: [string, string];
   HANDLER_FAILED: [string, string];
   INCONSISTENT_GROUP_PROTOCOL: [string, string];
   INCONSISTENT_TOPIC_ID: [string, string];
   LETTERS_HELD: [string, string];
   MESSAGE_TOO_LARGE: [string, string];
+  MISSING_KEY: [string, string];
   NO_DEAD_LETTER: [string, string];
   NO_DEAD_LETTER_TOPIC: [string, string];
   NO_HANDLER: [string, string];
@@ -5173,6 +5176,7 @@ declare const CLIENT_ERROR_CODES: {
   OUTPUT_ENDED: [string, string];
   OUTPUT_REFUSED: [string, string];
   PARTIAL_FAILURE: [string, string];
+  PARTITIONS_DIFFER: [string, string];
   PARTITION_LOST: [string, string];
   PRODUCER_FENCED: [string, string];
   READ_ONLY: [string, string];
@@ -5181,8 +5185,13 @@ declare const CLIENT_ERROR_CODES: {
   REGISTRY_UNAVAILABLE: [string, string];
   SASL: [string, string];
   SEND_MANY: [string, string];
+  STATE_DISK: [string, string];
+  STATE_ENDED: [string, string];
+  STATE_MISMATCH: [string, string];
+  STATE_TOO_LARGE: [string, string];
   SUPERSEDED: [string, string];
   TIMEOUT: [string, string];
+  TIMER_FAILED: [string, string];
   TLS: [string, string];
   TOPIC_AUTHORIZATION_FAILED: [string, string];
   TRANSACTION_ABORTED: [string, string];
@@ -5824,6 +5833,16 @@ export declare class Message<Key, Value, Name extends string = string> {
   static keyBytes(message: Message<unknown, unknown>): string | null;
   /** @internal The same record, to be decoded again. */
   static fresh(message: Message<unknown, unknown>): Message<unknown, unknown>;
+  /** @internal A message of this partition without a record, for work that no record has caused. */
+  static standIn({ topic, partition }: {
+    readonly topic: string;
+    readonly partition: number;
+  }): Message<unknown, unknown>;
+  /** @internal The message as it was at its origin, without its last header, which says where that is. */
+  static forwarded(message: Message<unknown, unknown>, { topic, partition, offset, timestamp }: Pick<MessageSource<unknown, unknown>, 'topic' | 'partition'> & {
+    readonly offset: number;
+    readonly timestamp: number;
+  }): Message<unknown, unknown>;
   get topic(): Name;
   get partition(): number;
   get offset(): Offset;
@@ -6399,7 +6418,7 @@ interface LetterEdit {
 interface RedriveOptions extends LetterSelection {
   /**
    * `group`, the default: to `retry.<group>.0`, which only this group's `run` reads. `source`: to the original partition,
-   * without the failure's headers, where every group sees the message again.
+   * without the failure's headers, where every group sees the message again. A group with state needs `source`.
    */
   readonly to?: 'group' | 'source' | undefined;
   /**
@@ -6528,6 +6547,11 @@ export declare const aclPresets: {
    * @throws ConfigError
    */
   readonly retries: (group: AclResource, delaysMs?: readonly number[], isAskedFor?: boolean) => Rights;
+  /**
+   * What a run with state, and `millrace group reset`, need on the topics of a group's stores. The prefix `store.GROUP.` also
+   * covers the stores of groups such as `GROUP.eu`, and a warning says so.
+   */
+  readonly state: (group: AclResource) => Rights;
   /** Where new ACLs would let the prefixes of one group's retry topics reach the topics of another group. */
   readonly overlaps: typeof retryOverlaps;
 };
@@ -6538,6 +6562,7 @@ export declare const aclPresets: {
  * Calls reject with a `MillraceError` that has one of these codes, apart from the errors of readers and producers:
  * - `NO_DEAD_LETTER_TOPIC`: the topic does not exist,
  * - `NO_DEAD_LETTER`: a partition and offset name no letter of the group,
+ * - `GROUP_HAS_STATE`: the group keeps state, so a redrive and its plan need `to: 'source'`,
  * - `REDRIVE_PROGRESS_LOST`: it is not known any more which letters were redriven.
  *
  * @example
@@ -6592,6 +6617,115 @@ export declare function deadLetterTopic(group: string): string;
 export declare function retryTopic(group: string, delayMs: number): string;
 /** The topic that remembers which of a group's dead letters were redriven. The group does not read it. */
 export declare function redrivenTopic(group: string): string;
+/** Returning or resolving is success. Throwing or rejecting is failure. */
+type Handler<Key, Value, Item = Message<Key, Value>> = (message: Item, attempt: Attempt) => unknown;
+/** The messages may come from several partitions. Those of one order key are in the order of their offsets. */
+type BatchHandler<Key, Value, Item = Message<Key, Value>> = (messages: Item[], attempt: BatchAttempt) => unknown;
+/** What a handler gets beside its batch. */
+interface BatchAttempt {
+  /** Counts from 1, and goes on counting through retry topics. Each half of a failed batch starts again. */
+  readonly number: number;
+  /**
+   * Aborts after `timeoutMs`, after `drainMs` of a handover or a close, and when the partition is lost. Pass it to slow
+   * calls: an attempt that still runs a second after `timeoutMs` counts as failed, and is left behind.
+   */
+  readonly signal: AbortSignal;
+}
+/** What a handler gets beside its message. */
+interface Attempt extends BatchAttempt {
+  /** Where the message was first stored. It stays the same through retries and redrives, so it can identify the work. */
+  readonly origin: Origin;
+}
+/** `dead-letter` writes the message to the topic `dlq.GROUP`, and `{ deadLetter }` to the topic of that name. */
+type Disposal = 'skip' | 'dead-letter' | {
+  readonly deadLetter: string;
+};
+/** How often and when a run retries a failed message. */
+interface RetryOptions {
+  /** Attempts in place, including the first. Meanwhile only the message's order key waits. Default 3. */
+  readonly attempts?: number | undefined;
+  /** The wait before the second attempt; doubles, with jitter. Default 200. */
+  readonly backoffMs?: number | undefined;
+  /** The longest wait between attempts in place. Default 30,000. */
+  readonly backoffMaxMs?: number | undefined;
+  /** Whether an error is worth another attempt. Default: every error but a `SerdeError`, which is never retried. */
+  readonly when?: ((error: unknown) => boolean) | undefined;
+  /**
+   * After the attempts in place, each delay gives one more attempt through the topic `retry.GROUP.DELAY`. Later messages
+   * of the same key don't wait for it, so this gives up their order. Default: none.
+   */
+  readonly delaysMs?: readonly number[] | undefined;
+  /**
+   * The delay that an error asks for, as with HTTP's `Retry-After`, or undefined. The whole run starts nothing for that
+   * long, and the failure uses up no attempt. It is asked before `when`.
+   */
+  readonly afterMs?: ((error: unknown) => number | undefined) | undefined;
+  /** The longest delay from `afterMs`. A message that is still refused after this long uses up its attempts. Default 3,600,000. */
+  readonly afterMaxMs?: number | undefined;
+}
+/** How many messages a run may start. Retries count, and so does each message of a batch. */
+interface RateLimitOptions {
+  /** The most messages in any span of `perMs`. No batch is larger. */
+  readonly max: number;
+  /** The length of that span. */
+  readonly perMs: number;
+}
+/** When a run's breaker opens, and how it finds out that an outage is over. Give either `check` or `outageMaxMs`. */
+interface BreakerOptions {
+  /** How many failures in a row open the breaker. Default 5. */
+  readonly failures?: number | undefined;
+  /** The longest wait between probes. It doubles from 100. Default 5,000. */
+  readonly probeMaxMs?: number | undefined;
+  /**
+   * Tests what the handler depends on. It fails by throwing, by returning false or by taking 10 s. Default: none, and
+   * other messages are the test.
+   */
+  readonly check?: ((context: {
+    readonly signal: AbortSignal;
+  }) => unknown) | undefined;
+  /** Without `check`: each time nothing has succeeded for this long, one message uses up its attempts. No default. */
+  readonly outageMaxMs?: number | undefined;
+}
+/** The options that all kinds of run share. */
+interface HandlerOptions {
+  /** How many attempts run at once. A message that waits for a retry takes no place. Default 1. */
+  readonly concurrency?: number | undefined;
+  /** Aborts an attempt's `signal` after this long. Default: shortly before the consumer's `maxPollIntervalMs`. */
+  readonly timeoutMs?: number | undefined;
+  /** How often and when a failed message is tried again. Default: three attempts in place. */
+  readonly retry?: RetryOptions | undefined;
+  /** At most `max` messages start in any `perMs`, in this run. Default: no limit. */
+  readonly rateLimit?: RateLimitOptions | undefined;
+  /** Pauses the run while everything fails. Failures during such an outage use up no attempts. Default false. */
+  readonly breaker?: false | BreakerOptions | undefined;
+  /** How long a handover or a close waits for the messages that it has to finish. Default 25,000. */
+  readonly drainMs?: number | undefined;
+}
+/** Options of `consumer.run`. */
+interface RunOptions<Key, Value, Item = Message<Key, Value>> extends HandlerOptions, Omit<SubscribeOptions, 'commit' | 'autoCommit' | 'unfinished'> {
+  /**
+   * Which messages of a partition run one after another, by offset: all of them (`partition`, the default), those with
+   * the same bytes as their `key`, those for which the function returns the same value, or `none`. A message without a
+   * key has no order, and neither has one for which the function returns null.
+   */
+  readonly order?: 'partition' | 'key' | 'none' | ((message: Item) => string | number | null) | undefined;
+  /**
+   * What happens to a message when its retries are used up. `stop`, the default, ends the run and rejects `done`; the
+   * message stays uncommitted.
+   */
+  readonly onFailure?: 'stop' | Disposal | undefined;
+  /**
+   * How many messages of a partition may be begun, counted from its first unfinished one. Default 10,000.
+   */
+  readonly aheadMax?: number | undefined;
+}
+/** Options of `consumer.runBatches`. */
+interface RunBatchesOptions<Key, Value, Item = Message<Key, Value>> extends RunOptions<Key, Value, Item> {
+  /** The most messages in one batch. Default 500. */
+  readonly batchSize?: number | undefined;
+  /** How long a batch that is not full waits for more messages. Default 100. */
+  readonly batchWaitMs?: number | undefined;
+}
 /**
  * An object, a `Map`, the Fetch API's `Headers`, or the headers of a consumed message. To use a name more than once,
  * pass a list.
@@ -6860,115 +6994,6 @@ export declare class Producer {
   close(options?: CallOptions): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
 }
-/** Returning or resolving is success. Throwing or rejecting is failure. */
-type Handler<Key, Value, Item = Message<Key, Value>> = (message: Item, attempt: Attempt) => unknown;
-/** The messages may come from several partitions. Those of one order key are in the order of their offsets. */
-type BatchHandler<Key, Value, Item = Message<Key, Value>> = (messages: Item[], attempt: BatchAttempt) => unknown;
-/** What a handler gets beside its batch. */
-interface BatchAttempt {
-  /** Counts from 1, and goes on counting through retry topics. Each half of a failed batch starts again. */
-  readonly number: number;
-  /**
-   * Aborts after `timeoutMs`, after `drainMs` of a handover or a close, and when the partition is lost. Pass it to slow
-   * calls: an attempt that still runs a second after `timeoutMs` counts as failed, and is left behind.
-   */
-  readonly signal: AbortSignal;
-}
-/** What a handler gets beside its message. */
-interface Attempt extends BatchAttempt {
-  /** Where the message was first stored. It stays the same through retries and redrives, so it can identify the work. */
-  readonly origin: Origin;
-}
-/** `dead-letter` writes the message to the topic `dlq.GROUP`, and `{ deadLetter }` to the topic of that name. */
-type Disposal = 'skip' | 'dead-letter' | {
-  readonly deadLetter: string;
-};
-/** How often and when a run retries a failed message. */
-interface RetryOptions {
-  /** Attempts in place, including the first. Meanwhile only the message's order key waits. Default 3. */
-  readonly attempts?: number | undefined;
-  /** The wait before the second attempt; doubles, with jitter. Default 200. */
-  readonly backoffMs?: number | undefined;
-  /** The longest wait between attempts in place. Default 30,000. */
-  readonly backoffMaxMs?: number | undefined;
-  /** Whether an error is worth another attempt. Default: every error but a `SerdeError`, which is never retried. */
-  readonly when?: ((error: unknown) => boolean) | undefined;
-  /**
-   * After the attempts in place, each delay gives one more attempt through the topic `retry.GROUP.DELAY`. Later messages
-   * of the same key don't wait for it, so this gives up their order. Default: none.
-   */
-  readonly delaysMs?: readonly number[] | undefined;
-  /**
-   * The delay that an error asks for, as with HTTP's `Retry-After`, or undefined. The whole run starts nothing for that
-   * long, and the failure uses up no attempt. It is asked before `when`.
-   */
-  readonly afterMs?: ((error: unknown) => number | undefined) | undefined;
-  /** The longest delay from `afterMs`. A message that is still refused after this long uses up its attempts. Default 3,600,000. */
-  readonly afterMaxMs?: number | undefined;
-}
-/** How many messages a run may start. Retries count, and so does each message of a batch. */
-interface RateLimitOptions {
-  /** The most messages in any span of `perMs`. No batch is larger. */
-  readonly max: number;
-  /** The length of that span. */
-  readonly perMs: number;
-}
-/** When a run's breaker opens, and how it finds out that an outage is over. Give either `check` or `outageMaxMs`. */
-interface BreakerOptions {
-  /** How many failures in a row open the breaker. Default 5. */
-  readonly failures?: number | undefined;
-  /** The longest wait between probes. It doubles from 100. Default 5,000. */
-  readonly probeMaxMs?: number | undefined;
-  /**
-   * Tests what the handler depends on. It fails by throwing, by returning false or by taking 10 s. Default: none, and
-   * other messages are the test.
-   */
-  readonly check?: ((context: {
-    readonly signal: AbortSignal;
-  }) => unknown) | undefined;
-  /** Without `check`: each time nothing has succeeded for this long, one message uses up its attempts. No default. */
-  readonly outageMaxMs?: number | undefined;
-}
-/** The options that all kinds of run share. */
-interface HandlerOptions {
-  /** How many attempts run at once. A message that waits for a retry takes no place. Default 1. */
-  readonly concurrency?: number | undefined;
-  /** Aborts an attempt's `signal` after this long. Default: shortly before the consumer's `maxPollIntervalMs`. */
-  readonly timeoutMs?: number | undefined;
-  /** How often and when a failed message is tried again. Default: three attempts in place. */
-  readonly retry?: RetryOptions | undefined;
-  /** At most `max` messages start in any `perMs`, in this run. Default: no limit. */
-  readonly rateLimit?: RateLimitOptions | undefined;
-  /** Pauses the run while everything fails. Failures during such an outage use up no attempts. Default false. */
-  readonly breaker?: false | BreakerOptions | undefined;
-  /** How long a handover or a close waits for the messages that it has to finish. Default 25,000. */
-  readonly drainMs?: number | undefined;
-}
-/** Options of `consumer.run`. */
-interface RunOptions<Key, Value, Item = Message<Key, Value>> extends HandlerOptions, Omit<SubscribeOptions, 'commit' | 'autoCommit' | 'unfinished'> {
-  /**
-   * Which messages of a partition run one after another, by offset: all of them (`partition`, the default), those with
-   * the same bytes as their `key`, those for which the function returns the same value, or `none`. A message without a
-   * key has no order, and neither has one for which the function returns null.
-   */
-  readonly order?: 'partition' | 'key' | 'none' | ((message: Item) => string | number | null) | undefined;
-  /**
-   * What happens to a message when its retries are used up. `stop`, the default, ends the run and rejects `done`; the
-   * message stays uncommitted.
-   */
-  readonly onFailure?: 'stop' | Disposal | undefined;
-  /**
-   * How many messages of a partition may be begun, counted from its first unfinished one. Default 10,000.
-   */
-  readonly aheadMax?: number | undefined;
-}
-/** Options of `consumer.runBatches`. */
-interface RunBatchesOptions<Key, Value, Item = Message<Key, Value>> extends RunOptions<Key, Value, Item> {
-  /** The most messages in one batch. Default 500. */
-  readonly batchSize?: number | undefined;
-  /** How long a batch that is not full waits for more messages. Default 100. */
-  readonly batchWaitMs?: number | undefined;
-}
 /** Collects the records of one attempt. They are written only if the attempt succeeds. */
 interface Output {
   /**
@@ -6978,8 +7003,6 @@ interface Output {
   send(topic: string, record: ProducerRecord<RawInput, RawInput>): void;
   send<Key, Value>(topic: Topic<unknown, unknown, Key, Value>, record: NoInfer<ProducerRecord<Key, Value>>): void;
 }
-/** Returning or resolving is success. Throwing or rejecting is failure. */
-type TransformHandler<Key, Value, Item = Message<Key, Value>> = (message: Item, output: Output, attempt: Attempt) => unknown;
 interface OutputOptions {
   /** How often a transaction writes the output and the offsets. It replaces the consumer's own interval. Default 100. */
   readonly commitIntervalMs?: number | undefined;
@@ -6994,8 +7017,182 @@ interface OutputOptions {
   /** Whether output to an unknown topic may create it, if the brokers allow that too. If not, commits wait for the topic. Default true. */
   readonly allowAutoTopicCreation?: boolean | undefined;
 }
+/** A value for each key, which survives crashes and handovers. Make one with `store`. */
+interface Store<Value, Input = Value> {
+  readonly name: string;
+  readonly serde: Serde<Value, Input>;
+  /** Infinity if its values don't expire. */
+  readonly ttlMs: number;
+}
+/** The stores' values for the key of the message or timer. Changes count only if the attempt succeeds. */
+interface KeyState {
+  /** A new copy each time, so a change needs `set`. @returns undefined if the key has no value */
+  get<Value>(store: Store<Value, never>): Value | undefined;
+  /** @throws SerdeError; MillraceError `STATE_TOO_LARGE` */
+  set<Input>(store: Store<unknown, Input>, value: NoInfer<Input>): void;
+  /** Does nothing if the key has no value. */
+  delete(store: Store<unknown, never>): void;
+}
+/** The timers of the key of the message or timer. Changes count only if the attempt succeeds. */
+interface KeyTimers {
+  /** Replaces the key's timer of this name. Times are milliseconds since 1970. A key may have 1,000 timers. */
+  set(name: string, at: {
+    readonly eventTime: number | Date;
+  } | {
+    readonly clockTime: number | Date;
+  }): void;
+  /** Does nothing if the key has no timer of this name. */
+  cancel(name: string): void;
+}
+/** What a transform's handler gets beside its message or timer. */
+interface StateAttempt extends Attempt {
+  /** Needs the option `stores`. */
+  readonly state: KeyState;
+  /** Needs the option `onTimer`. */
+  readonly timers: KeyTimers;
+  /** The message's event time, or the time for which the timer was set. */
+  readonly time: number;
+}
+/** A timer that is due. */
+interface Timer<Key> {
+  readonly key: Key;
+  readonly name: string;
+}
+/** The options that all runs with state share. */
+interface StateOptions<Item> {
+  /** A message's event time, in milliseconds since 1970. Default: the record's timestamp. */
+  readonly time?: ((message: Item) => number | Date) | undefined;
+  /**
+   * When a partition has caught up and stays quiet for this long, its event time follows the clock, this far behind.
+   * With Infinity, only records move event time. Default 10,000.
+   */
+  readonly idleMs?: number | undefined;
+  /** A message fails if its event time is further ahead of the clock than this. Default 3,600,000. */
+  readonly futureMaxMs?: number | undefined;
+  /** Memory for committed state; beyond it, state moves to disk. Default 16,777,216. */
+  readonly stateBytesMax?: number | undefined;
+  /** The folder for that state. It is only a cache. Default: a folder in the system's temporary one. */
+  readonly stateDirectory?: string | undefined;
+}
+/** The options that give a transform state. */
+interface KeyedStateOptions<Key, Item> extends StateOptions<Item> {
+  /** The stores that the handlers use; at most 16. */
+  readonly stores?: readonly Store<unknown, never>[] | undefined;
+  /** Called for each timer that is due, in its key's order. If it keeps failing, the run stops, whatever `onFailure` says. */
+  readonly onTimer?: ((timer: Timer<Key>, output: Output, attempt: StateAttempt) => unknown) | undefined;
+}
+/** The options that `aggregate` and `join` share. */
+interface WindowedOptions<Item> extends StateOptions<Item>, OutputOptions, Pick<RunOptions<unknown, unknown>, 'from' | 'signal' | 'onFailure' | 'retry' | 'timeoutMs' | 'drainMs' | 'onAssigned' | 'onRevoked' | 'onLost'> {
+  /** Gets each record that comes too late. What it sends is stored exactly once. Default: a warning, for the first one. */
+  readonly onLate?: ((message: Item, output: Output) => unknown) | undefined;
+}
+/** Windows of a fixed size, counted from 1970. They overlap if `advanceMs` is less than `sizeMs`. */
+interface TimeWindows {
+  readonly sizeMs: number;
+  /** The distance between the starts of two windows. Default: `sizeMs`. */
+  readonly advanceMs?: number | undefined;
+  /** How far a record may be behind its partition's event time, once its window has ended. Default 1,000. */
+  readonly graceMs?: number | undefined;
+}
+/** A key's records belong to one session as long as they are at most `gapMs` apart. */
+interface SessionWindows {
+  readonly gapMs: number;
+  /** How far a record may be behind its partition's event time. Default 1,000. */
+  readonly graceMs?: number | undefined;
+}
+/** The value of a record that `aggregate` writes. */
+interface WindowResult<Sum> {
+  /** Milliseconds since 1970. In a session, the time of its first record. */
+  readonly start: number;
+  /** The first millisecond after the window. In a session, the time of its last record. */
+  readonly end: number;
+  readonly value: Sum;
+}
+/** Options of `consumer.aggregate`. */
+interface AggregateOptions<Key, Value, Sum> extends WindowedOptions<Message<Key, Value>> {
+  /** The key to group by. Records then pass through a topic of the run's own. Default: the record's key. */
+  readonly by?: ((message: Message<Key, Value>) => string) | undefined;
+  /** `{ sizeMs }`, `{ sizeMs, advanceMs }` or `{ gapMs }`, each with an optional `graceMs`. */
+  readonly window: TimeWindows | SessionWindows;
+  /** The sum of a window without records. */
+  readonly initial: () => Sum;
+  /** Returns the sum with one more record. It may change and return `sum`. */
+  readonly add: (sum: Sum, message: Message<Key, Value>) => NoInfer<Sum>;
+  /** Joins two parts of a session. Sessions need it. */
+  readonly merge?: ((earlier: Sum, later: Sum) => NoInfer<Sum>) | undefined;
+  /** How sums are stored while their window is open. Default: JSON. */
+  readonly serde?: Serde<NoInfer<Sum>> | undefined;
+  /** Gets the results, under the key that they were grouped by. A name stands for a topic of JSON. */
+  readonly to: string | Topic<unknown, unknown, never, WindowResult<NoInfer<Sum>>>;
+  /** `final`, the default: one result when a window closes. `updates`: one for each record. */
+  readonly emit?: 'final' | 'updates' | undefined;
+}
+/** A side of a join: a typed topic, or a name. */
+type JoinedTopic = string | ConsumedTopic<unknown, unknown>;
+type JoinedMessage<Side> = Side extends string ? Message<Buffer | null, Buffer | null> : MessageOf<Side>;
+/** Options of `consumer.join`. `Left` and `Right` are the messages of its topics. */
+interface JoinOptions<Left extends {
+  readonly value: unknown;
+}, Right extends {
+  readonly value: unknown;
+}, Result, Kind = 'inner'> extends WindowedOptions<Left | Right> {
+  /** Two records with the same key are a pair if their times are at most this far apart. */
+  readonly withinMs: number;
+  /** How far a record may be behind its partition's event time. Default 1,000. */
+  readonly graceMs?: number | undefined;
+  /** With `left`, a left record that has found no partner is combined with null, once none can come. Default `inner`. */
+  readonly kind?: Kind | undefined;
+  /** Makes the result from the values of a pair. */
+  readonly combine: (left: Left['value'], right: Kind extends 'left' ? Right['value'] | null : Right['value']) => NoInfer<Result>;
+  /** Gets the results, under the pair's key. A name stands for a topic of JSON. */
+  readonly to: string | Topic<unknown, unknown, never, Result>;
+}
+/** Options of a run's `query`. */
+interface QueryOptions extends CallOptions {
+  /** The key's partition. Default: the one that the default partitioner of Millrace and of Java chooses. */
+  readonly partition?: number | undefined;
+}
+/** The answer of a run's `query`: the key's committed value, or the member that has its partition. */
+type QueryResult<Value> = {
+  readonly isLocal: true;
+  readonly value: Value | undefined;
+} | {
+  readonly isLocal: false;
+  readonly partition: number;
+  /** Null while no other member has it. */
+  readonly member: {
+    readonly clientId: string;
+    readonly groupInstanceId: string | null;
+    readonly host: string;
+  } | null;
+};
+/** The part of a run's `status()` about its state. It covers this member's partitions. */
+interface StateStatus {
+  /** The partitions that handle no messages yet. `read` and `total` count offsets of the stores' topics. */
+  readonly restoring: readonly {
+    readonly partition: number;
+    readonly read: number;
+    readonly total: number;
+  }[];
+  /** What is committed. The run's own stores begin with an underscore. */
+  readonly stores: readonly {
+    readonly name: string;
+    readonly keys: number;
+    readonly bytes: number;
+  }[];
+  /** About how much memory the committed state takes. */
+  readonly memoryBytes: number;
+  /** The lowest event time of the partitions that have one; null if none has. */
+  readonly eventTime: number | null;
+  /** The committed count of records that came too late, since the application's start or reset. */
+  readonly late: number;
+}
+/** Returning or resolving is success. Throwing or rejecting is failure. */
+type TransformHandler<Key, Value, Item = Message<Key, Value>> = (message: Item, output: Output, attempt: Attempt) => unknown;
+/** A transform's handler that may use `state` and `timers`. */
+type StateHandler<Key, Value, Item = Message<Key, Value>> = (message: Item, output: Output, attempt: StateAttempt) => unknown;
 /** Options of `consumer.transform`. */
-interface TransformOptions<Key, Value, Item = Message<Key, Value>> extends RunOptions<Key, Value, Item>, OutputOptions {}
+interface TransformOptions<Key, Value, Item = Message<Key, Value>> extends RunOptions<Key, Value, Item>, OutputOptions, KeyedStateOptions<Key, Item> {}
 /** What holds a run back. */
 interface BrakeStatus {
   /** If several apply, the first of these: the open `breaker`, a delay from `retry.afterMs`, the `rateLimit`. */
@@ -7031,6 +7228,8 @@ interface RunStatus {
   readonly delayed: number;
   readonly deadLettered: number;
   readonly skipped: number;
+  /** Its stores, restores, event time and late records; absent in a run without state. */
+  readonly keyedState?: StateStatus;
   /** The state of the group member, as `subscribe` reports it; null before the run begins to join. */
   readonly member: GroupReaderStatus | null;
 }
@@ -7052,8 +7251,8 @@ export declare class Run implements AsyncDisposable {
    */
   readonly done: Promise<void>;
   /**
-   * Resolves when the retry and dead-letter topics exist, and the member has its first partitions, or when the run is closed
-   * before that. With `from: 'end'`, those partitions then miss no later message. Rejects like `done` if the start fails;
+   * Resolves when the retry and dead-letter topics exist, and the member has its first partitions with their state, or
+   * when the run is closed before that. With `from: 'end'`, those partitions then miss no later message. Rejects like `done` if the start fails;
    * `done` then needs no handler of its own.
    */
   get ready(): Promise<void>;
@@ -7061,6 +7260,15 @@ export declare class Run implements AsyncDisposable {
   get partitions(): readonly TopicPartition[];
   /** The run's state, for a health check. Sends no request, and can be sent as JSON. */
   status(): RunStatus;
+  /**
+   * A key's committed value in one of the transform's stores, or the member that has it. Waits while this member restores
+   * the key's partition.
+   *
+   * @param key as a producer of the first topic would pass it, or its bytes
+   * @throws ConfigError; SerdeError; TimeoutError
+   * @example `const found = await run.query(balances, 'ada')`
+   */
+  query<Value>(store: Store<Value, never>, key: unknown, options?: QueryOptions): Promise<QueryResult<Value>>;
   /** Starts no more attempts, except those that a handover needs. The member keeps its partitions. */
   pause(): void;
   /** Undoes `pause`. */
@@ -7079,6 +7287,22 @@ export declare class Run implements AsyncDisposable {
   /** @internal Closes the run, and waits for its end even in a callback. */
   static end(run: Run): Promise<void>;
 }
+/**
+ * Declares a store: one value for each key, which a transform reads and changes through `state`. Its values are in the
+ * compacted topic `store.GROUP.NAME`. With `ttlMs`, a value expires that long after it was set, in event time.
+ *
+ * @throws ConfigError
+ * @example
+ * ```ts
+ * const balances = store('balances', json<number>())
+ * consumer.transform(transfers, ({ value }, output, { state }) => {
+ *   state.set(balances, (state.get(balances) ?? 0) + value.cents)
+ * }, { stores: [balances] })
+ * ```
+ */
+export declare function store<Value, Input = Value>(name: string, serde: Serde<Value, Input>, { ttlMs }?: {
+  readonly ttlMs?: number | undefined;
+}): Store<Value, Input>;
 /** Delivers a table's changes to any number of loops. Each loop buffers only the latest change per key. */
 interface TableChange<Key, Value> {
   readonly key: Key;
@@ -7235,7 +7459,8 @@ export declare class Consumer {
   /**
    * Like `run`, but the handler sends records to `output`, and they are stored exactly once. Transactions commit each
    * message's output together with its offset. A failed attempt's output is dropped. The handler itself may be called more
-   * than once for a message, so its other effects can repeat. Reads only committed records.
+   * than once for a message, so its other effects can repeat. Reads only committed records. With `stores` or `onTimer`, each
+   * key has state and timers, which commit together with the output.
    *
    * @throws ConfigError for options that cannot work
    * @example
@@ -7246,9 +7471,24 @@ export declare class Consumer {
    * await billing.done
    * ```
    */
-  transform(topics: OneOrMore<string | RegExp>, handler: TransformHandler<Buffer | null, Buffer | null>, options?: TransformOptions<Buffer | null, Buffer | null>): Run;
-  transform<const Topics extends SeveralTopics>(topics: Topics, handler: TransformHandler<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>, options?: TransformOptions<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>): Run;
-  transform<Key, Value>(topics: ConsumedTopic<Key, Value> | readonly ConsumedTopic<Key, Value>[], handler: NoInfer<TransformHandler<Key, Value>>, options?: NoInfer<TransformOptions<Key, Value>>): Run;
+  transform(topics: OneOrMore<string | RegExp>, handler: StateHandler<Buffer | null, Buffer | null>, options?: TransformOptions<Buffer | null, Buffer | null>): Run;
+  transform<const Topics extends SeveralTopics>(topics: Topics, handler: StateHandler<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>, options?: TransformOptions<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>): Run;
+  transform<Key, Value>(topics: ConsumedTopic<Key, Value> | readonly ConsumedTopic<Key, Value>[], handler: NoInfer<StateHandler<Key, Value>>, options?: NoInfer<TransformOptions<Key, Value>>): Run;
+  /**
+   * Sums up a topic's records in windows of event time, for each key, and writes each result exactly once.
+   *
+   * @throws ConfigError for options that cannot work
+   * @example `consumer.aggregate(clicks, { window: { sizeMs: 60_000 }, initial: () => 0, add: (count) => count + 1, to: counts })`
+   */
+  aggregate<Sum, Key = Buffer | null, Value = Buffer | null>(topic: string | ConsumedTopic<Key, Value>, options: AggregateOptions<NoInfer<Key>, NoInfer<Value>, Sum>): Run;
+  /**
+   * Pairs the records of two topics that have the same key and are close in event time, and writes each result exactly
+   * once. The topics need the same number of partitions, and the same partitioner.
+   *
+   * @throws ConfigError for options that cannot work
+   * @example `consumer.join(orders, payments, { withinMs: 900_000, combine: (order, payment) => ({ order, payment }), to: paid })`
+   */
+  join<Left extends JoinedTopic, Right extends JoinedTopic, Result, Kind extends 'inner' | 'left' = 'inner'>(left: Left, right: Right, options: JoinOptions<JoinedMessage<Left>, JoinedMessage<Right>, Result, Kind>): Run;
   /**
    * Runs `work` inside the span of a message or batch: spans that `work` starts become its children, and what `work` throws
    * marks it as failed. Without `tracing`, it only runs `work`.
@@ -7968,4 +8208,4 @@ export declare function startEmbeddedServer(options: ServerOptions & {
   readonly schemaRegistryUrl: string;
 }>;
 export declare function startEmbeddedServer(options?: ServerOptions): Promise<RunningServer>;
-export type { Acks, Acl, AclFilter, AclOperation, AclPatternType, AclPermission, AclResourceType, Assignment, AssignorName, Attempt, BatchAttempt, BatchHandler, BatchOf, BearerToken, BrakeStatus, BreakerOptions, BrokerDescription, BulkRecords, CallOptions, ClientEvent, ClientEventName, ClientIdentity, ClientOptions, ClientQuotas, ClusterDescription, ClusterNode, ClusterOptions, CommittedOffset, Compression, ConfigAlteration, ConfigDescription, ConfigEntry, ConfigResource, ConfigSource, ConfigType, ConsumerOptions, CreateTopicsOptions, CreatedTopic, DeadLetter, DeadLettersOptions, DeleteRecordsTarget, DeletedRecords, DescribeClusterOptions, DescribeConfigsOptions, DiscardOptions, DiscardPlan, Disposal, ElectionOutcome, ElectionType, EncodedField, Failure, FencedProducer, FoundOffset, GroupDescription, GroupListing, GroupMemberDescription, GroupOffset, GroupOffsets, GroupOptions, GroupReaderStatus, Handler, HandlerOptions, HeaderEntry, HeaderValue, HeadersInput, HeldLetters, IsolationLevel, LetterCount, LetterEdit, LetterPlace, LetterSelection, ListLettersOptions, ListTransactionsOptions, Logger, MessageHeader, MessageOf, MillraceErrorCode, MissingTopic, NewAcl, NewPartitions, NewTopic, NewVoter, OffsetQuery, OffsetReset, OffsetSpec, OngoingReassignment, OpenTelemetryApi, Origin, Output, PartitionDescription, PartitionFunction, PartitionOffset, PartitionOffsets, PartitionReassignment, PartitionRef, PartitionRequest, PartitionerOption, PasswordLogin, PlannedError, Position, ProducerDescription, ProducerOptions, ProducerRecord, QuorumDescription, QuorumEndpoint, QuorumReplica, QuotaAlteration, QuotaEntity, QuotaKey, RateLimitOptions, RawInput, RawMessage, RawTopic, ReadOptions, ReaderReset, ReaderStatus, ReaderWait, RecordResult, RedriveOptions, RedrivePlan, RedriveResult, ReplicaCompaction, ReplicaDescription, ReplicaDescriptions, RetryOptions, RunBatchesOptions, RunOptions, RunStatus, RunningCluster, RunningNode, RunningServer, SaslOptions, SchemaInput, SchemaIssue, SchemaOutput, SchemaResult, ScramMechanism, ScramPassword, ScramUser, SendManyResult, Serde, ServerOptions, StandardSchema, StartupErrorCode, StoredRange, SubscribeOptions, TableChange, TableOptions, TlsOptions, TokenLogin, Topic, TopicDescription, TopicListing, TopicPartition, TopicSerdes, Transaction, TransactionDescription, TransactionListing, TransactionToAbort, TransformHandler, TransformOptions, Unfinished, ValidateOptions, VoterKey };
+export type { Acks, Acl, AclFilter, AclOperation, AclPatternType, AclPermission, AclResourceType, AggregateOptions, Assignment, AssignorName, Attempt, BatchAttempt, BatchHandler, BatchOf, BearerToken, BrakeStatus, BreakerOptions, BrokerDescription, BulkRecords, CallOptions, ClientEvent, ClientEventName, ClientIdentity, ClientOptions, ClientQuotas, ClusterDescription, ClusterNode, ClusterOptions, CommittedOffset, Compression, ConfigAlteration, ConfigDescription, ConfigEntry, ConfigResource, ConfigSource, ConfigType, ConsumerOptions, CreateTopicsOptions, CreatedTopic, DeadLetter, DeadLettersOptions, DeleteRecordsTarget, DeletedRecords, DescribeClusterOptions, DescribeConfigsOptions, DiscardOptions, DiscardPlan, Disposal, ElectionOutcome, ElectionType, EncodedField, Failure, FencedProducer, FoundOffset, GroupDescription, GroupListing, GroupMemberDescription, GroupOffset, GroupOffsets, GroupOptions, GroupReaderStatus, Handler, HandlerOptions, HeaderEntry, HeaderValue, HeadersInput, HeldLetters, IsolationLevel, JoinOptions, KeyState, KeyTimers, LetterCount, LetterEdit, LetterPlace, LetterSelection, ListLettersOptions, ListTransactionsOptions, Logger, MessageHeader, MessageOf, MillraceErrorCode, MissingTopic, NewAcl, NewPartitions, NewTopic, NewVoter, OffsetQuery, OffsetReset, OffsetSpec, OngoingReassignment, OpenTelemetryApi, Origin, Output, PartitionDescription, PartitionFunction, PartitionOffset, PartitionOffsets, PartitionReassignment, PartitionRef, PartitionRequest, PartitionerOption, PasswordLogin, PlannedError, Position, ProducerDescription, ProducerOptions, ProducerRecord, QueryOptions, QueryResult, QuorumDescription, QuorumEndpoint, QuorumReplica, QuotaAlteration, QuotaEntity, QuotaKey, RateLimitOptions, RawInput, RawMessage, RawTopic, ReadOptions, ReaderReset, ReaderStatus, ReaderWait, RecordResult, RedriveOptions, RedrivePlan, RedriveResult, ReplicaCompaction, ReplicaDescription, ReplicaDescriptions, RetryOptions, RunBatchesOptions, RunOptions, RunStatus, RunningCluster, RunningNode, RunningServer, SaslOptions, SchemaInput, SchemaIssue, SchemaOutput, SchemaResult, ScramMechanism, ScramPassword, ScramUser, SendManyResult, Serde, ServerOptions, StandardSchema, StartupErrorCode, StateAttempt, StateHandler, StateStatus, Store, StoredRange, SubscribeOptions, TableChange, TableOptions, Timer, TlsOptions, TokenLogin, Topic, TopicDescription, TopicListing, TopicPartition, TopicSerdes, Transaction, TransactionDescription, TransactionListing, TransactionToAbort, TransformHandler, TransformOptions, Unfinished, ValidateOptions, VoterKey, WindowResult };

@@ -53,6 +53,7 @@ export const {
   startCluster,
   startEmbeddedServer,
   startServer,
+  store,
   string,
   topic,
   uuid,

@@ -1,7 +1,10 @@
-/** The errors with which a run refuses to go on, because its results would be wrong. */
+/** The errors with which a run refuses to go on, because its results would be wrong, and the warnings if it can go on. */
 import { shellWord, storeTopic } from '@millrace/base'
 import { MillraceError, partitionName } from '@millrace/client'
-import type { Mismatch } from '@millrace/state'
+import { offsetIn } from '@millrace/state'
+import type { Checkpoint, Mismatch, StateLayout } from '@millrace/state'
+import type { OutcomesHost } from '../run/outcomes.ts'
+import type { Stage } from './stage.ts'
 
 function startOver(group: string): string {
   return `millrace group reset ${shellWord(group)} drops the state, which is then computed again from the records that the input still has`
@@ -57,4 +60,29 @@ export function mismatchError(group: string, partition: number, mismatch: Mismat
 export function grownError(group: string, topic: string, count: number, stateCount: number): MillraceError {
   const problem = `${topic} has ${count} partitions, but its state has ${stateCount}. Keys have moved to partitions that don't have their state`
   return stateMismatch(group, problem)
+}
+
+/** Warns of messages and timers that a restored partition will not handle. */
+export function warnOfGaps(
+  { cluster, group }: Pick<OutcomesHost, 'cluster' | 'group'>,
+  stage: Stage,
+  partition: number,
+  layout: StateLayout,
+  checkpoint: Checkpoint | null,
+): void {
+  for (const input of layout.inputs) {
+    const offset = offsetIn(checkpoint, input)
+    // One offset further is a transaction's marker, or the dashboard's "Skip it".
+    if (input.sequence !== null || offset < 0 || input.offset <= offset + 1) continue
+    const name = partitionName({ topic: input.topic, partition })
+    const text = `the offset of group ${group} in ${name} was moved to ${input.offset}, so its state lacks the messages from offset ${offset} up to there`
+    cluster.warnings.warn(`state:moved:${name}`, text)
+  }
+  const isLeftOut = (name: string): boolean =>
+    name.startsWith('_') && !stage.stores.some((each) => each.name === name)
+  if (checkpoint?.stores.some(([name, { keys }]) => keys > 0 && isLeftOut(name)) === true)
+    cluster.warnings.warn(
+      'state:timers',
+      `group ${group} has timers, which do not fire until its transform has onTimer again`,
+    )
 }

@@ -18,6 +18,7 @@ export interface KeyState {
   get<Value>(store: Store<Value, never>): Value | undefined
   /** @throws SerdeError; MillraceError `STATE_TOO_LARGE` */
   set<Input>(store: Store<unknown, Input>, value: NoInfer<Input>): void
+  /** Does nothing if the key has no value. */
   delete(store: Store<unknown, never>): void
 }
 
@@ -25,6 +26,7 @@ export interface KeyState {
 export interface KeyTimers {
   /** Replaces the key's timer of this name. Times are milliseconds since 1970. A key may have 1,000 timers. */
   set(name: string, at: { readonly eventTime: number | Date } | { readonly clockTime: number | Date }): void
+  /** Does nothing if the key has no timer of this name. */
   cancel(name: string): void
 }
 
@@ -119,6 +121,7 @@ export interface WindowResult<Sum> {
 export interface AggregateOptions<Key, Value, Sum> extends WindowedOptions<Message<Key, Value>> {
   /** The key to group by. Records then pass through a topic of the run's own. Default: the record's key. */
   readonly by?: ((message: Message<Key, Value>) => string) | undefined
+  /** `{ sizeMs }`, `{ sizeMs, advanceMs }` or `{ gapMs }`, each with an optional `graceMs`. */
   readonly window: TimeWindows | SessionWindows
   /** The sum of a window without records. */
   readonly initial: () => Sum

@@ -11,7 +11,7 @@ import { MillraceError, partitionName } from '@millrace/client'
 import { fieldIn } from '@millrace/member'
 import type { Feed, PartitionQueue } from '@millrace/member'
 import type { HeldStart } from '@millrace/reader'
-import { bytesOf, Draft, EventClock, offsetIn, QuietWatch } from '@millrace/state'
+import { bytesOf, Draft, EventClock, QuietWatch } from '@millrace/state'
 import type { Slot, StateLayout, StateTable } from '@millrace/state'
 import type { FeedHost, PartitionOutcomes } from '../run/partition-feed.ts'
 import type { AttemptOutput } from '../transform/attempt-output.ts'
@@ -19,7 +19,7 @@ import { Restore } from './restore.ts'
 import type { Restored } from './restore.ts'
 import type { Stage } from './stage.ts'
 import type { StateHolder } from './state-cache.ts'
-import { stateMismatch } from './state-errors.ts'
+import { stateMismatch, warnOfGaps } from './state-errors.ts'
 import type { StateJob, TaskView } from './state-job.ts'
 import { checkpointStore } from './state-topics.ts'
 import { SEQUENCE_FIELD, STEP_FIELD, TaskAccount } from './task-account.ts'
@@ -177,13 +177,7 @@ export class StreamTask implements Feed, TaskView, StateHolder {
     const { treatment } = this.#feedHost
     const shared = { stage, feeds, treatment, freshMs, refusalOf, onRewound, idleMs: settings.idleMs }
     this.#input = new TaskInput({ ...shared, task: this, eventClock: this.#clock, clock: cluster.env.clock })
-    for (const input of layout.inputs) {
-      const offset = offsetIn(checkpoint, input)
-      if (input.sequence !== null || offset < 0 || input.offset <= offset + 1) continue
-      const name = partitionName({ topic: input.topic, partition: this.partition })
-      const text = `the offset of group ${group} in ${name} was moved to ${input.offset}, so its state lacks the messages from offset ${offset} up to there`
-      cluster.warnings.warn(`state:moved:${name}`, text)
-    }
+    warnOfGaps(this.#host, stage, this.partition, layout, checkpoint)
     this.started.resolve()
     this.#host.onRunning(this)
     this.#feedHost.wake(feeds[0]!)

@@ -270,6 +270,14 @@ describe('timers', () => {
     }),
   )
 
+  it('cause a warning if a deploy has no onTimer for them', () =>
+    withState(async ({ put, consumer, finished, warnings }) => {
+      await put([['a', 'new']])
+      await (await finished(consumer().transform(events, unpaid, { onTimer }))).close()
+      await consumer().transform(events, addUp, { stores }).ready
+      expect(warnings).toEqual([expect.stringContaining('has timers, which do not fire')])
+    }))
+
   it('that keep failing stop the run, even with onFailure, and fire in the next', () =>
     withState(async ({ put, consumer, written }) => {
       await put([['a', 'new', Date.now() - 20 * MINUTE]])
