@@ -43,7 +43,7 @@ export interface StateLayout {
 export type Mismatch =
   /** The offsets were committed with a later checkpoint than the last one that exists. */
   | { readonly kind: 'lost' }
-  | { readonly kind: 'shape'; readonly stored: string }
+  | { readonly kind: 'shape'; readonly stored: string; readonly wanted: string }
   | { readonly kind: 'topics'; readonly stored: readonly string[] }
   /** The state includes messages that the group would read again. */
   | { readonly kind: 'rewound'; readonly input: InputStart; readonly offset: number }
@@ -110,7 +110,7 @@ export function mismatchOfStart(
 ): Mismatch | null {
   if (inputs.some(({ sequence }) => (sequence ?? 0) > (checkpoint?.sequence ?? 0))) return { kind: 'lost' }
   if (checkpoint === null) return null
-  if (checkpoint.shape !== shape) return { kind: 'shape', stored: checkpoint.shape }
+  if (checkpoint.shape !== shape) return { kind: 'shape', stored: checkpoint.shape, wanted: shape }
   const stored = checkpoint.inputs.map(({ topic }) => topic)
   if (!inputs.some(({ topic }) => stored.includes(topic))) return { kind: 'topics', stored }
   for (const input of inputs) {

@@ -128,10 +128,8 @@ it('adopts no file of another topic, and shares none with a process that has it 
 })
 
 it('hashes as the stored checkpoints expect', () => {
-  expect([
-    rowHash('ada', '1200', Infinity),
-    rowHash('ada', '1200', 1_800_000_000_000),
-  ]).toMatchInlineSnapshot(`
+  expect([rowHash('ada', '1200', Infinity), rowHash('ada', '1200', 1_800_000_000_000)])
+    .toMatchInlineSnapshot(`
     [
       503865592,
       707708916,

@@ -37,7 +37,7 @@ export const WINDOW_OPTION_NAMES: readonly string[] = ['sizeMs', 'advanceMs', 'g
 
 /** Each record is added to this many windows at most. */
 const OVERLAP_MAX = 1000
-const SUM = "a window's sum"
+const SUM = 'sum of a window'
 
 /** @param byTopic the run's own topic, through which `by` sends the records @throws ConfigError */
 export function aggregateStages(
@@ -57,7 +57,7 @@ export function aggregateStages(
   const stage: Stage = {
     inputs: [by ? byTopic : input],
     kind: by ? 'forwarded' : 'direct',
-    shape: by ? `${shape}, with by` : shape,
+    shape: `${shape}${by ? ', with by' : ''}${options.emit === 'updates' ? ', with updates' : ''}`,
     stores: [{ name: '_windows' }],
     graceMs: resolveGrace(options.window.graceMs),
     read: by ? (job, clock) => readForwarded(job, clock, input) : timeReader(settings),

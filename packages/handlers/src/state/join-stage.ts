@@ -32,7 +32,7 @@ export function joinStage(
   const window = new JoinWindow(withinMs, kind === 'left')
   const onLate = lateHandler(options)
   const valueOf = (side: number, kept: string): unknown =>
-    keptField(kept, serdes[side]!, `a value of ${inputs[side]} that waits for a partner`)
+    keptField(kept, serdes[side]!, `value of ${inputs[side]} that waits for a partner`)
   return {
     inputs,
     kind: 'direct',

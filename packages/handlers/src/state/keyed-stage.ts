@@ -161,7 +161,7 @@ class KeyAttempt implements KeyState {
       throw new RangeError(`it has fired ${FIRINGS_MAX} times before one message: set it to a later time`)
     this.#nowMs = table === byEvent ? atMs : Math.max(job.sourceWatermarkMs, job.newest.timeMs)
     this.#keptKey = kept
-    const what = "a timer's key"
+    const what = 'key of a timer'
     const key =
       kept === undefined ? decodeValue(keySerdes[0]!, stateKey, what) : keptField(kept, keySerdes[0]!, what)
     return () => onTimer({ key, name }, this.#output, new HandlerAttempt(this.#attempt, this, atMs))
@@ -172,12 +172,12 @@ class KeyAttempt implements KeyState {
     const { value, dueMs } = this.#guarded(() => this.#draft.get(table, this.#job.requireKey()))
     return value === null || dueMs <= this.#nowMs
       ? undefined
-      : decodeValue(store.serde, value, `a value of the store ${store.name}`)
+      : decodeValue(store.serde, value, `value of the store ${store.name}`)
   }
 
   set<Input>(store: Store<unknown, Input>, value: Input): void {
     const table = this.#tableOf(store)
-    const stored = encodeValue(store.serde, value, `a value for the store ${store.name}`)
+    const stored = encodeValue(store.serde, value, `value for the store ${store.name}`)
     if (stored === null) this.delete(store)
     else
       this.#draft.set(
@@ -203,7 +203,7 @@ class KeyAttempt implements KeyState {
       (at !== null && (atMs === null || (isByEvent && at.clockTime !== undefined)))
     )
       throw new ConfigError(
-        "a timer takes a name and one valid time: timers.set('unpaid', { eventTime: time + 60_000 }), or { clockTime: Date.now() + 60_000 }",
+        "a timer takes a name and one valid time: timers.set('unpaid', { eventTime: time + 60_000 }), or { clockTime: deadline }",
       )
     const stateKey = this.#job.requireKey()
     for (const table of [byEvent, byClock]) {

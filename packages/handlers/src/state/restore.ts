@@ -2,7 +2,7 @@
  * Reads a partition's checkpoint and stores from their topics, and checks them against each other.
  *
  * It reads committed records, up to the end that counts uncommitted ones too. So it waits for every transaction that has
- * written there, including one whose offsets are committed already and whose marker is still on its way.
+ * written there, even one that has committed its offsets, and has a marker still on its way.
  */
 import { storeTopic } from '@millrace/base'
 import { listOffsets } from '@millrace/client'

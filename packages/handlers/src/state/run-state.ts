@@ -27,6 +27,8 @@ const TICK_MS = 100
 const RESTORES_MAX = 3
 /** A fetch may take this much longer than `maxWaitMs` before it counts as an outage. */
 const FETCH_SLACK_MS = 1500
+/** A record that is further ahead of the clock is the likely cause of late ones. */
+const AHEAD_MS = 1000
 const TRIM_MS = 10_000
 /** A task that still lacks an input after this long causes a warning. */
 const INCOMPLETE_MS = 30_000
@@ -42,7 +44,7 @@ export class RunState implements Outcomes, OutcomesState {
   readonly #shared: TaskHost<StreamTask>
   /** By the name of their first input's partition. */
   readonly #tasks = new Map<string, { readonly task: StreamTask; readonly sinceMs: number }>()
-  /** The messages whose output was refused, by partition and offset, until they are read again. */
+  /** The messages with a refused output, by partition and offset, until they are read again. */
   readonly #refused = new Map<string, Error>()
   /** What each partition's last restore has found wrong. */
   readonly #suspicions = new Map<string, string>()
@@ -265,11 +267,14 @@ export class RunState implements Outcomes, OutcomesState {
     return error
   }
 
-  #onLate({ message, timeMs, sourceWatermarkMs }: StateJob): void {
+  #onLate({ message, timeMs, newest }: StateJob): void {
     const { cluster, group } = this.#host
     if (this.#plan.handlesLate) return
-    const behindMs = sourceWatermarkMs + this.#plan.stages.at(-1)!.graceMs - timeMs
-    const text = `group ${group}: the message at offset ${message.offset} of ${partitionName(message)} is late, because it is ${behindMs} ms behind its partition's event time. Raise graceMs, or idleMs if the topic was quiet before it. Only the first late message is logged: status().keyedState.late counts all, and onLate gets them`
+    const remedy =
+      newest.timeMs > cluster.env.clock.wallMs() + AHEAD_MS
+        ? `An earlier record has the time ${new Date(newest.timeMs).toISOString()}, which is ahead of the clock: correct its producer, or lower futureMaxMs`
+        : 'Raise graceMs, or idleMs if the topic was quiet before it'
+    const text = `group ${group}: the message at offset ${message.offset} of ${partitionName(message)} is late, with the time ${new Date(timeMs).toISOString()}. ${remedy}. Only the first late message is logged: status().keyedState.late counts all, and onLate gets them`
     cluster.warnings.warn(`state:late:${group}`, text)
   }
 

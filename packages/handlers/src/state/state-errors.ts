@@ -26,7 +26,7 @@ export function mismatchError(group: string, partition: number, mismatch: Mismat
     case 'shape':
       return stateMismatch(
         group,
-        `its state is that of ${mismatch.stored}`,
+        `its state is that of ${mismatch.stored}, not of ${mismatch.wanted}`,
         'Undo the change, or give this run a new group',
       )
     case 'topics':
@@ -72,8 +72,7 @@ export function warnOfGaps(
 ): void {
   for (const input of layout.inputs) {
     const offset = offsetIn(checkpoint, input)
-    // One offset further is a transaction's marker, or the dashboard's "Skip it".
-    if (input.sequence !== null || offset < 0 || input.offset <= offset + 1) continue
+    if (input.sequence !== null || offset < 0 || input.offset <= offset) continue
     const name = partitionName({ topic: input.topic, partition })
     const text = `the offset of group ${group} in ${name} was moved to ${input.offset}, so its state lacks the messages from offset ${offset} up to there`
     cluster.warnings.warn(`state:moved:${name}`, text)

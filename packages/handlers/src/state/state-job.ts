@@ -77,7 +77,7 @@ export class StateJob extends MessageJob implements Step {
   requireKey(): string {
     const key = this.keyOrNull()
     if (key !== null) return key
-    const text = `state belongs to a message's key, and the one at offset ${this.message.offset} of ${partitionName(this.message)} has none. Send it with a key, or give aggregate the option by`
+    const text = `state belongs to a message's key, and the one at offset ${this.message.offset} of ${partitionName(this.message)} has none. Send it with a key; aggregate can also take one from the value, with by`
     throw new MillraceError('MISSING_KEY', text)
   }
 }

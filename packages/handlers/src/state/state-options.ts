@@ -93,7 +93,7 @@ export interface WindowedOptions<Item>
 }
 
 /** Windows of a fixed size, counted from 1970. They overlap if `advanceMs` is less than `sizeMs`. */
-export interface TimeWindows {
+interface TimeWindows {
   readonly sizeMs: number
   /** The distance between the starts of two windows. Default: `sizeMs`. */
   readonly advanceMs?: number | undefined
@@ -102,7 +102,7 @@ export interface TimeWindows {
 }
 
 /** A key's records belong to one session as long as they are at most `gapMs` apart. */
-export interface SessionWindows {
+interface SessionWindows {
   readonly gapMs: number
   /** How far a record may be behind its partition's event time. Default 1,000. */
   readonly graceMs?: number | undefined
@@ -123,7 +123,7 @@ export interface AggregateOptions<Key, Value, Sum> extends WindowedOptions<Messa
   readonly by?: ((message: Message<Key, Value>) => string) | undefined
   /** `{ sizeMs }`, `{ sizeMs, advanceMs }` or `{ gapMs }`, each with an optional `graceMs`. */
   readonly window: TimeWindows | SessionWindows
-  /** The sum of a window without records. */
+  /** Returns a new sum, for a window without records. */
   readonly initial: () => Sum
   /** Returns the sum with one more record. It may change and return `sum`. */
   readonly add: (sum: Sum, message: Message<Key, Value>) => NoInfer<Sum>

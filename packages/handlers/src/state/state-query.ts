@@ -1,6 +1,6 @@
 /** Answers a run's `query`: from a task of this member, or with the member that has the key's partition. */
 import { isBytes } from '@millrace/base'
-import { ConfigError, requireBetween, TimeoutError, withinScope } from '@millrace/client'
+import { ConfigError, registrationOf, requireBetween, TimeoutError, withinScope } from '@millrace/client'
 import type { Serde } from '@millrace/client'
 import { hashPartition } from '@millrace/producer-client'
 import type { OutcomesHost } from '../run/outcomes.ts'
@@ -30,7 +30,11 @@ export async function queryState<Value>(
   )
   if (index < 0)
     throw new ConfigError("query takes one of the run's stores, and a key: query(balances, 'ada')")
-  const stateKey = isBytes(key) ? toStored(key) : encodeValue(keySerde, key as never, 'the key of a query')
+  if (!isBytes(key) && registrationOf(keySerde) !== undefined)
+    throw new ConfigError(
+      "the topic's keys have a registry's schema, so query needs a key's bytes, such as message.raw.key",
+    )
+  const stateKey = isBytes(key) ? toStored(key) : encodeValue(keySerde, key as never, 'key of a query')
   if (stateKey === null)
     throw new ConfigError('query needs a key, because messages without one have no state')
   const scope = cluster.scope(options)
@@ -44,7 +48,7 @@ export async function queryState<Value>(
     const slot = task.isClosed ? undefined : task.find(index, stateKey)
     if (task.isClosed) continue
     const stored = slot === undefined || slot.storedDueMs <= task.eventTimeMs ? null : slot.stored
-    const what = `a value of the store ${store.name}`
+    const what = `value of the store ${store.name}`
     return { isLocal: true, value: stored === null ? undefined : decodeValue(store.serde, stored, what) }
   }
   const [description] = await topics.admin.describeGroups([group], {

@@ -231,3 +231,20 @@ it.each(['inner', 'left'])('joins two topics within a time, whichever is loaded 
     expect(await written(3)).toEqual([...pairs, ...alone])
   }),
 )
+
+it('refuses a change of emit, which would lose the open windows', () =>
+  withState(async ({ put, consumer, finished }) => {
+    const options = { ...counting, window: { sizeMs: 60_000 } }
+    await put(at(1))
+    await (await finished(consumer().aggregate(events, options))).close()
+    await expect(consumer().aggregate(events, { ...options, emit: 'updates' }).ready).rejects.toThrow(
+      /not of windows of 60000 ms, with updates/,
+    )
+  }))
+
+it('names a record from the future as the cause of late ones', () =>
+  withState(async ({ put, consumer, finished, warnings }) => {
+    await put(at(Date.now() + 3_000_000, Date.now()))
+    await finished(consumer().aggregate(events, { ...byValue, window: { sizeMs: 10 } }))
+    expect(warnings).toEqual([expect.stringContaining('lower futureMaxMs')])
+  }))

@@ -231,3 +231,11 @@ describe('state on disk', () => {
       expect((await written(KEYS)).map(([, { start: startMs }]) => startMs)).toEqual(range(KEYS))
     }))
 })
+
+it('warns if a deploy without state has passed even one message', () =>
+  withSum(async ({ put, consumer, finished, warnings }) => {
+    await put([['a', 10]])
+    await (await finished(consumer().transform(events, () => undefined))).close()
+    await consumer().transform(events, addUp, { stores }).ready
+    expect(warnings).toEqual([expect.stringContaining('lacks the messages from offset 2')])
+  }))

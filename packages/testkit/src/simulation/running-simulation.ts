@@ -95,7 +95,7 @@ export class RunningSimulation implements Simulation {
       const stepMs = Math.max(STEP_SKIPS_MS_MIN, Math.ceil(ms / STEPS_MAX))
       for (let leftMs = ms; leftMs > 0; leftMs -= stepMs) {
         await machines.test.sleep(Math.min(leftMs, STEP_RUNS_MS))
-        machines.skip(Math.max(0, Math.min(leftMs, stepMs) - STEP_RUNS_MS))
+        machines.moveDate(Math.max(0, Math.min(leftMs, stepMs) - STEP_RUNS_MS))
       }
     })
   }

@@ -141,7 +141,7 @@ export class SimMachine {
   }
 
   /** Unlike `jumpClock`, this is no fault, so the timeline leaves it out. */
-  skip(ms: number): void {
+  moveDate(ms: number): void {
     this.#node.clock.jumpWall(ms)
   }
 

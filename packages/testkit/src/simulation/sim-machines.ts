@@ -20,7 +20,7 @@ export class SimMachines {
   readonly timeline: Happening[] = []
   readonly #world: World
   readonly #testNode: SimNode
-  /** How far `skip` has moved all dates. */
+  /** How far `moveDate` has moved all dates. */
   #skippedMs = 0
   readonly #machines = new Map<Target, SimMachine>()
 
@@ -53,10 +53,10 @@ export class SimMachines {
   }
 
   /** Moves the date of every machine forward, including those that are added later. */
-  skip(ms: number): void {
+  moveDate(ms: number): void {
     this.#skippedMs += ms
     this.#testNode.clock.jumpWall(ms)
-    for (const machine of this.#machines.values()) machine.skip(ms)
+    for (const machine of this.#machines.values()) machine.moveDate(ms)
   }
 
   addNode(id: number, config: LoadedConfig, logger: Logger): SimMachine {
@@ -97,7 +97,7 @@ export class SimMachines {
   #add(target: Target, host: string, label: string, program: Program): SimMachine {
     const machine = new SimMachine({ world: this.#world, host, label, program, timeline: this.timeline })
     for (const other of this.#machines.values()) other.onNewHost(host)
-    machine.skip(this.#skippedMs)
+    machine.moveDate(this.#skippedMs)
     this.#machines.set(target, machine)
     return machine
   }
