@@ -2,7 +2,7 @@
  * State and windows, exactly once, on one Millrace broker. Each application is a process, and its results are checked.
  *
  *   node --conditions=source test/bench/state.ts [--parts count,store] [--systems millrace,kafka-streams,quix-streams]
- *     [--records 20000000] [--seconds 60] [--count-keys 1000] [--rounds 1] [--store-keys 1000000,10000000]
+ *     [--records 8000000] [--seconds 60] [--count-keys 1000] [--rounds 1] [--store-keys 1000000,10000000]
  *
  * `count`: a windowed count by `aggregate`, Kafka Streams and Quix Streams. Each runs until it has committed all
  * `--records`, or for `--seconds`. Needs a JDK, Maven and Python 3 with venv; the first run downloads both libraries.
@@ -23,7 +23,7 @@ const { values: flags } = scriptArguments(import.meta.filename, {
   options: {
     parts: { type: 'string', default: 'count,store' },
     systems: { type: 'string', default: SYSTEMS.join() },
-    records: { type: 'string', default: '20000000' },
+    records: { type: 'string', default: '8000000' },
     seconds: { type: 'string', default: '60' },
     'count-keys': { type: 'string', default: '1000' },
     rounds: { type: 'string', default: '1' },

@@ -10,9 +10,17 @@ import { kafkaClassPath } from '../../ecosystem/java-program.ts'
 import { DOWNLOADS } from '../../rig/java.ts'
 import { exclusively } from '../../rig/shared-folder.ts'
 
-export const SYSTEMS = ['millrace', 'kafka-streams', 'quix-streams'] as const
+/** Both runtimes size their heaps by the machine, so each also runs with a small one. */
+export const SYSTEMS = [
+  'millrace',
+  'kafka-streams',
+  'quix-streams',
+  'millrace-small',
+  'kafka-streams-small',
+] as const
 export type System = (typeof SYSTEMS)[number]
 
+const SMALL_NODE = ['--max-semi-space-size=2', '--max-old-space-size=64']
 const KAFKA_STREAMS_VERSION = '4.2.0'
 const QUIX_STREAMS_VERSION = '3.28.1'
 
@@ -25,23 +33,25 @@ const source = (name: string): string => join(import.meta.dirname, name)
 
 /** @param folder takes compiled classes and temporary files */
 export function installCounter(system: System, folder: string, javaHeapMb: number): Counter {
-  if (system === 'kafka-streams') return kafkaStreams(folder, javaHeapMb)
+  if (system === 'kafka-streams') return kafkaStreams(folder, [])
+  if (system === 'kafka-streams-small') return kafkaStreams(folder, [`-Xmx${javaHeapMb}m`])
   if (system === 'quix-streams') return quixStreams()
+  const flags = system === 'millrace' ? [] : SMALL_NODE
   return {
-    command: [process.execPath, source('count-worker.mjs')],
-    conditions: 'aggregate from the compiled packages, with its defaults',
+    command: [process.execPath, ...flags, source('count-worker.mjs')],
+    conditions: `aggregate from the compiled packages, with its defaults; ${flags.join(' ') || 'default heap'}`,
   }
 }
 
-function kafkaStreams(folder: string, heapMb: number): Counter {
+function kafkaStreams(folder: string, flags: readonly string[]): Counter {
   const jars = kafkaClassPath(['kafka-streams'], KAFKA_STREAMS_VERSION)
   if (jars === null) throw new Error('Kafka Streams needs a JDK and Maven')
   // Java could run the source, but then the compiler's memory would count.
   execFileSync('javac', ['-cp', jars, '-d', folder, source('WindowedCount.java')], { stdio: 'inherit' })
-  const options = [`-Xmx${heapMb}m`, `-Djava.io.tmpdir=${folder}`, '-cp', `${folder}:${jars}`]
+  const options = [...flags, `-Djava.io.tmpdir=${folder}`, '-cp', `${folder}:${jars}`]
   return {
     command: ['java', ...options, 'WindowedCount'],
-    conditions: `${KAFKA_STREAMS_VERSION}, exactly_once_v2, suppress; default RocksDB store, cache and single thread; heap of at most ${heapMb} MB`,
+    conditions: `${KAFKA_STREAMS_VERSION}, exactly_once_v2, suppress; default RocksDB store, cache and single thread; ${flags.join(' ') || 'default heap'}`,
   }
 }
 

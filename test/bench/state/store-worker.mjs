@@ -30,7 +30,9 @@ const run = consumer.transform(topic(name, { key: string(), value: json() }), ha
   onAssigned: () => void (assignedMs ??= performance.now()),
 })
 process.once('SIGTERM', () => {
-  report('stopping', { keys: run.status().keyedState.stores.find((each) => each.name === accounts.name).keys })
+  report('stopping', {
+    keys: run.status().keyedState.stores.find((each) => each.name === accounts.name).keys,
+  })
   void run.close()
 })
 await run.done

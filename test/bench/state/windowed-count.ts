@@ -115,13 +115,15 @@ async function measure(command: readonly string[], group: string, admin: Admin, 
 
 function judgeCounts(samples: Samples): void {
   const goals = [
-    ['kafka-streams', 'records/s', 'at least 1×', (ratio: number) => ratio >= 1],
-    ['quix-streams', 'records/s', 'at least 5×', (ratio: number) => ratio >= 5],
-    ['kafka-streams', 'peak RSS MB', 'at most 0.5×', (ratio: number) => ratio <= 0.5],
+    ['millrace', 'kafka-streams', 'records/s', 'at least 1×', (ratio: number) => ratio >= 1],
+    ['millrace', 'quix-streams', 'records/s', 'at least 5×', (ratio: number) => ratio >= 5],
+    ['millrace', 'kafka-streams', 'peak RSS MB', 'at most 0.5×', (ratio: number) => ratio <= 0.5],
+    ['millrace-small', 'kafka-streams-small', 'records/s', 'at least 1×', (ratio: number) => ratio >= 1],
+    ['millrace-small', 'kafka-streams-small', 'peak RSS MB', 'at most 0.5×', (ratio: number) => ratio <= 0.5],
   ] as const
-  for (const [other, column, goal, isMet] of goals) {
-    const ratio = samples.median('millrace', column) / samples.median(other, column)
-    if (!Number.isNaN(ratio)) judge(`${column}, millrace ÷ ${other}: ${short(ratio)}×`, goal, isMet(ratio))
+  for (const [ours, other, column, goal, isMet] of goals) {
+    const ratio = samples.median(ours, column) / samples.median(other, column)
+    if (!Number.isNaN(ratio)) judge(`${column}, ${ours} ÷ ${other}: ${short(ratio)}×`, goal, isMet(ratio))
   }
 }
 
