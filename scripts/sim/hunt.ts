@@ -7,6 +7,7 @@ import {
   kafkajsMutants,
   schemaMutants,
   securityMutants,
+  stateMutants,
   transactionMutants,
 } from '../../test/sim/mutants/catalogue.ts'
 import { runWorker, type RunKind, type SeedLine, type WorkerRange } from './batch.ts'
@@ -63,7 +64,9 @@ export function hunt(mutant: Mutant, { counted, seeds }: HuntLimits): Promise<Fi
 export function huntQuickly(mutant: Mutant, { counted, seeds }: HuntLimits): Promise<Finding> {
   const kind = seedKindOf(mutant)
   // A change of the code usually only moves the bug to a nearby seed.
-  const nearby = /^(rude |handlers |kafkajs |transactions |security |schemas )?seed/.test(mutant.foundBy)
+  const nearby = /^(rude |handlers |kafkajs |state |transactions |security |schemas )?seed/.test(
+    mutant.foundBy,
+  )
     ? Math.min(counted, seeds)
     : 0
   return search(mutant, [
@@ -93,6 +96,7 @@ function seedKindOf(mutant: Mutant): RunKind {
   if (securityMutants.includes(mutant)) return 'security'
   if (schemaMutants.includes(mutant)) return 'schemas'
   if (kafkajsMutants.includes(mutant)) return 'kafkajs'
+  if (stateMutants.includes(mutant)) return 'state'
   if (handlerMutants.includes(mutant)) return 'handlers'
   return consumerMutants.includes(mutant) ? 'rude' : 'seeds'
 }
@@ -195,6 +199,7 @@ function nameOf(kind: RunKind, { seed, name }: SeedLine): RunName {
     kind === 'rude' ||
     kind === 'handlers' ||
     kind === 'kafkajs' ||
+    kind === 'state' ||
     kind === 'transactions' ||
     kind === 'security' ||
     kind === 'schemas'
@@ -207,7 +212,7 @@ function nameOf(kind: RunKind, { seed, name }: SeedLine): RunName {
 /** The inverse of `nameOf`. */
 function runsOf(mutant: Mutant, name: RunName): Runs {
   const [, prefix, type, id] =
-    /^(?:(core|rude|handlers|kafkajs|transactions|security|schemas) )?(seed|scenario) (.*)$/.exec(name)!
+    /^(?:(core|rude|handlers|kafkajs|state|transactions|security|schemas) )?(seed|scenario) (.*)$/.exec(name)!
   const clusterKind = type === 'seed' ? 'seeds' : 'scripted'
   const kind = prefix === 'core' ? coreOf(mutant) : ((prefix as RunKind | undefined) ?? clusterKind)
   if (kind === undefined) throw new Error(`${mutant.id} names ${name}, but its edits are not all in one core`)

@@ -36,8 +36,8 @@ export const KNOWN_HANDLER_SEEDS: readonly number[] = [
 /** The same for kafkajs programs. 5 grows the topic, 16 creates it again, and 21 has an outage and a crash. */
 export const KNOWN_KAFKAJS_SEEDS: readonly number[] = [1, 5, 16, 21, 23, 3_000_000_001]
 
-/** The same for applications with state. */
-export const KNOWN_STATE_SEEDS: readonly number[] = [1, 2, 3]
+/** The same for applications with state. 4, 15 and 50 have timers, 20 has windows with `by`, and 35 a join and a reset. */
+export const KNOWN_STATE_SEEDS: readonly number[] = [4, 15, 20, 35, 50]
 
 export function* seedsOf(
   cast: Cast,

@@ -18,10 +18,19 @@ import { raftMutants } from './raft-mutants.ts'
 import { replicationMutants } from './replication-mutants.ts'
 import { schemaMutants } from './schema-mutants.ts'
 import { securityMutants } from './security-mutants.ts'
+import { stateMutants } from './state-mutants.ts'
 import { topicMutants } from './topic-mutants.ts'
 import { transactionMutants } from './transaction-mutants.ts'
 
-export { consumerMutants, handlerMutants, kafkajsMutants, schemaMutants, securityMutants, transactionMutants }
+export {
+  consumerMutants,
+  handlerMutants,
+  kafkajsMutants,
+  schemaMutants,
+  securityMutants,
+  stateMutants,
+  transactionMutants,
+}
 
 export const catalogue: readonly Mutant[] = [
   ...raftMutants,
@@ -38,6 +47,7 @@ export const catalogue: readonly Mutant[] = [
   ...consumerMutants,
   ...handlerMutants,
   ...kafkajsMutants,
+  ...stateMutants,
   ...transactionMutants,
   ...schemaMutants,
 ]

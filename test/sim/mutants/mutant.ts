@@ -10,6 +10,7 @@
  * - `rude seed`: applications that misuse the consumer.
  * - `handlers seed`: applications that misuse `run` and `runBatches`.
  * - `kafkajs seed`: kafkajs programs that misbehave.
+ * - `state seed`: applications with stores, timers, windows and joins.
  * - `transactions seed`: a whole cluster with random faults and transactional clients.
  * - `security seed`: a whole cluster with random faults, and users and ACLs that keep changing.
  * - `schemas seed`: a whole cluster with random faults and clients of the schema registry.
@@ -18,7 +19,7 @@
  * - `core scenario`: a core, scripted in `test/sim/core` or `test/scenario`.
  */
 export type RunName =
-  | `${'' | 'rude ' | 'handlers ' | 'kafkajs ' | 'transactions ' | 'security ' | 'schemas ' | 'core '}seed ${number}`
+  | `${'' | 'rude ' | 'handlers ' | 'kafkajs ' | 'state ' | 'transactions ' | 'security ' | 'schemas ' | 'core '}seed ${number}`
   | `${'' | 'core '}scenario ${string}`
 
 interface Edit {

@@ -96,8 +96,13 @@ export class StateMember {
       time: plan.lagMs === null ? undefined : ({ value }: InputMessage) => value.time,
       idleMs: plan.idleMs ?? Infinity,
       stateBytesMax: pick(rng, [0, 3000, 3000, undefined]),
-      outputBytesMax: pick(rng, [4000, 50_000, undefined]),
-      commitIntervalMs: pick(rng, [100, 300, 1000]),
+      // Each commit takes about `outputBytesMax` at most, so a small one needs a short interval.
+      ...pick(rng, [
+        { outputBytesMax: 6000, commitIntervalMs: 100 },
+        { outputBytesMax: 50_000, commitIntervalMs: 300 },
+        { commitIntervalMs: 300 },
+        { commitIntervalMs: 1000 },
+      ]),
       transactionTimeoutMs: pick(rng, [3000, 15_000]),
       drainMs: pick(rng, [200, 10_000]),
       retry: { attempts: 100, backoffMs: 30, when: (error: unknown) => !(error instanceof Poison) },

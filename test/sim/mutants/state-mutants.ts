@@ -1,0 +1,190 @@
+/** Bugs of stores, timers, windows and joins. The applications in `state/` find them. */
+import type { Mutant } from './mutant.ts'
+
+const CACHE = 'packages/handlers/src/state/state-cache.ts'
+const CHECKPOINT = 'packages/state/src/checkpoint.ts'
+const COMMITS = 'packages/handlers/src/transform/transform-commits.ts'
+const INPUT = 'packages/handlers/src/state/task-input.ts'
+const KEYED = 'packages/handlers/src/state/keyed-stage.ts'
+const RESTORE = 'packages/handlers/src/state/restore.ts'
+const RUN = 'packages/handlers/src/state/run-state.ts'
+
+export const stateMutants: readonly Mutant[] = [
+  {
+    id: 'state-kept-after-abort',
+    trap: 65,
+    foundBy: 'state seed 15',
+    title: 'A partition that comes back to its member still has the changes that were never committed',
+    edits: [{ file: CACHE, find: 'state.dropUncommitted()', replace: '' }],
+  },
+  {
+    id: 'state-ahead-of-offsets',
+    trap: 66,
+    foundBy: 'state seed 15',
+    title: "A commit stores a key's latest value, although its message is behind an unfinished one",
+    edits: [
+      {
+        file: 'packages/handlers/src/state/task-account.ts',
+        find: 'const writes = lastWrites(stretches)',
+        replace: `const writes = new Map(
+      [...lastWrites(stretches)].map(([table, all]) => [table, all.map((write) => write.slot.latest ?? write)]),
+    )`,
+      },
+    ],
+  },
+  {
+    id: 'offset-ahead-of-output',
+    trap: 56,
+    foundBy: 'state seed 50',
+    title:
+      "A commit passes a finished message whose output waits for a timer, or for another topic's message",
+    edits: [
+      {
+        file: 'packages/handlers/src/state/task-feed.ts',
+        find: 'job = job.following',
+        replace: 'job = job.after',
+      },
+    ],
+  },
+  {
+    id: 'restore-before-marker',
+    trap: 67,
+    foundBy: 'state seed 34',
+    title:
+      "A new owner restores when the offsets are committed, before the stores' topics have their markers",
+    edits: [{ file: RESTORE, find: "'read_uncommitted'", replace: "'read_committed'" }],
+  },
+  {
+    id: 'file-of-deleted-topic',
+    trap: 68,
+    foundBy: 'state seed 27',
+    title: 'A state file is trusted after its topics were created again',
+    edits: [
+      { file: 'packages/state/src/partition-state.ts', find: ' || !this.isOf(topicIds)', replace: '' },
+      { file: RESTORE, find: 'mismatch === null && !isAhead', replace: 'mismatch === null' },
+      { file: CHECKPOINT, find: '!isSameTotals(expected, found)', replace: 'false' },
+    ],
+  },
+  {
+    id: 'timer-outside-transaction',
+    trap: 69,
+    foundBy: 'state seed 15',
+    title: 'The output of a timer or a closed window is sent at once, outside the transaction',
+    edits: [
+      {
+        file: COMMITS,
+        find: 'onStart(cursor: PartitionCursor, account: CommitAccount): void {',
+        replace: `#plain: Producer | undefined
+  sendNow(records: OutputEntry['records']): void {
+    this.#plain ??= new Producer(sharedOptions(this.#options.clientOptions))
+    for (const { topic, record } of records) this.#plain.send(topic, record).catch(() => {})
+  }
+
+  onStart(cursor: PartitionCursor, account: CommitAccount): void {`,
+      },
+      {
+        file: RUN,
+        find: 'stretch: Stretch, job: StateJob | null): void {',
+        replace: `stretch: Stretch, job: StateJob | null): void {
+    if (job !== null && job.slot !== null) {
+      this.commits.sendNow(job.records)
+      job = null
+    }`,
+      },
+    ],
+  },
+  {
+    id: 'timers-lost-at-handover',
+    trap: 70,
+    foundBy: 'state seed 30',
+    title: 'A restored timer or window is stored, but never comes due',
+    edits: [
+      {
+        file: 'packages/state/src/state-table.ts',
+        find: 'this.#setDue(slot, value === null ? Infinity : dueMs)',
+        replace: 'this.#setDue(slot, value === null ? Infinity : dueMs)\n    this.#due.remove(slot)',
+      },
+    ],
+  },
+  {
+    id: 'clock-moves-time-in-backlog',
+    trap: 71,
+    foundBy: 'state seed 20',
+    title: 'Event time follows the clock while the partition has a backlog',
+    edits: [
+      {
+        file: INPUT,
+        find: 'else quiet.onBusy()',
+        replace: 'else untilMs = nowMs - idleMs',
+      },
+    ],
+  },
+  {
+    id: 'fastest-source-closes-windows',
+    trap: 72,
+    foundBy: 'state seed 20',
+    title: 'Entries are due by the source that is furthest ahead',
+    edits: [
+      {
+        file: 'packages/state/src/event-clock.ts',
+        find: 'if (earlier === this.watermarkMs) this.watermarkMs = this.#lowest()',
+        replace: 'this.watermarkMs = Math.max(...this.#watermarks)',
+      },
+    ],
+  },
+  {
+    id: 'time-lost-at-handover',
+    trap: 70,
+    foundBy: 'state seed 35',
+    title: 'A new owner begins without an event time, so a late record opens a closed window again',
+    edits: [
+      {
+        file: CHECKPOINT,
+        find: 'Math.max(floorMs, watermarks.get(source) ?? -Infinity)',
+        replace: '-Infinity',
+      },
+    ],
+  },
+  {
+    id: 'message-passes-timer',
+    trap: 0,
+    foundBy: 'state seed 15',
+    title: "A message does not wait for a due timer that its key's previous message has just set",
+    edits: [
+      {
+        file: KEYED,
+        find: 'if (onTimer === undefined || job.keyOrNull() === null) return null',
+        replace: 'if (onTimer === undefined || job.input >= 0) return null',
+      },
+    ],
+  },
+  {
+    id: 'expiry-passes-timer',
+    trap: 0,
+    foundBy: 'state seed 4',
+    title: 'A value is deleted before an earlier timer that a running message has just set',
+    edits: [{ file: KEYED, find: 'Math.min(watermarkMs, timerMs)', replace: 'watermarkMs' }],
+  },
+  {
+    id: 'failed-attempt-keeps-changes',
+    trap: 65,
+    foundBy: 'state seed 15',
+    title: 'A retry sees what the failed attempt has written',
+    edits: [
+      { file: 'packages/handlers/src/state/plan-state.ts', find: 'job.draft = ', replace: 'job.draft ??= ' },
+    ],
+  },
+  {
+    id: 'added-partitions-unnoticed',
+    trap: 73,
+    foundBy: 'state seed 7',
+    title: 'A run commits without looking for added partitions',
+    edits: [
+      {
+        file: 'packages/handlers/src/state/state-topics.ts',
+        find: 'if (grown !== null) throw grown',
+        replace: '',
+      },
+    ],
+  },
+]
