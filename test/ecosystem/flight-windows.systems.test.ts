@@ -27,13 +27,19 @@ it.for([
   ['Apache Kafka', startKafka],
 ] as const)(
   'on %s, windows and joins write what Kafka Streams writes, although workers and brokers were killed',
+  { timeout: 900_000 },
   async ([, start], { skip }) => {
     if (classPath === null) return skip('Java or Maven is not installed')
     const folder = mkdtempSync(join(tmpdir(), 'millrace-streams-'))
     onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
     await using brokers = await start()
     await using topics = new FlightTopics(brokers.bootstrap)
-    await runJobsWithCrashes(brokers, topics)
+    // With so little memory, the state moves to the disk.
+    await runJobsWithCrashes(brokers, topics, {
+      restarts: JOBS,
+      brokerKills: ['hopping', 'left'],
+      stateBytesMax: 65_536,
+    })
 
     await topics.create(JOBS.map((job) => `streams-${job}`))
     const source = join(import.meta.dirname, 'FlightWindows.java')

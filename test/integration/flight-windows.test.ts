@@ -7,5 +7,5 @@ import { FlightTopics } from './flight-windows/flight-topics.ts'
 it('windows and joins write each result of a plain computation once, while workers and brokers are killed', async () => {
   await using brokers = await startMillrace()
   await using topics = new FlightTopics(brokers.bootstrap)
-  await runJobsWithCrashes(brokers, topics)
+  await runJobsWithCrashes(brokers, topics, { restarts: ['hopping'], brokerKills: ['left'] })
 })

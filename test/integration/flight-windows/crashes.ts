@@ -16,6 +16,14 @@ const WAIT_MAX_MS = 120_000
 /** Enough flights to close a day's windows. */
 const DAY_OF_FLIGHTS = 250
 
+interface CrashPlan {
+  /** A worker is killed in a transaction of each job, and starts again. Every second time it loses its disk. */
+  readonly restarts: readonly Job[]
+  /** Brokers 2 and 3 are killed in turn, each in a transaction of its job. */
+  readonly brokerKills: readonly [Job] | readonly [Job, Job]
+  readonly stateBytesMax?: number
+}
+
 class Crashes {
   readonly #topics: FlightTopics
   readonly #workers: readonly WorkerProcess[]
@@ -80,16 +88,20 @@ class Crashes {
 }
 
 /** Each job must write exactly the results of the plain computation. */
-export async function runJobsWithCrashes(brokers: Brokers, topics: FlightTopics): Promise<void> {
+export async function runJobsWithCrashes(
+  brokers: Brokers,
+  topics: FlightTopics,
+  plan: CrashPlan,
+): Promise<void> {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'millrace-flights-'))
-  await using first = new WorkerProcess('first', brokers.bootstrap, folder.path)
-  await using second = new WorkerProcess('second', brokers.bootstrap, folder.path)
+  await using first = new WorkerProcess('first', brokers.bootstrap, folder.path, plan.stateBytesMax)
+  await using second = new WorkerProcess('second', brokers.bootstrap, folder.path, plan.stateBytesMax)
   const crashes = new Crashes(topics, [first, second])
   await topics.create()
   first.start()
   await crashes.advance()
 
-  for (const [index, job] of JOBS.entries()) {
+  for (const [index, job] of plan.restarts.entries()) {
     await crashes.pauseInTransaction(first, job)
     await first.end('SIGKILL')
     if (index % 2 === 1) first.loseDisk()
@@ -101,10 +113,8 @@ export async function runJobsWithCrashes(brokers: Brokers, topics: FlightTopics)
   second.start()
   await topics.send(1000)
   await crashes.shared()
-  for (const [id, job] of [
-    [2, 'hopping'],
-    [3, 'left'],
-  ] as const) {
+  for (const [index, job] of plan.brokerKills.entries()) {
+    const id = index === 0 ? 2 : 3
     await crashes.pauseInTransaction(second, job)
     await brokers.kill(id)
     second.resume()

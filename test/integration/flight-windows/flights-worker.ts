@@ -7,9 +7,12 @@ export interface WorkerSettings {
   readonly bootstrap: string
   readonly groupInstanceId: string
   readonly stateDirectory: string
+  readonly stateBytesMax: number | undefined
 }
 
-const { bootstrap, groupInstanceId, stateDirectory } = JSON.parse(process.argv[2]!) as WorkerSettings
+const { bootstrap, groupInstanceId, stateDirectory, stateBytesMax } = JSON.parse(
+  process.argv[2]!,
+) as WorkerSettings
 const stopping = new AbortController()
 process.on('SIGTERM', () => stopping.abort())
 
@@ -27,8 +30,7 @@ function start(consumer: Consumer, job: Job): Run {
     from: 'beginning',
     idleMs: Infinity,
     stateDirectory,
-    // So little that state moves to the disk.
-    stateBytesMax: 65_536,
+    stateBytesMax,
     // The next owner waits this long for a worker that never comes back.
     transactionTimeoutMs: 4000,
     signal: stopping.signal,

@@ -13,9 +13,9 @@ export class WorkerProcess implements AsyncDisposable {
   #child: ChildProcess | null = null
   #log = ''
 
-  constructor(name: string, bootstrap: string, folder: string) {
+  constructor(name: string, bootstrap: string, folder: string, stateBytesMax: number | undefined) {
     this.name = name
-    this.#settings = { bootstrap, groupInstanceId: name, stateDirectory: join(folder, name) }
+    this.#settings = { bootstrap, groupInstanceId: name, stateDirectory: join(folder, name), stateBytesMax }
   }
 
   get log(): string {
