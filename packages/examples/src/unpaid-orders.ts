@@ -19,7 +19,7 @@ export async function unpaidOrders(print: (line: string) => void = console.log):
   const payments = topic(await cluster.createTopic('payments', 3), { key: string(), value: json<number>() })
   const decisions = topic(await cluster.createTopic('decisions', 1), { key: string(), value: string() })
 
-  const startShop = (consumer: Consumer): Run =>
+  const startShop = (consumer: Consumer, idleMs: number): Run =>
     consumer.transform(
       [orders, payments],
       ({ topic: from, key }, output, { state, timers, time }) => {
@@ -41,7 +41,7 @@ export async function unpaidOrders(print: (line: string) => void = console.log):
           state.set(progress, 'cancelled')
           output.send(decisions, { key, value: 'not paid in time: cancelled' })
         },
-        idleMs: 1000, // on quiet topics, time follows the clock this far behind
+        idleMs, // on quiet topics, time follows the clock this far behind
       },
     )
 
@@ -63,13 +63,13 @@ export async function unpaidOrders(print: (line: string) => void = console.log):
   )
   await producer.send(payments, { key: 'Ada', value: 1200, timestamp })
   print(`Ada, Grace and Linus order, and have ${PAY_WITHIN_MS / 1000} s to pay. Ada pays.`)
-  const first = startShop(consumer)
+  const first = startShop(consumer, 60_000)
   await show(first, 1)
   await first.close()
 
   await producer.send(payments, { key: 'Grace', value: 1200, timestamp: timestamp + 500 })
   print('The shop is down, and Grace pays. A new one starts.')
-  const second = startShop(consumer)
+  const second = startShop(consumer, 1000)
   await show(second, 2)
 
   await producer.send(payments, { key: 'Linus', value: 1200 })

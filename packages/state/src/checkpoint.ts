@@ -108,9 +108,10 @@ export function mismatchOfStart(
   checkpoint: Checkpoint | null,
   { shape, inputs }: StateLayout,
 ): Mismatch | null {
+  if (checkpoint !== null && checkpoint.shape !== shape)
+    return { kind: 'shape', stored: checkpoint.shape, wanted: shape }
   if (inputs.some(({ sequence }) => (sequence ?? 0) > (checkpoint?.sequence ?? 0))) return { kind: 'lost' }
   if (checkpoint === null) return null
-  if (checkpoint.shape !== shape) return { kind: 'shape', stored: checkpoint.shape, wanted: shape }
   const stored = checkpoint.inputs.map(({ topic }) => topic)
   if (!inputs.some(({ topic }) => stored.includes(topic))) return { kind: 'topics', stored }
   for (const input of inputs) {

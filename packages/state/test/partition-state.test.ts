@@ -9,7 +9,7 @@ import { ChangeLog, Draft, lastWrites, NO_SAMPLE, PartitionState } from '../src/
 import { rowHash } from '../src/row-hash.ts'
 
 const IDS = new Map([['sums', 'id']])
-const KEYS = ['', 'a', 'a\0', 'b', '\xff']
+const KEYS = ['', 'a', 'a\0', 'a\x01', '\x01\0\x02', 'b', '\xff']
 const START = { offsets: [0], watermarks: [0], floorMs: 0, newest: NO_SAMPLE, lateCount: 0 }
 
 const change = fc.record({

@@ -139,8 +139,8 @@ class SqliteTable implements FileTable {
 
   near(key: string): StateRow[] {
     try {
-      const next = rowsOf(this.#from.get(key))
-      return next[0]?.key === key ? next : [...next, ...rowsOf(this.#before.get(key))]
+      const next = rowsOf(this.#from.get(escaped(key)))
+      return next[0]?.key === key ? next : [...next, ...rowsOf(this.#before.get(escaped(key)))]
     } catch (error) {
       throw fileError(this.#path, error)
     }
@@ -148,12 +148,12 @@ class SqliteTable implements FileTable {
 
   dueAfter(dueMs: number, key: string, count: number): StateRow[] {
     const sql = `select ${COLUMNS} from ${this.#name} where due is not null and (due, key) > (?, ?) order by due, key limit ?`
-    return guarded(this.#path, () => this.#statement(sql).all(dueMs, key, count).flatMap(rowsOf))
+    return guarded(this.#path, () => this.#statement(sql).all(dueMs, escaped(key), count).flatMap(rowsOf))
   }
 
   put(rows: readonly StateRow[]): void {
     const remove = this.#statement(`delete from ${this.#name} where key = ?`)
-    for (const { key, value } of rows) if (value === null) remove.run(key)
+    for (const { key, value } of rows) if (value === null) remove.run(escaped(key))
     this.#insert(
       this.#name,
       '',
@@ -173,7 +173,7 @@ class SqliteTable implements FileTable {
       this.#database.exec('begin')
       this.#insert(staged, `${this.#runCount++}, `, rows)
       this.#database.exec('commit')
-      for (let at = 0; at < rows.length; at += SAMPLE_ROWS) this.#samples.push(rows[at]!.key)
+      for (let at = 0; at < rows.length; at += SAMPLE_ROWS) this.#samples.push(escaped(rows[at]!.key))
     })
   }
 
@@ -210,7 +210,13 @@ class SqliteTable implements FileTable {
       const values: (string | number | null)[] = []
       for (const end = at + count; at < end; at++) {
         const { key, value, dueMs, hash } = rows[at]!
-        values.push(key, value, dueMs === Infinity ? null : dueMs, hash, key.length + (value?.length ?? 0))
+        values.push(
+          escaped(key),
+          value && escaped(value),
+          dueMs === Infinity ? null : dueMs,
+          hash,
+          key.length + (value?.length ?? 0),
+        )
       }
       ;(count === 1 ? one : many).run(...values)
     }
@@ -236,7 +242,20 @@ function valuesOf(found: object | undefined): unknown[] {
 function rowsOf(found: object | undefined): StateRow[] {
   if (found === undefined) return []
   const [key, value, dueMs, hash] = valuesOf(found) as Columns
-  return [{ key, value, dueMs: dueMs ?? Infinity, hash }]
+  return [{ key: unescaped(key), value: unescaped(value), dueMs: dueMs ?? Infinity, hash }]
+}
+
+/** Some versions of Node cut a text at its first NUL. This form has none, and sorts like the original. */
+function escaped(text: string): string {
+  return text.includes('\0') || text.includes('\x01')
+    ? text.replaceAll('\x01', '\x01\x02').replaceAll('\0', '\x01\x01')
+    : text
+}
+
+/** A damaged row may hold any type, which the caller reports. */
+function unescaped(text: string): string {
+  if (typeof text !== 'string' || !text.includes('\x01')) return text
+  return text.replaceAll('\x01\x01', '\0').replaceAll('\x01\x02', '\x01')
 }
 
 function removeFiles(path: string): void {

@@ -44,6 +44,8 @@ export interface OutcomesHost {
   readonly clientOptions: ClientOptions
   readonly group: string
   readonly groupInstanceId: string | null
+  /** Empty while the member has no id. */
+  readonly memberId: () => string
   readonly topics: RunTopics
   /** How long a broker may hold a fetch. */
   readonly maxWaitMs: number

@@ -123,7 +123,11 @@ export class PartitionFeed extends HeldPartition implements Feed {
   }
 
   get unfinishedCount(): number {
-    return this.jobs.length + this.messageCount + (this.#held === null ? 0 : 1)
+    return this.jobCount + this.messageCount + (this.#held === null ? 0 : 1)
+  }
+
+  protected get jobCount(): number {
+    return this.queue.unfinishedCount
   }
 
   /** The offset of the failed message at which the run has stopped; Infinity if there is none. */

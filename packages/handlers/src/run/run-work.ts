@@ -137,6 +137,7 @@ export class RunWork implements GroupWork<PartitionFeed> {
       ...this.#options,
       group: group.group,
       groupInstanceId: group.groupInstanceId,
+      memberId: () => (this.#member as MemberDriver | undefined)?.status().identity.memberId ?? '',
       marksOf: (feed, offset) => {
         const { leaderEpoch, metadata: mark } = this.#member.marksAt(feed, offset)
         return { leaderEpoch, mark, note: this.progress(feed).note ?? '' }

@@ -26,6 +26,7 @@ interface Keyed {
   readonly onTimer: Options['onTimer']
   /** The index of each store's table. The timers' two tables follow. */
   readonly indexes: ReadonlyMap<string, number>
+  readonly stores: readonly Store<unknown, never>[]
   readonly keySerdes: readonly Serde<unknown, never>[]
 }
 
@@ -46,7 +47,7 @@ export function keyedStage(
   requireStores(stores)
   if (onTimer !== undefined) requireFunction('onTimer', onTimer, '({ key, name }, output, { state }) => …')
   const indexes = new Map(stores.map(({ name }, index) => [name, index]))
-  const keyed = { handler, onTimer, indexes, keySerdes: [...inputs.values()] }
+  const keyed = { handler, onTimer, indexes, stores, keySerdes: [...inputs.values()] }
   const timerStores = [{ name: '_timers' }, { name: '_clock-timers', isDueByClock: true } as const]
   const usesTime =
     onTimer !== undefined ||
@@ -93,6 +94,8 @@ class KeyAttempt implements KeyState {
   /** The key of the timer that is firing, if its bytes alone can't be decoded. */
   #keptKey: string | undefined
   #firingCount = 0
+  /** The table and the time of the timer that fired last. */
+  #fired: readonly [StateTable, number] | null = null
   #hasEnded = false
 
   constructor(keyed: Keyed, job: StateJob, output: Output, attempt: Attempt) {
@@ -161,6 +164,7 @@ class KeyAttempt implements KeyState {
       throw new RangeError(`it has fired ${FIRINGS_MAX} times before one message: set it to a later time`)
     this.#nowMs = table === byEvent ? atMs : Math.max(job.sourceWatermarkMs, job.newest.timeMs)
     this.#keptKey = kept
+    this.#fired = [table, atMs]
     const what = 'key of a timer'
     const key =
       kept === undefined ? decodeValue(keySerdes[0]!, stateKey, what) : keptField(kept, keySerdes[0]!, what)
@@ -205,6 +209,9 @@ class KeyAttempt implements KeyState {
       throw new ConfigError(
         "a timer takes a name and one valid time: timers.set('unpaid', { eventTime: time + 60_000 }), or { clockTime: deadline }",
       )
+    const [firedTable, firedMs] = name === this.#job.timerName ? (this.#fired ?? []) : []
+    if (atMs !== null && firedTable === (isByEvent ? byEvent : byClock) && atMs <= firedMs!)
+      throw new ConfigError('a timer that sets itself again needs a later time, or it would fire for ever')
     const stateKey = this.#job.requireKey()
     for (const table of [byEvent, byClock]) {
       const { timers: earlier, key } = this.#guarded(() => timersOf(this.#draft, table, stateKey))
@@ -238,7 +245,8 @@ class KeyAttempt implements KeyState {
   #tableOf(store: Store<unknown, never>): StateTable {
     this.#requireRunning()
     const index = this.#keyed.indexes.get((store as Partial<typeof store> | undefined)?.name ?? '')
-    if (index !== undefined) return this.#job.task.tables[index]!
+    if (index !== undefined && this.#keyed.stores[index]!.ttlMs === store.ttlMs)
+      return this.#job.task.tables[index]!
     throw new ConfigError(
       typeof store === 'object'
         ? `the store ${store.name} is not in the transform's option stores: add it there`

@@ -22,6 +22,7 @@ export function mismatchError(group: string, partition: number, mismatch: Mismat
       return stateMismatch(
         group,
         `the state of partition ${partition} is gone: topics named ${storeTopic(group, '*')} were deleted, or have lost records`,
+        'If a deploy has just added by, undo that',
       )
     case 'shape':
       return stateMismatch(

@@ -9,7 +9,7 @@ import type { QueryOptions, QueryResult, Store } from './state-options.ts'
 import { decodeValue, encodeValue, toRaw, toStored } from './stored-form.ts'
 import type { StreamTask } from './stream-task.ts'
 
-export interface QueryHost extends Pick<OutcomesHost, 'cluster' | 'group' | 'topics'> {
+export interface QueryHost extends Pick<OutcomesHost, 'cluster' | 'group' | 'topics' | 'memberId'> {
   readonly stage: Stage
   readonly keySerde: Serde<unknown, never>
   /** Resolves when the run has found its topics. */
@@ -55,8 +55,10 @@ export async function queryState<Value>(
     signal: options.signal,
     timeoutMs: options.timeoutMs,
   })
-  const owner = description?.members.find(({ partitions }) =>
-    partitions.some((each) => each.topic === stage.inputs[0] && each.partition === partition),
+  const owner = description?.members.find(
+    ({ memberId, partitions }) =>
+      memberId !== host.memberId() &&
+      partitions.some((each) => each.topic === stage.inputs[0] && each.partition === partition),
   )
   const member = owner && {
     clientId: owner.clientId,

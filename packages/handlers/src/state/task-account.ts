@@ -75,7 +75,9 @@ export class TaskAccount extends CommitAccount {
     const whole = this.#task.feeds.map((feed, input): Marked => {
       const finishedOffset = Math.min(feed.unfinishedOffset, feed.cursor.position)
       // An offset that went back would pair this state with messages that it already includes.
-      const offset = Math.max(finishedOffset, this.log?.offsetOf(input) ?? feed.storedOffset)
+      // Until the restore has accepted the group's offset, another one would hide a mismatch.
+      const offset =
+        this.log === null ? feed.storedOffset : Math.max(finishedOffset, this.log.offsetOf(input))
       return { feed, offset, ...this.#options.marksOf(feed, offset) }
     })
     return {

@@ -31,6 +31,10 @@ export class TaskFeed extends PartitionFeed {
     return this.head === null ? jobs : [...jobs, this.head]
   }
 
+  protected override get jobCount(): number {
+    return this.jobs.length
+  }
+
   override get stoppedOffset(): number {
     const { first, stoppedOffset } = this.queue
     return first !== null && this.#isOwn(first as StateJob) ? stoppedOffset : Infinity

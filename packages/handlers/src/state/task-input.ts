@@ -38,6 +38,7 @@ export class TaskInput {
   readonly #options: TaskInputOptions
   readonly #message: AnyMessage
   #isRewound = false
+  #wasByClock = false
   #isReportDue = false
   #quietUntilMs: number | null = null
   #reported: { readonly atMs: number; readonly newest: TimeSample } = { atMs: -Infinity, newest: NO_SAMPLE }
@@ -59,7 +60,10 @@ export class TaskInput {
       else if (earliest === null || head.timeMs < earliest.head!.timeMs) earliest = feed
     }
     if (this.#isRewound) return null
-    let job = this.#dueJob() ?? (this.#isReportDue ? this.#report() : null)
+    // Clock timers take turns with messages, because a slow periodic one is always due.
+    const mayUseClock = !this.#wasByClock || earliest === null || isBlocked
+    this.#wasByClock = false
+    let job = this.#dueJob(mayUseClock) ?? (this.#isReportDue ? this.#report() : null)
     if (job === null) {
       if (earliest === null || isBlocked) return null
       job = earliest.head!
@@ -132,16 +136,18 @@ export class TaskInput {
     return (feed.head = job)
   }
 
-  #dueJob(): StateJob | null {
+  #dueJob(mayUseClock: boolean): StateJob | null {
     const { task, stage } = this.#options
     const { tables } = task
     let table: StateTable | null = null
     let slot: Slot | undefined
     for (let at = 0; at < tables.length; at++) {
-      const first = this.#firstDue(at)
+      const isByClock = stage.stores[at]!.isDueByClock === true
+      const first = mayUseClock || !isByClock ? this.#firstDue(at) : undefined
       if (first === undefined || (slot !== undefined && slot.dueMs <= first.dueMs)) continue
       table = tables[at]!
       slot = first
+      this.#wasByClock = isByClock
     }
     if (slot === undefined) return null
     const job = this.#jobWithoutMessage(stage.keyOf(slot.key))

@@ -278,6 +278,28 @@ describe('timers', () => {
       expect(warnings).toEqual([expect.stringContaining('has timers, which do not fire')])
     }))
 
+  it('may not set themselves to the same time', () =>
+    withState(async ({ put, consumer }) => {
+      await put([['a', 'new', Date.now() - 20 * MINUTE]])
+      const again = ({ name }, _output, { timers, time }) => timers.set(name, { eventTime: time })
+      await expect(consumer().transform(events, unpaid, { onTimer: again }).done).rejects.toThrow(
+        /needs a later time/,
+      )
+    }))
+
+  it('that are always due leave room for messages', () =>
+    withState(async ({ sim, put, consumer, written }) => {
+      const handler = ({ key }, output, { timers }) =>
+        key === 'a' ? timers.set('tick', { clockTime: Date.now() }) : output.send(results, { key, value: 1 })
+      const slow = ({ name }, _output, { timers, time }) =>
+        sim.sleep(500).then(() => timers.set(name, { clockTime: time + 10 }))
+      consumer().transform(events, handler, { onTimer: slow })
+      await put([['a', 1]])
+      await sim.sleep(3000)
+      await put([['b', 1]])
+      expect(await written(1)).toEqual([['b', 1]])
+    }))
+
   it('that keep failing stop the run, even with onFailure, and fire in the next', () =>
     withState(async ({ put, consumer, written }) => {
       await put([['a', 'new', Date.now() - 20 * MINUTE]])

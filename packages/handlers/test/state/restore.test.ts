@@ -239,3 +239,15 @@ it('warns if a deploy without state has passed even one message', () =>
     await consumer().transform(events, addUp, { stores }).ready
     expect(warnings).toEqual([expect.stringContaining('lacks the messages from offset 2')])
   }))
+
+it('does not take the end for the offset of a deleted group', () =>
+  withSum(async ({ sim, admin, put, consumer }) => {
+    await admin.deleteGroups(['billing'])
+    await put([['a', 10]])
+    for (let start = 0; start < 2; start++) {
+      await expect(consumer().transform(events, addUp, { stores, from: 'end' }).done).rejects.toThrow(
+        /has no offset there/,
+      )
+      await sim.sleep(500)
+    }
+  }))
