@@ -7114,7 +7114,7 @@ interface AggregateOptions<Key, Value, Sum> extends WindowedOptions<Message<Key,
   readonly by?: ((message: Message<Key, Value>) => string) | undefined;
   /** `{ sizeMs }`, `{ sizeMs, advanceMs }` or `{ gapMs }`, each with an optional `graceMs`. */
   readonly window: TimeWindows | SessionWindows;
-  /** The sum of a window without records. */
+  /** Returns a new sum, for a window without records. */
   readonly initial: () => Sum;
   /** Returns the sum with one more record. It may change and return `sum`. */
   readonly add: (sum: Sum, message: Message<Key, Value>) => NoInfer<Sum>;
