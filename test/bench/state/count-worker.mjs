@@ -3,7 +3,7 @@ import { Consumer, string, topic } from '@millrace/consumer-client'
 
 const [bootstrap, group, input, to, stateDirectory, commitIntervalMs, sizeMs] = process.argv.slice(2)
 
-await using consumer = new Consumer({ bootstrap, group })
+const consumer = new Consumer({ bootstrap, group })
 const run = consumer.aggregate(topic(input, { key: string() }), {
   window: { sizeMs: Number(sizeMs), graceMs: 0 },
   initial: () => 0,
@@ -15,3 +15,4 @@ const run = consumer.aggregate(topic(input, { key: string() }), {
   commitIntervalMs: Number(commitIntervalMs),
 })
 await run.done
+await consumer.close()

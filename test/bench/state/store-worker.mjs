@@ -21,7 +21,7 @@ function handle({ key, value, partition }, output, { state }) {
     report('handling', { sinceAssignedMs: performance.now() - assignedMs })
 }
 
-await using consumer = new Consumer({ bootstrap, group: name, groupInstanceId: 'worker' })
+const consumer = new Consumer({ bootstrap, group: name, groupInstanceId: 'worker' })
 const run = consumer.transform(topic(name, { key: string(), value: json() }), handle, {
   stores: [accounts],
   from: 'beginning',
@@ -36,3 +36,4 @@ process.once('SIGTERM', () => {
   void run.close()
 })
 await run.done
+await consumer.close()

@@ -9,7 +9,7 @@ import type { Evidence, StateInvariant, Verdict } from './state-verdict.ts'
 import type { Span, TimedInput } from './timed-input.ts'
 
 /** A step, and the time of day at which it was taken. */
-export type KeyedResult = KeyedStep & { readonly wallMs: number }
+type KeyedResult = KeyedStep & { readonly wallMs: number }
 
 interface ModelTimer {
   readonly name: string
