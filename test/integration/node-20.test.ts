@@ -46,7 +46,8 @@ async function printed(node: string, ...args: string[]) {
 /** @returns the built-in names in `code` that the Node of this test has, and the oldest lacks */
 async function tooNew(code: string): Promise<string[]> {
   const matches = (pattern: RegExp) => new Set(code.match(pattern))
-  const modules = matches(/(?<=["'])node:[\w/]+(?=["'])/g)
+  // Asked for in this way, a module that Node lacks is undefined, and no error.
+  const modules = matches(/(?<=(?<!getBuiltinModule\?\.\()["'])node:[\w/]+(?=["'])/g)
   const [now, then] = await Promise.all(
     [process.execPath, oldest].map((node) => printed(node, 'built-ins.cjs', ...modules)),
   )
@@ -92,7 +93,7 @@ describe('a bundle uses nothing that Node 20 lacks', () => {
   })
 })
 
-it('everything but zstd works, imported and required, and zstd is never skipped', async () => {
+it('everything but zstd and state on disk works, imported and required, and those say why not', async () => {
   const authority = await Authority.create()
   const { cert, key } = await authority.issue(['127.0.0.1'])
   const secured = `127.0.0.1:${await freePort()}`
@@ -128,6 +129,7 @@ it('everything but zstd works, imported and required, and zstd is never skipped'
     codecs: ['none', 'gzip', 'snappy', 'lz4'],
     table: { tea: 'TEA', milk: 'MILK' },
     letters: ['not for sale'],
+    state: { sums: [1, 2], onDisk: expect.stringMatching(/needs Node 22.15.*raise stateBytesMax/) },
     busy: 'kept',
     zstd: { send: refusal, read: refusal, run: refusal },
     kafkajs: { value: 'tea', sendZstd: refusal, readZstd: refusal },

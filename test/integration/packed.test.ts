@@ -153,8 +153,8 @@ it(
         'index.d.ts',
         'index.js',
       ])
-      // The consumer contains the producer, which writes its retries and dead letters.
-      expect(bytesBelow(dist) / 1e6).toBeLessThanOrEqual(client.includes('consumer') ? 2.7 : 2)
+      // The consumer contains the producer, which writes its retries and dead letters, and state with its windows.
+      expect(bytesBelow(dist) / 1e6).toBeLessThanOrEqual(client.includes('consumer') ? 3 : 2)
     }
   },
 )

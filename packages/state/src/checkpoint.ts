@@ -21,7 +21,11 @@ export interface Checkpoint {
   readonly lateCount: number
   /** It includes the stores of earlier deploys, for a rollback. */
   readonly stores: readonly (readonly [name: string, totals: StateTotals])[]
+  /** Of those stores that have one. */
+  readonly ttls: readonly StoreTtl[]
 }
+
+type StoreTtl = readonly [name: string, ttlMs: number]
 
 /** An input partition, as the group has it. */
 export interface InputStart {
@@ -38,6 +42,7 @@ export interface StateLayout {
   readonly shape: string
   readonly inputs: readonly InputStart[]
   readonly sources: readonly string[]
+  readonly ttls: readonly StoreTtl[]
 }
 
 export type Mismatch =
@@ -56,7 +61,7 @@ export type Mismatch =
 
 export function checkpointAt(
   position: Position,
-  { shape, inputs, sources }: StateLayout,
+  { shape, inputs, sources, ttls }: StateLayout,
   earlier: Checkpoint | null,
   totals: ReadonlyMap<string, StateTotals>,
 ): Checkpoint {
@@ -74,6 +79,7 @@ export function checkpointAt(
     newest: [position.newest.timeMs, position.newest.writtenMs],
     lateCount: position.lateCount,
     stores: [...new Map([...(earlier?.stores ?? []), ...totals])],
+    ttls: [...ttls, ...(earlier?.ttls.filter(([name]) => !totals.has(name)) ?? [])],
   }
 }
 
@@ -81,7 +87,9 @@ export function checkpointAt(
 export function parseCheckpoint(text: string): Checkpoint | null {
   try {
     const found = JSON.parse(text) as Omit<Checkpoint, 'version'> & { version: unknown }
-    const hasLists = [found.inputs, found.watermarks, found.newest, found.stores].every(Array.isArray)
+    const hasLists = [found.inputs, found.watermarks, found.newest, found.stores, found.ttls].every(
+      Array.isArray,
+    )
     return found.version === 1 && hasLists ? (found as Checkpoint) : null
   } catch {
     // Somebody else has written to the topic. The caller reports that.

@@ -57,6 +57,31 @@ async function handlers(lib) {
   return seen
 }
 
+async function keyedState(lib) {
+  const producer = new lib.Producer(options)
+  await producer.sendMany(named('clicks'), [
+    { key: 'ada', value: '' },
+    { key: 'ada', value: '' },
+  ])
+  await producer.close()
+  const counts = lib.store('counts', lib.json())
+  const sums = []
+  const count = (_message, _output, { state }) => {
+    state.set(counts, (state.get(counts) ?? 0) + 1)
+    sums.push(state.get(counts))
+  }
+  const [small, large] = ['small', 'large'].map(
+    (name) => new lib.Consumer({ ...options, group: named(name) }),
+  )
+  const run = small.transform(named('clicks'), count, { stores: [counts] })
+  await until(async () => (await run.query(counts, Buffer.from('ada'))).value === 2)
+  const seen = { sums: [...sums] }
+  const onDisk = { stores: [counts], stateBytesMax: 0, stateDirectory: named('state') }
+  seen.onDisk = await failureOf(() => large.transform(named('clicks'), count, onDisk).done)
+  await Promise.all([small.close(), large.close()])
+  return seen
+}
+
 /** A handler blocks the thread for longer than a session. */
 async function busyRun({ Consumer }, admin) {
   const group = named('busy')
@@ -111,10 +136,11 @@ async function zstd(lib) {
 async function main() {
   const lib = { ...(await load('@millrace/producer-client')), ...(await load('@millrace/consumer-client')) }
   const admin = new (await load('@millrace/client')).Admin(options)
-  const topics = ['codecs', 'orders', 'shouts', 'kafkajs']
+  const topics = ['codecs', 'orders', 'shouts', 'clicks', 'kafkajs']
   await admin.createTopics(topics.map((name) => ({ name: named(name), partitions: 1 })))
   const seen = { node: process.versions.node, codecs: await codecs(lib), ...(await handlers(lib)) }
   Object.assign(seen, { busy: await busyRun(lib, admin), zstd: await zstd(lib), kafkajs: await kafkajs() })
+  seen.state = await keyedState(lib)
   await admin.close()
   console.log(JSON.stringify({ ...seen, hasSameGlobals: globalNames() === globalsBefore }))
 }

@@ -1,6 +1,6 @@
 /** The outcomes of a run with state: it keeps a stream task for each partition, and what those share. */
 import { messageOf } from '@millrace/base'
-import type { TimerId } from '@millrace/base'
+import type { StateFileError, TimerId } from '@millrace/base'
 import { abortable, ClosedError, MillraceError, partitionName } from '@millrace/client'
 import type { Serde } from '@millrace/client'
 import type { HeldStart } from '@millrace/reader'
@@ -14,7 +14,7 @@ import type { TransformSettings } from '../transform/transform-options.ts'
 import { encodeCopy, recordsOf } from '../transform/transform-outcomes.ts'
 import type { Stage, StatePlan } from './stage.ts'
 import { StateCache } from './state-cache.ts'
-import { mismatchError } from './state-errors.ts'
+import { diskError, mismatchError, warnOfMisplaced } from './state-errors.ts'
 import type { StateJob } from './state-job.ts'
 import type { QueryOptions, QueryResult, StateStatus, Store } from './state-options.ts'
 import { queryState } from './state-query.ts'
@@ -32,6 +32,8 @@ const AHEAD_MS = 1000
 const TRIM_MS = 10_000
 /** A task that still lacks an input after this long causes a warning. */
 const INCOMPLETE_MS = 30_000
+/** A disk that has damaged a partition's file this often would do so for ever. */
+const DAMAGES_MAX = 3
 /** About the memory of a stretch and its entry in the ledger. */
 const STRETCH_BYTES = 300
 
@@ -48,6 +50,8 @@ export class RunState implements Outcomes, OutcomesState {
   readonly #refused = new Map<string, Error>()
   /** What each partition's last restore has found wrong. */
   readonly #suspicions = new Map<string, string>()
+  /** How often each partition's file was found damaged. */
+  readonly #damages = new Map<number, number>()
   /** The offsets up to which the run's own input topic can be deleted, by partition. */
   readonly #untrimmed = new Map<number, number>()
   readonly #prepared = Promise.withResolvers<void>()
@@ -98,6 +102,8 @@ export class RunState implements Outcomes, OutcomesState {
       onLate: (job) => this.#onLate(job),
       onRunning: (task) => this.#suspicions.delete(nameOf(task.stage, task.partition)),
       onMismatch: (task, mismatch, sequence) => this.#onMismatch(task, mismatch, sequence),
+      onMisplaced: (job, partition) => warnOfMisplaced(host, job, partition),
+      onFileError: (task, error) => this.#onFileError(task, error),
       onCommitted: (task) => this.#onCommitted(task),
       onClosed: (task) => this.#onClosed(task),
     }
@@ -289,6 +295,19 @@ export class RunState implements Outcomes, OutcomesState {
       return this.#host.stop(mismatchError(this.#host.group, task.partition, mismatch))
     this.#suspicions.set(name, suspicion)
     task.close()
+  }
+
+  #onFileError({ partition }: StreamTask, error: StateFileError): void {
+    const { cluster, group, stop } = this.#host
+    if (!error.isDamaged) return stop(diskError(group, error.message, 'Make room', error))
+    const count = (this.#damages.get(partition) ?? 0) + 1
+    this.#damages.set(partition, count)
+    if (count >= DAMAGES_MAX) {
+      const problem = `the file of partition ${partition} was damaged ${count} times: ${error.message}`
+      return stop(diskError(group, problem, 'Check the disk', error))
+    }
+    const text = `group ${group} restores partition ${partition} again, because its state file is damaged: ${error.message}`
+    cluster.warnings.warn(`state:damaged:${partition}`, text, { error })
   }
 
   #onCommitted({ stage, partition, account }: StreamTask): void {

@@ -19,7 +19,7 @@ export interface Stage {
   readonly kind: 'direct' | 'forwarding' | 'forwarded'
   /** What the entries mean. A task refuses state of another shape. */
   readonly shape: string
-  readonly stores: readonly { readonly name: string; readonly isDueByClock?: true }[]
+  readonly stores: readonly { readonly name: string; readonly ttlMs?: number; readonly isDueByClock?: true }[]
   readonly graceMs: number
   /** Finds the message's event time and source, and tells the clock. If it throws, the message fails. */
   readonly read: (job: StateJob, clock: EventClock) => void

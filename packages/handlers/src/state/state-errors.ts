@@ -2,9 +2,15 @@
 import { shellWord, storeTopic } from '@millrace/base'
 import { MillraceError, partitionName } from '@millrace/client'
 import { offsetIn } from '@millrace/state'
-import type { Checkpoint, Mismatch, StateLayout } from '@millrace/state'
+import type { Checkpoint, Mismatch, StateLayout, StateTable } from '@millrace/state'
 import type { OutcomesHost } from '../run/outcomes.ts'
 import type { Stage } from './stage.ts'
+import type { StateJob } from './state-job.ts'
+import { toText } from './stored-form.ts'
+
+type Warner = Pick<OutcomesHost, 'cluster' | 'group'>
+
+const SHOWN_KEY_LENGTH = 100
 
 function startOver(group: string): string {
   return `millrace group reset ${shellWord(group)} drops the state, which is then computed again from the records that the input still has`
@@ -63,9 +69,39 @@ export function grownError(group: string, topic: string, count: number, stateCou
   return stateMismatch(group, problem)
 }
 
+/** @param remedy the first of several, as the start of a sentence */
+export function diskError(group: string, problem: string, remedy: string, cause: Error): MillraceError {
+  const text = `group ${group} can't keep its state on disk: ${problem}. ${remedy}, name another stateDirectory, or raise stateBytesMax`
+  return new MillraceError('STATE_DISK', text, false, cause)
+}
+
+/** Producers that all use one other partitioner look the same from here, so this is no error. */
+export function warnOfMisplaced({ cluster, group }: Warner, job: StateJob, defaultPartition: number): void {
+  const { message } = job
+  const key = JSON.stringify(toText(job.requireKey()).slice(0, SHOWN_KEY_LENGTH))
+  const text = `group ${group}: the key ${key} is at offset ${message.offset} of ${partitionName(message)}, but the default partitioner chooses partition ${defaultPartition}. A key has a separate state in each partition, so results are wrong if producers differ in their partitioner, or partitions were added. Set partitioner=murmur2_random in librdkafka and kcat. If all producers use the same other one, results are right, and query needs the option partition`
+  cluster.warnings.warn(`state:misplaced:${group}:${message.topic}`, text)
+}
+
+/** A value's expiry is fixed when it is set. */
+export function warnOfNewTtls(
+  { cluster, group }: Warner,
+  tables: readonly StateTable[],
+  layout: StateLayout,
+  checkpoint: Checkpoint | null,
+): void {
+  for (const { name, totals } of tables) {
+    const [before, now] = [checkpoint, layout].map((each) => new Map(each?.ttls).get(name))
+    if (before === now || totals.keys === 0) continue
+    const effect = before === undefined ? 'never expire' : 'still expire at their old times'
+    const text = `ttlMs of the store ${name} of group ${group} has changed from ${before ?? 'none'} to ${now ?? 'none'}. The values that it has ${effect}, unless they are set again`
+    cluster.warnings.warn(`state:ttl:${group}:${name}`, text)
+  }
+}
+
 /** Warns of messages and timers that a restored partition will not handle. */
 export function warnOfGaps(
-  { cluster, group }: Pick<OutcomesHost, 'cluster' | 'group'>,
+  { cluster, group }: Warner,
   stage: Stage,
   partition: number,
   layout: StateLayout,

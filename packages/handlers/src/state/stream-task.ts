@@ -19,7 +19,7 @@ import { Restore } from './restore.ts'
 import type { Restored } from './restore.ts'
 import type { Stage } from './stage.ts'
 import type { StateHolder } from './state-cache.ts'
-import { stateMismatch, warnOfGaps } from './state-errors.ts'
+import { stateMismatch, warnOfGaps, warnOfNewTtls } from './state-errors.ts'
 import type { StateJob, TaskView } from './state-job.ts'
 import { checkpointStore } from './state-topics.ts'
 import { SEQUENCE_FIELD, STEP_FIELD, TaskAccount } from './task-account.ts'
@@ -138,6 +138,9 @@ export class StreamTask implements Feed, TaskView, StateHolder {
         stage.kind === 'forwarded'
           ? Array.from({ length: partitionCount }, (_, at) => String(at))
           : stage.inputs,
+      ttls: stage.stores.flatMap(({ name, ttlMs = Infinity }) =>
+        ttlMs < Infinity ? [[name, ttlMs] as const] : [],
+      ),
     }
     try {
       const restored = await this.restore.run(layout)
@@ -162,7 +165,7 @@ export class StreamTask implements Feed, TaskView, StateHolder {
   }
 
   #run(layout: StateLayout, { checkpoint, tables }: Restored): void {
-    const { cluster, group, settings, freshMs, refusalOf, stop } = this.#host
+    const { cluster, group, settings, freshMs, refusalOf, onMisplaced, stop } = this.#host
     const { stage, feeds } = this
     const { watermarks, newest } = this.account.onRestored(layout, checkpoint)
     this.tables = tables
@@ -175,9 +178,19 @@ export class StreamTask implements Feed, TaskView, StateHolder {
         ),
       )
     const { treatment } = this.#feedHost
-    const shared = { stage, feeds, treatment, freshMs, refusalOf, onRewound, idleMs: settings.idleMs }
+    const shared = {
+      stage,
+      feeds,
+      treatment,
+      freshMs,
+      refusalOf,
+      onRewound,
+      onMisplaced,
+      idleMs: settings.idleMs,
+    }
     this.#input = new TaskInput({ ...shared, task: this, eventClock: this.#clock, clock: cluster.env.clock })
     warnOfGaps(this.#host, stage, this.partition, layout, checkpoint)
+    warnOfNewTtls(this.#host, tables, layout, checkpoint)
     this.started.resolve()
     this.#host.onRunning(this)
     this.#feedHost.wake(feeds[0]!)
@@ -196,15 +209,8 @@ export class StreamTask implements Feed, TaskView, StateHolder {
   /** A state file has failed, so nothing that depends on it may be committed. Other errors are ignored. */
   onError(error: unknown): void {
     if (!(error instanceof StateFileError) || this.isClosed) return
-    const { cluster, group, cache, stop } = this.#host
-    cache.discard(this)
-    if (error.isDamaged) {
-      const text = `group ${group} restores partition ${this.partition} again, because its state file is damaged: ${error.message}`
-      cluster.warnings.warn(`state:damaged:${this.partition}`, text, { error })
-    } else {
-      const text = `group ${group} can't keep its state on disk: ${error.message}. Make room, name another stateDirectory, or raise stateBytesMax`
-      stop(new MillraceError('STATE_DISK', text, false, error))
-    }
+    this.#host.cache.discard(this)
+    this.#host.onFileError(this, error)
     this.close()
   }
 

@@ -18,6 +18,8 @@ export class TaskFeed extends PartitionFeed {
   figures: StateFigures | null = null
   /** The offset after the last message that was read; −1 before the first. */
   readOffset = -1
+  /** Whether the default partitioner would have put all keys so far into this partition. */
+  isPlacedByDefault = true
 
   /** A finished message counts too while it is behind a timer or another input's message, because its output waits for that. */
   override get unfinishedOffset(): number {

@@ -1,4 +1,5 @@
 /** What the stream tasks of one run share. `Task` is a parameter only so that this file need not import the class. */
+import type { StateFileError } from '@millrace/base'
 import type { Mismatch, Stretch } from '@millrace/state'
 import type { PlannedCopy } from '../run/failed-attempts.ts'
 import type { MessageJob } from '../run/message-job.ts'
@@ -12,7 +13,10 @@ import type { TaskAccountOptions } from './task-account.ts'
 import type { TaskInputOptions } from './task-input.ts'
 
 export interface TaskHost<Task>
-  extends RestoreHost, Pick<TaskAccountOptions, 'marksOf'>, Pick<TaskInputOptions, 'freshMs' | 'refusalOf'> {
+  extends
+    RestoreHost,
+    Pick<TaskAccountOptions, 'marksOf'>,
+    Pick<TaskInputOptions, 'freshMs' | 'refusalOf' | 'onMisplaced'> {
   readonly settings: StateSettings
   readonly outputBytesMax: number
   readonly commits: TransformCommits
@@ -27,6 +31,7 @@ export interface TaskHost<Task>
   readonly onRunning: (task: Task) => void
   /** @param sequence that of the checkpoint that was found */
   readonly onMismatch: (task: Task, mismatch: Mismatch, sequence: number) => void
+  readonly onFileError: (task: Task, error: StateFileError) => void
   readonly onCommitted: (task: Task) => void
   readonly onClosed: (task: Task) => void
 }

@@ -5,6 +5,7 @@
  * on which fetch arrives first.
  */
 import type { Clock } from '@millrace/base'
+import { hashPartition } from '@millrace/producer-client'
 import { Message } from '@millrace/reader'
 import { NO_SAMPLE } from '@millrace/state'
 import type { EventClock, Slot, StateTable, TimeSample } from '@millrace/state'
@@ -13,6 +14,7 @@ import type { AnyMessage } from '../run/route.ts'
 import type { Stage } from './stage.ts'
 import { StateJob } from './state-job.ts'
 import type { TaskView } from './state-job.ts'
+import { toRaw } from './stored-form.ts'
 import type { TaskFeed } from './task-feed.ts'
 
 export interface TaskInputOptions {
@@ -28,6 +30,8 @@ export interface TaskInputOptions {
   /** The error with which a topic has refused this message's output in an earlier try, if any. */
   readonly refusalOf: (feed: TaskFeed, offset: number) => Error | undefined
   readonly onRewound: (feed: TaskFeed, offset: number) => void
+  /** The default partitioner puts the message's key into another partition. Only an input's first such message is reported. */
+  readonly onMisplaced: (job: StateJob, partition: number) => void
 }
 
 /** A forwarding task reports a new time at most this often, because each report is a record for every partition. */
@@ -125,6 +129,7 @@ export class TaskInput {
     feed.readOffset = job.offset + 1
     job.task = task
     job.input = input
+    if (feed.isPlacedByDefault && stage.kind === 'direct') this.#checkPlace(feed, job)
     try {
       // The crash guard has convicted the message, perhaps for what the application's `time` does with it.
       if (job.kind.problem === null || stage.kind === 'forwarded') stage.read(job, eventClock)
@@ -134,6 +139,14 @@ export class TaskInput {
       job.kind = { ...job.kind, problem: { error, mayBeSkipped: true } }
     }
     return (feed.head = job)
+  }
+
+  #checkPlace(feed: TaskFeed, job: StateJob): void {
+    const key = job.keyOrNull()
+    if (key === null) return
+    const partition = hashPartition(toRaw(key), job.task.partitionCount)
+    feed.isPlacedByDefault = partition === feed.partition
+    if (!feed.isPlacedByDefault) this.#options.onMisplaced(job, partition)
   }
 
   #dueJob(mayUseClock: boolean): StateJob | null {

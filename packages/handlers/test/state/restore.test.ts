@@ -1,8 +1,10 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { figuresIn } from '@millrace/base'
+import { nodeClientEnv } from '@millrace/base/node'
 import { json, store, string, topic } from '@millrace/consumer-client'
 import { describe, expect, it } from 'vitest'
+import { nodeStateFiles } from '../../../base/src/node/state-files.ts'
 import { range } from '../run/run-rig.ts'
 import { addUp, events, results, sums, withState } from './state-rig.ts'
 
@@ -148,6 +150,56 @@ it('warns if the offsets were moved past messages, and puts its figures into the
     expect(figuresIn((await committed()).metadata)).toEqual(figures)
   }))
 
+it('warns once of each change of ttlMs, because old values keep their expiry', () =>
+  withSum(async ({ put, consumer, finished, warnings }) => {
+    const deploy = async (ttlMs) => {
+      const each = store('sums', json(), { ttlMs })
+      warnings.length = 0
+      await put([['b', 1]])
+      const run = consumer().transform(events, (_m, _o, { state }) => state.set(each, 1), { stores: [each] })
+      await (await finished(run)).close()
+      return [...warnings]
+    }
+    expect(await deploy(undefined)).toEqual([])
+    expect(await deploy(60_000)).toEqual([expect.stringMatching(/sums .* from none to 60000.* never expire/)])
+    expect(await deploy(60_000)).toEqual([])
+    expect(await deploy(undefined)).toEqual([expect.stringMatching(/from 60000 to none.* still expire/)])
+  }))
+
+describe('a key outside the partition of the default partitioner', () => {
+  const counting = { window: { sizeMs: 1000 }, initial: () => 0, add: (n) => n + 1, to: results }
+  const warningsOf = async (start) => {
+    let found
+    await withState(
+      async ({ producer, put, consumer, finished, warnings }) => {
+        await put(range(50).map((i) => [`kö${i}`, 1]))
+        await producer.send('orders', { value: '1' })
+        const run = await finished(start(consumer()))
+        const before = warnings.filter((text) => text.includes('partitioner'))
+        for (const partition of [0, 1, 2]) await producer.send(events, { key: 'ada', value: 1, partition })
+        await finished(run)
+        found = [before, warnings.filter((text) => text.includes('partitioner'))]
+      },
+      { partitions: 3 },
+    )
+    return found
+  }
+
+  it.each([
+    ['transform', (consumer) => consumer.transform(events, addUp, { stores, onFailure: 'skip' })],
+    ['aggregate', (consumer) => consumer.aggregate(events, { ...counting, onFailure: 'skip' })],
+  ])('causes one warning in %s', async (_name, start) => {
+    const warning = expect.stringMatching(/the key "ada" .* orders-\d.*murmur2_random/)
+    expect(await warningsOf(start)).toEqual([[], [warning]])
+  })
+
+  it('does not matter with by', async () => {
+    const start = (consumer) =>
+      consumer.aggregate(events, { ...counting, by: () => 'all', onFailure: 'skip' })
+    expect(await warningsOf(start)).toEqual([[], []])
+  })
+})
+
 describe('state on disk', () => {
   const KEYS = 3000
   const MARKER_BYTES = 100
@@ -204,6 +256,25 @@ describe('state on disk', () => {
       await expect(run.done).rejects.toMatchObject({
         code: 'STATE_DISK',
         message: expect.stringContaining('stateDirectory'),
+      })
+    }))
+
+  it('stops with the remedy if its disk damages every file', () =>
+    withState(async ({ put, consumer, folder }) => {
+      const garbling = (file) => ({
+        note: file.note,
+        save: (note, write) => file.save(note, write),
+        close: (how) => file.close(how),
+        table: (name) =>
+          Object.assign(file.table(name), { near: (key) => [{ key, value: '9', dueMs: Infinity, hash: 0 }] }),
+      })
+      const open = (...where) => garbling(nodeStateFiles.open(...where))
+      const env = { ...nodeClientEnv(), stateFiles: { ...nodeStateFiles, open } }
+      await put(rows)
+      const options = { stores, stateBytesMax: 0, stateDirectory: folder, outputBytesMax: 100_000 }
+      await expect(consumer({ env }).transform(events, addUp, options).done).rejects.toMatchObject({
+        code: 'STATE_DISK',
+        message: expect.stringMatching(/damaged 3 times.*another stateDirectory/),
       })
     }))
 
