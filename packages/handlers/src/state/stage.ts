@@ -41,7 +41,8 @@ export interface StatePlan {
   readonly handlesLate: boolean
 }
 
-const DEFAULTS = { idleMs: 10_000, futureMaxMs: 3_600_000, stateBytesMax: 16 * 1024 * 1024 }
+/** V8 lets its heap grow to four times what is alive, so each byte of `stateBytesMax` costs the process four. */
+const DEFAULTS = { idleMs: 10_000, futureMaxMs: 3_600_000, stateBytesMax: 10 * 1024 * 1024 }
 
 export const STATE_OPTION_NAMES: readonly string[] = [...Object.keys(DEFAULTS), 'time', 'stateDirectory']
 

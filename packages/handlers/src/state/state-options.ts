@@ -57,7 +57,7 @@ export interface StateOptions<Item> {
   readonly idleMs?: number | undefined
   /** A message fails if its event time is further ahead of the clock than this. Default 3,600,000. */
   readonly futureMaxMs?: number | undefined
-  /** Memory for committed state; beyond it, state moves to disk. Default 16,777,216. */
+  /** Memory for committed state; beyond it, state moves to disk. Default 10,485,760. */
   readonly stateBytesMax?: number | undefined
   /** The folder for that state. It is only a cache. Default: a folder in the system's temporary one. */
   readonly stateDirectory?: string | undefined
