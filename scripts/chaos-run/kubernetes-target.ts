@@ -71,7 +71,7 @@ class KubernetesTarget implements ChaosTarget {
 
   async stop(node: string): Promise<void> {
     await this.crashes()
-    await this.#release.kubectl('delete', podName(node))
+    await this.#release.delete([podName(node)])
   }
 
   start(node: string): Promise<void> {

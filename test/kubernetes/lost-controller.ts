@@ -3,9 +3,9 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { root } from '../rig/broker-process.ts'
-import { ChartRelease, imageValue, PATIENTLY } from '../rig/chart-release.ts'
+import { ChartRelease, imageValue } from '../rig/chart-release.ts'
+import { eventually } from '../rig/eventually.ts'
 import { inKubernetes } from '../rig/kubernetes.ts'
-import { eventually } from './eventually.ts'
 
 const RECORDS = 1000
 
@@ -23,7 +23,7 @@ export async function recoverOnlyController(image: string): Promise<void> {
   })
   await inPod(`seq ${RECORDS} | millrace produce orders`)
   // A lost disk gives no time to hand over leaderships.
-  await release.kubectl('delete', 'pvc/data-millrace-0', 'pod/millrace-0', '--now', PATIENTLY)
+  await release.delete(['pvc/data-millrace-0', 'pod/millrace-0'], '--now')
 
   await eventually(async () =>
     assert.match(await release.kubectl('logs', 'millrace-0'), /millrace quorum recover/),

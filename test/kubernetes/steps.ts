@@ -6,9 +6,9 @@ import { globSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { connect } from 'node:tls'
 import { BROKER_PODS, imageValue, PATIENTLY } from '../rig/chart-release.ts'
+import { eventually } from '../rig/eventually.ts'
 import { FORMATS, registerEachFormat, registryCall } from '../rig/registry-call.ts'
 import { BULK, BULK_BYTES } from './bulk.ts'
-import { eventually } from './eventually.ts'
 import { CONTROLLERS, type Installation } from './installation.ts'
 import { createSinglesDuring } from './single-replicas.ts'
 
@@ -121,7 +121,7 @@ async function restartBehindBacklog(on: Installation): Promise<string[]> {
   const figures = await on.change({ replaces: CONTROLLERS }, async () => {
     await admin.alterConfigs(SLOW_COPY)
     await release.holdNewPods()
-    await release.kubectl('delete', 'pod/millrace-2')
+    await release.delete(['pod/millrace-2'])
     await on.bulk.fill()
     assert.equal(bulkBytesIn(volume), 0)
     const startMs = performance.now()
@@ -143,7 +143,7 @@ async function restartBehindBacklog(on: Installation): Promise<string[]> {
 
 async function deleteAllPods(on: Installation, ...flags: readonly string[]): Promise<string[]> {
   const figures = await on.change({ replaces: CONTROLLERS, isOutage: true }, () =>
-    on.release.kubectl('delete', 'pods', BROKER_PODS, ...flags),
+    on.release.delete(['pods', BROKER_PODS], ...flags),
   )
   return [...figures, await leadersReturn(on)]
 }
@@ -154,7 +154,7 @@ async function emptyVolume(on: Installation): Promise<string[]> {
   await on.bulk.fill()
   const { leaderId, voters: before } = await admin.describeQuorum()
   const figures = await on.change({ replaces: [leaderId] }, () =>
-    release.kubectl('delete', `pvc/data-millrace-${leaderId}`, `pod/millrace-${leaderId}`, PATIENTLY),
+    release.delete([`pvc/data-millrace-${leaderId}`, `pod/millrace-${leaderId}`]),
   )
   const { voters } = await admin.describeQuorum()
   assert.deepEqual(idsOf(voters), CONTROLLERS)

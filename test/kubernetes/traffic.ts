@@ -13,7 +13,7 @@ import { Consumer } from '@millrace/consumer-client'
 import { finalRead } from '../../scripts/chaos-run/final-read.ts'
 import { NativeWriter } from '../../scripts/chaos-run/native-writer.ts'
 import { Progress } from '../../scripts/chaos-run/progress.ts'
-import { eventually } from './eventually.ts'
+import { eventually } from '../rig/eventually.ts'
 
 export type Login = Pick<ClientOptions, 'tls' | 'sasl'> & { readonly bootstrap: string }
 

@@ -2,8 +2,10 @@
  * A release of docker/helm in the cluster of scripts/kubernetes. It has a namespace of its own, which enforces the
  * `restricted` pod level, and which is deleted with its volumes at the end.
  */
+import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { root } from './broker-process.ts'
+import { eventually } from './eventually.ts'
 import { inKubernetes, KUBERNETES, KUBERNETES_DATA } from './kubernetes.ts'
 import { bequeath } from './last-will.ts'
 
@@ -100,6 +102,26 @@ export class ChartRelease implements AsyncDisposable {
       items: PodJson[]
     }
     return items.map(podOf)
+  }
+
+  /** Resolves when the objects are gone. kubectl's own wait can take a successor of the same name for them, and never end. */
+  async delete(objects: readonly string[], ...flags: readonly string[]): Promise<void> {
+    const uids = async (): Promise<string[]> => {
+      const found = await this.kubectl(
+        'get',
+        ...objects,
+        '--ignore-not-found',
+        '--output=jsonpath={..metadata.uid}',
+      )
+      return found.match(/\S+/g) ?? []
+    }
+    const before = await uids()
+    assert.notDeepEqual(before, [], `there is no ${objects.join(' ')}`)
+    await this.kubectl('delete', ...objects, '--wait=false', ...flags)
+    await eventually(async () => {
+      const left = (await uids()).filter((uid) => before.includes(uid))
+      assert.deepEqual(left, [], `${objects.join(' ')} is still there`)
+    })
   }
 
   /** @returns the folder on this machine that is a node's volume */
