@@ -27,6 +27,8 @@ const KEPT_ON_DISK_MS = 600_000
 const UNSAVED_MAX = 50_000
 /** A restore that fills a file writes it in parts of this size, which the garbage collector frees while they are young. */
 const STAGED_BYTES_MAX = 2 * 1024 * 1024
+/** A state with this many times `stateBytesMax` in keys and values gets half of that memory. */
+const FAR_LARGER = 4
 
 export class StateCache {
   readonly #options: StateCacheOptions
@@ -84,8 +86,9 @@ export class StateCache {
 
   /** Call it when states have grown, and from time to time. */
   trim(): void {
-    const { env, settings } = this.#options
-    const isOver = (): boolean => this.memoryBytes > settings.stateBytesMax
+    const { env } = this.#options
+    const bytesMax = this.#bytesMax()
+    const isOver = (): boolean => this.memoryBytes > bytesMax
     for (const [partition, { state, untilMs }] of this.#left) {
       if (untilMs > env.clock.monoMs() && (state === null || !isOver())) continue
       this.#left.delete(partition)
@@ -99,6 +102,14 @@ export class StateCache {
     const behind = this.#largestFirst(unsaved).filter(([{ isRestoring }]) => !isRestoring)
     if (behind.reduce((sum, [, state]) => sum + unsaved(state), 0) > UNSAVED_MAX)
       this.#on(behind[0]![0], () => behind[0]![1].save())
+  }
+
+  /** Entries of a far larger state keep passing through the memory, and V8 lets their garbage grow with what is alive. */
+  #bytesMax(): number {
+    const { stateBytesMax } = this.#options.settings
+    const tables = [...this.#held.values()].flatMap((state) => state.tables)
+    const storedBytes = tables.reduce((sum, { totals }) => sum + totals.bytes, 0)
+    return storedBytes > FAR_LARGER * stateBytesMax ? stateBytesMax / 2 : stateBytesMax
   }
 
   #largestFirst(sizeOf: (state: PartitionState) => number): [StateHolder, PartitionState][] {

@@ -246,6 +246,20 @@ describe('state on disk', () => {
     }),
   )
 
+  it('takes half of its memory when it is far larger', () =>
+    withState(async ({ put, withDisk, folder, finished }) => {
+      const options = { stores, stateBytesMax: 50_000, stateDirectory: folder }
+      const keep = ({ value }, _output, { state }) => state.set(sums, value)
+      const run = withDisk().transform(events, keep, options)
+      const memory = []
+      for (const step of range(24)) {
+        await put(range(10).map((i) => [`k${step}-${i}`, 'x'.repeat(1500)]))
+        memory.push((await finished(run)).status().keyedState.memoryBytes)
+      }
+      expect(Math.max(...memory.slice(0, 12))).toBeGreaterThan(25_000)
+      expect(Math.max(...memory.slice(15))).toBeLessThanOrEqual(25_000)
+    }))
+
   it('stops with the remedy if its folder is unusable', () =>
     onDisk(async ({ withDisk, file }) => {
       const run = withDisk().transform(events, addUp, {
