@@ -21,7 +21,7 @@ export interface Checkpoint {
   readonly lateCount: number
   /** It includes the stores of earlier deploys, for a rollback. */
   readonly stores: readonly (readonly [name: string, totals: StateTotals])[]
-  /** Of those stores that have one. */
+  /** A store without a time to live is left out. */
   readonly ttls: readonly StoreTtl[]
 }
 
