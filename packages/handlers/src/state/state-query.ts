@@ -1,6 +1,13 @@
 /** Answers a run's `query`: from a task of this member, or with the member that has the key's partition. */
 import { isBytes } from '@millrace/base'
-import { ConfigError, registrationOf, requireBetween, TimeoutError, withinScope } from '@millrace/client'
+import {
+  BrokerError,
+  ConfigError,
+  registrationOf,
+  requireBetween,
+  TimeoutError,
+  withinScope,
+} from '@millrace/client'
 import type { Serde } from '@millrace/client'
 import { hashPartition } from '@millrace/producer-client'
 import type { OutcomesHost } from '../run/outcomes.ts'
@@ -51,10 +58,13 @@ export async function queryState<Value>(
     const what = `value of the store ${store.name}`
     return { isLocal: true, value: stored === null ? undefined : decodeValue(store.serde, stored, what) }
   }
-  const [description] = await topics.admin.describeGroups([group], {
-    signal: options.signal,
-    timeoutMs: options.timeoutMs,
-  })
+  const [description] = await topics.admin
+    .describeGroups([group], { signal: options.signal, timeoutMs: options.timeoutMs })
+    .catch((error: unknown) => {
+      // No member has joined yet.
+      if (error instanceof BrokerError && error.code === 'GROUP_ID_NOT_FOUND') return []
+      throw error
+    })
   const owner = description?.members.find(
     ({ memberId, partitions }) =>
       memberId !== host.memberId() &&

@@ -336,3 +336,9 @@ it('does not take the end for the offset of a deleted group', () =>
       await sim.sleep(500)
     }
   }))
+
+it('answers a query that comes before its group exists', () =>
+  withState(async ({ consumer }) => {
+    const run = consumer().transform(events, addUp, { stores })
+    expect(await run.query(sums, 'a')).toEqual({ isLocal: false, partition: 0, member: null })
+  }))
