@@ -1,3 +1,5 @@
+export type { BucketFault } from './bucket/bucket-fault.ts'
+export type { BucketChange, SimBucket } from './bucket/sim-bucket.ts'
 export type { CrashMode } from './disk/crash-mode.ts'
 export type { DiskFault, DiskOperation } from './disk/disk-fault.ts'
 export { SimDisk } from './disk/sim-disk.ts'

@@ -1,5 +1,5 @@
 /** One process's view of the simulated world. */
-import type { Disk, Env, Net, Rng } from '@millrace/base'
+import type { Disk, Env, Net, ObjectStore, Rng } from '@millrace/base'
 import type { Incarnation } from './incarnation.ts'
 import type { Scheduler } from './scheduler.ts'
 import type { SimClock } from './sim-clock.ts'
@@ -17,12 +17,14 @@ export interface SimEnvParts {
   readonly rng: Rng
   readonly net: Net
   readonly disk: Disk
+  readonly openObjectStore: () => ObjectStore
   readonly log: SimLog
   /** Called when the process stops itself. */
   readonly onHalt: (reason: string) => void
 }
 
-export function simEnv({ scheduler, owner, clock, rng, net, disk, log, onHalt }: SimEnvParts): Env {
+export function simEnv(parts: SimEnvParts): Env {
+  const { scheduler, owner, clock, rng, net, disk, openObjectStore, log, onHalt } = parts
   return {
     clock: {
       monoMs() {
@@ -39,6 +41,7 @@ export function simEnv({ scheduler, owner, clock, rng, net, disk, log, onHalt }:
     entropy: simEntropy(rng.fork('entropy'), owner),
     net,
     disk,
+    openObjectStore,
     jobs: simJobs(scheduler, rng.fork('jobs'), owner),
     host: {
       halt(reason) {

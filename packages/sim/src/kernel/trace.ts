@@ -22,6 +22,7 @@ export const EventKind = {
   start: 13,
   diskWrite: 14,
   data: 15,
+  bucket: 16,
 } as const
 
 export type EventKind = (typeof EventKind)[keyof typeof EventKind]

@@ -3,6 +3,8 @@
  * its disk kept.
  */
 import type { Disk, Env, Rng } from '@millrace/base'
+import { ProcessStore } from '../bucket/process-store.ts'
+import type { SimBucket } from '../bucket/sim-bucket.ts'
 import type { CrashMode } from '../disk/crash-mode.ts'
 import { processDisk } from '../disk/process-disk.ts'
 import { SimDisk, type SimDiskOptions } from '../disk/sim-disk.ts'
@@ -31,6 +33,7 @@ export interface SimNodeOptions {
   readonly disk: DiskProfile
   readonly scheduler: Scheduler
   readonly network: Network
+  readonly bucket: SimBucket
   /** This node's own random stream. */
   readonly rng: Rng
   readonly log: SimLog
@@ -165,7 +168,8 @@ export class SimNode {
   }
 
   #envOf(owner: Incarnation): Env {
-    const { scheduler, network, rng, log } = this.#options
+    const { scheduler, network, bucket, rng, log } = this.#options
+    const bucketRng = rng.fork(`bucket/${owner.number}`)
     const disk: Disk = processDisk(this.disk, owner, scheduler.trace)
     return simEnv({
       scheduler,
@@ -174,6 +178,7 @@ export class SimNode {
       rng: rng.fork(`life/${owner.number}`),
       net: network.netOf(this.#machine, owner),
       disk,
+      openObjectStore: () => new ProcessStore({ bucket, scheduler, owner, rng: bucketRng }),
       log,
       onHalt: (reason) => {
         this.halts.push(reason)

@@ -1,8 +1,9 @@
 /**
- * A simulated world: machines with their processes, the network between them, virtual time. The same seed and the
+ * A simulated world: machines with their processes, the network between them, a bucket, virtual time. The same seed and the
  * same program give the same trace.
  */
 import { seededRng, type Env, type Rng } from '@millrace/base'
+import { SimBucket } from '../bucket/sim-bucket.ts'
 import type { ViolationKind, Violation } from '../kernel/violation.ts'
 import { Scheduler } from '../kernel/scheduler.ts'
 import { formatLine, SimLog } from '../kernel/sim-log.ts'
@@ -27,6 +28,7 @@ export class World {
   readonly seed: number
   readonly scheduler: Scheduler
   readonly network: Network
+  readonly bucket: SimBucket
   readonly log: SimLog
   readonly #root: Rng
   readonly #disk: DiskProfile
@@ -41,6 +43,7 @@ export class World {
     this.scheduler = new Scheduler(new Trace({ recording }))
     this.log = new SimLog(this.scheduler, logLinesMax)
     this.network = new Network(this.scheduler, this.#root.fork('network'), network)
+    this.bucket = new SimBucket(this.scheduler)
   }
 
   get nowMs(): number {
@@ -68,6 +71,7 @@ export class World {
       disk: { ...this.#disk, ...disk },
       scheduler: this.scheduler,
       network: this.network,
+      bucket: this.bucket,
       rng: this.#root.fork(`node/${name}`),
       log: this.log,
       nextIncarnationId: () => (this.#incarnations += 1),

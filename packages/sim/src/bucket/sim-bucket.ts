@@ -1,0 +1,86 @@
+/**
+ * A world's one bucket. It outlives all nodes, and every `remote.storage.url` names it.
+ *
+ * Owns: the objects, when each key came and went, and the active faults. Must not know: processes, what a key means.
+ * Its own methods act at once and meet no fault. Processes use a `ProcessStore`.
+ */
+import type { Rng } from '@millrace/base'
+import type { Scheduler } from '../kernel/scheduler.ts'
+import { type BucketCall, type BucketFault, isInScope } from './bucket-fault.ts'
+
+export interface BucketChange {
+  readonly key: string
+  /** Null if the object is deleted. */
+  readonly content: Buffer | null
+  /** Null if there was no such object. */
+  readonly previous: Buffer | null
+  /** The caller's machine; null for the world's own changes. */
+  readonly node: string | null
+}
+
+interface Lifetime {
+  readonly key: string
+  readonly fromMs: number
+  untilMs: number
+}
+
+export class SimBucket {
+  /** Called after each change. */
+  readonly listeners: ((change: BucketChange) => void)[] = []
+  readonly #scheduler: Scheduler
+  readonly #objects = new Map<string, { readonly content: Buffer; readonly lifetime: Lifetime }>()
+  readonly #lifetimes: Lifetime[] = []
+  readonly #faults = new Set<BucketFault>()
+
+  constructor(scheduler: Scheduler) {
+    this.#scheduler = scheduler
+  }
+
+  /** The stored bytes themselves; undefined if there is no such object. */
+  contentOf(key: string): Buffer | undefined {
+    return this.#objects.get(key)?.content
+  }
+
+  /** The keys in order. @param agoMs shows the bucket as it was that long ago */
+  keys(prefix = '', agoMs = 0): string[] {
+    const atMs = this.#scheduler.nowMs - agoMs
+    return this.#lifetimes
+      .filter(({ key, fromMs, untilMs }) => fromMs <= atMs && atMs < untilMs && key.startsWith(prefix))
+      .map(({ key }) => key)
+      .toSorted()
+  }
+
+  store(key: string, content: Buffer, node: string | null = null): void {
+    const known = this.#objects.get(key)
+    const lifetime = known?.lifetime ?? { key, fromMs: this.#scheduler.nowMs, untilMs: Infinity }
+    if (known === undefined) this.#lifetimes.push(lifetime)
+    this.#objects.set(key, { content, lifetime })
+    this.#scheduler.trace.bytes(content)
+    for (const listener of this.listeners) listener({ key, content, previous: known?.content ?? null, node })
+  }
+
+  remove(key: string, node: string | null = null): void {
+    const known = this.#objects.get(key)
+    if (known === undefined) return
+    known.lifetime.untilMs = this.#scheduler.nowMs
+    this.#objects.delete(key)
+    for (const listener of this.listeners) listener({ key, content: null, previous: known.content, node })
+  }
+
+  /** The fault hits the calls that begin from now on. @returns a function that ends it */
+  fail(fault: BucketFault): () => void {
+    const own = { ...fault }
+    this.#faults.add(own)
+    return () => void this.#faults.delete(own)
+  }
+
+  /** Ends all faults. Late changes still arrive. */
+  heal(): void {
+    this.#faults.clear()
+  }
+
+  /** Draws the faults that hit this call. */
+  faultsOf(call: BucketCall, rng: Rng): BucketFault[] {
+    return [...this.#faults].filter((fault) => isInScope(fault, call) && rng.below(fault.oneIn ?? 1) === 0)
+  }
+}
