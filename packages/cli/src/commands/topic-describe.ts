@@ -1,4 +1,5 @@
 import type { Admin, ConfigEntry, TopicDescription } from '@millrace/client'
+import { storageTable } from '../backup/storage-table.ts'
 import { defineCommand } from '../program/command.ts'
 import { compactionTable } from '../partitions/compaction-table.ts'
 import {
@@ -132,6 +133,7 @@ function descriptionText({ name, topicId, partitions, configs }: DescribedTopic)
     ]),
   )
   const compaction = compactionTable(partitions)
+  const storage = storageTable(partitions)
   const settings = table(
     [{ title: 'CONFIG' }, { title: 'VALUE' }, { title: 'FROM' }],
     configs.map((entry) => [entry.name, entry.value ?? '(hidden)', entry.source]),
@@ -139,6 +141,7 @@ function descriptionText({ name, topicId, partitions, configs }: DescribedTopic)
   return [
     head,
     body,
+    ...(storage === null ? [] : [storage]),
     ...(compaction === null ? [] : [compaction]),
     ...(configs.length === 0 ? [] : [settings]),
   ].join('\n\n')

@@ -1,5 +1,12 @@
 /** Clients as commands use them: opened from the shared options, closed on every path, their errors made readable. */
-import { Admin, BrokerError, type ClientOptions, MillraceError, PartialFailureError } from '@millrace/client'
+import {
+  Admin,
+  BrokerError,
+  type ClientOptions,
+  Cluster,
+  MillraceError,
+  PartialFailureError,
+} from '@millrace/client'
 import type { CliErrorCode } from '../program/cli-error-codes.ts'
 import { CliError } from '../program/cli-error.ts'
 import { SETTINGS_HINT, withSettingNames } from './setting-names.ts'
@@ -49,6 +56,21 @@ export async function withAdmin<Result>(
     admin.connect({ timeoutMs: connectTimeoutMs, signal: interruptSignalIfAny() })
   await withClientErrors(options, () => (patience === undefined ? connect() : patiently(patience, connect)))
   return await withClusterErrors(options, () => work(admin))
+}
+
+/** Like `withAdmin`, for commands that also send requests for which `Admin` has no method. */
+export function withCluster<Result>(
+  options: ConnectionOptions,
+  work: (cluster: Cluster, admin: Admin) => Promise<Result>,
+): Promise<Result> {
+  return withAdmin(options, async (admin) => {
+    const cluster = new Cluster({ ...clientOptions(options), allowAutoTopicCreation: false })
+    try {
+      return await work(cluster, admin)
+    } finally {
+      cluster.close()
+    }
+  })
 }
 
 /**

@@ -5,6 +5,7 @@ import type { ClientOptions } from '@millrace/client'
 import { type Command, InvalidArgumentError, Option } from 'commander'
 
 export const DEFAULT_BOOTSTRAP = '127.0.0.1:9092'
+export const DEFAULT_TIMEOUT_MS = 30_000
 const SECURITY_VARIABLE = /^MILLRACE_(?:SECURITY|SASL|SSL|ENABLE_SSL)_/
 
 /** `tls` and `sasl` have no flags: every user of a machine can read the arguments of its processes. */
@@ -15,7 +16,8 @@ export interface ConnectionOptions extends Pick<ClientOptions, 'tls' | 'sasl'> {
   readonly timeout: number
 }
 
-export function addConnectionOptions(command: Command): Command {
+/** @param timeout replaces the usual `--timeout` */
+export function addConnectionOptions(command: Command, timeout: Option = timeoutOption()): Command {
   const hasOwnConfig = command.options.some(({ long }) => long === '--config')
   const about = 'address, TLS and login, from a Kafka or librdkafka .properties file'
   // Kafka's tools call this option --command-config. We accept that name everywhere, including in commands where
@@ -36,12 +38,16 @@ export function addConnectionOptions(command: Command): Command {
         .env('MILLRACE_WIRE')
         .default('auto'),
     )
-    .option(
-      '--timeout <ms>',
-      'how long to try before giving up; 5000 at most while no broker answers at all',
-      integer(1, 0x7fffffff),
-      30_000,
-    )
+    .addOption(timeout)
+}
+
+function timeoutOption(): Option {
+  return new Option(
+    '--timeout <ms>',
+    'how long to try before giving up; 5000 at most while no broker answers at all',
+  )
+    .argParser(integer(1, 0x7fffffff))
+    .default(DEFAULT_TIMEOUT_MS)
 }
 
 /** Adds what the file and the variables say to the command's options. @throws CliError */

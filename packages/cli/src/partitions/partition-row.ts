@@ -9,6 +9,7 @@ import {
   type ReplicaDescription,
   type TopicDescription,
 } from '@millrace/client'
+import { type PartitionStorage, storageOf } from '../backup/storage-use.ts'
 import type { Cell } from '../terminal/table.ts'
 import { formatCount } from '../terminal/units.ts'
 
@@ -23,6 +24,8 @@ export interface PartitionRow extends PartitionDescription {
   readonly lags: readonly ReplicaLag[]
   /** One entry for each replica that reported it; empty unless the topic is compacted. */
   readonly compactions: readonly CompactedReplica[]
+  /** Null unless the partition uses a bucket, and its leader has answered. */
+  readonly storage: PartitionStorage | null
 }
 
 interface ReplicaLag {
@@ -92,6 +95,7 @@ export function rowsOf(
         compactions: known.flatMap(({ broker, sizeBytes, compaction }) =>
           compaction === null ? [] : { broker, sizeBytes: sizeBytes ?? 0, ...compaction },
         ),
+        storage: storageOf(known),
       }
     }),
   )

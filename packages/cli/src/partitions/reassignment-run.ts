@@ -6,6 +6,7 @@ import { type Admin, MillraceError, partitionName } from '@millrace/client'
 import { CliError } from '../program/cli-error.ts'
 import { plural } from '../terminal/units.ts'
 import type { Reassignment } from './reassignment-file.ts'
+import { tailBytesOf } from './tail-bytes.ts'
 
 const POLL_MS = 500
 export const ARRIVAL_POLL_MS = 100
@@ -107,9 +108,9 @@ async function copyStates(
   const described = Map.groupBy((await admin.describeReplicas(topics, { signal })).replicas, partitionName)
   return moves.map((move) => {
     const all = described.get(partitionName(move)) ?? []
-    const bytes = Math.max(0, ...all.map(({ sizeBytes }) => sizeBytes ?? 0))
+    const bytes = tailBytesOf(all) ?? Math.max(0, ...all.map(({ sizeBytes }) => sizeBytes ?? 0))
     const targets = all.filter(({ broker }) => move.replicas.includes(broker))
-    const copied = targets.reduce((sum, { sizeBytes }) => sum + (sizeBytes ?? 0), 0)
+    const copied = targets.reduce((sum, { sizeBytes }) => sum + Math.min(bytes, sizeBytes ?? 0), 0)
     return { bytesLeft: bytes * move.replicas.length - copied, lags: targets.flatMap(({ lag }) => lag ?? []) }
   })
 }

@@ -9,10 +9,19 @@ export const CLI_ERROR_CODES = {
     'Two data folders follow the quorum under one node id.',
     'Name one with `--directory-id`.',
   ],
+  BACKUP_AT_RISK: [
+    'Backups fail or are overdue, or a partition has trouble with the bucket.',
+    'Correct what the message names.',
+  ],
+  BACKUP_DAMAGED: ['Objects of a backup are missing or damaged.', 'Run `millrace backup now --full`.'],
   BAD_ENCODING: ["The input's text encoding is not supported.", 'Convert it to UTF-8.'],
   BAD_LINE: ['A line of the input is not a valid record.', 'Correct the line that the message names.'],
   BROKER_RUNNING: ['The broker to unregister is still running.', 'Stop it, and repeat the command.'],
   BROKERS_DOWN: ['A broker that shall hold replicas is not up.', 'Start it, or leave it out of `--brokers`.'],
+  BUCKET: [
+    "The bucket can't be read, or it lacks the backup.",
+    'Check its address, the variables `AWS_*`, and `millrace backup list`.',
+  ],
   CLEAN_UP_FAILED: [
     'A command that ended early could not cancel its moves or remove its throttles.',
     'Run `millrace cluster rebalance --cancel`.',
@@ -50,6 +59,8 @@ export const CLI_ERROR_CODES = {
     'Add `--force` only if you are sure that it hangs.',
   ],
   NO_ACTIVE_CONTROLLER: ['No controller is active.', 'Start a majority of the controllers.'],
+  NO_BACKUP: ['The cluster has no backup yet.', 'Run `millrace backup now`.'],
+  NO_BUCKET: ['The cluster has no bucket.', 'Set `remote.storage.url` on all brokers.'],
   NO_SEGMENTS: ['The folder has no segment files.', "Name the broker's data folder."],
   NO_SUCH_FILE: ['The path does not exist.', 'Correct it.'],
   NOT_A_FILE: ['The path is a folder.', 'Name a file.'],

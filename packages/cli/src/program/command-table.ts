@@ -89,6 +89,38 @@ export const commandTable: readonly (CommandEntry | CommandGroup | CommandFamily
         summary: 'create and update the topics, users and ACLs of a file',
         load: () => import('../commands/cluster-apply.ts'),
       },
+      {
+        name: 'restore',
+        summary: 'fill an empty cluster from a backup in its bucket',
+        load: () => import('../commands/cluster-restore.ts'),
+      },
+    ],
+  },
+  {
+    name: 'backup',
+    summary: 'make, list and check the backups in a bucket',
+    examples: ['millrace backup status', 'millrace backup now'],
+    commands: [
+      {
+        name: 'now',
+        summary: 'make a backup, and wait until it is in the bucket',
+        load: () => import('../commands/backup-now.ts'),
+      },
+      {
+        name: 'status',
+        summary: 'show the newest backup, and how much would be lost now',
+        load: () => import('../commands/backup-status.ts'),
+      },
+      {
+        name: 'list',
+        summary: 'list the backups in the bucket',
+        load: () => import('../commands/backup-list.ts'),
+      },
+      {
+        name: 'verify',
+        summary: 'read a whole backup, and report missing or damaged objects',
+        load: () => import('../commands/backup-verify.ts'),
+      },
     ],
   },
   {

@@ -3,12 +3,15 @@ import { type Admin, type OngoingReassignment, partitionName } from '@millrace/c
 import type { PlacedBroker, PlacedPartition, PlannedMove } from '@millrace/placement'
 import { type BrokerWithCordon, withCordons } from '../cluster/cordon.ts'
 import { describeAllTopics } from '../cluster/hosted-partitions.ts'
+import { tailBytesOf } from '../partitions/tail-bytes.ts'
 
 /** Its `replicas` are those that it has once an ongoing move is done. */
 export interface PartitionState extends PlacedPartition {
   /** Its replicas without those that an ongoing move adds. */
   readonly before: readonly number[]
   readonly isMoving: boolean
+  /** Only in a tiered topic: what a new replica copies. Its `bytes` are the local ones, to which it grows later. */
+  readonly tailBytes?: number
   readonly leader: number
   readonly isr: readonly number[]
 }
@@ -38,12 +41,14 @@ export async function readClusterState(admin: Admin, signal: AbortSignal): Promi
     all.map(({ partition, replicas, leader, isr }): PartitionState => {
       const name = partitionName({ topic, partition })
       const move = ongoing.get(name)
+      const tailBytes = tailBytesOf(copies.get(name) ?? [])
       return {
         topic,
         partition,
         replicas: move?.replicas.filter((id) => !move.removingReplicas.includes(id)) ?? replicas,
         before: move?.replicas.filter((id) => !move.addingReplicas.includes(id)) ?? replicas,
         bytes: Math.max(0, ...(copies.get(name) ?? []).map(({ sizeBytes }) => sizeBytes ?? 0)),
+        ...(tailBytes !== null && { tailBytes }),
         isMoving: move !== undefined,
         leader,
         isr,

@@ -2,7 +2,7 @@
 import { partitionName } from '@millrace/client'
 import { table } from '../terminal/table.ts'
 import { formatBytes, formatCount, plural } from '../terminal/units.ts'
-import { copiesOf, type RebalancePlan } from './rebalance-plan.ts'
+import { copiedBytesOf, type RebalancePlan } from './rebalance-plan.ts'
 
 const LISTED_MAX = 10
 
@@ -33,13 +33,13 @@ function brokerTable({ brokers }: RebalancePlan): string {
 
 function moveTable({ moves }: RebalancePlan): string[] {
   if (moves.length === 0) return []
-  const largest = moves.toSorted((a, b) => copiesOf(b) * b.bytes - copiesOf(a) * a.bytes).slice(0, LISTED_MAX)
+  const largest = moves.toSorted((a, b) => copiedBytesOf(b) - copiedBytesOf(a)).slice(0, LISTED_MAX)
   const listed = table(
     [{ title: 'PARTITION' }, { title: 'REPLICAS' }, { title: 'TO COPY', align: 'right' }],
     largest.map((move) => [
       partitionName(move),
       change(move.before.join(','), move.replicas.join(',')),
-      formatBytes(copiesOf(move) * move.bytes),
+      formatBytes(copiedBytesOf(move)),
     ]),
   )
   const others = moves.length - largest.length

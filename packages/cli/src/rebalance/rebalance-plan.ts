@@ -23,13 +23,15 @@ import {
 export interface RebalancePlan {
   readonly brokers: readonly BrokerChange[]
   /** In the order in which they start. Moves that are under way already are included. */
-  readonly moves: readonly PlannedMove[]
+  readonly moves: readonly Move[]
   readonly alreadyMoving: number
   readonly replicasToCopy: number
   readonly bytesToCopy: number
   readonly leaderChanges: number
   readonly warnings: readonly string[]
 }
+
+type Move = PlannedMove & Pick<PartitionState, 'tailBytes'>
 
 interface BrokerChange {
   readonly nodeId: number
@@ -73,19 +75,24 @@ export function rebalancePlan(
   })
   return {
     brokers: brokerChanges(state, brokers, after),
-    moves: moves.map(({ topic, partition, replicas, before, bytes }) => ({
+    moves: moves.map(({ topic, partition, replicas, before, bytes, tailBytes }) => ({
       topic,
       partition,
       replicas,
       before,
       bytes,
+      ...(tailBytes !== undefined && { tailBytes }),
     })),
     alreadyMoving: moves.filter(({ isMoving }) => isMoving).length,
     replicasToCopy: moves.reduce((sum, move) => sum + copiesOf(move), 0),
-    bytesToCopy: moves.reduce((sum, move) => sum + copiesOf(move) * move.bytes, 0),
+    bytesToCopy: moves.reduce((sum, move) => sum + copiedBytesOf(move), 0),
     leaderChanges: awaitingElection({ ...state, partitions }).length,
     warnings: warningsOf(brokers, full, [...after.values()]),
   }
+}
+
+export function copiedBytesOf(move: Move): number {
+  return copiesOf(move) * (move.tailBytes ?? move.bytes)
 }
 
 export function copiesOf({ replicas, before }: PlannedMove): number {

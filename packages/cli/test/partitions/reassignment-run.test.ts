@@ -91,6 +91,20 @@ describe('a run of reassignments', () => {
     ])
   })
 
+  test('counts only the tail of a tiered partition', async () => {
+    const admin = new FakeAdmin(1)
+    const [target, leader] = (await admin.describeReplicas()).replicas
+    const remote = { isTiered: true, bytes: 9000, lagBytes: 250, lagMs: 0, unsavedBytes: 0, fault: null }
+    admin.describeReplicas = async () => ({ replicas: [target!, { ...leader!, remote }], unreachable: [] })
+    const seen: number[] = []
+    await runReassignments(admin, moves(1), {
+      concurrency: 1,
+      signal,
+      onProgress: ({ bytesLeft }) => seen.push(bytesLeft),
+    })
+    expect(seen).toEqual([50, 0])
+  })
+
   test('fails when somebody has cancelled one of them, and starts no more', async () => {
     const admin = new FakeAdmin(3, 0)
     const run = runReassignments(admin, moves(3), {

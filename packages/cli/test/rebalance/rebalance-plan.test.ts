@@ -61,6 +61,13 @@ test('a stopped broker is ignored if it is empty, but unknown sizes and missing 
   )
 })
 
+test('a tiered partition is spread by its local size, but only its tail is copied', () => {
+  const tiered = on(4, 0).map((each) => ({ ...each, tailBytes: 1e6 }))
+  const plan = rebalancePlan(state([{}, {}], tiered), undefined)
+  expect(plan.brokers.map(({ after }) => after.bytes)).toEqual([2e9, 2e9])
+  expect(planText(plan)).toMatch(/0 → 1 +1\.0 MB\n\n2 replicas to copy \(2\.0 MB\)/)
+})
+
 test('a huge plan fits on a screen', () => {
   const lines = planText(rebalancePlan(state([{}, {}], on(4000, 0)), undefined)).split('\n')
   expect(lines.slice(15)).toEqual([

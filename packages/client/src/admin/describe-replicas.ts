@@ -21,6 +21,8 @@ export interface ReplicaDescription extends TopicPartition {
   readonly lag: number | null
   /** Null if the topic is not compacted or the broker did not answer, and with Kafka's brokers. */
   readonly compaction: ReplicaCompaction | null
+  /** What the bucket holds of the partition. Only a leader that uses a bucket has it. @unpublished */
+  readonly remote?: NonNullable<Described['remote']>
 }
 
 /** Each replica is compacted by its own broker. */
@@ -102,10 +104,11 @@ class Collected {
       for (const { name: topic, partitions } of topics) {
         if (this.#topics !== null && !this.#topics.has(topic)) continue
         for (const described of partitions) {
-          const { partitionIndex: partition, partitionSize: sizeBytes, followers } = described
+          const { partitionIndex: partition, partitionSize: sizeBytes, followers, remote } = described
           // A future replica is a copy that a Kafka broker is making in another of its directories.
           if (described.isFutureKey) continue
-          this.#merge({ topic, partition, broker, sizeBytes, lag: null, compaction: compactionOf(described) })
+          const own = { sizeBytes, compaction: compactionOf(described), ...(remote !== null && { remote }) }
+          this.#merge({ topic, partition, broker, lag: null, ...own })
           for (const { replicaId, offsetLag } of followers) {
             const lag = offsetLag < 0 ? null : offsetLag
             this.#merge({ topic, partition, broker: replicaId, sizeBytes: null, lag, compaction: null })
@@ -124,6 +127,7 @@ class Collected {
     const key = `${partitionName(found)} ${found.broker}`
     const before = this.#replicas.get(key)
     this.#replicas.set(key, {
+      ...before,
       ...found,
       sizeBytes: found.sizeBytes ?? before?.sizeBytes ?? null,
       lag: found.lag ?? before?.lag ?? null,

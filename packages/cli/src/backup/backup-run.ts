@@ -1,0 +1,100 @@
+/** Has a broker make a backup, however long it takes. Asks another broker if that one goes away. */
+import { setTimeout as delay } from 'node:timers/promises'
+import { type Admin, BrokerError, type Cluster, ConnectionError, MillraceError } from '@millrace/client'
+import { BackupAction } from '@millrace/protocol'
+import { patiently, WAIT_MS } from '../connection/patience.ts'
+import { CliError } from '../program/cli-error.ts'
+import type { Output } from '../terminal/output.ts'
+import { formatBytes } from '../terminal/units.ts'
+import { askBroker, type BackupAnswer, describeBackups } from './backup-call.ts'
+import { storageUse, total } from './storage-use.ts'
+import { WaitReport } from './wait-report.ts'
+
+export interface BackupRun {
+  readonly isFull: boolean
+  /** Infinity for no limit. */
+  readonly timeoutMs: number
+  readonly output: Output
+  readonly signal: AbortSignal
+}
+
+const POLL_MS = 2000
+/** The broker gets this long after the timeout to say what the backup waited for. */
+const ANSWER_MS = 5000
+/** About 24 days, the most that a timer can wait. */
+const REQUEST_MS_MAX = 0x7fffffff - 2 * ANSWER_MS
+
+/** @throws CliError REQUEST_TIMED_OUT */
+export async function runBackup(cluster: Cluster, admin: Admin, run: BackupRun): Promise<BackupAnswer> {
+  const { isFull, timeoutMs, output, signal } = run
+  const endMs = performance.now() + timeoutMs
+  await describeBackups(cluster, signal)
+  using report = new WaitReport('backing up', output)
+  let attempts = 0
+  const attempt = async (onProgress: () => void): Promise<BackupAnswer> => {
+    await cluster.refresh()
+    const { brokers } = cluster.metadata
+    if (brokers.length === 0) throw new ConnectionError('the cluster lists no broker')
+    const broker = brokers[attempts++ % brokers.length]!
+    const leftMs = Math.min(REQUEST_MS_MAX, Math.max(1, Math.ceil(endMs - performance.now())))
+    const request = { action: BackupAction.create, isFull, timeoutMs: leftMs }
+    const ended = new AbortController()
+    const either = AbortSignal.any([signal, ended.signal])
+    try {
+      return await Promise.race([
+        askBroker(cluster, broker, request, { timeoutMs: leftMs + ANSWER_MS, signal: either }),
+        watch(admin, broker.nodeId, report, onProgress, either),
+      ])
+    } finally {
+      ended.abort()
+      report.clear()
+    }
+  }
+  try {
+    return await patiently({ waitMs: Math.min(WAIT_MS, timeoutMs), endMs, output, signal }, attempt)
+  } catch (error) {
+    signal.throwIfAborted()
+    if (!(error instanceof BrokerError) || error.code !== 'REQUEST_TIMED_OUT') throw error
+    throw new CliError(
+      error.code,
+      error.message,
+      'The uploads go on. See `millrace backup status`, or raise --timeout.',
+    )
+  }
+}
+
+/**
+ * Reports the progress until the signal aborts. A machine that loses power closes no connection, so only the cluster can
+ * tell that its answer will never come.
+ *
+ * @throws ConnectionError when the cluster no longer lists the broker
+ */
+async function watch(
+  admin: Admin,
+  brokerId: number,
+  report: WaitReport,
+  onProgress: () => void,
+  signal: AbortSignal,
+): Promise<never> {
+  let lagBytesMax = 1
+  for (;;) {
+    await delay(POLL_MS, undefined, { signal })
+    const seen = await Promise.all([
+      admin.describeCluster({ signal }),
+      admin.describeReplicas(null, { signal }),
+    ]).catch((error: unknown) => {
+      // The backup may succeed although this look at it fails.
+      if (error instanceof MillraceError) return null
+      throw error
+    })
+    if (seen === null) continue
+    const [{ brokers }, { replicas }] = seen
+    if (!brokers.some(({ nodeId }) => nodeId === brokerId))
+      throw new ConnectionError(`broker ${brokerId} is down`)
+    onProgress()
+    const { topics, faults } = storageUse(replicas)
+    const lagBytes = total(topics, 'lagBytes')
+    lagBytesMax = Math.max(lagBytesMax, lagBytes)
+    report.update(1 - lagBytes / lagBytesMax, `${formatBytes(lagBytes)} to upload`, faults)
+  }
+}

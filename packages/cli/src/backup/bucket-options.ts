@@ -1,0 +1,34 @@
+/** Options of the commands that read the bucket themselves. */
+import type { ObjectStoreConfig } from '@millrace/base'
+import { type Command, Option } from 'commander'
+import { addConnectionOptions, type ConnectionOptions } from '../options/options.ts'
+
+export interface BucketOptions extends ConnectionOptions {
+  readonly from?: string
+  readonly endpoint?: string
+  readonly region?: string
+  readonly credentials: ObjectStoreConfig['credentials']
+}
+
+export function addBucketOptions(command: Command): void {
+  command
+    .option(
+      '--from <url>',
+      "s3://BUCKET/PREFIX or file:///FOLDER; needs no cluster (default: the cluster's bucket)",
+    )
+    .option(
+      '--endpoint <url>',
+      "address of an S3 server other than AWS (default: the cluster's; none with --from)",
+    )
+    .option('--region <region>', "the bucket's region (default: the cluster's; us-east-1 with --from)")
+    .addOption(
+      new Option('--credentials <source>', 'as remote.storage.credentials')
+        .choices(['environment', 'aws'])
+        .default('environment'),
+    )
+    .addHelpText(
+      'after',
+      '\nThis command reads the bucket itself, with the credentials in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.',
+    )
+  addConnectionOptions(command)
+}

@@ -1,0 +1,71 @@
+/** The bucket as commands use it: found, opened, closed on every path, its errors made readable. */
+import { type ObjectStore, type ObjectStoreConfig, ObjectStoreError } from '@millrace/base'
+import { openObjectStore } from '@millrace/base/node'
+import { withCluster } from '../connection/client-session.ts'
+import { CliError } from '../program/cli-error.ts'
+import { type BackupDescription, describeBackups } from './backup-call.ts'
+import type { BucketOptions } from './bucket-options.ts'
+
+export interface OpenBucket {
+  readonly store: ObjectStore
+  readonly url: string
+  /** Null with `--from`. */
+  readonly cluster: BackupDescription | null
+}
+
+/** The store's messages name the broker's keys. */
+const OPTION_OF_KEY: ReadonlyMap<string, string> = new Map([
+  ['remote.storage.url', '--from'],
+  ['remote.storage.endpoint', '--endpoint'],
+  ['remote.storage.region', '--region'],
+  ['remote.storage.credentials', '--credentials'],
+])
+
+/** @throws CliError BUCKET */
+export async function withBucket<Result>(
+  options: BucketOptions,
+  work: (bucket: OpenBucket) => Promise<Result>,
+): Promise<Result> {
+  const cluster = options.from === undefined ? await askCluster(options) : null
+  const url = options.from ?? cluster!.bucket.url
+  const config: ObjectStoreConfig = {
+    url,
+    endpoint: options.endpoint ?? cluster?.bucket.endpoint ?? null,
+    region: options.region ?? cluster?.bucket.region ?? 'us-east-1',
+    isPathStyle: options.endpoint === undefined ? (cluster?.bucket.isPathStyle ?? null) : null,
+    credentials: options.credentials,
+  }
+  let store: ObjectStore | undefined
+  try {
+    store = openObjectStore(config)
+    return await work({ store, url, cluster })
+  } catch (error) {
+    if (!(error instanceof ObjectStoreError)) throw error
+    const message = error.message.replace(/remote\.storage\.\w+/g, (key) => OPTION_OF_KEY.get(key) ?? key)
+    throw new CliError('BUCKET', message, hintFor(error, cluster))
+  } finally {
+    store?.close()
+  }
+}
+
+async function askCluster(options: BucketOptions): Promise<BackupDescription> {
+  try {
+    return await withCluster(options, (cluster) => describeBackups(cluster))
+  } catch (error) {
+    if (!(error instanceof CliError)) throw error
+    const hint = 'To read a bucket without a cluster, name it with --from.'
+    throw new CliError(
+      error.code,
+      error.message,
+      error.hint === null ? hint : `${error.hint} ${hint}`,
+      error.exitCode,
+    )
+  }
+}
+
+function hintFor({ failure }: ObjectStoreError, cluster: BackupDescription | null): string | null {
+  if (failure === 'missing' || failure === 'damaged')
+    return '`millrace backup list` shows the backups, and `millrace backup now --full` makes a new one.'
+  if (cluster === null) return null
+  return `The brokers use ${cluster.bucket.url}. If this machine reaches it in another way, give --from or --endpoint.`
+}

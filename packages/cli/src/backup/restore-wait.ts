@@ -1,0 +1,97 @@
+/** Waits until the partitions of a restored cluster serve all that the backup holds. */
+import { setTimeout as delay } from 'node:timers/promises'
+import { type Admin, BrokerError, type Cluster, partitionName } from '@millrace/client'
+import { ErrorCode } from '@millrace/protocol'
+import { patiently, WAIT_MS } from '../connection/patience.ts'
+import type { Output } from '../terminal/output.ts'
+import { formatBytes, formatCount, plural } from '../terminal/units.ts'
+import type { BackupAnswer } from './backup-call.ts'
+import { storageUse, total } from './storage-use.ts'
+import { WaitReport } from './wait-report.ts'
+
+interface Target {
+  readonly topic: string
+  readonly partition: number
+  readonly endOffset: number
+}
+
+const POLL_MS_MIN = 100
+const POLL_MS_MAX = 2000
+/** The timestamp that asks `ListOffsets` for the end. */
+const LATEST = -1
+
+/** @throws BrokerError if the user may not describe a topic */
+export async function awaitRestored(
+  cluster: Cluster,
+  admin: Admin,
+  topics: BackupAnswer['topics'],
+  { output, signal }: { readonly output: Output; readonly signal: AbortSignal },
+): Promise<void> {
+  const all = topics.flatMap(({ name: topic, partitions }) =>
+    partitions.map(({ endOffset }, partition) => ({ topic, partition, endOffset })),
+  )
+  const patience = { waitMs: WAIT_MS, output, signal }
+  using report = new WaitReport('restoring', output)
+  let waiting: readonly Target[] = all
+  for (let pollMs = POLL_MS_MIN; ; pollMs = Math.min(POLL_MS_MAX, 1.5 * pollMs)) {
+    const asked = waiting
+    waiting = await patiently(patience, () => notServing(cluster, asked, signal))
+    if (waiting.length === 0) return
+    const { replicas } = await patiently(patience, () => admin.describeReplicas(null, { signal }))
+    const { topics: stored, faults } = storageUse(replicas)
+    // A tiered topic stays in the bucket.
+    const copied = stored.filter(({ isTiered }) => !isTiered)
+    const bytes = total(
+      topics.filter(({ isTiered }) => !isTiered),
+      'bytes',
+    )
+    const bytesLeft = Math.max(0, bytes - total(copied, 'localBytes'))
+    const serving = all.length - waiting.length
+    const text = `${formatCount(serving)} of ${plural(all.length, 'partition')} ready, ${formatBytes(bytesLeft)} to download`
+    report.update(1 - (bytesLeft + waiting.length) / (bytes + all.length), text, faults)
+    await delay(pollMs, undefined, { signal })
+  }
+}
+
+/** `Admin.listOffsets` fails as a whole while one partition has no leader, so this asks the leaders itself. */
+async function notServing(
+  cluster: Cluster,
+  targets: readonly Target[],
+  signal: AbortSignal,
+): Promise<Target[]> {
+  const { metadata } = cluster
+  await cluster.refresh([...new Set(targets.map(({ topic }) => topic))])
+  // The restored ACLs apply to this user, too.
+  const hidden = targets.find(
+    ({ topic }) => metadata.topicError(topic) === ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+  )
+  if (hidden !== undefined) {
+    const { topic } = hidden
+    throw new BrokerError(
+      metadata.topicError(topic),
+      `topic ${topic}`,
+      null,
+      cluster.needs('describe', { topic }),
+    )
+  }
+  const byLeader = Map.groupBy(
+    targets,
+    ({ topic, partition }) => metadata.partition(topic, partition)?.leader,
+  )
+  const ends = new Map<string, number>()
+  const asking = [...byLeader].map(async ([leader, led]) => {
+    const broker = leader === undefined ? undefined : metadata.broker(leader)
+    if (broker === undefined) return
+    const topics = [...Map.groupBy(led, ({ topic }) => topic)].map(([name, places]) => ({
+      name,
+      partitions: places.map(({ partition }) => ({ partitionIndex: partition, timestamp: LATEST })),
+    }))
+    const answer = await cluster.request(broker, 'ListOffsets', { topics }, { signal })
+    for (const { name: topic, partitions } of answer.topics) {
+      for (const { partitionIndex: partition, errorCode, offset } of partitions)
+        if (errorCode === ErrorCode.NONE) ends.set(partitionName({ topic, partition }), offset)
+    }
+  })
+  await Promise.all(asking)
+  return targets.filter((target) => (ends.get(partitionName(target)) ?? -1) < target.endOffset)
+}

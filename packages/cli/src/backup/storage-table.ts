@@ -1,0 +1,39 @@
+/** What each partition of a topic has on disk and in the bucket. */
+import { table } from '../terminal/table.ts'
+import { formatAge, formatBytes } from '../terminal/units.ts'
+import type { PartitionStorage } from './storage-use.ts'
+
+/** @returns null if no partition uses a bucket */
+export function storageTable(
+  partitions: readonly { readonly partition: number; readonly storage: PartitionStorage | null }[],
+): string | null {
+  if (partitions.every(({ storage }) => storage === null)) return null
+  const hasFault = partitions.some(({ storage }) => storage !== null && storage.fault !== null)
+  return table(
+    [
+      { title: 'PARTITION', align: 'right' },
+      { title: 'LOCAL', align: 'right' },
+      { title: 'REMOTE', align: 'right' },
+      { title: 'TO UPLOAD', align: 'right' },
+      { title: 'TIERED' },
+      ...(hasFault ? [{ title: 'FAULT' }] : []),
+    ],
+    partitions.map(({ partition, storage }) =>
+      storage === null
+        ? [partition, '?', '?', '?']
+        : [
+            partition,
+            formatBytes(storage.localBytes),
+            formatBytes(storage.remoteBytes),
+            uploadText(storage),
+            storage.isTiered ? 'yes' : 'no',
+            ...(hasFault ? [{ style: 'red' as const, text: storage.fault ?? '' }] : []),
+          ],
+    ),
+  )
+}
+
+/** `1.2 MB (40 s)`: the bytes that wait for an upload, and the age of the oldest. */
+export function uploadText({ lagBytes, lagMs }: Pick<PartitionStorage, 'lagBytes' | 'lagMs'>): string {
+  return lagBytes === 0 ? '0 B' : `${formatBytes(lagBytes)} (${formatAge(lagMs)})`
+}

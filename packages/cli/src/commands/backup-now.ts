@@ -1,0 +1,65 @@
+import { InvalidArgumentError, Option } from 'commander'
+import { parseDuration } from '../options/duration.ts'
+import { addConnectionOptions, type ConnectionOptions, DEFAULT_TIMEOUT_MS } from '../options/options.ts'
+import { defineCommand } from '../program/command.ts'
+import { timestampText } from '../records/record-format.ts'
+import { formatBytes, plural } from '../terminal/units.ts'
+
+interface Options extends Omit<ConnectionOptions, 'timeout'> {
+  /** Milliseconds for the whole backup. */
+  readonly timeout?: number
+  readonly full?: true
+}
+
+export default defineCommand<Options>({
+  examples: [
+    'millrace backup now',
+    'millrace backup now --timeout 10m --output json',
+    'millrace backup now --full',
+  ],
+
+  interruptible: true,
+
+  configure(command) {
+    command
+      .option('--full', 'upload again what the disks have in full, such as after damage in the bucket')
+      .addHelpText(
+        'after',
+        '\nReturns when everything that was acknowledged before the call is in the bucket. A partition without a leader, or an open transaction, holds it up.',
+      )
+    const about = 'wait at most this long, such as 90s or 2h; a number is milliseconds (default: no limit)'
+    addConnectionOptions(command, new Option('--timeout <time>', about).argParser(timeLimit))
+  },
+
+  async run({ options, output, signal }) {
+    const { withCluster } = await import('../connection/client-session.ts')
+    const { runBackup } = await import('../backup/backup-run.ts')
+    const { timeout: timeoutMs = Infinity, full: isFull = false } = options
+    const { backupId, backupAtMs, topics, users, acls } = await withCluster(
+      { ...options, timeout: Math.min(timeoutMs, DEFAULT_TIMEOUT_MS) },
+      (cluster, admin) => runBackup(cluster, admin, { isFull, timeoutMs, output, signal }),
+    )
+    const bytes = topics.reduce((sum, topic) => sum + topic.bytes, 0)
+    const result = {
+      backupId,
+      backupAtMs: backupId === null ? null : backupAtMs,
+      bytes,
+      topics: topics.map((topic) => ({ name: topic.name, bytes: topic.bytes, partitions: topic.partitions })),
+      users,
+      acls,
+    }
+    output.result(result, () =>
+      backupId === null
+        ? 'the cluster is empty, so there is nothing to back up'
+        : `backup ${backupId} of ${timestampText(backupAtMs)} is in the bucket: ${plural(topics.length, 'topic')}, ${formatBytes(bytes)}`,
+    )
+  },
+})
+
+/** Also takes milliseconds, like the `--timeout` of other commands. */
+function timeLimit(text: string): number {
+  const ms = /^\d{1,12}$/.test(text) ? Number(text) : parseDuration(text)
+  if (ms === null || ms === 0)
+    throw new InvalidArgumentError('Give a time above zero, such as 90s, 15m or 2h.')
+  return ms
+}

@@ -1,0 +1,36 @@
+import { addConnectionOptions, type ConnectionOptions } from '../options/options.ts'
+import { CliError, usageError } from '../program/cli-error.ts'
+import { defineCommand } from '../program/command.ts'
+
+export default defineCommand<ConnectionOptions>({
+  examples: ['millrace backup status', 'millrace backup status --output json | jq .atRisk'],
+
+  configure(command) {
+    command.addHelpText(
+      'after',
+      "\nExits with 1 if the last backup failed, if backups are overdue, or if a partition has trouble with the bucket. LOCAL is the size of the leaders' replicas.",
+    )
+    addConnectionOptions(command)
+  },
+
+  async run({ options, output }) {
+    const { withCluster } = await import('../connection/client-session.ts')
+    const { describeBackups } = await import('../backup/backup-call.ts')
+    const { backupReport, reportText } = await import('../backup/backup-report.ts')
+    const { describeAllTopics } = await import('../cluster/hosted-partitions.ts')
+    const report = await withCluster(options, async (cluster, admin) => {
+      const description = await describeBackups(cluster)
+      if (cluster.wire !== 'native')
+        throw usageError("Kafka's wire does not carry the state of uploads", 'Add `--wire native`.')
+      const [topics, replicas] = await Promise.all([describeAllTopics(admin), admin.describeReplicas(null)])
+      return backupReport(description, topics, replicas)
+    })
+    output.result(report, () => reportText(report))
+    if (report.problems.length === 0) return
+    throw new CliError(
+      'BACKUP_AT_RISK',
+      report.problems.join('\n'),
+      'Brokers retry by themselves, and their logs say more. After a repair, `millrace backup now` shows whether it worked.',
+    )
+  },
+})

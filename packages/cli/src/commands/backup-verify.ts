@@ -1,0 +1,105 @@
+import { addBucketOptions, type BucketOptions } from '../backup/bucket-options.ts'
+import type { OpenBucket } from '../backup/bucket-session.ts'
+import { CliError } from '../program/cli-error.ts'
+import { defineCommand } from '../program/command.ts'
+import { timestampText } from '../records/record-format.ts'
+import type { Output } from '../terminal/output.ts'
+import { plainText } from '../terminal/plain-text.ts'
+import { table } from '../terminal/table.ts'
+import { formatBytes, formatCount, plural } from '../terminal/units.ts'
+
+interface Verification {
+  readonly ok: boolean
+  readonly backupId: string
+  readonly backupAtMs: number
+  readonly topics: readonly {
+    readonly name: string
+    readonly partitions: number
+    readonly objects: number
+    readonly bytes: number
+    /** Each names its object. */
+    readonly problems: readonly string[]
+  }[]
+}
+
+export default defineCommand<BucketOptions>({
+  examples: [
+    'millrace backup verify',
+    'millrace backup verify 7Kd0sWq2RbOZ1mXv4yTn3A/12',
+    'millrace backup verify --from file:///mnt/backups --output json',
+  ],
+
+  configure(command) {
+    command.argument(
+      '[backup]',
+      "an id from `millrace backup list` (default: the cluster's newest; with --from, the bucket's)",
+    )
+    addBucketOptions(command)
+  },
+
+  async run({ args: [backupId], options, output }) {
+    const { withBucket } = await import('../backup/bucket-session.ts')
+    const result = await withBucket(options, (bucket) =>
+      verify(bucket, backupId ?? ownBackup(bucket), output),
+    )
+    output.result(result, () => verificationText(result))
+    if (result.ok) return
+    const count = result.topics.flatMap(({ problems }) => problems).length
+    throw new CliError(
+      'BACKUP_DAMAGED',
+      `backup ${result.backupId} has ${plural(count, 'problem')}`,
+      "Run `millrace backup now --full`, and verify again. It uploads anew what the brokers' disks still have in full.",
+    )
+  },
+})
+
+/** @returns null if there is no cluster to ask */
+function ownBackup({ cluster }: OpenBucket): string | null {
+  if (cluster === null) return null
+  if (cluster.backupId !== null) return cluster.backupId
+  throw new CliError(
+    'NO_BACKUP',
+    'this cluster has no backup yet',
+    'Make one with `millrace backup now`, or name one from `millrace backup list`.',
+  )
+}
+
+async function verify({ store }: OpenBucket, backupId: string | null, output: Output): Promise<Verification> {
+  const { chooseBackup, verifyBackup } = await import('@millrace/tiering')
+  const { WaitReport } = await import('../backup/wait-report.ts')
+  const checkpoint = await chooseBackup(store, backupId)
+  let totalBytes = 1
+  for (const { partitions } of checkpoint.image.topics.values())
+    for (const { head } of partitions) totalBytes += head?.bytes ?? 0
+  using report = new WaitReport('verifying', output)
+  let doneBytes = 0
+  const { topics } = await verifyBackup(store, checkpoint, (bytes) => {
+    doneBytes += bytes
+    report.update(Math.min(1, doneBytes / totalBytes), `${formatBytes(doneBytes)} read`, [])
+  })
+  const ok = topics.every(({ problems }) => problems.length === 0)
+  return { ok, backupId: checkpoint.name.id, backupAtMs: checkpoint.name.atMs, topics }
+}
+
+function verificationText({ ok, backupId, backupAtMs, topics }: Verification): string {
+  const contents = table(
+    [
+      { title: 'TOPIC' },
+      { title: 'PARTITIONS', align: 'right' },
+      { title: 'OBJECTS', align: 'right' },
+      { title: 'SIZE', align: 'right' },
+      { title: 'STATE' },
+    ],
+    topics.map(({ name, partitions, objects, bytes, problems }) => [
+      name,
+      formatCount(partitions),
+      formatCount(objects),
+      formatBytes(bytes),
+      problems.length === 0 ? 'ok' : { style: 'red' as const, text: plural(problems.length, 'problem') },
+    ]),
+  )
+  const lines = ok
+    ? [`backup ${backupId} of ${timestampText(backupAtMs)} is whole`]
+    : topics.flatMap(({ name, problems }) => problems.map((problem) => `${name}: ${problem}`))
+  return `${contents}\n\n${lines.map(plainText).join('\n')}`
+}

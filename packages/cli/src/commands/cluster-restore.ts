@@ -1,0 +1,99 @@
+import type { Cluster } from '@millrace/client'
+import type { BackupAnswer } from '../backup/backup-call.ts'
+import { restoreText } from '../backup/restore-text.ts'
+import { addConnectionOptions, type ConnectionOptions } from '../options/options.ts'
+import { CliError } from '../program/cli-error.ts'
+import { defineCommand, type Invocation } from '../program/command.ts'
+
+interface Options extends ConnectionOptions {
+  readonly backup?: string
+  readonly takeOver?: true
+  readonly dryRun?: true
+  readonly wait: boolean
+}
+
+/** The broker reads the backup's metadata and commits all of it before it answers. */
+const ANSWER_MS = 600_000
+const GOES_ON =
+  'The restore goes on in the cluster. `millrace backup status` shows the partitions that have trouble.'
+
+export default defineCommand<Options>({
+  examples: [
+    'millrace cluster restore --dry-run',
+    'millrace cluster restore --take-over',
+    'millrace cluster restore --backup 7Kd0sWq2RbOZ1mXv4yTn3A/12',
+  ],
+
+  interruptible: true,
+
+  configure(command) {
+    command
+      .option(
+        '--backup <id>',
+        'an id from `millrace backup list`, or only its part before the / (default: the newest)',
+      )
+      .option(
+        '--take-over',
+        "let this cluster delete the old cluster's objects; only if that cluster is gone for good",
+      )
+      .option('--dry-run', 'show what would be restored, and change nothing')
+      .option('--no-wait', 'return before the partitions serve')
+      .addHelpText(
+        'after',
+        '\nThe cluster must have no topics, and reads the bucket of its own remote.storage.url. Start all its brokers first, or topics get fewer replicas. Users that it already has keep their passwords.',
+      )
+    addConnectionOptions(command)
+  },
+
+  async run(invocation) {
+    const { options, output, signal } = invocation
+    const { withCluster, withClientErrors } = await import('../connection/client-session.ts')
+    const { awaitRestored } = await import('../backup/restore-wait.ts')
+    const dryRun = options.dryRun === true
+    await withCluster(options, async (cluster, admin) => {
+      const answer = await restore(cluster, invocation)
+      const { backupId, backupAtMs, topics, users, acls } = answer
+      output.result({ backupId, backupAtMs, dryRun, topics, users, acls }, () => restoreText(answer, dryRun))
+      if (dryRun) return
+      if (!options.wait) return output.note(GOES_ON)
+      try {
+        await withClientErrors(options, () => awaitRestored(cluster, admin, topics, invocation))
+      } catch (error) {
+        if (signal.aborted) return output.note(GOES_ON)
+        if (!(error instanceof CliError)) throw error
+        throw new CliError(
+          error.code,
+          `the restore has begun, but its progress is unknown: ${error.message}`,
+          GOES_ON,
+        )
+      }
+      if (output.format === 'text') await output.write('\nrestored: every partition serves\n')
+    })
+  },
+})
+
+/** Sends the request once. A second one would be refused if the first has taken effect. */
+async function restore(cluster: Cluster, { options, signal }: Invocation<Options>): Promise<BackupAnswer> {
+  const { ConnectionError, TimeoutError } = await import('@millrace/client')
+  const { BackupAction } = await import('@millrace/protocol')
+  const { askBroker, describeBackups } = await import('../backup/backup-call.ts')
+  await describeBackups(cluster, signal)
+  const timeoutMs = Math.max(options.timeout, ANSWER_MS)
+  const request = {
+    action: BackupAction.restore,
+    timeoutMs,
+    backupId: options.backup ?? null,
+    takesOver: options.takeOver === true,
+    validateOnly: options.dryRun === true,
+  }
+  try {
+    return await askBroker(cluster, cluster.metadata.brokers[0]!, request, { timeoutMs, signal })
+  } catch (error) {
+    if (!(error instanceof ConnectionError || error instanceof TimeoutError)) throw error
+    throw new CliError(
+      error.code,
+      `the broker did not answer: ${error.message}`,
+      'If `millrace topic list` shows topics, the restore has begun and goes on. If not, repeat the command.',
+    )
+  }
+}
