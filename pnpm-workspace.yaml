@@ -32,6 +32,7 @@ catalog:
   '@xterm/headless': 6.0.0
   ajv: 8.21.0
   avsc: 5.7.9
+  aws4fetch: 1.0.20
   bullmq: 6.9.0
   commander: 15.1.0
   diff: 10.0.1

@@ -16,6 +16,7 @@ import type {
 } from '@millrace/credentials'
 import type { Brand } from './brand.ts'
 import { isOfKind, KIND } from './kind.ts'
+import type { ObjectStore, ObjectStoreConfig } from './object-store.ts'
 import type { StateFiles } from './state-files.ts'
 
 export interface Env {
@@ -32,6 +33,8 @@ export interface Env {
   readonly log: Logger
   /** Undefined in an environment without HTTP, such as the simulator. */
   readonly download?: Download | undefined
+  /** Makes no request yet. Undefined in an environment without buckets. */
+  readonly openObjectStore?: ((config: ObjectStoreConfig) => ObjectStore) | undefined
 }
 
 /** Gets the body of an HTTP resource. It fails on any status but 200, so it follows no redirect. */

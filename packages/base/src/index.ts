@@ -33,3 +33,5 @@ export { figuresField, figuresIn, storeOfTopic, storeTopic } from './state-note.
 export type { StateFigures, StoreFigures } from './state-note.ts'
 export { StateFileError } from './state-files.ts'
 export type { FileTable, StateFile, StateFiles, StateRow, StateTotals } from './state-files.ts'
+export * from './object-store.ts'
+export { bucketProblem } from './bucket-address.ts'

@@ -1,6 +1,7 @@
 /** The real `Env` for servers. */
 import { saltInThreadPool } from '@millrace/credentials'
 import type { Env, Logger } from '../env.ts'
+import { openObjectStore } from './bucket/open-object-store.ts'
 import { nodeClock } from './clock.ts'
 import { nodeDisk, type NodeDiskOptions } from './disk.ts'
 import { nodeDownload } from './download.ts'
@@ -29,5 +30,6 @@ export function nodeEnv({ log = silentLog, ...disk }: NodeEnvOptions = {}): Env 
     host: nodeHost(log),
     log,
     download: nodeDownload,
+    openObjectStore,
   }
 }

@@ -8,10 +8,12 @@
  */
 import type { Env, Logger, TimerId, Timers } from '@millrace/base'
 import { nodeEnv } from '@millrace/base/node'
+import { MachineBuckets } from './machine-buckets.ts'
 import { MachineDisk } from './machine-disk.ts'
 import { MachineNet } from './machine-net.ts'
 
 interface Process {
+  readonly buckets: MachineBuckets
   readonly disk: MachineDisk
   readonly net: MachineNet
   readonly timers: MachineTimers
@@ -35,8 +37,16 @@ export class Machine {
     const disk = new MachineDisk(real.disk, real.timers)
     const net = new MachineNet(real.net, timers)
     if (this.#isCutOff) net.cutOff()
-    this.#process = { disk, net, timers }
-    return { ...real, timers, disk, net, host: { halt: (reason) => this.#halt(reason) } }
+    const buckets = new MachineBuckets()
+    this.#process = { buckets, disk, net, timers }
+    return {
+      ...real,
+      timers,
+      disk,
+      net,
+      openObjectStore: (config) => buckets.open(config),
+      host: { halt: (reason) => this.#halt(reason) },
+    }
   }
 
   /**
@@ -49,6 +59,7 @@ export class Machine {
     if (process === null) return Promise.resolve()
     process.timers.end()
     process.disk.end()
+    process.buckets.end()
     return process.net.end()
   }
 

@@ -1,0 +1,75 @@
+/** Reads where a bucket is from its config. No message repeats a value, because a wrong one may hold a password. */
+import type { ObjectStoreConfig } from './object-store.ts'
+
+export interface BucketProblem {
+  /** The config key that must change. */
+  readonly key: string
+  readonly problem: string
+}
+
+export interface S3Address {
+  readonly bucket: string
+  /** Empty, or ends in `/`. It is not percent-encoded. */
+  readonly prefix: string
+  /** The bucket's HTTP address, without a `/` at the end. */
+  readonly base: string
+}
+
+const S3_URL = /^s3:\/\/([^/]*)\/?(.*?)\/?$/s
+const NO_LOGIN =
+  'it must not hold a user or a password. Set the variables AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY instead'
+
+/** @returns null if a store can be opened with this config */
+export function bucketProblem(config: ObjectStoreConfig): BucketProblem | null {
+  const problems = {
+    'remote.storage.url': urlProblem(config.url),
+    'remote.storage.endpoint': config.endpoint === null ? null : endpointProblem(config.endpoint, config),
+    'remote.storage.region': /^[\w-]+$/.test(config.region) ? null : 'expected a name such as eu-west-1',
+  }
+  for (const [key, problem] of Object.entries(problems)) if (problem !== null) return { key, problem }
+  return null
+}
+
+/** The config must have an `s3:` URL, and no `bucketProblem`. */
+export function s3Address({ url, endpoint, region, isPathStyle }: ObjectStoreConfig): S3Address {
+  const [, bucket = '', path = ''] = S3_URL.exec(url)!
+  const domain = region.startsWith('cn-') ? 'amazonaws.com.cn' : 'amazonaws.com'
+  const server = endpoint === null ? `https://s3.${region}.${domain}` : endpoint.replace(/\/+$/, '')
+  // AWS's certificates cover only a single label in lower case.
+  const isInPath = isPathStyle ?? (endpoint !== null || !/^[a-z\d-]+$/.test(bucket))
+  return {
+    bucket,
+    prefix: path === '' ? '' : `${path}/`,
+    base: isInPath ? `${server}/${bucket}` : server.replace('://', `://${bucket}.`),
+  }
+}
+
+function urlProblem(url: string): string | null {
+  // A secret key may have slashes, so the @ may come after the first one.
+  if (/^\w+:\/\/[^/]*(?:@|:.*@)/s.test(url)) return NO_LOGIN
+  if (url.startsWith('file:')) {
+    if (!url.startsWith('file:///'))
+      return 'a folder needs three slashes and an absolute path: file:///folder'
+    return /[?#]|%(?![\da-f]{2})|%2f|%00/i.test(url) ? 'write ?, # and % in a path as %3F, %23 and %25' : null
+  }
+  const [, bucket, path = ''] = S3_URL.exec(url) ?? []
+  if (bucket === undefined)
+    return 'expected s3://bucket/prefix or file:///folder. The address of a server belongs in remote.storage.endpoint'
+  if (!/^[a-z\d][\w.-]*$/i.test(bucket))
+    return "s3:// must be followed by the bucket's name. The address of a server belongs in remote.storage.endpoint"
+  if (/[?#\\\p{Cc}]/u.test(path)) return 'the prefix must not hold ?, #, \\ or control characters'
+  if (path !== '' && path.split('/').some((part) => /^\.{0,2}$/.test(part)))
+    return 'no part of the prefix may be empty, "." or ".."'
+  return null
+}
+
+function endpointProblem(endpoint: string, { url, isPathStyle }: ObjectStoreConfig): string | null {
+  if (endpoint.includes('@')) return NO_LOGIN
+  const [, host] = /^https?:\/\/([\w.-]+|\[[\da-f:.]+\])(?::\d+)?(?:\/[\w./-]*)?$/i.exec(endpoint) ?? []
+  if (host === undefined || !URL.canParse(endpoint))
+    return 'expected an address such as https://s3.example.com or http://10.0.0.5:9000'
+  if (url.startsWith('file:')) return 'remote.storage.url names a folder, which has no endpoint'
+  if (isPathStyle === false && /^[\d.]+$|^\[/.test(host))
+    return 'an IP address needs remote.storage.path.style=true'
+  return null
+}

@@ -1,0 +1,243 @@
+/**
+ * An `ObjectStore` in a folder, which other processes may use at the same time. A key is a file's path.
+ *
+ * Invariants: a file has its key's name only when it is whole and flushed. The root is never created, and its absence is
+ * never taken for a missing object: it may be on a share that is not mounted.
+ */
+import { randomUUID } from 'node:crypto'
+import { type FileHandle, mkdir, open, readdir, rename, rm, rmdir, stat, unlink } from 'node:fs/promises'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { type ByteRange, type ObjectStore, ObjectStoreError } from '../../object-store.ts'
+import { FolderTurns } from './folder-turns.ts'
+import { PAGE_KEYS, requireKey } from './object-key.ts'
+
+/** A listing that has filled a page. Without it, each page would read and sort the same large folder again. */
+interface Cursor {
+  readonly prefix: string
+  readonly after: string
+  readonly keys: AsyncGenerator<string, void>
+  readonly expiry: NodeJS.Timeout
+}
+
+/** The folder of the files that are being written. */
+const UNFINISHED = '.unfinished'
+/** An unfinished file of this age was left by a crash. */
+const LEFTOVER_MS = 3_600_000
+const OPERATION_MS_MAX = 60_000
+const CURSOR_MS = 10_000
+const RENAME_TRIES = 8
+const ABSENT = ['ENOENT', 'ENOTDIR']
+const NEEDS_OPERATOR = new Set(['EACCES', 'EPERM', 'EROFS', 'ENOSPC', 'EDQUOT', 'ENOTDIR', 'EISDIR', 'EXDEV'])
+
+export class FolderStore implements ObjectStore {
+  readonly #url: string
+  readonly #root: string
+  readonly #turns: FolderTurns
+  #cursor: Cursor | null = null
+  #sweptAtMs = -Infinity
+
+  constructor(url: string) {
+    this.#url = url.endsWith('/') ? url : `${url}/`
+    this.#root = fileURLToPath(url)
+    this.#turns = new FolderTurns(url, OPERATION_MS_MAX)
+  }
+
+  async put(key: string, chunks: readonly Uint8Array[]): Promise<void> {
+    requireKey(key)
+    await this.#run('write', key, async (givenUp) => {
+      await this.#prepareUnfinished()
+      const unfinished = join(this.#root, UNFINISHED, randomUUID())
+      try {
+        await writeFlushed(unfinished, chunks)
+        // After a failure, the caller may have reused the chunks while they were written.
+        givenUp.throwIfAborted()
+        await this.#moveIn(unfinished, key)
+      } catch (error) {
+        await rm(unfinished, { force: true })
+        throw error
+      }
+      // Another process may have made a folder on the way, and not flushed its parent yet.
+      for (const folder of [...foldersOf(key).toReversed(), '']) await flushFolder(join(this.#root, folder))
+    })
+  }
+
+  async get(key: string, range?: ByteRange): Promise<Buffer> {
+    requireKey(key)
+    return this.#run('read', key, async () => {
+      await using file = await unless(ABSENT, open(join(this.#root, key)))
+      const stats = await file?.stat()
+      if (file === null || !stats?.isFile()) {
+        await this.#requireRoot()
+        throw new ObjectStoreError('missing', `${this.#url}${key} is missing`)
+      }
+      const { position, length } = range ?? { position: 0, length: stats.size }
+      const bytes = position + length > stats.size ? null : await readFully(file, position, length)
+      if (bytes !== null) return bytes
+      throw new ObjectStoreError(
+        'damaged',
+        `${this.#url}${key} is damaged: it ends before byte ${position + length}`,
+      )
+    })
+  }
+
+  async list(prefix: string, after: string): Promise<string[]> {
+    const cursor = this.#cursor
+    const continues = cursor?.prefix === prefix && cursor.after === after
+    if (continues) this.#dropCursor()
+    const keys = continues
+      ? cursor.keys
+      : this.#walk(prefix.slice(0, prefix.lastIndexOf('/') + 1), prefix, after)
+    const page: string[] = []
+    while (page.length < PAGE_KEYS) {
+      const next = await keys.next()
+      if (next.done) return page
+      page.push(next.value)
+    }
+    this.#dropCursor()
+    const expiry = setTimeout(() => this.#dropCursor(), CURSOR_MS).unref()
+    this.#cursor = { prefix, after: page.at(-1)!, keys, expiry }
+    return page
+  }
+
+  async folders(prefix: string): Promise<string[]> {
+    return (await this.#entries(prefix)).filter((name) => name.endsWith('/')).map((name) => name.slice(0, -1))
+  }
+
+  async delete(keys: readonly string[]): Promise<void> {
+    for (const key of keys) requireKey(key)
+    for (const key of keys)
+      await this.#run('delete', key, () => unless(ABSENT, unlink(join(this.#root, key))))
+    // In this order, a folder comes before its parent.
+    for (const folder of [...new Set(keys.flatMap(foldersOf))].toSorted().toReversed())
+      await this.#run('delete', folder, () =>
+        unless([...ABSENT, 'ENOTEMPTY', 'EEXIST', 'EBUSY'], rmdir(join(this.#root, folder))),
+      )
+    await this.#run('delete', '', () => this.#requireRoot())
+  }
+
+  close(): void {
+    this.#dropCursor()
+    this.#turns.close()
+  }
+
+  #run<T>(action: string, key: string, work: (givenUp: AbortSignal) => Promise<T>): Promise<T> {
+    return this.#turns.run(async (givenUp) => {
+      try {
+        return await work(givenUp)
+      } catch (error) {
+        const { code } = error as NodeJS.ErrnoException
+        if (code === undefined) throw error
+        if (ABSENT.includes(code)) await this.#requireRoot()
+        throw new ObjectStoreError(
+          NEEDS_OPERATOR.has(code) ? 'refused' : 'unavailable',
+          `can't ${action} ${this.#url}${key} (${code}). Check the folder of remote.storage.url`,
+        )
+      }
+    })
+  }
+
+  async #requireRoot(): Promise<void> {
+    if ((await unless(ABSENT, stat(this.#root)))?.isDirectory()) return
+    throw new ObjectStoreError(
+      'refused',
+      `there is no folder ${this.#root}. Create or mount it, or correct remote.storage.url`,
+    )
+  }
+
+  async #prepareUnfinished(): Promise<void> {
+    const folder = join(this.#root, UNFINISHED)
+    await unless(['EEXIST'], mkdir(folder))
+    if (performance.now() - this.#sweptAtMs < LEFTOVER_MS) return
+    this.#sweptAtMs = performance.now()
+    for (const name of await readdir(folder)) {
+      const stats = await unless(ABSENT, stat(join(folder, name)))
+      if (stats?.isFile() && Date.now() - stats.mtimeMs > LEFTOVER_MS)
+        await rm(join(folder, name), { force: true })
+    }
+  }
+
+  /** A deletion in another process may remove a new folder, which is empty, before the file is in it. */
+  async #moveIn(unfinished: string, key: string): Promise<void> {
+    const path = join(this.#root, key)
+    for (let tries = 1; tries < RENAME_TRIES; tries += 1) {
+      if ((await unless(['ENOENT'], rename(unfinished, path))) !== null) return
+      for (const folder of foldersOf(key)) await unless(['EEXIST', 'ENOENT'], mkdir(join(this.#root, folder)))
+    }
+    await rename(unfinished, path)
+  }
+
+  async *#walk(folder: string, prefix: string, after: string): AsyncGenerator<string, void> {
+    for (const name of await this.#entries(folder)) {
+      const key = folder + name
+      if (!key.startsWith(prefix)) continue
+      if (!name.endsWith('/')) {
+        if (key > after) yield key
+      } else if (key > after || after.startsWith(key)) yield* this.#walk(key, prefix, after)
+    }
+  }
+
+  /** The names in a folder, in the order of their keys. A folder's name ends in `/`. */
+  async #entries(folder: string): Promise<string[]> {
+    if (folder !== '') requireKey(folder.slice(0, -1))
+    return this.#run('list', folder, async () => {
+      const entries = await unless(ABSENT, readdir(join(this.#root, folder), { withFileTypes: true }))
+      if (entries === null) await this.#requireRoot()
+      return (entries ?? [])
+        .filter(({ name }) => !name.startsWith('.') && name !== 'lost+found')
+        .map((entry) => (entry.isDirectory() ? `${entry.name}/` : entry.name))
+        .sort()
+    })
+  }
+
+  #dropCursor(): void {
+    clearTimeout(this.#cursor?.expiry)
+    this.#cursor = null
+  }
+}
+
+/** `a/b/c` is in `a` and `a/b`. */
+function foldersOf(key: string): string[] {
+  return Array.from(key.matchAll(/\//g), ({ index }) => key.slice(0, index))
+}
+
+async function writeFlushed(path: string, chunks: readonly Uint8Array[]): Promise<void> {
+  await using file = await open(path, 'wx')
+  let rest = chunks.filter((chunk) => chunk.length > 0)
+  // A disk that fills up takes a part, and reports its error only to the next write.
+  while (rest.length > 0) {
+    let { bytesWritten: skipped } = await file.writev(rest)
+    rest = rest.flatMap((chunk) => {
+      const start = Math.min(skipped, chunk.length)
+      skipped -= start
+      return start === chunk.length ? [] : [chunk.subarray(start)]
+    })
+  }
+  await file.sync()
+}
+
+/** @returns null if the file ends too early */
+async function readFully(file: FileHandle, position: number, length: number): Promise<Buffer | null> {
+  const bytes = Buffer.allocUnsafeSlow(length)
+  for (let filled = 0; filled < length;) {
+    const { bytesRead } = await file.read(bytes, filled, length - filled, position + filled)
+    if (bytesRead === 0) return null
+    filled += bytesRead
+  }
+  return bytes
+}
+
+async function flushFolder(path: string): Promise<void> {
+  // Neither Windows nor every share can flush a folder.
+  if (process.platform === 'win32') return
+  await using folder = await open(path)
+  await unless(['EINVAL', 'ENOTSUP'], folder.sync())
+}
+
+/** @returns null if the operation fails with one of these codes */
+function unless<T>(codes: readonly string[], operation: Promise<T>): Promise<T | null> {
+  return operation.catch((error: NodeJS.ErrnoException) => {
+    if (codes.includes(error.code ?? '')) return null
+    throw error
+  })
+}

@@ -1,0 +1,133 @@
+/**
+ * One HTTP request with its answer. It runs on a thread that serves producers, so it never handles more than a slice at once.
+ *
+ * Invariant: once the promise has settled, the request's chunks are not read any more.
+ */
+import { type Agent, type ClientRequest, type IncomingMessage, request as httpRequest } from 'node:http'
+import { request as httpsRequest } from 'node:https'
+
+export interface HttpRequest {
+  readonly method: string
+  readonly url: URL
+  readonly headers: Readonly<Record<string, string>>
+  readonly chunks: readonly Uint8Array[]
+  /** False: a connection for this request alone. */
+  readonly agent: Agent | false
+  /** Whether the server may refuse the request before the body is sent. It costs a round trip. */
+  readonly asksFirst: boolean
+  /** The longest time without progress. */
+  readonly idleMs: number
+  /** A longer body of a successful answer is not read. */
+  readonly bodyBytesMax: number
+  readonly signal: AbortSignal
+}
+
+export interface HttpAnswer {
+  readonly status: number
+  readonly headers: IncomingMessage['headers']
+  /** Null if it is too long. */
+  readonly body: Buffer | null
+}
+
+const SLICE_BYTES = 256 * 1024
+const ERROR_BYTES_MAX = 64 * 1024
+/** Some proxies never answer `Expect: 100-continue`. */
+const CONTINUE_WAIT_MS = 1000
+
+/** @throws the socket's error, one with the code ETIMEDOUT, or an AbortError */
+export async function exchange(options: HttpRequest): Promise<HttpAnswer> {
+  const { method, url, chunks, agent, signal } = options
+  const bytes = chunks.reduce((sum, chunk) => sum + chunk.length, 0)
+  const asksFirst = options.asksFirst && bytes > 0
+  const headers = {
+    ...options.headers,
+    ...(method !== 'GET' && { 'content-length': String(bytes) }),
+    ...(asksFirst && { expect: '100-continue' }),
+  }
+  const request = (url.protocol === 'https:' ? httpsRequest : httpRequest)(url, {
+    method,
+    headers,
+    agent,
+    signal,
+  })
+  const { promise, resolve, reject } = Promise.withResolvers<HttpAnswer>()
+  const idle = setTimeout(
+    () => reject(Object.assign(new Error('idle'), { code: 'ETIMEDOUT' })),
+    options.idleMs,
+  )
+  const onProgress = (): void => void idle.refresh()
+
+  const slices = slicesOf(chunks)
+  let isAnswered = false
+  const send = (): void => {
+    clearTimeout(asking)
+    if (isAnswered || request.destroyed || request.writableEnded) return
+    writeSome(request, slices)
+  }
+  const asking = asksFirst ? setTimeout(send, CONTINUE_WAIT_MS) : undefined
+  request.on('error', reject)
+  request.on('continue', send)
+  request.on('drain', () => {
+    onProgress()
+    // A fast socket drains without a turn of the event loop.
+    setImmediate(send)
+  })
+  request.on('response', (response) => {
+    isAnswered = true
+    onProgress()
+    const { statusCode: status = 0 } = response
+    readBody(response, status < 300 ? options.bodyBytesMax : ERROR_BYTES_MAX, onProgress).then(
+      (body) => resolve({ status, headers: response.headers, body }),
+      reject,
+    )
+  })
+  if (!asksFirst) send()
+
+  let isReusable = false
+  try {
+    const answer = await promise
+    isReusable = answer.body !== null && request.writableFinished
+    return answer
+  } finally {
+    clearTimeout(idle)
+    clearTimeout(asking)
+    if (!isReusable) request.destroy()
+  }
+}
+
+/** Views of the chunks, none of them longer than 256 KiB. */
+export function* slicesOf(chunks: readonly Uint8Array[]): Generator<Uint8Array, void> {
+  for (const chunk of chunks)
+    for (let start = 0; start < chunk.length; start += SLICE_BYTES)
+      yield chunk.subarray(start, start + SLICE_BYTES)
+}
+
+/** Writes until the socket is full, or ends the request. */
+function writeSome(request: ClientRequest, slices: Iterator<Uint8Array, void>): void {
+  for (let next = slices.next(); !next.done; next = slices.next()) if (!request.write(next.value)) return
+  request.end()
+}
+
+function readBody(
+  response: IncomingMessage,
+  bytesMax: number,
+  onProgress: () => void,
+): Promise<Buffer | null> {
+  return new Promise((resolve, reject) => {
+    // A body that is cut short ends in this event, too.
+    response.on('error', reject)
+    const announced = response.headers['content-length']
+    if (Number(announced) > bytesMax) return resolve(null)
+    const whole = announced === undefined ? null : Buffer.allocUnsafeSlow(Number(announced))
+    const parts: Buffer[] = []
+    let bytes = 0
+    response.on('data', (part: Buffer) => {
+      onProgress()
+      if (bytes + part.length > bytesMax) return resolve(null)
+      if (whole === null) parts.push(part)
+      else whole.set(part, bytes)
+      bytes += part.length
+    })
+    response.on('end', () => resolve(whole?.subarray(0, bytes) ?? Buffer.concat(parts)))
+  })
+}

@@ -1,0 +1,37 @@
+/** The real `ObjectStore`. Its code is loaded by the first call, so a node without a bucket pays nothing for it. */
+import { bucketProblem } from '../../bucket-address.ts'
+import { type ObjectStore, type ObjectStoreConfig, ObjectStoreError } from '../../object-store.ts'
+
+/** Makes no request yet. If the config is invalid, every call is `refused`. */
+export function openObjectStore(config: ObjectStoreConfig): ObjectStore {
+  let loading: Promise<ObjectStore> | null = null
+  let loaded: ObjectStore | null = null
+  let isClosed = false
+  const call = async <T>(work: (store: ObjectStore) => Promise<T>): Promise<T> => {
+    loaded ??= await (loading ??= load(config))
+    if (isClosed) loaded.close()
+    return work(loaded)
+  }
+  return {
+    put: (key, chunks) => call((store) => store.put(key, chunks)),
+    get: (key, range) => call((store) => store.get(key, range)),
+    list: (prefix, after) => call((store) => store.list(prefix, after)),
+    folders: (prefix) => call((store) => store.folders(prefix)),
+    delete: (keys) => call((store) => store.delete(keys)),
+    close() {
+      isClosed = true
+      loaded?.close()
+    },
+  }
+}
+
+async function load(config: ObjectStoreConfig): Promise<ObjectStore> {
+  const found = bucketProblem(config)
+  if (found !== null) throw new ObjectStoreError('refused', `${found.key} is invalid: ${found.problem}`)
+  if (config.url.startsWith('file:')) {
+    const { FolderStore } = await import('./folder-store.ts')
+    return new FolderStore(config.url)
+  }
+  const { S3Store } = await import('./s3-store.ts')
+  return new S3Store(config)
+}

@@ -1,0 +1,201 @@
+/**
+ * Signs requests to one bucket, sends them, and tries again where that can help.
+ *
+ * Owns: the connections, and the difference to the server's clock. Must not know: what the requests mean.
+ */
+import { createHash, randomInt } from 'node:crypto'
+import { setMaxListeners } from 'node:events'
+import { Agent as HttpAgent } from 'node:http'
+import { Agent as HttpsAgent } from 'node:https'
+import { setImmediate as nextTurn, setTimeout as delay } from 'node:timers/promises'
+import { backoffMs } from '../../backoff.ts'
+import { ObjectStoreError } from '../../object-store.ts'
+import { exchange, type HttpAnswer, slicesOf } from './http-exchange.ts'
+import { closedError } from './object-key.ts'
+import type { CredentialSource, S3Credentials } from './s3-credentials.ts'
+import { type Attempt, isExpired, networkError, refusalError, type S3Refusal } from './s3-errors.ts'
+import { textOf } from './s3-xml.ts'
+
+export interface S3Request<T> {
+  readonly attempt: Attempt
+  readonly method: 'GET' | 'PUT' | 'POST' | 'DELETE'
+  readonly url: URL
+  readonly headers?: Readonly<Record<string, string>>
+  readonly chunks?: readonly Uint8Array[]
+  readonly bodyBytesMax: number
+  /** Statuses that `read` handles, besides those of success. */
+  readonly expected?: readonly number[]
+  /** If it throws an error that is `unavailable`, the request is tried again. */
+  read(answer: HttpAnswer): T
+}
+
+export interface S3Limits {
+  /** The longest time that one try may make no progress. */
+  readonly idleMs: number
+  /** The wait before the second try. It doubles for the third. */
+  readonly backoffMs: number
+}
+
+const TRIES = 3
+/** AWS closes a connection after 20 s without a request. */
+const KEEP_ALIVE_MS = 15_000
+/** AWS refuses a signature that is 15 minutes off. Other servers don't all say why they refuse one. */
+const SKEW_MS_MAX = 5 * 60_000
+const HASH_BYTES_PER_TURN = 256 * 1024
+
+export class S3Client {
+  readonly #credentials: CredentialSource
+  readonly #limits: S3Limits
+  readonly #agent: HttpAgent
+  readonly #closing = new AbortController()
+  /** The signer's keys, which it derives for each secret and day. */
+  readonly #signingKeys = new Map<string, ArrayBuffer>()
+  /** The server's clock minus ours; 0 until a request was refused for it. */
+  #skewMs = 0
+  #hasExpiredCredentials = false
+
+  constructor(isSecure: boolean, credentials: CredentialSource, limits: S3Limits) {
+    this.#credentials = credentials
+    this.#limits = limits
+    // An agent's idle sockets don't keep the process alive.
+    this.#agent = new (isSecure ? HttpsAgent : HttpAgent)({ keepAlive: true, timeout: KEEP_ALIVE_MS })
+    setMaxListeners(0, this.#closing.signal)
+  }
+
+  async send<T>(request: S3Request<T>): Promise<T> {
+    const { signal } = this.#closing
+    try {
+      const { chunks } = request
+      const headers = { ...request.headers, ...(chunks && { 'content-md5': await md5(chunks, signal) }) }
+      for (let tries = 1; ; tries += 1) {
+        const outcome = await this.#try({ ...request, headers }, tries > 1)
+        if ('value' in outcome) return outcome.value
+        if (!outcome.mayPass || tries === TRIES) throw outcome.error
+        const waits = { initialMs: this.#limits.backoffMs, maxMs: Infinity }
+        await delay(backoffMs(waits, tries, randomInt(2 ** 32)), undefined, { signal })
+      }
+    } catch (error) {
+      throw signal.aborted ? closedError() : error
+    }
+  }
+
+  close(): void {
+    this.#closing.abort()
+    this.#agent.destroy()
+  }
+
+  async #try<T>(
+    request: S3Request<T>,
+    isRetry: boolean,
+  ): Promise<{ value: T } | { error: ObjectStoreError; mayPass: boolean }> {
+    const { attempt, method, url, chunks = [], bodyBytesMax, expected = [] } = request
+    const { signal } = this.#closing
+    const skewMs = this.#skewMs
+    try {
+      const headers = await this.#sign(request)
+      signal.throwIfAborted()
+      const answer = await exchange({
+        method,
+        url,
+        headers,
+        chunks,
+        bodyBytesMax,
+        signal,
+        idleMs: this.#limits.idleMs,
+        // The other idle connections may be as dead as the one that failed.
+        agent: isRetry ? false : this.#agent,
+        // A server that refuses a long body may reset the connection, and its reason is lost.
+        asksFirst: isRetry,
+      }).catch((error: NodeJS.ErrnoException) => {
+        throw networkError(attempt, error)
+      })
+      if (answer.status < 300 || expected.includes(answer.status)) return { value: request.read(answer) }
+      const refusal = refusalOf(answer)
+      const error = refusalError(attempt, refusal)
+      if (error.failure !== 'refused') throw error
+      if (isExpired(refusal)) this.#hasExpiredCredentials = true
+      return { error, mayPass: this.#adoptClock(answer, skewMs) || isExpired(refusal) }
+    } catch (error) {
+      if (!(error instanceof ObjectStoreError)) throw error
+      return { error, mayPass: error.failure === 'unavailable' }
+    }
+  }
+
+  /** @returns whether the request was signed with a time that is far from the server's */
+  #adoptClock({ headers }: HttpAnswer, usedSkewMs: number): boolean {
+    const skewMs = Date.parse(headers.date ?? '') - Date.now()
+    const isFar = Math.abs(skewMs - usedSkewMs) > SKEW_MS_MAX
+    if (isFar) this.#skewMs = skewMs
+    return isFar
+  }
+
+  async #sign({ method, url, headers = {}, attempt }: S3Request<unknown>): Promise<Record<string, string>> {
+    const { AwsV4Signer } = await import('aws4fetch')
+    const { accessKeyId, secretAccessKey, sessionToken = '' } = await this.#currentCredentials()
+    if (this.#signingKeys.size > 8) this.#signingKeys.clear()
+    const signed = await new AwsV4Signer({
+      method,
+      url: url.href,
+      headers: { ...headers, 'x-amz-content-sha256': 'UNSIGNED-PAYLOAD' },
+      accessKeyId,
+      secretAccessKey,
+      sessionToken,
+      service: 's3',
+      region: attempt.config.region,
+      cache: this.#signingKeys,
+      datetime: new Date(Date.now() + this.#skewMs).toISOString().replaceAll(/[:-]|\.\d+/g, ''),
+    }).sign()
+    return Object.fromEntries(signed.headers)
+  }
+
+  /** A provider may ask a server, and has no time limit of its own. */
+  async #currentCredentials(): Promise<S3Credentials> {
+    const { signal } = this.#closing
+    signal.throwIfAborted()
+    const forceRefresh = this.#hasExpiredCredentials
+    this.#hasExpiredCredentials = false
+    const { promise: givenUp, reject } = Promise.withResolvers<never>()
+    const giveUp = (): void =>
+      reject(
+        new ObjectStoreError('unavailable', 'remote.storage.credentials=aws: the AWS SDK does not answer'),
+      )
+    const timer = setTimeout(giveUp, this.#limits.idleMs)
+    signal.addEventListener('abort', giveUp)
+    try {
+      return await Promise.race([this.#credentials({ forceRefresh }), givenUp])
+    } finally {
+      clearTimeout(timer)
+      signal.removeEventListener('abort', giveUp)
+    }
+  }
+}
+
+/** @param xml an `Error` element. What does not look like a code or a region is dropped. */
+export function refusalIn(xml: string, status: number, region: string = textOf(xml, 'Region')): S3Refusal {
+  const code = textOf(xml, 'Code')
+  return {
+    status,
+    code: /^[a-z]{1,64}$/i.test(code) ? code : '',
+    region: /^[a-z][a-z\d-]{0,31}$/.test(region) ? region : '',
+  }
+}
+
+function refusalOf({ status, headers, body }: HttpAnswer): S3Refusal {
+  return refusalIn(body?.toString() ?? '', status, headers['x-amz-bucket-region']?.toString())
+}
+
+/** Yields between slices: 16 MiB at once would hold up the thread's producers for 30 ms. */
+async function md5(chunks: readonly Uint8Array[], signal: AbortSignal): Promise<string> {
+  const hash = createHash('md5')
+  let bytesInTurn = 0
+  for (const slice of slicesOf(chunks)) {
+    if (bytesInTurn + slice.length > HASH_BYTES_PER_TURN) {
+      await nextTurn()
+      signal.throwIfAborted()
+      bytesInTurn = 0
+    }
+    hash.update(slice)
+    bytesInTurn += slice.length
+  }
+  return hash.digest('base64')
+}

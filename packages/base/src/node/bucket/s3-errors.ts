@@ -1,0 +1,115 @@
+/**
+ * Turns what went wrong with a request into an error for an operator.
+ *
+ * Invariant: of a server's answer, only the status, the code and a region are repeated. Its text may quote the access key
+ * or the session token.
+ */
+import { type ObjectStoreConfig, ObjectStoreError } from '../../object-store.ts'
+
+export interface S3Refusal {
+  readonly status: number
+  /** S3's name for the error. Empty if the answer has none. */
+  readonly code: string
+  /** The region that the server expects. Empty if it names none. */
+  readonly region: string
+}
+
+export interface Attempt {
+  readonly config: ObjectStoreConfig
+  /** The server's scheme, host and port. */
+  readonly origin: string
+  readonly action: 'read' | 'write' | 'list' | 'delete from'
+  /** The `s3:` URL of the object or the prefix. */
+  readonly target: string
+}
+
+const TRANSIENT = new Set([
+  'BadDigest',
+  'IncompleteBody',
+  'InternalError',
+  'OperationAborted',
+  'RequestTimeout',
+  'ServiceUnavailable',
+  'SlowDown',
+])
+const WRONG_REGION = new Set([
+  'AuthorizationHeaderMalformed',
+  'IllegalLocationConstraintException',
+  'InvalidRegion',
+  'PermanentRedirect',
+])
+const WRONG_VARIABLE = new Map([
+  ['InvalidAccessKeyId', 'AWS_ACCESS_KEY_ID'],
+  ['SignatureDoesNotMatch', 'AWS_SECRET_ACCESS_KEY'],
+  ['InvalidToken', 'AWS_SESSION_TOKEN'],
+  ['InvalidTokenId', 'AWS_SESSION_TOKEN'],
+])
+const PERMISSIONS = {
+  read: 's3:GetObject and s3:ListBucket',
+  write: 's3:PutObject',
+  list: 's3:ListBucket',
+  'delete from': 's3:DeleteObject',
+}
+
+export function isExpired({ code }: S3Refusal): boolean {
+  return code === 'ExpiredToken' || code === 'TokenRefreshRequired'
+}
+
+export function refusalError(attempt: Attempt, refusal: S3Refusal): ObjectStoreError {
+  const { status, code } = refusal
+  const { action, target, origin } = attempt
+  if (code === 'NoSuchKey' && action === 'read')
+    return new ObjectStoreError('missing', `${target} is missing`)
+  const answer = `can't ${action} ${target}: ${origin} answers ${`${status} ${code}`.trim()}`
+  // 507 says that the server's disks are full.
+  const isTransient = status === 408 || status === 429 || (status >= 500 && status !== 501 && status !== 507)
+  return isTransient || TRANSIENT.has(code)
+    ? new ObjectStoreError(
+        'unavailable',
+        `${answer}. If that lasts, check the server of remote.storage.endpoint`,
+      )
+    : new ObjectStoreError('refused', `${answer}. ${advice(attempt, refusal)}`)
+}
+
+export function networkError(
+  { action, target, origin }: Attempt,
+  error: NodeJS.ErrnoException,
+): ObjectStoreError {
+  const { code = error.name } = error
+  const start = `can't ${action} ${target}: ${origin}`
+  if (/CERT|SIGNATURE|SELF_SIGNED/.test(code))
+    return new ObjectStoreError(
+      'refused',
+      `${start} has a certificate that is not trusted (${code}). Check remote.storage.endpoint, or name its authority's file in NODE_EXTRA_CA_CERTS`,
+    )
+  return new ObjectStoreError(
+    'unavailable',
+    `${start} does not answer (${code}). Check remote.storage.endpoint`,
+  )
+}
+
+/** For an answer that claims success, but is not what S3 sends. */
+export function foreignError({ action, target, origin }: Attempt, what: string): ObjectStoreError {
+  return new ObjectStoreError(
+    'refused',
+    `can't ${action} ${target}: ${origin} ${what}. Check that remote.storage.endpoint names an S3 server`,
+  )
+}
+
+function advice({ config, action }: Attempt, refusal: S3Refusal): string {
+  const { status, code, region } = refusal
+  const credentials = (variables: string): string =>
+    config.credentials === 'aws' ? 'the role that remote.storage.credentials=aws finds' : variables
+  if (code === 'NoSuchBucket' || code === 'InvalidBucketName')
+    return 'Create the bucket, or correct remote.storage.url'
+  if (region !== '' && region !== config.region) return `Set remote.storage.region to ${region}`
+  if (WRONG_REGION.has(code)) return `Check remote.storage.region, which is ${config.region}`
+  if (code === 'RequestTimeTooSkewed') return "Set this machine's clock"
+  if (isExpired(refusal)) return `Renew ${credentials('AWS_SESSION_TOKEN')}`
+  const variable = WRONG_VARIABLE.get(code)
+  if (variable !== undefined) return `Check ${credentials(variable)}`
+  if (status === 401 || status === 403)
+    return `Check ${credentials('AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY')}, and the permission ${PERMISSIONS[action]}`
+  if (status === 507) return 'Make room in the bucket of remote.storage.url'
+  return 'Check remote.storage.endpoint and remote.storage.url'
+}

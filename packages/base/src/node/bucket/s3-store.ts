@@ -1,0 +1,215 @@
+/** An `ObjectStore` in a bucket of S3, or of a server that speaks its protocol. */
+import { s3Address, type S3Address } from '../../bucket-address.ts'
+import {
+  type ByteRange,
+  type ObjectStore,
+  type ObjectStoreConfig,
+  ObjectStoreError,
+} from '../../object-store.ts'
+import type { HttpAnswer } from './http-exchange.ts'
+import { PAGE_KEYS, requireKey } from './object-key.ts'
+import { refusalIn, S3Client, type S3Limits } from './s3-client.ts'
+import { awsCredentials, type CredentialSource, environmentCredentials } from './s3-credentials.ts'
+import { type Attempt, foreignError, refusalError } from './s3-errors.ts'
+import { elements, escaped, textOf } from './s3-xml.ts'
+
+const LIMITS: S3Limits = { idleMs: 10_000, backoffMs: 200 }
+const OBJECT_BYTES_MAX = 2 ** 31 - 1
+const XML_BYTES_MAX = 8 * 2 ** 20
+const NOT_IMPLEMENTED = 501
+const RANGE_NOT_SATISFIABLE = 416
+
+export class S3Store implements ObjectStore {
+  readonly #config: ObjectStoreConfig
+  readonly #address: S3Address
+  readonly #origin: string
+  readonly #client: S3Client
+
+  constructor(
+    config: ObjectStoreConfig,
+    credentials: CredentialSource = config.credentials === 'aws'
+      ? awsCredentials()
+      : environmentCredentials(process.env),
+    limits: S3Limits = LIMITS,
+  ) {
+    this.#config = config
+    this.#address = s3Address(config)
+    this.#origin = new URL(this.#address.base).origin
+    this.#client = new S3Client(this.#origin.startsWith('https:'), credentials, limits)
+  }
+
+  async put(key: string, chunks: readonly Uint8Array[]): Promise<void> {
+    const attempt = this.#attempt('write', key)
+    await this.#client.send({
+      attempt,
+      method: 'PUT',
+      url: this.#objectUrl(key),
+      chunks,
+      bodyBytesMax: XML_BYTES_MAX,
+      read({ headers }) {
+        // Many a web server answers 200 to anything. Local records are dropped on the strength of this answer.
+        if (headers.etag === undefined) throw foreignError(attempt, 'confirms the object without an ETag')
+      },
+    })
+  }
+
+  async get(key: string, range?: ByteRange): Promise<Buffer> {
+    const attempt = this.#attempt('read', key)
+    const request = { attempt, method: 'GET', url: this.#objectUrl(key) } as const
+    if (range === undefined)
+      return this.#client.send({
+        ...request,
+        bodyBytesMax: OBJECT_BYTES_MAX,
+        read({ status, body }) {
+          if (status !== 200) throw foreignError(attempt, `answers ${status}`)
+          if (body === null) throw new ObjectStoreError('damaged', `${attempt.target} is far too long`)
+          return body
+        },
+      })
+    // HTTP has no empty range.
+    if (range.length === 0) return Buffer.alloc(0)
+    return this.#client.send({
+      ...request,
+      headers: { range: `bytes=${range.position}-${range.position + range.length - 1}` },
+      bodyBytesMax: range.length,
+      expected: [RANGE_NOT_SATISFIABLE],
+      read: (answer) => rangeIn(answer, range, attempt),
+    })
+  }
+
+  async list(prefix: string, after: string): Promise<string[]> {
+    const root = this.#address.prefix
+    // Garage lists nothing if it is asked to start before the prefix.
+    const start = after === '' || after < prefix ? {} : { 'start-after': root + after }
+    for await (const xml of this.#pages(prefix, start)) {
+      const keys = elements(xml, 'Contents')
+        .map((object) => textOf(object, 'Key').slice(root.length))
+        // Consoles make an empty object for each folder.
+        .filter((key) => key > after && !key.endsWith('/'))
+      if (keys.length > 0) return keys
+    }
+    return []
+  }
+
+  async folders(prefix: string): Promise<string[]> {
+    const start = this.#address.prefix.length + prefix.length
+    const names: string[] = []
+    for await (const xml of this.#pages(prefix, { delimiter: '/' }))
+      names.push(
+        ...elements(xml, 'CommonPrefixes').map((folder) => textOf(folder, 'Prefix').slice(start, -1)),
+      )
+    return names
+  }
+
+  async delete(keys: readonly string[]): Promise<void> {
+    if (keys.length === 0 || (await this.#deleteAtOnce(keys))) return
+    for (const key of keys)
+      await this.#client.send({
+        attempt: this.#attempt('delete from', ''),
+        method: 'DELETE',
+        url: this.#objectUrl(key),
+        bodyBytesMax: XML_BYTES_MAX,
+        expected: [404],
+        read: () => undefined,
+      })
+  }
+
+  close(): void {
+    this.#client.close()
+  }
+
+  /** @returns false if the server deletes only single objects */
+  #deleteAtOnce(keys: readonly string[]): Promise<boolean> {
+    for (const key of keys) requireKey(key)
+    const attempt = this.#attempt('delete from', '')
+    const objects = keys.map((key) => `<Object><Key>${escaped(this.#address.prefix + key)}</Key></Object>`)
+    return this.#client.send({
+      attempt,
+      method: 'POST',
+      url: this.#bucketUrl({ delete: '' }),
+      headers: { 'content-type': 'application/xml' },
+      chunks: [Buffer.from(`<Delete><Quiet>true</Quiet>${objects.join('')}</Delete>`)],
+      bodyBytesMax: XML_BYTES_MAX,
+      expected: [NOT_IMPLEMENTED],
+      read({ status, body }) {
+        if (status === NOT_IMPLEMENTED) return false
+        const xml = body?.toString() ?? ''
+        // Each key can fail by itself, inside an answer of 200.
+        for (const error of elements(xml, 'Error')) {
+          const refusal = refusalIn(error, textOf(error, 'Code') === 'AccessDenied' ? 403 : status)
+          if (refusal.code !== 'NoSuchKey') throw refusalError(attempt, refusal)
+        }
+        if (!xml.includes('<DeleteResult')) throw foreignError(attempt, 'does not confirm the deletion')
+        return true
+      },
+    })
+  }
+
+  /** A page may be empty although more follow. */
+  async *#pages(prefix: string, query: Record<string, string>): AsyncGenerator<string> {
+    const attempt = this.#attempt('list', prefix)
+    const first = {
+      'list-type': '2',
+      'max-keys': String(PAGE_KEYS),
+      prefix: this.#address.prefix + prefix,
+      ...query,
+    }
+    for (let token = ''; ;) {
+      const xml = await this.#client.send({
+        attempt,
+        method: 'GET',
+        url: this.#bucketUrl(token === '' ? first : { ...first, 'continuation-token': token }),
+        bodyBytesMax: XML_BYTES_MAX,
+        read: ({ body }) => body?.toString() ?? '',
+      })
+      if (!xml.includes('</ListBucketResult>')) throw foreignError(attempt, 'sends no listing')
+      yield xml
+      if (textOf(xml, 'IsTruncated') !== 'true') return
+      const next = textOf(xml, 'NextContinuationToken')
+      if (next === '' || next === token) throw foreignError(attempt, 'does not continue its listing')
+      token = next
+    }
+  }
+
+  #attempt(action: Attempt['action'], key: string): Attempt {
+    const { bucket, prefix } = this.#address
+    return { config: this.#config, origin: this.#origin, action, target: `s3://${bucket}/${prefix}${key}` }
+  }
+
+  #objectUrl(key: string): URL {
+    requireKey(key)
+    const { base, prefix } = this.#address
+    return new URL(`${base}/${(prefix + key).split('/').map(encoded).join('/')}`)
+  }
+
+  #bucketUrl(query: Record<string, string>): URL {
+    const pairs = Object.entries(query).map(([name, value]) => `${name}=${encoded(value)}`)
+    return new URL(`${this.#address.base}?${pairs.join('&')}`)
+  }
+}
+
+function rangeIn(
+  { status, headers, body }: HttpAnswer,
+  { position, length }: ByteRange,
+  attempt: Attempt,
+): Buffer {
+  const end = position + length
+  const [, first, total] = /^bytes (\d+)-\d+\/(\d+|\*)$/.exec(headers['content-range'] ?? '') ?? []
+  if (status === 206 && Number(first) === position && body?.length === length) return body
+  const objectBytes = Number(status === 200 ? headers['content-length'] : total)
+  if (status === RANGE_NOT_SATISFIABLE || objectBytes < end)
+    throw new ObjectStoreError('damaged', `${attempt.target} is damaged: it ends before byte ${end}`)
+  if (status !== 206) throw foreignError(attempt, 'ignores the range of a request')
+  throw new ObjectStoreError(
+    'unavailable',
+    `can't read ${attempt.target}: ${attempt.origin} sends another range than was asked for`,
+  )
+}
+
+/** As the signature has it, so that no server needs to encode it anew. */
+function encoded(text: string): string {
+  return encodeURIComponent(text).replaceAll(
+    /[!'()*]/g,
+    (character) => `%${character.charCodeAt(0).toString(16).toUpperCase()}`,
+  )
+}

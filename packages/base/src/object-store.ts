@@ -1,0 +1,56 @@
+/**
+ * A bucket, as tiering and backups see it. Keys are relative to the configured prefix, and have `/` between their parts.
+ *
+ * Every call settles: an implementation has its own time limits, and may retry a few times. A call that failed may
+ * still take effect, even minutes later. A listing may lack new objects, and may name deleted ones.
+ */
+export interface ObjectStore {
+  /** Stores the chunks as one object, whole or not at all. They may be reused once the call has settled. */
+  put(key: string, chunks: readonly Uint8Array[]): Promise<void>
+  /** Returns new memory. A range that the object doesn't have in full is `damaged`. */
+  get(key: string, range?: ByteRange): Promise<Buffer>
+  /** Up to 1,000 keys with this prefix that sort after `after`, in order. Empty if there are no more. */
+  list(prefix: string, after: string): Promise<string[]>
+  /** The names of the folders directly below `prefix`, which is empty or ends in `/`. */
+  folders(prefix: string): Promise<string[]>
+  /** Takes up to 1,000 keys. A key without an object is no error. */
+  delete(keys: readonly string[]): Promise<void>
+  /** Fails the running calls, and leaves nothing that keeps the process alive. */
+  close(): void
+}
+
+export interface ByteRange {
+  readonly position: number
+  readonly length: number
+}
+
+/** The values of the config keys `remote.storage.*`. It holds no secret. */
+export interface ObjectStoreConfig {
+  /** `s3://bucket/prefix` or `file:///folder` */
+  readonly url: string
+  /** Null for AWS. */
+  readonly endpoint: string | null
+  readonly region: string
+  /** Whether the bucket is named in the path, not in the host. Null: only if there is an `endpoint`. */
+  readonly isPathStyle: boolean | null
+  /** `environment`: the variables `AWS_*`. `aws`: the provider chain of the AWS SDK, which knows roles. */
+  readonly credentials: 'environment' | 'aws'
+}
+
+/**
+ * - `unavailable`: a later try may succeed.
+ * - `refused`: an operator must act. The message names the config key or the variable.
+ * - `missing`, `damaged`: the message names the object.
+ */
+export type ObjectStoreFailure = 'unavailable' | 'refused' | 'missing' | 'damaged'
+
+/** The message never holds a secret. */
+export class ObjectStoreError extends Error {
+  override readonly name = 'ObjectStoreError'
+  readonly failure: ObjectStoreFailure
+
+  constructor(failure: ObjectStoreFailure, message: string) {
+    super(message)
+    this.failure = failure
+  }
+}

@@ -1,0 +1,84 @@
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { failureOf, testObjectStore } from '../../../../../test/rig/object-store-contract.ts'
+import { FolderStore } from '../../../src/node/bucket/folder-store.ts'
+
+let root: string
+let url: string
+beforeEach(() => {
+  root = mkdtempSync(join(tmpdir(), 'millrace bucket-'))
+  url = pathToFileURL(root).href
+})
+afterEach(() => rmSync(root, { recursive: true, force: true }))
+
+function fill(keys: readonly string[]): void {
+  for (const key of keys) {
+    mkdirSync(dirname(join(root, key)), { recursive: true })
+    writeFileSync(join(root, key), '')
+  }
+}
+
+describe('the contract', () => {
+  testObjectStore(
+    () => ({ url, endpoint: null, region: 'any', isPathStyle: null, credentials: 'environment' }),
+    fill,
+  )
+})
+
+test('a root that does not exist is not created, and does not look empty', async () => {
+  const store = new FolderStore(`${url}/unmounted`)
+  const calls = [
+    store.put('a/b', []),
+    store.get('a/b'),
+    store.list('a/', ''),
+    store.folders(''),
+    store.delete(['a/b']),
+  ]
+  for (const failure of await Promise.all(calls.map(failureOf)))
+    expect(failure).toBe(
+      `refused: there is no folder ${root}/unmounted. Create or mount it, or correct remote.storage.url`,
+    )
+  expect(readdirSync(root)).toEqual([])
+})
+
+test('what a crash left is never listed, and is removed once it is old', async () => {
+  fill(['.unfinished/old', '.unfinished/new', 'lost+found/1'])
+  utimesSync(join(root, '.unfinished/old'), 1, 1)
+  const store = new FolderStore(url)
+  expect([await store.list('', ''), await store.folders('')]).toEqual([[], []])
+  await store.put('key', [])
+  expect(readdirSync(join(root, '.unfinished'))).toEqual(['new'])
+})
+
+test('a put that fails leaves no file', async () => {
+  fill(['file'])
+  expect(await failureOf(new FolderStore(url).put('file/key', [Buffer.from('x')]))).toBe(
+    `refused: can't write ${url}/file/key (ENOTDIR). Check the folder of remote.storage.url`,
+  )
+  expect(readdirSync(join(root, '.unfinished'))).toEqual([])
+})
+
+test('a put succeeds while another store removes the same folders', async () => {
+  const churn = async (key: string): Promise<void> => {
+    const store = new FolderStore(url)
+    for (let round = 0; round < 30; round += 1) {
+      await store.put(key, [])
+      await store.delete([key])
+    }
+  }
+  await Promise.all([churn('a/b/c/1'), churn('a/b/c/2'), churn('a/b/d/3')])
+  expect(existsSync(join(root, 'a'))).toBe(false)
+})
+
+test('the next page does not read the folder again, but a new listing does', async () => {
+  const keys = Array.from({ length: 1002 }, (_, index) => `p/${String(index).padStart(4, '0')}`)
+  fill(keys)
+  const store = new FolderStore(url)
+  const last = (await store.list('p/', '')).at(-1)!
+  fill(['p/new'])
+  expect(await store.list('p/', last)).toEqual(keys.slice(1000))
+  expect(await store.list('p/', last)).toEqual([...keys.slice(1000), 'p/new'])
+})

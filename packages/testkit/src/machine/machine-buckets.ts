@@ -1,0 +1,36 @@
+/** The object stores of one process. When it is killed, they are closed, and their calls never settle. */
+import type { ObjectStore, ObjectStoreConfig } from '@millrace/base'
+import { openObjectStore } from '@millrace/base/node'
+
+export class MachineBuckets {
+  readonly #stores = new Set<ObjectStore>()
+  #hasEnded = false
+
+  open(config: ObjectStoreConfig): ObjectStore {
+    const store = openObjectStore(config)
+    if (this.#hasEnded) store.close()
+    else this.#stores.add(store)
+    return {
+      put: (key, chunks) => this.#whileAlive(store.put(key, chunks)),
+      get: (key, range) => this.#whileAlive(store.get(key, range)),
+      list: (prefix, after) => this.#whileAlive(store.list(prefix, after)),
+      folders: (prefix) => this.#whileAlive(store.folders(prefix)),
+      delete: (keys) => this.#whileAlive(store.delete(keys)),
+      close: () => {
+        this.#stores.delete(store)
+        store.close()
+      },
+    }
+  }
+
+  end(): void {
+    this.#hasEnded = true
+    for (const store of this.#stores) store.close()
+    this.#stores.clear()
+  }
+
+  async #whileAlive<T>(call: Promise<T>): Promise<T> {
+    await Promise.allSettled([call])
+    return this.#hasEnded ? new Promise<never>(() => undefined) : call
+  }
+}
