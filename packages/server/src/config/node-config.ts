@@ -13,6 +13,7 @@ import {
   serverLimitsArea,
 } from '@millrace/net'
 import { brokerConfig, dataDirectory } from './broker-config.ts'
+import { requireBucket } from './bucket-checks.ts'
 import { clusterWaitsArea, leaderBalanceArea } from './cluster-keys.ts'
 import { invalidConfig, type LoadedConfig } from './load-config.ts'
 import { type NodeRoles, nodeRoles } from './node-roles.ts'
@@ -54,6 +55,7 @@ export function nodeConfig(loaded: LoadedConfig, shardHeapBytes?: number): NodeC
   const roles = nodeRoles(loaded)
   const listeners = nodeListeners(loaded, roles)
   if (roles.isBroker) requireHeartbeatsInSession(loaded)
+  requireBucket(loaded, roles.isBroker)
   const security = nodeSecurity(loaded, roles, listeners)
   const id = nodeId(values['node.id'])
   const permissions = permissionArea.read(values)

@@ -68,7 +68,6 @@ const GUARDED: readonly (readonly [key: string, refused: string, accepted: strin
   ['principal.builder.class', 'com.acme.Builder', ''],
   ['quota.consumer.default', '1000', '9223372036854775807'],
   ['quota.producer.default', '1000', '9223372036854775807'],
-  ['remote.log.storage.system.enable', 'true', 'False'],
   ['sasl.oauthbearer.jwt.validator.class', 'com.acme.Validator', ''],
   ['sasl.server.max.receive.size', '1024', '65536'],
   ['security.providers', 'com.acme.Fips', ''],
