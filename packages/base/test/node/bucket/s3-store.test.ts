@@ -1,0 +1,335 @@
+/** What real servers don't do on request. The contract is in test/rig/object-store-contract.ts. */
+import { execFile } from 'node:child_process'
+import { createHash, randomBytes } from 'node:crypto'
+import { once } from 'node:events'
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
+import { createServer as createTlsServer } from 'node:https'
+import type { AddressInfo } from 'node:net'
+import { buffer } from 'node:stream/consumers'
+import { promisify } from 'node:util'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
+import { Authority } from '../../../../../test/rig/certificates.ts'
+import { FROM_SOURCES } from '../../../../../test/rig/from-sources.ts'
+import { failureOf } from '../../../../../test/rig/object-store-contract.ts'
+import { s3Address } from '../../../src/bucket-address.ts'
+import {
+  awsCredentials,
+  type CredentialSource,
+  environmentCredentials,
+} from '../../../src/node/bucket/s3-credentials.ts'
+import { S3Store } from '../../../src/node/bucket/s3-store.ts'
+import type { ObjectStoreConfig } from '../../../src/object-store.ts'
+
+type Reply = (response: ServerResponse, request: IncomingMessage) => void
+
+const VARIABLES = {
+  AWS_ACCESS_KEY_ID: 'the-id',
+  AWS_SECRET_ACCESS_KEY: 'the-secret',
+  AWS_SESSION_TOKEN: 'the-token',
+}
+const CONFIG = {
+  url: 's3://bucket/prefix',
+  region: 'north',
+  isPathStyle: null,
+  credentials: 'environment',
+} as const
+const RANGE = { position: 2, length: 3 }
+
+const answer =
+  (status: number, body = '', headers = {}): Reply =>
+  (response) =>
+    void response.writeHead(status, { 'content-length': body.length, ...headers }).end(body)
+/** The message quotes secrets, as those of real servers do. */
+const refuse = (status: number, code: string, headers = {}): Reply =>
+  answer(
+    status,
+    `<Error><Code>${code}</Code><Message>${Object.values(VARIABLES).join()}</Message></Error>`,
+    headers,
+  )
+const stored = answer(200, '', { etag: '"1"' })
+const hang: Reply = () => undefined
+const reset: Reply = (response) => void response.destroy()
+const listing = (content: string): Reply => answer(200, `<ListBucketResult>${content}</ListBucketResult>`)
+
+async function listen(server: Server, scheme = 'http'): Promise<ObjectStoreConfig> {
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  onTestFinished(() => server.close().closeAllConnections())
+  return { ...CONFIG, endpoint: `${scheme}://127.0.0.1:${(server.address() as AddressInfo).port}` }
+}
+
+function storeOf(
+  config: ObjectStoreConfig,
+  credentials = environmentCredentials(VARIABLES),
+  idleMs = 60_000,
+): S3Store {
+  const store = new S3Store(config, credentials, { idleMs, backoffMs: 1 })
+  onTestFinished(() => store.close())
+  return store
+}
+
+/** A server that gives these replies in turn, and then repeats the last. */
+async function scripted(replies: readonly Reply[], credentials?: CredentialSource, idleMs?: number) {
+  const requests: (IncomingMessage & { body: Buffer })[] = []
+  const server = createServer((request, response) => {
+    void buffer(request).then(
+      (body) =>
+        replies[Math.min(requests.push(Object.assign(request, { body })), replies.length) - 1]!(
+          response,
+          request,
+        ),
+      () => response.destroy(),
+    )
+  })
+  const config = await listen(server)
+  return { store: storeOf(config, credentials, idleMs), requests, config, server }
+}
+
+describe('a failure', () => {
+  test.each<[string, Reply]>([
+    ['503', refuse(503, 'SlowDown')],
+    ['429', answer(429)],
+    ['502 from a proxy', answer(502, '<html>')],
+    ['BadDigest', refuse(400, 'BadDigest')],
+    ['RequestTimeout', refuse(400, 'RequestTimeout')],
+    ['a reset', reset],
+  ])('%s is tried three times, with the same bytes', async (_, reply) => {
+    const chunks = [randomBytes(300_000), randomBytes(10)]
+    const { store, requests } = await scripted([reply, reply, stored, reply])
+    await store.put('key', chunks)
+    const whole = Buffer.concat(chunks)
+    expect(requests.map(({ body, headers }) => [body.equals(whole), headers['content-md5']])).toEqual(
+      Array.from({ length: 3 }, () => [true, createHash('md5').update(whole).digest('base64')]),
+    )
+    expect(await failureOf(store.get('key'))).toMatch(
+      /^unavailable: can't read s3:\/\/bucket\/prefix\/key: .*remote\.storage\.endpoint/,
+    )
+    expect(requests).toHaveLength(6)
+  })
+
+  test.each<[string, Reply]>([
+    ['Check AWS_ACCESS_KEY_ID', refuse(403, 'InvalidAccessKeyId')],
+    ['Check AWS_SECRET_ACCESS_KEY', refuse(403, 'SignatureDoesNotMatch')],
+    ['Check AWS_SESSION_TOKEN', refuse(400, 'InvalidToken')],
+    ['s3:GetObject and s3:ListBucket', refuse(403, 'AccessDenied')],
+    ['correct remote.storage.url', refuse(404, 'NoSuchBucket')],
+    [
+      'Set remote.storage.region to south',
+      refuse(301, 'PermanentRedirect', { 'x-amz-bucket-region': 'south' }),
+    ],
+    ['Check remote.storage.region', refuse(400, 'AuthorizationHeaderMalformed')],
+    ['Check remote.storage.endpoint', answer(404, '<html>')],
+    ['Check remote.storage.endpoint', answer(302, '', { location: '/elsewhere' })],
+    ['Check remote.storage.endpoint', refuse(400, 'the-token')],
+  ])('that needs an operator is not tried again, and says: %s', async (advice, reply) => {
+    const { store, requests } = await scripted([reply])
+    const failure = await failureOf(store.get('key'))
+    expect(failure).toMatch(/^refused: /)
+    expect(failure).toContain(advice)
+    expect(failure).not.toMatch(/the-(id|secret|token)/)
+    expect(requests).toHaveLength(1)
+  })
+
+  test('that resets a long upload is found out by asking first', async () => {
+    const server = createServer((request) => request.socket.resetAndDestroy())
+    server.on('checkContinue', (request, response) => refuse(403, 'InvalidAccessKeyId')(response, request))
+    const store = storeOf(await listen(server))
+    expect(await failureOf(store.put('key', [Buffer.alloc(1 << 20)]))).toMatch(
+      /^refused: .*AWS_ACCESS_KEY_ID/,
+    )
+  })
+
+  test('of a certificate says how to trust it', async () => {
+    const { key, cert } = await (await Authority.create()).issue(['127.0.0.1'])
+    const store = storeOf(await listen(createTlsServer({ key, cert }), 'https'))
+    expect(await failureOf(store.get('key'))).toMatch(/^refused: .*NODE_EXTRA_CA_CERTS/)
+  })
+
+  test('inside the answer to a deletion is seen', async () => {
+    const result = (code: string): Reply =>
+      answer(200, `<DeleteResult><Error><Key>k</Key><Code>${code}</Code></Error></DeleteResult>`)
+    const { store } = await scripted([result('InternalError'), result('NoSuchKey'), result('AccessDenied')])
+    await store.delete(['key'])
+    expect(await failureOf(store.delete(['key']))).toMatch(/^refused: .*s3:DeleteObject/)
+  })
+})
+
+describe('a server', () => {
+  test.each<[string, Reply]>([
+    ['before its answer', hang],
+    ['within its body', (response) => void response.writeHead(200, { 'content-length': 9 }).write('half')],
+  ])('that hangs %s fails the call', async (_, reply) => {
+    const { store } = await scripted([reply], undefined, 30)
+    expect(await failureOf(store.get('key'))).toMatch(/^unavailable: .*ETIMEDOUT.*remote\.storage\.endpoint/)
+  })
+
+  test('that stops reading fails the upload', async () => {
+    const store = storeOf(await listen(createServer(() => undefined)), undefined, 30)
+    expect(await failureOf(store.put('key', [Buffer.alloc(16 << 20)]))).toMatch(/^unavailable: .*ETIMEDOUT/)
+  })
+
+  test('that hangs does not hold up closing', async () => {
+    const { store, server } = await scripted([hang])
+    const failure = failureOf(store.get('key'))
+    await once(server, 'request')
+    store.close()
+    expect(await failure).toBe('unavailable: the bucket was closed')
+  })
+
+  test.each<[string, Reply]>([
+    ['another range', answer(206, 'abc', { 'content-range': 'bytes 0-2/9' })],
+    ['too little', answer(206, 'cd', { 'content-range': 'bytes 2-3/9' })],
+    ['too much', answer(206, 'cdef', { 'content-range': 'bytes 2-5/9' })],
+    [
+      'half of its body',
+      (response) =>
+        void response
+          .writeHead(206, { 'content-length': 3, 'content-range': 'bytes 2-4/9' })
+          .write('c', () => response.destroy()),
+    ],
+  ])('that sends %s is asked again', async (_, reply) => {
+    const chunked: Reply = (response) =>
+      void response.writeHead(206, { 'content-range': 'bytes 2-4/9' }).end('cde')
+    const { store } = await scripted([reply, chunked])
+    expect((await store.get('key', RANGE)).toString()).toBe('cde')
+  })
+
+  test('that answers 200 to everything is not taken for a bucket', async () => {
+    const { store } = await scripted([answer(200, '<html>welcome</html>')])
+    const calls = [
+      store.put('key', []),
+      store.get('key', RANGE),
+      store.list('', ''),
+      store.folders(''),
+      store.delete(['key']),
+    ]
+    for (const failure of await Promise.all(calls.map(failureOf)))
+      expect(failure).toMatch(/^refused: .*remote\.storage\.endpoint names an S3 server/)
+  })
+
+  test('that sends a page without objects is asked for the next', async () => {
+    const more = '<IsTruncated>true</IsTruncated><NextContinuationToken>a+b</NextContinuationToken>'
+    const { store, requests } = await scripted([
+      listing(`<Contents><Key>prefix/folder/</Key></Contents>${more}`),
+      listing('<Contents><Key>prefix/&#x61;&amp;&#98;</Key></Contents>'),
+    ])
+    expect(await store.list('', '')).toEqual(['a&b'])
+    expect(requests[1]!.url).toContain('continuation-token=a%2Bb')
+  })
+
+  test('that deletes only single objects gets a request for each', async () => {
+    const { store, requests } = await scripted([
+      refuse(501, 'NotImplemented'),
+      refuse(404, 'NoSuchKey'),
+      answer(204),
+    ])
+    await store.delete(['a', 'b'])
+    expect(requests.slice(1).map(({ method, url }) => `${method} ${url}`)).toEqual([
+      'DELETE /bucket/prefix/a',
+      'DELETE /bucket/prefix/b',
+    ])
+  })
+
+  test('whose clock differs gets requests with its own time from then on', async () => {
+    const skewed = refuse(403, 'RequestTimeTooSkewed', { date: 'Sat, 01 Jan 2000 12:00:00 GMT' })
+    const { store, requests } = await scripted([skewed, stored])
+    await store.put('key', [])
+    await store.put('key', [])
+    expect(requests.map(({ headers }) => String(headers['x-amz-date']).startsWith('20000101T12'))).toEqual([
+      false,
+      true,
+      true,
+    ])
+  })
+})
+
+describe('credentials', () => {
+  test.each([
+    ['AWS_ACCESS_KEY_ID', undefined, 'is not set'],
+    ['AWS_SECRET_ACCESS_KEY', ' ', 'is not set'],
+    ['AWS_SESSION_TOKEN', 'the\ntoken', 'holds a character'],
+  ])('%s=%j is named before any request', async (name, value, problem) => {
+    const { store, requests } = await scripted(
+      [stored],
+      environmentCredentials({ ...VARIABLES, [name]: value }),
+    )
+    expect(await failureOf(store.put('key', []))).toContain(`refused: the variable ${name} ${problem}`)
+    expect(requests).toEqual([])
+  })
+
+  test('that have expired are renewed by the provider', async () => {
+    const provider: CredentialSource = async ({ forceRefresh }) => ({
+      accessKeyId: 'id',
+      secretAccessKey: 'secret',
+      sessionToken: forceRefresh ? 'new' : 'old',
+    })
+    const credentials = awsCredentials(async () => ({ defaultProvider: () => provider }))
+    const { store, requests } = await scripted([refuse(400, 'ExpiredToken'), stored], credentials)
+    await store.put('key', [])
+    expect(requests.map(({ headers }) => headers['x-amz-security-token'])).toEqual(['old', 'new'])
+  })
+
+  test('that have expired in the environment are named', async () => {
+    const { store } = await scripted([refuse(400, 'ExpiredToken')])
+    expect(await failureOf(store.get('key'))).toMatch(/^refused: .*Renew AWS_SESSION_TOKEN/)
+  })
+
+  const none = Object.assign(new Error('the-secret'), { name: 'CredentialsProviderError' })
+  test.each<[string, Parameters<typeof awsCredentials>[0]]>([
+    [
+      'refused: remote.storage.credentials=aws needs the package',
+      () => Promise.reject(new Error('not found')),
+    ],
+    [
+      'refused: remote.storage.credentials=aws: the AWS SDK found no',
+      async () => ({ defaultProvider: () => () => Promise.reject(none) }),
+    ],
+    [
+      'unavailable: remote.storage.credentials=aws: the AWS SDK does not',
+      async () => ({ defaultProvider: () => () => new Promise(() => undefined) }),
+    ],
+  ])('of a provider that fails: %s', async (start, load) => {
+    const { store } = await scripted([stored], awsCredentials(load), 30)
+    const failure = await failureOf(store.get('key'))
+    expect(failure).toContain(start)
+    expect(failure).not.toContain('the-secret')
+  })
+})
+
+test('a long object is hashed with a turn of the event loop after every 256 KiB', async () => {
+  let turns = 0
+  const credentials = vi.fn<CredentialSource>(environmentCredentials(VARIABLES))
+  const { store } = await scripted([stored], credentials)
+  await store.put('warm-up', [])
+  const count = (): void => {
+    turns += 1
+    if (credentials.mock.calls.length === 1) setImmediate(count)
+  }
+  setImmediate(count)
+  await store.put('key', [Buffer.alloc(4 << 20)])
+  expect(turns).toBeGreaterThanOrEqual(15)
+})
+
+test('requests share a connection, which does not keep the process alive', async () => {
+  const { config, requests, server } = await scripted([stored])
+  server.keepAliveTimeout = 0
+  const program = `
+    import { openObjectStore } from ${JSON.stringify(new URL('../../../src/node/index.ts', import.meta.url))}
+    const store = openObjectStore(${JSON.stringify(config)})
+    for (const key of ['a', 'b', 'c']) await store.put(key, [Buffer.alloc(1 << 20)])
+    setImmediate(() => console.log(process.getActiveResourcesInfo().filter((name) => /TCP|Timeout/.test(name))))`
+  const args = [...FROM_SOURCES, '--input-type=module', '--eval', program]
+  const { stdout } = await promisify(execFile)(process.execPath, args, { env: VARIABLES })
+  expect(stdout).toBe('[]\n')
+  expect(new Set(requests.map(({ socket }) => socket)).size).toBe(1)
+})
+
+test.each<[Partial<ObjectStoreConfig>, string]>([
+  [{}, 'https://bucket.s3.north.amazonaws.com'],
+  [{ region: 'cn-north-1' }, 'https://bucket.s3.cn-north-1.amazonaws.com.cn'],
+  [{ url: 's3://with.dots' }, 'https://s3.north.amazonaws.com/with.dots'],
+  [{ isPathStyle: true }, 'https://s3.north.amazonaws.com/bucket'],
+  [{ endpoint: 'http://s3.test:9000/api/' }, 'http://s3.test:9000/api/bucket'],
+  [{ endpoint: 'https://s3.test', isPathStyle: false }, 'https://bucket.s3.test'],
+])('the address of %j is %s', (change, base) => {
+  expect(s3Address({ ...CONFIG, endpoint: null, ...change }).base).toBe(base)
+})
