@@ -55,6 +55,23 @@ persistence:
   # Empty for the cluster's default class.
   storageClass: ''
 
+# Backups, and old records in object storage. A change restarts the pods.
+bucket:
+  # s3://bucket/prefix, or file:///folder on a volume of extraVolumes that all pods share. Empty for no bucket.
+  url: ''
+  # The address of an S3 server other than AWS, such as https://s3.example.com.
+  endpoint: ''
+  # Empty for us-east-1.
+  region: ''
+  # A Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and maybe AWS_SESSION_TOKEN.
+  existingSecret: ''
+  # Instead of that Secret: the AWS role of serviceAccountName.
+  useRole: false
+  # Whether the whole cluster is backed up.
+  backup: true
+  # Whether topics may set remote.storage.enable.
+  tiering: false
+
 # The pod's label that names its rack. Empty for no racks.
 rackLabel: topology.kubernetes.io/zone
 

@@ -16,6 +16,7 @@ const SECURED = { tls: { existingSecret: 'tls' }, auth: { existingSecret: 'auth'
 const ISSUED = { ...SECURED, tls: { certManager: { issuerRef: { name: 'ca' } } } }
 const OUTSIDE = { external: { enabled: true, type: 'NodePort', host: 'b{id}.example.com' } }
 const REGISTRY = { schemaRegistry: { enabled: true } }
+const BUCKET = { url: 's3://backups/shop', existingSecret: 'bucket-keys' }
 const CONTENT = {
   topics: [{ name: 'orders', config: { 'retention.ms': 604_800_000, 'segment.ms': null } }],
   users: [{ name: 'ann"#é', passwordSecret: { name: 'login' }, acls: [{ producer: true, topics: ['*'] }] }],
@@ -101,6 +102,76 @@ describe('the nodes', () => {
       expect(JSON.stringify(await renderChart(values))).not.toMatch(/schema.registry/)
     const config = { 'schema.registry.listeners': '0.0.0.0:8081' }
     await expect(renderChart({ ...OPEN, config })).rejects.toThrow('set schemaRegistry.enabled=true')
+  })
+
+  it('back up to a bucket, with the keys of a Secret', async () => {
+    const bucket = {
+      ...BUCKET,
+      url: 's3://backups/$(NODE_ID)',
+      endpoint: 'http://127.0.0.1:9',
+      region: 'east',
+    }
+    const objects = await renderChart({ ...OPEN, bucket })
+    expect(await checkedConfig(objects, 0)).toMatchObject({
+      'remote.storage.url': bucket.url,
+      'remote.storage.endpoint': bucket.endpoint,
+      'remote.storage.region': 'east',
+      'remote.storage.credentials': 'environment',
+      'remote.backup.enable': 'true',
+      'remote.log.storage.system.enable': 'false',
+    })
+    const { env } = objects['StatefulSet/millrace'].spec.template.spec.containers[0]
+    expect(env.filter(({ name }) => name.startsWith('AWS_'))).toEqual(
+      ['AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY', 'AWS_SESSION_TOKEN'].map((key) => ({
+        name: key,
+        valueFrom: { secretKeyRef: { name: 'bucket-keys', key, optional: key === 'AWS_SESSION_TOKEN' } },
+      })),
+    )
+  })
+
+  it("tier without backups, with a service account's role", async () => {
+    const objects = await renderChart({
+      ...OPEN,
+      bucket: {
+        url: BUCKET.url,
+        endpoint: 'http://127.0.0.1:9',
+        useRole: true,
+        backup: false,
+        tiering: true,
+      },
+      serviceAccountName: 'streams',
+      topics: [{ name: 'orders', config: { 'remote.storage.enable': true } }],
+    })
+    expect(await checkedConfig(objects, 0)).toMatchObject({
+      'remote.storage.credentials': 'aws',
+      'remote.backup.enable': 'false',
+      'remote.log.storage.system.enable': 'true',
+    })
+    expect(objects['StatefulSet/millrace'].spec.template.spec.serviceAccountName).toBe('streams')
+  })
+
+  it('take a shared folder for a bucket, and get no key of a bucket unless there is one', async () => {
+    const extraVolumeMounts = [{ name: 'share', mountPath: '/share' }]
+    const objects = await renderChart({ ...OPEN, bucket: { url: 'file:///share/shop' }, extraVolumeMounts })
+    expect(await checkedConfig(objects, 0)).toMatchObject({ 'remote.storage.url': 'file:///share/shop' })
+    for (const values of [OPEN, { ...OPEN, bucket: null }])
+      expect(JSON.stringify(await renderChart(values))).not.toMatch(/--set=remote\.|AWS_/)
+  })
+
+  it.each([
+    [{ bucket: { tiering: true } }, 'bucket.url is missing'],
+    [{ bucket: { url: BUCKET.url } }, 'credentials are missing'],
+    [{ bucket: { ...BUCKET, url: 'https://s3.example.com/backups' } }, 'belongs in bucket.endpoint'],
+    [{ bucket: { ...BUCKET, endpoint: 's3.example.com' } }, 'must begin with https://'],
+    [{ bucket: { ...BUCKET, endpoint: 'https://ann:pw@s3.example.com' } }, 'would be readable'],
+    [{ bucket: { ...BUCKET, useRole: true } }, 'only one of'],
+    [{ bucket: { url: BUCKET.url, useRole: true } }, 'Set serviceAccountName'],
+    [{ bucket: { ...BUCKET, backup: false } }, 'would stay empty'],
+    [{ bucket: { url: 'file:///var/lib/millrace/backups' } }, 'a volume that all pods share'],
+    [{ bucket: BUCKET, config: { 'remote.backup.enable': false } }, 'use the values of bucket'],
+    [{ topics: [{ name: 'orders', config: { 'remote.storage.enable': true } }] }, 'bucket.tiering=true'],
+  ])('do not get the bucket of %j', async (values, problem) => {
+    await expect(renderChart({ ...OPEN, ...values })).rejects.toThrow(problem)
   })
 
   it('get numbers, lists and texts as they were written', async () => {

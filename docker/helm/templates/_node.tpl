@@ -34,6 +34,16 @@ allow.insecure: {{ .Values.insecure | quote }}
 {{- if (.Values.schemaRegistry).enabled }}
 schema.registry.listeners: {{ .Values.insecure | ternary "" "HTTPS://" }}0.0.0.0:8081
 {{- end }}
+{{- if (.Values.bucket).url }}
+{{- range $key, $value := pick .Values.bucket "url" "endpoint" "region" }}
+{{- if $value }}
+remote.storage.{{ $key }}: {{ replace "$" "$$" $value | toJson }}
+{{- end }}
+{{- end }}
+remote.storage.credentials: {{ if .Values.bucket.useRole }}aws{{ else }}environment{{ end }}
+remote.backup.enable: {{ dig "backup" true .Values.bucket | quote }}
+remote.log.storage.system.enable: {{ dig "tiering" false .Values.bucket | quote }}
+{{- end }}
 {{- if .Values.insecure }}
 http.listeners: 0.0.0.0:8092
 {{- else }}
@@ -117,6 +127,11 @@ env:
   - { name: RACK, valueFrom: { fieldRef: { fieldPath: "metadata.labels['{{ . }}']" } } }
   {{- end }}
   {{- include "millrace.nodeLogin" . | nindent 2 }}
+  {{- with $secret := (.Values.bucket).existingSecret }}
+  {{- range $key, $isOptional := dict "AWS_ACCESS_KEY_ID" false "AWS_SECRET_ACCESS_KEY" false "AWS_SESSION_TOKEN" true }}
+  - { name: {{ $key }}, valueFrom: { secretKeyRef: { name: {{ quote $secret }}, key: {{ $key }}, optional: {{ $isOptional }} } } }
+  {{- end }}
+  {{- end }}
   {{- with .Values.extraEnv }}{{ toYaml . | nindent 2 }}{{ end }}
 volumeMounts:
   - { name: data, mountPath: /var/lib/millrace }

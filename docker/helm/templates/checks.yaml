@@ -84,6 +84,51 @@
   {{- end }}
 {{- end }}
 
+{{- /* No line repeats the URL or the endpoint, which may hold a password. */}}
+{{- define "millrace.bucketProblems" }}
+  {{- $bucket := .Values.bucket | default dict }}
+  {{- $url := $bucket.url | default "" }}
+  {{- $forS3 := or $bucket.endpoint $bucket.region $bucket.existingSecret $bucket.useRole }}
+  {{- $hasOwnKeys := false }}
+  {{- range .Values.extraEnv }}{{ if eq .name "AWS_ACCESS_KEY_ID" }}{{ $hasOwnKeys = true }}{{ end }}{{ end }}
+  {{- if not $url }}
+    {{- if or $forS3 $bucket.tiering }}
+      bucket.url is missing. Set it to s3://bucket/prefix, or remove the other values of bucket.
+    {{- end }}
+  {{- else if or (regexMatch `^\w+://[^/]*(@|:.*@)` $url) (contains "@" ($bucket.endpoint | default "")) }}
+    A password in bucket.url or bucket.endpoint would be readable in the pod's arguments. Use bucket.existingSecret.
+  {{- else if not (regexMatch `^(s3://[\w.-]+(/|$)|file:///)` $url) }}
+    bucket.url must be s3://bucket/prefix or file:///folder. The address of a server belongs in bucket.endpoint.
+  {{- else if not (or (dig "backup" true $bucket) $bucket.tiering) }}
+    The bucket would stay empty. Set bucket.backup or bucket.tiering to true, or remove bucket.url.
+  {{- else if hasPrefix "file:" $url }}
+    {{- $isMounted := false }}
+    {{- range .Values.extraVolumeMounts }}
+      {{- if hasPrefix (print "file://" (trimSuffix "/" .mountPath) "/") (print $url "/") }}{{ $isMounted = true }}{{ end }}
+    {{- end }}
+    {{- if $forS3 }}
+      bucket.url names a folder. Remove bucket.endpoint, region, existingSecret and useRole.
+    {{- else if not $isMounted }}
+      The folder of bucket.url must be on a volume that all pods share. Add it with extraVolumes and extraVolumeMounts.
+    {{- end }}
+  {{- else if and $bucket.endpoint (not (regexMatch "^https?://" $bucket.endpoint)) }}
+    bucket.endpoint must begin with https:// or http://.
+  {{- else if and $bucket.existingSecret $bucket.useRole }}
+    Set only one of bucket.existingSecret and bucket.useRole.
+  {{- else if not (or $bucket.existingSecret $bucket.useRole $hasOwnKeys) }}
+    The bucket's credentials are missing. Set bucket.existingSecret to a Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or bucket.useRole=true.
+  {{- else if and $bucket.useRole (not .Values.serviceAccountName) }}
+    bucket.useRole needs the account that has the role. Set serviceAccountName.
+  {{- end }}
+  {{- if not (or $bucket.tiering (get (.Values.config | default dict) "remote.log.storage.system.enable")) }}
+    {{- range .Values.topics }}
+      {{- if eq (get (.config | default dict) "remote.storage.enable" | toString | lower) "true" }}
+        topic {{ .name }}: remote.storage.enable needs a bucket. Set bucket.url and bucket.tiering=true.
+      {{- end }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+
 {{- /* The key of the table that shares the longest beginning and end with a misspelt one. Takes both. */}}
 {{- define "millrace.nearestKey" }}
   {{- $key := last . | lower | replace "_" "." }}
@@ -135,6 +180,8 @@
   {{- range $key, $value := .Values.config }}
     {{- if eq $key "schema.registry.listeners" }}
       config: the chart decides {{ $key }}. Remove it, and set schemaRegistry.enabled=true.
+    {{- else if and (hasKey $own $key) (hasPrefix "remote." $key) }}
+      config: the chart decides {{ $key }}. Remove it, and use the values of bucket.
     {{- else if or (hasKey $own $key) (eq $key "security.transition") }}
       config: the chart decides {{ $key }}. Remove it, and use the values controllers, external, tls, auth and insecure.
     {{- else if eq $key "cordoned.log.dirs" }}
@@ -231,13 +278,14 @@
   {{- end }}
   {{- with .Values.tls.existingSecret }}{{ include "millrace.secretProblems" (list $ . "tls.key" "tls.crt" "ca.crt") }}{{ end }}
   {{- with .Values.auth.existingSecret }}{{ include "millrace.secretProblems" (list $ . "node-password" "admin-password" "metrics-token") }}{{ end }}
+  {{- with (.Values.bucket).existingSecret }}{{ include "millrace.secretProblems" (list $ . "AWS_ACCESS_KEY_ID" "AWS_SECRET_ACCESS_KEY") }}{{ end }}
   {{- range .Values.users }}
     {{- with .passwordSecret }}{{ include "millrace.secretProblems" (list $ .name (.key | default "password")) }}{{ end }}
   {{- end }}
 {{- end }}
 
 {{- $problems := "" }}
-{{- range list "cluster" "memory" "external" "config" "topic" "user" "live" }}
+{{- range list "cluster" "memory" "external" "bucket" "config" "topic" "user" "live" }}
   {{- $problems = print $problems (include (printf "millrace.%sProblems" .) $) }}
 {{- end }}
 {{- if $problems }}
