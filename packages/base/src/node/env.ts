@@ -2,6 +2,7 @@
 import { saltInThreadPool } from '@millrace/credentials'
 import type { Env, Logger } from '../env.ts'
 import { openObjectStore } from './bucket/open-object-store.ts'
+import { sharePoolLanes } from './bucket/pool-lane.ts'
 import { nodeClock } from './clock.ts'
 import { nodeDisk, type NodeDiskOptions } from './disk.ts'
 import { nodeDownload } from './download.ts'
@@ -18,6 +19,8 @@ export interface NodeEnvOptions extends NodeDiskOptions {
 
 /** Jobs run inline: a server replaces `jobs` by its thread pools. */
 export function nodeEnv({ log = silentLog, ...disk }: NodeEnvOptions = {}): Env {
+  // The shards' threads don't exist yet.
+  sharePoolLanes()
   return {
     clock: nodeClock,
     timers: nodeTimers,

@@ -6,6 +6,7 @@
  */
 import { ObjectStoreError } from '../../object-store.ts'
 import { closedError } from './object-key.ts'
+import { PoolLane } from './pool-lane.ts'
 
 interface Turn {
   start(): Promise<void>
@@ -15,6 +16,7 @@ interface Turn {
 export class FolderTurns {
   readonly #url: string
   readonly #limitMs: number
+  readonly #lane = new PoolLane()
   /** In order. The first one is running. */
   readonly #turns = new Set<Turn>()
   #timer: NodeJS.Timeout | undefined
@@ -34,7 +36,7 @@ export class FolderTurns {
     return new Promise((resolve, reject) => {
       const givenUp = new AbortController()
       this.#turns.add({
-        start: () => work(givenUp.signal).then(resolve, reject),
+        start: () => this.#lane.use(givenUp.signal, () => work(givenUp.signal).then(resolve, reject)),
         fail(error) {
           givenUp.abort(error)
           reject(error)
