@@ -13,7 +13,7 @@ export function failureOf(call: Promise<unknown>): Promise<string> {
   )
 }
 
-export async function allKeys(store: ObjectStore, prefix: string): Promise<string[]> {
+async function allKeys(store: ObjectStore, prefix: string): Promise<string[]> {
   const keys: string[] = []
   for (;;) {
     const page = await store.list(prefix, keys.at(-1) ?? '')
