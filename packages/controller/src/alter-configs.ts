@@ -21,6 +21,7 @@ import {
 import { type NodeId } from '@millrace/base'
 import { ErrorCode, metadataRecord, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
 import { fitToLevel } from './config-levels.ts'
+import { tieringProblem } from './tiering-rules.ts'
 import { GroupConfigRoom, tooLongValue, tooManyGroups, tooMuchConfig } from './config-limits.ts'
 import { changesForConfig } from './config-consequences.ts'
 import { CORDON_KEY } from './cordon.ts'
@@ -194,7 +195,10 @@ function findTopic(topic: string, { image, config }: DecisionContext): Target | 
       return elements(effectiveTopicConfig(name, key, entries, sources).value)
     },
     invalid: invalidTopicConfig,
-    admit: (changed) => fitToLevel(changed, image) ?? internalConfigProblem(topic, entries, changed),
+    admit: (changed) =>
+      fitToLevel(changed, image) ??
+      internalConfigProblem(topic, entries, changed) ??
+      tieringProblem(topic, entries, changed, { image, config }),
   }
 }
 

@@ -7,6 +7,7 @@ import { handleIncrementalAlterConfigs } from './alter-configs.ts'
 import { handleAlterUserScramCredentials } from './alter-credentials.ts'
 import { handleAlterPartition } from './alter-partition.ts'
 import { handleAlterPartitionReassignments } from './alter-partition-reassignments.ts'
+import { handleAlterRemoteState } from './alter-remote-state.ts'
 import { handleBrokerHeartbeat } from './broker-heartbeat.ts'
 import { handleCreatePartitions } from './create-partitions.ts'
 import { handleCreateTopics } from './create-topics.ts'
@@ -48,4 +49,5 @@ export const controllerHandlers: ControllerHandlers = {
   AlterPartitionReassignments: handleAlterPartitionReassignments,
   ListPartitionReassignments: handleListPartitionReassignments,
   AllocateProducerIds: handleAllocateProducerIds,
+  AlterRemoteState: handleAlterRemoteState,
 }

@@ -13,6 +13,7 @@ import {
 } from '@millrace/metadata'
 import { ErrorCode, metadataRecord, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
 import { fitToLevel } from './config-levels.ts'
+import { tieringProblem } from './tiering-rules.ts'
 import { tooLongValue, tooMuchConfig } from './config-limits.ts'
 import {
   type ControllerConfig,
@@ -134,6 +135,7 @@ function planTopic(topic: NewTopic, context: DecisionContext, placedBefore: numb
   if (invalid !== null) return refusal(ErrorCode.INVALID_CONFIG, invalid)
   return (
     fitToLevel(configs, context.image) ??
+    tieringProblem(topic.name, new Map(), configs, context) ??
     internalConfigProblem(topic.name, new Map(), configs) ?? { assignment, configs }
   )
 }

@@ -5,7 +5,8 @@
  *
  * Level 0: releases from before feature levels. Level 1: nodes report the highest level that they can read, and broker
  * registrations record whether the disk is full. Level 2: ACLs, SCRAM credentials, client quotas and transactions.
- * Level 3: topics that insist on schemas, groups of the consumer protocol, configs of groups, and reads from followers.
+ * Level 3: topics that insist on schemas, groups of the consumer protocol, configs of groups, reads from followers, and
+ * the bucket.
  *
  * To add a record type, or a version of one: raise `FEATURE_LEVEL_MAX` (once in a release), enter the type in
  * `RECORD_LEVELS`, and let the decision that writes it ask `mayWrite` first. The metadata log refuses a record that
@@ -44,6 +45,8 @@ const RECORD_LEVELS: Readonly<Record<MetadataRecord['type'], number>> = {
   PartitionRecord: 0,
   ProducerIdsRecord: 0,
   RegisterBrokerRecord: 0,
+  RemoteLogRecord: 3,
+  RemoteStoreRecord: 3,
   RemoveAccessControlEntryRecord: 2,
   RemoveTopicRecord: 0,
   RemoveUserScramCredentialRecord: 2,

@@ -31,6 +31,8 @@ import { isAboutSchema, refuse } from './batch-refusal.ts'
 import { EarlyAppends } from './early-appends.ts'
 import type { BatchValidator } from './batch-validator.ts'
 import type { FetchWait } from './fetch-wait.ts'
+import type { RemoteDependencies } from './remote/remote-dependencies.ts'
+import { RemoteLog } from './remote/remote-log.ts'
 import type { SchemaValidator } from './schemas/schema-validator.ts'
 import { StableReads } from './stable-reads.ts'
 import { StagedAppends } from './staged-appends.ts'
@@ -50,6 +52,8 @@ export interface PartitionDependencies {
   readonly waitingBytes: WaitingBytes
   readonly logger: Logger
   readonly replicas: ReplicaDependencies
+  /** Default: the partition never uses a bucket. */
+  readonly remote?: RemoteDependencies
   /** Whether the shard has memory for one more producer in this partition. A known one has ended its transaction. */
   admitProducer(partition: Partition, isKnown: boolean): boolean
 }
@@ -85,6 +89,7 @@ export class Partition implements ReplicaEvents {
   readonly traffic: TopicTraffic
   readonly own: OwnAppends
   readonly transactions: PartitionTransactions
+  readonly remote: RemoteLog | null
   /** The fetches that wait for records. Each wait adds and removes itself. */
   readonly fetchWaits = new Set<FetchWait>()
   readonly #dependencies: PartitionDependencies
@@ -132,8 +137,12 @@ export class Partition implements ReplicaEvents {
       this.#grace.refuse(append, this.#closedWith ?? ErrorCode.NOT_LEADER_OR_FOLLOWER),
     )
     this.#acknowledged = new AcknowledgedEnd(replicas.deadlines)
+    const { remote } = options.dependencies
+    this.remote = remote === undefined ? null : new RemoteLog(this, remote)
+    if (this.remote !== null) this.observe(this.remote)
     this.replica = new ReplicaDriver({
       ...options,
+      gate: this.remote?.gate,
       dependencies: replicas,
       traffic: this.traffic,
       events: this,
@@ -163,6 +172,15 @@ export class Partition implements ReplicaEvents {
   /** The partition's state in the metadata. */
   get image(): PartitionImage {
     return this.#image
+  }
+
+  get settings(): TopicSettings {
+    return this.#settings
+  }
+
+  /** The first offset that clients see. The records below `log.logStartOffset` are in the bucket. */
+  get logStartOffset(): Offset {
+    return this.remote?.logStartOffset ?? this.log.logStartOffset
   }
 
   /** Whether clients are served here. */
@@ -306,14 +324,28 @@ export class Partition implements ReplicaEvents {
    */
   applyRetention(): void {
     const nowWallMs = this.#dependencies.clock.wallMs()
+    const { remote } = this
+    if (remote?.gate.isFilling === true) return
+    remote?.applyRetention()
     const { logStartOffset } = this.log
+    const rule = remote?.isTiered === true ? this.#settings.localRetention : undefined
+    const endOffset = rule === undefined ? this.highWatermark : remote!.droppableEndOffset
     try {
-      this.log.applyRetention(nowWallMs, this.isLed ? this.highWatermark : logStartOffset)
+      this.log.applyRetention(nowWallMs, this.isLed ? endOffset : logStartOffset, rule)
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
       this.#dependencies.logger.error({ topic: this.topic, partition: this.index, error }, 'retention failed')
     }
-    if (this.log.logStartOffset === logStartOffset) return
+    if (this.log.logStartOffset !== logStartOffset) this.#onLocalStartAdvanced()
+  }
+
+  /** Drops the local records below `offset`, which is at most the high watermark. */
+  advanceLocalStart(offset: Offset): void {
+    this.log.advanceLogStart(offset)
+    this.#onLocalStartAdvanced()
+  }
+
+  #onLocalStartAdvanced(): void {
     this.replica.logStartAdvanced()
     this.#stableReads.onMoved(this.highWatermark, this.lastStableOffset, 0)
   }
@@ -323,6 +355,7 @@ export class Partition implements ReplicaEvents {
    * @returns an error code; NONE once neither a crash nor a new leader can bring the old start back
    */
   async deleteRecords(before: Offset, timeoutMs: number): Promise<number> {
+    if (this.remote?.isTiered === true) return this.remote.deleteRecords(before, timeoutMs)
     const stored = new Promise<DiskError | null>((resolve) => this.log.advanceLogStart(before, resolve))
     const followed = new Promise<number>((resolve) => {
       const { deadlines } = this.#dependencies.replicas
@@ -349,6 +382,7 @@ export class Partition implements ReplicaEvents {
     this.#staged.close()
     this.#closed = true
     this.#closedWith = errorCode
+    this.remote?.close()
     this.replica.stop()
     this.#dependencies.schemas.release(this)
     this.#validationQueue.clear((append) => append.fail(errorCode, null))

@@ -3,7 +3,7 @@ import { NO_LIMIT, type NodeId, type TimestampMs } from '@millrace/base'
 import { throttledPartitions } from '@millrace/metadata'
 import type { ThrottledPartitions, TopicConfig } from '@millrace/metadata'
 import type { BatchLimits, SchemaRule } from '@millrace/record'
-import type { LogConfig } from '@millrace/storage'
+import type { LogConfig, Retention } from '@millrace/storage'
 
 /**
  * When an append counts as done.
@@ -28,6 +28,11 @@ export interface TopicSettings {
   readonly timestampBeforeMaxMs: number | null
   readonly timestampAfterMaxMs: number | null
   readonly logConfig: LogConfig
+  /** `remote.storage.enable` and `remote.log.copy.disable` */
+  readonly isTiered: boolean
+  readonly isCopyDisabled: boolean
+  /** How much of a tiered partition stays on disk. */
+  readonly localRetention: Retention
   /** The partitions that are throttled on this broker, as leader and as follower (KIP-73). */
   readonly throttledAsLeader: ThrottledPartitions
   readonly throttledAsFollower: ThrottledPartitions
@@ -39,6 +44,9 @@ const DECOMPRESSED_BYTES_MAX = 64 * 1024 * 1024
 /** The flush delay of the `interval` policy when `flush.ms` is not set. */
 const DEFAULT_FLUSH_MS = 1000
 
+/** The value of `local.retention.*` that stands for `retention.*`. */
+const AS_TOTAL = -2
+
 /** @param brokerId the broker that uses the settings */
 export function topicSettings(config: TopicConfig, brokerId: NodeId): TopicSettings {
   const flushMessages = config['flush.messages']
@@ -46,7 +54,10 @@ export function topicSettings(config: TopicConfig, brokerId: NodeId): TopicSetti
   const flushPolicy = flushMessages === 1 ? 'commit' : config['flush.policy']
   // With LogAppendTime the producer's timestamps are replaced anyway.
   const checksTimes = config['message.timestamp.type'] === 'CreateTime'
-  const isCompacted = config['cleanup.policy'].includes('compact')
+  const isTiered = config['remote.storage.enable']
+  // A tiered topic is never compacted, even if the brokers' default has changed since it was created.
+  const cleanupPolicy = config['cleanup.policy'].filter((policy) => !isTiered || policy !== 'compact')
+  const isCompacted = cleanupPolicy.includes('compact')
   return {
     flushPolicy,
     flushMs: limitOrNull(config['flush.ms']) ?? (flushPolicy === 'interval' ? DEFAULT_FLUSH_MS : null),
@@ -73,11 +84,17 @@ export function topicSettings(config: TopicConfig, brokerId: NodeId): TopicSetti
       fileDeleteDelayMs: config['file.delete.delay.ms'],
       maxMessageBytes: config['max.message.bytes'],
       messageTimestampType: config['message.timestamp.type'],
-      cleanupPolicy: config['cleanup.policy'],
+      cleanupPolicy,
       deleteRetentionMs: config['delete.retention.ms'],
       minCompactionLagMs: config['min.compaction.lag.ms'],
       maxCompactionLagMs: config['max.compaction.lag.ms'],
       minCleanableDirtyRatio: config['min.cleanable.dirty.ratio'],
+    },
+    isTiered,
+    isCopyDisabled: config['remote.log.copy.disable'],
+    localRetention: {
+      retentionMs: localOr(config['local.retention.ms'], config['retention.ms']),
+      retentionBytes: localOr(config['local.retention.bytes'], config['retention.bytes']),
     },
     throttledAsLeader: throttledPartitions(config['leader.replication.throttled.replicas'], brokerId),
     throttledAsFollower: throttledPartitions(config['follower.replication.throttled.replicas'], brokerId),
@@ -94,6 +111,10 @@ export function batchLimitsAt(settings: TopicSettings, nowWallMs: number): Batch
     ...(timestampBeforeMaxMs !== null && { minTimestamp: (nowWallMs - timestampBeforeMaxMs) as TimestampMs }),
     ...(timestampAfterMaxMs !== null && { maxTimestamp: (nowWallMs + timestampAfterMaxMs) as TimestampMs }),
   }
+}
+
+function localOr(local: number, total: number): number {
+  return local === AS_TOTAL ? total : local
 }
 
 function limitOrNull(value: number): number | null {

@@ -7,9 +7,11 @@ import { alterClientQuotas } from './api/alter-client-quotas.ts'
 import { alterConfigs } from './api/alter-configs.ts'
 import { alterPartitionReassignments } from './api/alter-partition-reassignments.ts'
 import { alterPartition } from './api/alter-partition.ts'
+import { alterRemoteState } from './api/alter-remote-state.ts'
 import { alterReplicaLogDirs } from './api/alter-replica-log-dirs.ts'
 import { alterUserScramCredentials } from './api/alter-user-scram-credentials.ts'
 import { apiVersions } from './api/api-versions.ts'
+import { backup } from './api/backup.ts'
 import { beginQuorumEpoch } from './api/begin-quorum-epoch.ts'
 import { brokerHeartbeat } from './api/broker-heartbeat.ts'
 import { brokerRegistration } from './api/broker-registration.ts'
@@ -18,6 +20,7 @@ import { consumerGroupHeartbeat } from './api/consumer-group-heartbeat.ts'
 import { createAcls } from './api/create-acls.ts'
 import { createPartitions } from './api/create-partitions.ts'
 import { createTopics } from './api/create-topics.ts'
+import { cutBackup } from './api/cut-backup.ts'
 import { deleteAcls } from './api/delete-acls.ts'
 import { deleteGroups } from './api/delete-groups.ts'
 import { deleteRecords } from './api/delete-records.ts'
@@ -203,4 +206,7 @@ export const apis = {
   RemoveRaftVoter: removeRaftVoter,
   UpdateRaftVoter: updateRaftVoter,
   SchemaRegistry: schemaRegistry,
+  Backup: backup,
+  CutBackup: cutBackup,
+  AlterRemoteState: alterRemoteState,
 } as const

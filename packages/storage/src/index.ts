@@ -57,10 +57,16 @@ export type { AbortedTransaction } from './transaction/txn-index.ts'
 export { recoverSegments } from './recovery/recover-segments.job.ts'
 export { isSmallLog } from './recovery/small-log.ts'
 export { recoverLog, type RecoveryInput, type RecoveryReport } from './recovery/recovery.ts'
-export { type OffsetAndTimestamp } from './log/timestamp-search.ts'
+export {
+  findTimestampInBatch,
+  latestTimestampInBatch,
+  type OffsetAndTimestamp,
+} from './log/timestamp-search.ts'
+export { ProducerTrail } from './producer/producer-trail.ts'
 export { EndedProducers } from './transaction/ended-producers.ts'
 export { TxnIndexCache } from './transaction/txn-index-cache.ts'
 export { verifyChecksums } from './log/log-verification.ts'
 export { acceptLoss, findLoss, type LogLoss } from './repair/log-repair.ts'
 export { trialDisk } from './repair/trial-disk.ts'
 export { RecentWrites } from './segment/recent-writes.ts'
+export type { Retention } from './log/retention.ts'

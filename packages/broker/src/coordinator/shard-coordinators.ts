@@ -14,6 +14,7 @@ import { markersInFlightMax, type StateBytes } from '../heap-shares.ts'
 import type { ProducerBudget } from '../shard/producer-budget.ts'
 import type { TransactionVerifier } from '../transactions/transaction-verifier.ts'
 import type { ProducerIds } from '../handlers/producer-ids.ts'
+import { MarkerHold } from '../transactions/marker-hold.ts'
 import { MarkerSender, type MarkerSenderOptions } from '../transactions/marker-sender.ts'
 import type { ClusterView } from '../view/cluster-view.ts'
 import type { TopicTable } from '../view/topic-table.ts'
@@ -50,6 +51,7 @@ export class ShardCoordinators {
   readonly groupBudget: StateBudget
   readonly transactionBudget: StateBudget
   readonly notices: TransactionNotices
+  readonly markerHold: MarkerHold
   readonly #markers: MarkerSender
   readonly #options: ShardCoordinatorsOptions
   readonly #shardCount: number
@@ -100,9 +102,12 @@ export class ShardCoordinators {
       send: options.sendMarkers,
       inFlightMax: markersInFlightMax(heapBytes),
     })
+    this.markerHold = new MarkerHold(this.#markers, options.deadlines, () =>
+      [...this.transactions.runtime.coordinators()].flatMap(({ settled }) => settled ?? []),
+    )
     this.transactions = this.#serve(
       transactionKind(config, {
-        markers: this.#markers,
+        markers: this.markerHold,
         producerIds: options.producerIds,
         groupsTopic: this.groups.topic,
         notices: this.notices,

@@ -5,7 +5,8 @@
  *   covers all records that were acknowledged before it arrived.
  * - A topic that is only compacted keeps its records, and so does an internal topic, whatever its policy.
  * - Moving the start back, or to where it is, changes nothing.
- * - Answered once the new start is durable, here and in every in-sync replica's log.
+ * - Answered once the new start is durable, here and in every in-sync replica's log. For a tiered topic, the metadata
+ *   log holds it instead.
  * - If a partition is named several times, the last offset wins, as in Kafka. The earlier entries are skipped, because
  *   each deletion writes a checkpoint and a request could hold hundreds of thousands of entries.
  */
@@ -90,14 +91,14 @@ async function deleteInPartition(
   asked: PartitionRequest,
   timeoutMs: number,
 ): Promise<PartitionResponse> {
-  const { log, highWatermark } = partition
+  const { log, highWatermark, logStartOffset } = partition
   const { cleanupPolicy } = log.config
   const isOnlyCompacted = cleanupPolicy.includes('compact') && !cleanupPolicy.includes('delete')
   if (isOnlyCompacted || isInternalTopic(partition.topic)) return failed(asked, ErrorCode.POLICY_VIOLATION)
   const target = asked.offset === HIGH_WATERMARK ? highWatermark : asked.offset
   if (target < 0 || target > highWatermark) return failed(asked, ErrorCode.OFFSET_OUT_OF_RANGE)
   // Wait even if our log start is already past the target: the other replicas may not have moved theirs yet.
-  const lowWatermark = target > log.logStartOffset ? target : log.logStartOffset
+  const lowWatermark = target > logStartOffset ? target : logStartOffset
   const errorCode = await partition.deleteRecords(lowWatermark, timeoutMs)
   if (errorCode !== ErrorCode.NONE) return failed(asked, errorCode)
   return { partitionIndex: asked.partitionIndex, lowWatermark, errorCode }

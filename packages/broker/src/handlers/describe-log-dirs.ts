@@ -69,10 +69,11 @@ function describeTopic(
   return { name: topic?.name ?? '', partitions }
 }
 
-function describePartition({ index, log, highWatermark, replica }: Partition): DirectoryPartition {
+function describePartition({ index, log, highWatermark, replica, remote }: Partition): DirectoryPartition {
   return {
     partitionIndex: index,
     partitionSize: log.sizeBytes,
+    remote: remote?.status() ?? null,
     offsetLag: Math.max(0, highWatermark - log.logEndOffset),
     followers: replica.followers().map(({ id, endOffset }) => ({
       replicaId: id,

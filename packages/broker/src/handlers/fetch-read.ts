@@ -11,7 +11,7 @@ import { ErrorCode } from '@millrace/protocol'
 import type { RequestOf, ResponseInputOf } from '@millrace/protocol'
 import { Partition } from '@millrace/partition'
 import type { PartitionRead } from '@millrace/partition'
-import type { AbortedTransaction, RangeOptions, RangeRead } from '@millrace/storage'
+import type { AbortedTransaction as IndexedAbort, RangeOptions, RangeRead } from '@millrace/storage'
 import { clientWorkarounds } from '../client-workarounds.ts'
 import { ledPartition } from '../view/topic-table.ts'
 import type { BrokerAddress } from '../view/cluster-view.ts'
@@ -22,6 +22,7 @@ import { LeaderHints } from './leader-hints.ts'
 import { RackReader, type RackReaderDependencies } from './rack-reader.ts'
 import type { UnsentRecords } from '../unsent-records.ts'
 
+type AbortedTransaction = Pick<IndexedAbort, 'producerId' | 'firstOffset'>
 type FetchRequest = RequestOf<'Fetch'>
 type PartitionRequest = FetchRequest['topics'][number]['partitions'][number]
 type TopicResponse = ResponseInputOf<'Fetch'>['responses'][number]
@@ -224,7 +225,8 @@ export class FetchRead {
     const misplaced = this.#checkPosition(partition, request)
     if (this.#isAtFollower(partition)) {
       // Only the leader may make a reader give up its offset.
-      if (misplaced !== null) return this.#failed(request, ErrorCode.NOT_LEADER_OR_FOLLOWER)
+      if (misplaced !== null || request.fetchOffset < partition.log.logStartOffset)
+        return this.#failed(request, ErrorCode.NOT_LEADER_OR_FOLLOWER)
       partition.replica.onFollowerRead()
       return this.#readLog(partition, request)
     }
@@ -240,11 +242,12 @@ export class FetchRead {
   /** @returns null if the reader's offset and epoch lie in this log; otherwise the response that says why not */
   #checkPosition(partition: Partition, request: PartitionRequest): PartitionResponse | null {
     const { fetchOffset, lastFetchedEpoch } = request
-    const { log } = partition
-    const { logStartOffset } = log
+    const { log, logStartOffset } = partition
     // Unlike Kafka, name the start. A reader that looks it up later may reach a new leader with an older one.
     if (fetchOffset < logStartOffset)
       return { ...this.#failed(request, ErrorCode.OFFSET_OUT_OF_RANGE), logStartOffset }
+    // The epochs of the records in the bucket are not known here.
+    if (fetchOffset < log.logStartOffset) return null
     if (lastFetchedEpoch >= 0) {
       const { leaderEpoch: epoch, endOffset } = log.endOffsetForEpoch(lastFetchedEpoch)
       // The reader's epoch is newer than any that this leader knows.
@@ -282,12 +285,47 @@ export class FetchRead {
       this.#isCutShort = true
       return this.#answered(partition, request, NO_RECORDS)
     }
+    if (request.fetchOffset < partition.log.logStartOffset)
+      return this.#readRemote(partition, request, maxBytes, endOffset)
     const minBytes = this.#rangeBytesMin
     const inFile =
       minBytes === null
         ? null
         : this.#readRange(partition, request, { offset: request.fetchOffset, endOffset, maxBytes, minBytes })
     return inFile ?? this.#readIntoMemory(partition, request, maxBytes, endOffset)
+  }
+
+  /** While its records are being downloaded, the partition is empty, and has no error. */
+  #readRemote(
+    partition: Partition,
+    request: PartitionRequest,
+    maxBytes: number,
+    endOffset: Offset,
+  ): PartitionResponse {
+    const { pool, unsentRecords } = this.#dependencies
+    const offset = request.fetchOffset
+    const firstBatchBytesMax = this.bytes === 0 ? unsentRecords.firstBatchBytesMax : 0
+    if (partition.remote === null || !partition.isLed)
+      return this.#failed(request, ErrorCode.NOT_LEADER_OR_FOLLOWER)
+    const read = partition.remote.read({ offset, endOffset, maxBytes, firstBatchBytesMax, pool })
+    switch (read.kind) {
+      case 'pending':
+        return this.#answered(partition, request, NO_RECORDS)
+      case 'failed':
+        return this.#failed(request, ErrorCode.KAFKA_STORAGE_ERROR)
+      case 'gap':
+        this.partitions.delete(partition)
+        return this.#readLog(partition, { ...request, fetchOffset: read.nextOffset })
+      case 'ok': {
+        const aborted = this.isCommittedOnly && read.records.length > 0 ? read.aborted : NONE_ABORTED
+        return this.#withRecords(
+          partition,
+          request,
+          { read, records: read.records, aborted },
+          read.nextOffset < endOffset,
+        )
+      }
+    }
   }
 
   /** @returns null if the records have to be read into memory */
@@ -350,11 +388,20 @@ export class FetchRead {
       records = fits ? read.records : NO_RECORDS
     }
     const isListed = this.isCommittedOnly && records.length > 0
-    let aborted = isListed ? partition.abortedTransactions(request.fetchOffset, nextOffset) : NONE_ABORTED
+    const aborted = isListed ? partition.abortedTransactions(request.fetchOffset, nextOffset) : NONE_ABORTED
     if (aborted === null) {
       read.release()
       return this.#failed(request, ErrorCode.KAFKA_STORAGE_ERROR)
     }
+    return this.#withRecords(partition, request, { read, records, aborted }, nextOffset < endOffset)
+  }
+
+  #withRecords(
+    partition: Partition,
+    request: PartitionRequest,
+    { read, records, aborted }: ReadRecords,
+    hasMore: boolean,
+  ): PartitionResponse {
     // Removed batches count against the limit too, because it also bounds the work for one request.
     this.#bytesLeft -= records.length
     if (aborted.length > 0 && clientWorkarounds.removeAbortedBatches.appliesTo(this.#requester)) {
@@ -363,8 +410,8 @@ export class FetchRead {
       records = read.records
       aborted = NONE_ABORTED
     }
-    if (atLeastOneBatch && records.length === 0) this.#lacksRoom = true
-    if (nextOffset < endOffset) this.#isCutShort = true
+    if (this.bytes === 0 && records.length === 0) this.#lacksRoom = true
+    if (hasMore) this.#isCutShort = true
     if (records.length > 0) this.#reads.push({ read, partition, bytes: records.length })
     else read.release()
     this.bytes += records.length
@@ -431,7 +478,7 @@ export class FetchRead {
       errorCode: ErrorCode.NONE,
       highWatermark: isInDoubt ? NO_OFFSET : partition.highWatermark,
       lastStableOffset: isInDoubt ? NO_OFFSET : partition.lastStableOffset,
-      logStartOffset: partition.log.logStartOffset,
+      logStartOffset: partition.logStartOffset,
       abortedTransactions: this.isCommittedOnly
         ? aborted.map(({ producerId, firstOffset }) => ({ producerId, firstOffset }))
         : null,
@@ -448,6 +495,12 @@ export class FetchRead {
 interface PooledRecords {
   readonly records: Buffer
   release(): void
+}
+
+interface ReadRecords {
+  read: PooledRecords
+  records: Buffer
+  aborted: readonly AbortedTransaction[]
 }
 
 interface SuccessfulRead {

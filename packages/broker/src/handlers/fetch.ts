@@ -11,6 +11,8 @@
  * - Empty batches, which compaction leaves, are not sent to consumers; `empty-tail.ts` has the one exception.
  * - Large reads are sent from their files (`log-ranges.ts` of storage). If they are not in the page cache, the fetch first
  *   waits until another thread has loaded them.
+ * - Records below the local start come from the bucket. The fetch waits for their download as for an append, so it never
+ *   holds up other partitions. A failure is KAFKA_STORAGE_ERROR: OFFSET_OUT_OF_RANGE would make consumers skip.
  * - Sessions (KIP-227) are answered with session id 0, so that clients send complete requests; a request that relies on
  *   a session gets FETCH_SESSION_ID_NOT_FOUND.
  * - A consumer that names its rack may be sent to a follower (KIP-392): see `rack-reader.ts`.

@@ -57,6 +57,7 @@ export type HandlerDependencies = Parameters<typeof produceHandler>[0] &
   Parameters<typeof initProducerIdHandler>[0] & {
     /** The whole configuration, so that a handler can read any key. */
     readonly config: ShardConfig
+    readonly backupHandlers: HandlersOf<'Backup' | 'CutBackup', RequestContext>
     readonly replicaServing: Parameters<typeof fetchHandler>[1]
   }
 
@@ -89,6 +90,7 @@ export function localHandlers(dependencies: HandlerDependencies): LocalHandlers 
     DescribeCluster: describeClusterHandler(dependencies),
     AlterReplicaLogDirs: alterReplicaLogDirsHandler(dependencies),
     SchemaRegistry: schemaRegistryHandler(dependencies),
+    ...dependencies.backupHandlers,
     DescribeLogDirs: describeLogDirsHandler(dependencies),
     DescribeTopicPartitions: describeTopicPartitionsHandler(dependencies),
   }

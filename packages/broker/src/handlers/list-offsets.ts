@@ -6,11 +6,12 @@
  * - Consumers see nothing beyond the high watermark, or with `read_committed` beyond the last stable offset. The
  *   response waits until the high watermark covers all acknowledged records. A leader that may have been replaced
  *   doesn't know the end, and refuses.
+ * - A lookup by time in a tiered partition first searches the bucket, if a record there is young enough.
  * - A partition that is named twice gets one error, as in Kafka. Otherwise one request could hold millions of lookups by
  *   time, each of which reads the log.
  */
-import { DiskError, NO_LEADER_EPOCH, NO_OFFSET, NO_TIMESTAMP } from '@millrace/base'
-import type { BufferPool, LeaderEpoch, Offset, TimestampMs } from '@millrace/base'
+import { DiskError } from '@millrace/base'
+import type { BufferPool, TimestampMs } from '@millrace/base'
 import type { RequestContext } from '@millrace/net'
 import { ErrorCode } from '@millrace/protocol'
 import type { Handler, RequestOf, ResponseInputOf } from '@millrace/protocol'
@@ -18,6 +19,7 @@ import type { Partition } from '@millrace/partition'
 import type { ClusterView } from '../view/cluster-view.ts'
 import { ledPartition } from '../view/topic-table.ts'
 import type { TopicTable } from '../view/topic-table.ts'
+import { findOffset, needsRemote, type RemoteSearch, searchRemote, SpecialTimestamp } from './find-offset.ts'
 import { SkippedOffsets } from './skipped-offsets.ts'
 
 type Request = RequestOf<'ListOffsets'>
@@ -25,19 +27,6 @@ type PartitionRequest = Request['topics'][number]['partitions'][number]
 type PartitionResponse = ResponseInputOf<'ListOffsets'>['topics'][number]['partitions'][number]
 
 const READ_COMMITTED = 1
-
-/** Special timestamps that stand for a position in the log. */
-const SpecialTimestamp = {
-  latest: -1,
-  earliest: -2,
-  maxTimestamp: -3,
-  /** There is no tiered storage, so this is the same as `earliest`. */
-  earliestLocal: -4,
-  /** There is no tiered storage, so this finds no offset. */
-  latestTiered: -5,
-  /** There is no tiered storage, so no record waits for an upload. */
-  earliestPendingUpload: -6,
-} as const
 
 /** Version from which a special timestamp may be asked for. */
 const SINCE_VERSION: ReadonlyMap<number, number> = new Map([
@@ -48,14 +37,6 @@ const SINCE_VERSION: ReadonlyMap<number, number> = new Map([
   [SpecialTimestamp.latestTiered, 9],
   [SpecialTimestamp.earliestPendingUpload, 11],
 ])
-
-interface FoundOffset {
-  readonly offset: Offset
-  readonly timestamp: TimestampMs
-  readonly leaderEpoch: LeaderEpoch
-}
-
-const NONE: FoundOffset = { offset: NO_OFFSET, timestamp: NO_TIMESTAMP, leaderEpoch: NO_LEADER_EPOCH }
 
 export function listOffsetsHandler({
   topics,
@@ -70,6 +51,7 @@ export function listOffsetsHandler({
     const committedOnly = request.isolationLevel === READ_COMMITTED
     const wanted = distinctPartitions(request)
     const skipped = new SkippedOffsets(pool)
+    const searches = new Map<PartitionRequest, RemoteSearch>()
     const answer = (): ResponseInputOf<'ListOffsets'> => ({
       topics: [...wanted].map(([name, partitions]) => ({
         name,
@@ -79,11 +61,16 @@ export function listOffsetsHandler({
           if (typeof partition === 'number') return failed(asked, partition)
           if (isBoundByHighWatermark(asked.timestamp) && cluster.mayHaveNewLeader(partition.image))
             return failed(asked, ErrorCode.NOT_LEADER_OR_FOLLOWER)
-          return listOffset(partition, asked, committedOnly, apiVersion, skipped)
+          return listOffset(partition, asked, {
+            committedOnly,
+            apiVersion,
+            skipped,
+            search: searches.get(asked),
+          })
         }),
       })),
     })
-    const waits = readableEnds(topics, wanted)
+    const waits = waitsOf(topics, wanted, searches)
     return waits.length === 0 ? answer() : Promise.all(waits).then(answer)
   }
 }
@@ -102,38 +89,56 @@ function distinctPartitions({ topics }: Request): WantedPartitions {
   return distinct
 }
 
-/** Returns promises to await before answering, so that each reported end offset covers all acknowledged records. */
-function readableEnds(topics: TopicTable, wanted: WantedPartitions): Promise<void>[] {
-  const waits: Promise<void>[] = []
+/**
+ * Returns promises to await before answering, so that each reported end offset covers all acknowledged records.
+ * @param searches gets the answers of the bucket
+ */
+function waitsOf(
+  topics: TopicTable,
+  wanted: WantedPartitions,
+  searches: Map<PartitionRequest, RemoteSearch>,
+): Promise<unknown>[] {
+  const waits: Promise<unknown>[] = []
   for (const [name, partitions] of wanted) {
     for (const asked of partitions.values()) {
       if (asked === null || !isBoundByHighWatermark(asked.timestamp)) continue
       const partition = ledPartition(topics.byName(name), asked.partitionIndex)
-      const wait = typeof partition === 'number' ? null : partition.whenReadable()
+      if (typeof partition === 'number') continue
+      const wait = partition.whenReadable()
       if (wait !== null) waits.push(wait)
+      const search = searchRemote(partition, asked.timestamp)
+      if (search !== null) waits.push(search.then((done) => searches.set(asked, done)))
     }
   }
   return waits
 }
 
+interface Lookup {
+  readonly committedOnly: boolean
+  readonly apiVersion: number
+  readonly skipped: SkippedOffsets
+  readonly search: RemoteSearch | undefined
+}
+
 function listOffset(
   partition: Partition,
   asked: PartitionRequest,
-  committedOnly: boolean,
-  apiVersion: number,
-  skippedOffsets: SkippedOffsets,
+  { committedOnly, apiVersion, skipped: skippedOffsets, search }: Lookup,
 ): PartitionResponse {
   const { timestamp, partitionIndex } = asked
   if (timestamp < 0 && apiVersion < (SINCE_VERSION.get(timestamp) ?? Infinity)) {
     return failed(asked, ErrorCode.UNSUPPORTED_VERSION)
   }
-  if (!partition.isHighWatermarkCurrent && isBoundByHighWatermark(timestamp)) {
+  const remote = search?.found ?? null
+  if (typeof remote === 'number') return failed(asked, remote)
+  const isOutdated = isSearchOutdated(partition, timestamp, search)
+  if (isOutdated || (!partition.isHighWatermarkCurrent && isBoundByHighWatermark(timestamp))) {
     // OFFSET_NOT_AVAILABLE exists only from version 5 on (KIP-207).
     return failed(asked, apiVersion < 5 ? ErrorCode.LEADER_NOT_AVAILABLE : ErrorCode.OFFSET_NOT_AVAILABLE)
   }
   const endOffset = committedOnly ? partition.lastStableOffset : partition.highWatermark
   try {
-    const found = findOffset(partition, timestamp, endOffset)
+    const found = findOffset(partition, timestamp, endOffset, remote)
     const skipped = skippedOffsets.before(
       partition,
       found.offset < 0 ? endOffset : found.offset,
@@ -146,43 +151,22 @@ function listOffset(
   }
 }
 
+/** Records may have left the disk, or have been deleted, while the bucket was searched. */
+function isSearchOutdated(
+  partition: Partition,
+  timestamp: TimestampMs,
+  search: RemoteSearch | undefined,
+): boolean {
+  const found = typeof search?.found === 'object' ? search.found : null
+  if (found !== null && found.offset < partition.logStartOffset) return true
+  if (found !== null && timestamp >= 0) return false
+  return needsRemote(partition, timestamp) && search?.localStartOffset !== partition.log.logStartOffset
+}
+
 function isBoundByHighWatermark(timestamp: TimestampMs): boolean {
   return (
     timestamp >= 0 || timestamp === SpecialTimestamp.latest || timestamp === SpecialTimestamp.maxTimestamp
   )
-}
-
-function findOffset(partition: Partition, timestamp: TimestampMs, endOffset: Offset): FoundOffset {
-  const { log } = partition
-  switch (timestamp) {
-    case SpecialTimestamp.latest:
-      return { offset: endOffset, timestamp: NO_TIMESTAMP, leaderEpoch: partition.leaderEpoch }
-    case SpecialTimestamp.earliest:
-    case SpecialTimestamp.earliestLocal:
-      return {
-        offset: log.logStartOffset,
-        timestamp: NO_TIMESTAMP,
-        leaderEpoch: epochOf(partition, log.logStartOffset),
-      }
-    case SpecialTimestamp.latestTiered:
-    case SpecialTimestamp.earliestPendingUpload:
-      return NONE
-    case SpecialTimestamp.maxTimestamp:
-      return below(endOffset, log.maxTimestamp())
-    default:
-      return below(endOffset, log.findByTimestamp(timestamp, endOffset))
-  }
-}
-
-/** @returns the leader epoch that covers `offset`; −1 if nothing was ever written */
-function epochOf(partition: Partition, offset: Offset): LeaderEpoch {
-  return (
-    partition.log.leaderEpochs.findLast(({ startOffset }) => startOffset <= offset)?.epoch ?? NO_LEADER_EPOCH
-  )
-}
-
-function below(endOffset: Offset, found: FoundOffset | null): FoundOffset {
-  return found !== null && found.offset < endOffset ? found : NONE
 }
 
 function failed({ partitionIndex }: PartitionRequest, errorCode: number): PartitionResponse {

@@ -227,7 +227,7 @@ function partitionResponse({ index, partition, append }: PartitionProgress): Par
     baseOffset,
     logAppendTimeMs,
     logStartOffset:
-      errorCode === ErrorCode.NONE || append.tellsLogStart ? partition?.log.logStartOffset : undefined,
+      errorCode === ErrorCode.NONE || append.tellsLogStart ? partition?.logStartOffset : undefined,
     recordErrors: refusedRecords.map(({ batchIndex, message }) => ({
       batchIndex,
       batchIndexErrorMessage: message,

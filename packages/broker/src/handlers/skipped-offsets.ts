@@ -59,8 +59,10 @@ export class SkippedOffsets {
   }
 
   #count(partition: Partition, from: Offset, endOffset: Offset): Skipped {
-    let offset = Math.max(from, partition.log.logStartOffset) as Offset
+    let offset = Math.max(from, partition.logStartOffset) as Offset
     const skipped = { count: 0, nextOffset: offset }
+    // The bucket is not read for a count.
+    if (offset < partition.log.logStartOffset) return skipped
     const startBytes = this.#readBytes
     const limitBytes = endOffset - offset <= SHORT_RANGE_OFFSETS ? 2 * REQUEST_BYTES : REQUEST_BYTES
     while (offset < endOffset && this.#readBytes < limitBytes) {

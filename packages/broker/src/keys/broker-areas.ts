@@ -8,6 +8,7 @@ import { membershipArea } from './membership-keys.ts'
 import { offsetsTopicArea } from './offsets-topic-keys.ts'
 import { quotaArea } from './quota-keys.ts'
 import { registryArea } from './registry-keys.ts'
+import { remoteArea } from './remote-keys.ts'
 import { requestArea } from './request-keys.ts'
 import { resourceArea } from './resource-keys.ts'
 import { topicCreationArea } from './topic-creation-keys.ts'
@@ -24,6 +25,7 @@ export const brokerKeys = {
   housekeeping: { ...replicationArea.keys, ...housekeepingArea.keys },
   resources: resourceArea.keys,
   registry: registryArea.keys,
+  remote: remoteArea.keys,
 }
 
 const { membership, network, permissions, topicCreation, groups, transactions, housekeeping, resources } =
@@ -40,6 +42,7 @@ export const brokerArea = configArea(
     ...housekeeping,
     ...resources,
     ...registryArea.keys,
+    ...remoteArea.keys,
   },
   (values) => {
     const limits: Partial<ServerLimits> = serverLimitsArea.read(values)
@@ -60,6 +63,7 @@ export const brokerArea = configArea(
         coordinator: transactionCoordinatorArea.read(values),
       },
       replication: replicationArea.read(values),
+      remote: remoteArea.read(values),
     }
   },
 )

@@ -65,6 +65,7 @@ export class ShardThread implements LaunchedShard {
       controllerRequest: (call) => supervisor.controllerRequest(call),
       alterPartition: (request) => supervisor.alterPartition(request),
       allocateProducerIds: (request) => supervisor.allocateProducerIds(request),
+      alterRemoteState: (request) => supervisor.alterRemoteState(request),
       describeConfigs: (request) => supervisor.describeConfigs(request),
       describeSecurity: () => supervisor.describeSecurity(),
       callRegistry: (call) => supervisor.callRegistry(call),

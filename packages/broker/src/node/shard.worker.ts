@@ -60,6 +60,7 @@ shard = new Shard(env, start, {
   controllerRequest: (call) => channel.call('controllerRequest', call) as Promise<never>,
   alterPartition: (request) => channel.call('alterPartition', request) as Promise<never>,
   allocateProducerIds: (request) => channel.call('allocateProducerIds', request),
+  alterRemoteState: (request) => channel.call('alterRemoteState', request),
   describeConfigs: (request) => channel.call('describeConfigs', request),
   describeSecurity: () => channel.call('describeSecurity', undefined),
   callRegistry: (call) => channel.call('callRegistry', call),

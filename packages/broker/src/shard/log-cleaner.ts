@@ -81,6 +81,7 @@ export class LogCleaner {
       const { log, topic, index } = partition
       if (!log.config.cleanupPolicy.includes('compact')) continue
       const limits = this.#limits(partition, nowMs)
+      if (partition.remote?.pausesCompaction === true) continue
       if (nowMs < (this.#failures.get(partition)?.untilMs ?? 0)) continue
       const { isDue, dirtyRatio } = this.#rangeOf(partition, limits)
       if (isDue && dirtyRatio >= (dirtiest?.dirtyRatio ?? 0))
@@ -132,7 +133,7 @@ export class LogCleaner {
     const partition = [...this.#options.partitions()].find(
       (each) => each.topic === topic && each.index === index,
     )
-    if (partition === undefined) return
+    if (partition === undefined || partition.remote?.pausesCompaction === true) return
     const startedMs = env.clock.monoMs()
     try {
       const report = await partition.log.compaction.clean({
@@ -162,7 +163,11 @@ export class LogCleaner {
   }
 
   #limits(partition: Partition, nowMs: number): CleaningLimits {
-    const { highWatermark, replicatedEndOffset } = this.#standingOf(partition, nowMs)
+    const { highWatermark, replicatedEndOffset: onReplicas } = this.#standingOf(partition, nowMs)
+    const replicatedEndOffset = Math.min(
+      onReplicas,
+      partition.remote?.uploadedEndOffset ?? Infinity,
+    ) as Offset
     const { clock } = this.#options.env
     return { nowWallMs: clock.wallMs(), highWatermark, replicatedEndOffset }
   }

@@ -160,6 +160,8 @@ export interface SupervisorCalls {
   allocateProducerIds(
     request: RequestOf<'AllocateProducerIds'>,
   ): Promise<ResponseInputOf<'AllocateProducerIds'>>
+  /** Asks the active controller once; rejects when no answer comes. */
+  alterRemoteState(request: RequestOf<'AlterRemoteState'>): Promise<ResponseInputOf<'AlterRemoteState'>>
   /** The supervisor answers, because shards don't have the broker's keys and settings. */
   describeConfigs(request: RequestOf<'DescribeConfigs'>): Promise<ResponseInputOf<'DescribeConfigs'>>
   /** Null if the broker is not part of a node that makes such reports. */

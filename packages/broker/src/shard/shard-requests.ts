@@ -23,6 +23,7 @@ import { appendMarker } from '../handlers/write-txn-markers.ts'
 import { BrokerRequests } from '../transactions/broker-requests.ts'
 import { TransactionVerifier } from '../transactions/transaction-verifier.ts'
 import { ClientQuotas } from '../quotas/client-quotas.ts'
+import { ShardBackups } from '../remote/shard-backups.ts'
 import type { ShardListen, ShardPorts } from './shard-control.ts'
 import type { ShardContext } from './shard-context.ts'
 import type { ShardStorage } from './shard-storage.ts'
@@ -38,6 +39,7 @@ export class ShardRequests {
   readonly coordinators: ShardCoordinators
   readonly peers: ShardPeers
   readonly brokerRequests: BrokerRequests
+  readonly backups: ShardBackups
   readonly requestMetrics: RequestMetrics | null
   readonly #context: ShardContext
   readonly #storage: ShardStorage
@@ -58,6 +60,12 @@ export class ShardRequests {
     this.#producerIds = this.#newProducerIds()
     this.coordinators = this.#newCoordinators()
     this.#unsentRecords = this.#newUnsentRecords()
+    this.backups = new ShardBackups(
+      context,
+      storage.bucket,
+      this.brokerRequests,
+      this.coordinators.markerHold,
+    )
     const local = this.#localHandlers()
     this.peers = new ShardPeers({
       timers: env.timers,
@@ -110,6 +118,7 @@ export class ShardRequests {
     const closed = this.server.close(config.drainTimeoutMs)
     this.#replicaServing.drain()
     this.clientQuotas.drain()
+    this.backups.drain()
     this.coordinators.close()
     metadataWaits.hurry()
     this.#unsentRecords.hurry()
@@ -143,6 +152,7 @@ export class ShardRequests {
       compactionOf: (partition) => this.#storage.cleaner.stateOf(partition),
       redirections: new Redirections(env.clock),
       replicaServing: this.#replicaServing,
+      backupHandlers: this.backups.handlers,
       verifier: this.#verifier,
       writeMarker: (partition, marker) =>
         this.coordinators.writeMarker(partition, marker) ?? appendMarker(partition, marker),

@@ -1,5 +1,6 @@
 /**
- * The partitions of one shard, and what their logs share: staged writes, the journal, the cleaner and memory for producers.
+ * The partitions of one shard, and what their logs share: staged writes, the journal, the cleaner, the bucket and
+ * memory for producers.
  *
  * Must not know: requests, connections.
  */
@@ -8,6 +9,7 @@ import { BatchValidator, SchemaValidator, StagedWrites, WaitingBytes } from '@mi
 import type { ReplicaDependencies } from '@millrace/partition'
 import { Journal } from '@millrace/storage'
 import type { ShardCoordinators } from '../coordinator/shard-coordinators.ts'
+import { ShardBucket } from '../remote/shard-bucket.ts'
 import { LogCleaner } from './log-cleaner.ts'
 import { LogOpener } from './log-opener.ts'
 import { PartitionHost } from './partition-host.ts'
@@ -23,6 +25,7 @@ export class ShardStorage {
   readonly stagedWrites: StagedWrites
   readonly host: PartitionHost
   readonly cleaner: LogCleaner
+  readonly bucket: ShardBucket
   readonly producerBudget: ProducerBudget
   readonly #journal: Journal | undefined
   readonly #context: ShardContext
@@ -36,6 +39,7 @@ export class ShardStorage {
     this.stagedWrites = new StagedWrites(env.timers)
     this.producerBudget = this.#newProducerBudget()
     this.#journal = this.#newJournal()
+    this.bucket = new ShardBucket(context, () => this.host.partitions())
     this.host = this.#newHost(replicas)
     this.cleaner = new LogCleaner({ env, config, partitions: () => this.host.partitions() })
   }
@@ -44,6 +48,7 @@ export class ShardStorage {
     this.stagedWrites.writeAll()
     const stopped = await this.host.closeAll()
     this.#journal?.close()
+    this.bucket.close()
     return stopped
   }
 
@@ -104,6 +109,7 @@ export class ShardStorage {
         },
         logger: env.log,
         replicas,
+        remote: this.bucket.dependencies,
       },
     })
   }

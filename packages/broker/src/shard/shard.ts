@@ -70,6 +70,8 @@ export class Shard implements ShardControl {
     this.#replication.configureQuotas()
     this.#requests.clientQuotas.onQuotas(cluster.image.security.quotas)
     await this.#storage.host.openAll(cluster.image, placements, start.isRestart)
+    this.#storage.bucket.onImage()
+    this.#requests.backups.onImage()
   }
 
   writeStaged(): void {
@@ -117,6 +119,8 @@ export class Shard implements ShardControl {
     const applied = this.#storage.host.apply(delta, image, placements)
     if (!delta.topics.isEmpty) this.#requests.coordinators.onTopicsChanged()
     this.#replication.onThrottlesChanged()
+    this.#storage.bucket.onImage()
+    this.#requests.backups.onImage()
     metadataWaits.onChange()
     await applied
   }

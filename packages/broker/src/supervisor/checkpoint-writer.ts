@@ -17,6 +17,7 @@ export class CheckpointWriter implements Omit<
   SupervisorCalls,
   | 'controllerRequest'
   | 'alterPartition'
+  | 'alterRemoteState'
   | 'allocateProducerIds'
   | 'describeConfigs'
   | 'describeSecurity'

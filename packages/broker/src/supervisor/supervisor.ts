@@ -133,6 +133,7 @@ export class Supervisor {
         this.#controller.askOnce('AlterPartition', request, ALTER_PARTITION_VERSION),
       allocateProducerIds: (request) =>
         this.#controller.askOnce('AllocateProducerIds', request, ALLOCATE_PRODUCER_IDS_VERSION),
+      alterRemoteState: (request) => this.#controller.askOnce('AlterRemoteState', request, 0),
       describeConfigs: (request) => this.#describeConfigs(request),
       describeSecurity: async () => (await options.describeSecurity?.()) ?? null,
       lostFollowers: async () => {

@@ -12,8 +12,8 @@ import type { Handler, HandlersOf, RequestInputOf, RequestOf, ResponseInputOf } 
 import { withOwnBytes } from '../forwarding/own-bytes.ts'
 import { SliceContext } from '../forwarding/slice-context.ts'
 
-/** The APIs that the parts of a transaction call on each other, and those that the metrics and the registry need. */
-type OwnApi = 'AddPartitionsToTxn' | 'WriteTxnMarkers' | 'ListOffsets' | 'Fetch'
+/** The APIs that the parts of a transaction call on each other, and those that the metrics, the registry and backups need. */
+type OwnApi = 'AddPartitionsToTxn' | 'WriteTxnMarkers' | 'ListOffsets' | 'Fetch' | 'CutBackup'
 
 export interface BrokerRequestsOptions {
   readonly nodeId: NodeId

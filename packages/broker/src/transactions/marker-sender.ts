@@ -82,6 +82,11 @@ export class MarkerSender {
     this.#options = options
   }
 
+  /** Whether no partition lacks a marker. */
+  get isIdle(): boolean {
+    return this.#lanes.size === 0
+  }
+
   /** @param onWritten runs once, after this call has returned, unless the coordinator ends first */
   send(markers: Markers, coordinator: Coordinator, onWritten: () => void): void {
     const { clock, timers } = this.#options

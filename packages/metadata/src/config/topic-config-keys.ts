@@ -18,7 +18,6 @@ import { throttledReplicasKey } from './replication-throttle.ts'
 
 const DAY_MS = 24 * 60 * 60 * 1000
 const NO_EFFECT = 'Accepted for compatibility; has no effect.'
-const NO_TIERS = 'Accepted for compatibility; has no effect, as there is no tiered storage.'
 
 export const topicConfigKeys = {
   'cleanup.policy': listKey({
@@ -85,8 +84,18 @@ export const topicConfigKeys = {
     'leader',
     'Replicas that, as leaders, send to out-of-sync followers no faster than leader.replication.throttled.rate of their broker: each as PARTITION:BROKER with the id of the broker that leads, or * for all.',
   ),
-  'local.retention.bytes': longKey({ default: -2, min: -2, unit: 'bytes', text: NO_TIERS }),
-  'local.retention.ms': longKey({ default: -2, min: -2, unit: 'ms', text: NO_TIERS }),
+  'local.retention.bytes': longKey({
+    default: -2,
+    min: -2,
+    unit: 'bytes',
+    text: 'With remote.storage.enable: size of a partition on disk above which its oldest uploaded segments are removed from there; -1: no limit; -2: as retention.bytes.',
+  }),
+  'local.retention.ms': longKey({
+    default: -2,
+    min: -2,
+    unit: 'ms',
+    text: 'With remote.storage.enable: age above which uploaded segments are removed from disk; -1: no limit; -2: as retention.ms.',
+  }),
   'max.compaction.lag.ms': longKey({
     default: NO_LIMIT,
     min: 1,
@@ -136,11 +145,17 @@ export const topicConfigKeys = {
     text: 'How many replicas must be in sync for a request with acks=all to be accepted. The answer waits for all in-sync replicas. A partition with fewer replicas than this needs all of them.',
   }),
   preallocate: booleanKey({ default: false, text: NO_EFFECT }),
-  'remote.log.copy.disable': booleanKey({ default: false, text: NO_TIERS }),
-  'remote.log.delete.on.disable': booleanKey({ default: false, text: NO_TIERS }),
+  'remote.log.copy.disable': booleanKey({
+    default: false,
+    text: 'With remote.storage.enable: whether new records stay on disk, while the bucket can still be read. A cluster that is backed up uploads them all the same.',
+  }),
+  'remote.log.delete.on.disable': booleanKey({
+    default: false,
+    text: 'Must be true to turn remote.storage.enable off. The records that are only in the bucket are then deleted.',
+  }),
   'remote.storage.enable': booleanKey({
     default: false,
-    text: 'Only false is accepted, as there is no tiered storage.',
+    text: 'Whether old records may leave the disks, and are then read from the bucket. retention.ms and retention.bytes count both places. A compacted topic can not have it.',
   }),
   'retention.bytes': longKey({
     default: -1,
@@ -192,9 +207,6 @@ export function invalidTopicConfig(entries: ReadonlyMap<string, string>): string
     if (invalid !== null) return invalid
   }
   const config = topicConfigTable.resolve(entries)
-  if (config['remote.storage.enable']) {
-    return 'Invalid value true for configuration remote.storage.enable: there is no tiered storage'
-  }
   if (config['min.compaction.lag.ms'] > config['max.compaction.lag.ms']) {
     return `min.compaction.lag.ms (${config['min.compaction.lag.ms']}) must not exceed max.compaction.lag.ms (${config['max.compaction.lag.ms']})`
   }

@@ -25,5 +25,6 @@ export function changedPartition(
     partitionEpoch: partition.partitionEpoch + 1,
     leaderRecoveryState:
       record.leaderRecoveryState < 0 ? partition.leaderRecoveryState : record.leaderRecoveryState,
+    ...(partition.head !== undefined && { head: partition.head }),
   }
 }

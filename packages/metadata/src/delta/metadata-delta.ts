@@ -7,7 +7,7 @@
  * code is broken, and going on would let nodes drift apart.
  */
 import { assert } from '@millrace/base'
-import type { MetadataRecord } from '@millrace/protocol'
+import type { MetadataRecord, RemoteStore } from '@millrace/protocol'
 import type { ImagePosition, MetadataImage } from '../image/metadata-image.ts'
 import { BrokersDelta } from './brokers-delta.ts'
 import { ConfigsDelta } from './configs-delta.ts'
@@ -23,6 +23,7 @@ export class MetadataDelta {
   /** Level after the delta; 0: the feature is gone (KIP-584). */
   readonly #features = new Map<string, number>()
   #nextProducerId: number
+  #remoteStore: RemoteStore | null
 
   constructor(base: MetadataImage) {
     this.base = base
@@ -31,11 +32,13 @@ export class MetadataDelta {
     this.brokers = new BrokersDelta(base.brokers)
     this.security = new SecurityDelta(base.security)
     this.#nextProducerId = base.nextProducerId
+    this.#remoteStore = base.remoteStore
   }
 
   get isEmpty(): boolean {
     const { topics, configs, brokers, security } = this
     const isStructureEmpty = topics.isEmpty && configs.isEmpty && brokers.isEmpty && security.isEmpty
+    if (this.#remoteStore !== this.base.remoteStore) return false
     return isStructureEmpty && this.#features.size === 0 && this.#nextProducerId === this.base.nextProducerId
   }
 
@@ -80,6 +83,11 @@ export class MetadataDelta {
       case 'RemoveUserScramCredentialRecord':
       case 'ClientQuotaRecord':
         return this.security.replay(record)
+      case 'RemoteLogRecord':
+        return this.topics.replayRemoteLog(record)
+      case 'RemoteStoreRecord':
+        this.#remoteStore = record.store
+        return
       case 'NoOpRecord':
         return
     }
@@ -95,6 +103,7 @@ export class MetadataDelta {
       configs: this.configs.apply(),
       security: this.security.apply(),
       nextProducerId: this.#nextProducerId,
+      remoteStore: this.#remoteStore,
     })
   }
 

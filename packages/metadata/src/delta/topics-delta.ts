@@ -79,6 +79,7 @@ export class TopicsDelta {
       index <= topic.after.length,
       `partition ${topic.name}-${index} was created before the ones below it`,
     )
+    const head = topic.after[index]?.head
     this.#put(topic, index, {
       replicas: record.replicas,
       isr: record.isr,
@@ -91,7 +92,15 @@ export class TopicsDelta {
       leaderEpoch: record.leaderEpoch,
       partitionEpoch: record.partitionEpoch,
       leaderRecoveryState: record.leaderRecoveryState,
+      ...(head !== undefined && { head }),
     })
+  }
+
+  replayRemoteLog({ topicId, partitionId: index, head }: MetadataRecordOf<'RemoteLogRecord'>): void {
+    const topic = this.#draft(topicId)
+    const partition = topic.after[index]
+    assert(partition !== undefined, `partition ${topic.name}-${index} got a head before it was created`)
+    this.#put(topic, index, { ...partition, head })
   }
 
   replayPartitionChange(record: MetadataRecordOf<'PartitionChangeRecord'>): void {

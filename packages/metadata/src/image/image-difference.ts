@@ -6,7 +6,13 @@ import { assert } from '@millrace/base'
 import { metadataRecord, type MetadataRecord } from '@millrace/protocol'
 import type { BrokerEndpoint, BrokerFeature, BrokerImage } from './brokers-image.ts'
 import { type ConfigEntries, ConfigHistoryType, ConfigResourceType } from './configs-image.ts'
-import { brokerRecord, partitionRecord, producerIdsRecord, topicRecords } from './image-records.ts'
+import {
+  brokerRecord,
+  headRecord,
+  partitionRecord,
+  producerIdsRecord,
+  topicRecords,
+} from './image-records.ts'
 import type { MetadataImage } from './metadata-image.ts'
 import { securityDifference } from './security-image.ts'
 import type { PartitionImage, TopicImage } from './topic-image.ts'
@@ -26,7 +32,16 @@ export function imageDifferenceRecords(from: MetadataImage, to: MetadataImage): 
     ...configsDifference(from, to),
     ...securityDifference(from.security, to.security),
     ...(from.nextProducerId === to.nextProducerId ? [] : [producerIdsRecord(to.nextProducerId)]),
+    ...storeDifference(from, to),
   ]
+}
+
+function* storeDifference(
+  from: MetadataImage,
+  { remoteStore: store }: MetadataImage,
+): IterableIterator<MetadataRecord> {
+  if (store !== null && store.revision !== from.remoteStore?.revision)
+    yield metadataRecord('RemoteStoreRecord', { store })
 }
 
 function* featureDifference(from: MetadataImage, to: MetadataImage): IterableIterator<MetadataRecord> {
@@ -77,6 +92,9 @@ function* partitionsDifference(before: TopicImage, after: TopicImage): IterableI
     if (old === undefined || !samePartition(old, partition)) {
       yield partitionRecord(after, partitionId, partition)
     }
+    const { head } = partition
+    if (head !== undefined && JSON.stringify(head) !== JSON.stringify(old?.head))
+      yield headRecord(after, partitionId, head)
   }
 }
 

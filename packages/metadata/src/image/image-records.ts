@@ -3,7 +3,7 @@
  * starts late receives them.
  */
 import { NO_NODE } from '@millrace/base'
-import { metadataRecord, type MetadataRecord } from '@millrace/protocol'
+import { metadataRecord, type MetadataRecord, type RemoteHead } from '@millrace/protocol'
 import type { BrokerImage } from './brokers-image.ts'
 import type { MetadataImage } from './metadata-image.ts'
 import { NO_SECURITY, securityDifference } from './security-image.ts'
@@ -23,6 +23,7 @@ export function* imageRecords(image: MetadataImage): IterableIterator<MetadataRe
   }
   yield* securityDifference(NO_SECURITY, image.security)
   if (image.nextProducerId > 0) yield producerIdsRecord(image.nextProducerId)
+  if (image.remoteStore !== null) yield metadataRecord('RemoteStoreRecord', { store: image.remoteStore })
 }
 
 /** The record names no broker, because it no longer matters which one got the last block of ids. */
@@ -51,7 +52,16 @@ export function* topicRecords(topic: TopicImage): IterableIterator<MetadataRecor
   yield metadataRecord('TopicRecord', { name: topic.name, topicId: topic.id })
   for (const [partitionId, partition] of topic.partitions.entries()) {
     yield partitionRecord(topic, partitionId, partition)
+    if (partition.head !== undefined) yield headRecord(topic, partitionId, partition.head)
   }
+}
+
+export function headRecord(
+  { id }: Pick<TopicImage, 'id'>,
+  partitionId: number,
+  head: RemoteHead,
+): MetadataRecord {
+  return metadataRecord('RemoteLogRecord', { topicId: id, partitionId, head })
 }
 
 /** One record with a partition's current state. It replaces any earlier state when replayed. */

@@ -3,6 +3,7 @@
  * later images are made from it.
  */
 import { NO_NODE, NO_OFFSET, NO_TIMESTAMP, type NodeId, type Offset, type TimestampMs } from '@millrace/base'
+import type { RemoteStore } from '@millrace/protocol'
 import type { BrokersImage } from './brokers-image.ts'
 import { ConfigsImage } from './configs-image.ts'
 import { NO_SECURITY, type SecurityImage } from './security-image.ts'
@@ -28,6 +29,7 @@ export interface MetadataImageParts {
   readonly configs: ConfigsImage
   readonly security: SecurityImage
   readonly nextProducerId: number
+  readonly remoteStore?: RemoteStore | null
 }
 
 export class MetadataImage implements MetadataImageParts {
@@ -43,6 +45,8 @@ export class MetadataImage implements MetadataImageParts {
   readonly security: SecurityImage
   /** The first producer id that has not been given to a broker. */
   readonly nextProducerId: number
+  /** Null if the cluster has never had a bucket. */
+  readonly remoteStore: RemoteStore | null
 
   constructor(parts: MetadataImageParts) {
     this.clusterId = parts.clusterId
@@ -54,6 +58,7 @@ export class MetadataImage implements MetadataImageParts {
     this.configs = parts.configs
     this.security = parts.security
     this.nextProducerId = parts.nextProducerId
+    this.remoteStore = parts.remoteStore ?? null
   }
 
   /** The image before the first record. */
@@ -87,6 +92,7 @@ export class MetadataImage implements MetadataImageParts {
       configs,
       security: this.security,
       nextProducerId,
+      remoteStore: this.remoteStore,
       ...changed,
     })
   }

@@ -93,6 +93,16 @@ export interface ReplicaEvents {
   onFailed(waits: readonly AckWait[], error: AckError): void
 }
 
+/** Can keep a replica stopped while its log is filled from elsewhere. The gate calls `reopen` when it is done. */
+export interface ReplicaGate {
+  /** Whether a running replica must stop. */
+  readonly isToShut: boolean
+  /** Called at each start. */
+  holdsBack(): boolean
+  /** The leader lacks the offset that this replica asked for. @returns whether the gate sees to that */
+  onRecordsGone(leaderStartOffset: Offset): boolean
+}
+
 /** What the checkpoint files say about a replica that is opened. */
 export interface ReplicaCheckpoint {
   readonly highWatermark: Offset

@@ -35,8 +35,14 @@ import { LogCuts } from './log-cuts.ts'
 import { summaryOf } from './log-summary.ts'
 import type { FetchingReplica, ReplicaFetchWaiter, ReplicaRead, ServingReplica } from './replica-fetch.ts'
 import { ReplicaFlusher } from './replica-flusher.ts'
-import type { ReplicaCheckpoint, ReplicaEvents, ReplicaDependencies } from './replica-dependencies.ts'
+import type {
+  ReplicaCheckpoint,
+  ReplicaEvents,
+  ReplicaDependencies,
+  ReplicaGate,
+} from './replica-dependencies.ts'
 import { type ReadRange, SharedReads } from './shared-reads.ts'
+import { readShared } from './replica-read.ts'
 import { WaitingFetches } from './waiting-fetches.ts'
 
 /** The core's partition state, plus the replicas that are being added. */
@@ -55,6 +61,7 @@ export interface ReplicaDriverOptions {
   readonly dependencies: ReplicaDependencies
   readonly events: ReplicaEvents
   readonly traffic?: TopicTraffic
+  readonly gate?: ReplicaGate | undefined
 }
 
 const PROPOSAL_BACKOFF_MS = 50
@@ -85,6 +92,7 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
   readonly #dependencies: ReplicaDependencies
   readonly #events: ReplicaEvents
   readonly #traffic: TopicTraffic | null
+  readonly #gate: ReplicaGate | undefined
   readonly #flusher: ReplicaFlusher
   readonly #cuts: LogCuts
   readonly #reads: SharedReads
@@ -95,6 +103,8 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
   readonly #queue: ReplicationEvent[] = []
   /** Appends that the log has, and the core has not heard of yet. */
   #lingering: (ReplicationEvent & { readonly kind: 'appended' }) | null = null
+  /** See `ReplicaOptions`. */
+  #resumesEpochs: boolean
   #isStepping = false
   #isStopped = false
   /** This replica was elected, and has not called `onServing` yet. */
@@ -117,17 +127,21 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
     this.#dependencies = options.dependencies
     this.#events = options.events
     this.#traffic = options.traffic ?? null
+    this.#gate = options.gate
+    this.#resumesEpochs = options.resumesEpochs
     this.#image = options.image
     this.#settings = options.settings
     this.#checkpoint = options.checkpoint
     this.#flusher = this.#newFlusher()
     this.#cuts = this.#newCuts()
     this.#reads = new SharedReads(options.log)
-    this.#core = this.#newCore(options.resumesEpochs)
+    this.#core = this.#newCore()
   }
 
   /** Becomes leader or follower, as the metadata says. */
   start(): void {
+    if (this.#gate?.holdsBack() === true) return this.#step({ kind: 'stop' })
+    this.#resumesEpochs = true
     // After `reopen` the core is new, so tell it about an earlier failure of the log.
     if (this.log.failure !== null) this.logFailed()
     this.#step({ kind: 'metadata', partition: this.#image })
@@ -232,6 +246,7 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
     if (settings !== null) this.#settings = settings
     // The last peer is gone, so the damaged records can't be fetched again.
     if (hadPeers && !this.#hasPeers && this.log.corruption !== null) return this.reopen()
+    if (this.#gate?.isToShut === true) return this.reopen()
     this.#step({ kind: 'metadata', partition: image, ...(settings !== null && { config: this.#config() }) })
   }
 
@@ -295,6 +310,9 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
   }
 
   onFetchAnswer(fetchId: number, answer: FetchAnswer | null): void {
+    const isOutOfRange = answer?.kind === 'error' && answer.error === 'OFFSET_OUT_OF_RANGE'
+    if (isOutOfRange && this.#gate?.onRecordsGone(answer.logStartOffset) === true)
+      return this.#gate.isToShut ? this.reopen() : this.onFetchAnswer(fetchId, null)
     const mayGoOn =
       answer?.kind !== 'records' ||
       answer.records === null ||
@@ -320,24 +338,9 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
   readForReplica(leaderEpoch: LeaderEpoch, range: ReadRange, pool: BufferPool): ReplicaRead {
     if (!this.isLeader || leaderEpoch !== this.leaderEpoch)
       return { kind: 'failed', errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER }
-    const { corruption: known } = this.log
-    try {
-      const read = this.#reads.read(leaderEpoch, range, pool)
-      if (read.kind === 'ok') {
-        if (this.#traffic !== null) this.#traffic.replicationBytesOut += read.records.length
-        const { droppedTombstonesEnd } = this.log.compaction
-        return { kind: 'ok', records: read.records, droppedTombstonesEnd, release: () => read.release() }
-      }
-      if (read.kind === 'out-of-range') return { kind: 'failed', errorCode: ErrorCode.OFFSET_OUT_OF_RANGE }
-      // Log the damage only once, because a new replica keeps fetching the same damaged range.
-      if (read.corruption !== known)
-        this.#dependencies.logger.error({ ...read.corruption }, 'corrupt batch, not replicated')
-      this.damaged(read.corruption.offset)
-    } catch (error) {
-      if (!(error instanceof DiskError)) throw error
-      this.#dependencies.logger.error({ ...this.#name, error }, 'read failed')
-    }
-    return { kind: 'failed', errorCode: ErrorCode.KAFKA_STORAGE_ERROR }
+    const read = readShared(this.#reads, this, this.#dependencies.logger, { leaderEpoch, range, pool })
+    if (read.kind === 'ok' && this.#traffic !== null) this.#traffic.replicationBytesOut += read.records.length
+    return read
   }
 
   /** Restarts the replica with a new core on the same log, for example because the broker has a new epoch. */
@@ -348,7 +351,7 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
     if (this.#reopensAfterCut) return
     this.#quit()
     this.#checkpoint = { highWatermark: this.#core.highWatermark, owedEndOffset: this.#core.owedEndOffset }
-    this.#core = this.#newCore(true)
+    this.#core = this.#newCore()
     this.start()
   }
 
@@ -427,7 +430,7 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
     else this.#step(event)
   }
 
-  #newCore(resumesEpochs: boolean): PartitionReplica {
+  #newCore(): PartitionReplica {
     const { nodeId, brokers, clock, brokerEpoch } = this.#dependencies
     return new PartitionReplica({
       id: nodeId,
@@ -439,7 +442,7 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
       config: this.#config(),
       brokers,
       firstFetchId: Math.floor(clock.monoMs() * FETCH_IDS_PER_MS),
-      resumesEpochs,
+      resumesEpochs: this.#resumesEpochs,
     })
   }
 

@@ -63,6 +63,22 @@ export const describeLogDirs = defineApi({
                   },
                   { nullable: '0+', default: null, nativeOnly: true },
                 ),
+                /** Null unless the partition uses the bucket, and this broker is its leader. Not part of Kafka's schema. */
+                remote: struct(
+                  {
+                    isTiered: bool(),
+                    /** Bytes of records in the bucket. */
+                    bytes: int64(),
+                    /** Bytes that are not uploaded yet, and how long the oldest of them have waited. */
+                    lagBytes: int64(),
+                    lagMs: int64(),
+                    /** Bytes that the newest backup lacks; 0 if the cluster is not backed up. */
+                    unsavedBytes: int64(),
+                    /** Why uploads or reads fail, or why the partition waits for the bucket; null if all is well. */
+                    fault: string({ nullable: '0+' }),
+                  },
+                  { nullable: '0+', default: null, nativeOnly: true },
+                ),
               }),
             ),
           }),

@@ -43,6 +43,33 @@ export function decodeMetadataRecord(bytes: Uint8Array): MetadataRecord | Unknow
   }
 }
 
+/** Each record follows its length, an int32. */
+export function encodeMetadataRecords(records: Iterable<MetadataRecord>): Buffer {
+  const chunks: Uint8Array[] = []
+  for (const record of records) {
+    const bytes = encodeMetadataRecord(record)
+    const length = Buffer.alloc(LENGTH_BYTES)
+    length.writeUInt32BE(bytes.length)
+    chunks.push(length, bytes)
+  }
+  return Buffer.concat(chunks)
+}
+
+/** The records share no memory with `encoded`. */
+export function decodeMetadataRecords(encoded: Uint8Array): MetadataRecord[] | UnknownMetadataRecord {
+  const bytes = asBuffer(encoded)
+  const records: MetadataRecord[] = []
+  for (let position = 0; position < bytes.length;) {
+    const start = position + LENGTH_BYTES
+    position = start > bytes.length ? Infinity : start + bytes.readUInt32BE(position)
+    if (position > bytes.length) return { kind: 'unknown-record', reason: 'the last record is cut off' }
+    const record = decodeMetadataRecord(new Uint8Array(bytes.subarray(start, position)))
+    if ('kind' in record) return record
+    records.push(record)
+  }
+  return records
+}
+
 function decode(reader: KafkaReader): MetadataRecord {
   const frameVersion = reader.uvarint()
   if (frameVersion !== FRAME_VERSION) throw new DecodeError(`frame version ${frameVersion} is unknown`)

@@ -17,6 +17,8 @@ import { partitionChangeRecord } from './partition-change-record.ts'
 import { partitionRecord } from './partition-record.ts'
 import { producerIdsRecord } from './producer-ids-record.ts'
 import { registerBrokerRecord } from './register-broker-record.ts'
+import { remoteLogRecord } from './remote-log-record.ts'
+import { remoteStoreRecord } from './remote-store-record.ts'
 import { removeTopicRecord } from './remove-topic-record.ts'
 import { topicRecord } from './topic-record.ts'
 import { unregisterBrokerRecord } from './unregister-broker-record.ts'
@@ -39,6 +41,8 @@ export const metadataRecordSchemas = [
   userScramCredentialRecord,
   removeUserScramCredentialRecord,
   clientQuotaRecord,
+  remoteLogRecord,
+  remoteStoreRecord,
 ] as const
 
 type Schema = (typeof metadataRecordSchemas)[number]

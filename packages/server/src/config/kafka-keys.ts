@@ -42,8 +42,10 @@ const HARMLESS = {
   'how long the metadata log keeps records that a snapshot covers': `
     metadata.log.segment.min.bytes metadata.log.segment.ms metadata.max.idle.interval.ms metadata.max.retention.*`,
   'features that no client can use here': `
-    delegation.token.* eligible.leader.replicas.enable group.share.* group.streams.* remote.*
+    delegation.token.* eligible.leader.replicas.enable group.share.* group.streams.*
     sasl.kerberos.* share.* transaction.two.phase.commit.enable unstable.*`,
+  'plug-ins and threads of tiered storage: `remote.storage.url` names the bucket': `
+    remote.fetch.* remote.list.* remote.log.* rlmm.* rsm.*`,
   'checks that are always made': `
     early.start.listeners transaction.partition.verification.enable`,
   'how a node gets its own login: a node with peers and without one refuses to start': `
@@ -93,10 +95,6 @@ const PROTECTING: ReadonlyMap<string, Guard> = new Map(
     'quota.consumer.default': defaultQuota(),
     'quota.producer.default': defaultQuota(),
     'log.message.timestamp.difference.max.ms': timestampProblem,
-    'remote.log.storage.system.enable': only(
-      'false',
-      "no record would be copied to remote storage. Make sure that the brokers' disks hold all that topics retain, and remove the key",
-    ),
     'metadata.log.dir': (_value, { isSet }) =>
       isSet('log.dirs')
         ? null

@@ -91,6 +91,7 @@ export const configSections: readonly ConfigSection[] = [
     'What transactional producers may ask for, and how their state is kept.',
     brokerKeys.transactions,
   ),
+  section('The bucket', 'Backups, and old records in object storage.', brokerKeys.remote),
   section('Housekeeping', 'How often background maintenance runs.', brokerKeys.housekeeping),
   section(
     'Replication throttles',

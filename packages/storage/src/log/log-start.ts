@@ -10,7 +10,7 @@ import type { LogCompaction } from '../compaction/log-compaction.ts'
 import type { DiskDone } from '../files/disk-step.ts'
 import type { Segment } from '../segment/segment.ts'
 import type { LogParts } from './log-parts.ts'
-import { deletableSegments, reportRemoval } from './retention.ts'
+import { deletableSegments, reportRemoval, type Retention } from './retention.ts'
 
 export interface LogStartOptions extends LogParts {
   readonly compaction: Pick<LogCompaction, 'isSwapping'>
@@ -48,7 +48,7 @@ export class LogStart {
   }
 
   /** See `Log.applyRetention`. */
-  applyRetention(nowWallMs: number, highWatermark: Offset): number {
+  applyRetention(nowWallMs: number, highWatermark: Offset, rule?: Retention): number {
     const { options, segments, appender, dropped, flusher, producers, compaction } = this.#parts
     const { config, isSound } = this.#parts
     if (!isSound()) return 0
@@ -56,7 +56,12 @@ export class LogStart {
     // This check comes after the purge, because a `Flusher.hold` may be waiting for the space that the purge frees.
     if (flusher.isHeld || compaction.isSwapping) return 0
     producers.expire()
-    const limits = { config: config(), nowWallMs, highWatermark, logStartOffset: this.#offset }
+    const limits = {
+      config: { ...config(), ...rule },
+      nowWallMs,
+      highWatermark,
+      logStartOffset: this.#offset,
+    }
     const rules = deletableSegments(segments.all, limits)
     if (rules.length === segments.all.length && !appender.rollIfThereIsSpace()) rules.pop()
     const count = rules.length
@@ -66,6 +71,13 @@ export class LogStart {
     if (count > 0) reportRemoval(options.logger, options.directory, segments.all, rules)
     this.#dropFirst(count)
     return count
+  }
+
+  /** See `Log.retainedStart`. */
+  retained(nowWallMs: number, highWatermark: Offset): Offset {
+    const { segments, config } = this.#parts
+    const limits = { config: config(), nowWallMs, highWatermark, logStartOffset: this.#offset }
+    return segments.all[deletableSegments(segments.all, limits).length - 1]?.endOffset ?? this.#offset
   }
 
   /** Removes the first `count` segments. Their files are deleted once the new start is durable. */

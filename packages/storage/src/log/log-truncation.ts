@@ -8,6 +8,7 @@ import { assert } from '@millrace/base'
 import type { Offset } from '@millrace/base'
 import type { LogCompaction } from '../compaction/log-compaction.ts'
 import type { DiskDone } from '../files/disk-step.ts'
+import type { ProducerTrail } from '../producer/producer-trail.ts'
 import { cutSegment } from '../segment/cut-segment.ts'
 import { closeSegments, Segment } from '../segment/segment.ts'
 import type { ReadRange } from './log-reader.ts'
@@ -80,7 +81,7 @@ export class LogTruncation {
   }
 
   /** See `Log.truncateFullyAndStartAt`. */
-  restartAt(offset: Offset): void {
+  restartAt(offset: Offset, trail?: ProducerTrail): void {
     this.#assertCuttable()
     this.#assertNoSwap()
     const { options, segments, epochs, compactions, reader, flusher, dropped, producers, start } = this.#parts
@@ -95,6 +96,7 @@ export class LogTruncation {
     compactions.onRestarted()
     this.#parts.onDamageGone()
     flusher.orFail(() => producers.onRestarted(offset))
+    if (trail !== undefined) flusher.orFail(() => producers.onSeeded(offset, trail))
     const isForward = offset > start.offset
     start.restartAt(offset)
     flusher.onRestarted(offset)

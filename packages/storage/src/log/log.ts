@@ -19,6 +19,9 @@ import { retiredFolderPath } from '../files/file-name.ts'
 import { Flusher } from '../flush/flusher.ts'
 import { type EpochEndOffset, type EpochEntry, LeaderEpochCache } from '../files/leader-epoch-cache.ts'
 import { type AppendInfo, LogAppender } from './log-appender.ts'
+import { BytesFrom } from './bytes-from.ts'
+import type { Retention } from './retention.ts'
+import type { ProducerTrail } from '../producer/producer-trail.ts'
 import { closeLogFiles } from './log-close.ts'
 import type { LogConfig } from './log-config.ts'
 import { type LogOptions, recoveryInputOf } from './log-options.ts'
@@ -65,6 +68,7 @@ export class Log {
   #leastEndOffset: Offset
   #corruption: Corruption | null
   #failure: DiskError | null = null
+  #bytesFrom: BytesFrom | null = null
   #isClosed = false
   #isAbandoned = false
 
@@ -203,6 +207,11 @@ export class Log {
 
   get sizeBytes(): number {
     return this.#segments.sizeBytes
+  }
+
+  /** The size of the written batches from a committed offset on. @throws DiskError */
+  bytesFrom(offset: Offset): number {
+    return (this.#bytesFrom ??= new BytesFrom()).count(this.#disk, this.#segments.all, offset)
   }
 
   get segmentCount(): number {
@@ -369,18 +378,18 @@ export class Log {
     return read
   }
 
-  /** The first record at or after a time, below `endOffset`. @throws DiskError */
-  findByTimestamp(timestamp: TimestampMs, endOffset: Offset): OffsetAndTimestamp | null {
+  /** The first record at or after a time, in `[from, endOffset)`. @throws DiskError */
+  findByTimestamp(timestamp: TimestampMs, endOffset: Offset, from = 0): OffsetAndTimestamp | null {
     return findByTimestamp(this.#disk, this.#segments.all, timestamp, {
-      logStartOffset: this.#start.offset,
+      logStartOffset: Math.max(from, this.#start.offset) as Offset,
       endOffset: Math.min(endOffset, this.#readableEnd()) as Offset,
     })
   }
 
-  /** The first record with the greatest timestamp of the log. @throws DiskError */
-  maxTimestamp(): OffsetAndTimestamp | null {
+  /** The first record with the greatest timestamp from `from` on. @throws DiskError */
+  maxTimestamp(from = 0): OffsetAndTimestamp | null {
     return findMaxTimestamp(this.#disk, this.#segments.all, {
-      logStartOffset: this.#start.offset,
+      logStartOffset: Math.max(from, this.#start.offset) as Offset,
       endOffset: this.#readableEnd(),
     })
   }
@@ -407,9 +416,9 @@ export class Log {
     this.#truncation.truncateTo(offset)
   }
 
-  /** Drops everything and continues at `offset`. Call `flush` before the next append. */
-  truncateFullyAndStartAt(offset: Offset): void {
-    this.#truncation.restartAt(offset)
+  /** Drops everything and continues at `offset`, with these producers. Call `flush` before the next append. */
+  truncateFullyAndStartAt(offset: Offset, producers?: ProducerTrail): void {
+    this.#truncation.restartAt(offset, producers)
   }
 
   /* ------------------------------------------------------------ the log's start */
@@ -426,10 +435,15 @@ export class Log {
   /**
    * Drops whole segments by time, size and log start offset, but never above the high watermark. It also unlinks the
    * segments that were dropped `file.delete.delay.ms` ago. A log that failed or is damaged keeps everything.
-   * @returns segments dropped. @throws DiskError
+   * @param rule replaces the topic's retention. @returns segments dropped. @throws DiskError
    */
-  applyRetention(nowWallMs: number, highWatermark: Offset): number {
-    return this.#start.applyRetention(nowWallMs, highWatermark)
+  applyRetention(nowWallMs: number, highWatermark: Offset, rule?: Retention): number {
+    return this.#start.applyRetention(nowWallMs, highWatermark, rule)
+  }
+
+  /** The offset below which the topic's retention keeps nothing. @throws DiskError */
+  retainedStart(nowWallMs: number, highWatermark: Offset): Offset {
+    return this.#start.retained(nowWallMs, highWatermark)
   }
 
   /* ------------------------------------------------------------ the end */

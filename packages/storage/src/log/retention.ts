@@ -18,6 +18,8 @@ export interface RetentionLimits {
   readonly logStartOffset: Offset
 }
 
+export type Retention = Pick<LogConfig, 'retentionMs' | 'retentionBytes'>
+
 /** Why a segment is removed: one of the topic's retention keys, or it lies below the log start offset. */
 export type RetentionRule = 'retention.ms' | 'retention.bytes' | 'log start offset'
 

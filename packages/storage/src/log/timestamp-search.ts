@@ -100,7 +100,9 @@ function maxTimestampFrom(
     if (lastOffset < offset || maxTimestamp <= latest) return null
     const { sizeInBytes } = batch
     const timestamp =
-      baseOffset < offset ? latestInBatch(disk, segment, { position, sizeInBytes }, offset) : maxTimestamp
+      baseOffset < offset
+        ? latestTimestampInBatch(readBatch(disk, segment, { position, sizeInBytes }), offset)
+        : maxTimestamp
     if (timestamp > latest) latest = timestamp
     return null
   })
@@ -108,20 +110,19 @@ function maxTimestampFrom(
 }
 
 /**
- * If the records can't be read, returns the batch's own maximum. A search for that timestamp then returns the batch's
- * first offset.
+ * The greatest timestamp from `startOffset` on. If the records can't be read, returns the batch's own maximum. A search
+ * for that timestamp then returns the batch's first offset.
  */
-function latestInBatch(
-  disk: Disk,
-  segment: Segment,
-  { position, sizeInBytes }: BatchPlace,
-  startOffset: Offset,
-): TimestampMs {
-  const bytes = Buffer.allocUnsafe(sizeInBytes)
-  readFully(disk, segment.file, bytes, position)
+export function latestTimestampInBatch(bytes: Buffer, startOffset: Offset): TimestampMs {
   const found = findLatestRecord(bytes, { maxDecompressedBytes: DECOMPRESSED_BYTES_MAX, startOffset })
   if (found === null) return NO_TIMESTAMP
   return isBatchError(found) ? new RecordBatchView(bytes).maxTimestamp : found.timestamp
+}
+
+function readBatch(disk: Disk, segment: Segment, { position, sizeInBytes }: BatchPlace): Buffer {
+  const bytes = Buffer.allocUnsafe(sizeInBytes)
+  readFully(disk, segment.file, bytes, position)
+  return bytes
 }
 
 /** The indexes only suggest where to start. If the batches there contradict them, the whole segment is scanned. */
@@ -166,7 +167,11 @@ function scanForTimestamp(
     if (lastOffset === before?.offset) beforeIsConfirmed = maxTimestamp === before.timestamp
     if (baseOffset >= range.endOffset) return BEHIND_END
     if (maxTimestamp < timestamp || lastOffset < range.logStartOffset) return null
-    found = findInBatch(disk, segment, { position, sizeInBytes: batch.sizeInBytes }, timestamp, range)
+    found = findTimestampInBatch(
+      readBatch(disk, segment, { position, sizeInBytes: batch.sizeInBytes }),
+      timestamp,
+      range,
+    )
     return found === null ? null : FOUND
   })
   const isSound = problem === null || problem === FOUND || problem === BEHIND_END
@@ -177,15 +182,11 @@ function scanForTimestamp(
  * If the records can't be read, returns the batch's first offset. That offset may be too early, but the consumer then
  * misses no records.
  */
-function findInBatch(
-  disk: Disk,
-  segment: Segment,
-  { position, sizeInBytes }: BatchPlace,
+export function findTimestampInBatch(
+  bytes: Buffer,
   timestamp: TimestampMs,
   { logStartOffset, endOffset }: TimestampSearchRange,
 ): OffsetAndTimestamp | null {
-  const bytes = Buffer.allocUnsafe(sizeInBytes)
-  readFully(disk, segment.file, bytes, position)
   const { baseOffset, maxTimestamp, partitionLeaderEpoch: leaderEpoch } = new RecordBatchView(bytes)
   const options = { maxDecompressedBytes: DECOMPRESSED_BYTES_MAX, startOffset: logStartOffset }
   const found = findRecordByTimestamp(bytes, timestamp, options)

@@ -17,6 +17,7 @@ import type { RecoveredProducers } from './producer-recovery.ts'
 import { replayProducers } from './producer-replay.ts'
 import type { ReplayedSegment } from './producer-replay.ts'
 import { PRODUCER_ID_EXPIRATION_MS, ProducerTable } from './producer-table.ts'
+import type { ProducerTrail } from './producer-trail.ts'
 import { snapshotPath, writeSnapshot } from './snapshot-file.ts'
 
 export interface LogProducersOptions {
@@ -170,6 +171,14 @@ export class LogProducers {
     this.#endOffset = offset
     this.transactions.onTruncated(0 as Offset, NO_TRANSACTIONS)
     this.#keepSnapshots(() => false)
+  }
+
+  /** The empty log takes over the producers that another log had at this offset. @throws DiskError */
+  onSeeded(offset: Offset, trail: ProducerTrail): void {
+    const lastSeenMs = this.#options.clock.monoMs()
+    this.table.replaceAll(trail.entries.map((entry) => ({ ...entry, lastSeenMs })))
+    this.transactions.onTruncated(0 as Offset, trail.transactions)
+    this.#writeSnapshot(offset)
   }
 
   /**

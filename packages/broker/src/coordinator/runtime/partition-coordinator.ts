@@ -44,6 +44,7 @@ export class PartitionCoordinator<T extends CoordinatorTypes> implements Partiti
   #load: CoordinatorLoad<T['record']> | null = null
   /** The requests that wait for the end of the load; null once the log is loaded. */
   #afterLoad: number[] | null = null
+  #loadedEndOffset = 0
   #nextRequestId = 0
   #timer: Deadline | null = null
   /** Waiters for the batch that is being appended. */
@@ -60,6 +61,13 @@ export class PartitionCoordinator<T extends CoordinatorTypes> implements Partiti
 
   get isActive(): boolean {
     return this.#core !== null
+  }
+
+  /** Null until the log is loaded and committed. By then the core has handed out every task that the log calls for. */
+  get settled(): { readonly partition: Partition; readonly core: object } | null {
+    const partition = this.#partition
+    const isSettled = this.#afterLoad === null && partition.highWatermark >= this.#loadedEndOffset
+    return this.#core !== null && isSettled ? { partition, core: this.#core } : null
   }
 
   get stateBytes(): number {
@@ -144,6 +152,7 @@ export class PartitionCoordinator<T extends CoordinatorTypes> implements Partiti
     const core = this.#kind.newCore(topics())
     this.#core = core
     this.#afterLoad = []
+    this.#loadedEndOffset = partition.log.logEndOffset
     this.#load = new CoordinatorLoad({
       partition,
       codec: this.#kind.codec,

@@ -1,0 +1,86 @@
+/** Finds the offset that ListOffsets asks for, on disk and in the bucket. */
+import { NO_LEADER_EPOCH, NO_OFFSET, NO_TIMESTAMP } from '@millrace/base'
+import type { Offset, TimestampMs } from '@millrace/base'
+import type { Partition } from '@millrace/partition'
+import type { OffsetAndTimestamp } from '@millrace/storage'
+import { epochAt } from '@millrace/tiering'
+
+/** Special timestamps that stand for a position in the log. */
+export const SpecialTimestamp = {
+  latest: -1,
+  earliest: -2,
+  maxTimestamp: -3,
+  /** The first offset on disk. */
+  earliestLocal: -4,
+  /** The last offset of a tiered partition that is in the bucket, and the one after it. */
+  latestTiered: -5,
+  earliestPendingUpload: -6,
+} as const
+
+/** What the bucket has answered for a partition's records below `localStartOffset`. A number is an error code. */
+export interface RemoteSearch {
+  readonly localStartOffset: Offset
+  readonly found: OffsetAndTimestamp | null | number
+}
+
+const NONE: OffsetAndTimestamp = { offset: NO_OFFSET, timestamp: NO_TIMESTAMP, leaderEpoch: NO_LEADER_EPOCH }
+
+/** @returns null if the answer needs no bucket */
+export function searchRemote(partition: Partition, timestamp: TimestampMs): Promise<RemoteSearch> | null {
+  if (!needsRemote(partition, timestamp)) return null
+  const { logStartOffset: localStartOffset } = partition.log
+  const found = partition.remote!.findByTimestamp(
+    timestamp === SpecialTimestamp.maxTimestamp ? null : timestamp,
+  )
+  return found.then((outcome) => ({ localStartOffset, found: outcome }))
+}
+
+export function needsRemote({ logStartOffset, log, image }: Partition, timestamp: TimestampMs): boolean {
+  if (logStartOffset >= log.logStartOffset) return false
+  return (
+    timestamp === SpecialTimestamp.maxTimestamp || (timestamp >= 0 && timestamp <= image.head!.maxTimestamp)
+  )
+}
+
+/** @param remote what the bucket has found. @throws DiskError */
+export function findOffset(
+  partition: Partition,
+  timestamp: TimestampMs,
+  endOffset: Offset,
+  remote: OffsetAndTimestamp | null,
+): OffsetAndTimestamp {
+  const { log, logStartOffset, image } = partition
+  const at = (offset: number): OffsetAndTimestamp => ({
+    offset: offset as Offset,
+    timestamp: NO_TIMESTAMP,
+    leaderEpoch: epochAt(log, offset),
+  })
+  const head = image.head?.isTiered === true ? image.head : null
+  switch (timestamp) {
+    case SpecialTimestamp.latest:
+      return { offset: endOffset, timestamp: NO_TIMESTAMP, leaderEpoch: partition.leaderEpoch }
+    case SpecialTimestamp.earliest:
+      return at(logStartOffset)
+    case SpecialTimestamp.earliestLocal:
+      return at(Math.max(logStartOffset, log.logStartOffset))
+    case SpecialTimestamp.latestTiered:
+      return head === null || head.manifestKey === ''
+        ? NONE
+        : { ...at(head.endOffset - 1), leaderEpoch: head.leaderEpoch }
+    case SpecialTimestamp.earliestPendingUpload:
+      return head === null ? NONE : at(head.endOffset)
+    case SpecialTimestamp.maxTimestamp: {
+      const local = log.maxTimestamp(logStartOffset)
+      return below(
+        endOffset,
+        remote !== null && remote.timestamp >= (local?.timestamp ?? -1) ? remote : local,
+      )
+    }
+    default:
+      return below(endOffset, remote ?? log.findByTimestamp(timestamp, endOffset, logStartOffset))
+  }
+}
+
+function below(endOffset: Offset, found: OffsetAndTimestamp | null): OffsetAndTimestamp {
+  return found !== null && found.offset < endOffset ? found : NONE
+}

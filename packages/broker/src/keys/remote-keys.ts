@@ -1,0 +1,114 @@
+/** Config keys of the bucket: where it is, and how tiering and backups use it. */
+import { booleanKey, configArea, enumKey, intKey, longKey, NO_LIMIT, optionalStringKey } from '@millrace/base'
+import type { ObjectStoreConfig } from '@millrace/base'
+
+const MIB = 2 ** 20
+const MINUTE_MS = 60_000
+
+export const remoteArea = configArea(
+  {
+    'remote.storage.url': optionalStringKey({
+      text: 'The bucket, as `s3://bucket/prefix`, or a folder that all brokers share, as `file:///folder`. Setting it backs the whole cluster up. Give all brokers the same value. (ours)',
+    }),
+    'remote.storage.endpoint': optionalStringKey({
+      text: 'The address of an S3 server other than AWS, such as `https://s3.example.com`. (ours)',
+    }),
+    'remote.storage.region': optionalStringKey({
+      text: "The bucket's region. If it is not set, `us-east-1` applies. (ours)",
+    }),
+    'remote.storage.path.style': enumKey({
+      default: 'auto',
+      values: ['auto', 'true', 'false'],
+      text: 'Whether a request names the bucket in its path instead of its host. auto: only if `remote.storage.endpoint` is set. (ours)',
+    }),
+    'remote.storage.credentials': enumKey({
+      default: 'environment',
+      values: ['environment', 'aws'],
+      text: 'environment: the variables AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN. aws: all that the AWS SDK knows, such as roles; install `@aws-sdk/credential-provider-node` for it. (ours)',
+    }),
+    'remote.backup.enable': booleanKey({
+      default: true,
+      text: 'Whether the bucket gets backups of the whole cluster. With false, it holds only the topics with `remote.storage.enable`. (ours)',
+    }),
+    'remote.backup.interval.ms': longKey({
+      default: 5 * MINUTE_MS,
+      min: 100,
+      unit: 'ms',
+      text: 'Time from one backup to the next. Each backup writes at least two objects for each partition that has new records. (ours)',
+    }),
+    'remote.log.storage.system.enable': booleanKey({
+      default: false,
+      text: 'Whether topics may set `remote.storage.enable`. It needs `remote.storage.url`.',
+    }),
+    'remote.storage.object.bytes': intKey({
+      default: 16 * MIB,
+      min: 1024,
+      max: 256 * MIB,
+      unit: 'bytes',
+      text: "A partition's records are uploaded when there are this many bytes of them. An upload holds them in memory. (ours)",
+    }),
+    'remote.storage.upload.interval.ms': longKey({
+      default: 15 * MINUTE_MS,
+      min: 1,
+      unit: 'ms',
+      text: 'Longest time that records wait for an upload, if no backup takes them earlier. (ours)',
+    }),
+    'remote.storage.cache.bytes': longKey({
+      default: 128 * MIB,
+      min: MIB,
+      unit: 'bytes',
+      text: "Memory for what a broker has read from the bucket. The broker's shards divide it. (ours)",
+    }),
+    'remote.storage.delete.delay.ms': longKey({
+      default: 60 * MINUTE_MS,
+      min: 100,
+      unit: 'ms',
+      text: 'How long a backup stays after a newer one was made, with all that it needs. Deleted records leave the bucket no earlier. (ours)',
+    }),
+    'remote.log.manager.task.interval.ms': longKey({
+      default: 1000,
+      min: 1,
+      unit: 'ms',
+      text: "How often a broker looks for records to upload. Kafka's default is 30,000.",
+    }),
+    'remote.log.manager.copy.max.bytes.per.second': longKey({
+      default: NO_LIMIT,
+      min: 1,
+      unit: 'bytes',
+      text: "Limit on a broker's uploads, on average.",
+    }),
+    'remote.log.manager.fetch.max.bytes.per.second': longKey({
+      default: NO_LIMIT,
+      min: 1,
+      unit: 'bytes',
+      text: "Limit on a broker's downloads for consumers, on average.",
+    }),
+  },
+  (values) => {
+    const url = values['remote.storage.url']
+    const pathStyle = values['remote.storage.path.style']
+    const bucket: ObjectStoreConfig | null =
+      url === null
+        ? null
+        : {
+            url,
+            endpoint: values['remote.storage.endpoint'],
+            region: values['remote.storage.region'] ?? 'us-east-1',
+            isPathStyle: pathStyle === 'auto' ? null : pathStyle === 'true',
+            credentials: values['remote.storage.credentials'],
+          }
+    return {
+      bucket,
+      isBackedUp: values['remote.backup.enable'],
+      backupIntervalMs: values['remote.backup.interval.ms'],
+      allowsTiering: values['remote.log.storage.system.enable'],
+      objectBytes: values['remote.storage.object.bytes'],
+      uploadIntervalMs: values['remote.storage.upload.interval.ms'],
+      cacheBytes: values['remote.storage.cache.bytes'],
+      deleteDelayMs: values['remote.storage.delete.delay.ms'],
+      taskIntervalMs: values['remote.log.manager.task.interval.ms'],
+      copyBytesPerSecondMax: values['remote.log.manager.copy.max.bytes.per.second'],
+      fetchBytesPerSecondMax: values['remote.log.manager.fetch.max.bytes.per.second'],
+    }
+  },
+)

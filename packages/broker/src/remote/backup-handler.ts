@@ -1,0 +1,188 @@
+/**
+ * Backup v0: describes the backups, makes one, or restores one. What needs an operator is INVALID_REQUEST, or
+ * KAFKA_STORAGE_ERROR if it comes from the bucket. REQUEST_TIMED_OUT may be retried.
+ */
+import { backoffMs, ObjectStoreError, randomUuid } from '@millrace/base'
+import {
+  imageRecords,
+  type MetadataImage,
+  restoreProblem,
+  settledReplicas,
+  type TopicImage,
+} from '@millrace/metadata'
+import { pause } from '@millrace/partition'
+import { BackupAction, encodeMetadataRecords, ErrorCode } from '@millrace/protocol'
+import type { RequestOf, ResponseInputOf } from '@millrace/protocol'
+import { backupStatus, type Checkpoint, chooseBackup, filledEndOffset } from '@millrace/tiering'
+import { BackupRound, type RoundDependencies } from './backup-round.ts'
+import { BackupError } from './remote-state.ts'
+import type { StoreKeeper } from './store-keeper.ts'
+
+type Request = RequestOf<'Backup'>
+type Response = ResponseInputOf<'Backup'>
+
+const RETRY = { initialMs: 50, maxMs: 2000 }
+
+export class BackupHandler {
+  readonly #dependencies: RoundDependencies
+  readonly #keeper: StoreKeeper
+  /** Each answers a waiting request. */
+  readonly #waiting = new Set<(why: string) => void>()
+
+  constructor(dependencies: RoundDependencies, keeper: StoreKeeper) {
+    this.#dependencies = dependencies
+    this.#keeper = keeper
+  }
+
+  async handle(request: Request): Promise<Response> {
+    const { action } = request
+    if (action === BackupAction.describe) return this.#status()
+    try {
+      const { bucket } = this.#dependencies.context.config.remote
+      if (bucket === null)
+        throw new BackupError('The cluster has no bucket. Set remote.storage.url on all brokers.', true)
+      if (action === BackupAction.restore) return await this.#restore(request)
+      if (action === BackupAction.create) return await this.#createInTime(request)
+      throw new BackupError(`The action ${action} is unknown.`, true)
+    } catch (error) {
+      if (!(error instanceof BackupError || error instanceof ObjectStoreError)) throw error
+      const final = error instanceof BackupError ? ErrorCode.INVALID_REQUEST : ErrorCode.KAFKA_STORAGE_ERROR
+      const errorCode = isFinal(error) ? final : ErrorCode.REQUEST_TIMED_OUT
+      return { ...this.#status(), errorCode, errorMessage: error.message }
+    }
+  }
+
+  /** The shard is about to stop. */
+  drain(): void {
+    for (const giveUp of this.#waiting) giveUp('the broker is stopping')
+  }
+
+  #status(): Response {
+    const { cluster, env, config } = this.#dependencies.context
+    const { bucket, backupIntervalMs: intervalMs } = config.remote
+    return {
+      ...backupStatus(cluster.image, env.clock.wallMs()),
+      bucket: bucket && { ...bucket, isPathStyle: bucket.isPathStyle ?? bucket.endpoint !== null },
+      storeId: cluster.image.remoteStore?.storeId ?? '',
+      intervalMs,
+    }
+  }
+
+  async #createInTime({ timeoutMs, isFull }: Request): Promise<Response> {
+    const { deadlines } = this.#dependencies.context
+    const progress = { waitsFor: 'the bucket has not answered yet', isOver: false }
+    const { promise: givenUp, reject } = Promise.withResolvers<never>()
+    const giveUp = (why: string): void => reject(new BackupError(`The backup is not finished: ${why}`))
+    const deadline = deadlines.after(timeoutMs, () => giveUp(progress.waitsFor))
+    this.#waiting.add(giveUp)
+    try {
+      return this.#holding(await Promise.race([this.#create(isFull, progress), givenUp]))
+    } finally {
+      progress.isOver = true
+      deadlines.cancel(deadline)
+      this.#waiting.delete(giveUp)
+    }
+  }
+
+  async #create(
+    isFull: boolean,
+    progress: { waitsFor: string; readonly isOver: boolean },
+  ): Promise<Checkpoint> {
+    const { context } = this.#dependencies
+    const onWaiting = (what: string): void => void (progress.waitsFor = what)
+    for (let failures = 1; ; failures++) {
+      try {
+        if (context.cluster.image.remoteStore === null) await this.#keeper.configure()
+        await this.#requireWork()
+        return await new BackupRound(this.#dependencies, {
+          isFull,
+          isUnwanted: () => progress.isOver,
+          onWaiting,
+        }).run()
+      } catch (error) {
+        const isKnown = error instanceof BackupError || error instanceof ObjectStoreError
+        if (!isKnown || isFinal(error) || progress.isOver) throw error
+        onWaiting(error.message)
+      }
+      await pause(context, backoffMs(RETRY, failures, context.env.rng.u32()))
+    }
+  }
+
+  async #requireWork(): Promise<void> {
+    const { remoteStore, topics } = await this.#dependencies.state.currentImage()
+    if (remoteStore === null || remoteStore.backedUpSinceMs < 0)
+      throw new BackupError('Backups are off. Set remote.backup.enable=true on all brokers.', true)
+    if (remoteStore.checkpointNumber === 0 && topics.size === 0)
+      throw new BackupError('The cluster has no topics, so there is nothing to back up.', true)
+  }
+
+  async #restore({ backupId, takesOver, validateOnly }: Request): Promise<Response> {
+    const { context, state, store } = this.#dependencies
+    if (context.cluster.image.remoteStore === null) await this.#keeper.configure()
+    const backup = await chooseBackup(store, backupId)
+    const problem = restoreProblem(await state.currentImage(), backup.image)
+    if (problem !== null) throw new BackupError(problem, true)
+    if (validateOnly) return this.#holding(backup)
+    const old = backup.image.remoteStore!
+    // A new id, so that nothing is ever written among the old cluster's objects.
+    const storeId = randomUuid(context.env.entropy)
+    const lineage = {
+      ancestors: [...old.ancestors, old.storeId],
+      takenOver: takesOver ? [...old.takenOver, old.storeId] : [],
+    }
+    await state.changeStore(
+      (present) => {
+        if (present!.storeId === storeId) return null
+        const backedUpSinceMs = present!.backedUpSinceMs < 0 ? -1 : Math.floor(context.env.clock.wallMs())
+        return {
+          ...present!,
+          ...lineage,
+          storeId,
+          backedUpSinceMs,
+          checkpointNumber: 0,
+          backupKey: '',
+          problem: null,
+        }
+      },
+      encodeMetadataRecords(imageRecords(backup.image)),
+    )
+    context.env.log.info({ backup: backup.name.id, takesOver }, 'a backup is being restored')
+    return this.#holding(backup)
+  }
+
+  /** The status, with what this backup holds. */
+  #holding({ name, image }: Checkpoint): Response {
+    const { cluster } = this.#dependencies.context
+    const { credentials, acls } = image.security
+    return {
+      ...this.#status(),
+      backupId: name.id,
+      backupAtMs: name.atMs,
+      topics: [...image.topics.values()].map((topic) => describeTopic(topic, cluster.image)),
+      users: new Set([...credentials.values()].map((credential) => credential.name)).size,
+      acls: acls.size,
+    }
+  }
+}
+
+function isFinal(error: BackupError | ObjectStoreError): boolean {
+  return error instanceof BackupError ? error.needsOperator : error.failure !== 'unavailable'
+}
+
+function describeTopic(
+  { name, id, partitions }: TopicImage,
+  cluster: MetadataImage,
+): NonNullable<Response['topics']>[number] {
+  const heads = partitions.map(({ head }) => head!)
+  const replicationFactor = settledReplicas(partitions)
+  const here = cluster.topics.byId(id)?.partitions
+  return {
+    name,
+    isTiered: heads.some(({ isTiered }) => isTiered),
+    replicationFactor,
+    replicas: here === undefined ? Math.min(replicationFactor, cluster.brokers.size) : settledReplicas(here),
+    bytes: heads.reduce((sum, { bytes }) => sum + bytes, 0),
+    abortedTransactions: heads.reduce((sum, head) => sum + filledEndOffset(head) - head.endOffset, 0),
+    partitions: heads.map((head) => ({ startOffset: head.startOffset, endOffset: filledEndOffset(head) })),
+  }
+}

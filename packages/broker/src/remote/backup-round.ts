@@ -1,0 +1,239 @@
+/**
+ * Makes one backup. Any shard of any broker can.
+ *
+ * 1. The cut. With markers held back, the leaders note where their logs end. So a transaction is ended in all partitions or
+ *    in none, and a restore aborts the latter. Groups' offsets are cut first, so no group is ahead of its input or of its
+ *    output. Schemas are cut last, so every record has its schema.
+ * 2. The leaders upload up to their cuts, and report their heads.
+ * 3. The controller gives out the backup's number, unless another round has got one since this round began. So heads only
+ *    grow from one number to the next, which deleting relies on.
+ * 4. The backup is written, and the controller is told.
+ */
+import { messageOf, NO_NODE, ObjectStoreError, randomUuid } from '@millrace/base'
+import type { NodeId, ObjectStore, Uuid } from '@millrace/base'
+import { MetadataDelta, type MetadataImage, TRANSACTIONS_TOPIC } from '@millrace/metadata'
+import { pause } from '@millrace/partition'
+import { CutStep, ErrorCode, errorInfo, metadataRecord } from '@millrace/protocol'
+import type { MetadataRecord, RemoteStore, ResponseInputOf } from '@millrace/protocol'
+import { type Checkpoint, checkpointName, topicsFolder, writeCheckpoint } from '@millrace/tiering'
+import type { ShardContext } from '../shard/shard-context.ts'
+import type { BrokerRequests } from '../transactions/broker-requests.ts'
+import { BackupError, type RemoteState } from './remote-state.ts'
+
+type Answer = Required<Pick<ResponseInputOf<'CutBackup'>, 'partitions' | 'pending' | 'obstacles'>>
+type Reported = Map<string, NonNullable<Answer['partitions']>[number]>
+
+export interface RoundDependencies {
+  readonly context: ShardContext
+  readonly state: RemoteState
+  readonly store: ObjectStore
+  readonly brokers: Pick<BrokerRequests, 'send'>
+}
+
+export interface RoundOptions {
+  readonly isFull: boolean
+  /** Once this is true, the round is given up. */
+  isUnwanted(): boolean
+  /** Gets what the round waits for. */
+  onWaiting(what: string): void
+}
+
+const REQUEST_MS = 5000
+const POLL_MS = { first: 5, max: 500 }
+
+export class BackupRound {
+  readonly #dependencies: RoundDependencies
+  readonly #options: RoundOptions
+  readonly #cutId: Uuid
+  #isFull: boolean
+  #leaders: NodeId[] = []
+
+  constructor(dependencies: RoundDependencies, options: RoundOptions) {
+    this.#dependencies = dependencies
+    this.#options = options
+    this.#cutId = randomUuid(dependencies.context.env.entropy)
+    this.#isFull = options.isFull
+  }
+
+  /** If backups are off, the checkpoint has the heads as they are. @throws BackupError, ObjectStoreError */
+  async run(): Promise<Checkpoint> {
+    const { context, state, store } = this.#dependencies
+    const atMs = context.env.clock.wallMs()
+    const begun = (await state.currentImage()).remoteStore
+    if (begun === null) throw new BackupError('the cluster has not opened its bucket yet')
+    const { storeId, checkpointNumber } = begun
+    const isBackup = begun.backedUpSinceMs >= 0
+    // A folder that is listed before the image is taken, and has no topic there, belongs to a deleted topic.
+    const folders = await store.folders(topicsFolder(storeId))
+    if (isBackup) this.#isFull ||= await this.#isLastBackupLost(begun)
+    const { image, cutImage } = isBackup ? await this.#cutAndUpload() : await this.#present()
+    const goneTopics = folders.filter((id) => cutImage.topics.byId(id as Uuid) === undefined)
+    const number = checkpointNumber + 1
+    await this.#reserve(begun)
+    const name = checkpointName({ storeId, number, atMs, cutId: this.#cutId, isBackup })
+    await writeCheckpoint(store, { name, image, goneTopics })
+    await state.changeStore((present) => {
+      if (present?.storeId !== storeId) return null
+      // Within one store, keys sort by their numbers.
+      const backupKey = isBackup && name.key > present.backupKey ? name.key : present.backupKey
+      const isKnown = backupKey === present.backupKey && present.problem === null
+      return isKnown ? null : { ...present, backupKey, problem: null }
+    })
+    return { name, image, goneTopics }
+  }
+
+  /** If the answer is lost, the number stays unused: nothing tells which round has got it. */
+  #reserve({ storeId, checkpointNumber, backedUpSinceMs }: RemoteStore): Promise<void> {
+    return this.#dependencies.state.changeStore((present) => {
+      const isSame = present?.storeId === storeId && present.backedUpSinceMs === backedUpSinceMs
+      if (!isSame || present.checkpointNumber !== checkpointNumber)
+        throw new BackupError('another backup came first')
+      return { ...present, checkpointNumber: checkpointNumber + 1 }
+    })
+  }
+
+  /** Then the bucket was emptied or replaced, and the heads name objects that are gone. */
+  async #isLastBackupLost({ backupKey }: RemoteStore): Promise<boolean> {
+    if (backupKey === '') return false
+    try {
+      await this.#dependencies.store.get(backupKey, { position: 0, length: 1 })
+      return false
+    } catch (error) {
+      if (!(error instanceof ObjectStoreError) || !['missing', 'damaged'].includes(error.failure)) throw error
+      const { log } = this.#dependencies.context.env
+      log.error({ reason: error.message }, 'the last backup is lost: all that is on disk is uploaded again')
+      return true
+    }
+  }
+
+  async #present(): Promise<{ image: MetadataImage; cutImage: MetadataImage }> {
+    const image = await this.#dependencies.state.currentImage()
+    return { image, cutImage: image }
+  }
+
+  async #cutAndUpload(): Promise<{ image: MetadataImage; cutImage: MetadataImage }> {
+    this.#leaders = leadersOf(this.#dependencies.context.cluster.image)
+    // No marker is held back for a broker that doesn't answer.
+    await this.#ask(CutStep.cancel)
+    try {
+      const cutImage = await this.#cut()
+      return { image: this.#withHeads(cutImage, await this.#collect()), cutImage }
+    } finally {
+      // A broker that doesn't get this drops the hold and the cut by itself.
+      void Promise.allSettled(this.#leaders.map((broker) => this.#askOne(broker, CutStep.cancel)))
+    }
+  }
+
+  /** @returns the metadata at the cut */
+  async #cut(): Promise<MetadataImage> {
+    const { context, state } = this.#dependencies
+    const held = byPartition(await this.#ask(CutStep.hold))
+    requireAll(context.cluster.image, held, (topic) => topic === TRANSACTIONS_TOPIC)
+    const answers: Answer[] = []
+    for (const step of [CutStep.offsets, CutStep.topics, CutStep.schemas, CutStep.release])
+      answers.push(await this.#ask(step))
+    // A leader that has the same epoch after the cut was the true leader during it.
+    const image = await state.currentImage()
+    requireAll(image, byPartition(...answers), () => true)
+    return image
+  }
+
+  async #collect(): Promise<Reported> {
+    const { context } = this.#dependencies
+    const { clock } = context.env
+    /** Since when there have been obstacles of each kind. */
+    let since = new Map<number, number>()
+    for (let pauseMs = POLL_MS.first; ; pauseMs = Math.min(1.5 * pauseMs, POLL_MS.max)) {
+      const answer = await this.#ask(CutStep.collect)
+      const { pending = 0, obstacles = [] } = answer
+      if (pending === 0) return byPartition(answer)
+      const nowMs = clock.monoMs()
+      const before = since
+      since = new Map(obstacles.map(({ patienceMs }) => [patienceMs, before.get(patienceMs) ?? nowMs]))
+      for (const { message, patienceMs } of obstacles)
+        if (nowMs - since.get(patienceMs)! >= patienceMs) throw new BackupError(message, patienceMs === 0)
+      const waiting = obstacles[0]?.message ?? `${pending} partitions are still being uploaded`
+      this.#options.onWaiting(waiting)
+      if (this.#options.isUnwanted()) throw new BackupError(waiting)
+      await pause(context, pauseMs)
+    }
+  }
+
+  /** A restored cluster makes a new `__transaction_state`, because no transaction outlives a restore. */
+  #withHeads(image: MetadataImage, reported: Reported): MetadataImage {
+    const present = this.#dependencies.context.cluster.image
+    const records: MetadataRecord[] = []
+    for (const { name, id: topicId, partitions } of image.topics.values()) {
+      if (name === TRANSACTIONS_TOPIC || present.topics.byId(topicId) === undefined) {
+        records.push(metadataRecord('RemoveTopicRecord', { topicId }))
+        continue
+      }
+      for (const partitionId of partitions.keys()) {
+        const head = reported.get(`${topicId}/${partitionId}`)?.head ?? null
+        if (head === null)
+          throw new BackupError(`${name}-${partitionId} changed its leader during the backup`)
+        records.push(metadataRecord('RemoteLogRecord', { topicId, partitionId, head }))
+      }
+    }
+    return new MetadataDelta(image).replayAll(records).apply(image.position)
+  }
+
+  async #ask(step: number): Promise<Answer> {
+    const answers = await Promise.all(this.#leaders.map((broker) => this.#askOne(broker, step)))
+    return {
+      partitions: answers.flatMap(({ partitions = [] }) => partitions),
+      pending: answers.reduce((sum, { pending = 0 }) => sum + pending, 0),
+      obstacles: answers.flatMap(({ obstacles = [] }) => obstacles),
+    }
+  }
+
+  async #askOne(broker: NodeId, step: number): Promise<ResponseInputOf<'CutBackup'>> {
+    const request = { cutId: this.#cutId, step, isFull: this.#isFull }
+    const response = await this.#dependencies.brokers
+      .send(broker, 'CutBackup', request, REQUEST_MS)
+      .catch((error: unknown) => {
+        throw new BackupError(`broker ${broker} does not answer (${messageOf(error)})`)
+      })
+    const { errorCode = ErrorCode.NONE } = response
+    if (errorCode !== ErrorCode.NONE)
+      throw new BackupError(`broker ${broker} answers ${errorInfo(errorCode).name}`)
+    return response
+  }
+}
+
+/** @throws BackupError if a partition has no leader */
+function leadersOf({ topics }: MetadataImage): NodeId[] {
+  const leaders = new Set<NodeId>()
+  for (const { name, partitions } of topics.values()) {
+    for (const [index, { leader }] of partitions.entries()) {
+      if (leader === NO_NODE) throw new BackupError(`${name}-${index} has no leader`)
+      leaders.add(leader)
+    }
+  }
+  return [...leaders]
+}
+
+/** Of two brokers that report a partition, the later leader counts. */
+function byPartition(...answers: readonly Answer[]): Reported {
+  const all = answers
+    .flatMap(({ partitions = [] }) => partitions)
+    .sort((a, b) => a.leaderEpoch - b.leaderEpoch)
+  return new Map(all.map((one) => [`${one.topicId}/${one.partitionIndex}`, one]))
+}
+
+/** @throws BackupError unless the present leader of each partition has reported it */
+function requireAll(
+  { topics }: MetadataImage,
+  reported: Reported,
+  isWanted: (topic: string) => boolean,
+): void {
+  for (const { name, id, partitions } of topics.values()) {
+    if (!isWanted(name)) continue
+    for (const [index, { leaderEpoch }] of partitions.entries()) {
+      if (reported.get(`${id}/${index}`)?.leaderEpoch === leaderEpoch) continue
+      const why =
+        name === TRANSACTIONS_TOPIC ? 'is loading, or has a transaction that lacks a marker' : 'is not served'
+      throw new BackupError(`${name}-${index} ${why}`)
+    }
+  }
+}

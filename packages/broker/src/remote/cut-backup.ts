@@ -1,0 +1,131 @@
+/**
+ * CutBackup v0: one shard's part in each step of a backup. `backup-round.ts` says why the steps make one consistent cut.
+ *
+ * Invariant: a hold and a cut end by themselves, if the broker that asked for them is gone.
+ */
+import { ObjectStoreError, type Uuid } from '@millrace/base'
+import { SCHEMAS_TOPIC, TRANSACTIONS_TOPIC } from '@millrace/metadata'
+import type { Cut, Deadline, Partition, Uploader } from '@millrace/partition'
+import { CutStep, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
+import { GROUPS_TOPIC } from '../coordinator/group-kind.ts'
+import type { ShardContext } from '../shard/shard-context.ts'
+import type { MarkerHold } from '../transactions/marker-hold.ts'
+import type { ShardBucket } from './shard-bucket.ts'
+
+type Response = ResponseInputOf<'CutBackup'>
+type Obstacle = NonNullable<Response['obstacles']>[number]
+
+interface ShardCut {
+  readonly cuts: Map<Uploader, Cut>
+  expiry: Deadline
+}
+
+const EXPIRY_MS = 15_000
+/** How long a backup waits for an upload that fails, and for a transaction. No transaction may take that long. */
+const FAILURE_PATIENCE_MS = 30_000
+const TRANSACTION_PATIENCE_MS = 20 * 60_000
+
+export class ShardCuts {
+  readonly #context: ShardContext
+  readonly #bucket: ShardBucket
+  readonly #hold: MarkerHold
+  readonly #byId = new Map<Uuid, ShardCut>()
+
+  constructor(context: ShardContext, bucket: ShardBucket, hold: MarkerHold) {
+    this.#context = context
+    this.#bucket = bucket
+    this.#hold = hold
+  }
+
+  handle({ cutId, step, isFull }: RequestOf<'CutBackup'>): Response | Promise<Response> {
+    if (step === CutStep.hold) return this.#hold.begin(cutId).then(led)
+    if (step === CutStep.release) return led(this.#hold.end(cutId))
+    if (step === CutStep.collect) return this.#collect(cutId)
+    if (step !== CutStep.cancel) return this.#cut(cutId, step, isFull)
+    this.#hold.end(cutId)
+    this.#forget(cutId)
+    return {}
+  }
+
+  #cut(cutId: Uuid, step: number, isFull: boolean): Response {
+    const { cuts } = this.#renewed(cutId)
+    const uploaders = [...this.#bucket.uploaders()].filter(
+      ({ partition, isCopying }) => isCopying && stepOf(partition.topic) === step,
+    )
+    for (const uploader of uploaders) cuts.set(uploader, uploader.cut(cutId, isFull))
+    this.#bucket.uploads.hurry(uploaders)
+    return { partitions: uploaders.map((uploader) => described(uploader, cuts.get(uploader)!)) }
+  }
+
+  #collect(cutId: Uuid): Response {
+    const cuts = [...this.#renewed(cutId).cuts].filter(([, { isVoid }]) => !isVoid)
+    this.#bucket.uploads.consider(cuts.flatMap(([uploader, { isPending }]) => (isPending ? [uploader] : [])))
+    const pending = cuts.filter(([, { isPending }]) => isPending)
+    if (pending.length === 0) return { partitions: cuts.map(([uploader, cut]) => described(uploader, cut)) }
+    const obstacles = pending.flatMap(([uploader, cut]) => this.#obstacleOf(uploader, cut) ?? [])
+    return {
+      pending: pending.length,
+      obstacles: obstacles.sort((a, b) => a.patienceMs - b.patienceMs).slice(0, 1),
+    }
+  }
+
+  #obstacleOf({ partition, failure: own }: Uploader, { endOffset }: Cut): Obstacle | null {
+    const { topic, index, lastStableOffset, highWatermark } = partition
+    const failure = own ?? this.#bucket.uploads.failure
+    if (failure !== null) {
+      const isRefused = failure instanceof ObjectStoreError && failure.failure === 'refused'
+      return {
+        message: `${topic}-${index}: ${failure.message}`,
+        patienceMs: isRefused ? 0 : FAILURE_PATIENCE_MS,
+      }
+    }
+    if (lastStableOffset >= endOffset) return null
+    return highWatermark < endOffset
+      ? { message: `${topic}-${index} has too few replicas in sync`, patienceMs: FAILURE_PATIENCE_MS }
+      : { message: `${topic}-${index} has an open transaction`, patienceMs: TRANSACTION_PATIENCE_MS }
+  }
+
+  #renewed(cutId: Uuid): ShardCut {
+    const { deadlines } = this.#context
+    const known = this.#byId.get(cutId)
+    if (known !== undefined) deadlines.cancel(known.expiry)
+    const renewed = {
+      cuts: known?.cuts ?? new Map(),
+      expiry: deadlines.after(EXPIRY_MS, () => this.#forget(cutId)),
+    }
+    this.#byId.set(cutId, renewed)
+    return renewed
+  }
+
+  #forget(cutId: Uuid): void {
+    const known = this.#byId.get(cutId)
+    if (known === undefined) return
+    this.#byId.delete(cutId)
+    this.#context.deadlines.cancel(known.expiry)
+    for (const cut of known.cuts.values()) cut.isVoid = true
+  }
+}
+
+/** The step that concerns the partitions of this topic. */
+export function stepOf(topic: string): number {
+  if (topic === TRANSACTIONS_TOPIC) return CutStep.release
+  if (topic === GROUPS_TOPIC) return CutStep.offsets
+  return topic === SCHEMAS_TOPIC ? CutStep.schemas : CutStep.topics
+}
+
+function described(
+  { partition }: Uploader,
+  { leaderEpoch, head }: Cut,
+): NonNullable<Response['partitions']>[number] {
+  return { topicId: partition.topicId, partitionIndex: partition.index, leaderEpoch, head }
+}
+
+function led(partitions: readonly Partition[]): Response {
+  return {
+    partitions: partitions.map(({ topicId, index, leaderEpoch }) => ({
+      topicId,
+      partitionIndex: index,
+      leaderEpoch,
+    })),
+  }
+}

@@ -1,0 +1,95 @@
+/** A shard's way to change what the metadata says about the bucket, and to see the outcome in its own image. */
+import { messageOf } from '@millrace/base'
+import type { MetadataImage } from '@millrace/metadata'
+import { pause } from '@millrace/partition'
+import { ErrorCode, errorInfo, type RemoteStore, type RequestOf } from '@millrace/protocol'
+import type { ShardContext } from '../shard/shard-context.ts'
+
+type Change = Partial<RequestOf<'AlterRemoteState'>>
+
+export interface Outcome {
+  readonly errorCode: number
+  readonly errorMessage: string | null
+}
+
+/** Why a backup or a restore failed, in words for users. */
+export class BackupError extends Error {
+  override readonly name = 'BackupError'
+  /** Whether another try would fail too, until an operator acts. */
+  readonly needsOperator: boolean
+
+  constructor(message: string, needsOperator = false) {
+    super(message)
+    this.needsOperator = needsOperator
+  }
+}
+
+const APPLY_MS = 5000
+const TRIES_MAX = 5
+const RETRY_MS = 200
+
+export class RemoteState {
+  readonly #context: ShardContext
+
+  constructor(context: ShardContext) {
+    this.#context = context
+  }
+
+  /** Asks the controller once. The error is REQUEST_TIMED_OUT if this shard's image may not show the outcome yet. */
+  async alter(change: Change): Promise<Outcome> {
+    const { supervisor, cluster, metadataWaits } = this.#context
+    const request = { log: null, store: null, restored: null, ...change }
+    const response = await supervisor.alterRemoteState(request).catch(unanswered)
+    const { errorCode = ErrorCode.NONE, errorMessage = null, lastOffset = -1 } = response
+    const isApplied = (): boolean => cluster.image.position.lastOffset >= lastOffset
+    if (!isApplied())
+      await new Promise<void>((resolve) => void metadataWaits.add(APPLY_MS, isApplied, resolve))
+    return isApplied() ? { errorCode, errorMessage } : unanswered('this broker lags behind the metadata')
+  }
+
+  /** @returns an image with every change that was acknowledged before the call. @throws BackupError */
+  async currentImage(): Promise<MetadataImage> {
+    const outcome = await this.alter({})
+    if (outcome.errorCode !== ErrorCode.NONE) throw errorOf(outcome)
+    return this.#context.cluster.image
+  }
+
+  /**
+   * @param decide gets the present store before each try, and returns the next; null if nothing is left to do
+   * @throws BackupError, or what `decide` throws
+   */
+  async changeStore(
+    decide: (store: RemoteStore | null) => RemoteStore | null,
+    restored?: Buffer,
+  ): Promise<void> {
+    for (let tries = 1; ; tries++) {
+      const present = this.#context.cluster.image.remoteStore
+      const next = decide(present)
+      if (next === null) return
+      const store = { ...next, revision: (present?.revision ?? 0) + 1 }
+      const outcome = await this.alter({ store, restored: restored ?? null })
+      if (outcome.errorCode === ErrorCode.NONE) return
+      const error = errorOf(outcome)
+      if (error.needsOperator || tries === TRIES_MAX) throw error
+      if (outcome.errorCode !== ErrorCode.INVALID_UPDATE_VERSION) await pause(this.#context, RETRY_MS)
+    }
+  }
+}
+
+function unanswered(error: unknown): Outcome & { readonly lastOffset?: number } {
+  return { errorCode: ErrorCode.REQUEST_TIMED_OUT, errorMessage: messageOf(error) }
+}
+
+const FINAL: ReadonlySet<number> = new Set([
+  ErrorCode.UNSUPPORTED_VERSION,
+  ErrorCode.INVALID_REQUEST,
+  ErrorCode.INVALID_REPLICATION_FACTOR,
+  ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
+])
+
+function errorOf({ errorCode, errorMessage }: Outcome): BackupError {
+  const message = errorMessage ?? errorInfo(errorCode).name
+  return FINAL.has(errorCode)
+    ? new BackupError(message, true)
+    : new BackupError(`no controller answers (${message})`)
+}

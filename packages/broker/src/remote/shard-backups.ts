@@ -1,0 +1,35 @@
+/** The parts of a shard that make and restore backups. */
+import type { RequestContext } from '@millrace/net'
+import type { HandlersOf } from '@millrace/protocol'
+import type { ShardContext } from '../shard/shard-context.ts'
+import type { BrokerRequests } from '../transactions/broker-requests.ts'
+import type { MarkerHold } from '../transactions/marker-hold.ts'
+import { BackupHandler } from './backup-handler.ts'
+import { ShardCuts } from './cut-backup.ts'
+import type { ShardBucket } from './shard-bucket.ts'
+import { StoreKeeper } from './store-keeper.ts'
+
+export class ShardBackups {
+  readonly handlers: HandlersOf<'Backup' | 'CutBackup', RequestContext>
+  readonly #keeper: StoreKeeper
+  readonly #backups: BackupHandler
+
+  constructor(context: ShardContext, bucket: ShardBucket, brokers: BrokerRequests, hold: MarkerHold) {
+    const dependencies = { context, state: bucket.state, store: bucket.dependencies.catalog.store, brokers }
+    const cuts = new ShardCuts(context, bucket, hold)
+    this.#keeper = new StoreKeeper(dependencies, bucket)
+    this.#backups = new BackupHandler(dependencies, this.#keeper)
+    this.handlers = {
+      Backup: (request) => this.#backups.handle(request),
+      CutBackup: (request) => cuts.handle(request),
+    }
+  }
+
+  onImage(): void {
+    this.#keeper.onImage()
+  }
+
+  drain(): void {
+    this.#backups.drain()
+  }
+}

@@ -1,0 +1,81 @@
+/**
+ * Holds back the markers of newly decided transactions while a backup makes its cut. Once the earlier markers are written,
+ * each transaction of this shard's coordinators is ended in all of its partitions, or in none.
+ *
+ * Invariant: there is one hold at a time, and it ends by itself after `HOLD_MS`.
+ */
+import type { Deadline, Deadlines, Partition } from '@millrace/partition'
+import type { MarkerSender } from './marker-sender.ts'
+
+/** A coordinator that has given the sender all markers of its earlier decisions. */
+export interface SettledCoordinator {
+  readonly partition: Partition
+  /** Another object after each load. */
+  readonly core: object
+}
+
+interface Hold {
+  readonly id: string
+  readonly expiry: Deadline
+  readonly held: Parameters<MarkerSender['send']>[]
+  /** Empty until the earlier markers are written. */
+  coordinators: readonly SettledCoordinator[]
+}
+
+const HOLD_MS = 2000
+/** How long the earlier markers may take. */
+const DRAIN_MS = 500
+
+export class MarkerHold {
+  readonly #sender: Pick<MarkerSender, 'send' | 'isIdle'>
+  readonly #deadlines: Deadlines
+  readonly #settled: () => SettledCoordinator[]
+  #hold: Hold | null = null
+
+  constructor(
+    sender: Pick<MarkerSender, 'send' | 'isIdle'>,
+    deadlines: Deadlines,
+    settled: () => SettledCoordinator[],
+  ) {
+    this.#sender = sender
+    this.#deadlines = deadlines
+    this.#settled = settled
+  }
+
+  send(...job: Parameters<MarkerSender['send']>): void {
+    if (this.#hold === null) this.#sender.send(...job)
+    else this.#hold.held.push(job)
+  }
+
+  /** @returns the partitions of the coordinators for which the hold is in force; none if it failed */
+  async begin(id: string): Promise<Partition[]> {
+    if (this.#hold !== null) return []
+    const coordinators = this.#settled()
+    const hold: Hold = {
+      id,
+      expiry: this.#deadlines.after(HOLD_MS, () => this.end(id)),
+      held: [],
+      coordinators: [],
+    }
+    this.#hold = hold
+    let isLate = false
+    const drain = this.#deadlines.after(DRAIN_MS, () => (isLate = true))
+    const isWaiting = (): boolean => !this.#sender.isIdle && !isLate && this.#hold === hold
+    while (isWaiting()) await new Promise<void>((resolve) => void this.#deadlines.after(1, resolve))
+    this.#deadlines.cancel(drain)
+    if (this.#hold !== hold || !this.#sender.isIdle) return this.end(id)
+    hold.coordinators = coordinators
+    return coordinators.map(({ partition }) => partition)
+  }
+
+  /** @returns the partitions of the coordinators for which the hold has lasted until now */
+  end(id: string): Partition[] {
+    const hold = this.#hold
+    if (hold?.id !== id) return []
+    this.#hold = null
+    this.#deadlines.cancel(hold.expiry)
+    for (const job of hold.held) this.#sender.send(...job)
+    const cores = new Set(this.#settled().map(({ core }) => core))
+    return hold.coordinators.filter(({ core }) => cores.has(core)).map(({ partition }) => partition)
+  }
+}

@@ -1,0 +1,76 @@
+/**
+ * AlterRemoteState: sets a partition's head, changes the cluster's store, or restores a backup. Heads and elections are
+ * in one log, so a new leader knows the last head, and the old leader can't set another.
+ */
+import { NO_TIMESTAMP } from '@millrace/base'
+import { levelTooLow, type MetadataImage, topicConfigTable } from '@millrace/metadata'
+import { ErrorCode, metadataRecord } from '@millrace/protocol'
+import type { MetadataRecord, RemoteHead, RequestOf, ResponseInputOf } from '@millrace/protocol'
+import {
+  type Decision,
+  type DecisionContext,
+  isRefusal,
+  recordOffset,
+  type Refusal,
+  refusal,
+  UNKNOWN_PARTITION,
+} from './decision.ts'
+import { restoredRecords } from './restore-backup.ts'
+
+type Request = RequestOf<'AlterRemoteState'>
+
+const STALE = refusal(ErrorCode.INVALID_UPDATE_VERSION, 'Another change came first.')
+
+export function handleAlterRemoteState(
+  request: Request,
+  context: DecisionContext,
+): Decision<ResponseInputOf<'AlterRemoteState'>> {
+  const { image } = context
+  const records = decide(request, context)
+  if (isRefusal(records))
+    return { records: [], response: { ...records, lastOffset: image.position.lastOffset } }
+  return { records, response: { lastOffset: recordOffset(image, records.length - 1) } }
+}
+
+function decide({ log, store, restored }: Request, context: DecisionContext): MetadataRecord[] | Refusal {
+  const { image } = context
+  const tooLow = levelTooLow(image, 'RemoteStoreRecord', 'Backups and tiered topics')
+  if (tooLow !== null) return refusal(ErrorCode.UNSUPPORTED_VERSION, tooLow)
+  if (log !== null) return headRecords(log, image)
+  // Only a commit shows that this controller is still the active one.
+  if (store === null) return [metadataRecord('NoOpRecord', {})]
+  if (store.revision !== (image.remoteStore?.revision ?? 0) + 1) return STALE
+  const records = restored === null ? [] : restoredRecords(restored, context)
+  return isRefusal(records) ? records : [metadataRecord('RemoteStoreRecord', { store }), ...records]
+}
+
+function headRecords(
+  { topicId, partitionIndex: partitionId, leaderEpoch, head: asked }: NonNullable<Request['log']>,
+  image: MetadataImage,
+): MetadataRecord[] | Refusal {
+  const topic = image.topics.byId(topicId)
+  const partition = topic?.partitions[partitionId]
+  if (topic === undefined || partition === undefined) return UNKNOWN_PARTITION
+  if (leaderEpoch !== partition.leaderEpoch)
+    return refusal(ErrorCode.FENCED_LEADER_EPOCH, 'The partition has another leader epoch.')
+  const present = partition.head ?? { ...asked, number: 0 }
+  const isNext = asked.number === present.number + 1
+  if (!isNext && asked.number !== present.number) return STALE
+  // A late request must not undo a later change of the topic's config.
+  const isConfigured = topicConfigTable.resolve(image.configs.forTopic(topic.name))['remote.storage.enable']
+  const isTiered = asked.isTiered === isConfigured ? isConfigured : partition.head?.isTiered === true
+  const isDrop = isNext && asked.manifestKey === ''
+  if (isDrop && isTiered) return STALE
+  const startOffset =
+    isDrop || asked.startOffset > present.startOffset ? asked.startOffset : present.startOffset
+  const objects = isNext ? asked : { ...present, bytes: asked.bytes }
+  const head = withoutDeleted({ ...objects, startOffset, isTiered, isRestored: false })
+  return [metadataRecord('RemoteLogRecord', { topicId, partitionId, head })]
+}
+
+function withoutDeleted(head: RemoteHead): RemoteHead {
+  const { startOffset, endOffset } = head
+  const aborted = head.aborted.filter(({ markerOffset }) => markerOffset >= startOffset)
+  if (startOffset < endOffset) return { ...head, aborted }
+  return { ...head, aborted, manifestKey: '', endOffset: startOffset, bytes: 0, maxTimestamp: NO_TIMESTAMP }
+}

@@ -1,0 +1,111 @@
+/**
+ * The records that fill an empty cluster from a backup: topics with their ids and heads, configs, users, ACLs and quotas.
+ * Replicas are placed on the brokers that are there. Each partition's leader then fills its log from the bucket.
+ */
+import type { LeaderEpoch } from '@millrace/base'
+import {
+  ALL_BROKERS,
+  ConfigResourceType,
+  MetadataDelta,
+  MetadataImage,
+  quotaKey,
+  restoreProblem,
+  settledReplicas,
+  type TopicImage,
+  usersSecret,
+  usersSecretRecord,
+} from '@millrace/metadata'
+import { aclEntryOf, decodeMetadataRecords, ErrorCode, metadataRecord } from '@millrace/protocol'
+import type { MetadataRecord } from '@millrace/protocol'
+import { isCordoned } from './cordon.ts'
+import { type DecisionContext, isRefusal, type Refusal, refusal } from './decision.ts'
+import { partitionRecords, placedAssignment } from './new-partitions.ts'
+
+/** The old cluster went on after the backup, and its clients may remember the epochs and ids of that time. */
+const LEADER_EPOCHS_SKIPPED = 100_000
+const PRODUCER_IDS_SKIPPED = 1_000_000_000
+/** These name brokers of the old cluster. */
+const THROTTLE_KEY = /\.replication\.throttled\./
+
+export function restoredRecords(encoded: Uint8Array, context: DecisionContext): MetadataRecord[] | Refusal {
+  const { image } = context
+  const decoded = decodeMetadataRecords(encoded)
+  if ('kind' in decoded)
+    return refusal(ErrorCode.INVALID_REQUEST, `The backup can't be read: ${decoded.reason}.`)
+  const empty = MetadataImage.empty('')
+  const backup = new MetadataDelta(empty).replayAll(decoded).apply(empty.position)
+  const problem = restoreProblem(image, backup)
+  if (problem !== null) return refusal(ErrorCode.INVALID_REQUEST, problem)
+  const records: MetadataRecord[][] = []
+  let start = context.random.placementStart
+  for (const topic of backup.topics.values()) {
+    const ofTopic = topicRecords(topic, image, start)
+    if (isRefusal(ofTopic)) return ofTopic
+    records.push(ofTopic)
+    start += topic.partitions.length
+  }
+  const nextProducerId = backup.nextProducerId + PRODUCER_IDS_SKIPPED
+  return [
+    ...records.flat(),
+    ...configRecords(backup, image),
+    ...securityRecords(backup, image),
+    metadataRecord('ProducerIdsRecord', { brokerId: context.config.nodeId, brokerEpoch: -1, nextProducerId }),
+  ]
+}
+
+function topicRecords(
+  { name, id, partitions }: TopicImage,
+  image: MetadataImage,
+  start: number,
+): MetadataRecord[] | Refusal {
+  const open = [...image.brokers.keys()].filter((broker) => !isCordoned(image, broker))
+  const replicationFactor = Math.max(1, Math.min(settledReplicas(partitions), open.length))
+  const assignment = placedAssignment(image, name, {
+    partitions: partitions.length,
+    replicationFactor,
+    start,
+  })
+  if (isRefusal(assignment)) return assignment
+  const records: MetadataRecord[] = [metadataRecord('TopicRecord', { name, topicId: id })]
+  for (const record of partitionRecords(image.brokers, id, assignment, 0)) {
+    if (record.type !== 'PartitionRecord') continue
+    const { partitionId, leader } = record
+    const { head, leaderEpoch } = partitions[partitionId]!
+    // Only the leader is in sync. The others copy from it, as new replicas do.
+    records.push({
+      ...record,
+      isr: [leader],
+      leaderEpoch: (leaderEpoch + LEADER_EPOCHS_SKIPPED) as LeaderEpoch,
+    })
+    if (head !== undefined)
+      records.push(metadataRecord('RemoteLogRecord', { topicId: id, partitionId, head }))
+  }
+  return records
+}
+
+/** What is set for single brokers is left out. What the new cluster has set for itself stays. */
+function* configRecords(backup: MetadataImage, image: MetadataImage): Generator<MetadataRecord> {
+  for (const { type: resourceType, name: resourceName, entries } of backup.configs.resources()) {
+    const isForAll = resourceType === ConfigResourceType.BROKER && resourceName === ALL_BROKERS
+    if (!isForAll && resourceType !== ConfigResourceType.TOPIC && resourceType !== ConfigResourceType.GROUP)
+      continue
+    for (const [name, value] of entries) {
+      if (THROTTLE_KEY.test(name) || image.configs.forResource(resourceType, resourceName).has(name)) continue
+      yield metadataRecord('ConfigRecord', { resourceType, resourceName, name, value })
+    }
+  }
+}
+
+/** A user of the new cluster keeps the password, so that the operator is not locked out. */
+function* securityRecords(backup: MetadataImage, image: MetadataImage): Generator<MetadataRecord> {
+  const { acls, credentials, quotas } = image.security
+  const secret = usersSecret(backup)
+  if (secret !== null && usersSecret(image) === null) yield usersSecretRecord(secret)
+  const users = new Set([...credentials.values()].map(({ name }) => name))
+  for (const credential of backup.security.credentials.values())
+    if (!users.has(credential.name)) yield credential
+  const known = new Set([...acls.values()].map((acl) => JSON.stringify(aclEntryOf(acl))))
+  for (const acl of backup.security.acls.values())
+    if (!acls.has(acl.id) && !known.has(JSON.stringify(aclEntryOf(acl)))) yield acl
+  for (const quota of backup.security.quotas.values()) if (!quotas.has(quotaKey(quota))) yield quota
+}

@@ -1,0 +1,50 @@
+/** Which changes of `remote.storage.enable` a topic may have. They are Kafka's. */
+import {
+  brokerConfigSources,
+  type ConfigEntries,
+  levelTooLow,
+  resolveTopicConfig,
+  SCHEMAS_TOPIC,
+  topicConfigTable,
+} from '@millrace/metadata'
+import { ErrorCode } from '@millrace/protocol'
+import { type DecisionContext, type Refusal, refusal } from './decision.ts'
+
+const KEY = 'remote.storage.enable'
+const SYSTEM_KEY = 'remote.log.storage.system.enable'
+
+export function tieringProblem(
+  topic: string,
+  before: ConfigEntries,
+  after: ConfigEntries,
+  context: Pick<DecisionContext, 'image' | 'config'>,
+): Refusal | null {
+  const reason = before.has(KEY) || after.has(KEY) ? reasonOf(topic, before, after, context) : null
+  return reason === null ? null : refusal(ErrorCode.INVALID_CONFIG, reason)
+}
+
+function reasonOf(
+  topic: string,
+  before: ConfigEntries,
+  after: ConfigEntries,
+  { image, config }: Pick<DecisionContext, 'image' | 'config'>,
+): string | null {
+  const wasTiered = topicConfigTable.resolve(before)[KEY]
+  const values = resolveTopicConfig(after, brokerConfigSources(image, config.nodeId, config.staticEntries))
+  if (!values[KEY]) {
+    if (!wasTiered || values['remote.log.delete.on.disable']) return null
+    return (
+      `Turning ${KEY} off deletes the records that are only in the bucket. Set remote.log.delete.on.disable=true ` +
+      'to do that, or remote.log.copy.disable=true to stop the uploads and keep those records.'
+    )
+  }
+  if (values['cleanup.policy'].includes('compact') || topic === SCHEMAS_TOPIC)
+    return `A compacted topic can't have ${KEY}. Backups include it all the same.`
+  if (wasTiered) return null
+  // A broker may not have written the store yet when the first topic is created.
+  const isAllowed =
+    image.remoteStore?.allowsTiering === true || /^true$/i.test(config.staticEntries.get(SYSTEM_KEY) ?? '')
+  if (!isAllowed)
+    return `${KEY} needs a bucket: set remote.storage.url and ${SYSTEM_KEY}=true on all brokers.`
+  return levelTooLow(image, 'RemoteLogRecord', `Topics with ${KEY}`)
+}

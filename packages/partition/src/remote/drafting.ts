@@ -1,0 +1,110 @@
+/** Decides whether an upload continues a partition's objects or replaces them, and begins its draft. */
+import { NO_TIMESTAMP, ObjectStoreError, type Offset } from '@millrace/base'
+import type { RemoteHead } from '@millrace/protocol'
+import { RecordBatchView } from '@millrace/record'
+import { ProducerTrail } from '@millrace/storage'
+import { Draft, EMPTY_MANIFEST, type Manifest, PAGE_OBJECTS } from '@millrace/tiering'
+import { nameOf, type RemoteDependencies, type RemotePartition } from './remote-dependencies.ts'
+
+export interface Drafting {
+  readonly draft: Draft
+  /** The head that was current at the beginning. */
+  readonly base: RemoteHead
+  readonly isAnew: boolean
+  readonly producers: ProducerTrail
+  /** The draft has no value that a tombstone below this offset deletes, or it has that tombstone. */
+  readonly droppedTombstonesEnd: Offset
+}
+
+export interface DraftingInput {
+  readonly partition: RemotePartition
+  readonly dependencies: RemoteDependencies
+  readonly head: RemoteHead
+  readonly wantsAnew: boolean
+  /** The producers at the head's end, if they are known. */
+  readonly producers: Buffer | null
+}
+
+/** A restore makes two requests for each object, so a backup may have only so many more than its size needs. */
+const OBJECTS_MIN = 64
+const OBJECTS_FACTOR = 8
+
+/** Whether the disk has all records of the head, so that they can be uploaded again. */
+export function canBeginAnew({ log }: RemotePartition, head: RemoteHead): boolean {
+  return head.manifestKey !== '' && log.logStartOffset <= head.startOffset
+}
+
+/** @throws ObjectStoreError */
+export async function beginDraft(input: DraftingInput): Promise<Drafting> {
+  const { partition, dependencies, head } = input
+  const { catalog, report } = dependencies
+  if (head.manifestKey === '' || (input.wantsAnew && canBeginAnew(partition, head))) return anew(input)
+  let manifest: Manifest | null = null
+  try {
+    manifest = await catalog.manifest(head)
+    if (canBeginAnew(partition, head) && isWorthReplacing(input, manifest)) return anew(input)
+    return continued(input, manifest, await producersAtEnd(input))
+  } catch (error) {
+    const isLost = error instanceof ObjectStoreError && ['missing', 'damaged'].includes(error.failure)
+    if (!isLost) throw error
+    if (canBeginAnew(partition, head)) {
+      report(nameOf(partition), error, 'the partition is uploaded again, because an object is lost')
+      return anew(input)
+    }
+    if (manifest === null) throw error
+    report(nameOf(partition), error, 'uploads go on without the producers of a lost object')
+    return continued(input, manifest, new ProducerTrail())
+  }
+}
+
+/** Whether compaction has dropped a tombstone that the objects need and don't have. */
+export function missesTombstones({ log }: RemotePartition, endOffset: Offset, droppedEnd: Offset): boolean {
+  return log.compaction.droppedTombstonesEnd > Math.max(endOffset, droppedEnd)
+}
+
+function isWorthReplacing({ partition, dependencies, head }: DraftingInput, manifest: Manifest): boolean {
+  if (missesTombstones(partition, head.endOffset, manifest.droppedTombstonesEnd)) return true
+  if (head.isTiered) return false
+  const { objectBytes } = dependencies.config
+  const { sizeBytes, config } = partition.log
+  const objects = manifest.pages.length * PAGE_OBJECTS + manifest.objects.length
+  if (objects > OBJECTS_MIN + (OBJECTS_FACTOR * head.bytes) / objectBytes) return true
+  return config.cleanupPolicy.includes('compact') && head.bytes > 2 * sizeBytes + objectBytes
+}
+
+async function producersAtEnd({ dependencies, head, producers }: DraftingInput): Promise<ProducerTrail> {
+  if (producers !== null) return ProducerTrail.parse(producers)
+  const tail = await dependencies.catalog.tail(head)
+  const trail = ProducerTrail.parse(tail.producers)
+  trail.apply(new RecordBatchView(tail.lastBatch))
+  return trail
+}
+
+function anew(input: DraftingInput): Drafting {
+  const { head, partition } = input
+  const base = { manifestKey: '', endOffset: head.startOffset, bytes: 0, maxTimestamp: NO_TIMESTAMP }
+  const producers = new ProducerTrail()
+  const { droppedTombstonesEnd } = partition.log.compaction
+  const draft = newDraft(input, base, EMPTY_MANIFEST, producers)
+  return { draft, base: head, isAnew: true, producers, droppedTombstonesEnd }
+}
+
+function continued(input: DraftingInput, manifest: Manifest, producers: ProducerTrail): Drafting {
+  const { head, partition } = input
+  const ofObjects = Math.min(manifest.droppedTombstonesEnd, head.endOffset)
+  const droppedTombstonesEnd = Math.max(ofObjects, partition.log.compaction.droppedTombstonesEnd) as Offset
+  const draft = newDraft(input, head, manifest, producers)
+  return { draft, base: head, isAnew: false, producers, droppedTombstonesEnd }
+}
+
+function newDraft(
+  { partition, dependencies, head }: DraftingInput,
+  base: ConstructorParameters<typeof Draft>[0]['base'],
+  manifest: Manifest,
+  producers: ProducerTrail,
+): Draft {
+  const { catalog, clock, entropy } = dependencies
+  const { storeId } = dependencies.store()!
+  const place = { storeId, topicId: partition.topicId, partition: partition.index, number: head.number + 1 }
+  return new Draft({ catalog, clock, entropy, place, base, manifest, producers })
+}

@@ -1,0 +1,77 @@
+/**
+ * Changes a partition's head through the controller, during one leadership.
+ *
+ * Invariant: a change is repeated until the metadata shows it, or until it can no longer be applied. Every change also
+ * brings the head up to date with the topic's config and the log's start.
+ */
+import { backoffMs, type BackoffOptions, type Offset } from '@millrace/base'
+import { ErrorCode, type RemoteHead } from '@millrace/protocol'
+import { headOf, InterruptedError, pause } from './remote-dependencies.ts'
+import type { RemoteDependencies, RemotePartition } from './remote-dependencies.ts'
+
+const BACKOFF: BackoffOptions = { initialMs: 50, maxMs: 2000 }
+
+export class HeadChanges {
+  readonly #partition: RemotePartition
+  readonly #dependencies: RemoteDependencies
+  #isStopped = false
+
+  constructor(partition: RemotePartition, dependencies: RemoteDependencies) {
+    this.#partition = partition
+    this.#dependencies = dependencies
+  }
+
+  /** Whether the head lags behind the topic's config or the log's start. */
+  get isOutdated(): boolean {
+    const head = headOf(this.#partition)
+    const { isTiered, startOffset } = this.#updated(head)
+    return isTiered !== head.isTiered || startOffset !== head.startOffset
+  }
+
+  /** @throws InterruptedError once the leadership has ended */
+  check(): void {
+    if (this.#isStopped) throw new InterruptedError()
+  }
+
+  stop(): void {
+    this.#isStopped = true
+  }
+
+  /** Resolves when no later leader can serve the records below `offset`. */
+  raiseStart(offset: Offset): Promise<void> {
+    return this.change((head) =>
+      head.startOffset >= offset && head.isTiered === this.#partition.settings.isTiered
+        ? null
+        : { startOffset: Math.max(offset, head.startOffset) as Offset },
+    )
+  }
+
+  /**
+   * @param decide gets the present head before each try, and returns the fields to change; null if nothing is left to do
+   * @throws InterruptedError
+   */
+  async change(decide: (head: RemoteHead) => Partial<RemoteHead> | null): Promise<void> {
+    const { topicId, index: partitionIndex, replica } = this.#partition
+    for (let failures = 1; ; failures++) {
+      this.check()
+      const present = headOf(this.#partition)
+      const fields = decide(present)
+      if (fields === null) return
+      const isDrop = fields.manifestKey === ''
+      const head = isDrop ? { ...present, ...fields } : this.#updated({ ...present, ...fields })
+      const { leaderEpoch } = replica
+      const errorCode = await this.#dependencies.alterHead({ topicId, partitionIndex, leaderEpoch, head })
+      if (errorCode === ErrorCode.NONE) return
+      await pause(this.#dependencies, backoffMs(BACKOFF, failures))
+    }
+  }
+
+  #updated(head: RemoteHead): RemoteHead {
+    const { log, settings } = this.#partition
+    const { logStartOffset } = log
+    // Only a tiered head that reaches the local records may start below them.
+    const keepsStart = head.isTiered && settings.isTiered && head.endOffset >= logStartOffset
+    const startOffset = (keepsStart ? head.startOffset : Math.max(head.startOffset, logStartOffset)) as Offset
+    return { ...head, isTiered: settings.isTiered, startOffset }
+  }
+}

@@ -1,0 +1,142 @@
+/**
+ * Keeps a replica from starting until its log has what it needs from the bucket. The bucket wins over the log in three
+ * cases:
+ *
+ * - The replica is to lead, and its log ends below the head or differs from it: after a restore, a lost disk or an
+ *   unclean election.
+ * - It follows a tiered partition, and its leader no longer has the next records on disk.
+ * - It follows a tiered partition, and is empty. This only saves time, so it is given up if the bucket fails.
+ *
+ * Invariant: the replica's core is stopped while the log is being filled.
+ */
+import { backoffMs, type BackoffOptions, DiskError, ObjectStoreError, type Offset } from '@millrace/base'
+import { LeaderRecoveryState } from '@millrace/replication'
+import { CorruptLogError } from '@millrace/storage'
+import { epochAt, filledEndOffset, fillLog } from '@millrace/tiering'
+import type { ReplicaGate } from '../replica/replica-dependencies.ts'
+import { headOf, InterruptedError, nameOf, pause } from './remote-dependencies.ts'
+import type { RemoteDependencies, RemotePartition } from './remote-dependencies.ts'
+
+const BACKOFF: BackoffOptions = { initialMs: 250, maxMs: 5000 }
+
+export class LogGate implements ReplicaGate {
+  /** Why the filling has to be tried again; null if nothing has failed. */
+  fault: string | null = null
+  readonly #partition: RemotePartition
+  readonly #dependencies: RemoteDependencies
+  #isFilling = false
+  #isClosed = false
+  #hasTriedShortcut = false
+  /** The leader's local start, if it lay beyond this log's end. */
+  #leaderStartOffset = 0 as Offset
+
+  constructor(partition: RemotePartition, dependencies: RemoteDependencies) {
+    this.#partition = partition
+    this.#dependencies = dependencies
+  }
+
+  get isFilling(): boolean {
+    return this.#isFilling
+  }
+
+  get isToShut(): boolean {
+    return !this.#isFilling && this.#isNeeded
+  }
+
+  holdsBack(): boolean {
+    if (this.isToShut) void this.#fill()
+    return this.#isFilling
+  }
+
+  onRecordsGone(leaderStartOffset: Offset): boolean {
+    const { isTiered, startOffset } = headOf(this.#partition)
+    const isBehind = leaderStartOffset > this.#partition.log.logEndOffset
+    if (!isTiered || !isBehind || startOffset >= leaderStartOffset) return false
+    this.#leaderStartOffset = leaderStartOffset
+    return true
+  }
+
+  close(): void {
+    this.#isClosed = true
+  }
+
+  get #isNeeded(): boolean {
+    const { image, log } = this.#partition
+    const { head } = image
+    if (head === undefined || log.failure !== null) return false
+    if (image.leader === this.#dependencies.nodeId) return this.#isNeededToLead
+    if (!head.isTiered || head.manifestKey === '' || log.logEndOffset >= head.endOffset) return false
+    const isEmpty = log.logStartOffset === log.logEndOffset
+    return log.logEndOffset < this.#leaderStartOffset || (isEmpty && !this.#hasTriedShortcut)
+  }
+
+  get #isNeededToLead(): boolean {
+    const { image, log, replica, isOnlyReplica } = this.#partition
+    const head = headOf(this.#partition)
+    const isBackedUp = (this.#dependencies.store()?.backedUpSinceMs ?? -1) >= 0
+    if (!head.isTiered && !head.isRestored && !isBackedUp) return false
+    const isUnclean = image.leaderRecoveryState === LeaderRecoveryState.recovering
+    // Such a replica refuses to lead, and another one takes over without the bucket.
+    const lacksRecords =
+      log.corruption !== null || (replica.owedEndOffset !== null && !isOnlyReplica && !isUnclean)
+    if (lacksRecords && !head.isRestored) return false
+    if (log.logEndOffset < filledEndOffset(head)) return true
+    const hasLed = log.leaderEpochs.at(-1)?.epoch === image.leaderEpoch
+    const isComparable = head.manifestKey !== '' && log.logStartOffset < head.endOffset
+    return isUnclean && !hasLed && isComparable && epochAt(log, head.endOffset - 1) !== head.leaderEpoch
+  }
+
+  async #fill(): Promise<void> {
+    const { fillings, report } = this.#dependencies
+    this.#isFilling = true
+    for (let failures = 1; ; failures++) {
+      try {
+        await fillings.run(() => this.#fillOnce())
+        break
+      } catch (error) {
+        if (error instanceof InterruptedError) return
+        if (
+          !(
+            error instanceof ObjectStoreError ||
+            error instanceof DiskError ||
+            error instanceof CorruptLogError
+          )
+        )
+          throw error
+        this.#hasTriedShortcut = true
+        this.fault = `the replica waits for its records from the bucket: ${error.message}`
+        report(nameOf(this.#partition), error, 'a log could not be filled from the bucket')
+        if (!this.#isNeeded && !this.#isUnfinished) break
+        await pause(this.#dependencies, backoffMs(BACKOFF, failures))
+      }
+    }
+    this.#isFilling = false
+    this.#hasTriedShortcut = true
+    this.fault = null
+    this.#partition.replica.reopen()
+  }
+
+  /** A truncation that is not on disk would stop the core's first append. */
+  get #isUnfinished(): boolean {
+    const { isBeingCut, failure } = this.#partition.log
+    return isBeingCut && failure === null
+  }
+
+  async #fillOnce(): Promise<void> {
+    const { catalog, logger } = this.#dependencies
+    const { log } = this.#partition
+    const check = (): void => {
+      if (this.#isClosed) throw new InterruptedError()
+    }
+    // The caller is still stopping the core.
+    await pause(this.#dependencies, 0)
+    check()
+    if (!this.#isNeeded && !this.#isUnfinished) return
+    const head = headOf(this.#partition)
+    const { logEndOffset: hadEndOffset } = log
+    await fillLog({ catalog, log, head, check })
+    const { logStartOffset, logEndOffset } = log
+    const fields = { ...nameOf(this.#partition), hadEndOffset, logStartOffset, logEndOffset }
+    logger.info(fields, 'the log was filled from the bucket')
+  }
+}

@@ -1,0 +1,68 @@
+/** A leader's log as the source of one object. Reads are short, and other work runs between them. */
+import { CorruptLogError } from '@millrace/storage'
+import type { Offset, ProducerId } from '@millrace/base'
+import type { UploadSource } from '@millrace/tiering'
+import { pause, type RemoteDependencies, type RemotePartition } from './remote-dependencies.ts'
+
+/** Retention or compaction has changed the records that the upload needs, so it must be planned again. */
+export class OvertakenError extends Error {
+  override readonly name = 'OvertakenError'
+}
+
+/** A smaller read is not worth a look at the page cache. */
+const COLD_BYTES_MIN = 64 * 1024
+
+export class LogSource implements UploadSource {
+  readonly #partition: RemotePartition
+  readonly #dependencies: RemoteDependencies
+  readonly #check: () => void
+  readonly #reads: { release(): void }[] = []
+
+  /** @param check throws if the log must no longer be read */
+  constructor(partition: RemotePartition, dependencies: RemoteDependencies, check: () => void) {
+    this.#partition = partition
+    this.#dependencies = dependencies
+    this.#check = check
+  }
+
+  async read(offset: Offset, endOffset: Offset, maxBytes: number): Promise<Buffer> {
+    const { log, replica } = this.#partition
+    const { pool, timers, copyPace } = this.#dependencies
+    const range = { offset, endOffset, maxBytes, minBytes: COLD_BYTES_MIN }
+    this.#check()
+    await new Promise<void>((resolve) => {
+      if (log.ranges.isCold(range)) log.ranges.load(range, resolve)
+      else timers.endOfTurn(resolve)
+    })
+    this.#check()
+    const read = log.read({ ...range, pool, atLeastOneBatch: true, verifyChecksums: true })
+    if (read.kind === 'out-of-range') throw new OvertakenError()
+    if (read.kind === 'corrupt') {
+      replica.damaged(read.corruption.offset)
+      throw new CorruptLogError(read.corruption)
+    }
+    this.#reads.push(read)
+    if (read.records.length === 0) throw new OvertakenError()
+    const delayMs = copyPace.delayMs(read.records.length)
+    if (delayMs > 0) await pause(this.#dependencies, delayMs)
+    this.#check()
+    return read.records
+  }
+
+  aborted(from: Offset, endOffset: Offset): ReturnType<UploadSource['aborted']> {
+    const { log } = this.#partition
+    // The index of a dropped segment is gone too.
+    if (endOffset <= log.logStartOffset) throw new OvertakenError()
+    return log
+      .abortedTransactions(from, endOffset)
+      .map(({ producerId, firstOffset, lastOffset }) => ({ producerId, firstOffset, lastOffset }))
+  }
+
+  knows(producerId: ProducerId): boolean {
+    return this.#partition.log.producer(producerId) !== undefined
+  }
+
+  release(): void {
+    for (const read of this.#reads.splice(0)) read.release()
+  }
+}

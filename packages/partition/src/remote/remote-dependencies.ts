@@ -1,0 +1,88 @@
+/** What a partition needs to use the bucket. */
+import type { BufferPool, Clock, Entropy, Logger, Offset, Timers, Uuid } from '@millrace/base'
+import type { PartitionImage } from '@millrace/metadata'
+import type { RemoteHead, RemoteStore, RequestOf } from '@millrace/protocol'
+import type { Log } from '@millrace/storage'
+import type { BlockCache, Catalog, Pace, Turns } from '@millrace/tiering'
+import type { Deadlines } from '../deadlines.ts'
+import type { ReplicaDriver } from '../replica/replica-driver.ts'
+import type { TopicSettings } from '../topic-settings.ts'
+
+/** What all partitions of a shard share. */
+export interface RemoteDependencies {
+  readonly clock: Clock
+  readonly timers: Timers
+  readonly entropy: Entropy
+  readonly deadlines: Deadlines
+  readonly logger: Logger
+  readonly nodeId: number
+  readonly config: { readonly objectBytes: number; readonly uploadIntervalMs: number }
+  readonly catalog: Catalog
+  readonly cache: BlockCache
+  /** Memory for uploads. */
+  readonly pool: BufferPool
+  readonly copyPace: Pace
+  readonly fetchPace: Pace
+  /** Limits how many logs are filled at a time. */
+  readonly fillings: Turns
+  /** From the metadata; null if the cluster has never had a bucket. */
+  store(): RemoteStore | null
+  /**
+   * Asks the controller once, and waits until this shard's metadata shows the outcome.
+   * @returns an error code; REQUEST_TIMED_OUT if the outcome is unknown
+   */
+  alterHead(change: NonNullable<RequestOf<'AlterRemoteState'>['log']>): Promise<number>
+  /** Logs a failure, unless many are being logged. */
+  report(fields: object, error: Error, message: string): void
+}
+
+/** A partition, as the parts of this folder see it. */
+export interface RemotePartition {
+  readonly topic: string
+  readonly topicId: Uuid
+  readonly index: number
+  readonly log: Log
+  readonly replica: ReplicaDriver
+  readonly image: PartitionImage
+  readonly settings: TopicSettings
+  readonly isLed: boolean
+  readonly isOnlyReplica: boolean
+  readonly highWatermark: Offset
+  readonly lastStableOffset: Offset
+  writeStaged(): void
+  wakeFetches(): void
+  /** Drops the local records below `offset`, which is at most the high watermark. */
+  advanceLocalStart(offset: Offset): void
+}
+
+/** Ends work for a leadership or a partition that has ended. */
+export class InterruptedError extends Error {
+  override readonly name = 'InterruptedError'
+}
+
+/** The head of a partition without objects. */
+export const NO_HEAD = {
+  number: 0,
+  manifestKey: '',
+  startOffset: 0,
+  endOffset: 0,
+  bytes: 0,
+  maxTimestamp: -1,
+  leaderEpoch: -1,
+  isTiered: false,
+  isRestored: false,
+  aborted: [],
+} as unknown as RemoteHead
+
+export function headOf({ image }: Pick<RemotePartition, 'image'>): RemoteHead {
+  return image.head ?? NO_HEAD
+}
+
+export function nameOf({ topic, index }: RemotePartition): { topic: string; partition: number } {
+  return { topic, partition: index }
+}
+
+/** Never resolves once the shard has stopped. */
+export function pause({ deadlines }: Pick<RemoteDependencies, 'deadlines'>, ms: number): Promise<void> {
+  return new Promise((resolve) => void deadlines.after(ms, resolve))
+}

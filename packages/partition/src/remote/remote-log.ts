@@ -1,0 +1,238 @@
+/**
+ * The bucket's side of one partition: where clients see it start, reads below its local start, and retention over both
+ * places. It does nothing in a cluster without a bucket.
+ *
+ * Owns: the uploader and the reads of the present leadership. Must not know: requests, other partitions.
+ * Invariant: a tiered partition drops a local record only when the head names it or has deleted it.
+ */
+import { DiskError, ObjectStoreError } from '@millrace/base'
+import type { Offset, TimestampMs } from '@millrace/base'
+import { TRANSACTIONS_TOPIC } from '@millrace/metadata'
+import { ErrorCode } from '@millrace/protocol'
+import type { OffsetAndTimestamp } from '@millrace/storage'
+import { findRemoteTimestamp, remoteMaxTimestamp, RemoteReads, retained } from '@millrace/tiering'
+import type { RemoteRead, RemoteReadRequest } from '@millrace/tiering'
+import type { PartitionObserver } from '../partition-observer.ts'
+import { LogGate } from './log-gate.ts'
+import { headOf, InterruptedError, nameOf, pause } from './remote-dependencies.ts'
+import type { RemoteDependencies, RemotePartition } from './remote-dependencies.ts'
+import { Uploader } from './uploader.ts'
+
+/** The field `remote` of DescribeLogDirs. */
+export interface RemoteStatus {
+  readonly isTiered: boolean
+  readonly bytes: number
+  readonly lagBytes: number
+  readonly lagMs: number
+  readonly unsavedBytes: number
+  readonly fault: string | null
+}
+
+export class RemoteLog implements PartitionObserver {
+  readonly gate: LogGate
+  readonly #partition: RemotePartition
+  readonly #dependencies: RemoteDependencies
+  #uploader: Uploader | null = null
+  #reads: RemoteReads | null = null
+  #isRetaining = false
+  /** The start for which this process has counted the head's bytes. */
+  #countedStartOffset = 0 as Offset
+
+  constructor(partition: RemotePartition, dependencies: RemoteDependencies) {
+    this.#partition = partition
+    this.#dependencies = dependencies
+    this.gate = new LogGate(partition, dependencies)
+  }
+
+  /** Null unless this replica leads in a cluster with a bucket. */
+  get uploader(): Uploader | null {
+    const { isLed, replica } = this.#partition
+    if (!isLed || !replica.isLeader || this.#dependencies.store() === null) return null
+    return (this.#uploader ??= new Uploader(this.#partition, this.#dependencies))
+  }
+
+  /** The first offset that clients see. */
+  get logStartOffset(): Offset {
+    const { image, log } = this.#partition
+    const { logStartOffset: local } = log
+    if (image.head === undefined) return local
+    const { isTiered, startOffset, endOffset } = image.head
+    return isTiered && endOffset >= local ? startOffset : (Math.max(startOffset, local) as Offset)
+  }
+
+  /** Whether the log's start moves through the head. */
+  get isTiered(): boolean {
+    const { settings } = this.#partition
+    return headOf(this.#partition).isTiered || (settings.isTiered && this.#dependencies.store() !== null)
+  }
+
+  get pausesCompaction(): boolean {
+    return this.gate.isFilling || this.#uploader?.pausesCompaction === true
+  }
+
+  /** The bucket counts as a replica: compaction must keep the tombstones from this offset on. */
+  get uploadedEndOffset(): number {
+    return this.#isBackedUp ? headOf(this.#partition).endOffset : Infinity
+  }
+
+  /** Null unless the partition uses the bucket, and this broker is its leader. */
+  status(): RemoteStatus | null {
+    const { isTiered, bytes } = headOf(this.#partition)
+    if (this.#partition.image.leader !== this.#dependencies.nodeId) return null
+    if (!this.isTiered && !this.#isBackedUp && !this.gate.isFilling) return null
+    const { uploader } = this
+    const fault =
+      this.gate.fault ?? uploader?.failure?.message ?? this.#reads?.fault(this.logStartOffset) ?? null
+    const calm = { isTiered, bytes, lagBytes: 0, lagMs: 0, unsavedBytes: 0, fault }
+    if (uploader === null) return calm
+    try {
+      const { lag, uploadedSinceBackupBytes } = uploader
+      return { ...calm, ...lag, unsavedBytes: this.#isBackedUp ? lag.lagBytes + uploadedSinceBackupBytes : 0 }
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error
+      return { ...calm, fault: error.message }
+    }
+  }
+
+  /** A leader's read below the local start. Waiting fetches are woken when a `pending` read may have an outcome. */
+  read(request: Omit<RemoteReadRequest, 'head' | 'localStartOffset'>): RemoteRead {
+    const { clock, catalog, cache, fetchPace, report } = this.#dependencies
+    const partition = this.#partition
+    this.#reads ??= new RemoteReads({
+      clock,
+      catalog,
+      cache,
+      admit: async (bytes) => {
+        const delayMs = fetchPace.delayMs(bytes)
+        if (delayMs > 0) await pause(this.#dependencies, delayMs)
+      },
+      onLoaded: () => partition.wakeFetches(),
+      onFailed: (error) => report(nameOf(partition), error, 'records could not be read from the bucket'),
+    })
+    return this.#reads.read({
+      ...request,
+      head: headOf(partition),
+      localStartOffset: partition.log.logStartOffset,
+    })
+  }
+
+  /**
+   * Searches the records below the local start.
+   * @param timestamp null for the greatest one among them
+   * @returns an error code if the bucket fails
+   */
+  async findByTimestamp(timestamp: TimestampMs | null): Promise<OffsetAndTimestamp | null | number> {
+    const { catalog, report } = this.#dependencies
+    const head = headOf(this.#partition)
+    const { logStartOffset } = this.#partition.log
+    try {
+      if (timestamp !== null) return await findRemoteTimestamp(catalog, head, timestamp, logStartOffset)
+      const latest = await remoteMaxTimestamp(catalog, head)
+      return latest < 0 ? null : await findRemoteTimestamp(catalog, head, latest, logStartOffset)
+    } catch (error) {
+      if (!(error instanceof ObjectStoreError)) throw error
+      report(nameOf(this.#partition), error, 'a timestamp could not be looked up in the bucket')
+      return ErrorCode.KAFKA_STORAGE_ERROR
+    }
+  }
+
+  /** For a tiered partition. It needs no bucket. @returns an error code */
+  deleteRecords(before: Offset, timeoutMs: number): Promise<number> {
+    const { deadlines } = this.#dependencies
+    const { uploader } = this
+    if (uploader === null) return Promise.resolve(ErrorCode.KAFKA_STORAGE_ERROR)
+    return new Promise((resolve) => {
+      const deadline = deadlines.after(timeoutMs, () => resolve(ErrorCode.REQUEST_TIMED_OUT))
+      const settle = (errorCode: number): void => {
+        deadlines.cancel(deadline)
+        resolve(errorCode)
+      }
+      uploader.changes.raiseStart(before).then(
+        () => settle(ErrorCode.NONE),
+        (error: unknown) => {
+          if (!(error instanceof InterruptedError)) throw error
+          settle(ErrorCode.NOT_LEADER_OR_FOLLOWER)
+        },
+      )
+    })
+  }
+
+  /** The offset below which a tiered leader may drop segments. */
+  get droppableEndOffset(): Offset {
+    const { settings, highWatermark } = this.#partition
+    const { isTiered, endOffset } = headOf(this.#partition)
+    return (isTiered && settings.isTiered ? Math.min(endOffset, highWatermark) : 0) as Offset
+  }
+
+  /** Raises the head's start as far as the topic's retention says, and drops the local records below it. */
+  applyRetention(): void {
+    const { uploader } = this
+    if (uploader === null || this.#isRetaining) return
+    this.#isRetaining = true
+    this.#retain(uploader)
+      .catch((error: unknown) => {
+        if (error instanceof InterruptedError) return
+        if (!(error instanceof ObjectStoreError || error instanceof DiskError)) throw error
+        this.#dependencies.report(nameOf(this.#partition), error, 'retention in the bucket failed')
+      })
+      .finally(() => (this.#isRetaining = false))
+  }
+
+  onLedNoMore(): void {
+    this.#uploader?.stop()
+    this.#reads?.close()
+    this.#uploader = null
+    this.#reads = null
+  }
+
+  close(): void {
+    this.gate.close()
+    this.onLedNoMore()
+  }
+
+  get #isBackedUp(): boolean {
+    const sinceMs = this.#dependencies.store()?.backedUpSinceMs ?? -1
+    return sinceMs >= 0 && this.#partition.topic !== TRANSACTIONS_TOPIC
+  }
+
+  async #retain({ changes }: Uploader): Promise<void> {
+    const partition = this.#partition
+    const { log } = partition
+    const head = headOf(partition)
+    const followHead = (): void => {
+      const { startOffset } = headOf(partition)
+      if (startOffset > log.logStartOffset && startOffset <= partition.highWatermark)
+        partition.advanceLocalStart(startOffset)
+    }
+    followHead()
+    const { retentionMs, retentionBytes, cleanupPolicy } = log.config
+    const deletes =
+      head.isTiered && cleanupPolicy.includes('delete') && (retentionMs >= 0 || retentionBytes >= 0)
+    if (!deletes && head.startOffset === this.#countedStartOffset) return
+    const nowWallMs = this.#dependencies.clock.wallMs()
+    const kept = await retained(this.#dependencies.catalog, head, {
+      oldestMs: deletes && retentionMs >= 0 ? nowWallMs - retentionMs : -Infinity,
+      bytesMax: deletes && retentionBytes >= 0 ? retentionBytes - log.bytesFrom(head.endOffset) : Infinity,
+    })
+    changes.check()
+    if (log.config.retentionMs !== retentionMs || log.config.retentionBytes !== retentionBytes) return
+    const isEmptied = deletes && kept.startOffset >= head.endOffset
+    const local = isEmptied ? log.retainedStart(nowWallMs, partition.highWatermark) : 0
+    // The local start may be above the head's, if a new object has arrived meanwhile.
+    const isCurrent = headOf(partition).number === head.number
+    const startOffset = Math.max(kept.startOffset, isCurrent ? local : 0) as Offset
+    await changes.change((present) => {
+      const bytes = present.number === head.number ? kept.bytes : present.bytes
+      const isDone = present.startOffset >= startOffset && present.bytes === bytes
+      return isDone || present.startOffset > startOffset ? null : { startOffset, bytes }
+    })
+    changes.check()
+    if (headOf(partition).number === head.number) this.#countedStartOffset = startOffset
+    if (startOffset > head.startOffset)
+      this.#dependencies.logger.info(
+        { ...nameOf(partition), startOffset },
+        'retention raised the start in the bucket',
+      )
+    followHead()
+  }
+}

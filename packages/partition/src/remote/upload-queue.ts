@@ -1,0 +1,133 @@
+/**
+ * Gives the uploaders of one shard their turns.
+ *
+ * Invariants: the running uploads hold at most `bytesMax`, unless there is only one. While the bucket fails, one upload
+ * tries at a time. A change of a head never waits for the bucket.
+ */
+import { backoffMs, type BackoffOptions, DiskError, ObjectStoreError } from '@millrace/base'
+import { CorruptLogError } from '@millrace/storage'
+import { InterruptedError, nameOf, pause, type RemoteDependencies } from './remote-dependencies.ts'
+import type { Uploader, UploadStep } from './uploader.ts'
+
+const UPLOADS_MAX = 16
+const BACKOFF: BackoffOptions = { initialMs: 250, maxMs: 20_000 }
+
+interface Failures {
+  count: number
+  untilMs: number
+}
+
+export class UploadQueue {
+  /** Why the bucket failed the last upload; null if it didn't. */
+  failure: ObjectStoreError | null = null
+  readonly #dependencies: RemoteDependencies
+  readonly #bytesMax: number
+  readonly #random: () => number
+  /** The uploaders that wait for memory, in order, with the bytes that they need. */
+  readonly #waiting = new Map<Uploader, number>()
+  readonly #running = new Set<Uploader>()
+  readonly #paused = new WeakMap<Uploader, Failures>()
+  readonly #bucket: Failures = { count: 0, untilMs: 0 }
+  #uploads = 0
+  #bytes = 0
+
+  constructor(dependencies: RemoteDependencies, bytesMax: number, random: () => number) {
+    this.#dependencies = dependencies
+    this.#bytesMax = bytesMax
+    this.#random = random
+  }
+
+  /** Starts what is due. */
+  consider(uploaders: Iterable<Uploader>): void {
+    for (const uploader of uploaders) this.#enqueue(uploader)
+    this.#startWaiting()
+  }
+
+  /** Ends the pauses after failures, because a backup waits. */
+  hurry(uploaders: readonly Uploader[]): void {
+    this.#bucket.untilMs = 0
+    this.failure = null
+    for (const uploader of uploaders) {
+      this.#paused.delete(uploader)
+      uploader.failure = null
+    }
+  }
+
+  #enqueue(uploader: Uploader): void {
+    if (this.#running.has(uploader)) return
+    const step = this.#stepOf(uploader)
+    if (step?.kind === 'object') return void this.#waiting.set(uploader, step.bytes)
+    this.#waiting.delete(uploader)
+    if (step !== null) void this.#run(uploader, step)
+  }
+
+  #startWaiting(): void {
+    const nowMs = this.#dependencies.clock.monoMs()
+    for (const [uploader, bytes] of this.#waiting) {
+      if (nowMs < this.#bucket.untilMs || this.#uploads >= (this.#bucket.count > 0 ? 1 : UPLOADS_MAX)) return
+      if (this.#uploads > 0 && this.#bytes + bytes > this.#bytesMax) return
+      this.#waiting.delete(uploader)
+      const step = this.#stepOf(uploader)
+      if (step !== null) void this.#run(uploader, step)
+    }
+  }
+
+  #stepOf(uploader: Uploader): UploadStep | null {
+    if (uploader.isStopped) return null
+    try {
+      const step = uploader.nextStep()
+      if (step === null) uploader.failure = null
+      const isPaused = this.#dependencies.clock.monoMs() < (this.#paused.get(uploader)?.untilMs ?? 0)
+      return isPaused && step?.kind === 'object' ? null : step
+    } catch (error) {
+      this.#onFailed(uploader, error)
+      return null
+    }
+  }
+
+  async #run(uploader: Uploader, step: UploadStep): Promise<void> {
+    const [uploads, bytes] = step.kind === 'object' ? [1, step.bytes] : [0, 0]
+    this.#running.add(uploader)
+    this.#uploads += uploads
+    this.#bytes += bytes
+    try {
+      await uploader.run(step)
+      if (step.kind === 'object') this.#onUploaded(uploader)
+    } catch (error) {
+      this.#onFailed(uploader, error)
+    }
+    // A step that ends at once must not be repeated in the same turn.
+    await pause(this.#dependencies, 1)
+    this.#running.delete(uploader)
+    this.#uploads -= uploads
+    this.#bytes -= bytes
+    this.consider([uploader])
+  }
+
+  #onUploaded(uploader: Uploader): void {
+    if (this.#bucket.count > 0) this.#dependencies.logger.info({}, 'uploads to the bucket work again')
+    this.#bucket.count = 0
+    this.#bucket.untilMs = 0
+    this.failure = null
+    this.#paused.delete(uploader)
+    uploader.failure = null
+  }
+
+  #onFailed(uploader: Uploader, error: unknown): void {
+    if (error instanceof InterruptedError) return
+    if (
+      !(error instanceof ObjectStoreError || error instanceof DiskError || error instanceof CorruptLogError)
+    )
+      throw error
+    uploader.failure = error
+    this.#dependencies.report(nameOf(uploader.partition), error, 'an upload failed: the records stay on disk')
+    const isOfBucket = error instanceof ObjectStoreError && ['unavailable', 'refused'].includes(error.failure)
+    const failures = isOfBucket ? this.#bucket : (this.#paused.get(uploader) ?? { count: 0, untilMs: 0 })
+    if (isOfBucket) this.failure = error
+    else this.#paused.set(uploader, failures)
+    const nowMs = this.#dependencies.clock.monoMs()
+    // Uploads that ran together and failed together count once.
+    if (nowMs >= failures.untilMs)
+      failures.untilMs = nowMs + backoffMs(BACKOFF, ++failures.count, this.#random())
+  }
+}

@@ -1,0 +1,227 @@
+/**
+ * Uploads one partition during one leadership, one object in each step: the object, then a manifest, then the head.
+ *
+ * Owns: the draft, the cuts that wait for it. Must not know: when it is this partition's turn, other partitions.
+ * Invariants: only records below the last stable offset are uploaded. No object reaches across a pending cut.
+ */
+import type { Offset } from '@millrace/base'
+import { TRANSACTIONS_TOPIC } from '@millrace/metadata'
+import type { RemoteHead } from '@millrace/protocol'
+import { settled } from '@millrace/storage'
+import { Cut } from './cut.ts'
+import { beginDraft, canBeginAnew, type Drafting, missesTombstones } from './drafting.ts'
+import { HeadChanges } from './head-changes.ts'
+import { LogSource, OvertakenError } from './log-source.ts'
+import { headOf, NO_HEAD, type RemoteDependencies, type RemotePartition } from './remote-dependencies.ts'
+import { UploadLag } from './upload-lag.ts'
+
+/** `head` needs only the controller. `object` needs the bucket, and about `bytes` of memory. */
+export type UploadStep = { readonly kind: 'head' } | { readonly kind: 'object'; readonly bytes: number }
+
+/** How many reached cuts are remembered, until one of them turns out to be the newest backup's. */
+const REACHED_MAX = 4
+
+export class Uploader {
+  readonly partition: RemotePartition
+  readonly changes: HeadChanges
+  /** Why the last step failed; null if it didn't. */
+  failure: Error | null = null
+  readonly #dependencies: RemoteDependencies
+  readonly #lag = new UploadLag()
+  #cuts: Cut[] = []
+  #drafting: Drafting | null = null
+  /** The producers at the end of the head with this manifest. */
+  #producers: { readonly manifestKey: string; readonly bytes: Buffer } | null = null
+  #isAskedAnew = false
+  #isStopped = false
+  /** The bytes of new records that this leader has uploaded: in all, up to recent cuts, and up to the newest backup. */
+  #uploadedBytes = 0
+  #reached: { readonly cutId: string; readonly bytes: number }[] = []
+  #savedBytes = 0
+
+  constructor(partition: RemotePartition, dependencies: RemoteDependencies) {
+    this.partition = partition
+    this.#dependencies = dependencies
+    this.changes = new HeadChanges(partition, dependencies)
+  }
+
+  get isStopped(): boolean {
+    return this.#isStopped
+  }
+
+  /** Whether the partition's new records go to the bucket. */
+  get isCopying(): boolean {
+    const { settings } = this.partition
+    return this.#isBackedUp || (settings.isTiered && !settings.isCopyDisabled)
+  }
+
+  /** Compaction would replace records below a cut by records above it, or drop tombstones that a draft needs. */
+  get pausesCompaction(): boolean {
+    return this.#cuts.some(({ isPending }) => isPending) || this.#drafting?.isAnew === true
+  }
+
+  /** @throws DiskError */
+  get lag(): { readonly lagBytes: number; readonly lagMs: number } {
+    if (!this.isCopying) return { lagBytes: 0, lagMs: 0 }
+    const { log } = this.partition
+    const endOffset = Math.max(headOf(this.partition).endOffset, log.logStartOffset) as Offset
+    const lagMs = this.#lag.measure(this.#dependencies.clock.monoMs(), endOffset, log.logEndOffset)
+    return { lagBytes: log.bytesFrom(endOffset), lagMs: Math.round(lagMs) }
+  }
+
+  /** The bytes that were uploaded after the newest backup. Those of earlier leaders are not known. */
+  get uploadedSinceBackupBytes(): number {
+    this.#noteBackup()
+    return this.#uploadedBytes - this.#savedBytes
+  }
+
+  /** @param isFull all records are uploaded again, if the disk has them */
+  cut(cutId: string, isFull: boolean): Cut {
+    this.partition.writeStaged()
+    const cut = new Cut(cutId, this.partition.replica.leaderEpoch, this.partition.log)
+    this.#cuts.push(cut)
+    this.#isAskedAnew ||= isFull
+    return cut
+  }
+
+  /** The step that is due; null if none is. Don't call it while a step runs. @throws DiskError */
+  nextStep(): UploadStep | null {
+    const head = headOf(this.partition)
+    const { objectBytes, uploadIntervalMs } = this.#dependencies.config
+    if (this.#isToDrop(head) || ((this.isCopying || this.#isTiered(head)) && this.changes.isOutdated))
+      return { kind: 'head' }
+    if (!this.isCopying) return (this.#drafting = null)
+    if (head.manifestKey === '') this.#drafting = null
+    const isAnew = this.#wantsAnew(head) || this.#drafting !== null
+    if (!isAnew) this.#reachCuts(head)
+    const { lagBytes, lagMs } = this.lag
+    const limitOffset = this.#limitOffset
+    if (isAnew) return limitOffset >= head.endOffset ? { kind: 'object', bytes: objectBytes } : null
+    if (limitOffset <= head.endOffset) return null
+    const isDue = this.#cuts.length > 0 || lagBytes >= objectBytes || lagMs >= uploadIntervalMs
+    // An open transaction may hold back most of the lag. A cut waits for its end, and other uploads for enough bytes.
+    const isHeldBack = limitOffset < (this.#cuts[0]?.endOffset ?? this.partition.highWatermark)
+    const isWorth =
+      !isHeldBack || lagMs >= uploadIntervalMs || this.#bytesBelow(limitOffset, lagBytes) >= objectBytes
+    return isDue && isWorth ? { kind: 'object', bytes: Math.min(lagBytes, objectBytes) } : null
+  }
+
+  /** @throws ObjectStoreError, DiskError, CorruptLogError, InterruptedError */
+  async run({ kind }: UploadStep): Promise<void> {
+    if (kind === 'head') return this.#updateHead()
+    const source = new LogSource(this.partition, this.#dependencies, () => this.changes.check())
+    try {
+      await this.#upload(source)
+    } catch (error) {
+      this.#drafting = null
+      if (!(error instanceof OvertakenError)) throw error
+      // Unless the start has moved, compaction has merged batches across a cut.
+      if (!this.changes.isOutdated) for (const cut of this.#cuts) cut.isVoid = true
+    } finally {
+      source.release()
+    }
+  }
+
+  stop(): void {
+    this.#isStopped = true
+    this.changes.stop()
+    for (const cut of this.#cuts) cut.isVoid = true
+  }
+
+  get #isBackedUp(): boolean {
+    const sinceMs = this.#dependencies.store()?.backedUpSinceMs ?? -1
+    return sinceMs >= 0 && this.partition.topic !== TRANSACTIONS_TOPIC
+  }
+
+  get #limitOffset(): Offset {
+    this.#cuts = this.#cuts.filter(({ isPending }) => isPending)
+    return Math.min(this.partition.lastStableOffset, this.#cuts[0]?.endOffset ?? Infinity) as Offset
+  }
+
+  #bytesBelow(offset: Offset, lagBytes: number): number {
+    return lagBytes - this.partition.log.bytesFrom(offset)
+  }
+
+  #isTiered(head: RemoteHead): boolean {
+    return head.isTiered || this.partition.settings.isTiered
+  }
+
+  #isToDrop(head: RemoteHead): boolean {
+    return !this.#isBackedUp && !this.#isTiered(head) && (head.endOffset > 0 || head.isRestored)
+  }
+
+  /** A restored cluster's backup must not depend on the old cluster's objects, unless they are tiered. */
+  #wantsAnew(head: RemoteHead): boolean {
+    const isBorrowed = !head.isTiered && !head.manifestKey.startsWith(this.#dependencies.store()!.storeId)
+    this.#isAskedAnew &&= canBeginAnew(this.partition, head)
+    return this.#isAskedAnew || (isBorrowed && canBeginAnew(this.partition, head))
+  }
+
+  #reachCuts(head: RemoteHead): void {
+    for (const cut of this.#cuts) {
+      if (!cut.isPending || cut.endOffset > head.endOffset) continue
+      cut.reach(head)
+      this.#noteBackup()
+      this.#reached = [...this.#reached, { cutId: cut.id, bytes: this.#uploadedBytes }].slice(-REACHED_MAX)
+    }
+  }
+
+  #noteBackup(): void {
+    const backupKey = this.#dependencies.store()?.backupKey ?? ''
+    this.#savedBytes = this.#reached.find(({ cutId }) => backupKey.includes(cutId))?.bytes ?? this.#savedBytes
+  }
+
+  #updateHead(): Promise<void> {
+    return this.changes.change((head) => {
+      if (this.#isToDrop(head)) return { ...NO_HEAD, number: head.number + 1 }
+      return this.changes.isOutdated ? {} : null
+    })
+  }
+
+  async #upload(source: LogSource): Promise<void> {
+    const { partition } = this
+    const drafting = (this.#drafting = await this.#currentDrafting())
+    const { draft } = drafting
+    this.changes.check()
+    const { bytes } = draft
+    const limitOffset = this.#limitOffset
+    if (draft.endOffset >= limitOffset) throw new OvertakenError()
+    // Otherwise a power cut could leave the log shorter than the head, and writes would need the bucket.
+    if (partition.isOnlyReplica && partition.log.recoveryPoint < limitOffset)
+      await settled((done) => partition.log.flush(done))
+    const from = draft.endOffset
+    await draft.addObject(source, limitOffset, this.#dependencies.config.objectBytes)
+    source.release()
+    this.changes.check()
+    const isReplaceable = canBeginAnew(partition, headOf(partition)) || drafting.isAnew
+    if (isReplaceable && missesTombstones(partition, from, drafting.droppedTombstonesEnd))
+      return void (this.#drafting = null)
+    if (draft.endOffset < headOf(partition).endOffset) return
+    await this.#commit(drafting)
+    if (from >= drafting.base.endOffset) this.#uploadedBytes += draft.bytes - bytes
+  }
+
+  /** A draft that replaces all objects lasts for several steps. */
+  #currentDrafting(): Drafting | Promise<Drafting> {
+    const head = headOf(this.partition)
+    const running = this.#drafting
+    if (running?.base.number === head.number && running.draft.endOffset >= head.startOffset) return running
+    const producers = this.#producers?.manifestKey === head.manifestKey ? this.#producers.bytes : null
+    const { partition } = this
+    const wantsAnew = this.#wantsAnew(head)
+    return beginDraft({ partition, dependencies: this.#dependencies, head, wantsAnew, producers })
+  }
+
+  async #commit({ draft, base, isAnew, producers, droppedTombstonesEnd }: Drafting): Promise<void> {
+    const drafted = await draft.finish(headOf(this.partition).startOffset, droppedTombstonesEnd)
+    await this.changes.change((head) => {
+      if (head.number !== base.number) return null
+      // The objects of a new draft list the transactions that a restore has aborted.
+      const aborted = head.aborted.filter(({ markerOffset }) => !isAnew || markerOffset >= drafted.endOffset)
+      return { ...drafted, aborted }
+    })
+    this.#drafting = null
+    this.#producers = { manifestKey: drafted.manifestKey, bytes: producers.format() }
+    if (isAnew) this.#isAskedAnew = false
+  }
+}

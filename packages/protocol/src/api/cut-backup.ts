@@ -1,0 +1,58 @@
+/**
+ * CutBackup: one step of a backup, from the broker that makes it to every broker that leads a partition. A *cut* is the
+ * offset in each partition at which the backup ends. Kafka has no such API.
+ */
+import { remoteHeadFields } from '../metadata-record/remote-log-record.ts'
+import { defineApi } from '../schema/define-api.ts'
+import { array, bool, int16, int32, int8, leaderEpoch, string, struct, uuid } from '../schema/field.ts'
+import { onCluster } from '../schema/resource.ts'
+
+export const CutStep = {
+  /** Holds back the markers of newly decided transactions, and waits until all earlier ones are written. */
+  hold: 0,
+  /** These three cut the partitions of `__consumer_offsets`, of all other topics, and of `_schemas`. */
+  offsets: 1,
+  topics: 2,
+  schemas: 3,
+  /** Ends the hold. The answer names the coordinators for which it has lasted. */
+  release: 4,
+  /** Waits a while for the uploads. Once none is pending, the answer has the heads. */
+  collect: 5,
+  /** The backup is given up. */
+  cancel: 6,
+} as const
+
+export const cutBackup = defineApi({
+  key: 1002,
+  name: 'CutBackup',
+  servedBy: { broker: 'every-shard' },
+  versions: '0',
+  flexible: '0+',
+  served: '0',
+  request: { cutId: uuid(), step: int8(), isFull: bool() },
+  response: {
+    errorCode: int16({ default: 0 }),
+    partitions: array(
+      struct({
+        topicId: uuid(),
+        partitionIndex: int32(),
+        leaderEpoch: leaderEpoch(),
+        head: struct(remoteHeadFields, { nullable: '0+', default: null }),
+      }),
+      { default: [] },
+    ),
+    /** The number of partitions that are not uploaded up to their cuts yet. */
+    pending: int32({ default: 0 }),
+    /** Why some of them make no progress, and after how long the backup should be given up for it. */
+    obstacles: array(struct({ message: string(), patienceMs: int32() }), { default: [] }),
+  },
+  route: {
+    merge: (answers) => ({
+      partitions: answers.flatMap(({ partitions }) => partitions ?? []),
+      pending: answers.reduce((sum, { pending }) => sum + (pending ?? 0), 0),
+      obstacles: answers.flatMap(({ obstacles }) => obstacles ?? []),
+    }),
+  },
+  resources: () => onCluster('ClusterAction'),
+  refuse: (_request, { errorCode }) => ({ errorCode }),
+})

@@ -1,0 +1,33 @@
+import { defineRecord } from '../schema/define-record.ts'
+import { array, bool, int32, int64, string, struct, uuid, type ValueOf } from '../schema/field.ts'
+
+/** The cluster's store: its own folder in the bucket. */
+export const remoteStoreFields = {
+  /** Rises by one with each change, so that a change made from an old image is refused. */
+  revision: int64(),
+  /** Random, because two clusters from one compose file have the same cluster id. */
+  storeId: uuid(),
+  allowsTiering: bool(),
+  /** The wall time since which all topics are backed up; −1 if they are not. */
+  backedUpSinceMs: int64(),
+  /** The stores that this cluster was restored from, directly or not. */
+  ancestors: array(uuid()),
+  /** The ancestors in which this cluster deletes what it no longer needs. */
+  takenOver: array(uuid()),
+  /** The highest number that a checkpoint may have. It is committed before the checkpoint is written. */
+  checkpointNumber: int32(),
+  /** The key of the newest backup that is known to be stored; empty if there is none. */
+  backupKey: string(),
+  /** Why the last backup failed; null if it didn't. */
+  problem: string({ nullable: '0+' }),
+}
+
+export type RemoteStore = Readonly<ValueOf<typeof remoteStoreFields>>
+
+/** Replaces the cluster's store. Kafka has no such record. */
+export const remoteStoreRecord = defineRecord({
+  key: 1001,
+  name: 'RemoteStoreRecord',
+  versions: '0',
+  fields: { store: struct(remoteStoreFields) },
+})

@@ -1,0 +1,55 @@
+/**
+ * The producers of a log at some offset behind its end, for an upload. Another log can begin with them at that offset.
+ * The stored form is that of a `.snapshot` file.
+ */
+import { assert, NO_TIMESTAMP } from '@millrace/base'
+import type { ProducerId } from '@millrace/base'
+import type { RecordBatchView } from '@millrace/record'
+import type { TransactionState } from '../transaction/transaction-table.ts'
+import { entryAfter, type ProducerEntry } from './producer-entry.ts'
+import { formatProducerSnapshot, parseProducerSnapshot } from './producer-snapshot.ts'
+
+/** Another process can't use a time of this one's monotonic clock. */
+const NEVER_SEEN = -1
+
+export class ProducerTrail {
+  readonly #entries: Map<ProducerId, ProducerEntry>
+
+  constructor(entries: readonly ProducerEntry[] = []) {
+    this.#entries = new Map(entries.map((entry) => [entry.producerId, entry]))
+  }
+
+  /** @param bytes from `format`, and known to be intact */
+  static parse(bytes: Buffer): ProducerTrail {
+    const snapshot = parseProducerSnapshot(bytes)
+    assert(snapshot !== null, 'intact producers can be parsed')
+    return new ProducerTrail(snapshot.entries)
+  }
+
+  get entries(): ProducerEntry[] {
+    return [...this.#entries.values()]
+  }
+
+  get transactions(): TransactionState {
+    const open = this.entries.flatMap(({ producerId, currentTxnFirstOffset: firstOffset }) =>
+      firstOffset < 0 ? [] : [{ producerId, firstOffset, sinceMs: NO_TIMESTAMP }],
+    )
+    return { open, ended: [] }
+  }
+
+  apply(batch: RecordBatchView): void {
+    const { producerId } = batch
+    if (producerId >= 0)
+      this.#entries.set(producerId, entryAfter(this.#entries.get(producerId), batch, NEVER_SEEN))
+  }
+
+  /** A producer with an open transaction always stays. */
+  keepOnly(isKept: (producerId: ProducerId) => boolean): void {
+    for (const { producerId, currentTxnFirstOffset } of this.#entries.values())
+      if (currentTxnFirstOffset < 0 && !isKept(producerId)) this.#entries.delete(producerId)
+  }
+
+  format(): Buffer {
+    return formatProducerSnapshot({ entries: this.entries, transactions: this.transactions, txnIndexes: [] })
+  }
+}

@@ -1,0 +1,117 @@
+/**
+ * A checkpoint is the cluster's metadata, with a head for each partition. A backup is a checkpoint whose heads end at one
+ * cut. All functions throw `ObjectStoreError`.
+ *
+ * Invariant: no head is older than the same partition's head in a checkpoint with a lower number.
+ */
+import { ObjectStoreError } from '@millrace/base'
+import type { ObjectStore, Uuid } from '@millrace/base'
+import { imageRecords, MetadataDelta, MetadataImage } from '@millrace/metadata'
+import { decodeMetadataRecords, encodeMetadataRecords } from '@millrace/protocol'
+import { type CheckpointName, checkpointsFolder, parseCheckpointKey } from './keys.ts'
+import { seal, unseal } from './sealed.ts'
+
+export interface Checkpoint {
+  readonly name: CheckpointName
+  readonly image: MetadataImage
+  /** The topics that had a folder in the store, and were deleted before this checkpoint. */
+  readonly goneTopics: readonly string[]
+}
+
+export interface BackupStatus {
+  readonly isBackedUp: boolean
+  readonly backupId: string | null
+  readonly backupAtMs: number
+  /** The time that a restore would lose now. */
+  readonly ageMs: number
+  readonly problem: string | null
+}
+
+export async function writeCheckpoint(
+  store: ObjectStore,
+  { name, image, goneTopics }: Checkpoint,
+): Promise<void> {
+  const records = encodeMetadataRecords(imageRecords(image.with({ brokers: new Map() })))
+  await store.put(name.key, [seal(name.key, { goneTopics }, records)])
+}
+
+export async function readCheckpoint(store: ObjectStore, name: CheckpointName): Promise<Checkpoint> {
+  const { fields, payload } = unseal<Pick<Checkpoint, 'goneTopics'>>(name.key, await store.get(name.key))
+  const records = decodeMetadataRecords(payload)
+  if ('kind' in records)
+    throw new ObjectStoreError('refused', `${name.key} needs a newer Millrace: ${records.reason}`)
+  const empty = MetadataImage.empty('')
+  const image = new MetadataDelta(empty).replayAll(records).apply(empty.position)
+  return { name, image, goneTopics: fields.goneTopics }
+}
+
+/** Every key with this prefix, in pages. */
+export async function* listAll(store: ObjectStore, prefix: string): AsyncGenerator<string[]> {
+  for (
+    let keys = await store.list(prefix, '');
+    keys.length > 0;
+    keys = await store.list(prefix, keys.at(-1)!)
+  )
+    yield keys
+}
+
+/** By rising number. */
+export async function listCheckpoints(store: ObjectStore, storeId: string): Promise<CheckpointName[]> {
+  const names: CheckpointName[] = []
+  for await (const keys of listAll(store, checkpointsFolder(storeId)))
+    names.push(...keys.flatMap((key) => parseCheckpointKey(key) ?? []))
+  return names
+}
+
+/** The backups of all stores in the bucket. The stores are in the order of their newest backups, and the newest comes last. */
+export async function listBackups(store: ObjectStore): Promise<CheckpointName[]> {
+  const stores: CheckpointName[][] = []
+  for (const storeId of await store.folders('')) {
+    const backups = (await listCheckpoints(store, storeId)).filter(({ isBackup }) => isBackup)
+    if (backups.length > 0) stores.push(backups)
+  }
+  return stores.sort((a, b) => a.at(-1)!.atMs - b.at(-1)!.atMs).flat()
+}
+
+/**
+ * Without an id, the bucket must hold one cluster, or one that was restored from all the others. Time can't decide: a
+ * cluster that was started empty after the loss has the newest backup.
+ * @param id `STORE`, or `STORE/NUMBER`
+ */
+export async function chooseBackup(store: ObjectStore, id: string | null): Promise<Checkpoint> {
+  const all = await listBackups(store)
+  if (all.length === 0)
+    throw new ObjectStoreError('missing', 'the bucket has no backup: check remote.storage.url')
+  const newest = [...new Map(all.map((name) => [name.storeId, name])).values()]
+  const chosen = all.findLast((name) => id === null || name.id === id || name.storeId === id)
+  if (chosen === undefined)
+    throw new ObjectStoreError(
+      'missing',
+      `the bucket has no backup ${id}. The newest are: ${describe(newest)}`,
+    )
+  const backup = await readCheckpoint(store, chosen)
+  const known = new Set<Uuid>([chosen.storeId, ...(backup.image.remoteStore?.ancestors ?? [])])
+  if (id !== null || newest.every(({ storeId }) => known.has(storeId))) return backup
+  throw new ObjectStoreError(
+    'refused',
+    `the bucket has backups of several clusters. Name one: ${describe(newest)}`,
+  )
+}
+
+export function backupStatus({ remoteStore, topics }: MetadataImage, nowWallMs: number): BackupStatus {
+  const newest = parseCheckpointKey(remoteStore?.backupKey ?? '')
+  const sinceMs = remoteStore?.backedUpSinceMs ?? -1
+  const isBackedUp = sinceMs >= 0
+  const isEmpty = newest === null && topics.size === 0
+  return {
+    isBackedUp,
+    backupId: newest?.id ?? null,
+    backupAtMs: newest?.atMs ?? -1,
+    ageMs: isBackedUp && !isEmpty ? Math.max(0, Math.round(nowWallMs - (newest?.atMs ?? sinceMs))) : 0,
+    problem: remoteStore?.problem ?? null,
+  }
+}
+
+function describe(names: readonly CheckpointName[]): string {
+  return names.map(({ id, atMs }) => `${id} (${new Date(atMs).toISOString()})`).join(', ')
+}

@@ -1,0 +1,167 @@
+/**
+ * A partition's next head, while its objects are being written. A draft continues the present head, or begins anew and
+ * replaces all of its objects.
+ *
+ * Must not know: leadership, when an upload is due. Invariant: a draft that has thrown is not used again.
+ */
+import { crc32c, NO_LEADER_EPOCH, NO_TIMESTAMP } from '@millrace/base'
+import type { Clock, Entropy, LeaderEpoch, Offset, ProducerId, TimestampMs } from '@millrace/base'
+import type { RemoteHead } from '@millrace/protocol'
+import { RecordBatchView } from '@millrace/record'
+import type { ProducerTrail } from '@millrace/storage'
+import type { Catalog } from './catalog.ts'
+import { type LogKey, newLogKey } from './keys.ts'
+import { PAGE_OBJECTS, spanOver } from './layout.ts'
+import type { Abort, BlockEntry, Manifest, ObjectEntry, PageEntry } from './layout.ts'
+import { seal } from './sealed.ts'
+
+/** The log, as an upload reads it. Any call may throw to end the upload. */
+export interface UploadSource {
+  /** Returns at least one whole batch, with verified checksums. The memory stays valid until `addObject` has settled. */
+  read(offset: Offset, endOffset: Offset, maxBytes: number): Promise<Buffer>
+  aborted(from: Offset, endOffset: Offset): readonly Abort[]
+  /** Whether the log still remembers this producer. */
+  knows(producerId: ProducerId): boolean
+}
+
+export interface DraftOptions {
+  readonly catalog: Catalog
+  readonly clock: Pick<Clock, 'wallMs'>
+  readonly entropy: Entropy
+  readonly place: LogKey
+  /** The head that the draft continues, or an empty one at the offset where it begins anew. */
+  readonly base: Pick<RemoteHead, 'manifestKey' | 'endOffset' | 'bytes' | 'maxTimestamp'>
+  readonly manifest: Manifest
+  /** The state at the base's end. The draft changes it. */
+  readonly producers: ProducerTrail
+}
+
+export type DraftedHead = Pick<
+  RemoteHead,
+  'number' | 'manifestKey' | 'endOffset' | 'bytes' | 'maxTimestamp' | 'leaderEpoch'
+>
+
+const BLOCK_BYTES_MAX = 2 * 2 ** 20
+const BLOCKS_MIN = 4
+
+export class Draft {
+  readonly #options: DraftOptions
+  #pages: readonly PageEntry[]
+  #objects: readonly ObjectEntry[]
+  #endOffset: Offset
+  #bytes: number
+  #maxTimestamp: TimestampMs
+  #leaderEpoch: LeaderEpoch = NO_LEADER_EPOCH
+
+  constructor(options: DraftOptions) {
+    const { base, manifest } = options
+    this.#options = options
+    this.#pages = manifest.pages
+    this.#objects = manifest.objects
+    this.#endOffset = base.endOffset
+    this.#bytes = base.bytes
+    this.#maxTimestamp = base.maxTimestamp
+  }
+
+  get endOffset(): Offset {
+    return this.#endOffset
+  }
+
+  get bytes(): number {
+    return this.#bytes
+  }
+
+  /** Uploads the next batches below `limitOffset` as one object of about `objectBytes` at most. */
+  async addObject(source: UploadSource, limitOffset: Offset, objectBytes: number): Promise<void> {
+    const { catalog, clock, entropy, place, producers } = this.#options
+    const blockBytes = Math.min(BLOCK_BYTES_MAX, Math.ceil(objectBytes / BLOCKS_MIN))
+    const chunks: Buffer[] = []
+    const blocks: BlockEntry[] = []
+    let lastBatch: RecordBatchView | null = null
+    let position = 0
+    for (let offset = this.#endOffset; offset < limitOffset && position + blockBytes <= objectBytes;) {
+      const chunk = await source.read(offset, limitOffset, blockBytes)
+      if (lastBatch !== null) producers.apply(lastBatch)
+      const described = describeBlock(chunk, position, producers)
+      lastBatch = described.lastBatch
+      chunks.push(chunk)
+      blocks.push(described.block)
+      position += chunk.length
+      offset = described.block.endOffset
+    }
+    const key = newLogKey(place, 'data', entropy)
+    const span = spanOver(blocks)
+    const index = seal(key, { blocks, aborted: source.aborted(span.startOffset, span.endOffset) })
+    producers.keepOnly((producerId) => source.knows(producerId))
+    const sealedProducers = seal(key, {}, producers.format())
+    producers.apply(lastBatch!)
+    this.#leaderEpoch = lastBatch!.partitionLeaderEpoch
+    await catalog.store.put(key, [...chunks, index, sealedProducers])
+    const youngestMs = span.maxTimestamp >= 0 ? span.maxTimestamp : clock.wallMs()
+    await this.#list({
+      ...span,
+      key,
+      youngestMs,
+      indexBytes: index.length,
+      producersBytes: sealedProducers.length,
+    })
+  }
+
+  /** Writes the manifest, without what lies below `startOffset`. */
+  async finish(startOffset: Offset, droppedTombstonesEnd: Offset): Promise<DraftedHead> {
+    const { catalog, entropy, place, base } = this.#options
+    const manifestKey = newLogKey(place, 'manifest', entropy)
+    const manifest: Manifest = {
+      pages: this.#pages.filter(({ endOffset }) => endOffset > startOffset),
+      objects: this.#objects.filter(({ endOffset }) => endOffset > startOffset),
+      droppedTombstonesEnd,
+    }
+    const sealed = seal(manifestKey, manifest)
+    await catalog.store.put(manifestKey, [sealed])
+    catalog.remember(manifestKey, sealed, base.manifestKey)
+    return {
+      number: place.number,
+      manifestKey,
+      endOffset: this.#endOffset,
+      bytes: this.#bytes,
+      maxTimestamp: this.#maxTimestamp,
+      leaderEpoch: this.#leaderEpoch,
+    }
+  }
+
+  async #list(object: ObjectEntry): Promise<void> {
+    const { catalog, entropy, place } = this.#options
+    this.#objects = [...this.#objects, object]
+    this.#endOffset = object.endOffset
+    this.#bytes += object.bytes
+    if (object.maxTimestamp > this.#maxTimestamp) this.#maxTimestamp = object.maxTimestamp
+    if (this.#objects.length < PAGE_OBJECTS) return
+    const key = newLogKey(place, 'page', entropy)
+    await catalog.store.put(key, [seal(key, this.#objects)])
+    this.#pages = [...this.#pages, { ...spanOver(this.#objects), key }]
+    this.#objects = []
+  }
+}
+
+/** Also applies all batches but the last to `producers`. */
+function describeBlock(
+  chunk: Buffer,
+  position: number,
+  producers: ProducerTrail,
+): { readonly block: BlockEntry; readonly lastBatch: RecordBatchView } {
+  const batch = new RecordBatchView(chunk)
+  const startOffset = batch.baseOffset
+  let maxTimestamp = NO_TIMESTAMP
+  for (;;) {
+    if (batch.maxTimestamp > maxTimestamp) maxTimestamp = batch.maxTimestamp
+    if (batch.end >= chunk.length) break
+    producers.apply(batch)
+    batch.at(chunk, batch.end)
+  }
+  const endOffset = (batch.lastOffset + 1) as Offset
+  const crc = crc32c(chunk, 0, chunk.length)
+  return {
+    block: { startOffset, endOffset, bytes: chunk.length, maxTimestamp, position, crc },
+    lastBatch: batch,
+  }
+}

@@ -1,0 +1,88 @@
+/**
+ * The keys of a store's objects. Each has a random part, so no key ever gets other content.
+ *
+ * - `STORE/topics/TOPIC ID/PARTITION/NUMBER-RANDOM.{data,page,manifest}`: the number is that of the head to come.
+ * - `STORE/backups/NUMBER-TIME-RANDOM.{backup,heads}`: a checkpoint.
+ */
+import type { Entropy, Uuid } from '@millrace/base'
+
+export interface LogPlace {
+  readonly storeId: Uuid
+  readonly topicId: Uuid
+  readonly partition: number
+}
+
+export interface LogKey extends LogPlace {
+  readonly number: number
+}
+
+export interface CheckpointName {
+  readonly key: string
+  /** `STORE/NUMBER`, as users name it. */
+  readonly id: string
+  readonly storeId: Uuid
+  readonly number: number
+  /** The wall time before which its work began. */
+  readonly atMs: number
+  readonly cutId: Uuid
+  /** False if it only lists the heads, for the deletion of objects. */
+  readonly isBackup: boolean
+}
+
+const RANDOM_BYTES = 8
+const LOG_KEY = /^([\w-]{22})\/topics\/([\w-]{22})\/(\d+)\/(\d+)-[\da-f]+\.(?:data|page|manifest)$/
+const CHECKPOINT_KEY = /^([\w-]{22})\/backups\/(\d+)-(\d+)-([\w-]{22})\.(backup|heads)$/
+
+export function topicsFolder(storeId: Uuid): string {
+  return `${storeId}/topics/`
+}
+
+export function checkpointsFolder(storeId: string): string {
+  return `${storeId}/backups/`
+}
+
+export function newLogKey(
+  { storeId, topicId, partition, number }: LogKey,
+  kind: 'data' | 'page' | 'manifest',
+  entropy: Entropy,
+): string {
+  const random = Buffer.from(entropy.bytes(RANDOM_BYTES)).toString('hex')
+  return `${topicsFolder(storeId)}${topicId}/${partition}/${padded(number)}-${random}.${kind}`
+}
+
+/** @returns null for a key that Millrace does not write */
+export function parseLogKey(key: string): LogKey | null {
+  const [, storeId, topicId, partition, number] = LOG_KEY.exec(key) ?? []
+  if (storeId === undefined) return null
+  return {
+    storeId: storeId as Uuid,
+    topicId: topicId as Uuid,
+    partition: Number(partition),
+    number: Number(number),
+  }
+}
+
+export function checkpointName(parts: Omit<CheckpointName, 'key' | 'id'>): CheckpointName {
+  const { storeId, number, atMs, cutId, isBackup } = parts
+  const file = `${padded(number)}-${Math.floor(atMs)}-${cutId}.${isBackup ? 'backup' : 'heads'}`
+  return parseCheckpointKey(checkpointsFolder(storeId) + file)!
+}
+
+/** @returns null for a key that Millrace does not write */
+export function parseCheckpointKey(key: string): CheckpointName | null {
+  const [, storeId, number, atMs, cutId, kind] = CHECKPOINT_KEY.exec(key) ?? []
+  if (storeId === undefined) return null
+  return {
+    key,
+    id: `${storeId}/${Number(number)}`,
+    storeId: storeId as Uuid,
+    number: Number(number),
+    atMs: Number(atMs),
+    cutId: cutId as Uuid,
+    isBackup: kind === 'backup',
+  }
+}
+
+function padded(number: number): string {
+  return String(number).padStart(10, '0')
+}

@@ -1,0 +1,75 @@
+/**
+ * What a store holds of one partition. The head names a manifest. The manifest lists the newest data objects, and pages
+ * that list the older ones. A data object is its blocks, then its index, then its producers. All but blocks are sealed.
+ *
+ * Invariant: on each level the spans follow each other without a gap. The first may begin below the head's start.
+ */
+import type { Offset, TimestampMs } from '@millrace/base'
+import type { RemoteHead } from '@millrace/protocol'
+import type { AbortedTransaction } from '@millrace/storage'
+
+export interface Span {
+  readonly startOffset: Offset
+  readonly endOffset: Offset
+  /** The size of its batches. */
+  readonly bytes: number
+  readonly maxTimestamp: TimestampMs
+}
+
+/** Whole batches as they lie in the log. A block is the unit of a download. */
+export interface BlockEntry extends Span {
+  readonly position: number
+  /** The CRC-32C of the block. A batch's own checksum leaves out its offset and its epoch. */
+  readonly crc: number
+}
+
+export type Abort = Pick<AbortedTransaction, 'producerId' | 'firstOffset' | 'lastOffset'>
+
+export interface ObjectIndex {
+  readonly blocks: readonly BlockEntry[]
+  /** Every aborted transaction that overlaps the object, even if its marker comes later. */
+  readonly aborted: readonly Abort[]
+}
+
+export interface ObjectEntry extends Span {
+  readonly key: string
+  /** The wall time from which retention counts: the greatest timestamp, or that of the upload if there is none. */
+  readonly youngestMs: number
+  readonly indexBytes: number
+  /** The size of the producers' state before the object's last batch. A new replica begins with both. */
+  readonly producersBytes: number
+}
+
+export interface PageEntry extends Span {
+  readonly key: string
+}
+
+export interface Manifest {
+  readonly pages: readonly PageEntry[]
+  readonly objects: readonly ObjectEntry[]
+  /** Compaction may have dropped tombstones below this offset before the upload. */
+  readonly droppedTombstonesEnd: Offset
+}
+
+export const EMPTY_MANIFEST: Manifest = { pages: [], objects: [], droppedTombstonesEnd: 0 as Offset }
+
+/** The number of objects in a page. */
+export const PAGE_OBJECTS = 256
+
+/** @param spans not empty */
+export function spanOver(spans: readonly Span[]): Span {
+  return {
+    startOffset: spans[0]!.startOffset,
+    endOffset: spans.at(-1)!.endOffset,
+    bytes: spans.reduce((sum, { bytes }) => sum + bytes, 0),
+    maxTimestamp: spans.reduce((max, span) => Math.max(max, span.maxTimestamp), -1) as TimestampMs,
+  }
+}
+
+/** The end of the partition, including the markers that a restore appends after the objects. */
+export function filledEndOffset({ endOffset, aborted }: RemoteHead): Offset {
+  return aborted.reduce(
+    (end, { markerOffset }) => Math.max(end, markerOffset + 1),
+    endOffset as number,
+  ) as Offset
+}

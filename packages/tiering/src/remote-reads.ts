@@ -1,0 +1,226 @@
+/**
+ * Reads one partition's records from the bucket, for fetches. A read never waits: it takes what is cached, or starts a
+ * download. The download outlives the fetch, and serves every reader of its block.
+ *
+ * Must not know: requests, the local log. Invariant: a failure is reported for its offsets, and never passed over.
+ */
+import { ObjectStoreError } from '@millrace/base'
+import type { BufferPool, Clock, Offset } from '@millrace/base'
+import type { RemoteHead } from '@millrace/protocol'
+import { RecordBatchView } from '@millrace/record'
+import type { BlockCache, CachedBlock } from './block-cache.ts'
+import type { Block, Catalog } from './catalog.ts'
+import type { Abort, Span } from './layout.ts'
+import { damaged } from './sealed.ts'
+
+export interface RemoteReadsOptions {
+  readonly clock: Pick<Clock, 'monoMs'>
+  readonly catalog: Catalog
+  readonly cache: BlockCache
+  /** Resolves when a download of this size may begin. */
+  admit(bytes: number): Promise<void>
+  /** A read that was `pending` may have an outcome now. */
+  onLoaded(): void
+  onFailed(error: ObjectStoreError): void
+}
+
+export interface RemoteReadRequest {
+  readonly head: RemoteHead
+  readonly offset: Offset
+  /** The first offset on disk. Nothing from there on is downloaded ahead. */
+  readonly localStartOffset: Offset
+  /** Only batches that begin below it are read. */
+  readonly endOffset: Offset
+  readonly maxBytes: number
+  /** The size up to which the first batch is read, even if it exceeds `maxBytes`. */
+  readonly firstBatchBytesMax: number
+  readonly pool: BufferPool
+}
+
+export type RemoteRead =
+  /** `records` is pooled memory. It is empty if the first batch is too large. */
+  | {
+      readonly kind: 'ok'
+      readonly records: Buffer
+      readonly nextOffset: Offset
+      /** By first offset. */
+      readonly aborted: readonly Abort[]
+      release(): void
+    }
+  /** Compaction has left no record below `nextOffset`. */
+  | { readonly kind: 'gap'; readonly nextOffset: Offset }
+  | { readonly kind: 'pending' | 'failed' }
+
+type Range = Pick<Span, 'startOffset' | 'endOffset'>
+
+interface Failure extends Range {
+  readonly atMs: number
+  readonly message: string
+}
+
+const BLOCKS_AHEAD = 4
+/** For this long, reads get a failure instead of a new download. */
+const FAILURE_MS = 1000
+/** For this long a failure is shown, unless its records are read meanwhile. */
+const FAULT_MS = 5 * 60_000
+const FAILURES_MAX = 16
+const SEARCHES_MAX = 16
+
+export class RemoteReads {
+  readonly #options: RemoteReadsOptions
+  readonly #blocks = new Set<CachedBlock>()
+  /** The offsets for which a block is being looked up. */
+  readonly #searches = new Set<Offset>()
+  #failures: Failure[] = []
+  #isClosed = false
+
+  constructor(options: RemoteReadsOptions) {
+    this.#options = options
+  }
+
+  /** Why a recent read failed; null if none did. */
+  fault(logStartOffset: Offset): string | null {
+    const sinceMs = this.#options.clock.monoMs() - FAULT_MS
+    return (
+      this.#failures.findLast((one) => one.atMs > sinceMs && one.endOffset > logStartOffset)?.message ?? null
+    )
+  }
+
+  read(request: RemoteReadRequest): RemoteRead {
+    const { offset } = request
+    const nowMs = this.#options.clock.monoMs()
+    const cached = this.#find(offset)
+    if (cached === undefined) {
+      if (this.#failures.some((one) => holds(one, offset) && nowMs - one.atMs < FAILURE_MS))
+        return { kind: 'failed' }
+      void this.#load(request, offset)
+      return { kind: 'pending' }
+    }
+    if (cached.bytes === null) return { kind: 'pending' }
+    if (cached.state === 'unread') void this.#load(request, cached.block.endOffset)
+    const read = readBlock(cached.block, cached.bytes, request)
+    cached.usedAtMs = nowMs
+    cached.state =
+      read.nextOffset >= Math.min(cached.block.endOffset, request.localStartOffset) ? 'read' : 'begun'
+    return read
+  }
+
+  close(): void {
+    this.#isClosed = true
+    for (const cached of this.#blocks) this.#options.cache.drop(cached)
+  }
+
+  #find(offset: Offset): CachedBlock | undefined {
+    for (const cached of this.#blocks) if (holds(cached.block, offset)) return cached
+    return undefined
+  }
+
+  /** Starts the downloads of the block at `from`, and of a few after it. */
+  async #load({ head, offset, localStartOffset }: RemoteReadRequest, from: Offset): Promise<void> {
+    if (from >= localStartOffset || this.#searches.has(from) || this.#searches.size >= SEARCHES_MAX) return
+    this.#searches.add(from)
+    let next = from
+    let count = 0
+    try {
+      for await (const block of this.#options.catalog.blocks(head, from)) {
+        if (this.#isClosed) return
+        if (!holds(block, next)) break
+        if (this.#find(next) === undefined && !this.#begin(block, next !== offset)) return
+        next = block.endOffset
+        if (next >= localStartOffset || ++count >= BLOCKS_AHEAD) return
+      }
+      throw damaged(head.manifestKey, `it lists no object for offset ${next}`)
+    } catch (error) {
+      this.#fail({ startOffset: next, endOffset: (next + 1) as Offset }, error)
+    } finally {
+      this.#searches.delete(from)
+    }
+  }
+
+  /** @returns false if the cache has no room */
+  #begin(block: Block, isAhead: boolean): boolean {
+    const { cache, clock } = this.#options
+    const onDropped = (): void => void this.#blocks.delete(cached)
+    const cached: CachedBlock = { block, bytes: null, usedAtMs: clock.monoMs(), state: 'unread', onDropped }
+    if (!cache.add(cached, isAhead)) return false
+    this.#blocks.add(cached)
+    void this.#download(cached)
+    return true
+  }
+
+  async #download(cached: CachedBlock): Promise<void> {
+    const { catalog, cache, clock } = this.#options
+    const { block } = cached
+    try {
+      await this.#options.admit(block.bytes)
+      cached.bytes = await catalog.download(block)
+    } catch (error) {
+      cache.drop(cached)
+      return this.#fail(block, error)
+    }
+    cached.usedAtMs = clock.monoMs()
+    this.#failures = this.#failures.filter(({ startOffset }) => !holds(block, startOffset))
+    if (!this.#isClosed) this.#options.onLoaded()
+  }
+
+  #fail({ startOffset, endOffset }: Range, error: unknown): void {
+    if (!(error instanceof ObjectStoreError)) throw error
+    if (this.#isClosed) return
+    const failure = { startOffset, endOffset, atMs: this.#options.clock.monoMs(), message: error.message }
+    const others = this.#failures.filter((other) => other.startOffset !== startOffset)
+    this.#failures = [...others, failure].slice(-FAILURES_MAX)
+    this.#options.onFailed(error)
+    this.#options.onLoaded()
+  }
+}
+
+function holds({ startOffset, endOffset }: Range, offset: Offset): boolean {
+  return startOffset <= offset && offset < endOffset
+}
+
+/** Reads one run of batches that have records. Consumers don't get the empty batches that compaction leaves. */
+function readBlock(
+  block: Block,
+  bytes: Buffer,
+  { head, offset, endOffset, maxBytes, firstBatchBytesMax, pool }: RemoteReadRequest,
+): RemoteRead & { readonly nextOffset: Offset } {
+  const batch = new RecordBatchView(bytes)
+  while (batch.lastOffset < offset || batch.recordCount === 0) {
+    if (batch.end >= bytes.length) return { kind: 'gap', nextOffset: block.endOffset }
+    batch.at(bytes, batch.end)
+  }
+  const start = batch.position
+  let end = start
+  let nextOffset = offset
+  while (end < bytes.length) {
+    batch.at(bytes, end)
+    const bytesMax = end === start ? Math.max(maxBytes, firstBatchBytesMax) : maxBytes
+    if (batch.end - start > bytesMax || batch.baseOffset >= endOffset || batch.recordCount === 0) break
+    end = batch.end
+    nextOffset = (batch.lastOffset + 1) as Offset
+  }
+  const buffer = pool.take(end - start)
+  bytes.copy(buffer, 0, start, end)
+  const aborted = abortsBetween(block, head, offset, nextOffset)
+  return {
+    kind: 'ok',
+    records: buffer.subarray(0, end - start),
+    nextOffset,
+    aborted,
+    release: () => pool.give(buffer),
+  }
+}
+
+function abortsBetween(block: Block, head: RemoteHead, from: Offset, endOffset: Offset): Abort[] {
+  const restored = head.aborted.map(({ producerId, firstOffset, markerOffset: lastOffset }) => ({
+    producerId,
+    firstOffset,
+    lastOffset,
+  }))
+  const overlapping = [...block.aborted, ...restored].filter(
+    ({ firstOffset, lastOffset }) => firstOffset < endOffset && lastOffset >= from,
+  )
+  // Both lists may name a transaction.
+  const distinct = new Map(overlapping.map((abort) => [abort.firstOffset, abort]))
+  return [...distinct.values()].sort((a, b) => a.firstOffset - b.firstOffset)
+}

@@ -1,0 +1,39 @@
+/** Decides how far retention raises the start of a partition's objects. Whole objects go, as whole segments do on disk. */
+import type { Offset } from '@millrace/base'
+import type { RemoteHead } from '@millrace/protocol'
+import type { Catalog } from './catalog.ts'
+import type { Span } from './layout.ts'
+
+export interface RemoteRetention {
+  /** Objects without a younger record expire; −Infinity for no limit. */
+  readonly oldestMs: number
+  /** `retention.bytes`, less the bytes on disk that are not uploaded; Infinity for no limit. */
+  readonly bytesMax: number
+}
+
+export interface Retained {
+  readonly startOffset: Offset
+  readonly bytes: number
+}
+
+/** @throws ObjectStoreError */
+export async function retained(
+  catalog: Catalog,
+  head: RemoteHead,
+  limits: RemoteRetention,
+): Promise<Retained> {
+  let { startOffset } = head
+  let bytes = 0
+  const isAcrossStart = (span: Span): boolean => {
+    if (span.startOffset >= startOffset) bytes += span.bytes
+    return span.startOffset < startOffset
+  }
+  for await (const object of catalog.objects(head, startOffset, isAcrossStart)) bytes += object.bytes
+  for await (const object of catalog.objects(head)) {
+    const isExpired = object.youngestMs < limits.oldestMs
+    if (!isExpired && bytes - object.bytes < limits.bytesMax) break
+    startOffset = object.endOffset
+    bytes -= object.bytes
+  }
+  return { startOffset, bytes }
+}

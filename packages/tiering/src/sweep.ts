@@ -1,0 +1,124 @@
+/**
+ * The one rule for deleting, whether retention, a deleted topic or a failed upload has left an object behind.
+ *
+ * Take the newest checkpoint that is old enough. Delete the earlier checkpoints, the topics that it calls gone, and each
+ * object that its head doesn't need, unless the number in the object's key is above that head's. No later head can need
+ * such an object, so safety depends on no clock.
+ */
+import { ObjectStoreError } from '@millrace/base'
+import type { Uuid } from '@millrace/base'
+import type { RemoteHead, RemoteStore } from '@millrace/protocol'
+import type { Catalog } from './catalog.ts'
+import { type Checkpoint, listAll, listCheckpoints, readCheckpoint } from './checkpoint.ts'
+import { type CheckpointName, type LogKey, parseLogKey, topicsFolder } from './keys.ts'
+
+export interface Sweep {
+  readonly catalog: Catalog
+  /** The store as the controller has it now. */
+  currentStore(): Promise<RemoteStore>
+  /** A checkpoint from before this wall time is old enough. */
+  readonly beforeMs: number
+  /** A partition is left alone, because a list of its objects can't be read. */
+  onUnreadable(error: ObjectStoreError): void
+}
+
+const DELETIONS_MAX = 1000
+
+/** @returns the number of deleted objects. @throws ObjectStoreError */
+export async function sweep(options: Sweep): Promise<number> {
+  const { store } = options.catalog
+  const { storeId } = await options.currentStore()
+  const names = await listCheckpoints(store, storeId)
+  // Ask after the listing, because a number is committed before its checkpoint is written.
+  const current = await options.currentStore()
+  if (current.storeId !== storeId) return 0
+  refuseForeign(names, current)
+  const chosen = names.findLast(({ atMs }) => atMs < options.beforeMs)
+  if (chosen === undefined) return 0
+  // The last backup outlives the end of backups.
+  const lastBackup = names.findLast(({ isBackup, number }) => isBackup && number <= chosen.number)
+  const keptNames = [...new Set([chosen, lastBackup ?? chosen])]
+  const kept = await Promise.all(keptNames.map((name) => readCheckpoint(store, name)))
+  const older = names.filter((name) => name.number < chosen.number && !keptNames.includes(name))
+  // Checkpoints go first, so that none is left without its objects.
+  let count = await deleteCheckpoints(options, older)
+  count += await sweepStore(options, storeId, kept)
+  // Until this cluster has a backup of its own, the one that it came from is the only one.
+  if (lastBackup === undefined && current.backedUpSinceMs >= 0) return count
+  for (const taken of current.takenOver) {
+    count += await deleteCheckpoints(options, await listCheckpoints(store, taken))
+    count += await sweepStore(options, taken, kept)
+  }
+  return count
+}
+
+/** A copy of the cluster's disks has the same store id, and would need objects that this cluster doesn't. */
+function refuseForeign(names: readonly CheckpointName[], { checkpointNumber }: RemoteStore): void {
+  const foreign = names.find(
+    ({ number }, at) => number > checkpointNumber || number === names[at - 1]?.number,
+  )
+  if (foreign === undefined) return
+  throw new ObjectStoreError(
+    'refused',
+    `nothing is deleted from the bucket, because another cluster has written the backup ${foreign.id}. ` +
+      "A copy of this cluster's disks may be running. Stop it, and delete the backups that it wrote",
+  )
+}
+
+async function deleteCheckpoints({ catalog }: Sweep, names: readonly CheckpointName[]): Promise<number> {
+  for (let first = 0; first < names.length; first += DELETIONS_MAX)
+    await catalog.store.delete(names.slice(first, first + DELETIONS_MAX).map(({ key }) => key))
+  return names.length
+}
+
+async function sweepStore(options: Sweep, storeId: Uuid, kept: readonly Checkpoint[]): Promise<number> {
+  const { store } = options.catalog
+  let count = 0
+  let partition = ''
+  let isSpare: (key: string, number: number) => boolean = () => false
+  for await (const keys of listAll(store, topicsFolder(storeId))) {
+    const spare: string[] = []
+    for (const key of keys) {
+      const parsed = parseLogKey(key)
+      if (parsed === null) continue
+      if (partition !== `${parsed.topicId}/${parsed.partition}`) {
+        partition = `${parsed.topicId}/${parsed.partition}`
+        isSpare = await spareKeys(options, parsed, kept)
+      }
+      if (isSpare(key, parsed.number)) spare.push(key)
+    }
+    if (spare.length > 0) await store.delete(spare)
+    count += spare.length
+  }
+  return count
+}
+
+/** @param kept the chosen checkpoint comes first */
+async function spareKeys(
+  options: Sweep,
+  { storeId, topicId, partition }: LogKey,
+  kept: readonly Checkpoint[],
+): Promise<(key: string, number: number) => boolean> {
+  const heads = kept.map(({ image }) => image.topics.byId(topicId)?.partitions[partition]?.head)
+  const { name, goneTopics } = kept[0]!
+  // No cluster writes to a store that was taken over.
+  const isClosed = storeId !== name.storeId || goneTopics.includes(topicId)
+  const numberMax = isClosed ? Infinity : (heads[0]?.number ?? -1)
+  const needed = new Set<string>()
+  try {
+    for (const head of heads) if (head !== undefined) await addNeeded(options.catalog, head, needed)
+  } catch (error) {
+    const isLost = error instanceof ObjectStoreError && ['missing', 'damaged'].includes(error.failure)
+    if (!isLost) throw error
+    options.onUnreadable(error)
+    return () => false
+  }
+  return (key, number) => number <= numberMax && !needed.has(key)
+}
+
+async function addNeeded(catalog: Catalog, head: RemoteHead, needed: Set<string>): Promise<void> {
+  needed.add(head.manifestKey)
+  for (const page of (await catalog.manifest(head)).pages)
+    if (page.endOffset > head.startOffset) needed.add(page.key)
+  for await (const { key } of catalog.objects(head)) needed.add(key)
+}

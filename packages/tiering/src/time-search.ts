@@ -1,0 +1,56 @@
+/** Finds offsets by timestamp among a head's records. The functions throw `ObjectStoreError`. */
+import { NO_TIMESTAMP } from '@millrace/base'
+import type { Offset, TimestampMs } from '@millrace/base'
+import type { RemoteHead } from '@millrace/protocol'
+import { RecordBatchView } from '@millrace/record'
+import { findTimestampInBatch, latestTimestampInBatch, type OffsetAndTimestamp } from '@millrace/storage'
+import type { Catalog } from './catalog.ts'
+import type { Span } from './layout.ts'
+
+/** The first record at or after `timestamp`, below `endOffset`. */
+export async function findRemoteTimestamp(
+  catalog: Catalog,
+  head: RemoteHead,
+  timestamp: TimestampMs,
+  endOffset: Offset,
+): Promise<OffsetAndTimestamp | null> {
+  if (head.maxTimestamp < timestamp) return null
+  const range = { logStartOffset: head.startOffset, endOffset }
+  const wanted = (span: Span): boolean => span.maxTimestamp >= timestamp && span.startOffset < endOffset
+  for await (const block of catalog.blocks(head, head.startOffset, wanted)) {
+    for (const batch of batchesIn(await catalog.download(block))) {
+      if (batch.baseOffset >= endOffset) return null
+      if (batch.maxTimestamp < timestamp || batch.lastOffset < head.startOffset) continue
+      const found = findTimestampInBatch(bytesOf(batch), timestamp, range)
+      if (found !== null) return found
+    }
+  }
+  return null
+}
+
+/** Only the block that holds the start is downloaded, because its greatest timestamp may be a deleted record's. */
+export async function remoteMaxTimestamp(catalog: Catalog, head: RemoteHead): Promise<TimestampMs> {
+  const { startOffset } = head
+  let latest = NO_TIMESTAMP
+  const note = (timestamp: TimestampMs): void => void (latest = Math.max(latest, timestamp) as TimestampMs)
+  const isAcrossStart = (span: Span): boolean => {
+    if (span.startOffset >= startOffset) note(span.maxTimestamp)
+    return span.startOffset < startOffset
+  }
+  for await (const block of catalog.blocks(head, startOffset, isAcrossStart)) {
+    for (const batch of batchesIn(await catalog.download(block))) {
+      if (batch.baseOffset >= startOffset) note(batch.maxTimestamp)
+      else if (batch.lastOffset >= startOffset) note(latestTimestampInBatch(bytesOf(batch), startOffset))
+    }
+  }
+  return latest
+}
+
+function* batchesIn(bytes: Buffer): Generator<RecordBatchView> {
+  const batch = new RecordBatchView(bytes)
+  for (let position = 0; position < bytes.length; position = batch.end) yield batch.at(bytes, position)
+}
+
+function bytesOf({ bytes, position, end }: RecordBatchView): Buffer {
+  return bytes.subarray(position, end)
+}

@@ -1,0 +1,85 @@
+/** Reads all that a backup needs, and checks every checksum and that no offset is missing. */
+import { ObjectStoreError } from '@millrace/base'
+import type { ObjectStore } from '@millrace/base'
+import type { RemoteHead } from '@millrace/protocol'
+import { checkBatch, RecordBatchView } from '@millrace/record'
+import { Catalog } from './catalog.ts'
+import type { Checkpoint } from './checkpoint.ts'
+import type { ObjectEntry } from './layout.ts'
+import { damaged } from './sealed.ts'
+import { Turns } from './turns.ts'
+
+export interface VerifiedTopic {
+  readonly name: string
+  readonly partitions: number
+  objects: number
+  bytes: number
+  /** Each names its partition and its object. */
+  readonly problems: string[]
+}
+
+const CACHE_BYTES = 8 * 2 ** 20
+const PARTITIONS_AT_ONCE = 8
+
+/** @throws ObjectStoreError if the bucket can't be used at all */
+export async function verifyBackup(
+  store: ObjectStore,
+  { image }: Checkpoint,
+  onProgress: (bytes: number) => void = () => {},
+): Promise<{ readonly topics: VerifiedTopic[] }> {
+  const catalog = new Catalog(store, CACHE_BYTES)
+  const turns = new Turns(PARTITIONS_AT_ONCE)
+  const topics: VerifiedTopic[] = []
+  const work: Promise<void>[] = []
+  for (const { name, partitions } of image.topics.values()) {
+    const topic: VerifiedTopic = { name, partitions: partitions.length, objects: 0, bytes: 0, problems: [] }
+    topics.push(topic)
+    const onVerified = ({ bytes }: ObjectEntry): void => {
+      topic.objects++
+      topic.bytes += bytes
+      onProgress(bytes)
+    }
+    for (const [index, { head }] of partitions.entries()) {
+      const onFailed = (error: unknown): void => {
+        const isLost = error instanceof ObjectStoreError && ['missing', 'damaged'].includes(error.failure)
+        if (!isLost) throw error
+        topic.problems.push(`${name}-${index}: ${error.message}`)
+      }
+      if (head !== undefined)
+        work.push(turns.run(() => verifyHead(catalog, head, onVerified, onFailed).catch(onFailed)))
+    }
+  }
+  await Promise.all(work)
+  return { topics: topics.sort((a, b) => (a.name < b.name ? -1 : 1)) }
+}
+
+async function verifyHead(
+  catalog: Catalog,
+  head: RemoteHead,
+  onVerified: (object: ObjectEntry) => void,
+  onFailed: (error: unknown) => void,
+): Promise<void> {
+  let offset = head.startOffset
+  for await (const object of catalog.objects(head)) {
+    if (object.startOffset > offset) break
+    offset = object.endOffset
+    await verifyObject(catalog, object).then(() => onVerified(object), onFailed)
+  }
+  if (offset !== head.endOffset) throw damaged(head.manifestKey, `it lists no object for offset ${offset}`)
+}
+
+async function verifyObject(catalog: Catalog, object: ObjectEntry): Promise<void> {
+  let offset: number = object.startOffset
+  for await (const bytes of catalog.downloadAll(await catalog.blocksOf(object))) {
+    const batch = new RecordBatchView(bytes)
+    for (let position = 0; position < bytes.length; position = batch.end) {
+      const error = checkBatch(bytes, position, bytes.length)
+      if (error !== null) throw damaged(object.key, error.message)
+      if (batch.at(bytes, position).baseOffset < offset)
+        throw damaged(object.key, `offset ${offset} is out of order`)
+      offset = batch.lastOffset + 1
+    }
+  }
+  if (offset !== object.endOffset) throw damaged(object.key, `it ends at offset ${offset}`)
+  await catalog.producersOf(object)
+}
