@@ -57,6 +57,7 @@ type Listener = Endpoint & Partial<Pick<ListenerOptions, 'name' | 'security'>>
 
 const LISTENER = 'CONTROLLER'
 const API_KEYS = advertisedVersions('controller')
+const WITH_OWN_API_KEYS = advertisedVersions('controller', { withOwnApis: true })
 
 export class ControllerServer {
   readonly #options: ControllerServerOptions
@@ -73,7 +74,7 @@ export class ControllerServer {
       {
         ...handlers,
         ApiVersions: ({ clientSoftwareName }) => ({
-          apiKeys: API_KEYS,
+          apiKeys: clientSoftwareName === NATIVE_CLIENT_NAME ? WITH_OWN_API_KEYS : API_KEYS,
           ...options.features?.(),
           nativeWire: clientSoftwareName === NATIVE_CLIENT_NAME ? NATIVE_WIRE_VERSION : 0,
         }),
