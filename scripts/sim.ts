@@ -15,6 +15,7 @@
  *   with --transactions                whole clusters with transactional clients (with --seed, --seeds or --minutes)
  *   with --security                    the same for clusters with logins and ACLs that keep changing
  *   with --schemas                     the same for clients of the schema registry
+ *   with --tiering                     the same for clusters with a bucket, which are lost and restored
  *   with --consumer-protocol           only fresh seeds with groups of KIP-848 (with --minutes; they are the seeds from 3000000000 on)
  *   with --workers N (2)               worker processes for many seeds
  *   with --keep DIR, --no-shrink       where to save the first violation's shrunken scenario; skip shrinking
@@ -28,6 +29,7 @@ import { runScripted } from '../test/sim/scripted/scripted-cluster.ts'
 import type { Scenario } from '../test/sim/run/scenario.ts'
 import { scriptedScenarios } from '../test/sim/scripted/scenarios.ts'
 import { drawSecurityScenario } from '../test/sim/security/security-load.ts'
+import { drawTieringScenario } from '../test/sim/tiering/tiering-load.ts'
 import { drawTransactionScenario } from '../test/sim/transactions/transaction-load.ts'
 import { scriptArguments } from '../test/rig/script-arguments.ts'
 import { countOf, durationOf, seedOf, type SeedRange, seedRangeOf, usageError } from './sim/arguments.ts'
@@ -66,6 +68,7 @@ const DRAWS = {
   seeds: drawScenario,
   schemas: drawSchemaScenario,
   security: drawSecurityScenario,
+  tiering: drawTieringScenario,
   transactions: drawTransactionScenario,
 }
 type SeedKind = keyof typeof DRAWS
@@ -90,6 +93,7 @@ const { values, positionals } = scriptArguments(import.meta.filename, {
     transactions: { type: 'boolean', default: false },
     security: { type: 'boolean', default: false },
     schemas: { type: 'boolean', default: false },
+    tiering: { type: 'boolean', default: false },
     'consumer-protocol': { type: 'boolean', default: false },
     'no-shrink': { type: 'boolean', default: false },
     keep: { type: 'string', default: REGRESSIONS },
@@ -105,19 +109,20 @@ async function main(): Promise<boolean> {
   if (asked.length > 1)
     usageError(`only one of ${asked.map((mode) => `--${mode}`).join(' and ')} can be done`)
   if (positionals.length > 0 && !values.scripted) usageError(`what is ${positionals.join(' ')}?`)
-  if (values['consumer-protocol'] && (values.minutes === undefined || values.schemas))
+  if (values['consumer-protocol'] && (values.minutes === undefined || values.schemas || values.tiering))
     usageError(
-      `--consumer-protocol goes with --minutes, and not with --schemas; its seeds begin at ${PROTOCOL_SEEDS_FROM}`,
+      `--consumer-protocol goes with --minutes, and not with --schemas or --tiering; its seeds begin at ${PROTOCOL_SEEDS_FROM}`,
     )
   const range = values.seeds === undefined ? null : seedRangeOf('--seeds', values.seeds)
   const casts = (
-    ['rude', 'handlers', 'kafkajs', 'state', 'transactions', 'security', 'schemas'] as const
+    ['rude', 'handlers', 'kafkajs', 'state', 'transactions', 'security', 'schemas', 'tiering'] as const
   ).filter((cast) => values[cast])
   if (casts.length > 1)
     usageError(`only one of ${casts.map((cast) => `--${cast}`).join(' and ')} can be done`)
   if (casts.length > 0 && (values.check || values.known || values.scripted || values.replay !== undefined))
     usageError(`--${casts[0]} goes with --seed, --seeds or --minutes`)
-  const kind = (['transactions', 'security', 'schemas'] as const).find((cast) => values[cast]) ?? 'seeds'
+  const kind =
+    (['transactions', 'security', 'schemas', 'tiering'] as const).find((cast) => values[cast]) ?? 'seeds'
   if (values.kafkajs) return await rude('kafkajs', range)
   if (values.state) return await rude('state', range)
   if (values.rude || values.handlers) return await rude(values.rude ? 'rude' : 'handlers', range)
@@ -161,6 +166,7 @@ async function runOne(scenario: Scenario, shrink: boolean): Promise<boolean> {
 }
 
 function argumentsOf({ seed, config }: Scenario): string {
+  if (config.tiering !== undefined) return `--tiering --seed ${seed}`
   if (config.schemas !== undefined) return `--schemas --seed ${seed}`
   if (config.security !== undefined) return `--security --seed ${seed}`
   return `${config.transactions === undefined ? '' : '--transactions '}--seed ${seed}`

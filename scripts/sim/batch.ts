@@ -22,6 +22,8 @@ export interface SeedLine {
   readonly security?: Readonly<Record<string, number>>
   /** What the registry's clients were told; only for runs with schemas. */
   readonly schemas?: Readonly<Record<string, number>>
+  /** The states that were reached; only for runs with a bucket. */
+  readonly tiering?: Readonly<Record<string, number>>
   /** What the coordinators did; only for runs with the consumer protocol. */
   readonly groups?: RunResult['groups']
   readonly violation: {
@@ -42,6 +44,7 @@ export interface SeedLine {
  * - `transactions`: whole clusters with transactional clients, by seed.
  * - `security`: whole clusters with logins and ACLs, by seed.
  * - `schemas`: whole clusters with clients of the schema registry, by seed.
+ * - `tiering`: whole clusters with a bucket, and their restores, by seed.
  * - A core's name: that core alone, in text scenarios and by seed.
  */
 export type RunKind =
@@ -54,11 +57,13 @@ export type RunKind =
   | 'transactions'
   | 'security'
   | 'schemas'
+  | 'tiering'
   | CoreName
 
 export function lineOf({ seed, config }: Scenario, result: RunResult): SeedLine {
   const { hash, events, virtualMs, faults, violation, outcomes, groups } = result
   const line = { seed, hash, events, virtualMs, faults, violation, groups }
+  if (config.tiering !== undefined) return { ...line, tiering: outcomes }
   if (config.schemas !== undefined) return { ...line, schemas: outcomes }
   if (config.security !== undefined) return { ...line, security: outcomes }
   return config.transactions === undefined ? line : { ...line, transactions: outcomes }
@@ -132,9 +137,11 @@ export function combinedHash(lines: readonly SeedLine[]): string {
   return createHash('sha256').update(text).digest('hex').slice(0, 16)
 }
 
-function groupSummary(lines: readonly SeedLine[]): string {
+function countSummary(lines: readonly SeedLine[]): string {
   const totals = new Map<string, number>()
-  for (const [name, count] of lines.flatMap(({ groups = {} }) => Object.entries(groups)))
+  for (const [name, count] of lines.flatMap(({ groups, tiering }) =>
+    Object.entries({ ...groups, ...tiering }),
+  ))
     totals.set(name, (totals.get(name) ?? 0) + count)
   return [...totals].map(([name, count]) => `${count} ${name}, `).join('')
 }
@@ -164,7 +171,7 @@ export function summary(lines: readonly SeedLine[]): string {
     .toSorted(([a], [b]) => a.localeCompare(b))
     .map(([kind, count]) => `${kind} ${count}`)
   return (
-    `${lines.length} seeds, ${events} events, ${(virtualMs / 3_600_000).toFixed(2)} virtual hours, ${transactions}${security}${schemas}${groupSummary(lines)}` +
+    `${lines.length} seeds, ${events} events, ${(virtualMs / 3_600_000).toFixed(2)} virtual hours, ${transactions}${security}${schemas}${countSummary(lines)}` +
     `faults: ${byKind.join(', ') || 'none'}; ${failed.length} violations` +
     (failed.length > 0 ? ` (seeds ${failed.join(', ')})` : '')
   )

@@ -64,7 +64,7 @@ export function hunt(mutant: Mutant, { counted, seeds }: HuntLimits): Promise<Fi
 export function huntQuickly(mutant: Mutant, { counted, seeds }: HuntLimits): Promise<Finding> {
   const kind = seedKindOf(mutant)
   // A change of the code usually only moves the bug to a nearby seed.
-  const nearby = /^(rude |handlers |kafkajs |state |transactions |security |schemas )?seed/.test(
+  const nearby = /^(rude |handlers |kafkajs |state |transactions |security |schemas |tiering )?seed/.test(
     mutant.foundBy,
   )
     ? Math.min(counted, seeds)
@@ -202,7 +202,8 @@ function nameOf(kind: RunKind, { seed, name }: SeedLine): RunName {
     kind === 'state' ||
     kind === 'transactions' ||
     kind === 'security' ||
-    kind === 'schemas'
+    kind === 'schemas' ||
+    kind === 'tiering'
   )
     return `${kind} seed ${seed}`
   const prefix = kind === 'seeds' || kind === 'scripted' ? '' : 'core '
@@ -212,7 +213,9 @@ function nameOf(kind: RunKind, { seed, name }: SeedLine): RunName {
 /** The inverse of `nameOf`. */
 function runsOf(mutant: Mutant, name: RunName): Runs {
   const [, prefix, type, id] =
-    /^(?:(core|rude|handlers|kafkajs|state|transactions|security|schemas) )?(seed|scenario) (.*)$/.exec(name)!
+    /^(?:(core|rude|handlers|kafkajs|state|transactions|security|schemas|tiering) )?(seed|scenario) (.*)$/.exec(
+      name,
+    )!
   const clusterKind = type === 'seed' ? 'seeds' : 'scripted'
   const kind = prefix === 'core' ? coreOf(mutant) : ((prefix as RunKind | undefined) ?? clusterKind)
   if (kind === undefined) throw new Error(`${mutant.id} names ${name}, but its edits are not all in one core`)

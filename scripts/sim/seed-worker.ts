@@ -71,10 +71,14 @@ async function runSeeds(): Promise<void> {
   const { runScenario } = await import('../../test/sim/run/run-scenario.ts')
   const { drawTransactionScenario } = await import('../../test/sim/transactions/transaction-load.ts')
   const { drawSecurityScenario } = await import('../../test/sim/security/security-load.ts')
+  const { drawTieringScenario } = await import('../../test/sim/tiering/tiering-load.ts')
   const draw =
-    { transactions: drawTransactionScenario, security: drawSecurityScenario, schemas: drawSchemaScenario }[
-      values.kind
-    ] ?? drawScenario
+    {
+      transactions: drawTransactionScenario,
+      security: drawSecurityScenario,
+      schemas: drawSchemaScenario,
+      tiering: drawTieringScenario,
+    }[values.kind] ?? drawScenario
   let isStopped = false
   // Ctrl-C reaches the workers, too. They finish the current seed first.
   for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => (isStopped = true))

@@ -6,7 +6,7 @@ import type { ClusterNode } from './cluster-node.ts'
 import type { SimCluster } from './sim-cluster.ts'
 
 /** 2026-01-01T00:00:00Z, when every simulation begins. */
-const WALL_START_MS = 1_767_225_600_000
+export const WALL_START_MS = 1_767_225_600_000
 
 export function clusterTarget(cluster: SimCluster): FaultTarget {
   const { world } = cluster

@@ -4,6 +4,7 @@ import { type LoadedConfig, loadConfig } from '@millrace/server'
 import { protocolSettings } from '../groups/protocol-plan.ts'
 import type { FlushPolicy, SwarmConfig } from '../run/swarm-config.ts'
 import { securedSettings } from '../security/accounts.ts'
+import { type BucketConfig, bucketSettings } from '../tiering/bucket-settings.ts'
 
 export interface NodePlan {
   readonly id: number
@@ -20,7 +21,11 @@ export interface NodePlan {
 export const DATA_FOLDER = '/data'
 export const PORTS = { broker: 9092, controller: 9093 } as const
 
-export type ClusterShape = Omit<SwarmConfig, 'load' | 'faults' | 'chaosMs'> & {
+export type ClusterShape = Omit<SwarmConfig, 'load' | 'faults' | 'chaosMs' | 'tiering'> & {
+  /** Default: the brokers have no bucket. */
+  readonly tiering?: BucketConfig
+  /** Sets the machines of a second cluster in one world apart. Default `n`. */
+  readonly machinePrefix?: string
   /** Default: the broker's own. */
   readonly producerIdExpirationMs?: number
   /** Whether a scripted scenario calls the schema registry. */
@@ -39,7 +44,7 @@ export function nodePlans(shape: ClusterShape): NodePlan[] {
     roles.some((entry) => entry.id === id && entry.role === role)
   return [...new Set(roles.map(({ id }) => id))].map((id) => ({
     id,
-    name: machineOf(id),
+    name: machineOf(id, shape),
     isController: has(id, 'controller'),
     isBroker: has(id, 'broker'),
     flushPolicies,
@@ -47,6 +52,7 @@ export function nodePlans(shape: ClusterShape): NodePlan[] {
       ...common(shape),
       ...nodeSettings(roles, id),
       ...(shape.racks !== undefined && { 'broker.rack': rackOf(id, shape.racks) }),
+      ...(shape.tiering !== undefined && has(id, 'broker') && bucketSettings(shape.tiering)),
       ...shape.ownSettings?.get(id),
     },
     shardHeapBytes: shape.shardHeapBytes,
@@ -54,7 +60,11 @@ export function nodePlans(shape: ClusterShape): NodePlan[] {
 }
 
 export function listeningRoles(shape: ClusterShape): ListeningRole[] {
-  return planRoles(shape).map(({ id, role }) => ({ id, role, listen: `${machineOf(id)}:${PORTS[role]}` }))
+  return planRoles(shape).map(({ id, role }) => ({
+    id,
+    role,
+    listen: `${machineOf(id, shape)}:${PORTS[role]}`,
+  }))
 }
 
 /** Loads one configuration per flush policy. Call it before the simulation, because it reads real files. */
@@ -73,8 +83,8 @@ export function rackOf(position: number, racks: number): string {
   return `rack-${position % racks}`
 }
 
-function machineOf(id: number): string {
-  return `n${id}`
+function machineOf(id: number, { machinePrefix = 'n' }: ClusterShape): string {
+  return `${machinePrefix}${id}`
 }
 
 function common(shape: ClusterShape): NodePlan['settings'] {

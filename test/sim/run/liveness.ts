@@ -16,7 +16,7 @@ const LIVENESS_MS = 120_000
 const SESSION_MS = 2000
 
 /** Why the cluster is not at rest yet; null if it is. */
-function restlessness(cluster: SimCluster, history: History): string | null {
+function restlessness(cluster: SimCluster, history: Pick<History, 'pending'>): string | null {
   const { active } = cluster
   if (active === null || active.quorum === null) return 'no active controller'
   const { endOffset } = active.quorum.current()
@@ -65,7 +65,7 @@ function unsynced(cluster: SimCluster, image: MetadataImage): string | null {
 }
 
 /** @throws Violation when something does not come to rest */
-export function awaitRest(cluster: SimCluster, history: History): void {
+export function awaitRest(cluster: SimCluster, history: Pick<History, 'pending'>): void {
   const { world } = cluster
   const endMs = world.nowMs + LIVENESS_MS
   // The cluster may not have noticed the last fault yet.

@@ -9,6 +9,7 @@ import { GroupWatch } from '../groups/group-watch.ts'
 import { SchemaRun } from '../schemas/schema-run.ts'
 import { neededAcls } from '../security/needed-acls.ts'
 import { SecurityRun } from '../security/security-run.ts'
+import { loadRestoredPlans, TieringRun } from '../tiering/tiering-run.ts'
 import { TransactionRun } from '../transactions/transaction-run.ts'
 import { GroupHistory } from '../workload/group-history.ts'
 import { GroupMembers } from '../workload/group-members.ts'
@@ -70,13 +71,17 @@ const RECORDED_LINES_MAX = 1_000_000
 
 export async function runScenario(scenario: Scenario, options: RunOptions = {}): Promise<RunResult> {
   const plans = await loadPlans(scenario.config)
+  const restoredPlans = await loadRestoredPlans(scenario)
   let world: World | null = null
-  let run: Run | null = null
+  let run: Run | TieringRun | null = null
   let violation: Violation | null = null
   try {
     await simulate(worldOptions(scenario, options), (created) => {
       world = created
-      run = new Run(created, scenario, plans)
+      run =
+        scenario.config.tiering === undefined
+          ? new Run(created, scenario, plans)
+          : new TieringRun(created, scenario, [plans, ...restoredPlans])
       run.toTheEnd()
     })
   } catch (error) {
@@ -181,6 +186,23 @@ class Run {
           rack: rackAt(this.#clients.size),
         }),
       )
+    }
+  }
+
+  get clusters(): readonly SimCluster[] {
+    return [this.cluster]
+  }
+
+  get faults(): RunResult['faults'] {
+    return Object.fromEntries(this.nemesis.counts)
+  }
+
+  get outcomes(): RunResult['outcomes'] {
+    return {
+      ...(this.transactions?.outcomes ?? this.history.outcomes),
+      ...this.security?.outcomes,
+      ...this.schemas?.outcomes,
+      ...(this.followerReads && { 'reads from followers': this.followerReads.count }),
     }
   }
 
@@ -324,28 +346,24 @@ class Run {
   }
 }
 
-function result(world: World, run: Run | null, violation: Violation | null): RunResult {
+function result(world: World, run: Run | TieringRun | null, violation: Violation | null): RunResult {
+  const clusters = run?.clusters ?? []
   return {
     hash: world.trace.hash,
     events: world.scheduler.steps,
     virtualMs: world.nowMs,
-    faults: Object.fromEntries(run?.nemesis.counts ?? []),
-    outcomes: {
-      ...(run?.transactions?.outcomes ?? run?.history.outcomes),
-      ...run?.security?.outcomes,
-      ...run?.schemas?.outcomes,
-      ...(run?.followerReads && { 'reads from followers': run.followerReads.count }),
-    },
-    groups: run?.watch?.counts,
-    elections: run?.cluster.checks.quorum.elections ?? 0,
+    faults: run?.faults ?? {},
+    outcomes: run?.outcomes ?? {},
+    groups: run instanceof Run ? run.watch?.counts : undefined,
+    elections: clusters.reduce((sum, { checks }) => sum + checks.quorum.elections, 0),
     violation: violation === null ? null : report(violation, world),
     log: violation === null ? '' : world.logText(),
-    chart: world.trace.isRecording ? chartOf(world, run) : '',
+    chart: world.trace.isRecording ? chartOf(world, clusters) : '',
   }
 }
 
-function chartOf(world: World, run: Run | null): string {
-  const nodes = run?.cluster.nodes.map(({ plan }) => plan.name) ?? []
+function chartOf(world: World, clusters: readonly SimCluster[]): string {
+  const nodes = clusters.flatMap((cluster) => cluster.nodes.map(({ plan }) => plan.name))
   return chart(nodes, world.trace.lines, world.log.lines())
 }
 

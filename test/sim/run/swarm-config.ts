@@ -8,6 +8,7 @@ import { swarmKinds } from '../fault/fault-plan.ts'
 import { drawProtocols, type ProtocolPlan } from '../groups/protocol-plan.ts'
 import type { SchemaLoad } from '../schemas/schema-load.ts'
 import type { SecurityLoad } from '../security/accounts.ts'
+import type { TieringLoad } from '../tiering/tiering-load.ts'
 import type { TransactionLoad } from '../transactions/transaction-load.ts'
 import { FRESH_SEEDS_FROM } from './seed-ranges.ts'
 
@@ -59,6 +60,8 @@ export interface SwarmConfig {
   readonly transactions?: TransactionLoad
   /** Only in the runs of `--schemas`. */
   readonly schemas?: SchemaLoad
+  /** Only in the runs of `--tiering`. */
+  readonly tiering?: TieringLoad
   /** Absent if all group members are classic. */
   readonly protocols?: ProtocolPlan | undefined
   readonly faults: FaultConfig

@@ -1,0 +1,78 @@
+/** Judges a backup as it lies in the bucket, so that every backup is tried, and not only the one that is restored. */
+import type { MetadataImage } from '@millrace/metadata'
+import { BatchList, tableDifference, tableOf } from './batch-list.ts'
+import type { HeadContent } from './bucket-reader.ts'
+import type { CommittedLog } from './committed-log.ts'
+import type { Finding } from './head-judge.ts'
+import type { Ledger } from './ledger.ts'
+
+/** Where a log ends. */
+type EndOf = (log: CommittedLog) => number
+
+export function endsIn(image: MetadataImage): EndOf {
+  return ({ identity: { topic, partition } }) => {
+    const head = image.partition(topic, partition)?.head
+    return head === undefined ? 0 : Math.max(head.startOffset, head.endOffset)
+  }
+}
+
+/** The backup must have all that was committed, acknowledged or deleted before that time. */
+export function judgeCompleteness(ledger: Ledger, image: MetadataImage, beforeMs: number): Finding | null {
+  const lacks = (details: string): Finding => ['backup-is-complete', `it lacks ${details}`]
+  const endOf = endsIn(image)
+  for (const { name, createdMs, removedMs } of ledger.cluster.checks.facts.topics) {
+    const isDue = createdMs < beforeMs && removedMs === null && ledger.log({ topic: name, partition: 0 })
+    if (isDue && image.topics.byName(name) === undefined) return lacks(`the topic ${name}`)
+  }
+  for (const log of ledger.logsOf(image)) {
+    const [endOffset, dueOffset] = [endOf(log), log.endAt(beforeMs)]
+    if (endOffset < dueOffset) return lacks(`${log.name} from ${endOffset} to ${dueOffset}`)
+    const startOffset = image.partition(log.identity.topic, log.identity.partition)?.head?.startOffset ?? 0
+    if (startOffset < log.deletedAt(beforeMs))
+      return lacks(`the deletion of ${log.name} from ${startOffset} to ${log.deletedAt(beforeMs)}`)
+    for (const batch of log.batches) {
+      const isDue = (ledger.commitsMs.get(batch.transaction ?? '') ?? Infinity) < beforeMs
+      if (isDue && !log.isCommitted(batch, endOffset))
+        return lacks(`the commit of ${batch.transaction} in ${log.name}`)
+    }
+  }
+  return null
+}
+
+/** If the logs ended there, each transaction must be whole or absent, and no group beyond an end. */
+export function judgeCut(ledger: Ledger, logs: readonly CommittedLog[], endOf: EndOf): Finding | null {
+  const seen = new Map<string, { readonly isCommitted: boolean; readonly place: string }>()
+  for (const log of logs) {
+    const endOffset = endOf(log)
+    for (const batch of log.batches) {
+      if (batch.transaction === undefined || batch.kind !== 'pending') continue
+      const own = { isCommitted: log.isCommitted(batch, endOffset), place: `${log.name}@${batch.baseOffset}` }
+      const other = seen.get(batch.transaction) ?? own
+      seen.set(batch.transaction, other)
+      if (other.isCommitted === own.isCommitted) continue
+      const [has, lacks] = own.isCommitted ? [own, other] : [other, own]
+      return [
+        'whole-transactions',
+        `${batch.transaction} is committed at ${has.place}, but not at ${lacks.place}`,
+      ]
+    }
+  }
+  for (const { group, offset, ...place } of ledger.positions(endOf)) {
+    const log = ledger.log(place)!
+    if (offset > endOf(log))
+      return ['group-within-log', `${group} is at ${offset} of ${log.name}, which ends at ${endOf(log)}`]
+  }
+  return null
+}
+
+/** The objects of a compacted partition must give the table that the log gave at their end. */
+export function judgeTable({ objects }: HeadContent, log: CommittedLog, endOffset: number): Finding | null {
+  const stored = new BatchList()
+  for (const { batches } of objects)
+    if (typeof batches !== 'string') for (const batch of batches) stored.add(batch)
+  const difference = tableDifference(
+    tableOf(stored.records(0, endOffset, true)),
+    tableOf(log.records(0, endOffset, true)),
+  )
+  return difference === null ? null : ['last-values', `up to ${endOffset}, ${difference}`]
+}

@@ -1,0 +1,240 @@
+/**
+ * Follows the bucket and the heads through all clusters of a run. It judges each new head and each backup, and checks
+ * that no object goes while one of them needs it.
+ */
+import { ObjectStoreError } from '@millrace/base'
+import type { MetadataImage } from '@millrace/metadata'
+import type { RemoteHead } from '@millrace/protocol'
+import { type BucketChange, EventKind, type World } from '@millrace/sim'
+import { chooseBackup } from '../../../packages/tiering/src/index.ts'
+import { WALL_START_MS } from '../cluster/cluster-target.ts'
+import { endsIn, judgeCompleteness, judgeCut, judgeTable } from './backup-judge.ts'
+import { BucketReader, type HeadContent } from './bucket-reader.ts'
+import type { CommittedLog } from './committed-log.ts'
+import { type Finding, judgeHead } from './head-judge.ts'
+import type { Ledger } from './ledger.ts'
+
+export interface StoredBackup {
+  readonly id: string
+  readonly key: string
+  readonly storeId: string
+  readonly number: number
+  readonly image: MetadataImage
+  /** The keys that it needs, with its own. */
+  readonly keys: ReadonlySet<string>
+}
+
+interface CheckpointKey {
+  readonly storeId: string
+  readonly number: number
+  /** The time in its name, as a time of the simulation. */
+  readonly atMs: number
+}
+
+const CHECKPOINT = /^([^/]+)\/backups\/(\d+)-(\d+)-[^/]+\.(?:backup|heads)$/
+const OF_PARTITION = /^[^/]+\/topics\/([^/]+)\/(\d+)\/(\d+)-/
+
+export class BucketWatch {
+  readonly #world: World
+  readonly #deleteDelayMs: number
+  readonly #reader: BucketReader
+  /** The cluster that writes to each store. */
+  readonly #owners = new Map<string, Ledger>()
+  /** The cluster that may delete in each store besides its owner. */
+  readonly #heirs = new Map<string, Set<Ledger>>()
+  readonly #ledgers: Ledger[] = []
+  readonly #checkpoints: CheckpointKey[] = []
+  readonly #backups: StoredBackup[] = []
+  /** The heads of the running cluster. */
+  readonly #heads = new Map<CommittedLog, { readonly head: RemoteHead; keys: ReadonlySet<string> }>()
+  #sweptMs = -Infinity
+
+  constructor(world: World, deleteDelayMs: number) {
+    this.#world = world
+    this.#deleteDelayMs = deleteDelayMs
+    this.#reader = new BucketReader(world.bucket)
+    world.bucket.listeners.push((change) => this.#onChange(change))
+  }
+
+  /** The clusters before this one are gone. @param takesOver whether it may delete in their stores */
+  follow(ledger: Ledger, takesOver: boolean): void {
+    this.#ledgers.push(ledger)
+    this.#heads.clear()
+    for (const storeId of this.#owners.keys()) {
+      const heirs = this.#heirs.get(storeId) ?? new Set()
+      this.#heirs.set(storeId, takesOver ? heirs.add(ledger) : heirs)
+    }
+    ledger.onImage.push((image) => this.#onImage(ledger, image))
+  }
+
+  /** The backups that this cluster has stored, by their numbers. */
+  backupsOf(ledger: Ledger): StoredBackup[] {
+    return this.#backups
+      .filter(({ storeId }) => this.#owners.get(storeId) === ledger)
+      .toSorted((a, b) => a.number - b.number)
+  }
+
+  /** A backup must stay until a newer checkpoint is old enough, or another cluster takes its store over. */
+  isKept({ storeId, number }: Pick<StoredBackup, 'storeId' | 'number'>): boolean {
+    if ((this.#heirs.get(storeId)?.size ?? 0) > 0) return false
+    const oldMs = this.#world.nowMs + 2 * this.#owners.get(storeId)!.skewMs - this.#deleteDelayMs
+    return !this.#checkpoints.some(
+      (one) => one.storeId === storeId && one.number > number && one.atMs <= oldMs,
+    )
+  }
+
+  /** Whether the running cluster should delete this object soon, once all its checkpoints are old enough. */
+  isGarbage(key: string): boolean {
+    const ledger = this.#ledgers.at(-1)!
+    const { remoteStore, topics } = ledger.image!
+    const storeId = key.split('/')[0]!
+    if (storeId !== remoteStore?.storeId && !remoteStore?.takenOver.some((id) => id === storeId)) return false
+    const checkpoint = checkpointOf(key)
+    if (checkpoint !== null)
+      return storeId !== remoteStore.storeId || this.#checkpoints.some((one) => isAfter(one, checkpoint))
+    if ([...this.#heads.values()].some(({ keys }) => keys.has(key))) return false
+    const [, topicId, index, number] = OF_PARTITION.exec(key)!
+    const topic = [...topics.values()].find(({ id }) => id === topicId)
+    // A leader may still make the head that has the next number.
+    const isAhead = Number(number) > (topic?.partitions[Number(index)]?.head?.number ?? 0)
+    return topic === undefined || !isAhead || storeId !== remoteStore.storeId
+  }
+
+  #onImage(ledger: Ledger, image: MetadataImage): void {
+    const storeId = image.remoteStore?.storeId
+    if (storeId !== undefined && !this.#owners.has(storeId)) this.#owners.set(storeId, ledger)
+    if (storeId !== undefined && this.#owners.get(storeId) !== ledger)
+      ledger.violate('own-store', `the cluster has the store ${storeId} of an earlier one`)
+    const logs = ledger.logsOf(image)
+    for (const log of this.#heads.keys()) if (!logs.includes(log)) this.#heads.delete(log)
+    for (const log of logs) {
+      const { head } = image.partition(log.identity.topic, log.identity.partition)!
+      const before = this.#heads.get(log)
+      if (head === undefined || (before !== undefined && isSame(head, before.head))) continue
+      this.#onHead(ledger, log, head, before?.head)
+    }
+  }
+
+  #onHead(ledger: Ledger, log: CommittedLog, head: RemoteHead, before: RemoteHead | undefined): void {
+    const report = reporter(ledger, `head ${head.number} of ${log.name}`)
+    if (before?.isTiered === true && head.startOffset < before.startOffset)
+      report(['start-only-rises', `its start fell from ${before.startOffset} to ${head.startOffset}`])
+    if (before?.isTiered === true && head.isTiered && head.endOffset < before.endOffset)
+      report(['record-is-safe', `its end fell from ${before.endOffset} to ${head.endOffset}`])
+    const problem = ledger.raiseStart(log, head.startOffset)
+    if (problem !== null)
+      report(['retention-keeps-enough', `it begins at ${head.startOffset}, but ${problem}`])
+    const known = { head, keys: new Set<string>() as ReadonlySet<string> }
+    this.#heads.set(log, known)
+    ledger.count('heads')
+    this.#soon(report, async () => {
+      const content = await this.#reader.contentOf(head)
+      known.keys = content.keys
+      report(judgeHead(head, content, log))
+    })
+  }
+
+  #onChange({ key, content, previous, node }: BucketChange): void {
+    if (node === null) return
+    const ledger = this.#ledgers.find(({ cluster }) => cluster.nodes.some(({ plan }) => plan.name === node))!
+    const storeId = key.split('/')[0]!
+    const isHeir = content === null && this.#heirs.get(storeId)?.has(ledger) === true
+    if (this.#owners.get(storeId) !== ledger && !isHeir)
+      return ledger.violate('own-store', `${node} has changed ${key}, in the store of another cluster`)
+    if (content === null) return this.#onDeleted(ledger, key, isHeir)
+    if (previous !== null) {
+      if (!previous.equals(content)) ledger.violate('needed-object-exists', `${node} has overwritten ${key}`)
+      return
+    }
+    const checkpoint = checkpointOf(key)
+    if (checkpoint === null) return
+    this.#checkpoints.push(checkpoint)
+    // A backup that arrives late may have lost its objects already.
+    if (key.endsWith('.backup') && this.isKept(checkpoint)) this.#onBackup(ledger, key, checkpoint)
+  }
+
+  #onDeleted(ledger: Ledger, key: string, isHeir: boolean): void {
+    ledger.count(isHeir ? 'objects deleted after a take-over' : 'objects deleted')
+    if (this.#world.nowMs > this.#sweptMs + this.#deleteDelayMs) {
+      this.#sweptMs = this.#world.nowMs
+      ledger.count('sweeps')
+    }
+    for (const [log, { head, keys }] of this.#heads) {
+      if (keys.has(key))
+        ledger.violate(
+          'needed-object-exists',
+          `${key} is deleted, but head ${head.number} of ${log.name} needs it`,
+        )
+    }
+    for (const backup of this.#backups) {
+      if (backup.keys.has(key) && this.isKept(backup))
+        ledger.violate('needed-object-exists', `${key} is deleted, but the backup ${backup.id} needs it`)
+    }
+  }
+
+  #onBackup(ledger: Ledger, key: string, { storeId, number, atMs }: CheckpointKey): void {
+    const id = `${storeId}/${number}`
+    const report = reporter(ledger, `the backup ${id}`)
+    this.#soon(report, async () => {
+      const { image } = await chooseBackup(this.#reader.store(), id)
+      const logs = ledger.logsOf(image)
+      const keys = new Set([key])
+      for (const log of logs) {
+        const content = await this.#judgeBackedUp(
+          log,
+          image,
+          reporter(ledger, `${log.name} in the backup ${id}`),
+        )
+        for (const needed of content.keys) keys.add(needed)
+      }
+      report(judgeCut(ledger, logs, endsIn(image)) ?? judgeCompleteness(ledger, image, atMs - ledger.skewMs))
+      this.#backups.push({ id, key, storeId, number, image, keys })
+      ledger.count('backups')
+    })
+  }
+
+  async #judgeBackedUp(log: CommittedLog, image: MetadataImage, report: Report): Promise<HeadContent> {
+    const { head } = image.partition(log.identity.topic, log.identity.partition)!
+    if (head === undefined) return { keys: new Set(), objects: [] }
+    const content = await this.#reader.contentOf(head)
+    report(judgeHead(head, content, log))
+    if (head.startOffset > log.keptFrom)
+      report(['retention-keeps-enough', `it begins at ${head.startOffset}, the log at ${log.keptFrom}`])
+    if (log.identity.isCompacted) report(judgeTable(content, log, head.endOffset))
+    return content
+  }
+
+  /** Runs the check in an event of its own. It waits only for promises, so it ends within that event. */
+  #soon(report: Report, check: () => Promise<void>): void {
+    this.#world.scheduler.schedule(0, EventKind.task, null, () => {
+      void check().catch((error: unknown) => {
+        if (!(error instanceof ObjectStoreError)) throw error
+        report(['needed-object-exists', error.message])
+      })
+    })
+  }
+}
+
+type Report = (finding: Finding | null) => void
+
+export function reporter(ledger: Ledger, subject: string): Report {
+  return (finding) => {
+    if (finding !== null) ledger.violate(finding[0], `${subject}: ${finding[1]}`)
+  }
+}
+
+function checkpointOf(key: string): CheckpointKey | null {
+  const [, storeId, number, wallMs] = CHECKPOINT.exec(key) ?? []
+  return storeId === undefined
+    ? null
+    : { storeId, number: Number(number), atMs: Number(wallMs) - WALL_START_MS }
+}
+
+function isAfter(one: CheckpointKey, other: CheckpointKey): boolean {
+  return one.storeId === other.storeId && one.number > other.number
+}
+
+/** Each node has decoded its own copy of a head. */
+function isSame(one: RemoteHead, other: RemoteHead): boolean {
+  return one === other || JSON.stringify(one) === JSON.stringify(other)
+}
