@@ -90,15 +90,15 @@ export class BackupHandler {
   ): Promise<Checkpoint> {
     const { context } = this.#dependencies
     const onWaiting = (what: string): void => void (progress.waitsFor = what)
+    const isUnwanted = (): boolean => progress.isOver
+    let round: BackupRound | null = null
     for (let failures = 1; ; failures++) {
       try {
         if (context.cluster.image.remoteStore === null) await this.#keeper.configure()
         await this.#requireWork()
-        return await new BackupRound(this.#dependencies, {
-          isFull,
-          isUnwanted: () => progress.isOver,
-          onWaiting,
-        }).run()
+        isFull &&= round?.hasUploaded !== true
+        round = new BackupRound(this.#dependencies, { isFull, isUnwanted, onWaiting })
+        return await round.run()
       } catch (error) {
         const isKnown = error instanceof BackupError || error instanceof ObjectStoreError
         if (!isKnown || isFinal(error) || progress.isOver) throw error

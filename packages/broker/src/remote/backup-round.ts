@@ -46,6 +46,7 @@ export class BackupRound {
   readonly #options: RoundOptions
   readonly #cutId: Uuid
   #isFull: boolean
+  #hasUploaded = false
   #leaders: NodeId[] = []
 
   constructor(dependencies: RoundDependencies, options: RoundOptions) {
@@ -53,6 +54,11 @@ export class BackupRound {
     this.#options = options
     this.#cutId = randomUuid(dependencies.context.env.entropy)
     this.#isFull = options.isFull
+  }
+
+  /** Whether every partition is uploaded, even if the round has failed since. */
+  get hasUploaded(): boolean {
+    return this.#hasUploaded
   }
 
   /** If backups are off, the checkpoint has the heads as they are. @throws BackupError, ObjectStoreError */
@@ -67,6 +73,7 @@ export class BackupRound {
     const folders = await store.folders(topicsFolder(storeId))
     if (isBackup) this.#isFull ||= await this.#isLastBackupLost(begun)
     const { image, cutImage } = isBackup ? await this.#cutAndUpload() : await this.#present()
+    this.#hasUploaded = true
     const goneTopics = folders.filter((id) => cutImage.topics.byId(id as Uuid) === undefined)
     const number = checkpointNumber + 1
     await this.#reserve(begun)

@@ -8,7 +8,7 @@ import { backoffMs, ObjectStoreError, randomUuid } from '@millrace/base'
 import { isAvailable, levelTooLow } from '@millrace/metadata'
 import { pause } from '@millrace/partition'
 import type { RemoteStore } from '@millrace/protocol'
-import { parseCheckpointKey, sweep } from '@millrace/tiering'
+import { listBackups, parseCheckpointKey, sweep } from '@millrace/tiering'
 import { BackupRound, type RoundDependencies } from './backup-round.ts'
 import { BackupError } from './remote-state.ts'
 import type { ShardBucket } from './shard-bucket.ts'
@@ -24,6 +24,7 @@ export class StoreKeeper {
   readonly #dependencies: RoundDependencies
   readonly #bucket: ShardBucket
   #isStarted = false
+  #hasLooked = false
   #headsAtMs = -Infinity
   #failingSinceMs = 0
 
@@ -91,6 +92,7 @@ export class StoreKeeper {
     if (tooLow !== null) throw new BackupError(tooLow)
     await this.configure()
     const store = cluster.image.remoteStore
+    if (store?.checkpointNumber === 0 && store.ancestors.length === 0) await this.#mentionBackups()
     if (store === null || !this.#isDue(store)) return
     const startMs = env.clock.monoMs()
     const options = { isFull: false, isUnwanted: () => !this.#isKeeper, onWaiting: () => {} }
@@ -98,6 +100,22 @@ export class StoreKeeper {
     this.#headsAtMs = env.clock.monoMs()
     const tookMs = Math.round(this.#headsAtMs - startMs)
     if (name.isBackup) env.log.info({ backup: name.id, tookMs }, 'the cluster is backed up')
+  }
+
+  /** Once, at the start of a new cluster. This also shows a wrong bucket before the first topic is created. */
+  async #mentionBackups(): Promise<void> {
+    if (this.#hasLooked) return
+    const { store, state, context } = this.#dependencies
+    const newest = (await listBackups(store)).at(-1)
+    await state.changeStore((present) =>
+      present === null || present.problem === null ? null : { ...present, problem: null },
+    )
+    this.#hasLooked = true
+    if (newest === undefined) return
+    context.env.log.warn(
+      { backup: newest.id },
+      'the bucket has a backup of another cluster. To restore it, run `millrace cluster restore` before any client writes',
+    )
   }
 
   #isDue({ backedUpSinceMs, backupKey, checkpointNumber }: RemoteStore): boolean {

@@ -39,7 +39,6 @@ test('a configuration is refused for the first thing that is wrong with it', () 
     'Invalid value week for configuration retention.ms: Not a number of type LONG',
   )
   expect(invalidTopicConfig(entries({ 'segment.bytes': '1000' }))).toContain('at least 1048576')
-  expect(invalidTopicConfig(entries({ 'remote.storage.enable': 'true' }))).toContain('no tiered storage')
 })
 
 test('values that are valid alone are refused where they contradict each other', () => {

@@ -6,7 +6,7 @@
  */
 import { backoffMs, type BackoffOptions, type Offset } from '@millrace/base'
 import { ErrorCode, type RemoteHead } from '@millrace/protocol'
-import { headOf, InterruptedError, pause } from './remote-dependencies.ts'
+import { headOf, InterruptedError, nameOf, pause } from './remote-dependencies.ts'
 import type { RemoteDependencies, RemotePartition } from './remote-dependencies.ts'
 
 const BACKOFF: BackoffOptions = { initialMs: 50, maxMs: 2000 }
@@ -61,9 +61,31 @@ export class HeadChanges {
       const head = isDrop ? { ...present, ...fields } : this.#updated({ ...present, ...fields })
       const { leaderEpoch } = replica
       const errorCode = await this.#dependencies.alterHead({ topicId, partitionIndex, leaderEpoch, head })
-      if (errorCode === ErrorCode.NONE) return
+      if (errorCode === ErrorCode.NONE) return this.#reportGap(present, head)
       await pause(this.#dependencies, backoffMs(BACKOFF, failures))
     }
+  }
+
+  /** Metadata that was recovered from an old copy can have a head that ends before the disk begins. */
+  #reportGap(before: RemoteHead, after: RemoteHead): void {
+    const { logStartOffset } = this.#partition.log
+    if (
+      !before.isTiered ||
+      !after.isTiered ||
+      before.manifestKey === '' ||
+      before.endOffset >= logStartOffset
+    )
+      return
+    if (after.startOffset !== logStartOffset || after.endOffset >= logStartOffset) return
+    this.#dependencies.logger.error(
+      {
+        ...nameOf(this.#partition),
+        startOffset: before.startOffset,
+        endOffset: before.endOffset,
+        logStartOffset,
+      },
+      'the records in the bucket are given up, because they end before those on disk begin',
+    )
   }
 
   #updated(head: RemoteHead): RemoteHead {

@@ -1,0 +1,51 @@
+import { expect, test } from 'vitest'
+import { MarkerHold } from '../../src/transactions/marker-hold.ts'
+
+function holdOf() {
+  const timers = new Set()
+  const deadlines = {
+    after(ms, onDue) {
+      const timer = { ms, onDue }
+      timers.add(timer)
+      return timer
+    },
+    cancel: (timer) => timers.delete(timer),
+  }
+  const fire = (ms) => {
+    for (const timer of [...timers]) if (timer.ms === ms && timers.delete(timer)) timer.onDue()
+  }
+  const sender = { isIdle: true, sent: [], send: (markers) => sender.sent.push(markers) }
+  const settled = [{ partition: 'first', core: {} }]
+  return { hold: new MarkerHold(sender, deadlines, () => [...settled]), sender, settled, fire }
+}
+
+test('a hold begins when the earlier markers are written, and keeps later ones until its end', async () => {
+  const { hold, sender, fire } = holdOf()
+  sender.isIdle = false
+  const begun = hold.begin('a')
+  hold.send('later')
+  sender.isIdle = true
+  fire(1)
+  expect(await begun).toEqual(['first'])
+  expect([await hold.begin('b'), hold.end('b'), sender.sent]).toEqual([[], [], []])
+  expect([hold.end('a'), sender.sent]).toEqual([['first'], ['later']])
+})
+
+test('a hold counts for nothing if a marker is stuck, a coordinator has loaded again, or its time is up', async () => {
+  const { hold, sender, settled, fire } = holdOf()
+  await hold.begin('reloaded')
+  settled[0] = { partition: 'first', core: {} }
+  expect(hold.end('reloaded')).toEqual([])
+
+  await hold.begin('forgotten')
+  hold.send('one')
+  fire(2000)
+  expect([sender.sent, hold.end('forgotten')]).toEqual([['one'], []])
+
+  sender.isIdle = false
+  const begun = hold.begin('stuck')
+  hold.send('two')
+  fire(500)
+  fire(1)
+  expect([await begun, sender.sent]).toEqual([[], ['one', 'two']])
+})

@@ -1,0 +1,77 @@
+import { ProducerTrail } from '@millrace/storage'
+import { expect, test } from 'vitest'
+import { Catalog, findRemoteTimestamp, PAGE_OBJECTS, remoteMaxTimestamp, retained } from '../src/index.ts'
+import { Uploads } from './rig.ts'
+
+async function manyObjects(count) {
+  const uploads = new Uploads()
+  for (let at = 0; at < count; at++) await uploads.upload({ timestamp: 10 * at })
+  return uploads
+}
+
+test('objects come back in order across pages, and a look-up reads only its own page', async () => {
+  const { store, head, batches } = await manyObjects(2 * PAGE_OBJECTS + 5)
+  const catalog = new Catalog(store, 2 ** 20)
+  const found = await findRemoteTimestamp(catalog, head, 3001, head.endOffset)
+  expect(found).toMatchObject({ offset: 601, timestamp: 3001 })
+  expect(store.gets.map((key) => key.split('.')[1])).toEqual(['manifest', 'page', 'data', 'data'])
+  expect(await Array.fromAsync(catalog.downloadAll(catalog.blocks(head, 0)))).toEqual(batches)
+})
+
+test('the cache keeps to its limit', async () => {
+  const { store, head } = await manyObjects(20)
+  const getsOfSecondPass = async (cacheBytes) => {
+    const catalog = new Catalog(store, cacheBytes)
+    await Array.fromAsync(catalog.blocks(head, 0))
+    store.gets = []
+    await Array.fromAsync(catalog.blocks(head, 0))
+    return store.gets.length
+  }
+  expect(await getsOfSecondPass(2 ** 20)).toBe(0)
+  expect(await getsOfSecondPass(2000)).toBe(21)
+})
+
+test('a deleted record is not found by its time, even if it has the greatest', async () => {
+  const uploads = new Uploads()
+  await uploads.upload({ timestamp: 900 }, { timestamp: 500 })
+  await uploads.upload({ timestamp: 100 })
+  const { catalog } = uploads
+  const from = (startOffset) => ({ ...uploads.head, startOffset })
+  expect(await Promise.all([0, 2, 4].map((start) => remoteMaxTimestamp(catalog, from(start))))).toEqual([
+    901, 501, 101,
+  ])
+  expect((await findRemoteTimestamp(catalog, from(3), 0, 6)).offset).toBe(3)
+  expect(await findRemoteTimestamp(catalog, from(2), 600, 6)).toBeNull()
+})
+
+test('the tail is the last batch, with the producers as they were before it', async () => {
+  const uploads = new Uploads()
+  const of = (baseSequence) => ({ producerId: 7, producerEpoch: 0, baseSequence })
+  await uploads.upload(of(0))
+  await uploads.upload(of(2), of(4))
+  const { lastBatch, producers } = await uploads.catalog.tail(uploads.head)
+  expect(lastBatch).toEqual(uploads.batches[2])
+  expect(ProducerTrail.parse(producers).entries[0].batches.map(({ lastSequence }) => lastSequence)).toEqual([
+    1, 3,
+  ])
+})
+
+test('retention drops whole objects, and keeps at least its bytes', async () => {
+  const { catalog, head, batches } = await manyObjects(5)
+  const size = batches[0].length
+  const keep = (limits, startOffset = 0) =>
+    retained(catalog, { ...head, startOffset }, { oldestMs: -Infinity, bytesMax: Infinity, ...limits })
+  expect(await keep({})).toEqual({ startOffset: 0, bytes: 5 * size })
+  expect(await keep({}, 3)).toEqual({ startOffset: 3, bytes: 4 * size })
+  expect(await keep({ oldestMs: 21 })).toEqual({ startOffset: 4, bytes: 3 * size })
+  expect(await keep({ bytesMax: size + 1 })).toEqual({ startOffset: 6, bytes: 2 * size })
+  expect(await keep({ bytesMax: 0 })).toEqual({ startOffset: 10, bytes: 0 })
+})
+
+test('an object without timestamps ages from its upload', async () => {
+  const uploads = new Uploads()
+  await uploads.upload({ timestamp: -2 })
+  const startAt = async (oldestMs) =>
+    (await retained(uploads.catalog, uploads.head, { oldestMs, bytesMax: Infinity })).startOffset
+  expect([await startAt(uploads.clock.wallNow), await startAt(uploads.clock.wallNow + 1)]).toEqual([0, 2])
+})
