@@ -33,13 +33,6 @@ export function askBroker(
   return checked(cluster, request, cluster.request(broker, 'Backup', request, { ...options, lane: 'backup' }))
 }
 
-/** Brokers give these errors while the cluster changes. All others need an operator. */
-const PASSING: ReadonlySet<number> = new Set([
-  ErrorCode.NOT_CONTROLLER,
-  ErrorCode.BROKER_NOT_AVAILABLE,
-  ErrorCode.REQUEST_TIMED_OUT,
-])
-
 async function checked(
   cluster: Cluster,
   { action }: RequestInputOf<'Backup'>,
@@ -54,7 +47,8 @@ async function checked(
     )
   })
   const { errorCode, errorMessage } = answer
-  if (errorCode === ErrorCode.NONE) return answer
+  if (errorCode === ErrorCode.NONE)
+    return { ...answer, topics: answer.topics.toSorted((a, b) => (a.name < b.name ? -1 : 1)) }
   const what =
     action === BackupAction.restore
       ? 'restore'
@@ -63,6 +57,6 @@ async function checked(
         : 'describe backups'
   const needs = cluster.needs(action === BackupAction.describe ? 'describe' : 'alter')
   const error = new BrokerError(errorCode, what, errorMessage, needs)
-  // The usual hints for these codes are about topics and disks. The broker's message names the remedy.
-  throw PASSING.has(errorCode) ? error : new CliError(error.code, error.message)
+  // All other errors need an operator. The broker's message names the remedy, and the usual hints are about disks.
+  throw errorCode === ErrorCode.REQUEST_TIMED_OUT ? error : new CliError(error.code, error.message)
 }

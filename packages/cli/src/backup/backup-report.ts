@@ -64,18 +64,17 @@ export function backupReport(
 
 export function reportText({
   bucket,
+  storeId,
   intervalMs,
   backupId,
   backupAtMs,
   atRisk,
   topics,
 }: BackupReport): string {
+  const interval = intervalMs < 1000 ? `${intervalMs} ms` : formatAge(intervalMs)
   const facts: [string, string][] = [
     ['bucket', bucket.endpoint === null ? bucket.url : `${bucket.url} at ${bucket.endpoint}`],
-    [
-      'backups',
-      atRisk === null ? 'off' : `every ${intervalMs < 1000 ? `${intervalMs} ms` : formatAge(intervalMs)}`,
-    ],
+    ['backups', atRisk !== null ? `every ${interval}` : storeId === null ? 'not begun' : 'off'],
     ['newest backup', backupAtMs === null ? 'none' : `${backupId} of ${timestampText(backupAtMs)}`],
   ]
   if (atRisk !== null) {

@@ -18,6 +18,7 @@ export interface BackupRun {
   readonly signal: AbortSignal
 }
 
+const HELD = '; an open transaction or a missing leader may hold it up'
 const POLL_MS = 2000
 /** The broker gets this long after the timeout to say what the backup waited for. */
 const ANSWER_MS = 5000
@@ -77,6 +78,7 @@ async function watch(
   signal: AbortSignal,
 ): Promise<never> {
   let lagBytesMax = 1
+  let lagBytesBefore = Infinity
   for (;;) {
     await delay(POLL_MS, undefined, { signal })
     const seen = await Promise.all([
@@ -95,6 +97,12 @@ async function watch(
     const { topics, faults } = storageUse(replicas)
     const lagBytes = total(topics, 'lagBytes')
     lagBytesMax = Math.max(lagBytesMax, lagBytes)
-    report.update(1 - lagBytes / lagBytesMax, `${formatBytes(lagBytes)} to upload`, faults)
+    const isHeld = lagBytes === lagBytesBefore && faults.length === 0
+    lagBytesBefore = lagBytes
+    report.update(
+      1 - lagBytes / lagBytesMax,
+      `${formatBytes(lagBytes)} to upload${isHeld ? HELD : ''}`,
+      faults,
+    )
   }
 }

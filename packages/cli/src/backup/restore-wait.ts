@@ -1,5 +1,6 @@
 /** Waits until the partitions of a restored cluster serve all that the backup holds. */
 import { setTimeout as delay } from 'node:timers/promises'
+import type { TimestampMs } from '@millrace/base'
 import { type Admin, BrokerError, type Cluster, partitionName } from '@millrace/client'
 import { ErrorCode } from '@millrace/protocol'
 import { patiently, WAIT_MS } from '../connection/patience.ts'
@@ -18,7 +19,7 @@ interface Target {
 const POLL_MS_MIN = 100
 const POLL_MS_MAX = 2000
 /** The timestamp that asks `ListOffsets` for the end. */
-const LATEST = -1
+const LATEST = -1 as TimestampMs
 
 /** @throws BrokerError if the user may not describe a topic */
 export async function awaitRestored(

@@ -36,22 +36,22 @@ export default defineCommand<Options>({
     const { runBackup } = await import('../backup/backup-run.ts')
     const { timeout: timeoutMs = Infinity, full: isFull = false } = options
     const { backupId, backupAtMs, topics, users, acls } = await withCluster(
-      { ...options, timeout: Math.min(timeoutMs, DEFAULT_TIMEOUT_MS) },
+      { ...options, timeout: DEFAULT_TIMEOUT_MS },
       (cluster, admin) => runBackup(cluster, admin, { isFull, timeoutMs, output, signal }),
     )
     const bytes = topics.reduce((sum, topic) => sum + topic.bytes, 0)
     const result = {
       backupId,
-      backupAtMs: backupId === null ? null : backupAtMs,
+      backupAtMs,
       bytes,
       topics: topics.map((topic) => ({ name: topic.name, bytes: topic.bytes, partitions: topic.partitions })),
       users,
       acls,
     }
-    output.result(result, () =>
-      backupId === null
-        ? 'the cluster is empty, so there is nothing to back up'
-        : `backup ${backupId} of ${timestampText(backupAtMs)} is in the bucket: ${plural(topics.length, 'topic')}, ${formatBytes(bytes)}`,
+    output.result(
+      result,
+      () =>
+        `backup ${backupId} of ${timestampText(backupAtMs)} is in the bucket: ${plural(topics.length, 'topic')}, ${formatBytes(bytes)}`,
     )
   },
 })

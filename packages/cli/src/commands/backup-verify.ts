@@ -17,7 +17,7 @@ interface Verification {
     readonly partitions: number
     readonly objects: number
     readonly bytes: number
-    /** Each names its object. */
+    /** Each names its partition and its object. */
     readonly problems: readonly string[]
   }[]
 }
@@ -100,6 +100,6 @@ function verificationText({ ok, backupId, backupAtMs, topics }: Verification): s
   )
   const lines = ok
     ? [`backup ${backupId} of ${timestampText(backupAtMs)} is whole`]
-    : topics.flatMap(({ name, problems }) => problems.map((problem) => `${name}: ${problem}`))
+    : topics.flatMap(({ problems }) => problems)
   return `${contents}\n\n${lines.map(plainText).join('\n')}`
 }

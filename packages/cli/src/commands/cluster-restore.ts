@@ -9,11 +9,13 @@ interface Options extends ConnectionOptions {
   readonly backup?: string
   readonly takeOver?: true
   readonly dryRun?: true
-  readonly wait: boolean
+  readonly wait?: false
 }
 
 /** The broker reads the backup's metadata and commits all of it before it answers. */
 const ANSWER_MS = 600_000
+/** After these errors, the restore may have begun or not. */
+const UNSETTLED: ReadonlySet<string> = new Set(['CONNECTION', 'TIMEOUT', 'REQUEST_TIMED_OUT'])
 const GOES_ON =
   'The restore goes on in the cluster. `millrace backup status` shows the partitions that have trouble.'
 
@@ -55,7 +57,7 @@ export default defineCommand<Options>({
       const { backupId, backupAtMs, topics, users, acls } = answer
       output.result({ backupId, backupAtMs, dryRun, topics, users, acls }, () => restoreText(answer, dryRun))
       if (dryRun) return
-      if (!options.wait) return output.note(GOES_ON)
+      if (options.wait === false) return output.note(GOES_ON)
       try {
         await withClientErrors(options, () => awaitRestored(cluster, admin, topics, invocation))
       } catch (error) {
@@ -74,7 +76,7 @@ export default defineCommand<Options>({
 
 /** Sends the request once. A second one would be refused if the first has taken effect. */
 async function restore(cluster: Cluster, { options, signal }: Invocation<Options>): Promise<BackupAnswer> {
-  const { ConnectionError, TimeoutError } = await import('@millrace/client')
+  const { MillraceError } = await import('@millrace/client')
   const { BackupAction } = await import('@millrace/protocol')
   const { askBroker, describeBackups } = await import('../backup/backup-call.ts')
   await describeBackups(cluster, signal)
@@ -89,10 +91,10 @@ async function restore(cluster: Cluster, { options, signal }: Invocation<Options
   try {
     return await askBroker(cluster, cluster.metadata.brokers[0]!, request, { timeoutMs, signal })
   } catch (error) {
-    if (!(error instanceof ConnectionError || error instanceof TimeoutError)) throw error
+    if (!(error instanceof MillraceError) || !UNSETTLED.has(error.code)) throw error
     throw new CliError(
       error.code,
-      `the broker did not answer: ${error.message}`,
+      error.message,
       'If `millrace topic list` shows topics, the restore has begun and goes on. If not, repeat the command.',
     )
   }
