@@ -14,6 +14,7 @@ import type { DockerEngine } from './docker.ts'
 
 const FILE = join(root, 'docker/compose.yaml')
 const CHAOS_FILE = join(root, 'docker/compose.chaos.yaml')
+const BACKUP_FILE = join(root, 'docker/compose.backup.yaml')
 const SECURE_FILE = join(root, 'docker/compose.secure.yaml')
 /** Attempts to pause one container. */
 const PAUSE_ATTEMPTS = 5
@@ -76,6 +77,18 @@ export class ComposeCluster implements AsyncDisposable {
       COMPOSE_PROJECT_NAME: `millrace-test-secure-${process.pid}`,
       CLUSTER_NET: `10.215.${process.pid % 256}`,
       CLIENT_FOLDER: clientFolder,
+    })
+  }
+
+  /** The same with compose.backup.yaml. The bucket's volume must exist, and outlasts the cluster. */
+  static upWithBucket(
+    engine: DockerEngine,
+    image: string,
+    bucket: { readonly S3_IMAGE: string; readonly BUCKET_VOLUME: string },
+  ): Promise<ComposeCluster> {
+    return ComposeCluster.#up(engine, image, false, {
+      ...bucket,
+      COMPOSE_FILE: [FILE, BACKUP_FILE].join(delimiter),
     })
   }
 
