@@ -6,7 +6,7 @@
  */
 import { ObjectStoreError } from '@millrace/base'
 import type { ObjectStore, Uuid } from '@millrace/base'
-import { imageRecords, MetadataDelta, MetadataImage } from '@millrace/metadata'
+import { imageRecords, levelTooLow, MetadataDelta, MetadataImage } from '@millrace/metadata'
 import { decodeMetadataRecords, encodeMetadataRecords } from '@millrace/protocol'
 import { type CheckpointName, checkpointsFolder, parseCheckpointKey } from './keys.ts'
 import { seal, unseal } from './sealed.ts'
@@ -98,7 +98,8 @@ export async function chooseBackup(store: ObjectStore, id: string | null): Promi
   )
 }
 
-export function backupStatus({ remoteStore, topics }: MetadataImage, nowWallMs: number): BackupStatus {
+export function backupStatus(image: MetadataImage, nowWallMs: number): BackupStatus {
+  const { remoteStore, topics } = image
   const newest = parseCheckpointKey(remoteStore?.backupKey ?? '')
   const sinceMs = remoteStore?.backedUpSinceMs ?? -1
   const isBackedUp = sinceMs >= 0
@@ -108,7 +109,8 @@ export function backupStatus({ remoteStore, topics }: MetadataImage, nowWallMs: 
     backupId: newest?.id ?? null,
     backupAtMs: newest?.atMs ?? -1,
     ageMs: isBackedUp && !isEmpty ? Math.max(0, Math.round(nowWallMs - (newest?.atMs ?? sinceMs))) : 0,
-    problem: remoteStore?.problem ?? null,
+    // A level that is too low allows no store that could hold the problem.
+    problem: remoteStore?.problem ?? levelTooLow(image, 'RemoteStoreRecord', 'Backups'),
   }
 }
 
