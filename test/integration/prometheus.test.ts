@@ -17,6 +17,8 @@ const ACTIVE = 'kafka_controller_kafkacontroller_activecontrollercount'
 const LAST_SEEN = 'millrace_security_transition_client_last_seen_timestamp_seconds'
 const LAG = 'kafka_consumergroup_lag{consumergroup="billing",topic="orders"}'
 const MEMBERS = 'kafka_consumergroup_members{consumergroup="billing"}'
+const BACKUP_AGE = 'millrace_backup_age_seconds'
+const BACKUP_INTERVAL = 'millrace_backup_interval_seconds'
 const UP = 'up{instance="a"}'
 /** One sample a minute, in promtool's notation: `1+2x40` begins at 1 and grows by 2, 40 times. */
 const HEALTHY = { [ACTIVE]: '1+0x40', [UP]: '1+0x40', [LAG]: '0+0x40', [MEMBERS]: '1+0x40' }
@@ -76,6 +78,21 @@ const CASES: [when: string, changes: Record<string, string>, firing: string[], t
     { 'kafka_log_logflushstats_logflushrateandtimems{quantile="0.99"}': '300+0x40' },
     ['SlowDisk'],
   ],
+  [
+    'backups are made in time',
+    { [BACKUP_AGE]: `${'0+60x5 '.repeat(7)}0`, [BACKUP_INTERVAL]: '300+0x40' },
+    [],
+  ],
+  ['daily backups are hours old', { [BACKUP_AGE]: '50000+60x40', [BACKUP_INTERVAL]: '86400+0x40' }, []],
+  ['backups have stopped', { [BACKUP_AGE]: '0+60x40', [BACKUP_INTERVAL]: '300+0x40' }, ['BackupOverdue']],
+  [
+    'only one broker misses the news of backups',
+    { [BACKUP_AGE]: '10+0x40', [`${BACKUP_AGE}{pod="b"}`]: '0+60x40', [BACKUP_INTERVAL]: '300+0x40' },
+    [],
+  ],
+  ['backups keep failing', { millrace_backup_failed: '1+0x40' }, ['BackupFails']],
+  ['one backup has failed', { millrace_backup_failed: '0+0x25 1+0x4 0+0x10' }, []],
+  ['uploads fail', { millrace_remote_faulty_partitions: '3+0x40' }, ['BucketFails']],
   [
     'the transition is forgotten',
     { [ACTIVE]: '1+0x1500', millrace_security_transition: '1+0x1500' },

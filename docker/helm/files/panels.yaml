@@ -65,3 +65,18 @@ graphs:
   - title: Event loop delay, 99th percentile
     unit: s
     query: max by (pod) (nodejs_eventloop_lag_seconds{quantile="0.99"})
+  - title: Backup age
+    unit: s
+    query: max by (pod) (millrace_backup_age_seconds)
+  - title: Bytes that the newest backup lacks
+    unit: bytes
+    query: sum by (topic) (millrace_backup_unsaved_bytes{topic!=""})
+  - title: Bytes in the bucket
+    unit: bytes
+    query: sum by (topic) (kafka_server_brokertopicmetrics_remotelogsizebytes{topic!=""})
+  - title: Upload lag
+    unit: s
+    query: max by (topic) (millrace_remote_copy_lag_seconds{topic!=""})
+  - title: Partitions that have trouble with the bucket
+    unit: short
+    query: sum by (pod) (millrace_remote_faulty_partitions{topic=""})

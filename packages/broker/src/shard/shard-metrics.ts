@@ -59,6 +59,22 @@ export interface PartitionTable {
   readonly cells: Float64Array
   /** The replicas that have an unfinished transaction. In all others, the last stable offset is the high watermark. */
   readonly held: readonly HeldPartition[]
+  /** One for each topic that uses the bucket, and has leaders here. */
+  readonly uploads: readonly TopicUploads[]
+}
+
+/** Sums over a topic's leaders. */
+interface TopicUploads {
+  readonly topic: string
+  /** Bytes of records in the bucket. */
+  bytes: number
+  lagBytes: number
+  /** The longest wait for an upload. */
+  lagMs: number
+  /** Bytes that the newest backup lacks. */
+  unsavedBytes: number
+  /** Partitions that have trouble with the bucket. */
+  faults: number
 }
 
 interface HeldPartition {
@@ -118,9 +134,10 @@ export async function partitionTable(
   const topics = new Names()
   const cells: number[] = []
   const held: HeldPartition[] = []
+  const uploads = new Map<string, TopicUploads>()
   for (const partition of partitions) {
-    const { log, index, highWatermark, lastStableOffset, isLed } = partition
-    const { sizeBytes, logStartOffset, logEndOffset } = log
+    const { log, index, logStartOffset, highWatermark, lastStableOffset, isLed } = partition
+    const { sizeBytes, logEndOffset } = log
     const topic = topics.place(partition.topic)
     cells.push(topic, index, sizeBytes, logStartOffset, logEndOffset, highWatermark, isLed ? 1 : 0)
     const oldestOpen = log.oldestOpenTransaction
@@ -133,9 +150,22 @@ export async function partitionTable(
         lastStableOffset,
         oldestOpen,
       })
+    addUploads(uploads, partition)
     if (cells.length % (ROWS_PER_TURN * PARTITION_COLUMNS) === 0) await nextTurn(timers)
   }
-  return { topics: topics.all, cells: Float64Array.from(cells), held }
+  return { topics: topics.all, cells: Float64Array.from(cells), held, uploads: [...uploads.values()] }
+}
+
+function addUploads(byTopic: Map<string, TopicUploads>, { topic, remote }: Partition): void {
+  const status = remote?.status() ?? null
+  if (status === null) return
+  const sum = byTopic.get(topic) ?? { topic, bytes: 0, lagBytes: 0, lagMs: 0, unsavedBytes: 0, faults: 0 }
+  byTopic.set(topic, sum)
+  sum.bytes += status.bytes
+  sum.lagBytes += status.lagBytes
+  sum.lagMs = Math.max(sum.lagMs, status.lagMs)
+  sum.unsavedBytes += status.unsavedBytes
+  if (status.fault !== null) sum.faults++
 }
 
 export async function commitTable(

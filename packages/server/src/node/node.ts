@@ -78,6 +78,8 @@ export interface NodeView {
   readonly dialNode: DialNode
   /** The keys set in its file, flags and environment. */
   readonly staticEntries: ReadonlyMap<string, string>
+  /** Null unless it is a broker with a bucket. */
+  readonly backupIntervalMs: number | null
   readonly security: SecurityReport
   /** One line that says why the node is not serving; null while it serves. */
   obstacle(): string | null
@@ -156,6 +158,7 @@ export async function startNode(
       quorum,
       dialNode: routeDialler(env, config.security.brokers),
       staticEntries: loaded.explicit,
+      backupIntervalMs: config.broker?.remote.bucket ? config.broker.remote.backupIntervalMs : null,
       security,
       obstacle: () => space.obstacle ?? broker?.obstacle ?? null,
       syncObstacle: syncProbe({ nodeId: config.nodeId, isController: controller !== null, quorum, broker }),

@@ -197,11 +197,58 @@ export const replicationMetrics = {
 
 export const logMetrics = {
   size: gauge('kafka_log_log_size', 'Bytes of a replica on this broker.', PARTITION),
-  startOffset: gauge('kafka_log_log_logstartoffset', 'First offset of a replica.', PARTITION),
+  startOffset: gauge(
+    'kafka_log_log_logstartoffset',
+    'First offset that clients can read. In a tiered topic, it may be only in the bucket.',
+    PARTITION,
+  ),
   endOffset: gauge('kafka_log_log_logendoffset', 'Offset that the next record of a replica gets.', PARTITION),
   flushes: summary(
     'kafka_log_logflushstats_logflushrateandtimems',
     'Milliseconds that flushes to the disk take. With the policy `commit`, producers with acks=all wait for them.',
+  ),
+} as const
+
+export const remoteMetrics = {
+  bytes: gauge(
+    'kafka_server_brokertopicmetrics_remotelogsizebytes',
+    'Bytes of records in the bucket, for the partitions that this broker leads. Only a broker with `remote.storage.url` has the metrics of this section.',
+    TOPIC,
+  ),
+  lagBytes: gauge(
+    'kafka_server_brokertopicmetrics_remotecopylagbytes',
+    'Bytes of those partitions that are not uploaded yet.',
+    TOPIC,
+  ),
+  lagSeconds: gauge(
+    'millrace_remote_copy_lag_seconds',
+    'How long the oldest of those bytes have waited. The sample without `topic` is the longest wait.',
+    TOPIC,
+  ),
+  faults: gauge(
+    'millrace_remote_faulty_partitions',
+    'Partitions led by this broker whose uploads or reads fail, or that wait for the bucket. `millrace backup status` says why.',
+    TOPIC,
+  ),
+} as const
+
+export const backupMetrics = {
+  age: gauge(
+    'millrace_backup_age_seconds',
+    'A restore would lack the writes of this many seconds. It counts from the newest backup, or from when backups were turned on, and is 0 while the cluster is empty. Brokers have the metrics of this section only while backups are on.',
+  ),
+  unsavedBytes: gauge(
+    'millrace_backup_unsaved_bytes',
+    'Bytes that the newest backup lacks, in the partitions that this broker leads.',
+    TOPIC,
+  ),
+  interval: gauge(
+    'millrace_backup_interval_seconds',
+    'Time from one backup to the next (`remote.backup.interval.ms`).',
+  ),
+  failed: gauge(
+    'millrace_backup_failed',
+    "1 if the cluster's last backup failed, or if its feature level is too low for backups. Otherwise 0.",
   ),
 } as const
 
@@ -429,6 +476,8 @@ export const metricSections: readonly MetricSection[] = [
   { title: 'Quotas', metrics: quotaMetrics },
   { title: 'Replication', metrics: replicationMetrics },
   { title: 'Logs', metrics: logMetrics },
+  { title: 'The bucket', metrics: remoteMetrics },
+  { title: 'Backups', metrics: backupMetrics },
   { title: 'Consumer groups', metrics: groupMetrics },
   { title: 'Transactions', metrics: transactionMetrics },
   { title: 'Controllers', metrics: controllerMetrics },

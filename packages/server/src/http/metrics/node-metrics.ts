@@ -7,8 +7,9 @@
 import { readdir } from 'node:fs/promises'
 import { DurationHistogram, type Logger } from '@millrace/base'
 import { openFilesMax } from '@millrace/base/node'
-import { PARTITION_COLUMNS, type ShardMetrics } from '@millrace/broker'
+import { backupStatus, PARTITION_COLUMNS, type ShardMetrics } from '@millrace/broker'
 import type { NodeView } from '../../node/node.ts'
+import { writeBucketMetrics } from './bucket-metrics.ts'
 import { consumerLag, localRanges, missingRanges } from './consumer-lag.ts'
 import { ReadableRanges } from './readable-ranges.ts'
 import { Exposition, labelText, type LabelText } from './exposition.ts'
@@ -63,7 +64,7 @@ export class NodeMetrics {
   }
 
   async #gather(): Promise<string> {
-    const { quorum, nodeId, staticEntries, isBroker, isController } = this.#node
+    const { quorum, nodeId, staticEntries, isBroker, isController, backupIntervalMs: intervalMs } = this.#node
     const out = new Exposition()
     const shards = await this.#node.shardMetrics()
     let seen = 0
@@ -82,6 +83,11 @@ export class NodeMetrics {
       await this.#groups(out, shards)
       await this.#transactions(out, shards)
     }
+    if (intervalMs !== null)
+      await writeBucketMetrics(out, [...shards.values()], {
+        ...backupStatus(quorum.image, Date.now()),
+        intervalMs,
+      })
     if (isController) this.#controller(out, counts)
     const refusals = [...shards.values()].reduce((sum, shard) => sum + (shard.refusals ?? 0), 0)
     out.single(requestMetrics.refusals, refusals + this.#node.controllerRefusals())

@@ -86,6 +86,25 @@ export const alerts: readonly Alert[] = [
     text: 'Flushes take long, and producers with acks=all wait for them.',
   },
   {
+    name: 'BackupOverdue',
+    // A broker that is cut off from the controllers doesn't learn of new backups, so the lowest age counts.
+    expression: 'min(millrace_backup_age_seconds) > 2 * max(millrace_backup_interval_seconds) + 60',
+    lasts: '5m',
+    text: 'The newest backup is too old, and a restore would lack all writes since then. See millrace backup status.',
+  },
+  {
+    name: 'BackupFails',
+    expression: 'max(millrace_backup_failed) > 0',
+    lasts: '10m',
+    text: 'Backups keep failing. Find the reason with millrace backup status.',
+  },
+  {
+    name: 'BucketFails',
+    expression: 'sum(millrace_remote_faulty_partitions{topic=""}) > 0',
+    lasts: '5m',
+    text: 'Uploads to the bucket or reads from it fail, so disks may fill up and consumers may wait. Find the reason with millrace backup status.',
+  },
+  {
     name: 'CertificateExpires',
     expression: 'millrace_certificate_renewal_due_timestamp_seconds < time()',
     lasts: '5m',

@@ -8,7 +8,9 @@ import { Producer } from '../../../../producer-client/src/index.ts'
 import { startCluster } from '../../../src/cluster.ts'
 import { startEmbeddedServer } from '../../../src/index.ts'
 import {
+  backupMetrics,
   metricSections,
+  remoteMetrics,
   securityMetrics,
   transactionMetrics,
 } from '../../../src/http/metrics/metric-table.ts'
@@ -91,7 +93,9 @@ test('a cluster tells who wrote and read how much, how far groups are behind, an
   )
   const { stableLag, holderAge, openAge } = transactionMetrics
   expect(declared.filter((name) => !told.includes(name))).toEqual([
-    ...Object.values(securityMetrics).map(({ name }) => name),
+    ...[securityMetrics, remoteMetrics, backupMetrics]
+      .flatMap((section) => Object.values(section))
+      .map(({ name }) => name),
     'millrace_consumergroup_state',
     'millrace_consumergroup_rebalance_seconds',
     'millrace_consumergroup_braked_partitions',
