@@ -91,6 +91,12 @@ main.login { max-width: 428px; padding-top: 16vh; }
 .command { display: flex; align-items: center; gap: 4px; margin-top: 8px; }
 .command code { background: var(--sunk); padding: 5px 10px; border-radius: 6px; overflow-x: auto; white-space: pre; }
 
+.bucket dl { display: flex; flex-wrap: wrap; gap: 12px 32px; margin: 0; padding: 12px 16px; border: 1px solid var(--line); border-radius: 10px; background: var(--card); }
+.bucket dl > div { flex: 1 1 200px; min-width: 0; }
+.bucket dd { margin: 0; overflow-wrap: anywhere; }
+.bucket dt, .bucket .note { color: var(--soft); font-size: 12.5px; }
+.bucket .value { font-size: 15px; font-weight: 600; }
+
 .topics > ul { border: 1px solid var(--line); border-radius: 10px; background: var(--card); }
 .topics > ul:empty { display: none; }
 .topics > .more { display: inline-block; margin-top: 10px; }

@@ -9,6 +9,7 @@ import { LoginPage } from './login-page.ts'
 import { type PageContext, schemaProblemOf, subjectsOf } from './page-context.ts'
 import { account } from './parts/account.ts'
 import { brokers } from './parts/brokers.ts'
+import { bucket } from './parts/bucket.ts'
 import { connect } from './parts/connect.ts'
 import { letters } from './parts/letters.ts'
 import { records } from './parts/records.ts'
@@ -237,6 +238,7 @@ class Page implements PageContext {
           account(this),
           verdict(this),
           isEmpty && connect(this, true),
+          bucket(this),
           !isEmpty && topics(this),
           brokers(this),
           security(this),

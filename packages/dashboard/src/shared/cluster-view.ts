@@ -37,10 +37,28 @@ export interface ClusterView {
   readonly controllers: readonly ControllerView[]
   /** Null if no broker has certificates or is in a transition, or if the user may not see that. */
   readonly nodeSecurity: NodeSecurityView | null
+  /** Null if the cluster has no bucket, or if the user may not see that. */
+  readonly bucket: BucketView | null
   /** One for each group that has a dead-letter topic. */
   readonly deadLetters: readonly DeadLettersView[]
   /** Whether topics and groups have been looked at yet. */
   readonly isComplete: boolean
+}
+
+export interface BucketView {
+  readonly url: string
+  /** Size of the records that it holds for the present topics. */
+  readonly bytes: number
+  /** Time from one backup to the next; null if backups are off. */
+  readonly intervalMs: number | null
+  readonly newest: { readonly id: string; readonly at: number } | null
+  /** What a restore would lack now; null if backups are off, or the cluster is empty. */
+  readonly atRisk: {
+    readonly since: number
+    readonly bytes: number
+    /** False if a partition's leader did not report, so that `bytes` may be too low. */
+    readonly isComplete: boolean
+  } | null
 }
 
 /** How the dashboard connects. It never holds a secret. */
@@ -156,7 +174,16 @@ export interface TopicView {
   /** Number of offsets between the start and the end. */
   readonly records: number | null
   readonly lastRecordAt: number | null
+  /** Size of all replicas on the brokers' disks. */
   readonly sizeBytes: number | null
+  /** Missing unless the topic uses a bucket. */
+  readonly remote?: TopicRemoteView
+}
+
+export interface TopicRemoteView {
+  readonly bytes: number
+  /** Whether brokers may drop records that the bucket has. If not, the bucket holds only a backup. */
+  readonly isTiered: boolean
 }
 
 export interface PartitionView {

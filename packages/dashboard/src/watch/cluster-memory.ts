@@ -24,6 +24,7 @@ import type {
 } from '../shared/cluster-view.ts'
 import { readingKey } from '../shared/cluster-view.ts'
 import { balanceProblems } from './balance-problems.ts'
+import { type BackupsSeen, bucketView } from './bucket-state.ts'
 import { brokerChanges, type Change, controllerChange, groupChanges, topicChanges } from './changes.ts'
 import { type GroupSeen, type Offsets, placeKey, type SizesSeen } from './cluster-reader.ts'
 import { topicOwners } from './group-topics.ts'
@@ -91,6 +92,7 @@ export class ClusterMemory {
   #sizes: SizesSeen | null = null
   /** Null until the first view after each poll of the sizes. */
   #balance: readonly Problem[] | null = null
+  #backups: BackupsSeen | null = null
   #nodeSecurity: NodeSecurityView | null = null
   #transactions: readonly OpenTransaction[] = []
   readonly #events: EventView[] = []
@@ -124,6 +126,7 @@ export class ClusterMemory {
     this.#areEndsOld = true
     this.#groupFailures = null
     this.#transactions = []
+    this.#backups = null
     const text =
       this.#lastLook === 0
         ? 'The dashboard started watching'
@@ -266,6 +269,10 @@ export class ClusterMemory {
     this.#nodeSecurity = nodeSecurityView(reports)
   }
 
+  seeBackups(backups: BackupsSeen | null): void {
+    this.#backups = backups
+  }
+
   seeSizes(sizes: SizesSeen): void {
     this.#sizes = sizes
     this.#balance = null
@@ -280,6 +287,7 @@ export class ClusterMemory {
     const brokers = this.#brokerViews()
     const addresses = brokers.filter(({ isAway }) => !isAway).map(({ address }) => address)
     const readings = this.readings()
+    const uploads = this.#sizes?.uploads ?? null
     const problems = problemsOf({
       now,
       unreachable: this.#unreachable,
@@ -292,6 +300,8 @@ export class ClusterMemory {
       readings,
       groupFailures: this.#groupFailures,
       faults: this.#sizes?.faults ?? new Map(),
+      backups: this.#backups,
+      uploads,
       transactions: this.#transactions,
       nodeSecurity: this.#nodeSecurity,
       balance: this.#balanceProblems(),
@@ -319,6 +329,7 @@ export class ClusterMemory {
       brokers,
       controllers: this.#controllerViews(),
       nodeSecurity: this.#nodeSecurity,
+      bucket: this.#backups && bucketView(this.#backups, uploads, this.#topics?.values() ?? []),
       deadLetters: this.#deadLetters,
       isComplete,
     }
@@ -338,6 +349,7 @@ export class ClusterMemory {
       )
       const lastRecordAt = this.#lastTimes.get(name) ?? -1
       const series = this.#written.get(name)
+      const remote = this.#sizes?.uploads?.ofTopics.get(name)
       const forbidden = this.#rights.forbiddenOn(name)
       return {
         name,
@@ -350,6 +362,7 @@ export class ClusterMemory {
         records: kept.includes(null) ? null : kept.reduce<number>((total, records) => total + records!, 0),
         lastRecordAt: lastRecordAt < 0 ? null : lastRecordAt,
         sizeBytes: this.#sizes?.ofTopics.get(name) ?? null,
+        ...(remote !== undefined && { remote }),
       }
     })
   }

@@ -1,5 +1,5 @@
 /** The dashboard's queries to the cluster, made as an ordinary client. */
-import { PartialFailureError, type MillraceErrorCode } from '@millrace/client'
+import { BrokerError, MillraceError, PartialFailureError, type MillraceErrorCode } from '@millrace/client'
 import type {
   Admin,
   Cluster,
@@ -14,6 +14,7 @@ import type {
   TopicDescription,
 } from '@millrace/client'
 import type { Consumer } from '@millrace/consumer-client'
+import { type BackupsSeen, uploadsOf, type UploadsSeen } from './bucket-state.ts'
 import type { SecurityReports } from './node-security.ts'
 import { Rights } from './rights.ts'
 
@@ -26,6 +27,8 @@ const TIMEOUT_MS = 3000
 const SIZES_TIMEOUT_MS = 8000
 const GROUPS_AT_ONCE = 16
 const MINIMUM_KEY = 'min.insync.replicas'
+/** The action of a `Backup` request that changes nothing. */
+const DESCRIBE_BACKUPS = 0
 
 /** Each use reads the field again, because a client may be a new one after a pause. */
 export interface WatchClients {
@@ -69,6 +72,8 @@ export interface SizesSeen {
   readonly ofPartitions: ReadonlyMap<string, number>
   /** Why replicas can't be compacted. */
   readonly faults: ReadonlyMap<string, string>
+  /** Missing if the user may not see it. */
+  readonly uploads?: UploadsSeen
 }
 
 export function placeKey(topic: string, partition: number): string {
@@ -243,7 +248,7 @@ export class ClusterReader {
     await this.#rights.refresh()
     if (!this.#rights.onCluster('Describe'))
       return { ofBrokers: new Map(), ofTopics: new Map(), ofPartitions: new Map(), faults: new Map() }
-    const { replicas } = await this.#clients.admin.describeReplicas(null, {
+    const { replicas, unreachable } = await this.#clients.admin.describeReplicas(null, {
       timeoutMs: SIZES_TIMEOUT_MS,
       signal,
     })
@@ -260,7 +265,30 @@ export class ClusterReader {
       }
       if (compaction?.fault) faults.set(`${topic}-${partition} on broker ${broker}`, compaction.fault)
     }
-    return { ofBrokers, ofTopics, ofPartitions, faults }
+    return {
+      ofBrokers,
+      ofTopics,
+      ofPartitions,
+      faults,
+      uploads: uploadsOf(replicas, unreachable.length === 0),
+    }
+  }
+
+  /** @returns null if the cluster has no bucket, or if the user may not see it */
+  async backups(signal: AbortSignal): Promise<BackupsSeen | null> {
+    await this.#rights.refresh()
+    if (!this.#rights.onCluster('Describe')) return null
+    try {
+      const options = { timeoutMs: TIMEOUT_MS, signal }
+      const answer = await this.#clients.cluster.requestAny('Backup', { action: DESCRIBE_BACKUPS }, options)
+      if (answer.errorCode !== 0)
+        throw new BrokerError(answer.errorCode, 'describe backups', answer.errorMessage)
+      return answer.bucket === null ? null : { ...answer, url: answer.bucket.url, seenAt: Date.now() }
+    } catch (error) {
+      // Kafka's brokers and older releases don't know the request.
+      if (error instanceof MillraceError && error.code === 'UNSUPPORTED_VERSION') return null
+      throw error
+    }
   }
 
   /** Asks each broker, because each knows only its own certificates and clients. Kafka's brokers report nothing. */

@@ -159,6 +159,13 @@ export class ClusterWatch {
       [
         10_000,
         async (signal) => {
+          memory.seeBackups(await reader.backups(signal))
+          return 1
+        },
+      ],
+      [
+        10_000,
+        async (signal) => {
           const reports = await reader.security(signal)
           memory.seeSecurity(reports)
           return reports.size

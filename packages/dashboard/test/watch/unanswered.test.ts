@@ -38,7 +38,7 @@ function watchTwoBrokers(state: { silent: number | null; full?: number }) {
       })),
     }),
     describeQuorum: async () => ({ leaderId: 0, voters: [], observers: [] }),
-    describeReplicas: async () => ({ replicas: [] }),
+    describeReplicas: async () => ({ replicas: [], unreachable: [] }),
     listTopics: async () => [{ name: 'a' }],
     describeTopics: async () => [{ name: 'a', topicId: 'a', isInternal: false, partitions }],
     listOffsets: (queries: readonly OffsetQuery[]) =>

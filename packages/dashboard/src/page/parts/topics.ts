@@ -62,14 +62,17 @@ export function topics(context: PageContext): Description {
 }
 
 function topicItem(context: PageContext, topic: TopicView, groups: readonly ReadingView[]): Description {
-  const { name, recordsPerSecond, lastRecordAt, records, rates, partitions, sizeBytes } = topic
+  const { name, recordsPerSecond, lastRecordAt, records, rates, partitions, sizeBytes, remote } = topic
   const isOpen = context.place.topic === name
   const leaderless = partitions.filter(({ leader }) => leader < 0).length
   const facts = [
     topic.owner === null ? null : `of group ${plainText(topic.owner.group)}`,
     plural(partitions.length, 'partition'),
     records === null ? null : `${shortCount(records)} records`,
-    sizeBytes === null ? null : size(sizeBytes),
+    sizeBytes === null ? null : `${size(sizeBytes)}${remote === undefined ? '' : ' on disks'}`,
+    remote === undefined
+      ? null
+      : `${size(remote.bytes)} ${remote.isTiered ? 'tiered' : 'copied'} to the bucket`,
   ]
   return h(
     'li',

@@ -1,0 +1,110 @@
+/** What the cluster has in its bucket, how much would be lost now, and what is wrong with that. Pure. */
+import type { ReplicaDescription, TopicDescription } from '@millrace/client'
+import type { BucketView, TopicRemoteView } from '../shared/cluster-view.ts'
+import { plainText } from '../shared/plain-text.ts'
+import { duration, plural } from '../shared/quantities.ts'
+import type { Problem } from './problems.ts'
+
+/** A broker's description of the backups. */
+export interface BackupsSeen {
+  readonly url: string
+  readonly isBackedUp: boolean
+  readonly intervalMs: number
+  readonly backupId: string | null
+  readonly backupAtMs: number
+  /** The time since the newest backup, or since backups were turned on. 0 while there is nothing to back up. */
+  readonly ageMs: number
+  readonly problem: string | null
+  readonly seenAt: number
+}
+
+/** The reports of the partitions' leaders. */
+export interface UploadsSeen {
+  readonly ofTopics: ReadonlyMap<string, TopicRemoteView>
+  readonly unsavedBytes: number
+  /** False if a broker did not answer. */
+  readonly isComplete: boolean
+  readonly faults: readonly { readonly topic: string; readonly partition: number; readonly fault: string }[]
+}
+
+/** A backup is overdue after two intervals and this long. `millrace backup status` and the alert rule use the same limit. */
+const GRACE_MS = 60_000
+
+export function uploadsOf(replicas: readonly ReplicaDescription[], isComplete: boolean): UploadsSeen {
+  const ofTopics = new Map<string, TopicRemoteView>()
+  const faults: UploadsSeen['faults'][number][] = []
+  let unsavedBytes = 0
+  for (const { topic, partition, remote } of replicas) {
+    if (remote === undefined) continue
+    const { bytes = 0, isTiered = false } = ofTopics.get(topic) ?? {}
+    ofTopics.set(topic, { bytes: bytes + remote.bytes, isTiered: isTiered || remote.isTiered })
+    unsavedBytes += remote.unsavedBytes
+    if (remote.fault !== null) faults.push({ topic, partition, fault: remote.fault })
+  }
+  // The order of the answers changes, and the problem must not change with it.
+  faults.sort((one, other) => one.topic.localeCompare(other.topic) || one.partition - other.partition)
+  return { ofTopics, unsavedBytes, isComplete, faults }
+}
+
+export function bucketView(
+  { url, isBackedUp, intervalMs, backupId, backupAtMs, ageMs, seenAt }: BackupsSeen,
+  uploads: UploadsSeen | null,
+  topics: Iterable<TopicDescription>,
+): BucketView {
+  const hasLeaders = [...topics].every(({ partitions }) => partitions.every(({ leader }) => leader >= 0))
+  return {
+    url,
+    bytes: [...(uploads?.ofTopics.values() ?? [])].reduce((sum, { bytes }) => sum + bytes, 0),
+    intervalMs: isBackedUp ? intervalMs : null,
+    newest: backupId === null ? null : { id: backupId, at: backupAtMs },
+    atRisk:
+      !isBackedUp || (backupId === null && ageMs === 0)
+        ? null
+        : {
+            since: seenAt - ageMs,
+            bytes: uploads?.unsavedBytes ?? 0,
+            isComplete: hasLeaders && uploads?.isComplete === true,
+          },
+  }
+}
+
+export function bucketProblems(backups: BackupsSeen | null, uploads: UploadsSeen | null): Problem[] {
+  return [...(backups === null ? [] : backupProblems(backups)), ...faultProblems(uploads?.faults ?? [])]
+}
+
+const COMMON = {
+  level: 'warning',
+  since: null,
+  command: 'millrace backup status',
+  topic: null,
+  record: null,
+} as const
+
+function backupProblems({ isBackedUp, intervalMs, ageMs, problem, seenAt }: BackupsSeen): Problem[] {
+  const help =
+    problem === null
+      ? 'A slow bucket, a partition without a leader, or an open transaction holds a backup up.'
+      : `The reason: ${plainText(problem)}`
+  if (isBackedUp && ageMs > 2 * intervalMs + GRACE_MS) {
+    const what = `No backup has succeeded for ${duration(ageMs)}`
+    return [{ ...COMMON, id: 'backup overdue', level: 'bad', what, since: seenAt - ageMs, help }]
+  }
+  return problem === null ? [] : [{ ...COMMON, id: 'backup failed', what: 'The last backup failed', help }]
+}
+
+function faultProblems(faults: UploadsSeen['faults']): Problem[] {
+  const [first] = faults
+  if (first === undefined) return []
+  const name = `${first.topic}-${first.partition}`
+  const subject =
+    faults.length === 1 ? `${name} has` : `${name} and ${plural(faults.length - 1, 'other partition')} have`
+  return [
+    {
+      ...COMMON,
+      id: 'bucket',
+      what: `${subject} trouble with the bucket`,
+      help: `The reason: ${plainText(first.fault)}`,
+      topic: first.topic,
+    },
+  ]
+}
