@@ -1,0 +1,217 @@
+import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { basename, join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { Admin } from '@millrace/client'
+import { Producer } from '@millrace/producer-client'
+import { startCluster, startEmbeddedServer } from '@millrace/server'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { PATIENT } from '../../../../test/rig/patient-settings.ts'
+import { QUICK_COORDINATORS } from '../../../../test/rig/quick-coordinators.ts'
+import { callCli, jsonLines, runCli } from '../run-cli.ts'
+import { openTransaction } from '../transaction-rig.ts'
+
+function newBucket() {
+  const folder = mkdtempSync(join(tmpdir(), 'millrace-bucket-'))
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
+  const url = pathToFileURL(folder).href
+  const settings = {
+    ...PATIENT,
+    ...QUICK_COORDINATORS,
+    'remote.storage.url': url,
+    'remote.backup.interval.ms': 3_600_000,
+    'remote.log.storage.system.enable': true,
+    'remote.log.manager.task.interval.ms': 20,
+  }
+  return { folder, url, settings }
+}
+
+const cliOf =
+  ({ bootstrap }: { readonly bootstrap: string }) =>
+  (args: string) =>
+    callCli([...args.split(' '), '--bootstrap', bootstrap])
+
+async function write(
+  { bootstrap }: { readonly bootstrap: string },
+  topic: string,
+  count: number,
+): Promise<void> {
+  await using producer = new Producer({ bootstrap })
+  await producer.sendMany(
+    topic,
+    Array.from({ length: count }, (_, at) => ({ partition: 0, value: `record ${at}` })),
+  )
+}
+
+test('a backup is made, shown, listed, verified, and restored into a smaller cluster', async () => {
+  const { url, settings } = newBucket()
+  await using old = await startCluster({ controllers: 1, brokers: 2, settings })
+  const cli = cliOf(old)
+  await cli('topic create orders --partitions 2 --replication-factor 2')
+  await cli('topic create clicks --partitions 1 --replication-factor 1 --config remote.storage.enable=true')
+  await write(old, 'orders', 30)
+  await write(old, 'clicks', 5)
+
+  const made = await cli('backup now')
+  expect(made.stdout, made.stderr).toMatch(
+    /^backup \S+\/\d+ of 20\S+Z is in the bucket: 2 topics, [1-9][\d.]* k?B\n$/,
+  )
+  const backupId = made.stdout.split(' ')[1]!
+  await expect
+    .poll(async () => jsonLines((await cli('backup status --output json')).stdout)[0])
+    .toMatchObject({
+      bucket: { url },
+      backupId,
+      atRisk: { bytes: 0, isComplete: true },
+      problems: [],
+      topics: [
+        { name: 'clicks', isTiered: true },
+        { name: 'orders', isTiered: false },
+      ],
+    })
+  expect((await cli('topic describe clicks')).stdout).toMatch(
+    /LOCAL +REMOTE +TO UPLOAD +TIERED\n +0 +(\d+ B) +\1 +0 B +yes\n/,
+  )
+  await write(old, 'orders', 7)
+  expect(await cli('backup status')).toMatchObject({
+    code: 0,
+    stdout: expect.stringMatching(/would be lost +the last \d+ s, with [1-9]\d* B of records/),
+  })
+  expect(await cli('backup status --wire kafka')).toMatchObject({
+    code: 2,
+    stderr: expect.stringContaining('--wire native'),
+  })
+  expect((await cli('backup list')).stdout).toMatch(new RegExp(`${backupId} .* this\n$`))
+  expect(await cli('backup verify')).toMatchObject({ code: 0, stdout: expect.stringMatching(/is whole\n$/) })
+  expect(await cli('cluster restore')).toMatchObject({ code: 1, stderr: expect.stringContaining('topics') })
+  await old.close()
+  expect((await cli(`backup list --from ${url}`)).stdout).toContain(backupId)
+
+  await using fresh = await startEmbeddedServer({ settings })
+  const restored = cliOf(fresh)
+  expect(await restored('backup verify')).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining('no backup yet'),
+  })
+  expect((await restored('cluster restore --dry-run')).stdout).toMatch(
+    /^would restore[^]*\norders +2 +1 +30 .* 1 of its 2 replicas\n$/,
+  )
+  expect((await restored('topic list')).stdout).toBe('')
+  const { stdout, stderr } = await restored(`cluster restore --backup=${backupId}`)
+  expect(stdout, stderr).toMatch(/\nrestored: every partition serves\n$/)
+  expect(
+    (await restored('consume orders --from beginning --exit-at-end')).stdout.match(/record \d+/g),
+  ).toHaveLength(30)
+})
+
+test('a damaged object is named by verify and by a waiting restore, and `backup now --full` replaces it', async () => {
+  const { folder, url, settings } = newBucket()
+  await using server = await startEmbeddedServer({ settings })
+  const cli = cliOf(server)
+  await cli('topic create orders --partitions 1')
+  await write(server, 'orders', 30)
+  const backupId = jsonLines((await cli('backup now --output json')).stdout)[0]!['backupId'] as string
+  const [object = ''] = globSync(join(folder, '**/*.data'))
+  const bytes = readFileSync(object)
+  writeFileSync(object, Buffer.from(bytes).fill(0, 100, 110))
+  expect(await cli(`backup verify --from ${url}`)).toMatchObject({
+    code: 1,
+    stdout: expect.stringContaining(basename(object)),
+    stderr: expect.stringContaining('`millrace backup now --full`'),
+  })
+
+  expect((await cli('backup now --full')).code).toBe(0)
+  expect((await cli('backup verify')).code).toBe(0)
+
+  await using fresh = await startEmbeddedServer({ settings })
+  const restoring = cliOf(fresh)(`cluster restore --backup=${backupId}`)
+  await using admin = new Admin({ bootstrap: fresh.bootstrap })
+  await expect.poll(() => String(vi.mocked(process.stderr).write.mock.calls)).toContain(basename(object))
+  expect(await runCli(['backup', 'status', '--bootstrap', fresh.bootstrap])).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining(basename(object)),
+  })
+  writeFileSync(object, bytes)
+  expect(await restoring).toMatchObject({
+    code: 0,
+    stderr: expect.stringMatching(`warning: orders-0: .*${basename(object)}`),
+  })
+  expect(await admin.listOffsets([{ topic: 'orders', partition: 0, at: 'end' }])).toMatchObject([
+    { offset: 30 },
+  ])
+})
+
+test('`backup now` gives up at its timeout, and outlives the restart of its broker', async () => {
+  const { settings } = newBucket()
+  await using cluster = await startCluster({
+    controllers: 1,
+    brokers: 1,
+    settings: { ...settings, 'http.listeners': '127.0.0.1:0' },
+  })
+  const cli = cliOf(cluster)
+  await cli('topic create orders --partitions 1')
+  const commit = await openTransaction(cluster.bootstrap, 'open', 'orders')
+  expect(await cli('backup now --timeout 300')).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining('raise --timeout'),
+  })
+
+  const requests = async (): Promise<string | undefined> => {
+    const metrics = await (await fetch(`http://${cluster.nodes[1]!.server!.httpListener}/metrics`)).text()
+    return /requests_total\{request="Backup"\} (\d+)/.exec(metrics)?.[1]
+  }
+  const before = Number(await requests())
+  const backingUp = cli('backup now')
+  // One request describes the backups, and the second one waits for the transaction.
+  await expect.poll(requests).toBe(String(before + 2))
+  await cluster.restart(1)
+  await commit()
+  expect(await backingUp).toMatchObject({
+    code: 0,
+    stdout: expect.stringContaining('is in the bucket'),
+    stderr: expect.stringContaining('waiting up to 5 min'),
+  })
+})
+
+test('without a bucket, each command names the setting', async () => {
+  await using server = await startEmbeddedServer()
+  for (const command of ['backup now', 'backup status', 'backup list', 'backup verify', 'cluster restore'])
+    expect(await cliOf(server)(command)).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('remote.storage.url='),
+    })
+})
+
+test('a feature level that is too low for backups is a problem', async () => {
+  await using server = await startEmbeddedServer({
+    settings: { ...newBucket().settings, 'feature.level.hold': 2 },
+  })
+  expect(await cliOf(server)('backup status')).toMatchObject({
+    code: 1,
+    stdout: expect.stringContaining('not begun'),
+    stderr: expect.stringContaining('millrace feature upgrade'),
+  })
+})
+
+test('a restore does not wait for a topic that the restored ACLs hide from its user', async () => {
+  const settings = {
+    ...newBucket().settings,
+    'authorizer.class.name': 'StandardAuthorizer',
+    'allow.everyone.if.no.acl.found': true,
+  }
+  await using old = await startEmbeddedServer({ settings })
+  for (const command of [
+    'topic create orders --partitions 1',
+    'acl add shop --producer --topic orders',
+    'backup now',
+  ])
+    expect(await cliOf(old)(command)).toMatchObject({ code: 0 })
+  await using fresh = await startEmbeddedServer({ settings })
+  expect(await cliOf(fresh)('cluster restore')).toMatchObject({
+    code: 1,
+    stdout: expect.stringMatching(/and [1-9] ACLs/),
+    stderr: expect.stringMatching(
+      /restore has begun.*needs describe on topic "orders".*\nThe restore goes on/,
+    ),
+  })
+})
