@@ -20,7 +20,7 @@ export interface PartitionStorage {
   readonly fault: string | null
 }
 
-export interface TopicStorage extends Omit<PartitionStorage, 'fault'> {
+interface TopicStorage extends Omit<PartitionStorage, 'fault'> {
   readonly name: string
 }
 

@@ -95,7 +95,7 @@ export function copiedBytesOf(move: Move): number {
   return copiesOf(move) * (move.tailBytes ?? move.bytes)
 }
 
-export function copiesOf({ replicas, before }: PlannedMove): number {
+function copiesOf({ replicas, before }: PlannedMove): number {
   return replicas.filter((id) => !before.includes(id)).length
 }
 

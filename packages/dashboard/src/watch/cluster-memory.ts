@@ -24,7 +24,7 @@ import type {
 } from '../shared/cluster-view.ts'
 import { readingKey } from '../shared/cluster-view.ts'
 import { balanceProblems } from './balance-problems.ts'
-import { type BackupsSeen, bucketView } from './bucket-state.ts'
+import { type BackupsSeen, bucketProblems, bucketView } from './bucket-state.ts'
 import { brokerChanges, type Change, controllerChange, groupChanges, topicChanges } from './changes.ts'
 import { type GroupSeen, type Offsets, placeKey, type SizesSeen } from './cluster-reader.ts'
 import { topicOwners } from './group-topics.ts'
@@ -300,8 +300,7 @@ export class ClusterMemory {
       readings,
       groupFailures: this.#groupFailures,
       faults: this.#sizes?.faults ?? new Map(),
-      backups: this.#backups,
-      uploads,
+      bucket: bucketProblems(this.#backups, uploads),
       transactions: this.#transactions,
       nodeSecurity: this.#nodeSecurity,
       balance: this.#balanceProblems(),

@@ -10,7 +10,6 @@ import type { NodeSecurityView, ProblemView, ReadingView, StandstillView } from 
 import { shellWord } from '../shared/shell-word.ts'
 import { nameIn, plainText } from '../shared/plain-text.ts'
 import { count, plural } from '../shared/quantities.ts'
-import { type BackupsSeen, bucketProblems, type UploadsSeen } from './bucket-state.ts'
 import { securityProblems } from './node-security.ts'
 import { transactionProblems } from './transaction-problems.ts'
 
@@ -31,8 +30,8 @@ export interface Facts {
   readonly groupFailures: { readonly count: number; readonly reason: string } | null
   /** Why replicas can't be compacted. */
   readonly faults: ReadonlyMap<string, string>
-  readonly backups?: BackupsSeen | null
-  readonly uploads?: UploadsSeen | null
+  /** The result of `bucketProblems`. */
+  readonly bucket?: readonly Problem[]
   readonly transactions: readonly OpenTransaction[]
   readonly nodeSecurity?: NodeSecurityView | null
   /** The result of `balanceProblems`, which costs too much to repeat for each view. */
@@ -66,7 +65,7 @@ export function problemsOf(facts: Facts): Problem[] {
     ...controllerProblems(facts),
     ...transactionProblems(facts.transactions, facts.now, facts.isRestricted),
     ...faultProblems(facts.faults),
-    ...bucketProblems(facts.backups ?? null, facts.uploads ?? null),
+    ...(facts.bucket ?? []),
     ...unseenGroups(facts.groupFailures),
     ...stuckRebalances(facts),
     ...facts.readings
