@@ -4,7 +4,7 @@
  * Invariant: a block that a reader is about to use is not dropped for another. Otherwise a consumer of many partitions
  * would download each block again and again. If such blocks fill the cache, further downloads must wait.
  */
-import type { Clock } from '@millrace/base'
+import { BufferPool, type Clock } from '@millrace/base'
 import type { Block } from './catalog.ts'
 
 export interface CachedBlock {
@@ -20,12 +20,17 @@ export interface CachedBlock {
 const ABANDONED_MS = 5000
 /** Small blocks would otherwise make each search long. */
 const BLOCKS_MAX = 1024
+/** Blocks from this size on reuse the memory of dropped ones. New memory for each would cause many full collections. */
+const POOLED_BYTES_MIN = 64 * 1024
+const FREE_BYTES_MAX = 4 * 2 ** 20
 
 export class BlockCache {
   readonly #clock: Pick<Clock, 'monoMs'>
   readonly #bytesMax: number
   /** The oldest comes first. */
   readonly #blocks = new Set<CachedBlock>()
+  readonly #pool = new BufferPool({ maxPooledBytes: FREE_BYTES_MAX })
+  readonly #pooled = new Map<CachedBlock, Buffer>()
   #bytes = 0
 
   constructor(clock: Pick<Clock, 'monoMs'>, bytesMax: number) {
@@ -39,13 +44,13 @@ export class BlockCache {
    */
   add(added: CachedBlock, isAhead: boolean): boolean {
     const nowMs = this.#clock.monoMs()
-    const { bytes } = added.block
+    const bytes = memoryBytes(added)
     const spare: CachedBlock[] = []
     let neededBytes = 0
     for (const cached of this.#blocks) {
       const isSpare = cached.state === 'read' || nowMs - cached.usedAtMs > ABANDONED_MS
       if (cached.bytes !== null && isSpare) spare.push(cached)
-      else neededBytes += cached.block.bytes
+      else neededBytes += memoryBytes(cached)
     }
     if (neededBytes > 0 && neededBytes + bytes > (isAhead ? this.#bytesMax / 2 : this.#bytesMax)) return false
     for (const cached of spare) {
@@ -54,12 +59,27 @@ export class BlockCache {
     }
     this.#blocks.add(added)
     this.#bytes += bytes
+    if (bytes >= POOLED_BYTES_MIN) this.#pooled.set(added, this.#pool.take(bytes))
     return true
+  }
+
+  /** The memory for the block's download; undefined for a small block. The block's bytes are invalid once it is dropped. */
+  memoryOf(cached: CachedBlock): Buffer | undefined {
+    return this.#pooled.get(cached)?.subarray(0, cached.block.bytes)
   }
 
   drop(cached: CachedBlock): void {
     if (!this.#blocks.delete(cached)) return
-    this.#bytes -= cached.block.bytes
+    this.#bytes -= memoryBytes(cached)
+    const memory = this.#pooled.get(cached)
+    this.#pooled.delete(cached)
+    // A download may still write to the memory of a block without bytes.
+    if (memory !== undefined && cached.bytes !== null) this.#pool.give(memory)
     cached.onDropped()
   }
+}
+
+/** Pooled memory comes in powers of two. */
+function memoryBytes({ block: { bytes } }: CachedBlock): number {
+  return bytes < POOLED_BYTES_MIN ? bytes : 2 ** (32 - Math.clz32(bytes - 1))
 }

@@ -35,7 +35,7 @@ interface Cached {
 }
 
 const DOWNLOADS_MAX = 16
-const BLOCKS_AHEAD = 4
+const BLOCKS_AHEAD = 2
 /** Parsed JSON takes about this many times the memory of its text. */
 const PARSED_FACTOR = 3
 const EVERYTHING: Wanted = () => true
@@ -92,8 +92,9 @@ export class Catalog {
     return blocks.map((block) => ({ ...block, key, aborted }))
   }
 
-  async download({ key, position, bytes: length, crc, startOffset }: Block): Promise<Buffer> {
-    const bytes = await this.#downloads.run(() => this.store.get(key, { position, length }))
+  /** @param into memory of the block's size, which may be used for the result */
+  async download({ key, position, bytes: length, crc, startOffset }: Block, into?: Buffer): Promise<Buffer> {
+    const bytes = await this.#downloads.run(() => this.store.get(key, { position, length, into }))
     if (bytes.length !== length || crc32c(bytes, 0, bytes.length) !== crc)
       throw damaged(key, `the checksum of the records from offset ${startOffset} on is wrong`)
     return bytes

@@ -114,6 +114,9 @@ async function restart(filling: LogFilling, offset: Offset, producers?: Producer
   filling.check()
   await new Promise<void>((resolve) => log.compaction.afterSwap(resolve))
   filling.check()
+  const isBlank = log.sizeBytes === 0 && log.leaderEpochs.length === 0 && log.corruption === null
+  // This saves a restore three syncs for most partitions.
+  if (isBlank && log.logEndOffset === offset && producers === undefined && log.producers.length === 0) return
   log.truncateFullyAndStartAt(offset, producers)
   await flush(filling)
 }

@@ -58,7 +58,7 @@ interface Failure extends Range {
   readonly message: string
 }
 
-const BLOCKS_AHEAD = 4
+const BLOCKS_AHEAD = 8
 /** For this long, reads get a failure instead of a new download. */
 const FAILURE_MS = 1000
 /** For this long a failure is shown, unless its records are read meanwhile. */
@@ -153,7 +153,7 @@ export class RemoteReads {
     const { block } = cached
     try {
       await this.#options.admit(block.bytes)
-      cached.bytes = await catalog.download(block)
+      cached.bytes = await catalog.download(block, cache.memoryOf(cached))
     } catch (error) {
       cache.drop(cached)
       return this.#fail(block, error)

@@ -10,7 +10,8 @@ import { RemoteState } from './remote-state.ts'
 
 /** A broker's uploads hold this many full objects, or one for each shard. */
 const OBJECTS_IN_MEMORY = 2
-const FILLINGS_MAX = 4
+/** Fillings that run together share their writes of the checkpoint files. */
+const FILLINGS_MAX = 16
 /** The share of the cache for manifests and indexes. */
 const CATALOG_SHARE = 1 / 16
 const LOG_WINDOW_MS = 60_000

@@ -26,6 +26,7 @@ const UNFINISHED = '.unfinished'
 const LEFTOVER_MS = 3_600_000
 const OPERATION_MS_MAX = 60_000
 const CURSOR_MS = 10_000
+const FLUSHED_MAX = 10_000
 const RENAME_TRIES = 8
 const ABSENT = ['ENOENT', 'ENOTDIR']
 const NEEDS_OPERATOR = new Set(['EACCES', 'EPERM', 'EROFS', 'ENOSPC', 'EDQUOT', 'ENOTDIR', 'EISDIR', 'EXDEV'])
@@ -34,6 +35,8 @@ export class FolderStore implements ObjectStore {
   readonly #url: string
   readonly #root: string
   readonly #turns: FolderTurns
+  /** The folders that are known to be reachable after a power cut. */
+  readonly #flushed = new Set<string>()
   #cursor: Cursor | null = null
   #sweptAtMs = -Infinity
 
@@ -57,8 +60,7 @@ export class FolderStore implements ObjectStore {
         await rm(unfinished, { force: true })
         throw error
       }
-      // Another process may have made a folder on the way, and not flushed its parent yet.
-      for (const folder of [...foldersOf(key).toReversed(), '']) await flushFolder(join(this.#root, folder))
+      await this.#flushFolders(key)
     })
   }
 
@@ -72,7 +74,10 @@ export class FolderStore implements ObjectStore {
         throw new ObjectStoreError('missing', `${this.#url}${key} is missing`)
       }
       const { position, length } = range ?? { position: 0, length: stats.size }
-      const bytes = position + length > stats.size ? null : await readFully(file, position, length)
+      const bytes =
+        position + length > stats.size
+          ? null
+          : await readFully(file, position, range?.into ?? Buffer.allocUnsafeSlow(length))
       if (bytes !== null) return bytes
       throw new ObjectStoreError(
         'damaged',
@@ -167,6 +172,19 @@ export class FolderStore implements ObjectStore {
     await rename(unfinished, path)
   }
 
+  /** Another process may have made a folder on the way, and not flushed its parent yet. So each is flushed once. */
+  async #flushFolders(key: string): Promise<void> {
+    const [own, ...above] = [...foldersOf(key).toReversed(), ''].map((folder) => join(this.#root, folder))
+    await flushFolder(own!)
+    const stats = await stat(own!)
+    // A folder that was removed and made again is another one.
+    const identity = `${own} ${stats.ino} ${stats.birthtimeMs}`
+    if (this.#flushed.has(identity)) return
+    for (const folder of above) await flushFolder(folder)
+    if (this.#flushed.size >= FLUSHED_MAX) this.#flushed.clear()
+    this.#flushed.add(identity)
+  }
+
   async *#walk(folder: string, prefix: string, after: string): AsyncGenerator<string, void> {
     for (const name of await this.#entries(folder)) {
       const key = folder + name
@@ -217,8 +235,8 @@ async function writeFlushed(path: string, chunks: readonly Uint8Array[]): Promis
 }
 
 /** @returns null if the file ends too early */
-async function readFully(file: FileHandle, position: number, length: number): Promise<Buffer | null> {
-  const bytes = Buffer.allocUnsafeSlow(length)
+async function readFully(file: FileHandle, position: number, bytes: Buffer): Promise<Buffer | null> {
+  const { length } = bytes
   for (let filled = 0; filled < length;) {
     const { bytesRead } = await file.read(bytes, filled, length - filled, position + filled)
     if (bytesRead === 0) return null
