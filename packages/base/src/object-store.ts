@@ -7,7 +7,7 @@
 export interface ObjectStore {
   /** Stores the chunks as one object, whole or not at all. They may be reused once the call has settled. */
   put(key: string, chunks: readonly Uint8Array[]): Promise<void>
-  /** Returns new memory. A range that the object doesn't have in full is `damaged`. */
+  /** Returns new memory, or the range's `into`. A range that the object doesn't have in full is `damaged`. */
   get(key: string, range?: ByteRange): Promise<Buffer>
   /** Up to 1,000 keys with this prefix that sort after `after`, in order. Empty if there are no more. */
   list(prefix: string, after: string): Promise<string[]>
@@ -22,6 +22,8 @@ export interface ObjectStore {
 export interface ByteRange {
   readonly position: number
   readonly length: number
+  /** Memory of this length, which the store may use for the result. Don't reuse it after a failed call. */
+  readonly into?: Buffer | undefined
 }
 
 /** The values of the config keys `remote.storage.*`. It holds no secret. */

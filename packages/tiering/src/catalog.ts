@@ -1,7 +1,7 @@
 /**
  * Finds and reads what a head names. Everything is checked before it is returned.
  *
- * Owns: a cache of manifests, pages and indexes, which never change. Must not know: leadership, who reads.
+ * Owns: a cache of manifests, pages and indexes, which never change. Must not know: leadership, readers.
  * All methods throw `ObjectStoreError`.
  */
 import { crc32c } from '@millrace/base'

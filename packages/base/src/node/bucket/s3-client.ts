@@ -12,6 +12,7 @@ import { backoffMs } from '../../backoff.ts'
 import { ObjectStoreError } from '../../object-store.ts'
 import { exchange, type HttpAnswer, slicesOf } from './http-exchange.ts'
 import { closedError } from './object-key.ts'
+import { RangeReader } from './range-reader.ts'
 import type { CredentialSource, S3Credentials } from './s3-credentials.ts'
 import { type Attempt, isExpired, networkError, refusalError, type S3Refusal } from './s3-errors.ts'
 import { textOf } from './s3-xml.ts'
@@ -23,6 +24,8 @@ export interface S3Request<T> {
   readonly headers?: Readonly<Record<string, string>>
   readonly chunks?: readonly Uint8Array[]
   readonly bodyBytesMax: number
+  /** Memory for the body of a GET with a range. */
+  readonly into?: Buffer | undefined
   /** Statuses that `read` handles, besides those of success. */
   readonly expected?: readonly number[]
   /** If it throws an error that is `unavailable`, the request is tried again. */
@@ -47,6 +50,7 @@ export class S3Client {
   readonly #credentials: CredentialSource
   readonly #limits: S3Limits
   readonly #agent: HttpAgent
+  readonly #ranges = new RangeReader(KEEP_ALIVE_MS)
   readonly #closing = new AbortController()
   /** The signer's keys, which it derives for each secret and day. */
   readonly #signingKeys = new Map<string, ArrayBuffer>()
@@ -82,31 +86,20 @@ export class S3Client {
   close(): void {
     this.#closing.abort()
     this.#agent.destroy()
+    this.#ranges.close()
   }
 
   async #try<T>(
     request: S3Request<T>,
     isRetry: boolean,
   ): Promise<{ value: T } | { error: ObjectStoreError; mayPass: boolean }> {
-    const { attempt, method, url, chunks = [], bodyBytesMax, expected = [] } = request
+    const { attempt, expected = [] } = request
     const { signal } = this.#closing
     const skewMs = this.#skewMs
     try {
       const headers = await this.#sign(request)
       signal.throwIfAborted()
-      const answer = await exchange({
-        method,
-        url,
-        headers,
-        chunks,
-        bodyBytesMax,
-        signal,
-        idleMs: this.#limits.idleMs,
-        // The other idle connections may be as dead as the one that failed.
-        agent: isRetry ? false : this.#agent,
-        // A server that refuses a long body may reset the connection, and its reason is lost.
-        asksFirst: isRetry,
-      }).catch((error: NodeJS.ErrnoException) => {
+      const answer = await this.#exchange(request, headers, isRetry).catch((error: NodeJS.ErrnoException) => {
         throw networkError(attempt, error)
       })
       if (answer.status < 300 || expected.includes(answer.status)) return { value: request.read(answer) }
@@ -119,6 +112,33 @@ export class S3Client {
       if (!(error instanceof ObjectStoreError)) throw error
       return { error, mayPass: error.failure === 'unavailable' }
     }
+  }
+
+  async #exchange(
+    request: S3Request<unknown>,
+    headers: Record<string, string>,
+    isRetry: boolean,
+  ): Promise<HttpAnswer> {
+    const { method, url, chunks = [], bodyBytesMax, into } = request
+    const { signal } = this.#closing
+    const { idleMs } = this.#limits
+    if (into !== undefined && !isRetry) {
+      const answer = await this.#ranges.read({ url, headers, into, idleMs })
+      if (answer !== null) return answer
+    }
+    return exchange({
+      method,
+      url,
+      headers,
+      chunks,
+      bodyBytesMax,
+      signal,
+      idleMs,
+      // The other idle connections may be as dead as the one that failed.
+      agent: isRetry ? false : this.#agent,
+      // A server that refuses a long body may reset the connection, and its reason is lost.
+      asksFirst: isRetry,
+    })
   }
 
   /** @returns whether the request was signed with a time that is far from the server's */

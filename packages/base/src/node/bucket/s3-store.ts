@@ -72,6 +72,7 @@ export class S3Store implements ObjectStore {
       ...request,
       headers: { range: `bytes=${range.position}-${range.position + range.length - 1}` },
       bodyBytesMax: range.length,
+      into: range.into,
       expected: [RANGE_NOT_SATISFIABLE],
       read: (answer) => rangeIn(answer, range, attempt),
     })
