@@ -147,6 +147,44 @@ type TimestampMs = Brand<number, 'TimestampMs'>;
  */
 /** Key of a class's name, which is the same in each copy. A subclass without its own `KIND` gets plain `instanceof`. */
 declare const KIND: unique symbol;
+/**
+ * A bucket, as tiering and backups see it. Keys are relative to the configured prefix, and have `/` between their parts.
+ *
+ * Every call settles: an implementation has its own time limits, and may retry a few times. A call that failed may
+ * still take effect, even minutes later. A listing may lack new objects, and may name deleted ones.
+ */
+interface ObjectStore {
+  /** Stores the chunks as one object, whole or not at all. They may be reused once the call has settled. */
+  put(key: string, chunks: readonly Uint8Array[]): Promise<void>;
+  /** Returns new memory, or the range's `into`. A range that the object doesn't have in full is `damaged`. */
+  get(key: string, range?: ByteRange): Promise<Buffer>;
+  /** Up to 1,000 keys with this prefix that sort after `after`, in order. Empty if there are no more. */
+  list(prefix: string, after: string): Promise<string[]>;
+  /** The names of the folders directly below `prefix`, which is empty or ends in `/`. */
+  folders(prefix: string): Promise<string[]>;
+  /** Takes up to 1,000 keys. A key without an object is no error. */
+  delete(keys: readonly string[]): Promise<void>;
+  /** Fails the running calls, and leaves nothing that keeps the process alive. */
+  close(): void;
+}
+interface ByteRange {
+  readonly position: number;
+  readonly length: number;
+  /** Memory of this length, which the store may use for the result. Don't reuse it after a failed call. */
+  readonly into?: Buffer | undefined;
+}
+/** The values of the config keys `remote.storage.*`. It holds no secret. */
+interface ObjectStoreConfig {
+  /** `s3://bucket/prefix` or `file:///folder` */
+  readonly url: string;
+  /** Null for AWS. */
+  readonly endpoint: string | null;
+  readonly region: string;
+  /** Whether the bucket is named in the path, not in the host. Null: only if there is an `endpoint`. */
+  readonly isPathStyle: boolean | null;
+  /** `environment`: the variables `AWS_*`. `aws`: the provider chain of the AWS SDK, which knows roles. */
+  readonly credentials: 'environment' | 'aws';
+}
 interface Env {
   readonly clock: Clock;
   readonly timers: Timers;
@@ -161,6 +199,8 @@ interface Env {
   readonly log: Logger$1;
   /** Undefined in an environment without HTTP, such as the simulator. */
   readonly download?: Download | undefined;
+  /** Makes no request yet. Undefined in an environment without buckets. */
+  readonly openObjectStore?: ((config: ObjectStoreConfig) => ObjectStore) | undefined;
 }
 /** Gets the body of an HTTP resource. It fails on any status but 200, so it follows no redirect. */
 type Download = (url: string, limits: {
@@ -2030,6 +2070,14 @@ declare const apis: {
             cleanedAt: TimestampMs;
             fault: string | null;
           } | null;
+          remote: {
+            isTiered: boolean;
+            bytes: number;
+            lagBytes: number;
+            lagMs: number;
+            unsavedBytes: number;
+            fault: string | null;
+          } | null;
         }[];
       }[];
       totalBytes: number;
@@ -2053,6 +2101,14 @@ declare const apis: {
           readonly offsetLag: number;
           readonly partitionIndex: number;
           readonly partitionSize: number;
+          readonly remote?: {
+            readonly bytes: number;
+            readonly fault: string | null;
+            readonly isTiered: boolean;
+            readonly lagBytes: number;
+            readonly lagMs: number;
+            readonly unsavedBytes: number;
+          } | null | undefined;
         }[];
       }[];
       readonly totalBytes?: number | undefined;
@@ -3434,6 +3490,196 @@ declare const apis: {
   }>, {
     readonly broker: "any-shard";
   }>;
+  readonly Backup: Api<"Backup", BodiesOf<{
+    action: Field$1<number, number, false>;
+    timeoutMs: Field$1<number, number, true>;
+    isFull: Field$1<boolean, boolean, true>;
+    backupId: Field$1<string | null, string | null, true>;
+    takesOver: Field$1<boolean, boolean, true>;
+    validateOnly: Field$1<boolean, boolean, true>;
+  }, {
+    throttleTimeMs: Field$1<number, number, true>;
+    errorCode: Field$1<number, number, true>;
+    errorMessage: Field$1<string | null, string | null, true>;
+    bucket: Field$1<{
+      url: string;
+      endpoint: string | null;
+      region: string;
+      isPathStyle: boolean;
+    } | null, {
+      readonly endpoint: string | null;
+      readonly isPathStyle: boolean;
+      readonly region: string;
+      readonly url: string;
+    } | null, true>;
+    storeId: Field$1<string, string, true>;
+    isBackedUp: Field$1<boolean, boolean, true>;
+    intervalMs: Field$1<number, number, true>;
+    backupId: Field$1<string | null, string | null, true>;
+    backupAtMs: Field$1<number, number, true>;
+    ageMs: Field$1<number, number, true>;
+    problem: Field$1<string | null, string | null, true>;
+    topics: Field$1<{
+      name: string;
+      isTiered: boolean;
+      replicationFactor: number;
+      replicas: number;
+      bytes: number;
+      abortedTransactions: number;
+      partitions: {
+        startOffset: number;
+        endOffset: number;
+      }[];
+    }[], readonly {
+      readonly abortedTransactions: number;
+      readonly bytes: number;
+      readonly isTiered: boolean;
+      readonly name: string;
+      readonly partitions: readonly {
+        readonly endOffset: number;
+        readonly startOffset: number;
+      }[];
+      readonly replicas: number;
+      readonly replicationFactor: number;
+    }[], true>;
+    users: Field$1<number, number, true>;
+    acls: Field$1<number, number, true>;
+  }>, {
+    readonly broker: "any-shard";
+  }>;
+  readonly CutBackup: Api<"CutBackup", BodiesOf<{
+    cutId: Field$1<Uuid, Uuid, false>;
+    step: Field$1<number, number, false>;
+    isFull: Field$1<boolean, boolean, false>;
+  }, {
+    errorCode: Field$1<number, number, true>;
+    partitions: Field$1<{
+      topicId: Uuid;
+      partitionIndex: number;
+      leaderEpoch: LeaderEpoch;
+      head: {
+        number: number;
+        manifestKey: string;
+        startOffset: Offset;
+        endOffset: Offset;
+        bytes: number;
+        maxTimestamp: TimestampMs;
+        leaderEpoch: LeaderEpoch;
+        isTiered: boolean;
+        isRestored: boolean;
+        aborted: {
+          producerId: ProducerId;
+          producerEpoch: ProducerEpoch;
+          firstOffset: Offset;
+          markerOffset: Offset;
+        }[];
+      } | null;
+    }[], readonly {
+      readonly head?: {
+        readonly aborted: readonly {
+          readonly firstOffset: Offset;
+          readonly markerOffset: Offset;
+          readonly producerEpoch: number;
+          readonly producerId: number;
+        }[];
+        readonly bytes: number;
+        readonly endOffset: Offset;
+        readonly isRestored: boolean;
+        readonly isTiered: boolean;
+        readonly leaderEpoch: LeaderEpoch;
+        readonly manifestKey: string;
+        readonly maxTimestamp: TimestampMs;
+        readonly number: number;
+        readonly startOffset: Offset;
+      } | null | undefined;
+      readonly leaderEpoch: LeaderEpoch;
+      readonly partitionIndex: number;
+      readonly topicId: Uuid;
+    }[], true>;
+    pending: Field$1<number, number, true>;
+    obstacles: Field$1<{
+      message: string;
+      patienceMs: number;
+    }[], readonly {
+      readonly message: string;
+      readonly patienceMs: number;
+    }[], true>;
+  }>, {
+    readonly broker: "every-shard";
+  }>;
+  readonly AlterRemoteState: Api<"AlterRemoteState", BodiesOf<{
+    log: Field$1<{
+      topicId: Uuid;
+      partitionIndex: number;
+      leaderEpoch: LeaderEpoch;
+      head: {
+        number: number;
+        manifestKey: string;
+        startOffset: Offset;
+        endOffset: Offset;
+        bytes: number;
+        maxTimestamp: TimestampMs;
+        leaderEpoch: LeaderEpoch;
+        isTiered: boolean;
+        isRestored: boolean;
+        aborted: {
+          producerId: ProducerId;
+          producerEpoch: ProducerEpoch;
+          firstOffset: Offset;
+          markerOffset: Offset;
+        }[];
+      };
+    } | null, {
+      readonly head: {
+        readonly aborted: readonly {
+          readonly firstOffset: Offset;
+          readonly markerOffset: Offset;
+          readonly producerEpoch: number;
+          readonly producerId: number;
+        }[];
+        readonly bytes: number;
+        readonly endOffset: Offset;
+        readonly isRestored: boolean;
+        readonly isTiered: boolean;
+        readonly leaderEpoch: LeaderEpoch;
+        readonly manifestKey: string;
+        readonly maxTimestamp: TimestampMs;
+        readonly number: number;
+        readonly startOffset: Offset;
+      };
+      readonly leaderEpoch: LeaderEpoch;
+      readonly partitionIndex: number;
+      readonly topicId: Uuid;
+    } | null, true>;
+    store: Field$1<{
+      revision: number;
+      storeId: Uuid;
+      allowsTiering: boolean;
+      backedUpSinceMs: number;
+      ancestors: Uuid[];
+      takenOver: Uuid[];
+      checkpointNumber: number;
+      backupKey: string;
+      problem: string | null;
+    } | null, {
+      readonly allowsTiering: boolean;
+      readonly ancestors: readonly Uuid[];
+      readonly backedUpSinceMs: number;
+      readonly backupKey: string;
+      readonly checkpointNumber: number;
+      readonly problem: string | null;
+      readonly revision: number;
+      readonly storeId: Uuid;
+      readonly takenOver: readonly Uuid[];
+    } | null, true>;
+    restored: Field$1<Buffer<ArrayBufferLike> | null, Uint8Array<ArrayBufferLike> | null, true>;
+  }, {
+    errorCode: Field$1<number, number, true>;
+    errorMessage: Field$1<string | null, string | null, true>;
+    lastOffset: Field$1<Offset, Offset, true>;
+  }>, {
+    readonly controller: "active-controller";
+  }>;
 };
 type Apis = typeof apis;
 type ApiName = keyof Apis;
@@ -3817,6 +4063,70 @@ declare const metadataRecordSchemas: readonly [RecordSchema<"RegisterBrokerRecor
   readonly key: string;
   readonly remove: boolean;
   readonly value: number;
+}, {}>, RecordSchema<"RemoteLogRecord", {
+  topicId: Uuid;
+  partitionId: number;
+  head: {
+    number: number;
+    manifestKey: string;
+    startOffset: Offset;
+    endOffset: Offset;
+    bytes: number;
+    maxTimestamp: TimestampMs;
+    leaderEpoch: LeaderEpoch;
+    isTiered: boolean;
+    isRestored: boolean;
+    aborted: {
+      producerId: ProducerId;
+      producerEpoch: ProducerEpoch;
+      firstOffset: Offset;
+      markerOffset: Offset;
+    }[];
+  };
+}, {
+  readonly head: {
+    readonly aborted: readonly {
+      readonly firstOffset: Offset;
+      readonly markerOffset: Offset;
+      readonly producerEpoch: number;
+      readonly producerId: number;
+    }[];
+    readonly bytes: number;
+    readonly endOffset: Offset;
+    readonly isRestored: boolean;
+    readonly isTiered: boolean;
+    readonly leaderEpoch: LeaderEpoch;
+    readonly manifestKey: string;
+    readonly maxTimestamp: TimestampMs;
+    readonly number: number;
+    readonly startOffset: Offset;
+  };
+  readonly partitionId: number;
+  readonly topicId: Uuid;
+}, {}>, RecordSchema<"RemoteStoreRecord", {
+  store: {
+    revision: number;
+    storeId: Uuid;
+    allowsTiering: boolean;
+    backedUpSinceMs: number;
+    ancestors: Uuid[];
+    takenOver: Uuid[];
+    checkpointNumber: number;
+    backupKey: string;
+    problem: string | null;
+  };
+}, {
+  readonly store: {
+    readonly allowsTiering: boolean;
+    readonly ancestors: readonly Uuid[];
+    readonly backedUpSinceMs: number;
+    readonly backupKey: string;
+    readonly checkpointNumber: number;
+    readonly problem: string | null;
+    readonly revision: number;
+    readonly storeId: Uuid;
+    readonly takenOver: readonly Uuid[];
+  };
 }, {}>];
 type Schema = (typeof metadataRecordSchemas)[number];
 /** A record of the metadata log, every field present. */
@@ -3825,6 +4135,59 @@ type MetadataRecordType = Schema['name'];
 type MetadataRecordOf<Type extends MetadataRecordType> = Extract<MetadataRecord, {
   readonly type: Type;
 }>;
+/** The head of a partition: what the bucket holds of it. */
+declare const remoteHeadFields: {
+  /** Rises by one with each manifest. The keys that were written for that manifest have the same number. */
+  number: Field$1<number, number, false>;
+  /** Empty if the head needs no object. */
+  manifestKey: Field$1<string, string, false>;
+  /** The records below it are deleted. */
+  startOffset: Field$1<Offset, Offset, false>;
+  endOffset: Field$1<Offset, Offset, false>;
+  /** The size of the objects that reach above `startOffset`, without their trailers. */
+  bytes: Field$1<number, number, false>;
+  maxTimestamp: Field$1<TimestampMs, TimestampMs, false>;
+  /** The epoch of the last batch. */
+  leaderEpoch: Field$1<LeaderEpoch, LeaderEpoch, false>;
+  /** Whether brokers may drop their copies. If not, the objects are only a backup. */
+  isTiered: Field$1<boolean, boolean, false>;
+  /** Whether the head comes from a backup, and no leader has changed it since. */
+  isRestored: Field$1<boolean, boolean, false>;
+  /** The transactions that a restore has aborted. The objects that hold their records don't list them. */
+  aborted: Field$1<{
+    producerId: ProducerId;
+    producerEpoch: ProducerEpoch;
+    firstOffset: Offset;
+    markerOffset: Offset;
+  }[], readonly {
+    readonly firstOffset: Offset;
+    readonly markerOffset: Offset;
+    readonly producerEpoch: number;
+    readonly producerId: number;
+  }[], false>;
+};
+type RemoteHead = Readonly<ValueOf$1<typeof remoteHeadFields>>;
+/** The cluster's store: its own folder in the bucket. */
+declare const remoteStoreFields: {
+  /** Rises by one with each change, so that a change made from an old image is refused. */
+  revision: Field$1<number, number, false>;
+  /** Random, because two clusters from one compose file have the same cluster id. */
+  storeId: Field$1<Uuid, Uuid, false>;
+  allowsTiering: Field$1<boolean, boolean, false>;
+  /** The wall time since which all topics are backed up; −1 if they are not. */
+  backedUpSinceMs: Field$1<number, number, false>;
+  /** The stores that this cluster was restored from, directly or not. */
+  ancestors: Field$1<Uuid[], readonly Uuid[], false>;
+  /** The ancestors in which this cluster deletes what it no longer needs. */
+  takenOver: Field$1<Uuid[], readonly Uuid[], false>;
+  /** The highest number that a checkpoint may have. It is committed before the checkpoint is written. */
+  checkpointNumber: Field$1<number, number, false>;
+  /** The key of the newest backup that is known to be stored; empty if there is none. */
+  backupKey: Field$1<string, string, false>;
+  /** Why the last backup failed; null if it didn't. */
+  problem: Field$1<string | null, string | null, false>;
+};
+type RemoteStore = Readonly<ValueOf$1<typeof remoteStoreFields>>;
 /** In each of these lists, a word's index is its number in the protocol. */
 declare const RESOURCE_TYPES: readonly ['unknown', 'any', 'topic', 'group', 'cluster', 'transactional-id', 'delegation-token', 'user'];
 declare const PERMISSIONS: readonly ['unknown', 'any', 'deny', 'allow'];
@@ -7739,6 +8102,8 @@ interface PartitionImage {
   readonly partitionEpoch: number;
   /** 1 while the leader recovers from an unclean election. */
   readonly leaderRecoveryState: number;
+  /** What the bucket holds; left out if it never held anything. A new head does not raise `partitionEpoch`. */
+  readonly head?: RemoteHead;
 }
 interface TopicImage {
   readonly name: string;
@@ -7813,6 +8178,7 @@ interface MetadataImageParts {
   readonly configs: ConfigsImage;
   readonly security: SecurityImage;
   readonly nextProducerId: number;
+  readonly remoteStore?: RemoteStore | null;
 }
 declare class MetadataImage implements MetadataImageParts {
   readonly clusterId: string;
@@ -7827,6 +8193,8 @@ declare class MetadataImage implements MetadataImageParts {
   readonly security: SecurityImage;
   /** The first producer id that has not been given to a broker. */
   readonly nextProducerId: number;
+  /** Null if the cluster has never had a bucket. */
+  readonly remoteStore: RemoteStore | null;
   constructor(parts: MetadataImageParts);
   /** The image before the first record. */
   static empty(clusterId: string): MetadataImage;
@@ -7920,6 +8288,7 @@ declare class TopicsDelta {
   nameOf(id: Uuid): string | undefined;
   replayTopic(record: MetadataRecordOf<'TopicRecord'>): void;
   replayPartition(record: MetadataRecordOf<'PartitionRecord'>): void;
+  replayRemoteLog({ topicId, partitionId: index, head }: MetadataRecordOf<'RemoteLogRecord'>): void;
   replayPartitionChange(record: MetadataRecordOf<'PartitionChangeRecord'>): void;
   /** @returns the name of the topic that is gone */
   replayRemove(record: MetadataRecordOf<'RemoveTopicRecord'>): string;

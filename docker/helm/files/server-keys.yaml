@@ -138,6 +138,21 @@ transaction.state.log.num.partitions: {"type":"int","min":1,"valid":"≥ 1"}
 transaction.state.log.replication.factor: {"type":"int","min":1,"max":32767,"valid":"1 … 32767"}
 transaction.state.log.min.isr: {"type":"int","min":1,"valid":"≥ 1"}
 transaction.state.log.segment.bytes: {"type":"int","min":1048576,"unit":"bytes","valid":"≥ 1048576"}
+remote.storage.url: {"type":"string"}
+remote.storage.endpoint: {"type":"string"}
+remote.storage.region: {"type":"string"}
+remote.storage.path.style: {"type":"enum","values":["auto","true","false"],"valid":"one of auto, true, false"}
+remote.storage.credentials: {"type":"enum","values":["environment","aws"],"valid":"one of environment, aws"}
+remote.backup.enable: {"type":"boolean"}
+remote.backup.interval.ms: {"type":"long","min":100,"unit":"ms","valid":"≥ 100"}
+remote.log.storage.system.enable: {"type":"boolean"}
+remote.storage.object.bytes: {"type":"int","min":1024,"max":268435456,"unit":"bytes","valid":"1024 … 268435456"}
+remote.storage.upload.interval.ms: {"type":"long","min":1,"unit":"ms","valid":"≥ 1"}
+remote.storage.cache.bytes: {"type":"long","min":1048576,"unit":"bytes","valid":"≥ 1048576"}
+remote.storage.delete.delay.ms: {"type":"long","min":100,"unit":"ms","valid":"≥ 100"}
+remote.log.manager.task.interval.ms: {"type":"long","min":1,"unit":"ms","valid":"≥ 1"}
+remote.log.manager.copy.max.bytes.per.second: {"type":"long","min":1,"unit":"bytes","valid":"≥ 1"}
+remote.log.manager.fetch.max.bytes.per.second: {"type":"long","min":1,"unit":"bytes","valid":"≥ 1"}
 replica.lag.time.max.ms: {"type":"long","min":1,"max":2147483647,"unit":"ms","valid":"1 … 2147483647"}
 producer.id.expiration.ms: {"type":"int","min":1,"unit":"ms","valid":"≥ 1"}
 log.flush.offset.checkpoint.interval.ms: {"type":"int","min":1,"unit":"ms","valid":"≥ 1"}

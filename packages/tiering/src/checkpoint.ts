@@ -1,5 +1,5 @@
 /**
- * A checkpoint is the cluster's metadata, with a head for each partition. A backup is a checkpoint whose heads end at one
+ * A checkpoint is the cluster's metadata, with a head for each partition. In a backup, the heads end at one
  * cut. All functions throw `ObjectStoreError`.
  *
  * Invariant: no head is older than the same partition's head in a checkpoint with a lower number.

@@ -6,13 +6,10 @@
  */
 import type { Entropy, Uuid } from '@millrace/base'
 
-export interface LogPlace {
+export interface LogKey {
   readonly storeId: Uuid
   readonly topicId: Uuid
   readonly partition: number
-}
-
-export interface LogKey extends LogPlace {
   readonly number: number
 }
 

@@ -11,7 +11,7 @@ export const idOf = (letter) => letter.repeat(21) + 'A'
 export const STORE = idOf('s')
 export const TOPIC = idOf('t')
 
-export class MemoryStore {
+class MemoryStore {
   objects = new Map()
   gets = []
 

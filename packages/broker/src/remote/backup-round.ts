@@ -220,7 +220,7 @@ function leadersOf({ topics }: MetadataImage): NodeId[] {
   return [...leaders]
 }
 
-/** Of two brokers that report a partition, the later leader counts. */
+/** If two brokers report a partition, the later leader counts. */
 function byPartition(...answers: readonly Answer[]): Reported {
   const all = answers
     .flatMap(({ partitions = [] }) => partitions)

@@ -107,7 +107,7 @@ export class ShardCuts {
 }
 
 /** The step that concerns the partitions of this topic. */
-export function stepOf(topic: string): number {
+function stepOf(topic: string): number {
   if (topic === TRANSACTIONS_TOPIC) return CutStep.release
   if (topic === GROUPS_TOPIC) return CutStep.offsets
   return topic === SCHEMAS_TOPIC ? CutStep.schemas : CutStep.topics
