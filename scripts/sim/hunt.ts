@@ -8,6 +8,7 @@ import {
   schemaMutants,
   securityMutants,
   stateMutants,
+  tieringMutants,
   transactionMutants,
 } from '../../test/sim/mutants/catalogue.ts'
 import { runWorker, type RunKind, type SeedLine, type WorkerRange } from './batch.ts'
@@ -95,6 +96,7 @@ function seedKindOf(mutant: Mutant): RunKind {
   if (transactionMutants.includes(mutant)) return 'transactions'
   if (securityMutants.includes(mutant)) return 'security'
   if (schemaMutants.includes(mutant)) return 'schemas'
+  if (tieringMutants.includes(mutant)) return 'tiering'
   if (kafkajsMutants.includes(mutant)) return 'kafkajs'
   if (stateMutants.includes(mutant)) return 'state'
   if (handlerMutants.includes(mutant)) return 'handlers'
@@ -107,7 +109,7 @@ function otherRuns(mutant: Mutant, seeds: number): Runs[] {
   if (seedKindOf(mutant) === 'transactions') return [{ kind: 'scripted' }]
   const core = coreOf(mutant)
   const runs: Runs[] = core === undefined ? [] : [{ kind: core, to: seeds }]
-  return ['seeds', 'security', 'schemas'].includes(seedKindOf(mutant))
+  return ['seeds', 'security', 'schemas', 'tiering'].includes(seedKindOf(mutant))
     ? [...runs, { kind: 'scripted' }]
     : runs
 }

@@ -1,5 +1,5 @@
 /** Lets the nemesis act on a cluster through its `ClusterNode`s, so that they know what hit them. */
-import { EventKind } from '@millrace/sim'
+import { EventKind, type SimNode, type World } from '@millrace/sim'
 import { DATA_LOSS_KINDS, type FaultEvent } from '../fault/fault-event.ts'
 import type { FaultTarget } from '../fault/fault-target.ts'
 import type { ClusterNode } from './cluster-node.ts'
@@ -43,11 +43,15 @@ export function markLosses(cluster: SimCluster, faults: readonly FaultEvent[]): 
 
 /** Undoes the effects of faults that the nemesis does not undo. */
 export function settleMachines(cluster: SimCluster, shortOneIn: number): void {
-  const wallMs = WALL_START_MS + cluster.world.nowMs
   for (const { machine } of cluster.nodes) {
     machine.disk.stopAfter(Infinity)
     machine.disk.setShort(shortOneIn)
     machine.clock.setRate(1)
-    machine.clock.jumpWall(Math.round(wallMs - machine.clock.wallMs()))
+    setTrueTime(cluster.world, machine)
   }
+}
+
+/** A machine that is added later needs this, because its wall clock begins at `WALL_START_MS` too. */
+export function setTrueTime({ nowMs }: World, { clock }: SimNode): void {
+  clock.jumpWall(Math.round(WALL_START_MS + nowMs - clock.wallMs()))
 }

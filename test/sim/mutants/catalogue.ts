@@ -19,6 +19,7 @@ import { replicationMutants } from './replication-mutants.ts'
 import { schemaMutants } from './schema-mutants.ts'
 import { securityMutants } from './security-mutants.ts'
 import { stateMutants } from './state-mutants.ts'
+import { tieringMutants } from './tiering-mutants.ts'
 import { topicMutants } from './topic-mutants.ts'
 import { transactionMutants } from './transaction-mutants.ts'
 
@@ -29,6 +30,7 @@ export {
   schemaMutants,
   securityMutants,
   stateMutants,
+  tieringMutants,
   transactionMutants,
 }
 
@@ -50,4 +52,5 @@ export const catalogue: readonly Mutant[] = [
   ...stateMutants,
   ...transactionMutants,
   ...schemaMutants,
+  ...tieringMutants,
 ]

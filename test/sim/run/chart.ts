@@ -1,4 +1,4 @@
-/** A sequence chart with one column for each node, and time running downwards. Faults span all columns. */
+/** A sequence chart with one column for each node, and time running downwards. Faults and changes of the bucket span all columns. */
 import type { LogLine, TraceLine } from '@millrace/sim'
 
 const COLUMN = 22
@@ -16,7 +16,7 @@ export function chart(
   trace: readonly TraceLine[],
   log: readonly LogLine[],
 ): string {
-  const faults = trace.filter(({ kind }) => kind === 'fault')
+  const faults = trace.filter(({ kind }) => kind === 'fault' || kind === 'bucket')
   const lines: Line[] = [
     ...faults.map(({ atMs, detail }) => ({ atMs, node: null, text: detail })),
     ...log.flatMap((line) => (nodes.includes(line.node) ? [ofLog(line)].flat() : [])),

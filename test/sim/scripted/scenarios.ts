@@ -1,4 +1,5 @@
 /** All scenarios that are written by hand. */
+import { backupScenarios } from './backup-scenarios.ts'
 import { compactionScenarios } from './compaction-scenarios.ts'
 import { consumerGroupScenarios } from './consumer-group-scenarios.ts'
 import { diskScenarios } from './disk-scenarios.ts'
@@ -22,6 +23,7 @@ import type { ScriptedScenario } from './scripted-cluster.ts'
 import { securityScenarios } from './security-scenarios.ts'
 import { sendfileScenarios } from './sendfile-scenarios.ts'
 import { throttleScenarios } from './throttle-scenarios.ts'
+import { tieringScenarios } from './tiering-scenarios.ts'
 import { transactionScenarios } from './transaction-scenarios.ts'
 import { voterScenarios } from './voter-scenarios.ts'
 
@@ -50,4 +52,6 @@ export const scriptedScenarios: readonly ScriptedScenario[] = [
   ...groupScenarios,
   ...consumerGroupScenarios,
   ...schemaScenarios,
+  ...tieringScenarios,
+  ...backupScenarios,
 ]

@@ -1,19 +1,24 @@
 /** Judges a backup as it lies in the bucket, so that every backup is tried, and not only the one that is restored. */
 import type { MetadataImage } from '@millrace/metadata'
+import type { RemoteHead } from '@millrace/protocol'
 import { BatchList, tableDifference, tableOf } from './batch-list.ts'
 import type { HeadContent } from './bucket-reader.ts'
 import type { CommittedLog } from './committed-log.ts'
 import type { Finding } from './head-judge.ts'
 import type { Ledger } from './ledger.ts'
 
-/** Where a log ends. */
-type EndOf = (log: CommittedLog) => number
+/** Where a log begins, or ends. */
+type OffsetOf = (log: CommittedLog) => number
 
-export function endsIn(image: MetadataImage): EndOf {
+export function endsIn(image: MetadataImage): OffsetOf {
   return ({ identity: { topic, partition } }) => {
     const head = image.partition(topic, partition)?.head
     return head === undefined ? 0 : Math.max(head.startOffset, head.endOffset)
   }
+}
+
+export function startsIn(image: MetadataImage): OffsetOf {
+  return ({ identity: { topic, partition } }) => image.partition(topic, partition)?.head?.startOffset ?? 0
 }
 
 /** The backup must have all that was committed, acknowledged or deleted before that time. */
@@ -27,7 +32,7 @@ export function judgeCompleteness(ledger: Ledger, image: MetadataImage, beforeMs
   for (const log of ledger.logsOf(image)) {
     const [endOffset, dueOffset] = [endOf(log), log.endAt(beforeMs)]
     if (endOffset < dueOffset) return lacks(`${log.name} from ${endOffset} to ${dueOffset}`)
-    const startOffset = image.partition(log.identity.topic, log.identity.partition)?.head?.startOffset ?? 0
+    const startOffset = startsIn(image)(log)
     if (startOffset < log.deletedAt(beforeMs))
       return lacks(`the deletion of ${log.name} from ${startOffset} to ${log.deletedAt(beforeMs)}`)
     for (const batch of log.batches) {
@@ -39,13 +44,20 @@ export function judgeCompleteness(ledger: Ledger, image: MetadataImage, beforeMs
   return null
 }
 
-/** If the logs ended there, each transaction must be whole or absent, and no group beyond an end. */
-export function judgeCut(ledger: Ledger, logs: readonly CommittedLog[], endOf: EndOf): Finding | null {
+/** If the logs were cut there, each transaction must be whole or absent, and no group beyond an end. */
+export function judgeCut(
+  ledger: Ledger,
+  logs: readonly CommittedLog[],
+  endOf: OffsetOf,
+  startOf: OffsetOf,
+): Finding | null {
   const seen = new Map<string, { readonly isCommitted: boolean; readonly place: string }>()
   for (const log of logs) {
     const endOffset = endOf(log)
     for (const batch of log.batches) {
       if (batch.transaction === undefined || batch.kind !== 'pending') continue
+      // A deletion may have passed the cut, and has then moved the backup's end.
+      if (batch.lastOffset < startOf(log)) continue
       const own = { isCommitted: log.isCommitted(batch, endOffset), place: `${log.name}@${batch.baseOffset}` }
       const other = seen.get(batch.transaction) ?? own
       seen.set(batch.transaction, other)
@@ -61,6 +73,24 @@ export function judgeCut(ledger: Ledger, logs: readonly CommittedLog[], endOf: E
     const log = ledger.log(place)!
     if (offset > endOf(log))
       return ['group-within-log', `${group} is at ${offset} of ${log.name}, which ends at ${endOf(log)}`]
+  }
+  return null
+}
+
+/** The head must tell a restore to abort each transaction that is open at its end. */
+export function judgeOpenTransactions(
+  { startOffset, endOffset, aborted }: RemoteHead,
+  log: CommittedLog,
+): Finding | null {
+  for (const batch of log.between(startOffset, endOffset)) {
+    if (batch.kind !== 'pending' || (log.markerOf(batch)?.baseOffset ?? Infinity) < endOffset) continue
+    const isListed = aborted.some(
+      (one) =>
+        one.producerId === batch.producerId &&
+        one.firstOffset <= batch.baseOffset &&
+        one.markerOffset >= endOffset,
+    )
+    if (!isListed) return ['transaction-ends', `nothing ends the transaction at ${batch.baseOffset}`]
   }
   return null
 }

@@ -117,6 +117,13 @@ export class BatchList {
     return marker?.kind === 'commit' && marker.baseOffset < endOffset
   }
 
+  /** Whether a log that ends at `endOffset` has a batch without its marker. */
+  hasOpenTransaction(endOffset: number): boolean {
+    return this.between(0, endOffset).some(
+      (batch) => batch.kind === 'pending' && (this.markerOf(batch)?.baseOffset ?? Infinity) >= endOffset,
+    )
+  }
+
   records(startOffset: number, endOffset: number, isCommittedOnly: boolean): PlainRecord[] {
     return this.between(startOffset, endOffset)
       .filter((batch) => !isCommittedOnly || this.isCommitted(batch, endOffset))

@@ -8,7 +8,14 @@ import type { RemoteHead } from '@millrace/protocol'
 import { type BucketChange, EventKind, type World } from '@millrace/sim'
 import { chooseBackup } from '../../../packages/tiering/src/index.ts'
 import { WALL_START_MS } from '../cluster/cluster-target.ts'
-import { endsIn, judgeCompleteness, judgeCut, judgeTable } from './backup-judge.ts'
+import {
+  endsIn,
+  judgeCompleteness,
+  judgeCut,
+  judgeOpenTransactions,
+  judgeTable,
+  startsIn,
+} from './backup-judge.ts'
 import { BucketReader, type HeadContent } from './bucket-reader.ts'
 import type { CommittedLog } from './committed-log.ts'
 import { type Finding, judgeHead } from './head-judge.ts'
@@ -40,7 +47,7 @@ export class BucketWatch {
   readonly #reader: BucketReader
   /** The cluster that writes to each store. */
   readonly #owners = new Map<string, Ledger>()
-  /** The cluster that may delete in each store besides its owner. */
+  /** The clusters that may delete in each store besides its owner. */
   readonly #heirs = new Map<string, Set<Ledger>>()
   readonly #ledgers: Ledger[] = []
   readonly #checkpoints: CheckpointKey[] = []
@@ -56,13 +63,14 @@ export class BucketWatch {
     world.bucket.listeners.push((change) => this.#onChange(change))
   }
 
-  /** The clusters before this one are gone. @param takesOver whether it may delete in their stores */
+  /** The clusters before this one are gone. @param takesOver whether it may delete where its parent could */
   follow(ledger: Ledger, takesOver: boolean): void {
+    const parent = this.#ledgers.at(-1)
     this.#ledgers.push(ledger)
     this.#heads.clear()
-    for (const storeId of this.#owners.keys()) {
+    for (const [storeId, owner] of takesOver ? this.#owners : []) {
       const heirs = this.#heirs.get(storeId) ?? new Set()
-      this.#heirs.set(storeId, takesOver ? heirs.add(ledger) : heirs)
+      if (owner === parent || heirs.has(parent!)) this.#heirs.set(storeId, heirs.add(ledger))
     }
     ledger.onImage.push((image) => this.#onImage(ledger, image))
   }
@@ -76,7 +84,7 @@ export class BucketWatch {
 
   /** A backup must stay until a newer checkpoint is old enough, or another cluster takes its store over. */
   isKept({ storeId, number }: Pick<StoredBackup, 'storeId' | 'number'>): boolean {
-    if ((this.#heirs.get(storeId)?.size ?? 0) > 0) return false
+    if (this.#heirs.has(storeId)) return false
     const oldMs = this.#world.nowMs + 2 * this.#owners.get(storeId)!.skewMs - this.#deleteDelayMs
     return !this.#checkpoints.some(
       (one) => one.storeId === storeId && one.number > number && one.atMs <= oldMs,
@@ -127,6 +135,7 @@ export class BucketWatch {
     const known = { head, keys: new Set<string>() as ReadonlySet<string> }
     this.#heads.set(log, known)
     ledger.count('heads')
+    this.#chart(() => `head of ${log.name}: ${JSON.stringify(head)}`)
     this.#soon(report, async () => {
       const content = await this.#reader.contentOf(head)
       known.keys = content.keys
@@ -136,6 +145,7 @@ export class BucketWatch {
 
   #onChange({ key, content, previous, node }: BucketChange): void {
     if (node === null) return
+    this.#chart(() => `${node} ${content === null ? 'deletes' : 'stores'} ${key}`)
     const ledger = this.#ledgers.find(({ cluster }) => cluster.nodes.some(({ plan }) => plan.name === node))!
     const storeId = key.split('/')[0]!
     const isHeir = content === null && this.#heirs.get(storeId)?.has(ledger) === true
@@ -187,9 +197,14 @@ export class BucketWatch {
         )
         for (const needed of content.keys) keys.add(needed)
       }
-      report(judgeCut(ledger, logs, endsIn(image)) ?? judgeCompleteness(ledger, image, atMs - ledger.skewMs))
+      report(
+        judgeCut(ledger, logs, endsIn(image), startsIn(image)) ??
+          judgeCompleteness(ledger, image, atMs - ledger.skewMs),
+      )
       this.#backups.push({ id, key, storeId, number, image, keys })
       ledger.count('backups')
+      if (logs.some((log) => log.hasOpenTransaction(endsIn(image)(log))))
+        ledger.count('cuts through transactions')
     })
   }
 
@@ -197,11 +212,16 @@ export class BucketWatch {
     const { head } = image.partition(log.identity.topic, log.identity.partition)!
     if (head === undefined) return { keys: new Set(), objects: [] }
     const content = await this.#reader.contentOf(head)
-    report(judgeHead(head, content, log))
+    report(judgeHead(head, content, log) ?? judgeOpenTransactions(head, log))
     if (head.startOffset > log.keptFrom)
       report(['retention-keeps-enough', `it begins at ${head.startOffset}, the log at ${log.keptFrom}`])
     if (log.identity.isCompacted) report(judgeTable(content, log, head.endOffset))
     return content
+  }
+
+  #chart(text: () => string): void {
+    const { trace, nowMs } = this.#world
+    if (trace.isRecording) trace.line(nowMs, EventKind.bucket, null, text())
   }
 
   /** Runs the check in an event of its own. It waits only for promises, so it ends within that event. */

@@ -3,7 +3,7 @@ import type { Env, Rng } from '@millrace/base'
 import type { MetadataImage } from '@millrace/metadata'
 import type { BucketChange, SimNode } from '@millrace/sim'
 import { pause } from '../../rig/transactions/transactor.ts'
-import { clusterTarget, markLosses, settleMachines } from '../cluster/cluster-target.ts'
+import { clusterTarget, markLosses, setTrueTime, settleMachines } from '../cluster/cluster-target.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 import type { FaultEvent } from '../fault/fault-event.ts'
 import { Nemesis } from '../fault/nemesis.ts'
@@ -76,6 +76,7 @@ export class ClusterLife implements Disposable {
   work(faults: readonly FaultEvent[], chaosMs: number): void {
     const { load, onFault } = this.#options
     const { world, brokers } = this.#cluster
+    for (const { machine } of this.#cluster.nodes) setTrueTime(world, machine)
     this.#cluster.start()
     this.#startClients()
     markLosses(this.#cluster, faults)
@@ -96,7 +97,7 @@ export class ClusterLife implements Disposable {
 
   /** Heals the cluster, and checks it. @throws Violation */
   examine(shortOneIn: number): void {
-    const { ledger, load, generation } = this.#options
+    const { ledger, load } = this.#options
     const { world, nodes } = this.#cluster
     settleMachines(this.#cluster, shortOneIn)
     for (const node of nodes) {
@@ -105,7 +106,7 @@ export class ClusterLife implements Disposable {
     }
     world.runUntil(() => this.#isSetUp, SET_UP_MS, '[liveness] the restore, or the creation of the topics,')
     for (const client of this.#clients) client.kill()
-    const machine = world.addNode(`examiner${generation}`)
+    const machine = this.#addMachine('examiner')
     new Examination({
       ...this.#operatorOptions,
       watch: this.#watch,
@@ -158,9 +159,16 @@ export class ClusterLife implements Disposable {
   }
 
   #add(name: string, main: (env: Env) => Promise<void>): void {
-    const machine = this.#cluster.world.addNode(`${name}${this.#options.generation}`)
+    const machine = this.#addMachine(name)
     machine.start(main)
     this.#clients.push(machine)
+  }
+
+  #addMachine(name: string): SimNode {
+    const { world } = this.#cluster
+    const machine = world.addNode(`${name}${this.#options.generation}`)
+    setTrueTime(world, machine)
+    return machine
   }
 
   /** The first image with topics must be that of a backup. */
@@ -173,12 +181,7 @@ export class ClusterLife implements Disposable {
     const expected = candidates().map((backup) => this.#summaryOf(backup.image))
     if (!expected.includes(own))
       ledger.violate('restored-as-backed-up', `the cluster has ${own} instead of ${expected.at(-1)}`)
-    for (const log of ledger.logs) {
-      const isOpen = log.batches.some(
-        (batch) => batch.kind === 'pending' && log.markerOf(batch) === undefined,
-      )
-      if (isOpen) ledger.count('cuts through transactions')
-    }
+    if (ledger.logs.some((log) => log.hasOpenTransaction(log.endOffset))) ledger.count('restores that abort')
   }
 
   #summaryOf({ topics, configs }: MetadataImage): string {

@@ -19,8 +19,8 @@ const UNCOMMITTED_BYTES_MAX = 2000
 export class CommittedLog extends BatchList {
   readonly identity: LogIdentity
   readonly name: string
-  /** The records below it come from a backup. */
-  inheritedEnd = 0
+  /** Replicas may have forgotten the producers of the batches below it. */
+  forgottenEnd = 0
   /** The highest start that a head or a disk has had. */
   highestStart = 0
   /** The operator has asked to delete the records below it, whatever the answer was. */
@@ -54,7 +54,7 @@ export class CommittedLog extends BatchList {
   /** Begins with a prefix of the log that it is restored from. */
   inherit(parent: CommittedLog, startOffset: number, endOffset: number, nowMs: number): void {
     for (const batch of parent.between(0, endOffset)) this.commit(batch, nowMs)
-    this.inheritedEnd = endOffset
+    this.forgottenEnd = endOffset
     this.highestStart = startOffset
     this.onDeleted(startOffset, nowMs)
   }

@@ -49,7 +49,17 @@ export class Examination {
     const keys = world.bucket.keys()
     this.#await('no-orphans', () => this.#orphanAmong(keys))
     this.#await('transaction-ends', () => this.#openTransaction())
-    reporter(ledger, 'at the end')(judgeCut(ledger, ledger.logs, ({ endOffset }) => endOffset))
+    reporter(
+      ledger,
+      'at the end',
+    )(
+      judgeCut(
+        ledger,
+        ledger.logs,
+        (log) => log.endOffset,
+        (log) => log.highestStart,
+      ),
+    )
     this.#perform('same-records', (env) => this.#readAll(env))
     ledger.count('examined clusters')
   }

@@ -1,7 +1,7 @@
 /**
  * The truth about one cluster: the committed log of each partition, and what clients were told.
  *
- * Owns: the logs, also of deleted topics. Must not know: the bucket, disks.
+ * Owns: the newest log of each partition's name. Must not know: the bucket, disks.
  */
 import type { TopicPartition } from '@millrace/client'
 import type { MetadataImage, TopicImage } from '@millrace/metadata'
@@ -75,7 +75,7 @@ export class Ledger {
     return this.#logs.get(`${topic}-${partition}`)
   }
 
-  /** Catches up with the cluster's metadata. */
+  /** Catches up with the cluster's metadata. A late request may create a deleted topic again, which gets new logs. */
   follow(): void {
     const image = this.cluster.checks.image.latest
     if (image === null || image === this.#image) return
@@ -83,7 +83,8 @@ export class Ledger {
     for (const topic of image.topics.values()) {
       if (topic.name === TRANSACTIONS_TOPIC) continue
       for (const partition of topic.partitions.keys())
-        if (this.log({ topic: topic.name, partition }) === undefined) this.#open(image, topic, partition)
+        if (this.log({ topic: topic.name, partition })?.identity.topicId !== topic.id)
+          this.#open(image, topic, partition)
     }
     for (const listener of this.onImage) listener(image)
   }

@@ -78,9 +78,13 @@ export class LogWatch implements Disposable {
     const { cluster } = ledger
     ledger.follow()
     const committed = ledger.log({ topic: partition.topic, partition: partition.index })
-    if (committed === undefined) return
+    if (committed?.identity.topicId !== partition.topicId) return
     const node = cluster.nodeOn(cluster.world.scheduler.owner!.node)
-    const seen = { localStart: -1, localEnd: partition.log.logEndOffset, head: undefined, comparedEnd: -1 }
+    const { logStartOffset, logEndOffset } = partition.log
+    // After a crash, a log without batches does not trust its snapshot (`producer-recovery.ts`).
+    if (logStartOffset === logEndOffset)
+      committed.forgottenEnd = Math.max(committed.forgottenEnd, logEndOffset)
+    const seen = { localStart: -1, localEnd: logEndOffset, head: undefined, comparedEnd: -1 }
     const watched = { partition, node, committed, life: node.machine.lives, ...seen }
     const ofNode = this.#watched.get(node.plan.name) ?? new Map<string, Watched>()
     this.#watched.set(node.plan.name, ofNode.set(committed.name, watched))
@@ -137,7 +141,7 @@ export class LogWatch implements Disposable {
     watched.localStart = logStartOffset
     watched.head = head
     const newest = this.#ledger.image?.partition(partition.topic, partition.index)
-    if (newest === undefined) return
+    if (newest === undefined || this.#ledger.log(committed.identity) !== committed) return
     if (newest.head?.isTiered === true && logStartOffset <= newest.head.endOffset) {
       if (logStartOffset > endBefore) this.#ledger.count('seeded replicas')
       return
@@ -178,7 +182,7 @@ export class LogWatch implements Disposable {
 function producerProblem({ partition: { log }, committed }: Replica): string | null {
   const lastBatches = new Map<number, Batch>()
   for (const batch of committed.between(
-    Math.max(committed.keptFrom, committed.inheritedEnd),
+    Math.max(committed.keptFrom, committed.forgottenEnd),
     log.logEndOffset,
   ))
     if (batch.producerId >= 0) lastBatches.set(batch.producerId, batch)

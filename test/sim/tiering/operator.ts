@@ -69,6 +69,7 @@ export class Operator {
       const answer = await this.#ask({ action: BackupAction.restore, backupId, takesOver })
       if (answer?.errorCode === ErrorCode.NONE) continue
       ledger.count('failed restores')
+      this.#env.log.warn({ reason: answer?.errorMessage }, 'the restore failed')
       await pause(this.#env, RETRY_MS)
     }
   }

@@ -167,7 +167,8 @@ export class Reader {
     return current !== undefined && current.leaderEpoch === leaderEpoch
   }
 
-  #violate(invariant: string, { name }: CommittedLog, details: string): void {
-    this.#ledger.violate(invariant, `${name}: ${details}`)
+  #violate(invariant: string, log: CommittedLog, details: string): void {
+    // Otherwise the answer may come from a later topic of the same name.
+    if (this.#ledger.logs.includes(log)) this.#ledger.violate(invariant, `${log.name}: ${details}`)
   }
 }

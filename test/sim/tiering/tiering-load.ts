@@ -79,14 +79,14 @@ export function drawTieringScenario(seed: number): Scenario {
     protocols: undefined,
     controllers,
     brokers,
-    isCombined: rng.fork('combined').below(2) === 0,
+    isCombined: controllers === 3 || rng.fork('combined').below(2) === 0,
     timeoutFactor: oneOf('timeouts', [0.5, 1]),
     flushPolicy: 'commit',
     restartFlushPolicy: 'commit',
     autoJoin: true,
     cleanerMs: 200 + rng.fork('cleaner').below(800),
     retentionCheckMs: 200 + rng.fork('retention').below(800),
-    chaosMs: 7000 + rng.fork('chaos').below(7000),
+    chaosMs: 6000 + rng.fork('chaos').below(6000),
     load: { admins: 1, producers: 0, operations: 0, topicNames: 1, dataTopics: 0, voterChanges: false },
     faults: {
       // With three replicas and a minimum of two, one lost disk takes no record.
@@ -112,15 +112,15 @@ function drawLoad(rng: Rng, replicationFactor: number): TieringLoad {
   const restores = isBackedUp ? [0, 1, 1, 1, 1, 2, 2][below('restores', 7)]! : 0
   return {
     isBackedUp,
-    backupIntervalMs: [700, 1500, 3000][below('backup-interval', 3)]!,
+    backupIntervalMs: [1000, 1500, 3000][below('backup-interval', 3)]!,
     objectBytes: [1024, 2048, 8192][below('object', 3)]!,
-    uploadIntervalMs: [300, 1000, 4000][below('upload-interval', 3)]!,
-    deleteDelayMs: [300, 1500, 4000][below('delete-delay', 3)]!,
+    uploadIntervalMs: [400, 1500, 4000][below('upload-interval', 3)]!,
+    deleteDelayMs: [600, 1500, 3000][below('delete-delay', 3)]!,
     taskIntervalMs: [100, 300][below('task-interval', 2)]!,
     replicationFactor,
     localRetentionMs: [1, 500, 1500][below('local-retention', 3)]!,
-    pauseMsMax: [80, 200, 400][below('pause', 3)]!,
-    transactors: below('transactors', 3),
+    pauseMsMax: [150, 300, 500][below('pause', 3)]!,
+    transactors: [0, 1, 2, 2][below('transactors', 4)]!,
     operatorActions: OPERATOR_ACTIONS.filter((action) => below(action, 3) !== 0),
     bucketFaults: {
       kinds: below('calm', 6) === 0 ? [] : BUCKET_FAULT_KINDS.filter((kind) => below(kind, 2) === 0),
@@ -141,7 +141,7 @@ function drawRestore(rng: Rng, isSecond: boolean, isLast: boolean): RestorePlan 
     takesOver: below('take-over', 4) < (isSecond ? 3 : 1),
     choice: (['newest', 'named', 'named', 'older'] as const)[below('choice', 4)]!,
     hasFaults: below('faults', 3) !== 0,
-    chaosMs: 4000 + below('chaos', 3000),
+    chaosMs: 3000 + below('chaos', 3000),
     endsAbruptly: !isLast && below('abrupt', 2) === 0,
   }
 }

@@ -12,7 +12,7 @@ export const BOUNDED = 'bounded'
 export const SWITCHING = 'switching'
 /** Only backed up. */
 export const COMPACTED = 'compacted'
-/** The operator creates and deletes topics with this prefix. No name is used twice. */
+/** The operator creates and deletes topics with this prefix. */
 export const PASSING = 'passing-'
 export const OFFSETS_TOPIC = '__consumer_offsets'
 

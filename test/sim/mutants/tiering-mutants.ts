@@ -1,0 +1,307 @@
+/** Bugs of tiering, backups and restores. The runs of `--tiering` and the scenarios `bucket-*` find them. */
+import type { Mutant } from './mutant.ts'
+
+const CONTROLLER = 'packages/controller/src/alter-remote-state.ts'
+const FETCH = 'packages/broker/src/handlers/fetch-read.ts'
+const REMOTE_LOG = 'packages/partition/src/remote/remote-log.ts'
+const ROUND = 'packages/broker/src/remote/backup-round.ts'
+const SWEEP = 'packages/tiering/src/sweep.ts'
+const UPLOADER = 'packages/partition/src/remote/uploader.ts'
+
+export const tieringMutants: readonly Mutant[] = [
+  {
+    id: 'dropped-before-head',
+    trap: 0,
+    foundBy: 'scenario bucket-outage',
+    title: 'Local segments go after the PUT, before the head names their records',
+    edits: [
+      {
+        file: UPLOADER,
+        find: 'const isReplaceable =',
+        replace: 'partition.putEndOffset = draft.endOffset\n    const isReplaceable =',
+      },
+      {
+        file: REMOTE_LOG,
+        find: 'Math.min(endOffset, highWatermark)',
+        replace: 'Math.min(this.#partition.putEndOffset ?? endOffset, highWatermark)',
+      },
+    ],
+  },
+  {
+    id: 'head-before-put',
+    trap: 0,
+    foundBy: 'scenario bucket-outage',
+    title: "The head is set before its object's PUT is answered",
+    edits: [
+      {
+        file: 'packages/tiering/src/draft.ts',
+        find: 'await catalog.store.put(key, [...chunks, index, sealedProducers])',
+        replace:
+          'catalog.store.put(key, [Buffer.concat([...chunks, index, sealedProducers])]).catch(() => {})',
+      },
+    ],
+  },
+  {
+    id: 'upload-to-log-end',
+    trap: 0,
+    foundBy: 'tiering seed 1',
+    title: 'Records are uploaded before they are committed, or their transaction is decided',
+    edits: [
+      {
+        file: UPLOADER,
+        find: 'Math.min(this.partition.lastStableOffset,',
+        replace: 'Math.min(this.partition.log.logEndOffset,',
+      },
+    ],
+  },
+  {
+    id: 'head-number-ignored',
+    trap: 0,
+    foundBy: 'scenario bucket-late-head',
+    title: 'The controller takes a head with any number',
+    edits: [
+      {
+        file: CONTROLLER,
+        find: 'asked.number === present.number + 1',
+        replace: 'asked.number !== present.number',
+      },
+    ],
+  },
+  {
+    id: 'head-epoch-ignored',
+    trap: 0,
+    foundBy: 'scenario bucket-unclean-election',
+    title: 'The controller takes a head from a deposed leader',
+    edits: [{ file: CONTROLLER, find: 'leaderEpoch !== partition.leaderEpoch', replace: 'false' }],
+  },
+  {
+    id: 'sweep-by-newest',
+    trap: 0,
+    foundBy: 'tiering seed 1',
+    title: 'Objects are deleted by the newest checkpoint, although an earlier backup must still stay',
+    edits: [{ file: SWEEP, find: 'atMs < options.beforeMs', replace: 'true' }],
+  },
+  {
+    id: 'sweep-above-head',
+    trap: 0,
+    foundBy: 'tiering seed 1',
+    title: "Objects are deleted whose number is above that of the checkpoint's head",
+    edits: [{ file: SWEEP, find: 'number <= numberMax && ', replace: '' }],
+  },
+  {
+    id: 'key-reused',
+    trap: 0,
+    foundBy: 'tiering seed 1',
+    title: 'A second try of an upload writes other bytes under the same key',
+    edits: [
+      {
+        file: 'packages/tiering/src/keys.ts',
+        find: "Buffer.from(entropy.bytes(RANDOM_BYTES)).toString('hex')",
+        replace: "'00'",
+      },
+    ],
+  },
+  {
+    id: 'folders-listed-late',
+    trap: 0,
+    foundBy: 'scenario bucket-topic-after-cut',
+    title: "The topics' folders are listed after the cut, so a new topic looks deleted",
+    edits: [
+      {
+        file: ROUND,
+        find: 'folders.filter(',
+        replace: '(await store.folders(topicsFolder(storeId))).filter(',
+      },
+    ],
+  },
+  {
+    id: 'aborts-with-marker-only',
+    trap: 0,
+    foundBy: 'tiering seed 1',
+    title: 'An object lists only the aborted transactions whose marker it holds',
+    edits: [
+      {
+        file: 'packages/partition/src/remote/log-source.ts',
+        find: '.abortedTransactions(from, endOffset)',
+        replace: '.abortedTransactions(from, endOffset).filter((abort) => abort.lastOffset < endOffset)',
+      },
+    ],
+  },
+  {
+    id: 'block-not-checked',
+    trap: 0,
+    foundBy: 'scenario bucket-bad-objects',
+    title: 'A download is served without a look at its checksum',
+    edits: [
+      {
+        file: 'packages/tiering/src/catalog.ts',
+        find: 'crc32c(bytes, 0, bytes.length) !== crc',
+        replace: 'false',
+      },
+    ],
+  },
+  {
+    id: 'missing-object-skipped',
+    trap: 0,
+    foundBy: 'scenario bucket-bad-objects',
+    title: 'A fetch from a lost object is out of range, so the consumer skips its records',
+    edits: [
+      {
+        file: FETCH,
+        find: "case 'failed':\n        return this.#failed(request, ErrorCode.KAFKA_STORAGE_ERROR)",
+        replace: "case 'failed':\n        return this.#failed(request, ErrorCode.OFFSET_OUT_OF_RANGE)",
+      },
+    ],
+  },
+  {
+    id: 'seeded-without-producers',
+    trap: 0,
+    foundBy: 'scenario bucket-seeded-replica',
+    title: 'A new replica begins at the head without its producers',
+    edits: [
+      {
+        file: 'packages/tiering/src/log-filling.ts',
+        find: 'ProducerTrail.parse(producers)',
+        replace: 'undefined',
+      },
+    ],
+  },
+  {
+    id: 'seeded-producers-not-stored',
+    trap: 0,
+    foundBy: 'scenario bucket-seeded-replica',
+    title: "A new replica keeps the head's producers only in memory",
+    edits: [
+      {
+        file: 'packages/storage/src/producer/log-producers.ts',
+        find: 'trail.transactions)\n    this.#writeSnapshot(offset)',
+        replace: 'trail.transactions)',
+      },
+    ],
+  },
+  {
+    id: 'deletion-before-head',
+    trap: 0,
+    foundBy: 'scenario bucket-outage',
+    title: 'DeleteRecords is answered before the head has the new start',
+    edits: [
+      {
+        file: REMOTE_LOG,
+        find: 'uploader.changes.raiseStart(before)',
+        replace: 'settle(ErrorCode.NONE)\n      uploader.changes.raiseStart(before)',
+      },
+    ],
+  },
+  {
+    id: 'uploaded-bytes-count-twice',
+    trap: 0,
+    foundBy: 'scenario bucket-bounded-size',
+    title: 'retention.bytes counts a record on disk and again in the bucket',
+    edits: [{ file: REMOTE_LOG, find: 'log.bytesFrom(head.endOffset)', replace: 'log.sizeBytes' }],
+  },
+  {
+    id: 'fetch-waits-for-bucket',
+    trap: 0,
+    foundBy: 'scenario bucket-outage',
+    title: 'A fetch that has local records waits for its remote partition',
+    edits: [{ file: FETCH, find: "case 'pending':", replace: "case 'pending':\n        this.bytes = 0" }],
+  },
+  {
+    id: 'upload-below-start',
+    trap: 0,
+    foundBy: 'scenario bucket-outage',
+    title: "A start that passes the head's end leaves that end, so the uploader waits for deleted records",
+    edits: [
+      { file: CONTROLLER, find: 'endOffset: startOffset, bytes: 0', replace: 'bytes: 0' },
+      {
+        file: 'packages/partition/src/remote/drafting.ts',
+        find: 'endOffset: head.startOffset, bytes: 0',
+        replace: 'endOffset: head.endOffset, bytes: 0',
+      },
+    ],
+  },
+  {
+    id: 'backup-of-newest-heads',
+    trap: 0,
+    foundBy: 'scenario bucket-slow-cut',
+    title: 'A backup has the newest heads instead of those at its cut',
+    edits: [{ file: UPLOADER, find: 'this.#cuts[0]?.endOffset ?? Infinity', replace: 'Infinity' }],
+  },
+  {
+    id: 'store-id-kept',
+    trap: 0,
+    foundBy: 'tiering seed 1',
+    title: "A restored cluster keeps the old cluster's store",
+    edits: [
+      {
+        file: 'packages/broker/src/remote/backup-handler.ts',
+        find: 'const storeId = randomUuid(context.env.entropy)',
+        replace: 'const { storeId } = old',
+      },
+    ],
+  },
+  {
+    id: 'restored-transactions-open',
+    trap: 0,
+    foundBy: 'scenario bucket-slow-cut',
+    title: 'A restore does not abort the transactions that were open at the cut',
+    edits: [
+      {
+        file: 'packages/partition/src/remote/cut.ts',
+        find: "head.manifestKey === '' ? [] : this.#open",
+        replace: '[]',
+      },
+    ],
+  },
+  {
+    id: 'markers-not-held',
+    trap: 0,
+    foundBy: 'scenario bucket-slow-cut',
+    title: 'Markers are written during a cut',
+    edits: [
+      {
+        file: 'packages/broker/src/transactions/marker-hold.ts',
+        find: 'if (this.#hold === null) this.#sender.send(...job)',
+        replace: 'if (true) this.#sender.send(...job)',
+      },
+    ],
+  },
+  {
+    id: 'offsets-cut-last',
+    trap: 0,
+    foundBy: 'scenario bucket-slow-cut',
+    title: "Groups' offsets are cut after their topics",
+    edits: [
+      {
+        file: ROUND,
+        find: 'CutStep.offsets, CutStep.topics, CutStep.schemas,',
+        replace: 'CutStep.topics, CutStep.schemas, CutStep.offsets,',
+      },
+    ],
+  },
+  {
+    id: 'tombstone-dropped-before-upload',
+    trap: 0,
+    foundBy: 'scenario bucket-late-tombstone',
+    title: 'Compaction drops a tombstone that the bucket lacks',
+    edits: [
+      {
+        file: 'packages/broker/src/shard/log-cleaner.ts',
+        find: 'partition.remote?.uploadedEndOffset ?? Infinity',
+        replace: 'Infinity',
+      },
+      {
+        file: 'packages/partition/src/remote/drafting.ts',
+        find: 'log.compaction.droppedTombstonesEnd > Math.max(endOffset, droppedEnd)',
+        replace: 'false',
+      },
+    ],
+  },
+  {
+    id: 'compaction-during-cut',
+    trap: 0,
+    foundBy: 'scenario bucket-compaction-at-cut',
+    title: 'Compaction goes on while a cut waits for its upload',
+    edits: [{ file: UPLOADER, find: 'this.#cuts.some(({ isPending }) => isPending) || ', replace: '' }],
+  },
+]
