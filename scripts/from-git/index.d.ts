@@ -147,44 +147,6 @@ type TimestampMs = Brand<number, 'TimestampMs'>;
  */
 /** Key of a class's name, which is the same in each copy. A subclass without its own `KIND` gets plain `instanceof`. */
 declare const KIND: unique symbol;
-/**
- * A bucket, as tiering and backups see it. Keys are relative to the configured prefix, and have `/` between their parts.
- *
- * Every call settles: an implementation has its own time limits, and may retry a few times. A call that failed may
- * still take effect, even minutes later. A listing may lack new objects, and may name deleted ones.
- */
-interface ObjectStore {
-  /** Stores the chunks as one object, whole or not at all. They may be reused once the call has settled. */
-  put(key: string, chunks: readonly Uint8Array[]): Promise<void>;
-  /** Returns new memory, or the range's `into`. A range that the object doesn't have in full is `damaged`. */
-  get(key: string, range?: ByteRange): Promise<Buffer>;
-  /** Up to 1,000 keys with this prefix that sort after `after`, in order. Empty if there are no more. */
-  list(prefix: string, after: string): Promise<string[]>;
-  /** The names of the folders directly below `prefix`, which is empty or ends in `/`. */
-  folders(prefix: string): Promise<string[]>;
-  /** Takes up to 1,000 keys. A key without an object is no error. */
-  delete(keys: readonly string[]): Promise<void>;
-  /** Fails the running calls, and leaves nothing that keeps the process alive. */
-  close(): void;
-}
-interface ByteRange {
-  readonly position: number;
-  readonly length: number;
-  /** Memory of this length, which the store may use for the result. Don't reuse it after a failed call. */
-  readonly into?: Buffer | undefined;
-}
-/** The values of the config keys `remote.storage.*`. It holds no secret. */
-interface ObjectStoreConfig {
-  /** `s3://bucket/prefix` or `file:///folder` */
-  readonly url: string;
-  /** Null for AWS. */
-  readonly endpoint: string | null;
-  readonly region: string;
-  /** Whether the bucket is named in the path, not in the host. Null: only if there is an `endpoint`. */
-  readonly isPathStyle: boolean | null;
-  /** `environment`: the variables `AWS_*`. `aws`: the provider chain of the AWS SDK, which knows roles. */
-  readonly credentials: 'environment' | 'aws';
-}
 interface Env {
   readonly clock: Clock;
   readonly timers: Timers;
@@ -199,8 +161,6 @@ interface Env {
   readonly log: Logger$1;
   /** Undefined in an environment without HTTP, such as the simulator. */
   readonly download?: Download | undefined;
-  /** Makes no request yet. Undefined in an environment without buckets. */
-  readonly openObjectStore?: ((config: ObjectStoreConfig) => ObjectStore) | undefined;
 }
 /** Gets the body of an HTTP resource. It fails on any status but 200, so it follows no redirect. */
 type Download = (url: string, limits: {

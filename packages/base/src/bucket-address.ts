@@ -31,17 +31,21 @@ export function bucketProblem(config: ObjectStoreConfig): BucketProblem | null {
 }
 
 /** The config must have an `s3:` URL, and no `bucketProblem`. */
-export function s3Address({ url, endpoint, region, isPathStyle }: ObjectStoreConfig): S3Address {
+export function s3Address(config: ObjectStoreConfig): S3Address {
+  const { url, endpoint, region } = config
   const [, bucket = '', path = ''] = S3_URL.exec(url)!
   const domain = region.startsWith('cn-') ? 'amazonaws.com.cn' : 'amazonaws.com'
   const server = endpoint === null ? `https://s3.${region}.${domain}` : endpoint.replace(/\/+$/, '')
-  // AWS's certificates cover only a single label in lower case.
-  const isInPath = isPathStyle ?? (endpoint !== null || !/^[a-z\d-]+$/.test(bucket))
   return {
     bucket,
     prefix: path === '' ? '' : `${path}/`,
-    base: isInPath ? `${server}/${bucket}` : server.replace('://', `://${bucket}.`),
+    base: usesPathStyle(config) ? `${server}/${bucket}` : server.replace('://', `://${bucket}.`),
   }
+}
+
+export function usesPathStyle({ url, endpoint, isPathStyle }: ObjectStoreConfig): boolean {
+  // AWS's certificates cover only a single label in lower case.
+  return isPathStyle ?? (endpoint !== null || !/^s3:\/\/[a-z\d-]+(?:\/|$)/.test(url))
 }
 
 function urlProblem(url: string): string | null {

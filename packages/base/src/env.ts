@@ -33,7 +33,7 @@ export interface Env {
   readonly log: Logger
   /** Undefined in an environment without HTTP, such as the simulator. */
   readonly download?: Download | undefined
-  /** Makes no request yet. Undefined in an environment without buckets. */
+  /** Makes no request yet. Undefined in an environment without buckets. @unpublished */
   readonly openObjectStore?: ((config: ObjectStoreConfig) => ObjectStore) | undefined
 }
 

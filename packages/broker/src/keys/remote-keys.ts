@@ -19,7 +19,7 @@ export const remoteArea = configArea(
     'remote.storage.path.style': enumKey({
       default: 'auto',
       values: ['auto', 'true', 'false'],
-      text: 'Whether a request names the bucket in its path instead of its host. auto: only if `remote.storage.endpoint` is set. (ours)',
+      text: 'Whether a request names the bucket in its path instead of its host. auto: if `remote.storage.endpoint` is set, or the name has a dot. (ours)',
     }),
     'remote.storage.credentials': enumKey({
       default: 'environment',

@@ -2,7 +2,7 @@
  * Backup v0: describes the backups, makes one, or restores one. What needs an operator is INVALID_REQUEST, or
  * KAFKA_STORAGE_ERROR if it comes from the bucket. REQUEST_TIMED_OUT may be retried.
  */
-import { backoffMs, ObjectStoreError, randomUuid } from '@millrace/base'
+import { backoffMs, ObjectStoreError, randomUuid, usesPathStyle } from '@millrace/base'
 import {
   imageRecords,
   type MetadataImage,
@@ -62,7 +62,7 @@ export class BackupHandler {
     const { bucket, backupIntervalMs: intervalMs } = config.remote
     return {
       ...backupStatus(cluster.image, env.clock.wallMs()),
-      bucket: bucket && { ...bucket, isPathStyle: bucket.isPathStyle ?? bucket.endpoint !== null },
+      bucket: bucket && { ...bucket, isPathStyle: usesPathStyle(bucket) },
       storeId: cluster.image.remoteStore?.storeId ?? '',
       intervalMs,
     }
