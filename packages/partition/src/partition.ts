@@ -368,7 +368,11 @@ export class Partition implements ReplicaEvents {
       this.replica.logStartAdvanced([wait])
     })
     this.#stableReads.onMoved(this.highWatermark, this.lastStableOffset, 0)
-    return (await stored) === null ? await followed : ErrorCode.KAFKA_STORAGE_ERROR
+    // Otherwise a log that is filled from the bucket would bring the records back.
+    const inBucket =
+      this.remote?.hasRecordsBelow(before) === true && this.remote.deleteRecords(before, timeoutMs)
+    const errorCode = (await stored) === null ? await followed : ErrorCode.KAFKA_STORAGE_ERROR
+    return errorCode === ErrorCode.NONE && inBucket !== false ? await inBucket : errorCode
   }
 
   /** Answers waiting fetches with what there is. */

@@ -31,6 +31,8 @@ export interface TopicSettings {
   /** `remote.storage.enable` and `remote.log.copy.disable` */
   readonly isTiered: boolean
   readonly isCopyDisabled: boolean
+  /** `unclean.leader.election.enable`: the partition serves rather than wait for lost records. */
+  readonly acceptsLoss: boolean
   /** How much of a tiered partition stays on disk. */
   readonly localRetention: Retention
   /** The partitions that are throttled on this broker, as leader and as follower (KIP-73). */
@@ -92,6 +94,7 @@ export function topicSettings(config: TopicConfig, brokerId: NodeId): TopicSetti
     },
     isTiered,
     isCopyDisabled: config['remote.log.copy.disable'],
+    acceptsLoss: config['unclean.leader.election.enable'],
     localRetention: {
       retentionMs: localOr(config['local.retention.ms'], config['retention.ms']),
       retentionBytes: localOr(config['local.retention.bytes'], config['retention.bytes']),

@@ -164,6 +164,11 @@ export class PartitionReplica {
     return this.#leader?.followers.map(({ id, endOffset }) => ({ id, endOffset })) ?? []
   }
 
+  /** The highest log start that a follower has reported to this leader; −1 if there is none. */
+  get followersStartOffset(): number {
+    return Math.max(-1, ...(this.#leader?.followers.map(({ logStartOffset }) => logStartOffset) ?? []))
+  }
+
   /** The followers that a consumer at `offset` may be sent to; none unless we lead. */
   readableFollowers(offset: Offset): NodeId[] {
     return this.#leader?.readableFollowers(offset) ?? []

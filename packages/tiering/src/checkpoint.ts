@@ -5,7 +5,7 @@
  * Invariant: no head is older than the same partition's head in a checkpoint with a lower number.
  */
 import { ObjectStoreError } from '@millrace/base'
-import type { ObjectStore, Uuid } from '@millrace/base'
+import type { ObjectStore } from '@millrace/base'
 import { imageRecords, levelTooLow, MetadataDelta, MetadataImage } from '@millrace/metadata'
 import { decodeMetadataRecords, encodeMetadataRecords } from '@millrace/protocol'
 import { type CheckpointName, checkpointsFolder, parseCheckpointKey } from './keys.ts'
@@ -74,8 +74,8 @@ export async function listBackups(store: ObjectStore): Promise<CheckpointName[]>
 }
 
 /**
- * Without an id, the bucket must hold one cluster, or one that was restored from all the others. Time can't decide: a
- * cluster that was started empty after the loss has the newest backup.
+ * Without an id, the bucket must hold one cluster, or one that was restored after the end of all the others. The newest
+ * backup may be that of a drill, or of a cluster that was started empty after the loss.
  * @param id `STORE`, or `STORE/NUMBER`
  */
 export async function chooseBackup(store: ObjectStore, id: string | null): Promise<Checkpoint> {
@@ -90,8 +90,11 @@ export async function chooseBackup(store: ObjectStore, id: string | null): Promi
       `the bucket has no backup ${id}. The newest are: ${describe(newest)}`,
     )
   const backup = await readCheckpoint(store, chosen)
-  const known = new Set<Uuid>([chosen.storeId, ...(backup.image.remoteStore?.ancestors ?? [])])
-  if (id !== null || newest.every(({ storeId }) => known.has(storeId))) return backup
+  const { ancestors, backedUpSinceMs } = backup.image.remoteStore!
+  const bornMs = Math.min(backedUpSinceMs, all.find(({ storeId }) => storeId === chosen.storeId)!.atMs)
+  const isSuperseded = ({ storeId, atMs }: CheckpointName): boolean =>
+    ancestors.includes(storeId) && atMs <= bornMs
+  if (id !== null || newest.every((name) => name === chosen || isSuperseded(name))) return backup
   throw new ObjectStoreError(
     'refused',
     `the bucket has backups of several clusters. Name one: ${describe(newest)}`,

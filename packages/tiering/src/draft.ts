@@ -2,13 +2,13 @@
  * A partition's next head, while its objects are being written. A draft continues the present head, or begins anew and
  * replaces all of its objects.
  *
- * Must not know: leadership, when an upload is due. Invariant: a draft that has thrown is not used again.
+ * Must not know: leadership, when an upload is due. Invariant: a call that has thrown may be repeated.
  */
 import { crc32c, NO_LEADER_EPOCH, NO_TIMESTAMP } from '@millrace/base'
 import type { Clock, Entropy, LeaderEpoch, Offset, ProducerId, TimestampMs } from '@millrace/base'
 import type { RemoteHead } from '@millrace/protocol'
 import { RecordBatchView } from '@millrace/record'
-import type { ProducerTrail } from '@millrace/storage'
+import { ProducerTrail } from '@millrace/storage'
 import type { Catalog } from './catalog.ts'
 import { type LogKey, newLogKey } from './keys.ts'
 import { PAGE_OBJECTS, spanOver } from './layout.ts'
@@ -32,7 +32,7 @@ export interface DraftOptions {
   /** The head that the draft continues, or an empty one at the offset where it begins anew. */
   readonly base: Pick<RemoteHead, 'manifestKey' | 'endOffset' | 'bytes' | 'maxTimestamp'>
   readonly manifest: Manifest
-  /** The state at the base's end. The draft changes it. */
+  /** The state at the base's end. */
   readonly producers: ProducerTrail
 }
 
@@ -48,6 +48,7 @@ export class Draft {
   readonly #options: DraftOptions
   #pages: readonly PageEntry[]
   #objects: readonly ObjectEntry[]
+  #producers: ProducerTrail
   #endOffset: Offset
   #bytes: number
   #maxTimestamp: TimestampMs
@@ -56,6 +57,7 @@ export class Draft {
   constructor(options: DraftOptions) {
     const { base, manifest } = options
     this.#options = options
+    this.#producers = options.producers
     this.#pages = manifest.pages
     this.#objects = manifest.objects
     this.#endOffset = base.endOffset
@@ -67,13 +69,19 @@ export class Draft {
     return this.#endOffset
   }
 
+  /** The state at the draft's end. */
+  get producers(): ProducerTrail {
+    return this.#producers
+  }
+
   get bytes(): number {
     return this.#bytes
   }
 
   /** Uploads the next batches below `limitOffset` as one object of about `objectBytes` at most. */
   async addObject(source: UploadSource, limitOffset: Offset, objectBytes: number): Promise<void> {
-    const { catalog, clock, entropy, place, producers } = this.#options
+    const { catalog, clock, entropy, place } = this.#options
+    const producers = new ProducerTrail(this.#producers.entries)
     const blockBytes = Math.min(BLOCK_BYTES_MAX, Math.ceil(objectBytes / BLOCKS_MIN))
     const chunks: Buffer[] = []
     const blocks: BlockEntry[] = []
@@ -95,7 +103,7 @@ export class Draft {
     producers.keepOnly((producerId) => source.knows(producerId))
     const sealedProducers = seal(key, {}, producers.format())
     producers.apply(lastBatch!)
-    this.#leaderEpoch = lastBatch!.partitionLeaderEpoch
+    const leaderEpoch = lastBatch!.partitionLeaderEpoch
     await catalog.store.put(key, [...chunks, index, sealedProducers])
     const youngestMs = span.maxTimestamp >= 0 ? span.maxTimestamp : clock.wallMs()
     await this.#list({
@@ -105,6 +113,8 @@ export class Draft {
       indexBytes: index.length,
       producersBytes: sealedProducers.length,
     })
+    this.#producers = producers
+    this.#leaderEpoch = leaderEpoch
   }
 
   /** Writes the manifest, without what lies below `startOffset`. */
@@ -131,15 +141,17 @@ export class Draft {
 
   async #list(object: ObjectEntry): Promise<void> {
     const { catalog, entropy, place } = this.#options
-    this.#objects = [...this.#objects, object]
+    const objects = [...this.#objects, object]
+    const isPage = objects.length >= PAGE_OBJECTS
+    if (isPage) {
+      const key = newLogKey(place, 'page', entropy)
+      await catalog.store.put(key, [seal(key, objects)])
+      this.#pages = [...this.#pages, { ...spanOver(objects), key }]
+    }
+    this.#objects = isPage ? [] : objects
     this.#endOffset = object.endOffset
     this.#bytes += object.bytes
     if (object.maxTimestamp > this.#maxTimestamp) this.#maxTimestamp = object.maxTimestamp
-    if (this.#objects.length < PAGE_OBJECTS) return
-    const key = newLogKey(place, 'page', entropy)
-    await catalog.store.put(key, [seal(key, this.#objects)])
-    this.#pages = [...this.#pages, { ...spanOver(this.#objects), key }]
-    this.#objects = []
   }
 }
 

@@ -2,7 +2,7 @@
  * The keys of a store's objects. Each has a random part, so no key ever gets other content.
  *
  * - `STORE/topics/TOPIC ID/PARTITION/NUMBER-RANDOM.{data,page,manifest}`: the number is that of the head to come.
- * - `STORE/backups/NUMBER-TIME-RANDOM.{backup,heads}`: a checkpoint.
+ * - `STORE/backups/NUMBER-BEGUN-WRITTEN-RANDOM.{backup,heads}`: a checkpoint.
  */
 import type { Entropy, Uuid } from '@millrace/base'
 
@@ -21,6 +21,7 @@ export interface CheckpointName {
   readonly number: number
   /** The wall time before which its work began. */
   readonly atMs: number
+  readonly writtenAtMs: number
   readonly cutId: Uuid
   /** False if it only lists the heads, for the deletion of objects. */
   readonly isBackup: boolean
@@ -28,7 +29,7 @@ export interface CheckpointName {
 
 const RANDOM_BYTES = 8
 const LOG_KEY = /^([\w-]{22})\/topics\/([\w-]{22})\/(\d+)\/(\d+)-[\da-f]+\.(?:data|page|manifest)$/
-const CHECKPOINT_KEY = /^([\w-]{22})\/backups\/(\d+)-(\d+)-([\w-]{22})\.(backup|heads)$/
+const CHECKPOINT_KEY = /^([\w-]{22})\/backups\/(\d+)-(\d+)-(\d+)-([\w-]{22})\.(backup|heads)$/
 
 export function topicsFolder(storeId: Uuid): string {
   return `${storeId}/topics/`
@@ -60,14 +61,14 @@ export function parseLogKey(key: string): LogKey | null {
 }
 
 export function checkpointName(parts: Omit<CheckpointName, 'key' | 'id'>): CheckpointName {
-  const { storeId, number, atMs, cutId, isBackup } = parts
-  const file = `${padded(number)}-${Math.floor(atMs)}-${cutId}.${isBackup ? 'backup' : 'heads'}`
+  const { storeId, number, atMs, writtenAtMs, cutId, isBackup } = parts
+  const file = `${padded(number)}-${Math.floor(atMs)}-${Math.floor(writtenAtMs)}-${cutId}.${isBackup ? 'backup' : 'heads'}`
   return parseCheckpointKey(checkpointsFolder(storeId) + file)!
 }
 
 /** @returns null for a key that Millrace does not write */
 export function parseCheckpointKey(key: string): CheckpointName | null {
-  const [, storeId, number, atMs, cutId, kind] = CHECKPOINT_KEY.exec(key) ?? []
+  const [, storeId, number, atMs, writtenAtMs, cutId, kind] = CHECKPOINT_KEY.exec(key) ?? []
   if (storeId === undefined) return null
   return {
     key,
@@ -75,6 +76,7 @@ export function parseCheckpointKey(key: string): CheckpointName | null {
     storeId: storeId as Uuid,
     number: Number(number),
     atMs: Number(atMs),
+    writtenAtMs: Number(writtenAtMs),
     cutId: cutId as Uuid,
     isBackup: kind === 'backup',
   }

@@ -8,9 +8,10 @@
 import { NO_LEADER_EPOCH } from '@millrace/base'
 import type { LeaderEpoch, Offset } from '@millrace/base'
 import type { RemoteHead } from '@millrace/protocol'
-import { buildEndTxnBatch, RecordBatchView } from '@millrace/record'
+import { buildEndTxnBatch, emptyBatch, RecordBatchView } from '@millrace/record'
 import { type Log, ProducerTrail, settled } from '@millrace/storage'
 import type { Catalog } from './catalog.ts'
+import { type Loss, salvage } from './salvage.ts'
 
 export interface LogFilling {
   readonly catalog: Catalog
@@ -22,6 +23,7 @@ export interface LogFilling {
 
 /** A restart of the filling loses no more than this. */
 const FLUSH_BYTES = 64 * 2 ** 20
+const OFFSET_DELTA_MAX = 0x7ffffffe
 const FIRST_COORDINATOR_EPOCH = 0
 
 /** @throws ObjectStoreError, DiskError, or what `check` throws */
@@ -39,6 +41,47 @@ export async function fillLog(filling: LogFilling): Promise<void> {
   await flush(filling)
 }
 
+/**
+ * Like `fillLog`, without the objects that are lost. A tiered log begins empty, and needs no bucket. In any other log, empty
+ * batches stand in for lost records, and a transaction that is open before them is aborted.
+ */
+export async function salvageLog(
+  filling: LogFilling,
+  onLoss: (from: Offset, loss: Loss) => void,
+): Promise<void> {
+  const { catalog, log, head } = filling
+  if (log.isBeingCut) await flush(filling)
+  if (head.isTiered || head.manifestKey === '') await restart(filling, head.endOffset)
+  else {
+    let isBegun = false
+    for await (const part of salvage(catalog, head)) {
+      const batch = 'reason' in part ? null : batchAt(part, head.startOffset)
+      if (!isBegun) await restart(filling, batch?.baseOffset ?? head.startOffset)
+      isBegun = true
+      filling.check()
+      if (batch !== null) append(log, batch.bytes.subarray(batch.position))
+      if (!('reason' in part)) continue
+      onLoss(log.logEndOffset, part)
+      passOver(log, head, part.endOffset)
+    }
+  }
+  for (const marker of restoredMarkers(head)) append(log, marker)
+  await flush(filling)
+}
+
+function passOver(log: Log, head: RemoteHead, endOffset: Offset): void {
+  const known = Math.max(0, epochAt(log, log.logEndOffset - 1)) as LeaderEpoch
+  const leaderEpoch = endOffset === head.endOffset ? head.leaderEpoch : known
+  for (const producer of log.producers) {
+    if (producer.currentTxnFirstOffset < 0 || log.logEndOffset === endOffset) continue
+    append(log, abortMarker({ ...producer, markerOffset: log.logEndOffset }, { ...head, leaderEpoch }))
+  }
+  while (log.logEndOffset < endOffset) {
+    const lastOffset = Math.min(endOffset - 1, log.logEndOffset + OFFSET_DELTA_MAX) as Offset
+    append(log, emptyBatch(log.logEndOffset, lastOffset, leaderEpoch))
+  }
+}
+
 /** The epoch of the record at `offset`; −1 if the log doesn't know it. */
 export function epochAt(log: Log, offset: number): LeaderEpoch {
   return log.leaderEpochs.findLast(({ startOffset }) => startOffset <= offset)?.epoch ?? NO_LEADER_EPOCH
@@ -50,6 +93,7 @@ async function copyAll(filling: LogFilling): Promise<void> {
   let isBegun = (await isPrefix(filling)) && log.compaction.mayFollow(droppedTombstonesEnd)
   // This drops the epochs that began at the log's end.
   if (isBegun) log.truncateTo(log.logEndOffset)
+  if (log.isBeingCut) await flush(filling)
   const from = isBegun ? log.logEndOffset : head.startOffset
   let unflushedBytes = 0
   for await (const block of catalog.downloadAll(catalog.blocks(head, from))) {
@@ -92,21 +136,26 @@ function batchAt(block: Buffer, offset: Offset): RecordBatchView {
 }
 
 /** Every replica builds the same bytes. */
-function restoredMarkers({ aborted, endOffset, leaderEpoch, maxTimestamp }: RemoteHead): Buffer[] {
-  return aborted
-    .filter(({ markerOffset }) => markerOffset >= endOffset)
-    .map(({ producerId, producerEpoch, markerOffset }) => {
-      const marker = buildEndTxnBatch({
-        type: 'abort',
-        coordinatorEpoch: FIRST_COORDINATOR_EPOCH,
-        producerId,
-        producerEpoch,
-        partitionLeaderEpoch: leaderEpoch,
-        timestamp: maxTimestamp,
-      })
-      new RecordBatchView(marker).stampBaseOffset(markerOffset)
-      return marker
-    })
+function restoredMarkers(head: RemoteHead): Buffer[] {
+  return head.aborted.flatMap((abort) =>
+    abort.markerOffset >= head.endOffset ? [abortMarker(abort, head)] : [],
+  )
+}
+
+function abortMarker(
+  { producerId, producerEpoch, markerOffset }: Omit<RemoteHead['aborted'][number], 'firstOffset'>,
+  { leaderEpoch, maxTimestamp }: RemoteHead,
+): Buffer {
+  const marker = buildEndTxnBatch({
+    type: 'abort',
+    coordinatorEpoch: FIRST_COORDINATOR_EPOCH,
+    producerId,
+    producerEpoch,
+    partitionLeaderEpoch: leaderEpoch,
+    timestamp: maxTimestamp,
+  })
+  new RecordBatchView(marker).stampBaseOffset(markerOffset)
+  return marker
 }
 
 async function restart(filling: LogFilling, offset: Offset, producers?: ProducerTrail): Promise<void> {

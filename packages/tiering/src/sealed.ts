@@ -41,3 +41,10 @@ export function unseal<Fields>(key: string, bytes: Buffer): Unsealed<Fields> {
 export function damaged(key: string, why: string): ObjectStoreError {
   return new ObjectStoreError('damaged', `the object ${key} is damaged: ${why}`)
 }
+
+/** Whether an object is missing or damaged, while the bucket works. */
+export function isLost(
+  error: unknown,
+): error is ObjectStoreError & { readonly failure: 'missing' | 'damaged' } {
+  return error instanceof ObjectStoreError && (error.failure === 'missing' || error.failure === 'damaged')
+}

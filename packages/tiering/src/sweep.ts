@@ -11,12 +11,13 @@ import type { RemoteHead, RemoteStore } from '@millrace/protocol'
 import type { Catalog } from './catalog.ts'
 import { type Checkpoint, listAll, listCheckpoints, readCheckpoint } from './checkpoint.ts'
 import { type CheckpointName, type LogKey, parseLogKey, topicsFolder } from './keys.ts'
+import { isLost } from './sealed.ts'
 
 export interface Sweep {
   readonly catalog: Catalog
   /** The store as the controller has it now. */
   currentStore(): Promise<RemoteStore>
-  /** A checkpoint from before this wall time is old enough. */
+  /** A checkpoint that was written before this wall time is old enough. */
   readonly beforeMs: number
   /** A partition is left alone, because a list of its objects can't be read. */
   onUnreadable(error: ObjectStoreError): void
@@ -33,7 +34,7 @@ export async function sweep(options: Sweep): Promise<number> {
   const current = await options.currentStore()
   if (current.storeId !== storeId) return 0
   refuseForeign(names, current)
-  const chosen = names.findLast(({ atMs }) => atMs < options.beforeMs)
+  const chosen = names.findLast(({ writtenAtMs }) => writtenAtMs < options.beforeMs)
   if (chosen === undefined) return 0
   // The last backup outlives the end of backups.
   const lastBackup = names.findLast(({ isBackup, number }) => isBackup && number <= chosen.number)
@@ -108,8 +109,7 @@ async function spareKeys(
   try {
     for (const head of heads) if (head !== undefined) await addNeeded(options.catalog, head, needed)
   } catch (error) {
-    const isLost = error instanceof ObjectStoreError && ['missing', 'damaged'].includes(error.failure)
-    if (!isLost) throw error
+    if (!isLost(error)) throw error
     options.onUnreadable(error)
     return () => false
   }

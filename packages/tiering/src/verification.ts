@@ -1,12 +1,11 @@
 /** Reads all that a backup needs, and checks every checksum and that no offset is missing. */
-import { ObjectStoreError } from '@millrace/base'
 import type { ObjectStore } from '@millrace/base'
 import type { RemoteHead } from '@millrace/protocol'
 import { checkBatch, RecordBatchView } from '@millrace/record'
 import { Catalog } from './catalog.ts'
 import type { Checkpoint } from './checkpoint.ts'
 import type { ObjectEntry } from './layout.ts'
-import { damaged } from './sealed.ts'
+import { damaged, isLost } from './sealed.ts'
 import { Turns } from './turns.ts'
 
 export interface VerifiedTopic {
@@ -41,8 +40,7 @@ export async function verifyBackup(
     }
     for (const [index, { head }] of partitions.entries()) {
       const onFailed = (error: unknown): void => {
-        const isLost = error instanceof ObjectStoreError && ['missing', 'damaged'].includes(error.failure)
-        if (!isLost) throw error
+        if (!isLost(error)) throw error
         topic.problems.push(`${name}-${index}: ${error.message}`)
       }
       if (head !== undefined)

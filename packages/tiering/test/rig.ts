@@ -83,6 +83,7 @@ export class Uploads {
       knows: () => true,
     }
     await draft.addObject(source, 2 * this.batches.length, 2 ** 20)
+    this.#producers = draft.producers
     this.head = { isTiered: true, isRestored: false, ...head, ...(await draft.finish(head.startOffset, 0)) }
   }
 
@@ -104,7 +105,8 @@ export class Uploads {
     const name = checkpointName({
       storeId: this.storeId,
       number,
-      atMs: 1000 * number,
+      atMs: 1000 * number - 900,
+      writtenAtMs: 1000 * number,
       cutId: idOf('c'),
       isBackup,
     })

@@ -87,9 +87,12 @@ test('of several clusters, only a descendant of all others is chosen unasked', a
   expect((await chooseBackup(store, STORE)).name.number).toBe(3)
   expect((await chooseBackup(store, `${STORE}/2`)).name.number).toBe(2)
   await expect(chooseBackup(store, `${STORE}/9`)).rejects.toThrow('has no backup')
-  await next.checkpoint(8, { head: null, store: { ancestors: [STORE] } })
-  expect((await chooseBackup(store, null)).name.id).toBe(`${OTHER}/8`)
-  expect(await listBackups(store)).toHaveLength(5)
+  // A drill that began while the old cluster was still making backups.
+  await next.checkpoint(8, { head: null, store: { ancestors: [STORE], backedUpSinceMs: 1500 } })
+  await expect(chooseBackup(store, null)).rejects.toThrow('Name one')
+  await next.checkpoint(9, { head: null, store: { ancestors: [STORE], backedUpSinceMs: 5000 } })
+  expect((await chooseBackup(store, null)).name.id).toBe(`${OTHER}/9`)
+  expect(await listBackups(store)).toHaveLength(6)
 })
 
 test('a verification finds any flipped byte, and names the object', async () => {

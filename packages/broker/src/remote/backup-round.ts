@@ -9,15 +9,16 @@
  *    grow from one number to the next, which deleting relies on.
  * 4. The backup is written, and the controller is told.
  */
-import { messageOf, NO_NODE, ObjectStoreError, randomUuid } from '@millrace/base'
+import { messageOf, NO_NODE, randomUuid } from '@millrace/base'
 import type { NodeId, ObjectStore, Uuid } from '@millrace/base'
-import { MetadataDelta, type MetadataImage, TRANSACTIONS_TOPIC } from '@millrace/metadata'
+import { MetadataDelta, type MetadataImage, topicConfigTable, TRANSACTIONS_TOPIC } from '@millrace/metadata'
 import { pause } from '@millrace/partition'
 import { CutStep, ErrorCode, errorInfo, metadataRecord } from '@millrace/protocol'
 import type { MetadataRecord, RemoteStore, ResponseInputOf } from '@millrace/protocol'
-import { type Checkpoint, checkpointName, topicsFolder, writeCheckpoint } from '@millrace/tiering'
+import { type Checkpoint, checkpointName, isLost, topicsFolder, writeCheckpoint } from '@millrace/tiering'
 import type { ShardContext } from '../shard/shard-context.ts'
 import type { BrokerRequests } from '../transactions/broker-requests.ts'
+import { requireOneBucket } from './one-bucket.ts'
 import { BackupError, type RemoteState } from './remote-state.ts'
 
 type Answer = Required<Pick<ResponseInputOf<'CutBackup'>, 'partitions' | 'pending' | 'obstacles'>>
@@ -77,7 +78,9 @@ export class BackupRound {
     const goneTopics = folders.filter((id) => cutImage.topics.byId(id as Uuid) === undefined)
     const number = checkpointNumber + 1
     await this.#reserve(begun)
-    const name = checkpointName({ storeId, number, atMs, cutId: this.#cutId, isBackup })
+    await requireOneBucket(store, image, context.config.nodeId)
+    const writtenAtMs = context.env.clock.wallMs()
+    const name = checkpointName({ storeId, number, atMs, writtenAtMs, cutId: this.#cutId, isBackup })
     await writeCheckpoint(store, { name, image, goneTopics })
     await state.changeStore((present) => {
       if (present?.storeId !== storeId) return null
@@ -106,7 +109,7 @@ export class BackupRound {
       await this.#dependencies.store.get(backupKey, { position: 0, length: 1 })
       return false
     } catch (error) {
-      if (!(error instanceof ObjectStoreError) || !['missing', 'damaged'].includes(error.failure)) throw error
+      if (!isLost(error)) throw error
       const { log } = this.#dependencies.context.env
       log.error({ reason: error.message }, 'the last backup is lost: all that is on disk is uploaded again')
       return true
@@ -175,11 +178,14 @@ export class BackupRound {
         records.push(metadataRecord('RemoveTopicRecord', { topicId }))
         continue
       }
+      const config = topicConfigTable.resolve(image.configs.forTopic(name))
       for (const partitionId of partitions.keys()) {
         const head = reported.get(`${topicId}/${partitionId}`)?.head ?? null
         if (head === null)
           throw new BackupError(`${name}-${partitionId} changed its leader during the backup`)
-        records.push(metadataRecord('RemoteLogRecord', { topicId, partitionId, head }))
+        // Tiering may have begun since the cut. A restore must not leave an untiered topic's records in the bucket.
+        const isTiered = head.isTiered && config['remote.storage.enable']
+        records.push(metadataRecord('RemoteLogRecord', { topicId, partitionId, head: { ...head, isTiered } }))
       }
     }
     return new MetadataDelta(image).replayAll(records).apply(image.position)

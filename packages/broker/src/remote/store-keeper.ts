@@ -69,6 +69,12 @@ export class StoreKeeper {
     return !isDraining && Math.min(...live) === config.nodeId
   }
 
+  /** Whether the operator has taken the bucket away on purpose. */
+  get #isRetired(): boolean {
+    const { bucket, isBackedUp } = this.#dependencies.context.config.remote
+    return bucket === null && !isBackedUp
+  }
+
   async #keepBackingUp(): Promise<void> {
     const { context } = this.#dependencies
     const { backupIntervalMs } = context.config.remote
@@ -92,6 +98,7 @@ export class StoreKeeper {
     if (tooLow !== null) throw new BackupError(tooLow)
     await this.configure()
     const store = cluster.image.remoteStore
+    if (this.#isRetired) return
     if (store?.checkpointNumber === 0 && store.ancestors.length === 0) await this.#mentionBackups()
     if (store === null || !this.#isDue(store)) return
     const startMs = env.clock.monoMs()
@@ -154,7 +161,8 @@ export class StoreKeeper {
     const { env, config, cluster } = context
     for (;;) {
       await pause(context, this.#sweepIntervalMs)
-      if (!this.#isKeeper || (cluster.image.remoteStore?.checkpointNumber ?? 0) === 0) continue
+      if (!this.#isKeeper || this.#isRetired || (cluster.image.remoteStore?.checkpointNumber ?? 0) === 0)
+        continue
       try {
         const objects = await sweep({
           catalog,

@@ -215,3 +215,81 @@ test('a restore does not wait for a topic that the restored ACLs hide from its u
     ),
   })
 })
+
+test('a restore that meets a lost object goes on once the topic accepts the loss', async () => {
+  const { folder, settings } = newBucket()
+  await using old = await startEmbeddedServer({ settings })
+  await cliOf(old)('topic create orders --partitions 1')
+  for (const count of [1, 2, 3]) {
+    await write(old, 'orders', count)
+    await cliOf(old)('backup now')
+  }
+  rmSync(globSync(join(folder, '*/topics/*/0/*.data')).sort()[1]!)
+
+  await using fresh = await startEmbeddedServer({ settings })
+  const cli = cliOf(fresh)
+  await cli('cluster restore --no-wait')
+  await expect
+    .poll(async () => (await cli('backup status')).stderr)
+    .toContain('unclean.leader.election.enable=true')
+  await cli('topic alter orders --set unclean.leader.election.enable=true')
+  const { stdout } = await cli('consume orders --from beginning --exit-at-end --output json')
+  expect(jsonLines(stdout).map(({ offset }) => offset)).toEqual([0, 3, 4, 5])
+  expect((await cli('backup now')).stdout).toContain('is in the bucket')
+})
+
+test('brokers with different folders make no backup', async () => {
+  const { settings } = newBucket()
+  const settingsByNode = new Map([[2, { 'remote.storage.url': newBucket().url }]])
+  await using cluster = await startCluster({ controllers: 1, brokers: 2, settings, settingsByNode })
+  await cliOf(cluster)('topic create orders --partitions 2 --replication-factor 1')
+  await using producer = new Producer({ bootstrap: cluster.bootstrap })
+  await producer.sendMany(
+    'orders',
+    [0, 1].map((partition) => ({ partition, value: 'one' })),
+  )
+  expect((await cliOf(cluster)('backup now')).stderr).toContain('the same place for all brokers')
+})
+
+test('a topic that is tiered only after the cut is restored whole', async () => {
+  const { folder, settings } = newBucket()
+  await using old = await startEmbeddedServer({ settings })
+  const cli = cliOf(old)
+  await cli('topic create other --partitions 1')
+  await cli('backup now')
+  await cli('topic create orders --partitions 1')
+  await write(old, 'orders', 3)
+  await write(old, 'other', 1)
+  const commit = await openTransaction(old.bootstrap, 'open', 'orders')
+  const backup = cli('backup now')
+  // The other topic is uploaded after the cut.
+  await expect.poll(() => globSync(join(folder, '*/topics/*/0/*.data'))).not.toEqual([])
+  await cli('topic alter orders --set remote.storage.enable=true')
+  await expect.poll(async () => (await cli('topic describe orders')).stdout).toMatch(/ yes\n/)
+  await commit()
+  await backup
+
+  await using fresh = await startEmbeddedServer({ settings })
+  await cliOf(fresh)('cluster restore')
+  const { stdout } = await cliOf(fresh)('consume orders --from beginning --exit-at-end')
+  expect(stdout).toBe('record 0\nrecord 1\nrecord 2\n')
+})
+
+test('the end of tiering deletes at once what a new replica lacks, not at its election', async () => {
+  const { settings } = newBucket()
+  await using cluster = await startCluster({ controllers: 1, brokers: 2, settings })
+  const cli = cliOf(cluster)
+  const moveTo = (replicas: string) =>
+    cli(`partition reassign --topic clicks --partition 0 --replicas ${replicas} --wait`)
+  await cli('topic create clicks --partitions 1 --replication-factor 1 --config remote.storage.enable=true')
+  await moveTo('1')
+  for (const count of [2, 3]) await write(cluster, 'clicks', count)
+  await cli('backup now')
+  await moveTo('1,2')
+  await using admin = new Admin({ bootstrap: cluster.bootstrap })
+  const start = async () =>
+    (await admin.listOffsets([{ topic: 'clicks', partition: 0, at: 'beginning' }]))[0]!.offset
+  expect(await start()).toBe(0)
+  await cli('topic alter clicks --set remote.storage.enable=false --set remote.log.delete.on.disable=true')
+  await expect.poll(start).toBe(2)
+})

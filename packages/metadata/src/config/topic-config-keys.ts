@@ -190,7 +190,7 @@ export const topicConfigKeys = {
   }),
   'unclean.leader.election.enable': booleanKey({
     default: false,
-    text: 'Whether a replica that is not in sync may become leader when no in-sync replica is left. Such an election loses records. The key has no effect on topics with one replica.',
+    text: 'Whether a replica that is not in sync may become leader when no in-sync replica is left. Such an election loses records. It also lets a replica serve without the objects that the bucket has lost. Otherwise the key has no effect on topics with one replica.',
   }),
 } as const satisfies ConfigKeys
 

@@ -1,9 +1,9 @@
 /** Decides whether an upload continues a partition's objects or replaces them, and begins its draft. */
-import { NO_TIMESTAMP, ObjectStoreError, type Offset } from '@millrace/base'
+import { NO_TIMESTAMP, type Offset } from '@millrace/base'
 import type { RemoteHead } from '@millrace/protocol'
 import { RecordBatchView } from '@millrace/record'
 import { ProducerTrail } from '@millrace/storage'
-import { Draft, EMPTY_MANIFEST, type Manifest, PAGE_OBJECTS } from '@millrace/tiering'
+import { Draft, EMPTY_MANIFEST, isLost, type Manifest, PAGE_OBJECTS } from '@millrace/tiering'
 import { nameOf, type RemoteDependencies, type RemotePartition } from './remote-dependencies.ts'
 
 export interface Drafting {
@@ -11,7 +11,6 @@ export interface Drafting {
   /** The head that was current at the beginning. */
   readonly base: RemoteHead
   readonly isAnew: boolean
-  readonly producers: ProducerTrail
   /** The draft has no value that a tombstone below this offset deletes, or it has that tombstone. */
   readonly droppedTombstonesEnd: Offset
 }
@@ -45,8 +44,7 @@ export async function beginDraft(input: DraftingInput): Promise<Drafting> {
     if (canBeginAnew(partition, head) && isWorthReplacing(input, manifest)) return anew(input)
     return continued(input, manifest, await producersAtEnd(input))
   } catch (error) {
-    const isLost = error instanceof ObjectStoreError && ['missing', 'damaged'].includes(error.failure)
-    if (!isLost) throw error
+    if (!isLost(error)) throw error
     if (canBeginAnew(partition, head)) {
       report(nameOf(partition), error, 'the partition is uploaded again, because an object is lost')
       return anew(input)
@@ -83,10 +81,9 @@ async function producersAtEnd({ dependencies, head, producers }: DraftingInput):
 function anew(input: DraftingInput): Drafting {
   const { head, partition } = input
   const base = { manifestKey: '', endOffset: head.startOffset, bytes: 0, maxTimestamp: NO_TIMESTAMP }
-  const producers = new ProducerTrail()
   const { droppedTombstonesEnd } = partition.log.compaction
-  const draft = newDraft(input, base, EMPTY_MANIFEST, producers)
-  return { draft, base: head, isAnew: true, producers, droppedTombstonesEnd }
+  const draft = newDraft(input, base, EMPTY_MANIFEST, new ProducerTrail())
+  return { draft, base: head, isAnew: true, droppedTombstonesEnd }
 }
 
 function continued(input: DraftingInput, manifest: Manifest, producers: ProducerTrail): Drafting {
@@ -94,7 +91,7 @@ function continued(input: DraftingInput, manifest: Manifest, producers: Producer
   const ofObjects = Math.min(manifest.droppedTombstonesEnd, head.endOffset)
   const droppedTombstonesEnd = Math.max(ofObjects, partition.log.compaction.droppedTombstonesEnd) as Offset
   const draft = newDraft(input, head, manifest, producers)
-  return { draft, base: head, isAnew: false, producers, droppedTombstonesEnd }
+  return { draft, base: head, isAnew: false, droppedTombstonesEnd }
 }
 
 function newDraft(

@@ -89,11 +89,13 @@ export class HeadChanges {
   }
 
   #updated(head: RemoteHead): RemoteHead {
-    const { log, settings } = this.#partition
+    const { log, settings, replica } = this.#partition
     const { logStartOffset } = log
     // Only a tiered head that reaches the local records may start below them.
     const keepsStart = head.isTiered && settings.isTiered && head.endOffset >= logStartOffset
-    const startOffset = (keepsStart ? head.startOffset : Math.max(head.startOffset, logStartOffset)) as Offset
+    // A follower that began at a head would otherwise delete the older records on the day of its election.
+    const ofFollowers = head.isTiered && !settings.isTiered ? replica.followersStartOffset : 0
+    const startOffset = Math.max(head.startOffset, keepsStart ? 0 : logStartOffset, ofFollowers) as Offset
     return { ...head, isTiered: settings.isTiered, startOffset }
   }
 }

@@ -12,12 +12,15 @@
 import { backoffMs, type BackoffOptions, DiskError, ObjectStoreError, type Offset } from '@millrace/base'
 import { LeaderRecoveryState } from '@millrace/replication'
 import { CorruptLogError } from '@millrace/storage'
-import { epochAt, filledEndOffset, fillLog } from '@millrace/tiering'
+import { epochAt, filledEndOffset, fillLog, isLost, salvageLog } from '@millrace/tiering'
 import type { ReplicaGate } from '../replica/replica-dependencies.ts'
 import { headOf, InterruptedError, nameOf, pause } from './remote-dependencies.ts'
 import type { RemoteDependencies, RemotePartition } from './remote-dependencies.ts'
 
 const BACKOFF: BackoffOptions = { initialMs: 250, maxMs: 5000 }
+/** So many tries fail before a topic that accepts a loss goes on without the bucket's records. */
+const TRIES_MIN = 3
+const ADVICE = '. To go on without it, set unclean.leader.election.enable=true for the topic'
 
 export class LogGate implements ReplicaGate {
   /** Why the filling has to be tried again; null if nothing has failed. */
@@ -89,9 +92,10 @@ export class LogGate implements ReplicaGate {
   async #fill(): Promise<void> {
     const { fillings, report } = this.#dependencies
     this.#isFilling = true
+    let isSalvaging = false
     for (let failures = 1; ; failures++) {
       try {
-        await fillings.run(() => this.#fillOnce())
+        await fillings.run(() => this.#fillOnce(isSalvaging))
         break
       } catch (error) {
         if (error instanceof InterruptedError) return
@@ -104,7 +108,10 @@ export class LogGate implements ReplicaGate {
         )
           throw error
         this.#hasTriedShortcut = true
-        this.fault = `the replica waits for its records from the bucket: ${error.message}`
+        const isHopeless =
+          isLost(error) || (error instanceof ObjectStoreError && headOf(this.#partition).isTiered)
+        isSalvaging = isHopeless && failures >= TRIES_MIN && this.#partition.settings.acceptsLoss
+        this.fault = `the replica waits for its records from the bucket: ${error.message}${isLost(error) ? ADVICE : ''}`
         report(nameOf(this.#partition), error, 'a log could not be filled from the bucket')
         if (!this.#isNeeded && !this.#isUnfinished) break
         await pause(this.#dependencies, backoffMs(BACKOFF, failures))
@@ -122,7 +129,7 @@ export class LogGate implements ReplicaGate {
     return isBeingCut && failure === null
   }
 
-  async #fillOnce(): Promise<void> {
+  async #fillOnce(isSalvaging: boolean): Promise<void> {
     const { catalog, logger } = this.#dependencies
     const { log } = this.#partition
     const check = (): void => {
@@ -134,9 +141,17 @@ export class LogGate implements ReplicaGate {
     if (!this.#isNeeded && !this.#isUnfinished) return
     const head = headOf(this.#partition)
     const { logEndOffset: hadEndOffset } = log
-    await fillLog({ catalog, log, head, check })
+    const filling = { catalog, log, head, check }
+    if (!isSalvaging) await fillLog(filling)
+    else
+      await salvageLog(filling, (startOffset, loss) =>
+        logger.error(
+          { ...nameOf(this.#partition), startOffset, ...loss },
+          'records are lost with an object of the bucket',
+        ),
+      )
     const { logStartOffset, logEndOffset } = log
-    const fields = { ...nameOf(this.#partition), hadEndOffset, logStartOffset, logEndOffset }
+    const fields = { ...nameOf(this.#partition), hadEndOffset, logStartOffset, logEndOffset, isSalvaging }
     logger.info(fields, 'the log was filled from the bucket')
   }
 }

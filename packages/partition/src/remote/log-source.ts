@@ -17,6 +17,7 @@ export class LogSource implements UploadSource {
   readonly #dependencies: RemoteDependencies
   readonly #check: () => void
   readonly #reads: { release(): void }[] = []
+  #firstOffset = Infinity
 
   /** @param check throws if the log must no longer be read */
   constructor(partition: RemotePartition, dependencies: RemoteDependencies, check: () => void) {
@@ -42,6 +43,7 @@ export class LogSource implements UploadSource {
       throw new CorruptLogError(read.corruption)
     }
     this.#reads.push(read)
+    this.#firstOffset = Math.min(this.#firstOffset, offset)
     if (read.records.length === 0) throw new OvertakenError()
     const delayMs = copyPace.delayMs(read.records.length)
     if (delayMs > 0) await pause(this.#dependencies, delayMs)
@@ -52,7 +54,7 @@ export class LogSource implements UploadSource {
   aborted(from: Offset, endOffset: Offset): ReturnType<UploadSource['aborted']> {
     const { log } = this.#partition
     // The index of a dropped segment is gone too.
-    if (endOffset <= log.logStartOffset) throw new OvertakenError()
+    if (log.logStartOffset > this.#firstOffset) throw new OvertakenError()
     return log
       .abortedTransactions(from, endOffset)
       .map(({ producerId, firstOffset, lastOffset }) => ({ producerId, firstOffset, lastOffset }))

@@ -136,7 +136,12 @@ export class RemoteLog implements PartitionObserver {
     }
   }
 
-  /** For a tiered partition. It needs no bucket. @returns an error code */
+  /** Whether a backup may get such records, now or by a running upload. */
+  hasRecordsBelow(offset: Offset): boolean {
+    return this.#isBackedUp && headOf(this.#partition).startOffset < offset
+  }
+
+  /** Raises the head's start, which needs no bucket. @returns an error code */
   deleteRecords(before: Offset, timeoutMs: number): Promise<number> {
     const { deadlines } = this.#dependencies
     const { uploader } = this

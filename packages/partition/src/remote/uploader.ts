@@ -4,7 +4,7 @@
  * Owns: the draft, the cuts that wait for it. Must not know: when it is this partition's turn, other partitions.
  * Invariants: only records below the last stable offset are uploaded. No object reaches across a pending cut.
  */
-import type { Offset } from '@millrace/base'
+import { ObjectStoreError, type Offset } from '@millrace/base'
 import { TRANSACTIONS_TOPIC } from '@millrace/metadata'
 import type { RemoteHead } from '@millrace/protocol'
 import { settled } from '@millrace/storage'
@@ -113,7 +113,8 @@ export class Uploader {
     try {
       await this.#upload(source)
     } catch (error) {
-      this.#drafting = null
+      // A draft that replaces all objects may hold hours of work.
+      if (!(error instanceof ObjectStoreError && this.#drafting?.isAnew === true)) this.#drafting = null
       if (!(error instanceof OvertakenError)) throw error
       // Unless the start has moved, compaction has merged batches across a cut.
       if (!this.changes.isOutdated) for (const cut of this.#cuts) cut.isVoid = true
@@ -185,6 +186,9 @@ export class Uploader {
     this.changes.check()
     const { bytes } = draft
     const limitOffset = this.#limitOffset
+    // Only its manifest has failed.
+    if (drafting.isAnew && bytes > 0 && draft.endOffset >= headOf(partition).endOffset)
+      return this.#commit(drafting)
     if (draft.endOffset >= limitOffset) throw new OvertakenError()
     // Otherwise a power cut could leave the log shorter than the head, and writes would need the bucket.
     if (partition.isOnlyReplica && partition.log.recoveryPoint < limitOffset)
@@ -212,7 +216,7 @@ export class Uploader {
     return beginDraft({ partition, dependencies: this.#dependencies, head, wantsAnew, producers })
   }
 
-  async #commit({ draft, base, isAnew, producers, droppedTombstonesEnd }: Drafting): Promise<void> {
+  async #commit({ draft, base, isAnew, droppedTombstonesEnd }: Drafting): Promise<void> {
     const drafted = await draft.finish(headOf(this.partition).startOffset, droppedTombstonesEnd)
     await this.changes.change((head) => {
       if (head.number !== base.number) return null
@@ -221,7 +225,7 @@ export class Uploader {
       return { ...drafted, aborted }
     })
     this.#drafting = null
-    this.#producers = { manifestKey: drafted.manifestKey, bytes: producers.format() }
+    this.#producers = { manifestKey: drafted.manifestKey, bytes: draft.producers.format() }
     if (isAnew) this.#isAskedAnew = false
   }
 }

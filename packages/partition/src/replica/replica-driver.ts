@@ -202,6 +202,10 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
     return this.#core.followers()
   }
 
+  get followersStartOffset(): number {
+    return this.#core.followersStartOffset
+  }
+
   readableFollowers(offset: Offset): NodeId[] {
     return this.#core.readableFollowers(offset)
   }

@@ -1,0 +1,42 @@
+/** With a folder that is not shared, or with different prefixes, every upload succeeds and no backup can be restored. */
+import type { NodeId, ObjectStore } from '@millrace/base'
+import type { MetadataImage } from '@millrace/metadata'
+import { isLost } from '@millrace/tiering'
+import { BackupError } from './remote-state.ts'
+
+/** One lost object must not stop all backups. */
+const SAMPLES = 3
+
+/** Looks for a few manifests of each other leader. @throws BackupError, ObjectStoreError */
+export async function requireOneBucket(
+  store: ObjectStore,
+  { topics, remoteStore }: MetadataImage,
+  self: NodeId,
+): Promise<void> {
+  const keys = new Map<NodeId, string[]>()
+  for (const { partitions } of topics.values()) {
+    for (const { leader, head } of partitions) {
+      const known = keys.get(leader) ?? []
+      const isOwn = head?.manifestKey.startsWith(remoteStore!.storeId) === true
+      if (leader !== self && isOwn && known.length < SAMPLES) keys.set(leader, [...known, head.manifestKey])
+    }
+  }
+  for (const [leader, ofLeader] of keys) {
+    if ((await Promise.all(ofLeader.map((key) => exists(store, key)))).includes(true)) continue
+    throw new BackupError(
+      `broker ${self} can't find ${ofLeader[0]}, which belongs to a partition of broker ${leader}. ` +
+        'Check that remote.storage.url is the same place for all brokers, then run `millrace backup now --full`',
+      true,
+    )
+  }
+}
+
+async function exists(store: ObjectStore, key: string): Promise<boolean> {
+  try {
+    await store.get(key, { position: 0, length: 1 })
+    return true
+  } catch (error) {
+    if (!isLost(error)) throw error
+    return error.failure !== 'missing'
+  }
+}
