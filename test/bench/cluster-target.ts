@@ -96,14 +96,14 @@ export function usedSince(before: readonly Usage[], pids: readonly number[]) {
 }
 
 /** @returns a function that gives the cores which the nodes have used since this call */
-export function coreMeter({ pids }: Target): () => number {
+export function coreMeter({ pids }: Pick<Target, 'pids'>): () => number {
   const before = pids.map(usageOf)
   const startedMs = performance.now()
   return () => usedSince(before, pids).cpuSeconds / ((performance.now() - startedMs) / 1000)
 }
 
 /** Waits until the nodes are nearly idle, for 2 s at most. They still create or delete files after they have answered. */
-export async function settled(target: Target): Promise<void> {
+export async function settled(target: Pick<Target, 'pids'>): Promise<void> {
   for (let attempt = 0; attempt < 10; attempt++) {
     const cores = coreMeter(target)
     await delay(200)

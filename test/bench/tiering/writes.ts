@@ -1,0 +1,141 @@
+/** A producer's rate and p99 without a bucket, with one, and while it is down. Both clusters stay up, and take turns. */
+import { setTimeout as delay } from 'node:timers/promises'
+import { Producer } from '@millrace/producer-client'
+import { Cluster } from '../../rig/cluster.ts'
+import { usageOf } from '../../rig/system.ts'
+import { settled, usedSince } from '../cluster-target.ts'
+import { Samples, short } from '../samples.ts'
+import { judge } from '../security/goal.ts'
+import type { Bucket } from './bucket.ts'
+import { backUp, secondsOf, uploadsOf, VALUE } from './topics.ts'
+
+export interface WriteOptions {
+  readonly rounds: number
+  readonly seconds: number
+  readonly bytesPerSecond: number
+  readonly lowersServer: boolean
+}
+
+/** @returns the latency of each record, in ms */
+type Load = (send: () => Promise<unknown>, options: WriteOptions) => Promise<number[]>
+
+const BROKERS = [1, 2, 3]
+const IN_FLIGHT_RECORDS = 4000
+const ROW = { plain: 'no bucket', up: 'with a bucket', down: 'bucket is down' } as const
+const RATE_RATIO_MIN = 0.9
+const P99_RATIO_MAX = 1.5
+
+export async function measureWrites(bucket: Bucket, options: WriteOptions): Promise<void> {
+  const { rounds, seconds, bytesPerSecond, lowersServer } = options
+  console.log(
+    `\nwrites: our producer, records of 1,000 B, 3 partitions, RF 3, acks=all, flush.policy=commit; ${rounds} rounds of ${seconds} s` +
+      `\n  the topic is tiered, and a backup starts every ${seconds / 2} s; an S3 server has ${lowersServer ? 'the lowest' : "the brokers'"} priority`,
+  )
+  await using plain = await Cluster.start({ controllers: 1 })
+  const settings = { ...bucket.settings, 'remote.backup.interval.ms': Math.ceil(seconds * 500) }
+  await using tiered = await Cluster.start({ controllers: 1, settings })
+  const loads = new Map([
+    [`${short(bytesPerSecond / 1e6)} MB/s, timed from when a record is due`, paced],
+    [`flat out, with ${IN_FLIGHT_RECORDS} records in flight`, flatOut],
+  ])
+  let topics = 0
+  const turn = async (row: string, load: Load): Promise<Record<string, number>> => {
+    const cluster = row === ROW.plain ? plain : tiered
+    const name = `writes-${topics++}`
+    await using admin = cluster.admin()
+    const assignments = BROKERS.map((leader) => [leader, ...BROKERS.filter((id) => id !== leader)])
+    const configs = { 'file.delete.delay.ms': '0', 'remote.storage.enable': String(cluster === tiered) }
+    await admin.createTopics([{ name, assignments, configs }])
+    // This ends the brokers' pause after an outage.
+    if (cluster === tiered) await backUp(cluster)
+    if (lowersServer) bucket.lowerPriority()
+    if (row === ROW.down) await bucket.down()
+    await settled({ pids: [...plain.nodes, ...tiered.nodes].map(({ pid }) => pid) })
+    const figures = await produce(cluster, name, load, options)
+    const { bytes } = await uploadsOf(admin, name)
+    await admin.deleteTopics([name])
+    if (row === ROW.down) await bucket.up()
+    return { ...figures, 'uploaded MB': bytes / 1e6 }
+  }
+
+  for (const row of [ROW.plain, ROW.up]) await turn(row, flatOut)
+  for (const [title, load] of loads) {
+    const samples = new Samples()
+    for (let round = 0; round < rounds; round++)
+      for (const row of Object.values(ROW)) samples.add(row, await turn(row, load))
+    samples.print(title)
+    judgeWrites(samples)
+  }
+}
+
+function judgeWrites(samples: Samples): void {
+  for (const row of [ROW.up, ROW.down]) {
+    const ratio = (column: string): number => samples.median(row, column) / samples.median(ROW.plain, column)
+    const [rate, p99] = [ratio('MB/s'), ratio('p99 ms')]
+    judge(`${row}: ${short(rate)}× the rate`, `≥ ${RATE_RATIO_MIN}×`, rate >= RATE_RATIO_MIN)
+    judge(`${row}: ${short(p99)}× the p99`, `≤ ${P99_RATIO_MAX}×`, p99 <= P99_RATIO_MAX)
+  }
+  const share = samples.median(ROW.up, 'uploaded MB') / samples.median(ROW.up, 'written MB')
+  judge(`${short(100 * share)} % of the bytes were uploaded during the load`, 'above 0', share > 0)
+}
+
+async function produce(
+  { bootstrap, brokers }: Cluster,
+  topic: string,
+  load: Load,
+  options: WriteOptions,
+): Promise<Record<string, number>> {
+  await using producer = new Producer({ bootstrap })
+  let sent = 0
+  const send = (): Promise<unknown> =>
+    producer.send(topic, { value: VALUE, partition: sent++ % BROKERS.length })
+  await Promise.all(BROKERS.map(send))
+  const pids = brokers.map(({ pid }) => pid)
+  const before = pids.map(usageOf)
+  let latenciesMs: number[] = []
+  const seconds = await secondsOf(async () => (latenciesMs = await load(send, options)))
+  const { cpuSeconds } = usedSince(before, pids)
+  const sorted = Float64Array.from(latenciesMs).sort()
+  const megabytes = (sorted.length * VALUE.length) / 1e6
+  return {
+    'MB/s': megabytes / seconds,
+    'p99 ms': sorted[Math.floor(sorted.length * 0.99)]!,
+    "brokers' CPU s": cpuSeconds,
+    's/GB': cpuSeconds / (megabytes / 1000),
+    'written MB': megabytes,
+  }
+}
+
+/** A record's latency counts from the time when it was due, so a stalled producer hides nothing. */
+const paced: Load = async (send, { seconds, bytesPerSecond }) => {
+  const gapMs = (1000 * VALUE.length) / bytesPerSecond
+  const records = Math.ceil((seconds * 1000) / gapMs)
+  const latenciesMs: number[] = []
+  const { promise, resolve, reject } = Promise.withResolvers<number[]>()
+  const startMs = performance.now()
+  const sendOne = (dueMs: number): Promise<void> =>
+    send().then(() => {
+      if (latenciesMs.push(performance.now() - dueMs) === records) resolve(latenciesMs)
+    }, reject)
+  for (let i = 0; i < records; i++) {
+    const dueMs = startMs + i * gapMs
+    while (performance.now() < dueMs) await delay(1)
+    void sendOne(dueMs)
+  }
+  return promise
+}
+
+const flatOut: Load = async (send, { seconds }) => {
+  const latenciesMs: number[] = []
+  const endMs = performance.now() + seconds * 1000
+  const sendInTurn = async (): Promise<void> => {
+    for (let sentMs = performance.now(); sentMs < endMs;) {
+      await send()
+      const nowMs = performance.now()
+      latenciesMs.push(nowMs - sentMs)
+      sentMs = nowMs
+    }
+  }
+  await Promise.all(Array.from({ length: IN_FLIGHT_RECORDS }, sendInTurn))
+  return latenciesMs
+}
