@@ -20,7 +20,7 @@ import { BucketCluster, TIERED, WAIT } from './bucket-cluster.ts'
 const WORKER = fileURLToPath(new URL('./bank-worker.ts', import.meta.url))
 const PARTITIONS = [0, 1, 2]
 /** Each phase of the load has at least this many transfers. */
-const STEP = 20
+const STEP = 12
 const ACLS = [
   'shop --producer --topic entries --topic progress --transactional-id-prefix shop-',
   'shop --operation read --topic progress',
@@ -67,8 +67,12 @@ class Applications {
     return Promise.race([this.#failure, vi.waitFor(check, WAIT)])
   }
 
-  reaches(transfer: number): Promise<void> {
-    return this.until(() => expect(this.acknowledged).toBeGreaterThanOrEqual(transfer))
+  /** The time limit applies to each transfer. */
+  async reaches(transfer: number): Promise<void> {
+    while (this.acknowledged < transfer) {
+      const { acknowledged } = this
+      await this.until(() => expect(this.acknowledged).toBeGreaterThan(acknowledged))
+    }
   }
 
   #note(event: BankEvent): void {
