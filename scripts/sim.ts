@@ -7,7 +7,7 @@
  *   pnpm sim --replay FILE [--chart]   a saved scenario
  *   pnpm sim --scripted [ID…]          scenarios written by hand
  *   pnpm sim --known                   for the check: saved and scripted scenarios, known seeds of applications, and the first seeds
- *   pnpm sim --check --seeds 1..500    for the long check: 50 seeds twice, planted bugs, handlers, state, transactions, security, schemas, and then these seeds
+ *   pnpm sim --check --seeds 1..500    for the long check: 50 seeds twice, planted bugs, handlers, state, transactions, security, schemas, tiering, and then these seeds
  *   with --rude                        runs misbehaving applications against the consumer (with --seed, --seeds or --minutes)
  *   with --handlers                    the same for applications that use run and runBatches
  *   with --kafkajs                     the same for kafkajs programs
@@ -60,6 +60,8 @@ const KNOWN_SECURITY_SEEDS: SeedRange = { from: 1, to: 3 }
 const CHECKED_SECURITY_SEEDS: SeedRange = { from: 4, to: 20 }
 const KNOWN_SCHEMA_SEEDS: SeedRange = { from: 1, to: 2 }
 const CHECKED_SCHEMA_SEEDS: SeedRange = { from: 3, to: 16 }
+const KNOWN_TIERING_SEEDS: SeedRange = { from: 2, to: 3 }
+const CHECKED_TIERING_SEEDS: SeedRange = { from: 4, to: 19 }
 /** A rolling change of protocol, a group of only new members, and a mixed one with patterns. */
 const KNOWN_PROTOCOL_SEEDS: SeedRange = { from: 3_000_000_001, to: 3_000_000_003 }
 const KNOWN_PROTOCOL_TRANSACTION_SEEDS: SeedRange = { from: 3_000_000_001, to: 3_000_000_001 }
@@ -252,6 +254,7 @@ async function checkAllKnown(): Promise<boolean> {
     ]),
     await checkKnown('security', drawn('security', KNOWN_SECURITY_SEEDS)),
     await checkKnown('schemas', drawn('schemas', KNOWN_SCHEMA_SEEDS)),
+    await checkKnown('tiering', drawn('tiering', KNOWN_TIERING_SEEDS)),
     await checkKnown('consumer protocol', [
       ...drawn('seeds', KNOWN_PROTOCOL_SEEDS),
       ...drawn('transactions', KNOWN_PROTOCOL_TRANSACTION_SEEDS),
@@ -271,6 +274,7 @@ async function check(range: SeedRange): Promise<boolean> {
     transactions,
     await batch('security', CHECKED_SECURITY_SEEDS),
     await batch('schemas', CHECKED_SCHEMA_SEEDS),
+    await batch('tiering', CHECKED_TIERING_SEEDS),
     await batch('security', CHECKED_PROTOCOL_SEEDS),
     await batch('transactions', CHECKED_PROTOCOL_SEEDS),
     await huntRude('handlers', seedsOf('handlers', CHECKED_PROTOCOL_SEEDS)),

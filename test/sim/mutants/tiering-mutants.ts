@@ -79,7 +79,7 @@ export const tieringMutants: readonly Mutant[] = [
     trap: 0,
     foundBy: 'tiering seed 1',
     title: 'Objects are deleted by the newest checkpoint, although an earlier backup must still stay',
-    edits: [{ file: SWEEP, find: 'atMs < options.beforeMs', replace: 'true' }],
+    edits: [{ file: SWEEP, find: 'writtenAtMs < options.beforeMs', replace: 'true' }],
   },
   {
     id: 'sweep-above-head',
@@ -117,7 +117,7 @@ export const tieringMutants: readonly Mutant[] = [
   {
     id: 'aborts-with-marker-only',
     trap: 0,
-    foundBy: 'tiering seed 1',
+    foundBy: 'scenario bucket-late-abort',
     title: 'An object lists only the aborted transactions whose marker it holds',
     edits: [
       {
@@ -204,7 +204,9 @@ export const tieringMutants: readonly Mutant[] = [
     trap: 0,
     foundBy: 'scenario bucket-outage',
     title: 'A fetch that has local records waits for its remote partition',
-    edits: [{ file: FETCH, find: "case 'pending':", replace: "case 'pending':\n        this.bytes = 0" }],
+    edits: [
+      { file: FETCH, find: "case 'pending':", replace: "case 'pending':\n        this.bytes = -(2 ** 20)" },
+    ],
   },
   {
     id: 'upload-below-start',
@@ -223,7 +225,7 @@ export const tieringMutants: readonly Mutant[] = [
   {
     id: 'backup-of-newest-heads',
     trap: 0,
-    foundBy: 'scenario bucket-slow-cut',
+    foundBy: 'tiering seed 1',
     title: 'A backup has the newest heads instead of those at its cut',
     edits: [{ file: UPLOADER, find: 'this.#cuts[0]?.endOffset ?? Infinity', replace: 'Infinity' }],
   },
@@ -243,7 +245,7 @@ export const tieringMutants: readonly Mutant[] = [
   {
     id: 'restored-transactions-open',
     trap: 0,
-    foundBy: 'scenario bucket-slow-cut',
+    foundBy: 'scenario bucket-commit-at-cut',
     title: 'A restore does not abort the transactions that were open at the cut',
     edits: [
       {
@@ -256,7 +258,7 @@ export const tieringMutants: readonly Mutant[] = [
   {
     id: 'markers-not-held',
     trap: 0,
-    foundBy: 'scenario bucket-slow-cut',
+    foundBy: 'scenario bucket-commit-at-cut',
     title: 'Markers are written during a cut',
     edits: [
       {
@@ -269,7 +271,7 @@ export const tieringMutants: readonly Mutant[] = [
   {
     id: 'offsets-cut-last',
     trap: 0,
-    foundBy: 'scenario bucket-slow-cut',
+    foundBy: 'scenario bucket-group-at-cut',
     title: "Groups' offsets are cut after their topics",
     edits: [
       {

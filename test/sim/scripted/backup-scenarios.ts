@@ -1,38 +1,99 @@
 /** Races with the cut of a backup. The checks of `--tiering` judge each backup. */
-import { assert } from '@millrace/base'
-import { Operator } from '../tiering/operator.ts'
-import { EAGER_COMPACTION, TIERED } from '../tiering/topics.ts'
-import { consume, transact, write } from '../tiering/writers.ts'
+import { assert, type Env } from '@millrace/base'
+import { Producer } from '@millrace/producer-client'
+import type { ClusterNode } from '../cluster/cluster-node.ts'
+import { transactionName } from '../tiering/batch-list.ts'
+import { EAGER_COMPACTION } from '../tiering/topics.ts'
 import { CHANGE_MS } from './replicated-topic.ts'
 import type { ScriptedScenario } from './scripted-cluster.ts'
 import { BUCKET, TIERED_AT_ONCE, WatchedBucket } from './watched-bucket.ts'
 
 const SHAPE = { controllers: 1, brokers: 1, tiering: BUCKET, retentionCheckMs: 100, cleanerMs: 100 } as const
 const COMPACTED = { ...EAGER_COMPACTION, 'cleanup.policy': 'compact' }
-const SLOW_LINK = { latencyMs: 40, jitterMs: 1 }
+const TOPICS = ['left', 'right']
+const TRANSACTIONAL_IDS = ['a', 'b', 'c', 'd']
 
-const slowCut: ScriptedScenario = {
-  id: 'bucket-slow-cut',
-  title: 'a cut that reaches the brokers at different times splits no transaction, and leaves no group ahead',
-  shape: { ...SHAPE, brokers: 3, tiering: { ...BUCKET, backupIntervalMs: 100, uploadIntervalMs: 60_000 } },
+/** Gives each of two brokers a topic. A cut then reaches one of them long before the other. */
+function slowCuts({ world, raw }: WatchedBucket): void {
+  const topics = TOPICS.map((name, i) => ({ name, assignments: [[i + 1]] }))
+  raw.perform(({ admin }) => admin.createTopics(topics))
+  world.runFor(1000)
+  world.network.setDelay('n1', 'n2', { latencyMs: 100, jitterMs: 1 })
+  world.network.setDelay('n2', 'n1', { latencyMs: 100, jitterMs: 1 })
+}
+
+/** The coordinators' writes don't cross the slow link. */
+const TWO_BROKERS = {
+  ...SHAPE,
+  brokers: 2,
+  ownSettings: new Map(
+    [1, 2].map((id) => [
+      id,
+      {
+        'offsets.topic.replication.factor': 1,
+        'transaction.state.log.replication.factor': 1,
+        'transaction.state.log.min.isr': 1,
+      },
+    ]),
+  ),
+}
+
+/** Commits when this broker has made its own cut, and the other one has not. */
+function commitDuringCut(rig: WatchedBucket, broker: ClusterNode): void {
+  const { world } = rig
+  const { bootstrap } = rig.ledger.cluster
+  const gate = Promise.withResolvers<void>()
+  let openCount = 0
+  const transact = async (env: Env, transactionalId: string, number: number): Promise<void> => {
+    await using producer = new Producer({ env, bootstrap, transactionalId })
+    await producer.transaction(async (tx) => {
+      await Promise.all(
+        TOPICS.map((topic) => tx.send(topic, { value: transactionName(10 * broker.id + number) })),
+      )
+      openCount += 1
+      await gate.promise
+    })
+  }
+  const machine = world.node('client')
+  const awaitCommits = world.begin(machine, (env) =>
+    Promise.all(TRANSACTIONAL_IDS.map((id, number) => transact(env, id, number))),
+  )
+  world.runUntil(() => openCount === TRANSACTIONAL_IDS.length, CHANGE_MS, 'the open transactions')
+  const uploaders = TOPICS.map((topic) => rig.leader(topic).partition.remote!.uploader!)
+  const awaitBackup = rig.backUpSoon(broker)
+  world.runUntil(() => uploaders.some(({ pausesCompaction }) => pausesCompaction), CHANGE_MS, 'the first cut')
+  machine.run(() => gate.resolve())
+  awaitCommits(CHANGE_MS)
+  awaitBackup()
+}
+
+const commitAtCut: ScriptedScenario = {
+  id: 'bucket-commit-at-cut',
+  title: 'a transaction that commits between the cuts of two brokers is aborted on both',
+  shape: TWO_BROKERS,
   script(cluster) {
     using rig = new WatchedBucket(cluster)
-    const { world, ledger, operatorOptions } = rig
-    const { nextNumber } = operatorOptions
-    const writing = { ledger, pauseMsMax: 60, nextNumber, onAcknowledged: () => {} }
-    world.perform(world.node('raw'), (env) => new Operator(env, operatorOptions).createTopics(), CHANGE_MS)
-    // The first broker makes the backups.
-    world.network.setDelay('n1', 'n3', SLOW_LINK)
-    for (const id of ['one', 'two']) rig.start(id, (env) => transact(env, id, writing))
-    rig.start('writer', (env) => write(env, writing))
-    rig.start('member', (env) => consume(env, 'readers', ledger))
-    world.runUntil(() => operatorOptions.bucket.backupsOf(ledger).length >= 8, CHANGE_MS, 'the backups')
-    const positions = ledger.positions(({ endOffset }) => endOffset)
-    assert(
-      positions.some(({ group, topic }) => group === 'readers' && topic === TIERED),
-      'the group is idle',
-    )
-    assert(ledger.commitsMs.size > 0, 'no transaction is committed')
+    slowCuts(rig)
+    for (const broker of cluster.brokers) commitDuringCut(rig, broker)
+  },
+}
+
+const groupAtCut: ScriptedScenario = {
+  id: 'bucket-group-at-cut',
+  title: 'a group that keeps committing the newest offsets is within every log of a backup',
+  shape: TWO_BROKERS,
+  script(cluster) {
+    using rig = new WatchedBucket(cluster)
+    const { world, client } = rig
+    const step = (): void => {
+      for (const topic of TOPICS) client.commit('group', topic, client.produce(topic, ['value'])[0]! + 1)
+      world.runFor(50)
+    }
+    slowCuts(rig)
+    step()
+    const awaitBackup = rig.backUpSoon()
+    for (const endMs = world.nowMs + 2000; world.nowMs < endMs;) step()
+    awaitBackup()
   },
 }
 
@@ -48,8 +109,9 @@ const lateTombstone: ScriptedScenario = {
     rig.backUpSoon()()
     world.bucket.fail({ kind: 'failing' })
     client.produceKeyed('data', 'key', null)
-    for (let i = 0; i < 6; i += 1) {
-      world.runFor(500)
+    // The cleaner takes seconds to see that all replicas have a tombstone.
+    for (let i = 0; i < 10; i += 1) {
+      world.runFor(2500)
       client.produceKeyed('data', 'other', String(i))
     }
     world.bucket.heal()
@@ -103,7 +165,8 @@ const topicAfterCut: ScriptedScenario = {
 }
 
 export const backupScenarios: readonly ScriptedScenario[] = [
-  slowCut,
+  commitAtCut,
+  groupAtCut,
   lateTombstone,
   compactionAtCut,
   topicAfterCut,

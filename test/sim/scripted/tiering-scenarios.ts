@@ -1,6 +1,9 @@
 /** Traps of tiered topics that random faults rarely reach. */
-import { assert } from '@millrace/base'
+import { assert, type Env } from '@millrace/base'
+import { MillraceError } from '@millrace/client'
+import { Producer } from '@millrace/producer-client'
 import { ErrorCode } from '@millrace/protocol'
+import { unlessFailed } from '../../rig/transactions/transactor.ts'
 import { PORTS } from '../cluster/node-plan.ts'
 import { RawProducer } from './raw-producer.ts'
 import { CHANGE_MS, keep, leaderOf, partitionOf, requireAllInSync } from './replicated-topic.ts'
@@ -196,6 +199,30 @@ const boundedSize: ScriptedScenario = {
   },
 }
 
+const lateAbort: ScriptedScenario = {
+  id: 'bucket-late-abort',
+  title: 'an object hides an aborted record whose marker lies in a later object',
+  shape: SHAPE,
+  script(cluster) {
+    using rig = new WatchedBucket(cluster)
+    const { world, client } = rig
+    client.createTopic('data', 1, 1, TIERED_AT_ONCE)
+    const abort = async (env: Env): Promise<void> => {
+      await using producer = new Producer({ env, bootstrap: cluster.bootstrap, transactionalId: 'id' })
+      const aborting = producer.transaction(async (tx) => {
+        await tx.send('data', { value: 'x'.repeat(BUCKET.objectBytes) })
+        throw new MillraceError('TRANSACTION_ABORTED', 'the application aborts')
+      })
+      await unlessFailed(aborting)
+    }
+    world.perform(world.node('client'), abort, CHANGE_MS)
+    client.produce('data', ['kept'])
+    rig.awaitTiering('data')
+    assert(rig.head('data')!.number > 1, 'all records are in one object')
+    assert([...client.read('data').values()].join() === 'kept', 'the aborted record is read')
+  },
+}
+
 export const tieringScenarios: readonly ScriptedScenario[] = [
   badObjects,
   outage,
@@ -204,4 +231,5 @@ export const tieringScenarios: readonly ScriptedScenario[] = [
   uncleanElection,
   lostDisk,
   boundedSize,
+  lateAbort,
 ]

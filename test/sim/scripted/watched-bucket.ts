@@ -35,9 +35,8 @@ export class WatchedBucket implements Disposable {
   readonly ledger: Ledger
   readonly client: ScriptedClient
   readonly raw: RawClient
-  readonly operatorOptions: OperatorOptions
+  readonly #operatorOptions: OperatorOptions
   readonly #watch: LogWatch
-  #numbers = 0
 
   /** Call it before the first topic is created. */
   constructor(cluster: SimCluster) {
@@ -48,7 +47,7 @@ export class WatchedBucket implements Disposable {
     bucket.follow(ledger, false)
     this.world = world
     this.ledger = ledger
-    this.operatorOptions = { ledger, bucket, topics, nextNumber: () => (this.#numbers += 1) }
+    this.#operatorOptions = { ledger, bucket, topics, nextNumber: () => 0 }
     this.#watch = new LogWatch(ledger)
     this.client = new ScriptedClient(cluster)
     this.raw = new RawClient(cluster, 'raw')
@@ -82,16 +81,10 @@ export class WatchedBucket implements Disposable {
     this.world.runUntil(() => log.logStartOffset === log.logEndOffset, CHANGE_MS, 'the local retention')
   }
 
-  /** Starts a program on a machine of its own. */
-  start(name: string, main: (env: Env) => Promise<unknown>): void {
-    const machine = this.world.addNode(name)
-    setTrueTime(this.world, machine)
-    machine.start(async (env) => void (await main(env)))
-  }
-
   /** @returns a function that waits for the backup */
-  backUpSoon(): () => void {
-    const backUp = (env: Env): Promise<string | null> => new Operator(env, this.operatorOptions).backUp(false)
+  backUpSoon(broker = this.ledger.cluster.brokers[0]!): () => void {
+    const backUp = (env: Env): Promise<string | null> =>
+      new Operator(env, this.#operatorOptions).backUp(false, broker)
     const wait = this.world.begin(this.world.node('raw'), backUp)
     return () => {
       const problem = wait(CHANGE_MS)

@@ -56,6 +56,7 @@ export class CommittedLog extends BatchList {
     for (const batch of parent.between(0, endOffset)) this.commit(batch, nowMs)
     this.forgottenEnd = endOffset
     this.highestStart = startOffset
+    this.mayLoseAny = parent.mayLoseAny
     this.onDeleted(startOffset, nowMs)
   }
 

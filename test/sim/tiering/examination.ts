@@ -118,7 +118,9 @@ export class Examination {
       const { records, errorCode } = responses.at(-1)!.partitions[0]!
       const isOnDisk = offset >= (watch.leaderOf(log)?.partition.log.logStartOffset ?? Infinity)
       const tookMs = ledger.nowMs - askedMs
-      if (tookMs > WAIT_MS + SLACK_MS || (errorCode === 0 && isOnDisk && records?.length === 0))
+      // An error of the other partition ends the fetch at once, perhaps before the record can be read.
+      const isStarved = errorCode === 0 && isOnDisk && records?.length === 0 && tookMs >= WAIT_MS
+      if (isStarved || tookMs > WAIT_MS + SLACK_MS)
         ledger.violate(
           'works-without-bucket',
           `a fetch of ${log.name} gave ${records?.length} bytes after ${tookMs} ms`,

@@ -3,6 +3,7 @@ import type { Env, Rng } from '@millrace/base'
 import { Admin, Cluster } from '@millrace/client'
 import { BackupAction, ErrorCode, type RequestInputOf, type ResponseOf } from '@millrace/protocol'
 import { pause, unlessFailed } from '../../rig/transactions/transactor.ts'
+import type { ClusterNode } from '../cluster/cluster-node.ts'
 import { PORTS } from '../cluster/node-plan.ts'
 import { shuffled } from '../fault/shuffled.ts'
 import { judgeCompleteness } from './backup-judge.ts'
@@ -66,7 +67,7 @@ export class Operator {
   async restore(backupId: string | null, takesOver: boolean): Promise<void> {
     const { ledger } = this.#options
     while (ledger.logs.length === 0) {
-      const answer = await this.#ask({ action: BackupAction.restore, backupId, takesOver })
+      const answer = await this.#ask(this.#anyBroker(), { action: BackupAction.restore, backupId, takesOver })
       if (answer?.errorCode === ErrorCode.NONE) continue
       ledger.count('failed restores')
       this.#env.log.warn({ reason: answer?.errorMessage }, 'the restore failed')
@@ -75,10 +76,10 @@ export class Operator {
   }
 
   /** @returns why it failed; null if the backup is made */
-  async backUp(isFull: boolean): Promise<string | null> {
+  async backUp(isFull: boolean, broker = this.#anyBroker()): Promise<string | null> {
     const { ledger, bucket } = this.#options
     const askedMs = ledger.nowMs
-    const answer = await this.#ask({ action: BackupAction.create, timeoutMs: BACKUP_MS, isFull })
+    const answer = await this.#ask(broker, { action: BackupAction.create, timeoutMs: BACKUP_MS, isFull })
     if (answer?.errorCode !== ErrorCode.NONE) {
       ledger.count('failed requests for backups')
       return answer === null ? 'no answer' : `error ${answer.errorCode}: ${answer.errorMessage}`
@@ -162,9 +163,13 @@ export class Operator {
     return this.#admin.alterConfigs([{ type: 'topic', name, set }])
   }
 
-  /** Asks any broker. @returns null without an answer */
-  #ask(request: RequestInputOf<'Backup'>): Promise<ResponseOf<'Backup'> | null> {
-    const endpoint = { host: this.#oneOf(this.#options.ledger.cluster.brokers).plan.name, port: PORTS.broker }
+  #anyBroker(): ClusterNode {
+    return this.#oneOf(this.#options.ledger.cluster.brokers)
+  }
+
+  /** @returns null without an answer */
+  #ask({ plan }: ClusterNode, request: RequestInputOf<'Backup'>): Promise<ResponseOf<'Backup'> | null> {
+    const endpoint = { host: plan.name, port: PORTS.broker }
     return unlessFailed(this.#client.request(endpoint, 'Backup', request, { timeoutMs: ANSWER_MS }))
   }
 

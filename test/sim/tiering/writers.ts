@@ -77,7 +77,11 @@ export async function consume(env: Env, group: string, ledger: Ledger): Promise<
     heartbeatIntervalMs: 1000,
   } as const
   for (;;) {
-    const consumer = new Consumer({ ...clientOptions(env, ledger), ...settings })
+    const consumer = new Consumer({
+      ...clientOptions(env, ledger),
+      ...settings,
+      isolationLevel: 'read_uncommitted',
+    })
     const read = async (): Promise<void> => {
       const reader = consumer.subscribe([TIERED], { commit: 'manual' })
       for await (const batch of reader.batches()) {
