@@ -9,6 +9,7 @@ import {
   MetadataDelta,
   MetadataImage,
   quotaKey,
+  RESTORE_EPOCHS_SKIPPED,
   restoreProblem,
   settledReplicas,
   type TopicImage,
@@ -21,8 +22,7 @@ import { isCordoned } from './cordon.ts'
 import { type DecisionContext, isRefusal, type Refusal, refusal } from './decision.ts'
 import { partitionRecords, placedAssignment } from './new-partitions.ts'
 
-/** The old cluster went on after the backup, and its clients may remember the epochs and ids of that time. */
-const LEADER_EPOCHS_SKIPPED = 100_000
+/** The old cluster went on after the backup, and its clients may still have the producer ids of that time. */
 const PRODUCER_IDS_SKIPPED = 1_000_000_000
 /** These name brokers of the old cluster. */
 const THROTTLE_KEY = /\.replication\.throttled\./
@@ -75,7 +75,7 @@ function topicRecords(
     records.push({
       ...record,
       isr: [leader],
-      leaderEpoch: (leaderEpoch + LEADER_EPOCHS_SKIPPED) as LeaderEpoch,
+      leaderEpoch: (leaderEpoch + RESTORE_EPOCHS_SKIPPED) as LeaderEpoch,
     })
     if (head !== undefined)
       records.push(metadataRecord('RemoteLogRecord', { topicId: id, partitionId, head }))

@@ -52,6 +52,8 @@ export type CoreEvent<Call, Stored> =
       /** The transaction markers of the same part of the log, in order. */
       readonly markers?: readonly LoadedMarker[]
       readonly isLast: boolean
+      /** The log comes from a backup, and nothing has been written to it since. */
+      readonly isRestored?: boolean
     }
   /** Answered by exactly one `respond`, sooner or later, unless its connection closes. */
   | ({ readonly kind: 'request'; readonly requestId: number } & Call)

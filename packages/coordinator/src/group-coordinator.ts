@@ -35,6 +35,7 @@ const OPEN_CLUSTER: GroupCluster = { consumerGroupsRefusal: () => null, groupCon
 
 /** If a timer fires more than this late, the process has stalled. The members' silence then proves nothing. */
 const LATE_MS = 1000
+const SESSION_MS_MAX = 2 ** 31
 
 type EventOf<Kind extends CoordinatorEvent['kind']> = Extract<CoordinatorEvent, { readonly kind: Kind }>
 
@@ -138,7 +139,7 @@ export class GroupCoordinator {
     }
   }
 
-  #load(turn: Turn, { records, markers = [], isLast }: EventOf<'loaded'>): void {
+  #load(turn: Turn, { records, markers = [], isLast, isRestored = false }: EventOf<'loaded'>): void {
     assert(this.#active === null, 'records were loaded after the last slice')
     const entries =
       markers.length === 0 ? records : [...records, ...markers].sort((a, b) => a.offset - b.offset)
@@ -149,11 +150,16 @@ export class GroupCoordinator {
     if (!isLast) return
     const { monoMs } = turn.now
     const live = new LiveGroups(this.#config, this.store, monoMs, this.#host)
+    // A member that has outlived the old cluster knows records that the backup lacks. It must give up its partitions, and
+    // begin again at the committed offsets. So the sessions of a backup have all ended.
+    const heardMonoMs = isRestored ? monoMs - SESSION_MS_MAX : monoMs
     for (const group of this.store.groups()) {
-      if (group.consumer === null) restoreGroup(live, group, turn)
-      else live.followConsumerGroup(group.groupId, monoMs)
+      if (group.consumer !== null) live.followConsumerGroup(group.groupId, heardMonoMs)
+      else if (isRestored) live.load(group, heardMonoMs)
+      else restoreGroup(live, group, turn)
     }
     this.#active = { live, expiry: new OffsetExpiry(live, monoMs) }
+    if (isRestored) expireMembers(live, this.#topics, turn)
   }
 
   #timer(turn: Turn): void {

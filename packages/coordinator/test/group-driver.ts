@@ -317,6 +317,9 @@ export class GroupDriver {
     this.monoMs = monoMs
   }
 
+  /** Whether the next load is that of a backup. */
+  isRestored = false
+
   /** The core loads the log, in slices. @param meanwhile what happens after each but the last */
   load(records: readonly LogEntry[] = this.log, meanwhile = (): void => {}): void {
     for (let i = 0; i < records.length; i += SLICE_LENGTH) {
@@ -330,7 +333,7 @@ export class GroupDriver {
       })
       meanwhile()
     }
-    this.step({ kind: 'loaded', records: [], isLast: true })
+    this.step({ kind: 'loaded', records: [], isLast: true, isRestored: this.isRestored })
   }
 
   /** Another leader takes over. @param records what compaction left of the log */

@@ -3,6 +3,9 @@ import { featureLevel, needsLevel } from './feature-level.ts'
 import type { MetadataImage } from './image/metadata-image.ts'
 import type { PartitionImage } from './image/topic-image.ts'
 
+/** The old cluster went on after the backup, and its clients may remember the leader epochs of that time. */
+export const RESTORE_EPOCHS_SKIPPED = 100_000
+
 const NAMES_MAX = 3
 const ADVICE = 'Start it again with empty disks, and keep applications away until the restore is done.'
 

@@ -18,7 +18,7 @@ import type { MetadataRecord, RemoteStore, ResponseInputOf } from '@millrace/pro
 import { type Checkpoint, checkpointName, isLost, topicsFolder, writeCheckpoint } from '@millrace/tiering'
 import type { ShardContext } from '../shard/shard-context.ts'
 import type { BrokerRequests } from '../transactions/broker-requests.ts'
-import { requireOneBucket } from './one-bucket.ts'
+import { requireManifests, requireOneBucket } from './bucket-checks.ts'
 import { BackupError, type RemoteState } from './remote-state.ts'
 
 type Answer = Required<Pick<ResponseInputOf<'CutBackup'>, 'partitions' | 'pending' | 'obstacles'>>
@@ -29,6 +29,8 @@ export interface RoundDependencies {
   readonly state: RemoteState
   readonly store: ObjectStore
   readonly brokers: Pick<BrokerRequests, 'send'>
+  /** The lost backups after which this shard has had everything uploaded again. */
+  readonly replacedKeys: Set<string>
 }
 
 export interface RoundOptions {
@@ -72,9 +74,14 @@ export class BackupRound {
     const isBackup = begun.backedUpSinceMs >= 0
     // A folder that is listed before the image is taken, and has no topic there, belongs to a deleted topic.
     const folders = await store.folders(topicsFolder(storeId))
-    if (isBackup) this.#isFull ||= await this.#isLastBackupLost(begun)
+    const isMoved = isBackup && (await this.#isLastBackupLost(begun))
+    this.#isFull ||= isMoved && !this.#dependencies.replacedKeys.has(begun.backupKey)
     const { image, cutImage } = isBackup ? await this.#cutAndUpload() : await this.#present()
     this.#hasUploaded = true
+    if (isMoved) {
+      this.#dependencies.replacedKeys.add(begun.backupKey)
+      await requireManifests(store, image)
+    }
     const goneTopics = folders.filter((id) => cutImage.topics.byId(id as Uuid) === undefined)
     const number = checkpointNumber + 1
     await this.#reserve(begun)
@@ -111,7 +118,8 @@ export class BackupRound {
     } catch (error) {
       if (!isLost(error)) throw error
       const { log } = this.#dependencies.context.env
-      log.error({ reason: error.message }, 'the last backup is lost: all that is on disk is uploaded again')
+      if (!this.#dependencies.replacedKeys.has(backupKey))
+        log.error({ reason: error.message }, 'the last backup is lost: all that is on disk is uploaded again')
       return true
     }
   }

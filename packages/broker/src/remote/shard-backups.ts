@@ -15,7 +15,13 @@ export class ShardBackups {
   readonly #backups: BackupHandler
 
   constructor(context: ShardContext, bucket: ShardBucket, brokers: BrokerRequests, hold: MarkerHold) {
-    const dependencies = { context, state: bucket.state, store: bucket.dependencies.catalog.store, brokers }
+    const dependencies = {
+      context,
+      state: bucket.state,
+      store: bucket.dependencies.catalog.store,
+      brokers,
+      replacedKeys: new Set<string>(),
+    }
     const cuts = new ShardCuts(context, bucket, hold)
     this.#keeper = new StoreKeeper(dependencies, bucket)
     this.#backups = new BackupHandler(dependencies, this.#keeper)

@@ -293,3 +293,22 @@ test('the end of tiering deletes at once what a new replica lacks, not at its el
   await cli('topic alter clicks --set remote.storage.enable=false --set remote.log.delete.on.disable=true')
   await expect.poll(start).toBe(2)
 })
+
+test('after a move to an empty bucket, no backup is made without the tiered records', async () => {
+  const { folder, settings } = newBucket()
+  await using server = await startEmbeddedServer({
+    settings: { ...settings, 'log.retention.check.interval.ms': 20 },
+  })
+  const cli = cliOf(server)
+  await cli(
+    'topic create clicks --partitions 1 --config remote.storage.enable=true --config local.retention.ms=1',
+  )
+  await write(server, 'clicks', 3)
+  await cli('backup now')
+  await expect
+    .poll(async () => (await cli('topic describe clicks')).stdout)
+    .toMatch(/ 0 +0 B +\d+ B +0 B +yes\n/)
+  for (const store of globSync(join(folder, '*'))) rmSync(store, { recursive: true })
+  for (const _ of [1, 2])
+    expect((await cli('backup now')).stderr).toContain('clicks-0 has records that are not on disk')
+})

@@ -2,7 +2,7 @@
 import { ErrorCode } from '@millrace/protocol'
 import { expect, it } from 'vitest'
 import { GroupDriver, topicsNamed } from '../group-driver.ts'
-import { commit, describeGroup, join, joinWithId, sync } from '../members.ts'
+import { commit, committed, describeGroup, join, joinWithId, sync } from '../members.ts'
 import { ClassicMember, described, Member, memberIds, settle } from './consumers.ts'
 
 function mixed(config = {}) {
@@ -126,3 +126,23 @@ it.for([{ version: 3 }, { groupInstanceId: 'i' }])(
     expect(driver.core.store.get('g').consumer).toBeNull()
   },
 )
+
+it.each([
+  ['classic', (driver) => [new ClassicMember(driver)]],
+  ['modern', (driver) => [new Member(driver, 'one'), new Member(driver, 'two')]],
+  ['mixed', (driver) => [new ClassicMember(driver), new Member(driver, 'modern')]],
+])('a %s group comes back from a backup with its offsets, and without members', (_, membersOf) => {
+  const driver = new GroupDriver()
+  const members = settle(...membersOf(driver)).map(({ memberId, epoch, generationId = epoch }) => ({
+    memberId,
+    generationId,
+  }))
+  expect(commit(driver, 5, members[0])).toBe(0)
+  for (const isRestored of [true, false]) {
+    driver.isRestored = isRestored
+    driver.failOver()
+    for (const member of members) expect(commit(driver, 9, member)).toBe(ErrorCode.UNKNOWN_MEMBER_ID)
+    driver.advance(3_600_000)
+    expect(committed(driver)).toBe(5)
+  }
+})

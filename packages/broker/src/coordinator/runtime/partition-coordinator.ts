@@ -7,6 +7,8 @@
  * Each request is answered exactly once, also when the leadership ends.
  */
 import { AssertionError, LogLimiter, type Offset } from '@millrace/base'
+import { RESTORE_EPOCHS_SKIPPED } from '@millrace/metadata'
+import { epochAt } from '@millrace/tiering'
 import type { CoreEffect, TransactionMarker } from '@millrace/coordinator'
 import type { CommitWaiter, Deadline, Partition, PartitionObserver } from '@millrace/partition'
 import { EncodeError, ErrorCode, LateAnswer } from '@millrace/protocol'
@@ -172,7 +174,7 @@ export class PartitionCoordinator<T extends CoordinatorTypes> implements Partiti
   #onLoaded(slice: LoadedSlice<T['record']>, isLast: boolean): void {
     const held = this.#afterLoad ?? []
     if (isLast) this.#afterLoad = null
-    this.#step({ kind: 'loaded', ...slice, isLast })
+    this.#step({ kind: 'loaded', ...slice, isLast, isRestored: isLast && isFreshlyRestored(this.#partition) })
     if (!isLast) return
     for (const requestId of held) this.#pass(requestId)
     this.#dependencies.onLoaded?.()
@@ -398,4 +400,9 @@ export function notCoordinator<T extends CoordinatorTypes>(
   const answer = new LateAnswer<T['response']>()
   answer.give(kind.refusal(request, ErrorCode.NOT_COORDINATOR))
   return answer
+}
+
+/** Only a restore raises a partition's epoch so far above that of its last record. */
+function isFreshlyRestored({ log, leaderEpoch }: Partition): boolean {
+  return leaderEpoch - epochAt(log, log.logEndOffset - 1) >= RESTORE_EPOCHS_SKIPPED
 }

@@ -1,4 +1,4 @@
-/** With a folder that is not shared, or with different prefixes, every upload succeeds and no backup can be restored. */
+/** Checks that the objects of a backup are where its readers will look for them. */
 import type { NodeId, ObjectStore } from '@millrace/base'
 import type { MetadataImage } from '@millrace/metadata'
 import { isLost } from '@millrace/tiering'
@@ -7,7 +7,29 @@ import { BackupError } from './remote-state.ts'
 /** One lost object must not stop all backups. */
 const SAMPLES = 3
 
-/** Looks for a few manifests of each other leader. @throws BackupError, ObjectStoreError */
+/**
+ * After a change of the bucket, tiered records may be only in the old one.
+ * @throws BackupError, ObjectStoreError
+ */
+export async function requireManifests(store: ObjectStore, { topics }: MetadataImage): Promise<void> {
+  for (const { name, partitions } of topics.values()) {
+    for (const [index, { head }] of partitions.entries()) {
+      if (head?.isTiered !== true || head.manifestKey === '' || (await exists(store, head.manifestKey)))
+        continue
+      throw new BackupError(
+        `${name}-${index} has records that are not on disk, and the bucket lacks ${head.manifestKey}. ` +
+          'If remote.storage.url has changed, copy the old objects there. Otherwise delete those records',
+        true,
+      )
+    }
+  }
+}
+
+/**
+ * Looks for a few manifests of each other leader. With a folder that is not shared, or with different prefixes, every upload
+ * succeeds and no backup can be restored.
+ * @throws BackupError, ObjectStoreError
+ */
 export async function requireOneBucket(
   store: ObjectStore,
   { topics, remoteStore }: MetadataImage,
