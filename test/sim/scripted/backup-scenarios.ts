@@ -27,12 +27,11 @@ const TWO_BROKERS = {
   ...SHAPE,
   brokers: 2,
   ownSettings: new Map(
-    [1, 2].map((id) => [
+    [1, 2, 101].map((id) => [
       id,
       {
         'offsets.topic.replication.factor': 1,
         'transaction.state.log.replication.factor': 1,
-        'transaction.state.log.min.isr': 1,
       },
     ]),
   ),

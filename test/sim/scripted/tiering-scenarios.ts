@@ -8,7 +8,7 @@ import { PORTS } from '../cluster/node-plan.ts'
 import { RawProducer } from './raw-producer.ts'
 import { CHANGE_MS, keep, leaderOf, partitionOf, requireAllInSync } from './replicated-topic.ts'
 import { requireRead, ScriptedClient } from './scripted-client.ts'
-import { cutOff, reconnect, type ScriptedScenario } from './scripted-cluster.ts'
+import { cutOff, reconnect, restart, type ScriptedScenario } from './scripted-cluster.ts'
 import { BUCKET, TIERED_AT_ONCE, WatchedBucket } from './watched-bucket.ts'
 
 const SHAPE = { controllers: 1, brokers: 1, tiering: BUCKET, retentionCheckMs: 100 } as const
@@ -100,6 +100,53 @@ const seededReplica: ScriptedScenario = {
     heir.start()
     rig.leader('data')
     assert(new RawProducer(cluster, 'again').append('data', batch) === offset, 'the retry is stored again')
+  },
+}
+
+const flippedDownload: ScriptedScenario = {
+  id: 'bucket-flipped-download',
+  title: 'a few damaged downloads do not make a new leader give up the producers of the head',
+  shape: { ...SHAPE, brokers: 2 },
+  script(cluster) {
+    using rig = new WatchedBucket(cluster)
+    const { world, client } = rig
+    const batch = { values: ['once'], producerId: 7, producerEpoch: 0, baseSequence: 0 }
+    client.createTopic('data', 1, 1, TIERED_AT_ONCE)
+    const offset = new RawProducer(cluster, 'first').append('data', batch)
+    rig.awaitTiering('data')
+    const leader = leaderOf(cluster)!
+    restart(cluster, leader)
+    const heal = world.bucket.fail({ kind: 'flip', keys: /\.data$/ })
+    client.produce('data', ['last'])
+    world.runFor(2000)
+    heal()
+    rig.awaitTiering('data')
+    const heir = cluster.brokers.find((node) => node !== leader)!
+    client.reassignSoon('data', [heir.id])()
+    world.runUntil(() => leaderOf(cluster) === heir, CHANGE_MS, 'the move')
+    rig.leader('data')
+    assert(new RawProducer(cluster, 'again').append('data', batch) === offset, 'the retry is stored again')
+  },
+}
+
+const damagedTail: ScriptedScenario = {
+  id: 'bucket-damaged-tail',
+  title: 'uploads go on although the last object is damaged for good',
+  shape: SHAPE,
+  script(cluster) {
+    const { world } = cluster
+    const client = new ScriptedClient(cluster)
+    const upload = (value: string): void => {
+      const [offset] = client.produce('data', [value])
+      world.runUntil(() => (partitionOf(cluster).head?.endOffset ?? 0) > offset!, CHANGE_MS, 'the upload')
+    }
+    client.createTopic('data', 1, 1, TIERED_AT_ONCE)
+    upload('first')
+    world.runFor(1000)
+    const key = world.bucket.keys().find((one) => one.endsWith('.data'))!
+    world.bucket.store(key, Buffer.alloc(world.bucket.contentOf(key)!.length))
+    restart(cluster, leaderOf(cluster)!)
+    upload('second')
   },
 }
 
@@ -227,6 +274,8 @@ export const tieringScenarios: readonly ScriptedScenario[] = [
   badObjects,
   outage,
   seededReplica,
+  flippedDownload,
+  damagedTail,
   lateHead,
   uncleanElection,
   lostDisk,

@@ -6,7 +6,7 @@ import { ObjectStoreError } from '@millrace/base'
 import type { MetadataImage } from '@millrace/metadata'
 import type { RemoteHead } from '@millrace/protocol'
 import { type BucketChange, EventKind, type World } from '@millrace/sim'
-import { chooseBackup } from '../../../packages/tiering/src/index.ts'
+import { type CheckpointName, chooseBackup, parseCheckpointKey } from '../../../packages/tiering/src/index.ts'
 import { WALL_START_MS } from '../cluster/cluster-target.ts'
 import {
   endsIn,
@@ -31,14 +31,6 @@ export interface StoredBackup {
   readonly keys: ReadonlySet<string>
 }
 
-interface CheckpointKey {
-  readonly storeId: string
-  readonly number: number
-  /** The time in its name, as a time of the simulation. */
-  readonly atMs: number
-}
-
-const CHECKPOINT = /^([^/]+)\/backups\/(\d+)-(\d+)-[^/]+\.(?:backup|heads)$/
 const OF_PARTITION = /^[^/]+\/topics\/([^/]+)\/(\d+)\/(\d+)-/
 
 export class BucketWatch {
@@ -50,7 +42,7 @@ export class BucketWatch {
   /** The clusters that may delete in each store besides its owner. */
   readonly #heirs = new Map<string, Set<Ledger>>()
   readonly #ledgers: Ledger[] = []
-  readonly #checkpoints: CheckpointKey[] = []
+  readonly #checkpoints: CheckpointName[] = []
   readonly #backups: StoredBackup[] = []
   /** The heads of the running cluster. */
   readonly #heads = new Map<CommittedLog, { readonly head: RemoteHead; keys: ReadonlySet<string> }>()
@@ -85,9 +77,10 @@ export class BucketWatch {
   /** A backup must stay until a newer checkpoint is old enough, or another cluster takes its store over. */
   isKept({ storeId, number }: Pick<StoredBackup, 'storeId' | 'number'>): boolean {
     if (this.#heirs.has(storeId)) return false
-    const oldMs = this.#world.nowMs + 2 * this.#owners.get(storeId)!.skewMs - this.#deleteDelayMs
+    const oldMs =
+      WALL_START_MS + this.#world.nowMs + 2 * this.#owners.get(storeId)!.skewMs - this.#deleteDelayMs
     return !this.#checkpoints.some(
-      (one) => one.storeId === storeId && one.number > number && one.atMs <= oldMs,
+      (one) => one.storeId === storeId && one.number > number && one.writtenAtMs <= oldMs,
     )
   }
 
@@ -97,7 +90,7 @@ export class BucketWatch {
     const { remoteStore, topics } = ledger.image!
     const storeId = key.split('/')[0]!
     if (storeId !== remoteStore?.storeId && !remoteStore?.takenOver.some((id) => id === storeId)) return false
-    const checkpoint = checkpointOf(key)
+    const checkpoint = parseCheckpointKey(key)
     if (checkpoint !== null)
       return storeId !== remoteStore.storeId || this.#checkpoints.some((one) => isAfter(one, checkpoint))
     if ([...this.#heads.values()].some(({ keys }) => keys.has(key))) return false
@@ -156,11 +149,11 @@ export class BucketWatch {
       if (!previous.equals(content)) ledger.violate('needed-object-exists', `${node} has overwritten ${key}`)
       return
     }
-    const checkpoint = checkpointOf(key)
+    const checkpoint = parseCheckpointKey(key)
     if (checkpoint === null) return
     this.#checkpoints.push(checkpoint)
     // A backup that arrives late may have lost its objects already.
-    if (key.endsWith('.backup') && this.isKept(checkpoint)) this.#onBackup(ledger, key, checkpoint)
+    if (checkpoint.isBackup && this.isKept(checkpoint)) this.#onBackup(ledger, checkpoint)
   }
 
   #onDeleted(ledger: Ledger, key: string, isHeir: boolean): void {
@@ -182,8 +175,7 @@ export class BucketWatch {
     }
   }
 
-  #onBackup(ledger: Ledger, key: string, { storeId, number, atMs }: CheckpointKey): void {
-    const id = `${storeId}/${number}`
+  #onBackup(ledger: Ledger, { id, key, storeId, number, atMs }: CheckpointName): void {
     const report = reporter(ledger, `the backup ${id}`)
     this.#soon(report, async () => {
       const { image } = await chooseBackup(this.#reader.store(), id)
@@ -199,7 +191,7 @@ export class BucketWatch {
       }
       report(
         judgeCut(ledger, logs, endsIn(image), startsIn(image)) ??
-          judgeCompleteness(ledger, image, atMs - ledger.skewMs),
+          judgeCompleteness(ledger, image, atMs - WALL_START_MS - ledger.skewMs),
       )
       this.#backups.push({ id, key, storeId, number, image, keys })
       ledger.count('backups')
@@ -243,14 +235,7 @@ export function reporter(ledger: Ledger, subject: string): Report {
   }
 }
 
-function checkpointOf(key: string): CheckpointKey | null {
-  const [, storeId, number, wallMs] = CHECKPOINT.exec(key) ?? []
-  return storeId === undefined
-    ? null
-    : { storeId, number: Number(number), atMs: Number(wallMs) - WALL_START_MS }
-}
-
-function isAfter(one: CheckpointKey, other: CheckpointKey): boolean {
+function isAfter(one: CheckpointName, other: CheckpointName): boolean {
   return one.storeId === other.storeId && one.number > other.number
 }
 

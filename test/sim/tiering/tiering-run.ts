@@ -97,8 +97,10 @@ export class TieringRun {
     const kept = this.#bucket.backupsOf(ledger).filter((backup) => this.#bucket.isKept(backup))
     const rng = this.#world.rng(`choice/${this.clusters.length}`)
     const chosen = choice === 'older' ? kept[rng.below(kept.length)]! : kept.at(-1)!
-    // A stale listing may lack the newest backup.
-    if (choice !== 'newest' || this.#load.bucketFaults.kinds.includes('stale-list'))
+    // A stale listing may lack the newest backup. With a fast clock, a lost cluster seems to outlive its heir.
+    const isUnclear =
+      this.#load.bucketFaults.kinds.includes('stale-list') || (this.clusters.length > 1 && ledger.skewMs > 1)
+    if (choice !== 'newest' || isUnclear)
       return { backupId: chosen.id, takesOver, candidates: () => [chosen] }
     // A newer backup may still arrive.
     const candidates = () => this.#bucket.backupsOf(ledger).filter(({ number }) => number >= chosen.number)

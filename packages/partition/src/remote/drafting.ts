@@ -20,6 +20,8 @@ export interface DraftingInput {
   readonly dependencies: RemoteDependencies
   readonly head: RemoteHead
   readonly wantsAnew: boolean
+  /** Whether a damaged download is tried again, because the object itself may be sound. */
+  readonly doubtsDamage: boolean
   /** The producers at the head's end, if they are known. */
   readonly producers: Buffer | null
 }
@@ -49,7 +51,7 @@ export async function beginDraft(input: DraftingInput): Promise<Drafting> {
       report(nameOf(partition), error, 'the partition is uploaded again, because an object is lost')
       return anew(input)
     }
-    if (manifest === null) throw error
+    if (manifest === null || (input.doubtsDamage && error.failure === 'damaged')) throw error
     report(nameOf(partition), error, 'uploads go on without the producers of a lost object')
     return continued(input, manifest, new ProducerTrail())
   }

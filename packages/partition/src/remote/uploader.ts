@@ -21,6 +21,9 @@ export type UploadStep = { readonly kind: 'head' } | { readonly kind: 'object'; 
 /** How many reached cuts are remembered, until one of them turns out to be the newest backup's. */
 const REACHED_MAX = 4
 
+/** After this long, damaged downloads mean a damaged object. */
+const DAMAGE_DOUBTED_MS = 20_000
+
 export class Uploader {
   readonly partition: RemotePartition
   readonly changes: HeadChanges
@@ -32,6 +35,8 @@ export class Uploader {
   #drafting: Drafting | null = null
   /** The producers at the end of the head with this manifest. */
   #producers: { readonly manifestKey: string; readonly bytes: Buffer } | null = null
+  /** When an upload first failed on a damaged download; Infinity if none has since the last head. */
+  #damagedSinceMs = Infinity
   #isAskedAnew = false
   #isStopped = false
   /** The bytes of new records that this leader has uploaded: in all, up to recent cuts, and up to the newest backup. */
@@ -115,6 +120,8 @@ export class Uploader {
     } catch (error) {
       // A draft that replaces all objects may hold hours of work.
       if (!(error instanceof ObjectStoreError && this.#drafting?.isAnew === true)) this.#drafting = null
+      if (error instanceof ObjectStoreError && error.failure === 'damaged')
+        this.#damagedSinceMs = Math.min(this.#damagedSinceMs, this.#dependencies.clock.monoMs())
       if (!(error instanceof OvertakenError)) throw error
       // Unless the start has moved, compaction has merged batches across a cut.
       if (!this.changes.isOutdated) for (const cut of this.#cuts) cut.isVoid = true
@@ -213,7 +220,9 @@ export class Uploader {
     const producers = this.#producers?.manifestKey === head.manifestKey ? this.#producers.bytes : null
     const { partition } = this
     const wantsAnew = this.#wantsAnew(head)
-    return beginDraft({ partition, dependencies: this.#dependencies, head, wantsAnew, producers })
+    const dependencies = this.#dependencies
+    const doubtsDamage = dependencies.clock.monoMs() - this.#damagedSinceMs < DAMAGE_DOUBTED_MS
+    return beginDraft({ partition, dependencies, head, wantsAnew, doubtsDamage, producers })
   }
 
   async #commit({ draft, base, isAnew, droppedTombstonesEnd }: Drafting): Promise<void> {
@@ -226,6 +235,7 @@ export class Uploader {
     })
     this.#drafting = null
     this.#producers = { manifestKey: drafted.manifestKey, bytes: draft.producers.format() }
+    this.#damagedSinceMs = Infinity
     if (isAnew) this.#isAskedAnew = false
   }
 }
