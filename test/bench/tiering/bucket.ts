@@ -29,7 +29,7 @@ export class Bucket implements AsyncDisposable {
 
   get storeConfig(): ObjectStoreConfig {
     if (typeof this.#place !== 'string') return this.#place.storeConfig
-    const url = pathToFileURL(join(this.#place, 'cluster')).href
+    const url = pathToFileURL(this.#place).href
     return { url, endpoint: null, region: 'us-east-1', isPathStyle: null, credentials: 'environment' }
   }
 
