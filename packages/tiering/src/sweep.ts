@@ -45,7 +45,7 @@ export async function sweep(options: Sweep): Promise<number> {
   let count = await deleteCheckpoints(options, older)
   count += await sweepStore(options, storeId, kept)
   // Until this cluster has a backup of its own, the one that it came from is the only one.
-  if (lastBackup === undefined && current.backedUpSinceMs >= 0) return count
+  if (lastBackup === undefined) return count
   for (const taken of current.takenOver) {
     count += await deleteCheckpoints(options, await listCheckpoints(store, taken))
     count += await sweepStore(options, taken, kept)

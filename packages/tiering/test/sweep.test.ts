@@ -69,9 +69,13 @@ test('nothing is deleted beside a backup that this cluster has not written', asy
   expect(files(uploads)).toHaveLength(10)
 })
 
-test('an old store is left alone unless it was taken over, and then keeps what is still read', async () => {
+test('an old store is left alone until it is taken over and has a successor, and keeps what is still read', async () => {
   const old = await threeBackups()
-  await new Uploads(old.store, OTHER).checkpoint(1, { head: old.head })
+  const next = new Uploads(old.store, OTHER)
+  await next.checkpoint(1, { head: old.head, isBackup: false })
+  await swept(old, 9000, { storeId: OTHER, takenOver: [STORE], backedUpSinceMs: -1 })
+  expect(files(old)).toHaveLength(9)
+  await next.checkpoint(2, { head: old.head })
   await swept(old, 9000, { storeId: OTHER })
   expect(files(old)).toHaveLength(9)
   await swept(old, 9000, { storeId: OTHER, takenOver: [STORE] })
