@@ -79,7 +79,7 @@ describe('the list of handlers', () => {
   })
 
   it('knows which part of a node serves each API', () => {
-    expectTypeOf<ApiNameOn<'broker', 'every-shard'>>().toEqualTypeOf<'DescribeLogDirs'>()
+    expectTypeOf<ApiNameOn<'broker', 'every-shard'>>().toEqualTypeOf<'DescribeLogDirs' | 'CutBackup'>()
     expectTypeOf<'Fetch'>().toExtend<
       ApiNameOn<'broker', 'partition-shard'> & ApiNameOn<'controller', 'quorum'>
     >()

@@ -26,7 +26,6 @@ import type {
   ReplicationEffect,
   ReplicationEvent,
 } from '@millrace/replication'
-import { REPAIR_ADVICE } from '@millrace/storage'
 import type { Log } from '@millrace/storage'
 import type { Deadline } from '../deadlines.ts'
 import type { TopicSettings } from '../topic-settings.ts'
@@ -34,6 +33,7 @@ import type { TopicTraffic } from '../topic-traffic.ts'
 import { LogCuts } from './log-cuts.ts'
 import { summaryOf } from './log-summary.ts'
 import type { FetchingReplica, ReplicaFetchWaiter, ReplicaRead, ServingReplica } from './replica-fetch.ts'
+import { refusalText } from './replica-error.ts'
 import { ReplicaFlusher } from './replica-flusher.ts'
 import type {
   ReplicaCheckpoint,
@@ -593,9 +593,4 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
       this.reopen()
     })
   }
-}
-
-function refusalText(reason: string): string {
-  const isLoss = reason === 'damaged' || reason === 'incomplete'
-  return `this replica must not lead${isLoss ? `: its log lacks records. ${REPAIR_ADVICE}` : ''}`
 }

@@ -2,9 +2,15 @@
 import { assert } from '@millrace/base'
 import { ErrorCode } from '@millrace/protocol'
 import type { AckError, AppendRefusal, FetchError } from '@millrace/replication'
+import { REPAIR_ADVICE } from '@millrace/storage'
 
 export function errorCodeOf(error: AckError | AppendRefusal | FetchError): ErrorCode {
   const code = ErrorCode[error]
   assert(code !== undefined, `no error code for ${error}`)
   return code
+}
+
+export function refusalText(reason: string): string {
+  const isLoss = reason === 'damaged' || reason === 'incomplete'
+  return `this replica must not lead${isLoss ? `: its log lacks records. ${REPAIR_ADVICE}` : ''}`
 }
