@@ -49,8 +49,8 @@ export const rackMutants: readonly Mutant[] = [
     edits: [
       {
         file: FETCH,
-        find: 'if (misplaced !== null) return this.#failed(request, ErrorCode.NOT_LEADER_OR_FOLLOWER)',
-        replace: 'if (misplaced !== null) return misplaced',
+        find: 'if (misplaced !== null || request.fetchOffset',
+        replace: 'if (misplaced !== null) return misplaced\n      if (request.fetchOffset',
       },
     ],
   },

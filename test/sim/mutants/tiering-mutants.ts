@@ -180,6 +180,13 @@ export const tieringMutants: readonly Mutant[] = [
     ],
   },
   {
+    id: 'one-bad-download-drops-producers',
+    trap: 0,
+    foundBy: 'scenario bucket-flipped-download',
+    title: "One damaged download makes a new leader upload without the head's producers",
+    edits: [{ file: UPLOADER, find: 'DAMAGE_DOUBTED_MS = 20_000', replace: 'DAMAGE_DOUBTED_MS = -Infinity' }],
+  },
+  {
     id: 'deletion-before-head',
     trap: 0,
     foundBy: 'scenario bucket-outage',

@@ -222,8 +222,8 @@ export const topicMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'packages/partition/src/partition.ts',
-        find: 'this.log.applyRetention(nowWallMs, this.isLed ? this.highWatermark : logStartOffset)',
-        replace: 'if (this.isLed) this.log.applyRetention(nowWallMs, this.highWatermark)',
+        find: 'this.log.applyRetention(nowWallMs, this.isLed ? endOffset : logStartOffset, rule)',
+        replace: 'if (this.isLed) this.log.applyRetention(nowWallMs, endOffset, rule)',
       },
     ],
   },

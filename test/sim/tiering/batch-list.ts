@@ -142,7 +142,7 @@ export function tableOf(records: readonly Pick<PlainRecord, 'key' | 'value'>[]):
   return table
 }
 
-/** @returns a description of the first key whose values differ; null if there is none */
+/** @returns a description of the first key with different values; null if there is none */
 export function tableDifference(
   found: ReadonlyMap<string, string>,
   expected: ReadonlyMap<string, string>,

@@ -1,7 +1,7 @@
 /** One cluster of a run with a bucket, from its start to the loss of all its disks. */
 import type { Env, Rng } from '@millrace/base'
 import type { MetadataImage } from '@millrace/metadata'
-import type { BucketChange, SimNode } from '@millrace/sim'
+import { type BucketChange, EventKind, type SimNode } from '@millrace/sim'
 import { pause } from '../../rig/transactions/transactor.ts'
 import { clusterTarget, markLosses, setTrueTime, settleMachines } from '../cluster/cluster-target.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
@@ -22,6 +22,8 @@ export interface Restore {
   /** Null for the newest backup. */
   readonly backupId: string | null
   readonly takesOver: boolean
+  /** Whether brokers crash just as they fill their logs. */
+  readonly hasFaults: boolean
   /** The backups that may be restored. */
   readonly candidates: () => readonly StoredBackup[]
 }
@@ -45,6 +47,7 @@ interface Acknowledged {
 }
 
 const LOOK_MS = 100
+const FILLING_MS = 120
 const SET_UP_MS = 120_000
 
 export class ClusterLife implements Disposable {
@@ -57,6 +60,7 @@ export class ClusterLife implements Disposable {
   readonly #acknowledged: Acknowledged[] = []
   #isSetUp = false
   #isRestored = false
+  #hasFaults = true
   #nextAmbushMs = Infinity
 
   constructor(options: ClusterLifeOptions) {
@@ -91,6 +95,7 @@ export class ClusterLife implements Disposable {
     })
     world.runFor(chaosMs)
     this.#nextAmbushMs = Infinity
+    this.#hasFaults = false
     bucketNemesis.stop()
     this.#nemesis.stop()
   }
@@ -172,16 +177,37 @@ export class ClusterLife implements Disposable {
   }
 
   /** The first image with topics must be that of a backup. */
-  #maybeJudgeRestore(image: MetadataImage, { candidates }: Restore): void {
+  #maybeJudgeRestore(image: MetadataImage, { candidates, hasFaults }: Restore): void {
     const { ledger } = this.#options
     if (this.#isRestored || ledger.logs.length === 0) return
     this.#isRestored = true
     ledger.count('restores')
+    if (hasFaults) this.#crashWhileFilling()
     const own = this.#summaryOf(image)
     const expected = candidates().map((backup) => this.#summaryOf(backup.image))
     if (!expected.includes(own))
       ledger.violate('restored-as-backed-up', `the cluster has ${own} instead of ${expected.at(-1)}`)
     if (ledger.logs.some((log) => log.hasOpenTransaction(log.endOffset))) ledger.count('restores that abort')
+  }
+
+  /** The logs are filled within a moment, which random faults rarely hit. */
+  #crashWhileFilling(): void {
+    const { world, brokers } = this.#cluster
+    const rng = this.#rng.fork('filling')
+    for (const node of brokers.filter(() => rng.below(3) !== 0)) {
+      const fault = { atMs: 0, node: node.plan.name, downMs: rng.below(500), mode: 'random' } as const
+      world.scheduler.schedule(rng.below(FILLING_MS), EventKind.fault, null, () => {
+        const isFilling = this.#watch.replicas.some(
+          (one) => one.node === node && one.partition.remote!.gate.isFilling,
+        )
+        if (!isFilling || !this.#hasFaults) return
+        this.#options.ledger.count('crashes while filling')
+        const changes = rng.below(20)
+        this.#nemesis.strike(
+          changes < 5 ? { ...fault, kind: 'kill' } : { ...fault, kind: 'power-cut-at-write', changes },
+        )
+      })
+    }
   }
 
   #summaryOf({ topics, configs }: MetadataImage): string {

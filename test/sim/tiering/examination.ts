@@ -1,4 +1,4 @@
-/** The checks of a cluster whose faults have ended: it must work without its bucket, catch up, and serve all it has. */
+/** The checks of a cluster after its faults: it must work without its bucket, catch up, and serve all it has. */
 import type { Env, Offset, Uuid } from '@millrace/base'
 import { Admin, Cluster, type IsolationLevel, MillraceError } from '@millrace/client'
 import { Consumer } from '@millrace/consumer-client'

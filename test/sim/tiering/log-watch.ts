@@ -160,7 +160,7 @@ export class LogWatch implements Disposable {
     })
   }
 
-  /** Compares a replica in sync whose whole log is committed. */
+  /** Compares a replica in sync, if its whole log is committed. */
   #compare(watched: Watched): void {
     const { partition, committed, node } = watched
     const { log } = partition

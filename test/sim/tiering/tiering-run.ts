@@ -93,7 +93,7 @@ export class TieringRun {
     return ledger
   }
 
-  #choose(ledger: Ledger, { choice, takesOver }: RestorePlan): Restore {
+  #choose(ledger: Ledger, { choice, takesOver, hasFaults }: RestorePlan): Restore {
     const kept = this.#bucket.backupsOf(ledger).filter((backup) => this.#bucket.isKept(backup))
     const rng = this.#world.rng(`choice/${this.clusters.length}`)
     const chosen = choice === 'older' ? kept[rng.below(kept.length)]! : kept.at(-1)!
@@ -101,10 +101,10 @@ export class TieringRun {
     const isUnclear =
       this.#load.bucketFaults.kinds.includes('stale-list') || (this.clusters.length > 1 && ledger.skewMs > 1)
     if (choice !== 'newest' || isUnclear)
-      return { backupId: chosen.id, takesOver, candidates: () => [chosen] }
+      return { backupId: chosen.id, takesOver, hasFaults, candidates: () => [chosen] }
     // A newer backup may still arrive.
     const candidates = () => this.#bucket.backupsOf(ledger).filter(({ number }) => number >= chosen.number)
-    return { backupId: null, takesOver, candidates }
+    return { backupId: null, takesOver, hasFaults, candidates }
   }
 
   /** They begin early, so that they hit the restore and the leaders that fill their logs. */

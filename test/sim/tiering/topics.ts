@@ -5,13 +5,13 @@ import { leastInSync, MINIMUM_KEY, RETENTION_KEY } from '../workload/operation.t
 /** Tiered. Only the operator deletes its records. */
 export const TIERED = 'tiered'
 /** Tiered, with a total retention by time. */
-export const EXPIRING = 'expiring'
+const EXPIRING = 'expiring'
 /** Tiered, with a total retention by size. */
 export const BOUNDED = 'bounded'
 /** Only backed up, until the operator turns tiering on. */
 export const SWITCHING = 'switching'
 /** Only backed up. */
-export const COMPACTED = 'compacted'
+const COMPACTED = 'compacted'
 /** The operator creates and deletes topics with this prefix. */
 export const PASSING = 'passing-'
 export const OFFSETS_TOPIC = '__consumer_offsets'

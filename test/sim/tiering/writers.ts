@@ -17,7 +17,7 @@ export interface WriterOptions {
   readonly onAcknowledged: (log: CommittedLog, offset: number, value: string | null) => void
 }
 
-export const TRANSACTION_TIMEOUT_MS = 2000
+const TRANSACTION_TIMEOUT_MS = 2000
 const PADDING_MAX = 400
 const KEYS = 5
 /** Timestamps lie up to this far in the past, so they don't rise with the offsets. */
