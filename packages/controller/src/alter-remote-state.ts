@@ -60,9 +60,9 @@ function headRecords(
   const isConfigured = topicConfigTable.resolve(image.configs.forTopic(topic.name))['remote.storage.enable']
   const isTiered = asked.isTiered === isConfigured ? isConfigured : partition.head?.isTiered === true
   const isDrop = isNext && asked.manifestKey === ''
-  if (isDrop && isTiered) return STALE
+  if (isDrop && isTiered && partition.head?.isTiered === true) return STALE
   const startOffset =
-    isDrop || asked.startOffset > present.startOffset ? asked.startOffset : present.startOffset
+    (isDrop && !isTiered) || asked.startOffset > present.startOffset ? asked.startOffset : present.startOffset
   const objects = isNext ? asked : { ...present, bytes: asked.bytes }
   const head = withoutDeleted({ ...objects, startOffset, isTiered, isRestored: false })
   return [metadataRecord('RemoteLogRecord', { topicId, partitionId, head })]

@@ -1,6 +1,13 @@
 export { BlockCache } from './block-cache.ts'
 export { Catalog } from './catalog.ts'
-export { backupStatus, type Checkpoint, chooseBackup, listBackups, writeCheckpoint } from './checkpoint.ts'
+export {
+  backupStatus,
+  type Checkpoint,
+  chooseBackup,
+  listBackups,
+  listCheckpoints,
+  writeCheckpoint,
+} from './checkpoint.ts'
 export { Draft, type UploadSource } from './draft.ts'
 export { type CheckpointName, checkpointName, parseCheckpointKey, topicsFolder } from './keys.ts'
 export { EMPTY_MANIFEST, filledEndOffset, type Manifest, PAGE_OBJECTS } from './layout.ts'

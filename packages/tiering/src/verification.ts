@@ -39,12 +39,18 @@ export async function verifyBackup(
       onProgress(bytes)
     }
     for (const [index, { head }] of partitions.entries()) {
-      const onFailed = (error: unknown): void => {
+      const onFailed = (error: unknown, where = ''): void => {
         if (!isLost(error)) throw error
-        topic.problems.push(`${name}-${index}: ${error.message}`)
+        topic.problems.push(`${name}-${index}: ${error.message}${where}`)
       }
       if (head !== undefined)
-        work.push(turns.run(() => verifyHead(catalog, head, onVerified, onFailed).catch(onFailed)))
+        work.push(
+          turns.run(() =>
+            verifyHead(catalog, head, onVerified, onFailed).catch((error: unknown) =>
+              onFailed(error, ` (it may list records up to offset ${head.endOffset})`),
+            ),
+          ),
+        )
     }
   }
   await Promise.all(work)
@@ -55,13 +61,16 @@ async function verifyHead(
   catalog: Catalog,
   head: RemoteHead,
   onVerified: (object: ObjectEntry) => void,
-  onFailed: (error: unknown) => void,
+  onFailed: (error: unknown, where: string) => void,
 ): Promise<void> {
   let offset = head.startOffset
   for await (const object of catalog.objects(head)) {
     if (object.startOffset > offset) break
     offset = object.endOffset
-    await verifyObject(catalog, object).then(() => onVerified(object), onFailed)
+    await verifyObject(catalog, object).then(
+      () => onVerified(object),
+      (error: unknown) => onFailed(error, ` (its records end before offset ${object.endOffset})`),
+    )
   }
   if (offset !== head.endOffset) throw damaged(head.manifestKey, `it lists no object for offset ${offset}`)
 }

@@ -91,13 +91,14 @@ export class BackupHandler {
     const { context } = this.#dependencies
     const onWaiting = (what: string): void => void (progress.waitsFor = what)
     const isUnwanted = (): boolean => progress.isOver
+    const mayMove = isFull
     let round: BackupRound | null = null
     for (let failures = 1; ; failures++) {
       try {
         if (context.cluster.image.remoteStore === null) await this.#keeper.configure()
         await this.#requireWork()
         isFull &&= round?.hasUploaded !== true
-        round = new BackupRound(this.#dependencies, { isFull, isUnwanted, onWaiting })
+        round = new BackupRound(this.#dependencies, { isFull, mayMove, isUnwanted, onWaiting })
         return await round.run()
       } catch (error) {
         const isKnown = error instanceof BackupError || error instanceof ObjectStoreError
@@ -119,7 +120,9 @@ export class BackupHandler {
   async #restore({ backupId, takesOver, validateOnly }: Request): Promise<Response> {
     const { context, state, store } = this.#dependencies
     if (context.cluster.image.remoteStore === null) await this.#keeper.configure()
-    const backup = await chooseBackup(store, backupId)
+    const backup = await chooseBackup(store, backupId).catch((error: unknown) => {
+      throw error instanceof ObjectStoreError && isFinal(error) ? new BackupError(error.message, true) : error
+    })
     const problem = restoreProblem(await state.currentImage(), backup.image)
     if (problem !== null) throw new BackupError(problem, true)
     if (validateOnly) return this.#holding(backup)

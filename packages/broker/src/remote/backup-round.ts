@@ -15,10 +15,10 @@ import { MetadataDelta, type MetadataImage, topicConfigTable, TRANSACTIONS_TOPIC
 import { pause } from '@millrace/partition'
 import { CutStep, ErrorCode, errorInfo, metadataRecord } from '@millrace/protocol'
 import type { MetadataRecord, RemoteStore, ResponseInputOf } from '@millrace/protocol'
-import { type Checkpoint, checkpointName, isLost, topicsFolder, writeCheckpoint } from '@millrace/tiering'
+import { type Checkpoint, checkpointName, topicsFolder, writeCheckpoint } from '@millrace/tiering'
 import type { ShardContext } from '../shard/shard-context.ts'
 import type { BrokerRequests } from '../transactions/broker-requests.ts'
-import { requireManifests, requireOneBucket } from './bucket-checks.ts'
+import { requireHome, requireManifests, requireOneBucket } from './bucket-checks.ts'
 import { BackupError, type RemoteState } from './remote-state.ts'
 
 type Answer = Required<Pick<ResponseInputOf<'CutBackup'>, 'partitions' | 'pending' | 'obstacles'>>
@@ -29,12 +29,12 @@ export interface RoundDependencies {
   readonly state: RemoteState
   readonly store: ObjectStore
   readonly brokers: Pick<BrokerRequests, 'send'>
-  /** The lost backups after which this shard has had everything uploaded again. */
-  readonly replacedKeys: Set<string>
 }
 
 export interface RoundOptions {
   readonly isFull: boolean
+  /** Whether the bucket may lack the earlier backups, because an operator has asked for a full one. */
+  readonly mayMove: boolean
   /** Once this is true, the round is given up. */
   isUnwanted(): boolean
   /** Gets what the round waits for. */
@@ -48,7 +48,6 @@ export class BackupRound {
   readonly #dependencies: RoundDependencies
   readonly #options: RoundOptions
   readonly #cutId: Uuid
-  #isFull: boolean
   #hasUploaded = false
   #leaders: NodeId[] = []
 
@@ -56,7 +55,6 @@ export class BackupRound {
     this.#dependencies = dependencies
     this.#options = options
     this.#cutId = randomUuid(dependencies.context.env.entropy)
-    this.#isFull = options.isFull
   }
 
   /** Whether every partition is uploaded, even if the round has failed since. */
@@ -74,14 +72,10 @@ export class BackupRound {
     const isBackup = begun.backedUpSinceMs >= 0
     // A folder that is listed before the image is taken, and has no topic there, belongs to a deleted topic.
     const folders = await store.folders(topicsFolder(storeId))
-    const isMoved = isBackup && (await this.#isLastBackupLost(begun))
-    this.#isFull ||= isMoved && !this.#dependencies.replacedKeys.has(begun.backupKey)
+    if (!this.#options.mayMove) await requireHome(store, begun, context.config.nodeId)
     const { image, cutImage } = isBackup ? await this.#cutAndUpload() : await this.#present()
     this.#hasUploaded = true
-    if (isMoved) {
-      this.#dependencies.replacedKeys.add(begun.backupKey)
-      await requireManifests(store, image)
-    }
+    if (this.#options.mayMove) await requireManifests(store, image)
     const goneTopics = folders.filter((id) => cutImage.topics.byId(id as Uuid) === undefined)
     const number = checkpointNumber + 1
     await this.#reserve(begun)
@@ -107,21 +101,6 @@ export class BackupRound {
         throw new BackupError('another backup came first')
       return { ...present, checkpointNumber: checkpointNumber + 1 }
     })
-  }
-
-  /** Then the bucket was emptied or replaced, and the heads name objects that are gone. */
-  async #isLastBackupLost({ backupKey }: RemoteStore): Promise<boolean> {
-    if (backupKey === '') return false
-    try {
-      await this.#dependencies.store.get(backupKey, { position: 0, length: 1 })
-      return false
-    } catch (error) {
-      if (!isLost(error)) throw error
-      const { log } = this.#dependencies.context.env
-      if (!this.#dependencies.replacedKeys.has(backupKey))
-        log.error({ reason: error.message }, 'the last backup is lost: all that is on disk is uploaded again')
-      return true
-    }
   }
 
   async #present(): Promise<{ image: MetadataImage; cutImage: MetadataImage }> {
@@ -209,7 +188,7 @@ export class BackupRound {
   }
 
   async #askOne(broker: NodeId, step: number): Promise<ResponseInputOf<'CutBackup'>> {
-    const request = { cutId: this.#cutId, step, isFull: this.#isFull }
+    const request = { cutId: this.#cutId, step, isFull: this.#options.isFull }
     const response = await this.#dependencies.brokers
       .send(broker, 'CutBackup', request, REQUEST_MS)
       .catch((error: unknown) => {
@@ -250,8 +229,9 @@ function requireAll(
 ): void {
   for (const { name, id, partitions } of topics.values()) {
     if (!isWanted(name)) continue
-    for (const [index, { leaderEpoch }] of partitions.entries()) {
+    for (const [index, { leaderEpoch, head }] of partitions.entries()) {
       if (reported.get(`${id}/${index}`)?.leaderEpoch === leaderEpoch) continue
+      if (head?.isRestored === true) throw new BackupError(`${name}-${index} is still being restored`)
       const why =
         name === TRANSACTIONS_TOPIC ? 'is loading, or has a transaction that lacks a marker' : 'is not served'
       throw new BackupError(`${name}-${index} ${why}`)

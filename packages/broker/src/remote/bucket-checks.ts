@@ -1,11 +1,30 @@
 /** Checks that the objects of a backup are where its readers will look for them. */
-import type { NodeId, ObjectStore } from '@millrace/base'
+import { type NodeId, type ObjectStore, ObjectStoreError } from '@millrace/base'
 import type { MetadataImage } from '@millrace/metadata'
-import { isLost } from '@millrace/tiering'
+import type { RemoteStore } from '@millrace/protocol'
+import { isLost, listCheckpoints } from '@millrace/tiering'
 import { BackupError } from './remote-state.ts'
 
 /** One lost object must not stop all backups. */
 const SAMPLES = 3
+
+/**
+ * Refuses a bucket that lacks the cluster's backups. Records that go to a wrong place may then leave the disks.
+ * @throws ObjectStoreError
+ */
+export async function requireHome(
+  store: ObjectStore,
+  { storeId, backupKey, backedUpSinceMs }: RemoteStore,
+  self: NodeId,
+): Promise<void> {
+  if (backedUpSinceMs < 0 || backupKey === '' || (await exists(store, backupKey))) return
+  if ((await listCheckpoints(store, storeId)).length > 0) return
+  throw new ObjectStoreError(
+    'refused',
+    `broker ${self} finds none of this cluster's backups in its bucket. Check that remote.storage.url is the same place ` +
+      'for all brokers. If the bucket is new or was emptied, run `millrace backup now --full`',
+  )
+}
 
 /**
  * After a change of the bucket, tiered records may be only in the old one.

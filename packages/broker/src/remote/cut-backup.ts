@@ -53,6 +53,7 @@ export class ShardCuts {
       ({ partition, isCopying }) => isCopying && stepOf(partition.topic) === step,
     )
     for (const uploader of uploaders) cuts.set(uploader, uploader.cut(cutId, isFull))
+    if (isFull) this.#bucket.trust()
     this.#bucket.uploads.hurry(uploaders)
     return { partitions: uploaders.map((uploader) => described(uploader, cuts.get(uploader)!)) }
   }

@@ -20,7 +20,6 @@ export class ShardBackups {
       state: bucket.state,
       store: bucket.dependencies.catalog.store,
       brokers,
-      replacedKeys: new Set<string>(),
     }
     const cuts = new ShardCuts(context, bucket, hold)
     this.#keeper = new StoreKeeper(dependencies, bucket)

@@ -6,6 +6,7 @@ import { BufferPool, LogLimiter, type ObjectStore, ObjectStoreError } from '@mil
 import { type Partition, type RemoteDependencies, type Uploader, UploadQueue } from '@millrace/partition'
 import { BlockCache, Catalog, Pace, Turns } from '@millrace/tiering'
 import type { ShardContext } from '../shard/shard-context.ts'
+import { requireHome } from './bucket-checks.ts'
 import { RemoteState } from './remote-state.ts'
 
 /** A broker's uploads hold this many full objects, or one for each shard. */
@@ -25,6 +26,8 @@ export class ShardBucket {
   readonly #partitions: () => Iterable<Partition>
   readonly #logLimiter = new LogLimiter(LOG_WINDOW_MS, LOG_LINES_MAX)
   #isTicking = false
+  /** Whether the bucket is known to be the cluster's. It can't change while the process runs. */
+  #isHome = false
 
   constructor(context: ShardContext, partitions: () => Iterable<Partition>) {
     const { env, config, deadlines, cluster } = context
@@ -45,6 +48,7 @@ export class ShardBucket {
       fetchPace: new Pace(clock, remote.fetchBytesPerSecondMax / shards),
       fillings: new Turns(FILLINGS_MAX),
       store: () => cluster.image.remoteStore,
+      checkBucket: () => this.#checkBucket(),
       alterHead: async (log) => (await this.state.alter({ log })).errorCode,
       report: (fields, { message: reason }, message) => {
         if (!this.#logLimiter.admits(clock.monoMs(), message + reason) || context.isDraining) return
@@ -69,6 +73,19 @@ export class ShardBucket {
 
   close(): void {
     this.dependencies.catalog.store.close()
+  }
+
+  /** An operator has asked for a full backup, which may go to a new bucket. */
+  trust(): void {
+    this.#isHome = true
+  }
+
+  async #checkBucket(): Promise<void> {
+    const { cluster, config } = this.#context
+    const store = cluster.image.remoteStore!
+    if (this.#isHome) return
+    await requireHome(this.dependencies.catalog.store, store, config.nodeId)
+    if (store.backupKey !== '' && store.backedUpSinceMs >= 0) this.#isHome = true
   }
 
   #tick(): void {

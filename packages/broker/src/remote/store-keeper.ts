@@ -102,7 +102,7 @@ export class StoreKeeper {
     if (store?.checkpointNumber === 0 && store.ancestors.length === 0) await this.#mentionBackups()
     if (store === null || !this.#isDue(store)) return
     const startMs = env.clock.monoMs()
-    const options = { isFull: false, isUnwanted: () => !this.#isKeeper, onWaiting: () => {} }
+    const options = { isFull: false, mayMove: false, isUnwanted: () => !this.#isKeeper, onWaiting: () => {} }
     const { name } = await new BackupRound(this.#dependencies, options).run()
     this.#headsAtMs = env.clock.monoMs()
     const tookMs = Math.round(this.#headsAtMs - startMs)

@@ -309,6 +309,28 @@ test('after a move to an empty bucket, no backup is made without the tiered reco
     .poll(async () => (await cli('topic describe clicks')).stdout)
     .toMatch(/ 0 +0 B +\d+ B +0 B +yes\n/)
   for (const store of globSync(join(folder, '*'))) rmSync(store, { recursive: true })
-  for (const _ of [1, 2])
-    expect((await cli('backup now')).stderr).toContain('clicks-0 has records that are not on disk')
+  expect((await cli('backup now')).stderr).toContain("finds none of this cluster's backups")
+  expect((await cli('backup now --full')).stderr).toContain('clicks-0 has records that are not on disk')
+})
+
+test('tiering does not bring back what compaction has removed', async () => {
+  const { settings } = newBucket()
+  const often = { 'log.retention.check.interval.ms': 20, 'log.cleaner.backoff.ms': 20 }
+  await using server = await startEmbeddedServer({ settings: { ...settings, ...often } })
+  const cli = cliOf(server)
+  const values = async () => (await cli('consume table --from beginning --exit-at-end')).stdout
+  await cli('topic create table --partitions 1 --config cleanup.policy=compact')
+  await using producer = new Producer({ bootstrap: server.bootstrap })
+  for (const value of ['old', 'new']) await producer.send('table', { key: 'one', value })
+  await cli('backup now')
+  await cli('topic alter table --set max.compaction.lag.ms=1')
+  await expect.poll(values).toBe('new\n')
+  await cli(
+    'topic alter table --set cleanup.policy=delete --set remote.storage.enable=true --set local.retention.ms=1',
+  )
+  await cli('backup now')
+  await expect
+    .poll(async () => (await cli('topic describe table')).stdout)
+    .toMatch(/ 0 +0 B +\d+ B +0 B +yes\n/)
+  expect(await values()).toBe('new\n')
 })

@@ -39,6 +39,7 @@ export function canBeginAnew({ log }: RemotePartition, head: RemoteHead): boolea
 export async function beginDraft(input: DraftingInput): Promise<Drafting> {
   const { partition, dependencies, head } = input
   const { catalog, report } = dependencies
+  await dependencies.checkBucket()
   if (head.manifestKey === '' || (input.wantsAnew && canBeginAnew(partition, head))) return anew(input)
   let manifest: Manifest | null = null
   try {

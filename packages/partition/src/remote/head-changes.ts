@@ -6,7 +6,7 @@
  */
 import { backoffMs, type BackoffOptions, type Offset } from '@millrace/base'
 import { ErrorCode, type RemoteHead } from '@millrace/protocol'
-import { headOf, InterruptedError, nameOf, pause } from './remote-dependencies.ts'
+import { headOf, InterruptedError, nameOf, NO_HEAD, pause } from './remote-dependencies.ts'
 import type { RemoteDependencies, RemotePartition } from './remote-dependencies.ts'
 
 const BACKOFF: BackoffOptions = { initialMs: 50, maxMs: 2000 }
@@ -58,7 +58,9 @@ export class HeadChanges {
       const fields = decide(present)
       if (fields === null) return
       const isDrop = fields.manifestKey === ''
-      const head = isDrop ? { ...present, ...fields } : this.#updated({ ...present, ...fields })
+      const head = isDrop
+        ? { ...present, ...fields }
+        : this.#withoutCompacted(present, this.#updated({ ...present, ...fields }))
       const { leaderEpoch } = replica
       const errorCode = await this.#dependencies.alterHead({ topicId, partitionIndex, leaderEpoch, head })
       if (errorCode === ErrorCode.NONE) return this.#reportGap(present, head)
@@ -86,6 +88,14 @@ export class HeadChanges {
       },
       'the records in the bucket are given up, because they end before those on disk begin',
     )
+  }
+
+  /** The objects of a backup still have the records that compaction has removed. Tiering would bring those back. */
+  #withoutCompacted(present: RemoteHead, next: RemoteHead): RemoteHead {
+    const wasCompacted = this.#partition.log.compaction.compactedAt >= 0
+    if (present.isTiered || !next.isTiered || next.manifestKey === '' || !wasCompacted) return next
+    const { startOffset } = next
+    return { ...NO_HEAD, number: present.number + 1, startOffset, endOffset: startOffset, isTiered: true }
   }
 
   #updated(head: RemoteHead): RemoteHead {

@@ -32,6 +32,8 @@ export interface RemoteDependencies {
    * @returns an error code; REQUEST_TIMED_OUT if the outcome is unknown
    */
   alterHead(change: NonNullable<RequestOf<'AlterRemoteState'>['log']>): Promise<number>
+  /** @throws ObjectStoreError if this broker's bucket is not the cluster's */
+  checkBucket(): Promise<void>
   /** Logs a failure, unless many are being logged. */
   report(fields: object, error: Error, message: string): void
 }
