@@ -4,7 +4,7 @@
  *
  * - The replica is to lead, and its log ends below the head or differs from it: after a restore, a lost disk or an
  *   unclean election.
- * - It follows a tiered partition, and its leader no longer has the next records on disk.
+ * - It follows a tiered partition, and its leader no longer has the next records on disk, or can't check the last ones.
  * - It follows a tiered partition, and is empty. This only saves time, so it is given up if the bucket fails.
  *
  * Invariant: the replica's core is stopped while the log is being filled.
@@ -30,8 +30,8 @@ export class LogGate implements ReplicaGate {
   #isFilling = false
   #isClosed = false
   #hasTriedShortcut = false
-  /** The leader's local start, if it lay beyond this log's end. */
-  #leaderStartOffset = 0 as Offset
+  /** The leader's local start, if this log can't be continued from there. */
+  #leaderStartOffset: Offset | null = null
 
   constructor(partition: RemotePartition, dependencies: RemoteDependencies) {
     this.#partition = partition
@@ -51,12 +51,33 @@ export class LogGate implements ReplicaGate {
     return this.#isFilling
   }
 
-  onRecordsGone(leaderStartOffset: Offset): boolean {
+  refusesAnswer(leaderStartOffset: Offset): boolean {
+    const isRefused = !this.#canContinueAt(leaderStartOffset)
+    this.#leaderStartOffset = isRefused ? leaderStartOffset : null
+    return isRefused
+  }
+
+  #canContinueAt(leaderStartOffset: Offset): boolean {
+    const { log, settings } = this.#partition
+    if (leaderStartOffset < log.logEndOffset) return true
     const { isTiered, startOffset } = headOf(this.#partition)
-    const isBehind = leaderStartOffset > this.#partition.log.logEndOffset
-    if (!isTiered || !isBehind || startOffset >= leaderStartOffset) return false
-    this.#leaderStartOffset = leaderStartOffset
-    return true
+    // The leader may know a head that has not arrived here.
+    if (!isTiered && !(settings.isTiered && this.#dependencies.store() !== null)) return true
+    return leaderStartOffset > log.logEndOffset ? startOffset >= leaderStartOffset : this.#isKnownToMatch
+  }
+
+  /**
+   * A leader can't compare the records below its start with ours. If they differ, our producers are wrong too, and a
+   * transaction could stay open here for ever.
+   */
+  get #isKnownToMatch(): boolean {
+    const { log, highWatermark, image } = this.#partition
+    const head = headOf(this.#partition)
+    if (highWatermark >= log.logEndOffset) return true
+    const lastEpoch = epochAt(log, log.logEndOffset - 1)
+    const isAsHead =
+      head.manifestKey !== '' && head.endOffset === log.logEndOffset && head.leaderEpoch === lastEpoch
+    return isAsHead || lastEpoch === image.leaderEpoch
   }
 
   close(): void {
@@ -68,9 +89,12 @@ export class LogGate implements ReplicaGate {
     const { head } = image
     if (head === undefined || log.failure !== null) return false
     if (image.leader === this.#dependencies.nodeId) return this.#isNeededToLead
-    if (!head.isTiered || head.manifestKey === '' || log.logEndOffset >= head.endOffset) return false
+    if (!head.isTiered) return false
+    const leaderStartOffset = this.#leaderStartOffset
+    if (leaderStartOffset !== null)
+      return head.endOffset >= leaderStartOffset && !this.#canContinueAt(leaderStartOffset)
     const isEmpty = log.logStartOffset === log.logEndOffset
-    return log.logEndOffset < this.#leaderStartOffset || (isEmpty && !this.#hasTriedShortcut)
+    return isEmpty && !this.#hasTriedShortcut && head.manifestKey !== '' && log.logEndOffset < head.endOffset
   }
 
   get #isNeededToLead(): boolean {
@@ -118,6 +142,7 @@ export class LogGate implements ReplicaGate {
       }
     }
     this.#isFilling = false
+    this.#leaderStartOffset = null
     this.#hasTriedShortcut = true
     this.fault = null
     this.#partition.replica.reopen()

@@ -99,8 +99,8 @@ export interface ReplicaGate {
   readonly isToShut: boolean
   /** Called at each start. */
   holdsBack(): boolean
-  /** The leader lacks the offset that this replica asked for. @returns whether the gate sees to that */
-  onRecordsGone(leaderStartOffset: Offset): boolean
+  /** Called with the leader's log start before the core gets an answer. @returns whether the answer must be dropped */
+  refusesAnswer(leaderStartOffset: Offset): boolean
 }
 
 /** What the checkpoint files say about a replica that is opened. */

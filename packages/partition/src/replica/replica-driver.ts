@@ -314,8 +314,7 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
   }
 
   onFetchAnswer(fetchId: number, answer: FetchAnswer | null): void {
-    const isOutOfRange = answer?.kind === 'error' && answer.error === 'OFFSET_OUT_OF_RANGE'
-    if (isOutOfRange && this.#gate?.onRecordsGone(answer.logStartOffset) === true)
+    if (answer !== null && this.#gate?.refusesAnswer(answer.logStartOffset) === true)
       return this.#gate.isToShut ? this.reopen() : this.onFetchAnswer(fetchId, null)
     const mayGoOn =
       answer?.kind !== 'records' ||
