@@ -12,7 +12,7 @@ export const STORE = idOf('s')
 export const TOPIC = idOf('t')
 
 class MemoryStore {
-  objects = new Map()
+  objects = new Map<string, Buffer>()
   gets = []
 
   async put(key, chunks) {

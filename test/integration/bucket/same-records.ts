@@ -38,7 +38,9 @@ interface Questions {
 /** @returns a line for each record that it has read, and then one for each time's offset */
 type Client = (bootstrap: string, questions: Questions, lastOffset: number) => Promise<string[]>
 
-function lineOf(offset: number, timestamp: number, key: unknown, value: unknown, headers: object): string {
+type Text = string | Buffer | null
+
+function lineOf(offset: number, timestamp: number, key: Text, value: Text, headers: object): string {
   const pairs = Object.entries(headers).map(([name, text]) => `${name}=${text}`)
   return `${offset} ${timestamp} ${key ?? 'NULL'} ${value ?? 'NULL'} ${pairs.join()}`
 }
