@@ -1,7 +1,8 @@
 /** Reads what is left of a partition's objects, after an operator has accepted their loss. */
-import type { Offset } from '@millrace/base'
+import { ObjectStoreError, type Offset } from '@millrace/base'
 import type { RemoteHead } from '@millrace/protocol'
 import type { Catalog } from './catalog.ts'
+import type { ObjectEntry } from './layout.ts'
 import { isLost } from './sealed.ts'
 
 /** The records from the last block up to `endOffset` are lost. */
@@ -15,9 +16,33 @@ const TRIES = 3
 
 /** Yields each block, or a loss in its place. @throws ObjectStoreError if the bucket fails */
 export async function* salvage(catalog: Catalog, head: RemoteHead): AsyncGenerator<Buffer | Loss> {
-  const objects = await orLoss(head.endOffset, () => Array.fromAsync(catalog.objects(head)))
-  if ('reason' in objects) return yield objects
+  // In a wrong or unmounted bucket, every object would seem lost.
+  const storeFolder = head.manifestKey.slice(0, head.manifestKey.indexOf('/') + 1)
+  if ((await catalog.store.list(storeFolder, '')).length === 0)
+    throw new ObjectStoreError(
+      'refused',
+      `the bucket has nothing in ${storeFolder}: check remote.storage.url`,
+    )
+  const manifest = await orLoss(head.endOffset, () => catalog.manifest(head))
+  if ('reason' in manifest) return yield manifest
+  for (const { startOffset, endOffset } of manifest.pages) {
+    if (endOffset <= head.startOffset) continue
+    const read = () =>
+      Array.fromAsync(catalog.objects(head, startOffset, (span) => span.startOffset < endOffset))
+    const objects = await orLoss(endOffset, read)
+    if ('reason' in objects) yield objects
+    else yield* salvageObjects(catalog, head, objects)
+  }
+  yield* salvageObjects(catalog, head, manifest.objects)
+}
+
+async function* salvageObjects(
+  catalog: Catalog,
+  head: RemoteHead,
+  objects: readonly ObjectEntry[],
+): AsyncGenerator<Buffer | Loss> {
   for (const object of objects) {
+    if (object.endOffset <= head.startOffset) continue
     const blocks = await orLoss(object.endOffset, () => catalog.blocksOf(object))
     if ('reason' in blocks) yield blocks
     else {

@@ -1,6 +1,7 @@
 import { ProducerTrail } from '@millrace/storage'
 import { expect, test } from 'vitest'
 import { Catalog, findRemoteTimestamp, PAGE_OBJECTS, remoteMaxTimestamp, retained } from '../src/index.ts'
+import { salvage } from '../src/salvage.ts'
 import { Uploads } from './rig.ts'
 
 async function manyObjects(count) {
@@ -74,4 +75,16 @@ test('an object without timestamps ages from its upload', async () => {
   const startAt = async (oldestMs) =>
     (await retained(uploads.catalog, uploads.head, { oldestMs, bytesMax: Infinity })).startOffset
   expect([await startAt(uploads.clock.wallNow), await startAt(uploads.clock.wallNow + 1)]).toEqual([0, 2])
+})
+
+test('a salvage loses only the offsets of a lost page, and takes no empty bucket for a loss', async () => {
+  const { store, head, batches } = await manyObjects(2 * PAGE_OBJECTS + 1)
+  const salvaged = () => Array.fromAsync(salvage(new Catalog(store, 2 ** 20), head))
+  await store.delete([store.keys().find((key) => key.endsWith('.page'))])
+  expect(await salvaged()).toEqual([
+    { endOffset: 2 * PAGE_OBJECTS, reason: expect.stringContaining('.page') },
+    ...batches.slice(PAGE_OBJECTS),
+  ])
+  store.objects.clear()
+  await expect(salvaged()).rejects.toThrow('check remote.storage.url')
 })

@@ -83,6 +83,7 @@ describe('the real world', () => {
         'jobs',
         'log',
         'net',
+        'openObjectStore',
         'rng',
         'saltPassword',
         'timers',

@@ -18,7 +18,7 @@ import type { MetadataRecord, RemoteStore, ResponseInputOf } from '@millrace/pro
 import { type Checkpoint, checkpointName, topicsFolder, writeCheckpoint } from '@millrace/tiering'
 import type { ShardContext } from '../shard/shard-context.ts'
 import type { BrokerRequests } from '../transactions/broker-requests.ts'
-import { requireHome, requireManifests, requireOneBucket } from './bucket-checks.ts'
+import { requireHome, requireTieredRecords, requireOneBucket } from './bucket-checks.ts'
 import { BackupError, type RemoteState } from './remote-state.ts'
 
 type Answer = Required<Pick<ResponseInputOf<'CutBackup'>, 'partitions' | 'pending' | 'obstacles'>>
@@ -75,7 +75,7 @@ export class BackupRound {
     if (!this.#options.mayMove) await requireHome(store, begun, context.config.nodeId)
     const { image, cutImage } = isBackup ? await this.#cutAndUpload() : await this.#present()
     this.#hasUploaded = true
-    if (this.#options.mayMove) await requireManifests(store, image)
+    if (this.#options.mayMove) await requireTieredRecords(store, image)
     const goneTopics = folders.filter((id) => cutImage.topics.byId(id as Uuid) === undefined)
     const number = checkpointNumber + 1
     await this.#reserve(begun)

@@ -1,8 +1,8 @@
 /** Checks that the objects of a backup are where its readers will look for them. */
 import { type NodeId, type ObjectStore, ObjectStoreError } from '@millrace/base'
 import type { MetadataImage } from '@millrace/metadata'
-import type { RemoteStore } from '@millrace/protocol'
-import { isLost, listCheckpoints } from '@millrace/tiering'
+import type { RemoteHead, RemoteStore } from '@millrace/protocol'
+import { Catalog, isLost, listCheckpoints } from '@millrace/tiering'
 import { BackupError } from './remote-state.ts'
 
 /** One lost object must not stop all backups. */
@@ -30,13 +30,13 @@ export async function requireHome(
  * After a change of the bucket, tiered records may be only in the old one.
  * @throws BackupError, ObjectStoreError
  */
-export async function requireManifests(store: ObjectStore, { topics }: MetadataImage): Promise<void> {
+export async function requireTieredRecords(store: ObjectStore, { topics }: MetadataImage): Promise<void> {
   for (const { name, partitions } of topics.values()) {
     for (const [index, { head }] of partitions.entries()) {
-      if (head?.isTiered !== true || head.manifestKey === '' || (await exists(store, head.manifestKey)))
-        continue
+      const problem = head?.isTiered === true ? await firstObjectProblem(store, head) : null
+      if (problem === null) continue
       throw new BackupError(
-        `${name}-${index} has records that are not on disk, and the bucket lacks ${head.manifestKey}. ` +
+        `${name}-${index} has records that are not on disk, and ${problem}. ` +
           'If remote.storage.url has changed, copy the old objects there. Otherwise delete those records',
         true,
       )
@@ -69,6 +69,17 @@ export async function requireOneBucket(
         'Check that remote.storage.url is the same place for all brokers, then run `millrace backup now --full`',
       true,
     )
+  }
+}
+
+async function firstObjectProblem(store: ObjectStore, head: RemoteHead): Promise<string | null> {
+  try {
+    const first = await new Catalog(store, 0).objects(head).next()
+    if (first.done !== true) await store.get(first.value.key, { position: 0, length: 1 })
+    return null
+  } catch (error) {
+    if (!isLost(error)) throw error
+    return error.failure === 'missing' ? error.message : null
   }
 }
 

@@ -53,7 +53,7 @@ export class ShardCuts {
       ({ partition, isCopying }) => isCopying && stepOf(partition.topic) === step,
     )
     for (const uploader of uploaders) cuts.set(uploader, uploader.cut(cutId, isFull))
-    if (isFull) this.#bucket.trust()
+    if (isFull) this.#bucket.fullCuts.add(cutId)
     this.#bucket.uploads.hurry(uploaders)
     return { partitions: uploaders.map((uploader) => described(uploader, cuts.get(uploader)!)) }
   }
@@ -102,6 +102,7 @@ export class ShardCuts {
     const known = this.#byId.get(cutId)
     if (known === undefined) return
     this.#byId.delete(cutId)
+    this.#bucket.fullCuts.delete(cutId)
     this.#context.deadlines.cancel(known.expiry)
     for (const cut of known.cuts.values()) cut.isVoid = true
   }

@@ -22,6 +22,8 @@ export class ShardBucket {
   readonly state: RemoteState
   readonly dependencies: RemoteDependencies
   readonly uploads: UploadQueue
+  /** The running backups that an operator has asked for in full. They may go to a new bucket. */
+  readonly fullCuts = new Set<string>()
   readonly #context: ShardContext
   readonly #partitions: () => Iterable<Partition>
   readonly #logLimiter = new LogLimiter(LOG_WINDOW_MS, LOG_LINES_MAX)
@@ -75,15 +77,10 @@ export class ShardBucket {
     this.dependencies.catalog.store.close()
   }
 
-  /** An operator has asked for a full backup, which may go to a new bucket. */
-  trust(): void {
-    this.#isHome = true
-  }
-
   async #checkBucket(): Promise<void> {
     const { cluster, config } = this.#context
     const store = cluster.image.remoteStore!
-    if (this.#isHome) return
+    if (this.#isHome || this.fullCuts.size > 0) return
     await requireHome(this.dependencies.catalog.store, store, config.nodeId)
     if (store.backupKey !== '' && store.backedUpSinceMs >= 0) this.#isHome = true
   }

@@ -310,6 +310,7 @@ test('after a move to an empty bucket, no backup is made without the tiered reco
     .toMatch(/ 0 +0 B +\d+ B +0 B +yes\n/)
   for (const store of globSync(join(folder, '*'))) rmSync(store, { recursive: true })
   expect((await cli('backup now')).stderr).toContain("finds none of this cluster's backups")
+  await write(server, 'clicks', 1)
   expect((await cli('backup now --full')).stderr).toContain('clicks-0 has records that are not on disk')
 })
 
@@ -333,4 +334,19 @@ test('tiering does not bring back what compaction has removed', async () => {
     .poll(async () => (await cli('topic describe table')).stdout)
     .toMatch(/ 0 +0 B +\d+ B +0 B +yes\n/)
   expect(await values()).toBe('new\n')
+})
+
+test('without backups, deleted records stay deleted after the end of tiering', async () => {
+  const { settings } = newBucket()
+  await using server = await startEmbeddedServer({ settings: { ...settings, 'remote.backup.enable': false } })
+  const cli = cliOf(server)
+  await cli('topic create clicks --partitions 1 --config remote.storage.enable=true')
+  await write(server, 'clicks', 3)
+  await expect.poll(async () => (await cli('topic describe clicks')).stdout).toMatch(/ yes\n/)
+  await using admin = new Admin({ bootstrap: server.bootstrap })
+  await admin.deleteRecords([{ topic: 'clicks', partition: 0, before: 2 }])
+  await cli('topic alter clicks --set remote.storage.enable=false --set remote.log.delete.on.disable=true')
+  await expect.poll(async () => (await cli('topic describe clicks')).stdout).not.toContain('TIERED')
+  await write(server, 'clicks', 1)
+  expect((await cli('consume clicks --from beginning --exit-at-end')).stdout).toBe('record 2\nrecord 0\n')
 })

@@ -20,7 +20,8 @@ import type { RemoteDependencies, RemotePartition } from './remote-dependencies.
 const BACKOFF: BackoffOptions = { initialMs: 250, maxMs: 5000 }
 /** So many tries fail before a topic that accepts a loss goes on without the bucket's records. */
 const TRIES_MIN = 3
-const ADVICE = '. To go on without it, set unclean.leader.election.enable=true for the topic'
+const BACKUPS_ADVICE = '. To go on with the records on disk, set remote.backup.enable=false for a while'
+const ACCEPT_ADVICE = '. To go on without it, set unclean.leader.election.enable=true for the topic'
 
 export class LogGate implements ReplicaGate {
   /** Why the filling has to be tried again; null if nothing has failed. */
@@ -132,10 +133,12 @@ export class LogGate implements ReplicaGate {
         )
           throw error
         this.#hasTriedShortcut = true
-        const isHopeless =
-          isLost(error) || (error instanceof ObjectStoreError && headOf(this.#partition).isTiered)
-        isSalvaging = isHopeless && failures >= TRIES_MIN && this.#partition.settings.acceptsLoss
-        this.fault = `the replica waits for its records from the bucket: ${error.message}${isLost(error) ? ADVICE : ''}`
+        const { isTiered, isRestored } = headOf(this.#partition)
+        // Any other log may have records that the bucket has lost. It goes on with them once backups are off.
+        const maySalvage = isTiered ? error instanceof ObjectStoreError : isRestored && isLost(error)
+        isSalvaging = maySalvage && failures >= TRIES_MIN && this.#partition.settings.acceptsLoss
+        const advice = !isLost(error) ? '' : maySalvage ? ACCEPT_ADVICE : BACKUPS_ADVICE
+        this.fault = `the replica waits for its records from the bucket: ${error.message}${advice}`
         report(nameOf(this.#partition), error, 'a log could not be filled from the bucket')
         if (!this.#isNeeded && !this.#isUnfinished) break
         await pause(this.#dependencies, backoffMs(BACKOFF, failures))

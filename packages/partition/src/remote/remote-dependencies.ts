@@ -51,6 +51,8 @@ export interface RemotePartition {
   readonly isOnlyReplica: boolean
   readonly highWatermark: Offset
   readonly lastStableOffset: Offset
+  /** @returns an error code */
+  deleteRecords(before: Offset, timeoutMs: number): Promise<number>
   writeStaged(): void
   wakeFetches(): void
   /** Drops the local records below `offset`, which is at most the high watermark. */

@@ -6,13 +6,19 @@
  */
 import { ObjectStoreError, type Offset } from '@millrace/base'
 import { TRANSACTIONS_TOPIC } from '@millrace/metadata'
-import type { RemoteHead } from '@millrace/protocol'
+import { ErrorCode, type RemoteHead } from '@millrace/protocol'
 import { settled } from '@millrace/storage'
 import { Cut } from './cut.ts'
 import { beginDraft, canBeginAnew, type Drafting, missesTombstones } from './drafting.ts'
 import { HeadChanges } from './head-changes.ts'
 import { LogSource, OvertakenError } from './log-source.ts'
-import { headOf, NO_HEAD, type RemoteDependencies, type RemotePartition } from './remote-dependencies.ts'
+import {
+  headOf,
+  NO_HEAD,
+  pause,
+  type RemoteDependencies,
+  type RemotePartition,
+} from './remote-dependencies.ts'
 import { UploadLag } from './upload-lag.ts'
 
 /** `head` needs only the controller. `object` needs the bucket, and about `bytes` of memory. */
@@ -23,6 +29,10 @@ const REACHED_MAX = 4
 
 /** After this long, damaged downloads mean a damaged object. */
 const DAMAGE_DOUBTED_MS = 20_000
+
+const DROP_RETRY_MS = 5000
+/** A draft that has made no progress for this long no longer holds compaction up. */
+const DRAFT_PATIENCE_MS = 5 * 60_000
 
 export class Uploader {
   readonly partition: RemotePartition
@@ -37,6 +47,8 @@ export class Uploader {
   #producers: { readonly manifestKey: string; readonly bytes: Buffer } | null = null
   /** When an upload first failed on a damaged download; Infinity if none has since the last head. */
   #damagedSinceMs = Infinity
+  /** When the draft began, or got its last object. */
+  #progressAtMs = 0
   #isAskedAnew = false
   #isStopped = false
   /** The bytes of new records that this leader has uploaded: in all, up to recent cuts, and up to the newest backup. */
@@ -62,7 +74,9 @@ export class Uploader {
 
   /** Compaction would replace records below a cut by records above it, or drop tombstones that a draft needs. */
   get pausesCompaction(): boolean {
-    return this.#cuts.some(({ isPending }) => isPending) || this.#drafting?.isAnew === true
+    const isStalled = this.#dependencies.clock.monoMs() - this.#progressAtMs > DRAFT_PATIENCE_MS
+    const isDrafting = this.#drafting?.isAnew === true && !isStalled
+    return this.#cuts.some(({ isPending }) => isPending) || isDrafting
   }
 
   /** @throws DiskError */
@@ -179,11 +193,24 @@ export class Uploader {
     this.#savedBytes = this.#reached.find(({ cutId }) => backupKey.includes(cutId))?.bytes ?? this.#savedBytes
   }
 
-  #updateHead(): Promise<void> {
+  async #updateHead(): Promise<void> {
+    const before = headOf(this.partition)
+    const isToDrop = this.#isToDrop(before)
+    if (isToDrop && !(await this.#moveStartToLogs(before))) return pause(this.#dependencies, DROP_RETRY_MS)
     return this.changes.change((head) => {
-      if (this.#isToDrop(head)) return { ...NO_HEAD, number: head.number + 1 }
+      if (this.#isToDrop(head))
+        return isToDrop && head.startOffset === before.startOffset
+          ? { ...NO_HEAD, number: head.number + 1 }
+          : null
       return this.changes.isOutdated ? {} : null
     })
+  }
+
+  /** Until the replicas have the head's start, only the head keeps the records below it deleted. @returns false if it failed */
+  async #moveStartToLogs({ startOffset }: RemoteHead): Promise<boolean> {
+    if (startOffset === 0) return true
+    if (startOffset > this.partition.highWatermark) return false
+    return (await this.partition.deleteRecords(startOffset, DROP_RETRY_MS)) === ErrorCode.NONE
   }
 
   async #upload(source: LogSource): Promise<void> {
@@ -204,6 +231,7 @@ export class Uploader {
     await draft.addObject(source, limitOffset, this.#dependencies.config.objectBytes)
     source.release()
     this.changes.check()
+    this.#progressAtMs = this.#dependencies.clock.monoMs()
     const isReplaceable = canBeginAnew(partition, headOf(partition)) || drafting.isAnew
     if (isReplaceable && missesTombstones(partition, from, drafting.droppedTombstonesEnd))
       return void (this.#drafting = null)
@@ -220,6 +248,7 @@ export class Uploader {
     const producers = this.#producers?.manifestKey === head.manifestKey ? this.#producers.bytes : null
     const { partition } = this
     const wantsAnew = this.#wantsAnew(head)
+    this.#progressAtMs = this.#dependencies.clock.monoMs()
     const dependencies = this.#dependencies
     const doubtsDamage = dependencies.clock.monoMs() - this.#damagedSinceMs < DAMAGE_DOUBTED_MS
     return beginDraft({ partition, dependencies, head, wantsAnew, doubtsDamage, producers })
