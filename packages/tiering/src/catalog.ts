@@ -38,6 +38,8 @@ const DOWNLOADS_MAX = 16
 const BLOCKS_AHEAD = 2
 /** Parsed JSON takes about this many times the memory of its text. */
 const PARSED_FACTOR = 3
+/** A reader leaves each index behind for good, so many of them would only make the heap grow with the objects. */
+const INDEXES_MAX = 256
 const EVERYTHING: Wanted = () => true
 
 export class Catalog {
@@ -45,6 +47,7 @@ export class Catalog {
   readonly #bytesMax: number
   /** The least recently used comes first. */
   readonly #cache = new Map<string, Cached>()
+  readonly #indexKeys = new Set<string>()
   readonly #downloads = new Turns(DOWNLOADS_MAX)
   #bytes = 0
 
@@ -88,6 +91,12 @@ export class Catalog {
 
   async blocksOf({ key, bytes, indexBytes }: ObjectEntry): Promise<Block[]> {
     const range = { position: bytes, length: indexBytes }
+    this.#indexKeys.add(key)
+    for (const oldest of this.#indexKeys) {
+      if (this.#indexKeys.size <= INDEXES_MAX) break
+      this.#indexKeys.delete(oldest)
+      this.#forget(oldest)
+    }
     const { blocks, aborted } = await this.#read<ObjectIndex>(key, () => this.store.get(key, range))
     return blocks.map((block) => ({ ...block, key, aborted }))
   }

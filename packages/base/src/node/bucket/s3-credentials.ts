@@ -42,7 +42,7 @@ export function environmentCredentials(variables: NodeJS.ProcessEnv): Credential
 
 /** The provider chain of the AWS SDK, which caches credentials and renews them before they expire. */
 export function awsCredentials(
-  load: () => Promise<AwsProviders> = () => import(AWS_PROVIDERS),
+  load: () => Promise<AwsProviders> = () => import(/* webpackIgnore: true */ AWS_PROVIDERS),
 ): CredentialSource {
   let provider: CredentialSource | null = null
   return async (options) => {
