@@ -80,10 +80,7 @@ export class LogWatch implements Disposable {
     const committed = ledger.log({ topic: partition.topic, partition: partition.index })
     if (committed?.identity.topicId !== partition.topicId) return
     const node = cluster.nodeOn(cluster.world.scheduler.owner!.node)
-    const { logStartOffset, logEndOffset } = partition.log
-    // After a crash, a log without batches does not trust its snapshot (`producer-recovery.ts`).
-    if (logStartOffset === logEndOffset)
-      committed.forgottenEnd = Math.max(committed.forgottenEnd, logEndOffset)
+    const { logEndOffset } = partition.log
     const seen = { localStart: -1, localEnd: logEndOffset, head: undefined, comparedEnd: -1 }
     const watched = { partition, node, committed, life: node.machine.lives, ...seen }
     const ofNode = this.#watched.get(node.plan.name) ?? new Map<string, Watched>()

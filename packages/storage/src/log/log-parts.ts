@@ -18,6 +18,7 @@ interface LogState extends CheckpointedLog {
   readonly config: LogConfig
   readonly logEndOffset: Offset
   readonly sizeBytes: number
+  readonly isClaimed: boolean
   readonly failure: DiskError | null
   readonly corruption: Corruption | null
   readonly producers: readonly ProducerEntry[]

@@ -7,7 +7,9 @@
 import { assert } from '@millrace/base'
 import type { Offset } from '@millrace/base'
 import type { LogCompaction } from '../compaction/log-compaction.ts'
-import type { DiskDone } from '../files/disk-step.ts'
+import { type DiskDone, step } from '../files/disk-step.ts'
+import { FileSuffix, segmentFileName } from '../files/file-name.ts'
+import { syncDirectory } from '../flush/failed-sync.ts'
 import type { ProducerTrail } from '../producer/producer-trail.ts'
 import { cutSegment } from '../segment/cut-segment.ts'
 import { closeSegments, Segment } from '../segment/segment.ts'
@@ -106,6 +108,15 @@ export class LogTruncation {
     this.#persistStartAndRecoveryPoint(isForward, () => dropped.unlink(removed, offset))
   }
 
+  /** Recovery trusts a snapshot at the first segment. So one of the old log must be gone for good before the new start is saved. */
+  #syncRemovedSnapshot(done: DiskDone): void {
+    const { log, options, flusher, start } = this.#parts
+    const name = segmentFileName(start.offset, FileSuffix.producerSnapshot)
+    const mayReturn = !log.isClaimed || [...flusher.removedNames].includes(name)
+    if (mayReturn) step(done, () => syncDirectory(options.disk, options.directory, 0, done))
+    else done(null)
+  }
+
   /**
    * Saves the log start offset and the recovery point. The order matters. A crash between the two writes must leave the
    * old log or an empty log, never a log that looks damaged.
@@ -119,13 +130,15 @@ export class LogTruncation {
       ? [persistStart, persistRecoveryPoint]
       : [persistRecoveryPoint, persistStart]
     flusher.hold((done) => {
-      first((error) => {
-        if (error !== null || isAbandoned()) return done(error)
-        second((secondError) => {
-          if (secondError === null) flusher.orFail(then)
-          done(secondError)
-        })
-      })
+      const andThen =
+        (next: () => void): DiskDone =>
+        (error) =>
+          error !== null || isAbandoned() ? done(error) : next()
+      const finish: DiskDone = (error) => {
+        if (error === null) flusher.orFail(then)
+        done(error)
+      }
+      this.#syncRemovedSnapshot(andThen(() => first(andThen(() => second(finish)))))
     })
   }
 

@@ -118,13 +118,14 @@ export function recoverProducers(input: ProducerRecoveryInput): RecoveredProduce
 
 /**
  * Whether the snapshot at `offset` matches the log. After an unclean stop, a snapshot that a truncation removed may be
- * back. So a snapshot is then not trusted if it lies above the recovery point, or if the log is empty.
+ * back. So a snapshot is then not trusted if it lies above the recovery point, unless the first segment begins there.
+ * That one was flushed before the earlier segments were deleted.
  */
 function isUsable(offset: Offset, input: ProducerRecoveryInput): boolean {
   const { segments, logEndOffset, cleanShutdown, recoveryPoint } = input
   const first = segments[0]?.baseOffset
   if (first === undefined || offset < first || offset > logEndOffset) return false
-  return cleanShutdown || (offset <= recoveryPoint && logEndOffset > first)
+  return cleanShutdown || offset <= recoveryPoint || offset === first
 }
 
 function snapshotsIn(names: ReadonlySet<string>): Offset[] {

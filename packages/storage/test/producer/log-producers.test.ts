@@ -300,6 +300,41 @@ describe('snapshots', () => {
     expect(last.checkProducers(sent(0)).kind).toBe('duplicate')
   })
 
+  test.each([
+    ['no record', 0],
+    ['later records', 1],
+  ])('survive a crash after retention has left %s, although the recovery point is older', (_, later) => {
+    const disk = simDisk()
+    const log = openLog(disk)
+    write(log, sent(0))
+    expect(log.maybeRoll(Number.MAX_SAFE_INTEGER)).toBe(true)
+    if (later > 0) write(log)
+    log.advanceLogStart(offset(2))
+    flush(log, disk)
+    flush(log, disk)
+    disk.crash({ mode: 'none' })
+    expect(segmentFiles(disk)).toHaveLength(1)
+    expect(openLog(disk, { logStartOffset: offset(2) }).checkProducers(sent(0)).kind).toBe('duplicate')
+  })
+
+  test('of the old log do not come back after it has started over at their offset', () => {
+    const disk = simDisk()
+    const checkpoints = new TestCheckpoints()
+    const log = openLog(disk, { checkpoints })
+    write(log, sent(0))
+    expect(log.maybeRoll(Number.MAX_SAFE_INTEGER)).toBe(true)
+    log.advanceLogStart(offset(2))
+    flush(log, disk)
+    flush(log, disk)
+    const saved = vi.spyOn(checkpoints, 'persistLogStartOffset')
+    log.truncateFullyAndStartAt(offset(2))
+    disk.settle()
+    expect(saved).toHaveBeenCalled()
+    disk.crash({ mode: 'none' })
+    const { recoveryPoint, logStartOffset } = log
+    expect(openLog(disk, { recoveryPoint, logStartOffset }).producers).toEqual([])
+  })
+
   test('that find no space on the disk are left out, and the log rolls all the same', () => {
     const disk = simDisk()
     const log = openLog(disk, { config: { segmentBytes: 300 } })
