@@ -84,6 +84,15 @@ async function offload(rig: BucketCluster): Promise<void> {
   await expect.poll(() => rig.offset(TOPIC, 'localStart'), WAIT).toBeGreaterThan(RECORDS / 2)
 }
 
+/** A new topic on broker 1 shows that retention has had its turn there. */
+async function awaitRetention(rig: BucketCluster, name: string): Promise<void> {
+  await using admin = rig.cluster.admin()
+  const configs = { 'segment.bytes': TIERED['segment.bytes'], 'retention.bytes': '1' }
+  await admin.createTopics([{ name, assignments: [[1]], configs }])
+  await write(rig, name, 0, RECORDS)
+  await expect.poll(() => rig.offset(name, 'start'), WAIT).toBeGreaterThan(0)
+}
+
 async function logs(rig: BucketCluster, ...parts: string[]): Promise<void> {
   const isLogged = (): boolean =>
     rig.log.split('\n').some((line) => parts.every((part) => line.includes(part)))
@@ -107,7 +116,11 @@ const MISTAKES: readonly Mistake[] = [
   },
 ]
 
-async function restartBroker({ cluster }: BucketCluster, server: S3Server, mistake?: Mistake): Promise<void> {
+async function restartBroker(
+  { cluster }: BucketCluster,
+  server: S3Server,
+  mistake?: Pick<Mistake, 'args' | 'secret'>,
+): Promise<void> {
   const broker = cluster.node(1)
   await broker.stop()
   broker.moreArgs = mistake?.args ?? []
@@ -156,10 +169,7 @@ export function faults(server: () => S3Server): void {
         expect(await rig.fails('backup now --timeout 60s')).toContain(mistake.key)
         expect(await rig.fails('backup status')).toContain(mistake.key)
         await logs(rig, mistake.key)
-        // This topic shows that retention has had its turn.
-        await create(rig, 'witness', { 'segment.bytes': TIERED['segment.bytes'], 'retention.bytes': '1' })
-        await write(rig, 'witness', 0, RECORDS)
-        await expect.poll(() => rig.offset('witness', 'start'), WAIT).toBeGreaterThan(0)
+        await awaitRetention(rig, 'witness')
         expect(await rig.offset(TOPIC, 'localStart')).toBe(0)
 
         await restartBroker(rig, server())
@@ -177,6 +187,47 @@ export function faults(server: () => S3Server): void {
         await rig.succeeds('backup status')
       },
     )
+
+    it('records that a full backup has sent to a wrong place stay on disk', async () => {
+      await using rig = await BucketCluster.start(server(), { brokers: 2 })
+      await using admin = rig.cluster.admin()
+      const configs = { ...TIERED, 'local.retention.bytes': '1' }
+      await admin.createTopics([{ name: 'first', assignments: [[2]] }])
+      await rig.succeeds('backup now')
+      const args = ['--set', `remote.storage.url=${rig.url}-wrong`]
+      await restartBroker(rig, server(), { args })
+      await admin.createTopics([{ name: TOPIC, assignments: [[1]], configs }])
+      await write(rig, TOPIC, 0, RECORDS)
+      await write(rig, 'first', 0, 1)
+      expect(await rig.fails('backup now --full')).toContain('remote.storage.url')
+      await awaitRetention(rig, 'witness')
+      expect(await rig.offset(TOPIC, 'localStart')).toBe(0)
+
+      await restartBroker(rig, server())
+      await awaitRetention(rig, 'second-witness')
+      expect(await rig.offset(TOPIC, 'localStart')).toBe(0)
+      await rig.succeeds('backup now --full')
+      await offload(rig)
+      await startReaders(rig).haveRead(RECORDS)
+    })
+
+    it('a follower that needs the bucket and is refused shows in the status', async () => {
+      await using rig = await BucketCluster.start(server(), { brokers: 2 })
+      await using admin = rig.cluster.admin()
+      await admin.createTopics([
+        { name: TOPIC, assignments: [[1]], configs: { ...TIERED, 'local.retention.bytes': '1' } },
+      ])
+      await write(rig, TOPIC, 0, RECORDS)
+      await offload(rig)
+      const follower = rig.cluster.node(2)
+      await follower.stop()
+      follower.moreArgs = MISTAKES[1]!.args
+      await rig.cluster.startAll()
+      await admin.alterPartitionReassignments([{ topic: TOPIC, partition: 0, replicas: [1, 2] }])
+      await expect
+        .poll(async () => (await rig.run('backup status')).output, WAIT)
+        .toMatch(/broker 2: the replica waits for its records from the bucket.*remote.storage.url/s)
+    })
 
     it.for(HARM_NAMES)('a %s object is named, and readers wait before it until it is back', async (kind) => {
       await using rig = await BucketCluster.start(server())
@@ -224,6 +275,7 @@ export function faults(server: () => S3Server): void {
       const readers = startReaders(rig)
       await logs(rig, key, 'damaged')
       expect(await rig.fails('backup status')).toContain(key)
+      expect(await rig.succeeds(`topic describe ${TOPIC}`)).toContain('waits for the bucket')
       await readers.haveRead(0)
 
       await undo()

@@ -50,7 +50,10 @@ export class ShardBucket {
       fetchPace: new Pace(clock, remote.fetchBytesPerSecondMax / shards),
       fillings: new Turns(FILLINGS_MAX),
       store: () => cluster.image.remoteStore,
-      checkBucket: () => this.#checkBucket(),
+      checkBucket: async () => {
+        if (this.fullCuts.size === 0) await this.#isShared()
+      },
+      isBucketShared: () => this.#isShared(),
       alterHead: async (log) => (await this.state.alter({ log })).errorCode,
       report: (fields, { message: reason }, message) => {
         if (!this.#logLimiter.admits(clock.monoMs(), message + reason) || context.isDraining) return
@@ -77,12 +80,13 @@ export class ShardBucket {
     this.dependencies.catalog.store.close()
   }
 
-  async #checkBucket(): Promise<void> {
+  async #isShared(): Promise<boolean> {
     const { cluster, config } = this.#context
     const store = cluster.image.remoteStore!
-    if (this.#isHome || this.fullCuts.size > 0) return
+    if (this.#isHome || store.backedUpSinceMs < 0) return true
     await requireHome(this.dependencies.catalog.store, store, config.nodeId)
-    if (store.backupKey !== '' && store.backedUpSinceMs >= 0) this.#isHome = true
+    if (store.backupKey !== '') this.#isHome = true
+    return this.#isHome
   }
 
   #tick(): void {

@@ -5,6 +5,8 @@ import { someNames } from '../rebalance/cluster-state.ts'
 const FAULT_TEXTS_MAX = 5
 
 export interface PartitionStorage {
+  /** The leader does not serve until it has its records from the bucket. */
+  readonly isFilling: boolean
   /** Whether brokers may drop records that the bucket has. If not, the bucket holds only a backup. */
   readonly isTiered: boolean
   /** Size of the leader's replica. */
@@ -16,11 +18,11 @@ export interface PartitionStorage {
   readonly lagMs: number
   /** Bytes that the newest backup lacks. */
   readonly unsavedBytes: number
-  /** Why uploads or reads fail, or why the partition waits for the bucket. */
+  /** Why uploads or reads fail, or why a replica waits for the bucket. */
   readonly fault: string | null
 }
 
-interface TopicStorage extends Omit<PartitionStorage, 'fault'> {
+interface TopicStorage extends Omit<PartitionStorage, 'isFilling' | 'fault'> {
   readonly name: string
 }
 
@@ -38,10 +40,22 @@ export interface StorageUse {
 
 /** @param replicas of one partition. During an election two of them may report as its leader; the first counts. */
 export function storageOf(replicas: readonly ReplicaDescription[]): PartitionStorage | null {
-  const leader = replicas.find(({ remote }) => remote !== undefined)
+  const leader = replicas.find(({ remote }) => remote?.isLeader === true)
   if (leader?.remote === undefined) return null
-  const { isTiered, bytes: remoteBytes, lagBytes, lagMs, unsavedBytes, fault } = leader.remote
-  return { isTiered, localBytes: leader.sizeBytes ?? 0, remoteBytes, lagBytes, lagMs, unsavedBytes, fault }
+  const { isFilling, isTiered, bytes: remoteBytes, lagBytes, lagMs, unsavedBytes } = leader.remote
+  const follower = replicas.find(({ remote }) => remote?.isLeader === false)
+  const fault =
+    leader.remote.fault ?? (follower ? `broker ${follower.broker}: ${follower.remote!.fault}` : null)
+  return {
+    isFilling,
+    isTiered,
+    localBytes: leader.sizeBytes ?? 0,
+    remoteBytes,
+    lagBytes,
+    lagMs,
+    unsavedBytes,
+    fault,
+  }
 }
 
 export function storageUse(replicas: readonly ReplicaDescription[]): StorageUse {

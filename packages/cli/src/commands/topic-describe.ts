@@ -83,11 +83,9 @@ async function withOffsets(
   output: Output,
 ): Promise<DescribedPartition[]> {
   const { partitionRanges } = await import('../partitions/partition-ranges.ts')
-  const places = topic.partitions.map((partition) => ({ ...partition, topic: topic.name }))
-  const [ranges, rows] = await Promise.all([
-    partitionRanges(admin, places, timeoutMs),
-    partitionRows(admin, [topic], [topic.name], () => output.note(MOVES_UNKNOWN)),
-  ])
+  const rows = await partitionRows(admin, [topic], [topic.name], () => output.note(MOVES_UNKNOWN))
+  const serving = rows.filter(({ storage }) => storage?.isFilling !== true)
+  const ranges = await partitionRanges(admin, serving, timeoutMs)
   return rows.map(({ topic: name, ...row }) => {
     const range = ranges.get(`${name}-${row.partition}`)
     return { ...row, logStartOffset: range?.startOffset ?? null, endOffset: range?.endOffset ?? null }

@@ -115,6 +115,7 @@ export function stateText(row: Omit<PartitionRow, 'topic'>): string {
   if (leader < 0) {
     parts.push(offlineReplicas.length > 0 ? `no leader (offline: ${offlineReplicas.join()})` : 'no leader')
   }
+  if (row.storage?.isFilling === true) parts.push('waits for the bucket')
   if (row.isUnderReplicated) parts.push('under-replicated')
   else if (leader >= 0 && leader !== preferred && addingReplicas.length + removingReplicas.length === 0) {
     parts.push('not preferred')
@@ -128,7 +129,7 @@ export function stateText(row: Omit<PartitionRow, 'topic'>): string {
 export function stateCell(row: Omit<PartitionRow, 'topic'>): Cell {
   const state = stateText(row)
   if (row.leader < 0) return { style: 'red', text: state }
-  return row.isUnderReplicated ? { style: 'yellow', text: state } : state
+  return row.isUnderReplicated || row.storage?.isFilling === true ? { style: 'yellow', text: state } : state
 }
 
 /** The followers that lag, as `broker:records` (`3:1,204`); `0` if none lags, `?` while unknown. */

@@ -6,5 +6,5 @@ import type { ReplicaDescription } from '@millrace/client'
  * @returns null if the partition is not tiered
  */
 export function tailBytesOf(replicas: readonly ReplicaDescription[]): number | null {
-  return replicas.find(({ remote }) => remote?.isTiered === true)?.remote?.lagBytes ?? null
+  return replicas.find(({ remote }) => remote?.isLeader === true && remote.isTiered)?.remote?.lagBytes ?? null
 }

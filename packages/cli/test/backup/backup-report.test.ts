@@ -18,6 +18,8 @@ const WELL = {
 
 function leader(partition: number, fault: string | null = null): ReplicaDescription {
   const remote = {
+    isLeader: true,
+    isFilling: false,
     isTiered: true,
     bytes: 5e9,
     lagBytes: 1000,

@@ -94,7 +94,16 @@ describe('a run of reassignments', () => {
   test('counts only the tail of a tiered partition', async () => {
     const admin = new FakeAdmin(1)
     const [target, leader] = (await admin.describeReplicas()).replicas
-    const remote = { isTiered: true, bytes: 9000, lagBytes: 250, lagMs: 0, unsavedBytes: 0, fault: null }
+    const remote = {
+      isLeader: true,
+      isFilling: false,
+      isTiered: true,
+      bytes: 9000,
+      lagBytes: 250,
+      lagMs: 0,
+      unsavedBytes: 0,
+      fault: null,
+    }
     admin.describeReplicas = async () => ({ replicas: [target!, { ...leader!, remote }], unreachable: [] })
     const seen: number[] = []
     await runReassignments(admin, moves(1), {

@@ -21,7 +21,7 @@ export interface ReplicaDescription extends TopicPartition {
   readonly lag: number | null
   /** Null if the topic is not compacted or the broker did not answer, and with Kafka's brokers. */
   readonly compaction: ReplicaCompaction | null
-  /** What the bucket holds of the partition. Only a leader that uses a bucket has it. @unpublished */
+  /** What the bucket holds of the partition. A follower has it only with a fault. @unpublished */
   readonly remote?: NonNullable<Described['remote']>
 }
 

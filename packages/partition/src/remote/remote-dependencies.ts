@@ -34,6 +34,11 @@ export interface RemoteDependencies {
   alterHead(change: NonNullable<RequestOf<'AlterRemoteState'>['log']>): Promise<number>
   /** @throws ObjectStoreError if this broker's bucket is not the cluster's */
   checkBucket(): Promise<void>
+  /**
+   * Whether this broker's bucket has the cluster's backups, or backups are off. False until the first backup.
+   * @throws ObjectStoreError
+   */
+  readonly isBucketShared: () => Promise<boolean>
   /** Logs a failure, unless many are being logged. */
   report(fields: object, error: Error, message: string): void
 }

@@ -3,14 +3,14 @@
  * places. It does nothing in a cluster without a bucket.
  *
  * Owns: the uploader and the reads of the present leadership. Must not know: requests, other partitions.
- * Invariant: a tiered partition drops a local record only when the head names it or has deleted it.
+ * Invariant: a tiered partition drops a local record only when a head in the cluster's bucket names it, or has deleted it.
  */
 import { DiskError, ObjectStoreError } from '@millrace/base'
 import type { Offset, TimestampMs } from '@millrace/base'
 import { TRANSACTIONS_TOPIC } from '@millrace/metadata'
 import { ErrorCode } from '@millrace/protocol'
 import type { OffsetAndTimestamp } from '@millrace/storage'
-import { findRemoteTimestamp, remoteMaxTimestamp, RemoteReads, retained } from '@millrace/tiering'
+import { findRemoteTimestamp, isLost, remoteMaxTimestamp, RemoteReads, retained } from '@millrace/tiering'
 import type { RemoteRead, RemoteReadRequest } from '@millrace/tiering'
 import type { PartitionObserver } from '../partition-observer.ts'
 import { LogGate } from './log-gate.ts'
@@ -20,6 +20,8 @@ import { Uploader } from './uploader.ts'
 
 /** The field `remote` of DescribeLogDirs. */
 export interface RemoteStatus {
+  readonly isLeader: boolean
+  readonly isFilling: boolean
   readonly isTiered: boolean
   readonly bytes: number
   readonly lagBytes: number
@@ -28,6 +30,8 @@ export interface RemoteStatus {
   readonly fault: string | null
 }
 
+const NOTHING_WAITS = { lagBytes: 0, lagMs: 0, unsavedBytes: 0 }
+
 export class RemoteLog implements PartitionObserver {
   readonly gate: LogGate
   readonly #partition: RemotePartition
@@ -35,6 +39,9 @@ export class RemoteLog implements PartitionObserver {
   #uploader: Uploader | null = null
   #reads: RemoteReads | null = null
   #isRetaining = false
+  /** Whether this leader has found its head in the cluster's bucket. Its own uploads then go there too. */
+  #isHeadFound = false
+  #lostHead: { readonly manifestKey: string; readonly message: string } | null = null
   /** The start for which this process has counted the head's bytes. */
   #countedStartOffset = 0 as Offset
 
@@ -75,15 +82,20 @@ export class RemoteLog implements PartitionObserver {
     return this.#isBackedUp ? headOf(this.#partition).endOffset : Infinity
   }
 
-  /** Null unless the partition uses the bucket, and this broker is its leader. */
+  /** Null unless the partition uses the bucket. A follower reports only a fault. */
   status(): RemoteStatus | null {
-    const { isTiered, bytes } = headOf(this.#partition)
-    if (this.#partition.image.leader !== this.#dependencies.nodeId) return null
-    if (!this.isTiered && !this.#isBackedUp && !this.gate.isFilling) return null
+    const { isTiered, bytes, manifestKey } = headOf(this.#partition)
+    const { isFilling, fault: ofGate } = this.gate
+    const isLeader = this.#partition.image.leader === this.#dependencies.nodeId
+    if (!isLeader)
+      return ofGate === null
+        ? null
+        : { isLeader, isFilling, isTiered, bytes: 0, ...NOTHING_WAITS, fault: ofGate }
+    if (!this.isTiered && !this.#isBackedUp && !isFilling) return null
     const { uploader } = this
-    const fault =
-      this.gate.fault ?? uploader?.failure?.message ?? this.#reads?.fault(this.logStartOffset) ?? null
-    const calm = { isTiered, bytes, lagBytes: 0, lagMs: 0, unsavedBytes: 0, fault }
+    const ofHead = this.#lostHead?.manifestKey === manifestKey ? this.#lostHead.message : null
+    const fault = ofGate ?? uploader?.failure?.message ?? this.#reads?.fault(this.logStartOffset) ?? ofHead
+    const calm = { isLeader, isFilling, isTiered, bytes, ...NOTHING_WAITS, fault }
     if (uploader === null) return calm
     try {
       const { lag, uploadedSinceBackupBytes } = uploader
@@ -166,7 +178,9 @@ export class RemoteLog implements PartitionObserver {
   get droppableEndOffset(): Offset {
     const { settings, highWatermark } = this.#partition
     const { isTiered, endOffset } = headOf(this.#partition)
-    return (isTiered && settings.isTiered ? Math.min(endOffset, highWatermark) : 0) as Offset
+    return (
+      isTiered && settings.isTiered && this.#isHeadFound ? Math.min(endOffset, highWatermark) : 0
+    ) as Offset
   }
 
   /** Raises the head's start as far as the topic's retention says, and drops the local records below it. */
@@ -175,6 +189,7 @@ export class RemoteLog implements PartitionObserver {
     if (uploader === null || this.#isRetaining) return
     this.#isRetaining = true
     this.#retain(uploader)
+      .then(() => this.#findHead(uploader))
       .catch((error: unknown) => {
         if (error instanceof InterruptedError) return
         if (!(error instanceof ObjectStoreError || error instanceof DiskError)) throw error
@@ -188,6 +203,8 @@ export class RemoteLog implements PartitionObserver {
     this.#reads?.close()
     this.#uploader = null
     this.#reads = null
+    this.#isHeadFound = false
+    this.#lostHead = null
   }
 
   close(): void {
@@ -198,6 +215,22 @@ export class RemoteLog implements PartitionObserver {
   get #isBackedUp(): boolean {
     const sinceMs = this.#dependencies.store()?.backedUpSinceMs ?? -1
     return sinceMs >= 0 && this.#partition.topic !== TRANSACTIONS_TOPIC
+  }
+
+  /** A broker with a wrong `remote.storage.url` may have uploaded the head, and then the disks have the only good copy. */
+  async #findHead({ changes }: Uploader): Promise<void> {
+    const { catalog, isBucketShared } = this.#dependencies
+    const head = headOf(this.#partition)
+    if (this.#isHeadFound || !head.isTiered || head.manifestKey === '' || !(await isBucketShared())) return
+    try {
+      await catalog.manifest(head)
+    } catch (error) {
+      if (isLost(error)) this.#lostHead = { manifestKey: head.manifestKey, message: error.message }
+      throw error
+    }
+    changes.check()
+    this.#isHeadFound = true
+    this.#lostHead = null
   }
 
   async #retain({ changes }: Uploader): Promise<void> {

@@ -63,9 +63,12 @@ export const describeLogDirs = defineApi({
                   },
                   { nullable: '0+', default: null, nativeOnly: true },
                 ),
-                /** Null unless the partition uses the bucket, and this broker is its leader. Not part of Kafka's schema. */
+                /** Null unless the partition uses the bucket. A follower reports only a fault. Not part of Kafka's schema. */
                 remote: struct(
                   {
+                    isLeader: bool(),
+                    /** The replica does not serve until it has its records from the bucket. */
+                    isFilling: bool(),
                     isTiered: bool(),
                     /** Bytes of records in the bucket. */
                     bytes: int64(),
