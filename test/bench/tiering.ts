@@ -30,6 +30,7 @@ const { values: flags } = scriptArguments(import.meta.filename, {
     'read-megabytes': { type: 'string', default: '500' },
     'latency-ms': { type: 'string', default: '30' },
     'connection-megabytes-per-second': { type: 'string', default: '80' },
+    'link-megabytes-per-second': { type: 'string', default: '125' },
     'partition-gigabytes': { type: 'string', default: '2' },
     objects: { type: 'string', default: '200,2000' },
   },
@@ -55,7 +56,8 @@ const reads = {
   bytes: 1e6 * positive('read-megabytes'),
   distance: {
     latencyMs: positive('latency-ms'),
-    bytesPerSecond: 1e6 * positive('connection-megabytes-per-second'),
+    connectionBytesPerSecond: 1e6 * positive('connection-megabytes-per-second'),
+    linkBytesPerSecond: 1e6 * positive('link-megabytes-per-second'),
   },
 }
 const partitionBytes = 1e9 * positive('partition-gigabytes')

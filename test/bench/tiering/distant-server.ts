@@ -1,22 +1,36 @@
 /**
- * A TCP proxy that makes a server on loopback as slow as S3: each answer begins late, and each connection has a limited
- * bandwidth. It runs in a thread of its own, because the benchmark's main thread is the reader.
+ * A proxy that makes a server on loopback resemble S3: each answer begins late, and each connection and the whole link have a
+ * limited bandwidth. It repeats ranges from memory, because a distant server takes no CPU time from the readers.
+ *
+ * It runs in a thread of its own, because the benchmark's main thread is a reader.
  */
 import { once } from 'node:events'
-import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
+import { createServer, type IncomingMessage, request, type ServerResponse } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { buffer } from 'node:stream/consumers'
 import { setTimeout as delay } from 'node:timers/promises'
 import { isMainThread, parentPort, Worker, workerData } from 'node:worker_threads'
 
 export interface Distance {
   readonly latencyMs: number
-  readonly bytesPerSecond: number
+  readonly connectionBytesPerSecond: number
+  readonly linkBytesPerSecond: number
 }
 
 interface Plan extends Distance {
   readonly serverPort: number
 }
 
-const READ_BYTES = 256 * 1024
+interface Answer {
+  readonly head: IncomingMessage
+  readonly body: Buffer
+}
+
+const SLICE_BYTES = 256 * 1024
+
+const ranges = new Map<string, Answer>()
+/** The time at which the link has delivered all that it has got. */
+let linkFreeAtMs = 0
 
 export async function startDistantServer(
   endpoint: string,
@@ -31,30 +45,37 @@ export async function startDistantServer(
   }
 }
 
-function relay(client: Socket, { serverPort, latencyMs, bytesPerSecond }: Plan): void {
-  /** The time at which the connection has delivered all that it has got. */
-  let freeAtMs = 0
-  const buffer = Buffer.allocUnsafe(READ_BYTES)
-  const forward = async (bytes: number): Promise<void> => {
-    freeAtMs += (1000 * bytes) / bytesPerSecond
-    const waitMs = freeAtMs - performance.now()
+async function answerTo(asked: IncomingMessage, port: number): Promise<Answer> {
+  const { method, url: path, headers } = asked
+  const name = `${path} ${headers.range}`
+  const known = ranges.get(name)
+  if (known !== undefined) return known
+  const forwarded = asked.pipe(request({ host: '127.0.0.1', port, method, path, headers }))
+  const [head] = (await once(forwarded, 'response')) as [IncomingMessage]
+  const answer = { head, body: await buffer(head) }
+  if (head.statusCode === 206) ranges.set(name, answer)
+  return answer
+}
+
+async function relay(asked: IncomingMessage, response: ServerResponse, plan: Plan): Promise<void> {
+  const [{ head, body }] = await Promise.all([answerTo(asked, plan.serverPort), delay(plan.latencyMs)])
+  response.writeHead(head.statusCode!, head.headers)
+  let freeAtMs = performance.now()
+  for (let start = 0; start < body.length && !response.destroyed; start += SLICE_BYTES) {
+    const slice = body.subarray(start, start + SLICE_BYTES)
+    freeAtMs += (1000 * slice.length) / plan.connectionBytesPerSecond
+    linkFreeAtMs = Math.max(linkFreeAtMs, performance.now()) + (1000 * slice.length) / plan.linkBytesPerSecond
+    const waitMs = Math.max(freeAtMs, linkFreeAtMs) - performance.now()
     if (waitMs >= 1) await delay(waitMs)
-    client.write(buffer.subarray(0, bytes), () => server.resume())
+    response.write(slice)
   }
-  const callback = (bytes: number): boolean => {
-    void forward(bytes)
-    return false
-  }
-  const server = connect({ host: '127.0.0.1', port: serverPort, noDelay: true, onread: { buffer, callback } })
-  client.on('data', () => (freeAtMs = performance.now() + latencyMs)).pipe(server)
-  // A reset is one of the ways in which a side closes.
-  for (const event of ['close', 'error']) {
-    client.on(event, () => server.destroy())
-    server.on(event, () => client.destroy())
-  }
+  response.end()
 }
 
 if (!isMainThread) {
-  const proxy = createServer({ noDelay: true }, (client) => relay(client, workerData as Plan))
+  const proxy = createServer(
+    { noDelay: true },
+    (asked, response) => void relay(asked, response, workerData as Plan),
+  )
   proxy.listen(0, '127.0.0.1', () => parentPort!.postMessage((proxy.address() as AddressInfo).port, []))
 }

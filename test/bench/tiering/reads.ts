@@ -52,7 +52,7 @@ export async function measureReads(bucket: Bucket, { rounds, bytes, distance }: 
   await cluster.node(1).stop()
   cluster.node(1).moreArgs = ['--set', `remote.storage.endpoint=${distant.endpoint}`]
   await cluster.startAll()
-  const title = `through a proxy: ${distance.latencyMs} ms to the first byte, ${short(distance.bytesPerSecond / 1e6)} MB/s for each connection`
+  const title = `through a proxy: ${distance.latencyMs} ms to the first byte, ${short(distance.connectionBytesPerSecond / 1e6)} MB/s for each connection, ${short(distance.linkBytesPerSecond / 1e6)} MB/s in all`
   await compare(
     title,
     cluster,
@@ -99,14 +99,10 @@ async function compare(
       if (round >= 0) samples.add(row, { 'MB/s': (1000 * gigabytes) / seconds, "broker's s/GB": cost })
     }
   samples.print(title)
+  const faster = Math.max(samples.median(ROW.whole, 'MB/s'), samples.median(ROW.download, 'MB/s'))
   for (const row of [ROW.ours, ROW.light]) {
-    const ratio = samples.median(row, 'MB/s') / samples.median(ROW.download, 'MB/s')
-    const ofWhole = samples.median(row, 'MB/s') / samples.median(ROW.whole, 'MB/s')
-    judge(
-      `${row}: ${short(ofWhole)}× that of whole objects, ${short(ratio)}× that in blocks`,
-      `≥ ${RATIO_MIN}×`,
-      ratio >= RATIO_MIN,
-    )
+    const ratio = samples.median(row, 'MB/s') / faster
+    judge(`${row}: ${short(ratio)}× the faster download`, `≥ ${RATIO_MIN}×`, ratio >= RATIO_MIN)
   }
 }
 
