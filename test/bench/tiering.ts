@@ -3,8 +3,8 @@
  *
  *   node --conditions=source test/bench/tiering.ts [--parts writes,reads,replica,memory] [--store garage|minio|folder]
  *
- * - writes: a producer's rate and p99 without a bucket, with one, and while it is down.
- * - reads: a consumer of old records against a plain download, directly and through a proxy that is as slow as S3.
+ * - writes: a producer's rate and p99 without a bucket, with one, while it is down, and behind a proxy that stands in for S3.
+ * - reads: a consumer of old records against a plain download, directly and through that proxy.
  * - replica: the time until a new replica is in sync, with and without tiering.
  * - memory: a broker that has read few objects, and one that has read many.
  *
@@ -32,7 +32,7 @@ const { values: flags } = scriptArguments(import.meta.filename, {
     'connection-megabytes-per-second': { type: 'string', default: '80' },
     'link-megabytes-per-second': { type: 'string', default: '125' },
     'partition-gigabytes': { type: 'string', default: '2' },
-    objects: { type: 'string', default: '200,2000' },
+    objects: { type: 'string', default: '1000,3000' },
   },
 })
 
@@ -45,8 +45,14 @@ function positive(name: keyof typeof flags, text = String(flags[name])): number 
 }
 
 const rounds = Number(flags.rounds)
+const distance = {
+  latencyMs: positive('latency-ms'),
+  connectionBytesPerSecond: 1e6 * positive('connection-megabytes-per-second'),
+  linkBytesPerSecond: 1e6 * positive('link-megabytes-per-second'),
+}
 const writes = {
   rounds,
+  distance,
   seconds: positive('seconds'),
   bytesPerSecond: 1e6 * positive('megabytes-per-second'),
   lowersServer: !flags['equal-priority'],
@@ -54,11 +60,7 @@ const writes = {
 const reads = {
   rounds,
   bytes: 1e6 * positive('read-megabytes'),
-  distance: {
-    latencyMs: positive('latency-ms'),
-    connectionBytesPerSecond: 1e6 * positive('connection-megabytes-per-second'),
-    linkBytesPerSecond: 1e6 * positive('link-megabytes-per-second'),
-  },
+  distance,
 }
 const partitionBytes = 1e9 * positive('partition-gigabytes')
 const [few = 0, many = 0] = flags.objects.split(',').map((text) => positive('objects', text))

@@ -1,6 +1,7 @@
 /** The store of one part of the benchmark: an S3 server on loopback, or a folder. */
-import { mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
-import { constants, setPriority, tmpdir } from 'node:os'
+import { execFileSync } from 'node:child_process'
+import { mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import type { ObjectStoreConfig } from '@millrace/base'
@@ -48,9 +49,8 @@ export class Bucket implements AsyncDisposable {
   lowerPriority(): void {
     for (const pid of readFileSync(`/proc/self/task/${process.pid}/children`, 'utf8').split(' ')) {
       if (pid === '' || readFileSync(`/proc/${pid}/comm`, 'utf8').trim() !== this.#store) continue
-      // On Linux each thread has its own priority, and a new thread inherits it.
-      for (const thread of readdirSync(`/proc/${pid}/task`))
-        setPriority(Number(thread), constants.priority.PRIORITY_LOW)
+      // With a high nice value, a thread still finishes its time slice when a broker wakes up.
+      execFileSync('chrt', ['--all-tasks', '--idle', '--pid', '0', pid])
     }
   }
 

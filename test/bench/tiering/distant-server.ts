@@ -1,6 +1,7 @@
 /**
  * A proxy that makes a server on loopback resemble S3: each answer begins late, and each connection and the whole link have a
- * limited bandwidth. It repeats ranges from memory, because a distant server takes no CPU time from the readers.
+ * limited bandwidth. A distant server takes no CPU time from the brokers. So the proxy repeats ranges from memory, and it
+ * confirms an upload of records without storing it.
  *
  * It runs in a thread of its own, because the benchmark's main thread is a reader.
  */
@@ -8,6 +9,7 @@ import { once } from 'node:events'
 import { createServer, type IncomingMessage, request, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { buffer } from 'node:stream/consumers'
+import { finished } from 'node:stream/promises'
 import { setTimeout as delay } from 'node:timers/promises'
 import { isMainThread, parentPort, Worker, workerData } from 'node:worker_threads'
 
@@ -22,7 +24,7 @@ interface Plan extends Distance {
 }
 
 interface Answer {
-  readonly head: IncomingMessage
+  readonly head: Pick<IncomingMessage, 'statusCode' | 'headers'>
   readonly body: Buffer
 }
 
@@ -47,6 +49,10 @@ export async function startDistantServer(
 
 async function answerTo(asked: IncomingMessage, port: number): Promise<Answer> {
   const { method, url: path, headers } = asked
+  if (method === 'PUT' && path!.endsWith('.data')) {
+    await finished(asked.resume())
+    return { head: { statusCode: 200, headers: { etag: '"dropped"' } }, body: Buffer.alloc(0) }
+  }
   const name = `${path} ${headers.range}`
   const known = ranges.get(name)
   if (known !== undefined) return known

@@ -1,4 +1,5 @@
 /** A broker's memory after it has served all records of a partition with few objects, and of one with many. */
+import { randomBytes } from 'node:crypto'
 import { openObjectStore } from '@millrace/base/node'
 import { Cluster } from '../../rig/cluster.ts'
 import { usageOf } from '../../rig/system.ts'
@@ -9,8 +10,8 @@ import { objectsIn } from './reads.ts'
 import { fill, offload, read, TIERED } from './topics.ts'
 
 const TOPIC = 'objects'
-/** With this limit, each record of 1,000 B is a batch and an object. */
-const OBJECT_BYTES = 1200
+/** Each record is a batch and an object. 1,000 of them exceed the cache, so that both partitions are downloaded throughout. */
+const RECORD = { value: randomBytes(150_000), batchBytesMax: 160_000 }
 const RATIO_MAX = 1.1
 
 export async function measureMemory(
@@ -20,10 +21,10 @@ export async function measureMemory(
   rounds: number,
 ): Promise<void> {
   console.log(
-    `\nmemory: one partition with objects of one record; in each of ${rounds} rounds, a restarted broker serves ${many} records` +
+    `\nmemory: one partition with objects of 150 kB; in each of ${rounds} rounds, a restarted broker serves ${many} records` +
       '\n  the smaller partition is read several times, so that both heaps have had the same traffic',
   )
-  const settings = { ...bucket.settings, 'remote.storage.object.bytes': OBJECT_BYTES }
+  const settings = { ...bucket.settings, 'remote.storage.object.bytes': RECORD.batchBytesMax }
   await using cluster = await Cluster.start({ controllers: 1, brokers: 1, settings })
   await using admin = cluster.admin()
   await admin.createTopics([{ name: TOPIC, partitions: 1, configs: TIERED }])
@@ -33,7 +34,7 @@ export async function measureMemory(
   const broker = cluster.node(1)
   const samples = new Samples()
   for (const records of [few, many]) {
-    await fill(cluster, TOPIC, records === few ? few : many - few, OBJECT_BYTES)
+    await fill(cluster, TOPIC, records === few ? few : many - few, RECORD)
     await offload(cluster, TOPIC, records)
     const objects = (await objectsIn(store)).length
     if (objects !== records) throw new Error(`${records} records have become ${objects} objects`)

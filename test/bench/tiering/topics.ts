@@ -16,16 +16,15 @@ export const TIERED = {
   'file.delete.delay.ms': '0',
 }
 
-/** @param batchBytesMax default: the producer's */
 export async function fill(
   { bootstrap }: Cluster,
   topic: string,
   records: number,
-  batchBytesMax = 512_000,
+  { value, batchBytesMax } = { value: VALUE, batchBytesMax: 512_000 },
 ): Promise<void> {
   await using producer = new Producer({ bootstrap, batchBytes: batchBytesMax, batchBytesMax })
   function* all(): Generator<{ value: Buffer }> {
-    for (let i = 0; i < records; i++) yield { value: VALUE }
+    for (let i = 0; i < records; i++) yield { value }
   }
   await producer.sendMany(topic, all())
 }

@@ -1,4 +1,4 @@
-/** A producer's rate and p99 without a bucket, with one, and while it is down. Both clusters stay up, and take turns. */
+/** A producer's rate and p99 without a bucket, with one, and while it is down. All clusters stay up, and take turns. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { Producer } from '@millrace/producer-client'
 import { Cluster } from '../../rig/cluster.ts'
@@ -7,6 +7,7 @@ import { settled, usedSince } from '../cluster-target.ts'
 import { Samples, short } from '../samples.ts'
 import { judge } from '../security/goal.ts'
 import type { Bucket } from './bucket.ts'
+import { type Distance, startDistantServer } from './distant-server.ts'
 import { backUp, secondsOf, uploadsOf, VALUE } from './topics.ts'
 
 export interface WriteOptions {
@@ -14,6 +15,7 @@ export interface WriteOptions {
   readonly seconds: number
   readonly bytesPerSecond: number
   readonly lowersServer: boolean
+  readonly distance: Distance
 }
 
 /** @returns the latency of each record, in ms */
@@ -21,7 +23,12 @@ type Load = (send: () => Promise<unknown>, options: WriteOptions) => Promise<num
 
 const BROKERS = [1, 2, 3]
 const IN_FLIGHT_RECORDS = 4000
-const ROW = { plain: 'no bucket', up: 'with a bucket', down: 'bucket is down' } as const
+const ROW = {
+  plain: 'no bucket',
+  up: 'with a bucket',
+  distant: 'behind the proxy',
+  down: 'bucket is down',
+} as const
 const RATE_RATIO_MIN = 0.9
 const P99_RATIO_MAX = 1.5
 
@@ -34,23 +41,42 @@ export async function measureWrites(bucket: Bucket, options: WriteOptions): Prom
   await using plain = await Cluster.start({ controllers: 1 })
   const settings = { ...bucket.settings, 'remote.backup.interval.ms': Math.ceil(seconds * 500) }
   await using tiered = await Cluster.start({ controllers: 1, settings })
+  const { endpoint, url } = bucket.storeConfig
+  await using proxy = endpoint === null ? null : await startDistantServer(endpoint, options.distance)
+  await using distant =
+    proxy &&
+    (await Cluster.start({
+      controllers: 1,
+      settings: {
+        ...settings,
+        'remote.storage.endpoint': proxy.endpoint,
+        'remote.storage.url': `${url}-distant`,
+      },
+    }))
+  const clusters = new Map<string, Cluster>([
+    [ROW.plain, plain],
+    [ROW.up, tiered],
+    [ROW.down, tiered],
+  ])
+  if (distant !== null) clusters.set(ROW.distant, distant)
+  const pids = [...new Set(clusters.values())].flatMap(({ nodes }) => nodes.map(({ pid }) => pid))
   const loads = new Map([
     [`${short(bytesPerSecond / 1e6)} MB/s, timed from when a record is due`, paced],
     [`flat out, with ${IN_FLIGHT_RECORDS} records in flight`, flatOut],
   ])
   let topics = 0
   const turn = async (row: string, load: Load): Promise<Record<string, number>> => {
-    const cluster = row === ROW.plain ? plain : tiered
+    const cluster = clusters.get(row)!
     const name = `writes-${topics++}`
     await using admin = cluster.admin()
     const assignments = BROKERS.map((leader) => [leader, ...BROKERS.filter((id) => id !== leader)])
-    const configs = { 'file.delete.delay.ms': '0', 'remote.storage.enable': String(cluster === tiered) }
+    const configs = { 'file.delete.delay.ms': '0', 'remote.storage.enable': String(cluster !== plain) }
     await admin.createTopics([{ name, assignments, configs }])
     // This ends the brokers' pause after an outage.
-    if (cluster === tiered) await backUp(cluster)
+    if (cluster !== plain) await backUp(cluster)
     if (lowersServer) bucket.lowerPriority()
     if (row === ROW.down) await bucket.down()
-    await settled({ pids: [...plain.nodes, ...tiered.nodes].map(({ pid }) => pid) })
+    await settled({ pids })
     const figures = await produce(cluster, name, load, options)
     const { bytes } = await uploadsOf(admin, name)
     await admin.deleteTopics([name])
@@ -58,25 +84,24 @@ export async function measureWrites(bucket: Bucket, options: WriteOptions): Prom
     return { ...figures, 'uploaded MB': bytes / 1e6 }
   }
 
-  for (const row of [ROW.plain, ROW.up]) await turn(row, flatOut)
+  for (const row of clusters.keys()) if (row !== ROW.down) await turn(row, flatOut)
   for (const [title, load] of loads) {
     const samples = new Samples()
     for (let round = 0; round < rounds; round++)
-      for (const row of Object.values(ROW)) samples.add(row, await turn(row, load))
+      for (const row of clusters.keys()) samples.add(row, await turn(row, load))
     samples.print(title)
-    judgeWrites(samples)
+    for (const row of clusters.keys()) if (row !== ROW.plain) judgeWrites(samples, row)
   }
 }
 
-function judgeWrites(samples: Samples): void {
-  for (const row of [ROW.up, ROW.down]) {
-    const ratio = (column: string): number => samples.median(row, column) / samples.median(ROW.plain, column)
-    const [rate, p99] = [ratio('MB/s'), ratio('p99 ms')]
-    judge(`${row}: ${short(rate)}× the rate`, `≥ ${RATE_RATIO_MIN}×`, rate >= RATE_RATIO_MIN)
-    judge(`${row}: ${short(p99)}× the p99`, `≤ ${P99_RATIO_MAX}×`, p99 <= P99_RATIO_MAX)
-  }
-  const share = samples.median(ROW.up, 'uploaded MB') / samples.median(ROW.up, 'written MB')
-  judge(`${short(100 * share)} % of the bytes were uploaded during the load`, 'above 0', share > 0)
+function judgeWrites(samples: Samples, row: string): void {
+  const ratio = (column: string): number => samples.median(row, column) / samples.median(ROW.plain, column)
+  const [rate, p99] = [ratio('MB/s'), ratio('p99 ms')]
+  judge(`${row}: ${short(rate)}× the rate`, `≥ ${RATE_RATIO_MIN}×`, rate >= RATE_RATIO_MIN)
+  judge(`${row}: ${short(p99)}× the p99`, `≤ ${P99_RATIO_MAX}×`, p99 <= P99_RATIO_MAX)
+  if (row === ROW.down) return
+  const share = samples.median(row, 'uploaded MB') / samples.median(row, 'written MB')
+  judge(`${row}: ${short(100 * share)} % of the bytes were uploaded during the load`, 'above 0', share > 0)
 }
 
 async function produce(
