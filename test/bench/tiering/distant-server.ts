@@ -57,7 +57,9 @@ async function answerTo(asked: IncomingMessage, port: number): Promise<Answer> {
   const known = ranges.get(name)
   if (known !== undefined) return known
   const forwarded = asked.pipe(request({ host: '127.0.0.1', port, method, path, headers }))
-  const [head] = (await once(forwarded, 'response')) as [IncomingMessage]
+  const head = await new Promise<IncomingMessage>((resolve, reject) => {
+    forwarded.on('response', resolve).on('error', reject)
+  })
   const answer = { head, body: await buffer(head) }
   if (head.statusCode === 206) ranges.set(name, answer)
   return answer
@@ -79,9 +81,9 @@ async function relay(asked: IncomingMessage, response: ServerResponse, plan: Pla
 }
 
 if (!isMainThread) {
-  const proxy = createServer(
-    { noDelay: true },
-    (asked, response) => void relay(asked, response, workerData as Plan),
-  )
+  const proxy = createServer({ noDelay: true }, (asked, response) => {
+    // The benchmark takes the server down, and stops brokers during uploads. The other side then loses its connection too.
+    relay(asked, response, workerData as Plan).catch((error: Error) => response.destroy(error))
+  })
   proxy.listen(0, '127.0.0.1', () => parentPort!.postMessage((proxy.address() as AddressInfo).port, []))
 }
