@@ -74,22 +74,26 @@ export class LogStart {
   }
 
   /** See `Log.retainedStart`. */
-  retained(nowWallMs: number, highWatermark: Offset): Offset {
+  retained(nowWallMs: number, highWatermark: Offset, rule?: Retention): Offset {
     const { segments, config } = this.#parts
-    const limits = { config: config(), nowWallMs, highWatermark, logStartOffset: this.#offset }
+    const limits = {
+      config: { ...config(), ...rule },
+      nowWallMs,
+      highWatermark,
+      logStartOffset: this.#offset,
+    }
     return segments.all[deletableSegments(segments.all, limits).length - 1]?.endOffset ?? this.#offset
   }
 
   /** Removes the first `count` segments. Their files are deleted once the new start is durable. */
   #dropFirst(count: number, done: DiskDone = () => undefined): void {
-    const { log, segments, flusher, dropped, reader, producers, isClosed } = this.#parts
+    const { log, segments, flusher, dropped, reader, isClosed } = this.#parts
     const isJournaled = count > 0 && flusher.isJournaled(segments.all.slice(0, count))
     if (count > 0) {
       const removed = segments.removeFirst(count)
       for (const segment of removed) flusher.forgetSegment(segment)
       dropped.add(removed)
       reader.forgetPositions()
-      flusher.orFail(() => producers.onFirstDropped(segments.first.baseOffset))
     }
     // The producer state of the dropped segments survives only in the snapshot at the first remaining segment. So flush
     // first, unless an earlier flush has made that snapshot durable. Continue even if the flush fails. On a full disk,
@@ -116,13 +120,14 @@ export class LogStart {
     })
   }
 
-  /** Discards the epochs and segment files below the start, which is now durable. */
+  /** Discards the epochs, snapshots and segment files below the start, which is now durable. */
   #onDurable(startOffset: Offset, removed: readonly Segment[]): void {
-    const { options, epochs, dropped, producers, config } = this.#parts
+    const { options, segments, epochs, dropped, producers, config } = this.#parts
     epochs.truncateFromStart(startOffset)
     // Until now a crash could have brought these segments back, so the snapshots had to list their aborted transactions.
     const leaving = removed.filter((segment) => dropped.waiting.includes(segment))
     producers.transactions.aborted.forget(leaving.map(({ baseOffset }) => baseOffset))
     dropped.rename(removed, options.clock.monoMs() + config().fileDeleteDelayMs)
+    producers.onFirstDropped((dropped.waiting[0] ?? segments.first).baseOffset)
   }
 }

@@ -5,7 +5,7 @@
  * the lowered recovery point is durable.
  */
 import { assert } from '@millrace/base'
-import type { Offset } from '@millrace/base'
+import type { DiskError, Offset } from '@millrace/base'
 import type { LogCompaction } from '../compaction/log-compaction.ts'
 import { type DiskDone, step } from '../files/disk-step.ts'
 import { FileSuffix, segmentFileName } from '../files/file-name.ts'
@@ -110,10 +110,11 @@ export class LogTruncation {
 
   /** Recovery trusts a snapshot at the first segment. So one of the old log must be gone for good before the new start is saved. */
   #syncRemovedSnapshot(done: DiskDone): void {
-    const { log, options, flusher, start } = this.#parts
+    const { log, options, flusher, start, isAbandoned } = this.#parts
     const name = segmentFileName(start.offset, FileSuffix.producerSnapshot)
     const mayReturn = !log.isClaimed || [...flusher.removedNames].includes(name)
-    if (mayReturn) step(done, () => syncDirectory(options.disk, options.directory, 0, done))
+    const obstacle = (): DiskError | null => (isAbandoned() ? log.failure : null)
+    if (mayReturn) step(done, () => syncDirectory(options.disk, options.directory, 0, done, obstacle))
     else done(null)
   }
 

@@ -441,9 +441,9 @@ export class Log {
     return this.#start.applyRetention(nowWallMs, highWatermark, rule)
   }
 
-  /** The offset below which the topic's retention keeps nothing. @throws DiskError */
-  retainedStart(nowWallMs: number, highWatermark: Offset): Offset {
-    return this.#start.retained(nowWallMs, highWatermark)
+  /** The offset below which `applyRetention` would keep nothing. @throws DiskError */
+  retainedStart(nowWallMs: number, highWatermark: Offset, rule?: Retention): Offset {
+    return this.#start.retained(nowWallMs, highWatermark, rule)
   }
 
   /* ------------------------------------------------------------ the end */

@@ -128,7 +128,9 @@ export class LogProducers {
     if (!isBlank && !isThere) this.#writeSnapshot(endOffset)
     const bases = new Set(segments.map(({ baseOffset }) => baseOffset))
     const latest = this.#snapshots.slice(-LATEST_KEPT)
-    this.#keepSnapshots((offset) => latest.includes(offset) || bases.has(offset))
+    // Until `onFirstDropped`, a crash can bring dropped segments back, and they need their snapshot.
+    const first = segments[0]?.baseOffset ?? 0
+    this.#keepSnapshots((offset) => latest.includes(offset) || bases.has(offset) || offset < first)
   }
 
   /** The log ends at `endOffset` now. @throws DiskError */
@@ -182,7 +184,7 @@ export class LogProducers {
   }
 
   /**
-   * Deletes the snapshots below the first remaining segment, because the batches after them are gone. @throws DiskError
+   * Deletes the snapshots below the first remaining segment, because the batches after them are gone for good. @throws DiskError
    */
   onFirstDropped(firstBaseOffset: Offset): void {
     this.#keepSnapshots((offset) => offset >= firstBaseOffset)

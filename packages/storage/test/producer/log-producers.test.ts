@@ -317,6 +317,23 @@ describe('snapshots', () => {
     expect(openLog(disk, { logStartOffset: offset(2) }).checkProducers(sent(0)).kind).toBe('duplicate')
   })
 
+  test('survive a crash before the start that retention has raised is saved', () => {
+    const disk = simDisk()
+    const log = openLog(disk)
+    write(log, sent(0))
+    expect(log.maybeRoll(Number.MAX_SAFE_INTEGER)).toBe(true)
+    log.advanceLogStart(offset(2))
+    flush(log, disk)
+    flush(log, disk)
+    for (let i = 0; i < 3; i++) {
+      write(log)
+      expect(log.maybeRoll(Number.MAX_SAFE_INTEGER)).toBe(true)
+      log.advanceLogStart(log.logEndOffset)
+    }
+    disk.crash({ mode: 'all' })
+    expect(openLog(disk, { logStartOffset: offset(2) }).checkProducers(sent(0)).kind).toBe('duplicate')
+  })
+
   test('of the old log do not come back after it has started over at their offset', () => {
     const disk = simDisk()
     const checkpoints = new TestCheckpoints()
