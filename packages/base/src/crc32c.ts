@@ -8,6 +8,8 @@
 import { loadNativeCrc32c, type NativeCrc32c } from './native-crc32c.ts'
 
 const POLYNOMIAL = 0x82f63b78
+/** In the reflected form, the highest bit is x⁰. */
+const X_TO_THE_8 = 1 << 23
 /** Below this size a native call is never worth its cost, so the addon is not even loaded. */
 const NATIVE_MIN_BYTES = 48
 
@@ -26,6 +28,26 @@ export function crc32c(bytes: Uint8Array, start = 0, end = bytes.length): number
     if (native !== null && end - start >= native.minBytes) return native.compute(bytes, start, end)
   }
   return crc32cByTable(bytes, start, end)
+}
+
+/** The checksum of two parts in a row, from the checksum of each. Every byte of the second multiplies the first by x⁸. */
+export function crc32cOfBoth(first: number, second: number, secondBytes: number): number {
+  let shifted = first
+  for (let rest = secondBytes, power = X_TO_THE_8; rest > 0; rest = Math.floor(rest / 2)) {
+    if (rest % 2 === 1) shifted = product(shifted, power)
+    power = product(power, power)
+  }
+  return (shifted ^ second) >>> 0
+}
+
+/** Multiplies two polynomials modulo `POLYNOMIAL`. */
+function product(a: number, b: number): number {
+  let sum = 0
+  for (let bit = 0; bit < 32; bit++) {
+    sum = sum & 1 ? (sum >>> 1) ^ POLYNOMIAL : sum >>> 1
+    if ((a >>> bit) & 1) sum ^= b
+  }
+  return sum
 }
 
 /** Like `crc32c`, but never uses native code. */

@@ -12,6 +12,7 @@ import { buffer } from 'node:stream/consumers'
 import { finished } from 'node:stream/promises'
 import { setTimeout as delay } from 'node:timers/promises'
 import { isMainThread, parentPort, Worker, workerData } from 'node:worker_threads'
+import { CRC_HEADER } from '../../../packages/base/src/node/bucket/s3-checksum.ts'
 
 export interface Distance {
   readonly latencyMs: number
@@ -51,7 +52,8 @@ async function answerTo(asked: IncomingMessage, port: number): Promise<Answer> {
   const { method, url: path, headers } = asked
   if (method === 'PUT' && path!.endsWith('.data')) {
     await finished(asked.resume())
-    return { head: { statusCode: 200, headers: { etag: '"dropped"' } }, body: Buffer.alloc(0) }
+    const confirmation = { etag: '"dropped"', [CRC_HEADER]: headers[CRC_HEADER] ?? '' }
+    return { head: { statusCode: 200, headers: confirmation }, body: Buffer.alloc(0) }
   }
   const name = `${path} ${headers.range}`
   const known = ranges.get(name)

@@ -3,16 +3,17 @@
  *
  * Owns: the connections, and the difference to the server's clock. Must not know: what the requests mean.
  */
-import { createHash, randomInt } from 'node:crypto'
+import { randomInt } from 'node:crypto'
 import { setMaxListeners } from 'node:events'
 import { Agent as HttpAgent } from 'node:http'
 import { Agent as HttpsAgent } from 'node:https'
-import { setImmediate as nextTurn, setTimeout as delay } from 'node:timers/promises'
+import { setTimeout as delay } from 'node:timers/promises'
 import { backoffMs } from '../../backoff.ts'
 import { ObjectStoreError } from '../../object-store.ts'
-import { exchange, type HttpAnswer, slicesOf } from './http-exchange.ts'
+import { exchange, type HttpAnswer } from './http-exchange.ts'
 import { closedError } from './object-key.ts'
 import { RangeReader } from './range-reader.ts'
+import { CRC_HEADER, md5Of } from './s3-checksum.ts'
 import type { CredentialSource, S3Credentials } from './s3-credentials.ts'
 import { type Attempt, isExpired, networkError, refusalError, type S3Refusal } from './s3-errors.ts'
 import { textOf } from './s3-xml.ts'
@@ -44,7 +45,6 @@ const TRIES = 3
 const KEEP_ALIVE_MS = 15_000
 /** AWS refuses a signature that is 15 minutes off. Other servers don't all say why they refuse one. */
 const SKEW_MS_MAX = 5 * 60_000
-const HASH_BYTES_PER_TURN = 256 * 1024
 
 export class S3Client {
   readonly #credentials: CredentialSource
@@ -70,7 +70,8 @@ export class S3Client {
     const { signal } = this.#closing
     try {
       const { chunks } = request
-      const headers = { ...request.headers, ...(chunks && { 'content-md5': await md5(chunks, signal) }) }
+      const needsMd5 = chunks !== undefined && request.headers?.[CRC_HEADER] === undefined
+      const headers = { ...request.headers, ...(needsMd5 && { 'content-md5': await md5Of(chunks, signal) }) }
       for (let tries = 1; ; tries += 1) {
         const outcome = await this.#try({ ...request, headers }, tries > 1)
         if ('value' in outcome) return outcome.value
@@ -202,20 +203,4 @@ export function refusalIn(xml: string, status: number, region: string = textOf(x
 
 function refusalOf({ status, headers, body }: HttpAnswer): S3Refusal {
   return refusalIn(body?.toString() ?? '', status, headers['x-amz-bucket-region']?.toString())
-}
-
-/** Yields between slices: 16 MiB at once would hold up the thread's producers for 30 ms. */
-async function md5(chunks: readonly Uint8Array[], signal: AbortSignal): Promise<string> {
-  const hash = createHash('md5')
-  let bytesInTurn = 0
-  for (const slice of slicesOf(chunks)) {
-    if (bytesInTurn + slice.length > HASH_BYTES_PER_TURN) {
-      await nextTurn()
-      signal.throwIfAborted()
-      bytesInTurn = 0
-    }
-    hash.update(slice)
-    bytesInTurn += slice.length
-  }
-  return hash.digest('base64')
 }

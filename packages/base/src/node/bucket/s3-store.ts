@@ -8,6 +8,7 @@ import {
 } from '../../object-store.ts'
 import type { HttpAnswer } from './http-exchange.ts'
 import { PAGE_KEYS, requireKey } from './object-key.ts'
+import { CRC_HEADER, crcOf } from './s3-checksum.ts'
 import { refusalIn, S3Client, type S3Limits } from './s3-client.ts'
 import { awsCredentials, type CredentialSource, environmentCredentials } from './s3-credentials.ts'
 import { type Attempt, foreignError, refusalError } from './s3-errors.ts'
@@ -16,6 +17,8 @@ import { elements, escaped, textOf } from './s3-xml.ts'
 const LIMITS: S3Limits = { idleMs: 10_000, backoffMs: 200 }
 const OBJECT_BYTES_MAX = 2 ** 31 - 1
 const XML_BYTES_MAX = 8 * 2 ** 20
+/** For a smaller object, the cheaper checksum is not worth the risk of a second request. */
+const CRC_BYTES_MIN = 2 ** 20
 const NOT_IMPLEMENTED = 501
 const RANGE_NOT_SATISFIABLE = 416
 
@@ -24,6 +27,8 @@ export class S3Store implements ObjectStore {
   readonly #address: S3Address
   readonly #origin: string
   readonly #client: S3Client
+  /** False once the server has taken an object with MD5 whose CRC it had refused or ignored. */
+  #mayKnowCrc = true
 
   constructor(
     config: ObjectStoreConfig,
@@ -39,8 +44,32 @@ export class S3Store implements ObjectStore {
   }
 
   async put(key: string, chunks: readonly Uint8Array[]): Promise<void> {
+    const triesCrc = this.#mayKnowCrc && chunks.reduce((sum, { length }) => sum + length, 0) >= CRC_BYTES_MIN
+    if (triesCrc && (await this.#putWithCrc(key, chunks))) return
+    await this.#put(key, chunks, {})
+    if (triesCrc) this.#mayKnowCrc = false
+  }
+
+  /** @returns whether the server has confirmed the checksum */
+  async #putWithCrc(key: string, chunks: readonly Uint8Array[]): Promise<boolean> {
+    const crc = await crcOf(chunks)
+    try {
+      return (await this.#put(key, chunks, { [CRC_HEADER]: crc }))[CRC_HEADER] === crc
+    } catch (error) {
+      // Servers refuse an unknown header in many ways. Any other refusal comes again with MD5.
+      if (error instanceof ObjectStoreError && error.failure === 'refused') return false
+      throw error
+    }
+  }
+
+  #put(
+    key: string,
+    chunks: readonly Uint8Array[],
+    checksum: Record<string, string>,
+  ): Promise<HttpAnswer['headers']> {
     const attempt = this.#attempt('write', key)
-    await this.#client.send({
+    return this.#client.send({
+      headers: checksum,
       attempt,
       method: 'PUT',
       url: this.#objectUrl(key),
@@ -49,6 +78,7 @@ export class S3Store implements ObjectStore {
       read({ headers }) {
         // Many a web server answers 200 to anything. Local records are dropped on the strength of this answer.
         if (headers.etag === undefined) throw foreignError(attempt, 'confirms the object without an ETag')
+        return headers
       },
     })
   }

@@ -12,6 +12,7 @@ import { Authority } from '../../../../../test/rig/certificates.ts'
 import { FROM_SOURCES } from '../../../../../test/rig/from-sources.ts'
 import { failureOf } from '../../../../../test/rig/object-store-contract.ts'
 import { s3Address } from '../../../src/bucket-address.ts'
+import { crc32c } from '../../../src/crc32c.ts'
 import {
   awsCredentials,
   type CredentialSource,
@@ -83,6 +84,35 @@ async function scripted(replies: readonly Reply[], credentials?: CredentialSourc
   const config = await listen(server)
   return { store: storeOf(config, credentials, idleMs), requests, config, server }
 }
+
+describe('a large object', () => {
+  const CRC = 'x-amz-checksum-crc32c'
+  const chunks = [2 ** 20, 0, 1, 12_345].map((bytes) => randomBytes(bytes))
+  const crc = Buffer.from(crc32c(Buffer.concat(chunks)).toString(16).padStart(8, '0'), 'hex').toString(
+    'base64',
+  )
+  const confirmed = (value: string): Reply => answer(200, '', { etag: '"1"', [CRC]: value })
+  const checksums = (requests: IncomingMessage[]) =>
+    requests.map(({ headers }) => (headers['content-md5'] === undefined ? headers[CRC] : 'MD5'))
+
+  test.each<[string, Reply]>([
+    ['ignores', stored],
+    ['refuses', refuse(501, 'NotImplemented')],
+    ['contradicts', confirmed('AAAAAA==')],
+  ])('goes with MD5 once the server %s its CRC', async (_, reply) => {
+    const { store, requests } = await scripted([reply, stored])
+    for (const key of ['first', 'second']) await store.put(key, chunks)
+    expect(checksums(requests)).toEqual([crc, 'MD5', 'MD5'])
+  })
+
+  test('needs no MD5 if the server confirms its CRC, also after a refusal for another reason', async () => {
+    const denied = refuse(403, 'AccessDenied')
+    const { store, requests } = await scripted([denied, denied, confirmed(crc)])
+    expect(await failureOf(store.put('denied', chunks))).toContain('s3:PutObject')
+    for (const key of ['first', 'second']) await store.put(key, chunks)
+    expect(checksums(requests)).toEqual([crc, 'MD5', crc, crc])
+  })
+})
 
 describe('a failure', () => {
   test.each<[string, Reply]>([
@@ -299,10 +329,11 @@ test('a long object is hashed with a turn of the event loop after every 256 KiB'
   let turns = 0
   const credentials = vi.fn<CredentialSource>(environmentCredentials(VARIABLES))
   const { store } = await scripted([stored], credentials)
-  await store.put('warm-up', [])
+  await store.put('shows-that-MD5-is-needed', [Buffer.alloc(1 << 20)])
+  credentials.mockClear()
   const count = (): void => {
     turns += 1
-    if (credentials.mock.calls.length === 1) setImmediate(count)
+    if (credentials.mock.calls.length === 0) setImmediate(count)
   }
   setImmediate(count)
   await store.put('key', [Buffer.alloc(4 << 20)])
