@@ -35,7 +35,10 @@ interface Cached {
 }
 
 const DOWNLOADS_MAX = 16
+const LOOK_UPS_MAX = 64
 const BLOCKS_AHEAD = 2
+/** A quiet topic has many small objects. Its reader would otherwise wait for a round trip at each. */
+const INDEXES_AHEAD = 7
 /** Parsed JSON takes about this many times the memory of its text. */
 const PARSED_FACTOR = 3
 /** A reader leaves each index behind for good, so many of them would only make the heap grow with the objects. */
@@ -49,6 +52,8 @@ export class Catalog {
   readonly #cache = new Map<string, Cached>()
   readonly #indexKeys = new Set<string>()
   readonly #downloads = new Turns(DOWNLOADS_MAX)
+  /** Small requests don't queue behind blocks. */
+  readonly #lookUps = new Turns(LOOK_UPS_MAX)
   #bytes = 0
 
   constructor(store: ObjectStore, cacheBytes: number) {
@@ -72,21 +77,40 @@ export class Catalog {
     from = head.startOffset,
     wanted = EVERYTHING,
   ): AsyncGenerator<ObjectEntry> {
-    const { pages, objects } = await this.manifest(head)
     const isEntered: Wanted = (span) => span.endOffset > from && wanted(span)
-    for (const page of pages) {
-      if (!isEntered(page)) continue
-      for (const object of await this.#read<ObjectEntry[]>(page.key, () => this.store.get(page.key)))
-        if (isEntered(object)) yield object
-    }
-    for (const object of objects) if (isEntered(object)) yield object
+    for await (const objects of this.#lists(head, isEntered))
+      for (const object of objects) if (isEntered(object)) yield object
   }
 
-  /** The blocks that reach above `from`, in order. */
+  /** The manifest, pages and objects that a reader of these offsets needs. The records below a `startOffset` need only earlier ones. */
+  async *needed(
+    head: RemoteHead,
+    from = head.startOffset,
+    endOffset = head.endOffset,
+  ): AsyncGenerator<Pick<ObjectEntry, 'key' | 'startOffset'>> {
+    if (head.manifestKey === '') return
+    const isWanted: Wanted = (span) => span.endOffset > from && span.startOffset < endOffset
+    yield { key: head.manifestKey, startOffset: from }
+    for (const { key } of (await this.manifest(head)).pages.filter(isWanted)) yield { key, startOffset: from }
+    yield* this.objects(head, from, isWanted)
+  }
+
+  /** Throws unless the bucket has the object now. */
+  async probe(key: string): Promise<void> {
+    await this.#lookUps.run(() => this.store.get(key, { position: 0, length: 1 }))
+  }
+
+  /** The blocks that reach above `from`, in order. A search, which passes `wanted`, reads no index ahead. */
   async *blocks(head: RemoteHead, from: Offset, wanted = EVERYTHING): AsyncGenerator<Block> {
-    for await (const object of this.objects(head, from, wanted))
-      for (const block of await this.blocksOf(object))
-        if (block.endOffset > from && wanted(block)) yield block
+    const isEntered: Wanted = (span) => span.endOffset > from && wanted(span)
+    for await (const objects of this.#lists(head, isEntered)) {
+      const indexes = inOrder(
+        objects.filter(isEntered),
+        wanted === EVERYTHING ? INDEXES_AHEAD : 0,
+        (object) => this.blocksOf(object),
+      )
+      for await (const blocks of indexes) for (const block of blocks) if (isEntered(block)) yield block
+    }
   }
 
   async blocksOf({ key, bytes, indexBytes }: ObjectEntry): Promise<Block[]> {
@@ -97,7 +121,9 @@ export class Catalog {
       this.#indexKeys.delete(oldest)
       this.#forget(oldest)
     }
-    const { blocks, aborted } = await this.#read<ObjectIndex>(key, () => this.store.get(key, range))
+    const { blocks, aborted } = await this.#read<ObjectIndex>(key, () =>
+      this.#lookUps.run(() => this.store.get(key, range)),
+    )
     return blocks.map((block) => ({ ...block, key, aborted }))
   }
 
@@ -110,15 +136,8 @@ export class Catalog {
   }
 
   /** Downloads the blocks, a few at a time, and yields them in order. */
-  async *downloadAll(blocks: AsyncIterable<Block> | Iterable<Block>): AsyncGenerator<Buffer> {
-    const running: Promise<Buffer>[] = []
-    for await (const block of blocks) {
-      const download = this.download(block)
-      // Its error is thrown when its turn comes, unless the caller has left by then.
-      download.catch(() => {})
-      if (running.push(download) > BLOCKS_AHEAD) yield await running.shift()!
-    }
-    for (const download of running) yield await download
+  downloadAll(blocks: AsyncIterable<Block> | Iterable<Block>): AsyncGenerator<Buffer> {
+    return inOrder(blocks, BLOCKS_AHEAD, (block) => this.download(block))
   }
 
   async producersOf({ key, bytes, indexBytes, producersBytes }: ObjectEntry): Promise<Buffer> {
@@ -135,6 +154,14 @@ export class Catalog {
       return { lastBatch: bytes.subarray(batch.position), producers: await this.producersOf(object) }
     }
     throw damaged(head.manifestKey, `it ends below offset ${head.endOffset}`)
+  }
+
+  /** The objects of each entered page, and then those of the manifest. */
+  async *#lists(head: RemoteHead, isEntered: Wanted): AsyncGenerator<readonly ObjectEntry[]> {
+    const { pages, objects } = await this.manifest(head)
+    for (const page of pages)
+      if (isEntered(page)) yield await this.#read<ObjectEntry[]>(page.key, () => this.store.get(page.key))
+    yield objects
   }
 
   #read<Fields>(key: string, get: () => Promise<Buffer>): Promise<Fields> {
@@ -169,4 +196,20 @@ export class Catalog {
     this.#bytes -= this.#cache.get(key)?.bytes ?? 0
     this.#cache.delete(key)
   }
+}
+
+/** Yields the results in order, while `ahead` more are being loaded. */
+async function* inOrder<Item, Result>(
+  items: AsyncIterable<Item> | Iterable<Item>,
+  ahead: number,
+  load: (item: Item) => Promise<Result>,
+): AsyncGenerator<Result> {
+  const running: Promise<Result>[] = []
+  for await (const item of items) {
+    const loading = load(item)
+    // Its error is thrown when its turn comes, unless the caller has left by then.
+    loading.catch(() => {})
+    if (running.push(loading) > ahead) yield await running.shift()!
+  }
+  for (const loading of running) yield await loading
 }

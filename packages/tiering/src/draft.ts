@@ -53,6 +53,9 @@ export class Draft {
   #bytes: number
   #maxTimestamp: TimestampMs
   #leaderEpoch: LeaderEpoch = NO_LEADER_EPOCH
+  #firstKey: string | null = null
+  /** Whether the draft has lasted longer than one upload. The bucket may have been replaced meanwhile. */
+  #isOld = false
 
   constructor(options: DraftOptions) {
     const { base, manifest } = options
@@ -115,11 +118,15 @@ export class Draft {
     })
     this.#producers = producers
     this.#leaderEpoch = leaderEpoch
+    this.#isOld = this.#firstKey !== null
+    this.#firstKey ??= key
   }
 
   /** Writes the manifest, without what lies below `startOffset`. */
   async finish(startOffset: Offset, droppedTombstonesEnd: Offset): Promise<DraftedHead> {
     const { catalog, entropy, place, base } = this.#options
+    if (this.#isOld && this.#firstKey !== null) await catalog.probe(this.#firstKey)
+    this.#isOld = true
     const manifestKey = newLogKey(place, 'manifest', entropy)
     const manifest: Manifest = {
       pages: this.#pages.filter(({ endOffset }) => endOffset > startOffset),

@@ -4,6 +4,7 @@ export {
   backupStatus,
   type Checkpoint,
   chooseBackup,
+  listAll,
   listBackups,
   listCheckpoints,
   writeCheckpoint,

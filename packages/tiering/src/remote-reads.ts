@@ -126,6 +126,8 @@ export class RemoteReads {
         if (this.#isClosed) return
         if (!holds(block, next)) break
         if (this.#find(next) === undefined && !this.#begin(block, next !== offset)) return
+        // From here on, this search would not wake a read at `from` whose download has failed.
+        if (next === from) this.#searches.delete(from)
         next = block.endOffset
         if (next >= localStartOffset || ++count >= BLOCKS_AHEAD) return
       }
@@ -133,7 +135,7 @@ export class RemoteReads {
     } catch (error) {
       this.#fail({ startOffset: next, endOffset: (next + 1) as Offset }, error)
     } finally {
-      this.#searches.delete(from)
+      if (next === from) this.#searches.delete(from)
     }
   }
 

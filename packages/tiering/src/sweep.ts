@@ -7,7 +7,7 @@
  */
 import { ObjectStoreError } from '@millrace/base'
 import type { Uuid } from '@millrace/base'
-import type { RemoteHead, RemoteStore } from '@millrace/protocol'
+import type { RemoteStore } from '@millrace/protocol'
 import type { Catalog } from './catalog.ts'
 import { type Checkpoint, listAll, listCheckpoints, readCheckpoint } from './checkpoint.ts'
 import { type CheckpointName, type LogKey, parseLogKey, topicsFolder } from './keys.ts'
@@ -107,18 +107,12 @@ async function spareKeys(
   const numberMax = isClosed ? Infinity : (heads[0]?.number ?? -1)
   const needed = new Set<string>()
   try {
-    for (const head of heads) if (head !== undefined) await addNeeded(options.catalog, head, needed)
+    for (const head of heads)
+      if (head !== undefined) for await (const { key } of options.catalog.needed(head)) needed.add(key)
   } catch (error) {
     if (!isLost(error)) throw error
     options.onUnreadable(error)
     return () => false
   }
   return (key, number) => number <= numberMax && !needed.has(key)
-}
-
-async function addNeeded(catalog: Catalog, head: RemoteHead, needed: Set<string>): Promise<void> {
-  needed.add(head.manifestKey)
-  for (const page of (await catalog.manifest(head)).pages)
-    if (page.endOffset > head.startOffset) needed.add(page.key)
-  for await (const { key } of catalog.objects(head)) needed.add(key)
 }

@@ -19,6 +19,17 @@ test('objects come back in order across pages, and a look-up reads only its own 
   expect(await Array.fromAsync(catalog.downloadAll(catalog.blocks(head, 0)))).toEqual(batches)
 })
 
+test('the indexes of small objects are read ahead, and a lost one fails only in its turn', async () => {
+  const { store, head } = await manyObjects(20)
+  const lost = store.keys().filter((key) => key.endsWith('.data'))[2]
+  store.objects.delete(lost)
+  const blocks = new Catalog(store, 0).blocks(head, 0)
+  expect((await blocks.next()).value.startOffset).toBe(0)
+  expect(store.gets.filter((key) => key.endsWith('.data'))).toHaveLength(8)
+  expect((await blocks.next()).value.startOffset).toBe(2)
+  await expect(blocks.next()).rejects.toThrow(lost)
+})
+
 test('the cache keeps to its limit', async () => {
   const { store, head } = await manyObjects(20)
   const getsOfSecondPass = async (cacheBytes) => {
