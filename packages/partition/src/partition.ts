@@ -323,15 +323,19 @@ export class Partition implements ReplicaEvents {
    * behind for each import of old records.
    */
   applyRetention(): void {
-    const nowWallMs = this.#dependencies.clock.wallMs()
     const { remote } = this
     if (remote?.gate.isFilling === true) return
     remote?.applyRetention()
+    this.dropExpired(this.isLed && remote?.isTiered !== true ? this.highWatermark : this.log.logStartOffset)
+  }
+
+  /** Drops the segments below `endOffset` that the disk need not keep. */
+  dropExpired(endOffset: Offset): void {
+    const nowWallMs = this.#dependencies.clock.wallMs()
     const { logStartOffset } = this.log
-    const rule = remote?.isTiered === true ? this.#settings.localRetention : undefined
-    const endOffset = rule === undefined ? this.highWatermark : remote!.droppableEndOffset
+    const rule = this.remote?.isTiered === true ? this.#settings.localRetention : undefined
     try {
-      this.log.applyRetention(nowWallMs, this.isLed ? endOffset : logStartOffset, rule)
+      this.log.applyRetention(nowWallMs, endOffset, rule)
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
       this.#dependencies.logger.error({ topic: this.topic, partition: this.index, error }, 'retention failed')

@@ -33,7 +33,7 @@ export type ReplicaRole = 'leader' | 'follower' | 'offline' | 'stopped'
 export type TruncationReason = 'divergence' | 'empty-epoch' | 'damage' | 'unclean'
 
 /**
- * - `records-deleted`: the leader's log starts after the end of this one.
+ * - `records-deleted`: the leader's log starts after the end of this one, or can't be compared with it any more.
  * - `deletions-missed`: this log may have keys that the leader has deleted, and their tombstones are compacted away.
  * - `unclean`: committed records are removed, as in `TruncationReason`.
  */

@@ -81,7 +81,13 @@ export type ReplicationEvent =
    * The answer to a `fetch` effect; null if the leader did not answer. Each fetch is answered at most once; late answers
    * are ignored.
    */
-  | { readonly kind: 'fetch-answer'; readonly fetchId: number; readonly answer: FetchAnswer | null }
+  | {
+      readonly kind: 'fetch-answer'
+      readonly fetchId: number
+      readonly answer: FetchAnswer | null
+      /** The driver knows that all of this log is committed, although the high watermark may not show it. */
+      readonly isLogCommitted?: boolean
+    }
   /** The answer to an `alter-partition`. Null if none came: the proposal may have been applied, or may still be. */
   | {
       readonly kind: 'alter-partition-answer'

@@ -244,7 +244,7 @@ export class PartitionReplica {
       case 'tell-high-watermark':
         return this.#leader?.tellHighWatermark()
       case 'fetch-answer':
-        return this.#follower?.onAnswer(event.fetchId, event.answer)
+        return this.#follower?.onAnswer(event.fetchId, event.answer, event.isLogCommitted)
       case 'alter-partition-answer':
         return this.#leader?.onAlterPartitionAnswer(event.requestId, event.answer)
     }

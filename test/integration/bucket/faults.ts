@@ -81,6 +81,10 @@ function startReaders({ cluster: { bootstrap } }: BucketCluster): {
 
 async function offload(rig: BucketCluster): Promise<void> {
   await rig.succeeds('backup now')
+  await awaitTiering(rig)
+}
+
+async function awaitTiering(rig: BucketCluster): Promise<void> {
   await expect.poll(() => rig.offset(TOPIC, 'localStart'), WAIT).toBeGreaterThan(RECORDS / 2)
 }
 
@@ -120,8 +124,9 @@ async function restartBroker(
   { cluster }: BucketCluster,
   server: S3Server,
   mistake?: Pick<Mistake, 'args' | 'secret'>,
+  id = 1,
 ): Promise<void> {
-  const broker = cluster.node(1)
+  const broker = cluster.node(id)
   await broker.stop()
   broker.moreArgs = mistake?.args ?? []
   vi.stubEnv('AWS_SECRET_ACCESS_KEY', mistake?.secret ?? server.env.AWS_SECRET_ACCESS_KEY)
@@ -204,11 +209,42 @@ export function faults(server: () => S3Server): void {
       expect(await rig.offset(TOPIC, 'localStart')).toBe(0)
 
       await restartBroker(rig, server())
-      await awaitRetention(rig, 'second-witness')
-      expect(await rig.offset(TOPIC, 'localStart')).toBe(0)
-      await rig.succeeds('backup now --full')
-      await offload(rig)
+      await awaitTiering(rig)
       await startReaders(rig).haveRead(RECORDS)
+    })
+
+    it('records that went to a wrong place stay on disk, although backups are off', async () => {
+      const settings = { 'remote.backup.enable': false, 'remote.storage.upload.interval.ms': 100 }
+      await using rig = await BucketCluster.start(server(), { brokers: 2, settings })
+      await using admin = rig.cluster.admin()
+      const args = ['--set', `remote.storage.url=${rig.url}-wrong`]
+      await restartBroker(rig, server(), { args }, 2)
+      await admin.createTopics([
+        { name: TOPIC, assignments: [[2, 1]], configs: { ...TIERED, 'local.retention.bytes': '1' } },
+      ])
+      await write(rig, TOPIC, 0, RECORDS)
+      await logs(rig, 'records stay on disk', 'remote.storage.url')
+
+      await rig.cluster.node(2).stop()
+      await awaitTiering(rig)
+      await startReaders(rig).haveRead(RECORDS)
+    })
+
+    it('a topic that goes on without its disk and its bucket serves every new record', async () => {
+      await using rig = await BucketCluster.start(server())
+      await using admin = rig.cluster.admin()
+      await create(rig, TOPIC, {})
+      await write(rig, TOPIC, 0, 20)
+      await admin.deleteRecords([{ topic: TOPIC, partition: 0, before: 10 }])
+      await rig.succeeds('backup now')
+      const broker = rig.cluster.node(1)
+      await broker.stop()
+      broker.wipe()
+      await rig.store.delete(await rig.store.list('', ''))
+      broker.moreArgs = ['--set', 'remote.backup.enable=false']
+      await rig.cluster.startAll()
+      await write(rig, TOPIC, 0, 15)
+      await startReaders(rig).haveRead(15)
     })
 
     it('a follower that needs the bucket and is refused shows in the status', async () => {
@@ -219,10 +255,7 @@ export function faults(server: () => S3Server): void {
       ])
       await write(rig, TOPIC, 0, RECORDS)
       await offload(rig)
-      const follower = rig.cluster.node(2)
-      await follower.stop()
-      follower.moreArgs = MISTAKES[1]!.args
-      await rig.cluster.startAll()
+      await restartBroker(rig, server(), MISTAKES[1], 2)
       await admin.alterPartitionReassignments([{ topic: TOPIC, partition: 0, replicas: [1, 2] }])
       await expect
         .poll(async () => (await rig.run('backup status')).output, WAIT)

@@ -3,6 +3,7 @@ import type { Mutant } from './mutant.ts'
 
 const CONTROLLER = 'packages/controller/src/alter-remote-state.ts'
 const FETCH = 'packages/broker/src/handlers/fetch-read.ts'
+const LOCAL_RETENTION = 'packages/partition/src/remote/local-retention.ts'
 const REMOTE_LOG = 'packages/partition/src/remote/remote-log.ts'
 const ROUND = 'packages/broker/src/remote/backup-round.ts'
 const SWEEP = 'packages/tiering/src/sweep.ts'
@@ -21,9 +22,29 @@ export const tieringMutants: readonly Mutant[] = [
         replace: 'partition.putEndOffset = draft.endOffset\n    const isReplaceable =',
       },
       {
-        file: REMOTE_LOG,
+        file: LOCAL_RETENTION,
         find: 'Math.min(endOffset, highWatermark)',
         replace: 'Math.min(this.#partition.putEndOffset ?? endOffset, highWatermark)',
+      },
+    ],
+  },
+  {
+    id: 'dropped-without-look',
+    trap: 0,
+    foundBy: 'scenario bucket-last-copy',
+    title: 'Local segments go although the bucket has lost their objects',
+    edits: [{ file: LOCAL_RETENTION, find: 'await catalog.probe(key)', replace: '' }],
+  },
+  {
+    id: 'uncompared-records-kept',
+    trap: 0,
+    foundBy: 'scenario bucket-marker-below-start',
+    title: 'A follower keeps the producers of records that its leader can no longer compare',
+    edits: [
+      {
+        file: 'packages/partition/src/remote/log-gate.ts',
+        find: 'endOffset === log.logEndOffset && leaderEpoch === epochAt(log, endOffset - 1)',
+        replace: 'endOffset === log.logEndOffset',
       },
     ],
   },

@@ -222,7 +222,7 @@ export const topicMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'packages/partition/src/partition.ts',
-        find: 'this.log.applyRetention(nowWallMs, this.isLed ? endOffset : logStartOffset, rule)',
+        find: 'this.log.applyRetention(nowWallMs, endOffset, rule)',
         replace: 'if (this.isLed) this.log.applyRetention(nowWallMs, endOffset, rule)',
       },
     ],

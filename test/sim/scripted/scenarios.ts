@@ -1,8 +1,10 @@
 /** All scenarios that are written by hand. */
 import { backupScenarios } from './backup-scenarios.ts'
+import { bucketLossScenarios } from './bucket-loss-scenarios.ts'
 import { compactionScenarios } from './compaction-scenarios.ts'
 import { consumerGroupScenarios } from './consumer-group-scenarios.ts'
 import { diskScenarios } from './disk-scenarios.ts'
+import { divergenceScenarios } from './divergence-scenarios.ts'
 import { failoverScenarios } from './failover-scenarios.ts'
 import { fileScenarios } from './file-scenarios.ts'
 import { followerFlushScenarios } from './follower-flush-scenarios.ts'
@@ -54,4 +56,6 @@ export const scriptedScenarios: readonly ScriptedScenario[] = [
   ...schemaScenarios,
   ...tieringScenarios,
   ...backupScenarios,
+  ...bucketLossScenarios,
+  ...divergenceScenarios,
 ]

@@ -2,7 +2,7 @@
 import { type NodeId, type ObjectStore, ObjectStoreError } from '@millrace/base'
 import type { MetadataImage } from '@millrace/metadata'
 import type { RemoteHead, RemoteStore } from '@millrace/protocol'
-import { Catalog, isLost, listCheckpoints } from '@millrace/tiering'
+import { Catalog, isLost, listAll, listCheckpoints } from '@millrace/tiering'
 import { BackupError } from './remote-state.ts'
 
 /** One lost object must not stop all backups. */
@@ -27,13 +27,29 @@ export async function requireHome(
 }
 
 /**
+ * The same check for a cluster without backups. Its next list of heads makes a new bucket its own.
+ * @throws ObjectStoreError
+ */
+export async function requireHeads(
+  store: ObjectStore,
+  { storeId }: RemoteStore,
+  self: NodeId,
+): Promise<void> {
+  if ((await listCheckpoints(store, storeId)).length > 0) return
+  throw new ObjectStoreError(
+    'refused',
+    `broker ${self} finds nothing under ${storeId}/backups in its bucket. Check that remote.storage.url is the same place for all brokers`,
+  )
+}
+
+/**
  * After a change of the bucket, tiered records may be only in the old one.
  * @throws BackupError, ObjectStoreError
  */
 export async function requireTieredRecords(store: ObjectStore, { topics }: MetadataImage): Promise<void> {
   for (const { name, partitions } of topics.values()) {
     for (const [index, { head }] of partitions.entries()) {
-      const problem = head?.isTiered === true ? await firstObjectProblem(store, head) : null
+      const problem = head?.isTiered === true ? await missingObject(store, head) : null
       if (problem === null) continue
       throw new BackupError(
         `${name}-${index} has records that are not on disk, and ${problem}. ` +
@@ -72,15 +88,29 @@ export async function requireOneBucket(
   }
 }
 
-async function firstObjectProblem(store: ObjectStore, head: RemoteHead): Promise<string | null> {
+/** A listing saves most requests. It may lag, so it can't prove a loss. */
+async function missingObject(store: ObjectStore, head: RemoteHead): Promise<string | null> {
+  const catalog = new Catalog(store, 0)
+  const folders = new Map<string, Set<string>>()
   try {
-    const first = await new Catalog(store, 0).objects(head).next()
-    if (first.done !== true) await store.get(first.value.key, { position: 0, length: 1 })
+    for await (const { key } of catalog.needed(head)) {
+      const folder = key.slice(0, key.lastIndexOf('/') + 1)
+      if (!folders.has(folder)) folders.set(folder, await keysIn(store, folder))
+      if (!folders.get(folder)!.has(key)) await catalog.probe(key)
+    }
     return null
   } catch (error) {
     if (!isLost(error)) throw error
-    return error.failure === 'missing' ? error.message : null
+    // The damage may be only in this download, so the backup is tried again.
+    if (error.failure === 'damaged') throw new BackupError(error.message)
+    return error.message
   }
+}
+
+async function keysIn(store: ObjectStore, folder: string): Promise<Set<string>> {
+  const found = new Set<string>()
+  for await (const keys of listAll(store, folder)) for (const key of keys) found.add(key)
+  return found
 }
 
 async function exists(store: ObjectStore, key: string): Promise<boolean> {

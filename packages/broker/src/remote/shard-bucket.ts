@@ -6,7 +6,7 @@ import { BufferPool, LogLimiter, type ObjectStore, ObjectStoreError } from '@mil
 import { type Partition, type RemoteDependencies, type Uploader, UploadQueue } from '@millrace/partition'
 import { BlockCache, Catalog, Pace, Turns } from '@millrace/tiering'
 import type { ShardContext } from '../shard/shard-context.ts'
-import { requireHome } from './bucket-checks.ts'
+import { requireHeads, requireHome } from './bucket-checks.ts'
 import { RemoteState } from './remote-state.ts'
 
 /** A broker's uploads hold this many full objects, or one for each shard. */
@@ -51,7 +51,8 @@ export class ShardBucket {
       fillings: new Turns(FILLINGS_MAX),
       store: () => cluster.image.remoteStore,
       checkBucket: async () => {
-        if (this.fullCuts.size === 0) await this.#isShared()
+        if (this.fullCuts.size === 0 && cluster.image.remoteStore!.backedUpSinceMs >= 0)
+          await this.#isShared()
       },
       isBucketShared: () => this.#isShared(),
       alterHead: async (log) => (await this.state.alter({ log })).errorCode,
@@ -83,10 +84,11 @@ export class ShardBucket {
   async #isShared(): Promise<boolean> {
     const { cluster, config } = this.#context
     const store = cluster.image.remoteStore!
-    if (this.#isHome || store.backedUpSinceMs < 0) return true
-    await requireHome(this.dependencies.catalog.store, store, config.nodeId)
-    if (store.backupKey !== '') this.#isHome = true
-    return this.#isHome
+    const isBackedUp = store.backedUpSinceMs >= 0
+    const hasWritten = isBackedUp ? store.backupKey !== '' : store.checkpointNumber > 0
+    if (this.#isHome || !hasWritten) return this.#isHome
+    await (isBackedUp ? requireHome : requireHeads)(this.dependencies.catalog.store, store, config.nodeId)
+    return (this.#isHome = true)
   }
 
   #tick(): void {

@@ -10,16 +10,19 @@
  * Invariant: the replica's core is stopped while the log is being filled.
  */
 import { backoffMs, type BackoffOptions, DiskError, ObjectStoreError, type Offset } from '@millrace/base'
+import type { RemoteHead } from '@millrace/protocol'
 import { LeaderRecoveryState } from '@millrace/replication'
 import { CorruptLogError } from '@millrace/storage'
 import { epochAt, filledEndOffset, fillLog, isLost, salvageLog } from '@millrace/tiering'
 import type { ReplicaGate } from '../replica/replica-dependencies.ts'
-import { headOf, InterruptedError, nameOf, pause } from './remote-dependencies.ts'
+import { headOf, InterruptedError, nameOf, NO_HEAD, pause } from './remote-dependencies.ts'
 import type { RemoteDependencies, RemotePartition } from './remote-dependencies.ts'
 
 const BACKOFF: BackoffOptions = { initialMs: 250, maxMs: 5000 }
 /** So many tries fail before a topic that accepts a loss goes on without the bucket's records. */
 const TRIES_MIN = 3
+/** After this long, such a topic takes a bucket that is down or refuses for lost. */
+const OUTAGE_MS_MAX = 5 * 60_000
 const BACKUPS_ADVICE = '. To go on with the records on disk, set remote.backup.enable=false for a while'
 const ACCEPT_ADVICE = '. To go on without it, set unclean.leader.election.enable=true for the topic'
 
@@ -67,18 +70,25 @@ export class LogGate implements ReplicaGate {
     return leaderStartOffset > log.logEndOffset ? startOffset >= leaderStartOffset : this.#isKnownToMatch
   }
 
-  /**
-   * A leader can't compare the records below its start with ours. If they differ, our producers are wrong too, and a
-   * transaction could stay open here for ever.
-   */
+  /** Otherwise the core would empty the log, which would then lack the producers of the tiered records. */
   get #isKnownToMatch(): boolean {
     const { log, highWatermark, image } = this.#partition
-    const head = headOf(this.#partition)
     if (highWatermark >= log.logEndOffset) return true
-    const lastEpoch = epochAt(log, log.logEndOffset - 1)
-    const isAsHead =
-      head.manifestKey !== '' && head.endOffset === log.logEndOffset && head.leaderEpoch === lastEpoch
-    return isAsHead || lastEpoch === image.leaderEpoch
+    return this.endsAsHead || epochAt(log, log.logEndOffset - 1) === image.leaderEpoch
+  }
+
+  get endsAsHead(): boolean {
+    const { log } = this.#partition
+    const { manifestKey, endOffset, leaderEpoch } = headOf(this.#partition)
+    return manifestKey !== '' && endOffset === log.logEndOffset && leaderEpoch === epochAt(log, endOffset - 1)
+  }
+
+  /** Without backups, an untiered log needs no objects. It must still reach the head's start, or new records would count as deleted. */
+  get #wantedHead(): RemoteHead {
+    const head = headOf(this.#partition)
+    const isBackedUp = (this.#dependencies.store()?.backedUpSinceMs ?? -1) >= 0
+    if (head.isTiered || head.isRestored || isBackedUp) return head
+    return { ...NO_HEAD, startOffset: head.startOffset, endOffset: head.startOffset }
   }
 
   close(): void {
@@ -100,9 +110,7 @@ export class LogGate implements ReplicaGate {
 
   get #isNeededToLead(): boolean {
     const { image, log, replica, isOnlyReplica } = this.#partition
-    const head = headOf(this.#partition)
-    const isBackedUp = (this.#dependencies.store()?.backedUpSinceMs ?? -1) >= 0
-    if (!head.isTiered && !head.isRestored && !isBackedUp) return false
+    const head = this.#wantedHead
     const isUnclean = image.leaderRecoveryState === LeaderRecoveryState.recovering
     // Such a replica refuses to lead, and another one takes over without the bucket.
     const lacksRecords =
@@ -115,7 +123,8 @@ export class LogGate implements ReplicaGate {
   }
 
   async #fill(): Promise<void> {
-    const { fillings, report } = this.#dependencies
+    const { fillings, report, clock } = this.#dependencies
+    let failingSinceMs: number | undefined
     this.#isFilling = true
     let isSalvaging = false
     for (let failures = 1; ; failures++) {
@@ -134,8 +143,10 @@ export class LogGate implements ReplicaGate {
           throw error
         this.#hasTriedShortcut = true
         const { isTiered, isRestored } = headOf(this.#partition)
+        failingSinceMs ??= clock.monoMs()
+        const isGone = error instanceof ObjectStoreError && clock.monoMs() - failingSinceMs >= OUTAGE_MS_MAX
         // Any other log may have records that the bucket has lost. It goes on with them once backups are off.
-        const maySalvage = isTiered ? error instanceof ObjectStoreError : isRestored && isLost(error)
+        const maySalvage = isTiered ? isGone || isLost(error) : isRestored && isLost(error)
         isSalvaging = maySalvage && failures >= TRIES_MIN && this.#partition.settings.acceptsLoss
         const advice = !isLost(error) ? '' : maySalvage ? ACCEPT_ADVICE : BACKUPS_ADVICE
         this.fault = `the replica waits for its records from the bucket: ${error.message}${advice}`
@@ -167,7 +178,7 @@ export class LogGate implements ReplicaGate {
     await pause(this.#dependencies, 0)
     check()
     if (!this.#isNeeded && !this.#isUnfinished) return
-    const head = headOf(this.#partition)
+    const head = this.#wantedHead
     const { logEndOffset: hadEndOffset } = log
     const filling = { catalog, log, head, check }
     if (!isSalvaging) await fillLog(filling)
@@ -180,6 +191,8 @@ export class LogGate implements ReplicaGate {
       )
     const { logStartOffset, logEndOffset } = log
     const fields = { ...nameOf(this.#partition), hadEndOffset, logStartOffset, logEndOffset, isSalvaging }
-    logger.info(fields, 'the log was filled from the bucket')
+    if (isSalvaging && head.isTiered)
+      logger.error(fields, 'the log begins without the bucket, and has forgotten its producers')
+    else logger.info(fields, 'the log was filled from the bucket')
   }
 }

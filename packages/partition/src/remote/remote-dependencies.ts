@@ -35,7 +35,7 @@ export interface RemoteDependencies {
   /** @throws ObjectStoreError if this broker's bucket is not the cluster's */
   checkBucket(): Promise<void>
   /**
-   * Whether this broker's bucket has the cluster's backups, or backups are off. False until the first backup.
+   * Whether this broker's bucket has the cluster's backups, or its lists of heads if backups are off. False until the first one.
    * @throws ObjectStoreError
    */
   readonly isBucketShared: () => Promise<boolean>
@@ -60,6 +60,7 @@ export interface RemotePartition {
   deleteRecords(before: Offset, timeoutMs: number): Promise<number>
   writeStaged(): void
   wakeFetches(): void
+  dropExpired(endOffset: Offset): void
   /** Drops the local records below `offset`, which is at most the high watermark. */
   advanceLocalStart(offset: Offset): void
 }

@@ -10,9 +10,10 @@ import type { Offset, TimestampMs } from '@millrace/base'
 import { TRANSACTIONS_TOPIC } from '@millrace/metadata'
 import { ErrorCode } from '@millrace/protocol'
 import type { OffsetAndTimestamp } from '@millrace/storage'
-import { findRemoteTimestamp, isLost, remoteMaxTimestamp, RemoteReads, retained } from '@millrace/tiering'
+import { findRemoteTimestamp, remoteMaxTimestamp, RemoteReads, retained } from '@millrace/tiering'
 import type { RemoteRead, RemoteReadRequest } from '@millrace/tiering'
 import type { PartitionObserver } from '../partition-observer.ts'
+import { LocalRetention } from './local-retention.ts'
 import { LogGate } from './log-gate.ts'
 import { headOf, InterruptedError, nameOf, pause } from './remote-dependencies.ts'
 import type { RemoteDependencies, RemotePartition } from './remote-dependencies.ts'
@@ -30,6 +31,14 @@ export interface RemoteStatus {
   readonly fault: string | null
 }
 
+interface RetentionPass {
+  isRunning: boolean
+  /** Why the last pass needs an operator; null if it doesn't. */
+  fault: string | null
+  /** What a failure means. */
+  readonly effect: string
+}
+
 const NOTHING_WAITS = { lagBytes: 0, lagMs: 0, unsavedBytes: 0 }
 
 export class RemoteLog implements PartitionObserver {
@@ -38,10 +47,11 @@ export class RemoteLog implements PartitionObserver {
   readonly #dependencies: RemoteDependencies
   #uploader: Uploader | null = null
   #reads: RemoteReads | null = null
-  #isRetaining = false
-  /** Whether this leader has found its head in the cluster's bucket. Its own uploads then go there too. */
-  #isHeadFound = false
-  #lostHead: { readonly manifestKey: string; readonly message: string } | null = null
+  #localRetention: LocalRetention | null = null
+  readonly #retentions: Record<'total' | 'local', RetentionPass> = {
+    total: { isRunning: false, fault: null, effect: 'retention in the bucket failed' },
+    local: { isRunning: false, fault: null, effect: 'uploaded records stay on disk' },
+  }
   /** The start for which this process has counted the head's bytes. */
   #countedStartOffset = 0 as Offset
 
@@ -84,7 +94,7 @@ export class RemoteLog implements PartitionObserver {
 
   /** Null unless the partition uses the bucket. A follower reports only a fault. */
   status(): RemoteStatus | null {
-    const { isTiered, bytes, manifestKey } = headOf(this.#partition)
+    const { isTiered, bytes } = headOf(this.#partition)
     const { isFilling, fault: ofGate } = this.gate
     const isLeader = this.#partition.image.leader === this.#dependencies.nodeId
     if (!isLeader)
@@ -93,8 +103,9 @@ export class RemoteLog implements PartitionObserver {
         : { isLeader, isFilling, isTiered, bytes: 0, ...NOTHING_WAITS, fault: ofGate }
     if (!this.isTiered && !this.#isBackedUp && !isFilling) return null
     const { uploader } = this
-    const ofHead = this.#lostHead?.manifestKey === manifestKey ? this.#lostHead.message : null
-    const fault = ofGate ?? uploader?.failure?.message ?? this.#reads?.fault(this.logStartOffset) ?? ofHead
+    const ofRetention = this.#retentions.local.fault ?? this.#retentions.total.fault
+    const fault =
+      ofGate ?? uploader?.failure?.message ?? this.#reads?.fault(this.logStartOffset) ?? ofRetention
     const calm = { isLeader, isFilling, isTiered, bytes, ...NOTHING_WAITS, fault }
     if (uploader === null) return calm
     try {
@@ -174,28 +185,13 @@ export class RemoteLog implements PartitionObserver {
     })
   }
 
-  /** The offset below which a tiered leader may drop segments. */
-  get droppableEndOffset(): Offset {
-    const { settings, highWatermark } = this.#partition
-    const { isTiered, endOffset } = headOf(this.#partition)
-    return (
-      isTiered && settings.isTiered && this.#isHeadFound ? Math.min(endOffset, highWatermark) : 0
-    ) as Offset
-  }
-
-  /** Raises the head's start as far as the topic's retention says, and drops the local records below it. */
+  /** Raises the head's start as far as the topic's retention says, and drops the local records that need not stay. */
   applyRetention(): void {
     const { uploader } = this
-    if (uploader === null || this.#isRetaining) return
-    this.#isRetaining = true
-    this.#retain(uploader)
-      .then(() => this.#findHead(uploader))
-      .catch((error: unknown) => {
-        if (error instanceof InterruptedError) return
-        if (!(error instanceof ObjectStoreError || error instanceof DiskError)) throw error
-        this.#dependencies.report(nameOf(this.#partition), error, 'retention in the bucket failed')
-      })
-      .finally(() => (this.#isRetaining = false))
+    if (uploader === null) return
+    const local = (this.#localRetention ??= new LocalRetention(uploader, this.#dependencies))
+    void this.#run(this.#retentions.total, () => this.#retain(uploader))
+    void this.#run(this.#retentions.local, () => local.apply())
   }
 
   onLedNoMore(): void {
@@ -203,8 +199,8 @@ export class RemoteLog implements PartitionObserver {
     this.#reads?.close()
     this.#uploader = null
     this.#reads = null
-    this.#isHeadFound = false
-    this.#lostHead = null
+    this.#localRetention = null
+    for (const pass of Object.values(this.#retentions)) pass.fault = null
   }
 
   close(): void {
@@ -217,20 +213,22 @@ export class RemoteLog implements PartitionObserver {
     return sinceMs >= 0 && this.#partition.topic !== TRANSACTIONS_TOPIC
   }
 
-  /** A broker with a wrong `remote.storage.url` may have uploaded the head, and then the disks have the only good copy. */
-  async #findHead({ changes }: Uploader): Promise<void> {
-    const { catalog, isBucketShared } = this.#dependencies
-    const head = headOf(this.#partition)
-    if (this.#isHeadFound || !head.isTiered || head.manifestKey === '' || !(await isBucketShared())) return
+  async #run(pass: RetentionPass, work: () => Promise<void>): Promise<void> {
+    if (pass.isRunning) return
+    pass.isRunning = true
     try {
-      await catalog.manifest(head)
+      await work()
+      pass.fault = null
     } catch (error) {
-      if (isLost(error)) this.#lostHead = { manifestKey: head.manifestKey, message: error.message }
-      throw error
+      if (error instanceof InterruptedError) return
+      if (!(error instanceof ObjectStoreError || error instanceof DiskError)) throw error
+      // Uploads show an outage. Here it would stay until the next pass, minutes after its end.
+      const isOutage = error instanceof ObjectStoreError && error.failure === 'unavailable'
+      if (!isOutage) pass.fault = `${pass.effect}: ${error.message}`
+      this.#dependencies.report(nameOf(this.#partition), error, pass.effect)
+    } finally {
+      pass.isRunning = false
     }
-    changes.check()
-    this.#isHeadFound = true
-    this.#lostHead = null
   }
 
   async #retain({ changes }: Uploader): Promise<void> {

@@ -50,6 +50,8 @@ export class Uploader {
   /** When the draft began, or got its last object. */
   #progressAtMs = 0
   #isAskedAnew = false
+  /** The number of the last head with which this leader replaced all objects. */
+  #replacedNumber = 0
   #isStopped = false
   /** The bytes of new records that this leader has uploaded: in all, up to recent cuts, and up to the newest backup. */
   #uploadedBytes = 0
@@ -103,6 +105,11 @@ export class Uploader {
     return cut
   }
 
+  /** Uploads all records again, if the disk has them and they were not replaced since that head. */
+  replaceObjectsOf({ number }: RemoteHead): void {
+    this.#isAskedAnew ||= number >= this.#replacedNumber
+  }
+
   /** The step that is due; null if none is. Don't call it while a step runs. @throws DiskError */
   nextStep(): UploadStep | null {
     const head = headOf(this.partition)
@@ -133,7 +140,8 @@ export class Uploader {
       await this.#upload(source)
     } catch (error) {
       // A draft that replaces all objects may hold hours of work.
-      if (!(error instanceof ObjectStoreError && this.#drafting?.isAnew === true)) this.#drafting = null
+      const isSound = error instanceof ObjectStoreError && error.failure !== 'missing'
+      if (!isSound || this.#drafting?.isAnew !== true) this.#drafting = null
       if (error instanceof ObjectStoreError && error.failure === 'damaged')
         this.#damagedSinceMs = Math.min(this.#damagedSinceMs, this.#dependencies.clock.monoMs())
       if (!(error instanceof OvertakenError)) throw error
@@ -265,6 +273,8 @@ export class Uploader {
     this.#drafting = null
     this.#producers = { manifestKey: drafted.manifestKey, bytes: draft.producers.format() }
     this.#damagedSinceMs = Infinity
-    if (isAnew) this.#isAskedAnew = false
+    if (!isAnew) return
+    this.#isAskedAnew = false
+    this.#replacedNumber = drafted.number
   }
 }

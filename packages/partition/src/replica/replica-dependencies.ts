@@ -97,6 +97,8 @@ export interface ReplicaEvents {
 export interface ReplicaGate {
   /** Whether a running replica must stop. */
   readonly isToShut: boolean
+  /** Whether the log's last record is also the bucket's. */
+  readonly endsAsHead: boolean
   /** Called at each start. */
   holdsBack(): boolean
   /** Called with the leader's log start before the core gets an answer. @returns whether the answer must be dropped */

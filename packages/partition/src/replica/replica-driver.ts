@@ -320,7 +320,8 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
       answer?.kind !== 'records' ||
       answer.records === null ||
       this.log.compaction.mayFollow(answer.droppedTombstonesEnd ?? NO_TOMBSTONES)
-    if (mayGoOn) return this.#step({ kind: 'fetch-answer', fetchId, answer })
+    const isLogCommitted = this.#gate?.endsAsHead === true
+    if (mayGoOn) return this.#step({ kind: 'fetch-answer', fetchId, answer, isLogCommitted })
     const { logStartOffset } = answer
     this.#step({ kind: 'fetch-answer', fetchId, answer: { kind: 'deletions-missed', logStartOffset } })
   }

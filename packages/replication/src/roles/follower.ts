@@ -129,7 +129,7 @@ export class Follower {
     this.#maybeFetch()
   }
 
-  onAnswer(fetchId: number, answer: FetchAnswer | null): void {
+  onAnswer(fetchId: number, answer: FetchAnswer | null, isLogCommitted = false): void {
     if (fetchId !== this.#fetchId) return
     this.#fetchId = null
     this.#takesFlushReports = answer?.kind === 'records' && answer.takesFlushReports === true
@@ -138,7 +138,7 @@ export class Follower {
         this.#isPausing = true
         return
       case 'records':
-        this.#onRecords(answer)
+        this.#onRecords(answer, isLogCommitted)
         break
       case 'diverging':
         this.#onDiverging(answer.end, answer.logStartOffset)
@@ -212,10 +212,26 @@ export class Follower {
     this.#replica.emit({ kind: 'report-flush', leaderId: this.leaderId, fetch: this.#lastFetch })
   }
 
-  #onRecords({ records, highWatermark, logStartOffset }: FetchAnswer & { readonly kind: 'records' }): void {
+  /**
+   * A leader can't compare our last records if its log starts where ours ends. If they differ from those that it had, our
+   * producers are wrong, and a transaction could stay open here for ever.
+   */
+  #matchesUpTo(leaderLogStartOffset: Offset): boolean {
+    const { log } = this.#replica
+    const wasAccepted = this.#leaderLogStartOffset !== NO_OFFSET
+    if (wasAccepted || leaderLogStartOffset !== log.logEndOffset) return true
+    return log.highWatermark >= log.logEndOffset || log.lastRecordEpoch === this.leaderEpoch
+  }
+
+  #onRecords(
+    { records, highWatermark, logStartOffset }: FetchAnswer & { readonly kind: 'records' },
+    isLogCommitted: boolean,
+  ): void {
     const replica = this.#replica
+    if (records !== null && this.#beginsBelow(records, logStartOffset))
+      return this.#restartBelow(records.baseOffset)
+    if (!isLogCommitted && !this.#matchesUpTo(logStartOffset)) return this.#restartLog(logStartOffset)
     if (records !== null) {
-      if (this.#beginsBelow(records, logStartOffset)) return this.#restartBelow(records.baseOffset)
       if (!this.#fits(records)) {
         this.#isPausing = true
         return

@@ -178,6 +178,27 @@ describe('a log that may have what compaction deleted elsewhere', () => {
   })
 })
 
+describe('a log that ends where its leader’s starts', () => {
+  it.each([
+    ['is emptied if its last records may differ', 1, 7, false, [20]],
+    ['stays if it is below the high watermark', 1, 20, false, []],
+    ['stays if this leader wrote its last record', 9, 7, false, []],
+    ['stays if the driver knows that it is committed', 1, 7, true, []],
+  ])('%s', (_, epoch, highWatermark, isLogCommitted, restarts) => {
+    const single = follower(log(20, [[epoch, 0]], { highWatermark: toOffset(highWatermark) }))
+    const { fetchId } = single.the('fetch').fetch
+    single.step({ kind: 'fetch-answer', fetchId, answer: nothingNew(20, 20), isLogCommitted })
+    expect(single.all('restart-log').map(({ offset }) => offset)).toEqual(restarts)
+  })
+
+  it('stays if this leader has compared it before', () => {
+    const single = follower(log(20, [[1, 0]], { highWatermark: toOffset(7) }))
+    answer(single, nothingNew(7))
+    answer(single, nothingNew(20, 20))
+    expect(single.all('restart-log')).toEqual([])
+  })
+})
+
 describe('a log whose leader’s starts inside a batch, because records were deleted', () => {
   const restarted = (single: ReturnType<typeof follower>, at: number): void => {
     expect(single.the('restart-log').offset).toBe(at)

@@ -1,0 +1,69 @@
+/**
+ * Drops the uploaded segments of a tiered leader, during one leadership. A head alone is no proof that they are safe: a broker
+ * with a wrong `remote.storage.url` may have written it, or the bucket may have been emptied since.
+ *
+ * Invariant: a segment goes only after its objects were just seen in the cluster's bucket. During an outage the last look
+ * counts, or the disks would fill with records that are uploaded.
+ */
+import { ObjectStoreError, type Offset } from '@millrace/base'
+import type { RemoteHead } from '@millrace/protocol'
+import { headOf, type RemoteDependencies, type RemotePartition } from './remote-dependencies.ts'
+import type { Uploader } from './uploader.ts'
+
+/** A long backlog frees its space in steps of this many objects. */
+const STEP_OBJECTS = 64
+
+export class LocalRetention {
+  readonly #uploader: Uploader
+  readonly #partition: RemotePartition
+  readonly #dependencies: RemoteDependencies
+  #hasFoundAll = false
+
+  constructor(uploader: Uploader, dependencies: RemoteDependencies) {
+    this.#uploader = uploader
+    this.#partition = uploader.partition
+    this.#dependencies = dependencies
+  }
+
+  /** @throws ObjectStoreError, DiskError, InterruptedError */
+  async apply(): Promise<void> {
+    const { log, settings } = this.#partition
+    const { clock, isBucketShared } = this.#dependencies
+    this.#uploader.changes.check()
+    const head = headOf(this.#partition)
+    const dueOffset = log.retainedStart(clock.wallMs(), this.#uploadedEndOffset, settings.localRetention)
+    if (dueOffset <= log.logStartOffset) return
+    try {
+      if (!(await isBucketShared())) return
+      await this.#findObjects(head, dueOffset)
+      this.#hasFoundAll = true
+    } catch (error) {
+      if (!(error instanceof ObjectStoreError)) throw error
+      this.#hasFoundAll &&= error.failure === 'unavailable'
+      if (error.failure === 'missing') this.#uploader.replaceObjectsOf(head)
+      if (!this.#hasFoundAll) throw error
+    }
+    this.#dropBelow(dueOffset)
+  }
+
+  get #uploadedEndOffset(): Offset {
+    const { settings, highWatermark } = this.#partition
+    const { isTiered, endOffset } = headOf(this.#partition)
+    return (isTiered && settings.isTiered ? Math.min(endOffset, highWatermark) : 0) as Offset
+  }
+
+  async #findObjects(head: RemoteHead, endOffset: Offset): Promise<void> {
+    const { catalog } = this.#dependencies
+    const from = Math.max(head.startOffset, this.#partition.log.logStartOffset) as Offset
+    let count = 0
+    for await (const { key, startOffset } of catalog.needed(head, from, endOffset)) {
+      if (++count % STEP_OBJECTS === 0) this.#dropBelow(startOffset)
+      await catalog.probe(key)
+    }
+  }
+
+  #dropBelow(offset: Offset): void {
+    this.#uploader.changes.check()
+    this.#partition.dropExpired(Math.min(offset, this.#uploadedEndOffset) as Offset)
+  }
+}

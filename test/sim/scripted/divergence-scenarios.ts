@@ -1,0 +1,67 @@
+/** A replica returns with records that differ from its leader's, and the leader has dropped its own. */
+import type { Env } from '@millrace/base'
+import { Producer } from '@millrace/producer-client'
+import type { SimCluster } from '../cluster/sim-cluster.ts'
+import { CHANGE_MS, keep, leaderOf, requireAllInSync } from './replicated-topic.ts'
+import { requireRead, ScriptedClient } from './scripted-client.ts'
+import { type ScriptedScenario, separate } from './scripted-cluster.ts'
+import { BUCKET, TIERED_AT_ONCE } from './watched-bucket.ts'
+
+const SHAPE = { controllers: 1, brokers: 3, retentionCheckMs: 100 } as const
+const TRANSACTION_MS = 5000
+
+/** The old leader has a transaction's second record at the offset where the new one writes its marker. */
+function missMarker(cluster: SimCluster, isTiered: boolean): void {
+  const { world, bootstrap, brokers } = cluster
+  const client = new ScriptedClient(cluster)
+  client.createTopic('data', 1, 3, isTiered ? TIERED_AT_ONCE : {})
+  requireAllInSync(cluster)
+  const old = leaderOf(cluster)!
+  const others = brokers.filter((node) => node !== old).map(({ plan }) => plan.name)
+  let isOpen = false
+  const machine = world.addNode('producer')
+  machine.start(async (env: Env) => {
+    const producer = new Producer({
+      env,
+      bootstrap,
+      transactionalId: 'id',
+      transactionTimeoutMs: TRANSACTION_MS,
+    })
+    await producer.transaction(async (tx) => {
+      await tx.send('data', { value: 'replicated' })
+      separate(cluster, old.plan.name, others)
+      isOpen = true
+      await tx.send('data', { value: 'not replicated' })
+    })
+  })
+  world.runUntil(() => isOpen, CHANGE_MS, 'the first record')
+  world.runFor(100)
+  machine.kill()
+  old.kill()
+  world.network.healAll()
+  world.runFor(6 * TRANSACTION_MS)
+  if (!isTiered) client.deleteBefore('data', 2)
+  old.start()
+  requireAllInSync(cluster)
+  const kept = new Map<number, string>()
+  keep(kept, client, ['later'])
+  client.reassignSoon('data', [old.id])()
+  world.runUntil(() => leaderOf(cluster) === old, CHANGE_MS, 'the move')
+  keep(kept, client, ['last'])
+  requireRead(client, kept)
+}
+
+export const divergenceScenarios: readonly ScriptedScenario[] = [
+  {
+    id: 'marker-below-start',
+    title: 'a transaction does not stay open on a replica that was away until its marker was deleted',
+    shape: SHAPE,
+    script: (cluster) => missMarker(cluster, false),
+  },
+  {
+    id: 'bucket-marker-below-start',
+    title: 'a transaction does not stay open on a replica that was away until its marker had left the disks',
+    shape: { ...SHAPE, tiering: BUCKET },
+    script: (cluster) => missMarker(cluster, true),
+  },
+]
