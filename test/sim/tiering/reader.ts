@@ -1,5 +1,5 @@
 /** A client that sends bare requests for old records, and compares every answer with the committed log. */
-import type { Env, Offset, Rng, Uuid } from '@millrace/base'
+import type { Env, Offset, Rng, TimestampMs, Uuid } from '@millrace/base'
 import { Admin, Cluster } from '@millrace/client'
 import { ErrorCode, type ResponseOf } from '@millrace/protocol'
 import { AbortedTransactions, RecordBatchView } from '@millrace/record'
@@ -140,12 +140,22 @@ export class Reader {
   async #lookUp(log: CommittedLog): Promise<void> {
     const { endOffset } = log
     const timestamp = log.at(this.#rng.below(endOffset))!.maxTimestamp - this.#rng.below(3)
-    const leader = this.#watch.leaderOf(log)?.partition
-    const [leaderEpoch, localStart] = [leader?.leaderEpoch, leader?.log.logStartOffset ?? 0]
-    const query = { ...log.identity, at: { timestamp } }
-    const [found] = await this.#admin.listOffsets([query], { isolationLevel: 'read_uncommitted' })
-    if (!this.#isCurrent(log, leaderEpoch)) return
-    const { offset } = found!
+    const leader = this.#watch.leaderOf(log)
+    if (leader === undefined) return
+    const { leaderEpoch: currentLeaderEpoch, topic: name, index: partitionIndex } = leader.partition
+    const localStart = leader.partition.log.logStartOffset
+    // A client's own metadata may still name a deposed leader.
+    const { topics } = await this.#client.request(
+      { host: leader.node.plan.name, port: PORTS.broker },
+      'ListOffsets',
+      {
+        topics: [
+          { name, partitions: [{ partitionIndex, currentLeaderEpoch, timestamp: timestamp as TimestampMs }] },
+        ],
+      },
+    )
+    const { errorCode, offset } = topics[0]!.partitions[0]!
+    if (errorCode !== ErrorCode.NONE || !this.#isCurrent(log, currentLeaderEpoch)) return
     const passed = log
       .records(log.keptFrom, offset < 0 ? endOffset : offset, false)
       .find((record) => record.timestamp >= timestamp)
