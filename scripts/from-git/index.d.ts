@@ -2031,12 +2031,15 @@ declare const apis: {
             fault: string | null;
           } | null;
           remote: {
+            isLeader: boolean;
+            isFilling: boolean;
             isTiered: boolean;
             bytes: number;
             lagBytes: number;
             lagMs: number;
             unsavedBytes: number;
             fault: string | null;
+            localStartOffset: number;
           } | null;
         }[];
       }[];
@@ -2064,9 +2067,12 @@ declare const apis: {
           readonly remote?: {
             readonly bytes: number;
             readonly fault: string | null;
+            readonly isFilling: boolean;
+            readonly isLeader: boolean;
             readonly isTiered: boolean;
             readonly lagBytes: number;
             readonly lagMs: number;
+            readonly localStartOffset: number;
             readonly unsavedBytes: number;
           } | null | undefined;
         }[];

@@ -26,6 +26,14 @@ export interface Tail {
   readonly producers: Buffer
 }
 
+interface Needed {
+  readonly key: string
+  /** The records below it need only what came before. */
+  readonly startOffset: Offset
+  /** The size of the whole object, if it is known. */
+  readonly sizeBytes?: number
+}
+
 /** Decides whether a page, an object or a block is entered. */
 type Wanted = (span: Span) => boolean
 
@@ -82,22 +90,27 @@ export class Catalog {
       for (const object of objects) if (isEntered(object)) yield object
   }
 
-  /** The manifest, pages and objects that a reader of these offsets needs. The records below a `startOffset` need only earlier ones. */
+  /** The manifest, pages and objects that a reader of these offsets needs. */
   async *needed(
     head: RemoteHead,
     from = head.startOffset,
     endOffset = head.endOffset,
-  ): AsyncGenerator<Pick<ObjectEntry, 'key' | 'startOffset'>> {
+  ): AsyncGenerator<Needed> {
     if (head.manifestKey === '') return
     const isWanted: Wanted = (span) => span.endOffset > from && span.startOffset < endOffset
     yield { key: head.manifestKey, startOffset: from }
     for (const { key } of (await this.manifest(head)).pages.filter(isWanted)) yield { key, startOffset: from }
-    yield* this.objects(head, from, isWanted)
+    for await (const { key, startOffset, bytes, indexBytes, producersBytes } of this.objects(
+      head,
+      from,
+      isWanted,
+    ))
+      yield { key, startOffset, sizeBytes: bytes + indexBytes + producersBytes }
   }
 
-  /** Throws unless the bucket has the object now. */
-  async probe(key: string): Promise<void> {
-    await this.#lookUps.run(() => this.store.get(key, { position: 0, length: 1 }))
+  /** Throws unless the bucket has the object now, with at least this size. */
+  async probe(key: string, sizeBytes = 1): Promise<void> {
+    await this.#lookUps.run(() => this.store.get(key, { position: sizeBytes - 1, length: 1 }))
   }
 
   /** The blocks that reach above `from`, in order. A search, which passes `wanted`, reads no index ahead. */
@@ -143,6 +156,25 @@ export class Catalog {
   async producersOf({ key, bytes, indexBytes, producersBytes }: ObjectEntry): Promise<Buffer> {
     const range = { position: bytes + indexBytes, length: producersBytes }
     return unseal(key, await this.store.get(key, range)).payload
+  }
+
+  /** The head and its manifest without the objects that begin at `offset` or later. */
+  async before(
+    head: RemoteHead,
+    offset: Offset,
+  ): Promise<{ readonly head: RemoteHead; readonly manifest: Manifest }> {
+    const whole = await this.manifest(head)
+    const pages = whole.pages.filter((page) => page.endOffset <= offset)
+    const objects: ObjectEntry[] = []
+    let { endOffset, bytes } = head
+    for await (const object of this.objects(head, pages.at(-1)?.endOffset)) {
+      if (object.startOffset < offset) objects.push(object)
+      else {
+        endOffset = Math.min(endOffset, object.startOffset) as Offset
+        bytes -= object.bytes
+      }
+    }
+    return { head: { ...head, endOffset, bytes }, manifest: { ...whole, pages, objects } }
   }
 
   /** @param head has records */

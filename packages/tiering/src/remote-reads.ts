@@ -126,7 +126,7 @@ export class RemoteReads {
         if (this.#isClosed) return
         if (!holds(block, next)) break
         if (this.#find(next) === undefined && !this.#begin(block, next !== offset)) return
-        // From here on, this search would not wake a read at `from` whose download has failed.
+        // If this download fails, the next read needs a search of its own, or nothing would wake it.
         if (next === from) this.#searches.delete(from)
         next = block.endOffset
         if (next >= localStartOffset || ++count >= BLOCKS_AHEAD) return

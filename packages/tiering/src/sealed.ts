@@ -48,3 +48,8 @@ export function isLost(
 ): error is ObjectStoreError & { readonly failure: 'missing' | 'damaged' } {
   return error instanceof ObjectStoreError && (error.failure === 'missing' || error.failure === 'damaged')
 }
+
+/** For a lost object of a tiered partition, if the disks can't replace it. */
+export const LOSS_ADVICE =
+  'Put the object back, or delete the lost records, at most up to the LOCAL START of `millrace topic describe`. ' +
+  "Until then don't add or replace replicas of the partition, because they would not copy the records on disk"

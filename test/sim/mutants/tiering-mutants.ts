@@ -33,7 +33,7 @@ export const tieringMutants: readonly Mutant[] = [
     trap: 0,
     foundBy: 'scenario bucket-last-copy',
     title: 'Local segments go although the bucket has lost their objects',
-    edits: [{ file: LOCAL_RETENTION, find: 'await catalog.probe(key)', replace: '' }],
+    edits: [{ file: LOCAL_RETENTION, find: 'await catalog.probe(key, sizeBytes)', replace: '' }],
   },
   {
     id: 'uncompared-records-kept',

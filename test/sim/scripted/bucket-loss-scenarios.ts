@@ -42,10 +42,10 @@ class Topic {
     return this.objects.at(-1)!
   }
 
-  describe(): { readonly isOnDisk: boolean; readonly fault: string } {
+  describe(): { readonly isOnDisk: boolean; readonly fault: string; readonly localStartOffset: number } {
     const { sizeBytes, remote } = this.#raw.perform(({ admin }) => admin.describeReplicas(['data']))
       .replicas[0]!
-    return { isOnDisk: sizeBytes > 0, fault: remote?.fault ?? '' }
+    return { isOnDisk: sizeBytes > 0, fault: remote?.fault ?? '', localStartOffset: remote!.localStartOffset }
   }
 
   /** @returns why the backup has failed; empty if it hasn't */
@@ -84,6 +84,7 @@ const lastCopy: ScriptedScenario = {
     topic.upload('only in the bucket')
     world.runFor(2 * LOCAL_MS)
     const key = topic.upload('last copy')
+    world.bucket.fail({ kind: 'failing', operation: 'put' })
     const content = world.bucket.contentOf(key)!
     world.bucket.remove(key)
     world.runFor(2 * LOCAL_MS)
@@ -93,13 +94,68 @@ const lastCopy: ScriptedScenario = {
     heal()
     requireRead(topic.client, topic.kept)
     world.bucket.store(key, content)
-    world.runFor(1000)
+    world.bucket.heal()
+    world.runFor(3 * LOCAL_MS)
     const { isOnDisk, fault } = topic.describe()
     assert(!isOnDisk && fault === '', 'the object is back, and the retention still waits')
     topic.upload('before an outage')
     world.bucket.fail({ kind: 'failing' })
     world.runFor(2 * LOCAL_MS)
     assert(!topic.describe().isOnDisk, 'an outage keeps uploaded records on disk')
+  },
+}
+
+const mendedTail: ScriptedScenario = {
+  id: 'bucket-mended-tail',
+  title: 'a missing or shortened object is uploaded again, although earlier records have left the disk',
+  shape: SHAPE,
+  script(cluster) {
+    const { world } = cluster
+    const topic = new Topic(cluster, TIERED_LATER)
+    const harms = [
+      (): void => {},
+      (key: string): void => world.bucket.remove(key),
+      (key: string): void => world.bucket.store(key, world.bucket.contentOf(key)!.subarray(0, 100)),
+    ]
+    for (const [round, harm] of harms.entries()) {
+      // The second round's objects reach into a page that also lists those of the first.
+      const values = Array.from({ length: round < 2 ? 140 : 3 }, (_, i) =>
+        `${round} ${i}`.padEnd(BUCKET.objectBytes),
+      )
+      harm(values.map((value) => topic.upload(value))[1]!)
+      world.runFor(3 * LOCAL_MS)
+      const { isOnDisk, fault } = topic.describe()
+      assert(!isOnDisk && fault === '', `the records stay on disk: ${fault}`)
+    }
+    requireRead(topic.client, topic.kept)
+  },
+}
+
+const emptiedLate: ScriptedScenario = {
+  id: 'bucket-emptied-late',
+  title: 'if tiered records are gone, a full backup fails at once, and its advice keeps the records on disk',
+  shape: SHAPE,
+  script(cluster) {
+    const { world } = cluster
+    const topic = new Topic(cluster, TIERED_LATER)
+    topic.upload('gone')
+    world.runFor(2 * LOCAL_MS)
+    topic.kept.clear()
+    topic.upload('on disk')
+    for (const key of world.bucket.keys()) world.bucket.remove(key)
+    for (const isRestarted of [false, true]) {
+      if (isRestarted) restart(cluster, leaderOf(cluster)!)
+      keep(topic.kept, topic.client, [`restarted: ${isRestarted}`])
+      const problem = topic.backUpInFull()
+      assert(
+        problem.includes('LOCAL START') && !problem.includes('not finished'),
+        `the backup says: ${problem}`,
+      )
+    }
+    topic.client.deleteBefore('data', topic.describe().localStartOffset)
+    assert(topic.backUpInFull() === '', 'the advice does not help')
+    world.runFor(2 * LOCAL_MS)
+    requireRead(topic.client, topic.kept)
   },
 }
 
@@ -189,6 +245,8 @@ const briefOutage: ScriptedScenario = {
 export const bucketLossScenarios: readonly ScriptedScenario[] = [
   emptied,
   lastCopy,
+  mendedTail,
+  emptiedLate,
   lostPage,
   partialCopy,
   lostDraft,

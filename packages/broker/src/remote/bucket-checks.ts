@@ -2,7 +2,7 @@
 import { type NodeId, type ObjectStore, ObjectStoreError } from '@millrace/base'
 import type { MetadataImage } from '@millrace/metadata'
 import type { RemoteHead, RemoteStore } from '@millrace/protocol'
-import { Catalog, isLost, listAll, listCheckpoints } from '@millrace/tiering'
+import { Catalog, isLost, listAll, listCheckpoints, LOSS_ADVICE } from '@millrace/tiering'
 import { BackupError } from './remote-state.ts'
 
 /** One lost object must not stop all backups. */
@@ -53,7 +53,7 @@ export async function requireTieredRecords(store: ObjectStore, { topics }: Metad
       if (problem === null) continue
       throw new BackupError(
         `${name}-${index} has records that are not on disk, and ${problem}. ` +
-          'If remote.storage.url has changed, copy the old objects there. Otherwise delete those records',
+          `If remote.storage.url has changed, copy the old objects there. ${LOSS_ADVICE}`,
         true,
       )
     }

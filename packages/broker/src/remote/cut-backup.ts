@@ -74,10 +74,11 @@ export class ShardCuts {
     const { topic, index, lastStableOffset, highWatermark } = partition
     const failure = own ?? this.#bucket.uploads.failure
     if (failure !== null) {
-      const isRefused = failure instanceof ObjectStoreError && failure.failure === 'refused'
+      const needsOperator =
+        failure instanceof ObjectStoreError && ['refused', 'missing'].includes(failure.failure)
       return {
         message: `${topic}-${index}: ${failure.message}`,
-        patienceMs: isRefused ? 0 : FAILURE_PATIENCE_MS,
+        patienceMs: needsOperator ? 0 : FAILURE_PATIENCE_MS,
       }
     }
     if (lastStableOffset >= endOffset) return null

@@ -12,6 +12,7 @@ export function storageTable(
   return table(
     [
       { title: 'PARTITION', align: 'right' },
+      { title: 'LOCAL START', align: 'right' },
       { title: 'LOCAL', align: 'right' },
       { title: 'REMOTE', align: 'right' },
       { title: 'TO UPLOAD', align: 'right' },
@@ -20,9 +21,10 @@ export function storageTable(
     ],
     partitions.map(({ partition, storage }) =>
       storage === null
-        ? [partition, '?', '?', '?']
+        ? [partition, '?', '?', '?', '?']
         : [
             partition,
+            storage.localStartOffset,
             formatBytes(storage.localBytes),
             formatBytes(storage.remoteBytes),
             uploadText(storage),

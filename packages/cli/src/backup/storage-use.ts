@@ -11,6 +11,8 @@ export interface PartitionStorage {
   readonly isTiered: boolean
   /** Size of the leader's replica. */
   readonly localBytes: number
+  /** The first offset on the leader's disk. */
+  readonly localStartOffset: number
   readonly remoteBytes: number
   /** Bytes that are not uploaded yet. */
   readonly lagBytes: number
@@ -22,7 +24,7 @@ export interface PartitionStorage {
   readonly fault: string | null
 }
 
-interface TopicStorage extends Omit<PartitionStorage, 'isFilling' | 'fault'> {
+interface TopicStorage extends Omit<PartitionStorage, 'isFilling' | 'localStartOffset' | 'fault'> {
   readonly name: string
 }
 
@@ -50,6 +52,7 @@ export function storageOf(replicas: readonly ReplicaDescription[]): PartitionSto
     isFilling,
     isTiered,
     localBytes: leader.sizeBytes ?? 0,
+    localStartOffset: leader.remote.localStartOffset,
     remoteBytes,
     lagBytes,
     lagMs,

@@ -70,7 +70,7 @@ test('a backup is made, shown, listed, verified, and restored into a smaller clu
       ],
     })
   expect((await cli('topic describe clicks')).stdout).toMatch(
-    /LOCAL +REMOTE +TO UPLOAD +TIERED\n +0 +(\d+ B) +\1 +0 B +yes\n/,
+    /LOCAL START +LOCAL +REMOTE +TO UPLOAD +TIERED\n +0 +0 +(\d+ B) +\1 +0 B +yes\n/,
   )
   await write(old, 'orders', 7)
   expect(await cli('backup status')).toMatchObject({
@@ -307,7 +307,7 @@ test('after a move to an empty bucket, no backup is made without the tiered reco
   await cli('backup now')
   await expect
     .poll(async () => (await cli('topic describe clicks')).stdout)
-    .toMatch(/ 0 +0 B +\d+ B +0 B +yes\n/)
+    .toMatch(/ 0 +[1-9]\d* +0 B +\d+ B +0 B +yes\n/)
   for (const store of globSync(join(folder, '*'))) rmSync(store, { recursive: true })
   expect((await cli('backup now')).stderr).toContain("finds none of this cluster's backups")
   await write(server, 'clicks', 1)
@@ -332,7 +332,7 @@ test('tiering does not bring back what compaction has removed', async () => {
   await cli('backup now')
   await expect
     .poll(async () => (await cli('topic describe table')).stdout)
-    .toMatch(/ 0 +0 B +\d+ B +0 B +yes\n/)
+    .toMatch(/ 0 +[1-9]\d* +0 B +\d+ B +0 B +yes\n/)
   expect(await values()).toBe('new\n')
 })
 

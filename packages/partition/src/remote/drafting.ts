@@ -1,16 +1,19 @@
 /** Decides whether an upload continues a partition's objects or replaces them, and begins its draft. */
-import { NO_TIMESTAMP, type Offset } from '@millrace/base'
+import { NO_TIMESTAMP, ObjectStoreError, type Offset } from '@millrace/base'
 import type { RemoteHead } from '@millrace/protocol'
 import { RecordBatchView } from '@millrace/record'
 import { ProducerTrail } from '@millrace/storage'
-import { Draft, EMPTY_MANIFEST, isLost, type Manifest, PAGE_OBJECTS } from '@millrace/tiering'
+import { Draft, EMPTY_MANIFEST, isLost, LOSS_ADVICE, type Manifest, PAGE_OBJECTS } from '@millrace/tiering'
 import { nameOf, type RemoteDependencies, type RemotePartition } from './remote-dependencies.ts'
 
 export interface Drafting {
   readonly draft: Draft
   /** The head that was current at the beginning. */
   readonly base: RemoteHead
+  /** Whether it replaces objects. */
   readonly isAnew: boolean
+  /** The base's objects below this offset stay. */
+  readonly keptEndOffset: Offset
   /** The draft has no value that a tombstone below this offset deletes, or it has that tombstone. */
   readonly droppedTombstonesEnd: Offset
 }
@@ -35,8 +38,14 @@ export function canBeginAnew({ log }: RemotePartition, head: RemoteHead): boolea
   return head.manifestKey !== '' && log.logStartOffset <= head.startOffset
 }
 
-/** @throws ObjectStoreError */
-export async function beginDraft(input: DraftingInput): Promise<Drafting> {
+/** Whether the disk has some records of the head, so that its last objects may be uploaded again. */
+export function canReplaceSome(partition: RemotePartition, head: RemoteHead): boolean {
+  const hasTail = head.isTiered && head.manifestKey !== '' && partition.log.logStartOffset < head.endOffset
+  return hasTail || canBeginAnew(partition, head)
+}
+
+/** @returns null if objects are to be replaced, and none can be. @throws ObjectStoreError */
+export async function beginDraft(input: DraftingInput): Promise<Drafting | null> {
   const { partition, dependencies, head } = input
   const { catalog, report } = dependencies
   await dependencies.checkBucket()
@@ -44,6 +53,7 @@ export async function beginDraft(input: DraftingInput): Promise<Drafting> {
   let manifest: Manifest | null = null
   try {
     manifest = await catalog.manifest(head)
+    if (input.wantsAnew) return await tailAnew(input)
     if (canBeginAnew(partition, head) && isWorthReplacing(input, manifest)) return anew(input)
     return continued(input, manifest, await producersAtEnd(input))
   } catch (error) {
@@ -52,7 +62,16 @@ export async function beginDraft(input: DraftingInput): Promise<Drafting> {
       report(nameOf(partition), error, 'the partition is uploaded again, because an object is lost')
       return anew(input)
     }
-    if (manifest === null || (input.doubtsDamage && error.failure === 'damaged')) throw error
+    if (input.doubtsDamage && error.failure === 'damaged') throw error
+    if (manifest === null) throw new ObjectStoreError(error.failure, `${error.message}. ${LOSS_ADVICE}`)
+    if (input.wantsAnew) {
+      report(
+        nameOf(partition),
+        error,
+        "the records on disk can't be uploaded again, because an earlier object is lost",
+      )
+      return null
+    }
     report(nameOf(partition), error, 'uploads go on without the producers of a lost object')
     return continued(input, manifest, new ProducerTrail())
   }
@@ -86,7 +105,16 @@ function anew(input: DraftingInput): Drafting {
   const base = { manifestKey: '', endOffset: head.startOffset, bytes: 0, maxTimestamp: NO_TIMESTAMP }
   const { droppedTombstonesEnd } = partition.log.compaction
   const draft = newDraft(input, base, EMPTY_MANIFEST, new ProducerTrail())
-  return { draft, base: head, isAnew: true, droppedTombstonesEnd }
+  return { draft, base: head, isAnew: true, keptEndOffset: 0 as Offset, droppedTombstonesEnd }
+}
+
+/** Keeps the objects with records that have left the disk, and replaces the others. */
+async function tailAnew(input: DraftingInput): Promise<Drafting | null> {
+  const { head, partition, dependencies } = input
+  const kept = await dependencies.catalog.before(head, partition.log.logStartOffset)
+  if (kept.head.endOffset === head.endOffset) return null
+  const shorter = { ...input, head: kept.head, producers: null }
+  return { ...continued(shorter, kept.manifest, await producersAtEnd(shorter)), base: head, isAnew: true }
 }
 
 function continued(input: DraftingInput, manifest: Manifest, producers: ProducerTrail): Drafting {
@@ -94,7 +122,7 @@ function continued(input: DraftingInput, manifest: Manifest, producers: Producer
   const ofObjects = Math.min(manifest.droppedTombstonesEnd, head.endOffset)
   const droppedTombstonesEnd = Math.max(ofObjects, partition.log.compaction.droppedTombstonesEnd) as Offset
   const draft = newDraft(input, head, manifest, producers)
-  return { draft, base: head, isAnew: false, droppedTombstonesEnd }
+  return { draft, base: head, isAnew: false, keptEndOffset: head.endOffset, droppedTombstonesEnd }
 }
 
 function newDraft(

@@ -7,6 +7,7 @@
  */
 import { ObjectStoreError, type Offset } from '@millrace/base'
 import type { RemoteHead } from '@millrace/protocol'
+import { isLost, LOSS_ADVICE } from '@millrace/tiering'
 import { headOf, type RemoteDependencies, type RemotePartition } from './remote-dependencies.ts'
 import type { Uploader } from './uploader.ts'
 
@@ -40,7 +41,6 @@ export class LocalRetention {
     } catch (error) {
       if (!(error instanceof ObjectStoreError)) throw error
       this.#hasFoundAll &&= error.failure === 'unavailable'
-      if (error.failure === 'missing') this.#uploader.replaceObjectsOf(head)
       if (!this.#hasFoundAll) throw error
     }
     this.#dropBelow(dueOffset)
@@ -56,9 +56,17 @@ export class LocalRetention {
     const { catalog } = this.#dependencies
     const from = Math.max(head.startOffset, this.#partition.log.logStartOffset) as Offset
     let count = 0
-    for await (const { key, startOffset } of catalog.needed(head, from, endOffset)) {
+    for await (const { key, startOffset, sizeBytes } of catalog.needed(head, from, endOffset)) {
       if (++count % STEP_OBJECTS === 0) this.#dropBelow(startOffset)
-      await catalog.probe(key)
+      try {
+        await catalog.probe(key, sizeBytes)
+      } catch (error) {
+        if (!isLost(error)) throw error
+        const isOnDisk = Math.max(startOffset, head.startOffset) >= this.#partition.log.logStartOffset
+        if (isOnDisk) this.#uploader.replaceObjectsOf(head)
+        const hope = isOnDisk ? 'The broker tries to upload it again. If the fault stays: ' : ''
+        throw new ObjectStoreError(error.failure, `${error.message}. ${hope}${LOSS_ADVICE}`)
+      }
     }
   }
 

@@ -29,6 +29,7 @@ export interface RemoteStatus {
   readonly lagMs: number
   readonly unsavedBytes: number
   readonly fault: string | null
+  readonly localStartOffset: Offset
 }
 
 interface RetentionPass {
@@ -97,16 +98,19 @@ export class RemoteLog implements PartitionObserver {
     const { isTiered, bytes } = headOf(this.#partition)
     const { isFilling, fault: ofGate } = this.gate
     const isLeader = this.#partition.image.leader === this.#dependencies.nodeId
-    if (!isLeader)
-      return ofGate === null
-        ? null
-        : { isLeader, isFilling, isTiered, bytes: 0, ...NOTHING_WAITS, fault: ofGate }
+    const { logStartOffset: localStartOffset } = this.#partition.log
+    const always = { isLeader, isFilling, isTiered, localStartOffset, ...NOTHING_WAITS }
+    if (!isLeader) return ofGate === null ? null : { ...always, bytes: 0, fault: ofGate }
     if (!this.isTiered && !this.#isBackedUp && !isFilling) return null
     const { uploader } = this
-    const ofRetention = this.#retentions.local.fault ?? this.#retentions.total.fault
+    const { local, total } = this.#retentions
     const fault =
-      ofGate ?? uploader?.failure?.message ?? this.#reads?.fault(this.logStartOffset) ?? ofRetention
-    const calm = { isLeader, isFilling, isTiered, bytes, ...NOTHING_WAITS, fault }
+      ofGate ??
+      local.fault ??
+      uploader?.failure?.message ??
+      this.#reads?.fault(this.logStartOffset) ??
+      total.fault
+    const calm = { ...always, bytes, fault }
     if (uploader === null) return calm
     try {
       const { lag, uploadedSinceBackupBytes } = uploader

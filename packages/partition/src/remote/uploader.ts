@@ -9,11 +9,12 @@ import { TRANSACTIONS_TOPIC } from '@millrace/metadata'
 import { ErrorCode, type RemoteHead } from '@millrace/protocol'
 import { settled } from '@millrace/storage'
 import { Cut } from './cut.ts'
-import { beginDraft, canBeginAnew, type Drafting, missesTombstones } from './drafting.ts'
+import { beginDraft, canBeginAnew, canReplaceSome, type Drafting, missesTombstones } from './drafting.ts'
 import { HeadChanges } from './head-changes.ts'
 import { LogSource, OvertakenError } from './log-source.ts'
 import {
   headOf,
+  nameOf,
   NO_HEAD,
   pause,
   type RemoteDependencies,
@@ -50,7 +51,7 @@ export class Uploader {
   /** When the draft began, or got its last object. */
   #progressAtMs = 0
   #isAskedAnew = false
-  /** The number of the last head with which this leader replaced all objects. */
+  /** The number of the last head with which this leader replaced objects. */
   #replacedNumber = 0
   #isStopped = false
   /** The bytes of new records that this leader has uploaded: in all, up to recent cuts, and up to the newest backup. */
@@ -96,7 +97,7 @@ export class Uploader {
     return this.#uploadedBytes - this.#savedBytes
   }
 
-  /** @param isFull all records are uploaded again, if the disk has them */
+  /** @param isFull the records on disk are uploaded again */
   cut(cutId: string, isFull: boolean): Cut {
     this.partition.writeStaged()
     const cut = new Cut(cutId, this.partition.replica.leaderEpoch, this.partition.log)
@@ -105,7 +106,7 @@ export class Uploader {
     return cut
   }
 
-  /** Uploads all records again, if the disk has them and they were not replaced since that head. */
+  /** Uploads the records on disk again, unless that was done since this head. */
   replaceObjectsOf({ number }: RemoteHead): void {
     this.#isAskedAnew ||= number >= this.#replacedNumber
   }
@@ -139,9 +140,12 @@ export class Uploader {
     try {
       await this.#upload(source)
     } catch (error) {
+      if (this.#drafting !== null && error instanceof ObjectStoreError && error.failure === 'missing') {
+        this.#drafting = null
+        return this.#dependencies.report(nameOf(this.partition), error, 'an upload begins again')
+      }
       // A draft that replaces all objects may hold hours of work.
-      const isSound = error instanceof ObjectStoreError && error.failure !== 'missing'
-      if (!isSound || this.#drafting?.isAnew !== true) this.#drafting = null
+      if (!(error instanceof ObjectStoreError && this.#drafting?.isAnew === true)) this.#drafting = null
       if (error instanceof ObjectStoreError && error.failure === 'damaged')
         this.#damagedSinceMs = Math.min(this.#damagedSinceMs, this.#dependencies.clock.monoMs())
       if (!(error instanceof OvertakenError)) throw error
@@ -183,7 +187,7 @@ export class Uploader {
   /** A restored cluster's backup must not depend on the old cluster's objects, unless they are tiered. */
   #wantsAnew(head: RemoteHead): boolean {
     const isBorrowed = !head.isTiered && !head.manifestKey.startsWith(this.#dependencies.store()!.storeId)
-    this.#isAskedAnew &&= canBeginAnew(this.partition, head)
+    this.#isAskedAnew &&= canReplaceSome(this.partition, head)
     return this.#isAskedAnew || (isBorrowed && canBeginAnew(this.partition, head))
   }
 
@@ -224,6 +228,7 @@ export class Uploader {
   async #upload(source: LogSource): Promise<void> {
     const { partition } = this
     const drafting = (this.#drafting = await this.#currentDrafting())
+    if (drafting === null) return void (this.#isAskedAnew = false)
     const { draft } = drafting
     this.changes.check()
     const { bytes } = draft
@@ -249,7 +254,7 @@ export class Uploader {
   }
 
   /** A draft that replaces all objects lasts for several steps. */
-  #currentDrafting(): Drafting | Promise<Drafting> {
+  #currentDrafting(): Drafting | Promise<Drafting | null> {
     const head = headOf(this.partition)
     const running = this.#drafting
     if (running?.base.number === head.number && running.draft.endOffset >= head.startOffset) return running
@@ -262,12 +267,14 @@ export class Uploader {
     return beginDraft({ partition, dependencies, head, wantsAnew, doubtsDamage, producers })
   }
 
-  async #commit({ draft, base, isAnew, droppedTombstonesEnd }: Drafting): Promise<void> {
+  async #commit({ draft, base, isAnew, keptEndOffset, droppedTombstonesEnd }: Drafting): Promise<void> {
     const drafted = await draft.finish(headOf(this.partition).startOffset, droppedTombstonesEnd)
     await this.changes.change((head) => {
       if (head.number !== base.number) return null
       // The objects of a new draft list the transactions that a restore has aborted.
-      const aborted = head.aborted.filter(({ markerOffset }) => !isAnew || markerOffset >= drafted.endOffset)
+      const aborted = head.aborted.filter(
+        ({ firstOffset, markerOffset }) => firstOffset < keptEndOffset || markerOffset >= drafted.endOffset,
+      )
       return { ...drafted, aborted }
     })
     this.#drafting = null

@@ -79,6 +79,8 @@ export const describeLogDirs = defineApi({
                     unsavedBytes: int64(),
                     /** Why uploads or reads fail, or why the partition waits for the bucket; null if all is well. */
                     fault: string({ nullable: '0+' }),
+                    /** The first offset on this broker's disk. */
+                    localStartOffset: int64(),
                   },
                   { nullable: '0+', default: null, nativeOnly: true },
                 ),

@@ -27,7 +27,7 @@ export class S3Store implements ObjectStore {
   readonly #address: S3Address
   readonly #origin: string
   readonly #client: S3Client
-  /** False once the server has taken an object with MD5 whose CRC it had refused or ignored. */
+  /** False once the server has taken an object with MD5, after it had refused or ignored the CRC. */
   #mayKnowCrc = true
 
   constructor(
