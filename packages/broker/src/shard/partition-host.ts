@@ -427,8 +427,15 @@ function sparse(index: number, shard: number): number[] {
 /** The offsets of a replica that recovery and replication start from. */
 export function checkpointOf(replica: CheckpointedReplica): PartitionCheckpoint {
   const { topic, index: partition, log, highWatermark, owedEndOffset } = replica
-  const { recoveryPoint, logStartOffset } = log
-  return { topic, partition, recoveryPoint, logStartOffset, highWatermark, owedEndOffset }
+  const { recoveryPoint, logStartOffset, maySaveStart } = log
+  return {
+    topic,
+    partition,
+    recoveryPoint,
+    ...(maySaveStart && { logStartOffset }),
+    highWatermark,
+    owedEndOffset,
+  }
 }
 
 function closed(log: Log): Promise<boolean> {

@@ -323,7 +323,7 @@ export class LogDirectory implements LogCheckpoints {
   checkpoint(done: DiskDone): void {
     for (const [log, partition] of this.#logs) {
       this.#recoveryPoints.set(partition, log.recoveryPoint)
-      this.#logStartOffsets.set(partition, log.logStartOffset)
+      if (log.maySaveStart) this.#logStartOffsets.set(partition, log.logStartOffset)
       this.#setCleaned(partition, log.compaction.cleanedEndOffset)
       if (log.isClaimed) this.#topicIds.set(partition, log.topicId)
     }

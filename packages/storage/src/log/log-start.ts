@@ -19,6 +19,9 @@ export interface LogStartOptions extends LogParts {
 export class LogStart {
   #offset: Offset
   readonly #parts: LogStartOptions
+  /** The flushes that must end before the start is saved, and the callers that wait for them. */
+  #flushes = 0
+  readonly #waiting: DiskDone[] = []
 
   constructor(parts: LogStartOptions, offset: Offset) {
     this.#parts = parts
@@ -27,6 +30,10 @@ export class LogStart {
 
   get offset(): Offset {
     return this.#offset
+  }
+
+  get maySave(): boolean {
+    return this.#flushes === 0
   }
 
   /** Resets the start when the log starts over. The caller makes it durable. */
@@ -55,6 +62,8 @@ export class LogStart {
     dropped.purge(options.clock.monoMs())
     // This check comes after the purge, because a `Flusher.hold` may be waiting for the space that the purge frees.
     if (flusher.isHeld || compaction.isSwapping) return 0
+    // On a slow disk, ever new drops would put the save off for ever.
+    if (!this.maySave) return 0
     producers.expire()
     const limits = {
       config: { ...config(), ...rule },
@@ -87,7 +96,7 @@ export class LogStart {
 
   /** Removes the first `count` segments. Their files are deleted once the new start is durable. */
   #dropFirst(count: number, done: DiskDone = () => undefined): void {
-    const { log, segments, flusher, dropped, reader, isClosed } = this.#parts
+    const { log, segments, flusher, dropped, reader } = this.#parts
     const isJournaled = count > 0 && flusher.isJournaled(segments.all.slice(0, count))
     if (count > 0) {
       const removed = segments.removeFirst(count)
@@ -100,11 +109,24 @@ export class LogStart {
     // freeing space matters more than the snapshot.
     const isTold = log.recoveryPoint > segments.first.baseOffset || log.producers.length === 0
     // A segment with entries in the journal stays open until the next flush, and would keep its disk space.
-    if (count === 0 || (isTold && !isJournaled)) return this.#persist(done)
+    const needsFlush = count > 0 && (!isTold || isJournaled)
+    if (needsFlush) this.#flushThenPersist(done)
+    else if (this.maySave) this.#persist(done)
+    else this.#waiting.push(done)
+  }
+
+  /** Each save has the newest start, so all of them wait for the last flush. */
+  #flushThenPersist(done: DiskDone): void {
+    const { flusher, isClosed } = this.#parts
+    this.#flushes++
+    this.#waiting.push(done)
     flusher.request((error) => {
-      // If the log was closed meanwhile, the code that closed it checkpoints the log start offset.
-      if (isClosed()) done(error)
-      else this.#persist(done)
+      if (--this.#flushes > 0) return
+      for (const waiter of this.#waiting.splice(0)) {
+        // If the log was closed meanwhile, the code that closed it checkpoints the log start offset.
+        if (isClosed()) waiter(error)
+        else this.#persist(waiter)
+      }
     })
   }
 

@@ -441,6 +441,11 @@ export class Log {
     return this.#start.applyRetention(nowWallMs, highWatermark, rule)
   }
 
+  /** False while the snapshot at a new start is being flushed. A checkpoint must then keep the old start. */
+  get maySaveStart(): boolean {
+    return this.#start.maySave
+  }
+
   /** The offset below which `applyRetention` would keep nothing. @throws DiskError */
   retainedStart(nowWallMs: number, highWatermark: Offset, rule?: Retention): Offset {
     return this.#start.retained(nowWallMs, highWatermark, rule)

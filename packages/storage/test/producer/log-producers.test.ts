@@ -334,6 +334,28 @@ describe('snapshots', () => {
     expect(openLog(disk, { logStartOffset: offset(2) }).checkProducers(sent(0)).kind).toBe('duplicate')
   })
 
+  test.each([
+    ['the same start again', false],
+    ['a later start', true],
+  ])('are flushed before the start is saved, also if %s is set meanwhile', (_, isLater) => {
+    const disk = simDisk()
+    const checkpoints = new TestCheckpoints()
+    const log = openLog(disk, { checkpoints })
+    const saves = []
+    vi.spyOn(checkpoints, 'persistLogStartOffset').mockImplementation(() => {
+      saves.push(log.recoveryPoint >= log.logStartOffset)
+    })
+    for (const isNew of [true, isLater]) {
+      if (isNew) write(log, sent(log.logEndOffset))
+      log.maybeRoll(Number.MAX_SAFE_INTEGER)
+      log.advanceLogStart(log.logEndOffset)
+    }
+    const mayBeSavedEarly = log.maySaveStart
+    disk.settle()
+    expect(saves).toEqual([true, true])
+    expect([mayBeSavedEarly, log.maySaveStart]).toEqual([false, true])
+  })
+
   test('of the old log do not come back after it has started over at their offset', () => {
     const disk = simDisk()
     const checkpoints = new TestCheckpoints()
