@@ -41,7 +41,7 @@ export function checkEnd(cluster: SimCluster, history: History, client: SimClien
  * @throws Violation
  */
 export function checkReplicas(
-  { nodes, active, checks }: SimCluster,
+  { world, nodes, active, checks }: SimCluster,
   history: History,
   isKept: (topic: string, partition: number) => boolean,
 ): void {
@@ -57,7 +57,10 @@ export function checkReplicas(
       const sound = live.filter(({ machine: { disk } }) => !disk.hasFlippedBits)
       const files = sound.map(({ id: node, machine: { disk } }) => ({ node, disk }))
       const deleted = history.mayBeGoneBefore({ topic: name, partition: index })
-      const divergence = replicaDivergence(`${name}-${index}`, files, deleted, isCompacted)
+      const compare = (): string | null => replicaDivergence(`${name}-${index}`, files, deleted, isCompacted)
+      // Without a running leader, a follower keeps its uncommitted tail until the next election.
+      if (!live.some(({ id }) => id === leader) && compare() !== null) world.runFor(CATCH_UP_MS)
+      const divergence = compare()
       if (divergence !== null) checks.violate('replicas-agree', divergence)
     }
   }
