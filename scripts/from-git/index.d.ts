@@ -858,6 +858,7 @@ declare const apis: {
         shardPort: number;
         droppedTombstonesEnd: Offset;
         takesFlushReports: boolean;
+        isTiered: boolean;
       }[];
     }[], readonly {
       readonly partitions: readonly {
@@ -877,6 +878,7 @@ declare const apis: {
         readonly errorCode: number;
         readonly fetchId?: number | undefined;
         readonly highWatermark: Offset;
+        readonly isTiered?: boolean | undefined;
         readonly lastStableOffset?: Offset | undefined;
         readonly logStartOffset?: Offset | undefined;
         readonly partitionIndex: number;

@@ -103,6 +103,33 @@ const seededReplica: ScriptedScenario = {
   },
 }
 
+const staleFollower: ScriptedScenario = {
+  id: 'bucket-stale-follower',
+  title: 'a follower that has not heard of the tiering does not take tiered records for deleted',
+  shape: { ...SHAPE, brokers: 2 },
+  script(cluster) {
+    using rig = new WatchedBucket(cluster)
+    const { world, client } = rig
+    client.createTopic('data', 1, 2, { 'min.insync.replicas': '1' })
+    requireAllInSync(cluster)
+    world.runFor(1000)
+    const leader = leaderOf(cluster)!
+    const follower = cluster.brokers.find((node) => node !== leader)!
+    cutOff(cluster, follower, true)
+    world.network.cut('client', follower.plan.name)
+    world.runFor(WAIT_MS)
+    client.alterConfigs([{ type: 'topic', name: 'data', set: TIERED_AT_ONCE }])
+    client.produce('data', ['tiered'])
+    rig.awaitTiering('data')
+    world.network.heal(follower.plan.name, leader.plan.name)
+    world.network.heal(leader.plan.name, follower.plan.name)
+    world.runFor(4 * WAIT_MS)
+    reconnect(cluster, follower)
+    requireAllInSync(cluster)
+    world.runFor(1000)
+  },
+}
+
 const flippedDownload: ScriptedScenario = {
   id: 'bucket-flipped-download',
   title: 'a few damaged downloads do not make a new leader give up the producers of the head',
@@ -274,6 +301,7 @@ export const tieringScenarios: readonly ScriptedScenario[] = [
   badObjects,
   outage,
   seededReplica,
+  staleFollower,
   flippedDownload,
   damagedTail,
   lateHead,

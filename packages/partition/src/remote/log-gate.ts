@@ -46,6 +46,10 @@ export class LogGate implements ReplicaGate {
     return this.#isFilling
   }
 
+  get isTiered(): boolean {
+    return headOf(this.#partition).isTiered
+  }
+
   get isToShut(): boolean {
     return !this.#isFilling && this.#isNeeded
   }
@@ -55,18 +59,17 @@ export class LogGate implements ReplicaGate {
     return this.#isFilling
   }
 
-  refusesAnswer(leaderStartOffset: Offset): boolean {
-    const isRefused = !this.#canContinueAt(leaderStartOffset)
+  refusesAnswer(leaderStartOffset: Offset, isLeaderTiered: boolean): boolean {
+    // The leader may know a head that has not arrived here.
+    const isRefused = (isLeaderTiered || this.isTiered) && !this.#canContinueAt(leaderStartOffset)
     this.#leaderStartOffset = isRefused ? leaderStartOffset : null
     return isRefused
   }
 
   #canContinueAt(leaderStartOffset: Offset): boolean {
-    const { log, settings } = this.#partition
+    const { log } = this.#partition
     if (leaderStartOffset < log.logEndOffset) return true
-    const { isTiered, startOffset } = headOf(this.#partition)
-    // The leader may know a head that has not arrived here.
-    if (!isTiered && !(settings.isTiered && this.#dependencies.store() !== null)) return true
+    const { startOffset } = headOf(this.#partition)
     return leaderStartOffset > log.logEndOffset ? startOffset >= leaderStartOffset : this.#isKnownToMatch
   }
 

@@ -97,12 +97,14 @@ export interface ReplicaEvents {
 export interface ReplicaGate {
   /** Whether a running replica must stop. */
   readonly isToShut: boolean
+  /** Whether the bucket may have records below the log's start. */
+  readonly isTiered: boolean
   /** Whether the log's last record is also the bucket's. */
   readonly endsAsHead: boolean
   /** Called at each start. */
   holdsBack(): boolean
   /** Called with the leader's log start before the core gets an answer. @returns whether the answer must be dropped */
-  refusesAnswer(leaderStartOffset: Offset): boolean
+  refusesAnswer(leaderStartOffset: Offset, isLeaderTiered: boolean): boolean
 }
 
 /** What the checkpoint files say about a replica that is opened. */

@@ -185,6 +185,10 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
     return this.#image.isr.includes(this.#dependencies.nodeId)
   }
 
+  get isTiered(): boolean {
+    return this.#gate?.isTiered === true
+  }
+
   get isThrottledAsLeader(): boolean {
     return isThrottled(this.#settings.throttledAsLeader, this.index)
   }
@@ -313,8 +317,8 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
     this.#step({ kind: 'alter-partition-answer', requestId, answer })
   }
 
-  onFetchAnswer(fetchId: number, answer: FetchAnswer | null): void {
-    if (answer !== null && this.#gate?.refusesAnswer(answer.logStartOffset) === true)
+  onFetchAnswer(fetchId: number, answer: FetchAnswer | null, isLeaderTiered = false): void {
+    if (answer !== null && this.#gate?.refusesAnswer(answer.logStartOffset, isLeaderTiered) === true)
       return this.#gate.isToShut ? this.reopen() : this.onFetchAnswer(fetchId, null)
     const mayGoOn =
       answer?.kind !== 'records' ||

@@ -19,7 +19,7 @@ export interface FetchingReplica {
    * Never throws. `answer.records.data` is a `Buffer` of checked batches that may be used only during the call.
    * @param answer null if the leader did not answer
    */
-  onFetchAnswer(fetchId: number, answer: FetchAnswer | null): void
+  onFetchAnswer(fetchId: number, answer: FetchAnswer | null, isLeaderTiered?: boolean): void
 }
 
 /** Carries the fetches of this shard's followers to their leaders. */
@@ -50,6 +50,7 @@ export interface ServingReplica {
   readonly index: number
   /** Whether `leader.replication.throttled.replicas` lists this replica. */
   readonly isThrottledAsLeader: boolean
+  readonly isTiered?: boolean
   readonly log: Pick<Log, 'ranges'>
   /**
    * The fetch gets at most one `waiter.respond`, perhaps during this call. A later fetch of the same follower replaces it.

@@ -197,6 +197,8 @@ export const fetch = defineApi({
             }),
             /** For followers: the leader reads `writtenEndOffset` and `flushReports`. Not part of Kafka's schema. */
             takesFlushReports: bool({ versions: '17+', tag: 10_003, default: false, ignorable: true }),
+            /** For followers: records below `logStartOffset` may be in the bucket. Not part of Kafka's schema. */
+            isTiered: bool({ versions: '17+', tag: 10_004, default: false, ignorable: true }),
           }),
         ),
       }),

@@ -372,6 +372,7 @@ function responseOf(
     fetchId,
     droppedTombstonesEnd: read?.droppedTombstonesEnd,
     takesFlushReports: true,
+    isTiered: replica.isTiered,
   }
 }
 

@@ -158,12 +158,12 @@ export class ReplicaFetcher implements ReplicaFetches {
       this.#routes.delete(replica)
       return this.#tell(sent, null)
     }
-    this.#tell(sent, this.#answerOf(response, replica))
+    this.#tell(sent, this.#answerOf(response, replica), response.isTiered)
   }
 
-  #tell({ replica, fetch }: SentFetch, answer: FetchAnswer | null): void {
+  #tell({ replica, fetch }: SentFetch, answer: FetchAnswer | null, isTiered = false): void {
     this.#held.onAnswer(replica, fetch, answer)
-    replica.onFetchAnswer(fetch.fetchId, answer)
+    replica.onFetchAnswer(fetch.fetchId, answer, isTiered)
   }
 
   #answerOf(response: PartitionResponse, { topicId, index }: FetchingReplica): FetchAnswer | null {
