@@ -324,10 +324,8 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
       answer?.kind !== 'records' ||
       answer.records === null ||
       this.log.compaction.mayFollow(answer.droppedTombstonesEnd ?? NO_TOMBSTONES)
-    const isLogCommitted = this.#gate?.endsAsHead === true
-    if (mayGoOn) return this.#step({ kind: 'fetch-answer', fetchId, answer, isLogCommitted })
-    const { logStartOffset } = answer
-    this.#step({ kind: 'fetch-answer', fetchId, answer: { kind: 'deletions-missed', logStartOffset } })
+    if (!mayGoOn) answer = { kind: 'deletions-missed', logStartOffset: answer!.logStartOffset }
+    this.#step({ kind: 'fetch-answer', fetchId, answer, isLogCommitted: this.#gate?.endsAsHead === true })
   }
 
   onReplicaFetch(fetch: FollowerFetch, waiter: ReplicaFetchWaiter): void {

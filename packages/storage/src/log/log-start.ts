@@ -62,9 +62,9 @@ export class LogStart {
     dropped.purge(options.clock.monoMs())
     // This check comes after the purge, because a `Flusher.hold` may be waiting for the space that the purge frees.
     if (flusher.isHeld || compaction.isSwapping) return 0
+    producers.expire()
     // On a slow disk, ever new drops would put the save off for ever.
     if (!this.maySave) return 0
-    producers.expire()
     const limits = {
       config: { ...config(), ...rule },
       nowWallMs,
