@@ -26,7 +26,7 @@ export interface Tail {
   readonly producers: Buffer
 }
 
-interface Needed {
+export interface Needed {
   readonly key: string
   /** The records below it need only what came before. */
   readonly startOffset: Offset

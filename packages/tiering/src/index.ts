@@ -1,5 +1,5 @@
 export { BlockCache } from './block-cache.ts'
-export { Catalog } from './catalog.ts'
+export { Catalog, type Needed } from './catalog.ts'
 export {
   backupStatus,
   type Checkpoint,

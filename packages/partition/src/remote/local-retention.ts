@@ -7,12 +7,12 @@
  */
 import { ObjectStoreError, type Offset } from '@millrace/base'
 import type { RemoteHead } from '@millrace/protocol'
-import { isLost, LOSS_ADVICE } from '@millrace/tiering'
+import { isLost, LOSS_ADVICE, type Needed } from '@millrace/tiering'
 import { headOf, type RemoteDependencies, type RemotePartition } from './remote-dependencies.ts'
 import type { Uploader } from './uploader.ts'
 
-/** A long backlog frees its space in steps of this many objects. */
-const STEP_OBJECTS = 64
+/** So many objects are looked for at a time. A long backlog frees some space after each step. */
+const STEP_OBJECTS = 16
 
 export class LocalRetention {
   readonly #uploader: Uploader
@@ -55,18 +55,30 @@ export class LocalRetention {
   async #findObjects(head: RemoteHead, endOffset: Offset): Promise<void> {
     const { catalog } = this.#dependencies
     const from = Math.max(head.startOffset, this.#partition.log.logStartOffset) as Offset
-    let count = 0
-    for await (const { key, startOffset, sizeBytes } of catalog.needed(head, from, endOffset)) {
-      if (++count % STEP_OBJECTS === 0) this.#dropBelow(startOffset)
-      try {
-        await catalog.probe(key, sizeBytes)
-      } catch (error) {
-        if (!isLost(error)) throw error
-        const isOnDisk = Math.max(startOffset, head.startOffset) >= this.#partition.log.logStartOffset
-        if (isOnDisk) this.#uploader.replaceObjectsOf(head)
-        const hope = isOnDisk ? 'The broker tries to upload it again. If the fault stays: ' : ''
-        throw new ObjectStoreError(error.failure, `${error.message}. ${hope}${LOSS_ADVICE}`)
+    const step: Needed[] = []
+    const probeStep = (): Promise<unknown> => Promise.all(step.splice(0).map((one) => this.#probe(head, one)))
+    for await (const needed of catalog.needed(head, from, endOffset)) {
+      if (step.length === STEP_OBJECTS) {
+        await probeStep()
+        this.#dropBelow(needed.startOffset)
       }
+      step.push(needed)
+      // A manifest or a page is read next, and that read's error would lack the advice.
+      if (needed.sizeBytes === undefined) await probeStep()
+    }
+    await probeStep()
+  }
+
+  async #probe(head: RemoteHead, { key, startOffset, sizeBytes }: Needed): Promise<void> {
+    const { catalog } = this.#dependencies
+    try {
+      await catalog.probe(key, sizeBytes)
+    } catch (error) {
+      if (!isLost(error)) throw error
+      const isOnDisk = Math.max(startOffset, head.startOffset) >= this.#partition.log.logStartOffset
+      if (isOnDisk) this.#uploader.replaceObjectsOf(head)
+      const hope = isOnDisk ? 'The broker tries to upload it again. If the fault stays: ' : ''
+      throw new ObjectStoreError(error.failure, `${error.message}. ${hope}${LOSS_ADVICE}`)
     }
   }
 
