@@ -253,7 +253,7 @@ export const tieringMutants: readonly Mutant[] = [
   {
     id: 'backup-of-newest-heads',
     trap: 0,
-    foundBy: 'tiering seed 1',
+    foundBy: 'tiering seed 2',
     title: 'A backup has the newest heads instead of those at its cut',
     edits: [{ file: UPLOADER, find: 'this.#cuts[0]?.endOffset ?? Infinity', replace: 'Infinity' }],
   },
