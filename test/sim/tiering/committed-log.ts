@@ -53,7 +53,11 @@ export class CommittedLog extends BatchList {
 
   /** Begins with a prefix of the log that it is restored from. */
   inherit(parent: CommittedLog, startOffset: number, endOffset: number, nowMs: number): void {
-    for (const batch of parent.between(0, endOffset)) this.commit(batch, nowMs)
+    for (const batch of parent.between(0, endOffset)) {
+      // An empty head may lie inside a batch from after the cut, where a deletion has put the start.
+      const isCutOff = startOffset === endOffset && batch.lastOffset >= endOffset
+      this.commit(isCutOff ? { ...batch, lastOffset: endOffset - 1, records: [] } : batch, nowMs)
+    }
     this.forgottenEnd = endOffset
     this.highestStart = startOffset
     this.mayLoseAny = parent.mayLoseAny

@@ -1,5 +1,5 @@
 /** The checks of a cluster after its faults: it must work without its bucket, catch up, and serve all it has. */
-import type { Env, Offset, Uuid } from '@millrace/base'
+import { type Env, NO_NODE, type Offset, type Uuid } from '@millrace/base'
 import { Admin, Cluster, type IsolationLevel, MillraceError } from '@millrace/client'
 import { Consumer } from '@millrace/consumer-client'
 import { Producer } from '@millrace/producer-client'
@@ -39,6 +39,7 @@ export class Examination {
     const { ledger, isBackedUp } = this.#options
     const { world } = ledger.cluster
     awaitRest(ledger.cluster, { pending: [] })
+    this.#electWhereEmpty()
     this.#await('liveness', () => this.#unserved())
     this.#await('transaction-ends', () => this.#openTransaction())
     world.bucket.fail({ kind: 'hanging' })
@@ -62,6 +63,24 @@ export class Examination {
     )
     this.#perform('same-records', (env) => this.#readAll(env))
     ledger.count('examined clusters')
+  }
+
+  /**
+   * A partition may be created while only one of its brokers is unfenced. If that one then returns with a new disk, the
+   * controller can't know that nothing was committed, and waits for an operator.
+   */
+  #electWhereEmpty(): void {
+    const { image, logs, cluster } = this.#options.ledger
+    const waiting = logs.flatMap(({ identity: { topic, partition }, endOffset }) => {
+      const { leader, isr, lastKnownElr } = image!.partition(topic, partition)!
+      const isWiped = [...isr, ...lastKnownElr].every((id) => cluster.node(id).isDiskTouched)
+      return leader === NO_NODE && isWiped && endOffset === 0 ? [{ topic, partition }] : []
+    })
+    if (waiting.length === 0) return
+    this.#perform('liveness', async (env) => {
+      await using admin = new Admin({ env, bootstrap: cluster.bootstrap })
+      await admin.electLeaders('unclean', waiting)
+    })
   }
 
   #unserved(): string | null {
