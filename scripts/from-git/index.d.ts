@@ -859,6 +859,7 @@ declare const apis: {
         droppedTombstonesEnd: Offset;
         takesFlushReports: boolean;
         isTiered: boolean;
+        hasComparedDeleted: boolean;
       }[];
     }[], readonly {
       readonly partitions: readonly {
@@ -877,6 +878,7 @@ declare const apis: {
         readonly droppedTombstonesEnd?: Offset | undefined;
         readonly errorCode: number;
         readonly fetchId?: number | undefined;
+        readonly hasComparedDeleted?: boolean | undefined;
         readonly highWatermark: Offset;
         readonly isTiered?: boolean | undefined;
         readonly lastStableOffset?: Offset | undefined;

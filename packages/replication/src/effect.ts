@@ -64,6 +64,8 @@ export type FetchReply =
       readonly endOffset: Offset
       readonly highWatermark: Offset
       readonly logStartOffset: Offset
+      /** See `FetchAnswer`. */
+      readonly hasComparedDeleted?: boolean | undefined
     }
   | { readonly kind: 'diverging'; readonly end: EpochEnd; readonly logStartOffset: Offset }
   | { readonly kind: 'error'; readonly error: FetchError; readonly logStartOffset: Offset }

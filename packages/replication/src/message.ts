@@ -83,6 +83,8 @@ export type FetchAnswer =
       readonly droppedTombstonesEnd?: Offset
       /** The leader understands `writtenEndOffset` and `FlushReport`. Leaders of earlier releases don't. */
       readonly takesFlushReports?: boolean
+      /** The follower's log ends at the leader's start, with the record that the leader had there. */
+      readonly hasComparedDeleted?: boolean | undefined
     }
   /** The logs diverge at or before the end of this epoch in the leader's log. */
   | { readonly kind: 'diverging'; readonly end: EpochEnd; readonly logStartOffset: Offset }

@@ -29,6 +29,7 @@ export class ReplicaLog {
   #isCutting = false
   /** The new log start while it is not on disk yet, else null. A crash during that time may bring deleted records back. */
   #unflushedStartOffset: Offset | null = null
+  #epochBeforeStart: LeaderEpoch = NO_LEADER_EPOCH
 
   /**
    * @param isFlushedToAck whether records below the checkpointed high watermark are surely on disk. If not, a power cut may
@@ -111,9 +112,18 @@ export class ReplicaLog {
 
   /** Epoch of the last record; −1 if there is no record, or its epoch is unknown. */
   get lastRecordEpoch(): LeaderEpoch {
+    return this.#epochBefore(this.#logEndOffset)
+  }
+
+  /** Epoch of the last deleted record; −1 unless this core has seen it go. */
+  get epochBeforeStart(): LeaderEpoch {
+    return this.#epochBeforeStart
+  }
+
+  #epochBefore(offset: Offset): LeaderEpoch {
     for (let index = this.#epochs.length - 1; index >= 0; index -= 1) {
       const { epoch, startOffset } = this.#epochs[index]!
-      if (startOffset < this.#logEndOffset) return epoch
+      if (startOffset < offset) return epoch
     }
     return NO_LEADER_EPOCH
   }
@@ -202,6 +212,7 @@ export class ReplicaLog {
       `restart at ${offset} below the high watermark ${this.#highWatermark}`,
     )
     this.#unflushedStartOffset = null
+    this.#epochBeforeStart = NO_LEADER_EPOCH
     return this.#beginCut(offset, offset)
   }
 
@@ -210,6 +221,7 @@ export class ReplicaLog {
     if (generation !== this.#generation || !this.#isCutting) return false
     assert(logEndOffset <= this.#logEndOffset, 'a truncation left more than was to be left')
     // The log start may have advanced since the truncation began.
+    if (logStartOffset > this.#logStartOffset) this.#epochBeforeStart = NO_LEADER_EPOCH
     this.#logStartOffset = later(this.#logStartOffset, logStartOffset)
     this.#cutTo(logEndOffset)
     this.#flushedEndOffset = logEndOffset
@@ -245,6 +257,7 @@ export class ReplicaLog {
   advanceLogStart(offset: Offset): boolean {
     if (offset <= this.#logStartOffset) return false
     assert(offset <= this.#logEndOffset, 'the log start passed the end of the log')
+    this.#epochBeforeStart = this.#epochBefore(offset)
     this.#logStartOffset = offset
     this.#unflushedStartOffset = offset
     this.#highWatermark = later(this.#highWatermark, offset)

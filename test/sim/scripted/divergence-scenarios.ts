@@ -1,7 +1,8 @@
-/** A replica returns with records that differ from its leader's, and the leader has dropped its own. */
-import type { Env } from '@millrace/base'
+/** A replica returns with records that may differ from its leader's, and the leader has dropped its own. */
+import { assert, type Env } from '@millrace/base'
 import { Producer } from '@millrace/producer-client'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
+import { RawProducer } from './raw-producer.ts'
 import { CHANGE_MS, keep, leaderOf, requireAllInSync } from './replicated-topic.ts'
 import { requireRead, ScriptedClient } from './scripted-client.ts'
 import { type ScriptedScenario, separate } from './scripted-cluster.ts'
@@ -51,7 +52,33 @@ function missMarker(cluster: SimCluster, isTiered: boolean): void {
   requireRead(client, kept)
 }
 
+/** The old leader has the same records as the new one had, but no checkpoint that says they are committed. */
+function retryDeleted(cluster: SimCluster): void {
+  const { world } = cluster
+  const client = new ScriptedClient(cluster)
+  client.createTopic('data', 1, 3)
+  requireAllInSync(cluster)
+  const old = leaderOf(cluster)!
+  const batch = { values: ['once'], producerId: 7, producerEpoch: 0, baseSequence: 0 }
+  const offset = new RawProducer(cluster, 'first').append('data', batch)
+  old.kill()
+  world.runFor(10_000)
+  client.deleteBefore('data', offset + 1)
+  old.start()
+  requireAllInSync(cluster)
+  client.reassignSoon('data', [old.id])()
+  world.runUntil(() => leaderOf(cluster) === old, CHANGE_MS, 'the move')
+  world.runFor(1000)
+  assert(new RawProducer(cluster, 'again').append('data', batch) === offset, 'the retry is stored again')
+}
+
 export const divergenceScenarios: readonly ScriptedScenario[] = [
+  {
+    id: 'retry-below-start',
+    title: 'a replica keeps its producers if it was away until its records were deleted, and has missed none',
+    shape: SHAPE,
+    script: retryDeleted,
+  },
   {
     id: 'marker-below-start',
     title: 'a transaction does not stay open on a replica that was away until its marker was deleted',

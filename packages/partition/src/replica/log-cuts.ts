@@ -66,6 +66,11 @@ export class LogCuts {
     const { log, logger, name } = this.#options
     const facts = { ...name, offset, logEndOffset: log.logEndOffset }
     if (reason === 'unclean') logger.warn(facts, 'the log is emptied after an unclean election')
+    if (reason === 'records-deleted' && log.producerCount > 0)
+      logger.warn(
+        facts,
+        'the log is emptied, because its leader has deleted its records. If it leads, it may store a retry of a deleted batch again',
+      )
     if (reason === 'deletions-missed')
       logger.info(
         facts,

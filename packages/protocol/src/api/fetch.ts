@@ -199,6 +199,8 @@ export const fetch = defineApi({
             takesFlushReports: bool({ versions: '17+', tag: 10_003, default: false, ignorable: true }),
             /** For followers: records below `logStartOffset` may be in the bucket. Not part of Kafka's schema. */
             isTiered: bool({ versions: '17+', tag: 10_004, default: false, ignorable: true }),
+            /** For followers: their last record is the one before `logStartOffset`. Not part of Kafka's schema. */
+            hasComparedDeleted: bool({ versions: '17+', tag: 10_005, default: false, ignorable: true }),
           }),
         ),
       }),

@@ -138,7 +138,7 @@ export class Follower {
         this.#isPausing = true
         return
       case 'records':
-        this.#onRecords(answer, isLogCommitted)
+        this.#onRecords(answer, isLogCommitted || answer.hasComparedDeleted === true)
         break
       case 'diverging':
         this.#onDiverging(answer.end, answer.logStartOffset)
@@ -213,7 +213,7 @@ export class Follower {
   }
 
   /**
-   * A leader can't compare our last records if its log starts where ours ends. If they differ from those that it had, our
+   * A leader may be unable to compare our last records if its log starts where ours ends. If they differ from those that it had, our
    * producers are wrong, and a transaction could stay open here for ever.
    */
   #matchesUpTo(leaderLogStartOffset: Offset): boolean {

@@ -289,7 +289,7 @@ export class Leader {
   }
 
   #replyRecords(follower: FollowerProgress, fetch: FollowerFetch): void {
-    const { logStartOffset, logEndOffset, highWatermark } = this.#replica.log
+    const { logStartOffset, logEndOffset, highWatermark, epochBeforeStart } = this.#replica.log
     follower.waiting = null
     follower.highWatermark = highWatermark
     const offset = readOffsetOf(fetch)
@@ -298,12 +298,15 @@ export class Leader {
     // After a restart in the same epoch, the leader's high watermark may be too low, so send none until it is current.
     // A damaged follower would conclude from a low value that it lacks no committed records.
     const told = this.#isResumed && !this.isHighWatermarkCurrent ? NO_OFFSET : highWatermark
+    const isCompared =
+      offset === logStartOffset && epochBeforeStart >= 0 && epochBeforeStart === fetch.lastFetchedEpoch
     this.#reply(fetch, {
       kind: 'records',
       offset,
       endOffset: follower.isDiskFull ? offset : logEndOffset,
       highWatermark: told,
       logStartOffset,
+      hasComparedDeleted: isCompared || undefined,
     })
   }
 

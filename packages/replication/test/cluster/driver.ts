@@ -342,7 +342,7 @@ export class Driver {
 
   #answer(reply: FetchReply): FetchAnswer {
     if (reply.kind !== 'records') return reply
-    const { offset, highWatermark, logStartOffset } = reply
+    const { offset, highWatermark, logStartOffset, hasComparedDeleted } = reply
     const { disk } = this
     const baseOffset = disk.batchOffset(offset)
     const enough = baseOffset + this.#world.fetchRecordsMax
@@ -353,7 +353,8 @@ export class Driver {
       data.push(disk.at(at)!)
     }
     const records = data.length === 0 ? null : fetched(baseOffset, data)
-    return { kind: 'records', records, highWatermark, logStartOffset, takesFlushReports: !this.isOldRelease }
+    const newer = this.isOldRelease ? {} : { takesFlushReports: true, hasComparedDeleted }
+    return { kind: 'records', records, highWatermark, logStartOffset, ...newer }
   }
 
   #alterPartition(effect: ReplicationEffect & { readonly kind: 'alter-partition' }): void {

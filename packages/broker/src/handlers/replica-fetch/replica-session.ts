@@ -359,7 +359,7 @@ class SessionAnswer {
 
 function responseOf(
   { replica, fetchId }: SessionFetch,
-  { logStartOffset }: FetchReply,
+  reply: FetchReply,
   highWatermark = NO_OFFSET,
   read?: Pick<PartitionResponse, 'records' | 'droppedTombstonesEnd'>,
 ): PartitionResponse {
@@ -367,12 +367,13 @@ function responseOf(
     partitionIndex: replica.index,
     errorCode: ErrorCode.NONE,
     highWatermark,
-    logStartOffset,
+    logStartOffset: reply.logStartOffset,
     records: read?.records ?? NO_RECORDS,
     fetchId,
     droppedTombstonesEnd: read?.droppedTombstonesEnd,
     takesFlushReports: true,
     isTiered: replica.isTiered,
+    hasComparedDeleted: reply.kind === 'records' && reply.hasComparedDeleted === true,
   }
 }
 

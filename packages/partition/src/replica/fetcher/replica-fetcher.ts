@@ -178,7 +178,7 @@ export class ReplicaFetcher implements ReplicaFetches {
       )
       return null
     }
-    const { takesFlushReports } = response
+    const { takesFlushReports, hasComparedDeleted } = response
     return {
       kind: 'records',
       records,
@@ -186,6 +186,7 @@ export class ReplicaFetcher implements ReplicaFetches {
       logStartOffset,
       droppedTombstonesEnd,
       takesFlushReports,
+      hasComparedDeleted,
     }
   }
 }

@@ -212,6 +212,7 @@ describe('answers to followers', () => {
         logStartOffset: 4,
         droppedTombstonesEnd: 0,
         takesFlushReports: false,
+        hasComparedDeleted: false,
       },
       { kind: 'diverging', end: diverging, logStartOffset: 4 },
       { kind: 'error', error: 'FENCED_LEADER_EPOCH', logStartOffset: 4 },
