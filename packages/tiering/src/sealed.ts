@@ -51,5 +51,4 @@ export function isLost(
 
 /** For a lost object of a tiered partition, if the disks can't replace it. */
 export const LOSS_ADVICE =
-  'Put the object back, or delete the lost records, at most up to the LOCAL START of `millrace topic describe`. ' +
-  "Until then don't add or replace replicas of the partition, because they would not copy the records on disk"
+  'Put the object back, or delete the lost records, at most up to the LOCAL START of `millrace topic describe`'

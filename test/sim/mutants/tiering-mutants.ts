@@ -4,6 +4,7 @@ import type { Mutant } from './mutant.ts'
 const CONTROLLER = 'packages/controller/src/alter-remote-state.ts'
 const FETCH = 'packages/broker/src/handlers/fetch-read.ts'
 const LOCAL_RETENTION = 'packages/partition/src/remote/local-retention.ts'
+const LOG_GATE = 'packages/partition/src/remote/log-gate.ts'
 const REMOTE_LOG = 'packages/partition/src/remote/remote-log.ts'
 const ROUND = 'packages/broker/src/remote/backup-round.ts'
 const SWEEP = 'packages/tiering/src/sweep.ts'
@@ -33,7 +34,27 @@ export const tieringMutants: readonly Mutant[] = [
     trap: 0,
     foundBy: 'scenario bucket-last-copy',
     title: 'Local segments go although the bucket has lost their objects',
-    edits: [{ file: LOCAL_RETENTION, find: 'await catalog.probe(key, sizeBytes)', replace: '' }],
+    edits: [{ file: LOCAL_RETENTION, find: 'if (lost === null) return', replace: 'return' }],
+  },
+  {
+    id: 'skipped-without-look',
+    trap: 0,
+    foundBy: 'scenario bucket-move-tail-1',
+    title: 'A new replica skips records although the bucket has lost their objects',
+    edits: [{ file: LOG_GATE, find: 'if (lost === null) return head', replace: 'return head' }],
+  },
+  {
+    id: 'deleted-record-not-compared',
+    trap: 0,
+    foundBy: 'scenario marker-below-start',
+    title: 'A leader vouches for any log that ends at its start',
+    edits: [
+      {
+        file: 'packages/replication/src/roles/leader.ts',
+        find: 'epochBeforeStart === fetch.lastFetchedEpoch',
+        replace: 'true',
+      },
+    ],
   },
   {
     id: 'uncompared-records-kept',
@@ -42,7 +63,7 @@ export const tieringMutants: readonly Mutant[] = [
     title: 'A follower keeps the producers of records that its leader can no longer compare',
     edits: [
       {
-        file: 'packages/partition/src/remote/log-gate.ts',
+        file: LOG_GATE,
         find: 'endOffset === log.logEndOffset && leaderEpoch === epochAt(log, endOffset - 1)',
         replace: 'endOffset === log.logEndOffset',
       },

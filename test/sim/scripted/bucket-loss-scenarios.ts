@@ -42,6 +42,15 @@ class Topic {
     return this.objects.at(-1)!
   }
 
+  /** Replaces the only replica. */
+  move(): void {
+    const cluster = this.#cluster
+    const other = cluster.brokers.find(({ id }) => id !== partitionOf(cluster).replicas[0])!
+    this.client.reassignSoon('data', [other.id])()
+    cluster.world.runUntil(() => leaderOf(cluster) === other, CHANGE_MS, 'the move')
+    cluster.world.runFor(1000)
+  }
+
   describe(): { readonly isOnDisk: boolean; readonly fault: string; readonly localStartOffset: number } {
     const { sizeBytes, remote } = this.#raw.perform(({ admin }) => admin.describeReplicas(['data']))
       .replicas[0]!
@@ -242,6 +251,39 @@ const briefOutage: ScriptedScenario = {
   },
 }
 
+/** @param lost the index of the lost object, among the three that are still on disk */
+function moveWithLostObject(cluster: SimCluster, hasOlder: boolean, lost: number): void {
+  const { world } = cluster
+  const topic = new Topic(cluster, TIERED_LATER)
+  const batch = { values: ['once'], producerId: 7, producerEpoch: 0, baseSequence: 0 }
+  const offset = new RawProducer(cluster, 'first').append('data', batch)
+  world.runFor(1000)
+  const onDisk = hasOlder ? [] : topic.objects
+  if (hasOlder) {
+    topic.upload('only in the bucket')
+    world.runFor(2 * LOCAL_MS)
+  }
+  while (onDisk.length < 3) onDisk.push(topic.upload(`on disk ${onDisk.length}`))
+  world.bucket.remove(onDisk[lost]!)
+  // In a new epoch, the leader can't vouch for a log that ends at its start.
+  restart(cluster, leaderOf(cluster)!)
+  topic.move()
+  requireRead(topic.client, topic.kept)
+  assert(new RawProducer(cluster, 'again').append('data', batch) === offset, 'the retry is stored again')
+  world.runFor(3 * LOCAL_MS)
+  assert(!topic.describe().isOnDisk, 'the new leader does not mend the loss')
+  requireRead(topic.client, topic.kept)
+}
+
+const moves = [false, true].flatMap((hasOlder) =>
+  [0, 1, 2].map((lost): ScriptedScenario => ({
+    id: `bucket-move-${hasOlder ? 'tail' : 'all'}-${lost}`,
+    title: `a new replica copies the records of lost object ${lost} from a leader that has ${hasOlder ? 'the tail' : 'all records'}`,
+    shape: { ...SHAPE, brokers: 2 },
+    script: (cluster) => moveWithLostObject(cluster, hasOlder, lost),
+  })),
+)
+
 export const bucketLossScenarios: readonly ScriptedScenario[] = [
   emptied,
   lastCopy,
@@ -251,4 +293,5 @@ export const bucketLossScenarios: readonly ScriptedScenario[] = [
   partialCopy,
   lostDraft,
   briefOutage,
+  ...moves,
 ]

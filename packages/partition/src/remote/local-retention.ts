@@ -7,12 +7,9 @@
  */
 import { ObjectStoreError, type Offset } from '@millrace/base'
 import type { RemoteHead } from '@millrace/protocol'
-import { isLost, LOSS_ADVICE, type Needed } from '@millrace/tiering'
+import { firstLost, LOSS_ADVICE } from '@millrace/tiering'
 import { headOf, type RemoteDependencies, type RemotePartition } from './remote-dependencies.ts'
 import type { Uploader } from './uploader.ts'
-
-/** So many objects are looked for at a time. A long backlog frees some space after each step. */
-const STEP_OBJECTS = 16
 
 export class LocalRetention {
   readonly #uploader: Uploader
@@ -54,32 +51,15 @@ export class LocalRetention {
 
   async #findObjects(head: RemoteHead, endOffset: Offset): Promise<void> {
     const { catalog } = this.#dependencies
-    const from = Math.max(head.startOffset, this.#partition.log.logStartOffset) as Offset
-    const step: Needed[] = []
-    const probeStep = (): Promise<unknown> => Promise.all(step.splice(0).map((one) => this.#probe(head, one)))
-    for await (const needed of catalog.needed(head, from, endOffset)) {
-      if (step.length === STEP_OBJECTS) {
-        await probeStep()
-        this.#dropBelow(needed.startOffset)
-      }
-      step.push(needed)
-      // A manifest or a page is read next, and that read's error would lack the advice.
-      if (needed.sizeBytes === undefined) await probeStep()
-    }
-    await probeStep()
-  }
-
-  async #probe(head: RemoteHead, { key, startOffset, sizeBytes }: Needed): Promise<void> {
-    const { catalog } = this.#dependencies
-    try {
-      await catalog.probe(key, sizeBytes)
-    } catch (error) {
-      if (!isLost(error)) throw error
-      const isOnDisk = Math.max(startOffset, head.startOffset) >= this.#partition.log.logStartOffset
-      if (isOnDisk) this.#uploader.replaceObjectsOf(head)
-      const hope = isOnDisk ? 'The broker tries to upload it again. If the fault stays: ' : ''
-      throw new ObjectStoreError(error.failure, `${error.message}. ${hope}${LOSS_ADVICE}`)
-    }
+    const { log } = this.#partition
+    const from = Math.max(head.startOffset, log.logStartOffset) as Offset
+    // A long backlog frees some space after each step.
+    const lost = await firstLost(catalog, head, { from, endOffset }, (offset) => this.#dropBelow(offset))
+    if (lost === null) return
+    const isOnDisk = Math.max(lost.startOffset, head.startOffset) >= log.logStartOffset
+    if (isOnDisk) this.#uploader.replaceObjectsOf(head)
+    const hope = isOnDisk ? 'The broker tries to upload it again. If the fault stays: ' : ''
+    throw new ObjectStoreError(lost.error.failure, `${lost.error.message}. ${hope}${LOSS_ADVICE}`)
   }
 
   #dropBelow(offset: Offset): void {

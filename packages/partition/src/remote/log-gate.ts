@@ -7,16 +7,27 @@
  * - It follows a tiered partition, and its leader no longer has the next records on disk, or can't check the last ones.
  * - It follows a tiered partition, and is empty. This only saves time, so it is given up if the bucket fails.
  *
- * Invariant: the replica's core is stopped while the log is being filled.
+ * Invariants: the replica's core is stopped while the log is being filled. A follower skips records on its leader's disk only
+ * if it has just seen their objects. It may replace that leader, and then no disk has them.
  */
 import { backoffMs, type BackoffOptions, DiskError, ObjectStoreError, type Offset } from '@millrace/base'
 import type { RemoteHead } from '@millrace/protocol'
 import { LeaderRecoveryState } from '@millrace/replication'
 import { CorruptLogError } from '@millrace/storage'
-import { epochAt, filledEndOffset, fillLog, isLost, salvageLog } from '@millrace/tiering'
+import {
+  epochAt,
+  filledEndOffset,
+  fillLog,
+  firstLost,
+  isLost,
+  LOSS_ADVICE,
+  salvageLog,
+} from '@millrace/tiering'
 import type { ReplicaGate } from '../replica/replica-dependencies.ts'
 import { headOf, InterruptedError, nameOf, NO_HEAD, pause } from './remote-dependencies.ts'
 import type { RemoteDependencies, RemotePartition } from './remote-dependencies.ts'
+
+type LogEnd = Pick<RemoteHead, 'endOffset' | 'leaderEpoch'>
 
 const BACKOFF: BackoffOptions = { initialMs: 250, maxMs: 5000 }
 /** So many tries fail before a topic that accepts a loss goes on without the bucket's records. */
@@ -34,8 +45,10 @@ export class LogGate implements ReplicaGate {
   #isFilling = false
   #isClosed = false
   #hasTriedShortcut = false
-  /** The leader's local start, if this log can't be continued from there. */
+  /** The leader's local start, if its last answer was refused. */
   #leaderStartOffset: Offset | null = null
+  /** Where the last filling has ended. That is below the head's end if an object is lost. */
+  #filled: LogEnd | null = null
 
   constructor(partition: RemotePartition, dependencies: RemoteDependencies) {
     this.#partition = partition
@@ -61,9 +74,17 @@ export class LogGate implements ReplicaGate {
 
   refusesAnswer(leaderStartOffset: Offset, isLeaderTiered: boolean): boolean {
     // The leader may know a head that has not arrived here.
-    const isRefused = (isLeaderTiered || this.isTiered) && !this.#canContinueAt(leaderStartOffset)
+    const isStuck = (isLeaderTiered || this.isTiered) && !this.#canContinueAt(leaderStartOffset)
+    const isRefused = isStuck || (leaderStartOffset >= 0 && this.#hasShortcut)
     this.#leaderStartOffset = isRefused ? leaderStartOffset : null
     return isRefused
+  }
+
+  get #hasShortcut(): boolean {
+    if (this.#hasTriedShortcut) return false
+    const { logStartOffset, logEndOffset } = this.#partition.log
+    const { isTiered, manifestKey, endOffset } = headOf(this.#partition)
+    return isTiered && manifestKey !== '' && logStartOffset === logEndOffset && logEndOffset < endOffset
   }
 
   #canContinueAt(leaderStartOffset: Offset): boolean {
@@ -77,13 +98,19 @@ export class LogGate implements ReplicaGate {
   get #isKnownToMatch(): boolean {
     const { log, highWatermark, image } = this.#partition
     if (highWatermark >= log.logEndOffset) return true
-    return this.endsAsHead || epochAt(log, log.logEndOffset - 1) === image.leaderEpoch
+    return this.isUploaded || epochAt(log, log.logEndOffset - 1) === image.leaderEpoch
   }
 
-  get endsAsHead(): boolean {
+  get isUploaded(): boolean {
+    const head = headOf(this.#partition)
+    return (
+      (head.manifestKey !== '' && this.#endsAs(head)) || (this.#filled !== null && this.#endsAs(this.#filled))
+    )
+  }
+
+  #endsAs({ endOffset, leaderEpoch }: LogEnd): boolean {
     const { log } = this.#partition
-    const { manifestKey, endOffset, leaderEpoch } = headOf(this.#partition)
-    return manifestKey !== '' && endOffset === log.logEndOffset && leaderEpoch === epochAt(log, endOffset - 1)
+    return endOffset === log.logEndOffset && leaderEpoch === epochAt(log, endOffset - 1)
   }
 
   /** Without backups, an untiered log needs no objects. It must still reach the head's start, or new records would count as deleted. */
@@ -105,10 +132,8 @@ export class LogGate implements ReplicaGate {
     if (image.leader === this.#dependencies.nodeId) return this.#isNeededToLead
     if (!head.isTiered) return false
     const leaderStartOffset = this.#leaderStartOffset
-    if (leaderStartOffset !== null)
-      return head.endOffset >= leaderStartOffset && !this.#canContinueAt(leaderStartOffset)
-    const isEmpty = log.logStartOffset === log.logEndOffset
-    return isEmpty && !this.#hasTriedShortcut && head.manifestKey !== '' && log.logEndOffset < head.endOffset
+    if (leaderStartOffset === null || head.endOffset < leaderStartOffset) return false
+    return this.#hasShortcut || !this.#canContinueAt(leaderStartOffset)
   }
 
   get #isNeededToLead(): boolean {
@@ -181,7 +206,7 @@ export class LogGate implements ReplicaGate {
     await pause(this.#dependencies, 0)
     check()
     if (!this.#isNeeded && !this.#isUnfinished) return
-    const head = this.#wantedHead
+    const head = isSalvaging ? this.#wantedHead : await this.#soundPartOf(this.#wantedHead, check)
     const { logEndOffset: hadEndOffset } = log
     const filling = { catalog, log, head, check }
     if (!isSalvaging) await fillLog(filling)
@@ -193,9 +218,26 @@ export class LogGate implements ReplicaGate {
         ),
       )
     const { logStartOffset, logEndOffset } = log
+    if (head.isTiered) this.#filled = { endOffset: logEndOffset, leaderEpoch: epochAt(log, logEndOffset - 1) }
     const fields = { ...nameOf(this.#partition), hadEndOffset, logStartOffset, logEndOffset, isSalvaging }
     if (isSalvaging && head.isTiered)
       logger.error(fields, 'the log begins without the bucket, and has forgotten its producers')
     else logger.info(fields, 'the log was filled from the bucket')
+  }
+
+  /** For a follower, the head ends before the first lost object that its leader can replace. */
+  async #soundPartOf(head: RemoteHead, check: () => void): Promise<RemoteHead> {
+    const { catalog, nodeId, report } = this.#dependencies
+    const { image, log } = this.#partition
+    if (image.leader === nodeId || this.#leaderStartOffset === null) return head
+    const from = Math.max(head.startOffset, this.#leaderStartOffset, log.logEndOffset) as Offset
+    const lost = await firstLost(catalog, head, { from, endOffset: head.endOffset }, check)
+    check()
+    if (lost === null) return head
+    const { startOffset, sizeBytes, error } = lost
+    const canBeginThere = sizeBytes !== undefined && startOffset >= from && startOffset > head.startOffset
+    if (!canBeginThere) throw new ObjectStoreError(error.failure, `${error.message}. ${LOSS_ADVICE}`)
+    report(nameOf(this.#partition), error, 'the records of a lost object are copied from the leader')
+    return { ...head, endOffset: startOffset, aborted: [] }
   }
 }

@@ -99,8 +99,8 @@ export interface ReplicaGate {
   readonly isToShut: boolean
   /** Whether the bucket may have records below the log's start. */
   readonly isTiered: boolean
-  /** Whether the log's last record is also the bucket's. */
-  readonly endsAsHead: boolean
+  /** Whether the bucket is known to have the log's last record. */
+  readonly isUploaded: boolean
   /** Called at each start. */
   holdsBack(): boolean
   /** Called with the leader's log start before the core gets an answer. @returns whether the answer must be dropped */

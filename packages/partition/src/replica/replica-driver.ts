@@ -325,7 +325,7 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
       answer.records === null ||
       this.log.compaction.mayFollow(answer.droppedTombstonesEnd ?? NO_TOMBSTONES)
     if (!mayGoOn) answer = { kind: 'deletions-missed', logStartOffset: answer!.logStartOffset }
-    this.#step({ kind: 'fetch-answer', fetchId, answer, isLogCommitted: this.#gate?.endsAsHead === true })
+    this.#step({ kind: 'fetch-answer', fetchId, answer, isLogCommitted: this.#gate?.isUploaded === true })
   }
 
   onReplicaFetch(fetch: FollowerFetch, waiter: ReplicaFetchWaiter): void {
