@@ -77,6 +77,7 @@ export class Examination {
       return leader === NO_NODE && isWiped && endOffset === 0 ? [{ topic, partition }] : []
     })
     if (waiting.length === 0) return
+    for (const { topic } of waiting) cluster.checks.image.allowUncleanElection(topic)
     this.#perform('liveness', async (env) => {
       await using admin = new Admin({ env, bootstrap: cluster.bootstrap })
       await admin.electLeaders('unclean', waiting)
