@@ -15,10 +15,13 @@ export class Samples {
   }
 
   median(row: string, column: string): number {
-    const sorted = this.#values(row, column).toSorted((a, b) => a - b)
-    if (sorted.length === 0) return Number.NaN
-    const middle = sorted.length >> 1
-    return sorted.length % 2 === 1 ? sorted[middle]! : (sorted[middle - 1]! + sorted[middle]!) / 2
+    return medianOf(this.#values(row, column))
+  }
+
+  /** The median of each round's ratio. It holds up if the machine's speed drifts between rounds. */
+  medianRatio(row: string, baseline: string, column: string): number {
+    const bases = this.#values(baseline, column)
+    return medianOf(this.#values(row, column).map((value, round) => value / bases[round]!))
   }
 
   /** Whether every round of a row lies above every round of another by more than noise explains. */
@@ -54,6 +57,13 @@ export class Samples {
       console.log(`  ${row.padEnd(width)}  ${figures.join('   ')}`)
     }
   }
+}
+
+function medianOf(values: readonly number[]): number {
+  const sorted = values.toSorted((a, b) => a - b)
+  if (sorted.length === 0) return Number.NaN
+  const middle = sorted.length >> 1
+  return sorted.length % 2 === 1 ? sorted[middle]! : (sorted[middle - 1]! + sorted[middle]!) / 2
 }
 
 export function short(value: number): string {

@@ -24,6 +24,7 @@ const { values: flags } = scriptArguments(import.meta.filename, {
     parts: { type: 'string', default: 'writes,reads,replica,memory' },
     store: { type: 'string', default: 'garage' },
     rounds: { type: 'string', default: '3' },
+    'write-rounds': { type: 'string', default: '7' },
     seconds: { type: 'string', default: '6' },
     'megabytes-per-second': { type: 'string', default: '20' },
     'equal-priority': { type: 'boolean', default: false },
@@ -51,7 +52,7 @@ const distance = {
   linkBytesPerSecond: 1e6 * positive('link-megabytes-per-second'),
 }
 const writes = {
-  rounds,
+  rounds: Math.ceil(positive('write-rounds')),
   distance,
   seconds: positive('seconds'),
   bytesPerSecond: 1e6 * positive('megabytes-per-second'),

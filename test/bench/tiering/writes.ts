@@ -95,7 +95,7 @@ export async function measureWrites(bucket: Bucket, options: WriteOptions): Prom
 }
 
 function judgeWrites(samples: Samples, row: string): void {
-  const ratio = (column: string): number => samples.median(row, column) / samples.median(ROW.plain, column)
+  const ratio = (column: string): number => samples.medianRatio(row, ROW.plain, column)
   const [rate, p99] = [ratio('MB/s'), ratio('p99 ms')]
   judge(`${row}: ${short(rate)}× the rate`, `≥ ${RATE_RATIO_MIN}×`, rate >= RATE_RATIO_MIN)
   judge(`${row}: ${short(p99)}× the p99`, `≤ ${P99_RATIO_MAX}×`, p99 <= P99_RATIO_MAX)
