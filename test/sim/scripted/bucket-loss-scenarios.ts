@@ -110,7 +110,7 @@ const lastCopy: ScriptedScenario = {
     topic.upload('before an outage')
     world.bucket.fail({ kind: 'failing' })
     world.runFor(2 * LOCAL_MS)
-    assert(!topic.describe().isOnDisk, 'an outage keeps uploaded records on disk')
+    assert(topic.describe().isOnDisk, 'records leave the disk during an outage')
   },
 }
 
@@ -284,6 +284,42 @@ const moves = [false, true].flatMap((hasOlder) =>
   })),
 )
 
+const hiddenLoss: ScriptedScenario = {
+  id: 'bucket-hidden-loss',
+  title: 'a failed request for one object does not hide that another is missing',
+  shape: SHAPE,
+  script(cluster) {
+    const { world } = cluster
+    const topic = new Topic(cluster, TIERED_LATER)
+    topic.upload('only in the bucket')
+    world.runFor(2 * LOCAL_MS)
+    const [lost, failing] = ['lost', 'failing'].map((value) => topic.upload(value))
+    world.bucket.remove(lost!)
+    const heal = world.bucket.fail({ kind: 'failing', keys: new RegExp(failing!) })
+    world.runFor(2 * LOCAL_MS)
+    heal()
+    requireRead(topic.client, topic.kept)
+  },
+}
+
+const salvagedMove: ScriptedScenario = {
+  id: 'bucket-salvaged-move',
+  title: 'a new replica that goes on without the bucket copies all that its leader has on disk',
+  shape: { ...SHAPE, brokers: 2 },
+  script(cluster) {
+    const { world } = cluster
+    const topic = new Topic(cluster, { ...TIERED_LATER, 'unclean.leader.election.enable': 'true' })
+    const gone = topic.upload('gone')
+    world.runFor(2 * LOCAL_MS)
+    topic.kept.clear()
+    const [lost] = ['last copy', 'sound'].map((value) => topic.upload(value))
+    for (const key of [gone, lost!]) world.bucket.remove(key)
+    topic.move()
+    topic.client.deleteBefore('data', 1)
+    requireRead(topic.client, topic.kept)
+  },
+}
+
 export const bucketLossScenarios: readonly ScriptedScenario[] = [
   emptied,
   lastCopy,
@@ -294,4 +330,6 @@ export const bucketLossScenarios: readonly ScriptedScenario[] = [
   lostDraft,
   briefOutage,
   ...moves,
+  hiddenLoss,
+  salvagedMove,
 ]

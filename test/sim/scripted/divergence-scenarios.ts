@@ -53,10 +53,10 @@ function missMarker(cluster: SimCluster, isTiered: boolean): void {
 }
 
 /** The old leader has the same records as the new one had, but no checkpoint that says they are committed. */
-function retryDeleted(cluster: SimCluster): void {
+function retryDeleted(cluster: SimCluster, isTiered: boolean): void {
   const { world } = cluster
   const client = new ScriptedClient(cluster)
-  client.createTopic('data', 1, 3)
+  client.createTopic('data', 1, 3, isTiered ? TIERED_AT_ONCE : {})
   requireAllInSync(cluster)
   const old = leaderOf(cluster)!
   const batch = { values: ['once'], producerId: 7, producerEpoch: 0, baseSequence: 0 }
@@ -77,7 +77,13 @@ export const divergenceScenarios: readonly ScriptedScenario[] = [
     id: 'retry-below-start',
     title: 'a replica keeps its producers if it was away until its records were deleted, and has missed none',
     shape: SHAPE,
-    script: retryDeleted,
+    script: (cluster) => retryDeleted(cluster, false),
+  },
+  {
+    id: 'bucket-retry-below-start',
+    title: 'a replica keeps its producers if it was away until its records were deleted from the bucket too',
+    shape: { ...SHAPE, tiering: BUCKET },
+    script: (cluster) => retryDeleted(cluster, true),
   },
   {
     id: 'marker-below-start',

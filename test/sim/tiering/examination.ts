@@ -72,8 +72,9 @@ export class Examination {
   #electWhereEmpty(): void {
     const { image, logs, cluster } = this.#options.ledger
     const waiting = logs.flatMap(({ identity: { topic, partition }, endOffset }) => {
-      const { leader, isr, lastKnownElr } = image!.partition(topic, partition)!
-      const isWiped = [...isr, ...lastKnownElr].every((id) => cluster.node(id).isDiskTouched)
+      const { leader, isr, eligibleLeaderReplicas, lastKnownElr } = image!.partition(topic, partition)!
+      const candidates = [...isr, ...eligibleLeaderReplicas, ...lastKnownElr]
+      const isWiped = candidates.length > 0 && candidates.every((id) => cluster.node(id).isDiskTouched)
       return leader === NO_NODE && isWiped && endOffset === 0 ? [{ topic, partition }] : []
     })
     if (waiting.length === 0) return

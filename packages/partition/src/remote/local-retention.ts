@@ -1,9 +1,9 @@
 /**
- * Drops the uploaded segments of a tiered leader, during one leadership. A head alone is no proof that they are safe: a broker
+ * Drops the uploaded segments of a tiered leader. A head alone is no proof that they are safe: a broker
  * with a wrong `remote.storage.url` may have written it, or the bucket may have been emptied since.
  *
- * Invariant: a segment goes only after its objects were just seen in the cluster's bucket. During an outage the last look
- * counts, or the disks would fill with records that are uploaded.
+ * Invariant: a segment goes only after its objects were just seen in the cluster's bucket. So none goes during an outage,
+ * because the bucket may never return.
  */
 import { ObjectStoreError, type Offset } from '@millrace/base'
 import type { RemoteHead } from '@millrace/protocol'
@@ -15,7 +15,6 @@ export class LocalRetention {
   readonly #uploader: Uploader
   readonly #partition: RemotePartition
   readonly #dependencies: RemoteDependencies
-  #hasFoundAll = false
 
   constructor(uploader: Uploader, dependencies: RemoteDependencies) {
     this.#uploader = uploader
@@ -31,15 +30,8 @@ export class LocalRetention {
     const head = headOf(this.#partition)
     const dueOffset = log.retainedStart(clock.wallMs(), this.#uploadedEndOffset, settings.localRetention)
     if (dueOffset <= log.logStartOffset) return
-    try {
-      if (!(await isBucketShared())) return
-      await this.#findObjects(head, dueOffset)
-      this.#hasFoundAll = true
-    } catch (error) {
-      if (!(error instanceof ObjectStoreError)) throw error
-      this.#hasFoundAll &&= error.failure === 'unavailable'
-      if (!this.#hasFoundAll) throw error
-    }
+    if (!(await isBucketShared())) return
+    await this.#findObjects(head, dueOffset)
     this.#dropBelow(dueOffset)
   }
 

@@ -12,7 +12,7 @@
  */
 import { backoffMs, type BackoffOptions, DiskError, ObjectStoreError, type Offset } from '@millrace/base'
 import type { RemoteHead } from '@millrace/protocol'
-import { LeaderRecoveryState } from '@millrace/replication'
+import { type FetchAnswer, LeaderRecoveryState } from '@millrace/replication'
 import { CorruptLogError } from '@millrace/storage'
 import {
   epochAt,
@@ -72,9 +72,12 @@ export class LogGate implements ReplicaGate {
     return this.#isFilling
   }
 
-  refusesAnswer(leaderStartOffset: Offset, isLeaderTiered: boolean): boolean {
+  refusesAnswer(answer: FetchAnswer, isLeaderTiered: boolean): boolean {
+    const { logStartOffset: leaderStartOffset } = answer
+    const isCompared = answer.kind === 'records' && answer.hasComparedDeleted === true
     // The leader may know a head that has not arrived here.
-    const isStuck = (isLeaderTiered || this.isTiered) && !this.#canContinueAt(leaderStartOffset)
+    const isStuck =
+      (isLeaderTiered || this.isTiered) && !isCompared && !this.#canContinueAt(leaderStartOffset)
     const isRefused = isStuck || (leaderStartOffset >= 0 && this.#hasShortcut)
     this.#leaderStartOffset = isRefused ? leaderStartOffset : null
     return isRefused
@@ -206,8 +209,8 @@ export class LogGate implements ReplicaGate {
     await pause(this.#dependencies, 0)
     check()
     if (!this.#isNeeded && !this.#isUnfinished) return
-    const head = isSalvaging ? this.#wantedHead : await this.#soundPartOf(this.#wantedHead, check)
-    const { logEndOffset: hadEndOffset } = log
+    const head = await this.#soundPartOf(this.#wantedHead, isSalvaging, check)
+    const { logEndOffset: hadEndOffset, producerCount } = log
     const filling = { catalog, log, head, check }
     if (!isSalvaging) await fillLog(filling)
     else
@@ -222,15 +225,18 @@ export class LogGate implements ReplicaGate {
     const fields = { ...nameOf(this.#partition), hadEndOffset, logStartOffset, logEndOffset, isSalvaging }
     if (isSalvaging && head.isTiered)
       logger.error(fields, 'the log begins without the bucket, and has forgotten its producers')
+    else if (head.manifestKey === '' && producerCount > 0)
+      logger.warn(fields, 'all records are deleted, and the log has forgotten its producers')
     else logger.info(fields, 'the log was filled from the bucket')
   }
 
-  /** For a follower, the head ends before the first lost object that its leader can replace. */
-  async #soundPartOf(head: RemoteHead, check: () => void): Promise<RemoteHead> {
+  /** For a follower, the head ends before the first lost object that its leader can replace. A salvage trusts no object. */
+  async #soundPartOf(head: RemoteHead, isSalvaging: boolean, check: () => void): Promise<RemoteHead> {
     const { catalog, nodeId, report } = this.#dependencies
     const { image, log } = this.#partition
     if (image.leader === nodeId || this.#leaderStartOffset === null) return head
     const from = Math.max(head.startOffset, this.#leaderStartOffset, log.logEndOffset) as Offset
+    if (isSalvaging) return from < head.endOffset ? endingAt(head, from) : head
     const lost = await firstLost(catalog, head, { from, endOffset: head.endOffset }, check)
     check()
     if (lost === null) return head
@@ -238,6 +244,11 @@ export class LogGate implements ReplicaGate {
     const canBeginThere = sizeBytes !== undefined && startOffset >= from && startOffset > head.startOffset
     if (!canBeginThere) throw new ObjectStoreError(error.failure, `${error.message}. ${LOSS_ADVICE}`)
     report(nameOf(this.#partition), error, 'the records of a lost object are copied from the leader')
-    return { ...head, endOffset: startOffset, aborted: [] }
+    return endingAt(head, startOffset)
   }
+}
+
+/** The markers of a restore then come from the leader. */
+function endingAt(head: RemoteHead, endOffset: Offset): RemoteHead {
+  return { ...head, endOffset, aborted: [] }
 }

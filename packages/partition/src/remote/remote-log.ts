@@ -48,7 +48,6 @@ export class RemoteLog implements PartitionObserver {
   readonly #dependencies: RemoteDependencies
   #uploader: Uploader | null = null
   #reads: RemoteReads | null = null
-  #localRetention: LocalRetention | null = null
   readonly #retentions: Record<'total' | 'local', RetentionPass> = {
     total: { isRunning: false, fault: null, effect: 'retention in the bucket failed' },
     local: { isRunning: false, fault: null, effect: 'uploaded records stay on disk' },
@@ -193,7 +192,7 @@ export class RemoteLog implements PartitionObserver {
   applyRetention(): void {
     const { uploader } = this
     if (uploader === null) return
-    const local = (this.#localRetention ??= new LocalRetention(uploader, this.#dependencies))
+    const local = new LocalRetention(uploader, this.#dependencies)
     void this.#run(this.#retentions.total, () => this.#retain(uploader))
     void this.#run(this.#retentions.local, () => local.apply())
   }
@@ -203,7 +202,6 @@ export class RemoteLog implements PartitionObserver {
     this.#reads?.close()
     this.#uploader = null
     this.#reads = null
-    this.#localRetention = null
     for (const pass of Object.values(this.#retentions)) pass.fault = null
   }
 

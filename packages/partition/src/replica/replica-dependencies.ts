@@ -1,6 +1,7 @@
 /** Everything that a replica's driver talks to, apart from its log. */
 import type { Clock, DurationHistogram, LeaderEpoch, Logger, NodeId, Offset, Uuid } from '@millrace/base'
 import type {
+  FetchAnswer,
   AckError,
   AckWait,
   AlterPartitionAnswer,
@@ -103,8 +104,8 @@ export interface ReplicaGate {
   readonly isUploaded: boolean
   /** Called at each start. */
   holdsBack(): boolean
-  /** Called with the leader's log start before the core gets an answer. @returns whether the answer must be dropped */
-  refusesAnswer(leaderStartOffset: Offset, isLeaderTiered: boolean): boolean
+  /** Called before the core gets an answer. @returns whether the answer must be dropped */
+  refusesAnswer(answer: FetchAnswer, isLeaderTiered: boolean): boolean
 }
 
 /** What the checkpoint files say about a replica that is opened. */

@@ -318,7 +318,7 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
   }
 
   onFetchAnswer(fetchId: number, answer: FetchAnswer | null, isLeaderTiered = false): void {
-    if (answer !== null && this.#gate?.refusesAnswer(answer.logStartOffset, isLeaderTiered) === true)
+    if (answer !== null && this.#gate?.refusesAnswer(answer, isLeaderTiered) === true)
       return this.#gate.isToShut ? this.reopen() : this.onFetchAnswer(fetchId, null)
     const mayGoOn =
       answer?.kind !== 'records' ||
