@@ -8,13 +8,16 @@ export const RESTORE_EPOCHS_SKIPPED = 100_000
 
 const NAMES_MAX = 3
 const ADVICE = 'Start it again with empty disks, and keep applications away until the restore is done.'
+const SAME_ADVICE =
+  'They are those of the backup. If a restore was interrupted, it goes on by itself: see `millrace backup status`. To go back to the backup, start a cluster with empty disks.'
 
 /** @returns why the backup can't be restored into this cluster; null if it can */
 export function restoreProblem(image: MetadataImage, backup: MetadataImage): string | null {
   const names = [...image.topics.values()].map(({ name }) => name).sort()
   if (names.length > 0) {
     const listed = names.slice(0, NAMES_MAX).join(', ') + (names.length > NAMES_MAX ? ', …' : '')
-    return `A restore needs an empty cluster, and this one has topics: ${listed}. ${ADVICE}`
+    const isSame = [...backup.topics.values()].some(({ name, id }) => image.topics.byName(name)?.id === id)
+    return `A restore needs an empty cluster, and this one has topics: ${listed}. ${isSame ? SAME_ADVICE : ADVICE}`
   }
   // The partitions would take such a producer's batches for repeats of an earlier producer's.
   if (image.nextProducerId > 0)

@@ -1,4 +1,4 @@
-/** Waits until the partitions of a restored cluster serve all that the backup holds. */
+/** Waits until the partitions of a restored cluster serve all that the backup holds, and could lose a broker. */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { TimestampMs } from '@millrace/base'
 import { type Admin, BrokerError, type Cluster, partitionName } from '@millrace/client'
@@ -94,5 +94,13 @@ async function notServing(
     }
   })
   await Promise.all(asking)
-  return targets.filter((target) => (ends.get(partitionName(target)) ?? -1) < target.endOffset)
+  return targets.filter(
+    (target) => (ends.get(partitionName(target)) ?? -1) < target.endOffset || isCopying(cluster, target),
+  )
+}
+
+/** A broker that is down is not waited for. */
+function isCopying({ metadata }: Cluster, { topic, partition }: Target): boolean {
+  const { replicas = [], isr = [] } = metadata.partition(topic, partition) ?? {}
+  return replicas.some((id) => !isr.includes(id) && metadata.broker(id) !== undefined)
 }

@@ -77,7 +77,7 @@ export class LogStart {
     if (count === 0 && dropped.waiting.length === 0) return 0
     const start = segments.all[count]!.baseOffset
     if (start > this.#offset) this.#offset = start
-    if (count > 0) reportRemoval(options.logger, options.directory, segments.all, rules)
+    if (count > 0) reportRemoval(options.logger, options.directory, segments.all, rules, rule !== undefined)
     this.#dropFirst(count)
     return count
   }

@@ -56,16 +56,23 @@ export function reportRemoval(
   directory: string,
   segments: readonly RetainedSegment[],
   rules: readonly RetentionRule[],
+  isLocal: boolean,
 ): void {
   const removed = segments.slice(0, rules.length)
+  const rule = [...new Set(rules)].join(', ')
   const fields = {
     directory,
     segments: removed.length,
     bytes: totalBytes(removed),
-    logStartOffset: removed.at(-1)!.endOffset,
-    rule: [...new Set(rules)].join(', '),
+    [isLocal ? 'localStartOffset' : 'logStartOffset']: removed.at(-1)!.endOffset,
+    rule: isLocal ? rule.replaceAll('retention.', 'local.retention.') : rule,
   }
-  logger.info(fields, 'retention removed the oldest segments')
+  logger.info(
+    fields,
+    isLocal
+      ? 'the oldest segments of a tiered log have left the disk'
+      : 'retention removed the oldest segments',
+  )
 }
 
 function isBelowStart(
