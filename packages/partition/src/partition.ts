@@ -302,8 +302,10 @@ export class Partition implements ReplicaEvents {
   update(image: PartitionImage, settings: TopicSettings | null = null): void {
     this.writeStaged()
     const { leaderEpoch } = this.#image
+    const { isTiered } = this.replica
     this.#image = image
     this.replica.update(image, settings)
+    if (settings === null && this.replica.isTiered !== isTiered) this.replica.reconfigure(this.#settings)
     if (!this.replica.isInSync) this.wakeFetches()
     if (image.leaderEpoch !== leaderEpoch) this.#early.reset()
     if (this.isLed) this.#releaseEarly()

@@ -22,6 +22,8 @@ export class FollowerProgress {
   logStartOffset: Offset = NO_OFFSET
   /** The high watermark that the follower knows: the one from its last fetch, or the one that we have sent it since. */
   highWatermark: Offset = NO_OFFSET
+  /** The high watermark in its last fetch. */
+  reportedHighWatermark: Offset = NO_OFFSET
   /** Its parked fetch. */
   waiting: FollowerFetch | null = null
   /** Whether the follower's last fetch reported a full disk. */
@@ -63,6 +65,7 @@ export class FollowerProgress {
   acknowledged(fetch: FollowerFetch, leaderEndOffset: Offset, nowMs: number): void {
     this.#writtenEndOffset = readOffsetOf(fetch)
     this.logStartOffset = fetch.logStartOffset
+    this.reportedHighWatermark = fetch.highWatermark
     // A follower with a full disk can't use a high watermark beyond its log's end, so don't send it newer ones.
     const knowsEnough = this.isDiskFull && fetch.highWatermark >= fetch.fetchOffset
     this.highWatermark = knowsEnough ? (Number.MAX_SAFE_INTEGER as Offset) : fetch.highWatermark

@@ -83,6 +83,8 @@ export type FetchAnswer =
       readonly droppedTombstonesEnd?: Offset
       /** The leader understands `writtenEndOffset` and `FlushReport`. Leaders of earlier releases don't. */
       readonly takesFlushReports?: boolean
+      /** See `ReplicationConfig`. The leader's view counts, because the follower's metadata may be old. */
+      readonly isTiered?: boolean
       /** The follower's log ends at the leader's start, with the record that the leader had there. */
       readonly hasComparedDeleted?: boolean | undefined
     }

@@ -97,6 +97,15 @@ export class PartitionReplica {
     return this.isr.includes(id) && !log.isCutting && log.damagedFrom === null
   }
 
+  /** Whether this replica follows, and may drop records below its high watermark by itself. */
+  get mayDropAsFollower(): boolean {
+    const { id, log } = this.#replica
+    // Its leader could no longer find out that those records differ from its own.
+    const isUnclean = this.#partition?.leaderRecoveryState === LeaderRecoveryState.recovering
+    if (isUnclean && !this.isr.includes(id)) return false
+    return this.#follower !== null && !log.isCutting && log.damagedFrom === null
+  }
+
   /**
    * Whether this in-sync follower holds records that its leader may have committed without telling it yet. While the ISR
    * is too small, nothing is committed.

@@ -27,6 +27,8 @@ export interface ReplicationConfig extends ReplicationSettings {
    * leadership.
    */
   readonly isDiskFull?: boolean
+  /** The log's start only says what has left this disk, so followers don't follow it. Each replica moves its own. */
+  readonly isTiered?: boolean
   /** Under `commit`, acknowledged records are flushed. Under the other policies they are only written. */
   readonly flushPolicy: 'commit' | 'interval' | 'os'
   /** `min.insync.replicas`. If a partition has fewer replicas than this, all of them must be in sync. */

@@ -37,6 +37,19 @@ export const tieringMutants: readonly Mutant[] = [
     edits: [{ file: LOCAL_RETENTION, find: 'if (lost === null) return', replace: 'return' }],
   },
   {
+    id: 'local-start-followed',
+    trap: 0,
+    foundBy: 'scenario bucket-new-leader',
+    title: 'Followers drop their records for a leader that began at the head',
+    edits: [
+      {
+        file: 'packages/replication/src/roles/follower.ts',
+        find: 'isTiered && !this.#isUnclean',
+        replace: 'false',
+      },
+    ],
+  },
+  {
     id: 'skipped-without-look',
     trap: 0,
     foundBy: 'scenario bucket-move-tail-1',

@@ -5,7 +5,7 @@ import { PORTS } from '../cluster/node-plan.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 import { RawClient } from './raw-client.ts'
 import { RawProducer } from './raw-producer.ts'
-import { CHANGE_MS, keep, leaderOf, partitionOf } from './replicated-topic.ts'
+import { CHANGE_MS, keep, leaderOf, partitionOf, requireAllInSync } from './replicated-topic.ts'
 import { requireRead, ScriptedClient } from './scripted-client.ts'
 import { restart, type ScriptedScenario } from './scripted-cluster.ts'
 import { BUCKET, TIERED_AT_ONCE } from './watched-bucket.ts'
@@ -42,13 +42,38 @@ class Topic {
     return this.objects.at(-1)!
   }
 
-  /** Replaces the only replica. */
+  /** Leaves one replica, on the broker that is not the preferred leader. */
   move(): void {
     const cluster = this.#cluster
     const other = cluster.brokers.find(({ id }) => id !== partitionOf(cluster).replicas[0])!
     this.client.reassignSoon('data', [other.id])()
     cluster.world.runUntil(() => leaderOf(cluster) === other, CHANGE_MS, 'the move')
     cluster.world.runFor(1000)
+  }
+
+  /** Adds the other broker as a follower. */
+  addReplica(): void {
+    const cluster = this.#cluster
+    const ids = new Set([leaderOf(cluster)!, ...cluster.brokers].map(({ id }) => id))
+    this.client.reassignSoon('data', [...ids])()
+    requireAllInSync(cluster)
+    cluster.world.runFor(1000)
+  }
+
+  lead(leader: number): void {
+    this.client.reassignSoon('data', [...new Set([leader, ...partitionOf(this.#cluster).replicas])])()
+    this.#raw.perform(({ admin }) => admin.electLeaders('preferred', null))
+    this.#cluster.world.runUntil(
+      () => partitionOf(this.#cluster).leader === leader,
+      CHANGE_MS,
+      'the election',
+    )
+  }
+
+  /** Those of all replicas. */
+  get faults(): string {
+    const { replicas } = this.#raw.perform(({ admin }) => admin.describeReplicas(['data']))
+    return replicas.map(({ remote }) => remote?.fault ?? '').join('')
   }
 
   describe(): { readonly isOnDisk: boolean; readonly fault: string; readonly localStartOffset: number } {
@@ -320,6 +345,49 @@ const salvagedMove: ScriptedScenario = {
   },
 }
 
+const newLeader: ScriptedScenario = {
+  id: 'bucket-new-leader',
+  title: 'a follower keeps the last copy that its new leader never had, and uploads it when it leads',
+  shape: { ...SHAPE, brokers: 2 },
+  script(cluster) {
+    const { world } = cluster
+    const topic = new Topic(cluster, TIERED_LATER)
+    const [, key] = ['first', 'second', 'third'].map((value) => topic.upload(value))
+    topic.addReplica()
+    const [old, added] = partitionOf(cluster).replicas
+    world.bucket.remove(key!)
+    topic.lead(added!)
+    topic.upload('fourth')
+    world.runFor(2 * LOCAL_MS)
+    assert(topic.faults.includes(key!), 'the status does not name the object')
+    topic.lead(old!)
+    world.runFor(2 * LOCAL_MS)
+    assert(topic.faults === '', 'the fault stays')
+    topic.move()
+    requireRead(topic.client, topic.kept)
+  },
+}
+
+const knownLoss: ScriptedScenario = {
+  id: 'bucket-known-loss',
+  title:
+    'a loss that a new replica has met is shown, and mended long before its records are to leave the disk',
+  shape: { ...SHAPE, brokers: 2 },
+  script(cluster) {
+    const { world } = cluster
+    const topic = new Topic(cluster, { 'remote.storage.enable': 'true' })
+    const [, key] = ['first', 'second', 'third'].map((value) => topic.upload(value))
+    world.bucket.remove(key!)
+    topic.addReplica()
+    assert(topic.faults.includes(key!), 'the status does not name the object')
+    topic.move()
+    world.runFor(LOCAL_MS)
+    topic.move()
+    assert(topic.faults === '', 'the fault stays')
+    requireRead(topic.client, topic.kept)
+  },
+}
+
 export const bucketLossScenarios: readonly ScriptedScenario[] = [
   emptied,
   lastCopy,
@@ -332,4 +400,6 @@ export const bucketLossScenarios: readonly ScriptedScenario[] = [
   ...moves,
   hiddenLoss,
   salvagedMove,
+  newLeader,
+  knownLoss,
 ]

@@ -1,38 +1,58 @@
 /**
- * Drops the uploaded segments of a tiered leader. A head alone is no proof that they are safe: a broker
- * with a wrong `remote.storage.url` may have written it, or the bucket may have been emptied since.
+ * Drops the uploaded segments of a tiered replica. A head alone is no proof that they are safe: a broker with a wrong
+ * `remote.storage.url` may have written it, or the bucket may have been emptied since. Nor is the leader's start, because the
+ * leader may have begun at a head long ago.
  *
  * Invariant: a segment goes only after its objects were just seen in the cluster's bucket. So none goes during an outage,
  * because the bucket may never return.
  */
 import { ObjectStoreError, type Offset } from '@millrace/base'
-import type { RemoteHead } from '@millrace/protocol'
 import { firstLost, LOSS_ADVICE } from '@millrace/tiering'
-import { headOf, type RemoteDependencies, type RemotePartition } from './remote-dependencies.ts'
+import {
+  headOf,
+  InterruptedError,
+  type RemoteDependencies,
+  type RemotePartition,
+} from './remote-dependencies.ts'
 import type { Uploader } from './uploader.ts'
 
+const LEADERS_HOPE = 'The broker tries to upload it again'
+const FOLLOWERS_HOPE = 'This follower has its records: make it the leader, and it uploads them again'
+
 export class LocalRetention {
-  readonly #uploader: Uploader
   readonly #partition: RemotePartition
+  readonly #uploader: Uploader | null
   readonly #dependencies: RemoteDependencies
 
-  constructor(uploader: Uploader, dependencies: RemoteDependencies) {
+  /** @param uploader null for a follower */
+  constructor(partition: RemotePartition, uploader: Uploader | null, dependencies: RemoteDependencies) {
+    this.#partition = partition
     this.#uploader = uploader
-    this.#partition = uploader.partition
     this.#dependencies = dependencies
   }
 
-  /** @throws ObjectStoreError, DiskError, InterruptedError */
-  async apply(): Promise<void> {
+  /**
+   * @param looksAtAll it also looks for the objects of the records that stay
+   * @throws ObjectStoreError, DiskError, InterruptedError
+   */
+  async apply(looksAtAll: boolean): Promise<void> {
     const { log, settings } = this.#partition
-    const { clock, isBucketShared } = this.#dependencies
-    this.#uploader.changes.check()
+    const { catalog, clock, isBucketShared } = this.#dependencies
+    this.#check()
     const head = headOf(this.#partition)
     const dueOffset = log.retainedStart(clock.wallMs(), this.#uploadedEndOffset, settings.localRetention)
-    if (dueOffset <= log.logStartOffset) return
-    if (!(await isBucketShared())) return
-    await this.#findObjects(head, dueOffset)
-    this.#dropBelow(dueOffset)
+    const endOffset = looksAtAll && head.isTiered ? head.endOffset : dueOffset
+    if (endOffset <= log.logStartOffset || !(await isBucketShared())) return
+    const from = Math.max(head.startOffset, log.logStartOffset) as Offset
+    // A long backlog frees some space after each step.
+    const lost = await firstLost(catalog, head, { from, endOffset }, (offset) => this.#dropBelow(offset))
+    if (lost === null) return this.#dropBelow(dueOffset)
+    const isOnDisk = Math.max(lost.startOffset, head.startOffset) >= log.logStartOffset
+    if (isOnDisk) this.#uploader?.replaceObjectsOf(head)
+    const hope = isOnDisk
+      ? `${this.#uploader === null ? FOLLOWERS_HOPE : LEADERS_HOPE}. If the fault stays: `
+      : ''
+    throw new ObjectStoreError(lost.error.failure, `${lost.error.message}. ${hope}${LOSS_ADVICE}`)
   }
 
   get #uploadedEndOffset(): Offset {
@@ -41,21 +61,13 @@ export class LocalRetention {
     return (isTiered && settings.isTiered ? Math.min(endOffset, highWatermark) : 0) as Offset
   }
 
-  async #findObjects(head: RemoteHead, endOffset: Offset): Promise<void> {
-    const { catalog } = this.#dependencies
-    const { log } = this.#partition
-    const from = Math.max(head.startOffset, log.logStartOffset) as Offset
-    // A long backlog frees some space after each step.
-    const lost = await firstLost(catalog, head, { from, endOffset }, (offset) => this.#dropBelow(offset))
-    if (lost === null) return
-    const isOnDisk = Math.max(lost.startOffset, head.startOffset) >= log.logStartOffset
-    if (isOnDisk) this.#uploader.replaceObjectsOf(head)
-    const hope = isOnDisk ? 'The broker tries to upload it again. If the fault stays: ' : ''
-    throw new ObjectStoreError(lost.error.failure, `${lost.error.message}. ${hope}${LOSS_ADVICE}`)
+  #check(): void {
+    if (this.#uploader !== null) this.#uploader.changes.check()
+    else if (!this.#partition.replica.mayDropAsFollower) throw new InterruptedError()
   }
 
   #dropBelow(offset: Offset): void {
-    this.#uploader.changes.check()
+    this.#check()
     this.#partition.dropExpired(Math.min(offset, this.#uploadedEndOffset) as Offset)
   }
 }

@@ -40,6 +40,8 @@ const ACCEPT_ADVICE = '. To go on without it, set unclean.leader.election.enable
 export class LogGate implements ReplicaGate {
   /** Why the filling has to be tried again; null if nothing has failed. */
   fault: string | null = null
+  /** Describes a lost object that a filling has met. Local retention takes it from there. */
+  loss: string | null = null
   readonly #partition: RemotePartition
   readonly #dependencies: RemoteDependencies
   #isFilling = false
@@ -241,6 +243,7 @@ export class LogGate implements ReplicaGate {
     check()
     if (lost === null) return head
     const { startOffset, sizeBytes, error } = lost
+    this.loss = `${error.message}. \`millrace backup now --full\` uploads the leader's records again`
     const canBeginThere = sizeBytes !== undefined && startOffset >= from && startOffset > head.startOffset
     if (!canBeginThere) throw new ObjectStoreError(error.failure, `${error.message}. ${LOSS_ADVICE}`)
     report(nameOf(this.#partition), error, 'the records of a lost object are copied from the leader')

@@ -95,20 +95,17 @@ export class RemoteLog implements PartitionObserver {
   /** Null unless the partition uses the bucket. A follower reports only a fault. */
   status(): RemoteStatus | null {
     const { isTiered, bytes } = headOf(this.#partition)
-    const { isFilling, fault: ofGate } = this.gate
+    const { isFilling } = this.gate
+    const { local, total } = this.#retentions
+    const ofReplica = this.gate.fault ?? local.fault ?? this.gate.loss
     const isLeader = this.#partition.image.leader === this.#dependencies.nodeId
     const { logStartOffset: localStartOffset } = this.#partition.log
     const always = { isLeader, isFilling, isTiered, localStartOffset, ...NOTHING_WAITS }
-    if (!isLeader) return ofGate === null ? null : { ...always, bytes: 0, fault: ofGate }
+    if (!isLeader) return ofReplica === null ? null : { ...always, bytes: 0, fault: ofReplica }
     if (!this.isTiered && !this.#isBackedUp && !isFilling) return null
     const { uploader } = this
-    const { local, total } = this.#retentions
     const fault =
-      ofGate ??
-      local.fault ??
-      uploader?.failure?.message ??
-      this.#reads?.fault(this.logStartOffset) ??
-      total.fault
+      ofReplica ?? uploader?.failure?.message ?? this.#reads?.fault(this.logStartOffset) ?? total.fault
     const calm = { ...always, bytes, fault }
     if (uploader === null) return calm
     try {
@@ -190,11 +187,11 @@ export class RemoteLog implements PartitionObserver {
 
   /** Raises the head's start as far as the topic's retention says, and drops the local records that need not stay. */
   applyRetention(): void {
+    if (this.#dependencies.store() === null) return
     const { uploader } = this
-    if (uploader === null) return
-    const local = new LocalRetention(uploader, this.#dependencies)
-    void this.#run(this.#retentions.total, () => this.#retain(uploader))
-    void this.#run(this.#retentions.local, () => local.apply())
+    if (uploader !== null) void this.#run(this.#retentions.total, () => this.#retain(uploader))
+    else if (this.gate.isTiered && this.#partition.replica.mayDropAsFollower) this.#followHead()
+    void this.#run(this.#retentions.local, () => this.#retainLocally(uploader))
   }
 
   onLedNoMore(): void {
@@ -233,16 +230,25 @@ export class RemoteLog implements PartitionObserver {
     }
   }
 
+  /** The gate's loss stays until a look finds all objects of this disk's records. */
+  async #retainLocally(uploader: Uploader | null): Promise<void> {
+    const { loss } = this.gate
+    await new LocalRetention(this.#partition, uploader, this.#dependencies).apply(loss !== null)
+    if (this.gate.loss === loss) this.gate.loss = null
+  }
+
+  #followHead(): void {
+    const partition = this.#partition
+    const { startOffset } = headOf(partition)
+    if (startOffset > partition.log.logStartOffset && startOffset <= partition.highWatermark)
+      partition.advanceLocalStart(startOffset)
+  }
+
   async #retain({ changes }: Uploader): Promise<void> {
     const partition = this.#partition
     const { log } = partition
     const head = headOf(partition)
-    const followHead = (): void => {
-      const { startOffset } = headOf(partition)
-      if (startOffset > log.logStartOffset && startOffset <= partition.highWatermark)
-        partition.advanceLocalStart(startOffset)
-    }
-    followHead()
+    this.#followHead()
     const { retentionMs, retentionBytes, cleanupPolicy } = log.config
     const deletes =
       head.isTiered && cleanupPolicy.includes('delete') && (retentionMs >= 0 || retentionBytes >= 0)
@@ -271,6 +277,6 @@ export class RemoteLog implements PartitionObserver {
         { ...nameOf(partition), startOffset },
         'retention raised the start in the bucket',
       )
-    followHead()
+    this.#followHead()
   }
 }

@@ -8,7 +8,6 @@
 import { DiskError, NO_LEADER_EPOCH } from '@millrace/base'
 import type { BufferPool, LeaderEpoch, NodeId, Offset, Uuid } from '@millrace/base'
 import { isThrottled } from '@millrace/metadata'
-import type { PartitionImage } from '@millrace/metadata'
 import { ErrorCode } from '@millrace/protocol'
 import { PartitionReplica } from '@millrace/replication'
 import type {
@@ -20,7 +19,6 @@ import type {
   FlushReport,
   FollowerDescription,
   FollowerFetch,
-  PartitionState,
   ReplicaRole,
   ReplicationConfig,
   ReplicationEffect,
@@ -33,6 +31,7 @@ import type { TopicTraffic } from '../topic-traffic.ts'
 import { LogCuts } from './log-cuts.ts'
 import { summaryOf } from './log-summary.ts'
 import type { FetchingReplica, ReplicaFetchWaiter, ReplicaRead, ServingReplica } from './replica-fetch.ts'
+import type { ReplicaDriverOptions, ReplicaImage } from './replica-driver-options.ts'
 import { refusalText } from './replica-error.ts'
 import { ReplicaFlusher } from './replica-flusher.ts'
 import type {
@@ -44,25 +43,6 @@ import type {
 import { type ReadRange, SharedReads } from './shared-reads.ts'
 import { readShared } from './replica-read.ts'
 import { WaitingFetches } from './waiting-fetches.ts'
-
-/** The core's partition state, plus the replicas that are being added. */
-export type ReplicaImage = PartitionState & Pick<PartitionImage, 'addingReplicas'>
-
-export interface ReplicaDriverOptions {
-  readonly topic: string
-  readonly topicId: Uuid
-  readonly index: number
-  readonly log: Log
-  readonly image: ReplicaImage
-  readonly settings: TopicSettings
-  readonly checkpoint: ReplicaCheckpoint
-  /** See `ReplicaOptions`. */
-  readonly resumesEpochs: boolean
-  readonly dependencies: ReplicaDependencies
-  readonly events: ReplicaEvents
-  readonly traffic?: TopicTraffic
-  readonly gate?: ReplicaGate | undefined
-}
 
 const PROPOSAL_BACKOFF_MS = 50
 const NO_TOMBSTONES = 0 as Offset
@@ -217,6 +197,10 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
   /** After a failed write, the core's high watermark can be past the log's end for a moment. */
   get isReadableFollower(): boolean {
     return this.#core.isReadableFollower && this.highWatermark <= this.log.logEndOffset
+  }
+
+  get mayDropAsFollower(): boolean {
+    return this.#core.mayDropAsFollower && this.log.failure === null
   }
 
   get awaitsHighWatermark(): boolean {
@@ -460,6 +444,7 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
       flushPolicy,
       minInsyncReplicas,
       isDiskFull,
+      isTiered: this.isTiered,
       proposalBackoffMs: PROPOSAL_BACKOFF_MS,
     }
   }

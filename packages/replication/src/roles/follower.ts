@@ -50,6 +50,8 @@ export class Follower {
   /** The leader's high watermark and log start. This replica follows both, as far as its own log reaches. */
   #leaderHighWatermark: Offset = NO_OFFSET
   #leaderLogStartOffset: Offset = NO_OFFSET
+  /** This log keeps its records below the leader's start. See `ReplicationConfig.isTiered`. */
+  #keepsStart = false
   /** The offset to fetch from when this log is empty and the leader's log starts inside a batch. */
   #startInsideBatch: Offset | null = null
 
@@ -118,6 +120,11 @@ export class Follower {
   }
 
   onLogStartFlushed(): void {
+    // The leader must hear of a start that it hasn't ordered, or it would send consumers here for dropped records.
+    if (this.#lastFetch !== null && this.#lastFetch.logStartOffset < this.#replica.log.logStartOffset) {
+      this.onLeave()
+      this.#fetchId = null
+    }
     this.#maybeFetch()
   }
 
@@ -196,7 +203,7 @@ export class Follower {
     if (!this.#expectsMore) return false
     if (!this.#takesFlushReports || !this.#unflushed.hasRoom || config.isDiskFull === true) return false
     // The log start follows only flushed records. Until it has, the leader would answer every fetch at once.
-    if (this.#leaderLogStartOffset > log.logStartOffset) return false
+    if (this.#leaderLogStartOffset > (this.#keepsStart ? log.highWatermark : log.logStartOffset)) return false
     // Under an earlier flush policy, unflushed records were acknowledged. A lower offset now would look like a loss.
     return this.#lastFetch !== null && log.flushedEndOffset >= this.#lastFetch.fetchOffset
   }
@@ -224,7 +231,7 @@ export class Follower {
   }
 
   #onRecords(
-    { records, highWatermark, logStartOffset }: FetchAnswer & { readonly kind: 'records' },
+    { records, highWatermark, logStartOffset, isTiered = false }: FetchAnswer & { readonly kind: 'records' },
     isLogCommitted: boolean,
   ): void {
     const replica = this.#replica
@@ -247,6 +254,7 @@ export class Follower {
     }
     if (highWatermark > this.#leaderHighWatermark) this.#leaderHighWatermark = highWatermark
     if (logStartOffset > this.#leaderLogStartOffset) this.#leaderLogStartOffset = logStartOffset
+    this.#keepsStart = isTiered && !this.#isUnclean
     if (this.#isUnclean && highWatermark !== NO_OFFSET) replica.log.forgiveLoss(this.#leaderHighWatermark)
     this.#follow()
   }
@@ -268,7 +276,8 @@ export class Follower {
     const replica = this.#replica
     const highWatermark = least(this.#leaderHighWatermark, replica.acknowledgedEndOffset)
     const logStartOffset = least(this.#leaderLogStartOffset, replica.acknowledgedEndOffset)
-    if (replica.log.advanceLogStart(logStartOffset)) {
+    if (this.#keepsStart) replica.raiseHighWatermark(logStartOffset)
+    else if (replica.log.advanceLogStart(logStartOffset)) {
       replica.emit({ kind: 'advance-log-start', offset: logStartOffset })
     }
     replica.raiseHighWatermark(highWatermark)

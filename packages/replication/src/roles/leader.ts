@@ -145,6 +145,7 @@ export class Leader {
 
   onConfig(): void {
     if (!this.#replica.log.isFlushed && this.#replica.isFlushedToAck) this.#replica.flush()
+    this.#tellRecords()
     this.#onIsrOrMinimum()
     this.#maybeHandOver()
   }
@@ -277,8 +278,19 @@ export class Leader {
 
   #hasNewsFor(fetch: FollowerFetch): boolean {
     const { log } = this.#replica
-    const { logStartOffset, isDiskFull = false } = fetch
-    return (readOffsetOf(fetch) < log.logEndOffset && !isDiskFull) || logStartOffset < log.logStartOffset
+    const { logStartOffset, highWatermark, isDiskFull = false } = fetch
+    if (readOffsetOf(fetch) < (isDiskFull ? log.logStartOffset : log.logEndOffset)) return true
+    return this.#missesStart(logStartOffset, highWatermark)
+  }
+
+  /**
+   * Whether a follower has yet to deal with its records below this log's start. A tiered one keeps them, once it knows
+   * that they are committed. After an unclean election it can't know that.
+   */
+  #missesStart(logStartOffset: Offset, highWatermark: Offset): boolean {
+    const { log, config } = this.#replica
+    const isUnclean = this.#partition.leaderRecoveryState === LeaderRecoveryState.recovering
+    return (config.isTiered === true && !isUnclean ? highWatermark : logStartOffset) < log.logStartOffset
   }
 
   /** Whether the follower's consumers wait for the high watermark. One that is not current may not be sent at all. */
@@ -503,7 +515,7 @@ export class Leader {
    * - it has deleted the records that the leader deleted, because as leader it would bring them back (KIP-107).
    */
   #canJoin(follower: FollowerProgress): boolean {
-    if (follower.logStartOffset < this.#replica.log.logStartOffset) return false
+    if (this.#missesStart(follower.logStartOffset, follower.reportedHighWatermark)) return false
     // Keep a follower with a full disk out, because it would leave the ISR again with the next record. The exception is
     // when the leader's disk is full too. Then no record comes, and DeleteRecords needs enough in-sync replicas.
     if (follower.isDiskFull && this.#replica.config.isDiskFull !== true) return false

@@ -178,7 +178,7 @@ export class ReplicaFetcher implements ReplicaFetches {
       )
       return null
     }
-    const { takesFlushReports, hasComparedDeleted } = response
+    const { takesFlushReports, hasComparedDeleted, isTiered } = response
     return {
       kind: 'records',
       records,
@@ -187,6 +187,7 @@ export class ReplicaFetcher implements ReplicaFetches {
       droppedTombstonesEnd,
       takesFlushReports,
       hasComparedDeleted,
+      isTiered,
     }
   }
 }

@@ -213,6 +213,7 @@ describe('answers to followers', () => {
         droppedTombstonesEnd: 0,
         takesFlushReports: false,
         hasComparedDeleted: false,
+        isTiered: false,
       },
       { kind: 'diverging', end: diverging, logStartOffset: 4 },
       { kind: 'error', error: 'FENCED_LEADER_EPOCH', logStartOffset: 4 },

@@ -1,0 +1,32 @@
+/** What a `ReplicaDriver` is created from. */
+import type { Uuid } from '@millrace/base'
+import type { PartitionImage } from '@millrace/metadata'
+import type { PartitionState } from '@millrace/replication'
+import type { Log } from '@millrace/storage'
+import type { TopicSettings } from '../topic-settings.ts'
+import type { TopicTraffic } from '../topic-traffic.ts'
+import type {
+  ReplicaCheckpoint,
+  ReplicaDependencies,
+  ReplicaEvents,
+  ReplicaGate,
+} from './replica-dependencies.ts'
+
+/** The core's partition state, plus the replicas that are being added. */
+export type ReplicaImage = PartitionState & Pick<PartitionImage, 'addingReplicas'>
+
+export interface ReplicaDriverOptions {
+  readonly topic: string
+  readonly topicId: Uuid
+  readonly index: number
+  readonly log: Log
+  readonly image: ReplicaImage
+  readonly settings: TopicSettings
+  readonly checkpoint: ReplicaCheckpoint
+  /** See `ReplicaOptions`. */
+  readonly resumesEpochs: boolean
+  readonly dependencies: ReplicaDependencies
+  readonly events: ReplicaEvents
+  readonly traffic?: TopicTraffic
+  readonly gate?: ReplicaGate | undefined
+}
