@@ -99,6 +99,7 @@ test('a backup is made, shown, listed, verified, and restored into a smaller clu
   expect((await restored('topic list')).stdout).toBe('')
   const { stdout, stderr } = await restored(`cluster restore --backup=${backupId}`)
   expect(stdout, stderr).toMatch(/\nrestored: every partition serves\n$/)
+  expect((await restored(`cluster restore --backup=${backupId}`)).stderr).toContain('goes on by itself')
   expect(
     (await restored('consume orders --from beginning --exit-at-end')).stdout.match(/record \d+/g),
   ).toHaveLength(30)

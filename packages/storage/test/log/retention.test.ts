@@ -128,6 +128,17 @@ describe('a log', () => {
     expect(info.mock.calls as unknown[][]).toEqual([[removed, 'retention removed the oldest segments']])
   })
 
+  test('does not report local retention as a deletion', () => {
+    const logger = new TestLogger()
+    const info = vi.spyOn(logger, 'info')
+    const log = openLog(simDisk(), { logger })
+    write(log, batch())
+    log.applyRetention(NOW, log.logEndOffset, { retentionMs: -1, retentionBytes: 0 })
+    expect(info.mock.calls as unknown[][]).toMatchObject([
+      [{ localStartOffset: 1, rule: 'local.retention.bytes' }, expect.stringContaining('left the disk')],
+    ])
+  })
+
   test('that is to keep no bytes rolls, and starts at its end', () => {
     const log = openLog(simDisk(), { config: { retentionBytes: 0 } })
     write(log, batch())
