@@ -318,8 +318,8 @@ export class Partition implements ReplicaEvents {
   }
 
   /**
-   * Deletes what the topic's retention allows. A follower deletes only segments below the log start that its leader gave
-   * it.
+   * Deletes what the topic's retention allows. An untiered follower deletes only segments below the log start that its
+   * leader gave it.
    *
    * As in Kafka, an old active segment rolls on the next append and not here. Rolling it here would leave one segment
    * behind for each import of old records.

@@ -51,4 +51,5 @@ export function isLost(
 
 /** For a lost object of a tiered partition, if the disks can't replace it. */
 export const LOSS_ADVICE =
-  'Put the object back, or delete the lost records, at most up to the LOCAL START of `millrace topic describe`'
+  'Put the object back, or make an older replica the leader and run `millrace backup now --full`. ' +
+  'If neither helps, delete the lost records, at most up to the LOCAL START of `millrace topic describe`'

@@ -248,7 +248,7 @@ export const topicMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'packages/replication/src/roles/follower.ts',
-        find: 'if (replica.isFlushedToAck && !log.isStartFlushed) return\n',
+        find: 'if ((replica.isFlushedToAck || this.#isUnclean) && !log.isStartFlushed) return\n',
         replace: '',
       },
     ],

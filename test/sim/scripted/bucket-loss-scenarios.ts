@@ -1,94 +1,11 @@
-/** A bucket that loses objects, or only seems to. The checks of `--tiering` would take each loss for a violation. */
+/** A bucket that loses objects, or only seems to. */
 import { assert } from '@millrace/base'
-import { BackupAction } from '@millrace/protocol'
-import { PORTS } from '../cluster/node-plan.ts'
-import type { SimCluster } from '../cluster/sim-cluster.ts'
-import { RawClient } from './raw-client.ts'
+import { LOCAL_MS, SHAPE, TIERED_LATER, Topic } from './bucket-topic.ts'
 import { RawProducer } from './raw-producer.ts'
-import { CHANGE_MS, keep, leaderOf, partitionOf, requireAllInSync } from './replicated-topic.ts'
-import { requireRead, ScriptedClient } from './scripted-client.ts'
+import { CHANGE_MS, keep, leaderOf } from './replicated-topic.ts'
+import { requireRead } from './scripted-client.ts'
 import { restart, type ScriptedScenario } from './scripted-cluster.ts'
 import { BUCKET, TIERED_AT_ONCE } from './watched-bucket.ts'
-
-const SHAPE = { controllers: 1, brokers: 1, tiering: BUCKET, retentionCheckMs: 100 } as const
-const LOCAL_MS = 10_000
-const TIERED_LATER = { ...TIERED_AT_ONCE, 'local.retention.ms': String(LOCAL_MS) }
-
-/** The topic `data`, and what was acknowledged in it. */
-class Topic {
-  readonly kept = new Map<number, string>()
-  readonly client: ScriptedClient
-  readonly #raw: RawClient
-  readonly #cluster: SimCluster
-
-  constructor(cluster: SimCluster, configs: Record<string, string>) {
-    this.#cluster = cluster
-    this.client = new ScriptedClient(cluster)
-    this.#raw = new RawClient(cluster, 'raw')
-    this.client.createTopic('data', 1, 1, configs)
-    cluster.world.runFor(1000)
-  }
-
-  get objects(): string[] {
-    return this.#cluster.world.bucket.keys().filter((key) => key.endsWith('.data'))
-  }
-
-  /** @returns the key of the value's object */
-  upload(value: string): string {
-    keep(this.kept, this.client, [value])
-    const endOffset = Math.max(...this.kept.keys()) + 1
-    const isUploaded = (): boolean => partitionOf(this.#cluster).head?.endOffset === endOffset
-    this.#cluster.world.runUntil(isUploaded, CHANGE_MS, 'the upload')
-    return this.objects.at(-1)!
-  }
-
-  /** Leaves one replica, on the broker that is not the preferred leader. */
-  move(): void {
-    const cluster = this.#cluster
-    const other = cluster.brokers.find(({ id }) => id !== partitionOf(cluster).replicas[0])!
-    this.client.reassignSoon('data', [other.id])()
-    cluster.world.runUntil(() => leaderOf(cluster) === other, CHANGE_MS, 'the move')
-    cluster.world.runFor(1000)
-  }
-
-  /** Adds the other broker as a follower. */
-  addReplica(): void {
-    const cluster = this.#cluster
-    const ids = new Set([leaderOf(cluster)!, ...cluster.brokers].map(({ id }) => id))
-    this.client.reassignSoon('data', [...ids])()
-    requireAllInSync(cluster)
-    cluster.world.runFor(1000)
-  }
-
-  lead(leader: number): void {
-    this.client.reassignSoon('data', [...new Set([leader, ...partitionOf(this.#cluster).replicas])])()
-    this.#raw.perform(({ admin }) => admin.electLeaders('preferred', null))
-    this.#cluster.world.runUntil(
-      () => partitionOf(this.#cluster).leader === leader,
-      CHANGE_MS,
-      'the election',
-    )
-  }
-
-  /** Those of all replicas. */
-  get faults(): string {
-    const { replicas } = this.#raw.perform(({ admin }) => admin.describeReplicas(['data']))
-    return replicas.map(({ remote }) => remote?.fault ?? '').join('')
-  }
-
-  describe(): { readonly isOnDisk: boolean; readonly fault: string; readonly localStartOffset: number } {
-    const { sizeBytes, remote } = this.#raw.perform(({ admin }) => admin.describeReplicas(['data']))
-      .replicas[0]!
-    return { isOnDisk: sizeBytes > 0, fault: remote?.fault ?? '', localStartOffset: remote!.localStartOffset }
-  }
-
-  /** @returns why the backup has failed; empty if it hasn't */
-  backUpInFull(timeoutMs = 20_000): string {
-    const endpoint = { host: this.#cluster.brokers[0]!.plan.name, port: PORTS.broker }
-    const request = { action: BackupAction.create, timeoutMs, isFull: true }
-    return this.#raw.perform(({ cluster }) => cluster.request(endpoint, 'Backup', request)).errorMessage ?? ''
-  }
-}
 
 const emptied: ScriptedScenario = {
   id: 'bucket-emptied',
@@ -276,39 +193,6 @@ const briefOutage: ScriptedScenario = {
   },
 }
 
-/** @param lost the index of the lost object, among the three that are still on disk */
-function moveWithLostObject(cluster: SimCluster, hasOlder: boolean, lost: number): void {
-  const { world } = cluster
-  const topic = new Topic(cluster, TIERED_LATER)
-  const batch = { values: ['once'], producerId: 7, producerEpoch: 0, baseSequence: 0 }
-  const offset = new RawProducer(cluster, 'first').append('data', batch)
-  world.runFor(1000)
-  const onDisk = hasOlder ? [] : topic.objects
-  if (hasOlder) {
-    topic.upload('only in the bucket')
-    world.runFor(2 * LOCAL_MS)
-  }
-  while (onDisk.length < 3) onDisk.push(topic.upload(`on disk ${onDisk.length}`))
-  world.bucket.remove(onDisk[lost]!)
-  // In a new epoch, the leader can't vouch for a log that ends at its start.
-  restart(cluster, leaderOf(cluster)!)
-  topic.move()
-  requireRead(topic.client, topic.kept)
-  assert(new RawProducer(cluster, 'again').append('data', batch) === offset, 'the retry is stored again')
-  world.runFor(3 * LOCAL_MS)
-  assert(!topic.describe().isOnDisk, 'the new leader does not mend the loss')
-  requireRead(topic.client, topic.kept)
-}
-
-const moves = [false, true].flatMap((hasOlder) =>
-  [0, 1, 2].map((lost): ScriptedScenario => ({
-    id: `bucket-move-${hasOlder ? 'tail' : 'all'}-${lost}`,
-    title: `a new replica copies the records of lost object ${lost} from a leader that has ${hasOlder ? 'the tail' : 'all records'}`,
-    shape: { ...SHAPE, brokers: 2 },
-    script: (cluster) => moveWithLostObject(cluster, hasOlder, lost),
-  })),
-)
-
 const hiddenLoss: ScriptedScenario = {
   id: 'bucket-hidden-loss',
   title: 'a failed request for one object does not hide that another is missing',
@@ -327,67 +211,6 @@ const hiddenLoss: ScriptedScenario = {
   },
 }
 
-const salvagedMove: ScriptedScenario = {
-  id: 'bucket-salvaged-move',
-  title: 'a new replica that goes on without the bucket copies all that its leader has on disk',
-  shape: { ...SHAPE, brokers: 2 },
-  script(cluster) {
-    const { world } = cluster
-    const topic = new Topic(cluster, { ...TIERED_LATER, 'unclean.leader.election.enable': 'true' })
-    const gone = topic.upload('gone')
-    world.runFor(2 * LOCAL_MS)
-    topic.kept.clear()
-    const [lost] = ['last copy', 'sound'].map((value) => topic.upload(value))
-    for (const key of [gone, lost!]) world.bucket.remove(key)
-    topic.move()
-    topic.client.deleteBefore('data', 1)
-    requireRead(topic.client, topic.kept)
-  },
-}
-
-const newLeader: ScriptedScenario = {
-  id: 'bucket-new-leader',
-  title: 'a follower keeps the last copy that its new leader never had, and uploads it when it leads',
-  shape: { ...SHAPE, brokers: 2 },
-  script(cluster) {
-    const { world } = cluster
-    const topic = new Topic(cluster, TIERED_LATER)
-    const [, key] = ['first', 'second', 'third'].map((value) => topic.upload(value))
-    topic.addReplica()
-    const [old, added] = partitionOf(cluster).replicas
-    world.bucket.remove(key!)
-    topic.lead(added!)
-    topic.upload('fourth')
-    world.runFor(2 * LOCAL_MS)
-    assert(topic.faults.includes(key!), 'the status does not name the object')
-    topic.lead(old!)
-    world.runFor(2 * LOCAL_MS)
-    assert(topic.faults === '', 'the fault stays')
-    topic.move()
-    requireRead(topic.client, topic.kept)
-  },
-}
-
-const knownLoss: ScriptedScenario = {
-  id: 'bucket-known-loss',
-  title:
-    'a loss that a new replica has met is shown, and mended long before its records are to leave the disk',
-  shape: { ...SHAPE, brokers: 2 },
-  script(cluster) {
-    const { world } = cluster
-    const topic = new Topic(cluster, { 'remote.storage.enable': 'true' })
-    const [, key] = ['first', 'second', 'third'].map((value) => topic.upload(value))
-    world.bucket.remove(key!)
-    topic.addReplica()
-    assert(topic.faults.includes(key!), 'the status does not name the object')
-    topic.move()
-    world.runFor(LOCAL_MS)
-    topic.move()
-    assert(topic.faults === '', 'the fault stays')
-    requireRead(topic.client, topic.kept)
-  },
-}
-
 export const bucketLossScenarios: readonly ScriptedScenario[] = [
   emptied,
   lastCopy,
@@ -397,9 +220,5 @@ export const bucketLossScenarios: readonly ScriptedScenario[] = [
   partialCopy,
   lostDraft,
   briefOutage,
-  ...moves,
   hiddenLoss,
-  salvagedMove,
-  newLeader,
-  knownLoss,
 ]

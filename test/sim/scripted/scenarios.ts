@@ -1,6 +1,7 @@
 /** All scenarios that are written by hand. */
 import { backupScenarios } from './backup-scenarios.ts'
 import { bucketLossScenarios } from './bucket-loss-scenarios.ts'
+import { bucketReplicaScenarios } from './bucket-replica-scenarios.ts'
 import { compactionScenarios } from './compaction-scenarios.ts'
 import { consumerGroupScenarios } from './consumer-group-scenarios.ts'
 import { diskScenarios } from './disk-scenarios.ts'
@@ -57,5 +58,6 @@ export const scriptedScenarios: readonly ScriptedScenario[] = [
   ...tieringScenarios,
   ...backupScenarios,
   ...bucketLossScenarios,
+  ...bucketReplicaScenarios,
   ...divergenceScenarios,
 ]

@@ -52,7 +52,7 @@ export async function requireTieredRecords(store: ObjectStore, { topics }: Metad
       const problem = head?.isTiered === true ? await missingObject(store, head) : null
       if (problem === null) continue
       throw new BackupError(
-        `${name}-${index} has records that are not on disk, and ${problem}. ` +
+        `${name}-${index} has records that are not on its leader's disk, and ${problem}. ` +
           `If remote.storage.url has changed, copy the old objects there. ${LOSS_ADVICE}`,
         true,
       )

@@ -48,7 +48,7 @@ export default defineCommand<BucketOptions>({
     throw new CliError(
       'BACKUP_DAMAGED',
       `backup ${result.backupId} has ${plural(count, 'problem')}`,
-      "Run `millrace backup now --full`, and verify again. It uploads anew what the brokers' disks still have. Old records of a tiered topic can only be put back or deleted.",
+      "Run `millrace backup now --full`, and verify again. It uploads anew what the leaders' disks still have. An older replica of a tiered topic may have more: make it the leader, and repeat. Other records can only be put back or deleted.",
     )
   },
 })

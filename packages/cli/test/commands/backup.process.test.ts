@@ -312,7 +312,9 @@ test('after a move to an empty bucket, no backup is made without the tiered reco
   for (const store of globSync(join(folder, '*'))) rmSync(store, { recursive: true })
   expect((await cli('backup now')).stderr).toContain("finds none of this cluster's backups")
   await write(server, 'clicks', 1)
-  expect((await cli('backup now --full')).stderr).toContain('clicks-0 has records that are not on disk')
+  expect((await cli('backup now --full')).stderr).toContain(
+    "clicks-0 has records that are not on its leader's disk",
+  )
 })
 
 test('tiering does not bring back what compaction has removed', async () => {

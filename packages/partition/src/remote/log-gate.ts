@@ -7,8 +7,8 @@
  * - It follows a tiered partition, and its leader no longer has the next records on disk, or can't check the last ones.
  * - It follows a tiered partition, and is empty. This only saves time, so it is given up if the bucket fails.
  *
- * Invariants: the replica's core is stopped while the log is being filled. A follower skips records on its leader's disk only
- * if it has just seen their objects. It may replace that leader, and then no disk has them.
+ * Invariants: the replica's core is stopped while the log is being filled. A follower drops its records, and skips those
+ * of its leader, only if it has just seen their objects. It may replace that leader, and then no disk has them.
  */
 import { backoffMs, type BackoffOptions, DiskError, ObjectStoreError, type Offset } from '@millrace/base'
 import type { RemoteHead } from '@millrace/protocol'
@@ -36,6 +36,8 @@ const TRIES_MIN = 3
 const OUTAGE_MS_MAX = 5 * 60_000
 const BACKUPS_ADVICE = '. To go on with the records on disk, set remote.backup.enable=false for a while'
 const ACCEPT_ADVICE = '. To go on without it, set unclean.leader.election.enable=true for the topic'
+const LAST_COPY_ADVICE =
+  'This replica may have the last copy of its records, which `millrace log dump` prints'
 
 export class LogGate implements ReplicaGate {
   /** Why the filling has to be tried again; null if nothing has failed. */
@@ -47,6 +49,8 @@ export class LogGate implements ReplicaGate {
   #isFilling = false
   #isClosed = false
   #hasTriedShortcut = false
+  /** This follower has given the bucket up, and its leader has not accepted it yet. The leader's start may have moved on. */
+  #hasSalvaged = false
   /** The leader's local start, if its last answer was refused. */
   #leaderStartOffset: Offset | null = null
   /** Where the last filling has ended. That is below the head's end if an object is lost. */
@@ -82,6 +86,7 @@ export class LogGate implements ReplicaGate {
       (isLeaderTiered || this.isTiered) && !isCompared && !this.#canContinueAt(leaderStartOffset)
     const isRefused = isStuck || (leaderStartOffset >= 0 && this.#hasShortcut)
     this.#leaderStartOffset = isRefused ? leaderStartOffset : null
+    if (!isRefused && answer.kind === 'records') this.#hasSalvaged = false
     return isRefused
   }
 
@@ -130,11 +135,15 @@ export class LogGate implements ReplicaGate {
     this.#isClosed = true
   }
 
+  get #isFollowing(): boolean {
+    return this.#partition.image.leader !== this.#dependencies.nodeId
+  }
+
   get #isNeeded(): boolean {
     const { image, log } = this.#partition
     const { head } = image
     if (head === undefined || log.failure !== null) return false
-    if (image.leader === this.#dependencies.nodeId) return this.#isNeededToLead
+    if (!this.#isFollowing) return this.#isNeededToLead
     if (!head.isTiered) return false
     const leaderStartOffset = this.#leaderStartOffset
     if (leaderStartOffset === null || head.endOffset < leaderStartOffset) return false
@@ -159,7 +168,7 @@ export class LogGate implements ReplicaGate {
     const { fillings, report, clock } = this.#dependencies
     let failingSinceMs: number | undefined
     this.#isFilling = true
-    let isSalvaging = false
+    let isSalvaging = this.#hasSalvaged && this.#isFollowing && this.#partition.settings.acceptsLoss
     for (let failures = 1; ; failures++) {
       try {
         await fillings.run(() => this.#fillOnce(isSalvaging))
@@ -189,6 +198,7 @@ export class LogGate implements ReplicaGate {
       }
     }
     this.#isFilling = false
+    this.#hasSalvaged = isSalvaging && this.#isFollowing
     this.#leaderStartOffset = null
     this.#hasTriedShortcut = true
     this.fault = null
@@ -234,11 +244,12 @@ export class LogGate implements ReplicaGate {
 
   /** For a follower, the head ends before the first lost object that its leader can replace. A salvage trusts no object. */
   async #soundPartOf(head: RemoteHead, isSalvaging: boolean, check: () => void): Promise<RemoteHead> {
-    const { catalog, nodeId, report } = this.#dependencies
-    const { image, log } = this.#partition
-    if (image.leader === nodeId || this.#leaderStartOffset === null) return head
+    const { catalog, report } = this.#dependencies
+    const { log } = this.#partition
+    if (!this.#isFollowing || this.#leaderStartOffset === null) return head
     const from = Math.max(head.startOffset, this.#leaderStartOffset, log.logEndOffset) as Offset
     if (isSalvaging) return from < head.endOffset ? endingAt(head, from) : head
+    await this.#requireOwnObjects(head, check)
     const lost = await firstLost(catalog, head, { from, endOffset: head.endOffset }, check)
     check()
     if (lost === null) return head
@@ -248,6 +259,19 @@ export class LogGate implements ReplicaGate {
     if (!canBeginThere) throw new ObjectStoreError(error.failure, `${error.message}. ${LOSS_ADVICE}`)
     report(nameOf(this.#partition), error, 'the records of a lost object are copied from the leader')
     return endingAt(head, startOffset)
+  }
+
+  /** The filling drops this log's records, which its leader no longer has. */
+  async #requireOwnObjects(head: RemoteHead, check: () => void): Promise<void> {
+    const { logStartOffset, logEndOffset: endOffset } = this.#partition.log
+    const from = Math.max(head.startOffset, logStartOffset) as Offset
+    if (from >= endOffset) return
+    const lost = await firstLost(this.#dependencies.catalog, head, { from, endOffset }, check)
+    if (lost === null) return
+    throw new ObjectStoreError(
+      lost.error.failure,
+      `${lost.error.message}. ${LAST_COPY_ADVICE}. ${LOSS_ADVICE}`,
+    )
   }
 }
 

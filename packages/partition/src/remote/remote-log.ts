@@ -40,6 +40,7 @@ interface RetentionPass {
   readonly effect: string
 }
 
+const OUTAGE_RETRY_MS = 10_000
 const NOTHING_WAITS = { lagBytes: 0, lagMs: 0, unsavedBytes: 0 }
 
 export class RemoteLog implements PartitionObserver {
@@ -52,6 +53,7 @@ export class RemoteLog implements PartitionObserver {
     total: { isRunning: false, fault: null, effect: 'retention in the bucket failed' },
     local: { isRunning: false, fault: null, effect: 'uploaded records stay on disk' },
   }
+  #isToRetry = false
   /** The start for which this process has counted the head's bytes. */
   #countedStartOffset = 0 as Offset
 
@@ -221,13 +223,24 @@ export class RemoteLog implements PartitionObserver {
     } catch (error) {
       if (error instanceof InterruptedError) return
       if (!(error instanceof ObjectStoreError || error instanceof DiskError)) throw error
-      // Uploads show an outage. Here it would stay until the next pass, minutes after its end.
       const isOutage = error instanceof ObjectStoreError && error.failure === 'unavailable'
-      if (!isOutage) pass.fault = `${pass.effect}: ${error.message}`
+      // A leader's uploads show an outage.
+      if (!isOutage || !this.#partition.isLed) pass.fault = `${pass.effect}: ${error.message}`
+      if (isOutage) this.#retrySoon()
       this.#dependencies.report(nameOf(this.#partition), error, pass.effect)
     } finally {
       pass.isRunning = false
     }
+  }
+
+  /** The next regular pass may be minutes away. Until then the fault would stay, and the disk would go on filling. */
+  #retrySoon(): void {
+    if (this.#isToRetry) return
+    this.#isToRetry = true
+    this.#dependencies.deadlines.after(OUTAGE_RETRY_MS, () => {
+      this.#isToRetry = false
+      this.applyRetention()
+    })
   }
 
   /** The gate's loss stays until a look finds all objects of this disk's records. */

@@ -175,7 +175,8 @@ export class Follower {
     // only copy.
     if (log.damagedFrom !== null) return this.#cutDamage(log.damagedFrom)
     if (log.endsWithEmptyEpoch) return this.#truncate(log.logEndOffset, 'empty-epoch')
-    if (replica.isFlushedToAck && !log.isStartFlushed) return
+    // After an unclean election the dropped records may be wrong. A crash must not bring them back once we are in sync.
+    if ((replica.isFlushedToAck || this.#isUnclean) && !log.isStartFlushed) return
     const isAhead = replica.isFlushedToAck && !log.isFlushed
     if (isAhead && !this.#mayFetchAhead) return
     this.#fetchId = replica.nextFetchId()
