@@ -148,6 +148,7 @@ remote.backup.interval.ms: {"type":"long","min":100,"unit":"ms","valid":"≥ 100
 remote.log.storage.system.enable: {"type":"boolean"}
 remote.storage.object.bytes: {"type":"int","min":1024,"max":268435456,"unit":"bytes","valid":"1024 … 268435456"}
 remote.storage.upload.interval.ms: {"type":"long","min":1,"unit":"ms","valid":"≥ 1"}
+remote.storage.read.back.enable: {"type":"boolean"}
 remote.storage.cache.bytes: {"type":"long","min":1048576,"unit":"bytes","valid":"≥ 1048576"}
 remote.storage.delete.delay.ms: {"type":"long","min":100,"unit":"ms","valid":"≥ 100"}
 remote.log.manager.task.interval.ms: {"type":"long","min":1,"unit":"ms","valid":"≥ 1"}

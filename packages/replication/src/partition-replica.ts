@@ -97,6 +97,11 @@ export class PartitionReplica {
     return this.isr.includes(id) && !log.isCutting && log.damagedFrom === null
   }
 
+  /** Where the leader's log began when this replica started to follow it; null if that is not known. */
+  get leadersFirstStartOffset(): Offset | null {
+    return this.#follower?.leadersFirstStartOffset ?? null
+  }
+
   /** Whether this replica follows, and may drop records below its high watermark by itself. */
   get mayDropAsFollower(): boolean {
     const { id, log } = this.#replica

@@ -4,7 +4,7 @@
  * Owns: a cache of manifests, pages and indexes, which never change. Must not know: leadership, readers.
  * All methods throw `ObjectStoreError`.
  */
-import { crc32c } from '@millrace/base'
+import { BufferPool, crc32c } from '@millrace/base'
 import type { ObjectStore, Offset } from '@millrace/base'
 import type { RemoteHead } from '@millrace/protocol'
 import { RecordBatchView } from '@millrace/record'
@@ -32,6 +32,13 @@ export interface Needed {
   readonly startOffset: Offset
   /** The size of the whole object, if it is known. */
   readonly sizeBytes?: number
+  /** Left out for a manifest or a page. */
+  readonly object?: ObjectEntry
+}
+
+export interface OffsetRange {
+  readonly from: Offset
+  readonly endOffset: Offset
 }
 
 /** Decides whether a page, an object or a block is entered. */
@@ -44,6 +51,8 @@ interface Cached {
 
 const DOWNLOADS_MAX = 16
 const LOOK_UPS_MAX = 64
+const READ_BACKS_MAX = 8
+const FREE_BYTES_MAX = 2 * 2 ** 20
 const BLOCKS_AHEAD = 2
 /** A quiet topic has many small objects. Its reader would otherwise wait for a round trip at each. */
 const INDEXES_AHEAD = 7
@@ -62,6 +71,9 @@ export class Catalog {
   readonly #downloads = new Turns(DOWNLOADS_MAX)
   /** Small requests don't queue behind blocks. */
   readonly #lookUps = new Turns(LOOK_UPS_MAX)
+  /** These leave half of the downloads to consumers. */
+  readonly #readBacks = new Turns(READ_BACKS_MAX)
+  readonly #pool = new BufferPool({ maxPooledBytes: FREE_BYTES_MAX })
   #bytes = 0
 
   constructor(store: ObjectStore, cacheBytes: number) {
@@ -100,17 +112,32 @@ export class Catalog {
     const isWanted: Wanted = (span) => span.endOffset > from && span.startOffset < endOffset
     yield { key: head.manifestKey, startOffset: from }
     for (const { key } of (await this.manifest(head)).pages.filter(isWanted)) yield { key, startOffset: from }
-    for await (const { key, startOffset, bytes, indexBytes, producersBytes } of this.objects(
-      head,
-      from,
-      isWanted,
-    ))
-      yield { key, startOffset, sizeBytes: bytes + indexBytes + producersBytes }
+    for await (const object of this.objects(head, from, isWanted)) {
+      const { key, startOffset, bytes, indexBytes, producersBytes } = object
+      yield { key, startOffset, sizeBytes: bytes + indexBytes + producersBytes, object }
+    }
   }
 
   /** Throws unless the bucket has the object now, with at least this size. */
   async probe(key: string, sizeBytes = 1): Promise<void> {
     await this.#lookUps.run(() => this.store.get(key, { position: sizeBytes - 1, length: 1 }))
+  }
+
+  /** Throws unless the object is sound now, whatever the cache says. Blocks outside the range are not read. */
+  readBack({ key, object }: Needed, { from, endOffset }: OffsetRange): Promise<void> {
+    return this.#readBacks.run(async () => {
+      if (object === undefined) return void unseal(key, await this.store.get(key))
+      const { bytes, indexBytes, producersBytes } = object
+      const trailer = await this.store.get(key, { position: bytes, length: indexBytes + producersBytes })
+      const { blocks } = unseal<ObjectIndex>(key, trailer.subarray(0, indexBytes)).fields
+      unseal(key, trailer.subarray(indexBytes))
+      for (const block of blocks) {
+        if (block.endOffset <= from || block.startOffset >= endOffset) continue
+        const memory = this.#pool.take(block.bytes)
+        await this.download({ ...block, key, aborted: [] }, memory.subarray(0, block.bytes))
+        this.#pool.give(memory)
+      }
+    })
   }
 
   /** The blocks that reach above `from`, in order. A search, which passes `wanted`, reads no index ahead. */

@@ -3,16 +3,13 @@ import { ObjectStoreError, type Offset } from '@millrace/base'
 import type { RemoteHead } from '@millrace/protocol'
 import type { Catalog } from './catalog.ts'
 import type { ObjectEntry } from './layout.ts'
-import { isLost } from './sealed.ts'
+import { isLost, withTries } from './sealed.ts'
 
 /** The records from the last block up to `endOffset` are lost. */
 export interface Loss {
   readonly endOffset: Offset
   readonly reason: string
 }
-
-/** Bytes may be damaged only on their way. */
-const TRIES = 3
 
 /** Yields each block, or a loss in its place. @throws ObjectStoreError if the bucket fails */
 export async function* salvage(catalog: Catalog, head: RemoteHead): AsyncGenerator<Buffer | Loss> {
@@ -54,12 +51,10 @@ async function* salvageObjects(
 }
 
 async function orLoss<Value>(endOffset: Offset, read: () => Promise<Value>): Promise<Value | Loss> {
-  for (let tries = 1; ; tries++) {
-    try {
-      return await read()
-    } catch (error) {
-      if (!isLost(error)) throw error
-      if (tries === TRIES) return { endOffset, reason: error.message }
-    }
+  try {
+    return await withTries(read)
+  } catch (error) {
+    if (!isLost(error)) throw error
+    return { endOffset, reason: error.message }
   }
 }

@@ -13,6 +13,7 @@ const VERSION = 1
 const CRC_BYTES = 4
 const LENGTH_AT = 6
 const HEADER_BYTES = 10
+const TRIES = 3
 
 export function seal(key: string, fields: object, payload: Uint8Array = new Uint8Array(0)): Buffer {
   const text = Buffer.from(JSON.stringify({ key, fields }))
@@ -47,6 +48,17 @@ export function isLost(
   error: unknown,
 ): error is ObjectStoreError & { readonly failure: 'missing' | 'damaged' } {
   return error instanceof ObjectStoreError && (error.failure === 'missing' || error.failure === 'damaged')
+}
+
+/** Reads again before it takes an object for lost, because bytes may be damaged only on their way. */
+export async function withTries<Value>(read: () => Promise<Value>): Promise<Value> {
+  for (let tries = 1; ; tries++) {
+    try {
+      return await read()
+    } catch (error) {
+      if (!isLost(error) || tries === TRIES) throw error
+    }
+  }
 }
 
 /** For a lost object of a tiered partition, if the disks can't replace it. */

@@ -282,6 +282,18 @@ export function faults(server: () => S3Server): void {
       await rig.succeeds('backup status')
     })
 
+    it.for(HARM_NAMES)('a %s object is replaced before its records leave the disk', async (kind) => {
+      await using rig = await BucketCluster.start(server())
+      await create(rig, TOPIC, TIERED)
+      await write(rig, TOPIC, 0, RECORDS)
+      await rig.succeeds('backup now')
+      const { key } = await harm(rig, kind)
+      await rig.succeeds(`topic alter ${TOPIC} --set local.retention.bytes=1`)
+      await logs(rig, 'records stay on disk', key, kind)
+      await awaitTiering(rig)
+      await startReaders(rig).haveRead(RECORDS)
+    })
+
     it.for(HARM_NAMES)('a full backup replaces a %s object whose records are on disk', async (kind) => {
       await using rig = await BucketCluster.start(server())
       await create(rig, TOPIC, {})

@@ -3,6 +3,7 @@ import type { Mutant } from './mutant.ts'
 
 const CONTROLLER = 'packages/controller/src/alter-remote-state.ts'
 const FETCH = 'packages/broker/src/handlers/fetch-read.ts'
+const FOLLOWER = 'packages/replication/src/roles/follower.ts'
 const LOCAL_RETENTION = 'packages/partition/src/remote/local-retention.ts'
 const LOG_GATE = 'packages/partition/src/remote/log-gate.ts'
 const REMOTE_LOG = 'packages/partition/src/remote/remote-log.ts'
@@ -37,15 +38,59 @@ export const tieringMutants: readonly Mutant[] = [
     edits: [{ file: LOCAL_RETENTION, find: 'if (lost === null) return', replace: 'return' }],
   },
   {
+    id: 'dropped-unread',
+    trap: 0,
+    foundBy: 'scenario bucket-changed-records',
+    title: 'Local segments go although the bucket has changed their bytes',
+    edits: [{ file: LOCAL_RETENTION, find: 'if (!config.readsBack) return null', replace: 'return null' }],
+  },
+  {
+    id: 'leader-trusted-for-all',
+    trap: 0,
+    foundBy: 'scenario bucket-changed-for-follower',
+    title: 'A follower counts on its leader to read back records that the leader never had',
+    edits: [{ file: LOCAL_RETENTION, find: 'replica.leadersFirstStartOffset', replace: '0' }],
+  },
+  {
+    id: 'moved-unread',
+    trap: 0,
+    foundBy: 'scenario bucket-changed-before-move',
+    title: 'A move takes the last copies away without reading their objects',
+    edits: [{ file: LOG_GATE, find: 'config.readsBack && !isAnyKept', replace: 'false' }],
+  },
+  {
+    id: 'leader-drops-own',
+    trap: 0,
+    foundBy: 'scenario bucket-unclean-leader',
+    title: 'A leader that begins at the head drops its records without a look',
+    edits: [
+      { file: LOG_GATE, find: 'head.isTiered && !isSalvaging', replace: 'this.#isFollowing && !isSalvaging' },
+    ],
+  },
+  {
+    id: 'unclean-high-watermark-trusted',
+    trap: 0,
+    foundBy: 'scenario replaced-below-start',
+    title: 'After an unclean election, a follower takes its committed records for those of its leader',
+    edits: [{ file: 'packages/replication/src/own-records.ts', find: '!isUnclean && ', replace: '' }],
+  },
+  {
+    id: 'unclean-follower-not-asked',
+    trap: 0,
+    foundBy: 'scenario bucket-replaced-below-start',
+    title: 'An unclean leader takes a tiered follower into the ISR without an answer',
+    edits: [{ file: FOLLOWER, find: 'this.#isUnclean && !this.#isKnownToMatch', replace: 'false' }],
+  },
+  {
     id: 'local-start-followed',
     trap: 0,
     foundBy: 'scenario bucket-new-leader',
     title: 'Followers drop their records for a leader that began at the head',
     edits: [
       {
-        file: 'packages/replication/src/roles/follower.ts',
-        find: 'isTiered && !this.#isUnclean',
-        replace: 'false',
+        file: FOLLOWER,
+        find: 'this.#keepsStart = isTiered',
+        replace: 'this.#keepsStart = false',
       },
     ],
   },

@@ -1,14 +1,11 @@
 /** Replicas of a tiered partition have different records on disk, and the bucket fails them. */
 import { assert } from '@millrace/base'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
-import { LOCAL_MS, SHAPE, TIERED_LATER, Topic } from './bucket-topic.ts'
+import { FAILOVER_MS, KEPT_ON_DISK, LOCAL_MS, SHAPE, TIERED_LATER, Topic } from './bucket-topic.ts'
 import { RawProducer } from './raw-producer.ts'
 import { CHANGE_MS, keep, leaderOf, partitionOf, requireAllInSync } from './replicated-topic.ts'
 import { requireRead, ScriptedClient } from './scripted-client.ts'
 import { restart, type ScriptedScenario, separate } from './scripted-cluster.ts'
-
-const KEPT_ON_DISK = { 'remote.storage.enable': 'true', 'min.insync.replicas': '1' }
-const FAILOVER_MS = 15_000
 
 /** @param lost the index of the lost object, among the three that are still on disk */
 function moveWithLostObject(cluster: SimCluster, hasOlder: boolean, lost: number): void {

@@ -10,6 +10,8 @@ import { BUCKET, TIERED_AT_ONCE } from './watched-bucket.ts'
 export const SHAPE = { controllers: 1, brokers: 1, tiering: BUCKET, retentionCheckMs: 100 } as const
 export const LOCAL_MS = 10_000
 export const TIERED_LATER = { ...TIERED_AT_ONCE, 'local.retention.ms': String(LOCAL_MS) }
+export const KEPT_ON_DISK = { 'remote.storage.enable': 'true', 'min.insync.replicas': '1' }
+export const FAILOVER_MS = 15_000
 
 /** The topic `data`, and what was acknowledged in it. */
 export class Topic {
@@ -37,6 +39,14 @@ export class Topic {
     const isUploaded = (): boolean => partitionOf(this.#cluster).head?.endOffset === endOffset
     this.#cluster.world.runUntil(isUploaded, CHANGE_MS, 'the upload')
     return this.objects.at(-1)!
+  }
+
+  /** Changes one bit of a stored object. @param position counts from the end if it is negative */
+  damage(key: string, position = 30): void {
+    const { bucket } = this.#cluster.world
+    const bytes = Buffer.from(bucket.contentOf(key)!)
+    bytes[position < 0 ? bytes.length + position : position]! ^= 1
+    bucket.store(key, bytes)
   }
 
   /** Leaves one replica, on the broker that is not the preferred leader. */
@@ -71,6 +81,12 @@ export class Topic {
   get faults(): string {
     const { replicas } = this.#raw.perform(({ admin }) => admin.describeReplicas(['data']))
     return replicas.map(({ remote }) => remote?.fault ?? '').join('')
+  }
+
+  /** The bytes on all disks. */
+  get sizeBytes(): number {
+    const { replicas } = this.#raw.perform(({ admin }) => admin.describeReplicas(['data']))
+    return replicas.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0)
   }
 
   describe(): { readonly isOnDisk: boolean; readonly fault: string; readonly localStartOffset: number } {

@@ -2,6 +2,7 @@
 import { assert, type Env } from '@millrace/base'
 import { Producer } from '@millrace/producer-client'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
+import { FAILOVER_MS } from './bucket-topic.ts'
 import { RawProducer } from './raw-producer.ts'
 import { CHANGE_MS, keep, leaderOf, requireAllInSync } from './replicated-topic.ts'
 import { requireRead, ScriptedClient } from './scripted-client.ts'
@@ -72,7 +73,51 @@ function retryDeleted(cluster: SimCluster, isTiered: boolean): void {
   assert(new RawProducer(cluster, 'again').append('data', batch) === offset, 'the retry is stored again')
 }
 
+/** The old leader has committed a batch at the offset where an unclean leader writes another. */
+function replaceDeleted(cluster: SimCluster, isTiered: boolean): void {
+  const { world, brokers } = cluster
+  const client = new ScriptedClient(cluster)
+  const configs = { 'min.insync.replicas': '1', 'remote.storage.enable': String(isTiered) }
+  client.createTopic('data', 1, 2, configs)
+  requireAllInSync(cluster)
+  const old = leaderOf(cluster)!
+  const next = brokers.find((node) => node !== old)!
+  next.stop(() => {})
+  world.runFor(FAILOVER_MS)
+  const heal = world.bucket.fail({ kind: 'failing', node: old.plan.name, operation: 'put' })
+  const batch = { values: ['replaced'], producerId: 7, producerEpoch: 0, baseSequence: 0 }
+  const offset = new RawProducer(cluster, 'first').append('data', batch)
+  old.stop(() => {})
+  world.runFor(FAILOVER_MS)
+  next.start()
+  world.runFor(FAILOVER_MS)
+  client.electUncleanly('data')
+  client.produce('data', ['in its place'])
+  if (isTiered) client.alterConfigs([{ type: 'topic', name: 'data', set: TIERED_AT_ONCE }])
+  else client.deleteBefore('data', offset + 1)
+  world.runFor(FAILOVER_MS)
+  heal()
+  old.start()
+  requireAllInSync(cluster)
+  client.reassignSoon('data', [old.id])()
+  world.runUntil(() => leaderOf(cluster) === old, CHANGE_MS, 'the move')
+  world.runFor(1000)
+  assert(new RawProducer(cluster, 'again').append('data', batch) > offset, 'a lost batch counts as stored')
+}
+
 export const divergenceScenarios: readonly ScriptedScenario[] = [
+  {
+    id: 'replaced-below-start',
+    title: 'a replica forgets a batch that an unclean leader has replaced, and then deleted',
+    shape: { ...SHAPE, brokers: 2 },
+    script: (cluster) => replaceDeleted(cluster, false),
+  },
+  {
+    id: 'bucket-replaced-below-start',
+    title: 'a replica forgets a batch that an unclean leader has replaced, and then tiered',
+    shape: { ...SHAPE, brokers: 2, tiering: BUCKET },
+    script: (cluster) => replaceDeleted(cluster, true),
+  },
   {
     id: 'retry-below-start',
     title: 'a replica keeps its producers if it was away until its records were deleted, and has missed none',

@@ -1,5 +1,6 @@
 /** All scenarios that are written by hand. */
 import { backupScenarios } from './backup-scenarios.ts'
+import { bucketDamageScenarios } from './bucket-damage-scenarios.ts'
 import { bucketLossScenarios } from './bucket-loss-scenarios.ts'
 import { bucketReplicaScenarios } from './bucket-replica-scenarios.ts'
 import { compactionScenarios } from './compaction-scenarios.ts'
@@ -57,6 +58,7 @@ export const scriptedScenarios: readonly ScriptedScenario[] = [
   ...schemaScenarios,
   ...tieringScenarios,
   ...backupScenarios,
+  ...bucketDamageScenarios,
   ...bucketLossScenarios,
   ...bucketReplicaScenarios,
   ...divergenceScenarios,

@@ -53,6 +53,10 @@ export const remoteArea = configArea(
       unit: 'ms',
       text: 'Longest time that records wait for an upload, if no backup takes them earlier. (ours)',
     }),
+    'remote.storage.read.back.enable': booleanKey({
+      default: true,
+      text: 'Whether tiered records are downloaded and checked before they leave the disks. With false, a broker only checks that their objects exist and have the right size. (ours)',
+    }),
     'remote.storage.cache.bytes': longKey({
       default: 128 * MIB,
       min: MIB,
@@ -104,6 +108,7 @@ export const remoteArea = configArea(
       allowsTiering: values['remote.log.storage.system.enable'],
       objectBytes: values['remote.storage.object.bytes'],
       uploadIntervalMs: values['remote.storage.upload.interval.ms'],
+      readsBack: values['remote.storage.read.back.enable'],
       cacheBytes: values['remote.storage.cache.bytes'],
       deleteDelayMs: values['remote.storage.delete.delay.ms'],
       taskIntervalMs: values['remote.log.manager.task.interval.ms'],

@@ -7,12 +7,12 @@
  * - It follows a tiered partition, and its leader no longer has the next records on disk, or can't check the last ones.
  * - It follows a tiered partition, and is empty. This only saves time, so it is given up if the bucket fails.
  *
- * Invariants: the replica's core is stopped while the log is being filled. A follower drops its records, and skips those
- * of its leader, only if it has just seen their objects. It may replace that leader, and then no disk has them.
+ * Invariants: the replica's core is stopped while the log is being filled. A tiered replica drops its records, and skips
+ * those of its leader, only if it has just checked their objects. It may replace that leader, and then no disk has them.
  */
 import { backoffMs, type BackoffOptions, DiskError, ObjectStoreError, type Offset } from '@millrace/base'
 import type { RemoteHead } from '@millrace/protocol'
-import { type FetchAnswer, LeaderRecoveryState } from '@millrace/replication'
+import { type FetchAnswer, isKnownToMatch, LeaderRecoveryState } from '@millrace/replication'
 import { CorruptLogError } from '@millrace/storage'
 import {
   epochAt,
@@ -107,8 +107,18 @@ export class LogGate implements ReplicaGate {
   /** Otherwise the core would empty the log, which would then lack the producers of the tiered records. */
   get #isKnownToMatch(): boolean {
     const { log, highWatermark, image } = this.#partition
-    if (highWatermark >= log.logEndOffset) return true
-    return this.isUploaded || epochAt(log, log.logEndOffset - 1) === image.leaderEpoch
+    const { logStartOffset, logEndOffset } = log
+    const own = {
+      logStartOffset,
+      logEndOffset,
+      highWatermark,
+      lastRecordEpoch: epochAt(log, logEndOffset - 1),
+    }
+    return this.isUploaded || isKnownToMatch(own, image.leaderEpoch, this.#isUnclean)
+  }
+
+  get #isUnclean(): boolean {
+    return this.#partition.image.leaderRecoveryState === LeaderRecoveryState.recovering
   }
 
   get isUploaded(): boolean {
@@ -153,7 +163,7 @@ export class LogGate implements ReplicaGate {
   get #isNeededToLead(): boolean {
     const { image, log, replica, isOnlyReplica } = this.#partition
     const head = this.#wantedHead
-    const isUnclean = image.leaderRecoveryState === LeaderRecoveryState.recovering
+    const isUnclean = this.#isUnclean
     // Such a replica refuses to lead, and another one takes over without the bucket.
     const lacksRecords =
       log.corruption !== null || (replica.owedEndOffset !== null && !isOnlyReplica && !isUnclean)
@@ -244,33 +254,48 @@ export class LogGate implements ReplicaGate {
 
   /** For a follower, the head ends before the first lost object that its leader can replace. A salvage trusts no object. */
   async #soundPartOf(head: RemoteHead, isSalvaging: boolean, check: () => void): Promise<RemoteHead> {
-    const { catalog, report } = this.#dependencies
-    const { log } = this.#partition
+    const { catalog, report, config } = this.#dependencies
+    const { log, image } = this.#partition
+    if (head.isTiered && !isSalvaging) await this.#requireOwnObjects(head, check)
     if (!this.#isFollowing || this.#leaderStartOffset === null) return head
     const from = Math.max(head.startOffset, this.#leaderStartOffset, log.logEndOffset) as Offset
     if (isSalvaging) return from < head.endOffset ? endingAt(head, from) : head
-    await this.#requireOwnObjects(head, check)
-    const lost = await firstLost(catalog, head, { from, endOffset: head.endOffset }, check)
+    const skipped = { from, endOffset: head.endOffset }
+    // A replica that stays reads its records back when it drops them. One that is moved away doesn't.
+    const isAnyKept = image.replicas.some(
+      (id) => !image.addingReplicas.includes(id) && !image.removingReplicas.includes(id),
+    )
+    const readBack = config.readsBack && !isAnyKept ? skipped : null
+    const lost = await firstLost(catalog, head, { ...skipped, readBack }, check)
     check()
     if (lost === null) return head
-    const { startOffset, sizeBytes, error } = lost
+    const { startOffset, object, error } = lost
     this.loss = `${error.message}. \`millrace backup now --full\` uploads the leader's records again`
-    const canBeginThere = sizeBytes !== undefined && startOffset >= from && startOffset > head.startOffset
+    const canBeginThere = object !== undefined && startOffset >= from && startOffset > head.startOffset
     if (!canBeginThere) throw new ObjectStoreError(error.failure, `${error.message}. ${LOSS_ADVICE}`)
     report(nameOf(this.#partition), error, 'the records of a lost object are copied from the leader')
     return endingAt(head, startOffset)
   }
 
-  /** The filling drops this log's records, which its leader no longer has. */
+  /** The filling drops this log's records, and no other disk may have them. */
   async #requireOwnObjects(head: RemoteHead, check: () => void): Promise<void> {
-    const { logStartOffset, logEndOffset: endOffset } = this.#partition.log
-    const from = Math.max(head.startOffset, logStartOffset) as Offset
-    if (from >= endOffset) return
-    const lost = await firstLost(this.#dependencies.catalog, head, { from, endOffset }, check)
+    const { catalog, config, logger } = this.#dependencies
+    const { log } = this.#partition
+    const own = {
+      from: Math.max(head.startOffset, log.logStartOffset) as Offset,
+      endOffset: log.logEndOffset,
+    }
+    if (own.from >= own.endOffset) return
+    // A download would only delay a topic that goes on in any case.
+    const readBack = config.readsBack && !this.#partition.settings.acceptsLoss ? own : null
+    const lost = await firstLost(catalog, head, { ...own, readBack }, check)
     if (lost === null) return
-    throw new ObjectStoreError(
-      lost.error.failure,
-      `${lost.error.message}. ${LAST_COPY_ADVICE}. ${LOSS_ADVICE}`,
+    const { failure, message: reason } = lost.error
+    if (!this.#partition.settings.acceptsLoss)
+      throw new ObjectStoreError(failure, `${reason}. ${LAST_COPY_ADVICE}. ${LOSS_ADVICE}`)
+    logger.error(
+      { ...nameOf(this.#partition), reason },
+      'the records of a lost object are dropped from this disk too',
     )
   }
 }

@@ -16,7 +16,11 @@ export interface RemoteDependencies {
   readonly deadlines: Deadlines
   readonly logger: Logger
   readonly nodeId: number
-  readonly config: { readonly objectBytes: number; readonly uploadIntervalMs: number }
+  readonly config: {
+    readonly objectBytes: number
+    readonly uploadIntervalMs: number
+    readonly readsBack: boolean
+  }
   readonly catalog: Catalog
   readonly cache: BlockCache
   /** Memory for uploads. */

@@ -47,6 +47,7 @@ export class RemoteLog implements PartitionObserver {
   readonly gate: LogGate
   readonly #partition: RemotePartition
   readonly #dependencies: RemoteDependencies
+  readonly #localRetention: LocalRetention
   #uploader: Uploader | null = null
   #reads: RemoteReads | null = null
   readonly #retentions: Record<'total' | 'local', RetentionPass> = {
@@ -61,6 +62,7 @@ export class RemoteLog implements PartitionObserver {
     this.#partition = partition
     this.#dependencies = dependencies
     this.gate = new LogGate(partition, dependencies)
+    this.#localRetention = new LocalRetention(partition, dependencies)
   }
 
   /** Null unless this replica leads in a cluster with a bucket. */
@@ -246,7 +248,7 @@ export class RemoteLog implements PartitionObserver {
   /** The gate's loss stays until a look finds all objects of this disk's records. */
   async #retainLocally(uploader: Uploader | null): Promise<void> {
     const { loss } = this.gate
-    await new LocalRetention(this.#partition, uploader, this.#dependencies).apply(loss !== null)
+    await this.#localRetention.apply(uploader, loss !== null)
     if (this.gate.loss === loss) this.gate.loss = null
   }
 

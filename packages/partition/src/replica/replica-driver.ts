@@ -199,6 +199,10 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
     return this.#core.isReadableFollower && this.highWatermark <= this.log.logEndOffset
   }
 
+  get leadersFirstStartOffset(): Offset | null {
+    return this.#core.leadersFirstStartOffset
+  }
+
   get mayDropAsFollower(): boolean {
     return this.#core.mayDropAsFollower && this.log.failure === null
   }

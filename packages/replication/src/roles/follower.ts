@@ -11,6 +11,7 @@ import { NO_NODE, NO_OFFSET } from '@millrace/base'
 import type { LeaderEpoch, NodeId, Offset } from '@millrace/base'
 import type { RestartReason, TruncationReason } from '../effect.ts'
 import type { EpochEnd, FetchAnswer, FetchedRecords, FollowerFetch } from '../message.ts'
+import { isKnownToMatch } from '../own-records.ts'
 import { LeaderRecoveryState } from '../partition-state.ts'
 import type { PartitionState } from '../partition-state.ts'
 import type { Replica } from '../replica.ts'
@@ -24,6 +25,8 @@ export class Follower {
   readonly kind = 'follower'
   readonly leaderEpoch: LeaderEpoch
   readonly leaderId: NodeId
+  /** The leader's log start in its first answer that accepted this log; null until then. */
+  leadersFirstStartOffset: Offset | null = null
   readonly #replica: Replica
   readonly #stop: (why: string) => void
   #isUnclean: boolean
@@ -182,8 +185,6 @@ export class Follower {
     this.#fetchId = replica.nextFetchId()
     this.#fetchedAtMs = replica.nowMs
     this.#saidDiskFull = replica.config.isDiskFull ?? false
-    // A high watermark that we know applies as soon as the flush ends, so the leader need not send it again.
-    const knowsMore = isAhead && this.#leaderHighWatermark > log.highWatermark
     this.#lastFetch = {
       replicaId,
       brokerEpoch,
@@ -192,11 +193,21 @@ export class Follower {
       fetchOffset: this.#startInsideBatch ?? replica.acknowledgedEndOffset,
       lastFetchedEpoch: log.lastRecordEpoch,
       logStartOffset: log.logStartOffset,
-      highWatermark: knowsMore ? this.#leaderHighWatermark : log.highWatermark,
+      highWatermark: this.#highWatermarkToReport(isAhead),
       writtenEndOffset: isAhead ? log.logEndOffset : undefined,
       isDiskFull: this.#saidDiskFull || undefined,
     }
     replica.emit({ kind: 'fetch', leaderId: this.leaderId, fetch: this.#lastFetch })
+  }
+
+  #highWatermarkToReport(isAhead: boolean): Offset {
+    const { log } = this.#replica
+    // An unclean leader may have replaced our records. It must answer before it takes us into the ISR.
+    if (this.#isUnclean && !this.#isKnownToMatch) return log.logStartOffset
+    // A high watermark that we know applies as soon as the flush ends, so the leader need not send it again.
+    return isAhead && this.#leaderHighWatermark > log.highWatermark
+      ? this.#leaderHighWatermark
+      : log.highWatermark
   }
 
   get #mayFetchAhead(): boolean {
@@ -220,15 +231,9 @@ export class Follower {
     this.#replica.emit({ kind: 'report-flush', leaderId: this.leaderId, fetch: this.#lastFetch })
   }
 
-  /**
-   * A leader may be unable to compare our last records if its log starts where ours ends. If they differ from those that it had, our
-   * producers are wrong, and a transaction could stay open here for ever.
-   */
-  #matchesUpTo(leaderLogStartOffset: Offset): boolean {
-    const { log } = this.#replica
+  get #isKnownToMatch(): boolean {
     const wasAccepted = this.#leaderLogStartOffset !== NO_OFFSET
-    if (wasAccepted || leaderLogStartOffset !== log.logEndOffset) return true
-    return log.highWatermark >= log.logEndOffset || log.lastRecordEpoch === this.leaderEpoch
+    return wasAccepted || isKnownToMatch(this.#replica.log, this.leaderEpoch, this.#isUnclean)
   }
 
   #onRecords(
@@ -238,7 +243,8 @@ export class Follower {
     const replica = this.#replica
     if (records !== null && this.#beginsBelow(records, logStartOffset))
       return this.#restartBelow(records.baseOffset)
-    if (!isLogCommitted && !this.#matchesUpTo(logStartOffset)) return this.#restartLog(logStartOffset)
+    const isUncompared = !isLogCommitted && logStartOffset === replica.log.logEndOffset
+    if (isUncompared && !this.#isKnownToMatch) return this.#restartLog(logStartOffset)
     if (records !== null) {
       if (!this.#fits(records)) {
         this.#isPausing = true
@@ -255,7 +261,8 @@ export class Follower {
     }
     if (highWatermark > this.#leaderHighWatermark) this.#leaderHighWatermark = highWatermark
     if (logStartOffset > this.#leaderLogStartOffset) this.#leaderLogStartOffset = logStartOffset
-    this.#keepsStart = isTiered && !this.#isUnclean
+    this.#keepsStart = isTiered
+    this.leadersFirstStartOffset ??= logStartOffset
     if (this.#isUnclean && highWatermark !== NO_OFFSET) replica.log.forgiveLoss(this.#leaderHighWatermark)
     this.#follow()
   }

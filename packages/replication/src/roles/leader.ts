@@ -285,12 +285,11 @@ export class Leader {
 
   /**
    * Whether a follower has yet to deal with its records below this log's start. A tiered one keeps them, once it knows
-   * that they are committed. After an unclean election it can't know that.
+   * that they are committed.
    */
   #missesStart(logStartOffset: Offset, highWatermark: Offset): boolean {
     const { log, config } = this.#replica
-    const isUnclean = this.#partition.leaderRecoveryState === LeaderRecoveryState.recovering
-    return (config.isTiered === true && !isUnclean ? highWatermark : logStartOffset) < log.logStartOffset
+    return (config.isTiered === true ? highWatermark : logStartOffset) < log.logStartOffset
   }
 
   /** Whether the follower's consumers wait for the high watermark. One that is not current may not be sent at all. */

@@ -42,11 +42,12 @@ export class ProcessStore implements ObjectStore {
   }
 
   get(key: string, range?: ByteRange): Promise<Buffer> {
-    const { bucket, rng } = this.#parts
+    const { bucket, owner, rng } = this.#parts
     return this.#call('get', [key], (faults) => {
       const content = bucket.contentOf(key)
       if (content === undefined) throw new ObjectStoreError('missing', `the object ${key} is missing`)
       const { position, length } = range ?? { position: 0, length: content.length }
+      for (const listener of bucket.readListeners) listener(key, position, owner.node)
       let bytes = Buffer.from(content.subarray(position, position + length))
       if (bytes.length > 0 && has(faults, 'flip')) bytes[rng.below(bytes.length)]! ^= 1 << rng.below(8)
       if (bytes.length > 0 && has(faults, 'cut')) bytes = bytes.subarray(0, rng.below(bytes.length))

@@ -27,6 +27,8 @@ interface Lifetime {
 export class SimBucket {
   /** Called after each change. */
   readonly listeners: ((change: BucketChange) => void)[] = []
+  /** Called when a process reads an object. */
+  readonly readListeners: ((key: string, position: number, node: string) => void)[] = []
   readonly #scheduler: Scheduler
   readonly #objects = new Map<string, { readonly content: Buffer; readonly lifetime: Lifetime }>()
   readonly #lifetimes: Lifetime[] = []

@@ -1,0 +1,221 @@
+/** The bucket loses or changes an object while a disk has its last copy, and that disk is about to drop it. */
+import { assert } from '@millrace/base'
+import type { ClusterNode } from '../cluster/cluster-node.ts'
+import type { SimCluster } from '../cluster/sim-cluster.ts'
+import { FAILOVER_MS, KEPT_ON_DISK, LOCAL_MS, SHAPE, TIERED_LATER, Topic } from './bucket-topic.ts'
+import { RawProducer } from './raw-producer.ts'
+import { CHANGE_MS, keep, leaderOf, partitionOf, requireAllInSync } from './replicated-topic.ts'
+import { requireRead } from './scripted-client.ts'
+import { restart, type ScriptedScenario } from './scripted-cluster.ts'
+
+const TWO_BROKERS = { ...SHAPE, brokers: 2 }
+
+const HARMS: Record<string, (topic: Topic, key: string, cluster: SimCluster) => void> = {
+  records: (topic, key) => topic.damage(key),
+  index: (topic, key, { world }) => topic.damage(key, world.bucket.contentOf(key)!.indexOf('blocks')),
+  producers: (topic, key) => topic.damage(key, -1),
+  manifest: (topic, _, cluster) => topic.damage(partitionOf(cluster).head!.manifestKey),
+}
+
+const changedBytes = Object.entries(HARMS).map(([part, harm]): ScriptedScenario => ({
+  id: `bucket-changed-${part}`,
+  title: `records are uploaded again before they leave the disk, if the bucket has changed a bit of their ${part}`,
+  shape: SHAPE,
+  script(cluster) {
+    const { world } = cluster
+    const topic = new Topic(cluster, TIERED_LATER)
+    topic.upload('only in the bucket')
+    world.runFor(2 * LOCAL_MS)
+    const key = topic.upload('last copy')
+    harm(topic, key, cluster)
+    world.runFor(2 * LOCAL_MS)
+    const { isOnDisk, fault } = topic.describe()
+    assert(!isOnDisk && fault === '', `the records stay on disk: ${fault}`)
+    assert(topic.objects.at(-1) !== key, 'the object is not replaced')
+    restart(cluster, leaderOf(cluster)!)
+    requireRead(topic.client, topic.kept)
+  },
+}))
+
+/** @returns a list that gets the machine of each download of the object's first block */
+function readersOf({ world }: SimCluster, key: string): string[] {
+  const nodes: string[] = []
+  world.bucket.readListeners.push((read, position, node) => {
+    if (read === key && position === 0) nodes.push(node)
+  })
+  return nodes
+}
+
+const readOnce: ScriptedScenario = {
+  id: 'bucket-read-back-once',
+  title: 'only the leader reads records back, and none that have expired',
+  shape: TWO_BROKERS,
+  script(cluster) {
+    const { world } = cluster
+    const topic = new Topic(cluster, TIERED_LATER)
+    topic.addReplica()
+    const readers = readersOf(cluster, topic.upload('first'))
+    world.runFor(2 * LOCAL_MS)
+    assert(topic.sizeBytes === 0, 'the records stay on disk')
+    assert(readers.join() === leaderOf(cluster)!.plan.name, `the readers are: ${readers.join()}`)
+    topic.client.alterConfigs([{ type: 'topic', name: 'data', set: { 'retention.ms': String(LOCAL_MS) } }])
+    const ofExpired = readersOf(cluster, topic.upload('second'))
+    world.runFor(2 * LOCAL_MS)
+    assert(topic.sizeBytes === 0 && ofExpired.length === 0, 'expired records are read back')
+  },
+}
+
+const lastingDamage: ScriptedScenario = {
+  id: 'bucket-lasting-damage',
+  title: 'while a damaged object stays, the sound ones before it are not read back again and again',
+  shape: SHAPE,
+  script(cluster) {
+    const { world } = cluster
+    const topic = new Topic(cluster, TIERED_LATER)
+    const [sound, key] = ['sound', 'damaged'].map((value) => topic.upload(value))
+    const readers = readersOf(cluster, sound!)
+    topic.damage(key!)
+    world.bucket.fail({ kind: 'failing', operation: 'put' })
+    world.runFor(3 * LOCAL_MS)
+    const { isOnDisk, fault } = topic.describe()
+    assert(isOnDisk && fault.includes(key!), `the status says: ${fault}`)
+    assert(readers.length === 1, `the sound object was read ${readers.length} times`)
+  },
+}
+
+const flippedOnce: ScriptedScenario = {
+  id: 'bucket-read-back-flipped',
+  title: 'a bit that changes on its way causes no second upload',
+  shape: SHAPE,
+  script(cluster) {
+    const { world } = cluster
+    const topic = new Topic(cluster, TIERED_LATER)
+    const key = topic.upload('sound')
+    const readers = readersOf(cluster, key)
+    const heal = world.bucket.fail({ kind: 'flip', keys: /\.data$/ })
+    world.bucket.readListeners.push((read) => read === key && heal())
+    world.runFor(2 * LOCAL_MS)
+    assert(readers.length > 0 && topic.sizeBytes === 0, 'the records stay on disk')
+    assert(topic.objects.at(-1) === key, 'the object is replaced')
+  },
+}
+
+const changedBeforeMove: ScriptedScenario = {
+  id: 'bucket-changed-before-move',
+  title: 'a move that takes all old replicas away copies the records of a damaged object',
+  shape: TWO_BROKERS,
+  script(cluster) {
+    const topic = new Topic(cluster, KEPT_ON_DISK)
+    const [, key] = ['first', 'second', 'third'].map((value) => topic.upload(value))
+    topic.damage(key!)
+    topic.move()
+    cluster.world.runFor(LOCAL_MS)
+    topic.move()
+    assert(topic.faults === '', 'the fault stays')
+    requireRead(topic.client, topic.kept)
+  },
+}
+
+/** Gives the topic a follower that begins at the head. @returns the leader, the follower, and an object that only the leader has on disk */
+function addLateReplica(cluster: SimCluster, topic: Topic): readonly [ClusterNode, ClusterNode, string] {
+  const [, key] = ['first', 'second', 'third'].map((value) => topic.upload(value))
+  topic.addReplica()
+  const old = leaderOf(cluster)!
+  return [old, cluster.brokers.find((node) => node !== old)!, key!]
+}
+
+const changedForFollower: ScriptedScenario = {
+  id: 'bucket-changed-for-follower',
+  title: 'a follower reads the records back that its leader never had',
+  shape: TWO_BROKERS,
+  script(cluster) {
+    const { world } = cluster
+    const topic = new Topic(cluster, TIERED_LATER)
+    const [old, added, key] = addLateReplica(cluster, topic)
+    topic.damage(key)
+    topic.lead(added.id)
+    world.runFor(2 * LOCAL_MS)
+    assert(topic.faults.includes(key), 'the status does not name the object')
+    topic.lead(old.id)
+    world.runFor(2 * LOCAL_MS)
+    assert(topic.faults === '' && topic.sizeBytes === 0, 'the fault stays')
+    requireRead(topic.client, topic.kept)
+  },
+}
+
+/** Elects the follower although it has missed a write. The old leader is down afterwards. */
+function electBehind(
+  { world }: SimCluster,
+  topic: Topic,
+  old: ClusterNode,
+  next: ClusterNode,
+  write: () => void,
+): void {
+  next.stop(() => {})
+  world.runFor(FAILOVER_MS)
+  write()
+  old.kill()
+  next.start()
+  world.runFor(FAILOVER_MS)
+  topic.client.electUncleanly('data')
+  world.runFor(1000)
+}
+
+const uncleanFollower: ScriptedScenario = {
+  id: 'bucket-unclean-follower',
+  title: "after an unclean election, a follower keeps the last copy of records below its leader's start",
+  shape: TWO_BROKERS,
+  script(cluster) {
+    const { world } = cluster
+    const topic = new Topic(cluster, KEPT_ON_DISK)
+    const [old, added, key] = addLateReplica(cluster, topic)
+    electBehind(cluster, topic, old, added, () => {})
+    keep(topic.kept, topic.client, ['after the election'])
+    world.bucket.remove(key)
+    old.start()
+    requireAllInSync(cluster)
+    topic.lead(old.id)
+    assert(topic.backUpInFull() === '', 'no replica can mend the loss')
+    topic.move()
+    requireRead(topic.client, topic.kept)
+  },
+}
+
+const uncleanLeader: ScriptedScenario = {
+  id: 'bucket-unclean-leader',
+  title: 'an unclean leader that must begin at the head keeps a last copy, until the topic accepts the loss',
+  shape: TWO_BROKERS,
+  script(cluster) {
+    const { world } = cluster
+    const topic = new Topic(cluster, KEPT_ON_DISK)
+    topic.addReplica()
+    const old = leaderOf(cluster)!
+    const next = cluster.brokers.find((node) => node !== old)!
+    const batch = { values: ['once'], producerId: 7, producerEpoch: 0, baseSequence: 0 }
+    const offset = new RawProducer(cluster, 'first').append('data', batch)
+    const key = topic.upload('last copy')
+    electBehind(cluster, topic, old, next, () => {
+      topic.upload('missed')
+      topic.damage(key)
+    })
+    const { faults } = topic
+    assert(faults.includes(key) && faults.includes('last copy'), `the status says: ${faults}`)
+    topic.client.alterConfigs([
+      { type: 'topic', name: 'data', set: { 'unclean.leader.election.enable': 'true' } },
+    ])
+    world.runUntil(() => partitionOf(cluster).leader === next.id, CHANGE_MS, 'the election')
+    world.runFor(FAILOVER_MS)
+    assert(new RawProducer(cluster, 'again').append('data', batch) === offset, 'the retry is stored again')
+  },
+}
+
+export const bucketDamageScenarios: readonly ScriptedScenario[] = [
+  ...changedBytes,
+  readOnce,
+  lastingDamage,
+  flippedOnce,
+  changedBeforeMove,
+  changedForFollower,
+  uncleanFollower,
+  uncleanLeader,
+]
