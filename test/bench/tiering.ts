@@ -3,7 +3,8 @@
  *
  *   node --conditions=source test/bench/tiering.ts [--parts writes,reads,replica,memory] [--store garage|minio|folder]
  *
- * - writes: a producer's rate and p99 without a bucket, with one, while it is down, and behind a proxy that stands in for S3.
+ * - writes: a producer's rate and p99 without a bucket, with one, with a short local retention, while it is down, and behind a
+ *   proxy that stands in for S3.
  * - reads: a consumer of old records against a plain download, directly and through that proxy.
  * - replica: the time until a new replica is in sync, with and without tiering.
  * - memory: a broker that has read few objects, and one that has read many.

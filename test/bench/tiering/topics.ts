@@ -40,11 +40,15 @@ export async function read({ bootstrap }: Cluster, topic: string, records: numbe
     }
 }
 
-export async function uploadsOf(admin: Admin, topic: string): Promise<{ bytes: number; lagBytes: number }> {
-  const sums = { bytes: 0, lagBytes: 0 }
+export async function uploadsOf(
+  admin: Admin,
+  topic: string,
+): Promise<{ bytes: number; lagBytes: number; droppedRecords: number }> {
+  const sums = { bytes: 0, lagBytes: 0, droppedRecords: 0 }
   for (const { remote } of (await admin.describeReplicas([topic])).replicas) {
     sums.bytes += remote?.bytes ?? 0
     sums.lagBytes += remote?.lagBytes ?? 0
+    sums.droppedRecords += remote?.localStartOffset ?? 0
   }
   return sums
 }

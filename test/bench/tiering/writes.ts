@@ -26,9 +26,12 @@ const IN_FLIGHT_RECORDS = 4000
 const ROW = {
   plain: 'no bucket',
   up: 'with a bucket',
+  dropping: 'short local retention',
   distant: 'behind the proxy',
   down: 'bucket is down',
 } as const
+/** Uploaded records are read back, and leave the disks, during the load. */
+const SHORT_RETENTION = { 'local.retention.bytes': '1', 'segment.bytes': String(16 * 2 ** 20) }
 const RATE_RATIO_MIN = 0.9
 const P99_RATIO_MAX = 1.5
 
@@ -56,6 +59,7 @@ export async function measureWrites(bucket: Bucket, options: WriteOptions): Prom
   const clusters = new Map<string, Cluster>([
     [ROW.plain, plain],
     [ROW.up, tiered],
+    [ROW.dropping, tiered],
     [ROW.down, tiered],
   ])
   if (distant !== null) clusters.set(ROW.distant, distant)
@@ -70,7 +74,11 @@ export async function measureWrites(bucket: Bucket, options: WriteOptions): Prom
     const name = `writes-${topics++}`
     await using admin = cluster.admin()
     const assignments = BROKERS.map((leader) => [leader, ...BROKERS.filter((id) => id !== leader)])
-    const configs = { 'file.delete.delay.ms': '0', 'remote.storage.enable': String(cluster !== plain) }
+    const configs = {
+      'file.delete.delay.ms': '0',
+      'remote.storage.enable': String(cluster !== plain),
+      ...(row === ROW.dropping && SHORT_RETENTION),
+    }
     await admin.createTopics([{ name, assignments, configs }])
     // This ends the brokers' pause after an outage.
     if (cluster !== plain) await backUp(cluster)
@@ -78,10 +86,10 @@ export async function measureWrites(bucket: Bucket, options: WriteOptions): Prom
     if (row === ROW.down) await bucket.down()
     await settled({ pids })
     const figures = await produce(cluster, name, load, options)
-    const { bytes } = await uploadsOf(admin, name)
+    const { bytes, droppedRecords } = await uploadsOf(admin, name)
     await admin.deleteTopics([name])
     if (row === ROW.down) await bucket.up()
-    return { ...figures, 'uploaded MB': bytes / 1e6 }
+    return { ...figures, 'uploaded MB': bytes / 1e6, 'dropped MB': (droppedRecords * VALUE.length) / 1e6 }
   }
 
   for (const row of clusters.keys()) if (row !== ROW.down) await turn(row, flatOut)
@@ -100,8 +108,9 @@ function judgeWrites(samples: Samples, row: string): void {
   judge(`${row}: ${short(rate)}× the rate`, `≥ ${RATE_RATIO_MIN}×`, rate >= RATE_RATIO_MIN)
   judge(`${row}: ${short(p99)}× the p99`, `≤ ${P99_RATIO_MAX}×`, p99 <= P99_RATIO_MAX)
   if (row === ROW.down) return
-  const share = samples.median(row, 'uploaded MB') / samples.median(row, 'written MB')
-  judge(`${row}: ${short(100 * share)} % of the bytes were uploaded during the load`, 'above 0', share > 0)
+  const fate = row === ROW.dropping ? 'dropped' : 'uploaded'
+  const share = samples.median(row, `${fate} MB`) / samples.median(row, 'written MB')
+  judge(`${row}: ${short(100 * share)} % of the bytes were ${fate} during the load`, 'above 0', share > 0)
 }
 
 async function produce(
