@@ -15,7 +15,7 @@ import { LeaderRecoveryState } from './partition-state.ts'
 import type { PartitionState } from './partition-state.ts'
 import { leastIsrSize, Replica } from './replica.ts'
 import type { ReplicaOptions } from './replica-options.ts'
-import { Follower } from './roles/follower.ts'
+import { type DroppedRange, Follower } from './roles/follower.ts'
 import { Leader } from './roles/leader.ts'
 
 /** A follower as its leader sees it. */
@@ -97,9 +97,9 @@ export class PartitionReplica {
     return this.isr.includes(id) && !log.isCutting && log.damagedFrom === null
   }
 
-  /** Where the leader's log began when this replica started to follow it; null if that is not known. */
-  get leadersFirstStartOffset(): Offset | null {
-    return this.#follower?.leadersFirstStartOffset ?? null
+  /** The records that the leader has dropped while this replica followed it; null until it has answered. */
+  get droppedByLeader(): DroppedRange | null {
+    return this.#follower?.droppedByLeader ?? null
   }
 
   /** Whether this replica follows, and may drop records below its high watermark by itself. */

@@ -36,11 +36,6 @@ export interface Needed {
   readonly object?: ObjectEntry
 }
 
-export interface OffsetRange {
-  readonly from: Offset
-  readonly endOffset: Offset
-}
-
 /** Decides whether a page, an object or a block is entered. */
 type Wanted = (span: Span) => boolean
 
@@ -123,20 +118,25 @@ export class Catalog {
     await this.#lookUps.run(() => this.store.get(key, { position: sizeBytes - 1, length: 1 }))
   }
 
-  /** Throws unless the object is sound now, whatever the cache says. Blocks outside the range are not read. */
-  readBack({ key, object }: Needed, { from, endOffset }: OffsetRange): Promise<void> {
+  /** Throws unless all but the object's blocks are sound now, whatever the cache says. @returns those blocks */
+  async readBack({ key, object }: Needed): Promise<Block[]> {
+    const range = object && { position: object.bytes, length: object.indexBytes + object.producersBytes }
+    const bytes = await this.#readBacks.run(() => this.store.get(key, range))
+    if (object === undefined) {
+      unseal(key, bytes)
+      return []
+    }
+    unseal(key, bytes.subarray(object.indexBytes))
+    const { blocks, aborted } = unseal<ObjectIndex>(key, bytes.subarray(0, object.indexBytes)).fields
+    return blocks.map((block) => ({ ...block, key, aborted }))
+  }
+
+  /** Throws unless the block is sound now. */
+  readBlockBack(block: Block): Promise<void> {
     return this.#readBacks.run(async () => {
-      if (object === undefined) return void unseal(key, await this.store.get(key))
-      const { bytes, indexBytes, producersBytes } = object
-      const trailer = await this.store.get(key, { position: bytes, length: indexBytes + producersBytes })
-      const { blocks } = unseal<ObjectIndex>(key, trailer.subarray(0, indexBytes)).fields
-      unseal(key, trailer.subarray(indexBytes))
-      for (const block of blocks) {
-        if (block.endOffset <= from || block.startOffset >= endOffset) continue
-        const memory = this.#pool.take(block.bytes)
-        await this.download({ ...block, key, aborted: [] }, memory.subarray(0, block.bytes))
-        this.#pool.give(memory)
-      }
+      const memory = this.#pool.take(block.bytes)
+      await this.download(block, memory.subarray(0, block.bytes))
+      this.#pool.give(memory)
     })
   }
 

@@ -1,12 +1,24 @@
 /** Looks whether the bucket still has some records of a head, before a disk counts on that. */
 import type { ObjectStoreError, Offset } from '@millrace/base'
 import type { RemoteHead } from '@millrace/protocol'
-import type { Catalog, Needed, OffsetRange } from './catalog.ts'
+import type { Catalog, Needed } from './catalog.ts'
 import { isLost, withTries } from './sealed.ts'
 
-export interface Look extends OffsetRange {
+export interface OffsetRange {
+  readonly from: Offset
+  readonly endOffset: Offset
+}
+
+/** For each key, the offset up to which its blocks were read back. A look that fails need not download them again. */
+export type SoundEnds = Map<string, Offset>
+
+export interface ReadBack extends OffsetRange {
+  readonly soundEnds: SoundEnds
+}
+
+interface Look extends OffsetRange {
   /** The records that are downloaded and checked. For the others, it is enough that their objects have the right size. */
-  readonly readBack: OffsetRange | null
+  readonly readBack: ReadBack | null
 }
 
 export interface Lost extends Needed {
@@ -41,11 +53,10 @@ export async function firstLost(
   return checkStep()
 }
 
-async function check(catalog: Catalog, needed: Needed, readBack: OffsetRange | null): Promise<Lost | null> {
+async function check(catalog: Catalog, needed: Needed, readBack: ReadBack | null): Promise<Lost | null> {
   const part = readBack === null ? null : partToRead(needed, readBack)
   try {
-    if (part === null) await catalog.probe(needed.key, needed.sizeBytes)
-    else await withTries(() => catalog.readBack(needed, part))
+    await (part === null ? catalog.probe(needed.key, needed.sizeBytes) : read(catalog, needed, part))
     return null
   } catch (error) {
     if (!isLost(error)) throw error
@@ -53,10 +64,23 @@ async function check(catalog: Catalog, needed: Needed, readBack: OffsetRange | n
   }
 }
 
+async function read(
+  catalog: Catalog,
+  needed: Needed,
+  { from, endOffset, soundEnds }: ReadBack,
+): Promise<void> {
+  for (const block of await withTries(() => catalog.readBack(needed))) {
+    const isRead = block.endOffset <= Math.max(from, soundEnds.get(block.key) ?? 0)
+    if (isRead || block.startOffset >= endOffset) continue
+    await withTries(() => catalog.readBlockBack(block))
+    soundEnds.set(block.key, block.endOffset)
+  }
+}
+
 /** An object is read to its end before its first records leave a disk, because only until then can it be uploaded again. */
-function partToRead({ object }: Needed, range: OffsetRange): OffsetRange | null {
+function partToRead({ object }: Needed, range: ReadBack): ReadBack | null {
   if (range.from >= range.endOffset) return null
   if (object === undefined) return range
   if (object.endOffset <= range.from || object.startOffset >= range.endOffset) return null
-  return object.startOffset >= range.from ? { from: range.from, endOffset: object.endOffset } : range
+  return object.startOffset >= range.from ? { ...range, endOffset: object.endOffset } : range
 }

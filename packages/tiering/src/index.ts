@@ -1,5 +1,5 @@
 export { BlockCache } from './block-cache.ts'
-export { Catalog, type OffsetRange } from './catalog.ts'
+export { Catalog } from './catalog.ts'
 export {
   backupStatus,
   type Checkpoint,
@@ -10,7 +10,7 @@ export {
   writeCheckpoint,
 } from './checkpoint.ts'
 export { Draft, type UploadSource } from './draft.ts'
-export { firstLost, type Lost } from './first-lost.ts'
+export { firstLost, type Lost, type OffsetRange, type ReadBack, type SoundEnds } from './first-lost.ts'
 export { type CheckpointName, checkpointName, parseCheckpointKey, topicsFolder } from './keys.ts'
 export { EMPTY_MANIFEST, filledEndOffset, type Manifest, PAGE_OBJECTS } from './layout.ts'
 export { epochAt, fillLog, salvageLog } from './log-filling.ts'

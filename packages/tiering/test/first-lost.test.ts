@@ -8,8 +8,10 @@ async function uploaded(count) {
   for (let at = 0; at < count; at++) await uploads.upload({}, {})
   const { catalog, head, store } = uploads
   const blocks = await Array.fromAsync(catalog.blocks(head, 0))
-  const lostKey = async (readBack) =>
-    (await firstLost(catalog, head, { from: 0, endOffset: head.endOffset, readBack }, () => {}))?.key
+  const lostKey = async (range) => {
+    const readBack = range && { soundEnds: new Map(), ...range }
+    return (await firstLost(catalog, head, { from: 0, endOffset: head.endOffset, readBack }, () => {}))?.key
+  }
   return { store, head, blocks, lostKey }
 }
 
@@ -53,4 +55,16 @@ test('a missing object is noticed outside of the range too', async () => {
   const { store, blocks, lostKey } = await uploaded(3)
   store.objects.delete(blocks[4].key)
   expect(await lostKey({ from: 0, endOffset: 4 })).toBe(blocks[4].key)
+})
+
+test('a second look downloads only the damaged block, and each index', async () => {
+  const { store, head, blocks, lostKey } = await uploaded(3)
+  const all = { from: 0, endOffset: head.endOffset, soundEnds: new Map() }
+  const { key, position } = blocks[3]
+  flip(store, key, position)
+  expect(await lostKey(all)).toBe(key)
+  flip(store, key, position)
+  store.gets = []
+  expect(await lostKey(all)).toBeUndefined()
+  expect(store.gets).toEqual([head.manifestKey, blocks[0].key, key, blocks[4].key, key])
 })

@@ -35,7 +35,7 @@ export const tieringMutants: readonly Mutant[] = [
     trap: 0,
     foundBy: 'scenario bucket-last-copy',
     title: 'Local segments go although the bucket has lost their objects',
-    edits: [{ file: LOCAL_RETENTION, find: 'if (lost === null) return', replace: 'return' }],
+    edits: [{ file: LOCAL_RETENTION, find: 'if (lost === null) {', replace: '{' }],
   },
   {
     id: 'dropped-unread',
@@ -49,14 +49,29 @@ export const tieringMutants: readonly Mutant[] = [
     trap: 0,
     foundBy: 'scenario bucket-changed-for-follower',
     title: 'A follower counts on its leader to read back records that the leader never had',
-    edits: [{ file: LOCAL_RETENTION, find: 'replica.leadersFirstStartOffset', replace: '0' }],
+    edits: [{ file: LOCAL_RETENTION, find: 'Math.min(endOffset, byLeader.from)', replace: '0' }],
+  },
+  {
+    id: 'dropped-during-draft',
+    trap: 0,
+    foundBy: 'scenario bucket-changed-draft',
+    title: 'Records leave the disk while unchecked objects replace the checked ones',
+    edits: [
+      {
+        file: LOCAL_RETENTION,
+        find: 'uploader?.isReplacing(head) ?? !replica',
+        replace: 'uploader === null && !replica',
+      },
+    ],
   },
   {
     id: 'moved-unread',
     trap: 0,
     foundBy: 'scenario bucket-changed-before-move',
     title: 'A move takes the last copies away without reading their objects',
-    edits: [{ file: LOG_GATE, find: 'config.readsBack && !isAnyKept', replace: 'false' }],
+    edits: [
+      { file: 'packages/partition/src/remote/filling-checks.ts', find: '!isAnyKept', replace: 'false' },
+    ],
   },
   {
     id: 'leader-drops-own',

@@ -65,21 +65,118 @@ const readOnce: ScriptedScenario = {
   },
 }
 
+function requireCalmFault(cluster: SimCluster, topic: Topic, sound: readonly string[], fault: string): void {
+  const readers = sound.map((key) => readersOf(cluster, key))
+  cluster.world.runFor(6 * LOCAL_MS)
+  const { faults } = topic
+  assert(faults.includes(fault), `the status says: ${faults}`)
+  const counts = readers.map(({ length }) => length)
+  assert(
+    counts.every((count) => count === 1),
+    `the sound objects were read ${counts.join(' and ')} times`,
+  )
+}
+
 const lastingDamage: ScriptedScenario = {
   id: 'bucket-lasting-damage',
-  title: 'while a damaged object stays, the sound ones before it are not read back again and again',
+  title: 'while a damaged object stays, the sound ones around it are not read back again and again',
+  shape: TWO_BROKERS,
+  script(cluster) {
+    const topic = new Topic(cluster, TIERED_LATER)
+    const [, added, key] = addLateReplica(cluster, topic)
+    topic.damage(key)
+    topic.lead(added.id)
+    requireCalmFault(cluster, topic, topic.objects.slice(0, 1), key)
+  },
+}
+
+const failingReadBack: ScriptedScenario = {
+  id: 'bucket-failing-read-back',
+  title: 'a read back that fails shows in the status although uploads work, and keeps its progress',
+  shape: SHAPE,
+  script(cluster) {
+    const topic = new Topic(cluster, TIERED_LATER)
+    const [before, key, after] = ['before', 'failing', 'after'].map((value) => topic.upload(value))
+    cluster.world.bucket.fail({ kind: 'failing', operation: 'get', keys: new RegExp(key!) })
+    requireCalmFault(cluster, topic, [before!, after!], 'stay on disk')
+  },
+}
+
+const waitAtGate: ScriptedScenario = {
+  id: 'bucket-changed-for-late-follower',
+  title:
+    "a follower that is behind its leader's disk keeps the last copy of a changed object, and reads the others once",
+  shape: TWO_BROKERS,
+  script(cluster) {
+    const { world, brokers } = cluster
+    const topic = new Topic(cluster, { ...KEPT_ON_DISK, ...TIERED_LATER })
+    topic.addReplica()
+    const follower = brokers.find((node) => node !== leaderOf(cluster))!
+    const [sound, key] = ['sound', 'last copy'].map((value) => topic.upload(value))
+    follower.kill()
+    world.runFor(FAILOVER_MS)
+    topic.upload('missed')
+    world.runFor(2 * LOCAL_MS)
+    topic.damage(key!)
+    topic.client.alterConfigs([{ type: 'topic', name: 'data', set: { 'local.retention.ms': '-2' } }])
+    follower.start()
+    requireCalmFault(cluster, topic, [sound!], 'last copy')
+  },
+}
+
+const changedDraft: ScriptedScenario = {
+  id: 'bucket-changed-draft',
+  title:
+    'records stay on disk while a full backup replaces their objects, so that the new ones are read back',
   shape: SHAPE,
   script(cluster) {
     const { world } = cluster
     const topic = new Topic(cluster, TIERED_LATER)
-    const [sound, key] = ['sound', 'damaged'].map((value) => topic.upload(value))
-    const readers = readersOf(cluster, sound!)
-    topic.damage(key!)
-    world.bucket.fail({ kind: 'failing', operation: 'put' })
-    world.runFor(3 * LOCAL_MS)
-    const { isOnDisk, fault } = topic.describe()
-    assert(isOnDisk && fault.includes(key!), `the status says: ${fault}`)
-    assert(readers.length === 1, `the sound object was read ${readers.length} times`)
+    const old = topic.upload('acknowledged')
+    const heal = world.bucket.fail({ kind: 'failing', operation: 'put', keys: /\.manifest$/ })
+    topic.backUpInFull(1000)
+    topic.damage(topic.objects.find((key) => key !== old)!)
+    world.runFor(2 * LOCAL_MS)
+    heal()
+    world.runFor(6 * LOCAL_MS)
+    assert(topic.sizeBytes === 0, 'the records stay on disk')
+    requireRead(topic.client, topic.kept)
+  },
+}
+
+/** Gives the topic a follower, and a leader that can't read the bucket. @returns the key of a record on both disks */
+function blindLeader(cluster: SimCluster, topic: Topic): string {
+  topic.addReplica()
+  const key = topic.upload('acknowledged')
+  cluster.world.bucket.fail({ kind: 'failing', operation: 'get', node: leaderOf(cluster)!.plan.name })
+  return key
+}
+
+const removedLeader: ScriptedScenario = {
+  id: 'bucket-removed-leader',
+  title:
+    'a follower keeps its records until its leader has read them back, because that leader may be removed',
+  shape: { ...TWO_BROKERS, retentionCheckMs: 1000 },
+  script(cluster) {
+    const topic = new Topic(cluster, { ...KEPT_ON_DISK, ...TIERED_LATER })
+    topic.damage(blindLeader(cluster, topic))
+    cluster.world.runFor(2 * LOCAL_MS)
+    topic.move()
+    cluster.world.runFor(LOCAL_MS)
+    requireRead(topic.client, topic.kept)
+  },
+}
+
+const patientFollower: ScriptedScenario = {
+  id: 'bucket-patient-follower',
+  title: "a follower reads its records back by itself if its leader doesn't for a long time",
+  shape: { ...TWO_BROKERS, retentionCheckMs: 60_000 },
+  script(cluster) {
+    const topic = new Topic(cluster, { ...KEPT_ON_DISK, ...TIERED_LATER })
+    const readers = readersOf(cluster, blindLeader(cluster, topic))
+    const { sizeBytes } = topic
+    cluster.world.runFor(18 * 60_000)
+    assert(readers.length === 1 && topic.sizeBytes === sizeBytes / 2, 'the follower keeps its records')
   },
 }
 
@@ -196,7 +293,7 @@ const uncleanLeader: ScriptedScenario = {
     const key = topic.upload('last copy')
     electBehind(cluster, topic, old, next, () => {
       topic.upload('missed')
-      topic.damage(key)
+      world.bucket.remove(key)
     })
     const { faults } = topic
     assert(faults.includes(key) && faults.includes('last copy'), `the status says: ${faults}`)
@@ -213,6 +310,11 @@ export const bucketDamageScenarios: readonly ScriptedScenario[] = [
   ...changedBytes,
   readOnce,
   lastingDamage,
+  failingReadBack,
+  waitAtGate,
+  changedDraft,
+  removedLeader,
+  patientFollower,
   flippedOnce,
   changedBeforeMove,
   changedForFollower,

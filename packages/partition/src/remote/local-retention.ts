@@ -4,11 +4,10 @@
  * start, because the leader may have begun at a head long ago.
  *
  * Invariants: a segment goes only after its objects were just seen in the cluster's bucket. So none goes during an outage,
- * because the bucket may never return. Its records were also read back, unless they have expired or the leader does that.
+ * because the bucket may never return. Its records were also read back, here or by the leader, unless they have expired.
  */
 import { ObjectStoreError, type Offset } from '@millrace/base'
-import type { RemoteHead } from '@millrace/protocol'
-import { firstLost, LOSS_ADVICE, type Lost, type OffsetRange } from '@millrace/tiering'
+import { firstLost, LOSS_ADVICE, type OffsetRange, type ReadBack, type SoundEnds } from '@millrace/tiering'
 import {
   headOf,
   InterruptedError,
@@ -19,12 +18,18 @@ import type { Uploader } from './uploader.ts'
 
 const LEADERS_HOPE = 'The broker tries to upload it again'
 const FOLLOWERS_HOPE = 'This follower has its records: make it the leader, and it uploads them again'
+/** A follower waits this long for its leader to read records back. The leader's segments may end elsewhere, or its answer get lost. */
+const PATIENCE_MS = 15 * 60_000
+/** Objects that are replaced during a lasting fault would otherwise be remembered for ever. */
+const SOUND_ENDS_MAX = 100_000
 
 export class LocalRetention {
   readonly #partition: RemotePartition
   readonly #dependencies: RemoteDependencies
-  /** The first offset of the lost object that the last look has found; null if it found none. */
-  #lostOffset: Offset | null = null
+  /** The progress since the last look that succeeded. */
+  readonly #soundEnds: SoundEnds = new Map()
+  /** Since when this follower's records below `endOffset` wait for its leader. */
+  #waiting: { readonly endOffset: Offset; readonly sinceMs: number } | null = null
 
   constructor(partition: RemotePartition, dependencies: RemoteDependencies) {
     this.#partition = partition
@@ -34,72 +39,83 @@ export class LocalRetention {
   /**
    * @param uploader null for a follower
    * @param looksAtAll it also checks the objects of the records that stay
-   * @throws ObjectStoreError, DiskError, InterruptedError
+   * @returns false if it could not look. @throws ObjectStoreError, DiskError, InterruptedError
    */
-  async apply(uploader: Uploader | null, looksAtAll: boolean): Promise<void> {
-    const { log, settings } = this.#partition
-    const { clock, isBucketShared } = this.#dependencies
-    this.#check(uploader)
+  async apply(uploader: Uploader | null, looksAtAll: boolean): Promise<boolean> {
+    const { log, replica } = this.#partition
+    const { catalog, isBucketShared } = this.#dependencies
     const head = headOf(this.#partition)
-    const dueOffset = log.retainedStart(clock.wallMs(), this.#uploadedEndOffset, settings.localRetention)
+    const check = (): void => {
+      if (uploader?.isReplacing(head) ?? !replica.mayDropAsFollower) throw new InterruptedError()
+      uploader?.changes.check()
+    }
+    check()
+    const byLeader = looksAtAll ? null : replica.droppedByLeader
+    const dueOffset = this.#dueOffset(byLeader)
     const endOffset = looksAtAll && head.isTiered ? head.endOffset : dueOffset
-    if (endOffset <= log.logStartOffset || !(await isBucketShared())) return
-    this.#check(uploader)
+    if (endOffset <= log.logStartOffset) return true
+    if (!(await isBucketShared())) return false
+    check()
     const range = { from: Math.max(head.startOffset, log.logStartOffset) as Offset, endOffset }
-    const readBack = this.#toReadBack(range, uploader === null && !looksAtAll)
     const dropBelow = (offset: Offset): void => {
-      this.#check(uploader)
+      check()
       this.#partition.dropExpired(Math.min(offset, this.#uploadedEndOffset) as Offset)
     }
-    const lost = await this.#look(head, range, readBack, dropBelow)
-    if (lost === null) return dropBelow(dueOffset)
+    if (this.#soundEnds.size > SOUND_ENDS_MAX) this.#soundEnds.clear()
+    // A long backlog frees some space after each step.
+    const lost = await firstLost(
+      catalog,
+      head,
+      { ...range, readBack: this.#toReadBack(range, byLeader) },
+      dropBelow,
+    )
+    if (lost === null) {
+      this.#soundEnds.clear()
+      dropBelow(dueOffset)
+      return true
+    }
     const isOnDisk = Math.max(lost.startOffset, head.startOffset) >= log.logStartOffset
     if (isOnDisk) uploader?.replaceObjectsOf(head)
     const hope = isOnDisk ? `${uploader === null ? FOLLOWERS_HOPE : LEADERS_HOPE}. If the fault stays: ` : ''
     throw new ObjectStoreError(lost.error.failure, `${lost.error.message}. ${hope}${LOSS_ADVICE}`)
   }
 
-  /** @param trustsLeader the records that the leader had on disk are left out, because it keeps them until it has read them */
-  #toReadBack({ from, endOffset }: OffsetRange, trustsLeader: boolean): OffsetRange | null {
-    const { log, replica } = this.#partition
+  /** A follower waits until its leader has read the records back, so that the bucket serves them only once. */
+  #dueOffset(byLeader: OffsetRange | null): Offset {
+    const { log, settings } = this.#partition
     const { clock, config } = this.#dependencies
-    if (!config.readsBack) return null
-    const expiredEndOffset = log.retainedStart(clock.wallMs(), this.#uploadedEndOffset)
-    const leadersFrom = (trustsLeader ? replica.leadersFirstStartOffset : null) ?? endOffset
-    return {
-      from: Math.max(from, expiredEndOffset) as Offset,
-      endOffset: Math.min(endOffset, leadersFrom) as Offset,
+    const dueBelow = (limit: number): Offset =>
+      log.retainedStart(
+        clock.wallMs(),
+        Math.min(limit, this.#uploadedEndOffset) as Offset,
+        settings.localRetention,
+      )
+    const dueOffset = dueBelow(Infinity)
+    if (byLeader === null || !config.readsBack || dueOffset <= byLeader.endOffset) {
+      this.#waiting = null
+      return dueOffset
     }
+    if (this.#waiting === null || this.#waiting.endOffset <= Math.max(byLeader.endOffset, log.logStartOffset))
+      this.#waiting = { endOffset: dueOffset, sinceMs: clock.monoMs() }
+    return clock.monoMs() - this.#waiting.sinceMs >= PATIENCE_MS ? dueOffset : dueBelow(byLeader.endOffset)
   }
 
-  async #look(
-    head: RemoteHead,
-    range: OffsetRange,
-    readBack: OffsetRange | null,
-    dropBelow: (offset: Offset) => void,
-  ): Promise<Lost | null> {
-    const { catalog } = this.#dependencies
-    const from = this.#lostOffset
-    // While a loss lasts, each pass would download the objects before it again.
-    if (from !== null && from > range.from && from < range.endOffset) {
-      const known = { from, endOffset: (from + 1) as Offset, readBack }
-      const lost = await firstLost(catalog, head, known, () => {})
-      if (lost?.object !== undefined) return lost
-    }
-    // A long backlog frees some space after each step.
-    const lost = await firstLost(catalog, head, { ...range, readBack }, dropBelow)
-    this.#lostOffset = lost?.startOffset ?? null
-    return lost
+  /** @param byLeader the leader has read these records back */
+  #toReadBack(range: OffsetRange, byLeader: OffsetRange | null): ReadBack | null {
+    const { clock, config } = this.#dependencies
+    if (!config.readsBack) return null
+    const expiredEndOffset = this.#partition.log.retainedStart(clock.wallMs(), this.#uploadedEndOffset)
+    let from = Math.max(range.from, expiredEndOffset) as Offset
+    let { endOffset } = range
+    if (byLeader !== null && byLeader.endOffset >= endOffset)
+      endOffset = Math.min(endOffset, byLeader.from) as Offset
+    else if (byLeader !== null && byLeader.from <= from) from = Math.max(from, byLeader.endOffset) as Offset
+    return { from, endOffset, soundEnds: this.#soundEnds }
   }
 
   get #uploadedEndOffset(): Offset {
     const { settings, highWatermark } = this.#partition
     const { isTiered, endOffset } = headOf(this.#partition)
     return (isTiered && settings.isTiered ? Math.min(endOffset, highWatermark) : 0) as Offset
-  }
-
-  #check(uploader: Uploader | null): void {
-    if (uploader !== null) uploader.changes.check()
-    else if (!this.#partition.replica.mayDropAsFollower) throw new InterruptedError()
   }
 }

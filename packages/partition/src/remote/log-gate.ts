@@ -7,23 +7,15 @@
  * - It follows a tiered partition, and its leader no longer has the next records on disk, or can't check the last ones.
  * - It follows a tiered partition, and is empty. This only saves time, so it is given up if the bucket fails.
  *
- * Invariants: the replica's core is stopped while the log is being filled. A tiered replica drops its records, and skips
- * those of its leader, only if it has just checked their objects. It may replace that leader, and then no disk has them.
+ * Invariant: the replica's core is stopped while the log is being filled.
  */
 import { backoffMs, type BackoffOptions, DiskError, ObjectStoreError, type Offset } from '@millrace/base'
 import type { RemoteHead } from '@millrace/protocol'
 import { type FetchAnswer, isKnownToMatch, LeaderRecoveryState } from '@millrace/replication'
 import { CorruptLogError } from '@millrace/storage'
-import {
-  epochAt,
-  filledEndOffset,
-  fillLog,
-  firstLost,
-  isLost,
-  LOSS_ADVICE,
-  salvageLog,
-} from '@millrace/tiering'
+import { epochAt, filledEndOffset, fillLog, isLost, LOSS_ADVICE, salvageLog } from '@millrace/tiering'
 import type { ReplicaGate } from '../replica/replica-dependencies.ts'
+import { FillingChecks } from './filling-checks.ts'
 import { headOf, InterruptedError, nameOf, NO_HEAD, pause } from './remote-dependencies.ts'
 import type { RemoteDependencies, RemotePartition } from './remote-dependencies.ts'
 
@@ -36,8 +28,6 @@ const TRIES_MIN = 3
 const OUTAGE_MS_MAX = 5 * 60_000
 const BACKUPS_ADVICE = '. To go on with the records on disk, set remote.backup.enable=false for a while'
 const ACCEPT_ADVICE = '. To go on without it, set unclean.leader.election.enable=true for the topic'
-const LAST_COPY_ADVICE =
-  'This replica may have the last copy of its records, which `millrace log dump` prints'
 
 export class LogGate implements ReplicaGate {
   /** Why the filling has to be tried again; null if nothing has failed. */
@@ -176,12 +166,13 @@ export class LogGate implements ReplicaGate {
 
   async #fill(): Promise<void> {
     const { fillings, report, clock } = this.#dependencies
+    const checks = new FillingChecks(this.#partition, this.#dependencies, this.#check)
     let failingSinceMs: number | undefined
     this.#isFilling = true
     let isSalvaging = this.#hasSalvaged && this.#isFollowing && this.#partition.settings.acceptsLoss
     for (let failures = 1; ; failures++) {
       try {
-        await fillings.run(() => this.#fillOnce(isSalvaging))
+        await fillings.run(() => this.#fillOnce(isSalvaging, checks))
         break
       } catch (error) {
         if (error instanceof InterruptedError) return
@@ -221,17 +212,15 @@ export class LogGate implements ReplicaGate {
     return isBeingCut && failure === null
   }
 
-  async #fillOnce(isSalvaging: boolean): Promise<void> {
+  async #fillOnce(isSalvaging: boolean, checks: FillingChecks): Promise<void> {
     const { catalog, logger } = this.#dependencies
     const { log } = this.#partition
-    const check = (): void => {
-      if (this.#isClosed) throw new InterruptedError()
-    }
+    const check = this.#check
     // The caller is still stopping the core.
     await pause(this.#dependencies, 0)
     check()
     if (!this.#isNeeded && !this.#isUnfinished) return
-    const head = await this.#soundPartOf(this.#wantedHead, isSalvaging, check)
+    const head = await this.#soundPartOf(this.#wantedHead, isSalvaging, checks)
     const { logEndOffset: hadEndOffset, producerCount } = log
     const filling = { catalog, log, head, check }
     if (!isSalvaging) await fillLog(filling)
@@ -253,50 +242,28 @@ export class LogGate implements ReplicaGate {
   }
 
   /** For a follower, the head ends before the first lost object that its leader can replace. A salvage trusts no object. */
-  async #soundPartOf(head: RemoteHead, isSalvaging: boolean, check: () => void): Promise<RemoteHead> {
-    const { catalog, report, config } = this.#dependencies
-    const { log, image } = this.#partition
-    if (head.isTiered && !isSalvaging) await this.#requireOwnObjects(head, check)
+  async #soundPartOf(head: RemoteHead, isSalvaging: boolean, checks: FillingChecks): Promise<RemoteHead> {
+    const { log } = this.#partition
+    if (head.isTiered && !isSalvaging) await checks.requireOwnObjects(head)
     if (!this.#isFollowing || this.#leaderStartOffset === null) return head
     const from = Math.max(head.startOffset, this.#leaderStartOffset, log.logEndOffset) as Offset
     if (isSalvaging) return from < head.endOffset ? endingAt(head, from) : head
-    const skipped = { from, endOffset: head.endOffset }
-    // A replica that stays reads its records back when it drops them. One that is moved away doesn't.
-    const isAnyKept = image.replicas.some(
-      (id) => !image.addingReplicas.includes(id) && !image.removingReplicas.includes(id),
-    )
-    const readBack = config.readsBack && !isAnyKept ? skipped : null
-    const lost = await firstLost(catalog, head, { ...skipped, readBack }, check)
-    check()
+    const lost = await checks.firstSkippedLoss(head, from)
     if (lost === null) return head
     const { startOffset, object, error } = lost
     this.loss = `${error.message}. \`millrace backup now --full\` uploads the leader's records again`
     const canBeginThere = object !== undefined && startOffset >= from && startOffset > head.startOffset
     if (!canBeginThere) throw new ObjectStoreError(error.failure, `${error.message}. ${LOSS_ADVICE}`)
-    report(nameOf(this.#partition), error, 'the records of a lost object are copied from the leader')
+    this.#dependencies.report(
+      nameOf(this.#partition),
+      error,
+      'the records of a lost object are copied from the leader',
+    )
     return endingAt(head, startOffset)
   }
 
-  /** The filling drops this log's records, and no other disk may have them. */
-  async #requireOwnObjects(head: RemoteHead, check: () => void): Promise<void> {
-    const { catalog, config, logger } = this.#dependencies
-    const { log } = this.#partition
-    const own = {
-      from: Math.max(head.startOffset, log.logStartOffset) as Offset,
-      endOffset: log.logEndOffset,
-    }
-    if (own.from >= own.endOffset) return
-    // A download would only delay a topic that goes on in any case.
-    const readBack = config.readsBack && !this.#partition.settings.acceptsLoss ? own : null
-    const lost = await firstLost(catalog, head, { ...own, readBack }, check)
-    if (lost === null) return
-    const { failure, message: reason } = lost.error
-    if (!this.#partition.settings.acceptsLoss)
-      throw new ObjectStoreError(failure, `${reason}. ${LAST_COPY_ADVICE}. ${LOSS_ADVICE}`)
-    logger.error(
-      { ...nameOf(this.#partition), reason },
-      'the records of a lost object are dropped from this disk too',
-    )
+  readonly #check = (): void => {
+    if (this.#isClosed) throw new InterruptedError()
   }
 }
 

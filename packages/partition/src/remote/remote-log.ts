@@ -225,10 +225,8 @@ export class RemoteLog implements PartitionObserver {
     } catch (error) {
       if (error instanceof InterruptedError) return
       if (!(error instanceof ObjectStoreError || error instanceof DiskError)) throw error
-      const isOutage = error instanceof ObjectStoreError && error.failure === 'unavailable'
-      // A leader's uploads show an outage.
-      if (!isOutage || !this.#partition.isLed) pass.fault = `${pass.effect}: ${error.message}`
-      if (isOutage) this.#retrySoon()
+      pass.fault = `${pass.effect}: ${error.message}`
+      if (error instanceof ObjectStoreError && error.failure === 'unavailable') this.#retrySoon()
       this.#dependencies.report(nameOf(this.#partition), error, pass.effect)
     } finally {
       pass.isRunning = false
@@ -248,8 +246,8 @@ export class RemoteLog implements PartitionObserver {
   /** The gate's loss stays until a look finds all objects of this disk's records. */
   async #retainLocally(uploader: Uploader | null): Promise<void> {
     const { loss } = this.gate
-    await this.#localRetention.apply(uploader, loss !== null)
-    if (this.gate.loss === loss) this.gate.loss = null
+    const hasLooked = await this.#localRetention.apply(uploader, loss !== null)
+    if (hasLooked && this.gate.loss === loss) this.gate.loss = null
   }
 
   #followHead(): void {

@@ -111,6 +111,11 @@ export class Uploader {
     this.#isAskedAnew ||= number >= this.#replacedNumber
   }
 
+  /** Whether objects of this head are being replaced, or have been. A check of them says nothing about the new ones. */
+  isReplacing({ number }: RemoteHead): boolean {
+    return this.#drafting?.isAnew === true || number < this.#replacedNumber
+  }
+
   /** The step that is due; null if none is. Don't call it while a step runs. @throws DiskError */
   nextStep(): UploadStep | null {
     const head = headOf(this.partition)

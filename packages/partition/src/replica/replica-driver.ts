@@ -199,8 +199,8 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
     return this.#core.isReadableFollower && this.highWatermark <= this.log.logEndOffset
   }
 
-  get leadersFirstStartOffset(): Offset | null {
-    return this.#core.leadersFirstStartOffset
+  get droppedByLeader(): PartitionReplica['droppedByLeader'] {
+    return this.#core.droppedByLeader
   }
 
   get mayDropAsFollower(): boolean {

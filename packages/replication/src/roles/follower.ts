@@ -21,12 +21,15 @@ import { UnflushedAnswers } from '../unflushed-answers.ts'
 const LARGE_ANSWER_BYTES = 64 * 1024
 const SLOW_FLUSH_MS = 20
 
+export interface DroppedRange {
+  readonly from: Offset
+  readonly endOffset: Offset
+}
+
 export class Follower {
   readonly kind = 'follower'
   readonly leaderEpoch: LeaderEpoch
   readonly leaderId: NodeId
-  /** The leader's log start in its first answer that accepted this log; null until then. */
-  leadersFirstStartOffset: Offset | null = null
   readonly #replica: Replica
   readonly #stop: (why: string) => void
   #isUnclean: boolean
@@ -53,6 +56,8 @@ export class Follower {
   /** The leader's high watermark and log start. This replica follows both, as far as its own log reaches. */
   #leaderHighWatermark: Offset = NO_OFFSET
   #leaderLogStartOffset: Offset = NO_OFFSET
+  /** The leader's log start in the first answer that accepted this log. */
+  #leaderFirstStartOffset: Offset | null = null
   /** This log keeps its records below the leader's start. See `ReplicationConfig.isTiered`. */
   #keepsStart = false
   /** The offset to fetch from when this log is empty and the leader's log starts inside a batch. */
@@ -74,6 +79,11 @@ export class Follower {
   /** Whether the leader has committed without this replica. A hanging disk also holds up the metadata that says so. */
   get isLeftBehind(): boolean {
     return this.#leaderHighWatermark > this.#replica.acknowledgedEndOffset
+  }
+
+  get droppedByLeader(): DroppedRange | null {
+    const from = this.#leaderFirstStartOffset
+    return from === null ? null : { from, endOffset: this.#leaderLogStartOffset }
   }
 
   onEnter(): void {
@@ -262,7 +272,7 @@ export class Follower {
     if (highWatermark > this.#leaderHighWatermark) this.#leaderHighWatermark = highWatermark
     if (logStartOffset > this.#leaderLogStartOffset) this.#leaderLogStartOffset = logStartOffset
     this.#keepsStart = isTiered
-    this.leadersFirstStartOffset ??= logStartOffset
+    this.#leaderFirstStartOffset ??= logStartOffset
     if (this.#isUnclean && highWatermark !== NO_OFFSET) replica.log.forgiveLoss(this.#leaderHighWatermark)
     this.#follow()
   }

@@ -219,7 +219,8 @@ export class Leader {
     this.#maybeRaiseHighWatermark()
     this.#maybeReleaseDeletions()
     if (this.#mayChangeIsr(follower)) this.#maybePropose()
-    if (this.#hasNewsFor(fetch) || this.#readersWaitAt(follower, fetch)) this.#replyRecords(follower, fetch)
+    if (this.#hasNewsFor(follower, fetch) || this.#readersWaitAt(follower, fetch))
+      this.#replyRecords(follower, fetch)
     else follower.waiting = fetch
     this.#maybeHandOver()
   }
@@ -272,14 +273,16 @@ export class Leader {
   #tellRecords(): void {
     for (const follower of this.#followers) {
       const { waiting } = follower
-      if (waiting !== null && this.#hasNewsFor(waiting)) this.#replyRecords(follower, waiting)
+      if (waiting !== null && this.#hasNewsFor(follower, waiting)) this.#replyRecords(follower, waiting)
     }
   }
 
-  #hasNewsFor(fetch: FollowerFetch): boolean {
-    const { log } = this.#replica
+  #hasNewsFor({ toldStartOffset }: FollowerProgress, fetch: FollowerFetch): boolean {
+    const { log, config } = this.#replica
     const { logStartOffset, highWatermark, isDiskFull = false } = fetch
     if (readOffsetOf(fetch) < (isDiskFull ? log.logStartOffset : log.logEndOffset)) return true
+    // A tiered follower waits for our start to move before it moves its own.
+    if (config.isTiered === true && toldStartOffset < log.logStartOffset) return true
     return this.#missesStart(logStartOffset, highWatermark)
   }
 
@@ -303,6 +306,7 @@ export class Leader {
     const { logStartOffset, logEndOffset, highWatermark, epochBeforeStart } = this.#replica.log
     follower.waiting = null
     follower.highWatermark = highWatermark
+    follower.toldStartOffset = logStartOffset
     const offset = readOffsetOf(fetch)
     // The new log start is past the follower's end.
     if (offset < logStartOffset) return this.#reply(fetch, outOfRange(logStartOffset))

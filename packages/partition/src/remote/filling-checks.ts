@@ -1,0 +1,74 @@
+/**
+ * Checks the objects that a filling counts on: those of the records that it drops, and of those that it skips on the
+ * leader's disk. The replica may replace that leader, and then no disk has them. It lasts for all tries of one filling.
+ */
+import { ObjectStoreError, type Offset } from '@millrace/base'
+import type { RemoteHead } from '@millrace/protocol'
+import { firstLost, LOSS_ADVICE, type Lost, type OffsetRange, type SoundEnds } from '@millrace/tiering'
+import { nameOf, type RemoteDependencies, type RemotePartition } from './remote-dependencies.ts'
+
+const LAST_COPY_ADVICE =
+  'This replica may have the last copy of its records, which `millrace log dump` prints'
+
+export class FillingChecks {
+  readonly #partition: RemotePartition
+  readonly #dependencies: RemoteDependencies
+  readonly #check: () => void
+  readonly #soundEnds: SoundEnds = new Map()
+
+  /** @param check throws if the filling must end */
+  constructor(partition: RemotePartition, dependencies: RemoteDependencies, check: () => void) {
+    this.#partition = partition
+    this.#dependencies = dependencies
+    this.#check = check
+  }
+
+  /** @throws ObjectStoreError if an object of this log's records is lost, unless the topic accepts that */
+  async requireOwnObjects(head: RemoteHead): Promise<void> {
+    const { log, image, settings } = this.#partition
+    const own = {
+      from: Math.max(head.startOffset, log.logStartOffset) as Offset,
+      endOffset: log.logEndOffset,
+    }
+    if (own.from >= own.endOffset) return
+    // Writes wait for a leader, so it downloads nothing. Nor does a topic that would go on in any case.
+    const isLeader = image.leader === this.#dependencies.nodeId
+    const lost = await this.#firstLost(head, own, !isLeader && !settings.acceptsLoss)
+    const fields = { ...nameOf(this.#partition), startOffset: own.from, endOffset: own.endOffset }
+    const { logger } = this.#dependencies
+    if (lost === null) {
+      if (isLeader)
+        logger.warn(
+          fields,
+          'a leader drops its records for those in the bucket: check them with `millrace backup verify`',
+        )
+      return
+    }
+    const { failure, message: reason } = lost.error
+    // The setting may have changed during the look.
+    if (this.#partition.settings.acceptsLoss)
+      return logger.error(
+        { ...fields, reason },
+        'the records of a lost object are dropped from this disk too',
+      )
+    // A partition without a leader can't delete records.
+    const advice = isLeader ? 'Put the object back' : LOSS_ADVICE
+    throw new ObjectStoreError(failure, `${reason}. ${LAST_COPY_ADVICE}. ${advice}`)
+  }
+
+  /** @param from the first offset that the leader has on disk, and this follower lacks */
+  firstSkippedLoss(head: RemoteHead, from: Offset): Promise<Lost | null> {
+    const { replicas, addingReplicas, removingReplicas } = this.#partition.image
+    // A replica that is moved away reads nothing back.
+    const isAnyKept = replicas.some((id) => !addingReplicas.includes(id) && !removingReplicas.includes(id))
+    return this.#firstLost(head, { from, endOffset: head.endOffset }, !isAnyKept)
+  }
+
+  async #firstLost(head: RemoteHead, range: OffsetRange, readsBack: boolean): Promise<Lost | null> {
+    const { catalog, config } = this.#dependencies
+    const readBack = readsBack && config.readsBack ? { ...range, soundEnds: this.#soundEnds } : null
+    const lost = await firstLost(catalog, head, { ...range, readBack }, this.#check)
+    this.#check()
+    return lost
+  }
+}
