@@ -4,7 +4,7 @@ import { Producer } from '@millrace/producer-client'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 import { FAILOVER_MS } from './bucket-topic.ts'
 import { RawProducer } from './raw-producer.ts'
-import { CHANGE_MS, keep, leaderOf, requireAllInSync } from './replicated-topic.ts'
+import { CHANGE_MS, keep, leaderOf, partitionOf, requireAllInSync } from './replicated-topic.ts'
 import { requireRead, ScriptedClient } from './scripted-client.ts'
 import { type ScriptedScenario, separate } from './scripted-cluster.ts'
 import { BUCKET, TIERED_AT_ONCE } from './watched-bucket.ts'
@@ -84,7 +84,7 @@ function replaceDeleted(cluster: SimCluster, isTiered: boolean): void {
   const next = brokers.find((node) => node !== old)!
   next.stop(() => {})
   world.runFor(FAILOVER_MS)
-  const heal = world.bucket.fail({ kind: 'failing', node: old.plan.name, operation: 'put' })
+  const heal = world.bucket.fail({ kind: 'failing', node: old.plan.name })
   const batch = { values: ['replaced'], producerId: 7, producerEpoch: 0, baseSequence: 0 }
   const offset = new RawProducer(cluster, 'first').append('data', batch)
   old.stop(() => {})
@@ -96,8 +96,17 @@ function replaceDeleted(cluster: SimCluster, isTiered: boolean): void {
   if (isTiered) client.alterConfigs([{ type: 'topic', name: 'data', set: TIERED_AT_ONCE }])
   else client.deleteBefore('data', offset + 1)
   world.runFor(FAILOVER_MS)
-  heal()
+  // Its first fetch comes when it may already join the ISR.
+  separate(cluster, old.plan.name, [next.plan.name])
   old.start()
+  world.runFor(5000)
+  world.network.healAll()
+  world.runFor(FAILOVER_MS)
+  assert(
+    !isTiered || partitionOf(cluster).isr.length === 1,
+    'the replica is in sync before it has the right producers',
+  )
+  heal()
   requireAllInSync(cluster)
   client.reassignSoon('data', [old.id])()
   world.runUntil(() => leaderOf(cluster) === old, CHANGE_MS, 'the move')
