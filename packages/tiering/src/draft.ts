@@ -81,6 +81,11 @@ export class Draft {
     return this.#bytes
   }
 
+  /** The size of the batches that this draft has uploaded. */
+  get addedBytes(): number {
+    return this.#bytes - this.#options.base.bytes
+  }
+
   /** Uploads the next batches below `limitOffset` as one object of about `objectBytes` at most. */
   async addObject(source: UploadSource, limitOffset: Offset, objectBytes: number): Promise<void> {
     const { catalog, clock, entropy, place } = this.#options

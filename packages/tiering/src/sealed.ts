@@ -63,5 +63,5 @@ export async function withTries<Value>(read: () => Promise<Value>): Promise<Valu
 
 /** For a lost object of a tiered partition, if the disks can't replace it. */
 export const LOSS_ADVICE =
-  'Put the object back, or make an older replica the leader and run `millrace backup now --full`. ' +
+  'Put the object back, or make an older replica that is in sync the leader, and run `millrace backup now --full`. ' +
   'If neither helps, delete the lost records, at most up to the LOCAL START of `millrace topic describe`'

@@ -1,6 +1,7 @@
 /** The bucket loses or changes an object while a disk has its last copy, and that disk is about to drop it. */
 import { assert } from '@millrace/base'
 import type { ClusterNode } from '../cluster/cluster-node.ts'
+import { DATA_FOLDER } from '../cluster/node-plan.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 import { FAILOVER_MS, KEPT_ON_DISK, LOCAL_MS, SHAPE, TIERED_LATER, Topic } from './bucket-topic.ts'
 import { RawProducer } from './raw-producer.ts'
@@ -29,6 +30,8 @@ const changedBytes = Object.entries(HARMS).map(([part, harm]): ScriptedScenario 
     const key = topic.upload('last copy')
     harm(topic, key, cluster)
     world.runFor(2 * LOCAL_MS)
+    assert(topic.faults.includes('millrace backup now'), 'the status hides that a backup may need the object')
+    topic.backUp()
     const { isOnDisk, fault } = topic.describe()
     assert(!isOnDisk && fault === '', `the records stay on disk: ${fault}`)
     assert(topic.objects.at(-1) !== key, 'the object is not replaced')
@@ -235,8 +238,32 @@ const changedForFollower: ScriptedScenario = {
     assert(topic.faults.includes(key), 'the status does not name the object')
     topic.lead(old.id)
     world.runFor(2 * LOCAL_MS)
+    topic.backUp()
     assert(topic.faults === '' && topic.sizeBytes === 0, 'the fault stays')
     requireRead(topic.client, topic.kept)
+  },
+}
+
+const movedLastCopy: ScriptedScenario = {
+  id: 'bucket-moved-last-copy',
+  title: 'a replica that is moved away keeps its folder if it knows of a lost object, and only then',
+  shape: TWO_BROKERS,
+  script(cluster) {
+    const { world, brokers } = cluster
+    const strays = (): number =>
+      brokers
+        .flatMap(({ machine }) => machine.disk.list(DATA_FOLDER))
+        .filter(({ name }) => name.endsWith('-stray')).length
+    const topic = new Topic(cluster, TIERED_LATER)
+    const [old, added, key] = addLateReplica(cluster, topic)
+    topic.damage(key)
+    topic.lead(added.id)
+    world.runFor(2 * LOCAL_MS)
+    for (const node of [added, old]) {
+      topic.client.reassignSoon('data', [node.id])()
+      world.runFor(LOCAL_MS)
+      assert(strays() === 1, `${strays()} folders are set aside`)
+    }
   },
 }
 
@@ -318,6 +345,7 @@ export const bucketDamageScenarios: readonly ScriptedScenario[] = [
   flippedOnce,
   changedBeforeMove,
   changedForFollower,
+  movedLastCopy,
   uncleanFollower,
   uncleanLeader,
 ]

@@ -47,6 +47,7 @@ const lastCopy: ScriptedScenario = {
     world.bucket.store(key, content)
     world.bucket.heal()
     world.runFor(3 * LOCAL_MS)
+    topic.backUp()
     const { isOnDisk, fault } = topic.describe()
     assert(!isOnDisk && fault === '', 'the object is back, and the retention still waits')
     topic.upload('before an outage')
@@ -75,6 +76,7 @@ const mendedTail: ScriptedScenario = {
       )
       harm(values.map((value) => topic.upload(value))[1]!)
       world.runFor(3 * LOCAL_MS)
+      topic.backUp()
       const { isOnDisk, fault } = topic.describe()
       assert(!isOnDisk && fault === '', `the records stay on disk: ${fault}`)
     }

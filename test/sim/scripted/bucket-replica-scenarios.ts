@@ -75,6 +75,7 @@ const newLeader: ScriptedScenario = {
     assert(topic.faults.includes(key!), 'the status does not name the object')
     topic.lead(old!)
     world.runFor(2 * LOCAL_MS)
+    topic.backUp()
     assert(topic.faults === '', 'the fault stays')
     topic.move()
     requireRead(topic.client, topic.kept)

@@ -97,8 +97,12 @@ export class Topic {
 
   /** @returns why the backup has failed; empty if it hasn't */
   backUpInFull(timeoutMs = 20_000): string {
+    return this.backUp(true, timeoutMs)
+  }
+
+  backUp(isFull = false, timeoutMs = 20_000): string {
     const endpoint = { host: this.#cluster.brokers[0]!.plan.name, port: PORTS.broker }
-    const request = { action: BackupAction.create, timeoutMs, isFull: true }
+    const request = { action: BackupAction.create, timeoutMs, isFull }
     return this.#raw.perform(({ cluster }) => cluster.request(endpoint, 'Backup', request)).errorMessage ?? ''
   }
 }

@@ -49,9 +49,9 @@ export class FolderRemovals {
 
   /**
    * @param replica must be closed, or never opened
-   * @param delayMs time from the rename until the records are deleted
+   * @param delayMs time from the rename until the records are deleted; null keeps the folder of an opened replica
    */
-  begin(identity: LogIdentity, replica: Partition | UnopenedReplica, delayMs: number): void {
+  begin(identity: LogIdentity, replica: Partition | UnopenedReplica, delayMs: number | null): void {
     const name = partitionFolderName(identity.topic, identity.partition)
     if (replica instanceof Partition) replica.log.abandon()
     const remove = (): Promise<boolean> => this.#remove(identity, replica, delayMs)
@@ -75,19 +75,27 @@ export class FolderRemovals {
   async #remove(
     identity: LogIdentity,
     replica: Partition | UnopenedReplica,
-    delayMs: number,
+    delayMs: number | null,
   ): Promise<boolean> {
     const { folders, env, logs } = this.#options
     const { topic, partition } = identity
     try {
       if (replica instanceof UnopenedReplica) await replica.opening
       await folders.forgetPartition({ topic, partition })
-      const path = replica instanceof Partition ? replica.log.remove() : logs.removeUnopened(identity)
-      if (path !== null) await folders.folderRemoved({ topic, partition, path, delayMs })
+      const path =
+        replica instanceof Partition
+          ? replica.log.remove(delayMs === null ? 'stray' : 'delete')
+          : logs.removeUnopened(identity)
+      if (delayMs === null)
+        env.log.error(
+          { topic, partition, folder: path },
+          'the folder of a moved replica was set aside, because it may have the last copy of a lost object. `millrace log dump` prints its records',
+        )
+      else if (path !== null) await folders.folderRemoved({ topic, partition, path, delayMs })
     } catch (error) {
       env.log.error({ topic, partition, error }, 'could not remove the folder of a deleted partition')
       if (!isOutOfSpace(error as DiskError)) return true
-      this.#discardRecords(identity)
+      if (delayMs !== null) this.#discardRecords(identity)
       return false
     }
     return true

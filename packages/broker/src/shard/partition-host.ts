@@ -251,7 +251,9 @@ export class PartitionHost {
     // A replica that waits for an older folder's removal has no folder of its own yet.
     else if (!(slot instanceof UnopenedReplica) || this.#removals.of(identity) !== undefined) return
     const config = slot instanceof Partition ? slot.log.config : this.#settingsOf(entry.name).logConfig
-    this.#removals.begin(identity, slot, config.fileDeleteDelayMs)
+    const isMoved = errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER
+    const isKept = isMoved && slot instanceof Partition && slot.remote?.mayHaveLastCopy === true
+    this.#removals.begin(identity, slot, isKept ? null : config.fileDeleteDelayMs)
   }
 
   /**

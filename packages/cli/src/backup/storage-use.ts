@@ -46,8 +46,11 @@ export function storageOf(replicas: readonly ReplicaDescription[]): PartitionSto
   if (leader?.remote === undefined) return null
   const { isFilling, isTiered, bytes: remoteBytes, lagBytes, lagMs, unsavedBytes } = leader.remote
   const follower = replicas.find(({ remote }) => remote?.isLeader === false)
-  const fault =
-    leader.remote.fault ?? (follower ? `broker ${follower.broker}: ${follower.remote!.fault}` : null)
+  const ofFollower =
+    follower === undefined || follower.remote!.fault === leader.remote.fault
+      ? null
+      : `broker ${follower.broker}: ${follower.remote!.fault}`
+  const fault = [leader.remote.fault, ofFollower].filter((text) => text !== null).join('; ') || null
   return {
     isFilling,
     isTiered,

@@ -72,6 +72,14 @@ test('the bytes at risk are a lower limit while a leader is missing or silent', 
   })
 })
 
+test("a leader's fault does not hide that a follower has the records", () => {
+  const { remote, ...rest } = leader(0, 'this follower has them')
+  const follower = { ...rest, broker: nodeId(2), remote: { ...remote, isLeader: false } }
+  expect(report({}, [leader(0, 'damaged'), follower]).problems).toEqual([
+    't-0: damaged; broker 2: this follower has them',
+  ])
+})
+
 test('the faults of a thousand partitions fit on a screen', () => {
   const faulty = (faultOf: (at: number) => string) =>
     Array.from({ length: 1000 }, (_, at) => leader(at, faultOf(at)))

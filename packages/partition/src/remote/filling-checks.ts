@@ -4,13 +4,15 @@
  */
 import { ObjectStoreError, type Offset } from '@millrace/base'
 import type { RemoteHead } from '@millrace/protocol'
-import { firstLost, LOSS_ADVICE, type Lost, type OffsetRange, type SoundEnds } from '@millrace/tiering'
+import { firstLost, type Lost, type OffsetRange, type SoundEnds } from '@millrace/tiering'
 import { nameOf, type RemoteDependencies, type RemotePartition } from './remote-dependencies.ts'
 
 const LAST_COPY_ADVICE =
-  'This replica may have the last copy of its records, which `millrace log dump` prints'
+  'This replica may have the last copy of its records, which `millrace log dump` prints. It is too far behind to upload them, so put the object back if you can'
 
 export class FillingChecks {
+  /** Whether the last look found that an object of this log's records is lost. */
+  hasFoundLoss = false
   readonly #partition: RemotePartition
   readonly #dependencies: RemoteDependencies
   readonly #check: () => void
@@ -36,6 +38,7 @@ export class FillingChecks {
     const lost = await this.#firstLost(head, own, !isLeader && !settings.acceptsLoss)
     const fields = { ...nameOf(this.#partition), startOffset: own.from, endOffset: own.endOffset }
     const { logger } = this.#dependencies
+    this.hasFoundLoss = lost !== null
     if (lost === null) {
       if (isLeader)
         logger.warn(
@@ -52,8 +55,8 @@ export class FillingChecks {
         'the records of a lost object are dropped from this disk too',
       )
     // A partition without a leader can't delete records.
-    const advice = isLeader ? 'Put the object back' : LOSS_ADVICE
-    throw new ObjectStoreError(failure, `${reason}. ${LAST_COPY_ADVICE}. ${advice}`)
+    const advice = isLeader ? '' : '. Otherwise save the records, and delete them from the topic'
+    throw new ObjectStoreError(failure, `${reason}. ${LAST_COPY_ADVICE}${advice}`)
   }
 
   /** @param from the first offset that the leader has on disk, and this follower lacks */

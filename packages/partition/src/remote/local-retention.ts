@@ -17,13 +17,16 @@ import {
 import type { Uploader } from './uploader.ts'
 
 const LEADERS_HOPE = 'The broker tries to upload it again'
-const FOLLOWERS_HOPE = 'This follower has its records: make it the leader, and it uploads them again'
+const FOLLOWERS_HOPE =
+  'This follower has its records, and uploads them again if it leads: name it first in `millrace partition reassign`, and run `millrace partition elect --preferred`'
 /** A follower waits this long for its leader to read records back. The leader's segments may end elsewhere, or its answer get lost. */
 const PATIENCE_MS = 15 * 60_000
 /** Objects that are replaced during a lasting fault would otherwise be remembered for ever. */
 const SOUND_ENDS_MAX = 100_000
 
 export class LocalRetention {
+  /** Whether the last look that has ended found a lost object. */
+  hasFoundLoss = false
   readonly #partition: RemotePartition
   readonly #dependencies: RemoteDependencies
   /** The progress since the last look that succeeded. */
@@ -53,7 +56,10 @@ export class LocalRetention {
     const byLeader = looksAtAll ? null : replica.droppedByLeader
     const dueOffset = this.#dueOffset(byLeader)
     const endOffset = looksAtAll && head.isTiered ? head.endOffset : dueOffset
-    if (endOffset <= log.logStartOffset) return true
+    if (endOffset <= log.logStartOffset) {
+      this.hasFoundLoss = false
+      return true
+    }
     if (!(await isBucketShared())) return false
     check()
     const range = { from: Math.max(head.startOffset, log.logStartOffset) as Offset, endOffset }
@@ -69,6 +75,7 @@ export class LocalRetention {
       { ...range, readBack: this.#toReadBack(range, byLeader) },
       dropBelow,
     )
+    this.hasFoundLoss = lost !== null
     if (lost === null) {
       this.#soundEnds.clear()
       dropBelow(dueOffset)

@@ -36,7 +36,8 @@ export class LogGate implements ReplicaGate {
   loss: string | null = null
   readonly #partition: RemotePartition
   readonly #dependencies: RemoteDependencies
-  #isFilling = false
+  /** Null unless the log is being filled. */
+  #checks: FillingChecks | null = null
   #isClosed = false
   #hasTriedShortcut = false
   /** This follower has given the bucket up, and its leader has not accepted it yet. The leader's start may have moved on. */
@@ -52,7 +53,12 @@ export class LogGate implements ReplicaGate {
   }
 
   get isFilling(): boolean {
-    return this.#isFilling
+    return this.#checks !== null
+  }
+
+  /** Whether a filling has met a lost object whose records are on this disk. */
+  get hasFoundLoss(): boolean {
+    return this.loss !== null || this.#checks?.hasFoundLoss === true
   }
 
   get isTiered(): boolean {
@@ -60,12 +66,12 @@ export class LogGate implements ReplicaGate {
   }
 
   get isToShut(): boolean {
-    return !this.#isFilling && this.#isNeeded
+    return !this.isFilling && this.#isNeeded
   }
 
   holdsBack(): boolean {
     if (this.isToShut) void this.#fill()
-    return this.#isFilling
+    return this.isFilling
   }
 
   refusesAnswer(answer: FetchAnswer, isLeaderTiered: boolean): boolean {
@@ -168,7 +174,7 @@ export class LogGate implements ReplicaGate {
     const { fillings, report, clock } = this.#dependencies
     const checks = new FillingChecks(this.#partition, this.#dependencies, this.#check)
     let failingSinceMs: number | undefined
-    this.#isFilling = true
+    this.#checks = checks
     let isSalvaging = this.#hasSalvaged && this.#isFollowing && this.#partition.settings.acceptsLoss
     for (let failures = 1; ; failures++) {
       try {
@@ -198,7 +204,7 @@ export class LogGate implements ReplicaGate {
         await pause(this.#dependencies, backoffMs(BACKOFF, failures))
       }
     }
-    this.#isFilling = false
+    this.#checks = null
     this.#hasSalvaged = isSalvaging && this.#isFollowing
     this.#leaderStartOffset = null
     this.#hasTriedShortcut = true

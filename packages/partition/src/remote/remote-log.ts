@@ -41,6 +41,8 @@ interface RetentionPass {
 }
 
 const OUTAGE_RETRY_MS = 10_000
+const STALE_BACKUP =
+  'a lost object was replaced, but the newest backup may still need it: run `millrace backup now`'
 const NOTHING_WAITS = { lagBytes: 0, lagMs: 0, unsavedBytes: 0 }
 
 export class RemoteLog implements PartitionObserver {
@@ -87,6 +89,11 @@ export class RemoteLog implements PartitionObserver {
     return headOf(this.#partition).isTiered || (settings.isTiered && this.#dependencies.store() !== null)
   }
 
+  /** Whether this replica has found that an object of its records is lost. */
+  get mayHaveLastCopy(): boolean {
+    return this.#partition.log.sizeBytes > 0 && (this.#localRetention.hasFoundLoss || this.gate.hasFoundLoss)
+  }
+
   get pausesCompaction(): boolean {
     return this.gate.isFilling || this.#uploader?.pausesCompaction === true
   }
@@ -109,7 +116,11 @@ export class RemoteLog implements PartitionObserver {
     if (!this.isTiered && !this.#isBackedUp && !isFilling) return null
     const { uploader } = this
     const fault =
-      ofReplica ?? uploader?.failure?.message ?? this.#reads?.fault(this.logStartOffset) ?? total.fault
+      ofReplica ??
+      uploader?.failure?.message ??
+      this.#reads?.fault(this.logStartOffset) ??
+      total.fault ??
+      (uploader?.awaitsBackup === true ? STALE_BACKUP : null)
     const calm = { ...always, bytes, fault }
     if (uploader === null) return calm
     try {

@@ -58,6 +58,9 @@ export class Uploader {
   #uploadedBytes = 0
   #reached: { readonly cutId: string; readonly bytes: number }[] = []
   #savedBytes = 0
+  #isMending = false
+  /** `#uploadedBytes` after the last lost object was replaced. */
+  #mendedBytes = 0
 
   constructor(partition: RemotePartition, dependencies: RemoteDependencies) {
     this.partition = partition
@@ -97,6 +100,12 @@ export class Uploader {
     return this.#uploadedBytes - this.#savedBytes
   }
 
+  /** Whether the newest backup is older than the replacement of a lost object. */
+  get awaitsBackup(): boolean {
+    this.#noteBackup()
+    return this.#isBackedUp && this.#savedBytes < this.#mendedBytes
+  }
+
   /** @param isFull the records on disk are uploaded again */
   cut(cutId: string, isFull: boolean): Cut {
     this.partition.writeStaged()
@@ -108,7 +117,7 @@ export class Uploader {
 
   /** Uploads the records on disk again, unless that was done since this head. */
   replaceObjectsOf({ number }: RemoteHead): void {
-    this.#isAskedAnew ||= number >= this.#replacedNumber
+    if (number >= this.#replacedNumber) this.#isAskedAnew = this.#isMending = true
   }
 
   /** Whether objects of this head are being replaced, or have been. A check of them says nothing about the new ones. */
@@ -288,5 +297,7 @@ export class Uploader {
     if (!isAnew) return
     this.#isAskedAnew = false
     this.#replacedNumber = drafted.number
+    if (this.#isMending) this.#mendedBytes = this.#uploadedBytes += draft.addedBytes
+    this.#isMending = false
   }
 }

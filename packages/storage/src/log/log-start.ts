@@ -10,7 +10,7 @@ import type { LogCompaction } from '../compaction/log-compaction.ts'
 import type { DiskDone } from '../files/disk-step.ts'
 import type { Segment } from '../segment/segment.ts'
 import type { LogParts } from './log-parts.ts'
-import { deletableSegments, reportRemoval, type Retention } from './retention.ts'
+import { deletableSegments, reportRemoval, type Retention, type RetentionLimits } from './retention.ts'
 
 export interface LogStartOptions extends LogParts {
   readonly compaction: Pick<LogCompaction, 'isSwapping'>
@@ -57,7 +57,7 @@ export class LogStart {
   /** See `Log.applyRetention`. */
   applyRetention(nowWallMs: number, highWatermark: Offset, rule?: Retention): number {
     const { options, segments, appender, dropped, flusher, producers, compaction } = this.#parts
-    const { config, isSound } = this.#parts
+    const { isSound } = this.#parts
     if (!isSound()) return 0
     dropped.purge(options.clock.monoMs())
     // This check comes after the purge, because a `Flusher.hold` may be waiting for the space that the purge frees.
@@ -65,12 +65,7 @@ export class LogStart {
     producers.expire()
     // On a slow disk, ever new drops would put the save off for ever.
     if (!this.maySave) return 0
-    const limits = {
-      config: { ...config(), ...rule },
-      nowWallMs,
-      highWatermark,
-      logStartOffset: this.#offset,
-    }
+    const limits = this.#limits(nowWallMs, highWatermark, rule)
     const rules = deletableSegments(segments.all, limits)
     if (rules.length === segments.all.length && !appender.rollIfThereIsSpace()) rules.pop()
     const count = rules.length
@@ -84,14 +79,14 @@ export class LogStart {
 
   /** See `Log.retainedStart`. */
   retained(nowWallMs: number, highWatermark: Offset, rule?: Retention): Offset {
-    const { segments, config } = this.#parts
-    const limits = {
-      config: { ...config(), ...rule },
-      nowWallMs,
-      highWatermark,
-      logStartOffset: this.#offset,
-    }
+    const { segments } = this.#parts
+    const limits = this.#limits(nowWallMs, highWatermark, rule)
     return segments.all[deletableSegments(segments.all, limits).length - 1]?.endOffset ?? this.#offset
+  }
+
+  #limits(nowWallMs: number, highWatermark: Offset, rule?: Retention): RetentionLimits {
+    const config = { ...this.#parts.config(), ...rule }
+    return { config, nowWallMs, highWatermark, logStartOffset: this.#offset, isLocal: rule !== undefined }
   }
 
   /** Removes the first `count` segments. Their files are deleted once the new start is durable. */

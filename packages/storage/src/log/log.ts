@@ -495,16 +495,14 @@ export class Log {
   }
 
   /**
-   * Closes an abandoned log and renames its folder for deletion. The files still exist.
+   * Closes an abandoned log and renames its folder, for deletion or to keep it. The files still exist.
    * @returns the folder's new path
    * @throws DiskError
    */
-  remove(): string {
+  remove(why: 'delete' | 'stray' = 'delete'): string {
     assert(this.#isAbandoned, `removal of log ${this.directory} in use`)
     closeSegments(this.#segments.all)
-    const path = retiredFolderPath(this.directory, this.topicId, 'delete', (taken) =>
-      this.#disk.exists(taken),
-    )
+    const path = retiredFolderPath(this.directory, this.topicId, why, (taken) => this.#disk.exists(taken))
     this.#disk.rename(this.directory, path)
     return path
   }

@@ -16,6 +16,8 @@ export interface RetentionLimits {
   readonly nowWallMs: number
   readonly highWatermark: Offset
   readonly logStartOffset: Offset
+  /** The records only leave the disk, and stay in a bucket. A timestamp in the future then holds nothing up. */
+  readonly isLocal?: boolean
 }
 
 export type Retention = Pick<LogConfig, 'retentionMs' | 'retentionBytes'>
@@ -83,9 +85,10 @@ function isBelowStart(
   return !isActive && segment.endOffset <= logStartOffset
 }
 
-function isExpired(segment: RetainedSegment, { config, nowWallMs }: RetentionLimits): boolean {
+function isExpired(segment: RetainedSegment, { config, nowWallMs, isLocal }: RetentionLimits): boolean {
   if (!deletes(config) || config.retentionMs < 0) return false
-  const youngestMs = segment.maxTimestamp >= 0 ? segment.maxTimestamp : segment.modifiedMs()
+  const isDated = segment.maxTimestamp >= 0 && !(isLocal === true && segment.maxTimestamp > nowWallMs)
+  const youngestMs = isDated ? segment.maxTimestamp : segment.modifiedMs()
   return nowWallMs - youngestMs > config.retentionMs
 }
 

@@ -256,3 +256,17 @@ test('segments that compaction has emptied go with the expired ones behind them'
   const config = { cleanupPolicy: ['compact', 'delete'], retentionMs: 5000 } as const
   expect(count(segments(-1, -1, NOW - 6000, -1, NOW), config)).toBe(3)
 })
+
+test('a timestamp in the future holds records up, but not on the disk of a tiered log', () => {
+  const limits = {
+    config: { ...DEFAULT_LOG_CONFIG, retentionMs: 2000 },
+    nowWallMs: NOW,
+    highWatermark: 1000,
+    logStartOffset: 0,
+  }
+  const found = segments(NOW + 5000, NOW - 5000, null)
+  expect(deletableSegments(found, limits)).toHaveLength(0)
+  expect(deletableSegments(found, { ...limits, isLocal: true })).toHaveLength(2)
+  const longer = { ...limits.config, retentionMs: 4000 }
+  expect(deletableSegments(found, { ...limits, config: longer, isLocal: true })).toHaveLength(0)
+})
