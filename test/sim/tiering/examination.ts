@@ -13,7 +13,7 @@ import { reporter } from './bucket-watch.ts'
 import type { CommittedLog } from './committed-log.ts'
 import type { LogWatch } from './log-watch.ts'
 import { Operator, type OperatorOptions } from './operator.ts'
-import { BOUNDED, OFFSETS_TOPIC } from './topics.ts'
+import { BOUNDED, OFFSETS_TOPIC, PASSING } from './topics.ts'
 
 export interface ExaminationOptions extends OperatorOptions {
   readonly watch: LogWatch
@@ -116,7 +116,8 @@ export class Examination {
     const options = { env, bootstrap: ledger.cluster.bootstrap, allowAutoTopicCreation: false }
     await using producer = new Producer(options)
     const client = new Cluster(options)
-    const logs = this.#userLogs
+    // A clogged link may still hold the deletion of a passing topic.
+    const logs = this.#userLogs.filter(({ identity }) => !identity.topic.startsWith(PASSING))
     const probe = async (log: CommittedLog): Promise<void> => {
       const { topic, partition } = log.identity
       const { offset } = await producer.send(topic, { partition, key: 'probe', value: 'probe' })

@@ -5,7 +5,7 @@ import { ErrorCode, type ResponseOf } from '@millrace/protocol'
 import { AbortedTransactions, RecordBatchView } from '@millrace/record'
 import { pause, unlessFailed } from '../../rig/transactions/transactor.ts'
 import { PORTS } from '../cluster/node-plan.ts'
-import { decodeBatches } from './batch-list.ts'
+import { type Batch, decodeBatches } from './batch-list.ts'
 import type { CommittedLog } from './committed-log.ts'
 import type { Ledger } from './ledger.ts'
 import type { LogWatch } from './log-watch.ts'
@@ -127,7 +127,7 @@ export class Reader {
       if (expected?.bytes.equals(bytes) !== true)
         return wrong(`the batch at ${baseOffset} is not the one that was committed at ${nextOffset}`)
       const isHidden = aborted.includes(new RecordBatchView(bytes))
-      const marker = log.markerOf(expected)
+      const marker = log.markerOf(expected) ?? this.#restoredMarkerOf(log, expected)
       if (isCommittedOnly && expected.kind === 'pending' && marker?.kind !== (isHidden ? 'abort' : 'commit'))
         return wrong(
           `the batch at ${baseOffset} is ${isHidden ? 'hidden' : 'shown'}, and its marker is ${marker?.kind}`,
@@ -135,6 +135,16 @@ export class Reader {
       nextOffset = lastOffset + 1
     }
     return nextOffset
+  }
+
+  /** A restore's marker is certain before the followers have it. */
+  #restoredMarkerOf({ identity }: CommittedLog, batch: Batch): { readonly kind: 'abort' } | undefined {
+    const aborts = this.#ledger.image!.partition(identity.topic, identity.partition)?.head?.aborted ?? []
+    const isAborted = aborts.some(
+      ({ producerId, firstOffset, markerOffset }) =>
+        producerId === batch.producerId && firstOffset <= batch.baseOffset && batch.baseOffset < markerOffset,
+    )
+    return isAborted ? { kind: 'abort' } : undefined
   }
 
   async #lookUp(log: CommittedLog): Promise<void> {
