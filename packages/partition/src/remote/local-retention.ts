@@ -19,7 +19,7 @@ import type { Uploader } from './uploader.ts'
 const LEADERS_HOPE = 'The broker tries to upload it again'
 const FOLLOWERS_HOPE =
   'This follower has its records, and uploads them again if it leads: name it first in `millrace partition reassign`, and run `millrace partition elect --preferred`'
-/** A follower waits this long for its leader to read records back. The leader's segments may end elsewhere, or its answer get lost. */
+/** A follower waits this long for its leader to read records back. The leader's segments may end elsewhere, or its bucket fail. */
 const PATIENCE_MS = 15 * 60_000
 /** Objects that are replaced during a lasting fault would otherwise be remembered for ever. */
 const SOUND_ENDS_MAX = 100_000

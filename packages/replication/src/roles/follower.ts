@@ -34,6 +34,8 @@ export class Follower {
   readonly #stop: (why: string) => void
   #isUnclean: boolean
   #fetchId: number | null = null
+  /** No answer has accepted this log since the last fetch was sent. */
+  #isUnanswered = false
   /** The newest fetch, pending or not, with the offset that was last acknowledged. Null if the log was cut since. */
   #lastFetch: FollowerFetch | null = null
   /** The last answer accepted this log, and came from a leader that takes flush reports. */
@@ -207,6 +209,7 @@ export class Follower {
       writtenEndOffset: isAhead ? log.logEndOffset : undefined,
       isDiskFull: this.#saidDiskFull || undefined,
     }
+    this.#isUnanswered = true
     replica.emit({ kind: 'fetch', leaderId: this.leaderId, fetch: this.#lastFetch })
   }
 
@@ -214,6 +217,8 @@ export class Follower {
     const { log } = this.#replica
     // An unclean leader may have replaced our records. It must answer before it takes us into the ISR.
     if (this.#isUnclean && !this.#isKnownToMatch) return log.logStartOffset
+    // An answer with a tiered leader's new start may be lost. This makes the leader send it again.
+    if (this.#keepsStart && this.#isUnanswered) return log.logStartOffset
     // A high watermark that we know applies as soon as the flush ends, so the leader need not send it again.
     return isAhead && this.#leaderHighWatermark > log.highWatermark
       ? this.#leaderHighWatermark
@@ -272,6 +277,7 @@ export class Follower {
     if (highWatermark > this.#leaderHighWatermark) this.#leaderHighWatermark = highWatermark
     if (logStartOffset > this.#leaderLogStartOffset) this.#leaderLogStartOffset = logStartOffset
     this.#keepsStart = isTiered
+    this.#isUnanswered = false
     this.#leaderFirstStartOffset ??= logStartOffset
     if (this.#isUnclean && highWatermark !== NO_OFFSET) replica.log.forgiveLoss(this.#leaderHighWatermark)
     this.#follow()

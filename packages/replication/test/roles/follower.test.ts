@@ -332,3 +332,16 @@ describe('damage', () => {
     expect(single.replica.owedEndOffset).toBeNull()
   })
 })
+
+it("a tiered follower makes its leader repeat an answer that may be lost, because it may have had the leader's start", () => {
+  const single = follower()
+  answer(single, { ...records(0, 5, 9, 5), isTiered: true })
+  single.step({ kind: 'flushed', generation: single.replica.generation, endOffset: toOffset(5) })
+  expect(single.the('fetch').fetch.highWatermark).toBe(5)
+  answer(single, null)
+  single.step({ kind: 'tick' })
+  expect(single.the('fetch').fetch.highWatermark).toBe(0)
+  answer(single, { ...nothingNew(5, 5), isTiered: true })
+  expect(single.the('fetch').fetch.highWatermark).toBe(5)
+  expect(single.replica.droppedByLeader).toEqual({ from: 0, endOffset: 5 })
+})
