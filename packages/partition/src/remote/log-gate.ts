@@ -56,7 +56,7 @@ export class LogGate implements ReplicaGate {
     return this.#checks !== null
   }
 
-  /** Whether a filling has met a lost object whose records are on this disk. */
+  /** Whether a filling has met a lost object, and this disk may have its records. */
   get hasFoundLoss(): boolean {
     return this.loss !== null || this.#checks?.hasFoundLoss === true
   }
