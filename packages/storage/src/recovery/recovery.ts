@@ -5,8 +5,8 @@
  * that part are set aside (`set-aside.ts`), because the recovery point may be old or lost. A bad batch below
  * the recovery point is damage to durable data: nothing is changed, and the report gives its position. Checksums are
  * verified only above the recovery point. Below that point, recovery only confirms where each segment ends, by reading
- * the headers after the last index entry. If a sync had failed, the folder is rewritten first, because its data may be
- * only in the page cache.
+ * the headers after the last index entry, and its largest timestamp. If a sync had failed, the folder is rewritten first,
+ * because its data may be only in the page cache.
  *
  * Must not know: open logs, replicas. Runs inline or in the maintenance pool (`recover-segments.job.ts`).
  */

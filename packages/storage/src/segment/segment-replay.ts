@@ -10,6 +10,7 @@ import type { RecordBatchView } from '@millrace/record'
 import { scanBatches } from './batch-scan.ts'
 import type { OffsetPosition } from './offset-index.ts'
 import type { Segment } from './segment.ts'
+import { isTimeIndexWrong } from './time-index-check.ts'
 import type { TimestampOffset } from './time-index.ts'
 
 export interface ReplayOptions {
@@ -63,7 +64,8 @@ function indexesArePlausible(segment: Segment, options: ReplayOptions): boolean 
   }
   if (options.indexes === 'trust') {
     const last = offsetIndex.last()
-    return last === null || (last.position > 0 && last.position < options.fileBytes)
+    if (last !== null && (last.position <= 0 || last.position >= options.fileBytes)) return false
+    return timeIndex.file.inMemory || !isTimeIndexWrong(segment, options)
   }
   segment.unseal()
   offsetIndex.keepValidPrefix(options.fileBytes)
@@ -129,8 +131,9 @@ function replayFrom(segment: Segment, options: ReplayOptions, start: Start | 'be
 function resetFacts(segment: Segment, from: number, fromBeginning: boolean, options: ReplayOptions): void {
   if (fromBeginning || options.indexes !== 'trust') {
     segment.unseal()
-    segment.offsetIndex.truncateToPosition(from === 0 ? 0 : from + 1)
-    if (fromBeginning) segment.timeIndex.truncateTo(segment.baseOffset)
+    if (from === 0) segment.offsetIndex.file.truncate(0)
+    else segment.offsetIndex.truncateToPosition(from + 1)
+    if (fromBeginning) segment.timeIndex.file.truncate(0)
   }
   segment.sizeBytes = from
   segment.endOffset = segment.baseOffset

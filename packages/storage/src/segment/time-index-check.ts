@@ -1,0 +1,39 @@
+/**
+ * Compares the last entry of a time index with its batch. Kafka's format has no checksum, and retention goes by that entry.
+ * A wrong one would delete the segment too early, or never.
+ *
+ * Cost: one search of the offset index, and the headers of one index interval.
+ */
+import type { BufferPool, Disk } from '@millrace/base'
+import { type BatchScan, scanBatches } from './batch-scan.ts'
+import type { Segment } from './segment.ts'
+
+interface CheckOptions {
+  readonly disk: Disk
+  readonly pool: BufferPool
+  readonly fileBytes: number
+}
+
+/** One read covers an index interval of the default size. */
+const WINDOW_BYTES = 8192
+const AGREES = 'agrees'
+const DIFFERS = 'differs'
+
+/** @returns false if a damaged batch is in the way, because the index may then be right. @throws DiskError */
+export function isTimeIndexWrong(segment: Segment, options: CheckOptions): boolean {
+  const { disk, pool, fileBytes: to } = options
+  const { offsetIndex, timeIndex, file } = segment
+  const entry = timeIndex.last()
+  // With both indexes empty, a replay reads all headers anyway.
+  if (entry === null && offsetIndex.file.entries === 0) return false
+  const position = entry === null ? 0 : offsetIndex.lookup(entry.offset)
+  const from = position > 0 && position < to ? position : 0
+  const compare = (start: number, verifyFrom: number): BatchScan =>
+    scanBatches({ disk, pool, file, from: start, to, verifyFrom, windowBytes: WINDOW_BYTES }, (batch) => {
+      if (entry === null) return batch.maxTimestamp < 0 ? AGREES : DIFFERS
+      if (batch.lastOffset < entry.offset) return null
+      return batch.lastOffset === entry.offset && batch.maxTimestamp === entry.timestamp ? AGREES : DIFFERS
+    })
+  const { problem, end } = compare(from, Infinity)
+  return problem === null || (problem === DIFFERS && compare(end, 0).problem === DIFFERS)
+}
