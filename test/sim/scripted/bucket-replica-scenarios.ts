@@ -198,6 +198,30 @@ const unsavedStart: ScriptedScenario = {
   },
 }
 
+const unreadMove: ScriptedScenario = {
+  id: 'bucket-unread-move',
+  title: 'a replica that replaces another one says so if it has not read the records that it skips',
+  shape: { ...SHAPE, brokers: 3 },
+  script(cluster) {
+    const { world, brokers } = cluster
+    const topic = new Topic(cluster, KEPT_ON_DISK)
+    const leader = leaderOf(cluster)!
+    const [second, third] = brokers.filter((node) => node !== leader)
+    const warners: (string | null)[] = []
+    world.log.listeners.push(({ node, level, message }) => {
+      if (level === 'warn' && message.includes('millrace backup verify')) warners.push(node)
+    })
+    topic.upload('skipped')
+    for (const replicas of [[leader, second!], [leader, third!], [second!]]) {
+      const ids = replicas.map(({ id }) => id)
+      topic.client.reassignSoon('data', ids)()
+      world.runUntil(() => partitionOf(cluster).replicas.join() === ids.join(), CHANGE_MS, 'the move')
+      world.runFor(LOCAL_MS)
+    }
+    assert(warners.join() === third!.plan.name, `these nodes have warned: ${warners.join()}`)
+  },
+}
+
 export const bucketReplicaScenarios: readonly ScriptedScenario[] = [
   ...moves,
   salvagedMove,
@@ -206,4 +230,5 @@ export const bucketReplicaScenarios: readonly ScriptedScenario[] = [
   cutOffFollower,
   lateFollower,
   unsavedStart,
+  unreadMove,
 ]

@@ -9,6 +9,8 @@ import { nameOf, type RemoteDependencies, type RemotePartition } from './remote-
 
 const LAST_COPY_ADVICE =
   'This replica may have the last copy of its records, which `millrace log dump` prints. It is too far behind to upload them, so put the object back if you can'
+const UNREAD =
+  'a moved replica skips records that it has not read back: run `millrace backup verify` before you replace the other replicas too'
 
 export class FillingChecks {
   /** Whether the last look found that an object of this log's records is lost. */
@@ -60,11 +62,17 @@ export class FillingChecks {
   }
 
   /** @param from the first offset that the leader has on disk, and this follower lacks */
-  firstSkippedLoss(head: RemoteHead, from: Offset): Promise<Lost | null> {
+  async firstSkippedLoss(head: RemoteHead, from: Offset): Promise<Lost | null> {
     const { replicas, addingReplicas, removingReplicas } = this.#partition.image
     // A replica that is moved away reads nothing back.
     const isAnyKept = replicas.some((id) => !addingReplicas.includes(id) && !removingReplicas.includes(id))
-    return this.#firstLost(head, { from, endOffset: head.endOffset }, !isAnyKept)
+    const { endOffset } = head
+    const lost = await this.#firstLost(head, { from, endOffset }, !isAnyKept)
+    const { config, logger } = this.#dependencies
+    // Reading them back on each move would cost as much as copying them.
+    if (isAnyKept && removingReplicas.length > 0 && from < endOffset && config.readsBack)
+      logger.warn({ ...nameOf(this.#partition), startOffset: from, endOffset }, UNREAD)
+    return lost
   }
 
   async #firstLost(head: RemoteHead, range: OffsetRange, readsBack: boolean): Promise<Lost | null> {
