@@ -47,6 +47,8 @@ export class PartitionCoordinator<T extends CoordinatorTypes> implements Partiti
   /** The requests that wait for the end of the load; null once the log is loaded. */
   #afterLoad: number[] | null = null
   #loadedEndOffset = 0
+  /** The tasks of loaded records that have not started. An earlier leader may have done half of their work. */
+  #inheritedTasks = 0
   #nextRequestId = 0
   #timer: Deadline | null = null
   /** Waiters for the batch that is being appended. */
@@ -65,10 +67,11 @@ export class PartitionCoordinator<T extends CoordinatorTypes> implements Partiti
     return this.#core !== null
   }
 
-  /** Null until the log is loaded and committed. By then the core has handed out every task that the log calls for. */
+  /** Null until the log is loaded and committed, and every task that it calls for has started. */
   get settled(): { readonly partition: Partition; readonly core: object } | null {
     const partition = this.#partition
-    const isSettled = this.#afterLoad === null && partition.highWatermark >= this.#loadedEndOffset
+    const isCommitted = this.#afterLoad === null && partition.highWatermark >= this.#loadedEndOffset
+    const isSettled = isCommitted && this.#inheritedTasks === 0
     return this.#core !== null && isSettled ? { partition, core: this.#core } : null
   }
 
@@ -155,6 +158,7 @@ export class PartitionCoordinator<T extends CoordinatorTypes> implements Partiti
     this.#core = core
     this.#afterLoad = []
     this.#loadedEndOffset = partition.log.logEndOffset
+    this.#inheritedTasks = 0
     this.#load = new CoordinatorLoad({
       partition,
       codec: this.#kind.codec,
@@ -365,7 +369,12 @@ export class PartitionCoordinator<T extends CoordinatorTypes> implements Partiti
         if (this.#core === core) this.#step(outcome)
       },
     }
-    const start = (): void => this.#kind.perform!(task, owner)
+    const isInherited = task.committedOffset <= this.#loadedEndOffset
+    if (isInherited) this.#inheritedTasks++
+    const start = (): void => {
+      if (isInherited) this.#inheritedTasks--
+      this.#kind.perform!(task, owner)
+    }
     if (task.committedOffset <= partition.highWatermark) start()
     else this.#whenCommitted(persistentWaiter(partition, this.#dependencies.deadlines, owner, start))
   }

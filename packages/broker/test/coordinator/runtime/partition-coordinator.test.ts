@@ -8,7 +8,7 @@ import {
   ErrorCode,
 } from '@millrace/protocol'
 import { RecordBatchBuilder } from '@millrace/record'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { IMAGE, PartitionRig } from '../../../../partition/test/partition-rig.ts'
 import { batchOf } from '../../../../partition/test/support/batches.ts'
 import type { Groups } from '../../../src/coordinator/group-kind.ts'
@@ -36,6 +36,7 @@ class Rig {
   /** The next step throws this. */
   defect: Error | null = null
   readonly warnings: string[] = []
+  readonly perform = vi.fn()
   readonly rig: PartitionRig
   readonly coordinator: PartitionCoordinator<Groups>
 
@@ -43,7 +44,7 @@ class Rig {
   constructor(written: readonly Buffer[] = []) {
     this.rig = new PartitionRig({ 'flush.policy': 'commit' })
     for (const batch of written) this.rig.partition.own.append(batch, () => [])
-    const kind = { ...GROUPS, commitTimeoutMs: 5000, newCore: () => this.#newCore() }
+    const kind = { ...GROUPS, commitTimeoutMs: 5000, perform: this.perform, newCore: () => this.#newCore() }
     this.coordinator = new PartitionCoordinator<Groups>(this.rig.partition, kind, {
       clock: this.rig.time,
       deadlines: this.rig.deadlines,
@@ -155,6 +156,24 @@ test('the core begins with all that the log has, and anew with another leader ep
   rig.rig.partition.update({ ...IMAGE, leaderEpoch: 4 as never, partitionEpoch: 1 })
   expect(waiting.answer).toEqual({ errorCode: ErrorCode.NOT_COORDINATOR })
   expect(rig.kinds).toEqual([['loaded', 'request', 'resign'], ['loaded']])
+})
+
+test('a coordinator is not settled while a task of its loaded log waits, although that log is committed', () => {
+  const { rig, wants, coordinator, perform } = new Rig()
+  const { partition } = rig
+  partition.own.append(recordBatchOf([deletion('a')], 0), () => [])
+  vi.spyOn(partition.own, 'whenCommitted').mockImplementationOnce((waiter) =>
+    waiter.fail(ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND),
+  )
+  wants.set('loaded', [{ kind: 'task', committedOffset: 1 } as never])
+  partition.update({ ...IMAGE, leaderEpoch: 4 as never, partitionEpoch: 1 })
+  rig.flushed()
+  expect(partition.highWatermark).toBe(1)
+  expect(perform).not.toHaveBeenCalled()
+  expect(coordinator.settled === null).toBe(true)
+  rig.time.advance(100)
+  expect(perform).toHaveBeenCalledOnce()
+  expect(coordinator.settled === null).toBe(false)
 })
 
 test('groups are not served from a log of which a part can not be read, and it is read again later', () => {
