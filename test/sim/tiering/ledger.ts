@@ -121,6 +121,7 @@ export class Ledger {
       retentionMs: limitOf('retention.ms'),
       retentionBytes: limitOf('retention.bytes'),
     })
+    log.isRemade = this.#logs.has(log.name)
     this.#logs.set(log.name, log)
     const parent = this.#options.parent?.log(log.identity)
     const { head } = partitions[partition]!

@@ -38,7 +38,7 @@ export async function write(env: Env, options: WriterOptions): Promise<never> {
   const send = async (log: CommittedLog): Promise<void> => {
     const record = drawRecord(env, rng, log, `w${nextNumber()}`)
     const sent = await unlessFailed(producer.send(log.identity.topic, record))
-    if (sent !== null) onAcknowledged(log, sent.offset, record.value)
+    if (sent !== null && !log.isRemade) onAcknowledged(log, sent.offset, record.value)
   }
   for (;;) {
     for (const log of ledger.logs) {
