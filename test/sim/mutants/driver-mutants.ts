@@ -113,6 +113,13 @@ export const driverMutants: readonly Mutant[] = [
     ],
   },
   {
+    id: 'epochs-saved-before-names',
+    trap: 30,
+    foundBy: 'tiering seed 728377141',
+    title: "The leader epoch checkpoint may be durable before the first segment's name",
+    edits: [{ file: `${STORAGE}/flush/flusher.ts`, find: 'obstacle, ownNames)', replace: 'obstacle)' }],
+  },
+  {
     id: 'rename-not-synced',
     trap: 30,
     foundBy: 'seed 1',

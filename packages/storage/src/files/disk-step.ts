@@ -12,6 +12,28 @@ export function step(done: DiskDone, run: () => void): void {
   if (error !== null) queueMicrotask(() => done(error))
 }
 
+/** Lets one step wait for another that runs beside it. */
+export class StepOutcome {
+  /** Undefined until the step has ended. */
+  #error: DiskError | null | undefined
+  #waiter: DiskDone | null = null
+
+  /** @returns the callback for the step, which also calls `done` */
+  watch(done: DiskDone): DiskDone {
+    return (error) => {
+      this.#error = error
+      done(error)
+      this.#waiter?.(error)
+    }
+  }
+
+  /** Calls `waiter` when the step ends, or at once if it has ended. */
+  wait(waiter: DiskDone): void {
+    if (this.#error === undefined) this.#waiter = waiter
+    else waiter(this.#error)
+  }
+}
+
 /** @returns the DiskError that `run` throws, or null. Any other error is a bug and is rethrown */
 export function diskErrorOf(run: () => void): DiskError | null {
   try {

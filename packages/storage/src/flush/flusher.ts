@@ -11,7 +11,7 @@
  */
 import { queueMicrotask } from '@millrace/base'
 import type { Disk, DiskError, Offset, Uuid } from '@millrace/base'
-import { diskErrorOf, step } from '../files/disk-step.ts'
+import { diskErrorOf, step, StepOutcome } from '../files/disk-step.ts'
 import type { DiskDone } from '../files/disk-step.ts'
 import { syncDirectory } from './failed-sync.ts'
 import type { CompactionHistory } from '../compaction/compaction-history.ts'
@@ -372,17 +372,11 @@ export class Flusher {
       steps.push(this.#orNextRound(mark, (done) => syncPath(disk, path, done)))
     }
     const obstacle = this.#obstacle
-    for (const path of this.#dirtyDirectories) {
-      this.#dirtyDirectories.delete(path)
-      const isOwn = path === directory
-      const mark = (): void => this.markDirectory(path)
-      steps.push(
-        this.#orNextRound(mark, (done) => syncDirectory(disk, path, 0, done, isOwn ? obstacle : undefined)),
-      )
-    }
+    const ownNames = this.#addDirectorySteps(steps)
     if (epochsVersion !== this.#savedEpochsVersion) {
+      // Recovery takes this file as proof that no power cut took the first segment, so the names must be durable first.
       steps.push((done) =>
-        replaceFile(disk, directory, LEADER_EPOCH_CHECKPOINT, epochs.format(), done, obstacle),
+        replaceFile(disk, directory, LEADER_EPOCH_CHECKPOINT, epochs.format(), done, obstacle, ownNames),
       )
     }
     if (compactions.version !== this.#savedCompactionsVersion) {
@@ -394,6 +388,23 @@ export class Flusher {
     // `request`.
     if (steps.length === 0) steps.push((done) => disk.sync(this.#options.active().file, done))
     return steps
+  }
+
+  /** @returns the sync of the log's own folder, if it needs one */
+  #addDirectorySteps(steps: ((done: DiskDone) => void)[]): StepOutcome | undefined {
+    const { disk, directory } = this.#options
+    let ownNames: StepOutcome | undefined
+    for (const path of this.#dirtyDirectories) {
+      this.#dirtyDirectories.delete(path)
+      const isOwn = path === directory
+      const obstacle = isOwn ? this.#obstacle : undefined
+      const mark = (): void => this.markDirectory(path)
+      const sync = this.#orNextRound(mark, (done) => syncDirectory(disk, path, 0, done, obstacle))
+      const outcome = new StepOutcome()
+      steps.push((done) => sync(outcome.watch(done)))
+      if (isOwn) ownNames = outcome
+    }
+    return ownNames
   }
 
   /** @returns the segment that the added step makes durable, if any */

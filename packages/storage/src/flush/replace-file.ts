@@ -1,7 +1,7 @@
 /** Replaces a small file so that a crash leaves the old content or the new one, never a mixture. */
 import type { Disk, DiskError, FileId } from '@millrace/base'
 import { diskErrorOf, step } from '../files/disk-step.ts'
-import type { DiskDone } from '../files/disk-step.ts'
+import type { DiskDone, StepOutcome } from '../files/disk-step.ts'
 import { failedSyncs, syncDirectory } from './failed-sync.ts'
 import { writeFully } from '../files/transfer.ts'
 
@@ -11,6 +11,7 @@ export const TEMPORARY_SUFFIX = '.tmp'
  * Writes a temporary file, syncs it, renames it over the file and syncs the directory. `done` runs later, when the new
  * content is durable. Only one replacement of a path may run at a time.
  * @param obstacle returns an error if the path now refers to another folder, which must not be touched; otherwise null
+ * @param prerequisite a step that must succeed before the rename
  */
 export function replaceFile(
   disk: Disk,
@@ -19,20 +20,26 @@ export function replaceFile(
   content: Buffer,
   done: DiskDone,
   obstacle: () => DiskError | null = () => null,
+  prerequisite?: StepOutcome,
 ): void {
   const path = `${directory}/${name}`
   const temporary = path + TEMPORARY_SUFFIX
+  const rename: DiskDone = (earlierError) => {
+    const error = earlierError ?? obstacle()
+    if (error !== null) return done(error)
+    step(done, () => {
+      const known = failedSyncs(disk, directory)
+      disk.rename(temporary, path)
+      syncDirectory(disk, directory, known, done, obstacle)
+    })
+  }
   step(done, () => {
     const file = writeTemporary(disk, temporary, content)
     disk.sync(file, (syncError) => {
       const closeError = diskErrorOf(() => disk.close(file))
-      const error = syncError ?? closeError ?? obstacle()
-      if (error !== null) return done(error)
-      step(done, () => {
-        const known = failedSyncs(disk, directory)
-        disk.rename(temporary, path)
-        syncDirectory(disk, directory, known, done, obstacle)
-      })
+      const error = syncError ?? closeError
+      if (error === null && prerequisite !== undefined) prerequisite.wait(rename)
+      else rename(error)
     })
   })
 }

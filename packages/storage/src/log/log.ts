@@ -160,9 +160,10 @@ export class Log {
   static open(options: LogOptions): Log {
     const { disk, directory } = options
     if (!disk.exists(directory)) disk.mkdir(directory)
-    const recovery = options.recovery ?? recoverLog(disk, recoveryInputOf(options))
+    const input = recoveryInputOf(options)
+    const recovery = options.recovery ?? recoverLog(disk, input)
     const log = new Log(options, recovery)
-    reportRecovery(options.logger, directory, recovery)
+    reportRecovery(options.logger, input, recovery)
     if (log.#isSound) log.#flusher.orFail(() => log.#producers.transactions.aborted.write())
     return log
   }

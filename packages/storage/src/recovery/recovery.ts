@@ -102,14 +102,19 @@ export function recoverLog(disk: Disk, input: RecoveryInput): RecoveryReport {
 const DAMAGED = `the log is damaged below its recovery point, and takes no writes. ${REPAIR_ADVICE}`
 const SET_ASIDE =
   'intact batches that no longer fit into the log were set aside. After a power cut they were never flushed; otherwise files are missing or damaged. Read them with `millrace log dump`, and delete them when you no longer need them'
+const START_UNKNOWN =
+  'the log has no saved start, and begins at its first segment. Unless its earlier records had been deleted, this replica has lost them: compare it with the others'
 
 /** Logs what recovery found and did, for operators. */
-export function reportRecovery(logger: Logger, directory: string, recovery: RecoveryReport): void {
+export function reportRecovery(logger: Logger, input: RecoveryInput, recovery: RecoveryReport): void {
+  const { directory } = input
   const { corruption, cutBytes, cutReason, rebuiltIndexes, clearedFiles, scannedBytes, logEndOffset } =
     recovery
   if (recovery.wasInDoubt)
     logger.warn({ directory }, 'the disk had failed to sync: the log was written again')
   if (corruption !== null) logger.error({ ...corruption }, DAMAGED)
+  if (input.logStartOffset === null && recovery.logStartOffset > 0)
+    logger.warn({ directory, logStartOffset: recovery.logStartOffset }, START_UNKNOWN)
   if (cutReason !== null) logger.warn({ directory, cutBytes, cutReason, logEndOffset }, 'a torn tail was cut')
   if (recovery.asideFiles.length > 0) logger.warn({ files: recovery.asideFiles }, SET_ASIDE)
   if (rebuiltIndexes.length > 0) logger.info({ directory, rebuiltIndexes }, 'indexes were rebuilt')
@@ -189,7 +194,10 @@ class Recovery {
     this.#wasInDoubt = true
   }
 
-  /** A log's first flush writes the leader epoch checkpoint, so a log without that file was never flushed. */
+  /**
+   * A log's first flush writes the leader epoch checkpoint, once the first segment's name is durable. So only a log without
+   * that file can have lost that segment to a power cut. The epochs can't tell the start: retention does not save them.
+   */
   get #wasNeverFlushed(): boolean {
     const { cleanShutdown, recoveryPoint } = this.#input
     return !cleanShutdown && recoveryPoint === 0 && !this.#found.names.has(LEADER_EPOCH_CHECKPOINT)
