@@ -27,8 +27,6 @@ export class CommittedLog extends BatchList {
   deletableEnd = 0
   /** Tiering was turned off, which deletes the records that have left a disk. */
   mayLoseAny = false
-  /** A deleted topic had its name. That topic's leader may be cut off, and still acknowledge writes. */
-  isRemade = false
   /** When each batch was first seen committed, by its index. */
   readonly #committedMs: number[] = []
   readonly #deletions: { readonly before: number; readonly acknowledgedMs: number }[] = []

@@ -75,6 +75,13 @@ export class Ledger {
     return this.#logs.get(`${topic}-${partition}`)
   }
 
+  /** Whether a running node still has a deleted topic of this name. If it is cut off, it may acknowledge writes to that. */
+  hasLivePredecessor({ identity: { topic, topicId } }: CommittedLog): boolean {
+    return this.cluster.nodes.some(
+      ({ isUp, quorum }) => isUp && (quorum?.image.topics.byName(topic)?.id ?? topicId) !== topicId,
+    )
+  }
+
   /** Catches up with the cluster's metadata. A late request may create a deleted topic again, which gets new logs. */
   follow(): void {
     const image = this.cluster.checks.image.latest
@@ -121,7 +128,6 @@ export class Ledger {
       retentionMs: limitOf('retention.ms'),
       retentionBytes: limitOf('retention.bytes'),
     })
-    log.isRemade = this.#logs.has(log.name)
     this.#logs.set(log.name, log)
     const parent = this.#options.parent?.log(log.identity)
     const { head } = partitions[partition]!

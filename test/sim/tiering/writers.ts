@@ -37,8 +37,9 @@ export async function write(env: Env, options: WriterOptions): Promise<never> {
   const busy = new Set<CommittedLog>()
   const send = async (log: CommittedLog): Promise<void> => {
     const record = drawRecord(env, rng, log, `w${nextNumber()}`)
+    const isAmbiguous = ledger.hasLivePredecessor(log)
     const sent = await unlessFailed(producer.send(log.identity.topic, record))
-    if (sent !== null && !log.isRemade) onAcknowledged(log, sent.offset, record.value)
+    if (sent !== null && !isAmbiguous) onAcknowledged(log, sent.offset, record.value)
   }
   for (;;) {
     for (const log of ledger.logs) {
