@@ -28,6 +28,8 @@ const TRIES_MIN = 3
 const OUTAGE_MS_MAX = 5 * 60_000
 const BACKUPS_ADVICE = '. To go on with the records on disk, set remote.backup.enable=false for a while'
 const ACCEPT_ADVICE = '. To go on without it, set unclean.leader.election.enable=true for the topic'
+const OFFSETS_REUSED =
+  'the leader had lost records, and goes on after the last one in the bucket. Later offsets are given out again, so a group that had read further skips new records. Move it back to logEndOffset with `millrace group reset-offsets`'
 
 export class LogGate implements ReplicaGate {
   /** Why the filling has to be tried again; null if nothing has failed. */
@@ -245,6 +247,8 @@ export class LogGate implements ReplicaGate {
     else if (head.manifestKey === '' && producerCount > 0)
       logger.warn(fields, 'all records are deleted, and the log has forgotten its producers')
     else logger.info(fields, 'the log was filled from the bucket')
+    // A restore takes the groups back, too.
+    if (!this.#isFollowing && !head.isRestored) logger.warn(fields, OFFSETS_REUSED)
   }
 
   /** For a follower, the head ends before the first lost object that its leader can replace. A salvage trusts no object. */
