@@ -7,7 +7,7 @@ import { CliError } from '../program/cli-error.ts'
 import type { Output } from '../terminal/output.ts'
 import { formatBytes } from '../terminal/units.ts'
 import { askBroker, type BackupAnswer, describeBackups } from './backup-call.ts'
-import { storageUse, total } from './storage-use.ts'
+import { faultTexts, storageUse, total } from './storage-use.ts'
 import { WaitReport } from './wait-report.ts'
 
 export interface BackupRun {
@@ -52,7 +52,9 @@ export async function runBackup(cluster: Cluster, admin: Admin, run: BackupRun):
     }
   }
   try {
-    return await patiently({ waitMs: Math.min(WAIT_MS, timeoutMs), endMs, output, signal }, attempt)
+    const answer = await patiently({ waitMs: Math.min(WAIT_MS, timeoutMs), endMs, output, signal }, attempt)
+    await warnOfFaults(admin, run)
+    return answer
   } catch (error) {
     signal.throwIfAborted()
     if (!(error instanceof BrokerError) || error.code !== 'REQUEST_TIMED_OUT') throw error
@@ -62,6 +64,20 @@ export async function runBackup(cluster: Cluster, admin: Admin, run: BackupRun):
       'The uploads go on. See `millrace backup status`, or raise --timeout.',
     )
   }
+}
+
+/** A backup refers to earlier objects without reading them, so it succeeds although a broker knows that one is lost. */
+async function warnOfFaults(admin: Admin, { output, signal }: BackupRun): Promise<void> {
+  const faults = await admin.describeReplicas(null, { signal, timeoutMs: ANSWER_MS }).then(
+    ({ replicas }) => faultTexts(storageUse(replicas).faults),
+    (error: unknown) => {
+      // The backup is made, so the command must not fail.
+      if (error instanceof MillraceError) return [`the partitions' faults are unknown: ${error.message}`]
+      throw error
+    },
+  )
+  for (const fault of faults) output.warn(fault)
+  if (faults.length > 0) output.warn('run `millrace backup verify` to see whether this backup is whole')
 }
 
 /**

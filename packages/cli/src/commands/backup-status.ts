@@ -30,7 +30,7 @@ export default defineCommand<ConnectionOptions>({
     throw new CliError(
       'BACKUP_AT_RISK',
       report.problems.join('\n'),
-      'Brokers retry by themselves, and their logs say more. After a repair, `millrace backup now` shows whether it worked.',
+      'Brokers retry by themselves, and their logs say more. After a repair, run `millrace backup now`, then `millrace backup verify`.',
     )
   },
 })
