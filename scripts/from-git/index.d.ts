@@ -3467,6 +3467,7 @@ declare const apis: {
     backupId: Field$1<string | null, string | null, true>;
     takesOver: Field$1<boolean, boolean, true>;
     validateOnly: Field$1<boolean, boolean, true>;
+    isRetentionOff: Field$1<boolean, boolean, true>;
   }, {
     throttleTimeMs: Field$1<number, number, true>;
     errorCode: Field$1<number, number, true>;
@@ -3496,6 +3497,8 @@ declare const apis: {
       replicas: number;
       bytes: number;
       abortedTransactions: number;
+      retentionMs: number;
+      isExpired: boolean;
       partitions: {
         startOffset: number;
         endOffset: number;
@@ -3503,6 +3506,7 @@ declare const apis: {
     }[], readonly {
       readonly abortedTransactions: number;
       readonly bytes: number;
+      readonly isExpired: boolean;
       readonly isTiered: boolean;
       readonly name: string;
       readonly partitions: readonly {
@@ -3511,6 +3515,7 @@ declare const apis: {
       }[];
       readonly replicas: number;
       readonly replicationFactor: number;
+      readonly retentionMs: number;
     }[], true>;
     users: Field$1<number, number, true>;
     acls: Field$1<number, number, true>;

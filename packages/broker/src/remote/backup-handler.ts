@@ -5,7 +5,7 @@
 import { backoffMs, ObjectStoreError, randomUuid, usesPathStyle } from '@millrace/base'
 import {
   imageRecords,
-  type MetadataImage,
+  MetadataImage,
   restoreProblem,
   settledReplicas,
   type TopicImage,
@@ -16,6 +16,7 @@ import type { RequestOf, ResponseInputOf } from '@millrace/protocol'
 import { backupStatus, type Checkpoint, chooseBackup, filledEndOffset } from '@millrace/tiering'
 import { BackupRound, type RoundDependencies } from './backup-round.ts'
 import { BackupError } from './remote-state.ts'
+import { endlessRetentionRecord, restoredRetentions } from './restored-retention.ts'
 import type { StoreKeeper } from './store-keeper.ts'
 
 type Request = RequestOf<'Backup'>
@@ -117,15 +118,23 @@ export class BackupHandler {
       throw new BackupError('The cluster has no topics, so there is nothing to back up.', true)
   }
 
-  async #restore({ backupId, takesOver, validateOnly }: Request): Promise<Response> {
+  async #restore({ backupId, takesOver, validateOnly, isRetentionOff }: Request): Promise<Response> {
     const { context, state, store } = this.#dependencies
     if (context.cluster.image.remoteStore === null) await this.#keeper.configure()
     const backup = await chooseBackup(store, backupId).catch((error: unknown) => {
-      throw error instanceof ObjectStoreError && isFinal(error) ? new BackupError(error.message, true) : error
+      if (!(error instanceof ObjectStoreError && isFinal(error))) throw error
+      // A used cluster has backups of its own, which make the choice ambiguous. Naming one would not help.
+      throw new BackupError(
+        restoreProblem(context.cluster.image, MetadataImage.empty('')) ?? error.message,
+        true,
+      )
     })
-    const problem = restoreProblem(await state.currentImage(), backup.image)
+    const image = await state.currentImage()
+    const problem = restoreProblem(image, backup.image)
     if (problem !== null) throw new BackupError(problem, true)
-    if (validateOnly) return this.#holding(backup)
+    const retentions = restoredRetentions(backup.image, image, context.config)
+    if (validateOnly) return this.#holding(backup, retentions)
+    const overrides = isRetentionOff ? [...retentions.keys()].map(endlessRetentionRecord) : []
     const old = backup.image.remoteStore!
     // A new id, so that nothing is ever written among the old cluster's objects.
     const storeId = randomUuid(context.env.entropy)
@@ -147,21 +156,24 @@ export class BackupHandler {
           problem: null,
         }
       },
-      encodeMetadataRecords(imageRecords(backup.image)),
+      encodeMetadataRecords([...imageRecords(backup.image), ...overrides]),
     )
-    context.env.log.info({ backup: backup.name.id, takesOver }, 'a backup is being restored')
-    return this.#holding(backup)
+    context.env.log.info({ backup: backup.name.id, takesOver, isRetentionOff }, 'a backup is being restored')
+    return this.#holding(backup, retentions)
   }
 
   /** The status, with what this backup holds. */
-  #holding({ name, image }: Checkpoint): Response {
-    const { cluster } = this.#dependencies.context
+  #holding({ name, image }: Checkpoint, retentions?: ReadonlyMap<string, number>): Response {
+    const { cluster, env } = this.#dependencies.context
+    const ageMs = env.clock.wallMs() - name.atMs
     const { credentials, acls } = image.security
     return {
       ...this.#status(),
       backupId: name.id,
       backupAtMs: name.atMs,
-      topics: [...image.topics.values()].map((topic) => describeTopic(topic, cluster.image)),
+      topics: [...image.topics.values()].map((topic) =>
+        describeTopic(topic, cluster.image, retentions?.get(topic.name) ?? -1, ageMs),
+      ),
       users: new Set([...credentials.values()].map((credential) => credential.name)).size,
       acls: acls.size,
     }
@@ -175,9 +187,12 @@ function isFinal(error: BackupError | ObjectStoreError): boolean {
 function describeTopic(
   { name, id, partitions }: TopicImage,
   cluster: MetadataImage,
+  retentionMs: number,
+  backupAgeMs: number,
 ): NonNullable<Response['topics']>[number] {
   const heads = partitions.map(({ head }) => head!)
   const replicationFactor = settledReplicas(partitions)
+  const hasRecords = heads.some(({ startOffset, endOffset }) => startOffset < endOffset)
   const here = cluster.topics.byId(id)?.partitions
   return {
     name,
@@ -186,6 +201,8 @@ function describeTopic(
     replicas: here === undefined ? Math.min(replicationFactor, cluster.brokers.size) : settledReplicas(here),
     bytes: heads.reduce((sum, { bytes }) => sum + bytes, 0),
     abortedTransactions: heads.reduce((sum, head) => sum + filledEndOffset(head) - head.endOffset, 0),
+    retentionMs,
+    isExpired: hasRecords && retentionMs >= 0 && backupAgeMs > retentionMs,
     partitions: heads.map((head) => ({ startOffset: head.startOffset, endOffset: filledEndOffset(head) })),
   }
 }

@@ -1,4 +1,5 @@
 /** What a restore brings back, and what it lacks. Pure. */
+import { someNames } from '../rebalance/cluster-state.ts'
 import { timestampText } from '../records/record-format.ts'
 import { table } from '../terminal/table.ts'
 import { formatBytes, formatCount, plural } from '../terminal/units.ts'
@@ -8,7 +9,7 @@ type Topic = BackupAnswer['topics'][number]
 
 export function restoreText(
   { backupId, backupAtMs, topics, users, acls }: BackupAnswer,
-  isDryRun: boolean,
+  { isDryRun, isRetentionOff }: { readonly isDryRun: boolean; readonly isRetentionOff: boolean },
 ): string {
   const time = timestampText(backupAtMs)
   const hasLacks = topics.some((topic) => lacksOf(topic).length > 0)
@@ -20,6 +21,7 @@ export function restoreText(
       { title: 'OFFSETS', align: 'right' },
       { title: 'SIZE', align: 'right' },
       { title: 'TIERED' },
+      ...(isRetentionOff ? [{ title: 'RETENTION.MS WAS' }] : []),
       ...(hasLacks ? [{ title: 'ALSO LACKS' }] : []),
     ],
     topics.map((topic) => [
@@ -31,6 +33,7 @@ export function restoreText(
       ),
       formatBytes(topic.bytes),
       topic.isTiered ? 'yes' : 'no',
+      ...(isRetentionOff ? [topic.retentionMs < 0 ? '-' : String(topic.retentionMs)] : []),
       ...(hasLacks ? [{ style: 'yellow' as const, text: lacksOf(topic).join('; ') }] : []),
     ]),
   )
@@ -38,8 +41,18 @@ export function restoreText(
     `${isDryRun ? 'would restore' : 'restoring'} backup ${backupId} of ${time}`,
     `It holds ${plural(topics.length, 'topic')}, ${plural(users, 'user')} and ${plural(acls, 'ACL')}.`,
     `Every topic lacks the records that were acknowledged after ${time}.`,
+    ...(isRetentionOff
+      ? ['No record is deleted for its age until you run `millrace topic alter NAME --set retention.ms=MS`.']
+      : []),
   ].join('\n')
   return topics.length === 0 ? head : `${head}\n\n${contents}`
+}
+
+/** Names the topics that retention empties right after the restore; null if there are none. */
+export function expiryText({ topics }: BackupAnswer): string | null {
+  const names = topics.filter(({ isExpired }) => isExpired).map(({ name }) => name)
+  if (names.length === 0) return null
+  return `the backup is older than the retention.ms of ${someNames(names)}, so retention deletes those records right after the restore`
 }
 
 function lacksOf({ abortedTransactions, replicas, replicationFactor }: Topic): string[] {

@@ -1,6 +1,6 @@
 import type { Cluster } from '@millrace/client'
+import { Option } from 'commander'
 import type { BackupAnswer } from '../backup/backup-call.ts'
-import { restoreText } from '../backup/restore-text.ts'
 import { addConnectionOptions, type ConnectionOptions } from '../options/options.ts'
 import { CliError } from '../program/cli-error.ts'
 import { defineCommand, type Invocation } from '../program/command.ts'
@@ -8,6 +8,7 @@ import { defineCommand, type Invocation } from '../program/command.ts'
 interface Options extends ConnectionOptions {
   readonly backup?: string
   readonly takeOver?: true
+  readonly retention?: 'on' | 'off'
   readonly dryRun?: true
   readonly wait?: false
 }
@@ -38,6 +39,12 @@ export default defineCommand<Options>({
         '--take-over',
         "let this cluster delete the old cluster's objects; only if that cluster is gone for good",
       )
+      .addOption(
+        new Option(
+          '--retention <state>',
+          'off restores the topics with retention.ms=-1; on lets --take-over restore topics that expire at once',
+        ).choices(['on', 'off']),
+      )
       .option('--dry-run', 'show what would be restored, and change nothing')
       .option('--no-wait', 'return before the partitions serve')
       .addHelpText(
@@ -51,11 +58,19 @@ export default defineCommand<Options>({
     const { options, output, signal } = invocation
     const { withCluster, withClientErrors } = await import('../connection/client-session.ts')
     const { awaitRestored } = await import('../backup/restore-wait.ts')
+    const { expiryText, restoreText } = await import('../backup/restore-text.ts')
     const dryRun = options.dryRun === true
+    const isRetentionOff = options.retention === 'off'
     await withCluster(options, async (cluster, admin) => {
-      const answer = await restore(cluster, invocation)
+      if (options.takeOver === true && options.retention === undefined && !dryRun)
+        refuseExpiry(expiryText(await restore(cluster, invocation, true)))
+      const answer = await restore(cluster, invocation, dryRun)
       const { backupId, backupAtMs, topics, users, acls } = answer
-      output.result({ backupId, backupAtMs, dryRun, topics, users, acls }, () => restoreText(answer, dryRun))
+      output.result({ backupId, backupAtMs, dryRun, topics, users, acls }, () =>
+        restoreText(answer, { isDryRun: dryRun, isRetentionOff }),
+      )
+      const expiry = options.retention === undefined ? expiryText(answer) : null
+      if (expiry !== null) output.warn(`${expiry}. A restore with \`--retention off\` keeps them.`)
       if (dryRun) return
       if (options.wait === false) return output.note(GOES_ON)
       try {
@@ -74,8 +89,21 @@ export default defineCommand<Options>({
   },
 })
 
+function refuseExpiry(expiry: string | null): void {
+  if (expiry === null) return
+  throw new CliError(
+    'BACKUP_EXPIRED',
+    `${expiry}, and --take-over then deletes the backup`,
+    'Nothing was restored. Add `--retention off` to keep the records, or `--retention on` to give them up.',
+  )
+}
+
 /** Sends the request once. A second one would be refused if the first has taken effect. */
-async function restore(cluster: Cluster, { options, signal }: Invocation<Options>): Promise<BackupAnswer> {
+async function restore(
+  cluster: Cluster,
+  { options, signal }: Invocation<Options>,
+  validateOnly: boolean,
+): Promise<BackupAnswer> {
   const { MillraceError } = await import('@millrace/client')
   const { BackupAction } = await import('@millrace/protocol')
   const { askBroker, describeBackups } = await import('../backup/backup-call.ts')
@@ -86,7 +114,8 @@ async function restore(cluster: Cluster, { options, signal }: Invocation<Options
     timeoutMs,
     backupId: options.backup ?? null,
     takesOver: options.takeOver === true,
-    validateOnly: options.dryRun === true,
+    validateOnly,
+    isRetentionOff: options.retention === 'off',
   }
   try {
     return await askBroker(cluster, cluster.metadata.brokers[0]!, request, { timeoutMs, signal })

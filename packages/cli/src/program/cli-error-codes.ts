@@ -14,6 +14,10 @@ export const CLI_ERROR_CODES = {
     'Correct what the message names.',
   ],
   BACKUP_DAMAGED: ['Objects of a backup are missing or damaged.', 'Run `millrace backup now --full`.'],
+  BACKUP_EXPIRED: [
+    'Retention would empty restored topics, and `--take-over` would delete their backup.',
+    'Add `--retention off` or `--retention on`.',
+  ],
   BAD_ENCODING: ["The input's text encoding is not supported.", 'Convert it to UTF-8.'],
   BAD_LINE: ['A line of the input is not a valid record.', 'Correct the line that the message names.'],
   BROKER_RUNNING: ['The broker to unregister is still running.', 'Stop it, and repeat the command.'],

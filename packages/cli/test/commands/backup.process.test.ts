@@ -2,6 +2,7 @@ import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
+import { silentLog } from '@millrace/base/node'
 import { Admin } from '@millrace/client'
 import { Producer } from '@millrace/producer-client'
 import { startCluster, startEmbeddedServer } from '@millrace/server'
@@ -352,4 +353,99 @@ test('without backups, deleted records stay deleted after the end of tiering', a
   await expect.poll(async () => (await cli('topic describe clicks')).stdout).not.toContain('TIERED')
   await write(server, 'clicks', 1)
   expect((await cli('consume clicks --from beginning --exit-at-end')).stdout).toBe('record 2\nrecord 0\n')
+})
+
+test('a backup that retention would empty is taken over only on request, and can be kept', async () => {
+  const { settings } = newBucket()
+  await using old = await startEmbeddedServer({ settings })
+  const topics = {
+    inherited: '',
+    lasting: ' --config retention.ms=3600000',
+    own: ' --config retention.ms=1 --config remote.storage.enable=true',
+    table: ' --config cleanup.policy=compact',
+  }
+  await using producer = new Producer({ bootstrap: old.bootstrap })
+  for (const [topic, configs] of Object.entries(topics)) {
+    await cliOf(old)(`topic create ${topic} --partitions 1${configs}`)
+    await producer.send(topic, { key: 'one', value: 'kept' })
+  }
+  await cliOf(old)('topic create empty --partitions 1')
+  const backupId = (await cliOf(old)('backup now')).stdout.split(' ')[1]!
+  const restore = `cluster restore --backup=${backupId}`
+
+  const hasty = { ...settings, 'log.retention.ms': 2, 'log.retention.check.interval.ms': 20 }
+  await using fresh = await startEmbeddedServer({ settings: hasty })
+  const cli = cliOf(fresh)
+  const stderr = expect.stringMatching(/retention\.ms of inherited, own,[^]*--retention off/)
+  expect(await cli(`${restore} --take-over --dry-run`)).toMatchObject({ code: 0, stderr })
+  expect(await cli(`${restore} --take-over`)).toMatchObject({ code: 1, stderr })
+  const kept = await cli(`${restore} --take-over --retention off`)
+  expect(kept.stdout, kept.stderr).toMatch(/RETENTION.MS WAS[^]*\nlasting .* 3600000\n/)
+  expect(kept.stderr).not.toContain('--retention off')
+  // Retention has run once this topic is empty.
+  await cli('topic create later --partitions 1')
+  await write(fresh, 'later', 1)
+  const values = async (topic: string, on = cli) =>
+    (await on(`consume ${topic} --from beginning --exit-at-end`)).stdout
+  await expect.poll(() => values('later')).toBe('')
+  for (const topic of Object.keys(topics)) expect(await values(topic), topic).toBe('kept\n')
+
+  await using third = await startEmbeddedServer({ settings: hasty })
+  expect(await cliOf(third)(`${restore} --take-over --retention on`)).toMatchObject({ code: 0 })
+  await expect.poll(() => values('inherited', cliOf(third))).toBe('')
+})
+
+test('a cluster with topics is refused before a backup is chosen', async () => {
+  await using server = await startEmbeddedServer({ settings: newBucket().settings })
+  await cliOf(server)('topic create orders --partitions 1')
+  expect((await cliOf(server)('cluster restore --backup other')).stderr).toContain('needs an empty cluster')
+})
+
+test('`backup now` names a lost object that a broker knows of', async () => {
+  const { folder, settings } = newBucket()
+  await using old = await startEmbeddedServer({ settings })
+  await cliOf(old)('topic create clicks --partitions 1 --config remote.storage.enable=true')
+  for (const count of [1, 2]) {
+    await write(old, 'clicks', count)
+    expect(await cliOf(old)('backup now')).toMatchObject({ code: 0, stderr: '' })
+  }
+  await using fresh = await startEmbeddedServer({ settings })
+  const cli = cliOf(fresh)
+  await cli('cluster restore')
+  const [object = ''] = globSync(join(folder, '*/topics/*/0/*.data')).sort()
+  const bytes = readFileSync(object)
+  rmSync(object)
+  const reading = runCli([
+    'consume',
+    'clicks',
+    '--from',
+    'beginning',
+    '--exit-at-end',
+    '--bootstrap',
+    fresh.bootstrap,
+  ])
+  await expect.poll(async () => (await cli('backup status')).stderr).toContain(basename(object))
+  const { stderr } = await cli('backup now')
+  writeFileSync(object, bytes)
+  expect(await reading).toMatchObject({ code: 0 })
+  expect(stderr).toMatch(new RegExp(`${basename(object)}[^]*backup verify`))
+})
+
+test('a leader that is refilled after the loss of its disk warns of offsets that are given out again', async () => {
+  const { settings } = newBucket()
+  const warn = vi.fn()
+  const log = { ...silentLog, warn, child: () => log }
+  const warnings = () => warn.mock.calls.filter(([, message]) => message.includes('given out again'))
+  await using cluster = await startCluster({ controllers: 1, brokers: 1, settings, log })
+  await cliOf(cluster)('topic create orders --partitions 1')
+  await write(cluster, 'orders', 3)
+  await cliOf(cluster)('backup now')
+  await using drill = await startEmbeddedServer({ settings, log })
+  expect(await cliOf(drill)('cluster restore')).toMatchObject({ code: 0 })
+  expect(warnings()).toEqual([])
+
+  await cluster.stop(1)
+  rmSync(cluster.nodes[1]!.data, { recursive: true })
+  await cluster.restart(1)
+  await expect.poll(warnings).toMatchObject([[{ topic: 'orders', logEndOffset: 3 }, expect.any(String)]])
 })

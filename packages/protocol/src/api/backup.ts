@@ -24,6 +24,8 @@ export const backup = defineApi({
     takesOver: bool({ default: false }),
     /** With `restore`: nothing is changed. */
     validateOnly: bool({ default: false }),
+    /** With `restore`: the topics get `retention.ms=-1`. */
+    isRetentionOff: bool({ default: false }),
   },
   response: {
     throttleTimeMs: int32({ default: 0 }),
@@ -58,6 +60,10 @@ export const backup = defineApi({
         bytes: int64(),
         /** The parts of transactions that were open at the backup, counted once for each partition. */
         abortedTransactions: int32(),
+        /** With `restore`: the limit in this cluster without `isRetentionOff`; −1 if there is none. */
+        retentionMs: int64(),
+        /** The topic has records, and the backup is older than that limit. */
+        isExpired: bool(),
         /** By index. The end includes the markers of those transactions. */
         partitions: array(struct({ startOffset: int64(), endOffset: int64() })),
       }),
