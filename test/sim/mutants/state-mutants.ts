@@ -13,7 +13,7 @@ export const stateMutants: readonly Mutant[] = [
   {
     id: 'state-kept-after-abort',
     trap: 65,
-    foundBy: 'state seed 15',
+    foundBy: 'state seed 4',
     title: 'A partition that comes back to its member still has the changes that were never committed',
     edits: [{ file: CACHE, find: 'state.dropUncommitted()', replace: '' }],
   },

@@ -81,7 +81,7 @@ export const topicMutants: readonly Mutant[] = [
   {
     id: 'records-of-nobody',
     trap: 0,
-    foundBy: 'seed 53',
+    foundBy: 'scenario topic-made-again-after-power-cut',
     title: 'Records that lost their topic id in a power cut are adopted by the current topic of that name',
     edits: [
       {
@@ -172,6 +172,11 @@ export const topicMutants: readonly Mutant[] = [
         file: 'packages/replication/src/roles/follower.ts',
         find: ' || isDeleted)',
         replace: ')',
+      },
+      {
+        file: 'packages/replication/src/roles/follower.ts',
+        find: 'isUncompared && !this.#isKnownToMatch',
+        replace: 'false',
       },
     ],
   },

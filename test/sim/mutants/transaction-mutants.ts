@@ -44,7 +44,7 @@ export const transactionMutants: readonly Mutant[] = [
   {
     id: 'complete-before-markers',
     trap: 0,
-    foundBy: 'transactions seed 18',
+    foundBy: 'transactions seed 1',
     title: 'The Complete record is written while a marker is still missing',
     edits: [
       {
@@ -105,7 +105,7 @@ export const transactionMutants: readonly Mutant[] = [
   {
     id: 'txnindex-not-cut',
     trap: 0,
-    foundBy: 'transactions seed 18',
+    foundBy: 'transactions seed 21',
     title: 'A truncation leaves its aborted transactions in the `.txnindex`',
     edits: [
       {
@@ -132,7 +132,7 @@ export const transactionMutants: readonly Mutant[] = [
   {
     id: 'wait-at-committed-end',
     trap: 0,
-    foundBy: 'transactions seed 139',
+    foundBy: 'transactions seed 18',
     title: 'A wait for a log that is committed already never ends, so markers are not sent',
     edits: [
       {
@@ -184,7 +184,7 @@ export const transactionMutants: readonly Mutant[] = [
   {
     id: 'offsets-outside-transaction',
     trap: 0,
-    foundBy: 'transactions seed 6',
+    foundBy: 'transactions seed 18',
     title: 'A transform commits its offsets before its transaction',
     edits: [
       {
