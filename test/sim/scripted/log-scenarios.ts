@@ -141,7 +141,8 @@ const rolledInCut: ScriptedScenario = {
       keep(kept, other, [`${round}.1`])
       // Kill the other replica, so that it can't supply lost records.
       next.kill()
-      world.runUntil(() => leaderOf(cluster) === former, CHANGE_MS, 'the former to lead')
+      // A preferred election may have made the former lead already, so wait for the ISR.
+      world.runUntil(() => !partitionOf(cluster).isr.includes(next.id), CHANGE_MS, 'the former to lead alone')
       former.kill()
       former.start()
       requireRead(other, kept)
