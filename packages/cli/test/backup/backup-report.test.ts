@@ -114,7 +114,7 @@ test('a restore names what each topic lacks', () => {
     acls: 4,
     topics: topics.map((each) => ({ ...each, partitions })),
   }
-  expect(restoreText(answer, true).split('\n')).toEqual([
+  expect(restoreText(answer, { isDryRun: true, isRetentionOff: false }).split('\n')).toEqual([
     'would restore backup S/7 of 2026-01-02T00:00:00.000Z',
     'It holds 2 topics, 1 user and 4 ACLs.',
     'Every topic lacks the records that were acknowledged after 2026-01-02T00:00:00.000Z.',
