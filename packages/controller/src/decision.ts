@@ -13,6 +13,8 @@ export interface UncleanElection {
   readonly partition: number
   readonly leader: NodeId
   readonly leaderEpoch: LeaderEpoch
+  /** No replica has its records any more. Such an election is held even if unclean elections are off. */
+  readonly hasLostAllDisks?: true
 }
 
 /** Records to append, all or none. */

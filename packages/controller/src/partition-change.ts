@@ -67,6 +67,8 @@ export interface PartitionChange {
   /** The partition after the change. */
   readonly partition: PartitionImage
   readonly isUncleanElection: boolean
+  /** A leader is elected although every replica has lost its data. That needs no unclean election, as there is nothing to wait for. */
+  readonly isEmptyElection: boolean
 }
 
 /** Everything that a change may touch. */
@@ -120,7 +122,7 @@ export function changePartition(
   const isNewEpoch = leader !== partition.leader || isTakenAway || (!keptLeader && leader !== NO_NODE)
   const changes = difference(partition, draft)
   if (changes === null && !isNewEpoch && wanted.isRecordedAnyway !== true) {
-    return { record: null, partition, isUncleanElection: false }
+    return { record: null, partition, isUncleanElection: false, isEmptyElection: false }
   }
   const record = metadataRecord('PartitionChangeRecord', {
     partitionId,
@@ -129,7 +131,9 @@ export function changePartition(
     ...(!isSameList(partition.directories, draft.directories) && { directories: draft.directories }),
     ...(isNewEpoch && { leader }),
   })
-  return { record, partition: changedPartition(partition, record), isUncleanElection: isUnclean }
+  const isEmptyElection = leader !== NO_NODE && members.replicas.every((id) => isLost(partition, id, rules))
+  const changed = changedPartition(partition, record)
+  return { record, partition: changed, isEmptyElection, isUncleanElection: isUnclean }
 }
 
 /** An ISR without the replica; its last member stays, because it may be the only one that has every acknowledged record. */

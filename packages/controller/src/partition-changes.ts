@@ -63,15 +63,17 @@ export class PartitionChanges {
   /** @returns the partition after the change; the same object if there was nothing to change */
   change(located: LocatedPartition, wanted: WantedPartition): PartitionImage {
     const { topic, partitionId } = located
-    const { record, partition, isUncleanElection } = changePartition(located, wanted, this.rules(topic))
+    const change = changePartition(located, wanted, this.rules(topic))
+    const { record, partition, isUncleanElection, isEmptyElection } = change
     if (record === null) return partition
     this.#records.push(record)
     const changed = this.#changed.get(topic.id)
     if (changed === undefined) this.#changed.set(topic.id, new Map([[partitionId, partition]]))
     else changed.set(partitionId, partition)
-    if (isUncleanElection) {
+    if (isUncleanElection || isEmptyElection) {
       const { leader, leaderEpoch } = partition
-      this.#uncleanElections.push({ topic: topic.name, partition: partitionId, leader, leaderEpoch })
+      const election = { topic: topic.name, partition: partitionId, leader, leaderEpoch }
+      this.#uncleanElections.push(isEmptyElection ? { ...election, hasLostAllDisks: true } : election)
     }
     return partition
   }

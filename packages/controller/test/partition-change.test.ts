@@ -53,6 +53,7 @@ test('what is so already makes no record, unless it is wanted anyway', () => {
     record: null,
     partition: located.partition,
     isUncleanElection: false,
+    isEmptyElection: false,
   })
   const { record, partition } = change(located, { isr: ids(1, 2, 3), isRecordedAnyway: true })
   expect(record).toMatchObject({ type: 'PartitionChangeRecord', isr: null, leader: -2 })

@@ -232,22 +232,24 @@ const unmountedDisk: ScriptedScenario = {
   },
 }
 
-const replacedDisks: ScriptedScenario = {
-  id: 'all-disks-replaced',
-  title: 'a partition of which no disk is left is led again, and begins anew',
-  shape: { controllers: 1, brokers: 2 },
+const replacedDisks = [1, 2].map((count): ScriptedScenario => ({
+  id: count === 1 ? 'only-disk-replaced' : 'all-disks-replaced',
+  title: 'a partition of which no disk is left is led again, begins anew, and says so',
+  shape: { controllers: 1, brokers: count },
   script(cluster) {
-    const { brokers } = cluster
+    const { brokers, world } = cluster
     const client = new ScriptedClient(cluster)
-    client.createTopic('data', 1, 2)
+    client.createTopic('data', 1, count)
     client.produce('data', ['lost'])
     for (const broker of brokers) broker.wipe()
     for (const broker of brokers) broker.start()
     requireAllInSync(cluster)
     const offsets = new ScriptedClient(cluster, 'writer').produce('data', ['new'])
     assert(offsets[0] === 0, `the first record is at ${offsets[0]}`)
+    const told = world.log.lines().filter(({ message }) => message.includes('reset-offsets'))
+    assert(told.length === 1, `the loss was logged ${told.length} times`)
   },
-}
+}))
 
 const uncleanTold: ScriptedScenario = {
   id: 'unclean-election-told',
@@ -553,7 +555,7 @@ export const replicaScenarios: readonly ScriptedScenario[] = [
   lastStanding,
   replacedDisk,
   unmountedDisk,
-  replacedDisks,
+  ...replacedDisks,
   uncleanTold,
   readersFollow,
   thereAndBack,

@@ -84,6 +84,8 @@ type TopicIds = DecisionContext['random']['topicIds']
 
 const PLACEMENT_START_MAX = 2 ** 16
 const NO_ACTIVE_EPOCH = -1
+const ALL_DISKS_LOST =
+  'every replica has lost its disk. Unless a bucket has the records, the partition begins empty. Offsets are given out again, so move its groups back with `millrace group reset-offsets`, or they may skip new records'
 const NOT_ACTIVE = {
   errorCode: ErrorCode.NOT_CONTROLLER,
   errorMessage: 'This node is not the active controller.',
@@ -464,7 +466,8 @@ export class ActiveController implements ControllerChannel {
     const lastOffset = await quorum.append(records)
     this.#uncleanElections += uncleanElections.length
     for (const election of uncleanElections) {
-      this.#options.env.log.error(election, 'unclean leader election: acknowledged records may be lost')
+      const effect = election.hasLostAllDisks === true ? ALL_DISKS_LOST : 'acknowledged records may be lost'
+      this.#options.env.log.error(election, `unclean leader election: ${effect}`)
     }
     void this.#growInternalTopics()
     return lastOffset
