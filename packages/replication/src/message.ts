@@ -34,6 +34,7 @@ export interface FollowerFetch {
   readonly writtenEndOffset?: Offset | undefined
   /** Epoch of the follower's last record; −1 if there is none. */
   readonly lastFetchedEpoch: LeaderEpoch
+  /** This and `highWatermark` are −1 if the follower needs an answer before it may join the ISR. */
   readonly logStartOffset: Offset
   /** The follower's high watermark (KIP-1166). */
   readonly highWatermark: Offset

@@ -1,4 +1,5 @@
-import type { LeaderEpoch, Offset } from '@millrace/base'
+import type { LeaderEpoch, NodeId, Offset } from '@millrace/base'
+import { LeaderRecoveryState, type PartitionState } from './partition-state.ts'
 
 export interface OwnRecords {
   readonly logStartOffset: Offset
@@ -8,13 +9,24 @@ export interface OwnRecords {
 }
 
 /**
- * Whether a follower knows without a comparison that its leader has had the same records. A leader may be unable to compare
- * them if its log starts where the follower's ends. If they differ, the follower's producers are wrong: a transaction could
- * stay open for ever, or a lost batch count as stored. An empty log has nothing to compare, and is trusted.
- *
- * @param isUnclean an unclean election may have replaced committed records
+ * Whether an unclean election may have replaced a follower's committed records. A replica that is being added may have a
+ * folder from an earlier assignment, and may have missed such an election and its recovery.
  */
-export function isKnownToMatch(log: OwnRecords, leaderEpoch: LeaderEpoch, isUnclean: boolean): boolean {
-  if (log.logStartOffset === log.logEndOffset || log.lastRecordEpoch === leaderEpoch) return true
-  return !isUnclean && log.highWatermark >= log.logEndOffset
+export function mayBeReplaced(partition: PartitionState, id: NodeId): boolean {
+  const { leaderRecoveryState, isr, addingReplicas = [] } = partition
+  const isUnclean = leaderRecoveryState === LeaderRecoveryState.recovering
+  return isUnclean || (addingReplicas.includes(id) && !isr.includes(id))
+}
+
+/**
+ * Whether a follower knows without a comparison that its leader has had the same records. A leader may be unable to compare
+ * them if its log starts where the follower's ends, or if the follower has deleted them all. If they differ, the follower's
+ * producers are wrong: a transaction could stay open for ever, or a lost batch count as stored. An empty follower would also
+ * skip the records that have replaced its own. One that is in the ISR has passed this check since the election.
+ */
+export function isKnownToMatch(log: OwnRecords, partition: PartitionState, id: NodeId): boolean {
+  if (log.logEndOffset === 0 || log.lastRecordEpoch === partition.leaderEpoch) return true
+  const isEmpty = log.logStartOffset === log.logEndOffset
+  if (mayBeReplaced(partition, id)) return isEmpty && partition.isr.includes(id)
+  return isEmpty || log.highWatermark >= log.logEndOffset
 }

@@ -4,6 +4,8 @@ import type { LeaderEpoch, NodeId } from '@millrace/base'
 export interface PartitionState {
   /** All assigned replicas, including those that a reassignment is adding or removing. */
   readonly replicas: readonly NodeId[]
+  /** The replicas that a reassignment is adding. Default: none. */
+  readonly addingReplicas?: readonly NodeId[]
   readonly isr: readonly NodeId[]
   /** NO_NODE if the partition has no leader. */
   readonly leader: NodeId

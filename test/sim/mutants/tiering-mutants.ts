@@ -3,6 +3,7 @@ import type { Mutant } from './mutant.ts'
 
 const CONTROLLER = 'packages/controller/src/alter-remote-state.ts'
 const FETCH = 'packages/broker/src/handlers/fetch-read.ts'
+const OWN_RECORDS = 'packages/replication/src/own-records.ts'
 const FOLLOWER = 'packages/replication/src/roles/follower.ts'
 const LOCAL_RETENTION = 'packages/partition/src/remote/local-retention.ts'
 const LOG_GATE = 'packages/partition/src/remote/log-gate.ts'
@@ -87,14 +88,47 @@ export const tieringMutants: readonly Mutant[] = [
     trap: 0,
     foundBy: 'scenario replaced-below-start',
     title: 'After an unclean election, a follower takes its committed records for those of its leader',
-    edits: [{ file: 'packages/replication/src/own-records.ts', find: '!isUnclean && ', replace: '' }],
+    edits: [
+      {
+        file: OWN_RECORDS,
+        find: 'isEmpty && partition',
+        replace: 'log.highWatermark >= log.logEndOffset || partition',
+      },
+    ],
   },
   {
     id: 'unclean-follower-not-asked',
     trap: 0,
     foundBy: 'scenario bucket-replaced-below-start',
     title: 'An unclean leader takes a tiered follower into the ISR without an answer',
-    edits: [{ file: FOLLOWER, find: 'this.#isUnclean && !this.#isKnownToMatch', replace: 'false' }],
+    edits: [{ file: FOLLOWER, find: 'if (this.#needsAnswer) return NO_OFFSET', replace: '' }],
+  },
+  {
+    id: 'empty-log-trusted',
+    trap: 0,
+    foundBy: 'scenario empty-above-start',
+    title: 'After an unclean election, a follower trusts its log because that is empty',
+    edits: [
+      {
+        file: OWN_RECORDS,
+        find: 'log.logEndOffset === 0',
+        replace: 'log.logEndOffset === log.logStartOffset',
+      },
+    ],
+  },
+  {
+    id: 'added-replica-trusted',
+    trap: 0,
+    foundBy: 'scenario empty-added-again',
+    title: 'A replica that is added again trusts the folder from its earlier assignment',
+    edits: [{ file: OWN_RECORDS, find: 'addingReplicas.includes(id)', replace: 'false' }],
+  },
+  {
+    id: 'empty-follower-not-asked',
+    trap: 0,
+    foundBy: 'scenario empty-above-start',
+    title: 'An unclean leader takes an empty follower into the ISR without an answer',
+    edits: [{ file: FOLLOWER, find: 'this.#needsAnswer ? NO_OFFSET : ', replace: '' }],
   },
   {
     id: 'local-start-followed',

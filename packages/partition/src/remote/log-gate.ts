@@ -97,14 +97,16 @@ export class LogGate implements ReplicaGate {
 
   #canContinueAt(leaderStartOffset: Offset): boolean {
     const { log } = this.#partition
-    if (leaderStartOffset < log.logEndOffset) return true
-    const { startOffset } = headOf(this.#partition)
-    return leaderStartOffset > log.logEndOffset ? startOffset >= leaderStartOffset : this.#isKnownToMatch
+    // If the leader has all records on disk, a log that starts over there needs nothing from the bucket.
+    const hasAll = leaderStartOffset <= headOf(this.#partition).startOffset
+    if (leaderStartOffset > log.logEndOffset) return hasAll
+    const isEmpty = log.logStartOffset === log.logEndOffset
+    return (isEmpty ? hasAll : leaderStartOffset < log.logEndOffset) || this.#isKnownToMatch
   }
 
   /** Otherwise the core would empty the log, which would then lack the producers of the tiered records. */
   get #isKnownToMatch(): boolean {
-    const { log, highWatermark, image } = this.#partition
+    const { log, highWatermark, image, replica } = this.#partition
     const { logStartOffset, logEndOffset } = log
     const own = {
       logStartOffset,
@@ -112,7 +114,8 @@ export class LogGate implements ReplicaGate {
       highWatermark,
       lastRecordEpoch: epochAt(log, logEndOffset - 1),
     }
-    return this.isUploaded || isKnownToMatch(own, image.leaderEpoch, this.#isUnclean)
+    const wasAccepted = replica.droppedByLeader !== null
+    return wasAccepted || this.isUploaded || isKnownToMatch(own, image, this.#dependencies.nodeId)
   }
 
   get #isUnclean(): boolean {

@@ -1,5 +1,5 @@
 /** What a partition needs to use the bucket. */
-import type { BufferPool, Clock, Entropy, Logger, Offset, Timers, Uuid } from '@millrace/base'
+import type { BufferPool, Clock, Entropy, Logger, NodeId, Offset, Timers, Uuid } from '@millrace/base'
 import type { PartitionImage } from '@millrace/metadata'
 import type { RemoteHead, RemoteStore, RequestOf } from '@millrace/protocol'
 import type { Log } from '@millrace/storage'
@@ -15,7 +15,7 @@ export interface RemoteDependencies {
   readonly entropy: Entropy
   readonly deadlines: Deadlines
   readonly logger: Logger
-  readonly nodeId: number
+  readonly nodeId: NodeId
   readonly config: {
     readonly objectBytes: number
     readonly uploadIntervalMs: number

@@ -12,7 +12,7 @@ import type {
   ReplicaGate,
 } from './replica-dependencies.ts'
 
-/** The core's partition state, plus the replicas that are being added. */
+/** The core's partition state, which here always names the replicas that are being added. */
 export type ReplicaImage = PartitionState & Pick<PartitionImage, 'addingReplicas'>
 
 export interface ReplicaDriverOptions {

@@ -11,7 +11,7 @@ import { NO_NODE, NO_OFFSET } from '@millrace/base'
 import type { LeaderEpoch, NodeId, Offset } from '@millrace/base'
 import type { RestartReason, TruncationReason } from '../effect.ts'
 import type { EpochEnd, FetchAnswer, FetchedRecords, FollowerFetch } from '../message.ts'
-import { isKnownToMatch } from '../own-records.ts'
+import { isKnownToMatch, mayBeReplaced } from '../own-records.ts'
 import { LeaderRecoveryState } from '../partition-state.ts'
 import type { PartitionState } from '../partition-state.ts'
 import type { Replica } from '../replica.ts'
@@ -32,7 +32,7 @@ export class Follower {
   readonly leaderId: NodeId
   readonly #replica: Replica
   readonly #stop: (why: string) => void
-  #isUnclean: boolean
+  #partition: PartitionState
   #fetchId: number | null = null
   /** No answer has accepted this log since the last fetch was sent. */
   #isUnanswered = false
@@ -55,6 +55,8 @@ export class Follower {
   /** The last fetch failed: the next tick tries again. */
   #isPausing = false
   #hasStopped = false
+  /** This follower has emptied the log, which then forgot its producers. */
+  #hasRestarted = false
   /** The leader's high watermark and log start. This replica follows both, as far as its own log reaches. */
   #leaderHighWatermark: Offset = NO_OFFSET
   #leaderLogStartOffset: Offset = NO_OFFSET
@@ -70,7 +72,7 @@ export class Follower {
     this.#replica = replica
     this.leaderEpoch = partition.leaderEpoch
     this.leaderId = partition.leader
-    this.#isUnclean = partition.leaderRecoveryState === LeaderRecoveryState.recovering
+    this.#partition = partition
     this.#stop = stop
   }
 
@@ -97,7 +99,7 @@ export class Follower {
   }
 
   onMetadata(partition: PartitionState): void {
-    this.#isUnclean = partition.leaderRecoveryState === LeaderRecoveryState.recovering
+    this.#partition = partition
   }
 
   onConfig(): void {
@@ -204,7 +206,7 @@ export class Follower {
       leaderEpoch: this.leaderEpoch,
       fetchOffset: this.#startInsideBatch ?? replica.acknowledgedEndOffset,
       lastFetchedEpoch: log.lastRecordEpoch,
-      logStartOffset: log.logStartOffset,
+      logStartOffset: this.#needsAnswer ? NO_OFFSET : log.logStartOffset,
       highWatermark: this.#highWatermarkToReport(isAhead),
       writtenEndOffset: isAhead ? log.logEndOffset : undefined,
       isDiskFull: this.#saidDiskFull || undefined,
@@ -215,8 +217,7 @@ export class Follower {
 
   #highWatermarkToReport(isAhead: boolean): Offset {
     const { log } = this.#replica
-    // An unclean leader may have replaced our records. It must answer before it takes us into the ISR.
-    if (this.#isUnclean && !this.#isKnownToMatch) return log.logStartOffset
+    if (this.#needsAnswer) return NO_OFFSET
     // An answer with a tiered leader's new start may be lost. This makes the leader send it again.
     if (this.#keepsStart && this.#isUnanswered) return log.logStartOffset
     // A high watermark that we know applies as soon as the flush ends, so the leader need not send it again.
@@ -246,9 +247,27 @@ export class Follower {
     this.#replica.emit({ kind: 'report-flush', leaderId: this.leaderId, fetch: this.#lastFetch })
   }
 
+  get #isUnclean(): boolean {
+    return this.#partition.leaderRecoveryState === LeaderRecoveryState.recovering
+  }
+
+  /**
+   * An unclean leader may have replaced our records, so it must answer before it takes us into the ISR. It does that if the
+   * fetch names no log start and no high watermark.
+   */
+  get #needsAnswer(): boolean {
+    return !this.#isKnownToMatch && mayBeReplaced(this.#partition, this.#replica.id)
+  }
+
   get #isKnownToMatch(): boolean {
     const wasAccepted = this.#leaderLogStartOffset !== NO_OFFSET
-    return wasAccepted || isKnownToMatch(this.#replica.log, this.leaderEpoch, this.#isUnclean)
+    return wasAccepted || isKnownToMatch(this.#replica.log, this.#partition, this.#replica.id)
+  }
+
+  /** Whether this log has had records, and a leader with this start could not compare the last one. */
+  #isUncompared(leaderLogStartOffset: Offset): boolean {
+    const { logStartOffset, logEndOffset } = this.#replica.log
+    return logStartOffset === logEndOffset ? !this.#hasRestarted : leaderLogStartOffset === logEndOffset
   }
 
   #onRecords(
@@ -258,7 +277,7 @@ export class Follower {
     const replica = this.#replica
     if (records !== null && this.#beginsBelow(records, logStartOffset))
       return this.#restartBelow(records.baseOffset)
-    const isUncompared = !isLogCommitted && logStartOffset === replica.log.logEndOffset
+    const isUncompared = !isLogCommitted && this.#isUncompared(logStartOffset)
     if (isUncompared && !this.#isKnownToMatch) return this.#restartLog(logStartOffset)
     if (records !== null) {
       if (!this.#fits(records)) {
@@ -403,6 +422,7 @@ export class Follower {
   #restartLog(offset: Offset, why: RestartReason = 'records-deleted'): void {
     const { log } = this.#replica
     this.#startInsideBatch = null
+    this.#hasRestarted = true
     const isUnclean = this.#isUnclean && offset < log.highWatermark
     const reason = isUnclean ? 'unclean' : why
     const generation = log.beginRestart(offset, reason !== 'records-deleted')

@@ -199,6 +199,38 @@ describe('a log that ends where its leader’s starts', () => {
   })
 })
 
+describe('a log whose records are all deleted', () => {
+  const emptied = log(20, [], { logStartOffset: toOffset(20), highWatermark: toOffset(20) })
+  const UNCLEAN = { leaderRecoveryState: 1, isr: [2] }
+
+  it.each([0, 20])('starts over at %i, the start of an unclean leader, and only once', (start) => {
+    const single = follower(emptied, UNCLEAN)
+    expect(single.the('fetch').fetch).toMatchObject({ logStartOffset: -1, highWatermark: -1 })
+    answer(single, nothingNew(20, start))
+    expect(single.the('restart-log').offset).toBe(start)
+    cut(single, start)
+    answer(single, nothingNew(20, start))
+    expect(single.the('fetch').fetch).toMatchObject({ fetchOffset: start, logStartOffset: start })
+  })
+
+  it('starts over if a truncation for an unclean leader has emptied it', () => {
+    const single = follower(log(25, [[4, 20]], { logStartOffset: toOffset(20) }), UNCLEAN)
+    answer(single, diverging(3, 30))
+    cut(single, 20)
+    answer(single, records(20, 30, 3))
+    expect(single.the('restart-log').offset).toBe(0)
+  })
+
+  it.each([
+    ['after a clean election', { isr: [2] }],
+    ['if it has joined the ISR since the unclean election', { ...UNCLEAN, isr: [1, 2] }],
+  ])('keeps its producers %s', (_, changes) => {
+    const single = follower(emptied, changes)
+    answer(single, nothingNew(20, 20))
+    expect(single.the('fetch').fetch).toMatchObject({ fetchOffset: 20, logStartOffset: 20 })
+  })
+})
+
 describe('a log whose leader’s starts inside a batch, because records were deleted', () => {
   const restarted = (single: ReturnType<typeof follower>, at: number): void => {
     expect(single.the('restart-log').offset).toBe(at)
