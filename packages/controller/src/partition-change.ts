@@ -67,7 +67,7 @@ export interface PartitionChange {
   /** The partition after the change. */
   readonly partition: PartitionImage
   readonly isUncleanElection: boolean
-  /** A leader is elected although every replica has lost its data. That needs no unclean election, as there is nothing to wait for. */
+  /** A leader is elected although every replica has lost its data. That can happen without an unclean election. */
   readonly isEmptyElection: boolean
 }
 

@@ -10,19 +10,20 @@ export interface OwnRecords {
 
 /**
  * Whether an unclean election may have replaced a follower's committed records. A replica that is being added may have a
- * folder from an earlier assignment, and may have missed such an election and its recovery.
+ * folder from an earlier assignment, and may have missed such an election and its recovery. That ends once it is in sync.
  */
 export function mayBeReplaced(partition: PartitionState, id: NodeId): boolean {
-  const { leaderRecoveryState, isr, addingReplicas = [] } = partition
-  const isUnclean = leaderRecoveryState === LeaderRecoveryState.recovering
-  return isUnclean || (addingReplicas.includes(id) && !isr.includes(id))
+  const { leaderRecoveryState, isr, addingReplicas, eligibleLeaderReplicas } = partition
+  if (leaderRecoveryState === LeaderRecoveryState.recovering) return true
+  if (addingReplicas?.includes(id) !== true) return false
+  return !isr.includes(id) && eligibleLeaderReplicas?.includes(id) !== true
 }
 
 /**
  * Whether a follower knows without a comparison that its leader has had the same records. A leader may be unable to compare
  * them if its log starts where the follower's ends, or if the follower has deleted them all. If they differ, the follower's
  * producers are wrong: a transaction could stay open for ever, or a lost batch count as stored. An empty follower would also
- * skip the records that have replaced its own. One that is in the ISR has passed this check since the election.
+ * skip the records that have replaced its own. An empty follower in the ISR has passed this check since the election.
  */
 export function isKnownToMatch(log: OwnRecords, partition: PartitionState, id: NodeId): boolean {
   if (log.logEndOffset === 0 || log.lastRecordEpoch === partition.leaderEpoch) return true

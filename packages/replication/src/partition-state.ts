@@ -7,6 +7,8 @@ export interface PartitionState {
   /** The replicas that a reassignment is adding. Default: none. */
   readonly addingReplicas?: readonly NodeId[]
   readonly isr: readonly NodeId[]
+  /** Replicas outside the ISR that have every committed record (KIP-966). Default: none. */
+  readonly eligibleLeaderReplicas?: readonly NodeId[]
   /** NO_NODE if the partition has no leader. */
   readonly leader: NodeId
   /**

@@ -121,7 +121,7 @@ export const tieringMutants: readonly Mutant[] = [
     trap: 0,
     foundBy: 'scenario empty-added-again',
     title: 'A replica that is added again trusts the folder from its earlier assignment',
-    edits: [{ file: OWN_RECORDS, find: 'addingReplicas.includes(id)', replace: 'false' }],
+    edits: [{ file: OWN_RECORDS, find: 'addingReplicas?.includes(id) !== true', replace: 'true' }],
   },
   {
     id: 'empty-follower-not-asked',

@@ -253,7 +253,7 @@ export const topicMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'packages/replication/src/roles/follower.ts',
-        find: 'if ((replica.isFlushedToAck || this.#isUnclean) && !log.isStartFlushed) return\n',
+        find: 'if (!log.isStartFlushed && (replica.isFlushedToAck || this.#mayBeReplaced)) return\n',
         replace: '',
       },
     ],

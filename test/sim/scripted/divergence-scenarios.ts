@@ -2,7 +2,7 @@
 import { assert, type Env } from '@millrace/base'
 import { Producer } from '@millrace/producer-client'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
-import { FAILOVER_MS, KEPT_ON_DISK } from './bucket-topic.ts'
+import { FAILOVER_MS } from './bucket-topic.ts'
 import { RawProducer } from './raw-producer.ts'
 import { CHANGE_MS, keep, leaderOf, partitionOf, requireAllInSync } from './replicated-topic.ts'
 import { requireRead, ScriptedClient } from './scripted-client.ts'
@@ -11,7 +11,6 @@ import { BUCKET, TIERED_AT_ONCE } from './watched-bucket.ts'
 
 const SHAPE = { controllers: 1, brokers: 3, retentionCheckMs: 100 } as const
 const TRANSACTION_MS = 5000
-const REPLACED = { values: ['replaced'], producerId: 7, producerEpoch: 0, baseSequence: 0 }
 
 /** The old leader has a transaction's second record at the offset where the new one writes its marker. */
 function missMarker(cluster: SimCluster, isTiered: boolean): void {
@@ -86,7 +85,8 @@ function replaceDeleted(cluster: SimCluster, isTiered: boolean): void {
   next.stop(() => {})
   world.runFor(FAILOVER_MS)
   const heal = world.bucket.fail({ kind: 'failing', node: old.plan.name })
-  const offset = new RawProducer(cluster, 'first').append('data', REPLACED)
+  const batch = { values: ['replaced'], producerId: 7, producerEpoch: 0, baseSequence: 0 }
+  const offset = new RawProducer(cluster, 'first').append('data', batch)
   old.stop(() => {})
   world.runFor(FAILOVER_MS)
   next.start()
@@ -111,95 +111,10 @@ function replaceDeleted(cluster: SimCluster, isTiered: boolean): void {
   client.reassignSoon('data', [old.id])()
   world.runUntil(() => leaderOf(cluster) === old, CHANGE_MS, 'the move')
   world.runFor(1000)
-  assert(new RawProducer(cluster, 'again').append('data', REPLACED) > offset, 'a lost batch counts as stored')
+  assert(new RawProducer(cluster, 'again').append('data', batch) > offset, 'a lost batch counts as stored')
 }
-
-/**
- * The old leader commits a batch alone, and deletes it. An unclean leader writes another at that offset, and does what
- * `meanwhile` says. Then the old leader returns with its empty log, and leads again.
- */
-function returnEmpty(
-  cluster: SimCluster,
-  meanwhile: (client: ScriptedClient, kept: Map<number, string>) => void,
-): void {
-  const { world, brokers } = cluster
-  const client = new ScriptedClient(cluster)
-  client.createTopic('data', 1, 2, { 'min.insync.replicas': '1' })
-  requireAllInSync(cluster)
-  const old = leaderOf(cluster)!
-  const next = brokers.find((node) => node !== old)!
-  next.stop(() => {})
-  world.runFor(FAILOVER_MS)
-  const offset = new RawProducer(cluster, 'first').append('data', REPLACED)
-  client.deleteBefore('data', offset + 1)
-  old.stop(() => {})
-  world.runFor(FAILOVER_MS)
-  next.start()
-  world.runFor(FAILOVER_MS)
-  client.electUncleanly('data')
-  const kept = new Map<number, string>()
-  keep(kept, client, ['in its place'])
-  meanwhile(client, kept)
-  world.runFor(FAILOVER_MS)
-  // Its first fetch comes when it may already join the ISR.
-  separate(cluster, old.plan.name, [next.plan.name])
-  old.start()
-  world.runFor(5000)
-  world.network.healAll()
-  requireAllInSync(cluster)
-  client.reassignSoon('data', [old.id])()
-  world.runUntil(() => leaderOf(cluster) === old, CHANGE_MS, 'the move')
-  world.runFor(1000)
-  requireRead(client, kept)
-  assert(new RawProducer(cluster, 'again').append('data', REPLACED) > offset, 'a lost batch counts as stored')
-}
-
-const emptyReturns: readonly ScriptedScenario[] = [
-  {
-    id: 'empty-above-start',
-    title:
-      'a replica that was empty at an unclean election fetches the records that replace its deleted ones',
-    shape: { ...SHAPE, brokers: 2 },
-    script: (cluster) => returnEmpty(cluster, () => {}),
-  },
-  {
-    id: 'empty-at-start',
-    title: 'a replica that was empty at an unclean election forgets its producers',
-    shape: { ...SHAPE, brokers: 2 },
-    script: (cluster) =>
-      returnEmpty(cluster, (client, kept) => {
-        client.deleteBefore('data', 1)
-        kept.clear()
-      }),
-  },
-  {
-    id: 'empty-added-again',
-    title: 'an empty replica starts over if it was removed and added again while it was away',
-    shape: { ...SHAPE, brokers: 2 },
-    script: (cluster) =>
-      returnEmpty(cluster, (client) => {
-        const { replicas, isr } = partitionOf(cluster)
-        client.reassignSoon('data', isr)()
-        cluster.world.runUntil(
-          () => partitionOf(cluster).leaderRecoveryState === 0,
-          CHANGE_MS,
-          'the recovery',
-        )
-        client.reassignSoon('data', replicas)()
-      }),
-  },
-  ...[TIERED_AT_ONCE, KEPT_ON_DISK].map((set) => ({
-    id: `bucket-empty-${set === KEPT_ON_DISK ? 'above' : 'at'}-start`,
-    title: 'a replica that was empty at an unclean election takes its producers from the bucket',
-    // With backups, the deletion would be in the head, and the unclean leader would begin after it.
-    shape: { ...SHAPE, brokers: 2, tiering: { ...BUCKET, isBackedUp: false } },
-    script: (cluster: SimCluster) =>
-      returnEmpty(cluster, (client) => client.alterConfigs([{ type: 'topic', name: 'data', set }])),
-  })),
-]
 
 export const divergenceScenarios: readonly ScriptedScenario[] = [
-  ...emptyReturns,
   {
     id: 'replaced-below-start',
     title: 'a replica forgets a batch that an unclean leader has replaced, and then deleted',

@@ -7,6 +7,7 @@ import { compactionScenarios } from './compaction-scenarios.ts'
 import { consumerGroupScenarios } from './consumer-group-scenarios.ts'
 import { diskScenarios } from './disk-scenarios.ts'
 import { divergenceScenarios } from './divergence-scenarios.ts'
+import { emptyReturnScenarios } from './empty-return-scenarios.ts'
 import { failoverScenarios } from './failover-scenarios.ts'
 import { fileScenarios } from './file-scenarios.ts'
 import { followerFlushScenarios } from './follower-flush-scenarios.ts'
@@ -62,4 +63,5 @@ export const scriptedScenarios: readonly ScriptedScenario[] = [
   ...bucketLossScenarios,
   ...bucketReplicaScenarios,
   ...divergenceScenarios,
+  ...emptyReturnScenarios,
 ]

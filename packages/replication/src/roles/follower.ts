@@ -4,7 +4,7 @@
  *
  * Owns: the one fetch in flight. Must not know: other followers, the ISR.
  * Invariants: it fetches ahead of its flushes only within a limit, and only from a leader that has accepted its log. It
- * cuts below the high watermark only after damage or a reported unclean election. An answer that orders a truncation never
+ * cuts below the high watermark only after damage, or if its records `mayBeReplaced`. An answer that orders a truncation never
  * raises the high watermark (KAFKA-14704).
  */
 import { NO_NODE, NO_OFFSET } from '@millrace/base'
@@ -193,7 +193,7 @@ export class Follower {
     if (log.damagedFrom !== null) return this.#cutDamage(log.damagedFrom)
     if (log.endsWithEmptyEpoch) return this.#truncate(log.logEndOffset, 'empty-epoch')
     // After an unclean election the dropped records may be wrong. A crash must not bring them back once we are in sync.
-    if ((replica.isFlushedToAck || this.#isUnclean) && !log.isStartFlushed) return
+    if (!log.isStartFlushed && (replica.isFlushedToAck || this.#mayBeReplaced)) return
     const isAhead = replica.isFlushedToAck && !log.isFlushed
     if (isAhead && !this.#mayFetchAhead) return
     this.#fetchId = replica.nextFetchId()
@@ -251,12 +251,16 @@ export class Follower {
     return this.#partition.leaderRecoveryState === LeaderRecoveryState.recovering
   }
 
+  get #mayBeReplaced(): boolean {
+    return mayBeReplaced(this.#partition, this.#replica.id)
+  }
+
   /**
-   * An unclean leader may have replaced our records, so it must answer before it takes us into the ISR. It does that if the
+   * If our records may have been replaced, the leader must answer before it takes us into the ISR. It does that if the
    * fetch names no log start and no high watermark.
    */
   get #needsAnswer(): boolean {
-    return !this.#isKnownToMatch && mayBeReplaced(this.#partition, this.#replica.id)
+    return this.#mayBeReplaced && !this.#isKnownToMatch
   }
 
   get #isKnownToMatch(): boolean {
@@ -264,7 +268,7 @@ export class Follower {
     return wasAccepted || isKnownToMatch(this.#replica.log, this.#partition, this.#replica.id)
   }
 
-  /** Whether this log has had records, and a leader with this start could not compare the last one. */
+  /** Whether a leader with this start can't have compared our last record. A restarted log has nothing that needs it. */
   #isUncompared(leaderLogStartOffset: Offset): boolean {
     const { logStartOffset, logEndOffset } = this.#replica.log
     return logStartOffset === logEndOffset ? !this.#hasRestarted : leaderLogStartOffset === logEndOffset
@@ -275,10 +279,10 @@ export class Follower {
     isLogCommitted: boolean,
   ): void {
     const replica = this.#replica
-    if (records !== null && this.#beginsBelow(records, logStartOffset))
-      return this.#restartBelow(records.baseOffset)
     const isUncompared = !isLogCommitted && this.#isUncompared(logStartOffset)
     if (isUncompared && !this.#isKnownToMatch) return this.#restartLog(logStartOffset)
+    if (records !== null && this.#beginsBelow(records, logStartOffset))
+      return this.#restartBelow(records.baseOffset)
     if (records !== null) {
       if (!this.#fits(records)) {
         this.#isPausing = true
@@ -298,7 +302,7 @@ export class Follower {
     this.#keepsStart = isTiered
     this.#isUnanswered = false
     this.#leaderFirstStartOffset ??= logStartOffset
-    if (this.#isUnclean && highWatermark !== NO_OFFSET) replica.log.forgiveLoss(this.#leaderHighWatermark)
+    if (this.#mayBeReplaced && highWatermark !== NO_OFFSET) replica.log.forgiveLoss(this.#leaderHighWatermark)
     this.#follow()
   }
 
@@ -360,7 +364,7 @@ export class Follower {
   #onDiverging(end: EpochEnd, leaderLogStartOffset: Offset): void {
     const { log } = this.#replica
     const offset = log.truncationOffset(end)
-    if (offset < log.highWatermark && !this.#isUnclean) {
+    if (offset < log.highWatermark && !this.#mayBeReplaced) {
       this.#hasStopped = true
       this.#stop(`the leader's log diverges from this one below the high watermark ${log.highWatermark}`)
     } else if (offset >= log.logEndOffset) {
@@ -422,8 +426,10 @@ export class Follower {
   #restartLog(offset: Offset, why: RestartReason = 'records-deleted'): void {
     const { log } = this.#replica
     this.#startInsideBatch = null
+    // A replica that is being added also goes back for missed deletions, and for a batch across its leader's start.
+    const isOldFolder = this.#mayBeReplaced && why === 'records-deleted' && !this.#hasRestarted
+    const isUnclean = (this.#isUnclean || isOldFolder) && offset < log.highWatermark
     this.#hasRestarted = true
-    const isUnclean = this.#isUnclean && offset < log.highWatermark
     const reason = isUnclean ? 'unclean' : why
     const generation = log.beginRestart(offset, reason !== 'records-deleted')
     if (isUnclean) log.forgiveLoss(log.highWatermark)

@@ -255,13 +255,27 @@ describe('a log whose leader’s starts inside a batch, because records were del
     expect(single.the('fetch').fetch.fetchOffset).toBe(24)
   })
 
-  it('begins with that batch also in place of what it has, all of which was deleted there', () => {
-    const single = follower(log(20, [[1, 0]], { highWatermark: toOffset(7) }))
+  it.each([false, true])(
+    'begins with that batch in place of its deleted records; compared: %s',
+    (wasCompared) => {
+      const single = follower(log(20, [[1, 0]], { highWatermark: toOffset(7) }))
+      const across = { ...records(16, 24, 9, 24), logStartOffset: toOffset(20) }
+      answer(single, wasCompared ? nothingNew(7) : across)
+      if (!wasCompared) restarted(single, 20)
+      answer(single, across)
+      restarted(single, 16)
+      expect(single.the('fetch').fetch).toMatchObject({ fetchOffset: 20, lastFetchedEpoch: -1 })
+      answer(single, { ...records(16, 24, 9, 24), logStartOffset: toOffset(20) })
+      expect(single.the('append-fetched').records).toMatchObject({ baseOffset: 16, endOffset: 24 })
+    },
+  )
+
+  it('blames no unclean election while it is being added', () => {
+    const single = follower(log(0, []), { addingReplicas: [1], isr: [2] })
+    answer(single, { kind: 'error', error: 'OFFSET_OUT_OF_RANGE', logStartOffset: toOffset(20) })
+    restarted(single, 20)
     answer(single, { ...records(16, 24, 9, 24), logStartOffset: toOffset(20) })
-    restarted(single, 16)
-    expect(single.the('fetch').fetch).toMatchObject({ fetchOffset: 20, lastFetchedEpoch: -1 })
-    answer(single, { ...records(16, 24, 9, 24), logStartOffset: toOffset(20) })
-    expect(single.the('append-fetched').records).toMatchObject({ baseOffset: 16, endOffset: 24 })
+    expect(single.the('restart-log')).toMatchObject({ offset: 16, reason: 'records-deleted' })
   })
 
   it('begins anew when the leader has deleted more by then', () => {
@@ -310,6 +324,19 @@ describe('a truncation', () => {
     expect(single.the('truncate')).toMatchObject({ offset: 5, reason: 'unclean' })
     expect(single.replica.highWatermark).toBe(5)
     expect(single.replica.owedEndOffset).toBeNull()
+  })
+
+  it.each([
+    ['goes', { isr: [2] }, 'follower'],
+    ['never goes, once it is in sync,', { isr: [1, 2] }, 'offline'],
+    ['never goes, while it is eligible,', { isr: [2], eligibleLeaderReplicas: [1] }, 'offline'],
+  ])('of a replica that is being added %s below the high watermark', (_, changes, role) => {
+    const single = follower(log(9, [[1, 0]], { highWatermark: toOffset(6) }), {
+      addingReplicas: [1],
+      ...changes,
+    })
+    answer(single, diverging(1, 5))
+    expect(single.replica.role).toBe(role)
   })
 
   it('takes an epoch away in which this replica led and wrote nothing', () => {
