@@ -2,7 +2,7 @@
  * Compares what each running replica knows of transactions with a recomputation from its files. Clients can ask only
  * leaders, so this looks at the brokers' `Partition` objects, which it collects as they start.
  */
-import { EventKind } from '@millrace/sim'
+import { EventKind, SimulatedStop } from '@millrace/sim'
 import { Partition } from '../../../packages/partition/src/index.ts'
 import type { ClusterNode } from '../cluster/cluster-node.ts'
 import { DATA_FOLDER } from '../cluster/node-plan.ts'
@@ -93,7 +93,12 @@ export class ReplicaWatch implements Disposable {
 
   #lookSoon(): void {
     this.#cluster.world.scheduler.schedule(LOOK_MS, EventKind.task, null, () => {
-      for (const watched of this.#live()) if (!watched.node.isDiskTouched) this.#compare(watched)
+      try {
+        for (const watched of this.#live()) if (!watched.node.isDiskTouched) this.#compare(watched)
+      } catch (error) {
+        // The log reads its aborted transactions through the node's disk, which sets off a power cut that is due.
+        if (!(error instanceof SimulatedStop)) throw error
+      }
       this.#lookSoon()
     })
   }
