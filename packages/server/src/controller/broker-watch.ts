@@ -148,10 +148,12 @@ export class BrokerWatch {
   }
 
   #endSessions(): void {
-    const { env, fence } = this.#options
+    const { env, fence, image } = this.#options
     const nowMs = env.clock.monoMs()
     for (const { brokerId, brokerEpoch, lastHeardMs } of this.#sessions.expired(nowMs)) {
-      env.log.warn({ broker: brokerId, silentMs: Math.round(nowMs - lastHeardMs) }, 'fencing a broker')
+      // A broker that has stopped cleanly is fenced already.
+      if (image()?.brokers.get(brokerId)?.fenced !== true)
+        env.log.warn({ broker: brokerId, silentMs: Math.round(nowMs - lastHeardMs) }, 'fencing a broker')
       fence({ brokerId, brokerEpoch })
     }
     this.#arm()

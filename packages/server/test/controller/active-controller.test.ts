@@ -487,7 +487,7 @@ test('an unregistered broker is gone, and nothing waits for it', async () => {
   expect(quorum.image.brokers.has(2 as NodeId)).toBe(false)
 })
 
-test('a shutdown in order ends with a fenced broker', async () => {
+test('a shutdown in order ends with a fenced broker, and only a silent one is warned of', async () => {
   quorum.elect()
   await join(1, 2)
   for (let i = 0; i < 5; i++) {
@@ -497,6 +497,8 @@ test('a shutdown in order ends with a fenced broker', async () => {
   }
   expect([isFenced(1), isFenced(2)]).toEqual([false, true])
   expect(quorum.image.position.lastOffset).toBeGreaterThan(0 as Offset)
+  await beatFor(3 * SESSION_MS)
+  expect(world.lines.filter(({ message }) => message === 'fencing a broker')).toHaveLength(1)
 })
 
 describe('leaders', () => {
