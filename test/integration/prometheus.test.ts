@@ -19,6 +19,7 @@ const LAG = 'kafka_consumergroup_lag{consumergroup="billing",topic="orders"}'
 const MEMBERS = 'kafka_consumergroup_members{consumergroup="billing"}'
 const BACKUP_AGE = 'millrace_backup_age_seconds'
 const BACKUP_INTERVAL = 'millrace_backup_interval_seconds'
+const UNCLEAN = 'kafka_controller_controllerstats_uncleanleaderelections_total'
 const UP = 'up{instance="a"}'
 /** One sample a minute, in promtool's notation: `1+2x40` begins at 1 and grows by 2, 40 times. */
 const HEALTHY = { [ACTIVE]: '1+0x40', [UP]: '1+0x40', [LAG]: '0+0x40', [MEMBERS]: '1+0x40' }
@@ -90,6 +91,8 @@ const CASES: [when: string, changes: Record<string, string>, firing: string[], t
     { [BACKUP_AGE]: '10+0x40', [`${BACKUP_AGE}{pod="b"}`]: '0+60x40', [BACKUP_INTERVAL]: '300+0x40' },
     [],
   ],
+  ['an election has lost records', { [UNCLEAN]: '0+0x25 2+0x15' }, ['UncleanElection']],
+  ['such an election is long past', { [UNCLEAN]: '2+0x40' }, []],
   ['backups keep failing', { millrace_backup_failed: '1+0x40' }, ['BackupFails']],
   ['one backup has failed', { millrace_backup_failed: '0+0x25 1+0x4 0+0x10' }, []],
   ['uploads fail', { millrace_remote_faulty_partitions: '3+0x40' }, ['BucketFails']],

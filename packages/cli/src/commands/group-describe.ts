@@ -127,13 +127,26 @@ function strandedText({ state, partitions }: GroupProgress): string {
   return `\n${plural(count, 'retry waits', 'retries wait')} in ${topics}, which no member reads: if that lasts, check that the members are runs that may read and write there, and that kafkajs does not lead the group`
 }
 
+/** Counts the partitions in which the group's offset is above the high watermark. */
+function countOvershot({ partitions }: GroupProgress): number {
+  return partitions.filter(
+    ({ offset, endOffset, held }) => offset !== null && endOffset !== null && offset > endOffset + held,
+  ).length
+}
+
+function overshotText(progress: GroupProgress): string {
+  const count = countOvershot(progress)
+  if (count === 0) return ''
+  return `\nits offset is past the end in ${plural(count, 'partition')}, as after a loss of records: move it back with \`millrace group reset-offsets\`, or it may skip new ones`
+}
+
 function summary(progress: GroupProgress, before: GroupProgress | null): string {
   const { group, state, members, assignor, waitingFor } = progress
   const dealt = assignor === '' || members === 0 ? '' : `, partitions assigned by ${plainText(assignor)}`
   const waits = waitingFor === null ? '' : `\n${plainText(waitingFor)}`
   const brakes = progress.brakes.map((reason) => `\n${BRAKE_TEXTS[reason]}`).join('')
   const stored = progress.keyedState === null ? '' : stateLines(progress.keyedState)
-  return `${group} is ${words(state)}, with ${plural(members, 'member')}${dealt}; ${lagText(progress, before)}${protocolText(progress)}${waits}${brakes}${stored}${heldText(progress)}${strandedText(progress)}`
+  return `${group} is ${words(state)}, with ${plural(members, 'member')}${dealt}; ${lagText(progress, before)}${protocolText(progress)}${waits}${brakes}${stored}${heldText(progress)}${strandedText(progress)}${overshotText(progress)}`
 }
 
 function protocolText({ type, groupEpoch, assignmentEpoch, memberList }: GroupProgress): string {
@@ -158,6 +171,7 @@ function lagText(progress: GroupProgress, before: GroupProgress | null): string 
     return `its lag is not known in ${plural(unknown, 'partition')}${elsewhere}`
   }
   if (lag === null) return 'nothing is committed yet'
+  if (lag === 0 && countOvershot(progress) > 0) return 'it may have missed records'
   const idle = holdUps(progress).length > 0 ? 'it waits for an open transaction' : 'it has read everything'
   const done = hasMissed(progress) ? 'its unread records were deleted' : idle
   const behind = lag === 0 ? done : `${plural(lag, 'record')} behind`

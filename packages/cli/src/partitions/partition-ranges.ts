@@ -90,10 +90,12 @@ async function rangesOf(
     const { offset: endOffset, skipped } = ends[index]!
     const range = { startOffset: starts[index]!.offset, endOffset }
     const name = partitionName(place)
-    if (skipped === undefined) return [name, range]
+    const highWatermark = highWatermarks.get(name)
+    if (highWatermark === undefined) return [name, range]
+    // Apache Kafka does not count the skipped offsets.
     return [
       name,
-      { ...range, skipped: skipped[0]!.count, held: Math.max(0, highWatermarks.get(name)! - endOffset) },
+      { ...range, skipped: skipped?.[0]!.count ?? 0, held: Math.max(0, highWatermark - endOffset) },
     ]
   })
 }

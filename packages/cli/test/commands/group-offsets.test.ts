@@ -33,6 +33,21 @@ test('group describe does not count deleted records as lag', async () => {
   expect((await cli('describe cut')).stdout).toContain('its unread records were deleted')
 })
 
+test('group describe warns of an offset past the end, where a group would skip new records', async () => {
+  await topicWithGroup('past')
+  const commit = (offsets: number[]) =>
+    admin.alterGroupOffsets(
+      'past',
+      offsets.map((offset, partition) => ({ topic: 'past', partition, offset })),
+    )
+  await commit([10, 10, 10])
+  expect((await cli('describe past')).stdout).toMatch(/it has read everything\n(?![^]*past the end)/)
+  await commit([10, 50, 10])
+  const { stdout } = await cli('describe past')
+  expect(stdout).toMatch(/past the end in 1 partition.*reset-offsets/)
+  expect(stdout).not.toContain('read everything')
+})
+
 test.each([
   ['a', '--topic a:1', [2, 3, 2]],
   ['b', '--topic b --partition 0,2', [3, 2, 3]],

@@ -29,7 +29,7 @@ const OUTAGE_MS_MAX = 5 * 60_000
 const BACKUPS_ADVICE = '. To go on with the records on disk, set remote.backup.enable=false for a while'
 const ACCEPT_ADVICE = '. To go on without it, set unclean.leader.election.enable=true for the topic'
 const OFFSETS_REUSED =
-  'the leader had lost records, and goes on after the last one in the bucket. Later offsets are given out again, so a group that had read further skips new records. Move it back to logEndOffset with `millrace group reset-offsets`'
+  'the leader had lost records, and goes on after those that are in the bucket or deleted. Later offsets are given out again, so a group that had read further skips new records. Move it back to logEndOffset with `millrace group reset-offsets`'
 
 export class LogGate implements ReplicaGate {
   /** Why the filling has to be tried again; null if nothing has failed. */

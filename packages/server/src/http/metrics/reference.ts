@@ -54,6 +54,12 @@ export const alerts: readonly Alert[] = [
     text: 'Replicas stay behind, and one more failure may stop producers. A broker is gone, or its disk or network is slow.',
   },
   {
+    name: 'UncleanElection',
+    expression: 'sum(increase(kafka_controller_controllerstats_uncleanleaderelections_total[1h])) > 0',
+    lasts: '1m',
+    text: 'A partition may have lost acknowledged records, and its groups may skip new ones. The log of the active controller names it.',
+  },
+  {
     name: 'ConsumerFallsBehind',
     expression:
       'sum by (consumergroup, topic) (kafka_consumergroup_lag) > 1000 and sum by (consumergroup, topic) (deriv(kafka_consumergroup_lag[15m])) > 0',
