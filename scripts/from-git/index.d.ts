@@ -3498,7 +3498,7 @@ declare const apis: {
       bytes: number;
       abortedTransactions: number;
       retentionMs: number;
-      isExpired: boolean;
+      expiredOffsets: number;
       partitions: {
         startOffset: number;
         endOffset: number;
@@ -3506,7 +3506,7 @@ declare const apis: {
     }[], readonly {
       readonly abortedTransactions: number;
       readonly bytes: number;
-      readonly isExpired: boolean;
+      readonly expiredOffsets: number;
       readonly isTiered: boolean;
       readonly name: string;
       readonly partitions: readonly {

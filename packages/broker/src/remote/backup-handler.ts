@@ -16,11 +16,12 @@ import type { RequestOf, ResponseInputOf } from '@millrace/protocol'
 import { backupStatus, type Checkpoint, chooseBackup, filledEndOffset } from '@millrace/tiering'
 import { BackupRound, type RoundDependencies } from './backup-round.ts'
 import { BackupError } from './remote-state.ts'
-import { endlessRetentionRecord, restoredRetentions } from './restored-retention.ts'
+import { countExpired, endlessRetentionRecord, restoredRetentions } from './restored-retention.ts'
 import type { StoreKeeper } from './store-keeper.ts'
 
 type Request = RequestOf<'Backup'>
 type Response = ResponseInputOf<'Backup'>
+type ByTopic = ReadonlyMap<string, number>
 
 const RETRY = { initialMs: 50, maxMs: 2000 }
 
@@ -133,7 +134,10 @@ export class BackupHandler {
     const problem = restoreProblem(image, backup.image)
     if (problem !== null) throw new BackupError(problem, true)
     const retentions = restoredRetentions(backup.image, image, context.config)
-    if (validateOnly) return this.#holding(backup, retentions)
+    if (validateOnly) {
+      const expired = isRetentionOff ? undefined : await countExpired(this.#dependencies, backup, retentions)
+      return this.#holding(backup, retentions, expired)
+    }
     const overrides = isRetentionOff ? [...retentions.keys()].map(endlessRetentionRecord) : []
     const old = backup.image.remoteStore!
     // A new id, so that nothing is ever written among the old cluster's objects.
@@ -163,17 +167,18 @@ export class BackupHandler {
   }
 
   /** The status, with what this backup holds. */
-  #holding({ name, image }: Checkpoint, retentions?: ReadonlyMap<string, number>): Response {
-    const { cluster, env } = this.#dependencies.context
-    const ageMs = env.clock.wallMs() - name.atMs
+  #holding({ name, image }: Checkpoint, retentions?: ByTopic, expired?: ByTopic): Response {
+    const { cluster } = this.#dependencies.context
     const { credentials, acls } = image.security
     return {
       ...this.#status(),
       backupId: name.id,
       backupAtMs: name.atMs,
-      topics: [...image.topics.values()].map((topic) =>
-        describeTopic(topic, cluster.image, retentions?.get(topic.name) ?? -1, ageMs),
-      ),
+      topics: [...image.topics.values()].map((topic) => ({
+        ...describeTopic(topic, cluster.image),
+        retentionMs: retentions?.get(topic.name) ?? -1,
+        expiredOffsets: expired === undefined ? -1 : (expired.get(topic.name) ?? 0),
+      })),
       users: new Set([...credentials.values()].map((credential) => credential.name)).size,
       acls: acls.size,
     }
@@ -187,12 +192,9 @@ function isFinal(error: BackupError | ObjectStoreError): boolean {
 function describeTopic(
   { name, id, partitions }: TopicImage,
   cluster: MetadataImage,
-  retentionMs: number,
-  backupAgeMs: number,
-): NonNullable<Response['topics']>[number] {
+): Omit<NonNullable<Response['topics']>[number], 'retentionMs' | 'expiredOffsets'> {
   const heads = partitions.map(({ head }) => head!)
   const replicationFactor = settledReplicas(partitions)
-  const hasRecords = heads.some(({ startOffset, endOffset }) => startOffset < endOffset)
   const here = cluster.topics.byId(id)?.partitions
   return {
     name,
@@ -201,8 +203,6 @@ function describeTopic(
     replicas: here === undefined ? Math.min(replicationFactor, cluster.brokers.size) : settledReplicas(here),
     bytes: heads.reduce((sum, { bytes }) => sum + bytes, 0),
     abortedTransactions: heads.reduce((sum, head) => sum + filledEndOffset(head) - head.endOffset, 0),
-    retentionMs,
-    isExpired: hasRecords && retentionMs >= 0 && backupAgeMs > retentionMs,
     partitions: heads.map((head) => ({ startOffset: head.startOffset, endOffset: filledEndOffset(head) })),
   }
 }

@@ -1,13 +1,19 @@
-/** What `retention.ms` does to the topics of a backup once they are restored. Pure. */
+/** What `retention.ms` does to the topics of a backup once they are restored. */
+import type { TimestampMs } from '@millrace/base'
 import {
   brokerConfigSources,
   ConfigResourceType,
   type MetadataImage,
   resolveTopicConfig,
 } from '@millrace/metadata'
-import { type MetadataRecord, metadataRecord } from '@millrace/protocol'
 import { topicSettings } from '@millrace/partition'
+import { type MetadataRecord, metadataRecord, type RemoteHead } from '@millrace/protocol'
+import { Catalog, type Checkpoint, findRemoteTimestamp, isLost, Turns } from '@millrace/tiering'
+import type { RoundDependencies } from './backup-round.ts'
 import type { ShardContext } from '../shard/shard-context.ts'
+
+/** Each search downloads one block. */
+const SEARCHES_MAX = 8
 
 /** @returns the `retention.ms` of each topic that this cluster would delete records of by their age */
 export function restoredRetentions(
@@ -25,6 +31,42 @@ export function restoredRetentions(
     if (cleanupPolicy.includes('delete') && retentionMs >= 0) retentions.set(name, retentionMs)
   }
   return retentions
+}
+
+/**
+ * Counts each topic's offsets before its first record that is young enough. Retention may delete fewer at first, because it
+ * takes whole segments and objects.
+ * @throws ObjectStoreError if the bucket fails
+ */
+export async function countExpired(
+  { context: { env }, store }: RoundDependencies,
+  { name: { atMs }, image }: Checkpoint,
+  retentions: ReadonlyMap<string, number>,
+): Promise<Map<string, number>> {
+  const catalog = new Catalog(store, 0)
+  const searches = new Turns(SEARCHES_MAX)
+  const nowMs = env.clock.wallMs()
+  const countIn = async (topic: string, head: RemoteHead, oldestMs: TimestampMs): Promise<number> => {
+    const { startOffset, endOffset, maxTimestamp } = head
+    if (startOffset >= endOffset) return 0
+    if (maxTimestamp < 0) return atMs < oldestMs ? endOffset - startOffset : 0
+    try {
+      const kept = await searches.run(() => findRemoteTimestamp(catalog, head, oldestMs, endOffset))
+      return (kept?.offset ?? endOffset) - startOffset
+    } catch (error) {
+      // A lost object must not keep the other records from being restored.
+      if (!isLost(error)) throw error
+      env.log.warn({ topic, error }, 'the expired records of a backup could not be counted')
+      return 0
+    }
+  }
+  const counting = [...retentions].map(async ([topic, retentionMs]): Promise<[string, number]> => {
+    const oldestMs = Math.max(0, nowMs - retentionMs) as TimestampMs
+    const { partitions } = image.topics.byName(topic)!
+    const counts = await Promise.all(partitions.map(({ head }) => countIn(topic, head!, oldestMs)))
+    return [topic, counts.reduce((sum, count) => sum + count, 0)]
+  })
+  return new Map(await Promise.all(counting))
 }
 
 export function endlessRetentionRecord(topic: string): MetadataRecord {

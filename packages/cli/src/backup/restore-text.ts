@@ -28,9 +28,7 @@ export function restoreText(
       topic.name,
       formatCount(topic.partitions.length),
       topic.replicas,
-      formatCount(
-        topic.partitions.reduce((sum, { startOffset, endOffset }) => sum + endOffset - startOffset, 0),
-      ),
+      formatCount(offsetsOf(topic)),
       formatBytes(topic.bytes),
       topic.isTiered ? 'yes' : 'no',
       ...(isRetentionOff ? [topic.retentionMs < 0 ? '-' : String(topic.retentionMs)] : []),
@@ -48,11 +46,19 @@ export function restoreText(
   return topics.length === 0 ? head : `${head}\n\n${contents}`
 }
 
-/** Names the topics that retention empties right after the restore; null if there are none. */
+/** Names the topics that have expired records; null if there are none. */
 export function expiryText({ topics }: BackupAnswer): string | null {
-  const names = topics.filter(({ isExpired }) => isExpired).map(({ name }) => name)
+  const names = topics
+    .filter(({ expiredOffsets }) => expiredOffsets > 0)
+    .map(
+      (topic) => `${topic.name} (${formatCount(topic.expiredOffsets)} of ${formatCount(offsetsOf(topic))})`,
+    )
   if (names.length === 0) return null
-  return `the backup is older than the retention.ms of ${someNames(names)}, so retention deletes those records right after the restore`
+  return `records of ${someNames(names)} are older than their retention.ms, so retention may delete them right after the restore`
+}
+
+function offsetsOf({ partitions }: Topic): number {
+  return partitions.reduce((sum, { startOffset, endOffset }) => sum + endOffset - startOffset, 0)
 }
 
 function lacksOf({ abortedTransactions, replicas, replicationFactor }: Topic): string[] {

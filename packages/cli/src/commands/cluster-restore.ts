@@ -42,7 +42,7 @@ export default defineCommand<Options>({
       .addOption(
         new Option(
           '--retention <state>',
-          'off restores the topics with retention.ms=-1; on lets --take-over restore topics that expire at once',
+          'off restores the topics with retention.ms=-1; on lets --take-over go on although records have expired',
         ).choices(['on', 'off']),
       )
       .option('--dry-run', 'show what would be restored, and change nothing')
@@ -62,15 +62,18 @@ export default defineCommand<Options>({
     const dryRun = options.dryRun === true
     const isRetentionOff = options.retention === 'off'
     await withCluster(options, async (cluster, admin) => {
-      if (options.takeOver === true && options.retention === undefined && !dryRun)
-        refuseExpiry(expiryText(await restore(cluster, invocation, true)))
-      const answer = await restore(cluster, invocation, dryRun)
+      const preview =
+        dryRun || options.retention === undefined ? await restore(cluster, invocation, true) : null
+      const expiry = preview !== null && options.retention === undefined ? expiryText(preview) : null
+      if (options.takeOver === true && !dryRun) refuseExpiry(expiry)
+      const answer = preview !== null && dryRun ? preview : await restore(cluster, invocation, false)
       const { backupId, backupAtMs, topics, users, acls } = answer
       output.result({ backupId, backupAtMs, dryRun, topics, users, acls }, () =>
         restoreText(answer, { isDryRun: dryRun, isRetentionOff }),
       )
-      const expiry = options.retention === undefined ? expiryText(answer) : null
-      if (expiry !== null) output.warn(`${expiry}. A restore with \`--retention off\` keeps them.`)
+      // Without the id, a second restore would take this cluster's own backup, which lacks those records.
+      const again = `millrace cluster restore --backup=${backupId} --retention off`
+      if (expiry !== null) output.warn(`${expiry}. To keep them, run \`${again}\` on an empty cluster.`)
       if (dryRun) return
       if (options.wait === false) return output.note(GOES_ON)
       try {

@@ -15,7 +15,7 @@ export const CLI_ERROR_CODES = {
   ],
   BACKUP_DAMAGED: ['Objects of a backup are missing or damaged.', 'Run `millrace backup now --full`.'],
   BACKUP_EXPIRED: [
-    'Retention would empty restored topics, and `--take-over` would delete their backup.',
+    'Retention would delete restored records, and `--take-over` would delete their backup.',
     'Add `--retention off` or `--retention on`.',
   ],
   BAD_ENCODING: ["The input's text encoding is not supported.", 'Convert it to UTF-8.'],

@@ -62,8 +62,8 @@ export const backup = defineApi({
         abortedTransactions: int32(),
         /** With `restore`: the limit in this cluster without `isRetentionOff`; −1 if there is none. */
         retentionMs: int64(),
-        /** The topic has records, and the backup is older than that limit. */
-        isExpired: bool(),
+        /** The offsets that are older than that limit. Only `validateOnly` without `isRetentionOff` counts them; otherwise −1. */
+        expiredOffsets: int64(),
         /** By index. The end includes the markers of those transactions. */
         partitions: array(struct({ startOffset: int64(), endOffset: int64() })),
       }),
