@@ -1,8 +1,8 @@
 /** Every file that a node writes, with each of the damages that disks, tools and people do to files, and then a start. */
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import { startEmbeddedServer } from '../../src/embedded-server.ts'
 import {
   Complaints,
@@ -19,6 +19,7 @@ import {
 const SETTINGS = { 'flush.policy': 'commit', 'log.flush.offset.checkpoint.interval.ms': 20 }
 /** Starts wait for sessions and elections, not for the processor. */
 const AT_ONCE = 32
+const AT_REST_MS = 30_000
 
 let folder: string
 beforeAll(() => {
@@ -70,7 +71,12 @@ describe('any file of a data folder that is empty, cut, full of NULs or gone lea
     const server = await startEmbeddedServer({ settings: { ...SETTINGS, 'data.dir': original('stopped') } })
     await fill(server.bootstrap, 1)
     // What a process leaves that is killed at rest.
-    while (!filesIn(original('stopped')).includes('topic-id-checkpoint')) await readAll(server.bootstrap)
+    const saved = (file: string): string => readFileSync(join(original('stopped'), file), 'utf8')
+    await vi.waitFor(() => {
+      expect(saved('topic-id-checkpoint')).toContain('trips 0 ')
+      for (const file of ['recovery-point-offset-checkpoint', 'replication-offset-checkpoint'])
+        expect(saved(file)).toContain(`trips 0 ${VALUES.length}\n`)
+    }, AT_REST_MS)
     copyFolder(original('stopped'), original('killed'))
     await server.close()
   })
