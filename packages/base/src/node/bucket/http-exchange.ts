@@ -5,6 +5,7 @@
  */
 import { type Agent, type ClientRequest, type IncomingMessage, request as httpRequest } from 'node:http'
 import { request as httpsRequest } from 'node:https'
+import { setImmediate as nextTurn } from 'node:timers/promises'
 
 export interface HttpRequest {
   readonly method: string
@@ -57,7 +58,7 @@ export async function exchange(options: HttpRequest): Promise<HttpAnswer> {
   )
   const onProgress = (): void => void idle.refresh()
 
-  const slices = slicesOf(chunks)
+  const slices = [...slicesOf(chunks)].toReversed()
   let isAnswered = false
   const send = (): void => {
     clearTimeout(asking)
@@ -86,6 +87,8 @@ export async function exchange(options: HttpRequest): Promise<HttpAnswer> {
   let isReusable = false
   try {
     const answer = await promise
+    // TLS reports a completed write at the end of the turn, so a quick answer can overtake that report.
+    if (!request.writableFinished) await nextTurn()
     isReusable = answer.body !== null && request.writableFinished
     return answer
   } finally {
@@ -102,10 +105,15 @@ export function* slicesOf(chunks: readonly Uint8Array[]): Generator<Uint8Array, 
       yield chunk.subarray(start, start + SLICE_BYTES)
 }
 
-/** Writes until the socket is full, or ends the request. */
-function writeSome(request: ClientRequest, slices: Iterator<Uint8Array, void>): void {
-  for (let next = slices.next(); !next.done; next = slices.next()) if (!request.write(next.value)) return
-  request.end()
+/**
+ * Writes until the socket is full. The last slice ends the request at once: the answer may come before the next `drain` is
+ * handled, and the connection of an unfinished request is closed.
+ *
+ * @param slices the unwritten ones, in reverse order
+ */
+function writeSome(request: ClientRequest, slices: Uint8Array[]): void {
+  while (slices.length > 1) if (!request.write(slices.pop())) return
+  request.end(slices.pop())
 }
 
 function readBody(

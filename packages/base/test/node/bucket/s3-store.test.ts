@@ -340,19 +340,32 @@ test('a long object is hashed with a turn of the event loop after every 256 KiB'
   expect(turns).toBeGreaterThanOrEqual(15)
 })
 
-test('requests share a connection, which does not keep the process alive', async () => {
-  const { config, requests, server } = await scripted([stored])
-  server.keepAliveTimeout = 0
-  const program = `
-    import { openObjectStore } from ${JSON.stringify(new URL('../../../src/node/index.ts', import.meta.url))}
-    const store = openObjectStore(${JSON.stringify(config)})
-    for (const key of ['a', 'b', 'c']) await store.put(key, [Buffer.alloc(1 << 20)])
-    setImmediate(() => console.log(process.getActiveResourcesInfo().filter((name) => /TCP|Timeout/.test(name))))`
-  const args = [...FROM_SOURCES, '--input-type=module', '--eval', program]
-  const { stdout } = await promisify(execFile)(process.execPath, args, { env: VARIABLES })
-  expect(stdout).toBe('[]\n')
-  expect(new Set(requests.map(({ socket }) => socket)).size).toBe(1)
-})
+test.each(['http', 'https'])(
+  'requests of a busy thread share a connection, which does not keep the process alive: %s',
+  async (scheme) => {
+    const authority = await Authority.create()
+    const server = scheme === 'http' ? createServer() : createTlsServer(await authority.issue(['127.0.0.1']))
+    let connections = 0
+    server.keepAliveTimeout = 0
+    server.on('connection', () => (connections += 1))
+    server.on('request', (request, response) => request.resume().on('end', () => stored(response, request)))
+    // Each turn of the event loop ends with a stall, so an answer is there before the turn after the last write.
+    const program = `
+      import { setDefaultCACertificates } from 'node:tls'
+      import { openObjectStore } from ${JSON.stringify(new URL('../../../src/node/index.ts', import.meta.url))}
+      setDefaultCACertificates([${JSON.stringify(authority.cert)}])
+      const store = openObjectStore(${JSON.stringify(await listen(server, scheme))})
+      const busy = setInterval(() => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 5))
+      for (const bytes of [2 ** 20, 0, 1, 100_000, 2 ** 20 + 1, 2 ** 22, 1])
+        await store.put('key', [Buffer.alloc(bytes), Buffer.alloc(0)])
+      clearInterval(busy)
+      setImmediate(() => console.log(process.getActiveResourcesInfo().filter((name) => /TCP|Timeout/.test(name))))`
+    const args = [...FROM_SOURCES, '--input-type=module', '--eval', program]
+    const { stdout } = await promisify(execFile)(process.execPath, args, { env: VARIABLES })
+    expect(stdout).toBe('[]\n')
+    expect(connections).toBe(1)
+  },
+)
 
 test.each<[Partial<ObjectStoreConfig>, string]>([
   [{}, 'https://bucket.s3.north.amazonaws.com'],
