@@ -132,8 +132,8 @@ export class ClusterNode {
     this.#child = child
     this.#isPaused = false
     this.#outputStart = this.#output.length
-    // Signals that end the parent, as when its terminal closes, don't reach the node either.
-    if (this.#hasOwnGroup) child.once('exit', bequeath(['sh', '-c', `kill -KILL ${child.pid}`], process.env))
+    // A signal that ends the parent may not reach the node.
+    child.once('exit', bequeath(['sh', '-c', `kill -KILL ${child.pid}`], process.env))
     child.stdout!.on('data', (text: Buffer) => (this.#output += text.toString()))
     child.stderr!.on('data', (text: Buffer) => (this.#output += text.toString()))
   }
@@ -269,7 +269,7 @@ export class Cluster implements AsyncDisposable {
     const { brokerDiskMegabytes = null, settableClocks = false, ownProcessGroups = false } = options
     const folder = mkdtempSync(join(tmpdir(), 'millrace-cluster-'))
     // This cleanup is registered first, so it runs last, after the nodes and disks are gone.
-    const removed = ownProcessGroups ? bequeath(['rm', '-rf', folder], process.env) : () => undefined
+    const removed = bequeath(['rm', '-rf', folder], process.env)
     const planned = await Promise.all([
       ...Array.from({ length: controllers }, (_, i) => plan(101 + i, 'controller', options)),
       ...Array.from({ length: brokers }, (_, i) => plan(1 + i, 'broker', options)),
