@@ -15,7 +15,7 @@ describe.skipIf(browser === null)('the dashboard of a cluster with a bucket', ()
   const parent = mkdtempSync(join(tmpdir(), 'millrace-bucket-'))
   afterAll(async () => {
     await browser?.close()
-    rmSync(parent, { recursive: true, force: true })
+    rmSync(parent, { recursive: true, force: true, maxRetries: 3 })
   })
 
   it('shows the newest backup and the sizes, and then what a failing bucket puts at risk', async () => {

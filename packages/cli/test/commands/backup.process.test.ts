@@ -14,7 +14,7 @@ import { openTransaction } from '../transaction-rig.ts'
 
 function newBucket() {
   const folder = mkdtempSync(join(tmpdir(), 'millrace-bucket-'))
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true, maxRetries: 3 }))
   const url = pathToFileURL(folder).href
   const settings = {
     ...PATIENT,

@@ -50,6 +50,7 @@ export class FolderStore implements ObjectStore {
     requireKey(key)
     await this.#run('write', key, async (givenUp) => {
       await this.#prepareUnfinished()
+      givenUp.throwIfAborted()
       const unfinished = join(this.#root, UNFINISHED, randomUUID())
       try {
         await writeFlushed(unfinished, chunks)

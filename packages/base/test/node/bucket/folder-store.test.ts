@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, utimesSync, wr
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { failureOf, testObjectStore } from '../../../../../test/rig/object-store-contract.ts'
 import { FolderStore } from '../../../src/node/bucket/folder-store.ts'
 
@@ -12,7 +12,8 @@ beforeEach(() => {
   root = mkdtempSync(join(tmpdir(), 'millrace bucket-'))
   url = pathToFileURL(root).href
 })
-afterEach(() => rmSync(root, { recursive: true, force: true }))
+// Closing a store can't cancel the file operation that has begun.
+afterEach(() => rmSync(root, { recursive: true, force: true, maxRetries: 3 }))
 
 function fill(keys: readonly string[]): void {
   for (const key of keys) {
@@ -59,6 +60,17 @@ test('a put that fails leaves no file', async () => {
     `refused: can't write ${url}/file/key (ENOTDIR). Check the folder of remote.storage.url`,
   )
   expect(readdirSync(join(root, '.unfinished'))).toEqual([])
+})
+
+test('a closed store does not begin to write the object of a running put', async () => {
+  const readChunk = vi.fn<() => Buffer>(() => Buffer.from('x'))
+  const store = new FolderStore(url)
+  const failure = failureOf(store.put('key', Object.defineProperty([], 0, { get: readChunk })))
+  store.close()
+  expect(await failure).toBe('unavailable: the bucket was closed')
+  // One of the next two stores shares its lane, and so waits until the put has ended.
+  for (const next of [new FolderStore(url), new FolderStore(url)]) expect(await next.list('', '')).toEqual([])
+  expect(readChunk).not.toHaveBeenCalled()
 })
 
 test('a put succeeds while another store removes the same folders', async () => {

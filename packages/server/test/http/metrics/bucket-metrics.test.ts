@@ -27,7 +27,7 @@ async function start(settings: Record<string, string | number | boolean>) {
   onTestFinished(async () => {
     await Promise.all([admin.close(), producer.close()])
     await server[Symbol.asyncDispose]()
-    rmSync(parent, { recursive: true, force: true })
+    rmSync(parent, { recursive: true, force: true, maxRetries: 3 })
   })
   const sample = async (series: string): Promise<number | undefined> => {
     const lines = (await (await fetch(`http://${server.httpListener}/metrics`)).text()).split('\n')
