@@ -26,6 +26,7 @@ const LOOK_MS = 250
 /** A fetch that has records of one partition must not wait much longer than this for another. */
 const WAIT_MS = 500
 const SLACK_MS = 2500
+const FETCH_TRIES = 3
 
 export class Examination {
   readonly #options: ExaminationOptions
@@ -118,7 +119,7 @@ export class Examination {
     const client = new Cluster(options)
     // A clogged link may still hold the deletion of a passing topic.
     const logs = this.#userLogs.filter(({ identity }) => !identity.topic.startsWith(PASSING))
-    const probe = async (log: CommittedLog): Promise<void> => {
+    const probe = async (log: CommittedLog, tries = 1): Promise<void> => {
       const { topic, partition } = log.identity
       const { offset } = await producer.send(topic, { partition, key: 'probe', value: 'probe' })
       const node = watch.leaderOf(log)?.node
@@ -142,13 +143,17 @@ export class Examination {
       const tookMs = ledger.nowMs - askedMs
       // An error of the other partition ends the fetch at once, perhaps before the record can be read.
       const isStarved = errorCode === 0 && isOnDisk && records?.length === 0 && tookMs >= WAIT_MS
-      if (isStarved || tookMs > WAIT_MS + SLACK_MS)
+      const isLate = tookMs > WAIT_MS + SLACK_MS
+      // If the record leaves the page cache while the other partition is loaded, it is left to the next fetch.
+      const hasOtherRecords = (responses[0]!.partitions[0]!.records?.length ?? 0) > 0
+      if (isStarved && !isLate && hasOtherRecords && tries < FETCH_TRIES) return probe(log, tries + 1)
+      if (isStarved || isLate)
         ledger.violate(
           'works-without-bucket',
           `a fetch of ${log.name} gave ${records?.length} bytes after ${tookMs} ms`,
         )
     }
-    await Promise.all(logs.map(probe))
+    await Promise.all(logs.map((log) => probe(log)))
     client.close()
   }
 
