@@ -134,7 +134,7 @@ export class Partition implements ReplicaEvents {
       stagedWrites.writeSoon()
     })
     this.#early = new EarlyAppends(replicas.deadlines, waitingBytes, (append) =>
-      this.#grace.refuse(append, this.#closedWith ?? ErrorCode.NOT_LEADER_OR_FOLLOWER),
+      this.#grace.refuse(append, this.#closedWith ?? ErrorCode.NOT_LEADER_OR_FOLLOWER, this.#whyNotLed),
     )
     this.#acknowledged = new AcknowledgedEnd(replicas.deadlines)
     const { remote } = options.dependencies
@@ -236,7 +236,7 @@ export class Partition implements ReplicaEvents {
   append(batch: Buffer, append: Append): void {
     if (!this.isLed) {
       if (!this.#mayLeadSoon || !this.#early.add(batch, append))
-        this.#grace.refuse(append, ErrorCode.NOT_LEADER_OR_FOLLOWER)
+        this.#grace.refuse(append, ErrorCode.NOT_LEADER_OR_FOLLOWER, this.#whyNotLed)
       return
     }
     if (this.log.failure !== null) return append.fail(ErrorCode.KAFKA_STORAGE_ERROR, this.log.failure.message)
@@ -452,6 +452,11 @@ export class Partition implements ReplicaEvents {
   get #mayLeadSoon(): boolean {
     if (this.#closed || this.log.failure !== null || !this.#image.isr.includes(this.#nodeId)) return false
     return !this.#grace.hasLedRecently
+  }
+
+  get #whyNotLed(): string | null {
+    const isFilling = this.#image.leader === this.#nodeId && this.remote?.gate.isFilling === true
+    return isFilling ? 'the leader waits for its records from the bucket: see `millrace backup status`' : null
   }
 
   /** Appends the held batches first, so that later ones can't overtake them. */

@@ -4,8 +4,8 @@
  * Owns: a cache of manifests, pages and indexes, which never change. Must not know: leadership, readers.
  * All methods throw `ObjectStoreError`.
  */
-import { BufferPool, crc32c } from '@millrace/base'
-import type { ObjectStore, Offset } from '@millrace/base'
+import { BufferPool, crc32c, ObjectStoreError } from '@millrace/base'
+import type { ByteRange, ObjectStore, Offset } from '@millrace/base'
 import type { RemoteHead } from '@millrace/protocol'
 import { RecordBatchView } from '@millrace/record'
 import { EMPTY_MANIFEST } from './layout.ts'
@@ -59,6 +59,8 @@ const EVERYTHING: Wanted = () => true
 
 export class Catalog {
   readonly store: ObjectStore
+  /** Counts of requests. A refusal is an answer too. */
+  readonly reads = { pending: 0, answered: 0 }
   readonly #bytesMax: number
   /** The least recently used comes first. */
   readonly #cache = new Map<string, Cached>()
@@ -77,7 +79,7 @@ export class Catalog {
   }
 
   async manifest({ manifestKey }: Pick<RemoteHead, 'manifestKey'>): Promise<Manifest> {
-    return manifestKey === '' ? EMPTY_MANIFEST : this.#read(manifestKey, () => this.store.get(manifestKey))
+    return manifestKey === '' ? EMPTY_MANIFEST : this.#read(manifestKey, () => this.#get(manifestKey))
   }
 
   /** Caches a manifest that was just written, in place of the one before it. */
@@ -115,13 +117,13 @@ export class Catalog {
 
   /** Throws unless the bucket has the object now, with at least this size. */
   async probe(key: string, sizeBytes = 1): Promise<void> {
-    await this.#lookUps.run(() => this.store.get(key, { position: sizeBytes - 1, length: 1 }))
+    await this.#lookUps.run(() => this.#get(key, { position: sizeBytes - 1, length: 1 }))
   }
 
   /** Throws unless all but the object's blocks are sound now, whatever the cache says. @returns those blocks */
   async readBack({ key, object }: Needed): Promise<Block[]> {
     const range = object && { position: object.bytes, length: object.indexBytes + object.producersBytes }
-    const bytes = await this.#readBacks.run(() => this.store.get(key, range))
+    const bytes = await this.#readBacks.run(() => this.#get(key, range))
     if (object === undefined) {
       unseal(key, bytes)
       return []
@@ -162,14 +164,14 @@ export class Catalog {
       this.#forget(oldest)
     }
     const { blocks, aborted } = await this.#read<ObjectIndex>(key, () =>
-      this.#lookUps.run(() => this.store.get(key, range)),
+      this.#lookUps.run(() => this.#get(key, range)),
     )
     return blocks.map((block) => ({ ...block, key, aborted }))
   }
 
   /** @param into memory of the block's size, which may be used for the result */
   async download({ key, position, bytes: length, crc, startOffset }: Block, into?: Buffer): Promise<Buffer> {
-    const bytes = await this.#downloads.run(() => this.store.get(key, { position, length, into }))
+    const bytes = await this.#downloads.run(() => this.#get(key, { position, length, into }))
     if (bytes.length !== length || crc32c(bytes, 0, bytes.length) !== crc)
       throw damaged(key, `the checksum of the records from offset ${startOffset} on is wrong`)
     return bytes
@@ -182,7 +184,7 @@ export class Catalog {
 
   async producersOf({ key, bytes, indexBytes, producersBytes }: ObjectEntry): Promise<Buffer> {
     const range = { position: bytes + indexBytes, length: producersBytes }
-    return unseal(key, await this.store.get(key, range)).payload
+    return unseal(key, await this.#get(key, range)).payload
   }
 
   /** The head and its manifest without the objects that begin at `offset` or later. */
@@ -219,7 +221,7 @@ export class Catalog {
   async *#lists(head: RemoteHead, isEntered: Wanted): AsyncGenerator<readonly ObjectEntry[]> {
     const { pages, objects } = await this.manifest(head)
     for (const page of pages)
-      if (isEntered(page)) yield await this.#read<ObjectEntry[]>(page.key, () => this.store.get(page.key))
+      if (isEntered(page)) yield await this.#read<ObjectEntry[]>(page.key, () => this.#get(page.key))
     yield objects
   }
 
@@ -248,6 +250,20 @@ export class Catalog {
     for (const key of this.#cache.keys()) {
       if (this.#bytes <= this.#bytesMax) return
       this.#forget(key)
+    }
+  }
+
+  async #get(key: string, range?: ByteRange): Promise<Buffer> {
+    this.reads.pending++
+    try {
+      const bytes = await this.store.get(key, range)
+      this.reads.answered++
+      return bytes
+    } catch (error) {
+      if (error instanceof ObjectStoreError && error.failure !== 'unavailable') this.reads.answered++
+      throw error
+    } finally {
+      this.reads.pending--
     }
   }
 

@@ -456,6 +456,20 @@ export const tieringMutants: readonly Mutant[] = [
     ],
   },
   {
+    id: 'replaced-filling-goes-on',
+    trap: 0,
+    foundBy: 'scenario bucket-hangs-for-shortcut',
+    title: 'A filling that was given up changes the log when the bucket answers late',
+    edits: [{ file: LOG_GATE, find: 'if (isEnded()) throw', replace: 'if (this.#isClosed) throw' }],
+  },
+  {
+    id: 'emptied-log-waits-for-bucket',
+    trap: 0,
+    foundBy: 'scenario bucket-hangs-for-leaders',
+    title: 'A log without objects waits behind fillings that hang',
+    edits: [{ file: LOG_GATE, find: "isSalvaging || manifestKey === ''", replace: 'isSalvaging' }],
+  },
+  {
     id: 'compaction-during-cut',
     trap: 0,
     foundBy: 'scenario bucket-compaction-at-cut',

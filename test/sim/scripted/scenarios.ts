@@ -3,6 +3,7 @@ import { backupScenarios } from './backup-scenarios.ts'
 import { bucketDamageScenarios } from './bucket-damage-scenarios.ts'
 import { bucketLossScenarios } from './bucket-loss-scenarios.ts'
 import { bucketReplicaScenarios } from './bucket-replica-scenarios.ts'
+import { bucketWaitScenarios } from './bucket-wait-scenarios.ts'
 import { compactionScenarios } from './compaction-scenarios.ts'
 import { consumerGroupScenarios } from './consumer-group-scenarios.ts'
 import { diskScenarios } from './disk-scenarios.ts'
@@ -62,6 +63,7 @@ export const scriptedScenarios: readonly ScriptedScenario[] = [
   ...bucketDamageScenarios,
   ...bucketLossScenarios,
   ...bucketReplicaScenarios,
+  ...bucketWaitScenarios,
   ...divergenceScenarios,
   ...emptyReturnScenarios,
 ]

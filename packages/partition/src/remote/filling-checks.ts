@@ -15,16 +15,16 @@ const UNREAD =
 export class FillingChecks {
   /** Whether the last look found that an object of this log's records is lost. */
   hasFoundLoss = false
+  /** Throws if the filling must end. */
+  readonly check: () => void
   readonly #partition: RemotePartition
   readonly #dependencies: RemoteDependencies
-  readonly #check: () => void
   readonly #soundEnds: SoundEnds = new Map()
 
-  /** @param check throws if the filling must end */
   constructor(partition: RemotePartition, dependencies: RemoteDependencies, check: () => void) {
     this.#partition = partition
     this.#dependencies = dependencies
-    this.#check = check
+    this.check = check
   }
 
   /** @throws ObjectStoreError if an object of this log's records is lost, unless the topic accepts that */
@@ -78,8 +78,8 @@ export class FillingChecks {
   async #firstLost(head: RemoteHead, range: OffsetRange, readsBack: boolean): Promise<Lost | null> {
     const { catalog, config } = this.#dependencies
     const readBack = readsBack && config.readsBack ? { ...range, soundEnds: this.#soundEnds } : null
-    const lost = await firstLost(catalog, head, { ...range, readBack }, this.#check)
-    this.#check()
+    const lost = await firstLost(catalog, head, { ...range, readBack }, this.check)
+    this.check()
     return lost
   }
 }

@@ -5,7 +5,7 @@
  * - The replica is to lead, and its log ends below the head or differs from it: after a restore, a lost disk or an
  *   unclean election.
  * - It follows a tiered partition, and its leader no longer has the next records on disk, or can't check the last ones.
- * - It follows a tiered partition, and is empty. This only saves time, so it is given up if the bucket fails.
+ * - It follows a tiered partition, and is empty. This only saves time, so it is given up if the bucket fails or hangs.
  *
  * Invariant: the replica's core is stopped while the log is being filled.
  */
@@ -15,6 +15,7 @@ import { type FetchAnswer, isKnownToMatch, LeaderRecoveryState } from '@millrace
 import { CorruptLogError } from '@millrace/storage'
 import { epochAt, filledEndOffset, fillLog, isLost, LOSS_ADVICE, salvageLog } from '@millrace/tiering'
 import type { ReplicaGate } from '../replica/replica-dependencies.ts'
+import { watchSilence } from './bucket-silence.ts'
 import { FillingChecks } from './filling-checks.ts'
 import { headOf, InterruptedError, nameOf, NO_HEAD, pause } from './remote-dependencies.ts'
 import type { RemoteDependencies, RemotePartition } from './remote-dependencies.ts'
@@ -26,20 +27,24 @@ const BACKOFF: BackoffOptions = { initialMs: 250, maxMs: 5000 }
 const TRIES_MIN = 3
 /** After this long, such a topic takes a bucket that is down or refuses for lost. */
 const OUTAGE_MS_MAX = 5 * 60_000
+const SILENT = 'the bucket does not answer: check remote.storage.endpoint and the network'
+const NOT_FILLED = 'a log could not be filled from the bucket'
+const LEADER_WAITS = '. Reads and writes wait for this replica'
+const WRITES_WAIT = '. Writes with acks=all wait for this replica, unless you lower min.insync.replicas'
 const BACKUPS_ADVICE = '. To go on with the records on disk, set remote.backup.enable=false for a while'
 const ACCEPT_ADVICE = '. To go on without it, set unclean.leader.election.enable=true for the topic'
 const OFFSETS_REUSED =
   'the leader had lost records, and goes on after those that are in the bucket or deleted. Later offsets are given out again, so a group that had read further skips new records. Move it back to logEndOffset with `millrace group reset-offsets`'
 
 export class LogGate implements ReplicaGate {
-  /** Why the filling has to be tried again; null if nothing has failed. */
-  fault: string | null = null
   /** Describes a lost object that a filling has met. Local retention takes it from there. */
   loss: string | null = null
   readonly #partition: RemotePartition
   readonly #dependencies: RemoteDependencies
   /** Null unless the log is being filled. */
   #checks: FillingChecks | null = null
+  /** Why the filling waits; null if nothing has failed. */
+  #failure: string | null = null
   #isClosed = false
   #hasTriedShortcut = false
   /** This follower has given the bucket up, and its leader has not accepted it yet. The leader's start may have moved on. */
@@ -56,6 +61,15 @@ export class LogGate implements ReplicaGate {
 
   get isFilling(): boolean {
     return this.#checks !== null
+  }
+
+  /** Why the filling waits, and who waits for it; null if nothing has failed. */
+  get fault(): string | null {
+    if (this.#failure === null) return null
+    const { image, settings } = this.#partition
+    const lacksReplicas = image.isr.length < Math.min(settings.minInsyncReplicas, image.replicas.length)
+    const effect = !this.#isFollowing ? LEADER_WAITS : lacksReplicas ? WRITES_WAIT : ''
+    return `the replica waits for its records from the bucket: ${this.#failure}${effect}`
   }
 
   /** Whether a filling has met a lost object, and this disk may have its records. */
@@ -175,15 +189,27 @@ export class LogGate implements ReplicaGate {
     return isUnclean && !hasLed && isComparable && epochAt(log, head.endOffset - 1) !== head.leaderEpoch
   }
 
-  async #fill(): Promise<void> {
+  /** @param withoutBucket this filling replaces one that waits for the bucket, and its first try needs no turn */
+  async #fill(withoutBucket?: { readonly isSalvaging: boolean }): Promise<void> {
     const { fillings, report, clock } = this.#dependencies
-    const checks = new FillingChecks(this.#partition, this.#dependencies, this.#check)
+    const { log, settings } = this.#partition
+    const { logEndOffset } = log
+    const isEnded = (): boolean => this.#isClosed || this.#checks !== checks
+    const checks: FillingChecks = new FillingChecks(this.#partition, this.#dependencies, () => {
+      if (isEnded()) throw new InterruptedError()
+    })
     let failingSinceMs: number | undefined
     this.#checks = checks
-    let isSalvaging = this.#hasSalvaged && this.#isFollowing && this.#partition.settings.acceptsLoss
+    let isSalvaging =
+      withoutBucket?.isSalvaging ?? (this.#hasSalvaged && this.#isFollowing && settings.acceptsLoss)
+    watchSilence(this.#dependencies, isEnded, (silentMs) => {
+      const isUntouched = log.logEndOffset === logEndOffset && !log.isBeingCut
+      this.#onSilence(silentMs, isUntouched && withoutBucket === undefined, isSalvaging)
+    })
     for (let failures = 1; ; failures++) {
       try {
-        await fillings.run(() => this.#fillOnce(isSalvaging, checks))
+        const fillOnce = (): Promise<void> => this.#fillOnce(isSalvaging, checks)
+        await (withoutBucket !== undefined && failures === 1 ? fillOnce() : fillings.run(fillOnce))
         break
       } catch (error) {
         if (error instanceof InterruptedError) return
@@ -195,6 +221,7 @@ export class LogGate implements ReplicaGate {
           )
         )
           throw error
+        if (isEnded()) return
         this.#hasTriedShortcut = true
         const { isTiered, isRestored } = headOf(this.#partition)
         failingSinceMs ??= clock.monoMs()
@@ -203,8 +230,8 @@ export class LogGate implements ReplicaGate {
         const maySalvage = isTiered ? isGone || isLost(error) : isRestored && isLost(error)
         isSalvaging = maySalvage && failures >= TRIES_MIN && this.#partition.settings.acceptsLoss
         const advice = !isLost(error) ? '' : maySalvage ? ACCEPT_ADVICE : BACKUPS_ADVICE
-        this.fault = `the replica waits for its records from the bucket: ${error.message}${advice}`
-        report(nameOf(this.#partition), error, 'a log could not be filled from the bucket')
+        this.#failure = error.message + advice
+        report(nameOf(this.#partition), error, NOT_FILLED)
         if (!this.#isNeeded && !this.#isUnfinished) break
         await pause(this.#dependencies, backoffMs(BACKOFF, failures))
       }
@@ -213,8 +240,22 @@ export class LogGate implements ReplicaGate {
     this.#hasSalvaged = isSalvaging && this.#isFollowing
     this.#leaderStartOffset = null
     this.#hasTriedShortcut = true
-    this.fault = null
+    this.#failure = null
     this.#partition.replica.reopen()
+  }
+
+  /** Says why the filling waits, or replaces it with one that can do without the bucket. */
+  #onSilence(silentMs: number, mayReplace: boolean, wasSalvaging: boolean): void {
+    if (this.#failure === SILENT) this.#failure = null
+    if (silentMs === 0) return
+    this.#hasTriedShortcut = true
+    this.#failure ??= SILENT
+    if (this.#failure === SILENT)
+      this.#dependencies.report(nameOf(this.#partition), new Error(SILENT), NOT_FILLED)
+    const { isTiered, manifestKey } = this.#wantedHead
+    const isGone = wasSalvaging || silentMs >= OUTAGE_MS_MAX
+    const isSalvaging = isTiered && isGone && this.#partition.settings.acceptsLoss
+    if (mayReplace && (isSalvaging || manifestKey === '' || !this.#isNeeded)) void this.#fill({ isSalvaging })
   }
 
   /** A truncation that is not on disk would stop the core's first append. */
@@ -226,7 +267,7 @@ export class LogGate implements ReplicaGate {
   async #fillOnce(isSalvaging: boolean, checks: FillingChecks): Promise<void> {
     const { catalog, logger } = this.#dependencies
     const { log } = this.#partition
-    const check = this.#check
+    const { check } = checks
     // The caller is still stopping the core.
     await pause(this.#dependencies, 0)
     check()
@@ -273,10 +314,6 @@ export class LogGate implements ReplicaGate {
       'the records of a lost object are copied from the leader',
     )
     return endingAt(head, startOffset)
-  }
-
-  readonly #check = (): void => {
-    if (this.#isClosed) throw new InterruptedError()
   }
 }
 
