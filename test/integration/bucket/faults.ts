@@ -247,7 +247,7 @@ export function faults(server: () => S3Server): void {
       await startReaders(rig).haveRead(15)
     })
 
-    it('a follower that needs the bucket and is refused shows in the status', async () => {
+    it('a follower that needs the bucket and is refused shows in the status, and so does its move', async () => {
       await using rig = await BucketCluster.start(server(), { brokers: 2 })
       await using admin = rig.cluster.admin()
       await admin.createTopics([
@@ -256,10 +256,13 @@ export function faults(server: () => S3Server): void {
       await write(rig, TOPIC, 0, RECORDS)
       await offload(rig)
       await restartBroker(rig, server(), MISTAKES[1], 2)
+      const reason = /broker 2: the replica waits for its records from the bucket.*remote.storage.url/s
       await admin.alterPartitionReassignments([{ topic: TOPIC, partition: 0, replicas: [1, 2] }])
-      await expect
-        .poll(async () => (await rig.run('backup status')).output, WAIT)
-        .toMatch(/broker 2: the replica waits for its records from the bucket.*remote.storage.url/s)
+      await expect.poll(async () => (await rig.run('backup status')).output, WAIT).toMatch(reason)
+      expect(await rig.succeeds('partition list --moving')).toMatch(reason)
+      const stalled = await rig.fails('cluster rebalance --wait-timeout 2s')
+      expect(stalled).toMatch(reason)
+      expect(stalled).toContain('Replicas wait for the bucket')
     })
 
     it.for(HARM_NAMES)('a %s object is named, and readers wait before it until it is back', async (kind) => {

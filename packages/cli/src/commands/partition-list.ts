@@ -1,3 +1,4 @@
+import { faultTexts } from '../backup/storage-use.ts'
 import { CliError } from '../program/cli-error.ts'
 import { defineCommand } from '../program/command.ts'
 import { describeAllTopics } from '../cluster/hosted-partitions.ts'
@@ -50,6 +51,10 @@ export default defineCommand<Options>({
     if (partitions.length === 0) output.note(nothingFound(all.length, options))
     if (partitions.length === 0 && output.format === 'text') return
     output.result({ partitions }, () => rowsText(partitions))
+    const faults = partitions.flatMap(({ topic, partition, storage }) =>
+      storage === null || storage.fault === null ? [] : { topic, partition, fault: storage.fault },
+    )
+    for (const text of faultTexts(faults)) output.note(text)
   },
 })
 

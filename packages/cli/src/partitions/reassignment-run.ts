@@ -3,6 +3,7 @@
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import { type Admin, MillraceError, partitionName } from '@millrace/client'
+import type { PartitionFault } from '../backup/storage-use.ts'
 import { CliError } from '../program/cli-error.ts'
 import { plural } from '../terminal/units.ts'
 import type { Reassignment } from './reassignment-file.ts'
@@ -29,7 +30,8 @@ export interface RunOptions {
   /** Maximum number of partitions that move at the same time. */
   readonly concurrency: number
   readonly signal: AbortSignal
-  readonly onProgress: (progress: RunProgress) => void
+  /** @param faults why replicas of the running moves wait for the bucket */
+  readonly onProgress: (progress: RunProgress, faults: readonly PartitionFault[]) => void
   /** How long brokers may take to learn that a reassignment has ended. */
   readonly arrivalTimeoutMs?: number
   /** Whether the cluster shall refuse a move that changes the replication factor, if it can check that. */
@@ -66,7 +68,8 @@ export async function runReassignments(
     const copies = await copyStates(admin, moving, signal)
     const bytesLeft = bytesLeftOf(copies) + bytesLeftOf(planned.slice(moves.length - waiting.length))
     const fraction = Math.max(0, 1 - (bytesLeft + (moves.length - done) * MOVE_BYTES) / work)
-    onProgress({ done, total: moves.length, lag: lagOf(copies), bytesLeft, fraction })
+    const faults = copies.flatMap((copy) => copy.faults)
+    onProgress({ done, total: moves.length, lag: lagOf(copies), bytesLeft, fraction }, faults)
     // If somebody has cancelled these moves, the throttle is gone too, and no more may start.
     if (ended.length > 0) await awaitArrival(admin, ended, arrivalTimeoutMs, signal)
     if (moving.length === 0 && waiting.length === 0) break
@@ -96,6 +99,7 @@ interface CopyState {
   readonly bytesLeft: number
   /** In records, for each replica with a known lag. */
   readonly lags: readonly number[]
+  readonly faults: readonly PartitionFault[]
 }
 
 async function copyStates(
@@ -111,7 +115,13 @@ async function copyStates(
     const bytes = tailBytesOf(all) ?? Math.max(0, ...all.map(({ sizeBytes }) => sizeBytes ?? 0))
     const targets = all.filter(({ broker }) => move.replicas.includes(broker))
     const copied = targets.reduce((sum, { sizeBytes }) => sum + Math.min(bytes, sizeBytes ?? 0), 0)
-    return { bytesLeft: bytes * move.replicas.length - copied, lags: targets.flatMap(({ lag }) => lag ?? []) }
+    const lags = targets.flatMap(({ lag }) => lag ?? [])
+    const faults = all.flatMap(({ topic, partition, broker, remote }) =>
+      remote?.isFilling === true && remote.fault !== null
+        ? { topic, partition, fault: `broker ${broker}: ${remote.fault}` }
+        : [],
+    )
+    return { bytesLeft: bytes * move.replicas.length - copied, lags, faults }
   })
 }
 

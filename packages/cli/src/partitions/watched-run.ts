@@ -1,5 +1,7 @@
 /** A run of reassignments with its progress: a bar on a terminal, lines in a log, and a warning when it stalls. */
 import type { Admin } from '@millrace/client'
+import { FaultWarnings } from '../backup/fault-warnings.ts'
+import type { PartitionFault } from '../backup/storage-use.ts'
 import { CliError } from '../program/cli-error.ts'
 import type { Output } from '../terminal/output.ts'
 import { ProgressBar } from '../terminal/progress-bar.ts'
@@ -12,6 +14,7 @@ export const MOVES_CONTINUE =
   'Moves that have started continue: `millrace partition list --moving` shows them, `partition reassign --cancel` cancels them.'
 const STALL_HINT =
   'A throttle must be above the write rate of the moving partitions: raise --throttle. `millrace broker list` shows whether a broker is down or its disk is full.'
+const BUCKET_HINT = 'Replicas wait for the bucket: `millrace backup status` says why.'
 
 export interface WatchOptions extends Omit<RunOptions, 'onProgress'> {
   readonly label: string
@@ -30,16 +33,19 @@ export async function watchReassignments(
 ): Promise<void> {
   using bar = new ProgressBar(label, output.format === 'text')
   const reports = new ProgressReports(stallMs)
-  const onProgress = (progress: RunProgress): void => {
+  const warnings = new FaultWarnings(output, bar)
+  const onProgress = (progress: RunProgress, faults: readonly PartitionFault[]): void => {
     onPoll?.()
+    warnings.update(faults)
     bar.update(progress.fraction, () => progressText(progress))
     const stalledMs = reports.stalledMs(performance.now(), progress)
     if (stalledMs === 0 && !process.stderr.isTTY) output.note(`${label}: ${progressText(progress)}`)
     if (stalledMs === null || stalledMs === 0) return
     const message = `copying has come no closer to its end for ${formatAge(stalledMs)}: ${progressText(progress)}`
-    if (stalledMs >= stallMs) throw new CliError('REASSIGNMENT_STALLED', message, STALL_HINT)
+    const hint = faults.length > 0 ? BUCKET_HINT : STALL_HINT
+    if (stalledMs >= stallMs) throw new CliError('REASSIGNMENT_STALLED', message, hint)
     bar.clear()
-    output.note(`warning: ${message}. ${STALL_HINT}`)
+    output.note(`warning: ${message}. ${hint}`)
   }
   try {
     await runReassignments(admin, moves, { ...run, onProgress })

@@ -1,0 +1,31 @@
+/** Warns of partitions' faults while a command polls, without repeating those that last. */
+import type { Output } from '../terminal/output.ts'
+import type { ProgressBar } from '../terminal/progress-bar.ts'
+import { faultTexts, type PartitionFault } from './storage-use.ts'
+
+const PAUSE_MS = 10_000
+
+export class FaultWarnings {
+  readonly #output: Output
+  readonly #bar: ProgressBar
+  #warnedAtMs = -Infinity
+  #told: readonly string[] = []
+
+  constructor(output: Output, bar: ProgressBar) {
+    this.#output = output
+    this.#bar = bar
+  }
+
+  update(faults: readonly PartitionFault[]): void {
+    const nowMs = performance.now()
+    if (nowMs - this.#warnedAtMs < PAUSE_MS) return
+    const texts = faultTexts(faults)
+    for (const text of texts) {
+      if (this.#told.includes(text)) continue
+      this.#bar.clear()
+      this.#output.warn(text)
+      this.#warnedAtMs = nowMs
+    }
+    this.#told = texts
+  }
+}
