@@ -25,6 +25,8 @@ export interface NodeFolder {
 const CLEAN_MARK = '.kafka_cleanshutdown'
 const NO_BROKER_EPOCH = -1
 const FOLDER_FAILED = 'The disk could not sync the data folder'
+const NOT_CLEAN =
+  "the broker did not stop cleanly. A crash loses nothing that was flushed. But if this folder is a copy, or its files were changed since, a log may lack its last seconds, and a start can't always tell"
 const CHECK_DISK =
   'Nothing new in it is durable. Check the disk and restart: the restart rewrites whatever is in doubt.'
 
@@ -46,6 +48,7 @@ export async function openNodeFolder(env: Env, config: NodeConfig): Promise<Node
     await completion((done) => directory.format(identity, done))
   }
   const isClean = known === null || directory.cleanShutdown
+  if (!isClean && config.broker !== null) env.log.warn({ path }, NOT_CLEAN)
   return { directory, identity, previousBrokerEpoch, isClean }
 }
 

@@ -100,4 +100,17 @@ describe('any file of a data folder that is empty, cut, full of NULs or gone lea
     })
     expect(wrong).toEqual([])
   })
+
+  // A log that was cut between two batches above its recovery point has the same bytes as one that ended there.
+  test.each([
+    ['stopped', 0],
+    ['killed', 1],
+  ])('a node that was %s warns %i times of what its start cannot check', async (end, count) => {
+    const data = join(folder, `whole-${end}`)
+    copyFolder(original(end), data)
+    const { log, lines } = new Complaints()
+    const server = await startEmbeddedServer({ settings: { 'data.dir': data }, log })
+    await server.close()
+    expect(lines.filter((line) => line.includes('did not stop cleanly'))).toHaveLength(count)
+  })
 })
