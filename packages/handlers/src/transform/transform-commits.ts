@@ -245,7 +245,7 @@ export class TransformCommits implements CommitSink {
     if (error instanceof MillraceError && error.code === 'INVALID_TRANSACTION_TIMEOUT')
       return pace.lowerTimeout()
     if (!isTooSlow(error) || pace.halve(entryCount) || !pace.raiseTimeout()) return false
-    const text = `a transform of group ${group} can't commit even one message within transactionTimeoutMs (${settings.transactionTimeoutMs}), so it doubles that limit until commits are quick again. If the output is this large, raise transactionTimeoutMs`
+    const text = `a transform of group ${group} can't commit even one message within transactionTimeoutMs (${settings.transactionTimeoutMs}), so it doubles that limit until commits are quick again. That is harmless if the process was paused. If the output is this large, raise transactionTimeoutMs`
     cluster.warnings.warn(`transform:timeout:${group}`, text, { group, error })
     return true
   }
