@@ -5336,6 +5336,9 @@ export declare class Admin {
    * leave the group without an offset. They cause a warning unless you pass `allowNegative`.
    * The option `metadata` is stored with each offset; it is empty by default.
    *
+   * Each offset gets its leader epoch, so that consumers notice a later loss of records (KIP-320). It is stored without
+   * one if it is outside the log on the leader's disk, or if the leader does not answer within a second.
+   *
    * @example
    * ```ts
    * await admin.alterGroupOffsets('billing', [{ topic: 'flights', partition: 0, offset: 0 }])

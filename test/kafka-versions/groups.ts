@@ -2,10 +2,10 @@
  * Members share partitions and resume at the group's offsets. The admin client describes the group and resets
  * its offsets.
  */
-import { Admin } from '@millrace/client'
+import { Admin, Cluster } from '@millrace/client'
 import { Consumer } from '@millrace/consumer-client'
 import { Producer } from '@millrace/producer-client'
-import { expect, it } from 'vitest'
+import { expect, it, onTestFinished } from 'vitest'
 import type { BrokerUnderTest } from './broker-under-test.ts'
 
 const PATIENCE = { timeout: 60_000 }
@@ -69,6 +69,13 @@ export function groups(broker: () => BrokerUnderTest): void {
       { topic, partition: 0, offset: 2 },
       { topic, partition: 1, offset: 0 },
     ])
+    const cluster = new Cluster({ bootstrap, allowAutoTopicCreation: false })
+    onTestFinished(() => cluster.close())
+    const all = { groupId: group, topics: null }
+    const stored = await cluster.requestAny('OffsetFetch', { ...all, groups: [all] })
+    expect((stored.groups[0] ?? stored).topics[0]!.partitions).toContainEqual(
+      expect.objectContaining({ committedOffset: 2, committedLeaderEpoch: 0 }),
+    )
     await using consumer = new Consumer({ bootstrap, group })
     for await (const { value } of consumer.subscribe(topic)) {
       expect(String(value)).toBe('c')

@@ -1,6 +1,6 @@
 /** Consumer groups: listing and deleting them, removing members, and reading and changing their offsets. */
 import { NO_LEADER_EPOCH, ZERO_UUID } from '@millrace/base'
-import type { Offset, Uuid } from '@millrace/base'
+import type { LeaderEpoch, Offset, Uuid } from '@millrace/base'
 import { ErrorCode } from '@millrace/protocol'
 import type { ApiName, RequestInputOf, ResponseOf } from '@millrace/protocol'
 import { requireBetween } from '../client-options.ts'
@@ -13,6 +13,7 @@ import { outcomeOf, settle } from '../cluster/settle.ts'
 import { BrokerError } from '../errors.ts'
 import type { Needs } from '../missing-acl.ts'
 import type { CallScope } from '../retry/call-scope.ts'
+import { offsetEpochs } from './offset-epochs.ts'
 import { requireList } from './require-list.ts'
 
 /** One group in the result of `listGroups`. */
@@ -140,17 +141,19 @@ export async function alterGroupOffsets(
   if (!allowNegative) warnOfNegative(cluster, group, offsets)
   const keys = offsets.map((place) => partitionName(place))
   const batch = { what: `alter offsets of group ${group}`, keys }
+  let epochs: ReadonlyMap<string, LeaderEpoch> | undefined
   await settle(cluster, batch, scope, async (pending, signal) => {
     const open = new Set(pending)
     const asked = byTopic(offsets.filter((place) => open.has(partitionName(place))))
     await cluster.refresh(asked.map(([name]) => name))
+    epochs ??= await offsetEpochs(cluster, offsets, { ...scope, signal })
     const topics = asked.map(([name, partitions]) => ({
       name,
       topicId: cluster.metadata.topic(name)?.topicId ?? ZERO_UUID,
       partitions: partitions.map(({ partition, offset }) => ({
         partitionIndex: partition,
         committedOffset: offset as Offset,
-        committedLeaderEpoch: NO_LEADER_EPOCH,
+        committedLeaderEpoch: epochs?.get(partitionName({ topic: name, partition })) ?? NO_LEADER_EPOCH,
         committedMetadata: metadata,
       })),
     }))

@@ -1,0 +1,145 @@
+/**
+ * Finds the leader epoch to commit with an offset, so that consumers notice a later truncation (KIP-320).
+ *
+ * It is the epoch of the record before the offset, as in a consumer's own commit. The partition's current epoch would be
+ * wrong: if it has no records, the next leader doesn't know it, and reports a truncation after a clean election.
+ */
+import { leaderEpoch, NO_LEADER_EPOCH, NO_NODE, timestampMs } from '@millrace/base'
+import type { LeaderEpoch } from '@millrace/base'
+import { ErrorCode } from '@millrace/protocol'
+import type { Cluster } from '../cluster/cluster.ts'
+import { versionOf } from '../cluster/link.ts'
+import type { Link, RequestOptions } from '../cluster/link.ts'
+import { byTopic, partitionName } from '../cluster/topic-partition.ts'
+import type { TopicPartition } from '../cluster/topic-partition.ts'
+import type { CallScope } from '../retry/call-scope.ts'
+import { whenAborted } from '../retry/when-aborted.ts'
+
+interface Wanted extends TopicPartition {
+  readonly offset: number
+  readonly currentLeaderEpoch: LeaderEpoch
+}
+
+/** A binary search for the first epoch that ends after the record at `offset`. */
+interface Search extends Wanted {
+  /** The range of epochs that is left to try, inclusive. */
+  readonly low: number
+  readonly high: number
+  readonly best: LeaderEpoch
+}
+
+/** A commit needs only the coordinator, so a silent leader gets this long, and at most this share of the call's time. */
+const PATIENCE_MS = 1000
+const PATIENCE_SHARE = 0.25
+const EARLIEST = timestampMs(-2)
+/** The first offset on the leader's disk (KIP-405). */
+const EARLIEST_LOCAL = timestampMs(-4)
+const EARLIEST_LOCAL_VERSION = 8
+
+/**
+ * Asks the leaders in the cached metadata, without retries.
+ * @returns epochs by `partitionName`. An offset has none if it is outside its leader's local log, or the leader fails.
+ */
+export async function offsetEpochs(
+  cluster: Cluster,
+  offsets: readonly (TopicPartition & { readonly offset: number })[],
+  { deadlineMs, signal }: CallScope,
+): Promise<Map<string, LeaderEpoch>> {
+  const { metadata, env } = cluster
+  // If a partition is named twice, the coordinator keeps the last offset.
+  const wanted = [...byName(offsets).values()].flatMap(({ topic, partition, offset }) => {
+    const known = metadata.partition(topic, partition)
+    const leader = known && metadata.broker(known.leader)
+    // No truncation goes below offset 0.
+    if (offset <= 0 || known === undefined || leader === undefined || known.leaderEpoch < 0) return []
+    return { topic, partition, offset, leader, currentLeaderEpoch: known.leaderEpoch }
+  })
+  const epochs = new Map<string, LeaderEpoch>()
+  if (wanted.length === 0 || signal?.aborted === true) return epochs
+  const limit = new AbortController()
+  const patienceMs = Math.min(PATIENCE_MS, (deadlineMs - env.clock.monoMs()) * PATIENCE_SHARE)
+  const timer = env.timers.after(Math.max(1, Math.floor(patienceMs)), () => limit.abort())
+  const stopWaiting = signal && whenAborted(signal, () => limit.abort())
+  const asking = [...Map.groupBy(wanted, ({ leader }) => leader)].map(async ([leader, places]) => {
+    // Each leader gets its own signal, because Node warns of many listeners on one.
+    const options = { signal: AbortSignal.any([limit.signal]), timeoutMs: cluster.options.requestTimeoutMs }
+    try {
+      const link = await cluster.link(leader, options)
+      let open = await beginSearches(link, places, options)
+      while (open.length > 0) {
+        const narrowed = await narrow(link, open, options)
+        for (const search of narrowed)
+          if (search.low > search.high) epochs.set(partitionName(search), search.best)
+        open = narrowed.filter(({ low, high }) => low <= high)
+      }
+    } catch (error) {
+      // An offset is valid without an epoch.
+      env.log.debug({ broker: leader.nodeId, error }, 'no leader epochs for the offsets of a group')
+    }
+  })
+  await Promise.all(asking)
+  env.timers.cancel(timer)
+  stopWaiting?.()
+  return epochs
+}
+
+/** Leaves out the offsets below the local log. Any old epoch seems to end at its start, so a search would go wrong. */
+async function beginSearches(
+  link: Link,
+  places: readonly Wanted[],
+  options: RequestOptions,
+): Promise<Search[]> {
+  const timestamp = versionOf(link, 'ListOffsets') < EARLIEST_LOCAL_VERSION ? EARLIEST : EARLIEST_LOCAL
+  const topics = byTopic(places).map(([name, inTopic]) => ({
+    name,
+    partitions: inTopic.map(({ partition: partitionIndex, currentLeaderEpoch }) => ({
+      partitionIndex,
+      currentLeaderEpoch,
+      timestamp,
+    })),
+  }))
+  const response = await link.request('ListOffsets', { topics }, options)
+  const asked = byName(places)
+  return response.topics.flatMap(({ name: topic, partitions }) =>
+    partitions.flatMap(({ partitionIndex: partition, errorCode, offset: startOffset, leaderEpoch: low }) => {
+      const place = asked.get(partitionName({ topic, partition }))
+      if (place === undefined || errorCode !== ErrorCode.NONE || low < 0 || place.offset < startOffset)
+        return []
+      // The record before the log's start is gone, so the first record stands in for it.
+      const offset = Math.max(place.offset - 1, startOffset)
+      return { ...place, offset, low, high: place.currentLeaderEpoch, best: NO_LEADER_EPOCH }
+    }),
+  )
+}
+
+/** Halves the range of each search, and drops those that the leader refuses. */
+async function narrow(link: Link, searches: readonly Search[], options: RequestOptions): Promise<Search[]> {
+  const topics = byTopic(searches).map(([topic, inTopic]) => ({
+    topic,
+    partitions: inTopic.map((search) => ({
+      partition: search.partition,
+      currentLeaderEpoch: search.currentLeaderEpoch,
+      leaderEpoch: middleOf(search),
+    })),
+  }))
+  const response = await link.request('OffsetForLeaderEpoch', { replicaId: NO_NODE, topics }, options)
+  const asked = byName(searches)
+  return response.topics.flatMap(({ topic, partitions }) =>
+    partitions.flatMap(({ partition, errorCode, leaderEpoch: best, endOffset }) => {
+      const search = asked.get(partitionName({ topic, partition }))
+      if (search === undefined || errorCode !== ErrorCode.NONE) return []
+      const middle = middleOf(search)
+      return endOffset > search.offset
+        ? { ...search, best, high: middle - 1 }
+        : { ...search, low: middle + 1 }
+    }),
+  )
+}
+
+function middleOf({ low, high }: Search): LeaderEpoch {
+  return leaderEpoch(Math.floor((low + high) / 2))
+}
+
+function byName<Place extends TopicPartition>(places: readonly Place[]): Map<string, Place> {
+  return new Map(places.map((place) => [partitionName(place), place]))
+}
