@@ -20,6 +20,7 @@ const MEMBERS = 'kafka_consumergroup_members{consumergroup="billing"}'
 const BACKUP_AGE = 'millrace_backup_age_seconds'
 const BACKUP_INTERVAL = 'millrace_backup_interval_seconds'
 const UNCLEAN = 'kafka_controller_controllerstats_uncleanleaderelections_total'
+const PAST_END = 'millrace_consumergroup_past_end_partitions{consumergroup="billing",topic="orders"}'
 const UP = 'up{instance="a"}'
 /** One sample a minute, in promtool's notation: `1+2x40` begins at 1 and grows by 2, 40 times. */
 const HEALTHY = { [ACTIVE]: '1+0x40', [UP]: '1+0x40', [LAG]: '0+0x40', [MEMBERS]: '1+0x40' }
@@ -93,6 +94,9 @@ const CASES: [when: string, changes: Record<string, string>, firing: string[], t
   ],
   ['an election has lost records', { [UNCLEAN]: '0+0x25 2+0x15' }, ['UncleanElection']],
   ['such an election is long past', { [UNCLEAN]: '2+0x40' }, []],
+  ['a group is past the end', { [PAST_END]: '1+0x40' }, ['ConsumerPastEnd']],
+  ['new records have hidden that', { [PAST_END]: '_x20 1 stale' }, ['ConsumerPastEnd']],
+  ['that group was moved back a while ago', { [PAST_END]: '1+0x5 stale' }, []],
   ['backups keep failing', { millrace_backup_failed: '1+0x40' }, ['BackupFails']],
   ['one backup has failed', { millrace_backup_failed: '0+0x25 1+0x4 0+0x10' }, []],
   ['uploads fail', { millrace_remote_faulty_partitions: '3+0x40' }, ['BucketFails']],

@@ -155,3 +155,25 @@ test.for<StartPoint>([{ kind: 'newest' }, { kind: 'offset', offset: 0 }])(
     expect(updates.at(-1)).toMatchObject({ searched: 3, total: 10, gaps: 7, error: null })
   },
 )
+
+test('a group is past the end only above the high watermark, whatever a transaction holds back', async () => {
+  const { admin } = clients
+  const place = { topic: 'paid', partition: 0 }
+  const [end] = await admin.listOffsets([{ ...place, at: 'end' }], { isolationLevel: 'read_uncommitted' })
+  await admin.alterGroupOffsets('eager', [end!])
+  await admin.alterGroupOffsets('lost', [{ ...place, offset: end!.offset + 1 }])
+  const watch = new ClusterWatch(clients, { bootstrap: [], isReadOnly: false })
+  let problems: readonly ProblemView[] = []
+  watch.join((update) => void (problems = update.cluster.problems))
+  const pastEnd = () => problems.map(({ what }) => what).filter((what) => what.includes('past the end'))
+  try {
+    await expect
+      .poll(pastEnd)
+      .toEqual([expect.stringMatching(/lost.* is past the end of .*paid.* in 1 partition/)])
+    await admin.deleteGroups(['eager', 'lost'])
+    await watch.showAction('nothing')
+    await expect.poll(pastEnd).toEqual([])
+  } finally {
+    await watch.close()
+  }
+})

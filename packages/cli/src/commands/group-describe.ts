@@ -1,3 +1,4 @@
+import { isPastEnd } from '@millrace/base'
 import { Option } from 'commander'
 import type { WaitingLetters } from '../dead-letters/waiting-letters.ts'
 import { defineCommand } from '../program/command.ts'
@@ -130,7 +131,7 @@ function strandedText({ state, partitions }: GroupProgress): string {
 /** Counts the partitions in which the group's offset is above the high watermark. */
 function countOvershot({ partitions }: GroupProgress): number {
   return partitions.filter(
-    ({ offset, endOffset, held }) => offset !== null && endOffset !== null && offset > endOffset + held,
+    ({ offset, endOffset, held }) => endOffset !== null && isPastEnd(offset, endOffset + held),
   ).length
 }
 

@@ -213,6 +213,8 @@ export interface ReadingView {
   /** What holds back the group's members, by their latest commits. If they differ, this is the most serious reason. */
   readonly brake: 'breaker' | 'retry-after' | 'rate-limit' | null
   readonly partitions: readonly ReadPartitionView[]
+  /** The partitions in which the group's offset is above the high watermark; absent if there are none. */
+  readonly pastEnd?: readonly number[]
   /** The same in all readings of a group. Absent unless its run keeps state. */
   readonly keyedState?: KeyedStateView
   /** Absent for a classic group, and for one without members. */

@@ -82,6 +82,7 @@ export class ClusterMemory {
   #endsAtGroups: Offsets = new Map()
   /** Where the due records of retry topics ended at the last group poll. */
   #dueEnds: Offsets = new Map()
+  #highWatermarks: Offsets = new Map()
   #skipped = NOTHING_SKIPPED
   #owners: ReadonlyMap<string, TopicOwner> = new Map()
   #deadLetters: readonly DeadLettersView[] = []
@@ -249,6 +250,11 @@ export class ClusterMemory {
     }
   }
 
+  /** Call it in the same turn as `seeGroups`, so that newer commits are never compared with these offsets. */
+  seeHighWatermarks(highWatermarks: Offsets): void {
+    this.#highWatermarks = highWatermarks
+  }
+
   seeGroupsFail(reason: string): void {
     this.#groupFailures = { count: (this.#groupFailures?.count ?? 0) + 1, reason }
   }
@@ -375,6 +381,7 @@ export class ClusterMemory {
           starts: this.#starts,
           ends: this.#silentGroups.has(group) ? new Map() : ends,
           dueEnds: this.#dueEnds,
+          highWatermarks: this.#highWatermarks,
           skipped: this.#skipped,
         }),
       )

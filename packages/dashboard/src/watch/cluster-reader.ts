@@ -144,6 +144,25 @@ export class ClusterReader {
     return { ends: offsetsOf(found), skipped: skippedOf(found, commits) }
   }
 
+  /** The high watermarks of the partitions that have a commit above `ends`, the last stable offsets. */
+  async highWatermarks(
+    topics: Iterable<TopicDescription>,
+    commits: Commits,
+    ends: Offsets,
+    signal: AbortSignal,
+    onUnanswered: OnUnanswered,
+  ): Promise<Offsets> {
+    const options = { timeoutMs: TIMEOUT_MS, signal, isolationLevel: 'read_uncommitted' } as const
+    const asked = queriesByLeader(topics, 'end', new Map()).flatMap((queries) => {
+      const suspects = queries.filter(({ topic, partition }) => {
+        const key = placeKey(topic, partition)
+        return commits.get(key)?.some((offset) => offset > (ends.get(key) ?? Infinity)) === true
+      })
+      return suspects.length === 0 ? [] : [this.#clients.admin.listOffsets(suspects, options)]
+    })
+    return offsetsOf((await answered(asked, signal, onUnanswered)).flat())
+  }
+
   /**
    * Where the due records of a retry topic end: at the first one that is newer than `dueTime`, or else at `ends`.
    * Partitions without an answer are left out.

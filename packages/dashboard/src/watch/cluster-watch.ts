@@ -217,6 +217,9 @@ export class ClusterWatch {
     )
     const due = new Map(dueEnds.flatMap((each) => [...each.ends]))
     const beforeDueEnd = new Map(dueEnds.flatMap((each) => [...each.skipped]))
+    this.#memory.seeHighWatermarks(
+      await this.#reader.highWatermarks(topics, commits, ends, signal, onUnanswered),
+    )
     this.#memory.seeGroups(Date.now(), groups, ends, starts, failure, due, {
       beforeEnd: skipped,
       beforeDueEnd,

@@ -67,6 +67,7 @@ export function problemsOf(facts: Facts): Problem[] {
     ...faultProblems(facts.faults),
     ...(facts.bucket ?? []),
     ...unseenGroups(facts.groupFailures),
+    ...facts.readings.flatMap(pastTheEnd),
     ...stuckRebalances(facts),
     ...facts.readings
       .toSorted(byUrgency)
@@ -261,6 +262,19 @@ function unseenGroups(failures: Facts['groupFailures']): Problem[] {
       ...problem('groups', 'warning', 'The cluster does not report the offsets of its groups'),
       isSinceExact: false,
       help: `The lag below may be missing or out of date. The last attempt failed: ${failures.reason}`,
+    },
+  ]
+}
+
+function pastTheEnd({ group, topic, pastEnd }: ReadingView): Problem[] {
+  if (pastEnd === undefined) return []
+  const what = `Group ${nameIn(group)} is past the end of ${nameIn(topic)} in ${plural(pastEnd.length, 'partition')}, and may skip new records`
+  return [
+    {
+      ...problem(`past-end ${topic} ${group}`, 'warning', what),
+      help: 'This follows a loss of records. Stop its consumers, and move it back to a time just before the loss. To see its offsets:',
+      command: `millrace group describe ${shellWord(group)}`,
+      topic,
     },
   ]
 }

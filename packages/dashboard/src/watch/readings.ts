@@ -1,5 +1,5 @@
 /** Each group's offsets and lag in the topics that it reads. Pure. */
-import { BRAKE_REASONS, brakeIn } from '@millrace/base'
+import { BRAKE_REASONS, brakeIn, isPastEnd } from '@millrace/base'
 import type { TopicDescription } from '@millrace/client'
 import { type StateTotals, stateTotals } from '@millrace/client/group-state'
 import { hasStoppedAt, noteIn } from '@millrace/member'
@@ -25,6 +25,8 @@ interface Bounds {
   /** In retry topics with a delay, the offset of the first record that is not due. */
   readonly dueEnds: Offsets
   readonly skipped: SkippedSeen
+  /** Known only for partitions in which a group is ahead of `ends`. */
+  readonly highWatermarks: Offsets
 }
 
 /** One reading for each existing topic that the group reads or has offsets for. */
@@ -32,7 +34,7 @@ export function readingsOf(
   seen: GroupSeen,
   topics: ReadonlyMap<string, TopicDescription>,
   topicOwners: ReadonlyMap<string, TopicOwner>,
-  { starts, ends, dueEnds, skipped }: Bounds,
+  { starts, ends, dueEnds, skipped, highWatermarks }: Bounds,
 ): Reading[] {
   const { group, state, members, offsets, waitingFor } = seen
   const owners = ownersOf(members, 'partitions')
@@ -97,7 +99,11 @@ export function readingsOf(
         : [],
     )
     const brake = BRAKE_REASONS.find((reason) => brakes.includes(reason)) ?? null
-    return [{ group, topic, state, members: members.length, lag, delayed, brake, partitions, ...details }]
+    const pastEnd = partitions.flatMap(({ partition, offset }) =>
+      isPastEnd(offset, highWatermarks.get(placeKey(topic, partition))) ? partition : [],
+    )
+    const reading = { group, topic, state, members: members.length, lag, delayed, brake, partitions }
+    return [{ ...reading, ...details, ...(pastEnd.length > 0 && { pastEnd }) }]
   })
 }
 

@@ -110,7 +110,7 @@ function topicItem(context: PageContext, topic: TopicView, groups: readonly Read
 }
 
 function groupItem(context: PageContext, reading: ReadingView): Description {
-  const { group, topic, lag, members, state } = reading
+  const { group, topic, members, state } = reading
   const { place } = context
   const isOpen = place.group?.group === group && place.group.topic === topic
   const { kind, text } = directionOf(reading)
@@ -124,11 +124,7 @@ function groupItem(context: PageContext, reading: ReadingView): Description {
       { class: 'row', 'aria-expanded': String(isOpen) },
       h('span', { class: 'arrow', 'aria-hidden': 'true' }, ARROWS[kind]),
       h('bdi', { class: 'name' }, plainText(group)),
-      h(
-        'span',
-        { class: 'lag' },
-        lag === null ? 'nothing committed' : lag === 0 ? 'up to date' : `${shortCount(lag)} behind`,
-      ),
+      h('span', { class: 'lag' }, lagText(reading)),
       h('span', { class: 'direction' }, text),
       h('span', { class: 'members' }, who),
     ),
@@ -173,13 +169,20 @@ const BRAKES = {
   'rate-limit': 'At its rate limit',
 } as const
 
+function lagText({ lag, pastEnd }: ReadingView): string {
+  if (lag === null) return 'nothing committed'
+  if (lag > 0) return `${shortCount(lag)} behind`
+  return pastEnd === undefined ? 'up to date' : 'past the end'
+}
+
 type Direction = 'growing' | 'shrinking' | 'steady' | 'standing'
 const ARROWS = { growing: '↗', shrinking: '↘', steady: '→', standing: '!' } as const
 
-function directionOf({ lag, lagPerSecond, standstill }: ReadingView): {
+function directionOf({ lag, lagPerSecond, standstill, pastEnd }: ReadingView): {
   readonly kind: Direction
   readonly text: string
 } {
+  if (pastEnd !== undefined) return { kind: 'standing', text: lag === 0 ? '' : 'partly past the end' }
   if (standstill !== null) return { kind: 'standing', text: 'stands still' }
   if (lag === null || lag === 0 || lagPerSecond === null || Math.abs(lagPerSecond) < STEADY_PER_SECOND)
     return { kind: 'steady', text: '' }

@@ -1,4 +1,5 @@
 /** Computes consumer lag from the shards' partition offsets and committed offsets. Pure. */
+import { isPastEnd } from '@millrace/base'
 import { COMMIT_COLUMNS, PARTITION_COLUMNS, type ShardMetrics } from '@millrace/broker'
 import { type Commits, type PartitionTable, type ReadableRange, setPartition } from './readable-ranges.ts'
 
@@ -19,14 +20,14 @@ export function localRanges(shards: Iterable<ShardMetrics>): Ranges {
 }
 
 /**
- * The committed offsets for which `ranges` does not settle the lag. Either their partition has no replica here, or
- * markers may be among the offsets that follow.
+ * The committed offsets for which `ranges` does not settle the lag. Their partition has no replica here, markers may be
+ * among the offsets that follow, or they seem to be past the end.
  */
 export function missingRanges(shards: Iterable<ShardMetrics>, ranges: Ranges): Commits {
   const missing: PartitionTable<Set<number>> = new Map()
   for (const { commits } of shards) {
     for (const { topic, partition, offset } of commitsOf(commits)) {
-      if (offset >= (ranges.get(topic)?.get(partition)?.endOffset ?? Infinity)) continue
+      if (offset === ranges.get(topic)?.get(partition)?.endOffset) continue
       const offsets = missing.get(topic)?.get(partition) ?? new Set()
       setPartition(missing, topic, partition, offsets.add(offset))
     }
@@ -48,6 +49,18 @@ export function consumerLag(commits: CommitTable, ranges: Ranges): Map<string, M
     topics.set(topic, (topics.get(topic) ?? 0) + lag)
   }
   return lags
+}
+
+/** The number of partitions in which a group is past the end, by group and topic. Counts of 0 are left out. */
+export function pastEndCounts(commits: CommitTable, ranges: Ranges): Map<string, Map<string, number>> {
+  const counts = new Map<string, Map<string, number>>()
+  for (const { group, topic, partition, offset } of commitsOf(commits)) {
+    const range = ranges.get(topic)?.get(partition)
+    if (range?.isFromLeader !== true || !isPastEnd(offset, range.endOffset)) continue
+    const topics = counts.get(group) ?? new Map<string, number>()
+    counts.set(group, topics.set(topic, (topics.get(topic) ?? 0) + 1))
+  }
+  return counts
 }
 
 interface Commit {

@@ -275,6 +275,11 @@ export const groupMetrics = {
     'Records after the committed offsets of a group, summed over all partitions in which the group has committed. Records before the start of a log do not count, nor do the markers of transactions and aborted records.',
     ['consumergroup', 'topic'],
   ),
+  pastEnd: gauge(
+    'millrace_consumergroup_past_end_partitions',
+    'Partitions in which the committed offset is above the high watermark, as after a loss of records. Absent if there are none.',
+    ['consumergroup', 'topic'],
+  ),
   braked: gauge(
     'millrace_consumergroup_braked_partitions',
     'Partitions in which the latest commit says that a run is held back. The reason is `breaker`, `retry-after` or `rate-limit`. Absent if there are none, or the group has no members.',

@@ -10,7 +10,7 @@ import { openFilesMax } from '@millrace/base/node'
 import { backupStatus, PARTITION_COLUMNS, type ShardMetrics } from '@millrace/broker'
 import type { NodeView } from '../../node/node.ts'
 import { writeBucketMetrics } from './bucket-metrics.ts'
-import { consumerLag, localRanges, missingRanges } from './consumer-lag.ts'
+import { consumerLag, localRanges, missingRanges, pastEndCounts } from './consumer-lag.ts'
 import { ReadableRanges } from './readable-ranges.ts'
 import { Exposition, labelText, type LabelText } from './exposition.ts'
 import { countBrokers, countPartitions, type PartitionCounts } from './metadata-metrics.ts'
@@ -238,11 +238,16 @@ export class NodeMetrics {
     await writeStateMetrics(out, all)
     const ranges = localRanges(all)
     await this.#ranges.complete(ranges, missingRanges(all, ranges))
-    out.begin(groupMetrics.lag)
-    for (const { commits } of all) {
-      for (const [consumergroup, topics] of consumerLag(commits, ranges)) {
-        for (const [topic, lag] of topics) out.add(groupMetrics.lag, lag, labelText({ consumergroup, topic }))
-        await out.breathe()
+    for (const [metric, valuesOf] of [
+      [groupMetrics.lag, consumerLag],
+      [groupMetrics.pastEnd, pastEndCounts],
+    ] as const) {
+      out.begin(metric)
+      for (const { commits } of all) {
+        for (const [consumergroup, topics] of valuesOf(commits, ranges)) {
+          for (const [topic, value] of topics) out.add(metric, value, labelText({ consumergroup, topic }))
+          await out.breathe()
+        }
       }
     }
   }

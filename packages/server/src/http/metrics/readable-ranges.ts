@@ -27,6 +27,8 @@ export type PartitionTable<T> = Map<string, Map<number, T>>
 export interface ReadableRange {
   readonly startOffset: number
   readonly endOffset: number
+  /** The leader has reported the range, after the committed offsets were read. */
+  readonly isFromLeader?: true
   /** The markers and aborted records in the range, by the committed offset from which they were counted. */
   readonly skipped?: ReadonlyMap<number, number>
 }
@@ -101,7 +103,7 @@ export class ReadableRanges {
         for (const [partition, { offset: endOffset, skipped }] of partitions) {
           const startOffset = starts.get(topic)?.get(partition)?.offset
           if (startOffset !== undefined)
-            setPartition(known, topic, partition, { startOffset, endOffset, skipped })
+            setPartition(known, topic, partition, { startOffset, endOffset, skipped, isFromLeader: true })
         }
       }
     } catch (error) {

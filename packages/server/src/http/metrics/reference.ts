@@ -60,6 +60,14 @@ export const alerts: readonly Alert[] = [
     text: 'A partition may have lost acknowledged records, and its groups may skip new ones. The log of the active controller names it.',
   },
   {
+    name: 'ConsumerPastEnd',
+    // New records soon hide the problem without solving it, so one sample is enough.
+    expression:
+      'max by (consumergroup, topic) (max_over_time(millrace_consumergroup_past_end_partitions[15m])) > 0',
+    lasts: '1m',
+    text: 'A group was past the end of a partition in the last 15 minutes, and may skip new records. Move it back with millrace group reset-offsets.',
+  },
+  {
     name: 'ConsumerFallsBehind',
     expression:
       'sum by (consumergroup, topic) (kafka_consumergroup_lag) > 1000 and sum by (consumergroup, topic) (deriv(kafka_consumergroup_lag[15m])) > 0',

@@ -98,6 +98,7 @@ test('a cluster tells who wrote and read how much, how far groups are behind, an
       .map(({ name }) => name),
     'millrace_consumergroup_state',
     'millrace_consumergroup_rebalance_seconds',
+    'millrace_consumergroup_past_end_partitions',
     'millrace_consumergroup_braked_partitions',
     'millrace_consumergroup_store_keys',
     'millrace_consumergroup_store_bytes',
@@ -228,4 +229,22 @@ test('a broker shows the members and states of groups of both types, and a rebal
     'millrace_consumergroup_rebalance_seconds{consumergroup="old"}': 0,
   })
   expect(samples.get('millrace_consumergroup_rebalance_seconds{consumergroup="new"}')).toBeGreaterThan(0)
+})
+
+test('a group is past the end only above the high watermark, whatever a transaction holds back', async () => {
+  await using server = await startEmbeddedServer({ settings: { 'http.listeners': '127.0.0.1:0' } })
+  const { bootstrap, httpListener } = server
+  await using admin = new Admin({ bootstrap })
+  await transactionalTopic(bootstrap, 'paid')
+  const commit = await openTransaction(bootstrap, 'worker', 'paid')
+  const place = { topic: 'paid', partition: 0 }
+  const [end] = await admin.listOffsets([{ ...place, at: 'end' }], { isolationLevel: 'read_uncommitted' })
+  await admin.alterGroupOffsets('eager', [end!])
+  await admin.alterGroupOffsets('lost', [{ ...place, offset: end!.offset + 1 }])
+  const pastEnd = async () => [...(await scrape(httpListener))].filter(([name]) => name.includes('past_end'))
+  await expect
+    .poll(pastEnd)
+    .toEqual([['millrace_consumergroup_past_end_partitions{consumergroup="lost",topic="paid"}', 1]])
+  await commit()
+  await expect.poll(pastEnd).toEqual([])
 })
