@@ -49,12 +49,19 @@ export default defineCommand<Options>({
     const type = electionType(options)
     checkSelection(options)
     if (type === 'unclean' && options.yes !== true) await acceptLoss(options, signal)
-    const { withAdmin } = await import('../connection/client-session.ts')
-    const partitions = await withAdmin(options, async (admin) => {
+    const { withCluster } = await import('../connection/client-session.ts')
+    const { checkGroups, groupCheckLines } = await import('../groups/groups-past-end.ts')
+    await withCluster(options, async (cluster, admin) => {
       const places = await selectedPartitions(admin, options)
-      return await withLeaders(admin, await admin.electLeaders(type, places))
+      const outcomes = await admin.electLeaders(type, places)
+      const elected = outcomes.filter((each) => each.elected)
+      const check = type === 'unclean' ? await checkGroups(cluster, admin, elected) : null
+      const partitions = await withLeaders(admin, outcomes)
+      const advice = check === null || elected.length === 0 ? [] : groupCheckLines(check)
+      output.result({ election: type, partitions, ...check }, () =>
+        [outcomeText(type, partitions), ...advice].join('\n'),
+      )
     })
-    output.result({ election: type, partitions }, () => outcomeText(type, partitions))
   },
 })
 

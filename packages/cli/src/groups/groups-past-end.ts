@@ -1,0 +1,110 @@
+/** Finds the groups that an unclean election has left past the end of a partition, and says how to move them back. */
+import { isPastEnd, leaderEpoch, NO_NODE, shellWord } from '@millrace/base'
+import { BrokerError, MillraceError, partitionName } from '@millrace/client'
+import type { Admin, Cluster, TopicPartition } from '@millrace/client'
+import { ErrorCode } from '@millrace/protocol'
+import { plainText } from '../terminal/plain-text.ts'
+
+interface GroupPastEnd extends TopicPartition {
+  readonly group: string
+  readonly offset: number
+  /** The end of the partition at the election. */
+  readonly endOffset: number
+}
+
+export interface GroupCheck {
+  readonly groupsPastEnd: GroupPastEnd[]
+  /** The reasons why groups may be missing from that list. */
+  readonly unchecked: string[]
+}
+
+/** Limit for each step of the check. Other parts of the cluster may still be down. */
+const PATIENCE_MS = 10_000
+const CALLS_AT_ONCE = 16
+const OFFSETS_TOPIC = '__consumer_offsets'
+
+export async function checkGroups(
+  cluster: Cluster,
+  admin: Admin,
+  elected: readonly TopicPartition[],
+): Promise<GroupCheck> {
+  const unchecked: string[] = []
+  if (elected.length === 0) return { groupsPastEnd: [], unchecked }
+  const patienceMs = Math.min(cluster.options.apiTimeoutMs, PATIENCE_MS)
+  async function askEach<Item>(
+    items: readonly Item[],
+    ask: (item: Item, timeoutMs: number) => Promise<unknown>,
+  ) {
+    const deadlineMs = performance.now() + patienceMs
+    const queue = items.values()
+    const work = async (): Promise<void> => {
+      for (const item of queue) {
+        await ask(item, Math.max(1, Math.ceil(deadlineMs - performance.now()))).catch((error: unknown) => {
+          // The election has succeeded, so the command must not fail.
+          if (!(error instanceof MillraceError)) throw error
+          unchecked.push(error.message)
+        })
+      }
+    }
+    await Promise.all(Array.from({ length: CALLS_AT_ONCE }, work))
+  }
+
+  await cluster.refreshSoon([...new Set(elected.map(({ topic }) => topic)), OFFSETS_TOPIC])
+  const ends = new Map<string, number>()
+  await askEach(elected, async (place, timeoutMs) =>
+    ends.set(partitionName(place), await endAtElection(cluster, place, timeoutMs)),
+  )
+  if (cluster.metadata.topic(OFFSETS_TOPIC)?.partitions.some(({ leader }) => leader < 0) === true)
+    unchecked.push(`a partition of ${OFFSETS_TOPIC} has no leader`)
+  const groups = new Set<string>()
+  await askEach(cluster.metadata.brokers, async ({ nodeId: broker }, timeoutMs) => {
+    for (const { group } of await admin.listGroups({ broker, timeoutMs })) groups.add(group)
+  })
+  const found = new Map([...groups].toSorted().map((group): [string, GroupPastEnd[]] => [group, []]))
+  await askEach([...found], async ([group, pastEnd], timeoutMs) => {
+    for (const { topic, partition, offset } of await admin.listGroupOffsets(group, { timeoutMs })) {
+      const endOffset = ends.get(partitionName({ topic, partition }))
+      if (isPastEnd(offset, endOffset))
+        pastEnd.push({ group, topic, partition, offset, endOffset: endOffset! })
+    }
+  })
+  return { groupsPastEnd: [...found.values()].flat(), unchecked }
+}
+
+/** Where the new leader's epoch begins. The current end would be too high, because waiting producers write at once. */
+function endAtElection(
+  cluster: Cluster,
+  { topic, partition }: TopicPartition,
+  timeoutMs: number,
+): Promise<number> {
+  const what = `find the new end of ${partitionName({ topic, partition })}`
+  return cluster.retrying(what, cluster.scope({ timeoutMs }), async (signal) => {
+    const known = cluster.metadata.partition(topic, partition)
+    const leader = cluster.route(topic, partition)
+    if (known === undefined || leader === undefined)
+      throw new BrokerError(ErrorCode.LEADER_NOT_AVAILABLE, what)
+    const before = leaderEpoch(Math.max(-1, known.leaderEpoch - 1))
+    const partitions = [{ partition, currentLeaderEpoch: known.leaderEpoch, leaderEpoch: before }]
+    const request = { replicaId: NO_NODE, topics: [{ topic, partitions }] }
+    const { topics } = await cluster.request(leader, 'OffsetForLeaderEpoch', request, { signal })
+    const { errorCode = ErrorCode.NONE, endOffset = -1 } = topics[0]?.partitions[0] ?? {}
+    if (errorCode !== ErrorCode.NONE) throw new BrokerError(errorCode, what)
+    if (endOffset < 0) throw new BrokerError(ErrorCode.UNKNOWN_LEADER_EPOCH, what)
+    return endOffset
+  })
+}
+
+export function groupCheckLines({ groupsPastEnd, unchecked }: GroupCheck): string[] {
+  const lines = groupsPastEnd.map(({ group, topic, partition, endOffset }) => {
+    const name = shellWord(plainText(group))
+    const flags = `--topic ${topic}:${partition} --to ${endOffset} --execute`
+    return `  millrace group reset-offsets ${group.startsWith('-') ? `${flags} -- ${name}` : `${name} ${flags}`}`
+  })
+  if (lines.length > 0)
+    lines.unshift(
+      'These groups are past the new end, and may skip new records. Stop their members, and move them back once min.insync.replicas are in sync:',
+    )
+  if (unchecked.length > 0)
+    lines.push(`Some groups could not be checked, and may skip new records: ${plainText(unchecked[0]!)}`)
+  return lines.length > 0 ? lines : ['No group that you may describe is past the new end.']
+}

@@ -1,0 +1,95 @@
+import { Admin, BrokerError } from '@millrace/client'
+import { Producer } from '@millrace/producer-client'
+import { ErrorCode } from '@millrace/protocol'
+import { startCluster } from '@millrace/server'
+import { afterAll, afterEach, expect, test, vi } from 'vitest'
+import { PATIENT_WITH_BROKERS } from '../../../../test/rig/patient-settings.ts'
+import { callCli } from '../run-cli.ts'
+
+const TOPICS = ['text', 'busy', 'hidden', 'thin']
+const cluster = await startCluster({
+  controllers: 1,
+  brokers: 3,
+  settings: { ...PATIENT_WITH_BROKERS, 'offsets.topic.num.partitions': '1', 'min.insync.replicas': '1' },
+})
+const { bootstrap } = cluster
+const admin = new Admin({ bootstrap })
+afterEach(() => vi.restoreAllMocks())
+afterAll(async () => {
+  await admin.close()
+  await cluster.close()
+})
+
+const call = (command: string) => callCli([...command.split(' '), '--bootstrap', bootstrap])
+const elect = (rest: string) => call(`partition elect --unclean --yes --topic ${rest}`)
+
+async function write(topics: string[], count: number): Promise<void> {
+  await using producer = new Producer({ bootstrap })
+  for (const topic of topics)
+    await producer.sendMany(
+      topic,
+      Array.from({ length: count }, () => ({ value: 'a' })),
+    )
+}
+
+// Each topic has five records and no leader. The replica that runs has two of them.
+await admin.listGroupOffsets('billing')
+await admin.createTopics(TOPICS.map((name) => ({ name, assignments: [[1, 2]] })))
+await write(TOPICS, 2)
+await cluster.stop(2)
+await write(TOPICS, 3)
+for (const [group, offset] of Object.entries({ billing: 5, 'night shift': 3, safe: 2 }))
+  await admin.alterGroupOffsets(
+    group,
+    TOPICS.map((topic) => ({ topic, partition: 0, offset })),
+  )
+await call('topic alter thin --set min.insync.replicas=2')
+await cluster.stop(1)
+await cluster.restart(2)
+
+test('an unclean election prints the command that moves each group back', async () => {
+  const topic = 'text'
+  const { code, stdout } = await elect(topic)
+  expect(code).toBe(0)
+  const commands = stdout.match(/group reset-offsets.*/g)
+  expect(commands).toEqual([
+    `group reset-offsets billing --topic ${topic}:0 --to 2 --execute`,
+    `group reset-offsets 'night shift' --topic ${topic}:0 --to 2 --execute`,
+  ])
+  expect(await call(commands![0])).toMatchObject({ code: 0 })
+  expect(await admin.listGroupOffsets('billing')).toContainEqual(
+    expect.objectContaining({ topic, offset: 2 }),
+  )
+  expect((await elect(topic)).stdout).not.toContain('reset-offsets')
+})
+
+test('records that arrive just after the election hide no group', async () => {
+  vi.spyOn(Admin.prototype, 'electLeaders').mockImplementationOnce(async (type, places) => {
+    const outcomes = await admin.electLeaders(type, places)
+    await write(['busy'], 10)
+    return outcomes
+  })
+  expect(JSON.parse((await elect('busy --output json')).stdout)).toMatchObject({
+    election: 'unclean',
+    partitions: [{ topic: 'busy', partition: 0, elected: true, leader: 2 }],
+    groupsPastEnd: [
+      { group: 'billing', topic: 'busy', partition: 0, offset: 5, endOffset: 2 },
+      { group: 'night shift', offset: 3 },
+    ],
+    unchecked: [],
+  })
+})
+
+test('a group that cannot be checked fails neither the command nor the check of the others', async () => {
+  vi.spyOn(Admin.prototype, 'listGroupOffsets').mockRejectedValueOnce(
+    new BrokerError(ErrorCode.GROUP_AUTHORIZATION_FAILED, 'list the offsets of group billing'),
+  )
+  expect(await elect('hidden')).toMatchObject({
+    code: 0,
+    stdout: expect.stringMatching(/'night shift'.*\nSome groups could not be checked.*billing/),
+  })
+})
+
+test('groups are found while too few replicas are in sync for the leader to report its end', async () => {
+  expect((await elect('thin')).stdout).toContain('billing --topic thin:0 --to 2 --execute')
+})
