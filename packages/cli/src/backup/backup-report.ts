@@ -1,6 +1,6 @@
 /** The state of a cluster's backups, and what is wrong with it. Pure. */
 import { partitionName, type ReplicaDescriptions, type TopicDescription } from '@millrace/client'
-import { someNames } from '../rebalance/cluster-state.ts'
+import { someNames } from '../terminal/some-names.ts'
 import { timestampText } from '../records/record-format.ts'
 import { plainText } from '../terminal/plain-text.ts'
 import { table } from '../terminal/table.ts'

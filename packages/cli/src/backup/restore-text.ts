@@ -1,5 +1,5 @@
 /** What a restore brings back, and what it lacks. Pure. */
-import { someNames } from '../rebalance/cluster-state.ts'
+import { someNames } from '../terminal/some-names.ts'
 import { timestampText } from '../records/record-format.ts'
 import { table } from '../terminal/table.ts'
 import { formatBytes, formatCount, plural } from '../terminal/units.ts'

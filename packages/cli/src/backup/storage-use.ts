@@ -1,6 +1,6 @@
 /** What partitions and topics have on disk and in the bucket, as their leaders report it. Pure. */
 import { partitionName, type ReplicaDescription } from '@millrace/client'
-import { someNames } from '../rebalance/cluster-state.ts'
+import { someNames } from '../terminal/some-names.ts'
 
 const FAULT_TEXTS_MAX = 5
 

@@ -4,6 +4,7 @@ import type { PlacedBroker, PlacedPartition, PlannedMove } from '@millrace/place
 import { type BrokerWithCordon, withCordons } from '../cluster/cordon.ts'
 import { describeAllTopics } from '../cluster/hosted-partitions.ts'
 import { tailBytesOf } from '../partitions/tail-bytes.ts'
+import { someNames } from '../terminal/some-names.ts'
 
 /** Its `replicas` are those that it has once an ongoing move is done. */
 export interface PartitionState extends PlacedPartition {
@@ -90,11 +91,4 @@ export function afterMoves(
 
 export function partitionNames(partitions: readonly PlacedPartition[]): string {
   return someNames(partitions.map(partitionName))
-}
-
-/** `orders-0, orders-1, orders-2, orders-3, orders-4 and 7 more` */
-export function someNames(names: readonly string[]): string {
-  const named = names.slice(0, 5)
-  const others = names.length - named.length
-  return named.join(', ') + (others > 0 ? ` and ${others} more` : '')
 }

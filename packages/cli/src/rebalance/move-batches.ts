@@ -17,8 +17,9 @@ import {
 import type { Place } from '../partitions/selection.ts'
 import { type WatchOptions, watchReassignments } from '../partitions/watched-run.ts'
 import type { Output } from '../terminal/output.ts'
+import { someNames } from '../terminal/some-names.ts'
 import { brokerList, plural } from '../terminal/units.ts'
-import { type ClusterState, readClusterState, someNames } from './cluster-state.ts'
+import { type ClusterState, readClusterState } from './cluster-state.ts'
 import { patiently } from '../connection/patience.ts'
 
 const CLEAN_UP_MS = 20_000

@@ -63,7 +63,7 @@ export class LogGate implements ReplicaGate {
     return this.#checks !== null
   }
 
-  /** Why the filling waits, and who waits for it; null if nothing has failed. */
+  /** Why the filling waits, and whether clients wait for it; null if nothing has failed. */
   get fault(): string | null {
     if (this.#failure === null) return null
     const { image, settings } = this.#partition
