@@ -146,9 +146,28 @@ const acceptedLoss: ScriptedScenario = {
   },
 }
 
+const slowBucket: ScriptedScenario = {
+  id: 'bucket-slow-for-long',
+  title: 'a topic that accepts a loss never gives up a bucket that is only slow',
+  shape: SHAPE,
+  script(cluster) {
+    const { world } = cluster
+    const topic = new WideTopic(cluster, { ...TIERED_AT_ONCE, 'unclean.leader.election.enable': 'true' })
+    const filledAtMs: number[] = []
+    world.log.listeners.push(({ atMs, message }) => {
+      if (message === 'the log was filled from the bucket') filledAtMs.push(atMs)
+    })
+    topic.loseDisk(LATE_MS / 2)
+    const askedMs = world.nowMs
+    world.runUntil(() => filledAtMs.length === PARTITIONS, 10 * LATE_MS, 'all fillings')
+    assert(filledAtMs.at(-1)! > askedMs + 5 * 60_000, 'the bucket is not slow enough')
+  },
+}
+
 export const bucketWaitScenarios: readonly ScriptedScenario[] = [
   needlessWait,
   waitingFollowers,
   waitingLeaders,
   acceptedLoss,
+  slowBucket,
 ]

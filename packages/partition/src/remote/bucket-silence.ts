@@ -4,23 +4,25 @@
  */
 import type { RemoteDependencies } from './remote-dependencies.ts'
 
-const INTERVAL_MS = 5000
+const INTERVAL_MS = 2500
+const SILENT_MS_MIN = 5000
 
-/** @param onLook called at intervals, with the time for which reads have waited since the last answer */
+/** @param onLook called at intervals, with the time for which reads have waited without an answer; 0 if it is short */
 export function watchSilence(
   { catalog, deadlines }: Pick<RemoteDependencies, 'catalog' | 'deadlines'>,
   isEnded: () => boolean,
   onLook: (silentMs: number) => void,
 ): void {
-  let { answered } = catalog.reads
+  let before = { ...catalog.reads }
   let silentMs = 0
   const look = (): void => {
     if (isEnded()) return
     deadlines.after(INTERVAL_MS, look)
-    if (catalog.reads.answered !== answered) silentMs = 0
-    else if (catalog.reads.pending > 0) silentMs += INTERVAL_MS
-    answered = catalog.reads.answered
-    onLook(silentMs)
+    const { pending, answered } = catalog.reads
+    const isSilent = before.pending > 0 && pending > 0 && answered === before.answered
+    silentMs = isSilent ? silentMs + INTERVAL_MS : 0
+    before = { pending, answered }
+    onLook(silentMs >= SILENT_MS_MIN ? silentMs : 0)
   }
   deadlines.after(INTERVAL_MS, look)
 }

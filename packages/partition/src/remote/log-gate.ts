@@ -23,7 +23,7 @@ import type { RemoteDependencies, RemotePartition } from './remote-dependencies.
 type LogEnd = Pick<RemoteHead, 'endOffset' | 'leaderEpoch'>
 
 const BACKOFF: BackoffOptions = { initialMs: 250, maxMs: 5000 }
-/** So many tries fail before a topic that accepts a loss goes on without the bucket's records. */
+/** So many tries fail before a topic that accepts a loss gives up a bucket that is not silent. */
 const TRIES_MIN = 3
 /** After this long, such a topic takes a bucket that is down or refuses for lost. */
 const OUTAGE_MS_MAX = 5 * 60_000
@@ -143,6 +143,11 @@ export class LogGate implements ReplicaGate {
     )
   }
 
+  get #logEnd(): LogEnd {
+    const { log } = this.#partition
+    return { endOffset: log.logEndOffset, leaderEpoch: epochAt(log, log.logEndOffset - 1) }
+  }
+
   #endsAs({ endOffset, leaderEpoch }: LogEnd): boolean {
     const { log } = this.#partition
     return endOffset === log.logEndOffset && leaderEpoch === epochAt(log, endOffset - 1)
@@ -193,7 +198,8 @@ export class LogGate implements ReplicaGate {
   async #fill(withoutBucket?: { readonly isSalvaging: boolean }): Promise<void> {
     const { fillings, report, clock } = this.#dependencies
     const { log, settings } = this.#partition
-    const { logEndOffset } = log
+    const end = this.#logEnd
+    let takesTurn = withoutBucket === undefined
     const isEnded = (): boolean => this.#isClosed || this.#checks !== checks
     const checks: FillingChecks = new FillingChecks(this.#partition, this.#dependencies, () => {
       if (isEnded()) throw new InterruptedError()
@@ -203,13 +209,13 @@ export class LogGate implements ReplicaGate {
     let isSalvaging =
       withoutBucket?.isSalvaging ?? (this.#hasSalvaged && this.#isFollowing && settings.acceptsLoss)
     watchSilence(this.#dependencies, isEnded, (silentMs) => {
-      const isUntouched = log.logEndOffset === logEndOffset && !log.isBeingCut
-      this.#onSilence(silentMs, isUntouched && withoutBucket === undefined, isSalvaging)
+      const isUntouched = this.#endsAs(end) && !log.isBeingCut
+      this.#onSilence(silentMs, isUntouched && takesTurn, isSalvaging)
     })
     for (let failures = 1; ; failures++) {
       try {
         const fillOnce = (): Promise<void> => this.#fillOnce(isSalvaging, checks)
-        await (withoutBucket !== undefined && failures === 1 ? fillOnce() : fillings.run(fillOnce))
+        await (takesTurn ? fillings.run(fillOnce) : fillOnce())
         break
       } catch (error) {
         if (error instanceof InterruptedError) return
@@ -222,6 +228,7 @@ export class LogGate implements ReplicaGate {
         )
           throw error
         if (isEnded()) return
+        takesTurn = true
         this.#hasTriedShortcut = true
         const { isTiered, isRestored } = headOf(this.#partition)
         failingSinceMs ??= clock.monoMs()
@@ -254,7 +261,7 @@ export class LogGate implements ReplicaGate {
       this.#dependencies.report(nameOf(this.#partition), new Error(SILENT), NOT_FILLED)
     const { isTiered, manifestKey } = this.#wantedHead
     const isGone = wasSalvaging || silentMs >= OUTAGE_MS_MAX
-    const isSalvaging = isTiered && isGone && this.#partition.settings.acceptsLoss
+    const isSalvaging = isTiered && isGone && this.#isNeeded && this.#partition.settings.acceptsLoss
     if (mayReplace && (isSalvaging || manifestKey === '' || !this.#isNeeded)) void this.#fill({ isSalvaging })
   }
 
@@ -284,7 +291,7 @@ export class LogGate implements ReplicaGate {
         ),
       )
     const { logStartOffset, logEndOffset } = log
-    if (head.isTiered) this.#filled = { endOffset: logEndOffset, leaderEpoch: epochAt(log, logEndOffset - 1) }
+    if (head.isTiered) this.#filled = this.#logEnd
     const fields = { ...nameOf(this.#partition), hadEndOffset, logStartOffset, logEndOffset, isSalvaging }
     if (isSalvaging && head.isTiered)
       logger.error(fields, 'the log begins without the bucket, and has forgotten its producers')
