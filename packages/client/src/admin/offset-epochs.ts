@@ -28,7 +28,7 @@ interface Search extends Wanted {
   readonly best: LeaderEpoch
 }
 
-/** A commit needs only the coordinator, so a silent leader gets this long, and at most this share of the call's time. */
+/** A commit needs only the coordinator, so a silent leader gets this long after the last answer, and at most this share of the call's time. */
 const PATIENCE_MS = 1000
 const PATIENCE_SHARE = 0.25
 const EARLIEST = timestampMs(-2)
@@ -51,14 +51,22 @@ export async function offsetEpochs(
     const known = metadata.partition(topic, partition)
     const leader = known && metadata.broker(known.leader)
     // No truncation goes below offset 0.
-    if (offset <= 0 || known === undefined || leader === undefined || known.leaderEpoch < 0) return []
+    if (offset <= 0 || known === undefined || known.leaderEpoch < 0) return []
+    if (leader === undefined) {
+      warnOfNoEpoch(cluster, topic)
+      return []
+    }
     return { topic, partition, offset, leader, currentLeaderEpoch: known.leaderEpoch }
   })
   const epochs = new Map<string, LeaderEpoch>()
   if (wanted.length === 0 || signal?.aborted === true) return epochs
   const limit = new AbortController()
-  const patienceMs = Math.min(PATIENCE_MS, (deadlineMs - env.clock.monoMs()) * PATIENCE_SHARE)
-  const timer = env.timers.after(Math.max(1, Math.floor(patienceMs)), () => limit.abort())
+  const endMs = env.clock.monoMs() + (deadlineMs - env.clock.monoMs()) * PATIENCE_SHARE
+  const startTimer = (): ReturnType<typeof env.timers.after> => {
+    const patienceMs = Math.min(PATIENCE_MS, endMs - env.clock.monoMs())
+    return env.timers.after(Math.max(1, Math.floor(patienceMs)), () => limit.abort())
+  }
+  let timer = startTimer()
   const stopWaiting = signal && whenAborted(signal, () => limit.abort())
   const asking = [...Map.groupBy(wanted, ({ leader }) => leader)].map(async ([leader, places]) => {
     // Each leader gets its own signal, because Node warns of many listeners on one.
@@ -67,6 +75,9 @@ export async function offsetEpochs(
       const link = await cluster.link(leader, options)
       let open = await beginSearches(link, places, options)
       while (open.length > 0) {
+        // A restore raises the epochs so far that a search takes 17 requests.
+        env.timers.cancel(timer)
+        timer = startTimer()
         const narrowed = await narrow(link, open, options)
         for (const search of narrowed)
           if (search.low > search.high) epochs.set(partitionName(search), search.best)
@@ -74,13 +85,18 @@ export async function offsetEpochs(
       }
     } catch (error) {
       // An offset is valid without an epoch.
-      env.log.debug({ broker: leader.nodeId, error }, 'no leader epochs for the offsets of a group')
+      if (!signal?.aborted) for (const { topic } of places) warnOfNoEpoch(cluster, topic, error)
     }
   })
   await Promise.all(asking)
   env.timers.cancel(timer)
   stopWaiting?.()
   return epochs
+}
+
+function warnOfNoEpoch(cluster: Cluster, topic: string, error?: unknown): void {
+  const text = `a leader of ${topic} did not answer, so a group's offsets are set without a leader epoch. If records are lost before its next commit, the group may skip new ones`
+  cluster.warnings.warn(`no-offset-epoch:${topic}`, text, { topic, error })
 }
 
 /** Leaves out the offsets below the local log. Any old epoch seems to end at its start, so a search would go wrong. */

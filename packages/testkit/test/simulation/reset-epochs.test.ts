@@ -11,6 +11,8 @@ const config = {
   'offsets.topic.replication.factor': 1,
   'auto.leader.rebalance.enable': false,
 }
+const warnings: string[] = []
+const log = { debug() {}, info() {}, warn: (_: object, text: string) => warnings.push(text), error() {} }
 
 /** `orders` has two replicas. The coordinator is on another broker, so it outlives them. */
 async function rigOf(sim: Simulation, admin: Admin, cluster: Cluster) {
@@ -59,7 +61,8 @@ async function rigOf(sim: Simulation, admin: Admin, cluster: Cluster) {
 
 function withRig(body: (rig: Awaited<ReturnType<typeof rigOf>>) => Promise<void>) {
   return simulate({ seed: 1, brokers: 5, config }, async (sim) => {
-    await using admin = new Admin({ bootstrap: sim.bootstrap })
+    warnings.length = 0
+    await using admin = new Admin({ bootstrap: sim.bootstrap, log })
     const cluster = new Cluster({ bootstrap: sim.bootstrap, allowAutoTopicCreation: false })
     await body(await rigOf(sim, admin, cluster)).finally(() => cluster.close())
   })
@@ -102,6 +105,7 @@ it('an offset gets the epoch of the record before it, and none outside the log',
     expect([await reset(2), await reset(3)]).toEqual([-1, epochs[3]])
     await admin.deleteRecords([{ ...ORDERS, before: 6 }])
     expect(await reset(6)).toBe(-1)
+    expect(warnings.join()).not.toContain('without a leader epoch')
   }))
 
 it('a clean election after an epoch without records is no truncation', () =>
@@ -122,6 +126,7 @@ it('a reset does not wait for a partition without a leader', () =>
     const startMs = Date.now()
     expect(await reset(1)).toBe(-1)
     expect(Date.now() - startMs).toBeLessThan(500)
+    expect(warnings.join()).toContain('without a leader epoch')
   }))
 
 it('a frozen leader does not make a reset time out', () =>
@@ -130,5 +135,6 @@ it('a frozen leader does not make a reset time out', () =>
     await reset(2)
     const paused = sim.pause(first, 5000)
     expect(await reset(1, 900)).toBe(-1)
+    expect(warnings.join()).toContain('without a leader epoch')
     await paused
   }))
