@@ -1,4 +1,6 @@
-import type { Admin, ElectionOutcome } from '@millrace/client'
+import { PartialFailureError, partitionName } from '@millrace/client'
+import type { Admin, ElectionOutcome, TopicPartition } from '@millrace/client'
+import { describeAllTopics } from '../cluster/hosted-partitions.ts'
 import { CliError, usageError } from '../program/cli-error.ts'
 import { defineCommand } from '../program/command.ts'
 import { confirm, isInteractive } from '../terminal/confirm.ts'
@@ -50,12 +52,21 @@ export default defineCommand<Options>({
     checkSelection(options)
     if (type === 'unclean' && options.yes !== true) await acceptLoss(options, signal)
     const { withCluster } = await import('../connection/client-session.ts')
-    const { checkGroups, groupCheckLines } = await import('../groups/groups-past-end.ts')
+    const { checkGroups, groupCheckLines, offsetsBeforeElection } =
+      await import('../groups/groups-past-end.ts')
     await withCluster(options, async (cluster, admin) => {
       const places = await selectedPartitions(admin, options)
-      const outcomes = await admin.electLeaders(type, places)
+      const leaderless = type === 'unclean' ? await leaderlessAmong(admin, places) : []
+      const before = leaderless.length > 0 ? await offsetsBeforeElection(cluster, admin) : new Map()
+      const outcomes = await admin.electLeaders(type, places).catch(async (error: unknown) => {
+        if (!(error instanceof PartialFailureError)) throw error
+        const others = leaderless.filter((place) => !error.failures.has(partitionName(place)))
+        if (others.length > 0)
+          output.warn(groupCheckLines(await checkGroups(cluster, admin, others, before)).join('\n'))
+        throw error
+      })
       const elected = outcomes.filter((each) => each.elected)
-      const check = type === 'unclean' ? await checkGroups(cluster, admin, elected) : null
+      const check = type === 'unclean' ? await checkGroups(cluster, admin, elected, before) : null
       const partitions = await withLeaders(admin, outcomes)
       const advice = check === null || elected.length === 0 ? [] : groupCheckLines(check)
       output.result({ election: type, partitions, ...check }, () =>
@@ -92,6 +103,19 @@ async function acceptLoss(options: Options, signal: AbortSignal): Promise<void> 
     usageError('nothing was elected'),
     signal,
   )
+}
+
+/** @param places null for all */
+async function leaderlessAmong(
+  admin: Admin,
+  places: readonly TopicPartition[] | null,
+): Promise<TopicPartition[]> {
+  const names = new Set(places?.map(partitionName))
+  return (await describeAllTopics(admin))
+    .flatMap(({ name: topic, partitions }) =>
+      partitions.flatMap(({ partition, leader }) => (leader < 0 ? { topic, partition } : [])),
+    )
+    .filter((place) => places === null || names.has(partitionName(place)))
 }
 
 async function withLeaders(admin: Admin, outcomes: readonly ElectionOutcome[]): Promise<ElectedPartition[]> {

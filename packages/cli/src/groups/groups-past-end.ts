@@ -1,7 +1,7 @@
 /** Finds the groups that an unclean election has left past the end of a partition, and says how to move them back. */
 import { isPastEnd, leaderEpoch, NO_NODE, shellWord } from '@millrace/base'
 import { BrokerError, MillraceError, partitionName } from '@millrace/client'
-import type { Admin, Cluster, TopicPartition } from '@millrace/client'
+import type { Admin, Cluster, CommittedOffset, TopicPartition } from '@millrace/client'
 import { ErrorCode } from '@millrace/protocol'
 import { plainText } from '../terminal/plain-text.ts'
 
@@ -20,55 +20,90 @@ export interface GroupCheck {
 
 /** Limit for each step of the check. Other parts of the cluster may still be down. */
 const PATIENCE_MS = 10_000
+/** Writes wait for the election. */
+const PATIENCE_BEFORE_MS = 2000
 const CALLS_AT_ONCE = 16
 const OFFSETS_TOPIC = '__consumer_offsets'
+
+/** The offsets of each group that has answered. */
+type GroupOffsets = Map<string, readonly CommittedOffset[]>
+
+/** Call it before the election. Afterwards, a healthy group soon passes the new end too. */
+export async function offsetsBeforeElection(cluster: Cluster, admin: Admin): Promise<GroupOffsets> {
+  const offsets: GroupOffsets = new Map()
+  await cluster.refreshSoon([OFFSETS_TOPIC])
+  // `checkGroups` asks again for what is missing, and reports the failures.
+  await addOffsets(cluster, admin, offsets, PATIENCE_BEFORE_MS)
+  return offsets
+}
 
 export async function checkGroups(
   cluster: Cluster,
   admin: Admin,
   elected: readonly TopicPartition[],
+  before: GroupOffsets,
 ): Promise<GroupCheck> {
-  const unchecked: string[] = []
-  if (elected.length === 0) return { groupsPastEnd: [], unchecked }
+  if (elected.length === 0) return { groupsPastEnd: [], unchecked: [] }
   const patienceMs = Math.min(cluster.options.apiTimeoutMs, PATIENCE_MS)
-  async function askEach<Item>(
-    items: readonly Item[],
-    ask: (item: Item, timeoutMs: number) => Promise<unknown>,
-  ) {
-    const deadlineMs = performance.now() + patienceMs
-    const queue = items.values()
-    const work = async (): Promise<void> => {
-      for (const item of queue) {
-        await ask(item, Math.max(1, Math.ceil(deadlineMs - performance.now()))).catch((error: unknown) => {
-          // The election has succeeded, so the command must not fail.
-          if (!(error instanceof MillraceError)) throw error
-          unchecked.push(error.message)
-        })
-      }
-    }
-    await Promise.all(Array.from({ length: CALLS_AT_ONCE }, work))
-  }
-
   await cluster.refreshSoon([...new Set(elected.map(({ topic }) => topic)), OFFSETS_TOPIC])
   const ends = new Map<string, number>()
-  await askEach(elected, async (place, timeoutMs) =>
+  const unchecked = await askEach(elected, patienceMs, async (place, timeoutMs) =>
     ends.set(partitionName(place), await endAtElection(cluster, place, timeoutMs)),
   )
   if (cluster.metadata.topic(OFFSETS_TOPIC)?.partitions.some(({ leader }) => leader < 0) === true)
     unchecked.push(`a partition of ${OFFSETS_TOPIC} has no leader`)
-  const groups = new Set<string>()
-  await askEach(cluster.metadata.brokers, async ({ nodeId: broker }, timeoutMs) => {
-    for (const { group } of await admin.listGroups({ broker, timeoutMs })) groups.add(group)
-  })
-  const found = new Map([...groups].toSorted().map((group): [string, GroupPastEnd[]] => [group, []]))
-  await askEach([...found], async ([group, pastEnd], timeoutMs) => {
-    for (const { topic, partition, offset } of await admin.listGroupOffsets(group, { timeoutMs })) {
+  const offsets = new Map(before)
+  const failures = await addOffsets(cluster, admin, offsets, patienceMs)
+  const groupsPastEnd = [...offsets.keys()].toSorted().flatMap((group) =>
+    offsets.get(group)!.flatMap(({ topic, partition, offset }) => {
       const endOffset = ends.get(partitionName({ topic, partition }))
-      if (isPastEnd(offset, endOffset))
-        pastEnd.push({ group, topic, partition, offset, endOffset: endOffset! })
+      return isPastEnd(offset, endOffset) ? { group, topic, partition, offset, endOffset: endOffset! } : []
+    }),
+  )
+  return { groupsPastEnd, unchecked: unchecked.concat(failures) }
+}
+
+/** Adds the groups that `offsets` lacks. @returns the failures */
+async function addOffsets(
+  cluster: Cluster,
+  admin: Admin,
+  offsets: GroupOffsets,
+  patienceMs: number,
+): Promise<string[]> {
+  const groups = new Set<string>()
+  const ofBrokers = await askEach(
+    cluster.metadata.brokers,
+    patienceMs,
+    async ({ nodeId: broker }, timeoutMs) => {
+      for (const { group } of await admin.listGroups({ broker, timeoutMs }))
+        if (!offsets.has(group)) groups.add(group)
+    },
+  )
+  const ofGroups = await askEach([...groups], patienceMs, async (group, timeoutMs) =>
+    offsets.set(group, await admin.listGroupOffsets(group, { timeoutMs })),
+  )
+  return ofBrokers.concat(ofGroups)
+}
+
+/** @returns the failures, which must not fail the election */
+async function askEach<Item>(
+  items: readonly Item[],
+  patienceMs: number,
+  ask: (item: Item, timeoutMs: number) => Promise<unknown>,
+): Promise<string[]> {
+  const failures: string[] = []
+  const deadlineMs = performance.now() + patienceMs
+  const queue = items.values()
+  const work = async (): Promise<void> => {
+    for (const item of queue) {
+      await ask(item, Math.max(1, Math.ceil(deadlineMs - performance.now()))).catch((error: unknown) => {
+        if (!(error instanceof MillraceError)) throw error
+        failures.push(error.message)
+      })
     }
-  })
-  return { groupsPastEnd: [...found.values()].flat(), unchecked }
+  }
+  await Promise.all(Array.from({ length: CALLS_AT_ONCE }, work))
+  return failures
 }
 
 /** Where the new leader's epoch begins. The current end would be too high, because waiting producers write at once. */
@@ -102,7 +137,7 @@ export function groupCheckLines({ groupsPastEnd, unchecked }: GroupCheck): strin
   })
   if (lines.length > 0)
     lines.unshift(
-      'These groups are past the new end, and may skip new records. Stop their members, and move them back once min.insync.replicas are in sync:',
+      'These groups had read past the new end, and may skip new records. Unless their consumers report that they went back, stop them, and move the groups back once min.insync.replicas are in sync:',
     )
   if (unchecked.length > 0)
     lines.push(`Some groups could not be checked, and may skip new records: ${plainText(unchecked[0]!)}`)

@@ -1,3 +1,5 @@
+import type { Logger } from '@millrace/base'
+import { silentLog } from '@millrace/base/node'
 import { Admin, BrokerError } from '@millrace/client'
 import { Producer } from '@millrace/producer-client'
 import { ErrorCode } from '@millrace/protocol'
@@ -6,8 +8,11 @@ import { afterAll, afterEach, expect, test, vi } from 'vitest'
 import { PATIENT_WITH_BROKERS } from '../../../../test/rig/patient-settings.ts'
 import { callCli } from '../run-cli.ts'
 
-const TOPICS = ['text', 'busy', 'hidden', 'thin']
+const TOPICS = ['text', 'busy', 'hidden', 'thin', 'half']
+const warn = vi.fn()
+const log: Logger = { ...silentLog, warn, child: () => log }
 const cluster = await startCluster({
+  log,
   controllers: 1,
   brokers: 3,
   settings: { ...PATIENT_WITH_BROKERS, 'offsets.topic.num.partitions': '1', 'min.insync.replicas': '1' },
@@ -44,10 +49,11 @@ for (const [group, offset] of Object.entries({ billing: 5, 'night shift': 3, saf
     TOPICS.map((topic) => ({ topic, partition: 0, offset })),
   )
 await call('topic alter thin --set min.insync.replicas=2')
+await admin.createTopics([{ name: 'gone', assignments: [[1]] }])
 await cluster.stop(1)
 await cluster.restart(2)
 
-test('an unclean election prints the command that moves each group back', async () => {
+test('an unclean election prints the command that moves each group back, and the leader logs the offset', async () => {
   const topic = 'text'
   const { code, stdout } = await elect(topic)
   expect(code).toBe(0)
@@ -56,6 +62,10 @@ test('an unclean election prints the command that moves each group back', async 
     `group reset-offsets billing --topic ${topic}:0 --to 2 --execute`,
     `group reset-offsets 'night shift' --topic ${topic}:0 --to 2 --execute`,
   ])
+  expect(warn).toHaveBeenCalledWith(
+    expect.objectContaining({ topic, partition: 0, logEndOffset: 2 }),
+    expect.stringContaining('reset-offsets'),
+  )
   expect(await call(commands![0])).toMatchObject({ code: 0 })
   expect(await admin.listGroupOffsets('billing')).toContainEqual(
     expect.objectContaining({ topic, offset: 2 }),
@@ -63,10 +73,11 @@ test('an unclean election prints the command that moves each group back', async 
   expect((await elect(topic)).stdout).not.toContain('reset-offsets')
 })
 
-test('records that arrive just after the election hide no group', async () => {
+test('records that arrive just after the election hide no group, and a group that reads them is left alone', async () => {
   vi.spyOn(Admin.prototype, 'electLeaders').mockImplementationOnce(async (type, places) => {
     const outcomes = await admin.electLeaders(type, places)
     await write(['busy'], 10)
+    await admin.alterGroupOffsets('safe', [{ topic: 'busy', partition: 0, offset: 12 }])
     return outcomes
   })
   expect(JSON.parse((await elect('busy --output json')).stdout)).toMatchObject({
@@ -81,8 +92,10 @@ test('records that arrive just after the election hide no group', async () => {
 })
 
 test('a group that cannot be checked fails neither the command nor the check of the others', async () => {
-  vi.spyOn(Admin.prototype, 'listGroupOffsets').mockRejectedValueOnce(
-    new BrokerError(ErrorCode.GROUP_AUTHORIZATION_FAILED, 'list the offsets of group billing'),
+  const list = admin.listGroupOffsets.bind(admin)
+  const refusal = new BrokerError(ErrorCode.GROUP_AUTHORIZATION_FAILED, 'list the offsets of group billing')
+  vi.spyOn(Admin.prototype, 'listGroupOffsets').mockImplementation((group) =>
+    group === 'billing' ? Promise.reject(refusal) : list(group),
   )
   expect(await elect('hidden')).toMatchObject({
     code: 0,
@@ -92,4 +105,10 @@ test('a group that cannot be checked fails neither the command nor the check of 
 
 test('groups are found while too few replicas are in sync for the leader to report its end', async () => {
   expect((await elect('thin')).stdout).toContain('billing --topic thin:0 --to 2 --execute')
+})
+
+test('an election that fails for one partition still names the groups of the others', async () => {
+  const { code, stderr } = await call('partition elect --unclean --yes --all')
+  expect(code).toBe(1)
+  expect(stderr).toMatch(/billing --topic half:0 --to 2 --execute.*gone-0/s)
 })

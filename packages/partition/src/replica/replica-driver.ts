@@ -9,7 +9,7 @@ import { DiskError, NO_LEADER_EPOCH } from '@millrace/base'
 import type { BufferPool, LeaderEpoch, NodeId, Offset, Uuid } from '@millrace/base'
 import { isThrottled } from '@millrace/metadata'
 import { ErrorCode } from '@millrace/protocol'
-import { PartitionReplica } from '@millrace/replication'
+import { LeaderRecoveryState, PartitionReplica } from '@millrace/replication'
 import type {
   AckWait,
   AlterPartitionAnswer,
@@ -44,6 +44,8 @@ import { type ReadRange, SharedReads } from './shared-reads.ts'
 import { readShared } from './replica-read.ts'
 import { WaitingFetches } from './waiting-fetches.ts'
 
+const ELECTED_UNCLEANLY =
+  'this replica leads after an unclean election, and gives out offsets from logEndOffset on. Move a group that had read further back to it, with `millrace group reset-offsets`'
 const PROPOSAL_BACKOFF_MS = 50
 const NO_TOMBSTONES = 0 as Offset
 /** Pause before a follower retries after a full disk. */
@@ -497,6 +499,8 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
           'the replica goes offline to avoid serving wrong data',
         )
       case 'assign-epoch-start':
+        if (this.#image.leaderRecoveryState === LeaderRecoveryState.recovering)
+          logger.warn({ ...this.#name, logEndOffset: effect.startOffset }, ELECTED_UNCLEANLY)
         return this.log.assignEpochStart(effect.leaderEpoch)
       case 'flush':
         return this.#flusher.flush()
