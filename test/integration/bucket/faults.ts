@@ -247,6 +247,21 @@ export function faults(server: () => S3Server): void {
       await startReaders(rig).haveRead(15)
     })
 
+    it('a leader that needs the bucket and is refused is listed where readers are told to look', async () => {
+      await using rig = await BucketCluster.start(server())
+      await create(rig, TOPIC, TIERED)
+      await write(rig, TOPIC, 0, 10)
+      await rig.succeeds('backup now')
+      const broker = rig.cluster.node(1)
+      await broker.stop()
+      broker.wipe()
+      broker.moreArgs = ['--set', `remote.storage.url=${rig.url}-wrong`]
+      await rig.cluster.startAll()
+      await expect
+        .poll(() => rig.succeeds('partition list --leaderless'), WAIT)
+        .toMatch(/events-0: the replica waits.*Reads and writes wait for this replica/)
+    })
+
     it('a follower that needs the bucket and is refused shows in the status, and so does its move', async () => {
       await using rig = await BucketCluster.start(server(), { brokers: 2 })
       await using admin = rig.cluster.admin()

@@ -3,6 +3,8 @@ import { partitionName, type ReplicaDescription } from '@millrace/client'
 import { someNames } from '../terminal/some-names.ts'
 
 const FAULT_TEXTS_MAX = 5
+/** A fault with more of these phrases is shown first. */
+const URGENT = ['the replica waits', 'wait for this replica']
 
 export interface PartitionStorage {
   /** The leader does not serve until it has its records from the bucket. */
@@ -96,7 +98,10 @@ export function total<Field extends string>(
 
 /** One sentence for each distinct fault, because a bucket that is down gives all partitions the same one. */
 export function faultTexts(faults: readonly PartitionFault[]): string[] {
-  const texts = [...Map.groupBy(faults, ({ fault }) => fault)].map(
+  const urgencyOf = ({ fault }: PartitionFault): number =>
+    URGENT.filter((phrase) => fault.includes(phrase)).length
+  const sorted = faults.toSorted((a, b) => urgencyOf(b) - urgencyOf(a))
+  const texts = [...Map.groupBy(sorted, ({ fault }) => fault)].map(
     ([fault, places]) => `${someNames(places.map(partitionName))}: ${fault}`,
   )
   if (texts.length <= FAULT_TEXTS_MAX + 1) return texts

@@ -32,7 +32,7 @@ export default defineCommand<Options>({
     command
       .argument('[topic...]', 'topics to list (default: all)')
       .option('--under-replicated', 'only partitions with replicas that are out of sync')
-      .option('--leaderless', 'only partitions without a leader')
+      .option('--leaderless', 'only partitions without a leader, or with one that waits for the bucket')
       .option('--moving', 'only partitions that are on their way to other brokers')
     addConnectionOptions(command)
   },
@@ -63,7 +63,7 @@ function isWanted(row: PartitionRow, { underReplicated, leaderless, moving }: Op
   if (underReplicated === undefined && leaderless === undefined && moving === undefined) return true
   return (
     (underReplicated === true && row.isUnderReplicated) ||
-    (leaderless === true && row.leader < 0) ||
+    (leaderless === true && (row.leader < 0 || row.storage?.isFilling === true)) ||
     (moving === true && (row.addingReplicas ?? []).length + (row.removingReplicas ?? []).length > 0)
   )
 }

@@ -140,6 +140,9 @@ export function groupCheckLines({ groupsPastEnd, unchecked }: GroupCheck): strin
       'These groups had read past the new end, and may skip new records. Unless their consumers report that they went back, stop them, and move the groups back once min.insync.replicas are in sync:',
     )
   if (unchecked.length > 0)
-    lines.push(`Some groups could not be checked, and may skip new records: ${plainText(unchecked[0]!)}`)
+    lines.push(
+      `Some groups could not be checked, and may skip new records: ${plainText(unchecked[0]!)}`,
+      'Each new leader logs the offset to move them back to. `millrace partition list --leaderless` shows those that do not serve yet.',
+    )
   return lines.length > 0 ? lines : ['No group that you may describe is past the new end.']
 }

@@ -124,3 +124,14 @@ test('a restore names what each topic lacks', () => {
     'b               1         1        3  10 B  no      2 parts of open transactions, now aborted; 2 of its 3 replicas',
   ])
 })
+
+test('replicas that wait come before other faults, and first those that hold writes up', () => {
+  const waits = 'the replica waits for its records from the bucket: it is down'
+  const others = Array.from({ length: 9 }, (_, index) => `retention in the bucket failed: object ${index}`)
+  const faults = [...others, waits, `${waits}. Reads and writes wait for this replica`]
+  const { problems } = report(
+    {},
+    faults.map((fault, partition) => leader(partition, fault)),
+  )
+  expect(problems.slice(0, 2)).toEqual([`t-10: ${faults[10]}`, `t-9: ${waits}`])
+})
