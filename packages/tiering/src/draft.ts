@@ -8,7 +8,7 @@ import { crc32c, NO_LEADER_EPOCH, NO_TIMESTAMP } from '@millrace/base'
 import type { Clock, Entropy, LeaderEpoch, Offset, ProducerId, TimestampMs } from '@millrace/base'
 import type { RemoteHead } from '@millrace/protocol'
 import { RecordBatchView } from '@millrace/record'
-import { ProducerTrail } from '@millrace/storage'
+import { type EpochEntry, ProducerTrail } from '@millrace/storage'
 import type { Catalog } from './catalog.ts'
 import { type LogKey, newLogKey } from './keys.ts'
 import { PAGE_OBJECTS, spanOver } from './layout.ts'
@@ -49,6 +49,7 @@ export class Draft {
   #pages: readonly PageEntry[]
   #objects: readonly ObjectEntry[]
   #producers: ProducerTrail
+  #epochs: readonly EpochEntry[]
   #endOffset: Offset
   #bytes: number
   #maxTimestamp: TimestampMs
@@ -63,6 +64,7 @@ export class Draft {
     this.#producers = options.producers
     this.#pages = manifest.pages
     this.#objects = manifest.objects
+    this.#epochs = manifest.epochs?.filter(({ startOffset }) => startOffset < base.endOffset) ?? []
     this.#endOffset = base.endOffset
     this.#bytes = base.bytes
     this.#maxTimestamp = base.maxTimestamp
@@ -90,6 +92,7 @@ export class Draft {
   async addObject(source: UploadSource, limitOffset: Offset, objectBytes: number): Promise<void> {
     const { catalog, clock, entropy, place } = this.#options
     const producers = new ProducerTrail(this.#producers.entries)
+    const epochs = [...this.#epochs]
     const blockBytes = Math.min(BLOCK_BYTES_MAX, Math.ceil(objectBytes / BLOCKS_MIN))
     const chunks: Buffer[] = []
     const blocks: BlockEntry[] = []
@@ -98,7 +101,7 @@ export class Draft {
     for (let offset = this.#endOffset; offset < limitOffset && position + blockBytes <= objectBytes;) {
       const chunk = await source.read(offset, limitOffset, blockBytes)
       if (lastBatch !== null) producers.apply(lastBatch)
-      const described = describeBlock(chunk, position, producers)
+      const described = describeBlock(chunk, position, producers, epochs)
       lastBatch = described.lastBatch
       chunks.push(chunk)
       blocks.push(described.block)
@@ -122,6 +125,7 @@ export class Draft {
       producersBytes: sealedProducers.length,
     })
     this.#producers = producers
+    this.#epochs = epochs
     this.#leaderEpoch = leaderEpoch
     this.#isOld = this.#firstKey !== null
     this.#firstKey ??= key
@@ -137,6 +141,7 @@ export class Draft {
       pages: this.#pages.filter(({ endOffset }) => endOffset > startOffset),
       objects: this.#objects.filter(({ endOffset }) => endOffset > startOffset),
       droppedTombstonesEnd,
+      epochs: this.#epochs.filter((_, at, all) => (all[at + 1]?.startOffset ?? Infinity) > startOffset),
     }
     const sealed = seal(manifestKey, manifest)
     await catalog.store.put(manifestKey, [sealed])
@@ -167,17 +172,21 @@ export class Draft {
   }
 }
 
-/** Also applies all batches but the last to `producers`. */
+/** Also applies all batches but the last to `producers`, and adds new epochs to `epochs`. */
 function describeBlock(
   chunk: Buffer,
   position: number,
   producers: ProducerTrail,
+  epochs: EpochEntry[],
 ): { readonly block: BlockEntry; readonly lastBatch: RecordBatchView } {
   const batch = new RecordBatchView(chunk)
   const startOffset = batch.baseOffset
   let maxTimestamp = NO_TIMESTAMP
   for (;;) {
     if (batch.maxTimestamp > maxTimestamp) maxTimestamp = batch.maxTimestamp
+    const epoch = batch.partitionLeaderEpoch
+    if (epoch > (epochs.at(-1)?.epoch ?? NO_LEADER_EPOCH))
+      epochs.push({ epoch, startOffset: batch.baseOffset })
     if (batch.end >= chunk.length) break
     producers.apply(batch)
     batch.at(chunk, batch.end)

@@ -6,7 +6,7 @@
  */
 import type { Offset, TimestampMs } from '@millrace/base'
 import type { RemoteHead } from '@millrace/protocol'
-import type { AbortedTransaction } from '@millrace/storage'
+import type { AbortedTransaction, EpochEntry } from '@millrace/storage'
 
 export interface Span {
   readonly startOffset: Offset
@@ -49,6 +49,8 @@ export interface Manifest {
   readonly objects: readonly ObjectEntry[]
   /** Compaction may have dropped tombstones below this offset before the upload. */
   readonly droppedTombstonesEnd: Offset
+  /** Where each leader epoch of the batches begins, in order. */
+  readonly epochs?: readonly EpochEntry[]
 }
 
 export const EMPTY_MANIFEST: Manifest = { pages: [], objects: [], droppedTombstonesEnd: 0 as Offset }

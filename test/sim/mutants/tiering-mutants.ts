@@ -470,6 +470,13 @@ export const tieringMutants: readonly Mutant[] = [
     edits: [{ file: LOG_GATE, find: "isSalvaging || manifestKey === ''", replace: 'isSalvaging' }],
   },
   {
+    id: 'bucket-epochs-ignored',
+    trap: 0,
+    foundBy: 'scenario bucket-loss-at-local-start',
+    title: 'A fetch checks its epoch only against the records on disk',
+    edits: [{ file: FETCH, find: 'partition.remote?.epochs?.endOf(lastFetchedEpoch)', replace: 'null' }],
+  },
+  {
     id: 'compaction-during-cut',
     trap: 0,
     foundBy: 'scenario bucket-compaction-at-cut',

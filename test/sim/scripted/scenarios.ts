@@ -1,6 +1,7 @@
 /** All scenarios that are written by hand. */
 import { backupScenarios } from './backup-scenarios.ts'
 import { bucketDamageScenarios } from './bucket-damage-scenarios.ts'
+import { bucketEpochScenarios } from './bucket-epoch-scenarios.ts'
 import { bucketLossScenarios } from './bucket-loss-scenarios.ts'
 import { bucketReplicaScenarios } from './bucket-replica-scenarios.ts'
 import { bucketWaitScenarios } from './bucket-wait-scenarios.ts'
@@ -64,6 +65,7 @@ export const scriptedScenarios: readonly ScriptedScenario[] = [
   ...bucketLossScenarios,
   ...bucketReplicaScenarios,
   ...bucketWaitScenarios,
+  ...bucketEpochScenarios,
   ...divergenceScenarios,
   ...emptyReturnScenarios,
 ]

@@ -2,7 +2,7 @@
 import { type ObjectStore, ObjectStoreError } from '@millrace/base'
 import type { RemoteHead } from '@millrace/protocol'
 import type { SimBucket } from '@millrace/sim'
-import { Catalog } from '../../../packages/tiering/src/index.ts'
+import { Catalog, type Manifest } from '../../../packages/tiering/src/index.ts'
 import { type Batch, decodeBatches } from './batch-list.ts'
 
 interface HeadObject {
@@ -17,6 +17,7 @@ export interface HeadContent {
   /** The keys of the manifest, the pages and the objects that the head needs. */
   readonly keys: ReadonlySet<string>
   readonly objects: readonly HeadObject[]
+  readonly epochs: Manifest['epochs']
 }
 
 const CACHE_BYTES = 2 ** 20
@@ -67,7 +68,7 @@ export class BucketReader {
       keys.add(key)
       objects.push({ key, startOffset, endOffset, batches: this.#batchesOf(key, bytes) })
     }
-    return { keys, objects }
+    return { keys, objects, epochs: (await catalog.manifest(head)).epochs }
   }
 
   #batchesOf(key: string, bytes: number): Batch[] | string {

@@ -9,7 +9,7 @@ export type Finding = readonly [invariant: string, details: string]
 
 export function judgeHead(
   head: RemoteHead,
-  { objects }: HeadContent,
+  { objects, epochs }: HeadContent,
   committed: CommittedLog,
 ): Finding | null {
   const wrong = (details: string): Finding => ['objects-match-log', details]
@@ -24,6 +24,11 @@ export function judgeHead(
       ? recordProblem(batches, committed)
       : batchProblem(batches, committed.between(startOffset, endOffset))
     if (problem !== null) return wrong(`${key}, from ${startOffset} to ${endOffset}: ${problem}`)
+    for (const { lastOffset, leaderEpoch } of batches) {
+      const listed = epochs?.findLast((entry) => entry.startOffset <= lastOffset)?.epoch
+      if (lastOffset >= head.startOffset && listed !== leaderEpoch)
+        return wrong(`its manifest has the epoch ${listed} at ${lastOffset}, instead of ${leaderEpoch}`)
+    }
     nextOffset = endOffset
   }
   if (head.endOffset > head.startOffset && nextOffset !== head.endOffset)

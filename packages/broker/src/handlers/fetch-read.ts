@@ -246,10 +246,19 @@ export class FetchRead {
     // Unlike Kafka, name the start. A reader that looks it up later may reach a new leader with an older one.
     if (fetchOffset < logStartOffset)
       return { ...this.#failed(request, ErrorCode.OFFSET_OUT_OF_RANGE), logStartOffset }
-    // The epochs of the records in the bucket are not known here.
-    if (fetchOffset < log.logStartOffset) return null
     if (lastFetchedEpoch >= 0) {
-      const { leaderEpoch: epoch, endOffset } = log.endOffsetForEpoch(lastFetchedEpoch)
+      const end = partition.remote?.epochs?.endOf(lastFetchedEpoch) ?? log.endOffsetForEpoch(lastFetchedEpoch)
+      if (end === 'failed') return this.#failed(request, ErrorCode.KAFKA_STORAGE_ERROR)
+      if (end === 'pending') {
+        this.partitions.add(partition)
+        // A reader that may have to go back must not stop at the end.
+        return {
+          ...this.#answered(partition, request, NO_RECORDS),
+          highWatermark: NO_OFFSET,
+          lastStableOffset: NO_OFFSET,
+        }
+      }
+      const { leaderEpoch: epoch, endOffset } = end
       // The reader's epoch is newer than any that this leader knows.
       if (endOffset === NO_OFFSET) return this.#aheadOfLog(request)
       if (epoch !== lastFetchedEpoch || endOffset < fetchOffset) {

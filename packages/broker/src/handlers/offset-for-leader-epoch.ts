@@ -20,22 +20,33 @@ export function offsetForLeaderEpochHandler({
   readonly topics: TopicTable
   readonly cluster: ClusterView
 }): Handler<'OffsetForLeaderEpoch', RequestContext> {
-  return (request) => ({
-    topics: request.topics.map(({ topic, partitions }) => {
-      const entry = topics.byName(topic)
-      return { topic, partitions: partitions.map((asked) => endOfEpoch(cluster, entry, asked)) }
-    }),
-  })
+  return (request) => {
+    const waits: Promise<void>[] = []
+    const answer = (): ResponseInputOf<'OffsetForLeaderEpoch'> => ({
+      topics: request.topics.map(({ topic, partitions }) => {
+        const entry = topics.byName(topic)
+        return { topic, partitions: partitions.map((asked) => endOfEpoch(cluster, entry, asked, waits)) }
+      }),
+    })
+    const atOnce = answer()
+    return waits.length === 0 ? atOnce : Promise.all(waits).then(answer)
+  }
 }
 
+/** @param waits gets a promise if a better answer may come from the bucket soon */
 function endOfEpoch(
   cluster: ClusterView,
   topic: TopicEntry | undefined,
   asked: PartitionRequest,
+  waits: Promise<void>[],
 ): PartitionResponse {
   const led = ledPartition(topic, asked.partition, asked.currentLeaderEpoch)
   if (typeof led === 'number') return { partition: asked.partition, errorCode: led }
   if (cluster.mayHaveNewLeader(led.image))
     return { partition: asked.partition, errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER }
-  return { partition: asked.partition, ...led.log.endOffsetForEpoch(asked.leaderEpoch) }
+  const epochs = led.remote?.epochs
+  const end = epochs?.endOf(asked.leaderEpoch) ?? led.log.endOffsetForEpoch(asked.leaderEpoch)
+  if (typeof end === 'object') return { partition: asked.partition, ...end }
+  if (end === 'pending') waits.push(epochs!.shortWait)
+  return { partition: asked.partition, errorCode: ErrorCode.KAFKA_STORAGE_ERROR }
 }

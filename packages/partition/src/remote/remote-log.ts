@@ -17,6 +17,7 @@ import { LocalRetention } from './local-retention.ts'
 import { LogGate } from './log-gate.ts'
 import { headOf, InterruptedError, nameOf, pause } from './remote-dependencies.ts'
 import type { RemoteDependencies, RemotePartition } from './remote-dependencies.ts'
+import { RemoteEpochs } from './remote-epochs.ts'
 import { Uploader } from './uploader.ts'
 
 /** The field `remote` of DescribeLogDirs. */
@@ -52,6 +53,7 @@ export class RemoteLog implements PartitionObserver {
   readonly #localRetention: LocalRetention
   #uploader: Uploader | null = null
   #reads: RemoteReads | null = null
+  #epochs: RemoteEpochs | null = null
   readonly #retentions: Record<'total' | 'local', RetentionPass> = {
     total: { isRunning: false, fault: null, effect: 'retention in the bucket failed' },
     local: { isRunning: false, fault: null, effect: 'uploaded records stay on disk' },
@@ -72,6 +74,13 @@ export class RemoteLog implements PartitionObserver {
     const { isLed, replica } = this.#partition
     if (!isLed || !replica.isLeader || this.#dependencies.store() === null) return null
     return (this.#uploader ??= new Uploader(this.#partition, this.#dependencies))
+  }
+
+  /** Null unless this replica leads, and some records are only in the bucket. */
+  get epochs(): RemoteEpochs | null {
+    const { isLed, log } = this.#partition
+    if (!isLed || this.logStartOffset >= log.logStartOffset) return null
+    return (this.#epochs ??= new RemoteEpochs(this.#partition, this.#dependencies))
   }
 
   /** The first offset that clients see. */
@@ -119,6 +128,7 @@ export class RemoteLog implements PartitionObserver {
       ofReplica ??
       uploader?.failure?.message ??
       this.#reads?.fault(this.logStartOffset) ??
+      this.epochs?.fault ??
       total.fault ??
       (uploader?.awaitsBackup === true ? STALE_BACKUP : null)
     const calm = { ...always, bytes, fault }
@@ -214,6 +224,7 @@ export class RemoteLog implements PartitionObserver {
     this.#reads?.close()
     this.#uploader = null
     this.#reads = null
+    this.#epochs = null
     for (const pass of Object.values(this.#retentions)) pass.fault = null
   }
 

@@ -1,0 +1,79 @@
+/**
+ * Where the leader epochs below a leader's local start end. A reader needs that to notice a loss of records (KIP-320).
+ * It lasts for one leadership, in which uploaded records never change.
+ *
+ * Invariant: it never guesses, because a reader would then skip. Without the manifest, the reader waits.
+ */
+import { type LeaderEpoch, ObjectStoreError, type Offset } from '@millrace/base'
+import type { EpochEndOffset, EpochEntry } from '@millrace/storage'
+import { headOf, nameOf } from './remote-dependencies.ts'
+import type { RemoteDependencies, RemotePartition } from './remote-dependencies.ts'
+
+const WAIT_MS_MAX = 1000
+/** For this long, readers get a failure instead of a new download. */
+const FAILURE_MS = 1000
+/** For this long a failure is shown. A reader that still waits causes a new one sooner. */
+const FAULT_MS = 60_000
+
+export class RemoteEpochs {
+  /** Resolves when the newest download has ended, or has taken too long to hold a response up. */
+  shortWait: Promise<void> = Promise.resolve()
+  readonly #partition: RemotePartition
+  readonly #dependencies: RemoteDependencies
+  /** The epochs that begin below `#knownEndOffset`. */
+  #known: readonly EpochEntry[] = []
+  #knownEndOffset = 0 as Offset
+  #isLoading = false
+  #failure: { readonly atMs: number; readonly message: string } | null = null
+
+  constructor(partition: RemotePartition, dependencies: RemoteDependencies) {
+    this.#partition = partition
+    this.#dependencies = dependencies
+  }
+
+  get fault(): string | null {
+    return this.#failureWithin(FAULT_MS)
+  }
+
+  /** Waiting fetches are woken when a `pending` look-up has an outcome. @returns null if the log has the right answer */
+  endOf(leaderEpoch: LeaderEpoch): EpochEndOffset | 'pending' | 'failed' | null {
+    const head = headOf(this.#partition)
+    const [firstLocal] = this.#partition.log.leaderEpochs
+    if (firstLocal === undefined || leaderEpoch < 0) return null
+    if (leaderEpoch >= Math.min(firstLocal.epoch, head.leaderEpoch)) return null
+    const next = this.#known.find(({ epoch }) => epoch > leaderEpoch)
+    if (next !== undefined && next.startOffset < firstLocal.startOffset)
+      return { leaderEpoch, endOffset: Math.max(next.startOffset, head.startOffset) as Offset }
+    if (this.#knownEndOffset >= Math.min(firstLocal.startOffset, head.endOffset)) return null
+    if (this.#failureWithin(FAILURE_MS) !== null) return 'failed'
+    if (!this.#isLoading) {
+      const { promise, resolve } = Promise.withResolvers<void>()
+      this.shortWait = promise
+      this.#dependencies.deadlines.after(WAIT_MS_MAX, resolve)
+      void this.#load().then(resolve)
+    }
+    return 'pending'
+  }
+
+  #failureWithin(ms: number): string | null {
+    const failure = this.#failure
+    return failure !== null && this.#dependencies.clock.monoMs() - failure.atMs < ms ? failure.message : null
+  }
+
+  async #load(): Promise<void> {
+    const { catalog, clock, report } = this.#dependencies
+    const head = headOf(this.#partition)
+    this.#isLoading = true
+    try {
+      this.#known = (await catalog.manifest(head)).epochs ?? []
+      this.#knownEndOffset = head.endOffset
+      this.#failure = null
+    } catch (error) {
+      if (!(error instanceof ObjectStoreError)) throw error
+      this.#failure = { atMs: clock.monoMs(), message: error.message }
+      report(nameOf(this.#partition), error, 'records could not be read from the bucket')
+    }
+    this.#isLoading = false
+    this.#partition.wakeFetches()
+  }
+}
