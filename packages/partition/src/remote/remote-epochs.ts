@@ -6,6 +6,7 @@
  */
 import { type LeaderEpoch, ObjectStoreError, type Offset } from '@millrace/base'
 import type { EpochEndOffset, EpochEntry } from '@millrace/storage'
+import { isLost, LOSS_ADVICE } from '@millrace/tiering'
 import { headOf, nameOf } from './remote-dependencies.ts'
 import type { RemoteDependencies, RemotePartition } from './remote-dependencies.ts'
 
@@ -42,8 +43,11 @@ export class RemoteEpochs {
     if (firstLocal === undefined || leaderEpoch < 0) return null
     if (leaderEpoch >= Math.min(firstLocal.epoch, head.leaderEpoch)) return null
     const next = this.#known.find(({ epoch }) => epoch > leaderEpoch)
-    if (next !== undefined && next.startOffset < firstLocal.startOffset)
-      return { leaderEpoch, endOffset: Math.max(next.startOffset, head.startOffset) as Offset }
+    if (next !== undefined && next.startOffset < firstLocal.startOffset) {
+      const endOffset = Math.max(next.startOffset, head.startOffset) as Offset
+      const lower = this.#known.findLast(({ epoch }) => epoch <= leaderEpoch)
+      return { leaderEpoch: lower?.epoch ?? leaderEpoch, endOffset }
+    }
     if (this.#knownEndOffset >= Math.min(firstLocal.startOffset, head.endOffset)) return null
     if (this.#failureWithin(FAILURE_MS) !== null) return 'failed'
     if (!this.#isLoading) {
@@ -70,7 +74,11 @@ export class RemoteEpochs {
       this.#failure = null
     } catch (error) {
       if (!(error instanceof ObjectStoreError)) throw error
-      this.#failure = { atMs: clock.monoMs(), message: error.message }
+      const { message } = error
+      this.#failure = {
+        atMs: clock.monoMs(),
+        message: isLost(error) ? `${message}. ${LOSS_ADVICE}` : message,
+      }
       report(nameOf(this.#partition), error, 'records could not be read from the bucket')
     }
     this.#isLoading = false
