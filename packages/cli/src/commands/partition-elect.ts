@@ -1,6 +1,5 @@
 import { PartialFailureError, partitionName } from '@millrace/client'
-import type { Admin, ElectionOutcome, TopicPartition } from '@millrace/client'
-import { describeAllTopics } from '../cluster/hosted-partitions.ts'
+import type { Admin, Cluster, ElectionOutcome, TopicPartition } from '@millrace/client'
 import { CliError, usageError } from '../program/cli-error.ts'
 import { defineCommand } from '../program/command.ts'
 import { confirm, isInteractive } from '../terminal/confirm.ts'
@@ -56,7 +55,7 @@ export default defineCommand<Options>({
       await import('../groups/groups-past-end.ts')
     await withCluster(options, async (cluster, admin) => {
       const places = await selectedPartitions(admin, options)
-      const leaderless = type === 'unclean' ? await leaderlessAmong(admin, places) : []
+      const leaderless = type === 'unclean' ? await leaderlessAmong(cluster, places) : []
       const before = leaderless.length > 0 ? await offsetsBeforeElection(cluster, admin) : new Map()
       const outcomes = await admin.electLeaders(type, places).catch(async (error: unknown) => {
         if (!(error instanceof PartialFailureError)) throw error
@@ -105,15 +104,20 @@ async function acceptLoss(options: Options, signal: AbortSignal): Promise<void> 
   )
 }
 
-/** @param places null for all */
+/** It needs only one broker's answer, whatever errors the topics have. @param places null for all */
 async function leaderlessAmong(
-  admin: Admin,
+  cluster: Cluster,
   places: readonly TopicPartition[] | null,
 ): Promise<TopicPartition[]> {
   const names = new Set(places?.map(partitionName))
-  return (await describeAllTopics(admin))
-    .flatMap(({ name: topic, partitions }) =>
-      partitions.flatMap(({ partition, leader }) => (leader < 0 ? { topic, partition } : [])),
+  const { topics } = await cluster.retrying('find the leaderless partitions', cluster.scope({}), (signal) =>
+    cluster.requestAny('Metadata', { topics: null }, { signal }),
+  )
+  return topics
+    .flatMap(({ name, partitions }) =>
+      partitions.flatMap(({ partitionIndex: partition, leaderId }) =>
+        leaderId < 0 ? { topic: name!, partition } : [],
+      ),
     )
     .filter((place) => places === null || names.has(partitionName(place)))
 }

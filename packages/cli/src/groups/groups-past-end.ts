@@ -4,6 +4,7 @@ import { BrokerError, MillraceError, partitionName } from '@millrace/client'
 import type { Admin, Cluster, CommittedOffset, TopicPartition } from '@millrace/client'
 import { ErrorCode } from '@millrace/protocol'
 import { plainText } from '../terminal/plain-text.ts'
+import { someNames } from '../terminal/some-names.ts'
 
 interface GroupPastEnd extends TopicPartition {
   readonly group: string
@@ -32,7 +33,7 @@ type GroupOffsets = Map<string, readonly CommittedOffset[]>
 export async function offsetsBeforeElection(cluster: Cluster, admin: Admin): Promise<GroupOffsets> {
   const offsets: GroupOffsets = new Map()
   await cluster.refreshSoon([OFFSETS_TOPIC])
-  // `checkGroups` asks again for what is missing, and reports the failures.
+  // `checkGroups` asks again, and reports the failures.
   await addOffsets(cluster, admin, offsets, PATIENCE_BEFORE_MS)
   return offsets
 }
@@ -52,18 +53,29 @@ export async function checkGroups(
   )
   if (cluster.metadata.topic(OFFSETS_TOPIC)?.partitions.some(({ leader }) => leader < 0) === true)
     unchecked.push(`a partition of ${OFFSETS_TOPIC} has no leader`)
-  const offsets = new Map(before)
-  const failures = await addOffsets(cluster, admin, offsets, patienceMs)
-  const groupsPastEnd = [...offsets.keys()].toSorted().flatMap((group) =>
+  const after: GroupOffsets = new Map()
+  const failures = await addOffsets(cluster, admin, after, patienceMs)
+  const groupsPastEnd = pastEnd(new Map([...after, ...before]), ends)
+  const keyOf = (place: GroupPastEnd): string => `${place.group} in ${partitionName(place)}`
+  const sure = new Set(groupsPastEnd.map(keyOf))
+  const late = pastEnd(after, ends)
+    .map(keyOf)
+    .filter((key) => !sure.has(key))
+  if (late.length > 0)
+    unchecked.unshift(`${someNames(late)} passed the new end just now, with new records or with lost ones`)
+  return { groupsPastEnd, unchecked: unchecked.concat(failures) }
+}
+
+function pastEnd(offsets: GroupOffsets, ends: ReadonlyMap<string, number>): GroupPastEnd[] {
+  return [...offsets.keys()].toSorted().flatMap((group) =>
     offsets.get(group)!.flatMap(({ topic, partition, offset }) => {
       const endOffset = ends.get(partitionName({ topic, partition }))
       return isPastEnd(offset, endOffset) ? { group, topic, partition, offset, endOffset: endOffset! } : []
     }),
   )
-  return { groupsPastEnd, unchecked: unchecked.concat(failures) }
 }
 
-/** Adds the groups that `offsets` lacks. @returns the failures */
+/** @returns the failures */
 async function addOffsets(
   cluster: Cluster,
   admin: Admin,
@@ -75,8 +87,7 @@ async function addOffsets(
     cluster.metadata.brokers,
     patienceMs,
     async ({ nodeId: broker }, timeoutMs) => {
-      for (const { group } of await admin.listGroups({ broker, timeoutMs }))
-        if (!offsets.has(group)) groups.add(group)
+      for (const { group } of await admin.listGroups({ broker, timeoutMs })) groups.add(group)
     },
   )
   const ofGroups = await askEach([...groups], patienceMs, async (group, timeoutMs) =>

@@ -73,7 +73,7 @@ test('an unclean election prints the command that moves each group back, and the
   expect((await elect(topic)).stdout).not.toContain('reset-offsets')
 })
 
-test('records that arrive just after the election hide no group, and a group that reads them is left alone', async () => {
+test('records that arrive just after the election hide no group, and a group that reads them is not told to go back', async () => {
   vi.spyOn(Admin.prototype, 'electLeaders').mockImplementationOnce(async (type, places) => {
     const outcomes = await admin.electLeaders(type, places)
     await write(['busy'], 10)
@@ -87,7 +87,7 @@ test('records that arrive just after the election hide no group, and a group tha
       { group: 'billing', topic: 'busy', partition: 0, offset: 5, endOffset: 2 },
       { group: 'night shift', offset: 3 },
     ],
-    unchecked: [],
+    unchecked: [expect.stringContaining('safe in busy-0 passed the new end just now')],
   })
 })
 

@@ -71,21 +71,23 @@ export async function offsetEpochs(
   const asking = [...Map.groupBy(wanted, ({ leader }) => leader)].map(async ([leader, places]) => {
     // Each leader gets its own signal, because Node warns of many listeners on one.
     const options = { signal: AbortSignal.any([limit.signal]), timeoutMs: cluster.options.requestTimeoutMs }
+    const onRefused = (topic: string): void => warnOfNoEpoch(cluster, topic)
     try {
       const link = await cluster.link(leader, options)
-      let open = await beginSearches(link, places, options)
+      let open = await beginSearches(link, places, options, onRefused)
       while (open.length > 0) {
         // A restore raises the epochs so far that a search takes 17 requests.
         env.timers.cancel(timer)
         timer = startTimer()
-        const narrowed = await narrow(link, open, options)
+        const narrowed = await narrow(link, open, options, onRefused)
         for (const search of narrowed)
           if (search.low > search.high) epochs.set(partitionName(search), search.best)
         open = narrowed.filter(({ low, high }) => low <= high)
       }
     } catch (error) {
       // An offset is valid without an epoch.
-      if (!signal?.aborted) for (const { topic } of places) warnOfNoEpoch(cluster, topic, error)
+      const open = places.filter((place) => !epochs.has(partitionName(place)))
+      if (!signal?.aborted) for (const { topic } of open) warnOfNoEpoch(cluster, topic, error)
     }
   })
   await Promise.all(asking)
@@ -95,15 +97,16 @@ export async function offsetEpochs(
 }
 
 function warnOfNoEpoch(cluster: Cluster, topic: string, error?: unknown): void {
-  const text = `a leader of ${topic} did not answer, so a group's offsets are set without a leader epoch. If records are lost before its next commit, the group may skip new ones`
+  const text = `a leader of ${topic} is not available, so a group's offsets are set without a leader epoch. If records are lost before its next commit, the group may skip new ones`
   cluster.warnings.warn(`no-offset-epoch:${topic}`, text, { topic, error })
 }
 
-/** Leaves out the offsets below the local log. Any old epoch seems to end at its start, so a search would go wrong. */
+/** Leaves out the offsets below the local log. No election loses them, and their epochs may be unknown. */
 async function beginSearches(
   link: Link,
   places: readonly Wanted[],
   options: RequestOptions,
+  onRefused: (topic: string) => void,
 ): Promise<Search[]> {
   const timestamp = versionOf(link, 'ListOffsets') < EARLIEST_LOCAL_VERSION ? EARLIEST : EARLIEST_LOCAL
   const topics = byTopic(places).map(([name, inTopic]) => ({
@@ -119,6 +122,7 @@ async function beginSearches(
   return response.topics.flatMap(({ name: topic, partitions }) =>
     partitions.flatMap(({ partitionIndex: partition, errorCode, offset: startOffset, leaderEpoch: low }) => {
       const place = asked.get(partitionName({ topic, partition }))
+      if (errorCode !== ErrorCode.NONE) onRefused(topic)
       if (place === undefined || errorCode !== ErrorCode.NONE || low < 0 || place.offset < startOffset)
         return []
       // The record before the log's start is gone, so the first record stands in for it.
@@ -129,7 +133,12 @@ async function beginSearches(
 }
 
 /** Halves the range of each search, and drops those that the leader refuses. */
-async function narrow(link: Link, searches: readonly Search[], options: RequestOptions): Promise<Search[]> {
+async function narrow(
+  link: Link,
+  searches: readonly Search[],
+  options: RequestOptions,
+  onRefused: (topic: string) => void,
+): Promise<Search[]> {
   const topics = byTopic(searches).map(([topic, inTopic]) => ({
     topic,
     partitions: inTopic.map((search) => ({
@@ -143,6 +152,7 @@ async function narrow(link: Link, searches: readonly Search[], options: RequestO
   return response.topics.flatMap(({ topic, partitions }) =>
     partitions.flatMap(({ partition, errorCode, leaderEpoch: best, endOffset }) => {
       const search = asked.get(partitionName({ topic, partition }))
+      if (errorCode !== ErrorCode.NONE) onRefused(topic)
       if (search === undefined || errorCode !== ErrorCode.NONE) return []
       const middle = middleOf(search)
       return endOffset > search.offset

@@ -45,7 +45,7 @@ import { readShared } from './replica-read.ts'
 import { WaitingFetches } from './waiting-fetches.ts'
 
 const ELECTED_UNCLEANLY =
-  'this replica leads after an unclean election, and gives out offsets from logEndOffset on. Move a group that had read further back to it, with `millrace group reset-offsets`'
+  'this replica leads a partition that recovers from an unclean election. If this is its first leaderEpoch since then, move groups that had read past logEndOffset back, with `millrace group reset-offsets`'
 const PROPOSAL_BACKOFF_MS = 50
 const NO_TOMBSTONES = 0 as Offset
 /** Pause before a follower retries after a full disk. */
@@ -500,7 +500,10 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
         )
       case 'assign-epoch-start':
         if (this.#image.leaderRecoveryState === LeaderRecoveryState.recovering)
-          logger.warn({ ...this.#name, logEndOffset: effect.startOffset }, ELECTED_UNCLEANLY)
+          logger.warn(
+            { ...this.#name, leaderEpoch: effect.leaderEpoch, logEndOffset: effect.startOffset },
+            ELECTED_UNCLEANLY,
+          )
         return this.log.assignEpochStart(effect.leaderEpoch)
       case 'flush':
         return this.#flusher.flush()
