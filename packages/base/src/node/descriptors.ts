@@ -55,6 +55,10 @@ export class Descriptors {
     this.#max = Math.max(LEAST, max)
   }
 
+  get max(): number {
+    return this.#max
+  }
+
   get held(): number {
     return this.#held.size
   }

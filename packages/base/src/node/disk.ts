@@ -31,6 +31,9 @@ const OPEN_FLAGS: Record<OpenMode, number> = {
 const DIRECTORY = fs.constants.O_RDONLY | fs.constants.O_DIRECTORY
 /** This is more than the thread pool runs at a time, so the pool stays busy. */
 const SYNCS_AT_ONCE = 16
+/** A busy thread may have more in flight, within a share of its descriptors. */
+const SYNCS_AT_ONCE_MAX = 512
+const SHARE_OF_SYNCS = 1 / 8
 /** Pause before retrying when no descriptor is free. */
 const SCARCE_PAUSE_MS = 20
 /** The share of the process's descriptor limit that files may use. The rest is for connections. */
@@ -62,13 +65,14 @@ class NodeDisk implements Disk {
   readonly #descriptors: Descriptors
   readonly #open = new Map<FileId, OpenState>()
   readonly #removal = new FileRemoval(sendfileAddon())
-  readonly #turns = new SyncTurns(SYNCS_AT_ONCE)
+  readonly #turns: SyncTurns
   /** Directory syncs that are queued and have not started. Later calls for the same directory join them. */
   readonly #directorySyncs = new Map<string, SyncDone[]>()
   #nextId = 1
 
   constructor(descriptors: Descriptors) {
     this.#descriptors = descriptors
+    this.#turns = new SyncTurns(SYNCS_AT_ONCE, Math.min(SYNCS_AT_ONCE_MAX, descriptors.max * SHARE_OF_SYNCS))
     const addon = sendfileAddon()
     if (addon === null) return
     this.pages = new NodePageCache(addon, {
@@ -166,26 +170,31 @@ class NodeDisk implements Disk {
     this.#turns.enter((end) => {
       // The sync starts now, so later calls must not join it: they may refer to a new folder with the same name.
       this.#directorySyncs.delete(path)
-      this.#openDirectory(path, (openError, descriptor) => {
-        const finish: SyncDone = (error) => {
-          end()
-          for (const waiter of waiters) waiter(error)
-        }
-        if (openError !== null) return finish(diskError(openError, path, 'open directory'))
-        fs.fsync(descriptor, (syncError) => {
-          fs.close(descriptor, (closeError) => {
-            const error = syncError ?? closeError ?? null
-            finish(error === null ? null : diskError(error, path, 'sync directory'))
-          })
-        })
+      this.#syncDirectory(path, (error) => {
+        end()
+        for (const waiter of waiters) waiter(error)
       })
     })
   }
 
-  #openDirectory(path: string, done: (error: Error | null, descriptor: number) => void): void {
-    fs.open(path, DIRECTORY, (error, descriptor) => {
-      if (!isOutOfDescriptors(error)) return done(error, descriptor)
-      nodeTimers.after(SCARCE_PAUSE_MS, () => this.#openDirectory(path, done))
+  /** Only the sync goes to the thread pool. There, the open and the close would each wait behind all other syncs. */
+  #syncDirectory(path: string, done: SyncDone): void {
+    let descriptor: number
+    try {
+      descriptor = fs.openSync(path, DIRECTORY)
+    } catch (error) {
+      if (isOutOfDescriptors(error))
+        return void nodeTimers.after(SCARCE_PAUSE_MS, () => this.#syncDirectory(path, done))
+      return nodeTimers.endOfTurn(() => done(diskError(error, path, 'open directory')))
+    }
+    fs.fsync(descriptor, (syncError) => {
+      let error: unknown = syncError
+      try {
+        fs.closeSync(descriptor)
+      } catch (closeError) {
+        error ??= closeError
+      }
+      done(error === null ? null : diskError(error, path, 'sync directory'))
     })
   }
 

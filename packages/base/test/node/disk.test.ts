@@ -12,8 +12,6 @@ afterEach(() => rmSync(root, { recursive: true }))
 
 const disk = nodeDisk()
 
-type Opened = (error: Error | null, descriptor: number) => void
-
 function failure(run: () => void): DiskError {
   try {
     run()
@@ -110,35 +108,48 @@ test('any number of syncs at once wait for their turn, and one of a directory se
   fsync.mockRestore()
 })
 
-test('a folder that takes the name of another while that is opened to be synced gets a sync of its own', async () => {
+test('a thread that is slower than its disk needs few turns for many syncs', async () => {
+  const ended = []
+  using fdatasync = vi.spyOn(fs, 'fdatasync').mockImplementation((_, done) => ended.push(done))
+  using fsync = vi.spyOn(fs, 'fsync').mockImplementation((_, done) => ended.push(done))
+  const outcomes = []
+  for (let index = 0; index < 150; index++) {
+    disk.mkdir(`${root}/${index}`)
+    const file = disk.open(`${root}/${index}/segment`, 'create')
+    disk.sync(file, (error) => outcomes.push(error))
+    disk.syncDir(`${root}/${index}`, (error) => outcomes.push(error))
+    disk.close(file)
+  }
+  let turns = 0
+  for (; outcomes.length < 300; turns++) {
+    for (const done of ended.splice(0)) done(null)
+    await new Promise(setImmediate)
+  }
+  expect(new Set(outcomes)).toEqual(new Set([null]))
+  expect([fdatasync.mock.calls.length, fsync.mock.calls.length]).toEqual([150, 150])
+  expect(turns).toBeLessThan(8)
+})
+
+test('a folder that takes the name of another while that is being synced gets a sync of its own', async () => {
   const path = `${root}/log`
   disk.mkdir(path)
   const inodes: number[] = []
   const fsync = vi.spyOn(fs, 'fsync').mockImplementation((descriptor, done) => {
     inodes.push(fs.fstatSync(descriptor).ino)
-    done(null)
+    setImmediate(() => done(null))
   })
-  // The thread pool has opened it, and this thread hears of that later.
-  const open = vi.spyOn(fs, 'open').mockImplementation(((folder: string, flags: number, done: Opened) => {
-    const descriptor = fs.openSync(folder, flags)
-    setImmediate(() => done(null, descriptor))
-  }) as typeof fs.open)
   const first = synced((done) => disk.syncDir(path, done))
   disk.rename(path, `${path}-delete`)
   disk.mkdir(path)
   expect(await Promise.all([first, synced((done) => disk.syncDir(path, done))])).toEqual([null, null])
-  open.mockRestore()
   fsync.mockRestore()
   expect(inodes).toContain(fs.statSync(path).ino)
 })
 
 test('a sync that finds no descriptor free waits for one: nothing has failed', async () => {
-  const open = vi
-    .spyOn(fs, 'open')
-    .mockImplementationOnce(((_path: string, _flags: number, done: (error: Error) => void) =>
-      queueMicrotask(() =>
-        done(Object.assign(new Error('EMFILE'), { code: 'EMFILE', errno: -24 })),
-      )) as never)
+  const open = vi.spyOn(fs, 'openSync').mockImplementationOnce(() => {
+    throw Object.assign(new Error('EMFILE'), { code: 'EMFILE', errno: -24 })
+  })
   expect(await synced((done) => disk.syncDir(root, done))).toBeNull()
   expect(open).toHaveBeenCalledTimes(2)
   open.mockRestore()
