@@ -49,7 +49,7 @@ export interface Manifest {
   readonly objects: readonly ObjectEntry[]
   /** Compaction may have dropped tombstones below this offset before the upload. */
   readonly droppedTombstonesEnd: Offset
-  /** Where each leader epoch of the batches begins, in order. */
+  /** Where each leader epoch of the batches begins, in order. Development builds wrote manifests without it. */
   readonly epochs?: readonly EpochEntry[]
 }
 

@@ -2,7 +2,7 @@
  * Where the leader epochs below a leader's local start end. A reader needs that to notice a loss of records (KIP-320).
  * It lasts for one leadership, in which uploaded records never change.
  *
- * Invariant: it never guesses, because a reader would then skip. Without the manifest, the reader waits.
+ * Invariant: it never guesses in silence, because a reader could then skip. Without the manifest, the reader waits.
  */
 import { type LeaderEpoch, ObjectStoreError, type Offset } from '@millrace/base'
 import type { EpochEndOffset, EpochEntry } from '@millrace/storage'
@@ -15,6 +15,9 @@ const WAIT_MS_MAX = 1000
 const FAILURE_MS = 1000
 /** For this long a failure is shown. A reader that still waits causes a new one sooner. */
 const FAULT_MS = 60_000
+const UNLISTED =
+  "the bucket lists no leader epochs below this offset, so consumers can't notice a loss there. If an unclean election lost records there, " +
+  'move its groups back with `millrace group reset-offsets`'
 
 export class RemoteEpochs {
   /** Resolves when the newest download has ended, or has taken too long to hold a response up. */
@@ -65,13 +68,15 @@ export class RemoteEpochs {
   }
 
   async #load(): Promise<void> {
-    const { catalog, clock, report } = this.#dependencies
+    const { catalog, clock, logger, report } = this.#dependencies
     const head = headOf(this.#partition)
     this.#isLoading = true
     try {
       this.#known = (await catalog.manifest(head)).epochs ?? []
       this.#knownEndOffset = head.endOffset
       this.#failure = null
+      const belowOffset = this.#known[0]?.startOffset ?? head.endOffset
+      if (belowOffset > head.startOffset) logger.warn({ ...nameOf(this.#partition), belowOffset }, UNLISTED)
     } catch (error) {
       if (!(error instanceof ObjectStoreError)) throw error
       const { message } = error
