@@ -12,6 +12,7 @@ ConsumerStandsStill: {"expression":"kafka_consumergroup_lag > 0 and changes(kafk
 RebalanceWaits: {"expression":"millrace_consumergroup_rebalance_seconds > 120","lasts":"1m","text":"A member holds up the rebalance of its group. Find it with millrace group describe."}
 TransactionHoldsReadersUp: {"expression":"millrace_partition_open_transaction_seconds > 300","lasts":"1m","text":"Readers of committed records wait for an open transaction. Find it with millrace transaction list."}
 SlowDisk: {"expression":"kafka_log_logflushstats_logflushrateandtimems{quantile=\"0.99\"} > 200","lasts":"10m","text":"Flushes take long, and producers with acks=all wait for them."}
+NodeOverloaded: {"expression":"nodejs_eventloop_lag_seconds{thread!=\"\", quantile=\"0.99\"} > 0.2","lasts":"10m","text":"A thread has more work than CPU, so all its requests are late. Add cores, shards or brokers, and look for topics with a very low segment.ms."}
 BackupOverdue: {"expression":"min(millrace_backup_age_seconds) > 2 * max(millrace_backup_interval_seconds) + 60","lasts":"5m","text":"The newest backup is too old, and a restore would lack all writes since then. See millrace backup status."}
 BackupFails: {"expression":"max(millrace_backup_failed) > 0","lasts":"10m","text":"Backups keep failing. Find the reason with millrace backup status."}
 BucketFails: {"expression":"sum(millrace_remote_faulty_partitions{topic=\"\"}) > 0","lasts":"5m","text":"Uploads to the bucket or reads from it fail, so disks may fill up and consumers may wait. Find the reason with millrace backup status."}

@@ -100,6 +100,12 @@ export const alerts: readonly Alert[] = [
     text: 'Flushes take long, and producers with acks=all wait for them.',
   },
   {
+    name: 'NodeOverloaded',
+    expression: 'nodejs_eventloop_lag_seconds{thread!="", quantile="0.99"} > 0.2',
+    lasts: '10m',
+    text: 'A thread has more work than CPU, so all its requests are late. Add cores, shards or brokers, and look for topics with a very low segment.ms.',
+  },
+  {
     name: 'BackupOverdue',
     // A broker that is cut off from the controllers doesn't learn of new backups, so the lowest age counts.
     expression: 'min(millrace_backup_age_seconds) > 2 * max(millrace_backup_interval_seconds) + 60',
