@@ -26,8 +26,8 @@ const PATIENCE_BEFORE_MS = 2000
 const CALLS_AT_ONCE = 16
 const OFFSETS_TOPIC = '__consumer_offsets'
 
-/** The offsets of each group that has answered. */
-type GroupOffsets = Map<string, readonly CommittedOffset[]>
+/** The offsets of each known group; null if it has not answered. */
+type GroupOffsets = Map<string, readonly CommittedOffset[] | null>
 
 /** Call it before the election. Afterwards, a healthy group soon passes the new end too. */
 export async function offsetsBeforeElection(cluster: Cluster, admin: Admin): Promise<GroupOffsets> {
@@ -53,9 +53,11 @@ export async function checkGroups(
   )
   if (cluster.metadata.topic(OFFSETS_TOPIC)?.partitions.some(({ leader }) => leader < 0) === true)
     unchecked.push(`a partition of ${OFFSETS_TOPIC} has no leader`)
-  const after: GroupOffsets = new Map()
+  // No broker lists a group while its coordinator moves.
+  const after: GroupOffsets = new Map([...before.keys()].map((group) => [group, null]))
   const failures = await addOffsets(cluster, admin, after, patienceMs)
-  const groupsPastEnd = pastEnd(new Map([...after, ...before]), ends)
+  const earliest = new Map([...after].map(([group, offsets]) => [group, before.get(group) ?? offsets]))
+  const groupsPastEnd = pastEnd(earliest, ends)
   const keyOf = (place: GroupPastEnd): string => `${place.group} in ${partitionName(place)}`
   const sure = new Set(groupsPastEnd.map(keyOf))
   const late = pastEnd(after, ends)
@@ -68,7 +70,7 @@ export async function checkGroups(
 
 function pastEnd(offsets: GroupOffsets, ends: ReadonlyMap<string, number>): GroupPastEnd[] {
   return [...offsets.keys()].toSorted().flatMap((group) =>
-    offsets.get(group)!.flatMap(({ topic, partition, offset }) => {
+    (offsets.get(group) ?? []).flatMap(({ topic, partition, offset }) => {
       const endOffset = ends.get(partitionName({ topic, partition }))
       return isPastEnd(offset, endOffset) ? { group, topic, partition, offset, endOffset: endOffset! } : []
     }),
@@ -82,15 +84,14 @@ async function addOffsets(
   offsets: GroupOffsets,
   patienceMs: number,
 ): Promise<string[]> {
-  const groups = new Set<string>()
   const ofBrokers = await askEach(
     cluster.metadata.brokers,
     patienceMs,
     async ({ nodeId: broker }, timeoutMs) => {
-      for (const { group } of await admin.listGroups({ broker, timeoutMs })) groups.add(group)
+      for (const { group } of await admin.listGroups({ broker, timeoutMs })) offsets.set(group, null)
     },
   )
-  const ofGroups = await askEach([...groups], patienceMs, async (group, timeoutMs) =>
+  const ofGroups = await askEach([...offsets.keys()], patienceMs, async (group, timeoutMs) =>
     offsets.set(group, await admin.listGroupOffsets(group, { timeoutMs })),
   )
   return ofBrokers.concat(ofGroups)
@@ -152,7 +153,7 @@ export function groupCheckLines({ groupsPastEnd, unchecked }: GroupCheck): strin
     )
   if (unchecked.length > 0)
     lines.push(
-      `Some groups could not be checked, and may skip new records: ${plainText(unchecked[0]!)}`,
+      `Some groups could not be checked, and may skip new records: ${plainText(someNames([...new Set(unchecked)], '; '))}`,
       'Each new leader logs the offset to move them back to. `millrace partition list --leaderless` shows those that do not serve yet.',
     )
   return lines.length > 0 ? lines : ['No group that you may describe is past the new end.']

@@ -5,6 +5,7 @@ import { Producer } from '@millrace/producer-client'
 import { ErrorCode } from '@millrace/protocol'
 import { startCluster } from '@millrace/server'
 import { afterAll, afterEach, expect, test, vi } from 'vitest'
+import { groupCheckLines } from '../../src/groups/groups-past-end.ts'
 import { PATIENT_WITH_BROKERS } from '../../../../test/rig/patient-settings.ts'
 import { callCli } from '../run-cli.ts'
 
@@ -15,7 +16,12 @@ const cluster = await startCluster({
   log,
   controllers: 1,
   brokers: 3,
-  settings: { ...PATIENT_WITH_BROKERS, 'offsets.topic.num.partitions': '1', 'min.insync.replicas': '1' },
+  settings: {
+    ...PATIENT_WITH_BROKERS,
+    'offsets.topic.num.partitions': '1',
+    'min.insync.replicas': '1',
+    'auto.leader.rebalance.enable': 'false',
+  },
 })
 const { bootstrap } = cluster
 const admin = new Admin({ bootstrap })
@@ -92,6 +98,14 @@ test('records that arrive just after the election hide no group, and a group tha
 })
 
 test('a group that cannot be checked fails neither the command nor the check of the others', async () => {
+  const listGroups = vi
+    .spyOn(Admin.prototype, 'listGroups')
+    .mockResolvedValue([{ group: 'billing' }, { group: 'night shift' }])
+  vi.spyOn(Admin.prototype, 'electLeaders').mockImplementationOnce((type, places) => {
+    // No broker lists a group while its coordinator moves.
+    listGroups.mockResolvedValue([])
+    return admin.electLeaders(type, places)
+  })
   const list = admin.listGroupOffsets.bind(admin)
   const refusal = new BrokerError(ErrorCode.GROUP_AUTHORIZATION_FAILED, 'list the offsets of group billing')
   vi.spyOn(Admin.prototype, 'listGroupOffsets').mockImplementation((group) =>
@@ -101,6 +115,11 @@ test('a group that cannot be checked fails neither the command nor the check of 
     code: 0,
     stdout: expect.stringMatching(/'night shift'.*\nSome groups could not be checked.*billing/),
   })
+})
+
+test('one reason for an incomplete check does not hide the others', () => {
+  const unchecked = ['a group passed the end', 'no leader', 'no leader']
+  expect(groupCheckLines({ groupsPastEnd: [], unchecked })[0]).toMatch(/: a group passed the end; no leader$/)
 })
 
 test('groups are found while too few replicas are in sync for the leader to report its end', async () => {
