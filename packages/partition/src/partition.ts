@@ -326,7 +326,7 @@ export class Partition implements ReplicaEvents {
    */
   applyRetention(): void {
     const { remote } = this
-    if (remote?.gate.isFilling === true) return
+    if (this.#closed || remote?.gate.isFilling === true) return
     remote?.applyRetention()
     this.dropExpired(this.isLed && remote?.isTiered !== true ? this.highWatermark : this.log.logStartOffset)
   }

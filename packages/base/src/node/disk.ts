@@ -38,6 +38,8 @@ const SHARE_OF_SYNCS = 1 / 8
 const SCARCE_PAUSE_MS = 20
 /** The share of the process's descriptor limit that files may use. The rest is for connections. */
 const SHARE_OF_FILES = 0.5
+/** Deleted files that wait to be freed may add this share to a thread's descriptors. */
+const SHARE_OF_NAMELESS = 1 / 4
 
 interface OpenState {
   readonly file: OpenFile
@@ -64,15 +66,16 @@ class NodeDisk implements Disk {
   readonly pages: PageCache | undefined
   readonly #descriptors: Descriptors
   readonly #open = new Map<FileId, OpenState>()
-  readonly #removal = new FileRemoval(sendfileAddon())
-  readonly #turns: SyncTurns
+  readonly #removal = new FileRemoval(sendfileAddon(), () => this.#descriptors.max * SHARE_OF_NAMELESS)
+  readonly #turns = new SyncTurns(SYNCS_AT_ONCE, () =>
+    Math.min(SYNCS_AT_ONCE_MAX, this.#descriptors.max * SHARE_OF_SYNCS),
+  )
   /** Directory syncs that are queued and have not started. Later calls for the same directory join them. */
   readonly #directorySyncs = new Map<string, SyncDone[]>()
   #nextId = 1
 
   constructor(descriptors: Descriptors) {
     this.#descriptors = descriptors
-    this.#turns = new SyncTurns(SYNCS_AT_ONCE, Math.min(SYNCS_AT_ONCE_MAX, descriptors.max * SHARE_OF_SYNCS))
     const addon = sendfileAddon()
     if (addon === null) return
     this.pages = new NodePageCache(addon, {
@@ -181,7 +184,7 @@ class NodeDisk implements Disk {
   #syncDirectory(path: string, done: SyncDone): void {
     let descriptor: number
     try {
-      descriptor = fs.openSync(path, DIRECTORY)
+      descriptor = this.#descriptors.withRoom(() => fs.openSync(path, DIRECTORY))
     } catch (error) {
       if (isOutOfDescriptors(error))
         return void nodeTimers.after(SCARCE_PAUSE_MS, () => this.#syncDirectory(path, done))

@@ -4,17 +4,20 @@
  * therefore keeps a large unlinked file open, and shrinks it in small steps with pauses. The steps run on the thread
  * pool, one at a time, because syncs need the pool too.
  *
- * Owns: the descriptors of large unlinked files.
+ * Owns: the descriptors of unlinked files.
  * Invariant: a file shrinks only if it has no name left, and no thread or program has it open. So a copy that is under
  * way gets the whole file. If the kernel can't tell us that, the file is only closed.
  */
 import fs from 'node:fs'
 import type { SendfileAddon } from './sendfile-addon.ts'
+import { nodeTimers } from './timers.ts'
 
-/** Freeing a smaller file is faster than a round trip to the thread pool. */
+/** Freeing a smaller file is usually faster than a round trip to the thread pool. */
 const LARGE_BYTES = 1024 * 1024
-/** Limits the descriptors held for unlinked files. Beyond it, files are freed synchronously. */
-const NAMELESS_MAX = 1000
+/** With `discard`, even a small file may take milliseconds. After this long in one turn, those go to the pool too. */
+const BLOCKED_MS_MAX = 10
+/** With less free space, the caller may need the file's space at once. */
+const FREE_BYTES_MIN = 64 * 1024 * 1024
 /**
  * Files are cut only at multiples of this, the size of the page cache's largest pages. A cut inside a page would zero the
  * page's rest, which a socket may still be sending.
@@ -42,9 +45,14 @@ export class FileRemoval {
   /** Sum of `bytes` in `#nameless`. */
   #waitingBytes = 0
   readonly #addon: SendfileAddon | null
+  readonly #namelessMax: () => number
+  /** How long unlinks have taken in this turn of the event loop. */
+  #blockedMs = 0
 
-  constructor(addon: SendfileAddon | null) {
+  /** @param namelessMax limits the descriptors held for unlinked files. Beyond it, files are freed synchronously. */
+  constructor(addon: SendfileAddon | null, namelessMax: () => number) {
     this.#addon = addon
+    this.#namelessMax = namelessMax
   }
 
   /**
@@ -52,20 +60,29 @@ export class FileRemoval {
    * @throws as `unlinkSync`
    */
   unlink(path: string, holders: readonly Holder[]): void {
-    const descriptor = this.#nameless.length < NAMELESS_MAX ? openLarge(path) : null
+    const descriptor = openToDefer(path, this.#deferredBytesMin)
+    const beganAtMs = performance.now()
     try {
       fs.unlinkSync(path)
     } finally {
+      if (this.#blockedMs === 0) nodeTimers.endOfTurn(() => (this.#blockedMs = 0))
+      this.#blockedMs += performance.now() - beganAtMs
       if (descriptor !== null) afterAll(holders, () => this.#free(descriptor, namelessBytes(descriptor)))
     }
   }
 
   /** Closes a file that was unlinked while open. This may be its last descriptor. @throws as `closeSync` */
   close(descriptor: number, holder: Holder): void {
-    if (this.#nameless.length < NAMELESS_MAX && fs.fstatSync(descriptor).size >= LARGE_BYTES)
-      return this.#free(descriptor, 0, holder)
+    if (fs.fstatSync(descriptor).size >= this.#deferredBytesMin) return this.#free(descriptor, 0, holder)
     fs.closeSync(descriptor)
     holder.onClosed?.()
+  }
+
+  /** Files of this size and more go to the pool now. Small ones leave half of the descriptors to large ones. */
+  get #deferredBytesMin(): number {
+    const share = this.#nameless.length / this.#namelessMax()
+    if (share >= 1) return Infinity
+    return share < 0.5 && this.#blockedMs > BLOCKED_MS_MAX ? 1 : LARGE_BYTES
   }
 
   #free(descriptor: number, bytes: number, holder: Holder | null = null): void {
@@ -106,12 +123,13 @@ function afterAll(holders: readonly Holder[], then: () => void): void {
   }
 }
 
-/** @returns a descriptor if `path` is a large file that can be opened; otherwise null, and the unlink goes ahead */
-function openLarge(path: string): number | null {
+/** @returns a descriptor if the file is to be freed later, and can be opened; otherwise null, and the unlink goes ahead */
+function openToDefer(path: string, bytesMin: number): number | null {
   try {
     const facts = fs.lstatSync(path, { throwIfNoEntry: false })
-    if (facts === undefined || !facts.isFile() || facts.size < LARGE_BYTES) return null
-    return fs.openSync(path, fs.constants.O_RDWR)
+    if (facts === undefined || !facts.isFile() || facts.size < bytesMin) return null
+    const { bavail, bsize } = fs.statfsSync(path)
+    return bavail * bsize < FREE_BYTES_MIN ? null : fs.openSync(path, fs.constants.O_RDWR)
   } catch {
     return null
   }

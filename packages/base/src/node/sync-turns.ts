@@ -9,13 +9,13 @@ import { nodeTimers } from './timers.ts'
 
 export class SyncTurns {
   readonly #min: number
-  readonly #max: number
+  readonly #max: () => number
   readonly #waiting: (() => void)[] = []
   #running = 0
   #endedInTurn = 0
 
   /** The limit is `min`, and may rise up to `max`. */
-  constructor(min: number, max: number = min) {
+  constructor(min: number, max: () => number = () => min) {
     this.#min = min
     this.#max = max
   }
@@ -34,7 +34,7 @@ export class SyncTurns {
   }
 
   #startWaiting(): void {
-    const limit = Math.max(this.#min, Math.min(this.#max, 2 * this.#endedInTurn))
+    const limit = Math.max(this.#min, Math.min(this.#max(), 2 * this.#endedInTurn))
     while (this.#waiting.length > 0 && this.#running < limit) {
       this.#running++
       this.#waiting.shift()!()

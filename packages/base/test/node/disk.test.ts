@@ -146,13 +146,21 @@ test('a folder that takes the name of another while that is being synced gets a 
   expect(inodes).toContain(fs.statSync(path).ino)
 })
 
-test('a sync that finds no descriptor free waits for one: nothing has failed', async () => {
-  const open = vi.spyOn(fs, 'openSync').mockImplementationOnce(() => {
+test('a sync that finds no descriptor free closes idle files, and then waits: nothing has failed', async () => {
+  // The shortage lowers the thread's budget for good, so this test has its own.
+  vi.resetModules()
+  const own = (await import('../../src/node/disk.ts')).nodeDisk()
+  const files = Array.from({ length: 40 }, (_, index) => own.open(`${root}/${index}`, 'create'))
+  const refuse = () => {
     throw Object.assign(new Error('EMFILE'), { code: 'EMFILE', errno: -24 })
-  })
-  expect(await synced((done) => disk.syncDir(root, done))).toBeNull()
-  expect(open).toHaveBeenCalledTimes(2)
-  open.mockRestore()
+  }
+  using open = vi.spyOn(fs, 'openSync').mockImplementationOnce(refuse).mockImplementationOnce(refuse)
+  using close = vi.spyOn(fs, 'closeSync')
+  const result = synced((done) => own.syncDir(root, done))
+  expect(close).toHaveBeenCalled()
+  expect(await result).toBeNull()
+  expect(open).toHaveBeenCalledTimes(3)
+  for (const file of files) own.close(file)
 })
 
 test('a file closed while it is being synced keeps its number until then, and is used no more', async () => {

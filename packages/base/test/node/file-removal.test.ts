@@ -92,6 +92,42 @@ test('without the addon, a file is closed and never shortened', () => {
   disk.close(create(disk, 7 * MIB))
   using truncate = vi.spyOn(fs, 'ftruncate')
   using close = vi.spyOn(fs, 'close')
-  new FileRemoval(null).unlink(`${root}/large`, [])
+  new FileRemoval(null, () => 1000).unlink(`${root}/large`, [])
   expect([truncate.mock.calls.length, close.mock.calls.length]).toEqual([0, 1])
+})
+
+test('a slow disk frees small files elsewhere too, and they leave descriptors for large ones', async () => {
+  const removal = new FileRemoval(null, () => 8)
+  const { unlinkSync } = fs
+  let nowMs = 0
+  const now = vi.spyOn(performance, 'now').mockImplementation(() => nowMs)
+  onTestFinished(() => now.mockRestore())
+  using unlink = vi.spyOn(fs, 'unlinkSync').mockImplementation((path) => {
+    nowMs += 6
+    unlinkSync(path)
+  })
+  using close = vi.spyOn(fs, 'close')
+  const countDeferred = (count, bytes) => {
+    const paths = Array.from({ length: count }, (_, index) => `${root}/${index}`)
+    for (const path of paths) fs.writeFileSync(path, Buffer.alloc(bytes))
+    using open = vi.spyOn(fs, 'openSync')
+    for (const path of paths) removal.unlink(path, [])
+    return open.mock.calls.length
+  }
+  expect(countDeferred(2, 10)).toBe(0)
+  expect(countDeferred(1, 0)).toBe(0)
+  expect(countDeferred(6, 10)).toBe(4)
+  expect(countDeferred(6, MIB)).toBe(4)
+  await expect.poll(() => close.mock.calls.length, PATIENT).toBe(8)
+  expect(countDeferred(2, 10)).toBe(0)
+  expect(unlink).toHaveBeenCalledTimes(17)
+})
+
+test('a full disk gets the space back at once', () => {
+  const disk = nodeDisk()
+  disk.close(create(disk, 7 * MIB))
+  using statfs = vi.spyOn(fs, 'statfsSync').mockReturnValue({ bavail: 3, bsize: 4096 })
+  using open = vi.spyOn(fs, 'openSync')
+  disk.unlink(`${root}/large`)
+  expect([statfs.mock.calls.length, open.mock.calls.length]).toEqual([1, 0])
 })

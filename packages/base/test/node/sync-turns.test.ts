@@ -25,13 +25,13 @@ async function inFlight(turns, endings) {
 const ALL = Infinity
 
 test('a disk that runs out of syncs in each turn gets more of them, up to the maximum', async () => {
-  expect(await inFlight(new SyncTurns(4, 20), [0, ALL, ALL, ALL, ALL])).toEqual([4, 8, 16, 20, 20])
+  expect(await inFlight(new SyncTurns(4, () => 20), [0, ALL, ALL, ALL, ALL])).toEqual([4, 8, 16, 20, 20])
 })
 
 test('the queue of a slow disk stays short, or becomes short again', async () => {
-  expect(await inFlight(new SyncTurns(4, 20), [1, 2, 2, ALL, 2, 2, 2])).toEqual([4, 4, 4, 8, 6, 4, 4])
+  expect(await inFlight(new SyncTurns(4, () => 20), [1, 2, 2, ALL, 2, 2, 2])).toEqual([4, 4, 4, 8, 6, 4, 4])
 })
 
-test.each([undefined, 2])('with the maximum %s the limit is fixed', async (max) => {
+test.each([undefined, () => 2])('without a higher maximum the limit is fixed (%#)', async (max) => {
   expect(await inFlight(new SyncTurns(4, max), [ALL, ALL])).toEqual([4, 4])
 })

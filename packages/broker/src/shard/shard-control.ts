@@ -139,7 +139,7 @@ export interface ShardControl {
   readSchemas(position: SchemasPosition): Promise<SchemasRead>
   /** Null if this shard does not lead the registry's log. */
   appendSchemas(append: SchemasAppend): Promise<AppendOutcome | null>
-  /** Drops what retention allows, and rolls old segments. */
+  /** Drops what retention allows, and rolls old segments. A long pass goes on after the call. */
   applyRetention(): Promise<void>
   /** The log that has most to gain from compaction; null if none is due. */
   dirtiestLog(): Promise<DirtyLog | null>

@@ -13,6 +13,7 @@ import type { TopicPartition } from '@millrace/storage'
 import { transactionMetrics } from './transaction-metrics.ts'
 import type { Port } from '../thread/port.ts'
 import { LoopWatch } from './loop-watch.ts'
+import { RetentionPass } from './retention-pass.ts'
 import { commitTable, partitionTable, type ShardMetrics } from './shard-metrics.ts'
 import type {
   DirtyLog,
@@ -46,6 +47,7 @@ export class Shard implements ShardControl {
   readonly #context: ShardContext
   readonly #formerWriters: FormerWriters
   readonly #loop: LoopWatch
+  readonly #retention: RetentionPass
   readonly #replication: ShardReplication
   readonly #storage: ShardStorage
   readonly #requests: ShardRequests
@@ -55,6 +57,7 @@ export class Shard implements ShardControl {
     this.#context = context
     this.#formerWriters = new FormerWriters(env.clock, start.config.sessionTimeoutMs)
     this.#loop = new LoopWatch(context.env)
+    this.#retention = new RetentionPass(context)
     this.#replication = new ShardReplication(context)
     const replicas = this.#replication.replicaDependencies()
     this.#storage = new ShardStorage(context, replicas, () => this.#requests.coordinators)
@@ -177,7 +180,7 @@ export class Shard implements ShardControl {
   }
 
   async applyRetention(): Promise<void> {
-    for (const partition of this.#storage.host.partitions()) partition.applyRetention()
+    this.#retention.begin(this.#storage.host.partitions())
     // Warn here too: a shard that only follows never admits a producer, so it would never log the warning.
     this.#storage.producerBudget.warnIfFull()
     this.#requests.coordinators.makeRoomSoon()
