@@ -20,7 +20,7 @@ const MEMBERS = 'kafka_consumergroup_members{consumergroup="billing"}'
 const BACKUP_AGE = 'millrace_backup_age_seconds'
 const BACKUP_INTERVAL = 'millrace_backup_interval_seconds'
 const UNCLEAN = 'kafka_controller_controllerstats_uncleanleaderelections_total'
-const LOOP_LAG = 'nodejs_eventloop_lag_seconds{thread="shard-0",quantile="0.99"}'
+const LOOP_LAG = 'nodejs_eventloop_lag_seconds{thread="shard 0",quantile="0.99"}'
 const PAST_END = 'millrace_consumergroup_past_end_partitions{consumergroup="billing",topic="orders"}'
 const UP = 'up{instance="a"}'
 /** One sample a minute, in promtool's notation: `1+2x40` begins at 1 and grows by 2, 40 times. */
@@ -98,7 +98,7 @@ const CASES: [when: string, changes: Record<string, string>, firing: string[], t
   ['a group is past the end', { [PAST_END]: '1+0x40' }, ['ConsumerPastEnd']],
   ['new records have hidden that', { [PAST_END]: '_x20 1 stale' }, ['ConsumerPastEnd']],
   ['that group was moved back a while ago', { [PAST_END]: '1+0x5 stale' }, []],
-  ['a shard is always late', { [LOOP_LAG]: '0.5+0x40' }, ['NodeOverloaded']],
+  ['a shard is always late', { [LOOP_LAG]: '0.5+0x40' }, ['ShardOverloaded']],
   ['it was late after its start', { [LOOP_LAG]: '0.5+0x4 0.01+0x35' }, []],
   ['backups keep failing', { millrace_backup_failed: '1+0x40' }, ['BackupFails']],
   ['one backup has failed', { millrace_backup_failed: '0+0x25 1+0x4 0+0x10' }, []],

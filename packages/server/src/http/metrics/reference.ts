@@ -100,10 +100,10 @@ export const alerts: readonly Alert[] = [
     text: 'Flushes take long, and producers with acks=all wait for them.',
   },
   {
-    name: 'NodeOverloaded',
+    name: 'ShardOverloaded',
     expression: 'nodejs_eventloop_lag_seconds{thread!="", quantile="0.99"} > 0.2',
     lasts: '10m',
-    text: 'A thread has more work than CPU, so all its requests are late. Add cores, shards or brokers, and look for topics with a very low segment.ms.',
+    text: 'A shard has more work than CPU, so all its requests are late. Add cores, shards or brokers, and look for topics with a very low segment.ms.',
   },
   {
     name: 'BackupOverdue',
