@@ -60,6 +60,9 @@ export class SimDisk implements Disk {
   #shortOneIn: number
   /** Extra latency while a fault slows the disk. */
   #slowMsMax = 0
+  #slowMsMin = 0
+  /** The completions that wait while the disk hangs; null if it does not. */
+  #hung: (() => void)[] | null = null
   #callsUntilStop = Infinity
   /** Total size of all files, cached because summing it for each write would be slow; null if it is out of date. */
   #usedBytes: number | null = null
@@ -102,9 +105,17 @@ export class SimDisk implements Disk {
     this.#shortOneIn = oneIn ?? this.#options.shortOneIn ?? 0
   }
 
-  /** Adds up to `latencyMsMax` to the time of each sync. */
-  setSlow(latencyMsMax: number): void {
+  /** Adds between `latencyMsMin` and `latencyMsMax` to the time of each sync. */
+  setSlow(latencyMsMax: number, latencyMsMin = 0): void {
     this.#slowMsMax = latencyMsMax
+    this.#slowMsMin = latencyMsMin
+  }
+
+  /** While the disk hangs, no asynchronous call completes. The waiting calls complete when the hang ends. */
+  setHung(isHung: boolean): void {
+    const waiting = this.#hung ?? []
+    this.#hung = isHung ? waiting : null
+    if (!isHung) for (const run of waiting) this.#later(run)
   }
 
   /** Removes all injected faults. */
@@ -113,6 +124,7 @@ export class SimDisk implements Disk {
     this.setShort(null)
     this.setCapacity(null)
     this.setSlow(0)
+    this.setHung(false)
   }
 
   /** After `changes` more modifying calls, every call throws `SimulatedStop` until `crash`. */
@@ -134,6 +146,7 @@ export class SimDisk implements Disk {
   processDied(): void {
     this.#incarnation++
     this.#completions = []
+    this.#hung &&= []
     this.#open.clear()
     this.#callsUntilStop = Infinity
   }
@@ -390,7 +403,9 @@ export class SimDisk implements Disk {
   #later(run: () => void): void {
     const incarnation = this.#incarnation
     const complete = () => {
-      if (incarnation === this.#incarnation) run()
+      if (incarnation !== this.#incarnation) return
+      if (this.#hung === null) run()
+      else this.#hung.push(run)
     }
     const { schedule } = this.#options
     if (schedule === undefined) this.#completions.push(complete)
@@ -401,7 +416,7 @@ export class SimDisk implements Disk {
     const { latencyMsMax = 0, stallOneIn = 0, stallMsMax = 0, rng } = this.#options
     const stalls = stallOneIn > 0 && rng.below(stallOneIn) === 0
     const usualMs = stalls ? upTo(stallMsMax, rng) : upTo(latencyMsMax, rng)
-    return usualMs + upTo(this.#slowMsMax, rng)
+    return usualMs + this.#slowMsMin + upTo(this.#slowMsMax - this.#slowMsMin, rng)
   }
 
   #enter(operation: DiskOperation, path: string, changes: boolean): void {
