@@ -53,7 +53,7 @@ const runNode = (plan: NodePlan): Promise<Finished> => runMillrace(nodeArguments
 async function spawnNode(plan: NodePlan): Promise<ClusterNode> {
   const data = plan.data ?? folder()
   const args = nodeArguments({ ...plan, data })
-  const rest = { proxy: null, disk: null, skewFile: null, ownProcessGroups: false }
+  const rest = { proxy: null, disk: null, skewFile: null, syncDelayFile: null, ownProcessGroups: false }
   const node = new ClusterNode({ ...plan, data, args, ...rest })
   started.push(node)
   await node.spawn()

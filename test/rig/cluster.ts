@@ -20,10 +20,13 @@ import { type Direction, NodeProxy, type Peer } from './node-proxy.ts'
 import { SmallDisk } from './small-disk.ts'
 
 const SKEWED_CLOCK = join(root, 'test/rig/skewed-clock.ts')
+const DELAYED_SYNCS = join(root, 'test/rig/delayed-syncs.ts')
 
 export interface ClusterOptions {
   readonly controllers?: number
   readonly brokers?: number
+  /** Whether the brokers are also the controllers. There are no other nodes then, and the quorum has no proxies. */
+  readonly combined?: boolean
   /** Script of the command line that nodes run. Default: this checkout's bundle */
   readonly main?: string
   /** Whether links can be cut. */
@@ -32,6 +35,8 @@ export interface ClusterOptions {
   readonly brokerDiskMegabytes?: number
   /** Whether the wall clocks of nodes can be set. */
   readonly settableClocks?: boolean
+  /** Whether the syncs of nodes can be slowed or hung. */
+  readonly delayableSyncs?: boolean
   /** Whether Ctrl-C reaches only the program that started them. */
   readonly ownProcessGroups?: boolean
   /** Gives a node's `--listen`, from its address. A broker needs a listener without security there. Default: that address */
@@ -57,6 +62,8 @@ interface NodeParts {
   readonly disk: SmallDisk | null
   /** Says how far its clock is ahead; null: its clock is the machine's. */
   readonly skewFile: string | null
+  /** Says how long its syncs are delayed; null if they can't be. */
+  readonly syncDelayFile: string | null
   readonly ownProcessGroups: boolean
 }
 
@@ -76,6 +83,7 @@ export class ClusterNode {
   readonly #args: readonly string[]
   readonly #disk: SmallDisk | null
   readonly #skewFile: string | null
+  readonly #syncDelayFile: string | null
   readonly #hasOwnGroup: boolean
   #child: ChildProcess | null = null
   #isPaused = false
@@ -96,6 +104,7 @@ export class ClusterNode {
     this.#args = args
     this.#disk = disk
     this.#skewFile = skewFile
+    this.#syncDelayFile = parts.syncDelayFile
     this.#hasOwnGroup = ownProcessGroups
   }
 
@@ -127,7 +136,7 @@ export class ClusterNode {
     const child = spawn(process.execPath, [this.main, ...this.#args, ...this.moreArgs], {
       stdio: ['ignore', 'pipe', 'pipe'],
       detached: this.#hasOwnGroup,
-      env: { ...process.env, ...this.#clock() },
+      env: { ...process.env, ...this.#preloads() },
     })
     this.#child = child
     this.#isPaused = false
@@ -207,9 +216,13 @@ export class ClusterNode {
   /** @param skewMs how far its wall clock is ahead of this machine's, at most a moment later; survives restarts */
   setClock(skewMs: number): void {
     if (this.#skewFile === null) throw new Error(`the clock of node ${this.id} can't be set`)
-    // In one step: the node reads it at any time.
-    writeFileSync(`${this.#skewFile}.new`, String(skewMs))
-    renameSync(`${this.#skewFile}.new`, this.#skewFile)
+    writeAtomically(this.#skewFile, skewMs)
+  }
+
+  /** @param delayMs added to each sync; `Infinity` hangs them until the next call; survives restarts */
+  delaySyncs(delayMs: number): void {
+    if (this.#syncDelayFile === null) throw new Error(`the syncs of node ${this.id} can't be delayed`)
+    writeAtomically(this.#syncDelayFile, delayMs)
   }
 
   [Symbol.dispose](): void {
@@ -221,10 +234,17 @@ export class ClusterNode {
     return this.#disk
   }
 
-  #clock(): NodeJS.ProcessEnv {
-    if (this.#skewFile === null) return {}
-    const options = `${process.env['NODE_OPTIONS'] ?? ''} --import=${SKEWED_CLOCK}`
-    return { CLOCK_SKEW_FILE: this.#skewFile, NODE_OPTIONS: options }
+  #preloads(): NodeJS.ProcessEnv {
+    const env: NodeJS.ProcessEnv = {}
+    for (const [variable, file, script] of [
+      ['CLOCK_SKEW_FILE', this.#skewFile, SKEWED_CLOCK],
+      ['SYNC_DELAY_FILE', this.#syncDelayFile, DELAYED_SYNCS],
+    ] as const) {
+      if (file === null) continue
+      env[variable] = file
+      env['NODE_OPTIONS'] = `${env['NODE_OPTIONS'] ?? process.env['NODE_OPTIONS'] ?? ''} --import=${script}`
+    }
+    return env
   }
 
   async #end(signal: 'SIGKILL' | 'SIGTERM'): Promise<void> {
@@ -265,18 +285,18 @@ export class Cluster implements AsyncDisposable {
 
   /** Starts all nodes; resolves when every broker is known to every other. */
   static async start(options: ClusterOptions = {}): Promise<Cluster> {
-    const { controllers = 3, brokers = 3, settings = {}, main } = options
+    const { controllers = 3, brokers = 3, combined = false, settings = {}, main } = options
     const { brokerDiskMegabytes = null, settableClocks = false, ownProcessGroups = false } = options
     const folder = mkdtempSync(join(tmpdir(), 'millrace-cluster-'))
     // This cleanup is registered first, so it runs last, after the nodes and disks are gone.
     const removed = bequeath(['rm', '-rf', folder], process.env)
     const planned = await Promise.all([
-      ...Array.from({ length: controllers }, (_, i) => plan(101 + i, 'controller', options)),
+      ...Array.from({ length: combined ? 0 : controllers }, (_, i) => plan(101 + i, 'controller', options)),
       ...Array.from({ length: brokers }, (_, i) => plan(1 + i, 'broker', options)),
     ])
     const voters = planned
-      .filter(({ role }) => role === 'controller')
-      .map(({ id, port, proxy }) => `${id}@127.0.0.1:${proxy?.port ?? port}`)
+      .filter(({ voterPort }) => voterPort !== null)
+      .map(({ id, voterPort }) => `${id}@127.0.0.1:${voterPort}`)
       .join(',')
     const nodes = planned.map(({ id, role, port, listen, proxy }) => {
       const home = join(folder, `node-${id}`)
@@ -285,9 +305,10 @@ export class Cluster implements AsyncDisposable {
       const data = disk === null ? home : join(home, 'data')
       const advertised = proxy?.port ?? null
       const own = { ...settings, ...options.ownSettings?.get(id) }
-      const args = nodeArguments(role, { id, listen, data, voters, settings: own, advertised })
+      const args = nodeArguments(role, { id, listen, data, voters, combined, settings: own, advertised })
       const skewFile = settableClocks ? join(folder, `clock-skew-${id}`) : null
-      const started = { main, args, proxy, disk, skewFile, ownProcessGroups }
+      const syncDelayFile = options.delayableSyncs === true ? join(folder, `sync-delay-${id}`) : null
+      const started = { main, args, proxy, disk, skewFile, syncDelayFile, ownProcessGroups }
       const node = new ClusterNode({ id, role, data, port, ...started })
       if (settableClocks) node.setClock(0)
       return node
@@ -362,8 +383,8 @@ export class Cluster implements AsyncDisposable {
     cutAt(from, to.id, 'from-node')
   }
 
-  isolate(node: ClusterNode): void {
-    for (const other of this.nodes) {
+  isolate(node: ClusterNode, from: readonly ClusterNode[] = this.nodes): void {
+    for (const other of from) {
       if (other === node) continue
       this.cut(node, other)
       this.cut(other, node)
@@ -400,6 +421,8 @@ interface PlannedNode {
   readonly id: number
   readonly role: Role
   readonly port: number
+  /** Where others reach its controller; null if it has none. */
+  readonly voterPort: number | null
   readonly listen: string
   readonly proxy: NodeProxy | null
 }
@@ -407,12 +430,15 @@ interface PlannedNode {
 async function plan(
   id: number,
   role: Role,
-  { proxied = false, listeners }: ClusterOptions,
+  { proxied = false, combined = false, listeners }: ClusterOptions,
 ): Promise<PlannedNode> {
   const port = await freePort()
   const proxy = proxied ? await NodeProxy.open(await freePort(), port) : null
   const address = `127.0.0.1:${port}`
-  return { id, role, port, listen: (await listeners?.(role, address)) ?? address, proxy }
+  const voterPort = role === 'controller' ? (proxy?.port ?? port) : combined ? await freePort() : null
+  const own = (await listeners?.(role, address)) ?? (combined ? `PLAINTEXT://${address}` : address)
+  const listen = combined ? `${own},CONTROLLER://127.0.0.1:${voterPort}` : own
+  return { id, role, port, voterPort, listen, proxy }
 }
 
 function nodeArguments(
@@ -422,16 +448,26 @@ function nodeArguments(
     readonly listen: string
     readonly data: string
     readonly voters: string
+    readonly combined: boolean
     readonly advertised: number | null
     readonly settings: Readonly<Record<string, string | number | boolean>>
   },
 ): string[] {
   const { id, listen, data, voters, advertised, settings } = node
   const args = [role, '--node-id', String(id), '--listen', listen, '--data', data]
-  args.push('--controllers', voters, '--output', 'json')
+  if (node.combined)
+    args.push('--set', `controller.quorum.voters=${voters}`, '--set', 'process.roles=broker,controller')
+  else args.push('--controllers', voters)
+  args.push('--output', 'json')
   if (advertised !== null) args.push('--set', `advertised.listeners=127.0.0.1:${advertised}`)
   for (const [key, value] of Object.entries(settings)) args.push('--set', `${key}=${value}`)
   return args
+}
+
+/** The node may read the file at any time. */
+function writeAtomically(path: string, value: number): void {
+  writeFileSync(`${path}.new`, String(value))
+  renameSync(`${path}.new`, path)
 }
 
 function cutAt(node: ClusterNode, peer: Peer, direction: Direction): void {
