@@ -219,6 +219,45 @@ export const clusterMutants: readonly Mutant[] = [
     ],
   },
   {
+    id: 'follower-with-controller-trusted',
+    trap: 0,
+    foundBy: 'scenario fenced-leader-with-recent-fetches',
+    title: 'A leader without a session trusts followers that reach a controller',
+    edits: [
+      {
+        file: 'packages/broker/src/handlers/replica-fetch/replica-serving.ts',
+        find: 'asking.reachesController &&',
+        replace: 'false &&',
+      },
+    ],
+  },
+  {
+    id: 'any-fetch-is-following',
+    trap: 0,
+    foundBy: 'scenario leader-misses-last-election',
+    title: 'Fetches of one partition confirm the leadership of all',
+    edits: [
+      {
+        file: 'packages/broker/src/handlers/replica-fetch/replica-serving.ts',
+        find: 'if (partition === undefined) return true',
+        replace: 'return true',
+      },
+    ],
+  },
+  {
+    id: 'one-absent-follower-stops-groups',
+    trap: 0,
+    foundBy: 'scenario outage-classic-group',
+    title: 'A leader fears a successor that has too few replicas to commit',
+    edits: [
+      {
+        file: 'packages/broker/src/view/cluster-view.ts',
+        find: 'Math.min(partition.settings.minInsyncReplicas, remaining)',
+        replace: '1',
+      },
+    ],
+  },
+  {
     id: 'frozen-controller-trusted',
     trap: 0,
     foundBy: 'scenario frozen-combined-node',
@@ -239,8 +278,8 @@ export const clusterMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'packages/broker/src/coordinator/shard-coordinators.ts',
-        find: 'cluster.mayHaveNewLeader(image)',
-        replace: 'image === undefined',
+        find: 'cluster.mayHaveNewLeader.bind(cluster)',
+        replace: '() => false',
       },
     ],
   },

@@ -1,11 +1,11 @@
-/** A broker wakes from a freeze, in which another has taken over its partition and its group. */
+/** Another broker takes over the partition and the group of a broker that is frozen or cut off. */
 import { assert, type LeaderEpoch, type Offset, type TimestampMs } from '@millrace/base'
 import type { Cluster } from '@millrace/client'
 import type { ClusterNode } from '../cluster/cluster-node.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 import { RawClient } from './raw-client.ts'
 import { ScriptedClient } from './scripted-client.ts'
-import { requireActive, type ScriptedScenario } from './scripted-cluster.ts'
+import { requireActive, type ScriptedScenario, separate } from './scripted-cluster.ts'
 
 type Route = NonNullable<ReturnType<Cluster['route']>>
 /** What each API says of the end or the committed offset; null for a refusal, or an answer without it. */
@@ -55,21 +55,28 @@ function told(errorCode: number, offset: number): number | null {
   return errorCode === 0 && offset >= 0 ? offset : null
 }
 
-/**
- * Checks `[current-end]`: the broker never names the offset 1, which was the end when it froze.
- * @param clogMs delays what the other brokers send just before the freeze, so that it waits in the sockets
- */
-function freeze(cluster: SimCluster, choose: (coordinatorId: number) => ClusterNode, clogMs = 1): void {
-  const { world, checks } = cluster
+interface OldLeader {
+  readonly node: ClusterNode
+  readonly others: readonly ClusterNode[]
+  readonly raw: RawClient
+  /** Sends the requests to this broker, and returns a function that waits for the responses. */
+  readonly ask: () => () => Ends
+}
+
+type Choice = (coordinatorId: number) => ClusterNode
+
+/** Makes the chosen broker the leader of a partition with one record, which the group has committed. */
+function prepare(cluster: SimCluster, choose: Choice): OldLeader {
+  const { world } = cluster
   const client = new ScriptedClient(cluster)
   const raw = new RawClient(cluster, 'asker')
   client.committed(GROUP)
   const { coordinators } = raw.perform(({ cluster: asker }) =>
     asker.requestAny('FindCoordinator', { coordinatorKeys: [GROUP] }),
   )
-  const frozen = choose(coordinators[0]!.nodeId)
-  const others = cluster.brokers.filter((broker) => broker !== frozen).map(({ id }) => id)
-  raw.perform(({ admin }) => admin.createTopics([{ name: 'data', assignments: [[frozen.id, ...others]] }]))
+  const node = choose(coordinators[0]!.nodeId)
+  const others = cluster.brokers.filter((broker) => broker !== node).map(({ id }) => id)
+  raw.perform(({ admin }) => admin.createTopics([{ name: 'data', assignments: [[node.id, ...others]] }]))
   client.produce('data', ['before'])
   client.commit(GROUP, 'data', 1)
   world.runFor(3000)
@@ -79,11 +86,28 @@ function freeze(cluster: SimCluster, choose: (coordinatorId: number) => ClusterN
   })
   const ask = (): (() => Ends) => raw.begin(({ cluster: asker }) => askEnds(asker, route))
   for (const [api, end] of Object.entries(ask()())) {
-    const isElsewhere = api === 'OffsetFetch' && frozen.id !== coordinators[0]!.nodeId
-    assert(end === 1 || isElsewhere, `before the freeze, ${api} says ${end}`)
+    const isElsewhere = api === 'OffsetFetch' && node.id !== coordinators[0]!.nodeId
+    assert(end === 1 || isElsewhere, `before the fault, ${api} says ${end}`)
   }
+  return { node, others: others.map((id) => cluster.node(id)), raw, ask }
+}
 
-  for (const id of others) world.network.clog(cluster.node(id).plan.name, frozen.plan.name, clogMs)
+/** Checks `[current-end]`: the broker never names the offset 1, which was the end before the fault. */
+function requireNoOldEnd({ world, checks }: SimCluster, { node, ask }: OldLeader, asked = ask()): void {
+  for (const endMs = world.nowMs + WATCH_MS; world.nowMs < endMs; asked = ask()) {
+    const stale = Object.entries(asked()).flatMap(([api, end]) => (end === 1 ? api : []))
+    if (stale.length > 0)
+      checks.violate('current-end', `broker ${node.id} names its old end in ${stale.join(', ')}`)
+    world.runFor(ASK_PAUSE_MS)
+  }
+}
+
+/** @param clogMs delays what the other brokers send just before the freeze, so that it waits in the sockets */
+function freeze(cluster: SimCluster, choose: Choice, clogMs = 1): void {
+  const { world } = cluster
+  const old = prepare(cluster, choose)
+  const { node: frozen, others, ask } = old
+  for (const { plan } of others) world.network.clog(plan.name, frozen.plan.name, clogMs)
   world.runFor(clogMs - 1)
   frozen.machine.pause()
   world.runFor(FREEZE_MS)
@@ -91,16 +115,29 @@ function freeze(cluster: SimCluster, choose: (coordinatorId: number) => ClusterN
   const later = new ScriptedClient(cluster, 'later')
   later.produce('data', ['after'])
   later.commit(GROUP, 'data', 2)
-  let asked = ask()
+  const asked = ask()
   world.runFor(ASK_PAUSE_MS)
   frozen.machine.disk.setSlow(SLOW_DISK_MS)
   frozen.machine.resume()
-  for (const endMs = world.nowMs + WATCH_MS; world.nowMs < endMs; asked = ask()) {
-    const stale = Object.entries(asked()).flatMap(([api, end]) => (end === 1 ? api : []))
-    if (stale.length > 0)
-      checks.violate('current-end', `broker ${frozen.id} names its old end in ${stale.join(', ')}`)
-    world.runFor(ASK_PAUSE_MS)
+  requireNoOldEnd(cluster, old, asked)
+}
+
+/** The leader loses the controllers, and after `followersStayMs` also its followers. */
+function isolate(cluster: SimCluster, followersStayMs: number | null): void {
+  const old = prepare(cluster, (coordinatorId) => cluster.node(coordinatorId))
+  const { name } = old.node.plan
+  separate(cluster, name, namesOf(cluster.controllers))
+  if (followersStayMs !== null) {
+    cluster.world.runFor(followersStayMs)
+    separate(cluster, name, namesOf(old.others))
   }
+  const isReplaced = (): boolean => cluster.active!.quorum!.image.partition('data', 0)!.leader !== old.node.id
+  cluster.world.runUntil(isReplaced, FREEZE_MS, 'the election')
+  requireNoOldEnd(cluster, old)
+}
+
+function namesOf(nodes: readonly ClusterNode[]): string[] {
+  return nodes.map(({ plan }) => plan.name)
 }
 
 const frozenBroker: ScriptedScenario = {
@@ -124,4 +161,48 @@ const waitingFetches: ScriptedScenario = {
   script: (cluster) => freeze(cluster, () => requireActive(cluster, 1000), CLOG_MS),
 }
 
-export const freezeScenarios: readonly ScriptedScenario[] = [frozenBroker, frozenController, waitingFetches]
+const withoutControllers: ScriptedScenario = {
+  id: 'fenced-leader',
+  title: 'a leader that has lost only the controllers names no end once it has a successor',
+  shape: { brokers: 3 },
+  script: (cluster) => isolate(cluster, null),
+}
+
+const isolatedInSteps: ScriptedScenario = {
+  id: 'fenced-leader-with-recent-fetches',
+  title: 'a leader that loses its followers just before it is fenced does not trust their last fetches',
+  shape: { brokers: 3 },
+  script: (cluster) => isolate(cluster, 1500),
+}
+
+const missedElection: ScriptedScenario = {
+  id: 'leader-misses-last-election',
+  title: 'without controllers, fetches of other partitions do not confirm a leadership that has moved',
+  shape: { brokers: 3 },
+  script(cluster) {
+    const old = prepare(cluster, (coordinatorId) => cluster.brokers.find(({ id }) => id !== coordinatorId)!)
+    const replicas = old.others.map(({ id }) => id)
+    const assignments = [[old.node.id, ...replicas]]
+    old.raw.perform(({ admin }) => admin.createTopics([{ name: 'other', assignments }]))
+    separate(cluster, old.node.plan.name, namesOf(cluster.controllers))
+    const topics = [{ name: 'data', partitions: [{ partitionIndex: 0, replicas }] }]
+    old.raw.perform(({ cluster: asker }) =>
+      asker.request(asker.metadata.broker(replicas[0]!)!, 'AlterPartitionReassignments', {
+        topics,
+        timeoutMs: 300,
+      }),
+    )
+    for (const controller of cluster.controllers) controller.kill()
+    cluster.world.runFor(2000)
+    requireNoOldEnd(cluster, old)
+  },
+}
+
+export const freezeScenarios: readonly ScriptedScenario[] = [
+  frozenBroker,
+  frozenController,
+  waitingFetches,
+  withoutControllers,
+  isolatedInSteps,
+  missedElection,
+]

@@ -19,6 +19,7 @@ import { fullDiskScenarios } from './full-disk-scenarios.ts'
 import { groupScenarios } from './group-scenarios.ts'
 import { journalScenarios } from './journal-scenarios.ts'
 import { logScenarios } from './log-scenarios.ts'
+import { outageScenarios } from './outage-scenarios.ts'
 import { producerScenarios } from './producer-scenarios.ts'
 import { quorumScenarios } from './quorum-scenarios.ts'
 import { rackScenarios } from './rack-scenarios.ts'
@@ -48,6 +49,7 @@ export const scriptedScenarios: readonly ScriptedScenario[] = [
   ...reassignmentScenarios,
   ...failoverScenarios,
   ...freezeScenarios,
+  ...outageScenarios,
   ...producerScenarios,
   ...logScenarios,
   ...fileScenarios,

@@ -107,6 +107,7 @@ export function groupKind(
       ...(request.api === 'ConsumerGroupHeartbeat' && { subscriber: requester }),
     }),
     completeCall: (call) => withTopicAccess(call, permissions),
+    proofFor: (api) => (api === 'Heartbeat' || api === 'ConsumerGroupHeartbeat' ? 'min-isr' : 'followers'),
     refusal,
     commitError: coordinatorError,
   }

@@ -206,7 +206,7 @@ export class ShardCoordinators {
       pool,
       topics: () => cluster.image.topics,
       onLoaded: () => this.makeRoomSoon(),
-      mayHaveNewLeader: ({ image }: Partition) => cluster.mayHaveNewLeader(image),
+      mayHaveNewLeader: cluster.mayHaveNewLeader.bind(cluster),
     }
     const runtime = new CoordinatorRuntime(kind, dependencies)
     this.#runtimes.set(kind.topic.name, runtime)

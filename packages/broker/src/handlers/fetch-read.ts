@@ -468,10 +468,10 @@ export class FetchRead {
     return end === undefined ? response : { ...response, highWatermark: end, lastStableOffset: end }
   }
 
-  #isInDoubt({ topic, image }: Partition): boolean {
+  #isInDoubt(partition: Partition): boolean {
     // From an outdated end, the registry would deny a schema, and good records would become dead letters.
-    const needsLease = this.#asksForEnd && topic === SCHEMAS_TOPIC
-    return !this.#isDebugging && this.#dependencies.cluster.mayHaveNewLeader(image, needsLease)
+    const proof = this.#asksForEnd && partition.topic === SCHEMAS_TOPIC ? 'lease' : 'followers'
+    return !this.#isDebugging && this.#dependencies.cluster.mayHaveNewLeader(partition, proof)
   }
 
   /** A leader that may have been replaced still serves committed records, but does not say where they end. */

@@ -59,7 +59,7 @@ export function listOffsetsHandler({
           if (asked === null) return { partitionIndex, errorCode: ErrorCode.INVALID_REQUEST }
           const partition = ledPartition(topics.byName(name), partitionIndex, asked.currentLeaderEpoch)
           if (typeof partition === 'number') return failed(asked, partition)
-          if (isBoundByHighWatermark(asked.timestamp) && cluster.mayHaveNewLeader(partition.image))
+          if (isBoundByHighWatermark(asked.timestamp) && cluster.mayHaveNewLeader(partition))
             return failed(asked, ErrorCode.NOT_LEADER_OR_FOLLOWER)
           return listOffset(partition, asked, {
             committedOnly,

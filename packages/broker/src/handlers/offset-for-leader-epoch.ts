@@ -42,7 +42,7 @@ function endOfEpoch(
 ): PartitionResponse {
   const led = ledPartition(topic, asked.partition, asked.currentLeaderEpoch)
   if (typeof led === 'number') return { partition: asked.partition, errorCode: led }
-  if (cluster.mayHaveNewLeader(led.image))
+  if (cluster.mayHaveNewLeader(led))
     return { partition: asked.partition, errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER }
   const epochs = led.remote?.epochs
   const end = epochs?.endOf(asked.leaderEpoch) ?? led.log.endOffsetForEpoch(asked.leaderEpoch)

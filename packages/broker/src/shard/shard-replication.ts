@@ -53,6 +53,7 @@ export class ShardReplication {
       quota,
       onLostChanged,
       takesReaders,
+      reachesController: () => cluster.reachesController(),
     })
     this.lostLeaders = new LostLeaders(env.clock, this.#fetcher, cluster.image)
     cluster.lostForMs = (id) => this.lostLeaders.lostForMs(id)
@@ -64,7 +65,7 @@ export class ShardReplication {
       ask: (request) => supervisor.alterPartition(request),
     })
     this.serving = this.#newServing()
-    cluster.isFollowing = (id) => this.serving.isFollowing(id)
+    cluster.isFollowing = (id, partition) => this.serving.isFollowing(id, partition)
     cluster.takesReaders = (id) => this.serving.takesReaders(id)
     cluster.isConnectedTo = (id) => this.#fetcher.isConnected(id)
   }

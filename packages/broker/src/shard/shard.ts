@@ -96,6 +96,9 @@ export class Shard implements ShardControl {
   async setLeaseEnd(endMs: number): Promise<void> {
     const { cluster, env } = this.#context
     cluster.isLeaseOver = () => env.clock.monoMs() >= endMs
+    // If the controllers fail, the leaders must hear of it from this follower before their own leases end.
+    const halfwayMs = (env.clock.monoMs() + endMs) / 2
+    cluster.reachesController = () => env.clock.monoMs() < halfwayMs
   }
 
   async setDiskFull(isFull: boolean): Promise<void> {

@@ -6,6 +6,7 @@
 import { NO_NODE, type NodeId } from '@millrace/base'
 import { type BrokerImage, hasDirectory, MetadataImage, type PartitionImage } from '@millrace/metadata'
 import type { Requester } from '@millrace/net'
+import type { Partition } from '@millrace/partition'
 import type { ListenerConfig, ShardConfig } from '../config.ts'
 
 /** The ports that clients are given. */
@@ -25,6 +26,17 @@ export interface AnnouncedPorts {
  *   leader.
  */
 export type BrokerStanding = 'in-session' | 'session-over' | 'replaced'
+
+/**
+ * What a leader without a lease needs in order to rule out that a successor has committed records.
+ *
+ * - `lease`: no other replica can be elected. Fetches don't count.
+ * - `followers`: all electable replicas still follow. Or some replica does, and the rest are fewer than
+ *   `min.insync.replicas`.
+ * - `min-isr`: the same, even if no replica follows. An operator is likely to lower the minimum after such a loss, so
+ *   this is only for responses that name no offset.
+ */
+export type LeadershipProof = 'lease' | 'followers' | 'min-isr'
 
 export interface BrokerAddress {
   readonly nodeId: NodeId
@@ -50,8 +62,13 @@ export class ClusterView {
   isLeaseOver: () => boolean = () => false
   /** How long a broker has been presumed dead, ahead of the metadata; null if it is not. */
   lostForMs: (id: NodeId) => number | null = () => null
-  /** Whether a broker still fetches from this shard. */
-  isFollowing: (id: NodeId) => boolean = () => false
+  /** Whether a controller has just renewed the lease. */
+  reachesController: () => boolean = () => false
+  /**
+   * Whether a broker still fetches this partition, or without one, any partition of this shard. A broker that reaches a
+   * controller while this one doesn't is about to change its leader, and does not count.
+   */
+  isFollowing: (id: NodeId, partition?: Partition) => boolean = () => false
   /** Whether a broker that fetches from this shard has just said that it serves the consumers of its rack. */
   takesReaders: (id: NodeId) => boolean = () => false
   /** Whether this shard's followers have a connection to a leader. */
@@ -139,7 +156,11 @@ export class ClusterView {
    * its refusal, many clients (librdkafka) wait a second.
    */
   shownLeader({ leader, replicas }: PartitionImage): NodeId {
-    const isReplaced = this.standing === 'replaced' && this.isSelf(leader) && replicas.length > 1
+    const isReplaced =
+      this.standing === 'replaced' &&
+      this.isSelf(leader) &&
+      replicas.length > 1 &&
+      !replicas.some((id) => this.isFollowing(id))
     return isReplaced || this.lostForMs(leader) !== null ? NO_NODE : leader
   }
 
@@ -157,16 +178,17 @@ export class ClusterView {
     return this.#config.selectsByRack && !this.mayBeFenced
   }
 
-  /**
-   * Whether a partition that this broker leads may have a new leader, with records that are unknown here. A
-   * successor would have stopped fetching from this broker.
-   * @param needsLease fetches don't count, because it takes a second to notice that they have stopped
-   */
-  mayHaveNewLeader({ isr, eligibleLeaderReplicas }: PartitionImage, needsLease = false): boolean {
+  /** Whether a partition that this broker leads may have a new leader, with committed records that are unknown here. */
+  mayHaveNewLeader(partition: Partition, proof: LeadershipProof = 'followers'): boolean {
     if (!this.mayBeFenced) return false
-    return [...isr, ...eligibleLeaderReplicas].some(
-      (id) => !this.isSelf(id) && (needsLease || !this.isFollowing(id)),
-    )
+    const { replicas, isr, eligibleLeaderReplicas } = partition.image
+    const others = replicas.filter((id) => !this.isSelf(id))
+    const absent = proof === 'lease' ? others : others.filter((id) => !this.isFollowing(id, partition))
+    if (!absent.some((id) => isr.includes(id) || eligibleLeaderReplicas.includes(id))) return false
+    if (absent.length === others.length && proof !== 'min-isr') return true
+    // A reassignment may have completed, and the minimum is at most the number of replicas.
+    const remaining = replicas.length - partition.image.removingReplicas.length
+    return absent.length >= Math.min(partition.settings.minInsyncReplicas, remaining)
   }
 
   /**

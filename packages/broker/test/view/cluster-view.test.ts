@@ -87,3 +87,30 @@ describe('clients', () => {
     ])
   })
 })
+
+it.each([
+  // replicas, min.insync.replicas, followers, replicas being removed, the proofs that fail
+  [3, 1, [1, 2], [], ['lease']],
+  [3, 2, [1], [], ['lease']],
+  [3, 1, [1], [], ['lease', 'followers', 'min-isr']],
+  [3, 2, [], [], ['lease', 'followers', 'min-isr']],
+  [3, 2, [1], [0, 1], ['lease', 'followers', 'min-isr']],
+  [2, 2, [], [], ['lease', 'followers']],
+  [1, 1, [], [], []],
+])(
+  'without a lease, a leader of %i replicas with minimum %i and followers %j, which removes %j, lacks the proofs %j',
+  (count, minInsyncReplicas, followers, removing, expected) => {
+    const { cluster } = rig()
+    const replicas = Array.from({ length: count }, (_, index) => SELF + index)
+    const removingReplicas = removing.map((index) => SELF + index)
+    const image = { replicas, isr: replicas, eligibleLeaderReplicas: [], removingReplicas }
+    const failing = () =>
+      ['lease', 'followers', 'min-isr'].filter((proof) =>
+        cluster.mayHaveNewLeader({ image, settings: { minInsyncReplicas } }, proof),
+      )
+    cluster.isFollowing = (id) => followers.includes(id - SELF)
+    expect(failing()).toEqual([])
+    cluster.isLeaseOver = () => true
+    expect(failing()).toEqual(expected)
+  },
+)

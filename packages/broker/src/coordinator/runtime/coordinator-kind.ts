@@ -7,6 +7,7 @@ import type { CoreEffect, CoreEvent, Now, TopicsView } from '@millrace/coordinat
 import type { RequestContext } from '@millrace/net'
 import type { Deadlines, Partition } from '@millrace/partition'
 import type { ApiName, ErrorCode } from '@millrace/protocol'
+import type { LeadershipProof } from '../../view/cluster-view.ts'
 import type { RecordCodec } from './coordinator-records.ts'
 import type { CoreTask, TaskOwner } from './coordinator-task.ts'
 import type { TopicLayout } from './coordinator-topic.ts'
@@ -53,6 +54,8 @@ export interface CoordinatorKind<T extends CoordinatorTypes> {
   callOf(request: T['call']['request'], context: RequestContext, connectionId: number): T['call']
   /** Adds to a call what can't be cloned. It runs on the coordinator's shard, just before the core gets the call. */
   completeCall?(call: T['call']): T['call']
+  /** What the coordinator needs to serve this API without a lease. Default: `followers`. */
+  proofFor?(api: T['call']['request']['api']): LeadershipProof
   /** The response to a request that failed as a whole. */
   refusal(request: T['call']['request'], errorCode: ErrorCode): T['response']
   /** Translates a partition's error, or a timeout, into the error that clients of this API expect. */
@@ -71,5 +74,5 @@ export interface CoordinatorDependencies {
   /** A core has loaded its state, which no budget could refuse. */
   onLoaded?(): void
   /** Whether another broker may lead this partition by now. */
-  mayHaveNewLeader(partition: Partition): boolean
+  mayHaveNewLeader(partition: Partition, proof?: LeadershipProof): boolean
 }

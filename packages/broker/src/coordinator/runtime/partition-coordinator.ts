@@ -119,7 +119,7 @@ export class PartitionCoordinator<T extends CoordinatorTypes> implements Partiti
     if (call === undefined) return
     if (errorCode !== ErrorCode.NONE) this.#refuse(requestId, errorCode)
     // A successor may have newer offsets, members and epochs. Even a refusal by the old state could be wrong, and fatal.
-    else if (this.#dependencies.mayHaveNewLeader(this.#partition))
+    else if (this.#dependencies.mayHaveNewLeader(this.#partition, this.#kind.proofFor?.(call.request.api)))
       this.#refuse(requestId, ErrorCode.COORDINATOR_NOT_AVAILABLE)
     else this.#step({ kind: 'request', requestId, ...(this.#kind.completeCall?.(call) ?? call) })
   }

@@ -6,7 +6,7 @@
  */
 import type { ConnectedContext, Connection, RequestContext } from '@millrace/net'
 import { NO_NODE, NO_OFFSET } from '@millrace/base'
-import type { Clock, NodeId } from '@millrace/base'
+import type { NodeId } from '@millrace/base'
 import { ErrorCode, LateAnswer } from '@millrace/protocol'
 import type { NoResponse, RequestOf } from '@millrace/protocol'
 import { Partition } from '@millrace/partition'
@@ -22,9 +22,15 @@ type Answer = FetchResponse | NoResponse
 export interface ReplicaServingOptions extends ReplicaSessionDependencies {
   readonly topics: TopicTable
   readonly clusterId: string
-  readonly clock: Clock
-  readonly cluster: Pick<ClusterView, 'ports' | 'image'>
+  readonly cluster: Pick<ClusterView, 'ports' | 'image' | 'standing'>
   readonly isDraining: () => boolean
+}
+
+interface Asking {
+  readonly firstMs: number
+  lastMs: number
+  takesReaders: boolean
+  reachesController: boolean
 }
 
 const NO_RECORDS = Buffer.alloc(0)
@@ -40,7 +46,7 @@ export class ReplicaServing {
   readonly #options: ReplicaServingOptions
   readonly #sessions = new Map<Connection, ReplicaSession>()
   /** The first and last request of each follower since its last silence. */
-  readonly #asking = new Map<NodeId, { readonly firstMs: number; lastMs: number; takesReaders: boolean }>()
+  readonly #asking = new Map<NodeId, Asking>()
 
   constructor(options: ReplicaServingOptions) {
     this.#options = options
@@ -56,7 +62,7 @@ export class ReplicaServing {
     // A copy of a cluster has the same topics, and its brokers may still dial the original's addresses.
     if (request.clusterId !== null && request.clusterId !== this.#options.clusterId)
       return { errorCode: ErrorCode.INCONSISTENT_CLUSTER_ID, responses: [] }
-    this.#noteRequest(request.replicaState.replicaId, request.takesReaders)
+    this.#noteRequest(request)
     const session = this.#sessionOf(context.connection)
     session.onRequest(request.maxBytes)
     for (const { topicId, partitions } of request.forgottenTopicsData) {
@@ -76,11 +82,19 @@ export class ReplicaServing {
     return answer
   }
 
-  /** Whether the broker keeps sending requests. */
-  isFollowing(id: NodeId): boolean {
+  /** See `ClusterView.isFollowing`. */
+  isFollowing(id: NodeId, partition?: Partition): boolean {
+    const { clock, cluster } = this.#options
     const asking = this.#asking.get(id)
     if (asking === undefined || asking.lastMs - asking.firstMs < ASKING_MIN_MS) return false
-    return this.#options.clock.monoMs() - asking.lastMs <= SILENCE_MAX_MS
+    const sinceMs = clock.monoMs() - SILENCE_MAX_MS
+    if (asking.lastMs < sinceMs) return false
+    // A controller that runs fences this broker when its session ends, and the follower's silence would show that too late.
+    if (asking.reachesController && cluster.standing !== 'in-session') return false
+    if (partition === undefined) return true
+    for (const session of this.#sessions.values())
+      if (session.isFetching(id, partition.replica, sinceMs)) return true
+    return false
   }
 
   /** Whether the broker's last request is recent, and said that it serves the consumers of its rack. */
@@ -100,7 +114,7 @@ export class ReplicaServing {
   }
 
   /** Only registered brokers are noted, so that made-up ids take no memory. */
-  #noteRequest(id: NodeId, takesReaders: boolean): void {
+  #noteRequest({ replicaState: { replicaId: id }, takesReaders, reachesController }: FetchRequest): void {
     const { cluster, clock } = this.#options
     if (!cluster.image.brokers.has(id)) return
     const nowMs = clock.monoMs()
@@ -108,7 +122,8 @@ export class ReplicaServing {
     if (asking !== undefined && nowMs - asking.lastMs <= SILENCE_MAX_MS) {
       asking.lastMs = nowMs
       asking.takesReaders = takesReaders
-    } else this.#asking.set(id, { firstMs: nowMs, lastMs: nowMs, takesReaders })
+      asking.reachesController = reachesController
+    } else this.#asking.set(id, { firstMs: nowMs, lastMs: nowMs, takesReaders, reachesController })
   }
 
   #sessionOf(connection: Connection): ReplicaSession {

@@ -8,7 +8,7 @@
  * goes into the next. Replicas that catch up never exceed their part of a response. Once the connection is gone, no fetch
  * waits in any replica.
  */
-import type { BufferPool, LeaderEpoch, NodeId, Timers, Uuid } from '@millrace/base'
+import type { BufferPool, Clock, LeaderEpoch, NodeId, Timers, Uuid } from '@millrace/base'
 import { NO_OFFSET } from '@millrace/base'
 import type { ConnectedContext, Connection } from '@millrace/net'
 import { ErrorCode } from '@millrace/protocol'
@@ -31,6 +31,7 @@ type TopicResponse = FetchResponse['responses'][number]
 export type PartitionResponse = TopicResponse['partitions'][number]
 
 export interface ReplicaSessionDependencies {
+  readonly clock: Clock
   readonly timers: Timers
   readonly deadlines: Deadlines
   readonly pool: BufferPool
@@ -91,6 +92,9 @@ export class ReplicaSession implements ReplicaFetchWaiter {
   readonly #onAbsent: (waited: boolean) => void
   /** Fetches by partition, until they are answered, dropped or replaced. */
   readonly #fetches = new PartitionMap<{ readonly fetch: SessionFetch; isReplied: boolean }>()
+  /** When each replica's last fetch was served. The follower sends the next one after it has stored the records. */
+  readonly #servedAtMs = new WeakMap<ServingReplica, number>()
+  #followerId: NodeId | null = null
   #ready: Ready[] = []
   /** Replies for replicas that lack committed records. Such replicas are not in sync, whatever the ISR says. */
   #catchingUp: Ready[] = []
@@ -120,7 +124,15 @@ export class ReplicaSession implements ReplicaFetchWaiter {
     this.#cancelAbsence()
   }
 
+  /** Whether a fetch of this follower waits at the replica, or was served since `sinceMs`. */
+  isFetching(followerId: NodeId, replica: ServingReplica, sinceMs: number): boolean {
+    if (followerId !== this.#followerId) return false
+    if (this.#fetches.get(replica)?.isReplied === false) return true
+    return (this.#servedAtMs.get(replica) ?? -Infinity) >= sinceMs
+  }
+
   expect(fetch: SessionFetch): void {
+    this.#followerId = fetch.replicaId
     this.#fetches.set(fetch.replica, { fetch, isReplied: false })
   }
 
@@ -134,6 +146,7 @@ export class ReplicaSession implements ReplicaFetchWaiter {
     if (known === undefined) return
     this.#fetches.delete(partition)
     const { replica, replicaId, fetchId } = known.fetch
+    this.#servedAtMs.delete(replica)
     if (!known.isReplied) replica.onReplicaFetchDropped(replicaId, fetchId)
   }
 
@@ -141,6 +154,7 @@ export class ReplicaSession implements ReplicaFetchWaiter {
     const known = this.#fetches.get(replica)
     if (known?.fetch.replica !== replica || known.fetch.fetchId !== fetchId) return
     known.isReplied = true
+    if (reply.kind !== 'error') this.#servedAtMs.set(replica, this.#dependencies.clock.monoMs())
     const { fetch } = known
     const enqueue = (): void => {
       const queue = isCatchUp(reply) ? this.#catchingUp : this.#ready

@@ -153,6 +153,7 @@ export class SessionRig {
     this.time = time
     this.session = new ReplicaSession(
       {
+        clock: this.time,
         timers: this.time,
         deadlines: new Deadlines(this.time, this.time),
         pool: new BufferPool({ maxPooledBytes: 1 << 20 }),

@@ -39,6 +39,8 @@ export interface LeaderLinkOptions {
   readonly pool: BufferPool
   /** Whether leaders may send the consumers of this broker's rack here. Default: false. */
   readonly takesReaders?: () => boolean
+  /** Whether a controller has just accepted a heartbeat of this broker. Default: false. */
+  readonly reachesController?: () => boolean
   /** The leader's current address; null if it has none. */
   endpoint(): Endpoint | null
   /** `response` is valid only during the call. It is null if no response arrived. */
@@ -256,6 +258,7 @@ export class LeaderLink {
           forgottenTopicsData,
           flushReports,
           takesReaders: this.#options.takesReaders?.(),
+          reachesController: this.#options.reachesController?.(),
         },
         { timeoutMs: SILENCE_MAX_MS, onProgress: () => this.#giveSignOfLife(connection) },
       )

@@ -20,6 +20,8 @@ export interface ReplicaFetcherOptions {
   readonly pool: BufferPool
   /** Whether leaders may send the consumers of this broker's rack here. Default: false. */
   readonly takesReaders?: () => boolean
+  /** Whether a controller has just accepted a heartbeat of this broker. Default: false. */
+  readonly reachesController?: () => boolean
   /** The broker's quota for fetching. */
   readonly quota: ReplicationQuota
   /** Called when a leader is most likely dead, or turns out to be alive. */
