@@ -1,5 +1,5 @@
 /** Folders in which `__transaction_state` and other partitions are from different moments, as in a copy of a running broker. */
-import { cpSync, mkdtempSync, rmSync } from 'node:fs'
+import { cpSync, mkdtempSync, readFileSync, rmSync, truncateSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -54,6 +54,13 @@ function keep(moment: string): void {
   for (const name of [STATE, ...DATA]) cpSync(join(live, name), join(root, moment, name), { recursive: true })
 }
 
+function dropLastBatch(path: string): void {
+  const bytes = readFileSync(path)
+  let last = 0
+  for (let at = 0; at < bytes.length; at += 12 + bytes.readInt32BE(at + 8)) last = at
+  truncateSync(path, last)
+}
+
 /** Without checkpoints, no log is known to lack records. */
 function mixed(stateMoment: string, dataMoment: string): string {
   const folder = join(root, `copy-${copies++}`)
@@ -104,6 +111,25 @@ beforeAll(async () => {
     await node.commit()
     keep(`${value} done`)
   }
+  // The older protocol keeps the epoch from one transaction to the next.
+  for (const value of ['e', 'f']) {
+    const { transactionalId, producerId, producerEpoch } = node.producer
+    const added = {
+      v3AndBelowTransactionalId: transactionalId,
+      v3AndBelowProducerId: producerId,
+      v3AndBelowProducerEpoch: producerEpoch,
+      v3AndBelowTopics: [{ name: 'orders', partitions: [0] }],
+    }
+    await node.producer.ask('AddPartitionsToTxn', added, 3)
+    expect(await node.producer.produce('orders', 0, value, 9)).toBe('NONE')
+    keep(`${value} open`)
+    expect(await node.producer.end(value === 'f', 3)).toBe('NONE')
+    await vi.waitFor(async () => expect(await node.producer.state()).toContain('Complete'), 30_000)
+  }
+  keep('f decided')
+  dropLastBatch(join(root, 'f decided', STATE, `${'0'.repeat(20)}.log`))
+  expect(await node.producer.produce('orders', 0, 'g', 12)).toBe('NONE')
+  keep('g open')
 }, 120_000)
 afterAll(() => rmSync(root, { recursive: true }))
 
@@ -111,6 +137,9 @@ test.each([
   ['a done', 'd done', 'payments would be reset', 4, 'abcdz'],
   ['before', 'b open', 'No coordinator knows producer', 1, 'az'],
   ['b done', 'b open', '__consumer_offsets-0 from offset 3 would be committed', 2, 'abz'],
+  ['f decided', 'e open', 'orders-0 from offset 8 would be aborted', 4, 'abcdz'],
+  ['f open', 'e open', 'orders-0 from offset 8 would be aborted', 4, 'abcdz'],
+  ['f decided', 'g open', 'orders-0 from offset 12 would be aborted', 4, 'abcdfz'],
 ])(
   'a transactional id works at once, and nothing hangs, with its state from "%s" and partitions from "%s"',
   async (stateMoment, dataMoment, line, offset, values) => {
@@ -131,6 +160,15 @@ test('a state that also ends below its recovery point is repaired in the same ru
   expect(await resume(folder)).toEqual([3, 'abcz'])
 }, 120_000)
 
-test.each(['b open', 'b done'])('logs that are all from "%s" need no repair', async (moment) => {
-  expect(await repair(mixed(moment, moment), '--execute')).toBe('No log is known to lack records.\n')
-})
+test.each(['b open', 'b done', 'e open', 'f open'])(
+  'logs that are all from "%s" need no repair',
+  async (moment) => {
+    expect(await repair(mixed(moment, moment), '--execute')).toBe('No log is known to lack records.\n')
+  },
+)
+
+test('a decided commit of the older protocol still reaches a partition that lacks only its marker', async () => {
+  const folder = mixed('f decided', 'f open')
+  expect(await repair(folder, '--execute')).toBe('No log is known to lack records.\n')
+  expect(await resume(folder)).toEqual([4, 'abcdfz'])
+}, 120_000)

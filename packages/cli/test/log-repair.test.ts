@@ -4,6 +4,7 @@ import {
   mkdtempSync,
   readdirSync,
   readFileSync,
+  renameSync,
   rmSync,
   statSync,
   truncateSync,
@@ -237,3 +238,51 @@ test('a controller that is one of several keeps its damaged metadata log', async
   expect([code, stderr]).toEqual([1, expect.stringContaining('empty data folder')])
   expect(contentsOf(join(data, '__cluster_metadata-0'))).toEqual(before)
 }, 180_000)
+
+test.each([
+  ['', []],
+  ['', ['orders-0', '__cluster_metadata-0']],
+  ['orders-0', []],
+  ['__cluster_metadata-0', []],
+])(
+  'a loss is shown and accepted after a failed sync of "%s", with %j still renamed',
+  async (marked, renamed) => {
+    const folder = mixed('orders-0')
+    writeFileSync(join(folder, marked, 'sync-failed'), 'x\n')
+    for (const name of renamed) renameSync(join(folder, name), join(folder, `${name}.renamed`))
+    const before = contentsOf(folder)
+    const found = { partitions: [{ ...ORDERS, lost: [{ firstOffset: 3, lastOffset: 5 }] }], metadata: null }
+    expect(await repair(folder)).toMatchObject(found)
+    expect(contentsOf(folder)).toEqual(before)
+    expect(await repair(folder, '--execute')).toMatchObject(found)
+    await using server = await start(folder)
+    await send(server.bootstrap, ['g'])
+    expect(await readOrders(server.bootstrap)).toEqual(['0a', '1b', '2c', '6g'])
+  },
+  120_000,
+)
+
+/** Removes the second batch, as Kafka's compaction would. */
+function withGap(folder: string): string {
+  const path = join(folder, 'orders-0', SEGMENT)
+  const bytes = readFileSync(path)
+  const size = bytes.length / 6
+  writeFileSync(path, Buffer.concat([bytes.subarray(0, size), bytes.subarray(2 * size)]))
+  return folder
+}
+
+test("a gap is no loss if the broker's own configuration compacts the topic", async () => {
+  const folder = withGap(mixed())
+  expect(await repair(folder)).toMatchObject({ partitions: [ORDERS] })
+  expect(await repair(folder, '--set', 'log.cleanup.policy=compact')).toMatchObject({ partitions: [] })
+})
+
+test("a gap is no loss if the cluster's default compacts the topic", async () => {
+  const folder = mixed()
+  {
+    await using server = await start(folder)
+    await using admin = new Admin({ bootstrap: server.bootstrap, ...PATIENT })
+    await admin.alterConfigs([{ type: 'broker', name: '', set: { 'log.cleanup.policy': 'compact' } }])
+  }
+  expect(await repair(withGap(folder))).toMatchObject({ partitions: [] })
+}, 120_000)

@@ -12,7 +12,7 @@ export { LinearPattern } from './pattern/linear-pattern.ts'
 export { PatternError } from './pattern/pattern-parser.ts'
 export { transactionRefusal } from './transactions/decision.ts'
 export type * from './transactions/message.ts'
-export { findStrandedProducers } from './transactions/stranded-producers.ts'
+export { findStrandedProducers, replayCoordinatedId } from './transactions/stranded-producers.ts'
 export type { CoordinatedId, PartitionProducer, StrandedProducer } from './transactions/stranded-producers.ts'
 export { TransactionCoordinator } from './transactions/transaction-coordinator.ts'
 export {

@@ -108,8 +108,8 @@ export const clusterMutants: readonly Mutant[] = [
       },
       {
         file: 'packages/broker/src/view/cluster-view.ts',
-        find: "const isReplaced = this.standing === 'replaced' && ",
-        replace: 'const isReplaced = replicas.length === 0 && ',
+        find: "this.standing === 'replaced' &&",
+        replace: 'replicas.length === 0 &&',
       },
     ],
   },

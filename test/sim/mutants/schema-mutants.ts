@@ -97,7 +97,7 @@ export const schemaMutants: readonly Mutant[] = [
     trap: 0,
     foundBy: 'scenario registry-fenced',
     title: 'a fenced leader takes recent fetches as proof that it still leads',
-    edits: [{ file: FETCH, find: 'this.#asksForEnd && topic === SCHEMAS_TOPIC', replace: 'false' }],
+    edits: [{ file: FETCH, find: 'this.#asksForEnd && partition.topic === SCHEMAS_TOPIC', replace: 'false' }],
   },
   {
     id: 'registry-misses-election',

@@ -1,4 +1,4 @@
-/** Reads the records of a coordinator's log on a stopped broker. */
+/** Reads the records of a log on a stopped broker. */
 import { BufferPool } from '@millrace/base'
 import type { Offset } from '@millrace/base'
 import { isBatchError, readRecords, RecordBatchView } from '@millrace/record'
@@ -10,6 +10,13 @@ type OnRecord = (key: Uint8Array | null, value: Uint8Array | null) => void
 
 /** Leaves markers out, and stops where the log is damaged. @throws DiskError */
 export function readStoredRecords(log: Log, onRecord: OnRecord): void {
+  readStoredBatches(log, ({ isControl, bytes, position }) => {
+    if (!isControl) readBatch(bytes, position, onRecord)
+  })
+}
+
+/** Stops where the log is damaged. The view is valid only during the call. @throws DiskError */
+export function readStoredBatches(log: Log, onBatch: (batch: RecordBatchView) => void): void {
   const pool = new BufferPool({ maxPooledBytes: READ_BYTES })
   const { logStartOffset, logEndOffset: endOffset } = log
   for (let offset = logStartOffset; offset < endOffset;) {
@@ -18,7 +25,7 @@ export function readStoredRecords(log: Log, onRecord: OnRecord): void {
     if (read.kind !== 'ok' || read.records.length === 0) return
     const batch = new RecordBatchView(read.records)
     for (let position = 0; position < read.records.length; position = batch.end)
-      if (!batch.at(read.records, position).isControl) readBatch(read.records, position, onRecord)
+      onBatch(batch.at(read.records, position))
     offset = (batch.lastOffset + 1) as Offset
     read.release()
   }

@@ -1,12 +1,12 @@
 /** The transactional ids and producers in the logs of a stopped broker, and the batches that make them agree again. */
 import type { LeaderEpoch, ProducerEpoch, ProducerId, TimestampMs } from '@millrace/base'
-import { findStrandedProducers } from '@millrace/coordinator'
+import { findStrandedProducers, replayCoordinatedId } from '@millrace/coordinator'
 import type { CoordinatedId, PartitionProducer, StrandedProducer } from '@millrace/coordinator'
 import { type MetadataImage, TRANSACTIONS_TOPIC } from '@millrace/metadata'
 import { decodeTransactionRecord, encodeTransactionRecord } from '@millrace/protocol'
 import { buildEndTxnBatch, RecordBatchBuilder } from '@millrace/record'
-import { type Log, partitionFolderName, type TopicPartition } from '@millrace/storage'
-import { readStoredRecords } from './stored-records.ts'
+import { type Log, type LogLoss, partitionFolderName, type TopicPartition } from '@millrace/storage'
+import { readStoredBatches, readStoredRecords } from './stored-records.ts'
 
 export interface PartitionAppend extends TopicPartition {
   readonly batches: readonly Buffer[]
@@ -30,10 +30,10 @@ export class StoredTransactions {
   }
 
   /** Replaces what an earlier call read from this partition. Ignores a log that the metadata lacks. @throws DiskError */
-  read({ topic, partition }: TopicPartition, log: Log): void {
+  read({ topic, partition }: TopicPartition, log: Log, loss: LogLoss | null): void {
     const registration = this.#image.topics.byId(log.topicId)?.partitions[partition]
     if (registration === undefined) return
-    const producers = log.producers.map((entry) => ({ ...entry, topic, partition }))
+    const producers = readProducers(log, loss).map((entry) => ({ ...entry, topic, partition }))
     this.#producers.set(partitionFolderName(topic, partition), producers)
     if (topic === TRANSACTIONS_TOPIC) this.#ids.set(partition, readIds(log, registration.leaderEpoch))
   }
@@ -74,6 +74,28 @@ export class StoredTransactions {
   }
 }
 
+function readProducers(
+  log: Log,
+  loss: LogLoss | null,
+): readonly Omit<PartitionProducer, keyof TopicPartition>[] {
+  if (log.oldestOpenTransaction === null) return log.producers
+  const markersMs = new Map<ProducerId, number>()
+  readStoredBatches(log, ({ isControl, producerId, maxTimestamp }) => {
+    if (isControl) markersMs.set(producerId, maxTimestamp)
+  })
+  const undecided = new Set(
+    loss?.transactions.flatMap(({ producerId, marker }) => (marker === null ? producerId : [])),
+  )
+  const isCompacted = log.config.cleanupPolicy.includes('compact')
+  return log.producers.map((entry) => {
+    const lastMarkerMs = markersMs.get(entry.producerId)
+    const mayBeDeleted = isCompacted || (lastMarkerMs === undefined && log.logStartOffset > 0)
+    // A deleted marker came before the producer's last batch. Only that batch's own timestamp says when that was.
+    const deletedUntilMs = mayBeDeleted ? entry.lastTimestamp : undefined
+    return { ...entry, lastMarkerMs, deletedUntilMs, mayLackMarker: undecided.has(entry.producerId) }
+  })
+}
+
 function readIds(log: Log, coordinatorEpoch: LeaderEpoch): Map<string, CoordinatedId> {
   const ids = new Map<string, CoordinatedId>()
   readStoredRecords(log, (key, value) => {
@@ -81,7 +103,11 @@ function readIds(log: Log, coordinatorEpoch: LeaderEpoch): Map<string, Coordinat
     if ('kind' in record) return
     const { transactionalId, value: state } = record
     if (state === null) ids.delete(transactionalId)
-    else ids.set(transactionalId, { transactionalId, state, coordinatorEpoch })
+    else
+      ids.set(
+        transactionalId,
+        replayCoordinatedId(ids.get(transactionalId), { transactionalId, state, coordinatorEpoch }),
+      )
   })
   return ids
 }

@@ -1,27 +1,34 @@
 import type { FolderRepair, PartitionRepair } from '@millrace/server'
 import type { LogLoss } from '@millrace/storage'
+import { addConfigOptions, configSources, type NodeOptions, nodeSettings } from '../options/node-options.ts'
 import { CliError } from '../program/cli-error.ts'
 import { defineCommand } from '../program/command.ts'
 import { plainJson, plainText } from '../terminal/plain-text.ts'
 import { plural } from '../terminal/units.ts'
 
-interface Options {
+interface Options extends NodeOptions {
   readonly execute?: true
 }
 
 export default defineCommand<Options>({
-  examples: ['millrace log repair ./data', 'millrace log repair ./data --execute'],
+  examples: ['millrace log repair ./data', 'millrace log repair ./data --config server.properties --execute'],
 
   configure(command) {
     command
       .argument('<dir>', 'data folder of a stopped node')
       .option('--execute', 'accept the loss; without this option, only show it')
+    addConfigOptions(command)
   },
 
   async run({ args: [folder = ''], options, output }) {
     const executed = options.execute === true
     const { repairDataFolder, StartupError } = await import('@millrace/server')
-    const repair = await repairDataFolder(folder, executed).catch((error: unknown) => {
+    // A shell's other MILLRACE_ variables need not be a valid configuration, and must not prevent a repair.
+    const { MILLRACE_LOG_CLEANUP_POLICY } = process.env
+    const hasConfig = options.config !== undefined || options.kafkaImage === true
+    const given = hasConfig ? configSources(options) : { environment: { MILLRACE_LOG_CLEANUP_POLICY } }
+    const sources = { ...given, flags: nodeSettings(options, 'text', []) }
+    const repair = await repairDataFolder(folder, executed, sources).catch((error: unknown) => {
       throw error instanceof StartupError ? new CliError(error.code, error.message, error.hint) : error
     })
     const { partitions, metadata, hasLostProducerIds } = repair
@@ -124,7 +131,12 @@ function consequences(repair: PartitionRepair, isDone: boolean, endsTransactions
     ...repair.groups.map(
       ({ group, offset }) => `The group ${plainText(group)} has committed offset ${offset}.`,
     ),
-    ...(open === null || endsTransactions
+    ...repair.transactions.flatMap(({ producerId, firstOffset, marker }) =>
+      marker === null
+        ? []
+        : `The marker of producer ${producerId} may be lost. Its records from offset ${firstOffset} to ${marker.offset - 1} ${isDone ? 'are' : 'would be'} ${marker.type === 'commit' ? 'committed' : 'aborted'}.`,
+    ),
+    ...(open === null || endsTransactions || repair.isOnlyReplica
       ? []
       : [
           `Producer ${open.producerId} has a transaction open from offset ${open.firstOffset}. If its marker is lost, it hangs: see \`millrace transaction list\`.`,

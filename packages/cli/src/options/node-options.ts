@@ -65,8 +65,17 @@ export function addGeneralNodeOptions(command: Command): Command {
 
 /** The options that a check of the configuration shares with a running node. */
 export function addSourceOptions(command: Command): Command {
+  return addConfigOptions(
+    command.option(
+      '--allow-insecure',
+      'accept connections from other machines without encryption (allow.insecure)',
+    ),
+  )
+}
+
+/** The options that say where a node's configuration comes from. */
+export function addConfigOptions(command: Command): Command {
   return command
-    .option('--allow-insecure', 'accept connections from other machines without encryption (allow.insecure)')
     .option('--config <file>', "YAML file with keys and values, or Kafka's server.properties")
     .option(
       '--kafka-image',

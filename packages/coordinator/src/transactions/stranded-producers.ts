@@ -5,7 +5,7 @@
  * The way out is to end all transactions of such a producer and to delete its transactional id. The id then comes back
  * with a new producer id, which no partition knows.
  */
-import { isCommitted, isOpen, RAISING_VERSION, Status } from './transaction-state.ts'
+import { isCommitted, isCurrent, isOpen, RAISING_VERSION, Status } from './transaction-state.ts'
 import type { Producer, TransactionState } from './transaction-state.ts'
 
 /** What one partition knows of a producer. */
@@ -16,6 +16,12 @@ export interface PartitionProducer extends Producer {
   readonly coordinatorEpoch: number
   /** Offset at which the open transaction began; −1 if none is open. */
   readonly currentTxnFirstOffset: number
+  /** The time of its last marker that is still in the log. */
+  readonly lastMarkerMs?: number | undefined
+  /** Its markers up to this time may have been deleted by retention or compaction. */
+  readonly deletedUntilMs?: number | undefined
+  /** The log has lost offsets since the open transaction began. */
+  readonly mayLackMarker?: boolean
 }
 
 export interface CoordinatedId {
@@ -23,6 +29,8 @@ export interface CoordinatedId {
   readonly state: TransactionState
   /** Leader epoch of the id's partition of `__transaction_state`. */
   readonly coordinatorEpoch: number
+  /** When the last abort in the state's epoch was decided, by topic and partition. */
+  readonly abortedMs?: Map<string, Map<number, number>>
 }
 
 export interface StrandedProducer {
@@ -38,6 +46,21 @@ export interface StrandedProducer {
   }[]
 }
 
+/** Replays the next record of a transactional id. The result takes over the maps of `before`. */
+export function replayCoordinatedId(before: CoordinatedId | undefined, next: CoordinatedId): CoordinatedId {
+  const { state } = next
+  const kept = before !== undefined && isCurrent(before.state, state) ? before.abortedMs : undefined
+  const abortedMs = kept ?? new Map<string, Map<number, number>>()
+  if (state.transactionStatus === Status.PrepareAbort && state.clientTransactionVersion < RAISING_VERSION) {
+    for (const { topic, partitionIds } of state.transactionPartitions ?? []) {
+      const times = abortedMs.get(topic) ?? new Map<number, number>()
+      for (const partition of partitionIds) times.set(partition, state.transactionLastUpdateTimestampMs)
+      abortedMs.set(topic, times)
+    }
+  }
+  return { ...next, abortedMs }
+}
+
 /** Both lists must cover the whole cluster. */
 export function findStrandedProducers(
   ids: readonly CoordinatedId[],
@@ -49,7 +72,7 @@ export function findStrandedProducers(
     if (entries.every((entry) => agrees(id, entry))) return []
     const transactions = entries.filter(hasOpenTransaction).map((entry) => {
       const { topic, partition, currentTxnFirstOffset: firstOffset } = entry
-      const isCommit = id !== undefined && isCommitted(id.state) && describes(id.state, entry)
+      const isCommit = id !== undefined && isCommitted(id.state) && describes(id, entry)
       return { topic, partition, firstOffset, outcome: isCommit ? ('commit' as const) : ('abort' as const) }
     })
     return [{ producerId, transactionalId: id?.transactionalId ?? null, transactions }]
@@ -60,7 +83,7 @@ function agrees(id: CoordinatedId | undefined, entry: PartitionProducer): boolea
   if (id === undefined) return !hasOpenTransaction(entry)
   const { state, coordinatorEpoch } = id
   if (entry.producerEpoch > state.producerEpoch || entry.coordinatorEpoch > coordinatorEpoch) return false
-  return !hasOpenTransaction(entry) || (isOpen(state) && describes(state, entry))
+  return !hasOpenTransaction(entry) || (isOpen(state) && describes(id, entry))
 }
 
 function hasOpenTransaction({ currentTxnFirstOffset }: PartitionProducer): boolean {
@@ -68,13 +91,33 @@ function hasOpenTransaction({ currentTxnFirstOffset }: PartitionProducer): boole
 }
 
 /** Whether the state is that of the transaction which the partition has open. */
-function describes(state: TransactionState, { topic, partition, producerEpoch }: PartitionProducer): boolean {
+function describes(id: CoordinatedId, entry: PartitionProducer): boolean {
+  const { state } = id
+  const { topic, partition, producerEpoch } = entry
   const isDecided = state.transactionStatus !== Status.Ongoing
   const hasRaisedEpoch = isDecided && state.clientTransactionVersion >= RAISING_VERSION
   if (producerEpoch !== state.producerEpoch - (hasRaisedEpoch ? 1 : 0)) return false
   // A complete state lists no partitions, and in the older protocol many transactions share an epoch.
   if (!isOpen(state)) return hasRaisedEpoch
+  if (!hasRaisedEpoch && mayCommitAnother(id, entry)) return false
   return (state.transactionPartitions ?? []).some(
     (listed) => listed.topic === topic && listed.partitionIds.includes(partition),
   )
+}
+
+/** Whether a commit from this state could reach an earlier or a later transaction of the same epoch. */
+function mayCommitAnother({ state, abortedMs }: CoordinatedId, entry: PartitionProducer): boolean {
+  const {
+    topic,
+    partition,
+    lastMarkerMs = -Infinity,
+    deletedUntilMs = -Infinity,
+    mayLackMarker = false,
+  } = entry
+  if (state.transactionStatus === Status.PrepareAbort) return false
+  // A marker is written after its decision, and both have their time from the same broker.
+  const lacksAbort =
+    Math.max(lastMarkerMs, deletedUntilMs) < (abortedMs?.get(topic)?.get(partition) ?? -Infinity)
+  const hasThisCommit = isCommitted(state) && lastMarkerMs >= state.transactionLastUpdateTimestampMs
+  return mayLackMarker || lacksAbort || hasThisCommit
 }

@@ -129,7 +129,7 @@ export const fetch = defineApi({
     /** The follower's broker serves the consumers of its rack at present. Not part of Kafka's schema. */
     takesReaders: bool({ versions: '17+', tag: 10_006, default: false, ignorable: true }),
     /** A controller has just accepted a heartbeat of the follower's broker. Not part of Kafka's schema. */
-    reachesController: bool({ versions: '17+', tag: 10_020, default: false, ignorable: true }),
+    reachesController: bool({ versions: '17+', tag: 10_040, default: false, ignorable: true }),
   },
   response: {
     throttleTimeMs: int32({ versions: '1+', default: 0, ignorable: true }),

@@ -8,7 +8,12 @@
  */
 import { resolve } from 'node:path'
 import type { LeaderEpoch, Logger, NodeId, Offset, ProducerId, TimestampMs, Uuid } from '@millrace/base'
-import type { MetadataImage } from '@millrace/metadata'
+import {
+  brokerConfigSources,
+  type ConfigEntries,
+  type MetadataImage,
+  resolveTopicConfig,
+} from '@millrace/metadata'
 import { acceptMetadataLoss, inspectMetadata, skipProducerIds } from '@millrace/metadata-log'
 import type { MetadataInspection } from '@millrace/metadata-log'
 import {
@@ -25,9 +30,17 @@ import {
 import type { Log, LogDirectory, LogLoss, MetaProperties, TopicPartition } from '@millrace/storage'
 import { GROUPS_TOPIC, isReplicaIn, readCommits, StoredTransactions } from '@millrace/broker'
 import type { PartitionAppend, StoredCommits, StrandedProducer } from '@millrace/broker'
+import { type ConfigSources, loadConfig } from '../config/load-config.ts'
 import { asFolderError } from '../startup/startup-failure.ts'
 import { openLogDirectory } from './node-folder.ts'
-import { listeningLogger, type RepairEnv, repairEnv, stoppedIdentity, whileLocked } from './stopped-folder.ts'
+import {
+  listeningLogger,
+  renewAfterFailedSync,
+  type RepairEnv,
+  repairEnv,
+  stoppedIdentity,
+  whileLocked,
+} from './stopped-folder.ts'
 
 export interface PartitionRepair extends TopicPartition, LogLoss {
   /** Null if the node's metadata lacks the partition or may be out of date. The log is then not repaired. */
@@ -55,6 +68,12 @@ export interface FolderRepair {
   readonly journalProblems: readonly { readonly message: string; readonly facts: object }[]
 }
 
+interface BrokerView {
+  readonly nodeId: NodeId
+  readonly image: MetadataImage
+  readonly staticEntries: ConfigEntries
+}
+
 interface Replica extends TopicPartition {
   readonly topicId: Uuid
 }
@@ -64,14 +83,22 @@ const COMMIT_AHEAD_MAX = 2 ** 31
 /** More than a controller gives out during any copy: a million blocks. Other brokers' logs may have higher ids than these. */
 export const SKIPPED_PRODUCER_IDS = 1e9
 
-/** @throws StartupError if the folder is in use, is not a node's, or can't be read or written */
-export async function repairDataFolder(dataDir: string, isAccepted: boolean): Promise<FolderRepair> {
+/**
+ * @param sources the broker's configuration, for the defaults of its topics
+ * @throws StartupError if the configuration is invalid, or the folder is in use, is not a node's, or can't be read or written
+ */
+export async function repairDataFolder(
+  dataDir: string,
+  isAccepted: boolean,
+  sources: ConfigSources = {},
+): Promise<FolderRepair> {
+  const { explicit } = await loadConfig(sources)
   const path = resolve(dataDir)
   const env = repairEnv()
   try {
     const identity = await stoppedIdentity(env, path)
-    if (!isAccepted) return await repairFolder(env, path, identity, false)
-    return await whileLocked(path, () => repairFolder(env, path, identity, true))
+    if (!isAccepted) return await repairFolder(env, path, identity, explicit, false)
+    return await whileLocked(path, () => repairFolder(env, path, identity, explicit, true))
   } catch (error) {
     throw asFolderError(error, path, false)
   }
@@ -82,14 +109,17 @@ async function repairFolder(
   env: RepairEnv,
   path: string,
   { nodeId, clusterId }: MetaProperties,
+  staticEntries: ConfigEntries,
   isAccepted: boolean,
 ): Promise<FolderRepair> {
   const trial = { ...env, disk: trialDisk(env.disk) }
   const folder = { dataDirectory: path, clusterId }
+  await renewAfterFailedSync(isAccepted ? env : trial, path)
   const inspection = await inspectMetadata(trial, folder)
+  const view = { nodeId, image: inspection.image, staticEntries }
   const metadata = metadataLossOf(inspection, nodeId)
   const journalProblems: FolderRepair['journalProblems'][number][] = []
-  const search = await StoppedBroker.open(trial, path, nodeId, inspection.image)
+  const search = await StoppedBroker.open(trial, path, view)
   await search.replayJournals(listeningLogger((facts, message) => journalProblems.push({ message, facts })))
   const commits: StoredCommits = new Map()
   const replicas = search.replicas()
@@ -97,21 +127,21 @@ async function repairFolder(
   const lossy: [Replica, PartitionRepair][] = []
   // Only the single voter's metadata counts after a loss. Other nodes get the lost changes back.
   const isImageCurrent = inspection.loss === null || isOnlyVoter(inspection, nodeId)
+  const hasAllLogs = isImageCurrent && isOnlyBroker(inspection.image, nodeId)
   const transactions = new StoredTransactions(inspection.image)
   let { nextProducerId } = inspection.image
   for (const replica of [...replicas.filter(isOfGroups), ...replicas.filter((each) => !isOfGroups(each))]) {
     const log = await search.openLog(replica)
     if (isOfGroups(replica)) readCommits(log, commits)
-    transactions.read(replica, log)
     for (const { producerId } of log.producers) nextProducerId = Math.max(nextProducerId, producerId + 1)
-    const found = search.examine(log, commits, isImageCurrent)
+    const found = search.examine(log, commits, isImageCurrent, hasAllLogs)
+    transactions.read(replica, log, found)
     if (found !== null) lossy.push([replica, found])
   }
   nextProducerId = Math.max(nextProducerId, transactions.nextProducerId)
   const isBehind = metadata !== null || nextProducerId > inspection.image.nextProducerId
   const hasLostProducerIds = isBehind && isOnlyVoter(inspection, nodeId)
   const shown = { metadata, hasLostProducerIds, journalProblems }
-  const hasAllLogs = isImageCurrent && isOnlyBroker(inspection.image, nodeId)
   const findStranded = (): StrandedProducer[] | null => (hasAllLogs ? transactions.stranded() : null)
   if (!isAccepted)
     return { partitions: lossy.map(([, found]) => found), strandedProducers: findStranded(), ...shown }
@@ -120,7 +150,7 @@ async function repairFolder(
   const known = lossy.filter(([, { otherReplicas }]) => otherReplicas !== null)
   const partitions = lossy.map(([, found]) => found).filter(({ otherReplicas }) => otherReplicas === null)
   const openBroker = async (): Promise<StoppedBroker> => {
-    const broker = await StoppedBroker.open(env, path, nodeId, inspection.image)
+    const broker = await StoppedBroker.open(env, path, view)
     await broker.replayJournals(env.log)
     return broker
   }
@@ -158,24 +188,21 @@ class StoppedBroker {
   readonly #directory: LogDirectory
   readonly #nodeId: NodeId
   readonly #image: MetadataImage
+  readonly #staticEntries: ConfigEntries
   #journals: LeftJournals | null = null
 
-  private constructor(env: RepairEnv, directory: LogDirectory, nodeId: NodeId, image: MetadataImage) {
+  private constructor(env: RepairEnv, directory: LogDirectory, { nodeId, image, staticEntries }: BrokerView) {
     this.#env = env
     this.#directory = directory
     this.#nodeId = nodeId
     this.#image = image
+    this.#staticEntries = staticEntries
   }
 
-  static async open(
-    env: RepairEnv,
-    path: string,
-    nodeId: NodeId,
-    image: MetadataImage,
-  ): Promise<StoppedBroker> {
+  static async open(env: RepairEnv, path: string, view: BrokerView): Promise<StoppedBroker> {
     // The step that meets a failed sync also gets its error.
     const directory = await openLogDirectory({ ...env, logger: env.log, path, onFailed: () => {} })
-    return new StoppedBroker(env, directory, nodeId, image)
+    return new StoppedBroker(env, directory, view)
   }
 
   async replayJournals(logger: Logger): Promise<void> {
@@ -208,13 +235,19 @@ class StoppedBroker {
     const folder = partitionFolderName(replica.topic, replica.partition)
     for (const journal of this.#journals?.unfinishedFor(folder) ?? [])
       await replayJournalInto(this.#env, this.#directory.path, journal, folder)
-    const isCompacted =
-      this.#image.configs.forTopic(replica.topic).get('cleanup.policy')?.includes('compact') === true
+    const sources = brokerConfigSources(this.#image, this.#nodeId, this.#staticEntries)
+    const topic = resolveTopicConfig(this.#image.configs.forTopic(replica.topic), sources)
+    const isCompacted = topic['cleanup.policy'].includes('compact') && !topic['remote.storage.enable']
     const config = { ...DEFAULT_LOG_CONFIG, ...(isCompacted && { cleanupPolicy: ['compact'] as const }) }
     return this.#directory.openLog({ ...replica, config })
   }
 
-  examine(log: Log, commits: StoredCommits, isImageCurrent: boolean): PartitionRepair | null {
+  examine(
+    log: Log,
+    commits: StoredCommits,
+    isImageCurrent: boolean,
+    hasAllLogs: boolean,
+  ): PartitionRepair | null {
     const folder = log.directory.slice(this.#directory.path.length + 1)
     const { topic, partition } = parsePartitionFolderName(folder)!
     const replicas = isImageCurrent
@@ -230,7 +263,7 @@ class StoppedBroker {
       (highest, { offset }) => (offset > highest ? offset : highest),
       this.#directory.highWatermark(topic, partition),
     )
-    const loss = findLoss(this.#env.disk, log, reached, isOnlyReplica)
+    const loss = findLoss(this.#env.disk, log, reached, isOnlyReplica, hasAllLogs)
     if (loss === null) return null
     const groups = committed.filter(({ offset }) => offset > loss.soundEndOffset)
     return { topic, partition, ...loss, otherReplicas, groups, openTransaction: openIn(log), asideFiles: [] }
@@ -273,7 +306,7 @@ class StoppedBroker {
     const { topic, partition } = replica
     const log = await this.openLog(replica)
     const asideFiles = await acceptLoss(this.#env.disk, log, found)
-    transactions.read(replica, log)
+    transactions.read(replica, log, found)
     const highWatermark = Math.min(directory.highWatermark(topic, partition), log.logEndOffset) as Offset
     directory.setHighWatermark(topic, partition, highWatermark)
     await settled((done) => log.close(done))

@@ -33,7 +33,13 @@ import { StartupError } from '../startup/startup-error.ts'
 import { asFolderError } from '../startup/startup-failure.ts'
 import { SKIPPED_PRODUCER_IDS } from './folder-repair.ts'
 import { openLogDirectory } from './node-folder.ts'
-import { type RepairEnv, repairEnv, stoppedIdentity, whileLocked } from './stopped-folder.ts'
+import {
+  renewAfterFailedSync,
+  type RepairEnv,
+  repairEnv,
+  stoppedIdentity,
+  whileLocked,
+} from './stopped-folder.ts'
 
 interface RecoveryRequest {
   readonly dataDir: string
@@ -117,7 +123,9 @@ async function readCopy(env: RepairEnv, path: string): Promise<Copy> {
   try {
     const identity = await stoppedIdentity(env, path)
     const folder = { dataDirectory: path, clusterId: identity.clusterId }
-    const { voters, ...rest } = await inspectMetadata({ ...env, disk: trialDisk(env.disk) }, folder)
+    const trial = { ...env, disk: trialDisk(env.disk) }
+    await renewAfterFailedSync(trial, path)
+    const { voters, ...rest } = await inspectMetadata(trial, folder)
     if (voters === null)
       throw new StartupError(
         'DATA_FOLDER_DAMAGED',

@@ -1,10 +1,11 @@
 /** Gives commands access to the data folder of a stopped node. */
 import type { Env, Logger } from '@millrace/base'
 import { nodeClock, nodeDisk } from '@millrace/base/node'
-import { type MetaProperties, readMetaProperties } from '@millrace/storage'
+import { failedSyncs, type MetaProperties, readMetaProperties } from '@millrace/storage'
 import { StartupError } from '../startup/startup-error.ts'
 import { claimDataFolder } from './data-folder.ts'
 import { isServed, showServing } from './data-folder-socket.ts'
+import { openLogDirectory } from './node-folder.ts'
 
 export type RepairEnv = Pick<Env, 'disk' | 'clock' | 'log'>
 
@@ -42,4 +43,11 @@ export async function whileLocked<T>(path: string, work: () => Promise<T>): Prom
 export function listeningLogger(onProblem: (facts: object, message: string) => void): Logger {
   const logger: Logger = { debug() {}, info() {}, warn: onProblem, error: onProblem, child: () => logger }
   return logger
+}
+
+/** After a failed sync, nothing in the data directory can be written until it was opened as at a start. @throws DiskError */
+export async function renewAfterFailedSync(env: RepairEnv, path: string): Promise<void> {
+  // The opening itself rejects with the error of a sync that fails again.
+  if (failedSyncs(env.disk, path) > 0)
+    await openLogDirectory({ ...env, logger: env.log, path, onFailed: () => {} })
 }

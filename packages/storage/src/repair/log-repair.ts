@@ -9,13 +9,15 @@
  * Invariant: intact batches are durably set aside before they are cut. An interrupted repair can be run again.
  */
 import type { Disk, LeaderEpoch, Offset } from '@millrace/base'
-import { emptyBatch } from '@millrace/record'
+import { buildEndTxnBatch, emptyBatch } from '@millrace/record'
 import type { RecordBatchView } from '@millrace/record'
 import { settled } from '../files/disk-step.ts'
 import { FileSuffix, parseSegmentFileName } from '../files/file-name.ts'
 import { verifyChecksums } from '../log/log-verification.ts'
 import type { Log } from '../log/log.ts'
 import { copyAside, hasIntactBatch, intactBatches } from '../recovery/set-aside.ts'
+import { identifyCorruptBatches } from './corrupt-batches.ts'
+import { type AffectedTransaction, LostMarkers } from './lost-markers.ts'
 import { readRepairMark, removeRepairMark, writeRepairMark } from './repair-mark.ts'
 
 interface OffsetRange {
@@ -32,6 +34,8 @@ export interface LogLoss {
   readonly lost: readonly OffsetRange[]
   readonly reason: string
   readonly isOnlyReplica: boolean
+  /** The transactions that may have lost their marker. Only a single replica lists them. */
+  readonly transactions: readonly AffectedTransaction[]
 }
 
 /** A batch's offsets differ by at most this much. */
@@ -40,9 +44,16 @@ const BATCH_OFFSETS_MAX = 2 ** 31 - 1
 /**
  * Reads the whole log.
  * @param committedEnd the log once reached this offset
+ * @param keepsLastOpen the caller ends the transactions that are open at the log's end, from their coordinators' state
  * @returns null if the log lacks nothing. @throws DiskError
  */
-export function findLoss(disk: Disk, log: Log, committedEnd: Offset, isOnlyReplica: boolean): LogLoss | null {
+export function findLoss(
+  disk: Disk,
+  log: Log,
+  committedEnd: Offset,
+  isOnlyReplica: boolean,
+  keepsLastOpen = false,
+): LogLoss | null {
   verifyChecksums(log)
   const { corruption, logStartOffset, logEndOffset } = log
   if (corruption === null && logEndOffset >= committedEnd) return null
@@ -62,7 +73,45 @@ export function findLoss(disk: Disk, log: Log, committedEnd: Offset, isOnlyRepli
     next = batch.lastOffset + 1
   }
   loseUpTo(endOffset)
-  return { ...loss, endOffset: Math.max(endOffset, next) as Offset, lost }
+  const found = { ...loss, endOffset: Math.max(endOffset, next) as Offset, lost }
+  if (!isOnlyReplica) return { ...found, transactions: [] }
+  const transactions = traceTransactions(disk, log, files, found).finish(found.endOffset, keepsLastOpen)
+  const end = transactions.reduce<number>(
+    (max, { marker }) => Math.max(max, (marker?.offset ?? -1) + 1),
+    found.endOffset,
+  )
+  return { ...found, endOffset: end as Offset, transactions }
+}
+
+/** @param files hold the intact batches behind the damage */
+function traceTransactions(
+  disk: Disk,
+  log: Log,
+  files: readonly string[],
+  loss: Extent & Pick<LogLoss, 'lost'>,
+): LostMarkers {
+  const markers = new LostMarkers()
+  for (const batch of soundBatches(disk, log, loss)) markers.onBatch(batch)
+  const corrupt = identifyCorruptBatches(
+    disk,
+    [...new Set([...segmentsFrom(disk, log, loss.soundEndOffset), ...files])],
+    new Map(loss.lost.map(({ firstOffset, lastOffset }) => [firstOffset, lastOffset])),
+  )
+  const lost = loss.lost.toReversed()
+  const loseBelow = (offset: number): void => {
+    while (lost.length > 0 && lost.at(-1)!.firstOffset < offset) {
+      const { firstOffset, lastOffset } = lost.pop()!
+      const known = corrupt.get(firstOffset)
+      if (known === undefined) markers.onLost(firstOffset, lastOffset + 1)
+      else if (known !== 'records') markers.onBatch(known, true)
+    }
+  }
+  for (const batch of savableBatches(disk, log, files, loss)) {
+    loseBelow(batch.baseOffset)
+    markers.onBatch(batch)
+  }
+  loseBelow(Infinity)
+  return markers
 }
 
 /**
@@ -79,7 +128,7 @@ export async function acceptLoss(disk: Disk, log: Log, loss: LogLoss): Promise<s
   log.truncateTo(loss.soundEndOffset)
   await flush()
   if (loss.isOnlyReplica) {
-    refill(log, savableBatches(disk, log, asideFiles, loss), epochs, loss.endOffset)
+    refill(log, savableBatches(disk, log, asideFiles, loss), epochs, loss)
     await flush()
   }
   await removeRepairMark(disk, directory)
@@ -103,15 +152,24 @@ async function copyAllAside(disk: Disk, directory: string, paths: readonly strin
   return copies
 }
 
-/** Appends the batches, and empty ones for the offsets that they lack. @param epochs the log's before its cut */
+/** Appends the batches and the new markers, and empty batches for the offsets that they lack. @param epochs the log's before its cut */
 function refill(
   log: Log,
   batches: Iterable<RecordBatchView>,
   epochs: Log['leaderEpochs'],
-  endOffset: Offset,
+  { endOffset, transactions }: LogLoss,
 ): void {
   const append = (bytes: Buffer): void => {
     log.appendAsFollower(bytes)
+    log.writeStaged()
+  }
+  const markers = transactions
+    .flatMap((each) => (each.marker === null ? [] : { ...each, ...each.marker }))
+    .sort((a, b) => b.offset - a.offset)
+  const appendMarker = (epoch: LeaderEpoch): void => {
+    const marker = markers.pop()!
+    const coordinatorEpoch = Math.max(0, log.producer(marker.producerId)?.coordinatorEpoch ?? 0)
+    log.append(buildEndTxnBatch({ ...marker, coordinatorEpoch }), epoch)
     log.writeStaged()
   }
   // Each empty batch has the epoch of the records that it stands for, so that clients find their last epoch's end.
@@ -120,12 +178,15 @@ function refill(
       const next = epochs.find(({ startOffset }) => startOffset > from)?.startOffset ?? end
       const own = epochs.findLast(({ startOffset }) => startOffset <= from)?.epoch ?? 0
       const epoch = Math.max(Math.min(own, epochMax), log.leaderEpochs.at(-1)?.epoch ?? 0) as LeaderEpoch
-      append(emptyBatch(from, (Math.min(end, next, from + BATCH_OFFSETS_MAX) - 1) as Offset, epoch))
+      const to = Math.min(end, next, from + BATCH_OFFSETS_MAX, markers.at(-1)?.offset ?? end)
+      if (to === from) appendMarker(epoch)
+      else append(emptyBatch(from, (to - 1) as Offset, epoch))
     }
   }
   for (const batch of batches) {
     fillUpTo(batch.baseOffset, batch.partitionLeaderEpoch)
-    append(batch.bytes)
+    if (markers.at(-1)?.offset === batch.baseOffset) appendMarker(batch.partitionLeaderEpoch)
+    else append(batch.bytes)
   }
   fillUpTo(endOffset, Infinity)
 }
@@ -133,16 +194,32 @@ function refill(
 type Extent = Pick<LogLoss, 'soundEndOffset' | 'endOffset'>
 
 /** The segments that have intact batches behind the damage. */
-function filesToCut(disk: Disk, { directory }: Log, { soundEndOffset }: Extent): string[] {
+function filesToCut(disk: Disk, log: Log, { soundEndOffset }: Extent): string[] {
+  return segmentsFrom(disk, log, soundEndOffset).filter((path) =>
+    hasIntactBatch(disk, path, 0, soundEndOffset),
+  )
+}
+
+/** The paths of the segment that has this offset, and of all later ones. */
+function segmentsFrom(disk: Disk, { directory }: Log, offset: Offset): string[] {
   const segments = disk.list(directory).flatMap(({ name }) => {
     const parsed = parseSegmentFileName(name)
     return parsed?.suffix === FileSuffix.log && parsed.stage === '' ? [{ ...parsed, name }] : []
   })
-  const first = segments.findLastIndex(({ baseOffset }) => baseOffset <= soundEndOffset)
-  return segments
-    .slice(Math.max(0, first))
-    .map(({ name }) => `${directory}/${name}`)
-    .filter((path) => hasIntactBatch(disk, path, 0, soundEndOffset))
+  const first = segments.findLastIndex(({ baseOffset }) => baseOffset <= offset)
+  return segments.slice(Math.max(0, first)).map(({ name }) => `${directory}/${name}`)
+}
+
+/** The batches before the damage. */
+function* soundBatches(disk: Disk, log: Log, { soundEndOffset }: Extent): Generator<RecordBatchView> {
+  let next = 0
+  for (const path of segmentsFrom(disk, log, log.logStartOffset)) {
+    for (const batch of intactBatches(disk, path, 0)) {
+      if (batch.baseOffset < next || batch.baseOffset >= soundEndOffset) return
+      next = batch.lastOffset + 1
+      yield batch
+    }
+  }
 }
 
 /** The intact batches behind the damage. No checksum covers a batch's offset and epoch, so those must rise. */

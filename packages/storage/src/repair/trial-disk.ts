@@ -2,7 +2,7 @@
  * A disk that reads real files and keeps all changes in memory. It lets a command show what a replay and a recovery would
  * find, with their own code, and without changing anything.
  *
- * Must not know: what the files mean. It can't rename a folder.
+ * Must not know: what the files mean.
  */
 import { DiskError, queueMicrotask } from '@millrace/base'
 import type { DirEntry, Disk, FileId, OpenMode } from '@millrace/base'
@@ -27,6 +27,8 @@ class TrialDisk implements Disk {
   readonly #real: Disk
   /** What was opened, created or removed (null), by folder and name. */
   readonly #changes = new Map<string, Map<string, TrialFile | 'directory' | null>>()
+  /** The real path of each directory that was renamed, by its new path. */
+  readonly #renamed = new Map<string, string>()
   readonly #open = new Map<FileId, TrialFile>()
   #handles = 0
 
@@ -95,8 +97,8 @@ class TrialDisk implements Disk {
 
   rename(from: string, to: string): void {
     const { kind } = this.list(parentOf(from)).find(({ name }) => name === nameOf(from)) ?? {}
-    if (kind === 'directory') throw new DiskError('ENOTSUP', from, 'rename, in a trial, the folder')
-    this.#set(to, this.#file(from))
+    if (kind === 'directory') this.#moveDirectory(from, to)
+    else this.#set(to, this.#file(from))
     this.#set(from, null)
   }
 
@@ -106,7 +108,7 @@ class TrialDisk implements Disk {
 
   exists(path: string): boolean {
     const changed = this.#get(path)
-    return changed === undefined ? this.#real.exists(path) : changed !== null
+    return changed === undefined ? this.#existsReally(path) : changed !== null
   }
 
   mkdir(path: string): void {
@@ -119,7 +121,8 @@ class TrialDisk implements Disk {
 
   list(path: string): DirEntry[] {
     const changes = this.#changes.get(path) ?? new Map<string, null>()
-    const real = this.#get(path) === 'directory' ? [] : this.#real.list(path)
+    const source = this.#sourceOf(path)
+    const real = source === null ? [] : this.#real.list(source)
     const changed = [...changes].flatMap(([name, entry]): DirEntry[] =>
       entry === null ? [] : [{ name, kind: entry === 'directory' ? entry : 'file' }],
     )
@@ -131,12 +134,37 @@ class TrialDisk implements Disk {
     return Infinity
   }
 
+  #moveDirectory(from: string, to: string): void {
+    const source = this.#sourceOf(from)
+    moveKeys(this.#changes, from, to)
+    moveKeys(this.#renamed, from, to)
+    if (source !== null) this.#renamed.set(to, source)
+    this.#set(to, 'directory')
+  }
+
+  /** The real path under a path of the trial; null inside a directory that the trial has made or removed. */
+  #sourceOf(path: string): string | null {
+    for (let above = path; above.lastIndexOf('/') > 0; above = parentOf(above)) {
+      const changed = this.#get(above)
+      if (changed === undefined) continue
+      const source = changed === 'directory' ? this.#renamed.get(above) : undefined
+      return source === undefined ? null : source + path.slice(above.length)
+    }
+    return path
+  }
+
+  #existsReally(path: string): boolean {
+    const source = this.#sourceOf(path)
+    return source !== null && this.#real.exists(source)
+  }
+
   #file(path: string): TrialFile {
     const changed = this.#get(path)
-    if (changed === null || changed === 'directory') throw new DiskError('ENOENT', path, 'open')
-    if (changed !== undefined) return changed
-    const size = fileSize(this.#real, path)
-    const file = { source: path, sourceBytes: size, size, writes: [] }
+    if (typeof changed === 'object' && changed !== null) return changed
+    const source = changed === undefined ? this.#sourceOf(path) : null
+    if (source === null) throw new DiskError('ENOENT', path, 'open')
+    const size = fileSize(this.#real, source)
+    const file = { source, sourceBytes: size, size, writes: [] }
     this.#set(path, file)
     return file
   }
@@ -148,6 +176,14 @@ class TrialDisk implements Disk {
   #set(path: string, entry: TrialFile | 'directory' | null): void {
     const folder = parentOf(path)
     this.#changes.set(folder, (this.#changes.get(folder) ?? new Map()).set(nameOf(path), entry))
+  }
+}
+
+/** Moves the entries of a directory, and of those below it, to its new path. */
+function moveKeys<T>(byPath: Map<string, T>, from: string, to: string): void {
+  for (const path of [...byPath.keys()].filter((key) => key === from || key.startsWith(`${from}/`))) {
+    byPath.set(to + path.slice(from.length), byPath.get(path)!)
+    byPath.delete(path)
   }
 }
 

@@ -1,0 +1,59 @@
+/** Finds out from the headers of corrupt batches whether they were transaction markers. */
+import { BufferPool, type Disk, type FileId } from '@millrace/base'
+import { RecordBatchView } from '@millrace/record'
+import { readFully, withFile } from '../files/transfer.ts'
+import { scanBatches } from '../segment/batch-scan.ts'
+
+/** A batch of records, or a marker that its checksum has restored. */
+type CorruptBatch = 'records' | RecordBatchView
+
+const MARKER_BYTES = 78
+/** The checksum covers all bytes after itself. */
+const CRC_POSITION = 17
+
+/**
+ * @param lost the last offset of each lost range, by its first offset
+ * @returns the ranges that were exactly one batch of a known kind, by their first offset. @throws DiskError
+ */
+export function identifyCorruptBatches(
+  disk: Disk,
+  paths: readonly string[],
+  lost: ReadonlyMap<number, number>,
+): Map<number, CorruptBatch> {
+  const found = new Map<number, CorruptBatch>()
+  const pool = new BufferPool({ maxPooledBytes: 2 ** 20 })
+  for (const path of paths) {
+    withFile(disk, path, 'read', (file) =>
+      scanBatches(
+        { disk, file, pool, from: 0, to: disk.size(file), verifyFrom: Infinity },
+        (header, position) => {
+          const { baseOffset, lastOffset, sizeInBytes, isControl } = header
+          if (!lost.has(baseOffset)) return null
+          const restored = sizeInBytes === MARKER_BYTES ? restoredBatch(disk, file, position) : null
+          if ((restored?.lastOffset ?? lastOffset) !== lost.get(baseOffset)) return null
+          if (restored !== null) found.set(baseOffset, restored.isControl ? restored : 'records')
+          // Either field may be the corrupt one, so both must rule a marker out.
+          else if (sizeInBytes !== MARKER_BYTES && !isControl) found.set(baseOffset, 'records')
+          return null
+        },
+      ),
+    )
+  }
+  return found
+}
+
+/** CRC-32C identifies one flipped bit in a batch this small. @returns null if more is corrupt */
+function restoredBatch(disk: Disk, file: FileId, position: number): RecordBatchView | null {
+  const bytes = Buffer.alloc(MARKER_BYTES)
+  readFully(disk, file, bytes, position)
+  const batch = new RecordBatchView(bytes)
+  for (let at = CRC_POSITION; at < MARKER_BYTES; at++) {
+    const stored = bytes[at]!
+    for (let bit = 0; bit < 8; bit++) {
+      bytes[at] = stored ^ (1 << bit)
+      if (batch.computeCrc() === batch.crc) return batch
+    }
+    bytes[at] = stored
+  }
+  return null
+}
