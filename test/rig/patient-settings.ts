@@ -6,6 +6,7 @@
 /** A broker that stops or is killed is still noticed at once, because its port refuses connections. */
 export const PATIENT_WITH_BROKERS = {
   'broker.session.timeout.ms': 30_000,
+  'broker.fault.timeout.ms': 60_000,
   'metadata.propagation.timeout.ms': 20_000,
 } as const
 

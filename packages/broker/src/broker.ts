@@ -6,6 +6,7 @@ import type { BrokerConfig } from './config.ts'
 import type { BrokerConnections } from './connections.ts'
 import { PooledJobs } from './node/pooled-jobs.ts'
 import type { ShardMetrics } from './shard/shard-metrics.ts'
+import type { BrokerHealth } from './supervisor/health-monitor.ts'
 import type { ShardLauncher } from './supervisor/shard-launcher.ts'
 import { Supervisor } from './supervisor/supervisor.ts'
 import type { RegistryAnswer } from '@millrace/registry'
@@ -14,6 +15,8 @@ import type { BrokerRegistryCall } from './registry/registry-calls.ts'
 export interface Broker {
   /** Why the broker is not serving, in one line; null while it serves. */
   readonly obstacle: string | null
+  /** Null before the broker has begun to start. */
+  readonly health: BrokerHealth | null
   /** Metrics by shard number; empty while no shard is serving. */
   metrics(): Promise<ReadonlyMap<number, ShardMetrics>>
   /** The clients that only `security.transition` let in, once for each shard that saw them. */
@@ -43,6 +46,9 @@ export function createBroker(env: Env, config: BrokerConfig, connections: Broker
   return {
     get obstacle() {
       return supervisor === null ? 'starting' : supervisor.obstacle
+    },
+    get health() {
+      return supervisor?.healthMonitor.health ?? null
     },
     async metrics() {
       return supervisor === null ? new Map<number, ShardMetrics>() : await supervisor.metrics()

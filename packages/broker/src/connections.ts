@@ -1,6 +1,6 @@
 /** What the hosting process gives a broker, besides its configuration. */
 import type { DialNode } from '@millrace/net'
-import type { LogDirectory, SpaceWatch } from '@millrace/storage'
+import type { FlushMonitor, LogDirectory, SpaceWatch } from '@millrace/storage'
 import type { NodeSecurityReport } from '@millrace/protocol'
 import type { ControllerChannel } from './controller-channel.ts'
 import type { BrokerIdentity } from './lifecycle/broker-lifecycle.ts'
@@ -20,6 +20,8 @@ export interface BrokerConnections {
   readonly directory: LogDirectory
   /** Reports whether the disk is full. If it is left out, the disk never counts as full. */
   readonly space?: Pick<SpaceWatch, 'isFull' | 'onChange' | 'onRefused'>
+  /** Measures the syncs of the main thread. If it is left out, only those of worker threads count. */
+  readonly flushes?: Pick<FlushMonitor, 'sample' | 'maybeProbe'>
   readonly identity: BrokerIdentity
   /** Reports on the whole node, for DescribeCluster. */
   readonly describeSecurity?: (() => Promise<NodeSecurityReport>) | undefined

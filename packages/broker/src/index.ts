@@ -17,3 +17,4 @@ export { type PartitionAppend, StoredTransactions } from './coordinator/stored-t
 export type { StrandedProducer } from '@millrace/coordinator'
 export { REGISTRY_BODY_BYTES_MAX } from './registry/registry-calls.ts'
 export { preloadRegistry, registryStarts } from './supervisor/lazy-registry.ts'
+export type { BrokerHealth } from './supervisor/health-monitor.ts'

@@ -10,6 +10,7 @@ import { ErrorCode, metadataRecord, type RequestOf, type ResponseInputOf } from 
 import type { DecidedChanges, Decision, DecisionContext } from './decision.ts'
 import { fencing } from './fence-broker.ts'
 import { changesForLive, changesForShutdown } from './leader-election.ts'
+import { needsFencing } from './step-down.ts'
 
 type Request = RequestOf<'BrokerHeartbeat'>
 type Response = ResponseInputOf<'BrokerHeartbeat'>
@@ -25,9 +26,10 @@ export function handleBrokerHeartbeat(request: Request, context: DecisionContext
   if (broker === undefined) return refused(ErrorCode.BROKER_ID_NOT_REGISTERED)
   if (broker.epoch !== request.brokerEpoch) return refused(ErrorCode.STALE_BROKER_EPOCH)
   const isCaughtUp = request.currentMetadataOffset >= broker.epoch
+  const wanted = needsFencing(request, context) ? { ...request, wantFence: true } : request
   const { isFenced, shouldShutDown, ...changes } = broker.fenced
-    ? nextOfFenced(request, broker, isCaughtUp, context)
-    : nextOfUnfenced(request, broker, context)
+    ? nextOfFenced(wanted, broker, isCaughtUp, context)
+    : nextOfUnfenced(wanted, broker, context)
   return { ...changes, response: { isCaughtUp, isFenced, shouldShutDown } }
 }
 

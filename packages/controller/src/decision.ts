@@ -38,6 +38,8 @@ export interface DecisionContext {
   readonly config: ControllerConfig
   readonly random: RandomInput
   readonly sessions: LiveSessions
+  /** The `BrokerFault` of each demoted broker. Default: none. */
+  readonly demoted?: ReadonlyMap<NodeId, number>
   readonly secrets: Secrets
   /** The highest feature level that each voter can read; 0 if it has not reported one. */
   readonly voterLevels: () => ReadonlyMap<NodeId, number>

@@ -86,7 +86,7 @@ function elect(
   return isPreferred
     ? refusal(
         ErrorCode.PREFERRED_LEADER_NOT_AVAILABLE,
-        'The preferred replica is not live, or not in sync with the leader.',
+        'The preferred replica is not live, is demoted, or is not in sync with the leader.',
       )
     : refusal(ErrorCode.ELIGIBLE_LEADERS_NOT_AVAILABLE, 'No replica of the partition is live.')
 }

@@ -23,7 +23,7 @@ const ELECTIONS_MAX = 1000
  * @param brokers only these get leaderships back; by default all do
  */
 export function balanceLeaders(
-  context: Pick<DecisionContext, 'image' | 'config'>,
+  context: Pick<DecisionContext, 'image' | 'config' | 'demoted'>,
   imbalancePercentage: number,
   brokers?: ReadonlySet<NodeId>,
 ): Decision<LeaderBalance> {

@@ -22,13 +22,16 @@ import { changePartition, type PartitionRules, type WantedPartition } from './pa
 /** A broker's change of state that is part of this decision and not in the image yet. */
 export interface BrokerEvent {
   readonly brokerId: NodeId
-  /** `gone`: leads nothing. `stopping`: gets no new leaderships. `live`: may lead. */
-  readonly becomes: 'gone' | 'stopping' | 'live'
+  /**
+   * `gone`: leads nothing. `stopping`: gets no new leaderships. `live`: may lead. `demoted`: hands its leaderships to
+   * brokers that are neither demoted nor full.
+   */
+  readonly becomes: 'gone' | 'stopping' | 'live' | 'demoted'
 }
 
-type RulesContext = Pick<DecisionContext, 'image' | 'config'>
+type RulesContext = Pick<DecisionContext, 'image' | 'config' | 'demoted'>
 
-const LEADS = { gone: false, stopping: false, live: true } as const
+const LEADS = { gone: false, stopping: false, live: true, demoted: false } as const
 
 export class PartitionChanges {
   readonly #context: RulesContext
@@ -63,6 +66,8 @@ export class PartitionChanges {
   /** @returns the partition after the change; the same object if there was nothing to change */
   change(located: LocatedPartition, wanted: WantedPartition): PartitionImage {
     const { topic, partitionId } = located
+    const { replicas } = located.partition
+    if (wanted.election === 'preferred' && this.#isDemoted(replicas[0]!)) return located.partition
     const change = changePartition(located, wanted, this.rules(topic))
     const { record, partition, isUncleanElection, isEmptyElection } = change
     if (record === null) return partition
@@ -103,7 +108,12 @@ export class PartitionChanges {
     const event = this.#event
     if (event?.brokerId === id) return LEADS[event.becomes]
     const broker = this.#context.image.brokers.get(id)
+    if (event?.becomes === 'demoted' && (this.#isDemoted(id) || broker?.isDiskFull === true)) return false
     return broker !== undefined && isAvailable(broker)
+  }
+
+  #isDemoted(id: NodeId): boolean {
+    return this.#context.demoted?.has(id) ?? false
   }
 
   #mayStayLeader(id: NodeId): boolean {

@@ -48,6 +48,10 @@ export interface BrokerLiveness {
    * leaders.
    */
   isOwnSessionOver(): boolean
+  /** Whether the controller has taken this broker's leaderships, but the metadata can't arrive. A `tick` follows a change. */
+  isMetadataStale?(): boolean
+  /** Whether a broker is demoted, and would hold commits up as a follower. A `tick` follows a demotion. */
+  isFaultyFollower?(id: NodeId): boolean
 }
 
 export interface ReplicaOptions {

@@ -9,6 +9,7 @@ import { DiskError, NO_NODE, type Env } from '@millrace/base'
 import type { MetadataQuorum } from '@millrace/metadata-log'
 import { type LoadedConfig, type RunningNode, startNode, StartupError } from '@millrace/server'
 import { type CrashMode, EventKind, type SimNode, type World } from '@millrace/sim'
+import type { NodeView } from '../../../packages/server/src/node/node.ts'
 import { MetadataFiles } from '../invariant/metadata-files.ts'
 import { ObservedDisk } from '../invariant/observed-disk.ts'
 import type { ClusterChecks } from './cluster-checks.ts'
@@ -29,6 +30,8 @@ const STOP_MS_MAX = 120_000
 const METADATA_FOLDER = `${DATA_FOLDER}/__cluster_metadata-0`
 
 export class ClusterNode {
+  /** What monitoring sees of the latest process. */
+  view: NodeView | null = null
   readonly plan: NodePlan
   readonly machine: SimNode
   readonly #options: ClusterNodeOptions
@@ -219,8 +222,10 @@ export class ClusterNode {
         signal: this.#abort.signal,
         shardHeapBytes: this.plan.shardHeapBytes,
         onQuorum: (quorum) => this.#onQuorum(quorum),
-        onParts: (view) =>
-          (this.#syncObstacle = () => (this.#life === life ? view.syncObstacle() : 'stopped')),
+        onParts: (view) => {
+          this.view = view
+          this.#syncObstacle = () => (this.#life === life ? view.syncObstacle() : 'stopped')
+        },
       })
       if (this.#life !== life) return
       this.#running = running

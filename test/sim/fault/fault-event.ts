@@ -55,7 +55,9 @@ export type NetworkFault =
 export type ConditionFault =
   | (Lasting & { readonly kind: 'pause' })
   | (Lasting & { readonly kind: 'slow-cpu'; readonly eventMs: number })
-  | (Lasting & { readonly kind: 'slow-disk'; readonly latencyMs: number })
+  | (Lasting & { readonly kind: 'slow-disk'; readonly latencyMs: number; readonly latencyMsMin?: number })
+  /** Only `gray-fault.ts` plans this kind. */
+  | (Lasting & { readonly kind: 'hung-disk' })
   | (Lasting & { readonly kind: 'short-io'; readonly oneIn: number })
   | (Lasting & { readonly kind: 'disk-full'; readonly freeBytes: number })
   | (OfNode & { readonly kind: 'sync-error' })

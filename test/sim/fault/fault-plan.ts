@@ -74,6 +74,7 @@ function materialise(
       return { atMs, kind, node, downMs, mode, changes: own.below(12) }
     case 'bit-flip':
       return { atMs, kind, node, downMs, file: own.u32(), where: own.u32() }
+    case 'hung-disk':
     case 'pause':
     case 'isolate':
       return { atMs, kind, node, durationMs }

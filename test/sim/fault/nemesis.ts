@@ -171,8 +171,12 @@ export class Nemesis {
         this.#undoLater(fault.durationMs, () => target.setEventMs(node, 0))
         break
       case 'slow-disk':
-        disk.setSlow(fault.latencyMs)
+        disk.setSlow(fault.latencyMs, fault.latencyMsMin)
         this.#undoLater(fault.durationMs, () => disk.setSlow(0))
+        break
+      case 'hung-disk':
+        disk.setHung(true)
+        this.#undoLater(fault.durationMs, () => disk.setHung(false))
         break
       case 'short-io':
         disk.setShort(fault.oneIn)

@@ -3,6 +3,7 @@ import { seededRng } from '@millrace/base'
 import { nodePlans } from '../cluster/node-plan.ts'
 import { DATA_LOSS_KINDS } from '../fault/fault-event.ts'
 import { planFaults } from '../fault/fault-plan.ts'
+import { planGrayFaults } from '../fault/gray-fault.ts'
 import { schemaConfig } from '../schemas/schema-load.ts'
 import { planWorkload, targetsOf } from '../workload/workload-plan.ts'
 import type { Scenario } from './scenario.ts'
@@ -18,7 +19,14 @@ const WARM_UP_MS = 3000
 export function drawScenario(seed: number): Scenario {
   if (seed >= FRESH_SEEDS_FROM && seed < PROTOCOL_SEEDS_FROM && seed % SCHEMAS_ONE_IN === 0)
     return drawSchemaScenario(seed)
-  return scenarioOf(seed, swarmConfig(seed))
+  return withGrayFaults(scenarioOf(seed, swarmConfig(seed)))
+}
+
+function withGrayFaults(scenario: Scenario): Scenario {
+  const { seed, config, faults } = scenario
+  if (config.grayFault === undefined) return scenario
+  const gray = planGrayFaults(seededRng(seed).fork('gray-faults'), nodePlans(config), config.chaosMs)
+  return { ...scenario, faults: [...faults, ...gray].toSorted((a, b) => a.atMs - b.atMs) }
 }
 
 export function drawSchemaScenario(seed: number): Scenario {

@@ -5,6 +5,7 @@ import { clusterTarget, markLosses, settleMachines } from '../cluster/cluster-ta
 import { rackOf } from '../cluster/node-plan.ts'
 import { Nemesis } from '../fault/nemesis.ts'
 import { FollowerReads } from '../invariant/follower-reads.ts'
+import { checkMajorityWrites } from '../invariant/majority-writes.ts'
 import { GroupWatch } from '../groups/group-watch.ts'
 import { SchemaRun } from '../schemas/schema-run.ts'
 import { neededAcls } from '../security/needed-acls.ts'
@@ -113,6 +114,7 @@ class Run {
   security: SecurityRun | null = null
   schemas: SchemaRun | null = null
   followerReads: FollowerReads | null = null
+  #hasTriedMajority = false
   readonly #world: World
   readonly #scenario: Scenario
   readonly #clients = new Map<string, SimClient>()
@@ -202,6 +204,7 @@ class Run {
       ...(this.transactions?.outcomes ?? this.history.outcomes),
       ...this.security?.outcomes,
       ...this.schemas?.outcomes,
+      ...(this.#hasTriedMajority && { 'writes beside a faulty replica': 1 }),
       ...(this.followerReads && { 'reads from followers': this.followerReads.count }),
     }
   }
@@ -251,6 +254,8 @@ class Run {
     if (transactions === null || !hasWallJumps) checkDropped(this.cluster, this.history)
     checkReplicas(this.cluster, this.history, (topic, partition) => this.#isKept(topic, partition))
     checkProducers(this.cluster, hasWallJumps)
+    if (config.grayFault !== undefined && (this.security ?? this.schemas ?? transactions) === null)
+      this.#hasTriedMajority = checkMajorityWrites(this.cluster, reader, config.grayFault)
   }
 
   #startTransactions(): TransactionRun | null {

@@ -5,6 +5,7 @@
 import { type Rng, seededRng } from '@millrace/base'
 import type { FaultKind } from '../fault/fault-event.ts'
 import { swarmKinds } from '../fault/fault-plan.ts'
+import { GRAY_FAULTS, type GrayFault } from '../fault/gray-fault.ts'
 import { drawProtocols, type ProtocolPlan } from '../groups/protocol-plan.ts'
 import type { SchemaLoad } from '../schemas/schema-load.ts'
 import type { SecurityLoad } from '../security/accounts.ts'
@@ -53,6 +54,8 @@ export interface SwarmConfig {
   readonly sendfileBytes?: number
   /** Brokers and consumers are spread over this many racks. Default: they have none. */
   readonly racks?: number
+  /** The fault of the last phase. If it is set, the first phase has such faults too. */
+  readonly grayFault?: GrayFault
   /** Only in the runs of `--security`. */
   readonly security?: SecurityLoad
   readonly load: LoadConfig
@@ -150,6 +153,7 @@ export function swarmConfig(seed: number): SwarmConfig {
     ...(seed >= FRESH_SEEDS_FROM &&
       of('linger').below(2) === 0 && { lingerMs: oneOf(of('linger-ms'), [8, 8, 100]) }),
     ...(seed >= FRESH_SEEDS_FROM && of('racks').below(2) === 0 && { racks: 2 + of('rack-count').below(2) }),
+    ...(seed >= FRESH_SEEDS_FROM && of('gray').below(3) === 0 && { grayFault: oneOf(of('gray-fault'), GRAY_FAULTS) }),
     load,
     ...(protocols !== undefined && { protocols }),
     faults: faultConfig(of('faults')),

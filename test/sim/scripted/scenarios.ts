@@ -7,6 +7,7 @@ import { bucketReplicaScenarios } from './bucket-replica-scenarios.ts'
 import { bucketWaitScenarios } from './bucket-wait-scenarios.ts'
 import { compactionScenarios } from './compaction-scenarios.ts'
 import { consumerGroupScenarios } from './consumer-group-scenarios.ts'
+import { demotionScenarios } from './demotion-scenarios.ts'
 import { diskScenarios } from './disk-scenarios.ts'
 import { divergenceScenarios } from './divergence-scenarios.ts'
 import { emptyReturnScenarios } from './empty-return-scenarios.ts'
@@ -41,6 +42,7 @@ export const scriptedScenarios: readonly ScriptedScenario[] = [
   ...foundingScenarios,
   ...diskScenarios,
   ...fullDiskScenarios,
+  ...demotionScenarios,
   ...restScenarios,
   ...journalScenarios,
   ...replicaScenarios,

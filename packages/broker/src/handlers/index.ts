@@ -41,6 +41,7 @@ import { offsetForLeaderEpochHandler } from './offset-for-leader-epoch.ts'
 import { produceHandler } from './produce.ts'
 import { schemaRegistryHandler } from './schema-registry.ts'
 import { transactionHandlers } from './transaction-handlers.ts'
+import { unlessStale } from './unless-stale.ts'
 import { writeTxnMarkersHandler } from './write-txn-markers.ts'
 
 /** Everything that the handlers need from their shard. */
@@ -72,8 +73,8 @@ export function localHandlers(dependencies: HandlerDependencies): LocalHandlers 
     Produce: produceHandler(dependencies),
     Fetch: fetchHandler(dependencies, dependencies.replicaServing),
     ListOffsets: listOffsetsHandler(dependencies),
-    Metadata: metadataHandler(dependencies),
-    FindCoordinator: findCoordinatorHandler(dependencies),
+    Metadata: unlessStale(dependencies, metadataHandler(dependencies)),
+    FindCoordinator: unlessStale(dependencies, findCoordinatorHandler(dependencies)),
     ...noLoginHandlers,
     DescribeUserScramCredentials: (request) => describeCredentials(request, dependencies.cluster.image),
     ApiVersions: apiVersionsHandler(dependencies),
@@ -87,12 +88,12 @@ export function localHandlers(dependencies: HandlerDependencies): LocalHandlers 
     WriteTxnMarkers: writeTxnMarkersHandler(dependencies),
     DescribeProducers: describeProducersHandler(dependencies),
     OffsetForLeaderEpoch: offsetForLeaderEpochHandler(dependencies),
-    DescribeCluster: describeClusterHandler(dependencies),
+    DescribeCluster: unlessStale(dependencies, describeClusterHandler(dependencies)),
     AlterReplicaLogDirs: alterReplicaLogDirsHandler(dependencies),
     SchemaRegistry: schemaRegistryHandler(dependencies),
     ...dependencies.backupHandlers,
     DescribeLogDirs: describeLogDirsHandler(dependencies),
-    DescribeTopicPartitions: describeTopicPartitionsHandler(dependencies),
+    DescribeTopicPartitions: unlessStale(dependencies, describeTopicPartitionsHandler(dependencies)),
   }
 }
 

@@ -19,6 +19,20 @@ export const membershipArea = configArea(
       unit: 'ms',
       text: 'A broker that was silent for this long is fenced: it leads nothing, and clients no longer see it. A dead process is noticed sooner, because its connection closes.',
     }),
+    'broker.fault.timeout.ms': intKey({
+      default: 5000,
+      min: 100,
+      max: DAY_MS,
+      unit: 'ms',
+      text: "A broker is demoted, and other replicas take its leaderships, once its disk or a shard has hung or been far slower than the other brokers' for this long. If its followers report that they can't reach it, half of this time is enough. Set it on brokers and controllers. (ours)",
+    }),
+    'broker.slow.flush.ms': intKey({
+      default: 250,
+      min: 1,
+      max: DAY_MS,
+      unit: 'ms',
+      text: "A disk counts as faulty only if its flushes take at least this long, and five times as long as the other brokers'. The value on the active controller applies. (ours)",
+    }),
     'controlled.shutdown.timeout.ms': intKey({
       default: 5000,
       min: 0,
@@ -58,6 +72,7 @@ export const membershipArea = configArea(
   (values) => ({
     heartbeatIntervalMs: values['broker.heartbeat.interval.ms'],
     sessionTimeoutMs: values['broker.session.timeout.ms'],
+    faultTimeoutMs: values['broker.fault.timeout.ms'],
     controlledShutdownTimeoutMs: values['controlled.shutdown.timeout.ms'],
     controllerRequestTimeoutMs: values['request.timeout.ms'],
     controllerWaitMs: values['controller.wait.timeout.ms'],

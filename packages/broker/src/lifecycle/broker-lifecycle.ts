@@ -11,7 +11,7 @@ import type { Env, Offset, TimerId, Uuid } from '@millrace/base'
 import { type BrokerImage, NO_HOLD, type MetadataImage, registeredFeatures } from '@millrace/metadata'
 import { localRequester } from '@millrace/net'
 import { ErrorCode, errorInfo } from '@millrace/protocol'
-import type { RequestOf } from '@millrace/protocol'
+import type { RequestOf, ResponseInputOf } from '@millrace/protocol'
 import type { BrokerConfig } from '../config.ts'
 import type { ControllerRoute } from '../controller/controller-route.ts'
 import type { QuorumView } from '../quorum-view.ts'
@@ -59,6 +59,12 @@ export interface BrokerLifecycleOptions {
   readonly identity: BrokerIdentity
   readonly quorum: QuorumView
   readonly space?: { readonly isFull: boolean }
+  /** Adds the broker's health to each heartbeat. Default: nothing is known about it. */
+  readonly health?: {
+    nextHeartbeat(): Partial<RequestOf<'BrokerHeartbeat'>>
+    onResponse(response: ResponseInputOf<'BrokerHeartbeat'>): void
+    onApplied(lastOffset: Offset): void
+  }
   readonly controller: Pick<ControllerRoute, 'request' | 'close'>
   /**
    * Called with true when no controller has answered for a whole session timeout. By then the controller has usually
@@ -90,6 +96,7 @@ const DUPLICATE_SESSIONS = 2
  */
 const STRANGER_MS = 3000
 
+const UNKNOWN_HEALTH = { flushMs: -1, localFault: 0, unreachableBrokers: [], demotedBrokers: [] }
 const API_VERSION = { BrokerRegistration: 4, BrokerHeartbeat: 1 } as const
 
 export class BrokerLifecycle {
@@ -226,6 +233,7 @@ export class BrokerLifecycle {
     if (lastOffset <= this.#appliedOffset) return
     this.#appliedOffset = lastOffset
     this.#lease.onApplied(lastOffset)
+    this.#options.health?.onApplied(lastOffset)
     // In both states the controller waits for this broker to report its metadata offset.
     if (this.#state === 'unfencing' || this.#state === 'shutting-down') this.#hurry()
   }
@@ -347,6 +355,7 @@ export class BrokerLifecycle {
     const { errorCode = ErrorCode.NONE, shouldShutDown = false } = outcome.response
     if (errorCode === ErrorCode.NONE) {
       this.#lease.onHeartbeat(sentAtMs, clock.monoMs(), outcome.response)
+      this.#options.health?.onResponse(outcome.response)
       if (this.#state === 'shutting-down' && shouldShutDown) this.#step?.resolve()
       return null
     }
@@ -433,6 +442,8 @@ export class BrokerLifecycle {
       wantShutDown: this.#state === 'shutting-down',
       offlineLogDirs: [],
       isDiskFull: this.#options.space?.isFull ?? false,
+      ...UNKNOWN_HEALTH,
+      ...this.#options.health?.nextHeartbeat(),
     }
   }
 

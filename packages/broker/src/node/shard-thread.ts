@@ -10,6 +10,8 @@ import type { MessagePort, Worker } from 'node:worker_threads'
 import { NetError } from '@millrace/base'
 import type { Logger, Timers } from '@millrace/base'
 import type {
+  HealthReport,
+  HealthVerdict,
   ShardListen,
   ShardPorts,
   ShardStart,
@@ -116,6 +118,10 @@ export class ShardThread implements LaunchedShard {
 
   setLeaseEnd(endMs: number): Promise<void> {
     return this.#calls.call('setLeaseEnd', endMs)
+  }
+
+  checkHealth(verdict: HealthVerdict): Promise<HealthReport> {
+    return this.#calls.call('checkHealth', verdict)
   }
 
   leaderLost(loss: LeaderLoss): Promise<void> {

@@ -5,7 +5,7 @@ import { parentPort } from 'node:worker_threads'
 import { AssertionError } from '@millrace/base'
 import type { Env, Job, JobRunner, Logger } from '@millrace/base'
 import { nodeEnv, nodeTimers, tidyUpWhenCalm } from '@millrace/base/node'
-import { reservedDisk } from '@millrace/storage'
+import { FlushMonitor, reservedDisk } from '@millrace/storage'
 import { Shard } from '../shard/shard.ts'
 import { Calls, PortClosedError } from '../thread/calls.ts'
 import type { LogLine, ShardWorkerData, SupervisorThreadCalls, WorkerCalls } from './thread-calls.ts'
@@ -31,6 +31,7 @@ const channel: SupervisorChannel = new Calls<SupervisorThreadCalls, WorkerCalls>
     setLeaseEnd: (endMs) => running().setLeaseEnd(endMs),
     setDiskFull: (isFull) => running().setDiskFull(isFull),
     leaderLost: (loss) => running().leaderLost(loss),
+    checkHealth: async (verdict) => ({ ...(await running().checkHealth(verdict)), flushes: flushes.sample() }),
     publish: (update) => running().publish(update),
     checkpoints: () => running().checkpoints(),
     metrics: async () => {
@@ -55,7 +56,8 @@ const world = nodeEnv({ log, threads: start.config.shards })
 const disk = reservedDisk(world.disk, start.config.dataDirectory, (bytes) => {
   channel.call('writeRefused', bytes).catch(ignoreClosedPort)
 })
-const env: Env = { ...world, disk, jobs: remoteJobs(channel) }
+const flushes = new FlushMonitor({ ...world, disk }, start.config.dataDirectory)
+const env: Env = { ...world, disk: flushes.disk, jobs: remoteJobs(channel) }
 shard = new Shard(env, start, {
   controllerRequest: (call) => channel.call('controllerRequest', call) as Promise<never>,
   alterPartition: (request) => channel.call('alterPartition', request) as Promise<never>,

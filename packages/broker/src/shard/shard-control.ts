@@ -8,8 +8,8 @@ import type { ShardConfig } from '../config.ts'
 import type { ForwardedApi } from '../controller-channel.ts'
 import type { Requester, TransitionClient } from '@millrace/net'
 import type { NodeSecurityReport, RequestOf, ResponseInputOf } from '@millrace/protocol'
-import type { JournalFile, PartitionOffsets, TopicPartition } from '@millrace/storage'
-import type { AnnouncedPorts, BrokerStanding } from '../view/cluster-view.ts'
+import type { FlushSample, JournalFile, PartitionOffsets, TopicPartition } from '@millrace/storage'
+import type { AnnouncedPorts, BrokerStanding, ClusterView } from '../view/cluster-view.ts'
 import type { ShardMetrics } from './shard-metrics.ts'
 import type { RegistryAnswer } from '@millrace/registry'
 import type {
@@ -104,6 +104,16 @@ export interface ShardStopped {
   readonly clean: boolean
 }
 
+/** What the supervisor has learned from its heartbeats. */
+export type HealthVerdict = Pick<ClusterView, 'demoted' | 'isMetadataStale'>
+
+export interface HealthReport {
+  /** The brokers that the shard tries to reach, and can't. */
+  readonly unreachable: readonly NodeId[]
+  /** The syncs of the shard's thread, if it has its own. */
+  readonly flushes?: FlushSample
+}
+
 export interface LeaderLoss {
   readonly shard: number
   readonly leaderId: NodeId
@@ -126,6 +136,8 @@ export interface ShardControl {
   setLeaseEnd(endMs: number): Promise<void>
   /** While the disk is full, followers fetch no records and leaders hand over their leadership. */
   setDiskFull(isFull: boolean): Promise<void>
+  /** Responds at once, unless the thread is blocked. */
+  checkHealth(verdict: HealthVerdict): Promise<HealthReport>
   /** Another shard has lost its connections to a broker, or has reconnected. */
   leaderLost(loss: LeaderLoss): Promise<void>
   /** Resolves when the change is applied. */

@@ -14,9 +14,11 @@ import {
   ReplicationQuotas,
 } from '@millrace/partition'
 import type { ReplicaDependencies } from '@millrace/partition'
+import { BrokerFault } from '@millrace/protocol'
 import { ReplicaServing } from '../handlers/replica-fetch/replica-serving.ts'
 import { LostLeaders } from '../view/lost-leaders.ts'
 import { checkpointOf } from './partition-host.ts'
+import { ReachabilityProbes } from './reachability-probes.ts'
 import type { ShardContext } from './shard-context.ts'
 
 export class ShardReplication {
@@ -30,6 +32,8 @@ export class ShardReplication {
   readonly #quotas: ReplicationQuotas
   readonly #fetcher: ReplicaFetcher
   readonly #proposals: AlterPartitionQueue
+  /** Null on all shards but the first. */
+  readonly #probes: ReachabilityProbes | null
 
   constructor(context: ShardContext) {
     const { env, config, start, cluster, pool, dialNode, supervisor, metadataWaits } = context
@@ -64,6 +68,7 @@ export class ShardReplication {
       brokerEpoch: () => context.brokerEpoch,
       ask: (request) => supervisor.alterPartition(request),
     })
+    this.#probes = start.shard === 0 ? new ReachabilityProbes(context) : null
     this.serving = this.#newServing()
     cluster.isFollowing = (id, partition) => this.serving.isFollowing(id, partition)
     cluster.takesReaders = (id) => this.serving.takesReaders(id)
@@ -73,6 +78,10 @@ export class ShardReplication {
   onImage(image: MetadataImage): void {
     this.lostLeaders.onImage(image)
     this.#fetcher.onImage(image)
+  }
+
+  unreachableBrokers(): NodeId[] {
+    return [...this.#fetcher.unreachableLeaders(), ...(this.#probes?.check() ?? [])]
   }
 
   configureQuotas(): void {
@@ -90,6 +99,7 @@ export class ShardReplication {
   stopRequests(): void {
     this.#fetcher.close()
     this.#proposals.close()
+    this.#probes?.close()
   }
 
   /** Call this after the replicas have stopped. */
@@ -121,6 +131,12 @@ export class ShardReplication {
           return broker !== undefined && isAvailable(broker) ? broker.epoch : null
         },
         isOwnSessionOver: () => cluster.standing !== 'in-session',
+        isMetadataStale: () => cluster.isMetadataStale,
+        isFaultyFollower: (id) => {
+          const fault = cluster.demoted.get(id)
+          // A broker that nobody can dial may still fetch over connections that it dials itself.
+          return fault !== undefined && (fault !== BrokerFault.unreachable || !this.serving.isFollowing(id))
+        },
       },
       isDiskFull: () => this.isDiskFull,
       onDoubted: () => {

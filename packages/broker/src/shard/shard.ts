@@ -17,6 +17,8 @@ import { RetentionPass } from './retention-pass.ts'
 import { commitTable, partitionTable, type ShardMetrics } from './shard-metrics.ts'
 import type {
   DirtyLog,
+  HealthReport,
+  HealthVerdict,
   LeaderLoss,
   PartitionCheckpoint,
   ShardControl,
@@ -91,6 +93,22 @@ export class Shard implements ShardControl {
 
   async setStanding(standing: BrokerStanding): Promise<void> {
     this.#context.cluster.standing = standing
+    if (standing === 'session-over') this.#tickLeaders()
+  }
+
+  async checkHealth({ demoted, isMetadataStale }: HealthVerdict): Promise<HealthReport> {
+    const { cluster } = this.#context
+    const isChange =
+      isMetadataStale !== cluster.isMetadataStale ||
+      [...demoted.keys(), ...cluster.demoted.keys()].some((id) => demoted.get(id) !== cluster.demoted.get(id))
+    cluster.demoted = demoted
+    cluster.isMetadataStale = isMetadataStale
+    if (isChange) this.#tickLeaders()
+    return { unreachable: this.#replication.unreachableBrokers() }
+  }
+
+  #tickLeaders(): void {
+    for (const { replica } of this.#storage.host.partitions()) if (replica.isLeader) replica.tick()
   }
 
   async setLeaseEnd(endMs: number): Promise<void> {

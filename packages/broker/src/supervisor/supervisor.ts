@@ -36,6 +36,7 @@ import type {
 import type { ShardMetrics } from '../shard/shard-metrics.ts'
 import type { BrokerStanding } from '../view/cluster-view.ts'
 import { CheckpointWriter } from './checkpoint-writer.ts'
+import { HealthMonitor } from './health-monitor.ts'
 import { Housekeeping } from './housekeeping.ts'
 import type { LaunchedShard, ShardLauncher } from './shard-launcher.ts'
 import { ShardMap } from './shard-map.ts'
@@ -58,6 +59,7 @@ const ALLOCATE_PRODUCER_IDS_VERSION = 0
 
 export class Supervisor {
   readonly registry: LazyRegistry
+  readonly healthMonitor: HealthMonitor
   readonly #options: SupervisorOptions
   readonly #slots: readonly ShardSlot[]
   readonly #map: ShardMap
@@ -86,19 +88,21 @@ export class Supervisor {
     const { brokerKeys, ...shardConfig } = config
     this.#brokerKeys = brokerKeys
     this.#shardConfig = shardConfig
+    const count = Math.max(1, config.shards)
+    this.#slots = Array.from({ length: count }, (_, index) => new ShardSlot(index))
+    this.healthMonitor = new HealthMonitor(options, this.#slots)
     // Heartbeats have their own route, so that a client's large request can't delay them.
     const heartbeats = controllerRoute(options, 0)
     this.#lifecycle = new BrokerLifecycle({
       ...options,
       controller: heartbeats,
+      health: this.healthMonitor,
       onSession: (isOver) => this.#stand(isOver ? 'session-over' : 'in-session'),
       onLease: (endMs) => this.#extendLease(endMs),
     })
     const route = controllerRoute(options, OLD_LEADER_ANSWERS_MS)
     this.#controller = new ControllerLink({ env, config, quorum, route })
-    const count = Math.max(1, config.shards)
     this.#options = options
-    this.#slots = Array.from({ length: count }, (_, index) => new ShardSlot(index))
     this.#map = new ShardMap(config.nodeId, count)
     this.#image = metadata.current().image
     this.#ports = new BrokerPorts(env.net, config, this.#slots)
@@ -155,6 +159,8 @@ export class Supervisor {
   get obstacle(): string | null {
     const { state } = this.#lifecycle
     if (state !== 'running') return LIFECYCLE_OBSTACLES[state]
+    const { obstacle } = this.healthMonitor
+    if (obstacle !== null) return obstacle
     if (this.#image.brokers.get(this.#options.config.nodeId)?.fenced !== false)
       return 'fenced: the controller has not heard from this broker for a session'
     for (const { index, crashLoop } of this.#slots) {
@@ -167,24 +173,24 @@ export class Supervisor {
 
   /** @returns null while no shard is serving */
   async listOffsets(request: RequestOf<'ListOffsets'>): Promise<ResponseInputOf<'ListOffsets'> | null> {
-    const slot = this.#slots.find(({ isServing }) => isServing)
-    return slot === undefined ? null : await slot.askAside((shard) => shard.listOffsets(request))
+    const [slot] = this.healthMonitor.responsiveSlots
+    return slot === undefined ? null : await this.healthMonitor.unlessBlocked(slot.askAside((shard) => shard.listOffsets(request)))
   }
 
   /** The lists of the shards that answer, one after the other. */
   async transitionClients(): Promise<TransitionClient[]> {
-    const serving = this.#slots.filter(({ isServing }) => isServing)
+    const serving = this.healthMonitor.responsiveSlots
     const lists = await Promise.all(
-      serving.map((slot) => slot.askAside((shard) => shard.transitionClients())),
+      serving.map((slot) => this.healthMonitor.unlessBlocked(slot.askAside((shard) => shard.transitionClients()))),
     )
     return lists.flatMap((list) => list ?? [])
   }
 
   /** Metrics of the shards that answer, by shard number. */
   async metrics(): Promise<ReadonlyMap<number, ShardMetrics>> {
-    const serving = this.#slots.filter(({ isServing }) => isServing)
+    const serving = this.healthMonitor.responsiveSlots
     const answers = await Promise.all(
-      serving.map(async (slot) => [slot.index, await slot.askAside((shard) => shard.metrics())] as const),
+      serving.map(async (slot) => [slot.index, await this.healthMonitor.unlessBlocked(slot.askAside((shard) => shard.metrics()))] as const),
     )
     return new Map(
       answers.flatMap(([index, metrics]) => (metrics === null ? [] : [[index, metrics] as const])),
@@ -339,7 +345,7 @@ export class Supervisor {
     this.#standing = standing
     if (standing === 'replaced')
       this.#options.env.log.warn({}, 'cut off: no controller answers, and followers have gone')
-    for (const slot of this.#slots) void slot.ask((shard) => shard.setStanding(standing))
+    for (const slot of this.#slots) void slot.askAside((shard) => shard.setStanding(standing))
   }
 
   #extendLease(endMs: number): void {

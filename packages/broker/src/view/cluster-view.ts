@@ -58,6 +58,10 @@ export class ClusterView {
   image: MetadataImage
   ports: AnnouncedPorts
   standing: BrokerStanding = 'in-session'
+  /** The `BrokerFault` of each broker that the controller has demoted. */
+  demoted: ReadonlyMap<NodeId, number> = new Map()
+  /** Whether this broker is demoted and hung, and so can't apply the metadata that names its successors. */
+  isMetadataStale = false
   /** Whether the broker's `LeaderLease` has ended. Unlike `standing`, this is right at once after a freeze. */
   isLeaseOver: () => boolean = () => false
   /** How long a broker has been presumed dead, ahead of the metadata; null if it is not. */
@@ -166,7 +170,7 @@ export class ClusterView {
 
   /** Whether the controller may have given this broker's leaderships away, although the image does not show it. */
   get mayBeFenced(): boolean {
-    return this.standing !== 'in-session' || this.isLeaseOver()
+    return this.standing !== 'in-session' || this.isLeaseOver() || this.isMetadataStale
   }
 
   get rack(): string | null {

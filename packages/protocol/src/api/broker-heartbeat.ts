@@ -4,8 +4,10 @@
  */
 import { NO_OFFSET } from '@millrace/base'
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
-import { array, bool, int16, int32, int64, nodeId, offset, uuid } from '../schema/field.ts'
+import { array, bool, int8, int16, int32, int64, nodeId, offset, struct, uuid } from '../schema/field.ts'
 import { onCluster } from '../schema/resource.ts'
+
+const demotion = struct({ brokerId: nodeId(), fault: int8() })
 
 export const brokerHeartbeat = defineApi({
   key: 63,
@@ -25,6 +27,14 @@ export const brokerHeartbeat = defineApi({
     offlineLogDirs: array(uuid(), { versions: '1+', tag: 0, default: [] }),
     /** The broker has no room for records. Not part of Kafka's schema. */
     isDiskFull: bool({ tag: 10_000, default: false, ignorable: true }),
+    /** How long the broker's flushes take at present; −1 if unknown. Not part of Kafka's schema, like the next three. */
+    flushMs: int32({ tag: 10_010, default: -1, ignorable: true }),
+    /** The `BrokerFault` that the broker has found by itself. */
+    localFault: int8({ tag: 10_011, default: 0, ignorable: true }),
+    /** The brokers that this one tries to reach, and can't. */
+    unreachableBrokers: array(nodeId(), { tag: 10_012, default: [], ignorable: true }),
+    /** The list in the last response. A new active controller continues these demotions. */
+    demotedBrokers: array(demotion, { tag: 10_013, default: [], ignorable: true }),
   },
   response: {
     throttleTimeMs: int32({ default: 0 }),
@@ -37,6 +47,10 @@ export const brokerHeartbeat = defineApi({
     decidedOffset: offset({ tag: 10_000, default: NO_OFFSET, ignorable: true }),
     /** The controller's `broker.session.timeout.ms`. Not part of Kafka's schema. */
     sessionTimeoutMs: int32({ tag: 10_001, default: -1, ignorable: true }),
+    /** All demoted brokers, each with its `BrokerFault`. Not part of Kafka's schema. */
+    demotedBrokers: array(demotion, { tag: 10_010, default: [], ignorable: true }),
+    /** The broker should measure its disk even if it is idle. Not part of Kafka's schema. */
+    wantsFlushProbe: bool({ tag: 10_011, default: false, ignorable: true }),
   },
   resources: () => onCluster('ClusterAction'),
   refuse: (_request, { errorCode }) => ({ errorCode }),

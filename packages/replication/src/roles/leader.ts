@@ -11,6 +11,7 @@
 import { assert, NO_OFFSET } from '@millrace/base'
 import type { LeaderEpoch, NodeId, Offset } from '@millrace/base'
 import { AckWaits } from '../ack-waits.ts'
+import { isExcluded, isSteppingDown } from '../demotion.ts'
 import { FollowerProgress, readOffsetOf } from '../follower-progress.ts'
 import type { FetchReply } from '../effect.ts'
 import { InSyncReplicas } from '../in-sync-replicas.ts'
@@ -96,6 +97,7 @@ export class Leader {
    * clients should look for it. Silent controllers alone are not enough: a leader that can still commit keeps leading.
    */
   get isDoubted(): boolean {
+    if (isSteppingDown(this.#replica, this.#partition, this.isr)) return true
     return this.#hasStalled && this.#replica.brokers.isOwnSessionOver()
   }
 
@@ -107,6 +109,7 @@ export class Leader {
     const { log, config, nowMs } = this.#replica
     if (this.isr.hasOpenExpansion || this.#proposesAgainAtMs > nowMs) return true
     if (this.#endsRecoveryWith(this.isr.confirmed)) return true
+    if (!this.#waits.isEmpty && this.#replica.brokers.isOwnSessionOver()) return true
     return this.#followers.some((follower) => {
       const isMember = this.isr.isMaximal(follower.id)
       if (follower.endOffset >= log.logEndOffset) return !isMember && follower.waiting !== null
@@ -363,6 +366,7 @@ export class Leader {
     return (
       follower.endOffset >= log.highWatermark &&
       this.#isEligible(follower) &&
+      !isExcluded(follower.id, this.#replica, this.#partition, this.isr) &&
       follower.keepsUp(log.logEndOffset, nowMs, config.replicaLagTimeMaxMs)
     )
   }
@@ -384,6 +388,8 @@ export class Leader {
 
   #maybeDoubt(): void {
     const { nowMs, brokers } = this.#replica
+    if (this.isDoubted) return this.#failAll('NOT_LEADER_OR_FOLLOWER')
+    if (this.#followers.length === 0) return
     if (nowMs - this.#stalledSinceMs < STALL_MS || !brokers.isOwnSessionOver()) return
     this.#hasStalled = true
     this.#failAll('NOT_LEADER_OR_FOLLOWER')
@@ -495,6 +501,7 @@ export class Leader {
         id === self ||
         (follower !== undefined &&
           !this.#hasLost(follower) &&
+          !isExcluded(follower.id, this.#replica, this.#partition, this.isr) &&
           follower.keepsUp(log.logEndOffset, nowMs, config.replicaLagTimeMaxMs))
       if (stays) wanted.push(id)
     }

@@ -3,7 +3,7 @@
  */
 import { type ConfigOf, type NodeId, nodeId } from '@millrace/base'
 import type { BrokerConfig, ListenerConfig } from '@millrace/broker'
-import { controllerArea, type ControllerConfig } from '@millrace/controller'
+import { controllerArea, type ControllerConfig, type FaultDetectorConfig } from '@millrace/controller'
 import { quorumArea, type QuorumConfig } from '@millrace/metadata-log'
 import {
   type NodeSecurity,
@@ -46,6 +46,7 @@ export interface NodeConfig {
   readonly limits: Partial<ServerLimits>
   readonly permissions: PermissionConfig
   readonly membership: ConfigOf<typeof clusterWaitsArea> & { readonly sessionTimeoutMs: number }
+  readonly faults: FaultDetectorConfig
   readonly leaderBalance: ConfigOf<typeof leaderBalanceArea>
 }
 
@@ -92,6 +93,7 @@ export function nodeConfig(loaded: LoadedConfig, shardHeapBytes?: number): NodeC
       staticEntries: explicit,
     },
     membership: { ...clusterWaitsArea.read(values), sessionTimeoutMs: values['broker.session.timeout.ms'] },
+    faults: { faultTimeoutMs: values['broker.fault.timeout.ms'], slowFlushMs: values['broker.slow.flush.ms'] },
     leaderBalance: leaderBalanceArea.read(values),
   }
 }

@@ -20,6 +20,7 @@ import {
   type DecidedChanges,
   type Decision,
   type DecisionContext,
+  type FaultDetectorConfig,
   fenceBroker,
   noteDiskState,
   firstRecords,
@@ -34,6 +35,7 @@ import {
   deletionDisabled,
   ErrorCode,
   errorCodesIn,
+  isHang,
   isServedOn,
   mapApisOn,
   refuse,
@@ -43,6 +45,7 @@ import {
 } from '@millrace/protocol'
 import { answerOf } from './answer-of.ts'
 import { BrokerWatch } from './broker-watch.ts'
+import { Demotions } from './demotions.ts'
 import { secretsOf } from './first-user.ts'
 import { type LeaderBalanceConfig, LeaderBalancer } from './leader-balancer.ts'
 import { localContext } from './local-context.ts'
@@ -72,6 +75,7 @@ export interface ActiveControllerOptions {
   /** How long an answer waits for brokers to apply a change, if the request has no timeout. */
   readonly propagationTimeoutMs: number
   readonly leaderBalance: LeaderBalanceConfig
+  readonly faults: FaultDetectorConfig
   readonly voterLevels: DecisionContext['voterLevels']
 }
 
@@ -104,6 +108,7 @@ export class ActiveController implements ControllerChannel {
   readonly #options: ActiveControllerOptions
   readonly #rng: Rng
   readonly #watch: BrokerWatch
+  readonly #demotions: Demotions
   readonly #applies: PendingApplies
   readonly #handlers: Handlers
   /** Quorum epoch in which this node is active. */
@@ -125,6 +130,12 @@ export class ActiveController implements ControllerChannel {
       image: () => (this.#mayDecide ? quorum.latestImage : null),
       fence: (broker) => void this.#fence(broker),
     })
+    this.#demotions = new Demotions({
+      env,
+      config: options.faults,
+      append: (elections) => this.#elect(elections, 'the successors of a demoted broker'),
+      onRecovered: (id) => this.#balancer?.onRecovered(id),
+    })
     this.#handlers = this.#makeHandlers()
   }
 
@@ -142,6 +153,11 @@ export class ActiveController implements ControllerChannel {
   /** Number of elections since the process started that may have lost acknowledged records. */
   get uncleanElections(): number {
     return this.#uncleanElections
+  }
+
+  /** Number of leaderships that this process has taken from demoted brokers. */
+  get stepDowns(): number {
+    return this.#demotions.stepDowns
   }
 
   /** Serves requests from this process and from the controller listener. */
@@ -168,6 +184,7 @@ export class ActiveController implements ControllerChannel {
     this.#options.env.log.info({ epoch: leader.epoch }, 'this node is the active controller')
     this.#writeFirstRecords()
     this.#watch.start()
+    this.#demotions.reset()
     this.#startBalancer()
   }
 
@@ -181,9 +198,9 @@ export class ActiveController implements ControllerChannel {
         config: leaderBalance,
         context: () =>
           this.#mayDecide
-            ? { image: quorum.latestImage, config: decisions, sessions: this.#watch.live }
+            ? { image: quorum.latestImage, config: decisions, sessions: this.#watch.live, demoted: this.#demotions.demoted }
             : null,
-        append: (elections) => void this.#electPreferred(elections),
+        append: (elections) => void this.#elect(elections, 'preferred replicas'),
       },
       quorum.latestImage,
     )
@@ -294,6 +311,7 @@ export class ActiveController implements ControllerChannel {
     // `#decide` is synchronous, so the latest image already shows the result.
     if (this.#mayDecide && !this.#options.quorum.latestImage.brokers.has(request.brokerId)) {
       this.#watch.onUnregistered(request.brokerId)
+      this.#demotions.onUnregistered(request.brokerId)
       this.#applies.release(request.brokerId)
     }
     return answer
@@ -317,6 +335,7 @@ export class ActiveController implements ControllerChannel {
 
   #heartbeat(request: RequestOf<'BrokerHeartbeat'>): Answer<'BrokerHeartbeat'> {
     if (!this.#mayDecide) return refuse('BrokerHeartbeat', request, NOT_ACTIVE)
+    const demotions = this.#judgeHealth(request)
     const decision = controllerHandlers.BrokerHeartbeat(request, this.#context())
     const { records, response } = decision
     // A heartbeat that causes no records is answered at once. If it waited for other changes to commit, a slow commit
@@ -327,13 +346,20 @@ export class ActiveController implements ControllerChannel {
       decidedOffset: decidedOffset ?? lastOffset,
       sessionTimeoutMs: this.#options.sessionTimeoutMs,
     }
-    const told = { ...decision, response: { ...response, ...terms } }
+    const told = { ...decision, response: { ...response, ...terms, ...demotions } }
     const answer = records.length === 0 ? told.response : this.#commit('BrokerHeartbeat', request, told, null)
     if ((response.errorCode ?? ErrorCode.NONE) !== ErrorCode.NONE) return answer
     this.#watch.onHeartbeat(request, decidedOffset)
     if (records.length > 0 && response.isFenced === true) this.#applies.release(request.brokerId)
     void this.#noteDiskState(request)
     return answer
+  }
+
+  #judgeHealth(heartbeat: RequestOf<'BrokerHeartbeat'>): ResponseInputOf<'BrokerHeartbeat'> {
+    const { quorum, decisions: config, nodeId, voterLevels } = this.#options
+    // If the only voter's disk hangs, no election can be committed. Its broker had better serve what it still can.
+    const isFutile = heartbeat.brokerId === nodeId && isHang(heartbeat.localFault) && voterLevels().size === 1
+    return this.#demotions.onHeartbeat(isFutile ? { ...heartbeat, flushMs: -1 } : heartbeat, { image: quorum.latestImage, config })
   }
 
   async #noteDiskState(heartbeat: RequestOf<'BrokerHeartbeat'>): Promise<void> {
@@ -370,15 +396,17 @@ export class ActiveController implements ControllerChannel {
     }
   }
 
-  async #electPreferred(elections: DecidedChanges): Promise<void> {
+  async #elect(elections: DecidedChanges, leaders: string): Promise<boolean> {
     const { log } = this.#options.env
     try {
       await this.#append(elections)
-      log.info({ partitions: elections.records.length }, 'preferred replicas lead again')
+      log.info({ partitions: elections.records.length }, `${leaders} were elected`)
+      return true
     } catch (error) {
       if (!isForeseen(error)) throw error
-      // The next periodic check tries again, and so does the next active controller.
-      log.warn({ reason: error.message }, 'preferred replicas could not be elected')
+      // The next periodic check or heartbeat tries again, and so does the next active controller.
+      log.warn({ reason: error.message }, `${leaders} could not be elected`)
+      return false
     }
   }
 
@@ -418,6 +446,7 @@ export class ActiveController implements ControllerChannel {
       config: decisions,
       random: { topicIds, placementStart: this.#rng.below(PLACEMENT_START_MAX) },
       sessions: this.#watch.live,
+      demoted: this.#demotions.demoted,
       voterLevels: this.#options.voterLevels,
       secrets: secretsOf(this.#options.env.entropy),
     }
@@ -442,7 +471,7 @@ export class ActiveController implements ControllerChannel {
       else {
         const lastOffset = await this.#append(decision)
         if (propagationMs !== null) {
-          await this.#applies.whenApplied(lastOffset, quorum.image.brokers, propagationMs)
+          await this.#applies.whenApplied(lastOffset, this.#demotions.applying(quorum.image.brokers), propagationMs)
         }
       }
       return response

@@ -59,6 +59,7 @@ export class ControllerRole {
       sessionTimeoutMs: config.membership.sessionTimeoutMs,
       propagationTimeoutMs: config.membership.propagationTimeoutMs,
       leaderBalance: config.leaderBalance,
+      faults: config.faults,
       voterLevels: () => this.#levels.voterLevels(),
     })
     this.#levels = new LevelKeeper({

@@ -22,7 +22,7 @@ interface LeaderBalancerOptions {
   readonly env: Pick<Env, 'timers' | 'clock' | 'net' | 'log'>
   readonly config: LeaderBalanceConfig
   /** Null once this node may no longer decide. */
-  readonly context: () => Pick<DecisionContext, 'image' | 'config' | 'sessions'> | null
+  readonly context: () => Pick<DecisionContext, 'image' | 'config' | 'sessions' | 'demoted'> | null
   readonly append: (elections: DecidedChanges) => void
 }
 
@@ -56,6 +56,12 @@ export class LeaderBalancer {
     this.#maybeArmRound()
   }
 
+  /** The broker is no longer demoted. It may have stayed in its ISRs, so no record announces its return. */
+  onRecovered(id: NodeId): void {
+    this.#returning.onPutOff(id)
+    this.#maybeArmRound()
+  }
+
   stop(): void {
     const { timers } = this.#options.env
     this.#isStopped = true
@@ -86,7 +92,7 @@ export class LeaderBalancer {
     if (context === null) return
     const { image, sessions } = context
     for (const id of this.#returning.takeDue(image, sessions, this.#options.env.clock.monoMs()))
-      void this.#returnIfReachable(image.brokers.get(id)!)
+      if (context.demoted?.has(id) !== true) void this.#returnIfReachable(image.brokers.get(id)!)
     this.#electDue()
   }
 

@@ -12,7 +12,7 @@ import {
 } from '@millrace/broker'
 import type { MetadataQuorum } from '@millrace/metadata-log'
 import type { DialNode, TransitionClient } from '@millrace/net'
-import type { SpaceWatch } from '@millrace/storage'
+import type { FlushMonitor, SpaceWatch } from '@millrace/storage'
 import type { NodeSecurityReport, RequestOf, ResponseInputOf } from '@millrace/protocol'
 import type { NodeFolder } from '../data-folder/node-folder.ts'
 import { StartupError } from '../startup/startup-error.ts'
@@ -23,6 +23,7 @@ export interface BrokerRoleOptions {
   readonly config: BrokerConfig
   readonly folder: NodeFolder
   readonly space: SpaceWatch
+  readonly flushes: FlushMonitor
   readonly quorum: MetadataQuorum
   /** The controller in the same process, if there is one. */
   readonly localController: ControllerChannel | null
@@ -50,6 +51,7 @@ export class BrokerRole {
       localController,
       directory: folder.directory,
       space: options.space,
+      flushes: options.flushes,
       describeSecurity: options.describeSecurity,
       identity: { directoryId, previousBrokerEpoch: folder.previousBrokerEpoch },
     })
@@ -60,6 +62,10 @@ export class BrokerRole {
   /** One line that says why the broker is not serving; null while it serves. */
   get obstacle(): string | null {
     return this.#broker.obstacle
+  }
+
+  get health(): Broker['health'] {
+    return this.#broker.health
   }
 
   listOffsets(request: RequestOf<'ListOffsets'>): Promise<ResponseInputOf<'ListOffsets'> | null> {

@@ -18,6 +18,7 @@ import { closeFolder, type NodeFolder, openNodeFolder } from '../data-folder/nod
 import { CertificateWatch } from './certificate-watch.ts'
 import { type NodeCertificates, nodeCertificates } from './node-certificates.ts'
 import { configWarnings, openDoors, warnHourly } from './config-warnings.ts'
+import { type NodeHealth, nodeHealth } from './node-health.ts'
 import { nodeSpace } from './node-space.ts'
 import { QuorumWatch } from './quorum-watch.ts'
 import { RightsWatch } from './rights-watch.ts'
@@ -69,7 +70,7 @@ export interface StartOptions {
 }
 
 /** A read-only view of a node for monitoring, valid from its start until it has stopped. */
-export interface NodeView {
+export interface NodeView extends NodeHealth {
   readonly nodeId: NodeId
   readonly isBroker: boolean
   readonly isController: boolean
@@ -81,8 +82,6 @@ export interface NodeView {
   /** Null unless it is a broker with a bucket. */
   readonly backupIntervalMs: number | null
   readonly security: SecurityReport
-  /** One line that says why the node is not serving; null while it serves. */
-  obstacle(): string | null
   /** One line that says why the node has not caught up since its start; null ever after it has. */
   syncObstacle(): string | null
   /** The metrics of each shard, by shard number. */
@@ -92,6 +91,8 @@ export interface NodeView {
   readonly callRegistry: Broker['callRegistry']
   /** Number of unclean elections that this node made as the active controller. */
   uncleanElections(): number
+  /** Number of leaderships that this node took from demoted brokers as the active controller. */
+  stepDowns(): number
   /** Number of permissions that this node refused as a controller. */
   controllerRefusals(): number
 }
@@ -108,7 +109,7 @@ export async function startNode(
 ): Promise<RunningNode> {
   const certificates = nodeCertificates(world.net, loaded, nodeConfig(loaded, shardHeapBytes))
   const { config } = certificates
-  const { env, space } = nodeSpace(world, config)
+  const { env, ...disk } = nodeSpace(world, config)
   const dialNode = routeDialler(env, config.security.controllers)
   const opened = new AsyncDisposableStack()
   try {
@@ -119,8 +120,8 @@ export async function startNode(
     opened.defer(async () => {
       if (!isOpenedByBroker) await closeFolder(folder)
     })
-    space.start()
-    opened.defer(() => space.stop())
+    disk.space.start()
+    opened.defer(() => disk.space.stop())
     const quorum = await openQuorum(env, dialNode, config, folder)
     opened.defer(() => quorum.close())
     onQuorum?.(quorum)
@@ -142,7 +143,7 @@ export async function startNode(
             dialNode,
             config: { ...config.broker, clusterId, ownsProcess },
             folder,
-            space,
+            ...disk,
             quorum,
             localController: controller?.guard ?? null,
             registrationTimeoutMs: config.membership.registrationTimeoutMs,
@@ -160,7 +161,7 @@ export async function startNode(
       staticEntries: loaded.explicit,
       backupIntervalMs: config.broker?.remote.bucket ? config.broker.remote.backupIntervalMs : null,
       security,
-      obstacle: () => space.obstacle ?? broker?.obstacle ?? null,
+      ...nodeHealth(disk, broker, config.faults),
       syncObstacle: syncProbe({ nodeId: config.nodeId, isController: controller !== null, quorum, broker }),
       ...roleViews(broker, controller),
     })
@@ -185,13 +186,14 @@ function roleViews(
   controller: ControllerRole | null,
 ): Pick<
   NodeView,
-  'shardMetrics' | 'listOffsets' | 'callRegistry' | 'uncleanElections' | 'controllerRefusals'
+  'shardMetrics' | 'listOffsets' | 'callRegistry' | 'uncleanElections' | 'stepDowns' | 'controllerRefusals'
 > {
   return {
     shardMetrics: async () => (await broker?.metrics()) ?? new Map<number, ShardMetrics>(),
     listOffsets: async (request) => (await broker?.listOffsets(request)) ?? null,
     callRegistry: async (call) => (await broker?.callRegistry(call)) ?? null,
     uncleanElections: () => controller?.active.uncleanElections ?? 0,
+    stepDowns: () => controller?.active.stepDowns ?? 0,
     controllerRefusals: () => controller?.guard.permissions.refusalCount ?? 0,
   }
 }

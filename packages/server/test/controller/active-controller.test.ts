@@ -76,6 +76,7 @@ beforeEach(() => {
     decisions,
     sessionTimeoutMs: SESSION_MS,
     propagationTimeoutMs: 5000,
+    faults: { faultTimeoutMs: 5000, slowFlushMs: 250 },
     leaderBalance: { isEnabled: true, intervalMs: BALANCE_MS, imbalancePercentage: 10 },
   })
   controller.start()

@@ -74,6 +74,7 @@ export class LeaderLink {
   #connection: ClientConnection | null = null
   #dialling: { readonly endpoint: Endpoint; readonly attempt: AbortController } | null = null
   #failures = 0
+  #failedAtMs = -Infinity
   #backoff: TimerId | null = null
   #requestsInFlight = 0
   #lastRequestMs = 0
@@ -93,6 +94,12 @@ export class LeaderLink {
   /** How long this link has had no fetches. */
   get idleMs(): number {
     return this.#fetches.isEmpty ? this.#options.env.clock.monoMs() - this.#lastUsedMs : 0
+  }
+
+  /** Whether fetches have just failed, nothing has arrived since, and replicas still try this link. */
+  get isFailing(): boolean {
+    const sinceMs = this.#options.env.clock.monoMs() - this.#failedAtMs
+    return this.#failures > 0 && sinceMs < (this.#fetches.isEmpty ? BACKOFF.maxMs : 2 * SILENCE_MAX_MS)
   }
 
   get isOpen(): boolean {
@@ -215,6 +222,7 @@ export class LeaderLink {
     env.log.debug({ leader: this.leaderId, reason }, 'no connection to a leader')
     const unanswered = this.#fetches.takeAll()
     this.#failures++
+    if (unanswered.length > 0) this.#failedAtMs = env.clock.monoMs()
     this.#backoff ??= env.timers.after(backoffMs(BACKOFF, this.#failures), () => {
       this.#backoff = null
       this.#send()
@@ -232,6 +240,7 @@ export class LeaderLink {
 
   /** Sends a keep-alive while a slow response arrives. Otherwise the leader would consider this follower gone. */
   #giveSignOfLife(connection: ClientConnection): void {
+    this.#failedAtMs = -Infinity
     const { clock } = this.#options.env
     if (connection !== this.#connection || clock.monoMs() - this.#lastRequestMs < SILENCE_MAX_MS / 2) return
     this.#request(connection, NO_NEWS, 0)

@@ -97,6 +97,11 @@ export class ReplicaFetcher implements ReplicaFetches {
     return false
   }
 
+  /** The leaders that have a shard which this one keeps failing to fetch from. */
+  unreachableLeaders(): NodeId[] {
+    return [...this.#links.values()].filter(({ isFailing }) => isFailing).map(({ leaderId }) => leaderId)
+  }
+
   /** The time since which the leader has been presumed dead; null if it is not. It is alive if any of its shards is connected. */
   lostAtMs(leaderId: NodeId): number | null {
     let lostAtMs: number | null = null

@@ -4,7 +4,7 @@
  *
  * Owns: the state kept between two scrapes.
  */
-import { readdir } from 'node:fs/promises'
+import { readdirSync } from 'node:fs'
 import { DurationHistogram, type Logger } from '@millrace/base'
 import { openFilesMax } from '@millrace/base/node'
 import { backupStatus, PARTITION_COLUMNS, type ShardMetrics } from '@millrace/broker'
@@ -89,13 +89,16 @@ export class NodeMetrics {
         intervalMs,
       })
     if (isController) this.#controller(out, counts)
+    const { stalledMs, demotedFor } = this.#node.health()
+    out.single(processMetrics.flushStall, stalledMs / 1000)
+    if (isBroker) out.single(replicationMetrics.demoted, demotedFor)
     const refusals = [...shards.values()].reduce((sum, shard) => sum + (shard.refusals ?? 0), 0)
     out.single(requestMetrics.refusals, refusals + this.#node.controllerRefusals())
     writeSecurityMetrics(out, await this.#node.security.read())
     out.single(quorumMetrics.leader, quorum.leader.id)
     out.single(quorumMetrics.epoch, quorum.leader.epoch)
     out.single(quorumMetrics.applied, quorum.image.position.lastOffset)
-    await this.#process(out, shards)
+    this.#process(out, shards)
     return out.toString()
   }
 
@@ -301,9 +304,10 @@ export class NodeMetrics {
     out.single(controllerMetrics.imbalance, imbalance)
     out.single(controllerMetrics.elections, this.#events.decidedElections)
     out.single(controllerMetrics.uncleanElections, this.#node.uncleanElections())
+    out.single(controllerMetrics.stepDowns, this.#node.stepDowns())
   }
 
-  async #process(out: Exposition, shards: Shards): Promise<void> {
+  #process(out: Exposition, shards: Shards): void {
     const nowMs = performance.now()
     out.begin(processMetrics.loopDelay)
     for (const [shard, { loopDelays }] of shards) {
@@ -332,8 +336,9 @@ export class NodeMetrics {
     out.single(processMetrics.heapBytes, heapUsed)
     out.single(processMetrics.externalBytes, external)
     out.single(processMetrics.cpuSeconds, (user + system) / 1e6)
+    // An asynchronous call would wait for the thread pool, which a hung disk fills.
     if (process.platform === 'linux')
-      out.single(processMetrics.openFiles, (await readdir('/proc/self/fd')).length)
+      out.single(processMetrics.openFiles, readdirSync('/proc/self/fd').length)
     out.single(processMetrics.filesMax, openFilesMax())
     out.single(processMetrics.startTime, performance.timeOrigin / 1000)
   }

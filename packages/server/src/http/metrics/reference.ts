@@ -100,6 +100,18 @@ export const alerts: readonly Alert[] = [
     text: 'Flushes take long, and producers with acks=all wait for them.',
   },
   {
+    name: 'FlushStuck',
+    expression: 'millrace_flush_stall_seconds > 5',
+    lasts: '1m',
+    text: 'The disk of a node hangs. Partitions without another in-sync replica take no writes. Repair or replace the disk.',
+  },
+  {
+    name: 'BrokerDemoted',
+    expression: 'max_over_time(millrace_broker_demoted[15m]) > 0',
+    lasts: '1m',
+    text: 'A broker had to step down as leader in the last 15 minutes, because of its disk or its network. Its log says which.',
+  },
+  {
     name: 'ShardOverloaded',
     expression: 'nodejs_eventloop_lag_seconds{thread!="", quantile="0.99"} > 0.2',
     lasts: '10m',

@@ -1,0 +1,56 @@
+/**
+ * Dials the brokers that were demoted as unreachable. They lead nothing, so no fetch would show that they are back.
+ *
+ * Invariants: one dial to each broker at a time. A broker counts as unreachable unless its last dial succeeded.
+ */
+import type { NodeId } from '@millrace/base'
+import { BrokerFault } from '@millrace/protocol'
+import type { ShardContext } from './shard-context.ts'
+
+const CONNECT_TIMEOUT_MS = 2000
+
+export class ReachabilityProbes {
+  readonly #context: ShardContext
+  readonly #closing = new AbortController()
+  readonly #dialling = new Set<NodeId>()
+  readonly #reached = new Set<NodeId>()
+
+  constructor(context: ShardContext) {
+    this.#context = context
+  }
+
+  /** Starts the next dials. @returns the brokers that are still unreachable */
+  check(): NodeId[] {
+    const { cluster } = this.#context
+    const suspects = [...cluster.demoted]
+      .filter(([id, fault]) => fault === BrokerFault.unreachable && !cluster.isSelf(id))
+      .map(([id]) => id)
+    for (const id of this.#reached) if (!suspects.includes(id)) this.#reached.delete(id)
+    for (const id of suspects) if (!this.#dialling.has(id)) void this.#dial(id)
+    return suspects.filter((id) => !this.#reached.has(id))
+  }
+
+  close(): void {
+    this.#closing.abort()
+  }
+
+  async #dial(id: NodeId): Promise<void> {
+    const { cluster, config, dialNode, env } = this.#context
+    const { signal } = this.#closing
+    const endpoint = cluster.image.brokers.get(id)?.endpoints[0]
+    if (endpoint === undefined) return
+    this.#dialling.add(id)
+    try {
+      // A dial includes a handshake, so it tests both directions.
+      const options = { clientId: `broker-${config.nodeId}`, connectTimeoutMs: CONNECT_TIMEOUT_MS, signal }
+      const connection = await dialNode(endpoint, options)
+      connection.close()
+      this.#reached.add(id)
+    } catch (error) {
+      // Whatever fails this dial would fail a follower's too.
+      env.log.debug({ broker: id, error }, 'a demoted broker is still unreachable')
+      this.#reached.delete(id)
+    }
+    this.#dialling.delete(id)
+  }
+}

@@ -1,0 +1,153 @@
+/**
+ * Collects the health of the broker's threads for its heartbeats, and passes the controller's demotions to the shards.
+ *
+ * Owns: each shard's last report. Must not know: how the controller compares brokers.
+ * Invariant: nothing here waits for the disk, the thread pool, the metadata or a shard's queue, because each may hang.
+ */
+import { type Env, NO_OFFSET, type NodeId, type Offset } from '@millrace/base'
+import { BrokerFault, brokerFaultText, isHang, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
+import type { FlushMonitor, FlushSample } from '@millrace/storage'
+import type { BrokerConfig } from '../config.ts'
+import type { HealthReport } from '../shard/shard-control.ts'
+import type { LaunchedShard } from './shard-launcher.ts'
+import type { ShardSlot } from './shard-slot.ts'
+
+export interface BrokerHealth {
+  /** The longest time for which a sync or a shard has been making no progress. */
+  readonly stalledMs: number
+  /** The `BrokerFault` for which the controller has demoted this broker. */
+  readonly demotedFor: number
+}
+
+interface HealthMonitorOptions {
+  readonly env: Pick<Env, 'clock' | 'log'>
+  readonly config: Pick<BrokerConfig, 'nodeId' | 'faultTimeoutMs' | 'heartbeatIntervalMs'>
+  readonly flushes?: Pick<FlushMonitor, 'sample' | 'maybeProbe'>
+}
+
+type HeartbeatFields = Pick<RequestOf<'BrokerHeartbeat'>, 'flushMs' | 'localFault' | 'unreachableBrokers' | 'demotedBrokers'>
+
+/** A thread's latency counts for this many heartbeat intervals after its last sync. */
+const SAMPLE_HEARTBEATS = 2
+const FLUSH_MS_MAX = 2 ** 31 - 1
+
+export class HealthMonitor {
+  readonly #options: HealthMonitorOptions
+  readonly #slots: readonly ShardSlot[]
+  readonly #reports = new WeakMap<LaunchedShard, HealthReport>()
+  /** When each unanswered poll began. */
+  readonly #polledAtMs = new WeakMap<LaunchedShard, number>()
+  /** Ends the waits of `unlessBlocked`. */
+  readonly #waits = new Set<(nothing: null) => void>()
+  #demoted: ReadonlyMap<NodeId, number> = new Map()
+  #appliedOffset = NO_OFFSET
+  /** The end of the controller's log at the last heartbeat at which this broker was both demoted and hung. */
+  #missedOffset = NO_OFFSET
+
+  constructor(options: HealthMonitorOptions, slots: readonly ShardSlot[]) {
+    this.#options = options
+    this.#slots = slots
+  }
+
+  get health(): BrokerHealth {
+    const blockedMs = this.#slots.map((slot) => this.#blockedMs(slot))
+    return {
+      stalledMs: Math.max(...blockedMs, ...this.#samples().map(({ stalledMs }) => stalledMs)),
+      demotedFor: this.#demotedFor,
+    }
+  }
+
+  /** Says in one line what hangs; null if nothing does. A slow or unreachable broker still serves its clients. */
+  get obstacle(): string | null {
+    const fault = this.#localFault
+    return fault === BrokerFault.none ? null : `this node is stuck: ${brokerFaultText(fault)}`
+  }
+
+  /** The shards that serve and are not blocked. */
+  get responsiveSlots(): ShardSlot[] {
+    return this.#slots.filter((slot) => slot.isServing && !this.#isBlocked(slot))
+  }
+
+  /** Resolves with null if a shard turns out to be blocked before `call` ends, so that monitoring goes on. */
+  unlessBlocked<T>(call: Promise<T>): Promise<T | null> {
+    const { promise, resolve } = Promise.withResolvers<null>()
+    this.#waits.add(resolve)
+    return Promise.race([call, promise]).finally(() => this.#waits.delete(resolve))
+  }
+
+  /** Reports what the shards said last, and polls them for the next heartbeat. */
+  nextHeartbeat(): HeartbeatFields {
+    const { heartbeatIntervalMs } = this.#options.config
+    const { stalledMs } = this.health
+    const latencies = this.#samples()
+      .filter(({ idleMs }) => idleMs <= SAMPLE_HEARTBEATS * heartbeatIntervalMs)
+      .map(({ latencyMs }) => latencyMs)
+    const isMeasured = latencies.length > 0 || stalledMs > 0
+    const fields = {
+      flushMs: isMeasured ? Math.min(FLUSH_MS_MAX, Math.ceil(Math.max(stalledMs, ...latencies))) : -1,
+      localFault: this.#localFault,
+      unreachableBrokers: [...new Set(this.#lastReports().flatMap(({ unreachable }) => unreachable))],
+      demotedBrokers: [...this.#demoted].map(([brokerId, fault]) => ({ brokerId, fault })),
+    }
+    for (const slot of this.#slots) void this.#poll(slot)
+    if (fields.localFault === BrokerFault.blockedShard) for (const end of this.#waits) end(null)
+    return fields
+  }
+
+  /** An older controller sends none of these fields, which ends all demotions. */
+  onResponse(response: ResponseInputOf<'BrokerHeartbeat'>): void {
+    const { demotedBrokers = [], wantsFlushProbe = false, decidedOffset = NO_OFFSET } = response
+    const { env, flushes } = this.#options
+    const before = this.#demotedFor
+    this.#demoted = new Map(demotedBrokers.map(({ brokerId, fault }) => [brokerId, fault]))
+    const fault = this.#demotedFor
+    if (fault !== BrokerFault.none && isHang(this.#localFault)) this.#missedOffset = decidedOffset
+    if (wantsFlushProbe) flushes?.maybeProbe(0)
+    if (this.#demoted.size > 0) for (const slot of this.#slots) void this.#poll(slot)
+    if (fault === before) return
+    if (fault === BrokerFault.none) env.log.info({}, 'this broker is no longer demoted')
+    else env.log.error({}, `this broker is demoted, and other replicas take over: ${brokerFaultText(fault)}`)
+  }
+
+  /** Every shard has applied the metadata up to `lastOffset`. */
+  onApplied(lastOffset: Offset): void {
+    this.#appliedOffset = lastOffset
+  }
+
+  get #demotedFor(): number {
+    return this.#demoted.get(this.#options.config.nodeId) ?? BrokerFault.none
+  }
+
+  get #localFault(): number {
+    if (this.#slots.some((slot) => this.#isBlocked(slot))) return BrokerFault.blockedShard
+    return this.health.stalledMs >= this.#options.config.faultTimeoutMs ? BrokerFault.hungDisk : BrokerFault.none
+  }
+
+  #isBlocked(slot: ShardSlot): boolean {
+    return this.#blockedMs(slot) >= this.#options.config.faultTimeoutMs
+  }
+
+  #blockedMs({ shard }: ShardSlot): number {
+    const sinceMs = shard === null ? undefined : this.#polledAtMs.get(shard)
+    return sinceMs === undefined ? 0 : this.#options.env.clock.monoMs() - sinceMs
+  }
+
+  #lastReports(): HealthReport[] {
+    return this.#slots.flatMap(({ shard }) => (shard && this.#reports.get(shard)) ?? [])
+  }
+
+  #samples(): FlushSample[] {
+    const samples = [this.#options.flushes?.sample(), ...this.#lastReports().map(({ flushes }) => flushes)]
+    return samples.filter((sample) => sample !== undefined)
+  }
+
+  async #poll(slot: ShardSlot): Promise<void> {
+    const { shard } = slot
+    if (shard === null || !slot.isServing || this.#polledAtMs.has(shard)) return
+    this.#polledAtMs.set(shard, this.#options.env.clock.monoMs())
+    const verdict = { demoted: this.#demoted, isMetadataStale: this.#appliedOffset < this.#missedOffset }
+    const report = await slot.askAside(() => shard.checkHealth(verdict))
+    this.#polledAtMs.delete(shard)
+    if (report !== null) this.#reports.set(shard, report)
+  }
+}

@@ -1,0 +1,182 @@
+/**
+ * Finds the brokers that send heartbeats but can't do their work, by comparing what all brokers report. Such a broker
+ * is *demoted* until it has been healthy for a while.
+ *
+ * Owns: each broker's last report, and the demotions. Nothing is stored: brokers repeat the demotions to the next
+ * active controller. Must not know: the clock, what a demotion changes.
+ * Invariants: a broker is demoted only while others report that they do better, so a fault that all share demotes
+ * nobody. It takes at least three of its heartbeats, so the first report after a pause demotes nobody either.
+ */
+import { assert, type NodeId } from '@millrace/base'
+import type { MetadataImage } from '@millrace/metadata'
+import { BrokerFault, isHang, type RequestOf } from '@millrace/protocol'
+
+export interface FaultDetectorConfig {
+  /** `broker.fault.timeout.ms` */
+  readonly faultTimeoutMs: number
+  /** `broker.slow.flush.ms` */
+  readonly slowFlushMs: number
+}
+
+type Report = Pick<
+  RequestOf<'BrokerHeartbeat'>,
+  'brokerId' | 'brokerEpoch' | 'flushMs' | 'localFault' | 'unreachableBrokers' | 'demotedBrokers'
+>
+
+interface Observed {
+  report: Report
+  atMs: number
+  /** Rises while the broker looks faulty, and falls while it does not. At `faultTimeoutMs` the broker is demoted. */
+  suspicionMs: number
+  /** How long the broker has been healthy without a break, since its last demotion. */
+  healthyMs: number
+  /** How long it must be healthy to end its demotion; 0 before the first. */
+  holdMs: number
+}
+
+/** A disk is faulty if its flushes take this many times as long as the other brokers'. */
+const SLOW_RATIO = 5
+/** To recover, a disk must be this many times better than the limits for a demotion. */
+const RECOVERY_MARGIN = 2
+const HEARTBEATS_MIN = 3
+const FIRST_HOLD_MS = 10_000
+const HOLD_MS_MAX = 320_000
+/** A broker that was healthy for this long starts again with the shortest hold. */
+const STEADY_MS = 600_000
+/** A report counts if it arrived at most this long before the suspect's previous one. */
+const REPORT_SLACK_MS = 1000
+
+export class FaultDetector {
+  readonly #config: FaultDetectorConfig
+  readonly #brokers = new Map<NodeId, Observed>()
+  readonly #demoted = new Map<NodeId, number>()
+
+  constructor(config: FaultDetectorConfig) {
+    assert(config.faultTimeoutMs > 0 && config.slowFlushMs > 0, 'a fault takes time to detect')
+    this.#config = config
+  }
+
+  /** The `BrokerFault` of each demoted broker. */
+  get demoted(): ReadonlyMap<NodeId, number> {
+    return this.#demoted
+  }
+
+  /** Whether idle brokers should measure their disks too, because a live broker's disk is in doubt. */
+  wantsProbes(nowMs: number): boolean {
+    const { slowFlushMs, faultTimeoutMs } = this.#config
+    if (this.#brokers.size < 2) return false
+    return [...this.#brokers].some(
+      ([id, { report, atMs, suspicionMs }]) =>
+        nowMs - atMs < faultTimeoutMs &&
+        (report.flushMs >= slowFlushMs || suspicionMs > 0 || this.#demoted.has(id)),
+    )
+  }
+
+  /** @param report must be from the process that `image` has registered */
+  onHeartbeat(report: Report, image: MetadataImage, nowMs: number): void {
+    const { faultTimeoutMs } = this.#config
+    const { brokerId } = report
+    const broker = this.#brokers.get(brokerId) ?? this.#add(report, nowMs)
+    const peers = this.#peersOf(brokerId, image, broker.atMs - REPORT_SLACK_MS)
+    const elapsedMs = nowMs - broker.atMs
+    const counted = (ms: number): number => Math.min(ms, Math.ceil(faultTimeoutMs / HEARTBEATS_MIN))
+    if (report.brokerEpoch !== broker.report.brokerEpoch) broker.holdMs = Math.min(broker.holdMs, FIRST_HOLD_MS)
+    broker.report = report
+    broker.atMs = nowMs
+    const fault = this.#faultOf(report, peers, image)
+    const changeMs = fault === BrokerFault.none ? -elapsedMs : counted(elapsedMs * urgencyOf(fault))
+    broker.suspicionMs = Math.max(0, Math.min(faultTimeoutMs, broker.suspicionMs + changeMs))
+    if (fault !== BrokerFault.none && broker.suspicionMs === faultTimeoutMs) return this.#demote(broker, fault)
+    broker.healthyMs = this.#isStillFaulty(report, peers) ? 0 : broker.healthyMs + counted(elapsedMs)
+    if (broker.healthyMs >= broker.holdMs) this.#demoted.delete(brokerId)
+  }
+
+  /** The broker was unregistered. */
+  forget(brokerId: NodeId): void {
+    this.#brokers.delete(brokerId)
+    this.#demoted.delete(brokerId)
+  }
+
+  #add(report: Report, atMs: number): Observed {
+    const broker = { report, atMs, suspicionMs: 0, healthyMs: 0, holdMs: 0 }
+    this.#brokers.set(report.brokerId, broker)
+    // Continue the previous controller's demotions. A broker that has reported here already is judged by its reports.
+    for (const { brokerId, fault } of report.demotedBrokers)
+      if (brokerId === report.brokerId || !this.#brokers.has(brokerId)) this.#demoted.set(brokerId, fault)
+    if (this.#demoted.has(report.brokerId)) broker.holdMs = FIRST_HOLD_MS
+    return broker
+  }
+
+  #demote(broker: Observed, fault: number): void {
+    const { brokerId } = broker.report
+    if (!this.#demoted.has(brokerId)) {
+      const isRelapse = broker.holdMs > 0 && broker.healthyMs < STEADY_MS
+      broker.holdMs = isRelapse ? Math.min(HOLD_MS_MAX, 2 * broker.holdMs) : FIRST_HOLD_MS
+    }
+    broker.healthyMs = 0
+    this.#demoted.set(brokerId, fault)
+  }
+
+  /** The recent reports of the other brokers that are neither fenced nor demoted. */
+  #peersOf(brokerId: NodeId, { brokers }: MetadataImage, sinceMs: number): Report[] {
+    return [...this.#brokers]
+      .filter(([id, { atMs }]) => id !== brokerId && atMs >= sinceMs)
+      .filter(([id]) => brokers.get(id)?.fenced === false && !this.#demoted.has(id))
+      .map(([, { report }]) => report)
+  }
+
+  #faultOf(report: Report, peers: readonly Report[], image: MetadataImage): number {
+    const { brokerId, localFault } = report
+    const share = this.#fasterShare(report, peers, 1)
+    if (isHang(localFault) && share > 1 / 2) return localFault
+    // Load slows a disk down too, but it slows all replicas of a partition. So a slow disk must be the only one.
+    if (share === 1) return BrokerFault.slowDisk
+    return isUnreachable(brokerId, peers, image) ? BrokerFault.unreachable : BrokerFault.none
+  }
+
+  #isStillFaulty(report: Report, peers: readonly Report[]): boolean {
+    const { brokerId, localFault } = report
+    const fault = this.#demoted.get(brokerId)
+    if (fault === undefined) return false
+    if (isHang(localFault) || this.#fasterShare(report, peers, RECOVERY_MARGIN) >= 1 / 2) return true
+    return fault === BrokerFault.unreachable && peers.some((peer) => failsToReach(peer, brokerId))
+  }
+
+  /** The share of the measured disks that are far faster than this one; 0 if this one is fast enough. */
+  #fasterShare({ flushMs }: Report, peers: readonly Report[], margin: number): number {
+    const measured = peers.filter((peer) => peer.flushMs >= 0)
+    if (measured.length === 0 || flushMs * margin < this.#config.slowFlushMs) return 0
+    return measured.filter((peer) => peer.flushMs * SLOW_RATIO <= flushMs * margin).length / measured.length
+  }
+}
+
+/** How fast suspicion rises. Brokers report a hang or a failed connection only after a timeout of their own. */
+function urgencyOf(fault: number): number {
+  if (isHang(fault)) return 4
+  return fault === BrokerFault.unreachable ? 2 : 1
+}
+
+function failsToReach({ unreachableBrokers }: Report, brokerId: NodeId): boolean {
+  return unreachableBrokers.includes(brokerId)
+}
+
+/**
+ * Whether most of a broker's followers, or most replicas of one of its partitions, fail to reach it. A follower may be
+ * the one that is cut off, so it counts only together with another one that it has no trouble with.
+ */
+function isUnreachable(brokerId: NodeId, peers: readonly Report[], { topics }: MetadataImage): boolean {
+  const failing = peers.filter((peer) => failsToReach(peer, brokerId))
+  const areConnected = (a: Report, b: Report): boolean =>
+    a !== b && !failsToReach(a, b.brokerId) && !failsToReach(b, a.brokerId)
+  const witnesses = failing.filter((a) => failing.some((b) => areConnected(a, b)))
+  if (witnesses.length === 0) return false
+  const areMostOf = (ids: readonly NodeId[]): boolean =>
+    2 * witnesses.filter((witness) => ids.includes(witness.brokerId)).length > ids.length
+  const followers = new Set<NodeId>()
+  for (const { partition } of topics.candidatePartitions(brokerId)) {
+    if (partition.leader !== brokerId) continue
+    if (areMostOf(partition.replicas)) return true
+    for (const id of partition.replicas) if (id !== brokerId) followers.add(id)
+  }
+  return areMostOf([...followers])
+}

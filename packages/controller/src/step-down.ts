@@ -1,0 +1,56 @@
+/**
+ * Moves the leaderships of a demoted broker to healthy replicas.
+ *
+ * Invariant: the successor is in sync or eligible (KIP-966), so it has every committed record. Without such a replica,
+ * the demoted broker keeps leading.
+ */
+import type { NodeId } from '@millrace/base'
+import type { MetadataImage } from '@millrace/metadata'
+import { BrokerFault, isHang, type RequestOf } from '@millrace/protocol'
+import type { DecidedChanges, DecisionContext } from './decision.ts'
+import { isrWithout } from './partition-change.ts'
+import { PartitionChanges } from './partition-changes.ts'
+import { isLost } from './replica-directories.ts'
+
+/** @returns one record for each partition that gets a new leader */
+export function stepDown(
+  brokerId: NodeId,
+  context: Pick<DecisionContext, 'image' | 'config' | 'demoted'>,
+): DecidedChanges {
+  const { image, demoted } = context
+  if (demoted?.has(brokerId) !== true) return { records: [] }
+  // A slow broker still commits. It stays in the ISR, and the new leader drops it if `min.insync.replicas` allows.
+  const isSlow = demoted.get(brokerId) === BrokerFault.slowDisk
+  const changes = new PartitionChanges(context, { brokerId, becomes: 'demoted' })
+  for (const located of image.topics.candidatePartitions(brokerId)) {
+    const { partition, topic } = located
+    const { leader, isr, eligibleLeaderReplicas } = partition
+    if (leader !== brokerId) continue
+    const rules = changes.rules(topic)
+    const mayElectEligible = !isSlow && isr.length < rules.minInsyncReplicas
+    const candidates = mayElectEligible ? [...isr, ...eligibleLeaderReplicas] : isr
+    if (!candidates.some((id) => rules.mayLead(id) && !isLost(partition, id, rules))) continue
+    changes.change(located, {
+      isr: isSlow ? isr : isrWithout(isr, brokerId),
+      refuser: { id: brokerId, isLastResort: false },
+    })
+  }
+  return { records: changes.records }
+}
+
+/**
+ * Whether a demoted broker must be fenced too. While it hangs it applies no metadata, so clients should not see it. A
+ * hung disk still serves reads, so its broker stays while it leads a partition. A blocked shard serves nothing, and only
+ * fencing makes clients give up the requests that wait there.
+ */
+export function needsFencing(
+  { brokerId, localFault }: Pick<RequestOf<'BrokerHeartbeat'>, 'brokerId' | 'localFault'>,
+  { image, demoted }: Pick<DecisionContext, 'image' | 'demoted'>,
+): boolean {
+  if (!isHang(localFault) || !isHang(demoted?.get(brokerId) ?? BrokerFault.none)) return false
+  return localFault === BrokerFault.blockedShard || !leadsAny(brokerId, image)
+}
+
+function leadsAny(brokerId: NodeId, { topics }: MetadataImage): boolean {
+  return [...topics.candidatePartitions(brokerId)].some(({ partition }) => partition.leader === brokerId)
+}

@@ -1,0 +1,19 @@
+/** Why the active controller has demoted a broker that still sends heartbeats. The numbers are part of the protocol. */
+export const BrokerFault = { none: 0, unreachable: 1, slowDisk: 2, hungDisk: 3, blockedShard: 4 } as const
+
+/** Whether a broker with this fault can neither store records nor apply metadata. */
+export function isHang(fault: number): boolean {
+  return fault === BrokerFault.hungDisk || fault === BrokerFault.blockedShard
+}
+
+const TEXTS = new Map<number, string>([
+  [BrokerFault.unreachable, "its followers can't reach it"],
+  [BrokerFault.slowDisk, "its flushes are far slower than the other brokers'"],
+  [BrokerFault.hungDisk, 'its flushes hang'],
+  [BrokerFault.blockedShard, 'one of its shards does not respond'],
+])
+
+/** Describes a fault as a clause about its broker. */
+export function brokerFaultText(fault: number): string {
+  return TEXTS.get(fault) ?? `it has fault ${fault}`
+}

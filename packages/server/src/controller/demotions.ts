@@ -1,0 +1,90 @@
+/**
+ * Feeds heartbeats to the `FaultDetector`, and takes the leaderships of the brokers that it demotes.
+ *
+ * Owns: the detector of the current quorum epoch. Must not know: how a decision is stored.
+ */
+import type { Env, NodeId } from '@millrace/base'
+import { type DecidedChanges, type DecisionContext, FaultDetector, type FaultDetectorConfig, stepDown } from '@millrace/controller'
+import type { BrokersImage } from '@millrace/metadata'
+import { brokerFaultText, isHang, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
+
+interface DemotionsOptions {
+  readonly env: Pick<Env, 'clock' | 'log'>
+  readonly config: FaultDetectorConfig
+  /** Resolves with whether the records were committed. */
+  readonly append: (elections: DecidedChanges) => Promise<boolean>
+  readonly onRecovered: (brokerId: NodeId) => void
+}
+
+export class Demotions {
+  readonly #options: DemotionsOptions
+  /** The brokers that were demoted and hung at their last heartbeat. */
+  readonly #hung = new Set<NodeId>()
+  #detector: FaultDetector
+  #stepDowns = 0
+
+  constructor(options: DemotionsOptions) {
+    this.#options = options
+    this.#detector = new FaultDetector(options.config)
+  }
+
+  /** The `BrokerFault` of each demoted broker. */
+  get demoted(): ReadonlyMap<NodeId, number> {
+    return this.#detector.demoted
+  }
+
+  /** The number of leaderships that this process has taken from demoted brokers. */
+  get stepDowns(): number {
+    return this.#stepDowns
+  }
+
+  /** Call this when the node becomes the active controller. */
+  reset(): void {
+    this.#detector = new FaultDetector(this.#options.config)
+    this.#hung.clear()
+  }
+
+  onUnregistered(brokerId: NodeId): void {
+    this.#detector.forget(brokerId)
+    this.#hung.delete(brokerId)
+  }
+
+  /** Leaves out the hung brokers, which would make every change wait for its timeout. */
+  applying(brokers: BrokersImage): BrokersImage {
+    return this.#hung.size === 0 ? brokers : new Map([...brokers].filter(([id]) => !this.#hung.has(id)))
+  }
+
+  /** @returns fields for the response */
+  onHeartbeat(
+    heartbeat: RequestOf<'BrokerHeartbeat'>,
+    context: Pick<DecisionContext, 'image' | 'config'>,
+  ): ResponseInputOf<'BrokerHeartbeat'> {
+    const { env, onRecovered } = this.#options
+    const { brokerId: broker, brokerEpoch, flushMs, localFault } = heartbeat
+    const { demoted } = this
+    if (context.image.brokers.get(broker)?.epoch !== brokerEpoch) return {}
+    const nowMs = env.clock.monoMs()
+    const before = demoted.get(broker)
+    this.#detector.onHeartbeat(heartbeat, context.image, nowMs)
+    const fault = demoted.get(broker)
+    this.#hung.delete(broker)
+    if (fault !== undefined) {
+      if (isHang(localFault)) this.#hung.add(broker)
+      if (fault !== before) env.log.warn({ broker, flushMs }, `demoting a broker: ${brokerFaultText(fault)}`)
+      // This is repeated, because a successor may catch up later, and a failover or a new topic may make the broker a leader.
+      void this.#append(stepDown(broker, { ...context, demoted }))
+    } else if (before !== undefined) {
+      env.log.info({ broker }, 'a demoted broker has recovered')
+      onRecovered(broker)
+    }
+    return {
+      demotedBrokers: [...demoted].map(([brokerId, code]) => ({ brokerId, fault: code })),
+      wantsFlushProbe: this.#detector.wantsProbes(nowMs),
+    }
+  }
+
+  async #append(elections: DecidedChanges): Promise<void> {
+    const { length } = elections.records
+    if (length > 0 && (await this.#options.append(elections))) this.#stepDowns += length
+  }
+}

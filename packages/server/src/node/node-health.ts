@@ -1,0 +1,31 @@
+/** A node's own view of its disk and shards, for `/readyz` and `/metrics`. */
+import type { BrokerHealth } from '@millrace/broker'
+import { BrokerFault, brokerFaultText } from '@millrace/protocol'
+import type { FlushMonitor, SpaceWatch } from '@millrace/storage'
+import type { BrokerRole } from './broker-role.ts'
+
+export interface NodeHealth {
+  /** One line that says why the node is not serving; null while it serves. */
+  obstacle(): string | null
+  health(): BrokerHealth
+}
+
+/** Each call also probes an idle disk, so that a later call finds a hang even if nothing else is written. */
+export function nodeHealth(
+  { space, flushes }: { readonly space: SpaceWatch; readonly flushes: FlushMonitor },
+  broker: BrokerRole | null,
+  { faultTimeoutMs }: { readonly faultTimeoutMs: number },
+): NodeHealth {
+  const stalledMs = (): number => {
+    const sample = flushes.sample()
+    flushes.maybeProbe(faultTimeoutMs)
+    return sample.stalledMs
+  }
+  return {
+    obstacle() {
+      if (stalledMs() >= faultTimeoutMs) return `this node is stuck: ${brokerFaultText(BrokerFault.hungDisk)}`
+      return space.obstacle ?? broker?.obstacle ?? null
+    },
+    health: () => ({ stalledMs: stalledMs(), demotedFor: BrokerFault.none, ...broker?.health }),
+  }
+}

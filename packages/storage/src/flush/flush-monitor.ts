@@ -1,0 +1,114 @@
+/**
+ * Measures the syncs of one thread, so that a slow or hung disk can be told from a healthy one.
+ *
+ * Owns: the pending syncs, the probe. Must not know: other nodes, what counts as too slow.
+ * A long queue is not a hang, so a sync counts as stalled only from the time at which it became the oldest. The sync of
+ * a large write is not measured at all, because a healthy disk may need many seconds for it.
+ */
+import type { Disk, DiskError, Env, FileId } from '@millrace/base'
+import { diskErrorOf } from '../files/disk-step.ts'
+
+export interface FlushSample {
+  /** The mean duration of the latest syncs. */
+  readonly latencyMs: number
+  /** How long the oldest pending sync has been the oldest; 0 if none is pending. */
+  readonly stalledMs: number
+  /** The time since the last sync ended; 0 while one is pending, and Infinity before the first. */
+  readonly idleMs: number
+}
+
+type SyncDone = (error: DiskError | null) => void
+
+const MEASURED_BYTES_MAX = 32 * 1024 * 1024
+/** The mean covers the syncs that end within this time. */
+const WINDOW_MS = 500
+const PROBE_FILE = '.flush-probe'
+
+export class FlushMonitor {
+  /** The disk to use in place of the given one. */
+  readonly disk: Disk
+  readonly #env: Pick<Env, 'clock' | 'log'>
+  readonly #directory: string
+  /** Oldest first. */
+  readonly #pending = new Set<{ readonly startedAtMs: number }>()
+  readonly #unsyncedBytes = new Map<FileId, number>()
+  #oldestSinceMs = 0
+  #endedAtMs = -Infinity
+  #window = { startMs: -Infinity, totalMs: 0, count: 0 }
+
+  /** @param env its disk must be a plain object, such as a `reservedDisk`, because its methods are copied */
+  constructor(env: Pick<Env, 'clock' | 'disk' | 'log'>, directory: string) {
+    const { disk } = env
+    const unsynced = this.#unsyncedBytes
+    this.#env = env
+    this.#directory = directory
+    this.disk = {
+      ...disk,
+      pwritev(file, chunks, position) {
+        const written = disk.pwritev(file, chunks, position)
+        unsynced.set(file, (unsynced.get(file) ?? 0) + written)
+        return written
+      },
+      close(file) {
+        unsynced.delete(file)
+        disk.close(file)
+      },
+      sync: (file, done) => {
+        const bytes = unsynced.get(file) ?? 0
+        unsynced.delete(file)
+        if (bytes > MEASURED_BYTES_MAX) disk.sync(file, done)
+        else this.#measure((end) => disk.sync(file, end), done)
+      },
+      syncDir: (path, done) => this.#measure((end) => disk.syncDir(path, end), done),
+    }
+  }
+
+  sample(): FlushSample {
+    const nowMs = this.#env.clock.monoMs()
+    const { totalMs, count } = this.#window
+    const latencyMs = totalMs / Math.max(1, count)
+    return this.#pending.size === 0
+      ? { latencyMs, stalledMs: 0, idleMs: nowMs - this.#endedAtMs }
+      : { latencyMs, stalledMs: nowMs - this.#oldestSinceMs, idleMs: 0 }
+  }
+
+  /** Syncs a temporary file, unless a sync is pending or has ended in the last `idleMsMin`. */
+  maybeProbe(idleMsMin: number): void {
+    if (this.#pending.size > 0 || this.sample().idleMs < idleMsMin) return
+    const { disk } = this
+    const path = `${this.#directory}/${PROBE_FILE}`
+    // A probe only measures time. The logs meet the same errors, and act on them.
+    const report: SyncDone = (error) => {
+      if (error !== null) this.#env.log.debug({ error }, 'the disk could not be probed')
+    }
+    const probe = (): void => {
+      const file = disk.open(path, 'create')
+      try {
+        disk.unlink(path)
+        disk.pwritev(file, [new Uint8Array(1)], 0)
+        disk.sync(file, report)
+      } finally {
+        disk.close(file)
+      }
+    }
+    report(diskErrorOf(probe))
+  }
+
+  #measure(start: (end: SyncDone) => void, done: SyncDone): void {
+    const { clock } = this.#env
+    const sync = { startedAtMs: clock.monoMs() }
+    start((error) => {
+      const nowMs = clock.monoMs()
+      if (this.#pending.values().next().value === sync) this.#oldestSinceMs = nowMs
+      this.#pending.delete(sync)
+      this.#endedAtMs = nowMs
+      if (nowMs - this.#window.startMs > WINDOW_MS) this.#window = { startMs: nowMs, totalMs: 0, count: 0 }
+      this.#window.totalMs += nowMs - sync.startedAtMs
+      this.#window.count += 1
+      done(error)
+    })
+    // The sync is added last, because `start` may throw.
+    if (this.#pending.size === 0) this.#oldestSinceMs = sync.startedAtMs
+    this.#pending.add(sync)
+  }
+}
