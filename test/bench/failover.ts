@@ -16,12 +16,11 @@ import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import { Admin, type ClientOptions } from '@millrace/client'
-import { Consumer } from '@millrace/consumer-client'
 import { root } from '../rig/broker-process.ts'
 import { Cluster } from '../rig/cluster.ts'
 import { installedMain } from '../rig/installed-main.ts'
 import { scriptArguments } from '../rig/script-arguments.ts'
-import { LibrdkafkaSender, NativeSender, type SteadySender } from './steady-sender.ts'
+import { countLost, LibrdkafkaSender, NativeSender, type SteadySender } from './steady-sender.ts'
 
 const run = promisify(execFile)
 const KAFKA_PORT = 19992
@@ -186,7 +185,7 @@ async function measure(target: Target, rounds: number): Promise<void> {
   await sender.stop()
   await allInSync(admins)
   report(target, pauses)
-  const lost = await countLost(target, sender.acknowledged)
+  const lost = await countLost(target.client, TOPIC, sender.acknowledged)
   const { twice } = lost
   console.log(
     `${target.name}: ${sender.acknowledged.size} records acknowledged, ${sender.errors.length} errors reached the ` +
@@ -213,20 +212,6 @@ function report({ name }: Target, pausesMs: readonly number[]): void {
   console.log(
     `${name}, ${flags.client} client: ${what} p50 ${p50.toFixed(0)} ms, p99 ${p99.toFixed(0)} ms, longest ${max.toFixed(0)} ms`,
   )
-}
-
-async function countLost(
-  { client }: Target,
-  acknowledged: ReadonlySet<string>,
-): Promise<{ values: string[]; twice: number }> {
-  const seen = new Map<string, number>()
-  await using consumer = new Consumer(client)
-  for await (const { value } of consumer.read(TOPIC, { from: 'beginning', until: 'end' })) {
-    const text = value!.toString()
-    seen.set(text, (seen.get(text) ?? 0) + 1)
-  }
-  const values = [...acknowledged].filter((value) => !seen.has(value))
-  return { values, twice: [...seen.values()].filter((count) => count > 1).length }
 }
 
 /** Nearest rank. */

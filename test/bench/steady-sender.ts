@@ -6,6 +6,7 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createInterface } from 'node:readline'
 import type { ClientOptions } from '@millrace/client'
+import { Consumer } from '@millrace/consumer-client'
 import { Producer } from '@millrace/producer-client'
 import { compiled } from '../rig/system.ts'
 
@@ -180,3 +181,16 @@ export class LibrdkafkaSender implements SteadySender {
     else if (outcome === 'failed') this.#deliveries.onFailed(reason ?? 'no reason given')
   }
 }
+
+/** Reads the topic back. @returns the acknowledged values that it lacks, and how many values it has more than once */
+export async function countLost(client: ClientOptions, topic: string, acknowledged: ReadonlySet<string>) {
+  const seen = new Map<string, number>()
+  await using consumer = new Consumer(client)
+  for await (const { value } of consumer.read(topic, { from: 'beginning', until: 'end' })) {
+    const text = value!.toString()
+    seen.set(text, (seen.get(text) ?? 0) + 1)
+  }
+  const values = [...acknowledged].filter((value) => !seen.has(value))
+  return { values, twice: [...seen.values()].filter((count) => count > 1).length }
+}
+

@@ -81,6 +81,8 @@ const CASES: [when: string, changes: Record<string, string>, firing: string[], t
     { 'kafka_log_logflushstats_logflushrateandtimems{quantile="0.99"}': '300+0x40' },
     ['SlowDisk'],
   ],
+  ['a disk hangs', { millrace_flush_stall_seconds: '0+60x40' }, ['FlushStuck']],
+  ['a broker is demoted', { millrace_broker_demoted: '2+0x40' }, ['BrokerDemoted']],
   [
     'backups are made in time',
     { [BACKUP_AGE]: `${'0+60x5 '.repeat(7)}0`, [BACKUP_INTERVAL]: '300+0x40' },

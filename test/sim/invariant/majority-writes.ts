@@ -1,4 +1,5 @@
 /** `[majority-takes-writes]`: a partition with a healthy, connected majority takes writes, while the fault lasts. */
+import { MillraceError } from '@millrace/client'
 import { clusterTarget } from '../cluster/cluster-target.ts'
 import type { ClusterNode } from '../cluster/cluster-node.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
@@ -30,7 +31,12 @@ export function requireWrites({ world }: SimCluster, limitMs: number, write: () 
   const violation = (reason: string): Error => world.violate('stuck', `[majority-takes-writes] ${reason}`)
   for (let fast = 0; fast < FAST_WRITES; ) {
     const sentAtMs = world.nowMs
-    write()
+    try {
+      write()
+    } catch (error) {
+      if (!(error instanceof MillraceError)) throw error
+      throw violation(`a write failed: ${error.message}`)
+    }
     fast = world.nowMs - sentAtMs < SLOW_SYNC_MS ? fast + 1 : 0
     if (world.nowMs > endMs) throw violation(`writes were still slow ${Math.round(world.nowMs - endMs + limitMs)} ms after the fault`)
   }
@@ -55,12 +61,7 @@ export function checkMajorityWrites(cluster: SimCluster, client: SimClient, faul
   if (!keepsQuorum || (cutsController && cluster.controllers.some(({ plan }) => !plan.isBroker))) return false
   const configs = { 'min.insync.replicas': String(1 + rng.below(2)) }
   const topic = { name: TOPIC, assignments: [replicas.map(({ id }) => id)], configs }
-  const send = async (): Promise<void> => {
-    await client.producer
-      .send(TOPIC, { value: 'alive' })
-      .catch((error: unknown) => checks.violate('majority-takes-writes', String(error)))
-  }
-  const write = (): void => world.perform(client.machine, send, 2 * SETUP_MS)
+  const write = (): void => void world.perform(client.machine, () => client.producer.send(TOPIC, { value: 'alive' }), 2 * SETUP_MS)
   world.perform(client.machine, () => client.admin.createTopics([topic], { ifNotExists: true }), SETUP_MS)
   write()
   // A replica may still be demoted for an earlier fault.

@@ -7,6 +7,7 @@ import { consumerGroupMutants } from './consumer-group-mutants.ts'
 import type { Mutant } from './mutant.ts'
 import { clusterMutants } from './cluster-mutants.ts'
 import { consumerMutants } from './consumer-mutants.ts'
+import { demotionMutants } from './demotion-mutants.ts'
 import { driverMutants } from './driver-mutants.ts'
 import { groupMutants } from './group-mutants.ts'
 import { handlerMutants } from './handler-mutants.ts'
@@ -41,6 +42,7 @@ export const catalogue: readonly Mutant[] = [
   ...clusterMutants,
   ...replicationMutants,
   ...rackMutants,
+  ...demotionMutants,
   ...producerMutants,
   ...securityMutants,
   ...topicMutants,

@@ -176,13 +176,15 @@ const hungCoordinator: ScriptedScenario = {
   shape: SHAPE,
   script(cluster) {
     const load = new Workload(cluster, cluster.node(1))
+    let offset = 0
     // The two groups have different partitions.
-    const commit = (): void => ['a', 'b'].forEach((group) => load.client.commit(group, 'data', 1))
+    const commit = (): void => ['a', 'b'].forEach((group) => load.client.commit(group, 'data', ++offset))
     commit()
     const hung = cluster.node(cluster.active!.quorum!.image.partition('__consumer_offsets', 0)!.leader)
     load.create('single', [hung], 1)
     strikeGray(cluster, 'hung-disk', hung)
     requireWrites(cluster, RESUME_MS, commit)
+    assert(hung.view!.health().demotedFor > 0, 'the commits did not need the hung broker')
     const startMs = cluster.world.nowMs
     load.create('new', [hung, ...cluster.brokers.filter((other) => other !== hung)], 2)
     requireWrites(cluster, startMs + RESUME_MS - cluster.world.nowMs, () => load.client.produce('new', ['x']))

@@ -134,6 +134,7 @@ export class ActiveController implements ControllerChannel {
       env,
       config: options.faults,
       append: (elections) => this.#elect(elections, 'the successors of a demoted broker'),
+      onHung: (id) => this.#applies.giveUp(id),
       onRecovered: (id) => this.#balancer?.onRecovered(id),
     })
     this.#handlers = this.#makeHandlers()
@@ -471,7 +472,7 @@ export class ActiveController implements ControllerChannel {
       else {
         const lastOffset = await this.#append(decision)
         if (propagationMs !== null) {
-          await this.#applies.whenApplied(lastOffset, this.#demotions.applying(quorum.image.brokers), propagationMs)
+          await this.#applies.whenApplied(lastOffset, quorum.image.brokers, propagationMs)
         }
       }
       return response

@@ -5,7 +5,6 @@
  */
 import type { Env, NodeId } from '@millrace/base'
 import { type DecidedChanges, type DecisionContext, FaultDetector, type FaultDetectorConfig, stepDown } from '@millrace/controller'
-import type { BrokersImage } from '@millrace/metadata'
 import { brokerFaultText, isHang, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
 
 interface DemotionsOptions {
@@ -13,13 +12,13 @@ interface DemotionsOptions {
   readonly config: FaultDetectorConfig
   /** Resolves with whether the records were committed. */
   readonly append: (elections: DecidedChanges) => Promise<boolean>
+  /** Called at each heartbeat of a demoted broker that hangs, and so applies no metadata. */
+  readonly onHung: (brokerId: NodeId) => void
   readonly onRecovered: (brokerId: NodeId) => void
 }
 
 export class Demotions {
   readonly #options: DemotionsOptions
-  /** The brokers that were demoted and hung at their last heartbeat. */
-  readonly #hung = new Set<NodeId>()
   #detector: FaultDetector
   #stepDowns = 0
 
@@ -41,17 +40,10 @@ export class Demotions {
   /** Call this when the node becomes the active controller. */
   reset(): void {
     this.#detector = new FaultDetector(this.#options.config)
-    this.#hung.clear()
   }
 
   onUnregistered(brokerId: NodeId): void {
     this.#detector.forget(brokerId)
-    this.#hung.delete(brokerId)
-  }
-
-  /** Leaves out the hung brokers, which would make every change wait for its timeout. */
-  applying(brokers: BrokersImage): BrokersImage {
-    return this.#hung.size === 0 ? brokers : new Map([...brokers].filter(([id]) => !this.#hung.has(id)))
   }
 
   /** @returns fields for the response */
@@ -59,7 +51,7 @@ export class Demotions {
     heartbeat: RequestOf<'BrokerHeartbeat'>,
     context: Pick<DecisionContext, 'image' | 'config'>,
   ): ResponseInputOf<'BrokerHeartbeat'> {
-    const { env, onRecovered } = this.#options
+    const { env, onHung, onRecovered } = this.#options
     const { brokerId: broker, brokerEpoch, flushMs, localFault } = heartbeat
     const { demoted } = this
     if (context.image.brokers.get(broker)?.epoch !== brokerEpoch) return {}
@@ -67,9 +59,8 @@ export class Demotions {
     const before = demoted.get(broker)
     this.#detector.onHeartbeat(heartbeat, context.image, nowMs)
     const fault = demoted.get(broker)
-    this.#hung.delete(broker)
     if (fault !== undefined) {
-      if (isHang(localFault)) this.#hung.add(broker)
+      if (isHang(localFault)) onHung(broker)
       if (fault !== before) env.log.warn({ broker, flushMs }, `demoting a broker: ${brokerFaultText(fault)}`)
       // This is repeated, because a successor may catch up later, and a failover or a new topic may make the broker a leader.
       void this.#append(stepDown(broker, { ...context, demoted }))

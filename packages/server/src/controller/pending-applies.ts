@@ -42,6 +42,11 @@ export class PendingApplies {
     this.#end(broker, false)
   }
 
+  /** Ends all waits for a broker that still serves, but can't apply changes. It counts as late. */
+  giveUp(broker: NodeId): void {
+    this.#end(broker, true)
+  }
+
   releaseAll(): void {
     for (const broker of [...this.#waiters.keys()]) this.#end(broker, true)
   }

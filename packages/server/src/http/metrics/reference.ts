@@ -202,7 +202,7 @@ exporter configuration, so dashboards made for Kafka work here. Events are count
 combined at each scrape.
 
 Two more paths are for health checks. \`/healthz\` answers 200 while the process lives. \`/readyz\` answers 200 while the node serves,
-and otherwise 503 with the reason in one line. If a shard dies twice within five minutes, its broker is not ready. It becomes ready
+and otherwise 503 with the reason in one line, such as a full or hung disk. If a shard dies twice within five minutes, its broker is not ready. It becomes ready
 again once that shard has stayed up for at least a minute, and at least twice as long as it ran before it died.
 \`/readyz?in-sync\` is the probe for [rolling restarts](../operate/operations.md#restart-nodes-in-turn).
 

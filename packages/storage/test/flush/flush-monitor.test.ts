@@ -1,0 +1,42 @@
+import { seededRng, silentLogger } from '@millrace/base'
+import { SimDisk } from '@millrace/sim'
+import { expect, test } from 'vitest'
+import { FlushMonitor } from '../../src/flush/flush-monitor.ts'
+import { reservedDisk } from '../../src/space/reserved-disk.ts'
+
+function monitored() {
+  const disk = new SimDisk({ rng: seededRng(1) })
+  disk.mkdir('/data')
+  const clock = { nowMs: 0, monoMs: () => clock.nowMs, wallMs: () => 0 }
+  const monitor = new FlushMonitor({ clock, disk: reservedDisk(disk, '/data'), log: silentLogger }, '/data')
+  return { disk, clock, monitor }
+}
+
+test('a queue of syncs that advances is slow, but not stalled', () => {
+  const { disk, clock, monitor } = monitored()
+  for (let i = 0; i < 2; i++) monitor.disk.syncDir('/data', () => {})
+  clock.nowMs = 900
+  expect(monitor.sample().stalledMs).toBe(900)
+  disk.completeNext()
+  clock.nowMs = 1000
+  expect(monitor.sample()).toEqual({ latencyMs: 900, stalledMs: 100, idleMs: 0 })
+})
+
+test('the sync of a large write is not measured', () => {
+  const { clock, monitor } = monitored()
+  const file = monitor.disk.open('/data/segment', 'create')
+  monitor.disk.pwritev(file, [new Uint8Array(33 * 2 ** 20)], 0)
+  monitor.disk.sync(file, () => {})
+  clock.nowMs = 9000
+  expect(monitor.sample().stalledMs).toBe(0)
+})
+
+test('probes run one at a time, leave no file, and survive a full disk', () => {
+  const { disk, monitor } = monitored()
+  monitor.maybeProbe(0)
+  monitor.maybeProbe(0)
+  expect([disk.completeNext(), disk.completeNext()]).toEqual([true, false])
+  disk.setCapacity(0)
+  monitor.maybeProbe(0)
+  expect(disk.files()).toEqual([])
+})
