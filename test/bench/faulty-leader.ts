@@ -88,7 +88,9 @@ async function measureHogs(cluster: Cluster, sender: SteadySender, minutes: numb
   const stepDowns = cluster.nodes.flatMap(({ output }) => output.match(/demoting a broker/g) ?? []).length
   const pauseMs = sender.takeLongestSilenceMs()
   const elections = (await untilHealthy(cluster)) - epoch
-  console.log(`${minutes} min beside ${HOGS} CPU hogs: ${stepDowns} step-downs, ${elections} elections, longest pause ${pauseMs.toFixed(0)} ms`)
+  console.log(
+    `${minutes} min beside ${HOGS} CPU hogs: ${stepDowns} step-downs, ${elections} elections, longest pause ${pauseMs.toFixed(0)} ms`,
+  )
   if (stepDowns > 0) process.exitCode = 1
 }
 
@@ -96,24 +98,40 @@ async function main(): Promise<void> {
   const { client, combined } = flags
   const faults = flags.faults.split(',')
   const [rounds, hogMinutes] = [Number(flags.rounds), Number(flags['hog-minutes'])]
-  if (!faults.every((fault) => FAULTS.has(fault))) throw new Error(`--faults takes ${[...FAULTS.keys()].join(', ')}`)
+  if (!faults.every((fault) => FAULTS.has(fault)))
+    throw new Error(`--faults takes ${[...FAULTS.keys()].join(', ')}`)
   if (client !== 'native' && client !== 'librdkafka') throw new Error('--client takes native or librdkafka')
   if (!(rounds >= 1 && hogMinutes >= 0)) throw new Error('--rounds and --hog-minutes take positive numbers')
   const hasFaults = hogMinutes === 0
-  await using cluster = await Cluster.start({ ...(combined ? { combined } : { controllers: 1 }), proxied: hasFaults, delayableSyncs: hasFaults })
+  await using cluster = await Cluster.start({
+    ...(combined ? { combined } : { controllers: 1 }),
+    proxied: hasFaults,
+    delayableSyncs: hasFaults,
+  })
   const { bootstrap } = cluster
   await using admin = cluster.admin()
-  await admin.createTopics([{ name: TOPIC, assignments: [[LEADER, 2, 3]], configs: { 'min.insync.replicas': '2' } }])
-  console.log(`${client} client, acks=all, RF 3, flush.policy=commit, 200 small records/s, ${availableParallelism()} cores`)
-  const sender = client === 'native' ? new NativeSender({ bootstrap }, TOPIC) : new LibrdkafkaSender(bootstrap, TOPIC, { 'enable.idempotence': 'true' })
+  await admin.createTopics([
+    { name: TOPIC, assignments: [[LEADER, 2, 3]], configs: { 'min.insync.replicas': '2' } },
+  ])
+  console.log(
+    `${client} client, acks=all, RF 3, flush.policy=commit, 200 small records/s, ${availableParallelism()} cores`,
+  )
+  const sender =
+    client === 'native'
+      ? new NativeSender({ bootstrap }, TOPIC)
+      : new LibrdkafkaSender(bootstrap, TOPIC, { 'enable.idempotence': 'true' })
   try {
     if (!hasFaults) await measureHogs(cluster, sender, hogMinutes)
-    else for (let round = 0; round < rounds; round++) for (const fault of faults) await measureFault(cluster, sender, fault)
+    else
+      for (let round = 0; round < rounds; round++)
+        for (const fault of faults) await measureFault(cluster, sender, fault)
   } finally {
     await sender.stop()
   }
   const { values, twice } = await countLost({ bootstrap }, TOPIC, sender.acknowledged)
-  console.log(`${sender.acknowledged.size} acknowledged, ${sender.errors.length} errors, ${values.length} lost, ${twice} stored twice`)
+  console.log(
+    `${sender.acknowledged.size} acknowledged, ${sender.errors.length} errors, ${values.length} lost, ${twice} stored twice`,
+  )
   if (values.length + twice > 0) process.exitCode = 1
 }
 

@@ -193,4 +193,3 @@ export async function countLost(client: ClientOptions, topic: string, acknowledg
   const values = [...acknowledged].filter((value) => !seen.has(value))
   return { values, twice: [...seen.values()].filter((count) => count > 1).length }
 }
-

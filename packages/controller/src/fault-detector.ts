@@ -80,13 +80,15 @@ export class FaultDetector {
     const peers = this.#peersOf(brokerId, image, broker.atMs - REPORT_SLACK_MS)
     const elapsedMs = nowMs - broker.atMs
     const counted = (ms: number): number => Math.min(ms, Math.ceil(faultTimeoutMs / HEARTBEATS_MIN))
-    if (report.brokerEpoch !== broker.report.brokerEpoch) broker.holdMs = Math.min(broker.holdMs, FIRST_HOLD_MS)
+    if (report.brokerEpoch !== broker.report.brokerEpoch)
+      broker.holdMs = Math.min(broker.holdMs, FIRST_HOLD_MS)
     broker.report = report
     broker.atMs = nowMs
     const fault = this.#faultOf(report, peers, image)
     const changeMs = fault === BrokerFault.none ? -elapsedMs : counted(elapsedMs * urgencyOf(fault))
     broker.suspicionMs = Math.max(0, Math.min(faultTimeoutMs, broker.suspicionMs + changeMs))
-    if (fault !== BrokerFault.none && broker.suspicionMs === faultTimeoutMs) return this.#demote(broker, fault)
+    if (fault !== BrokerFault.none && broker.suspicionMs === faultTimeoutMs)
+      return this.#demote(broker, fault)
     broker.healthyMs = this.#isStillFaulty(report, peers) ? 0 : broker.healthyMs + counted(elapsedMs)
     if (broker.healthyMs >= broker.holdMs) this.#demoted.delete(brokerId)
   }

@@ -17,7 +17,7 @@ function heartbeats(assignments?: number[][]) {
   const detector = new FaultDetector({ faultTimeoutMs: 5000, slowFlushMs: 250 })
   let nowMs = 0
   return (durationMs: number, reports: Reports = {}, intervalMs = 500) => {
-    for (const endMs = nowMs + durationMs; nowMs < endMs; ) {
+    for (const endMs = nowMs + durationMs; nowMs < endMs;) {
       nowMs += intervalMs
       for (const { id: brokerId, epoch: brokerEpoch } of image.brokers.values()) {
         const { flushMs = 5, localFault = 0, failsToReach = [] } = reports[brokerId] ?? {}
@@ -31,7 +31,11 @@ function heartbeats(assignments?: number[][]) {
 
 test.each<[string, Reports, object]>([
   ['a slow disk is demoted', { 1: SLOW }, { 1: BrokerFault.slowDisk }],
-  ['two hung disks of four are demoted', { 1: HUNG, 2: HUNG }, { 1: BrokerFault.hungDisk, 2: BrokerFault.hungDisk }],
+  [
+    'two hung disks of four are demoted',
+    { 1: HUNG, 2: HUNG },
+    { 1: BrokerFault.hungDisk, 2: BrokerFault.hungDisk },
+  ],
   ['a leader that both followers miss is demoted', { 2: CUT, 3: CUT }, { 1: BrokerFault.unreachable }],
   ['a disk below broker.slow.flush.ms stays', { 1: { flushMs: 249 } }, {}],
   ['busy replicas stay beside idle brokers', { 1: SLOW, 2: { flushMs: 200 } }, {}],
@@ -44,7 +48,10 @@ test.each<[string, Reports, object]>([
 })
 
 test('followers of different partitions demote a leader together', () => {
-  const run = heartbeats([[1, 2], [1, 3]])
+  const run = heartbeats([
+    [1, 2],
+    [1, 3],
+  ])
   expect(run(3000, { 2: CUT, 3: CUT })).toEqual({ 1: BrokerFault.unreachable })
 })
 

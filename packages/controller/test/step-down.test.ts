@@ -15,13 +15,21 @@ test('the successor is not demoted itself', () => {
 })
 
 test('a step-down is never an unclean election', () => {
-  const cluster = new ReplicatedCluster(undefined, { 'min.insync.replicas': '1', 'unclean.leader.election.enable': 'true' })
+  const cluster = new ReplicatedCluster(undefined, {
+    'min.insync.replicas': '1',
+    'unclean.leader.election.enable': 'true',
+  })
   cluster.alter([1])
   expect(stepDown(node(1), demoting(cluster, BrokerFault.hungDisk)).records).toEqual([])
 })
 
 test('a broker is fenced while a shard is blocked, or while its disk hangs and it leads nothing', () => {
   const context = demoting(new ReplicatedCluster(), BrokerFault.hungDisk, [1, 2])
-  const fenced = (localFault: number) => [1, 2, 3].filter((id) => needsFencing({ brokerId: node(id), localFault }, context))
-  expect([BrokerFault.blockedShard, BrokerFault.hungDisk, BrokerFault.none].map(fenced)).toEqual([[1, 2], [2], []])
+  const fenced = (localFault: number) =>
+    [1, 2, 3].filter((id) => needsFencing({ brokerId: node(id), localFault }, context))
+  expect([BrokerFault.blockedShard, BrokerFault.hungDisk, BrokerFault.none].map(fenced)).toEqual([
+    [1, 2],
+    [2],
+    [],
+  ])
 })

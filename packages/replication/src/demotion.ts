@@ -8,13 +8,22 @@ import { leastIsrSize, type Replica } from './replica.ts'
  * Whether the leader must assume that it was replaced. Its metadata is stale, so it only knows whether any replica could
  * have succeeded it. If it went on, it would acknowledge records with acks=1 that no other replica ever fetches.
  */
-export function isSteppingDown({ brokers }: Replica, partition: PartitionState, isr: InSyncReplicas): boolean {
+export function isSteppingDown(
+  { brokers }: Replica,
+  partition: PartitionState,
+  isr: InSyncReplicas,
+): boolean {
   if (brokers.isMetadataStale?.() !== true) return false
   return isr.maximal.length > 1 || (partition.eligibleLeaderReplicas?.length ?? 0) > 0
 }
 
 /** A faulty follower stays out of the ISR even if it keeps up, unless `min.insync.replicas` needs it. */
-export function isExcluded(followerId: NodeId, { id: self, brokers, config }: Replica, partition: PartitionState, isr: InSyncReplicas): boolean {
+export function isExcluded(
+  followerId: NodeId,
+  { id: self, brokers, config }: Replica,
+  partition: PartitionState,
+  isr: InSyncReplicas,
+): boolean {
   if (brokers.isFaultyFollower?.(followerId) !== true) return false
   const others = isr.confirmed.filter((id) => id === self || brokers.isFaultyFollower?.(id) !== true)
   return others.length >= leastIsrSize(config, partition)

@@ -34,9 +34,14 @@ export function grayFaultEvent(
 export function planGrayFaults(rng: Rng, plans: readonly NodePlan[], chaosMs: number): FaultEvent[] {
   const brokers = plans.filter(({ isBroker }) => isBroker).map(({ name }) => name)
   return Array.from({ length: 1 + rng.below(2) }, () =>
-    grayFaultEvent(GRAY_FAULTS[rng.below(GRAY_FAULTS.length)]!, brokers[rng.below(brokers.length)]!, brokers, {
-      atMs: 2000 + rng.below(Math.ceil(chaosMs / 2)),
-      durationMs: 4000 + rng.below(12_000),
-    }),
+    grayFaultEvent(
+      GRAY_FAULTS[rng.below(GRAY_FAULTS.length)]!,
+      brokers[rng.below(brokers.length)]!,
+      brokers,
+      {
+        atMs: 2000 + rng.below(Math.ceil(chaosMs / 2)),
+        durationMs: 4000 + rng.below(12_000),
+      },
+    ),
   )
 }

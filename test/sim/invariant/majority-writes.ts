@@ -18,7 +18,9 @@ const FAST_WRITES = 3
 export function strikeGray(cluster: SimCluster, fault: GrayFault, victim: ClusterNode): () => void {
   const nemesis = new Nemesis(cluster.world.scheduler, clusterTarget(cluster))
   const brokers = cluster.brokers.map(({ plan }) => plan.name)
-  nemesis.strike(grayFaultEvent(fault, victim.plan.name, brokers, { atMs: cluster.world.nowMs, durationMs: FOREVER_MS }))
+  nemesis.strike(
+    grayFaultEvent(fault, victim.plan.name, brokers, { atMs: cluster.world.nowMs, durationMs: FOREVER_MS }),
+  )
   return () => nemesis.stop()
 }
 
@@ -29,7 +31,7 @@ export function strikeGray(cluster: SimCluster, fault: GrayFault, victim: Cluste
 export function requireWrites({ world }: SimCluster, limitMs: number, write: () => void): void {
   const endMs = world.nowMs + limitMs
   const violation = (reason: string): Error => world.violate('stuck', `[majority-takes-writes] ${reason}`)
-  for (let fast = 0; fast < FAST_WRITES; ) {
+  for (let fast = 0; fast < FAST_WRITES;) {
     const sentAtMs = world.nowMs
     try {
       write()
@@ -38,7 +40,10 @@ export function requireWrites({ world }: SimCluster, limitMs: number, write: () 
       throw violation(`a write failed: ${error.message}`)
     }
     fast = world.nowMs - sentAtMs < SLOW_SYNC_MS ? fast + 1 : 0
-    if (world.nowMs > endMs) throw violation(`writes were still slow ${Math.round(world.nowMs - endMs + limitMs)} ms after the fault`)
+    if (world.nowMs > endMs)
+      throw violation(
+        `writes were still slow ${Math.round(world.nowMs - endMs + limitMs)} ms after the fault`,
+      )
   }
 }
 
@@ -54,19 +59,25 @@ export function checkMajorityWrites(cluster: SimCluster, client: SimClient, faul
   const rng = world.rng('majority-writes')
   const victim = replicas[rng.below(4) === 0 ? 1 : 0]!
   const keepsQuorum = checks.quorum.voterSets.every(
-    (voters) => 2 * voters.filter(({ id }) => id !== victim.id && isHealthy(cluster.node(id))).length > voters.length,
+    (voters) =>
+      2 * voters.filter(({ id }) => id !== victim.id && isHealthy(cluster.node(id))).length > voters.length,
   )
   // A cut may leave the active controller with its quorum, but without brokers. Those are then no connected majority.
   const cutsController = victim.plan.isController && !fault.endsWith('disk')
   if (!keepsQuorum || (cutsController && cluster.controllers.some(({ plan }) => !plan.isBroker))) return false
   const configs = { 'min.insync.replicas': String(1 + rng.below(2)) }
   const topic = { name: TOPIC, assignments: [replicas.map(({ id }) => id)], configs }
-  const write = (): void => void world.perform(client.machine, () => client.producer.send(TOPIC, { value: 'alive' }), 2 * SETUP_MS)
+  const write = (): void =>
+    void world.perform(client.machine, () => client.producer.send(TOPIC, { value: 'alive' }), 2 * SETUP_MS)
   world.perform(client.machine, () => client.admin.createTopics([topic], { ifNotExists: true }), SETUP_MS)
   write()
   // A replica may still be demoted for an earlier fault.
   const isWhole = (): boolean => cluster.active?.quorum?.image.partition(TOPIC, 0)?.isr.length === 3
-  world.runUntil(() => isWhole() && replicas.every(({ view }) => view?.health().demotedFor === 0), SETUP_MS, 'three healthy replicas')
+  world.runUntil(
+    () => isWhole() && replicas.every(({ view }) => view?.health().demotedFor === 0),
+    SETUP_MS,
+    'three healthy replicas',
+  )
   strikeGray(cluster, fault, victim)
   requireWrites(cluster, RANDOM_LIMIT_MS, write)
   return true

@@ -153,7 +153,8 @@ export function swarmConfig(seed: number): SwarmConfig {
     ...(seed >= FRESH_SEEDS_FROM &&
       of('linger').below(2) === 0 && { lingerMs: oneOf(of('linger-ms'), [8, 8, 100]) }),
     ...(seed >= FRESH_SEEDS_FROM && of('racks').below(2) === 0 && { racks: 2 + of('rack-count').below(2) }),
-    ...(seed >= FRESH_SEEDS_FROM && of('gray').below(3) === 0 && { grayFault: oneOf(of('gray-fault'), GRAY_FAULTS) }),
+    ...(seed >= FRESH_SEEDS_FROM &&
+      of('gray').below(3) === 0 && { grayFault: oneOf(of('gray-fault'), GRAY_FAULTS) }),
     load,
     ...(protocols !== undefined && { protocols }),
     faults: faultConfig(of('faults')),

@@ -33,7 +33,11 @@ class Workload {
   readonly write = (): void => keep(this.#kept, this.client, [`record ${this.#kept.size}`])
 
   create(name: string, replicas: readonly ClusterNode[], minimum: number): void {
-    const topic = { name, assignments: [replicas.map(({ id }) => id)], configs: { 'min.insync.replicas': String(minimum) } }
+    const topic = {
+      name,
+      assignments: [replicas.map(({ id }) => id)],
+      configs: { 'min.insync.replicas': String(minimum) },
+    }
     this.operator.perform(({ admin }) => admin.createTopics([topic]))
   }
 
@@ -45,7 +49,10 @@ class Workload {
       this.#cluster.world.runFor(3000)
     }
     const { partitionEpoch, leader, isr } = partitionOf(this.#cluster)
-    assert(partitionEpoch === before.partitionEpoch, `the partition changed: leader ${leader}, ISR ${isr.join()}`)
+    assert(
+      partitionEpoch === before.partitionEpoch,
+      `the partition changed: leader ${leader}, ISR ${isr.join()}`,
+    )
   }
 
   requireReturnOf(preferred: ClusterNode): void {
@@ -63,7 +70,11 @@ interface Variant {
   readonly victim?: (cluster: SimCluster) => ClusterNode
 }
 
-function faultyLeader(id: string, fault: GrayFault, { shape, minimum, victim }: Variant = {}): ScriptedScenario {
+function faultyLeader(
+  id: string,
+  fault: GrayFault,
+  { shape, minimum, victim }: Variant = {},
+): ScriptedScenario {
   return {
     id: `demoted-${id}`,
     title: `writes and reads resume within 10 s (${id}), and the leader returns only when it has recovered`,
@@ -87,7 +98,8 @@ function faultyLeader(id: string, fault: GrayFault, { shape, minimum, victim }: 
 
 const slowFollower: ScriptedScenario = {
   id: 'demoted-slow-follower',
-  title: 'a slow follower stays out of the ISR, also under a new controller, until min.insync.replicas needs it',
+  title:
+    'a slow follower stays out of the ISR, also under a new controller, until min.insync.replicas needs it',
   shape: SHAPE,
   script(cluster) {
     const load = new Workload(cluster, cluster.node(1))
@@ -139,7 +151,8 @@ const equallySlow: ScriptedScenario = {
 
 const hungWithoutFlushes: ScriptedScenario = {
   id: 'demoted-keeps-single-replica',
-  title: 'under flush.policy=os, a hung broker is unready, serves its single replicas, and takes no acks=1 writes for others',
+  title:
+    'under flush.policy=os, a hung broker is unready, serves its single replicas, and takes no acks=1 writes for others',
   shape: { ...SHAPE, flushPolicy: 'os' },
   script(cluster) {
     const { world, bootstrap } = cluster
@@ -151,7 +164,8 @@ const hungWithoutFlushes: ScriptedScenario = {
     let producer: Producer
     machine.start((env) => void (producer = new Producer({ bootstrap, env, acks: 1, idempotent: false })))
     world.runFor(1)
-    const send = (value: string): unknown => world.perform(machine, () => producer.send('data', { value }), RESUME_MS)
+    const send = (value: string): unknown =>
+      world.perform(machine, () => producer.send('data', { value }), RESUME_MS)
     const readiness = (): string | null => world.perform(hung.machine, async () => hung.view!.obstacle(), 1)
     send('before')
     world.runFor(6000)
@@ -201,9 +215,18 @@ export const demotionScenarios: readonly ScriptedScenario[] = [
   faultyLeader('inbound-cut', 'inbound-cut', { minimum: 1 }),
   faultyLeader('outbound-cut', 'outbound-cut'),
   faultyLeader('last-in-sync', 'isolated', { shape: SHORT_LAG }),
-  faultyLeader('hung-voter', 'hung-disk', { shape: COMBINED, victim: ({ brokers, active }) => brokers.find((node) => node !== active)! }),
-  faultyLeader('hung-controller', 'hung-disk', { shape: COMBINED, victim: (cluster) => requireActive(cluster, CHANGE_MS) }),
-  faultyLeader('slow-controller', 'slow-disk', { shape: COMBINED, victim: (cluster) => requireActive(cluster, CHANGE_MS) }),
+  faultyLeader('hung-voter', 'hung-disk', {
+    shape: COMBINED,
+    victim: ({ brokers, active }) => brokers.find((node) => node !== active)!,
+  }),
+  faultyLeader('hung-controller', 'hung-disk', {
+    shape: COMBINED,
+    victim: (cluster) => requireActive(cluster, CHANGE_MS),
+  }),
+  faultyLeader('slow-controller', 'slow-disk', {
+    shape: COMBINED,
+    victim: (cluster) => requireActive(cluster, CHANGE_MS),
+  }),
   slowFollower,
   neededInSync,
   equallySlow,

@@ -31,7 +31,10 @@ const channel: SupervisorChannel = new Calls<SupervisorThreadCalls, WorkerCalls>
     setLeaseEnd: (endMs) => running().setLeaseEnd(endMs),
     setDiskFull: (isFull) => running().setDiskFull(isFull),
     leaderLost: (loss) => running().leaderLost(loss),
-    checkHealth: async (verdict) => ({ ...(await running().checkHealth(verdict)), flushes: flushes.sample() }),
+    checkHealth: async (verdict) => ({
+      ...(await running().checkHealth(verdict)),
+      flushes: flushes.sample(),
+    }),
     publish: (update) => running().publish(update),
     checkpoints: () => running().checkpoints(),
     metrics: async () => {

@@ -5,7 +5,13 @@
  * Invariant: nothing here waits for the disk, the thread pool, the metadata or a shard's queue, because each may hang.
  */
 import { type Env, NO_OFFSET, type NodeId, type Offset } from '@millrace/base'
-import { BrokerFault, brokerFaultText, isHang, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
+import {
+  BrokerFault,
+  brokerFaultText,
+  isHang,
+  type RequestOf,
+  type ResponseInputOf,
+} from '@millrace/protocol'
 import type { FlushMonitor, FlushSample } from '@millrace/storage'
 import type { BrokerConfig } from '../config.ts'
 import type { HealthReport } from '../shard/shard-control.ts'
@@ -25,7 +31,10 @@ interface HealthMonitorOptions {
   readonly flushes?: Pick<FlushMonitor, 'sample' | 'maybeProbe'>
 }
 
-type HeartbeatFields = Pick<RequestOf<'BrokerHeartbeat'>, 'flushMs' | 'localFault' | 'unreachableBrokers' | 'demotedBrokers'>
+type HeartbeatFields = Pick<
+  RequestOf<'BrokerHeartbeat'>,
+  'flushMs' | 'localFault' | 'unreachableBrokers' | 'demotedBrokers'
+>
 
 /** A thread's latency counts for this many heartbeat intervals after its last sync. */
 const SAMPLE_HEARTBEATS = 2
@@ -41,7 +50,7 @@ export class HealthMonitor {
   readonly #waits = new Set<(nothing: null) => void>()
   #demoted: ReadonlyMap<NodeId, number> = new Map()
   #appliedOffset = NO_OFFSET
-  /** The end of the controller's log at the last heartbeat at which this broker was both demoted and hung. */
+  /** The metadata up to here may name this broker's successors, and its faulty disk delays that metadata. */
   #missedOffset = NO_OFFSET
 
   constructor(options: HealthMonitorOptions, slots: readonly ShardSlot[]) {
@@ -101,7 +110,10 @@ export class HealthMonitor {
     const before = this.#demotedFor
     this.#demoted = new Map(demotedBrokers.map(({ brokerId, fault }) => [brokerId, fault]))
     const fault = this.#demotedFor
-    if (fault !== BrokerFault.none && isHang(this.#localFault)) this.#missedOffset = decidedOffset
+    const isHung = fault !== BrokerFault.none && isHang(this.#localFault)
+    const isNewlySlow = fault === BrokerFault.slowDisk && fault !== before
+    // The offset falls if a controller's last decisions were never committed.
+    if (isHung || isNewlySlow || decidedOffset < this.#missedOffset) this.#missedOffset = decidedOffset
     if (wantsFlushProbe) flushes?.maybeProbe(0)
     if (this.#demoted.size > 0) for (const slot of this.#slots) void this.#poll(slot)
     if (fault === before) return
@@ -120,7 +132,9 @@ export class HealthMonitor {
 
   get #localFault(): number {
     if (this.#slots.some((slot) => this.#isBlocked(slot))) return BrokerFault.blockedShard
-    return this.health.stalledMs >= this.#options.config.faultTimeoutMs ? BrokerFault.hungDisk : BrokerFault.none
+    return this.health.stalledMs >= this.#options.config.faultTimeoutMs
+      ? BrokerFault.hungDisk
+      : BrokerFault.none
   }
 
   #isBlocked(slot: ShardSlot): boolean {

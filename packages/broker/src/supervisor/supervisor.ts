@@ -174,14 +174,18 @@ export class Supervisor {
   /** @returns null while no shard is serving */
   async listOffsets(request: RequestOf<'ListOffsets'>): Promise<ResponseInputOf<'ListOffsets'> | null> {
     const [slot] = this.healthMonitor.responsiveSlots
-    return slot === undefined ? null : await this.healthMonitor.unlessBlocked(slot.askAside((shard) => shard.listOffsets(request)))
+    return slot === undefined
+      ? null
+      : await this.healthMonitor.unlessBlocked(slot.askAside((shard) => shard.listOffsets(request)))
   }
 
   /** The lists of the shards that answer, one after the other. */
   async transitionClients(): Promise<TransitionClient[]> {
     const serving = this.healthMonitor.responsiveSlots
     const lists = await Promise.all(
-      serving.map((slot) => this.healthMonitor.unlessBlocked(slot.askAside((shard) => shard.transitionClients()))),
+      serving.map((slot) =>
+        this.healthMonitor.unlessBlocked(slot.askAside((shard) => shard.transitionClients())),
+      ),
     )
     return lists.flatMap((list) => list ?? [])
   }
@@ -190,7 +194,13 @@ export class Supervisor {
   async metrics(): Promise<ReadonlyMap<number, ShardMetrics>> {
     const serving = this.healthMonitor.responsiveSlots
     const answers = await Promise.all(
-      serving.map(async (slot) => [slot.index, await this.healthMonitor.unlessBlocked(slot.askAside((shard) => shard.metrics()))] as const),
+      serving.map(
+        async (slot) =>
+          [
+            slot.index,
+            await this.healthMonitor.unlessBlocked(slot.askAside((shard) => shard.metrics())),
+          ] as const,
+      ),
     )
     return new Map(
       answers.flatMap(([index, metrics]) => (metrics === null ? [] : [[index, metrics] as const])),

@@ -60,7 +60,7 @@ export class ClusterView {
   standing: BrokerStanding = 'in-session'
   /** The `BrokerFault` of each broker that the controller has demoted. */
   demoted: ReadonlyMap<NodeId, number> = new Map()
-  /** Whether this broker is demoted and hung, and so can't apply the metadata that names its successors. */
+  /** Whether this broker is demoted for its disk, and has yet to apply the metadata that names its successors. */
   isMetadataStale = false
   /** Whether the broker's `LeaderLease` has ended. Unlike `standing`, this is right at once after a freeze. */
   isLeaseOver: () => boolean = () => false

@@ -93,7 +93,10 @@ export function nodeConfig(loaded: LoadedConfig, shardHeapBytes?: number): NodeC
       staticEntries: explicit,
     },
     membership: { ...clusterWaitsArea.read(values), sessionTimeoutMs: values['broker.session.timeout.ms'] },
-    faults: { faultTimeoutMs: values['broker.fault.timeout.ms'], slowFlushMs: values['broker.slow.flush.ms'] },
+    faults: {
+      faultTimeoutMs: values['broker.fault.timeout.ms'],
+      slowFlushMs: values['broker.slow.flush.ms'],
+    },
     leaderBalance: leaderBalanceArea.read(values),
   }
 }

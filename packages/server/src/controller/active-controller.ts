@@ -199,7 +199,12 @@ export class ActiveController implements ControllerChannel {
         config: leaderBalance,
         context: () =>
           this.#mayDecide
-            ? { image: quorum.latestImage, config: decisions, sessions: this.#watch.live, demoted: this.#demotions.demoted }
+            ? {
+                image: quorum.latestImage,
+                config: decisions,
+                sessions: this.#watch.live,
+                demoted: this.#demotions.demoted,
+              }
             : null,
         append: (elections) => void this.#elect(elections, 'preferred replicas'),
       },
@@ -360,7 +365,10 @@ export class ActiveController implements ControllerChannel {
     const { quorum, decisions: config, nodeId, voterLevels } = this.#options
     // If the only voter's disk hangs, no election can be committed. Its broker had better serve what it still can.
     const isFutile = heartbeat.brokerId === nodeId && isHang(heartbeat.localFault) && voterLevels().size === 1
-    return this.#demotions.onHeartbeat(isFutile ? { ...heartbeat, flushMs: -1 } : heartbeat, { image: quorum.latestImage, config })
+    return this.#demotions.onHeartbeat(isFutile ? { ...heartbeat, flushMs: -1 } : heartbeat, {
+      image: quorum.latestImage,
+      config,
+    })
   }
 
   async #noteDiskState(heartbeat: RequestOf<'BrokerHeartbeat'>): Promise<void> {

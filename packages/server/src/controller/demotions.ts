@@ -4,7 +4,13 @@
  * Owns: the detector of the current quorum epoch. Must not know: how a decision is stored.
  */
 import type { Env, NodeId } from '@millrace/base'
-import { type DecidedChanges, type DecisionContext, FaultDetector, type FaultDetectorConfig, stepDown } from '@millrace/controller'
+import {
+  type DecidedChanges,
+  type DecisionContext,
+  FaultDetector,
+  type FaultDetectorConfig,
+  stepDown,
+} from '@millrace/controller'
 import { brokerFaultText, isHang, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
 
 interface DemotionsOptions {

@@ -108,6 +108,10 @@ function heartbeat(id: number, wantShutDown = false): RequestOf<'BrokerHeartbeat
     wantFence: false,
     wantShutDown,
     offlineLogDirs: [],
+    flushMs: -1,
+    localFault: 0,
+    unreachableBrokers: [],
+    demotedBrokers: [],
     isDiskFull: false,
   }
 }

@@ -171,7 +171,10 @@ export const quotaMetrics = {
 } as const
 
 export const replicationMetrics = {
-  demoted: gauge('millrace_broker_demoted', 'Why this broker is demoted: 0 it is not, 1 unreachable, 2 slow disk, 3 hung disk, 4 blocked shard.'),
+  demoted: gauge(
+    'millrace_broker_demoted',
+    'Why this broker is demoted: 0 it is not, 1 unreachable, 2 slow disk, 3 hung disk, 4 blocked shard.',
+  ),
   partitions: gauge('kafka_server_replicamanager_partitioncount', 'Replicas that this broker has.'),
   leaders: gauge('kafka_server_replicamanager_leadercount', 'Partitions that this broker leads.'),
   underReplicated: gauge(
@@ -379,7 +382,10 @@ export const controllerMetrics = {
     'kafka_controller_controllerstats_uncleanleaderelections_total',
     'Elections that may have lost acknowledged records.',
   ),
-  stepDowns: counter('millrace_controller_leader_step_downs_total', 'Leaderships that this controller has taken from demoted brokers.'),
+  stepDowns: counter(
+    'millrace_controller_leader_step_downs_total',
+    'Leaderships that this controller has taken from demoted brokers.',
+  ),
 } as const
 
 export const quorumMetrics = {
@@ -395,7 +401,10 @@ export const quorumMetrics = {
 } as const
 
 export const processMetrics = {
-  flushStall: gauge('millrace_flush_stall_seconds', 'How long the oldest pending flush, or a blocked shard, has been making no progress.'),
+  flushStall: gauge(
+    'millrace_flush_stall_seconds',
+    'How long the oldest pending flush, or a blocked shard, has been making no progress.',
+  ),
   loopDelay: summary(
     'nodejs_eventloop_lag_seconds',
     'How late timers run on a thread. Every request on that thread is delayed by as much. Reported from the second scrape on.',
