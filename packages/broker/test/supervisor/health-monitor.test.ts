@@ -1,4 +1,5 @@
-import { nodeId, silentLogger } from '@millrace/base'
+import { nodeId } from '@millrace/base'
+import { silentLog } from '@millrace/base/node'
 import { BrokerFault } from '@millrace/protocol'
 import { expect, test, vi } from 'vitest'
 import { HealthMonitor } from '../../src/supervisor/health-monitor.ts'
@@ -11,7 +12,7 @@ test('a blocked shard is reported until it responds, and does not hold monitorin
   slot.enter({ checkHealth: () => promise } as unknown as LaunchedShard)
   slot.isServing = true
   let nowMs = 0
-  const env = { clock: { monoMs: () => nowMs, wallMs: () => 0 }, log: silentLogger }
+  const env = { clock: { monoMs: () => nowMs, wallMs: () => 0 }, log: silentLog }
   const config = { nodeId: nodeId(1), faultTimeoutMs: 5000, heartbeatIntervalMs: 400 }
   const monitor = new HealthMonitor({ env, config }, [slot])
   expect(monitor.nextHeartbeat()).toMatchObject({ flushMs: -1, localFault: BrokerFault.none })

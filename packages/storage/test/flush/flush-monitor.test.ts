@@ -1,4 +1,5 @@
-import { seededRng, silentLogger } from '@millrace/base'
+import { seededRng } from '@millrace/base'
+import { silentLog } from '@millrace/base/node'
 import { SimDisk } from '@millrace/sim'
 import { expect, test } from 'vitest'
 import { FlushMonitor } from '../../src/flush/flush-monitor.ts'
@@ -8,7 +9,7 @@ function monitored() {
   const disk = new SimDisk({ rng: seededRng(1) })
   disk.mkdir('/data')
   const clock = { nowMs: 0, monoMs: () => clock.nowMs, wallMs: () => 0 }
-  const monitor = new FlushMonitor({ clock, disk: reservedDisk(disk, '/data'), log: silentLogger }, '/data')
+  const monitor = new FlushMonitor({ clock, disk: reservedDisk(disk, '/data'), log: silentLog }, '/data')
   return { disk, clock, monitor }
 }
 
