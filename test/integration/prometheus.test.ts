@@ -49,6 +49,7 @@ const CASES: [when: string, changes: Record<string, string>, firing: string[], t
     { millrace_shard_producer_state_bytes: '90+0x40', millrace_shard_producer_state_max_bytes: '100+0x40' },
     ['ProducersFillHeap'],
   ],
+  ['a shard has no room for replicas', { millrace_shard_unopened_replicas: '3+0x40' }, ['UnopenedReplicas']],
   [
     'a certificate is due',
     { millrace_certificate_renewal_due_timestamp_seconds: '600+0x40' },

@@ -11,6 +11,7 @@
 const STATE_SHARE = 0.55
 const SHARE_MIN = { groups: 0.1, producers: 0.1, transactions: 0.05 } as const
 const CODE_BYTES = 16 * 2 ** 20
+const REPLICA_BYTES = 14_000
 
 export type StateKind = keyof typeof SHARE_MIN
 export type StateBytes = Readonly<Partial<Record<StateKind, number>>>
@@ -31,9 +32,14 @@ export function idleBytesMin(heapBytes: number): number {
   return heapBytes * 0.01
 }
 
-/** How many replicas fit beside the state and the code. Each takes about 14 KB. */
+/** How many replicas fit beside the state and the code. */
 export function replicasMax(heapBytes: number): number {
-  return Math.max(500, Math.floor((heapBytes * (1 - STATE_SHARE) - CODE_BYTES) / 14_000))
+  return Math.max(500, Math.floor((heapBytes * (1 - STATE_SHARE) - CODE_BYTES) / REPLICA_BYTES))
+}
+
+/** How many replicas a shard with little state survives. Each partition of the cluster takes up to 2 KB, open or not. */
+export function openReplicasMax(heapBytes: number, clusterPartitions: number): number {
+  return Math.floor((heapBytes * 0.8 - CODE_BYTES - clusterPartitions * 2000) / REPLICA_BYTES)
 }
 
 /** How many transaction markers may wait for their answer. Each takes about 1 KB, at the sender and the receiver together. */

@@ -10,6 +10,7 @@ import { cordonProblem } from './cordon.ts'
 import { type Decision, type DecisionContext, type Refusal, refusal, UNKNOWN_PARTITION } from './decision.ts'
 import type { WantedPartition } from './partition-change.ts'
 import { PartitionChanges } from './partition-changes.ts'
+import { ReplicaCapacity } from './replica-capacity.ts'
 
 type Request = RequestOf<'AlterPartitionReassignments'>
 type PartitionRequest = Request['topics'][number]['partitions'][number]
@@ -22,7 +23,8 @@ type Plan = Required<Pick<WantedPartition, 'replicas' | 'addingReplicas' | 'remo
  * A new reassignment replaces one in progress; null instead of replicas cancels it.
  * Errors by partition: UNKNOWN_TOPIC_OR_PARTITION, INVALID_REPLICA_ASSIGNMENT (no replicas, a duplicate, an
  * unregistered broker, a new replica on a cordoned one, or no in-sync replica would be left),
- * INVALID_REPLICATION_FACTOR (changed although the request forbids it), NO_REASSIGNMENT_IN_PROGRESS.
+ * INVALID_REPLICATION_FACTOR (changed although the request forbids it), NO_REASSIGNMENT_IN_PROGRESS, POLICY_VIOLATION (a
+ * full broker).
  */
 export function handleAlterPartitionReassignments(
   request: Request,
@@ -30,6 +32,7 @@ export function handleAlterPartitionReassignments(
 ): Decision<Response> {
   const { image } = context
   const changes = new PartitionChanges(context)
+  const capacity = new ReplicaCapacity(image)
   const responses = request.topics.map(({ name, partitions }) => {
     const topic = image.topics.byName(name)
     return {
@@ -37,7 +40,9 @@ export function handleAlterPartitionReassignments(
       partitions: partitions.map((asked) => {
         const located = topic && changes.find(topic, asked.partitionIndex)
         const outcome =
-          located === undefined ? UNKNOWN_PARTITION : reassign(located, asked, image, request, changes)
+          located === undefined
+            ? UNKNOWN_PARTITION
+            : reassign(located, asked, image, request, { changes, capacity })
         return { partitionIndex: asked.partitionIndex, ...outcome }
       }),
     }
@@ -54,7 +59,7 @@ function reassign(
   { replicas }: PartitionRequest,
   image: MetadataImage,
   { allowReplicationFactorChange }: Request,
-  changes: PartitionChanges,
+  { changes, capacity }: { readonly changes: PartitionChanges; readonly capacity: ReplicaCapacity },
 ): Refusal | typeof DONE {
   const { partition } = located
   const problem =
@@ -70,6 +75,9 @@ function reassign(
       `None of the replicas ${plan.replicas.join(', ')} is in sync: it would take an unclean leader election.`,
     )
   }
+  const added = plan.replicas.filter((id) => !partition.replicas.includes(id))
+  const full = capacity.reserve(located.topic.name, added)
+  if (full !== null) return full
   changes.change(located, plan)
   return DONE
 }

@@ -4,6 +4,7 @@ import { ErrorCode, type RequestOf, type ResponseInputOf } from '@millrace/proto
 import { type Decision, type DecisionContext, isRefusal, type Refusal, refusal } from './decision.ts'
 import { internalGrowthProblem } from './internal-topic-rules.ts'
 import { type Assignment, manualAssignment, partitionRecords, placedAssignment } from './new-partitions.ts'
+import { ReplicaCapacity } from './replica-capacity.ts'
 
 type Request = RequestOf<'CreatePartitions'>
 type Growth = Request['topics'][number]
@@ -12,11 +13,13 @@ type Result = Response['results'][number]
 
 /**
  * Errors per topic: UNKNOWN_TOPIC_OR_PARTITION, INVALID_PARTITIONS, INVALID_REPLICA_ASSIGNMENT,
- * INVALID_REPLICATION_FACTOR (too few brokers), INVALID_REQUEST (named twice), POLICY_VIOLATION (too many at once, an internal topic).
+ * INVALID_REPLICATION_FACTOR (too few brokers), INVALID_REQUEST (named twice), POLICY_VIOLATION (too many at once, an internal topic,
+ * a full broker).
  */
 export function handleCreatePartitions(request: Request, context: DecisionContext): Decision<Response> {
   const { image } = context
   const records: MetadataRecord[] = []
+  const capacity = new ReplicaCapacity(image)
   let placed = 0
   const results = distinct(request).map(({ growth, duplicate }): Result => {
     const { name } = growth
@@ -28,8 +31,10 @@ export function handleCreatePartitions(request: Request, context: DecisionContex
     const problem =
       internalGrowthProblem(name) ??
       growthProblem(growth, topic, context.config.partitionsPerRequestMax - placed)
-    const assignment = problem ?? newReplicas(growth, topic, context, placed)
+    const assignment = problem ?? newReplicas(growth, topic, context, placed, capacity)
     if (isRefusal(assignment)) return { name, ...assignment }
+    const full = capacity.reserve(name, assignment.replicas.flat())
+    if (full !== null) return { name, ...full }
     placed += assignment.replicas.length
     if (!request.validateOnly) records.push(...growthRecords(image, topic, assignment))
     return { name, errorCode: ErrorCode.NONE, errorMessage: null }
@@ -77,6 +82,7 @@ function newReplicas(
   topic: TopicImage,
   context: DecisionContext,
   placedBefore: number,
+  capacity: ReplicaCapacity,
 ): Assignment | Refusal {
   const { image } = context
   const existing = topic.partitions.length
@@ -85,11 +91,16 @@ function newReplicas(
     const replicas = assignments.map(({ brokerIds }) => brokerIds)
     return manualAssignment(image, replicas, replicationFactor, existing)
   }
-  return placedAssignment(image, topic.name, {
-    partitions: count - existing,
-    replicationFactor,
-    start: context.random.placementStart + placedBefore,
-  })
+  return placedAssignment(
+    image,
+    topic.name,
+    {
+      partitions: count - existing,
+      replicationFactor,
+      start: context.random.placementStart + placedBefore,
+    },
+    capacity,
+  )
 }
 
 /** The replication factor once any reassignment in progress is done. */

@@ -25,6 +25,7 @@ import {
 } from './decision.ts'
 import { collidingInternalTopic, initialConfigs, internalConfigProblem } from './internal-topic-rules.ts'
 import { type Assignment, manualAssignment, partitionRecords, placedAssignment } from './new-partitions.ts'
+import { ReplicaCapacity } from './replica-capacity.ts'
 
 type Request = RequestOf<'CreateTopics'>
 type NewTopic = Request['topics'][number]
@@ -48,8 +49,8 @@ export function topicIdsNeeded(request: Request, config: ControllerConfig): numb
 /**
  * Errors per topic: INVALID_TOPIC_EXCEPTION, TOPIC_ALREADY_EXISTS, INVALID_REQUEST (named twice, counts given together
  * with an assignment, too long a value), INVALID_PARTITIONS, INVALID_REPLICATION_FACTOR, INVALID_REPLICA_ASSIGNMENT,
- * INVALID_CONFIG, POLICY_VIOLATION (configs that would damage an internal topic). Every topic gets POLICY_VIOLATION if
- * the request asks for too much at once.
+ * INVALID_CONFIG, POLICY_VIOLATION (configs that would damage an internal topic, a full broker). Every topic gets
+ * POLICY_VIOLATION if the request asks for too much at once.
  */
 export function handleCreateTopics(request: Request, context: DecisionContext): Decision<Response> {
   const tooMuch = oversized(request, context.config)
@@ -58,11 +59,12 @@ export function handleCreateTopics(request: Request, context: DecisionContext): 
   const described = new ConfigDescriber(context)
   const names = new RequestedNames(request, context.image)
   const records: MetadataRecord[] = []
+  const capacity = new ReplicaCapacity(context.image)
   let placed = 0
   let created = 0
   const topics = names.distinct.map((topic): Result => {
     const problem = tooMuch ?? names.problem(topic.name)
-    const plan = problem ?? planTopic(topic, context, placed)
+    const plan = problem ?? planTopic(topic, context, placed, capacity)
     if (isRefusal(plan))
       return {
         name: topic.name,
@@ -118,9 +120,14 @@ function oversized(request: Request, config: ControllerConfig): Refusal | null {
   return tooMuchConfig(request.topics)
 }
 
-function planTopic(topic: NewTopic, context: DecisionContext, placedBefore: number): Plan | Refusal {
+function planTopic(
+  topic: NewTopic,
+  context: DecisionContext,
+  placedBefore: number,
+  capacity: ReplicaCapacity,
+): Plan | Refusal {
   const assignment =
-    topic.assignments.length === 0 ? placed(topic, context, placedBefore) : assigned(topic, context)
+    topic.assignments.length === 0 ? placed(topic, context, placedBefore, capacity) : assigned(topic, context)
   if (isRefusal(assignment)) return assignment
   const configs = initialConfigs(topic.name)
   for (const { name, value } of topic.configs) {
@@ -136,7 +143,8 @@ function planTopic(topic: NewTopic, context: DecisionContext, placedBefore: numb
   return (
     fitToLevel(configs, context.image) ??
     tieringProblem(topic.name, new Map(), configs, context) ??
-    internalConfigProblem(topic.name, new Map(), configs) ?? { assignment, configs }
+    internalConfigProblem(topic.name, new Map(), configs) ??
+    capacity.reserve(topic.name, assignment.replicas.flat()) ?? { assignment, configs }
   )
 }
 
@@ -144,6 +152,7 @@ function placed(
   topic: NewTopic,
   { image, config, random }: DecisionContext,
   placedBefore: number,
+  capacity: ReplicaCapacity,
 ): Assignment | Refusal {
   const { numPartitions, replicationFactor } = topic
   if (numPartitions < -1 || numPartitions === 0) {
@@ -158,11 +167,16 @@ function placed(
       'Replication factor must be larger than 0, or -1 to use the default value.',
     )
   }
-  return placedAssignment(image, topic.name, {
-    partitions: numPartitions === -1 ? config.defaultPartitions : numPartitions,
-    replicationFactor: replicationFactor === -1 ? config.defaultReplicationFactor : replicationFactor,
-    start: random.placementStart + placedBefore,
-  })
+  return placedAssignment(
+    image,
+    topic.name,
+    {
+      partitions: numPartitions === -1 ? config.defaultPartitions : numPartitions,
+      replicationFactor: replicationFactor === -1 ? config.defaultReplicationFactor : replicationFactor,
+      start: random.placementStart + placedBefore,
+    },
+    capacity,
+  )
 }
 
 function assigned(

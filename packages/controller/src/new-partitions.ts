@@ -3,11 +3,18 @@
  * records that create them. CreateTopics and CreatePartitions share this.
  */
 import { type LeaderEpoch, NO_NODE, type NodeId, type Uuid } from '@millrace/base'
-import { type BrokersImage, isAvailable, isInternalTopic, type MetadataImage } from '@millrace/metadata'
+import {
+  type BrokerImage,
+  type BrokersImage,
+  isAvailable,
+  isInternalTopic,
+  type MetadataImage,
+} from '@millrace/metadata'
 import { ErrorCode, metadataRecord, type MetadataRecord } from '@millrace/protocol'
 import { cordonProblem, isCordoned } from './cordon.ts'
 import { type Refusal, refusal } from './decision.ts'
 import { directoryOf } from './log-directory.ts'
+import type { ReplicaCapacity } from './replica-capacity.ts'
 import {
   availableAmong,
   availableBrokers,
@@ -19,10 +26,12 @@ import {
 /** Replicas of each new partition, or why they can't be placed. */
 export type Assignment = { readonly replicas: readonly (readonly NodeId[])[] }
 
+/** @param capacity if it is given, brokers without room are avoided where possible */
 export function placedAssignment(
   image: MetadataImage,
   topic: string,
   placement: Placement,
+  capacity?: ReplicaCapacity,
 ): Assignment | Refusal {
   const { brokers } = image
   const available = availableBrokers(brokers)
@@ -40,10 +49,14 @@ export function placedAssignment(
       `Unable to replicate the partition: none of ${brokers.size} registered broker(s) is live. Start the brokers that are down.`,
     )
   }
-  return isInternalTopic(topic) ? cordonedLast(image, placement) : withoutCordoned(image, placement)
+  return isInternalTopic(topic) ? cordonedLast(image, placement) : withoutCordoned(image, placement, capacity)
 }
 
-function withoutCordoned(image: MetadataImage, placement: Placement): Assignment | Refusal {
+function withoutCordoned(
+  image: MetadataImage,
+  placement: Placement,
+  capacity?: ReplicaCapacity,
+): Assignment | Refusal {
   const all = [...image.brokers.values()]
   const open = all.filter(({ id }) => !isCordoned(image, id))
   const available = availableAmong(open)
@@ -55,7 +68,16 @@ function withoutCordoned(image: MetadataImage, placement: Placement): Assignment
     )
   }
   const reserve = open.filter((broker) => !available.includes(broker))
-  return { replicas: placeReplicas(available, reserve, placement) }
+  const racksOf = (brokers: readonly BrokerImage[]): number =>
+    Math.min(placement.replicationFactor, new Set(brokers.map(({ rack }) => rack)).size)
+  for (let candidates = available; ;) {
+    const replicas = placeReplicas(candidates, reserve, placement)
+    const full = capacity?.overfilledBy(replicas.flat())
+    const rest = candidates.filter(({ id }) => full?.has(id) !== true)
+    const isAsSafe = rest.length >= placement.replicationFactor && racksOf(rest) === racksOf(available)
+    if (rest.length === candidates.length || !isAsSafe) return { replicas }
+    candidates = rest
+  }
 }
 
 /**

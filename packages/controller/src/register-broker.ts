@@ -48,6 +48,7 @@ export function handleBrokerRegistration(request: Request, context: DecisionCont
     inControlledShutdown: false,
     logDirs: request.logDirs,
     acknowledgesUnflushed: request.acknowledgesUnflushed,
+    replicasMax: request.replicasMax,
   })
   // If the previous process was unregistered or ran an older release, its flush policy is unknown. Assume that it had
   // the same policy as the new process.

@@ -202,6 +202,7 @@ export function registrationOf(
     logDirs: [uuid(7000 + id)],
     previousBrokerEpoch: -1,
     acknowledgesUnflushed: false,
+    replicasMax: -1,
     ...fields,
   }
 }

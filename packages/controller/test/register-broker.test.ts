@@ -27,6 +27,7 @@ test('a process that registers is fenced, under the offset of its record (KIP-63
     inControlledShutdown: false,
     logDirs: [uuid(7007)],
     acknowledgesUnflushed: false,
+    replicasMax: -1,
     isDiskFull: false,
   })
 })

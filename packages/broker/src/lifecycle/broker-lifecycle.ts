@@ -16,6 +16,7 @@ import type { BrokerConfig } from '../config.ts'
 import type { ControllerRoute } from '../controller/controller-route.ts'
 import type { QuorumView } from '../quorum-view.ts'
 import { BrokerStoppedError, registrationError } from './broker-registration-error.ts'
+import { replicasMax } from '../heap-shares.ts'
 import { LeaderLease } from './leader-lease.ts'
 import { SessionClock } from './session-clock.ts'
 import { WaitLogger } from './wait-logger.ts'
@@ -49,6 +50,8 @@ export interface BrokerLifecycleOptions {
     | 'nodeId'
     | 'clusterId'
     | 'rack'
+    | 'shards'
+    | 'shardHeapBytes'
     | 'staticEntries'
     | 'heldFeatureLevel'
     | 'heartbeatIntervalMs'
@@ -411,7 +414,7 @@ export class BrokerLifecycle {
   /* ------------------------------------------------ request bodies */
 
   #registration(): RequestOf<'BrokerRegistration'> {
-    const { nodeId, clusterId, rack, staticEntries } = this.#options.config
+    const { nodeId, clusterId, rack, staticEntries, shards, shardHeapBytes } = this.#options.config
     const { directoryId, previousBrokerEpoch } = this.#options.identity
     return {
       brokerId: nodeId,
@@ -424,6 +427,10 @@ export class BrokerLifecycle {
       logDirs: [directoryId],
       previousBrokerEpoch,
       acknowledgesUnflushed: (staticEntries.get('log.flush.policy')?.trim() ?? 'commit') !== 'commit',
+      replicasMax:
+        shardHeapBytes === undefined
+          ? -1
+          : Math.min(Math.max(1, shards) * replicasMax(shardHeapBytes), 2 ** 31 - 1),
       ...(this.#options.quorum.founding?.claim() ?? {
         foundedAtMs: 0,
         existedAtMs: 0,

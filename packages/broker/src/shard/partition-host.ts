@@ -18,12 +18,13 @@ import type { Slot, TopicEntry, TopicTable } from '../view/topic-table.ts'
 import { FolderRemovals } from './folder-removals.ts'
 import type { Removal } from './folder-removals.ts'
 import type { LogIdentity, LogOpener } from './log-opener.ts'
+import { ReplicaAdmission } from './replica-admission.ts'
 import type { PartitionCheckpoint, Placement, ShardStopped, SupervisorCalls } from './shard-control.ts'
 import { UnopenedReplica } from './unopened-replica.ts'
 
 export interface PartitionHostOptions {
   readonly env: Pick<Env, 'clock' | 'log' | 'timers'>
-  readonly config: Pick<ShardConfig, 'nodeId' | 'staticEntries'>
+  readonly config: Pick<ShardConfig, 'nodeId' | 'staticEntries' | 'shardHeapBytes'>
   readonly topics: TopicTable
   readonly logs: LogOpener
   readonly dependencies: PartitionDependencies
@@ -38,6 +39,7 @@ export class PartitionHost {
   /** Shards of this broker's partitions, by topic and index. */
   readonly #placements = new Map<Uuid, number[]>()
   readonly #removals: FolderRemovals
+  readonly #admission: ReplicaAdmission
   #image: MetadataImage
   /** Cached settings of topics without their own configuration; null if they must be resolved again. */
   #inheritedSettings: TopicSettings | null = null
@@ -48,6 +50,16 @@ export class PartitionHost {
     this.#topics = options.topics
     this.#removals = new FolderRemovals({ ...options, deadlines: options.dependencies.replicas.deadlines })
     this.#image = MetadataImage.empty('')
+    this.#admission = new ReplicaAdmission({
+      heapBytes: options.config.shardHeapBytes ?? Infinity,
+      logger: options.env.log,
+      deadlines: options.dependencies.replicas.deadlines,
+      image: () => this.#image,
+    })
+  }
+
+  get unopenedCount(): number {
+    return [...this.#unopened()].length
   }
 
   /** Every partition that has a replica here. */
@@ -68,8 +80,11 @@ export class PartitionHost {
       const settings = this.#settingsOf(topic.name)
       for (const [index, partition] of topic.partitions.entries()) {
         entry.slots[index] = this.#slotElsewhere(entry, index, partition)
-        if (this.#isOwn(entry, index, partition))
-          openings.push(this.#recover(entry, index, { image: partition, settings, resumesEpochs: isRestart }))
+        if (!this.#isOwn(entry, index, partition)) continue
+        const opening = { image: partition, settings, resumesEpochs: isRestart }
+        if (this.#admission.admit(identityOf(entry, index)))
+          openings.push(this.#recover(entry, index, opening))
+        else this.#awaitRoom(entry, index, partition, isRestart ? 'resumed' : 'stored')
       }
     }
     await Promise.all(openings)
@@ -163,6 +178,7 @@ export class PartitionHost {
   }
 
   #create(entry: TopicEntry, index: number, image: PartitionImage, settings: TopicSettings): void {
+    if (!this.#admission.admit(identityOf(entry, index))) return this.#awaitRoom(entry, index, image, 'new')
     try {
       const log = this.#options.logs.create(identityOf(entry, index), settings.logConfig)
       entry.slots[index] = this.#newPartition(entry, index, log, { image, settings, resumesEpochs: false })
@@ -201,6 +217,21 @@ export class PartitionHost {
     const replica = new UnopenedReplica(identityOf(entry, index), image, dependencies.replicas)
     this.#openLater({ entry, index, replica, resumesEpochs, failures: 1 })
     return replica
+  }
+
+  #awaitRoom(
+    entry: TopicEntry,
+    index: number,
+    image: PartitionImage,
+    log: 'new' | 'stored' | 'resumed',
+  ): void {
+    const replica = new UnopenedReplica(identityOf(entry, index), image, this.#options.dependencies.replicas)
+    entry.slots[index] = replica
+    this.#admission.wait(identityOf(entry, index), () => {
+      const again = { entry, index, replica, resumesEpochs: log === 'resumed', failures: 0 }
+      if (log === 'new') this.#createInPlaceOf(replica, entry, index)
+      else if (this.#isUnopened(again)) replica.opening = this.#openAgain(again)
+    })
   }
 
   #openLater(again: Reopening): void {
@@ -247,6 +278,7 @@ export class PartitionHost {
   #remove(entry: TopicEntry, index: number, errorCode: number): void {
     const slot = entry.slots[index]
     const identity = identityOf(entry, index)
+    this.#admission.release(identity)
     if (slot instanceof Partition) slot.close(errorCode)
     // A replica that waits for an older folder's removal has no folder of its own yet.
     else if (!(slot instanceof UnopenedReplica) || this.#removals.of(identity) !== undefined) return

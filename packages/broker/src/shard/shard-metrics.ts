@@ -40,6 +40,7 @@ export interface ShardMetrics {
   readonly transactionCounts?: Readonly<Record<'timeouts' | 'droppedIds' | 'droppedProducers', number>>
   /** Estimated memory of idempotent producers, and the size at which new ones are refused. */
   readonly producerState?: MemoryUse
+  readonly unopenedReplicas?: number
   /** The thread's heap; missing if the shard has no thread of its own. */
   readonly heap?: MemoryUse
 }

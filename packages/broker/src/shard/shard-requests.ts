@@ -13,7 +13,6 @@ import type { ControllerChannel, ForwardedApi } from '../controller-channel.ts'
 import { ShardCoordinators } from '../coordinator/shard-coordinators.ts'
 import { ShardPeers } from '../forwarding/shard-peers.ts'
 import { brokerHandlers, type LocalHandlers, localHandlers } from '../handlers/index.ts'
-import { withPartitionRoom } from '../handlers/partition-room.ts'
 import { Redirections } from '../handlers/redirections.ts'
 import { TopicCreation } from '../handlers/topic-creation.ts'
 import { UnsentRecords } from '../unsent-records.ts'
@@ -214,11 +213,10 @@ export class ShardRequests {
   }
 
   #newControllerChannel(): ControllerChannel<ForwardedApi> {
-    const { supervisor, permissions, config, cluster } = this.#context
+    const { supervisor, permissions } = this.#context
     const request: ControllerChannel<ForwardedApi>['request'] = (api, body, requester) =>
       supervisor.controllerRequest({ api, request: body, requester: permissions.forwarded(requester) })
-    const replicaCount = (): number => [...this.#storage.host.partitions()].length
-    return withPartitionRoom({ request }, { config, image: () => cluster.image, replicaCount })
+    return { request }
   }
 
   #newCoordinators(): ShardCoordinators {

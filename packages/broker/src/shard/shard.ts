@@ -168,6 +168,7 @@ export class Shard implements ShardControl {
       traffic: topics.traffic(),
       formerTraffic: topics.formerTraffic,
       partitions: await partitionTable(this.#storage.host.partitions(), timers),
+      unopenedReplicas: this.#storage.host.unopenedCount,
       groupState: this.#requests.coordinators.groupBudget.use(),
       transactionState: this.#requests.coordinators.transactionBudget.use(),
       producerState: this.#storage.producerBudget.use(),

@@ -82,6 +82,8 @@ export class Supervisor {
   #state: 'starting' | 'running' | 'stopping' = 'starting'
   #starting: Promise<Endpoint> | null = null
   #isStarted = false
+  /** Why a shard died during the start. Its pending calls only learn that it is gone. */
+  #startFailure: Error | null = null
 
   constructor(options: SupervisorOptions) {
     const { env, config, directory, metadata, quorum } = options
@@ -245,7 +247,7 @@ export class Supervisor {
       await this.#applied()
     } catch (error) {
       await this.#abandonStart(error)
-      throw error
+      throw this.#startFailure ?? error
     }
     this.#isStarted = true
     return this.#ports.endpoint
@@ -415,6 +417,7 @@ export class Supervisor {
   #onDeath(slot: ShardSlot, reason: Error): void {
     const { env, config } = this.#options
     slot.leave()
+    if (this.#state === 'starting') this.#startFailure ??= reason
     if (this.#state !== 'running') return
     const { first, max } = config.shardRestartBackoffMs
     // A shard that outlived the longest backoff had started successfully, so reset the backoff.

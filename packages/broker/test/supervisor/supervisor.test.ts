@@ -9,6 +9,7 @@ import { CompressionType } from '@millrace/record'
 import type { ListenerConfig } from '../../src/config.ts'
 import type { LeaderLoss, SupervisorCalls } from '../../src/shard/shard-control.ts'
 import { InlineLauncher } from '../../src/supervisor/inline-launcher.ts'
+import { PortClosedError } from '../../src/thread/calls.ts'
 import { BrokerStoppedError } from '../../src/lifecycle/broker-registration-error.ts'
 import { batchOf, valuesOf } from '../../../partition/test/support/batches.ts'
 import { LateReplica } from '../support/late-replica.ts'
@@ -73,6 +74,26 @@ class ListeningLauncher extends InlineLauncher {
     return shard
   }
 }
+
+it('a start fails with the reason for which a shard died', async () => {
+  const reason = new Error('out of memory')
+  class DyingLauncher extends InlineLauncher {
+    override launch(start, supervisor, onDeath) {
+      const shard = super.launch(start, supervisor)
+      shard.open = async () => {
+        await shard.kill()
+        onDeath(reason)
+        throw new PortClosedError()
+      }
+      return shard
+    }
+  }
+  const launcher = new DyingLauncher(nodeEnv({ log: silentLog }))
+  const { broker, quorum, path } = await brokerParts({}, { launcher })
+  onTestFinished(() => rmSync(path, { recursive: true }))
+  quorum.elect(NODE)
+  await expect(broker.start()).rejects.toBe(reason)
+})
 
 it('a leader that one shard has lost is lost for all others', async () => {
   const launcher = new ListeningLauncher(nodeEnv({ log: silentLog }))

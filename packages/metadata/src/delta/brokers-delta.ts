@@ -32,6 +32,7 @@ export class BrokersDelta {
       inControlledShutdown: record.inControlledShutdown,
       logDirs: record.logDirs,
       acknowledgesUnflushed: record.acknowledgesUnflushed,
+      replicasMax: record.replicasMax,
       isDiskFull: record.isDiskFull,
     })
   }

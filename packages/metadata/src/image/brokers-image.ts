@@ -30,6 +30,8 @@ export interface BrokerImage {
   readonly logDirs: readonly Uuid[]
   /** A crash of this process may lose acknowledged records of topics that don't set `flush.policy`. */
   readonly acknowledgesUnflushed: boolean
+  /** How many replicas fit into the broker's memory; −1 if unknown. */
+  readonly replicasMax: number
   /** The broker's last heartbeat said that it has no room for records. */
   readonly isDiskFull: boolean
 }

@@ -136,6 +136,7 @@ function sameBroker(a: BrokerImage, b: BrokerImage): boolean {
       a.inControlledShutdown === b.inControlledShutdown &&
       a.rack === b.rack &&
       a.acknowledgesUnflushed === b.acknowledgesUnflushed &&
+      a.replicasMax === b.replicasMax &&
       a.isDiskFull === b.isDiskFull &&
       sameList(a.logDirs, b.logDirs) &&
       sameList(a.endpoints, b.endpoints, sameEndpoint) &&

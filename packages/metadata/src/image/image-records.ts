@@ -44,6 +44,7 @@ export function brokerRecord(broker: BrokerImage): MetadataRecord {
     inControlledShutdown: broker.inControlledShutdown,
     logDirs: broker.logDirs,
     acknowledgesUnflushed: broker.acknowledgesUnflushed,
+    replicasMax: broker.replicasMax,
     isDiskFull: broker.isDiskFull,
   })
 }

@@ -34,6 +34,8 @@ export const brokerRegistration = defineApi({
      */
     acknowledgesUnflushed: bool({ tag: 10_000, default: false, ignorable: true }),
     ...foundingFields('0+', 10_001),
+    /** How many replicas fit into the broker's memory; −1 if unknown. Not part of Kafka's schema. */
+    replicasMax: int32({ tag: 10_040, default: -1, ignorable: true }),
   },
   response: {
     throttleTimeMs: int32({ default: 0 }),

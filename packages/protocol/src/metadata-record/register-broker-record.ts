@@ -1,4 +1,4 @@
-import { array, bool, int16, int64, nodeId, string, struct, uint16, uuid } from '../schema/field.ts'
+import { array, bool, int16, int32, int64, nodeId, string, struct, uint16, uuid } from '../schema/field.ts'
 import { defineRecord } from '../schema/define-record.ts'
 
 /** A broker process has started: what it is, where it listens. Replaces an earlier registration of the same id. */
@@ -24,5 +24,7 @@ export const registerBrokerRecord = defineRecord({
     acknowledgesUnflushed: bool({ tag: 10_000, default: false }),
     /** Copied from the last BrokerHeartbeat. Not part of Kafka's schema. */
     isDiskFull: bool({ tag: 10_001, default: false }),
+    /** Copied from BrokerRegistration. Not part of Kafka's schema. */
+    replicasMax: int32({ tag: 10_040, default: -1 }),
   },
 })

@@ -11,6 +11,12 @@ export function asStartupError(error: unknown, dataDirectory: string, listener: 
   if (error instanceof BrokerRegistrationError) return refusal(error)
   if (error instanceof SecondFoundingError)
     return new StartupError('CLUSTER_ID_MISMATCH', error.message, error.remedy)
+  if (error instanceof Error && 'code' in error && error.code === 'ERR_WORKER_OUT_OF_MEMORY')
+    return new StartupError(
+      'CONFIG_INVALID',
+      "a shard's heap is too small for the cluster's metadata and this broker's partitions",
+      'Raise shard.heap.max.bytes, or give the broker more memory.',
+    )
   // The repair stops at a damaged file too, and that error names its own remedy.
   return asFolderError(error, dataDirectory, !(error instanceof DamagedFileError))
 }

@@ -96,6 +96,7 @@ function registration(id: number, incarnation = `incarnation-${id}`): RequestOf<
     logDirs: [],
     previousBrokerEpoch: -1,
     acknowledgesUnflushed: false,
+    replicasMax: -1,
   }
 }
 

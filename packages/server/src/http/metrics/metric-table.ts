@@ -440,6 +440,11 @@ export const processMetrics = {
     'The size at which new transactional ids must wait. From 90 % of it on, the shard drops idle ids.',
     ['shard'],
   ),
+  unopenedReplicas: gauge(
+    'millrace_shard_unopened_replicas',
+    'Replicas that are offline because the shard has no memory for them, or could not open their logs.',
+    ['shard'],
+  ),
   producerStateBytes: gauge(
     'millrace_shard_producer_state_bytes',
     'Estimated memory for the state of idempotent producers on a shard. It includes the room that is reserved for follower replicas, but not the producers of ended transactions.',

@@ -330,6 +330,9 @@ export class NodeMetrics {
       for (const [shard, { [part]: use }] of shards)
         if (use !== undefined) out.add(metric, use[field], labelText({ shard }))
     }
+    out.begin(processMetrics.unopenedReplicas)
+    for (const [shard, { unopenedReplicas = 0 }] of shards)
+      out.add(processMetrics.unopenedReplicas, unopenedReplicas, labelText({ shard }))
     const { rss, heapUsed, external } = process.memoryUsage()
     const { user, system } = process.cpuUsage()
     out.single(processMetrics.residentBytes, rss)

@@ -42,6 +42,12 @@ export const alerts: readonly Alert[] = [
     text: 'Partitions have too few replicas in sync, and refuse writes with acks=all. Start the brokers that hold them.',
   },
   {
+    name: 'UnopenedReplicas',
+    expression: 'millrace_shard_unopened_replicas > 0',
+    lasts: '2m',
+    text: 'A broker runs without some of its replicas. Its log says whether it lacks memory or cannot read their files.',
+  },
+  {
     name: 'ProducersFillHeap',
     expression: 'millrace_shard_producer_state_bytes > 0.8 * millrace_shard_producer_state_max_bytes',
     lasts: '1m',

@@ -1,0 +1,100 @@
+/**
+ * Limits how many replicas a shard opens. The controller assigns no more than fit, but a broker may restart with less
+ * memory or fewer shards. Opening them all would then end the shard at every start.
+ *
+ * Must not know: how a replica is opened. Invariant: the replicas of internal topics and `_schemas` never wait.
+ */
+import type { Logger } from '@millrace/base'
+import { isInternalTopic, type MetadataImage, SCHEMAS_TOPIC } from '@millrace/metadata'
+import type { Deadlines } from '@millrace/partition'
+import { openReplicasMax, replicasMax } from '../heap-shares.ts'
+import type { LogIdentity } from './log-opener.ts'
+
+interface ReplicaAdmissionOptions {
+  readonly heapBytes: number
+  readonly logger: Logger
+  readonly deadlines: Pick<Deadlines, 'after'>
+  readonly image: () => MetadataImage
+}
+
+const OPENINGS_PER_TURN = 25
+const LOGGED_TOPICS_MAX = 20
+
+export class ReplicaAdmission {
+  readonly #options: ReplicaAdmissionOptions
+  readonly #admitted = new Set<string>()
+  readonly #waiting = new Map<string, { readonly topic: string; readonly open: () => void }>()
+  readonly #limits = new WeakMap<MetadataImage['topics'], number>()
+  #isScheduled = false
+
+  constructor(options: ReplicaAdmissionOptions) {
+    this.#options = options
+  }
+
+  /** @returns whether the replica may be opened now. If so, it counts until `release` */
+  admit(identity: LogIdentity): boolean {
+    if (isInternalTopic(identity.topic) || identity.topic === SCHEMAS_TOPIC) return true
+    const key = keyOf(identity)
+    if (this.#waiting.size === 0 && this.#hasRoom) this.#admitted.add(key)
+    return this.#admitted.has(key)
+  }
+
+  /** Admits the replica and calls `open` once there is room. */
+  wait(identity: LogIdentity, open: () => void): void {
+    this.#waiting.set(keyOf(identity), { topic: identity.topic, open })
+    this.#schedule()
+  }
+
+  /** The partition was deleted, or is not on this shard. */
+  release(identity: LogIdentity): void {
+    const key = keyOf(identity)
+    const wasHere = this.#admitted.delete(key) || this.#waiting.delete(key)
+    if (wasHere && this.#waiting.size > 0) this.#schedule()
+  }
+
+  get #hasRoom(): boolean {
+    const { heapBytes, image } = this.#options
+    if (this.#admitted.size < replicasMax(heapBytes)) return true
+    const { topics } = image()
+    if (!this.#limits.has(topics)) {
+      const count = [...topics.values()].reduce((sum, { partitions }) => sum + partitions.length, 0)
+      this.#limits.set(topics, openReplicasMax(heapBytes, count))
+    }
+    return this.#admitted.size < this.#limits.get(topics)!
+  }
+
+  #schedule(): void {
+    if (this.#isScheduled) return
+    this.#isScheduled = true
+    this.#options.deadlines.after(0, () => {
+      this.#isScheduled = false
+      this.#openSome()
+    })
+  }
+
+  #openSome(): void {
+    let opened = 0
+    for (const [key, { open }] of this.#waiting) {
+      if (!this.#hasRoom) return this.#report()
+      if (opened++ === OPENINGS_PER_TURN) return this.#schedule()
+      this.#waiting.delete(key)
+      this.#admitted.add(key)
+      open()
+    }
+  }
+
+  #report(): void {
+    const topics = [...new Set([...this.#waiting.values()].map(({ topic }) => topic))].slice(
+      0,
+      LOGGED_TOPICS_MAX,
+    )
+    this.#options.logger.error(
+      { open: this.#admitted.size, offline: this.#waiting.size, topics },
+      "replicas stay offline, because the shard's heap has no room for them: raise shard.heap.max.bytes or shards, or delete or reassign partitions",
+    )
+  }
+}
+
+function keyOf({ topicId, partition }: LogIdentity): string {
+  return `${topicId} ${partition}`
+}

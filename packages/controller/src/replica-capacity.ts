@@ -1,0 +1,66 @@
+/**
+ * Counts each broker's replicas during one decision, against the limit that the broker has registered.
+ *
+ * Must not know: how a broker finds its limit. Internal topics count, but are never rejected, because all groups or
+ * transactions would stop.
+ */
+import type { NodeId } from '@millrace/base'
+import { isInternalTopic, type MetadataImage } from '@millrace/metadata'
+import { ErrorCode } from '@millrace/protocol'
+import { type Refusal, refusal } from './decision.ts'
+
+export class ReplicaCapacity {
+  readonly #image: MetadataImage
+  /** A broker has no limit if it, or the controller that registered it, ran an earlier release. This one then applies. */
+  readonly #largestLimit: number
+  #counts: Map<NodeId, number> | null = null
+
+  constructor(image: MetadataImage) {
+    this.#image = image
+    this.#largestLimit = [...image.brokers.values()].reduce(
+      (max, { replicasMax }) => Math.max(max, replicasMax),
+      -1,
+    )
+  }
+
+  /** @param added the broker of each new replica. @returns the brokers that would exceed their limit, with their counts */
+  overfilledBy(added: readonly NodeId[]): Map<NodeId, number> {
+    if (this.#largestLimit < 0) return new Map()
+    return new Map([...this.#countsWith(added)].filter(([id, count]) => count > this.#limitOf(id)))
+  }
+
+  /** Counts all new replicas, or none if one of them does not fit. */
+  reserve(topic: string, added: readonly NodeId[]): Refusal | null {
+    if (this.#largestLimit < 0) return null
+    const [overfilled] = isInternalTopic(topic) ? [] : this.overfilledBy(added)
+    if (overfilled !== undefined) {
+      const [id, count] = overfilled
+      return refusal(
+        ErrorCode.POLICY_VIOLATION,
+        `Broker ${id} would have ${count} replicas, but has room for ${this.#limitOf(id)}. Use fewer partitions, add brokers, or raise shard.heap.max.bytes.`,
+      )
+    }
+    for (const [id, count] of this.#countsWith(added)) this.#current().set(id, count)
+    return null
+  }
+
+  #limitOf(id: NodeId): number {
+    const { replicasMax = -1 } = this.#image.brokers.get(id) ?? {}
+    return replicasMax < 0 ? this.#largestLimit : replicasMax
+  }
+
+  #countsWith(added: readonly NodeId[]): Map<NodeId, number> {
+    const counts = new Map<NodeId, number>()
+    for (const id of added) counts.set(id, (counts.get(id) ?? this.#current().get(id) ?? 0) + 1)
+    return counts
+  }
+
+  #current(): Map<NodeId, number> {
+    if (this.#counts !== null) return this.#counts
+    const counts = new Map<NodeId, number>()
+    for (const { partitions } of this.#image.topics.values())
+      for (const { replicas } of partitions)
+        for (const id of replicas) counts.set(id, (counts.get(id) ?? 0) + 1)
+    return (this.#counts = counts)
+  }
+}
