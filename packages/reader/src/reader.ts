@@ -46,7 +46,7 @@ export interface ReaderContext {
  * Iterate over it for messages, or over `batches()`. Leaving the loop keeps the position: another loop goes on where
  * the last one stopped. Iteration throws
  * - `OffsetOutOfRangeError` when the next record is gone and `offsetReset` is `error`,
- * - `CorruptBatchError` for a batch with a wrong checksum or structure,
+ * - `CorruptBatchError` for a batch with a wrong checksum or structure that the broker does not repair,
  * - `UnreadableBatchError` for a compression or format that this version cannot read,
  * - `BrokerError` when a broker refuses for good; iterating again tries again.
  *
@@ -135,6 +135,7 @@ export class Reader<
       shares: plan.shares,
       sourceOf: (cursor) => this.#sourceOf(cursor),
       onDelivered: () => this.#fetcher.pump(),
+      awaitRepair: (cursor) => this.#fetcher.awaitRepair(cursor),
       onSliceEnd: () => this.#fetcher.fetchStarved(),
       isFinished: () => this.#isFinished(),
       onTurn: () => source?.onTurn(),

@@ -7,6 +7,7 @@
 import type { ClientEnv } from '@millrace/base'
 import { LoopTurn } from '@millrace/client'
 import { batchSizeAt, checkBatch, isOldMessage, RecordBatchView } from '@millrace/record'
+import { CorruptBatchError } from '../errors.ts'
 import type { PartitionCursor } from '../fetch/partition-cursor.ts'
 import type { FetchedChunk, PrefetchQueue } from '../fetch/prefetch-queue.ts'
 import type { MessageSource } from '../message.ts'
@@ -30,6 +31,8 @@ export interface DeliveryOptions<Key, Value> extends OpenOptions {
    * to fetch into.
    */
   readonly onSliceEnd: () => void
+  /** Called for a corrupt batch. Returns whether the batch will be fetched again instead of being reported. */
+  readonly awaitRepair: (cursor: PartitionCursor) => boolean
   /** Whether nothing more will arrive. */
   readonly isFinished: () => boolean
   /** Called when a wait is over and messages are about to be delivered. */
@@ -237,14 +240,14 @@ export class Delivery<Key, Value> {
     this.#sliceEndMs = nowMs + SLICE_MS
   }
 
-  /** The chunk's next batch that has records for the reader. */
+  /** The chunk's next batch that has records for the reader. A corrupt batch removes the chunk from the queue. */
   #nextOf(chunk: FetchedChunk): OpenBatch<Key, Value> | null {
     const { cursor, records, aborted } = chunk
     const view = new RecordBatchView(records)
     while (chunk.at < chunk.end) {
       if (isOldMessage(records, chunk.at)) {
         const old = this.#openMessagesAt(chunk)
-        if (old !== null) return old
+        if (old !== null || chunk.generation !== cursor.generation) return old
         continue
       }
       const size = batchSizeAt(records, chunk.at)!
@@ -259,9 +262,14 @@ export class Delivery<Key, Value> {
         cursor.advanceTo(Math.min(lastOffset + 1, cursor.endOffset), partitionLeaderEpoch)
         continue
       }
-      const batch = lastOffset < cursor.position ? null : this.#openAt(chunk)
+      // A batch that ends before it begins is corrupt, and skipping it would lose its records.
+      if (lastOffset < cursor.position && lastOffset >= baseOffset) {
+        chunk.at += size
+        continue
+      }
+      const batch = this.#openAt(chunk)
+      if (batch === null) return null
       chunk.at += size
-      if (batch === null) continue
       if (!batch.isControl) return batch
       // Transaction markers are not delivered to applications.
       cursor.advanceTo(batch.endOffset, batch.leaderEpoch)
@@ -272,7 +280,7 @@ export class Delivery<Key, Value> {
   /** @returns null if none of these messages is for the reader @throws as `openAt` */
   #openMessagesAt(chunk: FetchedChunk): OpenBatch<Key, Value> | null {
     const opened = openMessages(chunk, this.#options.sourceOf(chunk.cursor), this.#options)
-    if (opened instanceof Error) throw this.#failed(chunk, opened)
+    if (opened instanceof Error) return this.#onUnreadable(chunk, opened)
     const { batch, end } = opened
     const { cursor } = chunk
     chunk.at = batch.endOffset < cursor.endOffset ? end : chunk.end
@@ -286,24 +294,29 @@ export class Delivery<Key, Value> {
     return checkBatch(records, at, records.length, this.#options.checkCrc) === null
   }
 
-  /** @throws CorruptBatchError, UnreadableBatchError */
-  #openAt(chunk: FetchedChunk): OpenBatch<Key, Value> {
+  /** @returns null if the batch will be fetched again @throws CorruptBatchError, UnreadableBatchError */
+  #openAt(chunk: FetchedChunk): OpenBatch<Key, Value> | null {
     const batch = openBatch(
       chunk,
       this.#options.sourceOf(chunk.cursor),
       this.#options,
       this.#options.queue.bytes,
     )
-    if (batch instanceof Error) throw this.#failed(chunk, batch)
-    return batch
+    return batch instanceof Error ? this.#onUnreadable(chunk, batch) : batch
   }
 
-  #failed(chunk: FetchedChunk, error: Error): Error {
-    chunk.cursor.recover()
+  /** @throws the error, unless the partition waits for a repair */
+  #onUnreadable({ cursor, records, at }: FetchedChunk, error: Error): null {
+    // A batch with a correct checksum is as its producer wrote it, so no repair will change it.
+    const isRepairable =
+      error instanceof CorruptBatchError && checkBatch(records, at, records.length) !== null
+    cursor.recover()
+    const isAwaited = isRepairable && this.#options.awaitRepair(cursor)
     // Drops this chunk and the partition's later ones, because refetching needs their memory.
     this.#options.queue.prune()
     this.#options.onDelivered()
-    return error
+    if (isAwaited) return null
+    throw error
   }
 }
 

@@ -6,6 +6,7 @@ import { asBuffer, assert } from '@millrace/base'
 import type { LeaderEpoch } from '@millrace/base'
 import {
   batchSizeAt,
+  checkBatch,
   CorruptRecordError,
   isBatchError,
   isOldMessage,
@@ -200,9 +201,15 @@ function reopen<Key, Value>(
   return new OpenBatch(cursor, source, records, stored, offset, endOffset)
 }
 
-/** The offset after the batch at `chunk.at`, as far as its header can be trusted. */
+/** The offset after the batch at `chunk.at`, as far as the headers can be trusted. */
 function nextOffset({ records, at, cursor }: FetchedChunk): number {
-  return Math.max(lastOffsetAt(records, at) + 1, cursor.position + 1)
+  const nextAt = at + (batchSizeAt(records, at) ?? records.length)
+  // The corruption may be in this batch's own offsets, so an intact successor is the better source.
+  const hasSuccessor = nextAt > at && checkBatch(records, nextAt, records.length) === null
+  const offset = hasSuccessor
+    ? new RecordBatchView(records, nextAt).baseOffset
+    : lastOffsetAt(records, at) + 1
+  return Math.max(offset, cursor.position + 1)
 }
 
 function lastOffsetAt(records: Buffer, at: number): number {

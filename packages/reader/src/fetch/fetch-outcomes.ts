@@ -19,6 +19,7 @@ import { FetchAnswers, readableEnd, wholeBatches } from './fetch-request.ts'
 import type { FetchedPartition, FetchTarget } from './fetch-request.ts'
 import type { PartitionCursor } from './partition-cursor.ts'
 import type { PrefetchQueue } from './prefetch-queue.ts'
+import { RepairWait } from './repair-wait.ts'
 import { resetPosition } from './reset-position.ts'
 import type { FetcherOptions } from './fetcher-options.ts'
 
@@ -101,6 +102,19 @@ export class FetchOutcomes {
     this.#onFailed(cursor, new BrokerError(ErrorCode.LEADER_NOT_AVAILABLE, fetchFrom(cursor)))
   }
 
+  /** The batch at the cursor's fetch offset arrived corrupt. @returns whether it will be fetched again */
+  awaitRepair(cursor: PartitionCursor): boolean {
+    const nowMs = this.#env.clock.monoMs()
+    if (cursor.repairWait?.offset !== cursor.fetchOffset)
+      cursor.repairWait = new RepairWait(cursor.fetchOffset, nowMs)
+    const delayMs = cursor.repairWait.onCorrupt(nowMs)
+    if (cursor.readReplica.isFollower) cursor.readReplica.avoid(nowMs)
+    else if (delayMs === null) return false
+    else cursor.retryAtMs = nowMs + delayMs
+    this.#troubles.onCorrupt(cursor, cursor.repairWait, nowMs)
+    return true
+  }
+
   /** Detects that the topic was recreated under the same name, which makes the cursor's offsets meaningless. */
   isAnotherTopic(cursor: PartitionCursor): boolean {
     const topicId = this.learnTopicId(cursor)
@@ -153,6 +167,7 @@ export class FetchOutcomes {
     if (whole === null) {
       // Only the answer's first partition is sure to get a whole batch (KIP-74). Partitions take turns at being first.
       if (!isFirst) return
+      if (this.#awaitsEarlierRecords(cursor) || this.awaitRepair(cursor)) return
       const reason = `the answer of ${records.length} bytes holds no whole batch`
       const { fetchOffset } = cursor
       return this.#report(cursor, new CorruptBatchError(cursor, fetchOffset, fetchOffset + 1, reason))
@@ -177,6 +192,16 @@ export class FetchOutcomes {
     const { topic, partition } = cursor
     const { highWatermark } = answer
     this.#cluster.events.publish('fetch', { topic, partition, bytes, endOffset: nextOffset, highWatermark })
+  }
+
+  /**
+   * Delays the next fetch while fetched records are undelivered. They may be corrupt too, and two waits for a repair would
+   * keep replacing each other.
+   */
+  #awaitsEarlierRecords(cursor: PartitionCursor): boolean {
+    if (!this.#queue.holds(cursor)) return false
+    cursor.retryAtMs = this.#env.clock.monoMs() + Math.max(1, this.#cluster.options.retryBackoffMaxMs)
+    return true
   }
 
   /** @returns whether the leader names a follower to read from */
@@ -204,7 +229,12 @@ export class FetchOutcomes {
   }
 
   #onPartitionError(cursor: PartitionCursor, refusal: FetchedPartition): void {
-    const { errorCode, currentLeader, logStartOffset } = refusal
+    const { errorCode, currentLeader, logStartOffset, corruptEndOffset } = refusal
+    const isLost = errorCode === ErrorCode.CORRUPT_MESSAGE && corruptEndOffset > cursor.fetchOffset
+    if (isLost && !cursor.readReplica.isFollower) {
+      const reason = 'the records are corrupt, and the broker has found no intact copy'
+      return this.#report(cursor, new CorruptBatchError(cursor, cursor.fetchOffset, corruptEndOffset, reason))
+    }
     if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE && !cursor.readReplica.isFollower)
       return this.#onOutOfRange(cursor, logStartOffset)
     const { topic, partition } = cursor

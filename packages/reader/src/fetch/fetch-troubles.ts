@@ -6,6 +6,7 @@ import { WARN_AFTER_MS } from '../patience.ts'
 import { wallTimeOf } from '../reader-status.ts'
 import type { ReaderReset, ReaderWait } from '../reader-status.ts'
 import type { PartitionCursor } from './partition-cursor.ts'
+import type { RepairWait } from './repair-wait.ts'
 
 export class FetchTroubles {
   /** The time at which a broker last answered a fetch; null before the first answer. */
@@ -47,6 +48,14 @@ export class FetchTroubles {
     })
   }
 
+  /** Records a corrupt batch that will be fetched again. */
+  onCorrupt(cursor: PartitionCursor, wait: RepairWait, nowMs: number): void {
+    if (nowMs - wait.sinceMs < WARN_AFTER_MS) return
+    const { topic, partition, message } = this.#repairWaitOf(cursor, wait)
+    const cause = `repair:${cursor.name}:${wait.offset}`
+    this.#cluster.warnings.warn(cause, `the consumer is waiting: ${message}`, { topic, partition })
+  }
+
   /** Call it before the cursor forgets its failures. */
   onSuccess(cursor: PartitionCursor): void {
     if (cursor.failures === 0) return
@@ -72,11 +81,18 @@ export class FetchTroubles {
   waits(cursors: Iterable<PartitionCursor>): ReaderWait[] {
     return [...cursors].flatMap((cursor) => {
       if (cursor.isPaused) return []
-      const { failures, lastError } = cursor
+      const { failures, lastError, repairWait } = cursor
+      if (failures === 0 && repairWait?.offset === cursor.position)
+        return this.#repairWaitOf(cursor, repairWait)
       return failures === 0 || lastError === null
         ? this.#transactionWaits(cursor)
         : this.#waitOf(cursor, lastError)
     })
+  }
+
+  #repairWaitOf({ topic, partition, name }: PartitionCursor, { offset, sinceMs }: RepairWait): ReaderWait {
+    const message = `${name} has a corrupt batch at offset ${offset}, which the broker may still repair`
+    return { for: 'leader', since: wallTimeOf(this.#cluster.env.clock, sinceMs), topic, partition, message }
   }
 
   /** Short transactions are normal, so only one that stays open counts. */

@@ -129,6 +129,11 @@ export class Fetcher {
     if (!this.#stopping.signal.aborted) this.#lookUpStarts(this.#env.clock.monoMs())
   }
 
+  /** See `FetchOutcomes.awaitRepair`. */
+  awaitRepair(cursor: PartitionCursor): boolean {
+    return this.#outcomes.awaitRepair(cursor)
+  }
+
   /** Sends whatever can be sent now. */
   pump(): void {
     if (!this.#isWanted) return

@@ -12,6 +12,7 @@ import type { EpochStart } from '@millrace/member'
 import type { Position } from '../position.ts'
 import { HeldBack } from './held-back.ts'
 import { ReadReplica } from './read-replica.ts'
+import type { RepairWait } from './repair-wait.ts'
 import { SkippedAhead } from './skipped-ahead.ts'
 
 const UNKNOWN = -1
@@ -74,6 +75,8 @@ export class PartitionCursor {
   failingSinceMs = 0
   retryAtMs = 0
   lastError: Error | null = null
+  /** The wait for the latest corrupt batch since the last seek. */
+  repairWait: RepairWait | null = null
   /** The time since which brokers have reported the partition as missing; Infinity if they don't. */
   missingSinceMs = Infinity
   /** A held partition's limit for its bytes in the next fetch. With 0, the partition is blocked: it is not fetched. */
@@ -365,6 +368,7 @@ export class PartitionCursor {
     this.#start = start
     // The request in flight is obsolete and may take long, so don't wait for it.
     this.request = null
+    this.repairWait = null
     const isOffset = typeof start === 'object' && 'offset' in start
     this.position = isOffset ? start.offset : UNKNOWN
     this.seekCount++

@@ -64,10 +64,11 @@ it('a reader goes on behind the last old message, and tells their stored size', 
   }))
 
 it('an old message with a wrong checksum is reported with the offset after it', () =>
-  watched(async ({ consumer, cluster, until }) => {
+  watched(async ({ consumer, cluster, until, expectWarnings }) => {
     putOld(cluster, [5])[34] ^= 1
     const reading = Array.fromAsync(consumer().read('flights', { from: 'beginning' }))
     await expect(until(reading)).rejects.toMatchObject({ name: 'CorruptBatchError', nextOffset: 6 })
+    expectWarnings(/may still repair/)
   }))
 
 const slowSchema = { '~standard': { version: 1, vendor: 'test', validate: async (value) => ({ value }) } }
@@ -97,7 +98,7 @@ it.each([
       const run = consumer({ checkCrc }).run('flights', handler)
       await expect(until(run.done)).rejects.toMatchObject({ ...CORRUPT, partition: 1, offset: 3 })
       expect([handled, group.committed(1)]).toEqual([range(count), count])
-      expectWarnings('will stop after its earlier messages')
+      expectWarnings(...(checkCrc ? ['may still repair'] : []), 'will stop after its earlier messages')
     },
     { partitions: 2 },
   ),

@@ -73,12 +73,13 @@ it('the listener hears of the join, confirmed heartbeats, answers and new portio
   ))
 
 it('a broken batch ends the reading only after the portions before it are put down', () =>
-  withMember(async ({ member, ending, finish, cluster, put, advance }) => {
+  withMember(async ({ member, ending, finish, cluster, put, advance, expectWarnings }) => {
     put(values(2))
     const broken = batch(values(1))
     broken[broken.length - 2] ^= 1
     cluster.partition('flights').append(broken)
-    await advance(0)
+    await advance(30_000)
+    expectWarnings(/may still repair/)
     expect(ending).toEqual([])
     const portion = member.take(any)
     await advance(0)
