@@ -48,7 +48,7 @@ export function requireWrites({ world }: SimCluster, limitMs: number, write: () 
 }
 
 /**
- * The last phase of a random run, on a cluster at rest. One replica of a new partition gets the fault for good.
+ * The last phase of a random run, on a cluster at rest. One replica of a new partition has the fault until writes resume.
  * @returns false if the cluster has no three healthy brokers, or can't spare one
  */
 export function checkMajorityWrites(cluster: SimCluster, client: SimClient, fault: GrayFault): boolean {
@@ -78,7 +78,8 @@ export function checkMajorityWrites(cluster: SimCluster, client: SimClient, faul
     SETUP_MS,
     'three healthy replicas',
   )
-  strikeGray(cluster, fault, victim)
+  const heal = strikeGray(cluster, fault, victim)
   requireWrites(cluster, RANDOM_LIMIT_MS, write)
+  heal()
   return true
 }

@@ -253,9 +253,10 @@ class Run {
     // Markers carry the broker's time. After a jump they may lie in the future, and keep their segments.
     if (transactions === null || !hasWallJumps) checkDropped(this.cluster, this.history)
     checkReplicas(this.cluster, this.history, (topic, partition) => this.#isKept(topic, partition))
-    checkProducers(this.cluster, hasWallJumps)
     if (config.grayFault !== undefined && (this.security ?? this.schemas ?? transactions) === null)
       this.#hasTriedMajority = checkMajorityWrites(this.cluster, reader, config.grayFault)
+    if (this.#hasTriedMajority) awaitRest(this.cluster, this.history)
+    checkProducers(this.cluster, hasWallJumps)
   }
 
   #startTransactions(): TransactionRun | null {
