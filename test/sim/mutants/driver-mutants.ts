@@ -186,7 +186,7 @@ export const driverMutants: readonly Mutant[] = [
     edits: [
       {
         file: `${STORAGE}/files/partition-metadata.ts`,
-        find: 'checksum === checksumOf(content!)',
+        find: 'checksum === textChecksum(content!)',
         replace: 'checksum !== content',
       },
     ],

@@ -236,6 +236,8 @@ function readIfPresent(path: string): string | null {
   } catch (error) {
     // ESRCH: /proc/PID vanished between opening and reading.
     if (['ENOENT', 'ESRCH'].includes(codeOf(error))) return null
+    // An unreadable lock names no holder, like a corrupt one. The socket still shows a holder that lives.
+    if (codeOf(error) === 'EIO') return ''
     throw error
   }
 }

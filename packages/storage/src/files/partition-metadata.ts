@@ -3,11 +3,12 @@
  * Kafka does not read. Without the checksum, a flipped bit would give an unknown topic id and the folder would be set
  * aside. The replica would then start empty while it still counts as in sync.
  */
-import { crc32c, parseUuid } from '@millrace/base'
+import { parseUuid } from '@millrace/base'
 import type { Disk, Uuid } from '@millrace/base'
 import { DamagedFileError } from './damaged-file.ts'
 import { FileSuffix, parseSegmentFileName, PARTITION_METADATA } from './file-name.ts'
-import { fileSize, readFile, writeFile } from './transfer.ts'
+import { textChecksum } from './text-checksum.ts'
+import { fileSize, readRedundantFile, writeFile } from './transfer.ts'
 
 /** Files written by Kafka or by older releases have no checksum line. */
 const FORMAT = /^(version: 0\ntopic_id: ([A-Za-z0-9_-]{22})\n?)(?:crc32c: ([0-9a-f]{8})\n)?$/
@@ -24,20 +25,20 @@ export class TopicIdMismatchError extends Error {
 
 /** @returns null if the file is missing or invalid, as after a crash before the first flush */
 export function readPartitionMetadata(disk: Disk, directory: string): Uuid | null {
-  const bytes = readFile(disk, `${directory}/${PARTITION_METADATA}`)
+  const bytes = readRedundantFile(disk, `${directory}/${PARTITION_METADATA}`)
   const match = bytes === null ? null : FORMAT.exec(bytes.toString('latin1'))
   if (match === null) return null
   const [, content, topicId, checksum] = match
-  return checksum === undefined || checksum === checksumOf(content!) ? parseUuid(topicId!) : null
+  return checksum === undefined || checksum === textChecksum(content!) ? parseUuid(topicId!) : null
 }
 
 /**
  * Whether the folder has records but no `partition.metadata`. The first flush makes that file durable, so the power
  * must have failed before that flush. The records may then belong to an earlier topic of the same name. A damaged file
- * counts as present, unless it is all zeros.
+ * counts as present, unless it is all zeros or unreadable.
  */
 export function hasUnclaimedRecords(disk: Disk, directory: string): boolean {
-  const word = readFile(disk, `${directory}/${PARTITION_METADATA}`)
+  const word = readRedundantFile(disk, `${directory}/${PARTITION_METADATA}`)
   if (word !== null && word.some((byte) => byte !== 0)) return false
   return disk.list(directory).some(({ name }) => {
     const { suffix, stage } = parseSegmentFileName(name) ?? {}
@@ -73,11 +74,6 @@ export function claimFolder(disk: Disk, directory: string, topicId: Uuid): strin
 export function writePartitionMetadata(disk: Disk, directory: string, topicId: Uuid): string {
   const path = `${directory}/${PARTITION_METADATA}`
   const content = `version: 0\ntopic_id: ${topicId}\n`
-  writeFile(disk, path, Buffer.from(`${content}crc32c: ${checksumOf(content)}\n`))
+  writeFile(disk, path, Buffer.from(`${content}crc32c: ${textChecksum(content)}\n`))
   return path
-}
-
-/** @returns eight hexadecimal digits */
-function checksumOf(content: string): string {
-  return crc32c(Buffer.from(content)).toString(16).padStart(8, '0')
 }

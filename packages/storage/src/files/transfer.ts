@@ -2,6 +2,8 @@
 import { DiskError } from '@millrace/base'
 import type { Disk, FileId, OpenMode } from '@millrace/base'
 
+const READ_ATTEMPTS = 2
+
 /** @returns bytes read: fewer than `into` holds only at the end of the file */
 export function readFully(disk: Disk, file: FileId, into: Uint8Array, position: number): number {
   let done = disk.pread(file, into, position)
@@ -35,6 +37,23 @@ export function readFile(disk: Disk, path: string): Buffer | null {
     const bytes = Buffer.alloc(disk.size(file))
     return bytes.subarray(0, readFully(disk, file, bytes, 0))
   })
+}
+
+/**
+ * Reads a file that has a copy or can be rebuilt. If the disk keeps failing to read it, the file seems empty, so that the
+ * caller handles it like any other corruption.
+ * @returns null when there is no such file
+ */
+export function readRedundantFile(disk: Disk, path: string): Buffer | null {
+  for (let attempt = 0; attempt < READ_ATTEMPTS; attempt++) {
+    try {
+      return readFile(disk, path)
+    } catch (error) {
+      // Other errors, such as a lack of descriptors, say nothing about the file.
+      if (!(error instanceof DiskError) || error.code !== 'EIO') throw error
+    }
+  }
+  return Buffer.alloc(0)
 }
 
 /** Overwrites the file in place, and does not sync it. @throws DiskError */

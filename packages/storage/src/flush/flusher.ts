@@ -15,6 +15,7 @@ import { diskErrorOf, step, StepOutcome } from '../files/disk-step.ts'
 import type { DiskDone } from '../files/disk-step.ts'
 import { syncDirectory } from './failed-sync.ts'
 import type { CompactionHistory } from '../compaction/compaction-history.ts'
+import { writeEpochChecksum } from '../files/epoch-checksum.ts'
 import { COMPACTION_CHECKPOINT, LEADER_EPOCH_CHECKPOINT } from '../files/file-name.ts'
 import type { LeaderEpochCache } from '../files/leader-epoch-cache.ts'
 import { isOutOfFiles, isOutOfSpace } from '../files/out-of-space.ts'
@@ -376,7 +377,11 @@ export class Flusher {
     if (epochsVersion !== this.#savedEpochsVersion) {
       // Recovery takes this file as proof that no power cut took the first segment, so the names must be durable first.
       steps.push((done) =>
-        replaceFile(disk, directory, LEADER_EPOCH_CHECKPOINT, epochs.format(), done, obstacle, ownNames),
+        step(done, () => {
+          const content = epochs.format()
+          writeEpochChecksum(disk, directory, content)
+          replaceFile(disk, directory, LEADER_EPOCH_CHECKPOINT, content, done, obstacle, ownNames)
+        }),
       )
     }
     if (compactions.version !== this.#savedCompactionsVersion) {

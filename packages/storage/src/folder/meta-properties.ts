@@ -1,12 +1,14 @@
 /**
  * `meta.properties` records the cluster and the node that a data folder belongs to, in Kafka's format. A node needs
- * this file and can't reconstruct it, so we keep a copy. Kafka does not read the copy.
+ * this file and can't reconstruct it, so we keep a copy, and a checksum in a comment tells which one is corrupt. Kafka
+ * reads neither.
  */
 import { parseUuid } from '@millrace/base'
 import type { Disk, NodeId, Uuid } from '@millrace/base'
 import { parseCount } from '../files/checkpoint-file.ts'
 import { DamagedFileError } from '../files/damaged-file.ts'
-import { readFile } from '../files/transfer.ts'
+import { textChecksum } from '../files/text-checksum.ts'
+import { readRedundantFile } from '../files/transfer.ts'
 
 const META_PROPERTIES = 'meta.properties'
 const COPY = 'meta.properties.copy'
@@ -17,6 +19,8 @@ const COPY = 'meta.properties.copy'
 export const IDENTITY_FILES: readonly string[] = [COPY, META_PROPERTIES]
 /** A node creates this folder after it has written its identity. */
 const METADATA_FOLDER = '__cluster_metadata-0'
+/** Files of Kafka and of older releases have no such line. */
+const CHECKSUM_LINE = /^#crc32c=([0-9a-f]{8})\b/
 
 export interface MetaProperties {
   readonly clusterId: string
@@ -24,19 +28,23 @@ export interface MetaProperties {
   readonly directoryId: Uuid
 }
 
-export function formatMetaProperties({ clusterId, nodeId, directoryId }: MetaProperties): Buffer {
+export function formatMetaProperties(properties: MetaProperties): Buffer {
+  const text = textOf(properties)
+  return Buffer.from(`#crc32c=${textChecksum(text)} (delete this line if you edit the file)\n${text}`)
+}
+
+function textOf({ clusterId, nodeId, directoryId }: MetaProperties): string {
   const lines = [
-    '#',
     `cluster.id=${clusterId}`,
     `directory.id=${directoryId}`,
     `node.id=${nodeId}`,
     'version=1',
     '',
   ]
-  return Buffer.from(lines.join('\n'))
+  return lines.join('\n')
 }
 
-/** @returns null if a property is missing or invalid */
+/** @returns null if a property is missing or invalid, or the checksum is wrong */
 export function parseMetaProperties(bytes: Buffer): MetaProperties | null {
   const values = new Map<string, string>()
   for (const line of bytes.toString('utf8').split(/\r?\n/)) {
@@ -49,7 +57,9 @@ export function parseMetaProperties(bytes: Buffer): MetaProperties | null {
   const directoryId = parseUuid(values.get('directory.id') ?? '')
   const isComplete = clusterId !== undefined && clusterId !== '' && nodeId !== null && directoryId !== null
   if (!isComplete || values.get('version') !== '1' || nodeId > 0x7fffffff) return null
-  return { clusterId, nodeId: nodeId as NodeId, directoryId }
+  const properties = { clusterId, nodeId: nodeId as NodeId, directoryId }
+  const checksum = CHECKSUM_LINE.exec(bytes.toString('utf8'))?.[1]
+  return checksum === undefined || checksum === textChecksum(textOf(properties)) ? properties : null
 }
 
 /**
@@ -62,20 +72,18 @@ export function readMetaProperties(disk: Disk, path: string): MetaProperties | n
   const properties = readOne(disk, file) ?? readOne(disk, `${path}/${COPY}`)
   if (properties !== null || (!isThere && !disk.exists(`${path}/${METADATA_FOLDER}`))) return properties
   const advice =
-    'Restore it, with the cluster.id, directory.id and node.id that this node had. ' +
+    'Restore it, with the cluster.id, directory.id and node.id that this node had, and without a crc32c line. ' +
     'But if `millrace quorum recover` was interrupted here, empty the folder and repeat that command.'
   throw new DamagedFileError(file, advice, isThere ? 'damaged' : 'missing')
 }
 
-/** Whether both the file and its copy contain `properties`. @throws DiskError */
+/** Whether both the file and its copy contain `properties` and their checksum. @throws DiskError */
 export function isIdentityWritten(disk: Disk, path: string, properties: MetaProperties): boolean {
-  return IDENTITY_FILES.every((name) => {
-    const found = readOne(disk, `${path}/${name}`)
-    return found !== null && formatMetaProperties(found).equals(formatMetaProperties(properties))
-  })
+  const content = formatMetaProperties(properties)
+  return IDENTITY_FILES.every((name) => readRedundantFile(disk, `${path}/${name}`)?.equals(content))
 }
 
 function readOne(disk: Disk, path: string): MetaProperties | null {
-  const bytes = readFile(disk, path)
+  const bytes = readRedundantFile(disk, path)
   return bytes === null ? null : parseMetaProperties(bytes)
 }

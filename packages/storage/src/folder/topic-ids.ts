@@ -10,7 +10,7 @@ import type { Disk, Uuid } from '@millrace/base'
 import { formatCheckpoint, parseCheckpoint } from '../files/checkpoint-file.ts'
 import type { DiskDone } from '../files/disk-step.ts'
 import type { TopicPartition } from '../files/file-name.ts'
-import { readFile } from '../files/transfer.ts'
+import { readRedundantFile } from '../files/transfer.ts'
 import { ReplacedFile } from './replaced-file.ts'
 
 const NAME = 'topic-id-checkpoint'
@@ -29,7 +29,7 @@ export class TopicIds {
 
   /** A damaged file counts as missing, because it is only a backup. @throws DiskError */
   constructor(disk: Disk, directory: string) {
-    const bytes = readFile(disk, `${directory}/${NAME}`)
+    const bytes = readRedundantFile(disk, `${directory}/${NAME}`)
     const lines = bytes === null ? null : parseCheckpoint(bytes, 3)
     for (const [topic, partition, idText] of lines ?? []) {
       const id = parseUuid(idText!)

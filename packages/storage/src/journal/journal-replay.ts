@@ -9,11 +9,11 @@
 import { DiskError } from '@millrace/base'
 import type { Disk, Env, Offset, Uuid } from '@millrace/base'
 import { REPAIR_ADVICE } from '../files/corruption.ts'
-import { settled } from '../files/disk-step.ts'
+import { diskErrorOf, settled } from '../files/disk-step.ts'
 import type { DiskDone } from '../files/disk-step.ts'
 import { FileSuffix, parentOf, segmentFileName } from '../files/file-name.ts'
 import { readPartitionMetadata } from '../files/partition-metadata.ts'
-import { readFile, writeFully } from '../files/transfer.ts'
+import { readFully, readRedundantFile, withFile, writeFully } from '../files/transfer.ts'
 import {
   failedSyncs,
   leaveSyncFailedMark,
@@ -31,7 +31,7 @@ import {
   ticketsIn,
 } from './journal-files.ts'
 import type { JournalFile, TicketFile } from './journal-files.ts'
-import { parseJournal } from './journal-format.ts'
+import { BLOCK_BYTES, parseJournal } from './journal-format.ts'
 import type { JournalContent, JournalEntry } from './journal-format.ts'
 
 export type ReplayEnv = Pick<Env, 'disk' | 'log'>
@@ -139,7 +139,7 @@ class Replay {
     const { path, id } = options.journal
     this.#env = env
     this.#options = options
-    this.#content = parseJournal(readFile(env.disk, path) ?? Buffer.alloc(0), id)
+    this.#content = readJournal(env.disk, path, id)
   }
 
   async run(): Promise<ReplayOutcome> {
@@ -301,6 +301,25 @@ class Replay {
   #directoryOf({ folder }: { readonly folder: string }): string {
     return `${this.#options.dataDirectory}/${folder}`
   }
+}
+
+/** Reads around the blocks that the disk can't read. @throws DiskError */
+function readJournal(disk: Disk, path: string, id: string): JournalContent {
+  const whole = readRedundantFile(disk, path)
+  if (whole === null || whole.length > 0) return parseJournal(whole ?? Buffer.alloc(0), id)
+  return withFile(disk, path, 'read', (file) => {
+    const bytes = Buffer.alloc(disk.size(file))
+    let isComplete = true
+    for (let at = 0; at < bytes.length; at += BLOCK_BYTES) {
+      const error = diskErrorOf(() => readFully(disk, file, bytes.subarray(at, at + BLOCK_BYTES), at))
+      if (error !== null && error.code !== 'EIO') throw error
+      isComplete &&= error === null
+    }
+    const content = parseJournal(bytes, id)
+    if (isComplete) return content
+    // An unreadable block may have held the last commit of any log.
+    return { ...content, damagedCommits: Math.max(1, content.damagedCommits), lastDamaged: Infinity }
+  })
 }
 
 /** Runs a sync. If it fails, the log's recovery must learn of that (`failed-sync.ts`). */

@@ -109,6 +109,7 @@ export class Log {
     this.#producers = new LogProducers(
       {
         ...options,
+        segments: this.#segments,
         flusher: this.#flusher,
         expirationMs: options.producerIdExpirationMs,
         isTracking: options.tracksProducers ?? true,

@@ -16,6 +16,7 @@ export const NEW_LOG: RecoveryReport = {
   // This makes the first flush write the leader epoch checkpoint. That file tells later recoveries that the log was
   // flushed.
   epochsSaved: false,
+  hasRebuiltEpochs: false,
   producers: NO_PRODUCERS,
   compactions: NEVER_COMPACTED,
   corruption: null,

@@ -6,16 +6,18 @@
  * full disk just makes recovery slower.
  */
 import { BufferPool, DiskError } from '@millrace/base'
-import type { Clock, Disk, Offset } from '@millrace/base'
+import type { Clock, Disk, Logger, Offset } from '@millrace/base'
 import type { RecordBatchView } from '@millrace/record'
 import type { Flusher } from '../flush/flusher.ts'
+import type { Segment } from '../segment/segment.ts'
 import type { EndedProducers } from '../transaction/ended-producers.ts'
 import { LogTransactions } from '../transaction/log-transactions.ts'
 import { NO_TRANSACTIONS } from '../transaction/transaction-table.ts'
 import type { TxnIndexCache } from '../transaction/txn-index-cache.ts'
+import type { AbortedTransaction } from '../transaction/txn-index.ts'
 import type { RecoveredProducers } from './producer-recovery.ts'
 import { replayProducers } from './producer-replay.ts'
-import type { ReplayedSegment } from './producer-replay.ts'
+import type { ProducerReplayOptions, ReplayedProducers, ReplayedSegment } from './producer-replay.ts'
 import { PRODUCER_ID_EXPIRATION_MS, ProducerTable } from './producer-table.ts'
 import type { ProducerTrail } from './producer-trail.ts'
 import { snapshotPath, writeSnapshot } from './snapshot-file.ts'
@@ -23,6 +25,8 @@ import { snapshotPath, writeSnapshot } from './snapshot-file.ts'
 export interface LogProducersOptions {
   readonly disk: Disk
   readonly clock: Clock
+  readonly logger: Logger
+  readonly segments: { readonly all: readonly Segment[] }
   readonly directory: string
   readonly flusher: Pick<Flusher, 'markFile' | 'forgetFile' | 'markRemoved' | 'markDirectory'>
   /** `producer.id.expiration.ms` */
@@ -78,7 +82,11 @@ export class LogProducers {
       ended: options.endedProducers,
     })
     this.table.expire(nowMs)
-    this.transactions = new LogTransactions(options, recovered.transactions, recovered.txnIndexes)
+    this.transactions = new LogTransactions(
+      { ...options, replayAborted: (baseOffset) => this.#replayAborted(baseOffset) },
+      recovered.transactions,
+      recovered.txnIndexes,
+    )
     this.#areSnapshotsOutdated = recovered.hasRebuiltTxnIndexes
     this.#endOffset = recovered.endOffset
     this.#snapshots = recovered.snapshots
@@ -138,19 +146,7 @@ export class LogProducers {
     this.#keepSnapshots((offset) => offset <= endOffset)
     // If none of the truncated batches had a producer id, no replay is needed.
     if (this.#endOffset <= endOffset) return
-    const { disk, directory, clock, droppedTombstonesEnd } = this.#options
-    const pool = new BufferPool({ maxPooledBytes: SCAN_POOL_BYTES })
-    const nowMs = clock.monoMs()
-    const replayed = replayProducers({
-      disk,
-      directory,
-      pool,
-      segments,
-      snapshots: this.#snapshots,
-      nowMs,
-      droppedTombstonesEnd: droppedTombstonesEnd(),
-      endedProducersMax: this.#options.endedProducers?.replayMax,
-    })
+    const replayed = this.#replay({ segments })
     this.table.replaceAll(replayed.entries)
     this.#endOffset = replayed.endOffset
     this.expire()
@@ -198,6 +194,49 @@ export class LogProducers {
   close(): void {
     this.table.unlistAll()
     this.transactions.aborted.close()
+  }
+
+  #replay(how: Pick<ProducerReplayOptions, 'segments' | 'txnIndexes' | 'verifiesAll'>): ReplayedProducers {
+    const { disk, directory, clock, droppedTombstonesEnd, endedProducers } = this.#options
+    return replayProducers({
+      ...how,
+      disk,
+      directory,
+      pool: new BufferPool({ maxPooledBytes: SCAN_POOL_BYTES }),
+      snapshots: this.#snapshots.filter((offset) => offset <= how.segments.at(-1)!.endOffset),
+      nowMs: clock.monoMs(),
+      droppedTombstonesEnd: droppedTombstonesEnd(),
+      endedProducersMax: endedProducers?.replayMax,
+    })
+  }
+
+  /** Blocks the shard while it reads the segment. @throws DiskError */
+  #replayAborted(base: Offset): AbortedTransaction[] {
+    const { directory, logger, segments } = this.#options
+    const found: AbortedTransaction[] = []
+    const { corruption } = this.#replay({
+      segments: segments.all
+        .filter(({ baseOffset }) => baseOffset <= base)
+        .map(({ baseOffset, writtenEndOffset: endOffset, writtenBytes: sizeBytes, offsetIndex }) => ({
+          baseOffset,
+          endOffset,
+          sizeBytes,
+          offsetIndex,
+        })),
+      verifiesAll: true,
+      txnIndexes: {
+        startAt: (offset) => offset <= base,
+        add(baseOffset, aborted) {
+          if (baseOffset === base) found.push(aborted)
+        },
+        digests: () => [],
+      },
+    })
+    if (corruption !== null) throw new DiskError('EIO', corruption.path, `replay (${corruption.reason})`)
+    // After a compaction, the entries may differ from those that the snapshots have digests of.
+    this.#areSnapshotsOutdated = true
+    logger.warn({ directory, baseOffset: base }, 'a corrupt index of aborted transactions was rebuilt')
+    return found
   }
 
   #writeSnapshot(offset: Offset): void {

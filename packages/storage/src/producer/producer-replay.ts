@@ -43,7 +43,9 @@ export interface ProducerReplayOptions {
   /** The batches since the snapshot may have more ended producers than the shard ever held. Default: no limit. */
   readonly endedProducersMax?: number | undefined
   /** Gets the aborted transactions, and may reject a snapshot. Left out if the log's indexes are known. */
-  readonly txnIndexes?: TxnIndexRecovery
+  readonly txnIndexes?: Pick<TxnIndexRecovery, 'startAt' | 'add' | 'digests'>
+  /** Verifies the checksum of every batch, and stops at the first bad one. Default false. */
+  readonly verifiesAll?: boolean
   /** Called with the state at the start of each segment after the snapshot that was used. */
   readonly onSegment?: (baseOffset: Offset, snapshot: ProducerSnapshot) => void
 }
@@ -82,7 +84,7 @@ export function replayProducers(options: ProducerReplayOptions): ReplayedProduce
   const owner: ProducerOwner = { drop: (producerId) => void entries.delete(producerId) }
   const transactions = new TransactionTable(loaded.transactions)
   const state = () => ({ entries: [...entries.values()], transactions: transactions.state })
-  let hasTransactions = transactions.oldest !== null
+  let hasTransactions = transactions.oldest !== null || options.verifiesAll === true
   let corruption: Corruption | null = null
   let endOffset = start
   let scannedBytes = 0
@@ -161,7 +163,7 @@ interface SegmentScan {
 
 /** @param start batches before this offset may be skipped */
 function scanSegment(
-  { disk, directory, pool }: ProducerReplayOptions,
+  { disk, directory, pool, verifiesAll = false }: ProducerReplayOptions,
   segment: ReplayedSegment,
   start: Offset,
   visit: (batch: RecordBatchView) => void,
@@ -174,7 +176,7 @@ function scanSegment(
   let isConfirmed = entry === null
   const scanFrom = (from: number): BatchScan =>
     scanBatches(
-      { disk, pool, file, from, to: sizeBytes, verifyFrom: Infinity, readsControl: true },
+      { disk, pool, file, from, to: sizeBytes, verifyFrom: verifiesAll ? 0 : Infinity, readsControl: true },
       (batch) => {
         isConfirmed ||= batch.lastOffset === entry!.offset
         if (!isConfirmed) return LYING_INDEX
@@ -207,10 +209,5 @@ function indexEntry(
 ): OffsetPosition | null {
   if (offsetIndex !== undefined) return offsetIndex.floor(start)
   const path = `${directory}/${segmentFileName(baseOffset, FileSuffix.offsetIndex)}`
-  const opened = OffsetIndex.open(disk, path, baseOffset)
-  try {
-    return opened.floor(start)
-  } finally {
-    opened.file.close()
-  }
+  return OffsetIndex.floorInFile(disk, path, baseOffset, start)
 }

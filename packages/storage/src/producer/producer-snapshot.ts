@@ -6,7 +6,7 @@
  * Kafka keeps only the last batch of each producer. We append the four earlier batches and the last-seen time after the
  * entries, where Kafka's reader does not look. Files without that extension can be read too.
  *
- * Only if the log has transactions, three lists follow, each an int32 count and rows of three int64: the open transactions
+ * Unless all are empty, three lists follow, each an int32 count and rows of three int64: the open transactions
  * (producer id, first offset, time), the ended ones that may not be committed (first offset, marker's offset, 0), and the
  * digests of the `.txnindex` files (base offset, entries, CRC-32C).
  */

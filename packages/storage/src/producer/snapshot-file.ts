@@ -3,8 +3,14 @@ import type { Disk, Offset } from '@millrace/base'
 import { diskErrorOf } from '../files/disk-step.ts'
 import { FileSuffix, segmentFileName } from '../files/file-name.ts'
 import { isOutOfSpace } from '../files/out-of-space.ts'
-import { readFile, writeFile } from '../files/transfer.ts'
+import { readRedundantFile, writeFile } from '../files/transfer.ts'
 import { formatProducerSnapshot, parseProducerSnapshot, type ProducerSnapshot } from './producer-snapshot.ts'
+
+/**
+ * A file states its own offset, so that an older snapshot under its name is rejected. The offset is the count of a first
+ * digest with this base offset, which older releases skip like the digest of any deleted segment.
+ */
+const OWN_OFFSET = -1 as Offset
 
 export function snapshotPath(directory: string, offset: Offset): string {
   return `${directory}/${segmentFileName(offset, FileSuffix.producerSnapshot)}`
@@ -12,8 +18,12 @@ export function snapshotPath(directory: string, offset: Offset): string {
 
 /** @returns null when there is none, or it is damaged. @throws DiskError */
 export function readSnapshot(disk: Disk, directory: string, offset: Offset): ProducerSnapshot | null {
-  const bytes = readFile(disk, snapshotPath(directory, offset))
-  return bytes === null ? null : parseProducerSnapshot(bytes)
+  const bytes = readRedundantFile(disk, snapshotPath(directory, offset))
+  const snapshot = bytes === null ? null : parseProducerSnapshot(bytes)
+  if (snapshot === null) return null
+  const [first, ...txnIndexes] = snapshot.txnIndexes
+  if (first?.baseOffset !== OWN_OFFSET) return snapshot
+  return first.count === offset ? { ...snapshot, txnIndexes } : null
 }
 
 /** Does not sync. @returns false if there was no space. @throws DiskError */
@@ -24,7 +34,8 @@ export function writeSnapshot(
   snapshot: ProducerSnapshot,
 ): boolean {
   const path = snapshotPath(directory, offset)
-  const error = diskErrorOf(() => writeFile(disk, path, formatProducerSnapshot(snapshot)))
+  const txnIndexes = [{ baseOffset: OWN_OFFSET, count: offset, crc: 0 }, ...snapshot.txnIndexes]
+  const error = diskErrorOf(() => writeFile(disk, path, formatProducerSnapshot({ ...snapshot, txnIndexes })))
   if (error === null) return true
   // Remove the partial file. Readers would detect it by its checksum, but it is of no use.
   if (disk.exists(path)) disk.unlink(path)

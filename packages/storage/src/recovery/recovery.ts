@@ -34,6 +34,7 @@ import type { Leftovers } from './leftover-file.ts'
 import { NO_PRODUCERS, recoverProducers } from '../producer/producer-recovery.ts'
 import type { RecoveredProducers } from '../producer/producer-recovery.ts'
 import { renewLogFolder } from './renewal.ts'
+import { readSavedEpochs } from './saved-epochs.ts'
 import { copyAside, hasIntactBatch, moveAside } from './set-aside.ts'
 import { replaySegment } from '../segment/segment-replay.ts'
 import { Segment } from '../segment/segment.ts'
@@ -66,6 +67,8 @@ export interface RecoveryReport {
   readonly epochs: readonly EpochEntry[]
   /** The checkpoint matches `epochs`, and is durable or will be once its folder is synced. */
   readonly epochsSaved: boolean
+  /** The checkpoint was corrupt or stale, so `epochs` come from the batches. */
+  readonly hasRebuiltEpochs: boolean
   /**
    * A sync had failed, so all names and everything above the recovery point were rewritten. They are not synced yet.
    */
@@ -117,6 +120,8 @@ export function reportRecovery(logger: Logger, input: RecoveryInput, recovery: R
     logger.warn({ directory, logStartOffset: recovery.logStartOffset }, START_UNKNOWN)
   if (cutReason !== null) logger.warn({ directory, cutBytes, cutReason, logEndOffset }, 'a torn tail was cut')
   if (recovery.asideFiles.length > 0) logger.warn({ files: recovery.asideFiles }, SET_ASIDE)
+  if (recovery.hasRebuiltEpochs)
+    logger.warn({ directory }, `${LEADER_EPOCH_CHECKPOINT} was corrupt or stale, and was rebuilt`)
   if (rebuiltIndexes.length > 0) logger.info({ directory, rebuiltIndexes }, 'indexes were rebuilt')
   if (recovery.producers.hasRebuiltTxnIndexes)
     logger.info({ directory }, 'the indexes of aborted transactions were rebuilt')
@@ -136,6 +141,7 @@ class Recovery {
   readonly #writtenIndexes: Offset[] = []
   /** Null if the checkpoint is missing or damaged. Every batch is then scanned. */
   readonly #savedEpochs: readonly EpochEntry[] | null
+  readonly #hasEpochChecksum: boolean
   #epochs: LeaderEpochCache
   #corruption: Corruption | null = null
   #cutReason: string | null = null
@@ -149,10 +155,9 @@ class Recovery {
     this.#disk = disk
     this.#input = input
     this.#found = clearLeftovers(disk, input.directory, this.#pool)
-    const epochBytes = this.#found.names.has(LEADER_EPOCH_CHECKPOINT)
-      ? readFile(disk, `${input.directory}/${LEADER_EPOCH_CHECKPOINT}`)
-      : null
-    this.#savedEpochs = epochBytes === null ? null : LeaderEpochCache.parse(epochBytes)
+    const saved = readSavedEpochs({ ...input, ...this.#found, disk, pool: this.#pool })
+    this.#savedEpochs = saved.entries
+    this.#hasEpochChecksum = saved.hasChecksum
     this.#epochs = new LeaderEpochCache(this.#savedEpochs ?? [])
     // Above the recovery point, take the epochs from the batches. The checkpoint may predate a truncation.
     if (!input.cleanShutdown) this.#epochs.truncateFromEnd(input.recoveryPoint)
@@ -231,6 +236,8 @@ class Recovery {
     const atEnd = this.#savedEpochs?.find(({ startOffset }) => startOffset === logEndOffset)
     if (atEnd !== undefined) this.#epochs.assign(atEnd.epoch, logEndOffset)
     this.#epochs.truncateFromStart(logStartOffset)
+    // No batch confirms that epoch. If it were too high, the log would reject its next leader's appends.
+    if (!this.#hasEpochChecksum) this.#epochs.truncateFromEnd(logEndOffset)
     const compactions = this.#readCompactions()
     const producers = this.#recoverProducers(logEndOffset, compactions.droppedTombstonesEnd)
     return {
@@ -239,6 +246,7 @@ class Recovery {
       logEndOffset,
       epochs: this.#epochs.entries,
       epochsSaved: isSame(this.#epochs.entries, this.#savedEpochs) && this.#areEpochsFlushed(logEndOffset),
+      hasRebuiltEpochs: this.#savedEpochs === null && this.#found.names.has(LEADER_EPOCH_CHECKPOINT),
       wasInDoubt: this.#wasInDoubt,
       producers,
       compactions,
@@ -270,7 +278,8 @@ class Recovery {
     const { cleanShutdown, recoveryPoint } = this.#input
     const isFlushed = ({ startOffset }: EpochEntry) =>
       startOffset < recoveryPoint || startOffset >= logEndOffset
-    return !this.#wasInDoubt && (cleanShutdown || this.#epochs.entries.every(isFlushed))
+    if (this.#wasInDoubt || !this.#hasEpochChecksum) return false
+    return cleanShutdown || this.#epochs.entries.every(isFlushed)
   }
 
   #recoverProducers(logEndOffset: Offset, droppedTombstonesEnd: Offset): RecoveredProducers {

@@ -32,6 +32,16 @@ export class OffsetIndex {
     return new OffsetIndex(IndexFile.open(disk, path, ENTRY_BYTES, isThere), baseOffset)
   }
 
+  /** `floor`, for the index of a segment that is not open. @throws DiskError */
+  static floorInFile(disk: Disk, path: string, baseOffset: Offset, offset: Offset): OffsetPosition | null {
+    const opened = OffsetIndex.open(disk, path, baseOffset)
+    try {
+      return opened.floor(offset)
+    } finally {
+      opened.file.close()
+    }
+  }
+
   isFull(bytesMax: number): boolean {
     return this.file.entries >= Math.floor(bytesMax / ENTRY_BYTES)
   }

@@ -6,11 +6,10 @@
  * Invariants: an entry never outlives its marker, or a reader would drop the producer's later batches too. An index leaves
  * memory only if its file has all entries. No file has to be durable, because recovery rebuilds it (`txn-index-recovery.ts`).
  */
-import { DiskError } from '@millrace/base'
 import type { Disk, Offset } from '@millrace/base'
 import { diskErrorOf } from '../files/disk-step.ts'
 import { isOutOfSpace } from '../files/out-of-space.ts'
-import { readFile, withFile, writeFully } from '../files/transfer.ts'
+import { readRedundantFile, withFile, writeFully } from '../files/transfer.ts'
 import type { Flusher } from '../flush/flusher.ts'
 import { TxnIndexCache } from './txn-index-cache.ts'
 import { type RecoveredTxnIndex, txnIndexPath } from './txn-index-recovery.ts'
@@ -21,9 +20,11 @@ export interface AbortedTransactionsOptions {
   readonly directory: string
   readonly flusher: Pick<Flusher, 'markFile' | 'forgetFile' | 'markDirectory'>
   readonly txnIndexCache?: TxnIndexCache | undefined
+  /** Reads a segment's aborted transactions from its batches, because its index is corrupt. @throws DiskError */
+  readonly replayAborted: (baseOffset: Offset) => readonly AbortedTransaction[]
 }
 
-/** One segment's index, which has at least one entry. At most one of `summary` and `entries` is null. */
+/** One segment's index. At most one of `summary` and `entries` is null. */
 interface Slot {
   readonly baseOffset: Offset
   summary: TxnIndexSummary | null
@@ -182,12 +183,21 @@ export class AbortedTransactions {
     this.#cache.onUsed(slot, { bytes: slot.entries!.memoryBytes, release: () => release(slot) })
   }
 
-  #read({ baseOffset, summary }: Slot): TxnIndex {
-    const { disk, directory } = this.#options
+  /** Rebuilds a lost or corrupt index. The next `write` then replaces the file. */
+  #read(slot: Slot): TxnIndex {
+    const { disk, directory, replayAborted } = this.#options
+    const { baseOffset, summary } = slot
     const path = txnIndexPath(directory, baseOffset)
-    const entries = new TxnIndex(readFile(disk, path) ?? undefined)
+    const entries = new TxnIndex(readRedundantFile(disk, path) ?? undefined)
     if (entries.matches(summary!)) return entries
-    throw new DiskError('EIO', path, 'restart the broker to rebuild the lost or damaged index')
+    // The replay may also find a marker that is about to be added, and earlier ones that compaction has unlisted.
+    const listed = replayAborted(baseOffset).filter(({ lastOffset }) => lastOffset <= summary!.lastOffset)
+    const rebuilt = new TxnIndex()
+    for (const aborted of listed.slice(Math.max(0, listed.length - summary!.count))) rebuilt.add(aborted)
+    slot.entries = rebuilt
+    slot.summary = null
+    slot.unwrittenFrom = 0
+    return rebuilt
   }
 
   #write(slot: Slot): void {

@@ -7,7 +7,7 @@
  */
 import type { Disk, Offset } from '@millrace/base'
 import { FileSuffix, segmentFileName } from '../files/file-name.ts'
-import { readFile } from '../files/transfer.ts'
+import { readRedundantFile } from '../files/transfer.ts'
 import { type AbortedTransaction, TxnIndex, type TxnIndexDigest, type TxnIndexSummary } from './txn-index.ts'
 
 /** Plain data, so that a recovery in another thread can hand it over. */
@@ -128,6 +128,6 @@ export class TxnIndexRecovery {
 
   #read(baseOffset: Offset): Buffer | null {
     const { disk, directory } = this.#options
-    return this.#hasFile(baseOffset) ? readFile(disk, txnIndexPath(directory, baseOffset)) : null
+    return this.#hasFile(baseOffset) ? readRedundantFile(disk, txnIndexPath(directory, baseOffset)) : null
   }
 }

@@ -110,12 +110,12 @@ export class TxnIndex {
     return false
   }
 
-  /** Reads all entries, of which there must be at least one. */
+  /** Reads all entries. */
   summarize(baseOffset: Offset): TxnIndexSummary {
     const count = this.#count
     let first = Infinity
     for (let entry = 0; entry < count; entry++) first = Math.min(first, this.#field(entry, Field.firstOffset))
-    const { lastOffset } = this.at(count - 1)
+    const lastOffset = count === 0 ? baseOffset : this.at(count - 1).lastOffset
     return { baseOffset, count, crc: crc32c(this.bytes), firstOffset: first as Offset, lastOffset }
   }
 

@@ -70,8 +70,8 @@ test('a folder tells whose it is, durably, from its first start on', async () =>
   expect(run(disk, (done) => first.format(properties, done))).toBeNull()
   disk.crash({ mode: 'none' })
   expect((await open(disk)).metaProperties).toEqual(properties)
-  expect(disk.contentOf(`${PATH}/meta.properties`).toString()).toBe(
-    `#\ncluster.id=c1\ndirectory.id=${TOPIC_ID}\nnode.id=7\nversion=1\n`,
+  expect(disk.contentOf(`${PATH}/meta.properties`).toString()).toMatch(
+    new RegExp(`^#crc32c=.*\ncluster.id=c1\ndirectory.id=${TOPIC_ID}\nnode.id=7\nversion=1\n$`),
   )
 })
 

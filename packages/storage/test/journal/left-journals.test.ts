@@ -5,7 +5,7 @@ import { readFile, writeFile } from '../../src/files/transfer.ts'
 import type { Log } from '../../src/index.ts'
 import { fitEntries } from '../../src/journal/entry-fit.ts'
 import { listJournals } from '../../src/journal/journal-files.ts'
-import { parseJournal } from '../../src/journal/journal-format.ts'
+import { BLOCK_BYTES, parseJournal } from '../../src/journal/journal-format.ts'
 import { batch, offset, openLog, readAll, simDisk, write } from '../rig.ts'
 import { DATA, TestShard } from './journal-rig.ts'
 
@@ -177,6 +177,20 @@ describe('the journal is kept, also over a stop and a start', () => {
     await expectKept(shard)
   })
 
+  test('if the disk cannot read a block: the rest is replayed, and all logs wait for other replicas', async () => {
+    const shard = await crashed()
+    const fault = { operation: 'pread', path: /\.journal$/, code: 'EIO' } as const
+    const blocks = shard.disk.contentOf(listJournals(shard.disk, DATA)[0]!.path).length / BLOCK_BYTES
+    // Both reads of the whole file fail, and then the read of its last block.
+    shard.disk.fail({ ...fault, times: 2 })
+    shard.disk.fail({ ...fault, after: blocks - 1 })
+    await shard.replay()
+    expectLines(shard, 'the flush journal is damaged')
+    expect([...shard.expectedEnds.keys()]).toEqual(['a-0', 'b-0'])
+    expect([shard.open('a-0').logEndOffset, shard.open('b-0').logEndOffset]).toEqual([END - 1, END])
+    await expectKept(shard)
+  })
+
   test.each([
     ['cut off', (bytes: Buffer) => bytes.subarray(0, -4000)],
     ['all zeros', (bytes: Buffer) => bytes.fill(0)],
@@ -188,6 +202,23 @@ describe('the journal is kept, also over a stop and a start', () => {
     expectLines(shard, "the last commit of the flush journal can't be read")
     await expectKept(shard)
   })
+})
+
+test.each([
+  ['a flipped bit', (bytes: Buffer, at: number) => bytes.with(at, bytes[at]! ^ (1 << (at % 8)))],
+  ['zeros', (bytes: Buffer, at: number) => bytes.fill(0, at, Math.min(bytes.length, at + BLOCK_BYTES))],
+  ['a truncation', (bytes: Buffer, at: number) => bytes.subarray(0, at)],
+])('after a kill, %s in any commit of the journal changes no log', async (_, damage) => {
+  for (let step = 0; step < 90; step++) {
+    const { shard, a, b } = await journaled()
+    const written = [readAll(a), readAll(b)]
+    shard.crash('all')
+    const { path } = listJournals(shard.disk, DATA)[0]!
+    const bytes = readFile(shard.disk, path)!
+    writeFile(shard.disk, path, damage(bytes, ((step * BLOCK_BYTES) % bytes.length) + step))
+    await shard.replay()
+    expect([readAll(shard.open('a-0')), readAll(shard.open('b-0'))]).toEqual(written)
+  }
 })
 
 test('a missing journal is reported once, and its logs wait for other replicas', async () => {

@@ -191,12 +191,14 @@ describe('the index of aborted transactions', () => {
     expect(fixture.disk.contentOf(FIRST_INDEX)).toEqual(content)
   })
 
-  it('fails the read if it is lost while the log is open', () => {
+  it('is not rebuilt from a corrupt batch while the log is open: the read fails', () => {
     const fixture = new Fixture()
     fixture.write(...STEPS)
     fixture.restart()
     fixture.disk.unlink(FIRST_INDEX)
-    expect(() => fixture.committed).toThrow('restart the broker to rebuild')
+    // This bit is in the producer id.
+    fixture.disk.flipBit(`${DIRECTORY}/00000000000000000000.log`, 50, 0)
+    expect(() => fixture.log.abortedTransactions(offset(0), offset(9))).toThrow('replay')
   })
 
   it('is served from memory while the disk has no room for it', () => {

@@ -1,0 +1,37 @@
+/**
+ * The checksum of `leader-epoch-checkpoint`. Kafka's format has no room for one, so it is in the name of an empty file
+ * beside it. That also reveals an older version of the checkpoint, and costs no block, sync or read.
+ *
+ * A checkpoint without a matching name may still be right: Kafka or an older release wrote it, or a crash came between
+ * the two changes. Recovery then compares it with the batches (`recovery/saved-epochs.ts`).
+ */
+import type { Disk } from '@millrace/base'
+import { diskErrorOf } from './disk-step.ts'
+import { isOutOfSpace } from './out-of-space.ts'
+import { textChecksum } from './text-checksum.ts'
+
+const NAME = /^leader-epochs-[0-9a-f]{8}\.crc$/
+
+/** @param names the files in the log's directory */
+export function hasEpochChecksum(names: Iterable<string>, checkpoint: Buffer): boolean {
+  // Two names are left if a backup was copied over the directory.
+  const found = [...names].filter((name) => NAME.test(name))
+  return found.length === 1 && found[0] === nameOf(checkpoint)
+}
+
+/** Does not sync, and does nothing on a full disk. @throws DiskError */
+export function writeEpochChecksum(disk: Disk, directory: string, checkpoint: Buffer): void {
+  const path = `${directory}/${nameOf(checkpoint)}`
+  const error = diskErrorOf(() => {
+    const found = disk.list(directory).filter(({ name }) => NAME.test(name))
+    const [old, ...others] = found.map(({ name }) => `${directory}/${name}`)
+    for (const other of others) disk.unlink(other)
+    if (old === undefined) disk.close(disk.open(path, 'create'))
+    else if (old !== path) disk.rename(old, path)
+  })
+  if (error !== null && !isOutOfSpace(error)) throw error
+}
+
+function nameOf(checkpoint: Buffer): string {
+  return `leader-epochs-${textChecksum(checkpoint.toString('latin1'))}.crc`
+}
