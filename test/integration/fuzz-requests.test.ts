@@ -18,6 +18,15 @@ it.each([4])(
   },
 )
 
+it('a broker that is unregistered releases its state before it loads it again', async () => {
+  const { findings } = await fuzzRequests(3, {
+    only: /UnregisterBroker/,
+    entriesMax: 490_000,
+    markersMax: 200_000,
+  })
+  expect(findings).toEqual([])
+})
+
 it('fuzzed heartbeats act as a member, join its group, and join a classic group', async () => {
   await using server = await startEmbeddedServer()
   const port = Number(server.bootstrap.split(':').at(-1))

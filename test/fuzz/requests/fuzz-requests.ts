@@ -139,7 +139,9 @@ async function measure(
   { api, wire }: Aim,
   frame: Buffer,
 ): Promise<{ cost: Cost; answerBytes: number }> {
-  await target.ask('begin')
+  // An unregistered broker drops its coordinators' state and loads it again. V8 keeps such old garbage while the heap has
+  // room, so without full collections the request would be charged the size of all that state.
+  await target.ask(api === 'UnregisterBroker' ? 'begin-collecting' : 'begin')
   const socket = connect({ port, host: '127.0.0.1', noDelay: true })
   try {
     let answerBytes = 0

@@ -37,20 +37,26 @@ const log: Logger = {
 
 const meter = { tickCpuMs: 0, pauseMs: 0, idleTicks: 0, peakBytes: 0, startBytes: 0, cleanBytes: 0 }
 const profiler = new GCProfiler()
+let isCollecting = false
 
 function tick(): void {
   const spentMs = cpuMs() - meter.tickCpuMs
   meter.pauseMs = Math.max(meter.pauseMs, spentMs)
   meter.idleTicks = spentMs < IDLE_CPU_MS ? meter.idleTicks + 1 : 0
+  if (isCollecting) maybeCollect()
   if (meter.idleTicks === 0) meter.peakBytes = Math.max(meter.peakBytes, usedBytes())
   meter.tickCpuMs = cpuMs()
 }
 
-function begin(): null {
-  if (usedBytes() > meter.cleanBytes + GARBAGE_BYTES_MAX) {
-    gc!()
-    meter.cleanBytes = usedBytes()
-  }
+function maybeCollect(): void {
+  if (usedBytes() <= meter.cleanBytes + GARBAGE_BYTES_MAX) return
+  gc!()
+  meter.cleanBytes = usedBytes()
+}
+
+function begin(collects: boolean): null {
+  isCollecting = collects
+  maybeCollect()
   Object.assign(meter, { tickCpuMs: cpuMs(), pauseMs: 0, peakBytes: 0, startBytes: usedBytes() })
   failures = []
   profiler.start()
@@ -68,7 +74,9 @@ async function end(): Promise<Cost> {
   await rest(2)
   const left = profiler
     .stop()
-    .statistics.map(({ afterGC: { heapStatistics: heap } }) => heap.usedHeapSize + heap.externalMemory)
+    .statistics.filter(({ gcType }) => !isCollecting || gcType === 'MarkSweepCompact')
+    .map(({ afterGC: { heapStatistics: heap } }) => heap.usedHeapSize + heap.externalMemory)
+  isCollecting = false
   const peakBytes = left.reduce((a, b) => Math.max(a, b), meter.peakBytes)
   return { pauseMs: meter.pauseMs, bytes: Math.max(0, peakBytes - meter.startBytes), failures }
 }
@@ -79,7 +87,8 @@ const cluster = await startCluster({ brokers: 1, controllers: 1, settings, data:
 setInterval(tick, TICK_MS)
 process.on('disconnect', () => process.exit())
 process.on('message', ({ id, command }: { id: number; command: Command }) => {
-  const result = command === 'begin' ? begin() : command === 'end' ? end() : rest(25)
+  const result =
+    command === 'rest' ? rest(25) : command === 'end' ? end() : begin(command === 'begin-collecting')
   void Promise.resolve(result).then((value) => process.send!({ id, value }))
 })
 const [controller, broker] = cluster.nodes.map(({ listen }) => Number(listen.split(':')[1])) as [

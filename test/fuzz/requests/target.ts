@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { FROM_SOURCES } from '../../rig/from-sources.ts'
 
-export type Command = 'begin' | 'rest' | 'end'
+export type Command = 'begin' | 'begin-collecting' | 'rest' | 'end'
 
 export interface Ports {
   readonly broker: number
@@ -81,7 +81,10 @@ export class Target implements AsyncDisposable {
     this.ports = this.#answer(0)
   }
 
-  /** `begin` starts the meter. `rest` resolves when the nodes are idle. `end` gives the cost since `begin`. @throws TargetDeath */
+  /**
+   * `begin` starts the meter, and `begin-collecting` also collects garbage while it runs. `rest` resolves when the nodes are
+   * idle. `end` gives the cost since the start. @throws TargetDeath
+   */
   ask<C extends Command>(command: C): Promise<C extends 'end' ? Cost : null> {
     const id = ++this.#lastId
     // A message to a dead process fails, and `#answer` reports the death.
