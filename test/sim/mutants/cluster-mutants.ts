@@ -216,6 +216,12 @@ export const clusterMutants: readonly Mutant[] = [
         find: 'const ASKING_MIN_MS = 250',
         replace: 'const ASKING_MIN_MS = 0',
       },
+      // Followers of earlier releases don't send this flag.
+      {
+        file: 'packages/partition/src/replica/fetcher/leader-link.ts',
+        find: 'this.#options.reachesController?.()',
+        replace: 'false',
+      },
     ],
   },
   {

@@ -97,7 +97,15 @@ export const schemaMutants: readonly Mutant[] = [
     trap: 0,
     foundBy: 'scenario registry-fenced',
     title: 'a fenced leader takes recent fetches as proof that it still leads',
-    edits: [{ file: FETCH, find: 'this.#asksForEnd && partition.topic === SCHEMAS_TOPIC', replace: 'false' }],
+    edits: [
+      { file: FETCH, find: 'this.#asksForEnd && partition.topic === SCHEMAS_TOPIC', replace: 'false' },
+      // Followers of earlier releases don't send this flag.
+      {
+        file: 'packages/partition/src/replica/fetcher/leader-link.ts',
+        find: 'this.#options.reachesController?.()',
+        replace: 'false',
+      },
+    ],
   },
   {
     id: 'registry-misses-election',

@@ -265,6 +265,9 @@ function fencedLeader(stage: Stage, cluster: SimCluster): void {
   stage.register(1, 'first', 1)
   const [reader, writer] = [stage.connect(1), stage.connect(2)]
   separate(cluster, 'n1', ['n101'])
+  // The followers can't cancel their fetches, which are still recent at the election.
+  world.runFor(1500)
+  separate(cluster, 'n1', ['n2', 'n3'])
   world.runUntil(
     () => cluster.active!.quorum!.image.partition(SCHEMAS_TOPIC, 0)!.leader !== 1,
     5000,
