@@ -11,7 +11,7 @@ import { expect, it } from 'vitest'
 import { nodeDialler } from '../../packages/net/src/index.ts'
 import { Cluster, type ClusterNode } from '../rig/cluster.ts'
 import { installedMain } from '../rig/installed-main.ts'
-import { PATIENT } from '../rig/patient-settings.ts'
+import { forEarlierRelease, PATIENT } from '../rig/patient-settings.ts'
 
 const RELEASES = (process.env['RELEASES'] ?? '729e1df').split(',')
 const RECORDS = 300
@@ -48,7 +48,7 @@ async function fetchAhead(leader: ClusterNode, topicId: Uuid, currentLeaderEpoch
 }
 
 it.each(RELEASES)('brokers of %s and new ones lead and follow each other', async (release) => {
-  const settings = { ...PATIENT, 'replica.lag.time.max.ms': 120_000 }
+  const settings = { ...forEarlierRelease(PATIENT), 'replica.lag.time.max.ms': 120_000 }
   await using cluster = await Cluster.start({
     main: installedMain(release),
     controllers: 1,

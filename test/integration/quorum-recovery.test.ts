@@ -6,10 +6,10 @@ import { expect, it } from 'vitest'
 import { Cluster, type ClusterNode } from '../rig/cluster.ts'
 import { installedMain } from '../rig/installed-main.ts'
 import { runMillrace } from '../rig/millrace-run.ts'
-import { PATIENT } from '../rig/patient-settings.ts'
+import { forEarlierRelease, PATIENT } from '../rig/patient-settings.ts'
 
 const PATIENCE = { timeout: 60_000, interval: 100 }
-const settings = { ...PATIENT, 'http.listeners': '' }
+const settings = { ...forEarlierRelease(PATIENT), 'http.listeners': '' }
 
 async function write({ bootstrap }: Cluster, value: string) {
   await using producer = new Producer({ bootstrap })

@@ -1,4 +1,4 @@
-/** A cluster of the last release is updated node by node, as docs/operate/operations.md says, while records and topics are written. */
+/** A cluster of an earlier release is updated node by node, as docs/operate/operations.md says, while records and topics are written. */
 import { expect, it } from 'vitest'
 import { VerdictCode } from '@millrace/checker'
 import { Producer } from '@millrace/producer-client'
@@ -6,12 +6,14 @@ import { Cluster, type ClusterNode } from '../rig/cluster.ts'
 import { kafkaTool } from '../rig/group-member.ts'
 import { installedMain } from '../rig/installed-main.ts'
 import { runMillrace } from '../rig/millrace-run.ts'
-import { PATIENT_WITH_BROKERS } from '../rig/patient-settings.ts'
+import { forEarlierRelease, PATIENT_WITH_BROKERS } from '../rig/patient-settings.ts'
 import { RecordStream } from '../rig/record-stream.ts'
 import { runTool } from '../rig/tool.ts'
 
 /** It knows no feature levels. */
 const RELEASE = '729e1df'
+/** It has the same feature level as this checkout, so a rollback needs no hold. */
+const LAST_RELEASE = '3845457'
 const PATIENCE = { timeout: 60_000, interval: 100 }
 
 const HOLD = ['--set', 'feature.level.hold=0']
@@ -75,7 +77,11 @@ it('nothing is lost, the feature level rises with the last node, and old nodes a
 
 it('with a held level an update can be undone, and only an upgrade closes the way back', async () => {
   const released = installedMain(RELEASE)
-  const settings = { ...PATIENT_WITH_BROKERS, 'http.listeners': '', 'offsets.topic.num.partitions': 1 }
+  const settings = {
+    ...forEarlierRelease(PATIENT_WITH_BROKERS),
+    'http.listeners': '',
+    'offsets.topic.num.partitions': 1,
+  }
   await using cluster = await Cluster.start({ controllers: 1, brokers: 2, main: released, settings })
   await using admin = cluster.admin()
   await using producer = new Producer({ bootstrap: cluster.bootstrap })
@@ -134,3 +140,66 @@ it('with a held level an update can be undone, and only an upgrade closes the wa
   await expect.poll(() => firstBroker!.endedByItself, PATIENCE).toBe(1)
   expect(firstBroker!.output).toContain('UNSUPPORTED_VERSION')
 })
+
+it('a rolling upgrade from the last release, its rollback and a second upgrade lose nothing', async () => {
+  const [released, current] = [installedMain(LAST_RELEASE), installedMain()]
+  const settings = {
+    ...forEarlierRelease(PATIENT_WITH_BROKERS),
+    'http.listeners': '',
+    'offsets.topic.num.partitions': 1,
+    'transaction.state.log.num.partitions': 1,
+    // Each version has to read the other's snapshots, too.
+    'metadata.log.max.record.bytes.between.snapshots': 2048,
+  }
+  await using cluster = await Cluster.start({ main: released, settings })
+  await using admin = cluster.admin()
+  await using stream = await RecordStream.open(cluster.bootstrap, 'load')
+  await using producer = new Producer({ bootstrap: cluster.bootstrap, transactionalId: 'steps' })
+  await admin.createTopics([{ name: 'steps', partitions: 1, replicationFactor: 3 }])
+  const names = ['load', 'steps']
+  const notInSync = async (): Promise<string[]> =>
+    (await admin.describeTopics(names))
+      .filter(({ partitions }) => partitions.some(({ isr }) => isr.length < 3))
+      .map(({ name }) => name)
+  const values: string[] = []
+  const write = async (): Promise<void> => {
+    const value = `step-${values.length}`
+    await stream.nextAcknowledged(100)
+    await admin.createTopics([{ name: value, partitions: 1, replicationFactor: 3 }])
+    await producer.transaction((transaction) => transaction.send('steps', { value }))
+    await admin.alterGroupOffsets('readers', [{ topic: 'load', partition: 0, offset: values.push(value) }])
+    names.push(value)
+  }
+  await write()
+  names.push('__consumer_offsets', '__transaction_state')
+  const order = [...cluster.controllers, ...cluster.brokers]
+
+  for (const main of [current, released, current]) {
+    for (const node of main === current ? order : order.toReversed()) {
+      // One node of each role is killed, so that the other version recovers its logs and its flush journal.
+      if (node === order[0] || node === order.at(-1)) {
+        await node.kill()
+        node.main = main
+        await node.spawn()
+      } else await restart(node, main)
+      await node.ready()
+      await expect.poll(notInSync, PATIENCE).toEqual([])
+      expect(await admin.listGroupOffsets('readers')).toMatchObject([{ offset: values.length }])
+      await write()
+    }
+  }
+
+  const { code, text, failed } = await stream.verdict()
+  expect({ code, failed }, text).toEqual({ code: VerdictCode.ok, failed: [] })
+  const read = await runMillrace([
+    'consume',
+    'steps',
+    '--from',
+    'beginning',
+    '--exit-at-end',
+    '--bootstrap',
+    cluster.bootstrap,
+  ])
+  expect(read.output.match(/step-\d+/g)).toEqual(values)
+  expect(cluster.nodes.filter(({ alive }) => !alive)).toEqual([])
+}, 900_000)

@@ -12,3 +12,8 @@ export const PATIENT_WITH_BROKERS = {
 
 /** For tests in which no controller has to take over from another. */
 export const PATIENT = { ...PATIENT_WITH_BROKERS, 'controller.quorum.fetch.timeout.ms': 20_000 } as const
+
+/** Leaves out the keys that an earlier release would reject as unknown. */
+export function forEarlierRelease(settings: Readonly<Record<string, number>>): Record<string, number> {
+  return Object.fromEntries(Object.entries(settings).filter(([key]) => key !== 'broker.fault.timeout.ms'))
+}
