@@ -209,17 +209,16 @@ test('a repaired replica does not lead, so the records on another broker stay', 
     partitions: [{ lost: [{ firstOffset: 1, lastOffset: 2 }], otherReplicas: [2] }],
   })
 
-  for (const id of [1, 2]) await cluster.restart(id)
+  await cluster.restart(1)
   const partition = async () => (await admin.describeTopics(['orders']))[0]!.partitions[0]!
-  await vi.waitFor(async () => expect((await partition()).leader).toBe(-1), 60_000)
-  // The start of broker 2 offers broker 1 the lead once more. Until it has refused, no election is needed.
-  await expect.poll(() => admin.electLeaders('unclean', [ORDERS])).toMatchObject([{ elected: true }])
+  expect((await partition()).leader).toBe(-1)
+  await cluster.restart(2)
   await vi.waitFor(async () => expect((await partition()).isr).toHaveLength(2), 60_000)
   expect(
     await callCli(['partition', 'elect', '--unclean', '--all', '--yes', '--bootstrap', cluster.bootstrap]),
   ).toMatchObject({
     code: 0,
-    stdout: expect.stringContaining('shows `no leader`, run this again'),
+    stdout: expect.stringContaining('no partition needs an unclean election'),
   })
   await cluster.stop(2)
   expect(await readOrders(cluster.bootstrap)).toEqual(['0a', '1b', '2c'])

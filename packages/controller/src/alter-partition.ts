@@ -141,6 +141,11 @@ function refused(
   asked: PartitionRequest,
   changes: PartitionChanges,
 ): PartitionResponse {
+  if (asked.isBehind) {
+    // The leader stays in the ISR. The replicas' reports will show whether it lacks committed records.
+    changes.change(located, { election: 'compare' })
+    return failed(asked, ErrorCode.NEW_LEADER_ELECTED)
+  }
   changes.change(located, {
     isr: isrWithout(located.partition.isr, brokerId),
     distrusted: brokerId,

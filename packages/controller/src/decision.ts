@@ -6,6 +6,7 @@ import type { ConfigOf, LeaderEpoch, NodeId, Offset, Uuid } from '@millrace/base
 import type { ConfigEntries, ConfigTable, MetadataImage, MetadataRecord } from '@millrace/metadata'
 import { ErrorCode } from '@millrace/protocol'
 import type { controllerArea } from './controller-keys.ts'
+import type { KnownLogs } from './reported-logs.ts'
 
 /** The election of a replica that may lack acknowledged records. Any that it lacks are lost. */
 export interface UncleanElection {
@@ -13,6 +14,9 @@ export interface UncleanElection {
   readonly partition: number
   readonly leader: NodeId
   readonly leaderEpoch: LeaderEpoch
+  /** The leader's log end, and how many committed offsets it lacks at least. Left out if it has not reported. */
+  readonly logEndOffset?: Offset
+  readonly lostOffsets?: number
   /** No replica has its records any more. Such an election is held even if unclean elections are off. */
   readonly hasLostAllDisks?: true
 }
@@ -40,6 +44,8 @@ export interface DecisionContext {
   readonly sessions: LiveSessions
   /** The `BrokerFault` of each demoted broker. Default: none. */
   readonly demoted?: ReadonlyMap<NodeId, number>
+  /** Without this, an election that needs the replicas' logs is left to their next report. */
+  readonly logs?: KnownLogs
   readonly secrets: Secrets
   /** The highest feature level that each voter can read; 0 if it has not reported one. */
   readonly voterLevels: () => ReadonlyMap<NodeId, number>

@@ -1,11 +1,12 @@
 /**
- * ElectLeaders: an operator makes the preferred replicas lead again (KIP-183), or gives a leaderless partition to a
- * replica that may lack acknowledged records (KIP-460).
+ * ElectLeaders: an operator makes the preferred replicas lead again (KIP-183), or gives a leaderless partition to its most
+ * complete live replica, which may lack acknowledged records (KIP-460).
  */
 import { NO_NODE } from '@millrace/base'
 import type { LocatedPartition, MetadataImage } from '@millrace/metadata'
-import { ErrorCode, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
+import { ElectionTypeCode, ErrorCode, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
 import { type Decision, type DecisionContext, type Refusal, refusal, UNKNOWN_PARTITION } from './decision.ts'
+import { lostOffsets } from './log-comparison.ts'
 import { PartitionChanges } from './partition-changes.ts'
 
 type Request = RequestOf<'ElectLeaders'>
@@ -13,8 +14,10 @@ type Response = ResponseInputOf<'ElectLeaders'>
 type Result = Response['replicaElectionResults'][number]
 type PartitionResult = Result['partitionResult'][number]
 
-/** The numbers are those of Kafka's protocol. */
-const ElectionType = { PREFERRED: 0, UNCLEAN: 1 } as const
+interface Elections extends Decision<Response> {
+  /** A later decision may elect more leaders, because replicas are about to report their logs. */
+  readonly awaitsLogs?: boolean
+}
 
 /**
  * After this many error messages, further results carry only an error code. A message is ten times as large as the
@@ -29,12 +32,13 @@ const ELECTED = { errorCode: ErrorCode.NONE, errorMessage: null }
  * PREFERRED_LEADER_NOT_AVAILABLE, ELIGIBLE_LEADERS_NOT_AVAILABLE. If the request is for all partitions, those that need
  * no election are left out of the answer.
  */
-export function handleElectLeaders(request: Request, context: DecisionContext): Decision<Response> {
+export function handleElectLeaders(request: Request, context: DecisionContext): Elections {
   const { electionType, topicPartitions } = request
-  if (electionType !== ElectionType.PREFERRED && electionType !== ElectionType.UNCLEAN) {
+  if (!Object.values<number>(ElectionTypeCode).includes(electionType)) {
     return { records: [], response: refusedElection(topicPartitions ?? []) }
   }
   const changes = new PartitionChanges(context)
+  const isDryRun = electionType === ElectionTypeCode.uncleanDryRun
   const isForAll = topicPartitions === null
   const replicaElectionResults: Result[] = []
   let messages = 0
@@ -45,15 +49,34 @@ export function handleElectLeaders(request: Request, context: DecisionContext): 
       const { errorCode, errorMessage } =
         located === undefined ? UNKNOWN_PARTITION : elect(located, electionType, changes)
       const hasMessage = errorMessage !== null && (isForAll || messages++ < MESSAGES_MAX)
-      return { partitionId, errorCode, errorMessage: hasMessage ? errorMessage : null }
+      const result = { partitionId, errorCode, errorMessage: hasMessage ? errorMessage : null }
+      return isDryRun && located?.partition.leader === NO_NODE
+        ? { ...result, plan: planOf(located, changes) }
+        : result
     })
     const partitionResult = isForAll
       ? all.filter(({ errorCode }) => errorCode !== ErrorCode.ELECTION_NOT_NEEDED)
       : all
     if (!isForAll || partitionResult.length > 0) replicaElectionResults.push({ topic, partitionResult })
   }
-  const { records, uncleanElections } = changes
-  return { records, response: { replicaElectionResults }, uncleanElections }
+  const { records, uncleanElections, awaitsLogs } = changes
+  const response = { replicaElectionResults }
+  return isDryRun
+    ? { records: [], response, awaitsLogs }
+    : { records, response, uncleanElections, awaitsLogs }
+}
+
+/** @param before the partition before its election in `changes` */
+function planOf(before: LocatedPartition, changes: PartitionChanges): NonNullable<PartitionResult['plan']> {
+  const logs = changes.logsOf(before)
+  const { leader } = changes.find(before.topic, before.partitionId)!.partition
+  const log = logs.byReplica.get(leader)
+  return {
+    leader,
+    committed: logs.committed ?? null,
+    lostOffsets: log === undefined ? -1 : lostOffsets(log, logs),
+    replicas: before.partition.replicas.map((id) => ({ id, log: logs.byReplica.get(id) ?? null })),
+  }
 }
 
 /** Version 0 has no top-level error, so each partition gets one too. */
@@ -77,7 +100,7 @@ function elect(
   changes: PartitionChanges,
 ): Refusal | typeof ELECTED {
   const { leader, replicas } = located.partition
-  const isPreferred = electionType === ElectionType.PREFERRED
+  const isPreferred = electionType === ElectionTypeCode.preferred
   if (isPreferred ? leader === replicas[0] : leader !== NO_NODE) {
     return refusal(ErrorCode.ELECTION_NOT_NEEDED, 'The partition has such a leader.')
   }
@@ -88,5 +111,8 @@ function elect(
         ErrorCode.PREFERRED_LEADER_NOT_AVAILABLE,
         'The preferred replica is not live, is demoted, or is not in sync with the leader.',
       )
-    : refusal(ErrorCode.ELIGIBLE_LEADERS_NOT_AVAILABLE, 'No replica of the partition is live.')
+    : refusal(
+        ErrorCode.ELIGIBLE_LEADERS_NOT_AVAILABLE,
+        'No replica of the partition is live and has a usable log.',
+      )
 }

@@ -24,7 +24,7 @@ export interface BrokerFenced {
 
 export function fenceBroker(
   { brokerId, brokerEpoch }: BrokerProcess,
-  context: Pick<DecisionContext, 'image' | 'config'>,
+  context: Pick<DecisionContext, 'image' | 'config' | 'logs'>,
 ): Decision<BrokerFenced> {
   const { image } = context
   const broker = image.brokers.get(brokerId)
@@ -37,7 +37,7 @@ export function fenceBroker(
 /** @param broker must not be fenced yet */
 export function fencing(
   { id: brokerId, epoch: brokerEpoch }: BrokerImage,
-  context: Pick<DecisionContext, 'image' | 'config'>,
+  context: Pick<DecisionContext, 'image' | 'config' | 'logs'>,
 ): DecidedChanges {
   const { records, uncleanElections } = changesForGone(context, brokerId)
   const fence = metadataRecord('BrokerRegistrationChangeRecord', { brokerId, brokerEpoch, fenced: 1 })

@@ -2,14 +2,14 @@
  * Changes the leaders and ISRs of a broker's partitions when the broker joins, leaves or is about to leave.
  * `partition-change.ts` decides how each partition changes.
  */
-import type { NodeId } from '@millrace/base'
+import { NO_NODE, type NodeId } from '@millrace/base'
 import { isAvailable, type LocatedPartition, type MetadataImage } from '@millrace/metadata'
 import type { DecisionContext } from './decision.ts'
 import { isrWithout } from './partition-change.ts'
 import { PartitionChanges } from './partition-changes.ts'
 import { isDirectoryOutdated } from './replica-directories.ts'
 
-type Context = Pick<DecisionContext, 'image' | 'config'>
+type Context = Pick<DecisionContext, 'image' | 'config' | 'logs'>
 
 /**
  * For a broker that is gone or fenced: it leaves each ISR that has another member, and leads nothing.
@@ -85,6 +85,18 @@ export function changesForLive(context: Context, brokerId: NodeId): PartitionCha
   const changes = new PartitionChanges(context, { brokerId, becomes: 'live' })
   for (const located of context.image.topics.leaderlessPartitions()) {
     if (located.partition.replicas.includes(brokerId)) changes.change(located, {})
+  }
+  return changes
+}
+
+/** For partitions with new reports: elects leaders, and stores the positions that have become known as committed. */
+export function changesForReports(context: Context, reported: readonly LocatedPartition[]): PartitionChanges {
+  const changes = new PartitionChanges(context)
+  for (const { topic, partitionId } of reported) {
+    const located = changes.find(topic, partitionId)!
+    const isNews = changes.logsOf(located).committed !== located.partition.committed
+    if (isNews || located.partition.leader === NO_NODE)
+      changes.change(located, { election: 'reported', ...(isNews && { isRecordedAnyway: true }) })
   }
   return changes
 }

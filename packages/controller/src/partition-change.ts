@@ -8,7 +8,8 @@
  * - The leader is in the ISR. The ISR is empty only if there are eligible replicas.
  * - Eligible replicas were in sync when the ISR fell below `min.insync.replicas`. The high watermark has not moved
  *   since, so each of them has every acknowledged record (KIP-966).
- * - Only a member of the ISR or an eligible replica is elected, unless the election is unclean.
+ * - Only a member of the ISR or an eligible replica is elected, unless the election is unclean or another replica
+ *   has reported a more complete log (`leader-choice.ts`).
  * - A replica that lost its disk is not elected while another may have records, even if it is the last in the ISR. It
  *   stays in the ISR, because the disk may come back. If no other replica has led by then, that disk holds every
  *   acknowledged record.
@@ -18,16 +19,14 @@
 import { NO_NODE, type NodeId } from '@millrace/base'
 import { changedPartition, type LocatedPartition, type PartitionImage } from '@millrace/metadata'
 import { metadataRecord, type MetadataRecordOf } from '@millrace/protocol'
-import { directoriesAfter, type DirectoryRules, isLost, isWhereItWas } from './replica-directories.ts'
+import { type Election, type ElectionRules, LeaderChoice, type WantedLeader } from './leader-choice.ts'
+import { isComplete, type PartitionLogs, unreported } from './log-comparison.ts'
+import { directoriesAfter, isLost, isWhereItWas } from './replica-directories.ts'
 
 /** The rules for a topic's partitions at the time of the decision. */
-export interface PartitionRules extends DirectoryRules {
+export interface PartitionRules extends ElectionRules {
   /** The topic's minimum. A partition with fewer replicas needs only as many as it has. */
   readonly minInsyncReplicas: number
-  /** `unclean.leader.election.enable` */
-  readonly allowsUncleanElection: boolean
-  /** Whether the broker may be elected leader. */
-  mayLead(id: NodeId): boolean
   /** Whether the broker may remain leader. Unlike `mayLead`, this is also true for a broker that is shutting down. */
   mayStayLeader(id: NodeId): boolean
 }
@@ -36,7 +35,7 @@ export interface PartitionRules extends DirectoryRules {
  * The wanted state. Omitted fields stay unchanged if possible. A leaderless partition gets a leader if a replica may
  * lead.
  */
-export interface WantedPartition {
+export interface WantedPartition extends WantedLeader {
   readonly replicas?: readonly NodeId[]
   readonly addingReplicas?: readonly NodeId[]
   readonly removingReplicas?: readonly NodeId[]
@@ -47,16 +46,6 @@ export interface WantedPartition {
    * replica is in sync or eligible.
    */
   readonly distrusted?: NodeId
-  /**
-   * `preferred`: elect the first replica, if it is in sync and may lead. `unclean`: give a leaderless partition to any
-   * replica that may lead.
-   */
-  readonly election?: 'preferred' | 'unclean'
-  /**
-   * A leader that has refused to lead in this epoch. With `isLastResort`, it may lead in a new epoch if no other
-   * replica can.
-   */
-  readonly refuser?: { readonly id: NodeId; readonly isLastResort: boolean }
   /** Write a record, and so raise the partition epoch, even if nothing changes. */
   readonly isRecordedAnyway?: true
 }
@@ -69,6 +58,8 @@ export interface PartitionChange {
   readonly isUncleanElection: boolean
   /** A leader is elected although every replica has lost its data. That can happen without an unclean election. */
   readonly isEmptyElection: boolean
+  /** The election is postponed until more replicas have reported their logs. */
+  readonly awaitsLogs: boolean
 }
 
 /** Everything that a change may touch. */
@@ -85,44 +76,42 @@ type Draft = Pick<
   | 'leaderRecoveryState'
 >
 
-interface Election {
-  readonly leader: NodeId
-  readonly isr: readonly NodeId[]
-  readonly isUnclean: boolean
-}
-
 const NONE: readonly NodeId[] = []
 
 export function changePartition(
   { topic, partitionId, partition }: LocatedPartition,
   wanted: WantedPartition,
   rules: PartitionRules,
+  logs: PartitionLogs = unreported(partition),
 ): PartitionChange {
   const members = withoutDistrusted(partition, completed(partition, wanted), wanted, rules)
   const keptLeader = keepsLeader(partition, members, wanted, rules)
-  const election = keptLeader ? null : elect(partition, members, wanted, rules)
-  const { leader, isr, isUnclean } = election ?? {
+  const election = keptLeader ? null : elect(partition, members, wanted, rules, logs)
+  const awaitsLogs = election?.awaitsLogs === true
+  const { leader, isr, isUnclean, committed } = election ?? {
     leader: preferredOr(partition.leader, members, wanted, rules),
     isr: members.isr,
     isUnclean: false,
+    committed: logs.committed,
   }
   const { leaderRecoveryState = partition.leaderRecoveryState } = wanted
   // The election may have changed the ISR, and so completed a reassignment. Check that now, because no later ISR change
   // may come.
   const settled = isr === members.isr ? members : completed(partition, { ...wanted, isr })
   const { replicas } = settled
-  const draft: Draft = {
+  const elected: Draft = {
     ...settled,
     ...outOfSync(partition, replicas, settled.isr, wanted, rules),
     directories: directoriesAfter(partition, { replicas, leader }, rules),
     leader,
     leaderRecoveryState: isUnclean ? 1 : leaderRecoveryState,
   }
+  const draft = withoutIncomplete(elected, logs)
   const isTakenAway = partition.replicas.some((id) => !draft.replicas.includes(id))
   const isNewEpoch = leader !== partition.leader || isTakenAway || (!keptLeader && leader !== NO_NODE)
   const changes = difference(partition, draft)
   if (changes === null && !isNewEpoch && wanted.isRecordedAnyway !== true) {
-    return { record: null, partition, isUncleanElection: false, isEmptyElection: false }
+    return { record: null, partition, isUncleanElection: false, isEmptyElection: false, awaitsLogs }
   }
   const record = metadataRecord('PartitionChangeRecord', {
     partitionId,
@@ -130,10 +119,11 @@ export function changePartition(
     ...changes,
     ...(!isSameList(partition.directories, draft.directories) && { directories: draft.directories }),
     ...(isNewEpoch && { leader }),
+    committed: committed ?? null,
   })
   const isEmptyElection = leader !== NO_NODE && members.replicas.every((id) => isLost(partition, id, rules))
   const changed = changedPartition(partition, record)
-  return { record, partition: changed, isEmptyElection, isUncleanElection: isUnclean }
+  return { record, partition: changed, isEmptyElection, awaitsLogs, isUncleanElection: isUnclean }
 }
 
 /** An ISR without the replica; its last member stays, because it may be the only one that has every acknowledged record. */
@@ -214,9 +204,10 @@ function outOfSync(
 function keepsLeader(
   { leader }: PartitionImage,
   { isr }: Members,
-  { refuser }: WantedPartition,
+  { refuser, election }: WantedPartition,
   rules: PartitionRules,
 ): boolean {
+  if (election === 'compare') return false
   return leader !== NO_NODE && leader !== refuser?.id && isr.includes(leader) && rules.mayStayLeader(leader)
 }
 
@@ -236,72 +227,28 @@ function preferredOr(
   return isElected ? preferred : leader
 }
 
-/**
- * Elects an in-sync replica in order of preference, else an eligible one. Any other replica needs an unclean election.
- * A replica that has lost its data (`isLost`) leads in two cases only: all replicas are lost, or an operator forces the
- * election and no other replica is available.
- */
 function elect(
   partition: PartitionImage,
   members: Members,
   wanted: WantedPartition,
   rules: PartitionRules,
-): Election {
-  const isWanted = wanted.election === 'unclean'
-  const lost = members.replicas.filter((id) => isLost(partition, id, rules))
-  const isAllLost = lost.length === members.replicas.length
-  const mayLead = (id: NodeId): boolean => (isAllLost || !lost.includes(id)) && rules.mayLead(id)
-  // If an operator asks for an unclean election, skip the clean election. Any clean candidate was already elected and
-  // has refused to lead.
-  const clean = isWanted ? null : electClean(partition, members, wanted, { ...rules, mayLead })
-  if (clean !== null) return clean
-  if (isWanted || rules.allowsUncleanElection) {
-    const isCandidate = (id: NodeId): boolean =>
-      id !== wanted.refuser?.id && (isWanted ? rules.mayLead(id) : mayLead(id))
-    const candidate = uncleanCandidates(partition, members, lost).find(isCandidate)
-    if (candidate !== undefined) return { leader: candidate, isr: [candidate], isUnclean: true }
-  }
-  return { leader: NO_NODE, isr: members.isr, isUnclean: false }
+  logs: PartitionLogs,
+): Election & Pick<PartitionLogs, 'committed'> {
+  const { eligibleLeaderReplicas } = outOfSync(partition, members.replicas, members.isr, wanted, rules)
+  const choice = new LeaderChoice(partition, { ...members, eligibleLeaderReplicas }, wanted, rules, logs)
+  const election = choice.elect()
+  const mayLoseRecords = election.isUnclean || (election.leader !== NO_NODE && !choice.comparesLogs)
+  return { ...election, committed: mayLoseRecords ? undefined : logs.committed }
 }
 
-function electClean(
-  partition: PartitionImage,
-  { replicas, isr }: Members,
-  wanted: WantedPartition,
-  rules: PartitionRules,
-): Election | null {
-  const { refuser } = wanted
-  const mayLead = (id: NodeId): boolean => id !== refuser?.id && rules.mayLead(id)
-  const inSync = replicas.find((id) => isr.includes(id) && mayLead(id))
-  if (inSync !== undefined) return { leader: inSync, isr, isUnclean: false }
-  const { eligibleLeaderReplicas } = outOfSync(partition, replicas, isr, wanted, rules)
-  const eligible = replicas.find((id) => eligibleLeaderReplicas.includes(id) && mayLead(id))
-  if (eligible !== undefined) return { leader: eligible, isr: [eligible], isUnclean: false }
-  if (refuser?.isLastResort !== true || !isr.includes(refuser.id) || !rules.mayLead(refuser.id)) return null
-  return { leader: refuser.id, isr, isUnclean: false }
-}
-
-/**
- * Ranks the candidates of an unclean election, best first:
- *
- * 1. formerly eligible replicas, which probably still have most records;
- * 2. ordinary replicas;
- * 3. replicas that are being added, which may have only begun to fetch;
- * 4. replicas that are still in sync or eligible, but were elected earlier and refused to lead;
- * 5. replicas that have lost their data.
- */
-function uncleanCandidates(
-  { lastKnownElr, eligibleLeaderReplicas }: PartitionImage,
-  { replicas, isr, addingReplicas }: Members,
-  lost: readonly NodeId[],
-): readonly NodeId[] {
-  const rank = (id: NodeId): number => {
-    if (lost.includes(id)) return 4
-    if (isr.includes(id) || eligibleLeaderReplicas.includes(id)) return 3
-    if (addingReplicas.includes(id)) return 2
-    return lastKnownElr.includes(id) ? 0 : 1
-  }
-  return replicas.toSorted((a, b) => rank(a) - rank(b))
+/** Once there is a leader, a replica that has reported a log without the committed records is no longer eligible. */
+function withoutIncomplete(draft: Draft, logs: PartitionLogs): Draft {
+  if (draft.leader === NO_NODE || logs.byReplica.size === 0) return draft
+  const eligibleLeaderReplicas = draft.eligibleLeaderReplicas.filter((id) => {
+    const log = logs.byReplica.get(id)
+    return log === undefined || isComplete(log, logs)
+  })
+  return { ...draft, eligibleLeaderReplicas }
 }
 
 /* ------------------------------------------------ records */

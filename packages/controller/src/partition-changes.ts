@@ -10,12 +10,14 @@ import {
   hasDirectory,
   isAvailable,
   type LocatedPartition,
+  LOG_REPORTS_FEATURE,
   type MetadataImage,
   type MetadataRecord,
   type PartitionImage,
   type TopicImage,
 } from '@millrace/metadata'
 import type { DecisionContext, UncleanElection } from './decision.ts'
+import { lostOffsets, type PartitionLogs, unreported } from './log-comparison.ts'
 import { directoryOf } from './log-directory.ts'
 import { changePartition, type PartitionRules, type WantedPartition } from './partition-change.ts'
 
@@ -29,11 +31,14 @@ export interface BrokerEvent {
   readonly becomes: 'gone' | 'stopping' | 'live' | 'demoted'
 }
 
-type RulesContext = Pick<DecisionContext, 'image' | 'config' | 'demoted'>
+type RulesContext = Pick<DecisionContext, 'image' | 'config' | 'demoted' | 'logs'> &
+  Partial<Pick<DecisionContext, 'sessions'>>
 
 const LEADS = { gone: false, stopping: false, live: true, demoted: false } as const
 
 export class PartitionChanges {
+  /** Whether an election was postponed until more replicas have reported their logs. */
+  awaitsLogs = false
   readonly #context: RulesContext
   readonly #event: BrokerEvent | null
   readonly #records: MetadataRecord[] = []
@@ -68,7 +73,9 @@ export class PartitionChanges {
     const { topic, partitionId } = located
     const { replicas } = located.partition
     if (wanted.election === 'preferred' && this.#isDemoted(replicas[0]!)) return located.partition
-    const change = changePartition(located, wanted, this.rules(topic))
+    const logs = this.logsOf(located)
+    const change = changePartition(located, wanted, this.rules(topic), logs)
+    this.awaitsLogs ||= change.awaitsLogs
     const { record, partition, isUncleanElection, isEmptyElection } = change
     if (record === null) return partition
     this.#records.push(record)
@@ -77,15 +84,22 @@ export class PartitionChanges {
     else changed.set(partitionId, partition)
     if (isUncleanElection || isEmptyElection) {
       const { leader, leaderEpoch } = partition
-      const election = { topic: topic.name, partition: partitionId, leader, leaderEpoch }
+      const log = logs.byReplica.get(leader)
+      const loss = log && { logEndOffset: log.end.endOffset, lostOffsets: lostOffsets(log, logs) }
+      const election = { topic: topic.name, partition: partitionId, leader, leaderEpoch, ...loss }
       this.#uncleanElections.push(isEmptyElection ? { ...election, hasLostAllDisks: true } : election)
     }
     return partition
   }
 
+  logsOf(located: LocatedPartition): PartitionLogs {
+    const { logs, image } = this.#context
+    return logs?.of(located, image) ?? unreported(located.partition)
+  }
+
   rules(topic: TopicImage): PartitionRules {
     if (this.#rules?.topicId === topic.id) return this.#rules.rules
-    const { image, config } = this.#context
+    const { image, config, sessions } = this.#context
     const entries = image.configs.forTopic(topic.name)
     const minimum = entries.get(MIN_INSYNC_REPLICAS)
     const unclean =
@@ -98,6 +112,10 @@ export class PartitionChanges {
       directoryOf: (id) => (image.brokers.has(id) ? directoryOf(image.brokers, id) : null),
       hasDirectory: (id, directory) => hasDirectory(image.brokers.get(id), directory),
       mayLead: (id) => this.#mayLead(id),
+      isDemoted: (id) => this.#isDemoted(id),
+      isAlive: (id) => sessions?.isAlive(id, image.brokers.get(id)?.epoch ?? -1) ?? true,
+      reportsLogs: (id) =>
+        image.brokers.get(id)?.features.some(({ name }) => name === LOG_REPORTS_FEATURE.name) ?? false,
       mayStayLeader: (id) => this.#mayStayLeader(id),
     }
     this.#rules = { topicId: topic.id, rules }

@@ -42,6 +42,9 @@ function change(
     directoryOf: (id) => uuid(replaced.includes(id) ? 200 + id : 100 + id),
     hasDirectory: (id, directory) => directory === rules.directoryOf(id),
     mayLead: (id) => live.includes(id),
+    isAlive: (id) => live.includes(id),
+    isDemoted: () => false,
+    reportsLogs: () => false,
     mayStayLeader: (id) => live.includes(id),
   }
   return changePartition(located, wanted, rules)
@@ -54,6 +57,7 @@ test('what is so already makes no record, unless it is wanted anyway', () => {
     partition: located.partition,
     isUncleanElection: false,
     isEmptyElection: false,
+    awaitsLogs: false,
   })
   const { record, partition } = change(located, { isr: ids(1, 2, 3), isRecordedAnyway: true })
   expect(record).toMatchObject({ type: 'PartitionChangeRecord', isr: null, leader: -2 })

@@ -85,6 +85,7 @@ export {
   TRANSACTIONS_LEVEL,
   versionAtLevel,
 } from './kafka-features.ts'
+export { comparePositions, LOG_REPORTS_FEATURE, positionAt } from './log-reports.ts'
 export { laggingReplicas } from './lagging-replicas.ts'
 export { describeFeatures } from './describe-features.ts'
 export { type ListenerKey, parseListenerKey } from './config/listener-key.ts'

@@ -44,6 +44,7 @@ export type RestartReason = 'records-deleted' | 'deletions-missed' | 'unclean'
  *
  * - `damaged`: its log has damaged records.
  * - `incomplete`: it is known to lack committed records.
+ * - `behind`: a follower has more records, which may be committed (see `RestoreGuard`).
  * - `epoch-of-another-process`: another process began this leader epoch (see `resumesEpochs`).
  * - `log-failed`: its log takes no more appends.
  * - `disk-full`: this is only a request. The replica is intact, and leads until the metadata names another leader.
@@ -51,6 +52,7 @@ export type RestartReason = 'records-deleted' | 'deletions-missed' | 'unclean'
 export type LeadershipRefusal =
   | 'damaged'
   | 'incomplete'
+  | 'behind'
   | 'epoch-of-another-process'
   | 'log-failed'
   | 'disk-full'

@@ -15,6 +15,7 @@ import { LeaderRecoveryState } from './partition-state.ts'
 import type { PartitionState } from './partition-state.ts'
 import { leastIsrSize, Replica } from './replica.ts'
 import type { ReplicaOptions } from './replica-options.ts'
+import { RestoreGuard } from './restore-guard.ts'
 import { type DroppedRange, Follower } from './roles/follower.ts'
 import { Leader } from './roles/leader.ts'
 
@@ -30,6 +31,7 @@ export class PartitionReplica {
   #partition: PartitionState | null = null
   /** Null while the replica is offline or stopped. */
   #role: Leader | Follower | null = null
+  #restoreGuard: RestoreGuard | null = null
   #isStopped = false
   #hasLogFailed = false
 
@@ -95,6 +97,11 @@ export class PartitionReplica {
     const { id, log } = this.#replica
     if (this.#follower === null || this.#follower.isLeftBehind) return false
     return this.isr.includes(id) && !log.isCutting && log.damagedFrom === null
+  }
+
+  /** Why this replica of a leaderless partition would decline a clean election; null if it would lead. */
+  get refusalToLead(): LeadershipRefusal | null {
+    return this.#partition === null ? null : this.#refusalToLead(this.#partition)
   }
 
   /** The records that the leader has dropped while this replica followed it; null until it has answered. */
@@ -273,6 +280,7 @@ export class PartitionReplica {
       if (partition.partitionEpoch <= known.partitionEpoch) return
     }
     this.#partition = partition
+    if (known === null) this.#restoreGuard = RestoreGuard.atStart(this.#replica, partition)
     if (!partition.replicas.includes(this.#replica.id)) return this.#stop()
     if (known?.leaderEpoch === partition.leaderEpoch) return this.#role?.onMetadata(partition)
     this.#leave('NOT_LEADER_OR_FOLLOWER')
@@ -380,8 +388,13 @@ export class PartitionReplica {
 
   #onFetch(fetch: FollowerFetch): void {
     const error = this.leaderRefusal(fetch.leaderEpoch)
-    if (error === null) this.#leader!.onFetch(fetch)
-    else this.#refuseFetch(fetch, error)
+    if (error !== null) return this.#refuseFetch(fetch, error)
+    const verdict = this.#restoreGuard?.handleFetch(fetch, this.#partition!) ?? 'serve'
+    if (verdict === 'serve') return this.#leader!.onFetch(fetch)
+    this.#refuseFetch(fetch, 'NOT_LEADER_OR_FOLLOWER')
+    if (verdict === 'wait') return
+    this.#goOffline('NOT_LEADER_OR_FOLLOWER')
+    this.#refuseLeadership('behind')
   }
 
   #refuseFetch({ replicaId, fetchId }: FollowerFetch, error: FetchError): void {

@@ -76,6 +76,8 @@ const newLeader: ScriptedScenario = {
     topic.lead(old!)
     world.runFor(2 * LOCAL_MS)
     topic.backUp()
+    // The leader learns of the backup from the metadata log.
+    world.runFor(200)
     assert(topic.faults === '', 'the fault stays')
     topic.move()
     requireRead(topic.client, topic.kept)

@@ -48,9 +48,10 @@ class Workload {
       this.write()
       this.#cluster.world.runFor(3000)
     }
-    const { partitionEpoch, leader, isr } = partitionOf(this.#cluster)
+    const { leaderEpoch, leader, isr } = partitionOf(this.#cluster)
+    // Every change of the ISR makes a new array, even if a later one undoes it.
     assert(
-      partitionEpoch === before.partitionEpoch,
+      leaderEpoch === before.leaderEpoch && isr === before.isr,
       `the partition changed: leader ${leader}, ISR ${isr.join()}`,
     )
   }
@@ -138,6 +139,7 @@ const equallySlow: ScriptedScenario = {
   shape: SHAPE,
   script(cluster) {
     const load = new Workload(cluster, cluster.node(1))
+    const before = partitionOf(cluster)
     load.create('single', [cluster.node(1)], 1)
     for (const broker of cluster.brokers) strikeGray(cluster, 'slow-disk', broker)
     for (let i = 0; i < 10; i++) load.client.produce('single', ['slow'])
@@ -145,7 +147,8 @@ const equallySlow: ScriptedScenario = {
     for (const broker of cluster.brokers) strikeGray(cluster, 'hung-disk', broker)
     load.client.produceSoon('single', ['hung'])
     cluster.world.runFor(OBSERVED_SECONDS * 1000)
-    assert(partitionOf(cluster).partitionEpoch === 0, 'the partition changed')
+    const { leaderEpoch, isr } = partitionOf(cluster)
+    assert(leaderEpoch === 0 && isr === before.isr, 'the partition changed')
   },
 }
 

@@ -220,11 +220,11 @@ const lostJournal: ScriptedScenario = {
     leader.powerCut('none')
     leader.isDiskTouched = true
     lose(leader, /\.journal$/)
-    for (const broker of cluster.brokers) broker.start()
-    requireServing(cluster)
+    leader.start()
     world.runFor(5000)
     assert(leaderOf(cluster) === undefined, 'a replica leads without its journal')
-    topics.client.electUncleanly('data')
+    follower.start()
+    requireServing(cluster)
     topics.read()
   },
 }

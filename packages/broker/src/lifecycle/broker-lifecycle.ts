@@ -8,7 +8,13 @@
  */
 import { assert, backoffMs, NO_NODE, randomUuid } from '@millrace/base'
 import type { Env, Offset, TimerId, Uuid } from '@millrace/base'
-import { type BrokerImage, NO_HOLD, type MetadataImage, registeredFeatures } from '@millrace/metadata'
+import {
+  type BrokerImage,
+  LOG_REPORTS_FEATURE,
+  NO_HOLD,
+  type MetadataImage,
+  registeredFeatures,
+} from '@millrace/metadata'
 import { localRequester } from '@millrace/net'
 import { ErrorCode, errorInfo } from '@millrace/protocol'
 import type { RequestOf, ResponseInputOf } from '@millrace/protocol'
@@ -421,7 +427,10 @@ export class BrokerLifecycle {
       clusterId,
       incarnationId: this.incarnationId,
       listeners: [...this.#listeners],
-      features: registeredFeatures(this.#options.config.heldFeatureLevel ?? NO_HOLD),
+      features: [
+        ...registeredFeatures(this.#options.config.heldFeatureLevel ?? NO_HOLD),
+        LOG_REPORTS_FEATURE,
+      ],
       rack,
       isMigratingZkBroker: false,
       logDirs: [directoryId],

@@ -12,6 +12,7 @@ import type { RequestOf, ResponseInputOf } from '@millrace/protocol'
 import type { TopicPartition } from '@millrace/storage'
 import { transactionMetrics } from './transaction-metrics.ts'
 import type { Port } from '../thread/port.ts'
+import { LogReporter } from './log-reporter.ts'
 import { LoopWatch } from './loop-watch.ts'
 import { RetentionPass } from './retention-pass.ts'
 import { commitTable, partitionTable, type ShardMetrics } from './shard-metrics.ts'
@@ -48,6 +49,7 @@ export class Shard implements ShardControl {
   readonly dispatch: Dispatch
   readonly #context: ShardContext
   readonly #formerWriters: FormerWriters
+  readonly #logReporter: LogReporter
   readonly #loop: LoopWatch
   readonly #retention: RetentionPass
   readonly #replication: ShardReplication
@@ -58,6 +60,7 @@ export class Shard implements ShardControl {
     const context = new ShardContext(env, start, supervisor)
     this.#context = context
     this.#formerWriters = new FormerWriters(env.clock, start.config.sessionTimeoutMs)
+    this.#logReporter = new LogReporter(context)
     this.#loop = new LoopWatch(context.env)
     this.#retention = new RetentionPass(context)
     this.#replication = new ShardReplication(context)
@@ -75,6 +78,7 @@ export class Shard implements ShardControl {
     this.#replication.configureQuotas()
     this.#requests.clientQuotas.onQuotas(cluster.image.security.quotas)
     await this.#storage.host.openAll(cluster.image, placements, start.isRestart)
+    this.#logReporter.report()
     this.#storage.bucket.onImage()
     this.#requests.backups.onImage()
   }
@@ -145,6 +149,7 @@ export class Shard implements ShardControl {
     this.#replication.onThrottlesChanged()
     this.#storage.bucket.onImage()
     this.#requests.backups.onImage()
+    this.#logReporter.onRecords(records)
     metadataWaits.onChange()
     await applied
   }
@@ -227,6 +232,7 @@ export class Shard implements ShardControl {
   async close(): Promise<ShardStopped> {
     this.#requests.logins.close()
     this.#requests.peers.close()
+    this.#logReporter.close()
     this.#replication.stopRequests()
     this.#requests.brokerRequests.close()
     const stopped = await this.#storage.close()

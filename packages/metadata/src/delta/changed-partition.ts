@@ -12,6 +12,8 @@ export function changedPartition(
   record: MetadataRecordOf<'PartitionChangeRecord'>,
 ): PartitionImage {
   const isElection = record.leader !== NO_LEADER_CHANGE
+  // An election must repeat the position. A controller of an earlier release does not, and may have given up records.
+  const committed = record.committed ?? (isElection ? undefined : partition.committed)
   return {
     replicas: record.replicas ?? partition.replicas,
     isr: record.isr ?? partition.isr,
@@ -25,6 +27,7 @@ export function changedPartition(
     partitionEpoch: partition.partitionEpoch + 1,
     leaderRecoveryState:
       record.leaderRecoveryState < 0 ? partition.leaderRecoveryState : record.leaderRecoveryState,
+    ...(committed !== undefined && { committed }),
     ...(partition.head !== undefined && { head: partition.head }),
   }
 }

@@ -92,6 +92,7 @@ export class TopicsDelta {
       leaderEpoch: record.leaderEpoch,
       partitionEpoch: record.partitionEpoch,
       leaderRecoveryState: record.leaderRecoveryState,
+      ...(record.committed !== null && { committed: record.committed }),
       ...(head !== undefined && { head }),
     })
   }

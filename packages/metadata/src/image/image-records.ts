@@ -86,5 +86,6 @@ export function partitionRecord(
     directories: partition.directories,
     eligibleLeaderReplicas: eligibleLeaderReplicas.length === 0 ? null : eligibleLeaderReplicas,
     lastKnownElr: lastKnownElr.length === 0 ? null : lastKnownElr,
+    committed: partition.committed ?? null,
   })
 }

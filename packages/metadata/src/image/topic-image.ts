@@ -1,6 +1,6 @@
 /** One topic and its partitions, at one offset of the metadata log. */
 import type { LeaderEpoch, NodeId, Uuid } from '@millrace/base'
-import type { RemoteHead } from '@millrace/protocol'
+import type { LogPosition, RemoteHead } from '@millrace/protocol'
 
 export interface PartitionImage {
   /** In order of preference for the leadership. */
@@ -25,6 +25,8 @@ export interface PartitionImage {
   readonly partitionEpoch: number
   /** 1 while the leader recovers from an unclean election. */
   readonly leaderRecoveryState: number
+  /** A recent high watermark. A log without this position lacks committed records. Left out if none is known. */
+  readonly committed?: LogPosition
   /** What the bucket holds; left out if it never held anything. A new head does not raise `partitionEpoch`. */
   readonly head?: RemoteHead
 }

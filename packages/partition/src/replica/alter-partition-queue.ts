@@ -43,6 +43,8 @@ const REFUSAL = {
   damaged: 1,
   incomplete: 2,
   'epoch-of-another-process': 3,
+  // A controller that does not know `isBehind` may then elect this replica again.
+  behind: 3,
   'log-failed': 4,
   'disk-full': 5,
 } as const
@@ -73,6 +75,7 @@ export class AlterPartitionQueue implements PartitionProposals {
       leaderRecoveryState,
       partitionEpoch,
       leadershipRefusal: 0,
+      isBehind: false,
     })
   }
 
@@ -85,6 +88,7 @@ export class AlterPartitionQueue implements PartitionProposals {
       leaderRecoveryState: 0,
       partitionEpoch: -1,
       leadershipRefusal: REFUSAL[reason],
+      isBehind: reason === 'behind',
     })
   }
 
@@ -114,7 +118,7 @@ export class AlterPartitionQueue implements PartitionProposals {
     const asked = this.#waiting.splice(0, REQUEST_PARTITIONS_MAX)
     this.#isAsking = true
     const { nodeId, brokerEpoch, ask } = this.#options
-    ask({ brokerId: nodeId, brokerEpoch: brokerEpoch(), topics: byTopic(asked) }).then(
+    ask({ brokerId: nodeId, brokerEpoch: brokerEpoch(), topics: byTopic(asked), replicaLogs: [] }).then(
       (response) => this.#answered(asked, response),
       (error: unknown) => {
         this.#options.logger.warn({ error, partitions: asked.length }, 'AlterPartition got no answer')

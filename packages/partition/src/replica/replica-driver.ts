@@ -163,6 +163,10 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
     return this.#core.owedEndOffset
   }
 
+  get refusalToLead(): PartitionReplica['refusalToLead'] {
+    return this.#core.refusalToLead
+  }
+
   get isInSync(): boolean {
     return this.#image.isr.includes(this.#dependencies.nodeId)
   }

@@ -11,6 +11,7 @@ export function errorCodeOf(error: AckError | AppendRefusal | FetchError): Error
 }
 
 export function refusalText(reason: string): string {
+  if (reason === 'behind') return 'this leader steps down, because a follower has more records'
   const isLoss = reason === 'damaged' || reason === 'incomplete'
   return `this replica must not lead${isLoss ? `: its log lacks records. ${REPAIR_ADVICE}` : ''}`
 }

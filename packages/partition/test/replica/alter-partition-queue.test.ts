@@ -117,6 +117,7 @@ describe('proposals of leaders', () => {
       leaderRecoveryState: 0,
       partitionEpoch: 8,
       leadershipRefusal: 0,
+      isBehind: false,
     })
   })
 

@@ -4,8 +4,9 @@
  */
 import { NO_LEADER_EPOCH, NO_NODE, ZERO_UUID } from '@millrace/base'
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
-import { array, int16, int32, int64, int8, leaderEpoch, nodeId, struct, uuid } from '../schema/field.ts'
+import { array, bool, int16, int32, int64, int8, leaderEpoch, nodeId, struct, uuid } from '../schema/field.ts'
 import { onCluster } from '../schema/resource.ts'
+import { logPositionFields, replicaLogFields } from './replica-log-fields.ts'
 
 export const alterPartition = defineApi({
   key: 56,
@@ -41,9 +42,24 @@ export const alterPartition = defineApi({
              * epoch was given to another process, 4: its log failed, 5: its disk is full. Not part of Kafka's schema.
              */
             leadershipRefusal: int8({ versions: '3+', tag: 10_000, default: 0, ignorable: true }),
+            /** With refusal 3: a follower has more records, so the logs must be compared. Not part of Kafka's schema. */
+            isBehind: bool({ versions: '3+', tag: 10_010, default: false, ignorable: true }),
           }),
         ),
       }),
+    ),
+    /** What this broker knows about its logs, in a request without `topics`. Not part of Kafka's schema. */
+    replicaLogs: array(
+      struct({
+        topicId: uuid(),
+        partitionIndex: int32(),
+        leaderEpoch: leaderEpoch(),
+        /** The replica's high watermark; null if the metadata has it, or an unclean election may have voided it. */
+        committed: struct(logPositionFields, { nullable: '3+', default: null }),
+        /** Null while the partition has a leader. */
+        log: struct(replicaLogFields, { nullable: '3+', default: null }),
+      }),
+      { versions: '3+', tag: 10_010, default: [], ignorable: true },
     ),
   },
   response: {

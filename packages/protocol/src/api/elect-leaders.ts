@@ -3,8 +3,12 @@
  * acknowledged records, if no complete replica is available (KIP-460).
  */
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
-import { array, int16, int32, int8, string, struct } from '../schema/field.ts'
+import { array, int16, int32, int64, int8, nodeId, string, struct } from '../schema/field.ts'
 import { onCluster } from '../schema/resource.ts'
+import { logPositionFields, replicaLogFields } from './replica-log-fields.ts'
+
+/** Kafka has the first two. A dry run is a type and not a flag, because a server that ignored the flag would elect. */
+export const ElectionTypeCode = { preferred: 0, unclean: 1, uncleanDryRun: 100 } as const
 
 export const electLeaders = defineApi({
   key: 43,
@@ -14,7 +18,7 @@ export const electLeaders = defineApi({
   flexible: '2+',
   served: '0-2',
   request: {
-    /** 0: preferred, 1: unclean. */
+    /** An `ElectionTypeCode`. */
     electionType: int8({ versions: '1+', default: 0 }),
     /** Null: all partitions. */
     topicPartitions: array(struct({ topic: string(), partitions: array(int32()) }), { nullable: '0+' }),
@@ -32,6 +36,20 @@ export const electLeaders = defineApi({
             partitionId: int32(),
             errorCode: int16({ default: 0 }),
             errorMessage: string({ nullable: '0+', default: null }),
+            /** The result of a dry run for a leaderless partition. Not part of Kafka's schema. */
+            plan: struct(
+              {
+                /** −1 if no replica can lead. */
+                leader: nodeId(),
+                committed: struct(logPositionFields, { nullable: '2+', default: null }),
+                /** The leader lacks at least this many committed offsets; −1 if its log is unknown. */
+                lostOffsets: int64(),
+                replicas: array(
+                  struct({ id: nodeId(), log: struct(replicaLogFields, { nullable: '2+', default: null }) }),
+                ),
+              },
+              { versions: '2+', nullable: '2+', tag: 10_000, default: null, ignorable: true },
+            ),
           }),
         ),
       }),

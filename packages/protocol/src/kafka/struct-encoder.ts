@@ -13,6 +13,9 @@ import { includesVersion } from '../schema/version-range.ts'
 import type { WireFormat } from './struct-decoder.ts'
 import type { KafkaWriter } from './writer.ts'
 
+/** Kafka knows no tag from this one on. */
+const OWN_TAGS_FROM = 10_000
+
 export type Encoder = (writer: KafkaWriter, value: unknown) => void
 type Struct = Readonly<Record<string, unknown>>
 
@@ -54,7 +57,8 @@ function tagEncoder(
       if (field.type.kind === 'struct' && includesVersion(field.nullable, format.version)) {
         // Here Kafka marks null with 0, and would read a missing tag as a struct of defaults.
         const encode = nullableStructEncoder(field.type.fields, format, 0)
-        return { name: field.name, tag: field.tag!, isDefault: () => false, encode }
+        const isDefault = field.tag! < OWN_TAGS_FROM ? () => false : defaultTest(field, loops)
+        return { name: field.name, tag: field.tag!, isDefault, encode }
       }
       return {
         name: field.name,

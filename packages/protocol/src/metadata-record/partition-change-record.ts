@@ -1,5 +1,6 @@
 import type { NodeId } from '@millrace/base'
-import { array, int32, int8, nodeId, uuid } from '../schema/field.ts'
+import { array, int32, int8, nodeId, struct, uuid } from '../schema/field.ts'
+import { logPositionFields } from '../api/replica-log-fields.ts'
 import { defineRecord } from '../schema/define-record.ts'
 
 /** The value of `leader` in a record that keeps the current leader and leader epoch. */
@@ -23,5 +24,7 @@ export const partitionChangeRecord = defineRecord({
     eligibleLeaderReplicas: array(nodeId(), { versions: '2+', nullable: '2+', tag: 6, default: null }),
     lastKnownElr: array(nodeId(), { versions: '2+', nullable: '2+', tag: 7, default: null }),
     directories: array(uuid(), { versions: '1+', nullable: '1+', tag: 8, default: null }),
+    /** Null keeps the position, unless the record names a leader. Not part of Kafka's schema. */
+    committed: struct(logPositionFields, { nullable: '0+', tag: 10_000, default: null }),
   },
 })

@@ -1,4 +1,5 @@
-import { array, int32, int8, leaderEpoch, nodeId, uuid } from '../schema/field.ts'
+import { array, int32, int8, leaderEpoch, nodeId, struct, uuid } from '../schema/field.ts'
+import { logPositionFields } from '../api/replica-log-fields.ts'
 import { NO_LEADER_EPOCH, NO_NODE } from '@millrace/base'
 import { defineRecord } from '../schema/define-record.ts'
 
@@ -28,5 +29,7 @@ export const partitionRecord = defineRecord({
     directories: array(uuid(), { versions: '1+' }),
     eligibleLeaderReplicas: array(nodeId(), { versions: '2+', nullable: '2+', tag: 1, default: null }),
     lastKnownElr: array(nodeId(), { versions: '2+', nullable: '2+', tag: 2, default: null }),
+    /** A position that is known to be committed. Not part of Kafka's schema. */
+    committed: struct(logPositionFields, { nullable: '0+', tag: 10_000, default: null }),
   },
 })

@@ -14,6 +14,7 @@ import type { ControllerApi, ControllerChannel } from '@millrace/broker'
 import {
   aclIdsNeeded,
   type BrokerProcess,
+  changesForReports,
   type ControllerConfig,
   controllerHandlers,
   type DecidedApi,
@@ -25,7 +26,10 @@ import {
   noteDiskState,
   firstRecords,
   growInternalTopics,
+  handleElectLeaders,
+  ReportedLogs,
   topicIdsNeeded,
+  UNCLEAN_WAIT_MS,
 } from '@millrace/controller'
 import { isAvailable } from '@millrace/metadata'
 import { MetadataLogError, type MetadataQuorum, NotControllerError } from '@millrace/metadata-log'
@@ -33,6 +37,7 @@ import type { Requester } from '@millrace/net'
 import {
   type ApiNameOn,
   deletionDisabled,
+  ElectionTypeCode,
   ErrorCode,
   errorCodesIn,
   isHang,
@@ -87,6 +92,7 @@ type QuorumApi = ApiNameOn<'controller', 'quorum'>
 type TopicIds = DecisionContext['random']['topicIds']
 
 const PLACEMENT_START_MAX = 2 ** 16
+const ELECTION_RETRY_MS = 100
 const NO_ACTIVE_EPOCH = -1
 const ALL_DISKS_LOST =
   'every replica has lost its disk. Unless a bucket has the records, the partition begins empty. Offsets are given out again, so move its groups back with `millrace group reset-offsets`, or they may skip new records'
@@ -114,6 +120,7 @@ export class ActiveController implements ControllerChannel {
   /** Quorum epoch in which this node is active. */
   #activeEpoch = NO_ACTIVE_EPOCH
   #uncleanElections = 0
+  #logs = new ReportedLogs()
   /** Null unless this node is active, and gives leaderships back by itself. */
   #balancer: LeaderBalancer | null = null
   #unsubscribe: () => void = () => {}
@@ -190,22 +197,14 @@ export class ActiveController implements ControllerChannel {
   }
 
   #startBalancer(): void {
-    const { env, quorum, decisions, leaderBalance } = this.#options
+    const { env, quorum, leaderBalance } = this.#options
     this.#balancer?.stop()
     if (!leaderBalance.isEnabled || !this.#mayDecide) return
     this.#balancer = new LeaderBalancer(
       {
         env,
         config: leaderBalance,
-        context: () =>
-          this.#mayDecide
-            ? {
-                image: quorum.latestImage,
-                config: decisions,
-                sessions: this.#watch.live,
-                demoted: this.#demotions.demoted,
-              }
-            : null,
+        context: () => (this.#mayDecide ? this.#electionContext() : null),
         append: (elections) => void this.#elect(elections, 'preferred replicas'),
       },
       quorum.latestImage,
@@ -216,6 +215,7 @@ export class ActiveController implements ControllerChannel {
     if (this.#activeEpoch === NO_ACTIVE_EPOCH) return
     this.#activeEpoch = NO_ACTIVE_EPOCH
     this.#watch.stop()
+    this.#logs = new ReportedLogs()
     this.#balancer?.stop()
     this.#balancer = null
     this.#applies.releaseAll()
@@ -256,10 +256,12 @@ export class ActiveController implements ControllerChannel {
         this.#mayDecide && this.#options.decisions.allowsTopicDeletion === false
           ? refuse('DeleteTopics', request, deletionDisabled(apiVersion))
           : this.#decide('DeleteTopics', request),
-      // These APIs need more than a decision: they draw fresh ids, or change the brokers' sessions.
+      // These APIs need more than a decision: they draw fresh ids, use the reported logs, or change the brokers' sessions.
       CreateTopics: (request) => this.#createTopics(request),
       CreateAcls: (request) => this.#changeAcls('CreateAcls', request, aclIdsNeeded(request)),
       DeleteAcls: (request) => this.#changeAcls('DeleteAcls', request, 0),
+      AlterPartition: (request) => this.#alterPartition(request),
+      ElectLeaders: (request) => this.#electLeaders(request),
       UnregisterBroker: (request) => this.#unregisterBroker(request),
       BrokerRegistration: (request) => this.#registerBroker(request),
       BrokerHeartbeat: (request) => this.#heartbeat(request),
@@ -310,6 +312,27 @@ export class ActiveController implements ControllerChannel {
       ? (timeoutOf<N>(request) ?? this.#options.propagationTimeoutMs)
       : null
     return this.#commit(api, request, controllerHandlers[api](request, this.#context(topicIds)), waitMs)
+  }
+
+  #alterPartition(request: RequestOf<'AlterPartition'>): Answer<'AlterPartition'> {
+    if (!this.#mayDecide || request.topics.length > 0) return this.#decide('AlterPartition', request)
+    const { quorum, env } = this.#options
+    const reported = this.#logs.add(request, quorum.latestImage, env.clock.monoMs())
+    const { records, uncleanElections } = changesForReports(this.#electionContext(), reported)
+    if (records.length === 0) return {}
+    return this.#commit('AlterPartition', request, { records, uncleanElections, response: {} }, null)
+  }
+
+  /** An unclean election first waits for the logs of the live replicas. */
+  async #electLeaders(request: RequestOf<'ElectLeaders'>): Promise<ResponseInputOf<'ElectLeaders'>> {
+    const { clock, timers } = this.#options.env
+    const isPreferred = request.electionType === ElectionTypeCode.preferred
+    const deadlineMs = clock.monoMs() + (isPreferred ? 0 : Math.min(request.timeoutMs, UNCLEAN_WAIT_MS))
+    while (this.#mayDecide && clock.monoMs() < deadlineMs) {
+      if (handleElectLeaders(request, this.#context()).awaitsLogs !== true) break
+      await new Promise<void>((resolve) => void timers.after(ELECTION_RETRY_MS, resolve))
+    }
+    return await this.#decide('ElectLeaders', request)
   }
 
   #unregisterBroker(request: RequestOf<'UnregisterBroker'>): Answer<'UnregisterBroker'> {
@@ -389,9 +412,9 @@ export class ActiveController implements ControllerChannel {
   }
 
   async #fence(broker: BrokerProcess): Promise<void> {
-    const { quorum, env, decisions: config } = this.#options
+    const { env } = this.#options
     if (!this.#mayDecide) return
-    const decision = fenceBroker(broker, { image: quorum.latestImage, config })
+    const decision = fenceBroker(broker, this.#electionContext())
     if (!decision.response.fenced) return
     try {
       await this.#append(decision)
@@ -448,14 +471,21 @@ export class ActiveController implements ControllerChannel {
     return brokers.size > 0 && ![...brokers.values()].some(isAvailable)
   }
 
-  #context(topicIds: TopicIds = []): DecisionContext {
-    const { quorum, decisions } = this.#options
+  #electionContext(): Pick<DecisionContext, 'image' | 'config' | 'sessions' | 'demoted' | 'logs'> {
+    const { quorum, env, decisions: config } = this.#options
     return {
       image: quorum.latestImage,
-      config: decisions,
-      random: { topicIds, placementStart: this.#rng.below(PLACEMENT_START_MAX) },
+      config,
       sessions: this.#watch.live,
       demoted: this.#demotions.demoted,
+      logs: this.#logs.at(env.clock.monoMs()),
+    }
+  }
+
+  #context(topicIds: TopicIds = []): DecisionContext {
+    return {
+      ...this.#electionContext(),
+      random: { topicIds, placementStart: this.#rng.below(PLACEMENT_START_MAX) },
       voterLevels: this.#options.voterLevels,
       secrets: secretsOf(this.#options.env.entropy),
     }

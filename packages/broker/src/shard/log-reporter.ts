@@ -1,0 +1,172 @@
+/**
+ * Tells the active controller about this shard's logs, so that it never elects a replica that lacks records over one that
+ * has them. A leader reports its high watermark until the metadata has it. Every replica of a leaderless partition reports
+ * its log until there is a leader.
+ *
+ * Owns: the one request in flight. Must not know: how a leader is chosen.
+ * Invariant: reports are repeated, so a lost request or a new controller needs no special case.
+ */
+import { NO_NODE, NO_OFFSET, type Offset, type TimerId } from '@millrace/base'
+import { comparePositions, type MetadataRecord, type PartitionImage, positionAt } from '@millrace/metadata'
+import { Partition, refusalText } from '@millrace/partition'
+import { type ReplicaLogInfo, ReplicaLogState, type RequestOf } from '@millrace/protocol'
+import { mayBeReplaced } from '@millrace/replication'
+import { filledEndOffset } from '@millrace/tiering'
+import type { Slot } from '../view/topic-table.ts'
+import type { ShardContext } from './shard-context.ts'
+import { UnopenedReplica } from './unopened-replica.ts'
+
+type Report = RequestOf<'AlterPartition'>['replicaLogs'][number]
+
+const INTERVAL_MS = 500
+/** The interval while an election may be waiting for a flush. */
+const FLUSH_INTERVAL_MS = 50
+const REQUEST_PARTITIONS_MAX = 1000
+/** Logs diverge near their ends, so older epochs rarely matter. */
+const EPOCHS_MAX = 16
+
+const LACKS_RECORDS =
+  'this replica lacks committed records, as after a restore from a snapshot, so it is not elected. Start the brokers of all other replicas. If one is gone for good, run `millrace partition elect --unclean`'
+
+const OFFLINE: ReplicaLogInfo = {
+  state: ReplicaLogState.offline,
+  startOffset: 0 as Offset,
+  end: positionAt([], 0 as Offset),
+  owedEndOffset: NO_OFFSET,
+  isFlushed: true,
+  epochs: [],
+}
+
+export class LogReporter {
+  readonly #context: ShardContext
+  readonly #warned = new WeakSet<Partition>()
+  #timer: TimerId | null = null
+  #isReporting = false
+  #isOutdated = false
+  #isClosed = false
+  /** If one request can't hold all high watermarks, the next round continues at this index. */
+  #nextLed = 0
+
+  constructor(context: ShardContext) {
+    this.#context = context
+  }
+
+  /** Call when the replicas have applied the records. A broker that leaves may be the first of a whole cluster. */
+  onRecords(records: readonly MetadataRecord[]): void {
+    const isUrgent = (record: MetadataRecord): boolean =>
+      record.type === 'BrokerRegistrationChangeRecord' ||
+      (record.type === 'PartitionChangeRecord' && record.leader === NO_NODE)
+    if (records.some(isUrgent)) this.report()
+  }
+
+  /** Reports now, and then periodically. The logs must be open. */
+  report(): void {
+    this.#isOutdated = true
+    if (!this.#isReporting && !this.#isClosed) void this.#reportAll()
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.#cancelTimer()
+  }
+
+  async #reportAll(): Promise<void> {
+    this.#cancelTimer()
+    this.#isOutdated = false
+    const reports = this.#collect()
+    this.#isReporting = true
+    await this.#send(reports)
+    this.#isReporting = false
+    if (this.#isClosed) return
+    const intervalMs = reports.some(({ log }) => log?.isFlushed === false) ? FLUSH_INTERVAL_MS : INTERVAL_MS
+    this.#timer = this.#context.env.timers.after(this.#isOutdated ? 0 : intervalMs, () => {
+      this.#timer = null
+      this.report()
+    })
+  }
+
+  async #send(reports: readonly Report[]): Promise<void> {
+    const { config, brokerEpoch, supervisor, env } = this.#context
+    try {
+      for (let first = 0; first < reports.length && !this.#isClosed; first += REQUEST_PARTITIONS_MAX) {
+        const replicaLogs = reports.slice(first, first + REQUEST_PARTITIONS_MAX)
+        await supervisor.alterPartition({ brokerId: config.nodeId, brokerEpoch, topics: [], replicaLogs })
+      }
+    } catch (error) {
+      // The next round repeats the reports, and the heartbeats warn if the controller stays away.
+      env.log.debug({ error }, 'the controller did not respond to a report of logs')
+    }
+  }
+
+  #collect(): Report[] {
+    const { topics, cluster } = this.#context
+    const leaderless: Report[] = []
+    const led: Report[] = []
+    for (const { id: topicId, slots } of topics.values()) {
+      cluster.image.topics.byId(topicId)?.partitions.forEach((image, partitionIndex) => {
+        const content = image.replicas.length > 1 ? this.#describe(slots[partitionIndex], image) : null
+        if (content === null) return
+        const reports = content.log === null ? led : leaderless
+        reports.push({ topicId, partitionIndex, leaderEpoch: image.leaderEpoch, ...content })
+      })
+    }
+    const first = this.#nextLed < led.length ? this.#nextLed : 0
+    this.#nextLed = first + REQUEST_PARTITIONS_MAX
+    return [...leaderless, ...led.slice(first, this.#nextLed)]
+  }
+
+  #describe(slot: Slot | undefined, image: PartitionImage): Pick<Report, 'committed' | 'log'> | null {
+    const isLed = image.leader !== NO_NODE
+    if (!(slot instanceof Partition))
+      return slot instanceof UnopenedReplica && !isLed ? { committed: null, log: OFFLINE } : null
+    const { replica, log } = slot
+    if (isLed && !replica.isLeader) return null
+    const committed = positionAt(log.leaderEpochs, replica.highWatermark)
+    const isNews =
+      committed.endOffset > 0 &&
+      (image.committed === undefined || comparePositions(committed, image.committed) > 0)
+    if (isLed) return isNews ? { committed, log: null } : null
+    this.#maybeWarn(slot, image)
+    const isValid = isNews && log.corruption === null && !mayBeReplaced(image, this.#context.config.nodeId)
+    return { committed: isValid ? committed : null, log: logInfo(slot, image) }
+  }
+
+  /** A replica that is not elected never declines, so nothing else would say why its partition has no leader. */
+  #maybeWarn(slot: Partition, { isr, eligibleLeaderReplicas, committed }: PartitionImage): void {
+    const { config, env } = this.#context
+    if (this.#warned.has(slot) || ![...isr, ...eligibleLeaderReplicas].includes(config.nodeId)) return
+    const { topic, index: partition, refusalToLead: reason, log } = slot.replica
+    const { logEndOffset } = log
+    if (reason === null && logEndOffset >= (committed?.endOffset ?? 0)) return
+    this.#warned.add(slot)
+    const fields = { topic, partition, reason, logEndOffset, committedEndOffset: committed?.endOffset }
+    env.log.error(fields, reason === null ? LACKS_RECORDS : refusalText(reason))
+  }
+
+  #cancelTimer(): void {
+    if (this.#timer !== null) this.#context.env.timers.cancel(this.#timer)
+    this.#timer = null
+  }
+}
+
+function logInfo(partition: Partition, image: PartitionImage): ReplicaLogInfo {
+  const { log, replica, settings } = partition
+  return {
+    state: stateOf(partition, image),
+    startOffset: log.logStartOffset,
+    end: positionAt(log.leaderEpochs, log.logEndOffset),
+    owedEndOffset: replica.owedEndOffset ?? NO_OFFSET,
+    isFlushed:
+      settings.flushPolicy !== 'commit' || log.failure !== null || log.recoveryPoint >= log.logEndOffset,
+    epochs: log.leaderEpochs.slice(-EPOCHS_MAX).map(({ epoch, startOffset }) => ({ epoch, startOffset })),
+  }
+}
+
+function stateOf({ log, replica }: Partition, { head }: PartitionImage): number {
+  const refusal = replica.refusalToLead
+  if (log.failure !== null || refusal === 'log-failed') return ReplicaLogState.offline
+  // As leader, such a replica first fills its log from the backup.
+  if (head?.isRestored === true && log.logEndOffset < filledEndOffset(head)) return ReplicaLogState.intact
+  if (refusal === 'damaged') return ReplicaLogState.corrupt
+  return refusal === 'incomplete' ? ReplicaLogState.incomplete : ReplicaLogState.intact
+}

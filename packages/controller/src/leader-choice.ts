@@ -1,0 +1,254 @@
+/**
+ * Chooses a partition's next leader. An in-sync follower takes over from a leader at once. Any other replica may have
+ * restarted with an older disk, so the partition first becomes leaderless, and its replicas report their logs.
+ *
+ * Must not know: why a leader is needed, how the choice is stored.
+ * Invariants: a replica that is known to lack committed records leads only after an unclean election. A clean election
+ * never waits for a broker that is down.
+ */
+import { NO_NODE, type NodeId } from '@millrace/base'
+import type { PartitionImage } from '@millrace/metadata'
+import { type ReplicaLogInfo, ReplicaLogState } from '@millrace/protocol'
+import {
+  contains,
+  continues,
+  isComplete,
+  isUsable,
+  mostComplete,
+  type PartitionLogs,
+} from './log-comparison.ts'
+import { type DirectoryRules, isLost } from './replica-directories.ts'
+
+export interface ElectionRules extends DirectoryRules {
+  /** `unclean.leader.election.enable` */
+  readonly allowsUncleanElection: boolean
+  /** Whether the broker may be elected leader. */
+  mayLead(id: NodeId): boolean
+  /** Whether the broker has a session, although it may still be fenced. */
+  isAlive(id: NodeId): boolean
+  isDemoted(id: NodeId): boolean
+  /** False for a broker of an earlier release. */
+  reportsLogs(id: NodeId): boolean
+}
+
+export interface WantedLeader {
+  /**
+   * - `preferred`: elect the first replica, if it is in sync and may lead.
+   * - `unclean`: give a leaderless partition to the most complete replica that may lead.
+   * - `compare`: end the leadership, so that the replicas report their logs.
+   * - `reported`: a replica has reported its log.
+   */
+  readonly election?: 'preferred' | 'unclean' | 'compare' | 'reported'
+  /**
+   * A leader that has refused to lead in this epoch. With `isLastResort`, it may lead in a new epoch if no other
+   * replica can.
+   */
+  readonly refuser?: { readonly id: NodeId; readonly isLastResort: boolean }
+}
+
+export interface Election {
+  readonly leader: NodeId
+  readonly isr: readonly NodeId[]
+  readonly isUnclean: boolean
+  /** There is no leader yet, because a report is expected soon. */
+  readonly awaitsLogs?: true
+}
+
+/** The replicas after the change that causes the election. */
+type Members = Pick<PartitionImage, 'replicas' | 'isr' | 'addingReplicas' | 'eligibleLeaderReplicas'>
+
+/** How long an election waits for a live broker that does not report, for example because its disk hangs. */
+const CLEAN_WAIT_MS = 1000
+export const UNCLEAN_WAIT_MS = 5000
+
+export class LeaderChoice {
+  readonly #partition: PartitionImage
+  readonly #members: Members
+  readonly #wanted: WantedLeader
+  readonly #rules: ElectionRules
+  readonly #logs: PartitionLogs
+  /** The replicas that have their disks; all of them if none has. */
+  readonly #kept: readonly NodeId[]
+  /** The replicas that are in sync or eligible, in order of preference. */
+  readonly #trusted: readonly NodeId[]
+  /** False if there is nothing to compare: the partition has a single copy, or has lost all disks. */
+  readonly comparesLogs: boolean
+
+  constructor(
+    partition: PartitionImage,
+    members: Members,
+    wanted: WantedLeader,
+    rules: ElectionRules,
+    logs: PartitionLogs,
+  ) {
+    const { replicas, isr, addingReplicas, eligibleLeaderReplicas } = members
+    this.#partition = partition
+    this.#members = members
+    this.#wanted = wanted
+    this.#rules = rules
+    this.#logs = logs
+    const kept = replicas.filter((id) => !isLost(partition, id, rules))
+    this.#kept = kept.length === 0 ? replicas : kept
+    this.#trusted = [isr, eligibleLeaderReplicas].flatMap((ids) => replicas.filter((id) => ids.includes(id)))
+    const copies = replicas.filter((id) => this.#trusted.includes(id) || !addingReplicas.includes(id))
+    this.comparesLogs = kept.length > 0 && copies.length > 1
+  }
+
+  elect(): Election {
+    // An operator asks only after the clean election has failed.
+    if (this.#wanted.election === 'unclean') return this.#electUnclean(this.#members.replicas)
+    const election = this.#electClean() ?? this.#recover()
+    return election ?? (this.#rules.allowsUncleanElection ? this.#electUnclean(this.#kept) : this.#none)
+  }
+
+  get #none(): Election {
+    return { leader: NO_NODE, isr: this.#members.isr, isUnclean: false }
+  }
+
+  get #postponed(): Election {
+    return { ...this.#none, awaitsLogs: true }
+  }
+
+  #electClean(): Election | null {
+    const { isr } = this.#members
+    const { refuser } = this.#wanted
+    const live = this.#trusted.filter((id) => this.#kept.includes(id) && this.#mayLead(id))
+    const complete = live.filter((id) => this.#hasCommittedRecords(id))
+    // A demoted leader may have stepped down for an eligible replica.
+    const first = complete.find((id) => !this.#rules.isDemoted(id)) ?? complete[0]
+    if (first !== undefined) return this.#electOrLonger(first)
+    if (live.some((id) => this.#owesReport(id))) return this.#postponed
+    if (refuser?.isLastResort !== true || !isr.includes(refuser.id) || !this.#rules.mayLead(refuser.id))
+      return null
+    return { leader: refuser.id, isr, isUnclean: false }
+  }
+
+  /** @param id a replica that is in sync or eligible */
+  #hasCommittedRecords(id: NodeId): boolean {
+    if (!this.#reports(id)) return true
+    if (this.#partition.leader !== NO_NODE)
+      return this.#wanted.election !== 'compare' && this.#members.isr.includes(id)
+    const log = this.#logOf(id)
+    return log !== undefined && isComplete(log, this.#logs)
+  }
+
+  /**
+   * The last records before a crash may be committed although no node remembers it. So a replica that continues the
+   * candidate's log is elected in its place. That is safe, because it has every record that the candidate has.
+   */
+  #electOrLonger(candidate: NodeId): Election {
+    const own = this.#logOf(candidate)
+    if (own === undefined) return this.#cleanly(candidate)
+    const healthy = this.#kept.filter((id) => !this.#rules.isDemoted(id))
+    const longer = healthy.filter((id) => this.#continues(id, own))
+    const ready = longer.filter((id) => this.#mayLead(id) && this.#logOf(id)!.isFlushed)
+    const expectsMore =
+      healthy.some((id) => this.#mayLead(id) && this.#owesReport(id)) ||
+      longer.some((id) => !ready.includes(id) && this.#rules.isAlive(id))
+    if (expectsMore && this.#logs.waitedMs < CLEAN_WAIT_MS) return this.#postponed
+    return this.#cleanly(mostComplete(ready, this.#logs) ?? candidate)
+  }
+
+  #continues(id: NodeId, shorter: ReplicaLogInfo): boolean {
+    const { leaderRecoveryState, head } = this.#partition
+    const log = this.#logOf(id)
+    // An unclean election may have given up the additional records.
+    if (log === undefined || leaderRecoveryState !== 0 || this.#members.addingReplicas.includes(id))
+      return false
+    // Deleted records must not come back. A tiered partition's start is in the metadata.
+    if (log.startOffset < shorter.startOffset && head?.isTiered !== true) return false
+    return isComplete(log, this.#logs) && continues(log, shorter.end)
+  }
+
+  /**
+   * Every replica that should have the committed records lacks some. Once all replicas have reported, waiting can't bring
+   * a better log, so the most complete one leads. If it lacks records that a lost disk or a corrupt log may still yield,
+   * an operator has to decide.
+   */
+  #recover(): Election | null {
+    const logs = this.#logs
+    const isKnown = (id: NodeId): boolean =>
+      (this.#logOf(id)?.state ?? ReplicaLogState.offline) !== ReplicaLogState.offline
+    if (!this.#kept.every(isKnown) || !this.#trusted.every((id) => this.#kept.includes(id))) return null
+    const trusted = this.#trusted.map((id) => this.#logOf(id)!)
+    if (trusted.some((log) => isComplete(log, logs))) return null
+    const leader = mostComplete(this.#ranked(this.#kept), logs)!
+    const best = this.#logOf(leader)!
+    if (!this.#mayLead(leader) || !isUsable(best)) return null
+    const isExpendable = ({ state, end, owedEndOffset }: ReplicaLogInfo): boolean =>
+      state === ReplicaLogState.intact ||
+      (isComplete(best, logs) && contains(best, end) && best.end.endOffset >= owedEndOffset)
+    if (!trusted.every(isExpendable)) return null
+    return { leader, isr: [leader], isUnclean: !isComplete(best, logs) }
+  }
+
+  #electUnclean(among: readonly NodeId[]): Election {
+    const isExpected = (id: NodeId): boolean =>
+      this.#owesReport(id) && (this.#rules.mayLead(id) || this.#rules.isAlive(id))
+    const live = this.#ranked(among).filter((id) => this.#mayLead(id))
+    if (live.length === 0) return this.#none
+    const usable = this.#ranked(among).filter(
+      (id) => this.#logOf(id) !== undefined && isUsable(this.#logOf(id)!),
+    )
+    const best = mostComplete(
+      usable.filter((id) => live.includes(id) || this.#rules.isAlive(id)),
+      this.#logs,
+    )
+    const expectsMore = among.some(isExpected) || (best !== undefined && !live.includes(best))
+    if (expectsMore && this.#logs.waitedMs < UNCLEAN_WAIT_MS) return this.#postponed
+    const candidates = live.filter((id) => usable.includes(id) || !this.#reports(id))
+    const leader = candidates.every((id) => usable.includes(id))
+      ? mostComplete(candidates, this.#logs)
+      : candidates[0]
+    return leader === undefined ? this.#none : { leader, isr: [leader], isUnclean: true }
+  }
+
+  /**
+   * Ranks replicas by the metadata alone, best first. This decides between equal logs, and if a broker can't report.
+   *
+   * 1. formerly eligible replicas, which probably still have most records;
+   * 2. ordinary replicas;
+   * 3. replicas that are being added, which may have only begun to fetch;
+   * 4. replicas that are still in sync or eligible, but have failed the clean election;
+   * 5. replicas that have lost their data.
+   */
+  #ranked(ids: readonly NodeId[]): readonly NodeId[] {
+    const rank = (id: NodeId): number => {
+      if (isLost(this.#partition, id, this.#rules)) return 4
+      if (this.#trusted.includes(id)) return 3
+      if (this.#members.addingReplicas.includes(id)) return 2
+      return this.#partition.lastKnownElr.includes(id) ? 0 : 1
+    }
+    return ids.toSorted((a, b) => rank(a) - rank(b))
+  }
+
+  #cleanly(leader: NodeId): Election {
+    const { isr } = this.#members
+    if (!isr.includes(leader)) return { leader, isr: [leader], isUnclean: false }
+    const lacking = isr.filter((id) => this.#logOf(id) !== undefined && !this.#hasCommittedRecords(id))
+    return {
+      leader,
+      isr: lacking.length === 0 ? isr : isr.filter((id) => !lacking.includes(id)),
+      isUnclean: false,
+    }
+  }
+
+  #mayLead(id: NodeId): boolean {
+    const { refuser, election } = this.#wanted
+    // Such a replica was elected without a report, and has refused to lead. Each new offer would cause more reports.
+    if (election === 'reported' && !this.#reports(id) && this.#trusted.includes(id)) return false
+    return id !== refuser?.id && this.#rules.mayLead(id)
+  }
+
+  #reports(id: NodeId): boolean {
+    return this.comparesLogs && this.#rules.reportsLogs(id)
+  }
+
+  #owesReport(id: NodeId): boolean {
+    return this.#reports(id) && this.#logOf(id) === undefined
+  }
+
+  #logOf(id: NodeId): ReplicaLogInfo | undefined {
+    return this.comparesLogs ? this.#logs.byReplica.get(id) : undefined
+  }
+}

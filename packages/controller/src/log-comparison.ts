@@ -1,0 +1,70 @@
+/**
+ * Compares the logs that a partition's replicas have reported. The metadata alone can't tell whether a replica that was
+ * in sync still has its records, because its disk may have been restored from a snapshot.
+ *
+ * Must not know: the ISR, which brokers may lead.
+ */
+import type { NodeId } from '@millrace/base'
+import { comparePositions, type PartitionImage, positionAt } from '@millrace/metadata'
+import { type LogPosition, type ReplicaLogInfo, ReplicaLogState } from '@millrace/protocol'
+
+/** What is known about the logs of one partition in its current leader epoch. */
+export interface PartitionLogs {
+  /** The highest position that is known to be committed. More may be. */
+  readonly committed: LogPosition | undefined
+  /** Empty while the partition has a leader. Without one, no log gets new records. */
+  readonly byReplica: ReadonlyMap<NodeId, ReplicaLogInfo>
+  /** The time since the latest replica began to report. */
+  readonly waitedMs: number
+}
+
+const NO_LOGS: PartitionLogs['byReplica'] = new Map()
+
+export function unreported({ committed }: PartitionImage): PartitionLogs {
+  return { committed, byReplica: NO_LOGS, waitedMs: 0 }
+}
+
+export function later(a: LogPosition | undefined, b: LogPosition | undefined): LogPosition | undefined {
+  return a === undefined || (b !== undefined && comparePositions(b, a) > 0) ? b : a
+}
+
+/** False if the log ends before the position, or a later leader has given its offsets to other records. */
+export function contains(log: ReplicaLogInfo, position: LogPosition | undefined): boolean {
+  if (position === undefined) return true
+  if (log.end.endOffset < position.endOffset || comparePositions(log.end, position) < 0) return false
+  // An earlier epoch at the position proves nothing: a replica that has copied a compacted log sees epochs begin later.
+  return comparePositions(positionAt(log.epochs, position.endOffset), position) <= 0
+}
+
+/** Whether the replica would lead, and is not known to lack committed records. */
+export function isComplete(log: ReplicaLogInfo, { committed }: PartitionLogs): boolean {
+  return log.state === ReplicaLogState.intact && contains(log, committed)
+}
+
+/** Whether the replica would lead after an unclean election. */
+export function isUsable({ state }: ReplicaLogInfo): boolean {
+  return state === ReplicaLogState.intact || state === ReplicaLogState.incomplete
+}
+
+/** Whether `log` certainly has the records below `end`, and more. */
+export function continues(log: ReplicaLogInfo, end: LogPosition): boolean {
+  if (log.end.endOffset <= end.endOffset) return false
+  if (log.startOffset >= end.endOffset) return true
+  return end.epoch >= 0 && positionAt(log.epochs, end.endOffset).epoch === end.epoch
+}
+
+/** @param ids replicas that have reported. Among equal logs, the first wins. */
+export function mostComplete(ids: readonly NodeId[], logs: PartitionLogs): NodeId | undefined {
+  const compare = (a: ReplicaLogInfo, b: ReplicaLogInfo): number =>
+    Number(contains(a, logs.committed)) - Number(contains(b, logs.committed)) ||
+    comparePositions(a.end, b.end) ||
+    Number(isComplete(a, logs)) - Number(isComplete(b, logs))
+  return ids.toSorted((a, b) => compare(logs.byReplica.get(b)!, logs.byReplica.get(a)!))[0]
+}
+
+/** A lower bound on the number of committed offsets that the log lacks. */
+export function lostOffsets(log: ReplicaLogInfo, { committed }: PartitionLogs): number {
+  if (committed === undefined || contains(log, committed)) return 0
+  const replaced = log.epochs.find(({ epoch }) => committed.epoch >= 0 && epoch > committed.epoch)
+  return Math.max(1, committed.endOffset - (replaced?.startOffset ?? log.end.endOffset))
+}

@@ -1,0 +1,116 @@
+/**
+ * The active controller's memory of what brokers have reported about their logs. Brokers repeat their reports, so a new
+ * controller starts with none.
+ *
+ * Must not know: how a leader is chosen.
+ * Invariant: a report counts only in the leader epoch that it names, and a log only for the process that reported it.
+ */
+import { type LeaderEpoch, NO_NODE, type NodeId } from '@millrace/base'
+import type { LocatedPartition, MetadataImage } from '@millrace/metadata'
+import type { LogPosition, ReplicaLogInfo, RequestOf } from '@millrace/protocol'
+import { later, type PartitionLogs } from './log-comparison.ts'
+
+/** The reports at the time of a decision. */
+export interface KnownLogs {
+  of(located: LocatedPartition, image: MetadataImage): PartitionLogs | undefined
+}
+
+interface Reports {
+  readonly leaderEpoch: LeaderEpoch
+  readonly logs: Map<NodeId, { readonly brokerEpoch: number; readonly log: ReplicaLogInfo }>
+  committed: LogPosition | undefined
+  /** With a leader: when the position was last due for storing. Without: when the latest replica began to report. */
+  sinceMs: number
+  reportedAtMs: number
+}
+
+/** Every change of a partition stores its committed position. Without a change, a new position waits this long. */
+const STORE_INTERVAL_MS = 10_000
+/** With many busy partitions the interval grows, so that the metadata log gets 20 such records a second on average. */
+const STORE_MS_PER_PARTITION = 50
+const FORGOTTEN_MS = 300_000
+
+export class ReportedLogs {
+  readonly #partitions = new Map<string, Reports>()
+  #prunedAtMs = 0
+
+  /** @returns the partitions that need a decision: an election, or a record with their committed position */
+  add(request: RequestOf<'AlterPartition'>, image: MetadataImage, nowMs: number): LocatedPartition[] {
+    const { brokerId, brokerEpoch, replicaLogs } = request
+    if (image.brokers.get(brokerId)?.epoch !== brokerEpoch) return []
+    this.#maybePrune(nowMs)
+    const due: LocatedPartition[] = []
+    for (const { topicId, partitionIndex: partitionId, leaderEpoch, committed, log } of replicaLogs) {
+      const topic = image.topics.byId(topicId)
+      const partition = topic?.partitions[partitionId]
+      if (topic === undefined || partition?.leaderEpoch !== leaderEpoch) continue
+      const isLed = partition.leader !== NO_NODE
+      if (isLed ? partition.leader !== brokerId : !partition.replicas.includes(brokerId)) continue
+      const located = { topic, partitionId, partition }
+      const reports = this.#find(located) ?? this.#begin(located, nowMs)
+      reports.reportedAtMs = nowMs
+      if (committed !== null && committed.epoch <= leaderEpoch)
+        reports.committed = later(reports.committed, committed)
+      if (isLed) {
+        if (nowMs - reports.sinceMs < this.#storeIntervalMs) continue
+        reports.sinceMs = nowMs
+      } else if (log !== null) {
+        if (reports.logs.get(brokerId)?.brokerEpoch !== brokerEpoch) reports.sinceMs = nowMs
+        reports.logs.set(brokerId, { brokerEpoch, log })
+      }
+      due.push(located)
+    }
+    return due
+  }
+
+  at(nowMs: number): KnownLogs {
+    return {
+      of: (located, { brokers }) => {
+        const reports = this.#find(located)
+        if (reports === undefined) return undefined
+        const current = [...reports.logs].filter(
+          ([id, { brokerEpoch }]) => brokers.get(id)?.epoch === brokerEpoch,
+        )
+        return {
+          committed: later(located.partition.committed, reports.committed),
+          byReplica: new Map(current.map(([id, { log }]) => [id, log])),
+          waitedMs: located.partition.leader === NO_NODE ? nowMs - reports.sinceMs : 0,
+        }
+      },
+    }
+  }
+
+  get #storeIntervalMs(): number {
+    return Math.max(STORE_INTERVAL_MS, this.#partitions.size * STORE_MS_PER_PARTITION)
+  }
+
+  #find(located: LocatedPartition): Reports | undefined {
+    const reports = this.#partitions.get(keyOf(located))
+    return reports?.leaderEpoch === located.partition.leaderEpoch ? reports : undefined
+  }
+
+  #begin(located: LocatedPartition, nowMs: number): Reports {
+    const { leaderEpoch } = located.partition
+    const reports = {
+      leaderEpoch,
+      logs: new Map(),
+      committed: undefined,
+      sinceMs: nowMs,
+      reportedAtMs: nowMs,
+    }
+    this.#partitions.set(keyOf(located), reports)
+    return reports
+  }
+
+  /** Forgets idle and deleted partitions. */
+  #maybePrune(nowMs: number): void {
+    if (nowMs - this.#prunedAtMs < FORGOTTEN_MS) return
+    this.#prunedAtMs = nowMs
+    for (const [key, { reportedAtMs }] of this.#partitions)
+      if (nowMs - reportedAtMs >= FORGOTTEN_MS) this.#partitions.delete(key)
+  }
+}
+
+function keyOf({ topic, partitionId }: LocatedPartition): string {
+  return `${topic.id}-${partitionId}`
+}

@@ -1,0 +1,25 @@
+/** What brokers and the controller must agree on when brokers report their logs for elections. */
+import { type LeaderEpoch, NO_LEADER_EPOCH, type Offset } from '@millrace/base'
+import type { LogPosition } from '@millrace/protocol'
+import type { BrokerFeature } from './image/brokers-image.ts'
+
+/** A broker registers this if it reports its logs. Elections don't wait for brokers of earlier releases, which lack it. */
+export const LOG_REPORTS_FEATURE: BrokerFeature = {
+  name: 'millrace.log.reports',
+  minSupportedVersion: 0,
+  maxSupportedVersion: 1,
+}
+
+/** Orders by leader epoch, then by offset (KIP-966). If an epoch is unknown, only the offsets count. */
+export function comparePositions(a: LogPosition, b: LogPosition): number {
+  return (a.epoch >= 0 && b.epoch >= 0 ? a.epoch - b.epoch : 0) || a.endOffset - b.endOffset
+}
+
+/** The position of `endOffset` in a log with these leader epochs. */
+export function positionAt(
+  epochs: readonly { readonly epoch: LeaderEpoch; readonly startOffset: Offset }[],
+  endOffset: Offset,
+): LogPosition {
+  const epoch = epochs.findLast(({ startOffset }) => startOffset < endOffset)?.epoch ?? NO_LEADER_EPOCH
+  return { epoch, endOffset }
+}

@@ -1,0 +1,59 @@
+/**
+ * Detects a leader that was restored from a snapshot, and was elected while the replicas with more records were down.
+ * Instead of telling such a follower to truncate, the leader steps down, and the controller compares the logs.
+ *
+ * Invariant: a leader never steps down for a follower that lacks a record which this leader has committed.
+ */
+import { NO_NODE, type NodeId, type Offset } from '@millrace/base'
+import { readOffsetOf } from './follower-progress.ts'
+import type { FollowerFetch } from './message.ts'
+import { mayBeReplaced } from './own-records.ts'
+import type { PartitionState } from './partition-state.ts'
+import type { Replica } from './replica.ts'
+
+/** The controller may have reasons to elect this replica again, such as a follower that has missed a deletion. */
+const STEP_DOWNS_MAX = 3
+
+export class RestoreGuard {
+  readonly #replica: Replica
+  readonly #firstEndOffset: Offset
+  readonly #stepDowns = new Map<NodeId, { readonly brokerEpoch: number; readonly count: number }>()
+
+  /** @returns null if the replica can't be elected before it has caught up with a leader */
+  static atStart(replica: Replica, { leader, eligibleLeaderReplicas }: PartitionState): RestoreGuard | null {
+    const isElectable = leader === NO_NODE || eligibleLeaderReplicas?.includes(replica.id) === true
+    return isElectable ? new RestoreGuard(replica) : null
+  }
+
+  constructor(replica: Replica) {
+    this.#replica = replica
+    this.#firstEndOffset = replica.log.logEndOffset
+  }
+
+  /** @returns `wait` if the follower has more records, but can't be elected yet */
+  handleFetch(fetch: FollowerFetch, partition: PartitionState): 'serve' | 'wait' | 'step-down' {
+    const { replicaId, brokerEpoch } = fetch
+    if (
+      !this.#hasMore(fetch) ||
+      !partition.replicas.includes(replicaId) ||
+      mayBeReplaced(partition, replicaId)
+    )
+      return 'serve'
+    if (this.#replica.brokers.eligibleEpoch(replicaId) !== brokerEpoch) return 'wait'
+    const earlier = this.#stepDowns.get(replicaId)
+    const count = earlier?.brokerEpoch === brokerEpoch ? earlier.count : 0
+    if (count === STEP_DOWNS_MAX) return 'serve'
+    this.#stepDowns.set(replicaId, { brokerEpoch, count: count + 1 })
+    return 'step-down'
+  }
+
+  #hasMore(fetch: FollowerFetch): boolean {
+    const { log } = this.#replica
+    const commonEnd = log.divergence(readOffsetOf(fetch), fetch.lastFetchedEpoch)?.endOffset
+    if (commonEnd === undefined || commonEnd < log.highWatermark) return false
+    if (fetch.highWatermark > commonEnd) return true
+    // The follower's records may or may not be committed. They don't outweigh records that were appended here.
+    const isUnchanged = log.logEndOffset === this.#firstEndOffset
+    return isUnchanged && commonEnd === log.logEndOffset && readOffsetOf(fetch) > commonEnd
+  }
+}
