@@ -10,26 +10,27 @@ import {
   selectedPartitions,
   type SelectionOptions,
 } from '../partitions/selection.ts'
+import type { ElectionPlan } from '../partitions/election-plan.ts'
 import { plural } from '../terminal/units.ts'
 
 interface Options extends ConnectionOptions, SelectionOptions {
   readonly preferred?: true
   readonly unclean?: true
   readonly yes?: true
+  readonly dryRun?: true
 }
 
 interface ElectedPartition extends ElectionOutcome {
   readonly leader: number
 }
 
-const LOSS = `An unclean election elects a replica that may lack acknowledged records. They are lost for good: replicas that have them are truncated when they come back. If such a replica can be started again, start it instead.`
-const MAY_STEP_DOWN =
-  'A damaged replica counts as leader until it has refused to lead. If `millrace partition list` shows `no leader`, run this again.'
+const LOSS = `An unclean election elects the most complete live replica, which may lack acknowledged records. They are lost for good: replicas that have them are truncated when they come back. If such a replica can be started again, start it instead.`
 
 export default defineCommand<Options>({
   examples: [
     'millrace partition elect --preferred --all',
     'millrace partition elect --preferred --topic flights --partition 0,2-5',
+    'millrace partition elect --unclean --all --dry-run',
     'millrace partition elect --unclean --topic flights --partition 3 --yes',
   ],
 
@@ -38,9 +39,10 @@ export default defineCommand<Options>({
       .option('--preferred', 'make the first replica the leader, if it is in sync')
       .option(
         '--unclean',
-        'for partitions without a leader, elect a replica that may lack acknowledged records',
+        'for partitions without a leader, elect the most complete live replica, which may lack acknowledged records',
       )
       .option('-y, --yes', 'accept that --unclean loses records')
+      .option('--dry-run', "with --unclean: only show each replica's log and the loss")
       .addHelpText('after', `\n${LOSS}`)
     addSelectionOptions(command, 'all partitions that need it')
     addConnectionOptions(command)
@@ -49,12 +51,21 @@ export default defineCommand<Options>({
   async run({ options, output, signal }) {
     const type = electionType(options)
     checkSelection(options)
-    if (type === 'unclean' && options.yes !== true) await acceptLoss(options, signal)
+    const { planElections, planText } = await import('../partitions/election-plan.ts')
     const { withCluster } = await import('../connection/client-session.ts')
     const { checkGroups, groupCheckLines, offsetsBeforeElection } =
       await import('../groups/groups-past-end.ts')
     await withCluster(options, async (cluster, admin) => {
       const places = await selectedPartitions(admin, options)
+      const plans = type === 'unclean' ? await planElections(cluster, places) : []
+      if (options.dryRun === true) return output.result({ election: type, plans }, () => planText(plans))
+      const asks = type === 'unclean' && options.yes !== true
+      const isShown = output.format === 'text' || (asks && isInteractive())
+      if (isShown && plans?.length !== 0) process.stderr.write(`${planText(plans)}\n`)
+      if (asks) {
+        await acceptLoss(options, signal)
+        requireAccepted(plans, await planElections(cluster, places))
+      }
       const leaderless = type === 'unclean' ? await leaderlessAmong(cluster, places) : []
       const before = leaderless.length > 0 ? await offsetsBeforeElection(cluster, admin) : new Map()
       const outcomes = await admin.electLeaders(type, places).catch(async (error: unknown) => {
@@ -68,19 +79,20 @@ export default defineCommand<Options>({
       const check = type === 'unclean' ? await checkGroups(cluster, admin, elected, before) : null
       const partitions = await withLeaders(admin, outcomes)
       const advice = check === null || elected.length === 0 ? [] : groupCheckLines(check)
-      output.result({ election: type, partitions, ...check }, () =>
+      output.result({ election: type, partitions, ...(check && { plans, ...check }) }, () =>
         [outcomeText(type, partitions), ...advice].join('\n'),
       )
     })
   },
 })
 
-function electionType({ preferred, unclean, yes }: Options): 'preferred' | 'unclean' {
+function electionType({ preferred, unclean, yes, dryRun }: Options): 'preferred' | 'unclean' {
   if (preferred === true && unclean === true) throw usageError('--preferred and --unclean exclude each other')
   if (preferred !== true && unclean !== true)
     throw usageError('which election?', 'Give --preferred or --unclean.')
   if (preferred === true && yes === true)
     throw usageError('--yes is for --unclean: a preferred election loses nothing')
+  if (preferred === true && dryRun === true) throw usageError('--dry-run is for --unclean')
   return preferred === true ? 'preferred' : 'unclean'
 }
 
@@ -102,6 +114,17 @@ async function acceptLoss(options: Options, signal: AbortSignal): Promise<void> 
     usageError('nothing was elected'),
     signal,
   )
+}
+
+/** Brokers may have stopped or started while the question was open. */
+function requireAccepted(
+  shown: readonly ElectionPlan[] | null,
+  current: readonly ElectionPlan[] | null,
+): void {
+  const outcome = (plan: ElectionPlan): string => `${partitionName(plan)} ${plan.leader} ${plan.lostOffsets}`
+  const accepted = new Set(shown?.map(outcome))
+  if (current?.some((plan) => !accepted.has(outcome(plan))) === true)
+    throw usageError('nothing was elected, because the replicas have changed', 'Run the command again.')
 }
 
 /** It needs only one broker's answer, whatever errors the topics have. @param places null for all */
@@ -137,6 +160,5 @@ function outcomeText(type: string, partitions: readonly ElectedPartition[]): str
   const lines = elected.map(({ topic, partition, leader }) => `${topic}-${partition} is led by ${leader} now`)
   if (spared > 0) lines.push(`${plural(spared, 'partition')} needed no ${type} election`)
   if (lines.length === 0) lines.push(`no partition needs ${type === 'unclean' ? 'an' : 'a'} ${type} election`)
-  if (type === 'unclean') lines.push(MAY_STEP_DOWN)
   return lines.join('\n')
 }

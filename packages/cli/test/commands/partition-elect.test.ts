@@ -59,6 +59,20 @@ await admin.createTopics([{ name: 'gone', assignments: [[1]] }])
 await cluster.stop(1)
 await cluster.restart(2)
 
+test('a dry run and an unconfirmed election show each log and the loss, and elect nothing', async () => {
+  const { code, stderr } = await call('partition elect --unclean --topic text')
+  expect(code).toBe(2)
+  expect(stderr).toMatch(/text-0 +1 +\w+.*\ntext-0 +2 +intact +0 +2 +0\n/)
+  expect(stderr).toContain(
+    'broker 2 would lead, which loses at least 3 committed offsets below 5. More records may be on broker 1.',
+  )
+  const { stdout } = await call('partition elect --unclean --topic text --dry-run --output json')
+  expect(JSON.parse(stdout).plans).toMatchObject([
+    { topic: 'text', leader: 2, committedEndOffset: 5, lostOffsets: 3 },
+  ])
+  expect((await admin.describeTopics(['text']))[0]!.partitions[0]!.leader).toBe(-1)
+})
+
 test('an unclean election prints the command that moves each group back, and the leader logs the offset', async () => {
   const topic = 'text'
   const { code, stdout } = await elect(topic)

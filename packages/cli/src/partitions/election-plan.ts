@@ -1,0 +1,116 @@
+/** Asks the controller what an unclean election would do, and shows each replica's log and the loss. */
+import { BrokerError, type Cluster, partitionName, type TopicPartition } from '@millrace/client'
+import { ElectionTypeCode, ErrorCode, ReplicaLogState, type ResponseOf } from '@millrace/protocol'
+import { table } from '../terminal/table.ts'
+import { brokerList, plural } from '../terminal/units.ts'
+
+type Result = ResponseOf<'ElectLeaders'>['replicaElectionResults'][number]['partitionResult'][number]
+
+export interface ElectionPlan extends TopicPartition {
+  /** −1 if no replica can lead. */
+  readonly leader: number
+  /** Records below this offset were committed, and perhaps more; null if unknown. */
+  readonly committedEndOffset: number | null
+  /** The leader lacks at least this many committed offsets; null if unknown. */
+  readonly lostOffsets: number | null
+  readonly replicas: readonly PlannedReplica[]
+}
+
+interface PlannedReplica {
+  readonly broker: number
+  /** A name of `ReplicaLogState`, or `unknown` if the broker has not reported the log. */
+  readonly state: string
+  readonly startOffset: number | null
+  readonly endOffset: number | null
+  readonly lastEpoch: number | null
+}
+
+const WHAT = 'plan the unclean election'
+const COLUMNS = [
+  { title: 'partition' },
+  { title: 'broker', align: 'right' },
+  { title: 'log' },
+  { title: 'start', align: 'right' },
+  { title: 'end', align: 'right' },
+  { title: 'last epoch', align: 'right' },
+] as const
+
+/**
+ * @param places null for all partitions
+ * @returns a plan for each leaderless partition; null if the cluster has no dry run, like Kafka and earlier releases
+ */
+export async function planElections(
+  cluster: Cluster,
+  places: readonly TopicPartition[] | null,
+): Promise<ElectionPlan[] | null> {
+  const request = { electionType: ElectionTypeCode.uncleanDryRun, topicPartitions: null }
+  const results = await cluster.retrying(WHAT, cluster.scope({}), async (signal) => {
+    const { errorCode, replicaElectionResults } = await cluster.requestController(
+      'ElectLeaders',
+      request,
+      signal,
+    )
+    if (errorCode === ErrorCode.INVALID_REQUEST || errorCode === ErrorCode.UNKNOWN_SERVER_ERROR) return null
+    if (errorCode !== ErrorCode.NONE) throw new BrokerError(errorCode, WHAT, null, cluster.needs('alter'))
+    return replicaElectionResults
+  })
+  if (results === null) return null
+  const names = new Set(places?.map(partitionName))
+  const plans = results.flatMap(({ topic, partitionResult }) =>
+    partitionResult.map((one) => planOf(topic, one)),
+  )
+  // A broker of an earlier release forwards the response without the plans.
+  if (!plans.every((plan) => plan !== null)) return null
+  return plans.filter((plan) => places === null || names.has(partitionName(plan)))
+}
+
+export function planText(plans: readonly ElectionPlan[] | null): string {
+  if (plans === null) return "This cluster does not report its replicas' logs, so the loss is unknown."
+  if (plans.length === 0) return 'Every selected partition has a leader.'
+  const rows = plans.flatMap((plan) =>
+    plan.replicas.map(({ broker, state, startOffset, endOffset, lastEpoch }) =>
+      [partitionName(plan), broker, state, startOffset, endOffset, lastEpoch].map((cell) =>
+        String(cell ?? '-'),
+      ),
+    ),
+  )
+  return [table(COLUMNS, rows), '', ...plans.map((plan) => `${partitionName(plan)}: ${lossText(plan)}`)].join(
+    '\n',
+  )
+}
+
+function planOf(topic: string, { partitionId, plan }: Result): ElectionPlan | null {
+  if (plan === null) return null
+  const replicas = plan.replicas.map(({ id, log }) => {
+    const readable = log?.state === ReplicaLogState.offline ? null : log
+    return {
+      broker: id,
+      state: Object.entries(ReplicaLogState).find(([, code]) => code === log?.state)?.[0] ?? 'unknown',
+      startOffset: readable?.startOffset ?? null,
+      endOffset: readable?.end.endOffset ?? null,
+      lastEpoch: readable?.end.epoch ?? null,
+    }
+  })
+  return {
+    topic,
+    partition: partitionId,
+    leader: plan.leader,
+    committedEndOffset: plan.committed?.endOffset ?? null,
+    lostOffsets: plan.lostOffsets < 0 ? null : plan.lostOffsets,
+    replicas,
+  }
+}
+
+function lossText({ leader, committedEndOffset, lostOffsets, replicas }: ElectionPlan): string {
+  if (leader < 0) return 'no replica is live and has a usable log.'
+  const ownEndOffset = replicas.find(({ broker }) => broker === leader)?.endOffset ?? -1
+  const others = replicas.filter(
+    ({ broker, endOffset }) => broker !== leader && (endOffset ?? Infinity) > ownEndOffset,
+  )
+  const doubt =
+    others.length === 0 ? '' : ` More records may be on ${brokerList(others.map(({ broker }) => broker))}.`
+  if (lostOffsets === null) return `broker ${leader} would lead. Its log is unknown.${doubt}`
+  if (lostOffsets === 0)
+    return `broker ${leader} would lead. It has every record that is known to be committed.${doubt}`
+  return `broker ${leader} would lead, which loses at least ${plural(lostOffsets, 'committed offset')} below ${committedEndOffset}.${doubt}`
+}
