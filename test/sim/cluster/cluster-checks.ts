@@ -20,6 +20,7 @@ export function clusterChecks(
   world: World,
   plans: readonly NodePlan[],
   mayForget: (node: number) => boolean,
+  mayHaveLost: (node: number, topic: string) => boolean,
 ): ClusterChecks {
   const violate = (invariant: string, details: string): void => {
     world.violate('invariant', `[${invariant}] ${details}`)
@@ -30,7 +31,11 @@ export function clusterChecks(
   const facts = new MetadataFacts()
   return {
     quorum: new QuorumChecks({ genesisVoters, violate, mayForget }),
-    image: new ImageChecks({ violate, onCommitted: (records) => facts.add(records, world.nowMs) }),
+    image: new ImageChecks({
+      violate,
+      mayHaveLost,
+      onCommitted: (records) => facts.add(records, world.nowMs),
+    }),
     facts,
     rights: plans.some(({ settings }) => 'authorizer.class.name' in settings)
       ? new RightsHistory(violate)

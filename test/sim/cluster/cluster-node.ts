@@ -172,6 +172,17 @@ export class ClusterNode {
     }
   }
 
+  /** Takes a snapshot of a directory. @returns a function that kills the node and restores the directory */
+  snapshot(path = DATA_FOLDER): () => void {
+    const restore = this.machine.disk.snapshot(path)
+    return () => {
+      this.kill()
+      this.isDiskTouched = true
+      restore()
+      this.#files.rebuild(this.machine.disk)
+    }
+  }
+
   /**
    * Like SIGTERM. The node stays down, unless `start` is called while it is stopping.
    * @param onStopped called when the process has ended, if the node stays down

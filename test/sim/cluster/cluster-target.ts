@@ -19,6 +19,7 @@ export function clusterTarget(cluster: SimCluster): FaultTarget {
     start: (node) => on(node).start(),
     kill: (node) => on(node).kill(),
     stop: (node, onStopped) => on(node).stop(onStopped),
+    snapshot: (node) => on(node).snapshot(),
     wipe: (node) => on(node).wipe(),
     powerCut: (node, mode) => on(node).powerCut(mode),
     powerCutAtWrite: (node, changes, mode, onCut) => on(node).powerCutAtWrite(changes, mode, onCut),

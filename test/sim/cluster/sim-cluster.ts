@@ -37,7 +37,12 @@ export class SimCluster {
 
   constructor(world: World, { plans, bootstrap, loaded }: LoadedPlans) {
     this.world = world
-    this.checks = clusterChecks(world, plans, (id) => this.#mayForget(id))
+    this.checks = clusterChecks(
+      world,
+      plans,
+      (id) => this.#mayForget(id),
+      (id, topic) => this.node(id).mayHaveLost(topic),
+    )
     this.bootstrap = bootstrap
     this.nodes = plans.map(
       (plan, index) =>

@@ -65,7 +65,10 @@ export type ConditionFault =
   | (OfNode & { readonly kind: 'wall-jump'; readonly deltaMs: number })
   | (OfNode & { readonly kind: 'clock-drift'; readonly rate: number })
 
-export type FaultEvent = DownFault | NetworkFault | ConditionFault
+/** Takes a snapshot of the node's disk, and restores it `ageMs` later. */
+export type RestoreFault = Down & { readonly kind: 'restore-snapshot'; readonly ageMs: number }
+
+export type FaultEvent = RestoreFault | DownFault | NetworkFault | ConditionFault
 
 export type FaultKind = FaultEvent['kind']
 

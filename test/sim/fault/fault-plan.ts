@@ -66,6 +66,8 @@ function materialise(
     case 'stop':
     case 'wipe':
       return { atMs, kind, node, downMs }
+    case 'restore-snapshot':
+      return { atMs, kind, node, downMs, ageMs: durationMs }
     case 'power-cut':
       return { atMs, kind, node, downMs, mode }
     case 'power-cut-all':

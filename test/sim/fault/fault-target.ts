@@ -14,6 +14,8 @@ export interface FaultTarget {
   /** Like SIGTERM. @param onStopped called when the process has ended */
   stop(node: string, onStopped: () => void): void
   wipe(node: string): void
+  /** Only for nodes with a data directory. @returns a function that kills the node and restores the directory */
+  snapshot?(node: string): () => void
   powerCut(node: string, mode: CrashMode): void
   /** @param onCut called after the cut */
   powerCutAtWrite(node: string, changes: number, mode: CrashMode, onCut: () => void): void

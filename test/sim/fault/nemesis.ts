@@ -14,6 +14,7 @@ import {
   type FaultKind,
   LEADER,
   type NetworkFault,
+  type RestoreFault,
 } from './fault-event.ts'
 import type { FaultTarget } from './fault-target.ts'
 import { flippableBytes } from './flippable-bytes.ts'
@@ -84,6 +85,8 @@ export class Nemesis {
       case 'power-cut-all':
       case 'bit-flip':
         return this.#strikeDown(fault)
+      case 'restore-snapshot':
+        return this.#strikeRestore(fault)
       case 'cut':
       case 'cut-one-way':
       case 'isolate':
@@ -137,10 +140,24 @@ export class Nemesis {
     return true
   }
 
+  #strikeRestore({ node, ageMs, downMs }: RestoreFault): boolean {
+    const restore = this.#target.snapshot?.(node)
+    if (restore === undefined) return false
+    this.#later(ageMs, () => {
+      restore()
+      this.#startLater(node, downMs)
+    })
+    return true
+  }
+
   #startLater(node: string, downMs: number): void {
-    const event = this.#scheduler.schedule(downMs, EventKind.fault, null, () => {
+    this.#later(downMs, () => this.#target.start(node))
+  }
+
+  #later(delayMs: number, run: () => void): void {
+    const event = this.#scheduler.schedule(delayMs, EventKind.fault, null, () => {
       this.#pending.delete(event)
-      this.#target.start(node)
+      run()
     })
     this.#pending.add(event)
   }

@@ -17,6 +17,8 @@ export interface ImageChecksOptions {
   /** Called with all committed records, some of them more than once. */
   onCommitted(records: readonly MetadataRecord[]): void
   violate(invariant: string, details: string): void
+  /** Whether a fault may have removed acknowledged records of the topic from the node's disk. */
+  mayHaveLost(node: number, topic: string): boolean
 }
 
 /** The progress of one process through the metadata log. */
@@ -46,7 +48,7 @@ export class ImageChecks {
   #rulesEnd = 0
   /** The latest image that any replica has published. */
   #latest: MetadataImage | null = null
-  /** Topics for which an operator has asked for an unclean election. */
+  /** Topics that may have an unclean election without `unclean.leader.election.enable`. */
   readonly #uncleanTopics = new Set<string>()
 
   constructor(options: ImageChecksOptions) {
@@ -133,6 +135,10 @@ export class ImageChecks {
     const wrong = (problem: string): void => this.#violate('partition', node, `${name}: ${problem}`)
     if (isr.some((id) => !replicas.includes(id))) wrong(`ISR ${isr.join()} is not among ${replicas.join()}`)
     if (new Set(isr).size !== isr.length) wrong(`ISR ${isr.join()} names one twice`)
+    // If every replica is back and none has the committed records, the controller gives them up by itself.
+    const isLoss =
+      leaderRecoveryState !== 0 && replicas.some((id) => this.#options.mayHaveLost(id, topic.name))
+    if (isLoss) this.#uncleanTopics.add(topic.name)
     if (
       leaderRecoveryState !== 0 &&
       !isUncleanAllowed(image, topic.name) &&

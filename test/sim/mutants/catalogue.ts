@@ -9,6 +9,7 @@ import { clusterMutants } from './cluster-mutants.ts'
 import { consumerMutants } from './consumer-mutants.ts'
 import { demotionMutants } from './demotion-mutants.ts'
 import { driverMutants } from './driver-mutants.ts'
+import { electionMutants } from './election-mutants.ts'
 import { groupMutants } from './group-mutants.ts'
 import { handlerMutants } from './handler-mutants.ts'
 import { journalMutants } from './journal-mutants.ts'
@@ -41,6 +42,7 @@ export const catalogue: readonly Mutant[] = [
   ...journalMutants,
   ...clusterMutants,
   ...replicationMutants,
+  ...electionMutants,
   ...rackMutants,
   ...demotionMutants,
   ...producerMutants,

@@ -4,6 +4,7 @@ import { nodePlans } from '../cluster/node-plan.ts'
 import { DATA_LOSS_KINDS } from '../fault/fault-event.ts'
 import { planFaults } from '../fault/fault-plan.ts'
 import { planGrayFaults } from '../fault/gray-fault.ts'
+import { planRestores } from '../fault/snapshot-faults.ts'
 import { schemaConfig } from '../schemas/schema-load.ts'
 import { planWorkload, targetsOf } from '../workload/workload-plan.ts'
 import type { Scenario } from './scenario.ts'
@@ -19,7 +20,7 @@ const WARM_UP_MS = 3000
 export function drawScenario(seed: number): Scenario {
   if (seed >= FRESH_SEEDS_FROM && seed < PROTOCOL_SEEDS_FROM && seed % SCHEMAS_ONE_IN === 0)
     return drawSchemaScenario(seed)
-  return withGrayFaults(scenarioOf(seed, swarmConfig(seed)))
+  return withGrayFaults(withRestores(scenarioOf(seed, swarmConfig(seed))))
 }
 
 function withGrayFaults(scenario: Scenario): Scenario {
@@ -27,6 +28,21 @@ function withGrayFaults(scenario: Scenario): Scenario {
   if (config.grayFault === undefined) return scenario
   const gray = planGrayFaults(seededRng(seed).fork('gray-faults'), nodePlans(config), config.chaosMs)
   return { ...scenario, faults: [...faults, ...gray].toSorted((a, b) => a.atMs - b.atMs) }
+}
+
+function withRestores(scenario: Scenario): Scenario {
+  const { seed, config, faults } = scenario
+  if (seed < FRESH_SEEDS_FROM || config.faults.kinds.length === 0) return scenario
+  const brokers = nodePlans(config).filter(({ isBroker }) => isBroker)
+  // The first broker keeps its data, and a restored voter could vote twice.
+  const victims = brokers.slice(1).flatMap(({ name, isController }) => (isController ? [] : [name]))
+  const restores = planRestores(
+    seededRng(seed).fork('restores'),
+    victims,
+    brokers.map(({ name }) => name),
+    config.chaosMs,
+  )
+  return { ...scenario, faults: [...faults, ...restores].toSorted((a, b) => a.atMs - b.atMs) }
 }
 
 export function drawSchemaScenario(seed: number): Scenario {

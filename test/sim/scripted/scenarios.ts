@@ -31,6 +31,7 @@ import { schemaScenarios } from './schema-scenarios.ts'
 import type { ScriptedScenario } from './scripted-cluster.ts'
 import { securityScenarios } from './security-scenarios.ts'
 import { sendfileScenarios } from './sendfile-scenarios.ts'
+import { snapshotScenarios } from './snapshot-scenarios.ts'
 import { throttleScenarios } from './throttle-scenarios.ts'
 import { tieringScenarios } from './tiering-scenarios.ts'
 import { transactionScenarios } from './transaction-scenarios.ts'
@@ -57,6 +58,7 @@ export const scriptedScenarios: readonly ScriptedScenario[] = [
   ...fileScenarios,
   ...sendfileScenarios,
   ...securityScenarios,
+  ...snapshotScenarios,
   ...throttleScenarios,
   ...transactionScenarios,
   ...compactionScenarios,

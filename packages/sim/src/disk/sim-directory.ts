@@ -44,6 +44,14 @@ export class SimDirectory {
     )
   }
 
+  /** A durable copy of the current names, with their content. */
+  copy(): SimDirectory {
+    const copy = new SimDirectory()
+    for (const [name, node] of this.#current) copy.set(name, node.copy())
+    copy.makeDurable(copy.mark())
+    return copy
+  }
+
   mark(): number {
     return this.#settledChanges + this.#unsynced.length
   }

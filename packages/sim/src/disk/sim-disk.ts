@@ -158,6 +158,17 @@ export class SimDisk implements Disk {
     return () => this.#replace(former)
   }
 
+  /** Copies a file or directory atomically. @returns a function that restores it; call it while no process runs */
+  snapshot(path: string): () => void {
+    const saved = this.#node(path)?.copy()
+    return () => {
+      const [parent, name] = this.#parent(path, 'restore')
+      parent.set(name, saved?.copy() ?? null)
+      parent.makeDurable(parent.mark())
+      this.#usedBytes = null
+    }
+  }
+
   #replace(root: SimDirectory): void {
     this.processDied()
     this.#usedBytes = null

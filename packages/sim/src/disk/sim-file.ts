@@ -80,6 +80,14 @@ export class SimFile {
     for (const content of [this.#current, this.#durable]) content.replace(change(content.bytes()))
   }
 
+  /** A durable copy of the current content. */
+  copy(): SimFile {
+    const copy = new SimFile()
+    copy.modifiedMs = this.modifiedMs
+    for (const content of [copy.#current, copy.#durable]) content.replace(this.bytes())
+    return copy
+  }
+
   bytes(): Buffer {
     return Buffer.from(this.#current.bytes())
   }
