@@ -67,8 +67,9 @@ export function renameCluster(path: string, from: string, to: string): void {
     const known = readFileSync(file, 'utf8')
     const renamed = known.replace(`cluster.id=${from}\n`, `cluster.id=${to}\n`)
     if (renamed === known) return
-    // Write a new file and rename it, so that an interruption can't leave half a file.
-    writeFileSync(`${file}.new`, renamed, { flush: true })
+    // Write a new file and rename it, so that an interruption can't leave half a file. The next start adds the new
+    // checksum.
+    writeFileSync(`${file}.new`, renamed.replace(/^#crc32c=.*/, '#'), { flush: true })
     renameSync(`${file}.new`, file)
   } catch (error) {
     throw unwritable(path, reasonOf(error))

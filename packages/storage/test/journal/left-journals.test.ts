@@ -187,7 +187,7 @@ describe('the journal is kept, also over a stop and a start', () => {
     await shard.replay()
     expectLines(shard, 'the flush journal is damaged')
     expect([...shard.expectedEnds.keys()]).toEqual(['a-0', 'b-0'])
-    expect([shard.open('a-0').logEndOffset, shard.open('b-0').logEndOffset]).toEqual([END - 1, END])
+    expect(shard.disk.contentOf(SEGMENT)).toHaveLength((END - 1) * batch().length)
     await expectKept(shard)
   })
 
