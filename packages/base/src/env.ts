@@ -101,6 +101,10 @@ export interface Clock {
   monoMs(): number
   /** Milliseconds since 1970 UTC. It may jump, so never measure a duration with it. */
   wallMs(): number
+  /** A broker's clock has this: the latest wall time that has certainly passed. Use `expiryMs(clock)`. @unpublished */
+  earliestMs?(): number
+  /** A broker's clock has this: the machine's own wall time, while `wallMs` is the cluster's. @unpublished */
+  machineMs?(): number
   /** How long this thread has waited for events so far. Absent where work takes no time, as in a simulation. */
   idleMs?(): number
 }

@@ -11,6 +11,8 @@ const SLICE_MS = 10
 export class RetentionPass {
   readonly #context: ShardContext
   #isPaused = false
+  /** The partition that needs another step, because it is still verifying timestamps. */
+  #unfinished: Partition | null = null
 
   constructor(context: ShardContext) {
     this.#context = context
@@ -21,14 +23,16 @@ export class RetentionPass {
     if (!this.#isPaused) this.#work(partitions)
   }
 
-  #work(partitions: Iterator<Partition>): void {
+  #work(partitions: Iterator<Partition, unknown>): void {
     const { env, deadlines } = this.#context
     const endMs = env.clock.monoMs() + SLICE_MS
     this.#isPaused = false
     do {
-      const next = partitions.next()
+      const next = this.#unfinished === null ? partitions.next() : { done: false as const, value: this.#unfinished }
       if (next.done === true) return
+      this.#unfinished = null
       next.value.applyRetention()
+      if (next.value.log.takeRetentionPause()) this.#unfinished = next.value
     } while (env.clock.monoMs() < endMs)
     this.#isPaused = true
     deadlines.after(SLICE_MS, () => {

@@ -1,6 +1,7 @@
 /** Opens a node's data folder at start: checks its identity, and finds out how the previous process left it. */
 import type { Env } from '@millrace/base'
 import {
+  CLEAN_MARK,
   isIdentityWritten,
   LogDirectory,
   type LogDirectoryOptions,
@@ -22,7 +23,6 @@ export interface NodeFolder {
   readonly isClean: boolean
 }
 
-const CLEAN_MARK = '.kafka_cleanshutdown'
 const NO_BROKER_EPOCH = -1
 const FOLDER_FAILED = 'The disk could not sync the data folder'
 const NOT_CLEAN =
@@ -39,9 +39,10 @@ export async function openNodeFolder(env: Env, config: NodeConfig): Promise<Node
     requireIdentity(known, config)
     makeRoomToStart(env, config)
   }
-  const previousBrokerEpoch = brokerEpochOf(readFile(env.disk, `${path}/${CLEAN_MARK}`))
+  const markedEpoch = brokerEpochOf(readFile(env.disk, `${path}/${CLEAN_MARK}`))
   const onFailed = (reason: string): never => env.host.halt(`${FOLDER_FAILED} (${reason}). ${CHECK_DISK}`)
   const directory = await openLogDirectory({ ...env, logger: env.log, path, onFailed })
+  const previousBrokerEpoch = directory.cleanShutdown ? markedEpoch : NO_BROKER_EPOCH
   const identity = known ?? newIdentity(config, env.entropy)
   if (!isIdentityWritten(env.disk, path, identity)) {
     if (known !== null) env.log.info({ path }, 'rewriting the identity files of the data folder')
@@ -86,7 +87,7 @@ function brokerEpochOf(mark: Buffer | null): number {
     const { brokerEpoch } = JSON.parse(mark.toString('utf8')) as { brokerEpoch?: unknown }
     return typeof brokerEpoch === 'number' ? brokerEpoch : NO_BROKER_EPOCH
   } catch {
-    // An unreadable mark still means a clean shutdown; only the broker epoch is unknown.
+    // A corrupt mark counts as none.
     return NO_BROKER_EPOCH
   }
 }

@@ -8,8 +8,9 @@
  * has copied so far.
  */
 import { NO_TIMESTAMP } from '@millrace/base'
-import type { Offset, TimestampMs } from '@millrace/base'
-import { formatCheckpoint, parseCheckpoint, parseCount } from '../files/checkpoint-file.ts'
+import type { Disk, Offset, TimestampMs } from '@millrace/base'
+import { COMPACTION_CHECKPOINT } from '../files/file-name.ts'
+import { COPY_SUFFIX, formatMirrored, type MirroredFormat, readMirrored } from '../files/mirrored-checkpoint.ts'
 
 /** Plain data, so that a recovery in another thread can return it. */
 export interface CompactionRecord {
@@ -18,6 +19,8 @@ export interface CompactionRecord {
   readonly droppedTombstonesEnd: Offset
   /** The time at which the first tombstone of the cleaned part may be dropped; `NO_TIMESTAMP` if it has none. */
   readonly nextHorizon: TimestampMs
+  /** Describes the files that the record was read from. Unless both are intact, the next flush replaces them. */
+  readonly files?: { readonly sequence: number; readonly areIntact: boolean }
 }
 
 export const NEVER_COMPACTED: CompactionRecord = {
@@ -30,24 +33,29 @@ const COMPACTED_AT = 'compacted-at-ms'
 const NEXT_HORIZON = 'next-delete-horizon-ms'
 const DROPPED_TOMBSTONES_END = 'dropped-tombstones-end-offset'
 
-/** @returns null when the file is damaged */
-export function parseCompactionRecord(bytes: Buffer): CompactionRecord | null {
-  const entries = parseCheckpoint(bytes, 2)
-  if (entries === null) return null
-  const numbers = new Map(entries.map(([name, value]) => [name!, parseCount(value!)]))
-  const droppedTombstonesEnd = numbers.get(DROPPED_TOMBSTONES_END)
-  if (droppedTombstonesEnd === undefined || droppedTombstonesEnd === null) return null
-  const compactedAt = (numbers.get(COMPACTED_AT) ?? NO_TIMESTAMP) as TimestampMs
-  const nextHorizon = (numbers.get(NEXT_HORIZON) ?? NO_TIMESTAMP) as TimestampMs
-  return { compactedAt, nextHorizon, droppedTombstonesEnd: droppedTombstonesEnd as Offset }
+const FORMAT: MirroredFormat = { fieldCount: 2, isEntryKept: false }
+
+export const COMPACTION_FILES: readonly string[] = [COMPACTION_CHECKPOINT, COMPACTION_CHECKPOINT + COPY_SUFFIX]
+
+/** A log without an intact file counts as never compacted. @throws DiskError */
+export function readCompactionRecord(disk: Disk, directory: string): CompactionRecord {
+  const { entries, sequence, isVerified, badPaths } = readMirrored(disk, `${directory}/${COMPACTION_CHECKPOINT}`, FORMAT)
+  const numbers = new Map(entries?.map(([name, value]) => [name!, Number(value)]))
+  return {
+    compactedAt: (numbers.get(COMPACTED_AT) ?? NO_TIMESTAMP) as TimestampMs,
+    nextHorizon: (numbers.get(NEXT_HORIZON) ?? NO_TIMESTAMP) as TimestampMs,
+    droppedTombstonesEnd: (numbers.get(DROPPED_TOMBSTONES_END) ?? 0) as Offset,
+    files: { sequence, areIntact: isVerified && badPaths.length === 0 },
+  }
 }
 
 export class CompactionHistory {
   #record: CompactionRecord
-  #version = 0
+  #version: number
 
   constructor(record: CompactionRecord) {
     this.#record = record
+    this.#version = record.files?.areIntact === false ? 1 : 0
   }
 
   get compactedAt(): TimestampMs {
@@ -62,7 +70,7 @@ export class CompactionHistory {
     return this.#record.nextHorizon
   }
 
-  /** Rises with every change. Version 0 is the state that was read from the file. */
+  /** Rises with every change. Version 0 is the state that both files have. */
   get version(): number {
     return this.#version
   }
@@ -72,7 +80,7 @@ export class CompactionHistory {
     const entries: [string, number][] = [[DROPPED_TOMBSTONES_END, droppedTombstonesEnd]]
     if (compactedAt >= 0) entries.push([COMPACTED_AT, compactedAt])
     if (nextHorizon >= 0) entries.push([NEXT_HORIZON, nextHorizon])
-    return formatCheckpoint(entries)
+    return formatMirrored(entries, FORMAT, (this.#record.files?.sequence ?? 0) + this.#version)
   }
 
   onCompacted(compactedAt: TimestampMs, nextHorizon: TimestampMs): void {

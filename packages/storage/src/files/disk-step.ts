@@ -62,3 +62,17 @@ export function orClose<T>(opened: { close(): void }, step: () => T): T {
     throw error
   }
 }
+
+/** Starts all steps. When the last has ended, `done` gets the first error. It always runs later, even with no steps. */
+export function runAll(starts: readonly ((done: DiskDone) => void)[], done: DiskDone): void {
+  if (starts.length === 0) return queueMicrotask(() => done(null))
+  let outstanding = starts.length
+  let failure: Parameters<DiskDone>[0] = null
+  for (const start of starts) {
+    start((error) => {
+      failure ??= error
+      outstanding--
+      if (outstanding === 0) done(failure)
+    })
+  }
+}

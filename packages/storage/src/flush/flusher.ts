@@ -14,9 +14,9 @@ import type { Disk, DiskError, Offset, Uuid } from '@millrace/base'
 import { diskErrorOf, step, StepOutcome } from '../files/disk-step.ts'
 import type { DiskDone } from '../files/disk-step.ts'
 import { syncDirectory } from './failed-sync.ts'
-import type { CompactionHistory } from '../compaction/compaction-history.ts'
+import { COMPACTION_FILES, type CompactionHistory } from '../compaction/compaction-history.ts'
 import { writeEpochChecksum } from '../files/epoch-checksum.ts'
-import { COMPACTION_CHECKPOINT, LEADER_EPOCH_CHECKPOINT } from '../files/file-name.ts'
+import { LEADER_EPOCH_CHECKPOINT } from '../files/file-name.ts'
 import type { LeaderEpochCache } from '../files/leader-epoch-cache.ts'
 import { isOutOfFiles, isOutOfSpace } from '../files/out-of-space.ts'
 import type { Journal } from '../journal/journal.ts'
@@ -101,7 +101,7 @@ export class Flusher {
 
   constructor(options: FlusherOptions) {
     this.#options = options
-    this.#temporaryPaths = [LEADER_EPOCH_CHECKPOINT, COMPACTION_CHECKPOINT].map(
+    this.#temporaryPaths = [LEADER_EPOCH_CHECKPOINT, ...COMPACTION_FILES].map(
       (name) => `${options.directory}/${name}${TEMPORARY_SUFFIX}`,
     )
     this.#recoveryPoint = options.recoveryPoint
@@ -385,9 +385,8 @@ export class Flusher {
       )
     }
     if (compactions.version !== this.#savedCompactionsVersion) {
-      steps.push((done) =>
-        replaceFile(disk, directory, COMPACTION_CHECKPOINT, compactions.format(), done, obstacle),
-      )
+      for (const name of COMPACTION_FILES)
+        steps.push((done) => replaceFile(disk, directory, name, compactions.format(), done, obstacle))
     }
     // If there is nothing to sync, sync the active segment anyway. The callback then runs later, never inside
     // `request`.

@@ -11,12 +11,14 @@
  */
 import { assert, queueMicrotask } from '@millrace/base'
 import type { Clock, Disk, DiskError, Logger, Offset, Uuid } from '@millrace/base'
+import { CLEAN_MARK, formatCleanMark, isCleanMarkValid } from './clean-mark.ts'
 import { DeletedFolders } from './deleted-folders.ts'
-import { diskErrorOf, step } from '../files/disk-step.ts'
+import { diskErrorOf, runAll, step } from '../files/disk-step.ts'
 import type { DiskDone } from '../files/disk-step.ts'
 import { failedSyncs, removeSyncFailedMark, syncDirectory } from '../flush/failed-sync.ts'
 import { parentOf, parsePartitionFolderName, partitionFolderName } from '../files/file-name.ts'
 import type { TopicPartition } from '../files/file-name.ts'
+import { isOutOfSpace } from '../files/out-of-space.ts'
 import type { LogConfig } from '../log/log-config.ts'
 import { Log } from '../log/log.ts'
 import type { LogCheckpoints } from '../log/log-options.ts'
@@ -77,7 +79,6 @@ export interface PartitionOffsets {
 
 type Opened = (error: Error | null, directory: LogDirectory | null) => void
 
-const CLEAN_MARK = '.kafka_cleanshutdown'
 /** `#renew` overwrites the clean mark with this before it removes the mark. A mark with this content doesn't count. */
 const UNCLEAN = Buffer.from('unclean')
 /** The topic of the quorum's log. It is left out of the checkpoints, because that log stores its own recovery point. */
@@ -114,7 +115,10 @@ export class LogDirectory implements LogCheckpoints {
     this.#cleanedEndOffsets = OffsetCheckpoint.open(disk, path, 'cleaner-offset-checkpoint')
     this.#topicIds = new TopicIds(disk, path)
     const cleanMark = readFile(disk, `${path}/${CLEAN_MARK}`)
-    this.#wasClean = cleanMark !== null && !cleanMark.equals(UNCLEAN)
+    this.#wasClean = cleanMark !== null && isCleanMarkValid(cleanMark, this.#recoveryPoints.foundSequence)
+    const paths = this.#offsetCheckpoints.flatMap(({ badPaths }) => badPaths)
+    if (paths.length > 0)
+      options.logger.warn({ paths }, 'checkpoint files are corrupt, stale or missing: their intact copies are used')
     this.#deletedFolders = new DeletedFolders(disk)
     this.#deletedFolders.removeLeftovers(path)
   }
@@ -139,7 +143,9 @@ export class LogDirectory implements LogCheckpoints {
       }
       if (failedSyncs(disk, path) > 0) return directory.#renew(syncNames)
       directory.#removeCleanMark()
-      syncNames(null)
+      if (!directory.#wasClean) return syncNames(null)
+      // This outdates the mark, should it ever come back. On a full disk the node must still start, and a later save does it.
+      directory.#recoveryPoints.save((error) => syncNames(error !== null && isOutOfSpace(error) ? null : error))
     } catch (error) {
       queueMicrotask(() => done(error as Error, null))
     }
@@ -405,28 +411,30 @@ export class LogDirectory implements LogCheckpoints {
       this.checkpoint((checkpointError) => {
         const error = closeError ?? checkpointError
         if (error !== null) return done(error)
-        const mark = Buffer.from(JSON.stringify({ version: 0, brokerEpoch }))
+        const mark = formatCleanMark(brokerEpoch, this.#recoveryPoints.sequence)
         replaceFile(this.#disk, this.path, CLEAN_MARK, mark, this.#watched(done))
       })
     })
   }
 
   get #checkpoints(): readonly (OffsetCheckpoint | TopicIds)[] {
+    return [...this.#offsetCheckpoints, this.#topicIds]
+  }
+
+  get #offsetCheckpoints(): readonly OffsetCheckpoint[] {
     return [
       this.#recoveryPoints,
       this.#logStartOffsets,
       this.#highWatermarks,
       this.#owedEndOffsets,
       this.#cleanedEndOffsets,
-      this.#topicIds,
     ]
   }
 
   #saveAll(done: DiskDone): void {
     const isNeeded = (checkpoint: OffsetCheckpoint | TopicIds): boolean =>
-      checkpoint === this.#topicIds
-        ? this.#topicIds.hasUnsaved
-        : checkpoint !== this.#cleanedEndOffsets || this.#cleanedEndOffsets.isInUse
+      checkpoint === this.#recoveryPoints ||
+      (checkpoint.hasUnsaved && (checkpoint !== this.#cleanedEndOffsets || this.#cleanedEndOffsets.isInUse))
     const changed = this.#checkpoints.filter(isNeeded)
     runAll(
       changed.map((checkpoint) => (saved: DiskDone) => checkpoint.save(saved)),
@@ -468,18 +476,4 @@ function makeFolder(disk: Disk, path: string): string[] {
   }
   disk.mkdir(path)
   return unsynced
-}
-
-/** Starts all steps. When the last has ended, `done` gets the first error. It always runs later, even with no steps. */
-function runAll(starts: readonly ((done: DiskDone) => void)[], done: DiskDone): void {
-  if (starts.length === 0) return queueMicrotask(() => done(null))
-  let outstanding = starts.length
-  let failure: Parameters<DiskDone>[0] = null
-  for (const start of starts) {
-    start((error) => {
-      failure ??= error
-      outstanding--
-      if (outstanding === 0) done(failure)
-    })
-  }
 }

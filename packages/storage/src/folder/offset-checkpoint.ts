@@ -1,39 +1,55 @@
 /**
- * One file of offsets by partition at the top of the data folder, in Kafka's format.
+ * Offsets by partition at the top of the data folder, in Kafka's format, with a checksum and a copy
+ * (`mirrored-checkpoint.ts`).
  *
  * Owns: the entries. Must not know: what the offsets mean.
  */
 import type { Disk, Offset } from '@millrace/base'
-import { formatCheckpoint, parseCheckpoint, parseCount } from '../files/checkpoint-file.ts'
 import { DamagedFileError } from '../files/damaged-file.ts'
-import type { DiskDone } from '../files/disk-step.ts'
+import { type DiskDone, diskErrorOf, runAll } from '../files/disk-step.ts'
 import type { TopicPartition } from '../files/file-name.ts'
+import { COPY_SUFFIX, formatMirrored, type MirroredFormat, readMirrored } from '../files/mirrored-checkpoint.ts'
 import { readFile } from '../files/transfer.ts'
 import { ReplacedFile } from './replaced-file.ts'
 
+const FORMAT: MirroredFormat = { fieldCount: 3, isEntryKept: true }
+const ADVICE =
+  'Restore it, or delete it. Its copy is unusable too. Without them every log is scanned, and damage is cut off like a torn tail.'
+
 export class OffsetCheckpoint {
+  /** The file that was corrupt, stale or missing at the start, if there was one. The first save replaces it. */
+  readonly badPaths: readonly string[]
+  /** The sequence number at the start; null if this release had not written the file. */
+  readonly foundSequence: number | null
   readonly #entries = new Map<string, Offset>()
-  readonly #file: ReplacedFile
-  #isInUse = false
+  readonly #disk: Disk
+  readonly #path: string
+  readonly #original: ReplacedFile
+  readonly #copy: ReplacedFile
+  #sequence: number
+  /** What this process has last made durable in both files. */
+  #saved: { readonly sequence: number; readonly content: Buffer } | null = null
+  #formatted: Buffer | null = null
+  #isInUse: boolean
 
   private constructor(disk: Disk, directory: string, name: string) {
-    this.#file = new ReplacedFile(disk, directory, name, () =>
-      formatCheckpoint([...this.#entries].map(([key, offset]) => [key, offset])),
-    )
+    this.#disk = disk
+    this.#path = `${directory}/${name}`
+    const { entries, sequence, isVerified, badPaths } = readMirrored(disk, this.#path, FORMAT)
+    if (entries === null && badPaths.length > 0) throw new DamagedFileError(badPaths[0]!, ADVICE)
+    for (const [topic, partition, offset] of entries ?? [])
+      this.#entries.set(`${topic} ${partition}`, Number(offset) as Offset)
+    this.badPaths = badPaths
+    this.foundSequence = isVerified ? sequence : null
+    this.#sequence = sequence + 1
+    this.#isInUse = entries !== null
+    this.#original = new ReplacedFile(disk, directory, name, () => this.#content())
+    this.#copy = new ReplacedFile(disk, directory, name + COPY_SUFFIX, () => this.#content())
   }
 
-  /** A missing file has no entries. @throws DamagedFileError; DiskError */
+  /** Without files there are no entries. @throws DamagedFileError if no file is intact; DiskError */
   static open(disk: Disk, directory: string, name: string): OffsetCheckpoint {
-    const checkpoint = new OffsetCheckpoint(disk, directory, name)
-    const bytes = readFile(disk, `${directory}/${name}`)
-    if (bytes === null) return checkpoint
-    const lines = parseCheckpoint(bytes, 3) ?? damaged(`${directory}/${name}`)
-    for (const [topic, partition, offsetText] of lines) {
-      const offset = parseCount(offsetText!) ?? damaged(`${directory}/${name}`)
-      checkpoint.#entries.set(`${topic} ${partition}`, offset as Offset)
-    }
-    checkpoint.#isInUse = true
-    return checkpoint
+    return new OffsetCheckpoint(disk, directory, name)
   }
 
   /** False if there is no file and nothing to write to one. */
@@ -41,28 +57,56 @@ export class OffsetCheckpoint {
     return this.#isInUse
   }
 
+  /** Rises with each start and each change. */
+  get sequence(): number {
+    return this.#sequence
+  }
+
+  /** Whether an entry has changed since the last save, or a file no longer has what was saved. */
+  get hasUnsaved(): boolean {
+    const saved = this.#saved
+    if (saved?.sequence !== this.#sequence) return true
+    const isIntact = (path: string): boolean => readFile(this.#disk, path)?.equals(saved.content) === true
+    let areIntact = false
+    const error = diskErrorOf(() => (areIntact = isIntact(this.#path) && isIntact(this.#path + COPY_SUFFIX)))
+    return error !== null || !areIntact
+  }
+
   get({ topic, partition }: TopicPartition): Offset | undefined {
     return this.#entries.get(`${topic} ${partition}`)
   }
 
   set({ topic, partition }: TopicPartition, offset: Offset): void {
+    const key = `${topic} ${partition}`
+    if (this.#entries.get(key) === offset) return
     this.#isInUse = true
-    this.#entries.set(`${topic} ${partition}`, offset)
+    this.#entries.set(key, offset)
+    this.#onChanged()
   }
 
   delete({ topic, partition }: TopicPartition): void {
-    this.#entries.delete(`${topic} ${partition}`)
+    if (this.#entries.delete(`${topic} ${partition}`)) this.#onChanged()
   }
 
-  /** @param done runs later, when all entries set before this call are durable, or with an error */
+  /** @param done runs later, when all entries set before this call are durable in both files, or with an error */
   save(done: DiskDone): void {
-    this.#file.save(done)
+    const sequence = this.#sequence
+    const onSaved: DiskDone = (error) => {
+      if (error === null && sequence === this.#sequence) this.#saved = { sequence, content: this.#content() }
+      done(error)
+    }
+    if (this.foundSequence !== null || this.#saved !== null)
+      return runAll([(saved) => this.#original.save(saved), (saved) => this.#copy.save(saved)], onSaved)
+    // The original must get its checksum first. Otherwise, after a crash and a rollback, the copy would pass for the newer file.
+    this.#original.save((error) => (error === null ? this.#copy.save(onSaved) : done(error)))
   }
-}
 
-function damaged(path: string): never {
-  throw new DamagedFileError(
-    path,
-    'Restore it, or delete it. Without it every log is scanned, and damage is cut off like a torn tail.',
-  )
+  #onChanged(): void {
+    this.#sequence++
+    this.#formatted = null
+  }
+
+  #content(): Buffer {
+    return (this.#formatted ??= formatMirrored([...this.#entries], FORMAT, this.#sequence))
+  }
 }

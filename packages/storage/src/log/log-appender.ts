@@ -264,6 +264,7 @@ export class LogAppender {
     const { active } = this.#segments
     this.#options.recentBatches.add(this.#view.baseOffset, active.sizeBytes)
     active.add(this.#view, indexIntervalBytes)
+    if (active.maxTimestamp < 0) active.appendedAtMs = this.#options.clock.wallMs()
     this.#options.producers.onStaged(this.#view)
   }
 

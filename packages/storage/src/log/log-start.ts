@@ -10,13 +10,15 @@ import type { LogCompaction } from '../compaction/log-compaction.ts'
 import type { DiskDone } from '../files/disk-step.ts'
 import type { Segment } from '../segment/segment.ts'
 import type { LogParts } from './log-parts.ts'
-import { deletableSegments, reportRemoval, type Retention, type RetentionLimits } from './retention.ts'
+import { deletableSegments, reportRemoval, type Retention, type RetentionRule } from './retention.ts'
+import { TimestampVerifier } from './timestamp-verifier.ts'
 
 export interface LogStartOptions extends LogParts {
   readonly compaction: Pick<LogCompaction, 'isSwapping'>
 }
 
 export class LogStart {
+  readonly timestamps: TimestampVerifier
   #offset: Offset
   readonly #parts: LogStartOptions
   /** The flushes that must end before the start is saved, and the callers that wait for them. */
@@ -25,6 +27,7 @@ export class LogStart {
 
   constructor(parts: LogStartOptions, offset: Offset) {
     this.#parts = parts
+    this.timestamps = new TimestampVerifier(parts.options.disk, parts.segments.active.endOffset)
     this.#offset = offset
   }
 
@@ -65,8 +68,7 @@ export class LogStart {
     producers.expire()
     // On a slow disk, ever new drops would put the save off for ever.
     if (!this.maySave) return 0
-    const limits = this.#limits(nowWallMs, highWatermark, rule)
-    const rules = deletableSegments(segments.all, limits)
+    const rules = this.#deletable(nowWallMs, highWatermark, rule)
     if (rules.length === segments.all.length && !appender.rollIfThereIsSpace()) rules.pop()
     const count = rules.length
     if (count === 0 && dropped.waiting.length === 0) return 0
@@ -80,13 +82,20 @@ export class LogStart {
   /** See `Log.retainedStart`. */
   retained(nowWallMs: number, highWatermark: Offset, rule?: Retention): Offset {
     const { segments } = this.#parts
-    const limits = this.#limits(nowWallMs, highWatermark, rule)
-    return segments.all[deletableSegments(segments.all, limits).length - 1]?.endOffset ?? this.#offset
+    return segments.all[this.#deletable(nowWallMs, highWatermark, rule).length - 1]?.endOffset ?? this.#offset
   }
 
-  #limits(nowWallMs: number, highWatermark: Offset, rule?: Retention): RetentionLimits {
-    const config = { ...this.#parts.config(), ...rule }
-    return { config, nowWallMs, highWatermark, logStartOffset: this.#offset, isLocal: rule !== undefined }
+  #deletable(nowWallMs: number, highWatermark: Offset, rule?: Retention): RetentionRule[] {
+    const { segments, options, config } = this.#parts
+    const limits = {
+      config: { ...config(), ...rule },
+      nowWallMs,
+      highWatermark,
+      logStartOffset: this.#offset,
+      isLocal: rule !== undefined,
+      machineBehindMs: Math.max(0, nowWallMs - (options.clock.machineMs?.() ?? nowWallMs)),
+    }
+    return deletableSegments(segments.all, limits, (segment) => this.timestamps.youngestMs(segment))
   }
 
   /** Removes the first `count` segments. Their files are deleted once the new start is durable. */

@@ -443,6 +443,11 @@ export class Log {
     return this.#start.applyRetention(nowWallMs, highWatermark, rule)
   }
 
+  /** Whether `applyRetention` has paused in a long read since the last call, and should be called again. */
+  takeRetentionPause(): boolean {
+    return this.#start.timestamps.takePause()
+  }
+
   /** False while the snapshot at a new start is being flushed. A checkpoint must then keep the old start. */
   get maySaveStart(): boolean {
     return this.#start.maySave

@@ -18,6 +18,8 @@ export interface RetentionLimits {
   readonly logStartOffset: Offset
   /** The records only leave the disk, and stay in a bucket. A timestamp in the future then holds nothing up. */
   readonly isLocal?: boolean
+  /** How far the clock that dates the files is behind the cluster's time. Default 0. */
+  readonly machineBehindMs?: number
 }
 
 export type Retention = Pick<LogConfig, 'retentionMs' | 'retentionBytes'>
@@ -30,20 +32,25 @@ export type RetentionRule = 'retention.ms' | 'retention.bytes' | 'log start offs
  * log start offset, is entirely older than `retention.ms`, or exceeds `retention.bytes`. Segments above the high
  * watermark stay. An active segment with records is deletable too, if they have all expired or if `retention.bytes` is
  * 0.
+ * @param verifiedMs gives the verified time of the youngest record, for a segment that seems to have expired
  */
-export function deletableSegments(
-  segments: readonly RetainedSegment[],
+export function deletableSegments<Kept extends RetainedSegment>(
+  segments: readonly Kept[],
   limits: RetentionLimits,
+  verifiedMs: (segment: Kept) => number = ({ maxTimestamp }) => maxTimestamp,
 ): RetentionRule[] {
   const { config, highWatermark } = limits
   let excessBytes = config.retentionBytes < 0 ? 0 : totalBytes(segments) - config.retentionBytes
+  const hasExpired = (segment: Kept): boolean =>
+    isExpired(segment, limits) &&
+    (limits.isLocal === true || isExpiredAt(verifiedMs(segment), limits))
   const rules: RetentionRule[] = []
   for (const segment of segments) {
     const isActive = rules.length === segments.length - 1
     if (segment.endOffset > highWatermark || (isActive && segment.sizeBytes === 0)) break
     const isExcess = deletes(config) && config.retentionBytes >= 0 && excessBytes >= segment.sizeBytes
     if (isBelowStart(segment, limits, isActive)) rules.push('log start offset')
-    else if (isExpired(segment, limits) || isEmptiedBeforeExpired(segments, rules.length, limits))
+    else if (hasExpired(segment) || isEmptiedBeforeExpired(segments, rules.length, limits))
       rules.push('retention.ms')
     else if (isExcess) rules.push('retention.bytes')
     else break
@@ -85,10 +92,14 @@ function isBelowStart(
   return !isActive && segment.endOffset <= logStartOffset
 }
 
-function isExpired(segment: RetainedSegment, { config, nowWallMs, isLocal }: RetentionLimits): boolean {
+function isExpired(segment: RetainedSegment, limits: RetentionLimits): boolean {
+  const { config, nowWallMs, isLocal, machineBehindMs = 0 } = limits
   if (!deletes(config) || config.retentionMs < 0) return false
   const isDated = segment.maxTimestamp >= 0 && !(isLocal === true && segment.maxTimestamp > nowWallMs)
-  const youngestMs = isDated ? segment.maxTimestamp : segment.modifiedMs()
+  return isExpiredAt(isDated ? segment.maxTimestamp : segment.modifiedMs() + machineBehindMs, limits)
+}
+
+function isExpiredAt(youngestMs: number, { config, nowWallMs }: RetentionLimits): boolean {
   return nowWallMs - youngestMs > config.retentionMs
 }
 

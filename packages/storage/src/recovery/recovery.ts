@@ -13,13 +13,12 @@
 import { assert, BufferPool } from '@millrace/base'
 import type { Disk, Logger, Offset } from '@millrace/base'
 import type { RecordBatchView } from '@millrace/record'
-import { NEVER_COMPACTED, parseCompactionRecord } from '../compaction/compaction-history.ts'
+import { COMPACTION_FILES, NEVER_COMPACTED, readCompactionRecord } from '../compaction/compaction-history.ts'
 import type { CompactionRecord } from '../compaction/compaction-history.ts'
 import { REPAIR_ADVICE } from '../files/corruption.ts'
 import type { Corruption } from '../files/corruption.ts'
 import { diskErrorOf } from '../files/disk-step.ts'
 import {
-  COMPACTION_CHECKPOINT,
   FileSuffix,
   INDEX_SUFFIXES,
   LEADER_EPOCH_CHECKPOINT,
@@ -262,11 +261,9 @@ class Recovery {
     }
   }
 
-  /** A missing or damaged file counts as never compacted. */
   #readCompactions(): CompactionRecord {
-    if (!this.#found.names.has(COMPACTION_CHECKPOINT)) return NEVER_COMPACTED
-    const bytes = readFile(this.#disk, `${this.#input.directory}/${COMPACTION_CHECKPOINT}`)
-    return (bytes === null ? null : parseCompactionRecord(bytes)) ?? NEVER_COMPACTED
+    if (!COMPACTION_FILES.some((name) => this.#found.names.has(name))) return NEVER_COMPACTED
+    return readCompactionRecord(this.#disk, this.#input.directory)
   }
 
   /**

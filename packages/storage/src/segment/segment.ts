@@ -54,6 +54,8 @@ export class Segment {
   maxTimestamp: TimestampMs = NO_TIMESTAMP
   maxTimestampOffset: Offset
   bytesSinceIndexEntry = 0
+  /** When this process last appended, if the segment has no timestamps. The file may be dated by a wrong clock. */
+  appendedAtMs = -Infinity
   /**
    * The bytes from here on were appended as follower, and `FollowerPages` has not listed them yet. Null if the segment's
    * pages should stay in the cache.
@@ -142,7 +144,7 @@ export class Segment {
   }
 
   modifiedMs(): number {
-    return this.#disk.modifiedMs(this.file)
+    return Math.max(this.appendedAtMs, this.#disk.modifiedMs(this.file))
   }
 
   get state(): SegmentState {

@@ -1,0 +1,93 @@
+/**
+ * A checkpoint that survives corruption of one file. It is written twice, as `NAME` and `NAME.copy`. Each file has an extra
+ * entry with a sequence number and a checksum, and the reader takes the newest intact one.
+ *
+ * Earlier releases take that entry for an ordinary one, and know no copy. When they rewrite the file, they drop either the
+ * entry or the leading zeros of its checksum. Such a file is newer than its copy.
+ *
+ * Must not know: what the entries mean, when the files are written.
+ */
+import { crc32c, type Disk, DiskError } from '@millrace/base'
+import { formatCheckpoint, parseCheckpoint, parseCount } from './checkpoint-file.ts'
+import { readFile } from './transfer.ts'
+
+type Entries = readonly (readonly (string | number)[])[]
+
+export interface MirroredFormat {
+  /** An entry has a name, and then numbers. */
+  readonly fieldCount: number
+  /** Whether earlier releases keep the checksum's entry. If they do, a file without it is older than any copy. */
+  readonly isEntryKept: boolean
+}
+
+export interface MirroredCheckpoint {
+  /** Null if neither file is usable. */
+  readonly entries: readonly (readonly string[])[] | null
+  /** The highest sequence number in the files; 0 if they have none. Changed entries must get a higher one. */
+  readonly sequence: number
+  /** False if an earlier release wrote the entries, so that they have no checksum. */
+  readonly isVerified: boolean
+  /** The files that are corrupt, or lack what the other file has. */
+  readonly badPaths: readonly string[]
+}
+
+type Version = Omit<MirroredCheckpoint, 'badPaths'>
+
+export const COPY_SUFFIX = '.copy'
+/** No topic can have this name. */
+const CHECKSUM_NAME = /^#checksum-(\d{1,15})$/
+const CHECKSUM_DIGITS = 16
+const ENTRY_NAME = /^[\w.-]+$/
+const CORRUPT: Version = { entries: null, sequence: 0, isVerified: false }
+
+export function formatMirrored(entries: Entries, { fieldCount }: MirroredFormat, sequence: number): Buffer {
+  const key = [`#checksum-${sequence}`, ...Array.from({ length: fieldCount - 2 }, () => 0)]
+  const checksum = crc32c(formatCheckpoint([...entries, key]))
+  return formatCheckpoint([...entries, [...key, String(checksum).padStart(CHECKSUM_DIGITS, '0')]])
+}
+
+/** @throws DiskError, except for an I/O error in only one of two files */
+export function readMirrored(disk: Disk, path: string, format: MirroredFormat): MirroredCheckpoint {
+  const paths = [path, path + COPY_SUFFIX]
+  const contents = paths.map((each) => readOrError(disk, each))
+  const versions = contents.map((bytes) =>
+    bytes === null ? null : bytes instanceof DiskError ? CORRUPT : parse(bytes, format),
+  )
+  const newest = newerOf(versions[0] ?? CORRUPT, versions[1] ?? CORRUPT, format)
+  const error = contents.find((content) => content instanceof DiskError)
+  if (newest.entries === null && error !== undefined) throw error
+  const isBad = (version: Version | null | undefined): boolean =>
+    newest.isVerified ? version?.sequence !== newest.sequence : version === CORRUPT
+  const sequence = Math.max(...versions.map((version) => version?.sequence ?? 0))
+  return { ...newest, sequence, badPaths: paths.filter((_, index) => isBad(versions[index])) }
+}
+
+function newerOf(original: Version, copy: Version, { isEntryKept }: MirroredFormat): Version {
+  if (!copy.isVerified) return original
+  if (original.entries === null) return copy
+  const isRewritten = !original.isVerified && (original.sequence > 0 || !isEntryKept)
+  return isRewritten || original.sequence >= copy.sequence ? original : copy
+}
+
+function readOrError(disk: Disk, path: string): Buffer | DiskError | null {
+  try {
+    return readFile(disk, path)
+  } catch (error) {
+    // A bad sector is corruption like any other.
+    if (error instanceof DiskError && error.code === 'EIO') return error
+    throw error
+  }
+}
+
+function parse(bytes: Buffer, format: MirroredFormat): Version {
+  const lines = parseCheckpoint(bytes, format.fieldCount)
+  if (lines === null || lines.some(([, ...numbers]) => numbers.some((text) => parseCount(text) === null)))
+    return CORRUPT
+  const checksum = lines.find(([name]) => CHECKSUM_NAME.test(name!))
+  const entries = lines.filter((line) => line !== checksum)
+  if (!entries.every(([name]) => ENTRY_NAME.test(name!))) return CORRUPT
+  if (checksum === undefined) return { entries, sequence: 0, isVerified: false }
+  const sequence = Number(CHECKSUM_NAME.exec(checksum[0]!)![1])
+  if (checksum.at(-1)!.length < CHECKSUM_DIGITS) return { entries, sequence, isVerified: false }
+  return bytes.equals(formatMirrored(entries, format, sequence)) ? { entries, sequence, isVerified: true } : CORRUPT
+}
