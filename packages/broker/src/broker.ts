@@ -1,5 +1,5 @@
 /** A broker: the part of a process that serves partitions. */
-import type { Endpoint, Env } from '@millrace/base'
+import type { Endpoint, Env, NodeId } from '@millrace/base'
 import type { RequestOf, ResponseInputOf } from '@millrace/protocol'
 import type { TransitionClient } from '@millrace/net'
 import type { BrokerConfig } from './config.ts'
@@ -19,6 +19,8 @@ export interface Broker {
   readonly health: BrokerHealth | null
   /** Metrics by shard number; empty while no shard is serving. */
   metrics(): Promise<ReadonlyMap<number, ShardMetrics>>
+  /** How far each node's clock is ahead of the cluster's time. */
+  clockSkewsMs(): ReadonlyMap<NodeId, number>
   /** The clients that only `security.transition` let in, once for each shard that saw them. */
   transitionClients(): Promise<readonly TransitionClient[]>
   /** Asks this broker without a connection, which a single secured node may be unable to open. Null unless it serves. */
@@ -53,6 +55,7 @@ export function createBroker(env: Env, config: BrokerConfig, connections: Broker
     async metrics() {
       return supervisor === null ? new Map<number, ShardMetrics>() : await supervisor.metrics()
     },
+    clockSkewsMs: () => supervisor?.clocks.skewsMs() ?? new Map<NodeId, number>(),
     async transitionClients() {
       return (await supervisor?.transitionClients()) ?? []
     },

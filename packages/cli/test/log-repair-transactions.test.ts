@@ -66,7 +66,7 @@ function mixed(stateMoment: string, dataMoment: string): string {
   const folder = join(root, `copy-${copies++}`)
   cpSync(live, folder, { recursive: true })
   for (const name of ['recovery-point-offset-checkpoint', 'replication-offset-checkpoint'])
-    rmSync(join(folder, name))
+    for (const suffix of ['', '.copy']) rmSync(join(folder, name + suffix))
   for (const name of [STATE, ...DATA]) {
     rmSync(join(folder, name), { recursive: true })
     cpSync(join(root, name === STATE ? stateMoment : dataMoment, name), join(folder, name), {

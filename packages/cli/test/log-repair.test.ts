@@ -59,7 +59,9 @@ async function readOrders(bootstrap: string): Promise<string[]> {
 function mixed(...paths: string[]): string {
   const folder = join(root, `copy-${copies++}`)
   cpSync(late, folder, { recursive: true })
-  for (const path of paths) {
+  for (const path of paths.flatMap((each) =>
+    each.endsWith('-offset-checkpoint') ? [each, `${each}.copy`] : each,
+  )) {
     rmSync(join(folder, path), { recursive: true })
     cpSync(join(early, path), join(folder, path), { recursive: true })
   }
@@ -166,6 +168,7 @@ test('a log stays as it is if the metadata does not say whether it has other rep
 
 test('a damaged checkpoint names its own remedy, and not the command that stops at it too', async () => {
   const folder = mixed()
+  rmSync(join(folder, 'recovery-point-offset-checkpoint.copy'))
   writeFileSync(join(folder, 'recovery-point-offset-checkpoint'), Buffer.alloc(50))
   await expect(start(folder)).rejects.toMatchObject({ hint: expect.not.stringContaining('log repair') })
   const { code, stderr } = await callCli(['log', 'repair', folder])
@@ -176,6 +179,7 @@ test('a damaged checkpoint names its own remedy, and not the command that stops 
 test('log verify refuses a damaged checkpoint of the metadata log, which stops the start', async () => {
   const folder = mixed()
   const checkpoint = join(folder, '__cluster_metadata-0', 'recovery-point-offset-checkpoint')
+  rmSync(`${checkpoint}.copy`)
   writeFileSync(checkpoint, Buffer.alloc(50))
   await expect(start(folder)).rejects.toThrow(`${checkpoint} is damaged`)
   const { code, stdout } = await callCli(['log', 'verify', folder])

@@ -12,8 +12,10 @@ import type { GroupRequest, MarkerRequest, Requester, TopicsView } from './messa
 export interface Now {
   /** Never goes back: for sessions, time-outs and deadlines. */
   readonly monoMs: number
-  /** May jump: for commit timestamps and expiry. */
+  /** May jump: for timestamps. */
   readonly wallMs: number
+  /** For expiry. It lies before `wallMs` while the time is in doubt. Default: `wallMs`. */
+  readonly expiryMs?: number
 }
 
 export interface LoadedRecord<Stored = CoordinatorRecord> {

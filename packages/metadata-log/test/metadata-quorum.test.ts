@@ -226,7 +226,10 @@ describe('a quorum of one', () => {
       'quorum-state is damaged. Without it this node might vote twice',
     )
     disk.replaceAtRest(`${FOLDER}/quorum-state`, () => vote)
-    disk.replaceAtRest(`${FOLDER}/recovery-point-offset-checkpoint`, () => Buffer.from('0\n1\n__clus'))
+    for (const suffix of ['', '.copy'])
+      disk.replaceAtRest(`${FOLDER}/recovery-point-offset-checkpoint${suffix}`, () =>
+        Buffer.from('0\n1\n__clus'),
+      )
     await expect(cluster.start(1)).rejects.toThrow('recovery-point-offset-checkpoint is damaged. Restore it')
   })
 

@@ -9,7 +9,7 @@
  * Staged bytes stay in the caller's memory until `writeStaged`. That runs before the memory is reused, and before the
  * metadata gives the replica another role.
  */
-import { DiskError } from '@millrace/base'
+import { expiryMs, DiskError } from '@millrace/base'
 import type { BufferPool, Clock, LeaderEpoch, Logger, NodeId, Offset, Uuid } from '@millrace/base'
 import { ErrorCode } from '@millrace/protocol'
 import type { PartitionImage } from '@millrace/metadata'
@@ -333,7 +333,7 @@ export class Partition implements ReplicaEvents {
 
   /** Drops the segments below `endOffset` that the disk need not keep. */
   dropExpired(endOffset: Offset): void {
-    const nowWallMs = this.#dependencies.clock.wallMs()
+    const nowWallMs = expiryMs(this.#dependencies.clock)
     const { logStartOffset } = this.log
     const rule = this.remote?.isTiered === true ? this.#settings.localRetention : undefined
     try {
@@ -469,7 +469,7 @@ export class Partition implements ReplicaEvents {
   #validate(batch: Buffer): Verdict | Validation {
     const { validator, schemas, clock } = this.#dependencies
     const { schemaParts } = this.#settings
-    const limits = batchLimitsAt(this.#settings, clock.wallMs())
+    const limits = batchLimitsAt(this.#settings, clock.wallMs(), clock.machineMs?.())
     if (schemaParts.length > 0) return schemas.validate(batch, limits, schemas.subjectsOf(this, schemaParts))
     if (this.#validationQueue.isEmpty && validator.isQuick(batch)) return validator.validate(batch, limits)
     return (copy) => validator.validateInPool(copy, limits)

@@ -105,14 +105,23 @@ export function topicSettings(config: TopicConfig, brokerId: NodeId): TopicSetti
 }
 
 /** The limits for a batch that arrives now. */
-export function batchLimitsAt(settings: TopicSettings, nowWallMs: number): BatchLimits {
+export function batchLimitsAt(
+  settings: TopicSettings,
+  nowWallMs: number,
+  machineMs = nowWallMs,
+): BatchLimits {
   const { batchLimits, timestampBeforeMaxMs, timestampAfterMaxMs } = settings
   if (timestampBeforeMaxMs === null && timestampAfterMaxMs === null) return batchLimits
+  // When all clocks jump together, the cluster's time follows a moment later. Producers must not fail meanwhile.
+  const earliestMs = Math.min(nowWallMs, machineMs)
+  const latestMs = Math.max(nowWallMs, machineMs)
   // Omit unset bounds instead of using extreme values, because any bound makes the validation check every record.
   return {
     ...batchLimits,
-    ...(timestampBeforeMaxMs !== null && { minTimestamp: (nowWallMs - timestampBeforeMaxMs) as TimestampMs }),
-    ...(timestampAfterMaxMs !== null && { maxTimestamp: (nowWallMs + timestampAfterMaxMs) as TimestampMs }),
+    ...(timestampBeforeMaxMs !== null && {
+      minTimestamp: (earliestMs - timestampBeforeMaxMs) as TimestampMs,
+    }),
+    ...(timestampAfterMaxMs !== null && { maxTimestamp: (latestMs + timestampAfterMaxMs) as TimestampMs }),
   }
 }
 

@@ -112,8 +112,8 @@ function common(shape: ClusterShape): NodePlan['settings'] {
     'transaction.state.log.num.partitions': '2',
     'group.initial.rebalance.delay.ms': '500',
     'initial.broker.registration.timeout.ms': '3600000',
-    // Topics keep their records by default. Otherwise a jump of the wall clock would expire acknowledged records.
-    'log.retention.ms': '-1',
+    // Topics keep their records by default. Otherwise jumps of most wall clocks would expire acknowledged records.
+    'log.retention.ms': String(shape.retentionMs ?? -1),
     ...(shape.retentionCheckMs !== undefined && {
       'log.retention.check.interval.ms': String(shape.retentionCheckMs),
     }),

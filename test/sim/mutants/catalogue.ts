@@ -8,6 +8,7 @@ import type { Mutant } from './mutant.ts'
 import { clusterMutants } from './cluster-mutants.ts'
 import { consumerMutants } from './consumer-mutants.ts'
 import { demotionMutants } from './demotion-mutants.ts'
+import { deletionMutants } from './deletion-mutants.ts'
 import { driverMutants } from './driver-mutants.ts'
 import { electionMutants } from './election-mutants.ts'
 import { groupMutants } from './group-mutants.ts'
@@ -48,6 +49,7 @@ export const catalogue: readonly Mutant[] = [
   ...producerMutants,
   ...securityMutants,
   ...topicMutants,
+  ...deletionMutants,
   ...groupMutants,
   ...consumerGroupMutants,
   ...consumerMutants,

@@ -10,6 +10,7 @@ import { planWorkload, targetsOf } from '../workload/workload-plan.ts'
 import type { Scenario } from './scenario.ts'
 import { FRESH_SEEDS_FROM, PROTOCOL_SEEDS_FROM } from './seed-ranges.ts'
 import { type SwarmConfig, swarmConfig } from './swarm-config.ts'
+import { maybeWithWrongClock } from './wrong-clock.ts'
 
 const FAULTS_FROM_MS = 300
 /** An odd number, so that these seeds fall to both workers. */
@@ -20,7 +21,7 @@ const WARM_UP_MS = 3000
 export function drawScenario(seed: number): Scenario {
   if (seed >= FRESH_SEEDS_FROM && seed < PROTOCOL_SEEDS_FROM && seed % SCHEMAS_ONE_IN === 0)
     return drawSchemaScenario(seed)
-  return withGrayFaults(withRestores(scenarioOf(seed, swarmConfig(seed))))
+  return maybeWithWrongClock(withGrayFaults(withRestores(scenarioOf(seed, swarmConfig(seed)))))
 }
 
 function withGrayFaults(scenario: Scenario): Scenario {

@@ -46,6 +46,8 @@ export interface SwarmConfig {
   readonly syncStallMs: number
   /** One read or write in so many is short; 0: none. */
   readonly shortOneIn: number
+  /** `log.retention.ms`; default: no limit. */
+  readonly retentionMs?: number
   /** `log.retention.check.interval.ms`; default: the broker's own. */
   readonly retentionCheckMs?: number
   /** `log.cleaner.backoff.ms`; default: the broker's own. */

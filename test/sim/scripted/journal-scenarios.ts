@@ -243,7 +243,10 @@ const ignored: ScriptedScenario = {
     const contents = hidden.map((path) => disk.contentOf(path))
     broker.powerCut('none')
     broker.isDiskTouched = true
-    lose(broker, /\.(?:journal|ticket)$|^\/[^/]+\/(?:recovery-point|replication)-offset-checkpoint$/)
+    lose(
+      broker,
+      /\.(?:journal|ticket)$|^\/[^/]+\/(?:recovery-point|replication)-offset-checkpoint(?:\.copy)?$/,
+    )
     broker.start()
     requireServing(cluster)
     topics.kept.clear()

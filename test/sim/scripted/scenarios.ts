@@ -5,6 +5,8 @@ import { bucketEpochScenarios } from './bucket-epoch-scenarios.ts'
 import { bucketLossScenarios } from './bucket-loss-scenarios.ts'
 import { bucketReplicaScenarios } from './bucket-replica-scenarios.ts'
 import { bucketWaitScenarios } from './bucket-wait-scenarios.ts'
+import { checkpointScenarios } from './checkpoint-scenarios.ts'
+import { clockScenarios } from './clock-scenarios.ts'
 import { compactionScenarios } from './compaction-scenarios.ts'
 import { consumerGroupScenarios } from './consumer-group-scenarios.ts'
 import { demotionScenarios } from './demotion-scenarios.ts'
@@ -61,6 +63,8 @@ export const scriptedScenarios: readonly ScriptedScenario[] = [
   ...snapshotScenarios,
   ...throttleScenarios,
   ...transactionScenarios,
+  ...clockScenarios,
+  ...checkpointScenarios,
   ...compactionScenarios,
   ...groupScenarios,
   ...consumerGroupScenarios,

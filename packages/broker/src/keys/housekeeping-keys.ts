@@ -1,4 +1,4 @@
-/** Config keys for checkpoints, compaction, retention and the expiry of producers. */
+/** Config keys for checkpoints, compaction, retention, clocks and the expiry of producers. */
 import { booleanKey, configArea, doubleKey, INT_MAX, intKey, longKey } from '@millrace/base'
 
 export const housekeepingArea = configArea(
@@ -53,8 +53,21 @@ export const housekeepingArea = configArea(
       unit: 'ms',
       text: 'How often segments are checked against retention. Each removal is logged with the rule that caused it.',
     }),
+    'clock.max.skew.ms': longKey({
+      default: 5000,
+      min: 1000,
+      unit: 'ms',
+      text: "How far a broker's clock may differ from the time of a majority of the nodes. Beyond that, the broker uses their time for timestamps and retention. (ours)",
+    }),
+    'clock.jump.delay.ms': longKey({
+      default: 3_600_000,
+      min: 0,
+      unit: 'ms',
+      text: 'How long a node without peers must run after a jump of its clock, or after more than 15 minutes of downtime, before data expires by the new time. With 0 it always trusts its clock. (ours)',
+    }),
   },
   (values) => ({
+    clock: { skewMsMax: values['clock.max.skew.ms'], jumpDelayMs: values['clock.jump.delay.ms'] },
     producerIdExpirationMs: values['producer.id.expiration.ms'],
     /** All checkpoints are written in one pass. */
     checkpointIntervalMs: Math.min(

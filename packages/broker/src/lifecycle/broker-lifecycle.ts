@@ -18,6 +18,7 @@ import {
 import { localRequester } from '@millrace/net'
 import { ErrorCode, errorInfo } from '@millrace/protocol'
 import type { RequestOf, ResponseInputOf } from '@millrace/protocol'
+import type { ClockMonitor } from '../clock/clock-monitor.ts'
 import type { BrokerConfig } from '../config.ts'
 import type { ControllerRoute } from '../controller/controller-route.ts'
 import type { QuorumView } from '../quorum-view.ts'
@@ -83,6 +84,7 @@ export interface BrokerLifecycleOptions {
   readonly onSession: (isOver: boolean) => void
   /** Called with each new end of the `LeaderLease`, on the monotonic clock. */
   readonly onLease: (endMs: number) => void
+  readonly clocks?: Pick<ClockMonitor, 'onHeartbeat' | 'onImage'>
 }
 
 export type RegisteredListener = RequestOf<'BrokerRegistration'>['listeners'][number]
@@ -211,6 +213,7 @@ export class BrokerLifecycle {
       if (this.#brokerEpoch >= 0 && own.epoch > this.#brokerEpoch) this.#onReplaced(own)
       return
     }
+    this.#options.clocks?.onImage(image)
     // The metadata also confirms a registration if its response was lost.
     if (this.#state === 'registering') this.#registered(own.epoch)
     if (this.#state === 'registering' || this.#state === 'catching-up') this.#finish('recovering')
@@ -363,6 +366,7 @@ export class BrokerLifecycle {
     if (outcome.kind !== 'answered') return outcome.reason
     const { errorCode = ErrorCode.NONE, shouldShutDown = false } = outcome.response
     if (errorCode === ErrorCode.NONE) {
+      this.#options.clocks?.onHeartbeat(sentAtMs, outcome.response)
       this.#lease.onHeartbeat(sentAtMs, clock.monoMs(), outcome.response)
       this.#options.health?.onResponse(outcome.response)
       if (this.#state === 'shutting-down' && shouldShutDown) this.#step?.resolve()

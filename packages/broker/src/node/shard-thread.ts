@@ -22,6 +22,7 @@ import type { RequestOf, ResponseInputOf } from '@millrace/protocol'
 import type { TransitionClient } from '@millrace/net'
 import type { AnnouncedPorts, BrokerStanding } from '../view/cluster-view.ts'
 import type { TopicPartition } from '@millrace/storage'
+import type { ClusterTime } from '../clock/time-estimate.ts'
 import type { DirtyLog, LeaderLoss, PartitionCheckpoint, SupervisorCalls } from '../shard/shard-control.ts'
 import type { ShardMetrics } from '../shard/shard-metrics.ts'
 import { Calls, PortClosedError, RemoteError } from '../thread/calls.ts'
@@ -114,6 +115,10 @@ export class ShardThread implements LaunchedShard {
 
   setStanding(standing: BrokerStanding): Promise<void> {
     return this.#calls.call('setStanding', standing)
+  }
+
+  setTime(time: ClusterTime): Promise<void> {
+    return this.#calls.call('setTime', time)
   }
 
   setLeaseEnd(endMs: number): Promise<void> {

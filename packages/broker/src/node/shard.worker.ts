@@ -28,6 +28,7 @@ const channel: SupervisorChannel = new Calls<SupervisorThreadCalls, WorkerCalls>
     },
     announce: (ports) => running().announce(ports),
     setStanding: (standing) => running().setStanding(standing),
+    setTime: (time) => running().setTime(time),
     setLeaseEnd: (endMs) => running().setLeaseEnd(endMs),
     setDiskFull: (isFull) => running().setDiskFull(isFull),
     leaderLost: (loss) => running().leaderLost(loss),

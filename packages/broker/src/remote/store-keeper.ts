@@ -4,7 +4,7 @@
  *
  * Two keepers at once are safe, because every change of the store names its revision.
  */
-import { backoffMs, ObjectStoreError, randomUuid } from '@millrace/base'
+import { expiryMs, backoffMs, ObjectStoreError, randomUuid } from '@millrace/base'
 import { isAvailable, levelTooLow } from '@millrace/metadata'
 import { pause } from '@millrace/partition'
 import type { RemoteStore } from '@millrace/protocol'
@@ -167,7 +167,7 @@ export class StoreKeeper {
         const objects = await sweep({
           catalog,
           currentStore: async () => (await state.currentImage()).remoteStore!,
-          beforeMs: env.clock.wallMs() - config.remote.deleteDelayMs,
+          beforeMs: expiryMs(env.clock) - config.remote.deleteDelayMs,
           onUnreadable: (error) => report({}, error, 'an earlier backup has lost an object'),
         })
         if (objects > 0) env.log.info({ objects }, 'objects that are no longer needed were deleted')

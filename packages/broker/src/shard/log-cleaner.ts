@@ -4,7 +4,7 @@
  * Owns: which logs are paused after a failure, and the offset from which tombstones must stay. Must not know: other shards,
  * how a log is compacted.
  */
-import { backoffMs, type BackoffOptions, DiskError, messageOf, NO_LIMIT } from '@millrace/base'
+import { expiryMs, backoffMs, type BackoffOptions, DiskError, messageOf, NO_LIMIT } from '@millrace/base'
 import type { Env, Offset, TimestampMs } from '@millrace/base'
 import type { Partition } from '@millrace/partition'
 import { AbandonedCleaningError, cleanSegments, CorruptLogError, runCleaning } from '@millrace/storage'
@@ -169,7 +169,7 @@ export class LogCleaner {
       partition.remote?.uploadedEndOffset ?? Infinity,
     ) as Offset
     const { clock } = this.#options.env
-    return { nowWallMs: clock.wallMs(), highWatermark, replicatedEndOffset }
+    return { nowWallMs: expiryMs(clock), latestWallMs: clock.wallMs(), highWatermark, replicatedEndOffset }
   }
 
   #standingOf(partition: Partition, nowMs: number): Standing {

@@ -28,7 +28,8 @@ export class RetentionPass {
     const endMs = env.clock.monoMs() + SLICE_MS
     this.#isPaused = false
     do {
-      const next = this.#unfinished === null ? partitions.next() : { done: false as const, value: this.#unfinished }
+      const next =
+        this.#unfinished === null ? partitions.next() : { done: false as const, value: this.#unfinished }
       if (next.done === true) return
       this.#unfinished = null
       next.value.applyRetention()

@@ -3,6 +3,8 @@ import { BufferPool } from '@millrace/base'
 import type { Env } from '@millrace/base'
 import { Permissions, routeDialler } from '@millrace/net'
 import type { DialNode } from '@millrace/net'
+import { clusterClock } from '../clock/cluster-clock.ts'
+import type { ClusterTime } from '../clock/time-estimate.ts'
 import type { ShardConfig } from '../config.ts'
 import { Deadlines } from '@millrace/partition'
 import { TopicTable } from '../view/topic-table.ts'
@@ -26,9 +28,13 @@ export class ShardContext {
   readonly dialNode: DialNode
   /** Whether the shard is stopping, so that no request may wait. */
   isDraining = false
+  /** The wall time of `env.clock` follows this. */
+  time: ClusterTime
 
   constructor(world: Env, start: ShardStart, supervisor: SupervisorCalls) {
-    const env = { ...world, timers: withTurnEnd(world.timers) }
+    this.time = start.time
+    const clock = clusterClock(world.clock, start.config.clock, () => this.time)
+    const env = { ...world, clock, timers: withTurnEnd(world.timers) }
     const { config } = start
     this.env = env
     this.config = config

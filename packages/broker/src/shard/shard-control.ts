@@ -4,6 +4,7 @@
  */
 import type { NodeId, Offset, Uuid } from '@millrace/base'
 import type { ImagePosition, MetadataRecord } from '@millrace/metadata'
+import type { ClusterTime } from '../clock/time-estimate.ts'
 import type { ShardConfig } from '../config.ts'
 import type { ForwardedApi } from '../controller-channel.ts'
 import type { Requester, TransitionClient } from '@millrace/net'
@@ -73,6 +74,7 @@ export interface ShardStart {
   readonly startingPoints: readonly StartingPoint[]
   /** Whether the shard has run in this process before. If so, nothing that it wrote has been lost. */
   readonly isRestart: boolean
+  readonly time: ClusterTime
   /** Memory of the replication quotas, which all shards of the broker share. */
   readonly quotaMemory: SharedArrayBuffer
   /** The use of client quotas, shared by all shards of the broker. */
@@ -134,6 +136,8 @@ export interface ShardControl {
   setStanding(standing: BrokerStanding): Promise<void>
   /** The end of the broker's `LeaderLease`, on the monotonic clock that all threads share. */
   setLeaseEnd(endMs: number): Promise<void>
+  /** May be called before `open`. */
+  setTime(time: ClusterTime): Promise<void>
   /** While the disk is full, followers fetch no records and leaders hand over their leadership. */
   setDiskFull(isFull: boolean): Promise<void>
   /** Responds at once, unless the thread is blocked. */

@@ -10,6 +10,7 @@ import type { Dispatch, TransitionClient } from '@millrace/net'
 import { MetadataDelta } from '@millrace/metadata'
 import type { RequestOf, ResponseInputOf } from '@millrace/protocol'
 import type { TopicPartition } from '@millrace/storage'
+import type { ClusterTime } from '../clock/time-estimate.ts'
 import { transactionMetrics } from './transaction-metrics.ts'
 import type { Port } from '../thread/port.ts'
 import { LogReporter } from './log-reporter.ts'
@@ -121,6 +122,10 @@ export class Shard implements ShardControl {
     // If the controllers fail, the leaders must hear of it from this follower before their own leases end.
     const halfwayMs = (env.clock.monoMs() + endMs) / 2
     cluster.reachesController = () => env.clock.monoMs() < halfwayMs
+  }
+
+  async setTime(time: ClusterTime): Promise<void> {
+    this.#context.time = time
   }
 
   async setDiskFull(isFull: boolean): Promise<void> {

@@ -14,6 +14,7 @@ import type { MetadataImage, MetadataRecord } from '@millrace/metadata'
 import type { RequestOf, ResponseInputOf } from '@millrace/protocol'
 import { LeftJournals } from '@millrace/storage'
 import type { LogDirectory } from '@millrace/storage'
+import { ClockMonitor } from '../clock/clock-monitor.ts'
 import type { BrokerConnections } from '../connections.ts'
 import type { BrokerConfig, ShardConfig } from '../config.ts'
 import { ControllerRoute } from '../controller/controller-route.ts'
@@ -60,6 +61,7 @@ const ALLOCATE_PRODUCER_IDS_VERSION = 0
 export class Supervisor {
   readonly registry: LazyRegistry
   readonly healthMonitor: HealthMonitor
+  readonly clocks: ClockMonitor
   readonly #options: SupervisorOptions
   readonly #slots: readonly ShardSlot[]
   readonly #map: ShardMap
@@ -93,12 +95,16 @@ export class Supervisor {
     const count = Math.max(1, config.shards)
     this.#slots = Array.from({ length: count }, (_, index) => new ShardSlot(index))
     this.healthMonitor = new HealthMonitor(options, this.#slots)
+    this.clocks = new ClockMonitor(options, (time) => {
+      for (const slot of this.#slots) void slot.askAside((shard) => shard.setTime(time))
+    })
     // Heartbeats have their own route, so that a client's large request can't delay them.
     const heartbeats = controllerRoute(options, 0)
     this.#lifecycle = new BrokerLifecycle({
       ...options,
       controller: heartbeats,
       health: this.healthMonitor,
+      clocks: this.clocks,
       onSession: (isOver) => this.#stand(isOver ? 'session-over' : 'in-session'),
       onLease: (endMs) => this.#extendLease(endMs),
     })
@@ -305,6 +311,7 @@ export class Supervisor {
     this.#controller.close()
     const stopped = await Promise.all(this.#slots.map((slot) => slot.ask((shard) => shard.close())))
     for (const shard of stopped) if (shard !== null) this.#checkpoints.note(shard.checkpoints)
+    await this.clocks.save()
     if (stopped.every((shard) => shard !== null && shard.clean)) {
       await this.#journals.removeAll()
       await closeCleanly(directory, this.#lifecycle.brokerEpoch)
@@ -323,7 +330,15 @@ export class Supervisor {
     const metadata = { records, position, controllerId, placements }
     const { index: shard } = slot
     const memory = { quotaMemory: this.#quotaMemory, budgetMemory: this.#budgetMemory }
-    const start: ShardStart = { config, shard, metadata, startingPoints, isRestart, ...memory }
+    const start: ShardStart = {
+      config,
+      shard,
+      metadata,
+      startingPoints,
+      isRestart,
+      time: this.clocks.time,
+      ...memory,
+    }
     slot.startedAtMs = env.clock.monoMs()
     const launched = launcher.launch(start, this.#calls, (reason) => {
       if (slot.shard === launched) this.#onDeath(slot, reason)

@@ -150,11 +150,12 @@ export class ShardFixture implements AsyncDisposable {
     const records = [...imageRecords(metadata.image)]
     const placements = this.broker.placements()
     const start = {
-      config,
+      config: { ...config, clock: { ...config.clock, jumpDelayMs: 0 } },
       shard: options.shard ?? 0,
       metadata: { records, position, controllerId, placements },
       startingPoints: this.broker.startingPoints,
       isRestart: false,
+      time: { earliestOffsetMs: 0, latestOffsetMs: 0, isAlone: true },
       quotaMemory: newQuotaMemory(),
       budgetMemory: newBudgetMemory(),
     }

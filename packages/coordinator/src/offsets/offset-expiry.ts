@@ -78,7 +78,7 @@ export class OffsetExpiry {
 
   /** @returns false if there was no room for all its tombstones */
   #expire(turn: Turn, topics: TopicsView, group: StoredGroup, tombstones: Tombstones): boolean {
-    const { wallMs, monoMs } = turn.now
+    const { wallMs, expiryMs = wallMs, monoMs } = turn.now
     const { offsetsRetentionMs } = this.#live.config
     const start = this.#retentionStart(group, monoMs)
     if (start === null) return true
@@ -93,7 +93,7 @@ export class OffsetExpiry {
         const endMs = offset.expireTimestamp >= 0 ? offset.expireTimestamp : (since ?? 0) + offsetsRetentionMs
         // Deleting a topic deletes its offsets. This catches any that were missed.
         const isOrphan = topicId === undefined || !isOfTopic(offset, topicId)
-        if (!isOrphan && (since === null || wallMs < endMs)) kept++
+        if (!isOrphan && (since === null || expiryMs < endMs)) kept++
         else if (!tombstones.addOffset(group.groupId, topic, partition)) return false
       }
     }

@@ -33,7 +33,7 @@ export class IdExpiry {
   }
 
   /** @returns the expired ids of the next slice, if one is due. Ids that are not deleted come again in the next check. */
-  takeExpired({ monoMs, wallMs }: Now): string[] {
+  takeExpired({ monoMs, wallMs, expiryMs = wallMs }: Now): string[] {
     if (monoMs < this.#dueMonoMs) return []
     const rest = (this.#rest ??= this.#store.all())
     const expired: string[] = []
@@ -45,7 +45,7 @@ export class IdExpiry {
         this.#checkedEndOffset = this.#store.endOffset
         return expired
       }
-      if (this.#isExpired(next.value, wallMs)) expired.push(next.value.transactionalId)
+      if (this.#isExpired(next.value, expiryMs)) expired.push(next.value.transactionalId)
     }
     this.#dueMonoMs = monoMs + 1
     return expired

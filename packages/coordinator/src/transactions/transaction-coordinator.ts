@@ -213,7 +213,7 @@ export class TransactionCoordinator {
     if (state.transactionStatus === Status.Ongoing) {
       if (this.#deadlines.has(transactionalId)) return
       // After a failover, the start is by another broker's clock, and may lie in the future.
-      const passedMs = Math.max(0, turn.now.wallMs - state.transactionStartTimestampMs)
+      const passedMs = Math.max(0, (turn.now.expiryMs ?? turn.now.wallMs) - state.transactionStartTimestampMs)
       return this.#deadlines.set(transactionalId, turn.now.monoMs + state.transactionTimeoutMs - passedMs)
     }
     this.#deadlines.delete(transactionalId)

@@ -232,7 +232,8 @@ export class PeerConnection {
     const sized = this.#sized(request)
     const isFetch = request.kind === 'fetch'
     const claim = isFetch || request.kind === 'begin-quorum-epoch' ? founding.claim() : null
-    const body = { ...toWireRequest(sized, clusterId, heldFeatureLevel), ...claim }
+    const time = isFetch ? { wallClockMs: Math.floor(env.clock.wallMs()) } : null
+    const body = { ...toWireRequest(sized, clusterId, heldFeatureLevel), ...claim, ...time }
     const sentAtMs = env.clock.monoMs()
     connection.request(raftApis[request.kind], body, { timeoutMs }).then(
       (answer) => {

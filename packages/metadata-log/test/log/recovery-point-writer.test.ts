@@ -74,7 +74,9 @@ test('flushes that follow each other share a write of the recovery point, and no
   expect(cluster.world.clock.monoMs() - startMs).toBeLessThan(100)
   expect(renamed).toEqual([])
   await cluster.world.advance(REST_MS)
-  expect(renamed).toEqual([`${FOLDER}/recovery-point-offset-checkpoint`])
+  expect(renamed.toSorted()).toEqual(
+    ['', '.copy'].map((suffix) => `${FOLDER}/recovery-point-offset-checkpoint${suffix}`),
+  )
   await cluster.world.advance(10 * REST_MS)
   expect(renamed).toHaveLength(1)
 })

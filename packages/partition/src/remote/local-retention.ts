@@ -6,7 +6,7 @@
  * Invariants: a segment goes only after its objects were just seen in the cluster's bucket. So none goes during an outage,
  * because the bucket may never return. Its records were also read back, here or by the leader, unless they have expired.
  */
-import { ObjectStoreError, type Offset } from '@millrace/base'
+import { expiryMs, ObjectStoreError, type Offset } from '@millrace/base'
 import { firstLost, LOSS_ADVICE, type OffsetRange, type ReadBack, type SoundEnds } from '@millrace/tiering'
 import {
   headOf,
@@ -93,7 +93,7 @@ export class LocalRetention {
     const { clock, config } = this.#dependencies
     const dueBelow = (limit: number): Offset =>
       log.retainedStart(
-        clock.wallMs(),
+        expiryMs(clock),
         Math.min(limit, this.#uploadedEndOffset) as Offset,
         settings.localRetention,
       )
@@ -111,7 +111,7 @@ export class LocalRetention {
   #toReadBack(range: OffsetRange, byLeader: OffsetRange | null): ReadBack | null {
     const { clock, config } = this.#dependencies
     if (!config.readsBack) return null
-    const expiredEndOffset = this.#partition.log.retainedStart(clock.wallMs(), this.#uploadedEndOffset)
+    const expiredEndOffset = this.#partition.log.retainedStart(expiryMs(clock), this.#uploadedEndOffset)
     let from = Math.max(range.from, expiredEndOffset) as Offset
     let { endOffset } = range
     if (byLeader !== null && byLeader.endOffset >= endOffset)

@@ -5,7 +5,7 @@
  * Owns: the uploader and the reads of the present leadership. Must not know: requests, other partitions.
  * Invariant: a tiered partition drops a local record only when a head in the cluster's bucket names it, or has deleted it.
  */
-import { DiskError, ObjectStoreError } from '@millrace/base'
+import { expiryMs, DiskError, ObjectStoreError } from '@millrace/base'
 import type { Offset, TimestampMs } from '@millrace/base'
 import { TRANSACTIONS_TOPIC } from '@millrace/metadata'
 import { ErrorCode } from '@millrace/protocol'
@@ -288,7 +288,7 @@ export class RemoteLog implements PartitionObserver {
     const deletes =
       head.isTiered && cleanupPolicy.includes('delete') && (retentionMs >= 0 || retentionBytes >= 0)
     if (!deletes && head.startOffset === this.#countedStartOffset) return
-    const nowWallMs = this.#dependencies.clock.wallMs()
+    const nowWallMs = expiryMs(this.#dependencies.clock)
     const kept = await retained(this.#dependencies.catalog, head, {
       oldestMs: deletes && retentionMs >= 0 ? nowWallMs - retentionMs : -Infinity,
       bytesMax: deletes && retentionBytes >= 0 ? retentionBytes - log.bytesFrom(head.endOffset) : Infinity,

@@ -51,6 +51,12 @@ export const brokerHeartbeat = defineApi({
     demotedBrokers: array(demotion, { tag: 10_010, default: [], ignorable: true }),
     /** The broker should measure its disk even if it is idle. Not part of Kafka's schema. */
     wantsFlushProbe: bool({ tag: 10_011, default: false, ignorable: true }),
+    /** The wall time of each node; −1 if it has reported none. Not part of Kafka's schema. */
+    clocks: array(struct({ nodeId: nodeId(), wallMs: int64() }), {
+      tag: 10_050,
+      default: [],
+      ignorable: true,
+    }),
   },
   resources: () => onCluster('ClusterAction'),
   refuse: (_request, { errorCode }) => ({ errorCode }),

@@ -130,6 +130,8 @@ export const fetch = defineApi({
     takesReaders: bool({ versions: '17+', tag: 10_006, default: false, ignorable: true }),
     /** A controller has just accepted a heartbeat of the follower's broker. Not part of Kafka's schema. */
     reachesController: bool({ versions: '17+', tag: 10_040, default: false, ignorable: true }),
+    /** The wall time of a replica of the metadata log; −1 if it reports none. Not part of Kafka's schema. */
+    wallClockMs: int64({ versions: '17+', tag: 10_050, default: -1, ignorable: true }),
   },
   response: {
     throttleTimeMs: int32({ versions: '1+', default: 0, ignorable: true }),

@@ -54,6 +54,7 @@ import { Demotions } from './demotions.ts'
 import { secretsOf } from './first-user.ts'
 import { type LeaderBalanceConfig, LeaderBalancer } from './leader-balancer.ts'
 import { localContext } from './local-context.ts'
+import type { NodeClocks } from './node-clocks.ts'
 import { PendingApplies } from './pending-applies.ts'
 
 /** The part of the quorum that the controller uses. */
@@ -82,6 +83,8 @@ export interface ActiveControllerOptions {
   readonly leaderBalance: LeaderBalanceConfig
   readonly faults: FaultDetectorConfig
   readonly voterLevels: DecisionContext['voterLevels']
+  /** Lists the nodes' clocks for a heartbeat's response. Default: none. */
+  readonly clocks?: Pick<NodeClocks, 'list'>
 }
 
 type Answer<N extends ControllerApi> = ResponseInputOf<N> | Promise<ResponseInputOf<N>>
@@ -373,6 +376,7 @@ export class ActiveController implements ControllerChannel {
     const decidedOffset = records.length === 0 ? null : ((lastOffset + records.length) as Offset)
     const terms = {
       decidedOffset: decidedOffset ?? lastOffset,
+      clocks: this.#options.clocks?.list() ?? [],
       sessionTimeoutMs: this.#options.sessionTimeoutMs,
     }
     const told = { ...decision, response: { ...response, ...terms, ...demotions } }

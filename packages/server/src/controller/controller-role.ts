@@ -26,6 +26,7 @@ import { type ControllerListenerHandlers, ControllerServer } from './controller-
 import { describeControllers } from './describe-controllers.ts'
 import { firstUserWriter } from './first-user.ts'
 import { LevelKeeper } from './level-keeper.ts'
+import { NodeClocks } from './node-clocks.ts'
 
 export interface ControllerRoleOptions {
   readonly env: Env
@@ -42,6 +43,7 @@ export class ControllerRole {
   readonly guard: ControllerPermissions
   readonly #options: ControllerRoleOptions
   readonly #levels: LevelKeeper
+  readonly #clocks: NodeClocks
   readonly #logins: Logins
   /** Whether a commit of the current leader has arrived since the start. Before that, the image may have deleted users and ACLs. */
   #isImageCurrent = false
@@ -51,6 +53,7 @@ export class ControllerRole {
   constructor(options: ControllerRoleOptions) {
     const { env, config, quorum } = options
     this.#options = options
+    this.#clocks = new NodeClocks(env.clock, config.nodeId, quorum)
     this.active = new ActiveController({
       env,
       nodeId: config.nodeId,
@@ -61,6 +64,7 @@ export class ControllerRole {
       leaderBalance: config.leaderBalance,
       faults: config.faults,
       voterLevels: () => this.#levels.voterLevels(),
+      clocks: this.#clocks,
     })
     this.#levels = new LevelKeeper({
       nodeId: config.nodeId,
@@ -173,10 +177,12 @@ export class ControllerRole {
     return {
       ...quorum.handlers,
       ...(mapApisOn('controller', 'active-controller', decided) as HandlersOf<DecidedApi, RequestContext>),
-      Fetch: (request, context) =>
-        this.#levels.onFetch(request)
+      Fetch: (request, context) => {
+        this.#clocks.onFetch(request)
+        return this.#levels.onFetch(request)
           ? quorum.handlers.Fetch(request, context)
-          : { errorCode: ErrorCode.UNSUPPORTED_VERSION, responses: [] },
+          : { errorCode: ErrorCode.UNSUPPORTED_VERSION, responses: [] }
+      },
       AddRaftVoter: (request, context) => {
         const errorMessage = this.#levels.voterProblem(request.voterId)
         if (errorMessage === null) return quorum.handlers.AddRaftVoter(request, context)

@@ -74,6 +74,8 @@ export class BrokerRole {
 
   readonly callRegistry: Broker['callRegistry'] = (call) => this.#broker.callRegistry(call)
 
+  readonly clockSkewsMs: Broker['clockSkewsMs'] = () => this.#broker.clockSkewsMs()
+
   transitionClients(): Promise<readonly TransitionClient[]> {
     return this.#broker.transitionClients()
   }

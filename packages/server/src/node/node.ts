@@ -89,6 +89,8 @@ export interface NodeView extends NodeHealth {
   /** Asks this node's broker without a connection. Null unless it has one that serves. */
   readonly listOffsets: (request: RequestOf<'ListOffsets'>) => Promise<ResponseInputOf<'ListOffsets'> | null>
   readonly callRegistry: Broker['callRegistry']
+  /** How far each node's clock is ahead of the cluster's time. Only a broker knows any. */
+  readonly clockSkewsMs: Broker['clockSkewsMs']
   /** Number of unclean elections that this node made as the active controller. */
   uncleanElections(): number
   /** Number of leaderships that this node took from demoted brokers as the active controller. */
@@ -186,12 +188,19 @@ function roleViews(
   controller: ControllerRole | null,
 ): Pick<
   NodeView,
-  'shardMetrics' | 'listOffsets' | 'callRegistry' | 'uncleanElections' | 'stepDowns' | 'controllerRefusals'
+  | 'shardMetrics'
+  | 'listOffsets'
+  | 'callRegistry'
+  | 'uncleanElections'
+  | 'stepDowns'
+  | 'clockSkewsMs'
+  | 'controllerRefusals'
 > {
   return {
     shardMetrics: async () => (await broker?.metrics()) ?? new Map<number, ShardMetrics>(),
     listOffsets: async (request) => (await broker?.listOffsets(request)) ?? null,
     callRegistry: async (call) => (await broker?.callRegistry(call)) ?? null,
+    clockSkewsMs: () => broker?.clockSkewsMs() ?? new Map<NodeId, number>(),
     uncleanElections: () => controller?.active.uncleanElections ?? 0,
     stepDowns: () => controller?.active.stepDowns ?? 0,
     controllerRefusals: () => controller?.guard.permissions.refusalCount ?? 0,

@@ -79,6 +79,7 @@ describe('the HTTP listener', () => {
       obstacle: () => obstacle,
       shardMetrics: async () => new Map<number, never>(),
       uncleanElections: () => 0,
+      clockSkewsMs: () => new Map(),
       controllerRefusals: () => 0,
     })
     expect(await get(address, '/readyz')).toEqual([503, 'fenced'])

@@ -10,7 +10,12 @@
 import { NO_TIMESTAMP } from '@millrace/base'
 import type { Disk, Offset, TimestampMs } from '@millrace/base'
 import { COMPACTION_CHECKPOINT } from '../files/file-name.ts'
-import { COPY_SUFFIX, formatMirrored, type MirroredFormat, readMirrored } from '../files/mirrored-checkpoint.ts'
+import {
+  COPY_SUFFIX,
+  formatMirrored,
+  type MirroredFormat,
+  readMirrored,
+} from '../files/mirrored-checkpoint.ts'
 
 /** Plain data, so that a recovery in another thread can return it. */
 export interface CompactionRecord {
@@ -35,11 +40,18 @@ const DROPPED_TOMBSTONES_END = 'dropped-tombstones-end-offset'
 
 const FORMAT: MirroredFormat = { fieldCount: 2, isEntryKept: false }
 
-export const COMPACTION_FILES: readonly string[] = [COMPACTION_CHECKPOINT, COMPACTION_CHECKPOINT + COPY_SUFFIX]
+export const COMPACTION_FILES: readonly string[] = [
+  COMPACTION_CHECKPOINT,
+  COMPACTION_CHECKPOINT + COPY_SUFFIX,
+]
 
 /** A log without an intact file counts as never compacted. @throws DiskError */
 export function readCompactionRecord(disk: Disk, directory: string): CompactionRecord {
-  const { entries, sequence, isVerified, badPaths } = readMirrored(disk, `${directory}/${COMPACTION_CHECKPOINT}`, FORMAT)
+  const { entries, sequence, isVerified, badPaths } = readMirrored(
+    disk,
+    `${directory}/${COMPACTION_CHECKPOINT}`,
+    FORMAT,
+  )
   const numbers = new Map(entries?.map(([name, value]) => [name!, Number(value)]))
   return {
     compactedAt: (numbers.get(COMPACTED_AT) ?? NO_TIMESTAMP) as TimestampMs,

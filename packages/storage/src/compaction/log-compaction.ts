@@ -22,6 +22,8 @@ import { removeCleaned, swapSegments, syncCleaned } from './segment-swap.ts'
 
 export interface CleaningLimits {
   readonly nowWallMs: number
+  /** While the time is in doubt, it may be as late as this. New delete horizons count from here. Default: `nowWallMs`. */
+  readonly latestWallMs?: number
   readonly highWatermark: Offset
   /**
    * Every replica has the records below this offset. Tombstones from here on must stay. A replica that never received
@@ -214,7 +216,7 @@ export class LogCompaction {
       this.#keptTail = tailHorizonMs === null ? null : { endOffset: run.highWatermark, otherHorizonMs }
       const nextHorizonMs = Math.min(otherHorizonMs, tailHorizonMs ?? Infinity)
       const nextHorizon = nextHorizonMs === Infinity ? NO_TIMESTAMP : timestampMs(nextHorizonMs)
-      this.#parts.compactions.onCompacted(timestampMs(run.nowWallMs), nextHorizon)
+      this.#parts.compactions.onCompacted(timestampMs(run.latestWallMs ?? run.nowWallMs), nextHorizon)
       await this.#flush()
       return { bytesBefore, bytesAfter: log.sizeBytes, cleanedEndOffset: mapped.endOffset }
     } finally {
@@ -255,7 +257,7 @@ export class LogCompaction {
       aborted: this.#abortedIn(group),
       lastOffsets: new Set(lastOffsets),
       nowWallMs: run.nowWallMs,
-      deleteRetentionMs,
+      deleteRetentionMs: deleteRetentionMs + (run.latestWallMs ?? run.nowWallMs) - run.nowWallMs,
       tombstonesEndOffset: run.replicatedEndOffset,
       lastCommittedOffset: (run.highWatermark - 1) as Offset,
       indexIntervalBytes,

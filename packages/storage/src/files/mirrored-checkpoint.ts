@@ -89,5 +89,7 @@ function parse(bytes: Buffer, format: MirroredFormat): Version {
   if (checksum === undefined) return { entries, sequence: 0, isVerified: false }
   const sequence = Number(CHECKSUM_NAME.exec(checksum[0]!)![1])
   if (checksum.at(-1)!.length < CHECKSUM_DIGITS) return { entries, sequence, isVerified: false }
-  return bytes.equals(formatMirrored(entries, format, sequence)) ? { entries, sequence, isVerified: true } : CORRUPT
+  return bytes.equals(formatMirrored(entries, format, sequence))
+    ? { entries, sequence, isVerified: true }
+    : CORRUPT
 }

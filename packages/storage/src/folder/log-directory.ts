@@ -118,7 +118,10 @@ export class LogDirectory implements LogCheckpoints {
     this.#wasClean = cleanMark !== null && isCleanMarkValid(cleanMark, this.#recoveryPoints.foundSequence)
     const paths = this.#offsetCheckpoints.flatMap(({ badPaths }) => badPaths)
     if (paths.length > 0)
-      options.logger.warn({ paths }, 'checkpoint files are corrupt, stale or missing: their intact copies are used')
+      options.logger.warn(
+        { paths },
+        'checkpoint files are corrupt, stale or missing: their intact copies are used',
+      )
     this.#deletedFolders = new DeletedFolders(disk)
     this.#deletedFolders.removeLeftovers(path)
   }
@@ -145,7 +148,9 @@ export class LogDirectory implements LogCheckpoints {
       directory.#removeCleanMark()
       if (!directory.#wasClean) return syncNames(null)
       // This outdates the mark, should it ever come back. On a full disk the node must still start, and a later save does it.
-      directory.#recoveryPoints.save((error) => syncNames(error !== null && isOutOfSpace(error) ? null : error))
+      directory.#recoveryPoints.save((error) =>
+        syncNames(error !== null && isOutOfSpace(error) ? null : error),
+      )
     } catch (error) {
       queueMicrotask(() => done(error as Error, null))
     }

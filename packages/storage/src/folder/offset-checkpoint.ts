@@ -8,7 +8,12 @@ import type { Disk, Offset } from '@millrace/base'
 import { DamagedFileError } from '../files/damaged-file.ts'
 import { type DiskDone, diskErrorOf, runAll } from '../files/disk-step.ts'
 import type { TopicPartition } from '../files/file-name.ts'
-import { COPY_SUFFIX, formatMirrored, type MirroredFormat, readMirrored } from '../files/mirrored-checkpoint.ts'
+import {
+  COPY_SUFFIX,
+  formatMirrored,
+  type MirroredFormat,
+  readMirrored,
+} from '../files/mirrored-checkpoint.ts'
 import { readFile } from '../files/transfer.ts'
 import { ReplacedFile } from './replaced-file.ts'
 

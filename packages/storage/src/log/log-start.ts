@@ -95,7 +95,9 @@ export class LogStart {
       isLocal: rule !== undefined,
       machineBehindMs: Math.max(0, nowWallMs - (options.clock.machineMs?.() ?? nowWallMs)),
     }
-    return deletableSegments(segments.all, limits, (segment) => this.timestamps.youngestMs(segment))
+    return deletableSegments(segments.all, limits, (segment, oldestMs) =>
+      this.timestamps.confirmsExpiry(segment, oldestMs),
+    )
   }
 
   /** Removes the first `count` segments. Their files are deleted once the new start is durable. */

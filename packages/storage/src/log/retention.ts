@@ -32,18 +32,18 @@ export type RetentionRule = 'retention.ms' | 'retention.bytes' | 'log start offs
  * log start offset, is entirely older than `retention.ms`, or exceeds `retention.bytes`. Segments above the high
  * watermark stay. An active segment with records is deletable too, if they have all expired or if `retention.bytes` is
  * 0.
- * @param verifiedMs gives the verified time of the youngest record, for a segment that seems to have expired
+ * @param confirmsExpiry is asked about each segment that has expired by its `maxTimestamp`
  */
 export function deletableSegments<Kept extends RetainedSegment>(
   segments: readonly Kept[],
   limits: RetentionLimits,
-  verifiedMs: (segment: Kept) => number = ({ maxTimestamp }) => maxTimestamp,
+  confirmsExpiry: (segment: Kept, oldestMs: number) => boolean = () => true,
 ): RetentionRule[] {
   const { config, highWatermark } = limits
   let excessBytes = config.retentionBytes < 0 ? 0 : totalBytes(segments) - config.retentionBytes
   const hasExpired = (segment: Kept): boolean =>
     isExpired(segment, limits) &&
-    (limits.isLocal === true || isExpiredAt(verifiedMs(segment), limits))
+    (limits.isLocal === true || confirmsExpiry(segment, limits.nowWallMs - config.retentionMs))
   const rules: RetentionRule[] = []
   for (const segment of segments) {
     const isActive = rules.length === segments.length - 1
@@ -96,10 +96,7 @@ function isExpired(segment: RetainedSegment, limits: RetentionLimits): boolean {
   const { config, nowWallMs, isLocal, machineBehindMs = 0 } = limits
   if (!deletes(config) || config.retentionMs < 0) return false
   const isDated = segment.maxTimestamp >= 0 && !(isLocal === true && segment.maxTimestamp > nowWallMs)
-  return isExpiredAt(isDated ? segment.maxTimestamp : segment.modifiedMs() + machineBehindMs, limits)
-}
-
-function isExpiredAt(youngestMs: number, { config, nowWallMs }: RetentionLimits): boolean {
+  const youngestMs = isDated ? segment.maxTimestamp : segment.modifiedMs() + machineBehindMs
   return nowWallMs - youngestMs > config.retentionMs
 }
 

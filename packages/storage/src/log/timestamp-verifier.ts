@@ -3,14 +3,14 @@
  * time index, which has no checksum, and from batch headers that it does not verify. A truncated or stale index would hide
  * newer records, and so would a corrupt header.
  *
- * Cost: it reads from the batch with the largest timestamp to the segment's end, which is usually one batch. Small segments
- * are read whole. Segments that this process has begun are not read.
+ * Cost: usually none, because the file's time confirms the age. Otherwise the segment is read once, in steps. Segments that
+ * this process has begun are never read.
  */
 import { BufferPool, type Disk, type Offset } from '@millrace/base'
 import { scanBatches } from '../segment/batch-scan.ts'
 import type { Segment } from '../segment/segment.ts'
 
-/** One call of `youngestMs` reads about this much. */
+/** One call of `confirmsExpiry` reads about this much. */
 const STEP_BYTES = 2 ** 20
 const PAUSED = 'paused'
 
@@ -37,14 +37,14 @@ export class TimestampVerifier {
     return hasPaused
   }
 
-  /** @returns the time of the segment's youngest record; Infinity if it takes more calls to tell. @throws DiskError */
-  youngestMs(segment: Segment): number {
-    if (segment.baseOffset >= this.#recoveredEndOffset || segment.maxTimestamp < 0) return segment.maxTimestamp
+  /**
+   * @param oldestMs a segment with only earlier records has expired
+   * @returns false also if it takes more calls to tell. @throws DiskError
+   */
+  confirmsExpiry(segment: Segment, oldestMs: number): boolean {
+    if (segment.baseOffset >= this.#recoveredEndOffset || segment.modifiedMs() < oldestMs) return true
     const to = segment.writtenBytes
-    const progress = this.#progress.get(segment) ?? {
-      position: to <= STEP_BYTES ? 0 : segment.indexedPosition(segment.maxTimestampOffset),
-      youngestMs: segment.maxTimestamp,
-    }
+    const progress = this.#progress.get(segment) ?? { position: 0, youngestMs: -1 }
     this.#progress.set(segment, progress)
     const from = progress.position
     const pool = new BufferPool({ maxPooledBytes: 0 })
@@ -54,10 +54,8 @@ export class TimestampVerifier {
       return position - from >= STEP_BYTES ? PAUSED : null
     })
     progress.position = end
-    if (problem === null) return progress.youngestMs
-    // A corrupt batch has no reliable time, but it was not written after the file's last change.
-    if (problem !== PAUSED) return Math.max(progress.youngestMs, segment.modifiedMs())
-    this.#hasPaused = true
-    return Infinity
+    this.#hasPaused = problem === PAUSED
+    // A corrupt batch has no reliable time. Its segment stays until it is repaired, or until its file is old enough.
+    return problem === null && progress.youngestMs < oldestMs
   }
 }

@@ -3,9 +3,17 @@ import { describe, expect, it } from 'vitest'
 import {
   CompactionHistory,
   NEVER_COMPACTED,
-  parseCompactionRecord,
+  readCompactionRecord,
 } from '../../src/compaction/compaction-history.ts'
-import { offset } from '../rig.ts'
+import { writeFile } from '../../src/files/transfer.ts'
+import { offset, simDisk } from '../rig.ts'
+
+function read(original: Buffer, copy = original) {
+  const disk = simDisk()
+  writeFile(disk, '/data/compaction-checkpoint', original)
+  writeFile(disk, '/data/compaction-checkpoint.copy', copy)
+  return readCompactionRecord(disk, '/data')
+}
 
 /** What is asked of a log that has copied up to `endOffset`, with tombstones missing below `droppedEnd`. */
 function historyOf(droppedEnd: number): CompactionHistory {
@@ -17,24 +25,35 @@ const log = (endOffset: number) => ({ isEmpty: endOffset === 0, endOffset: offse
 describe('the history of compactions', () => {
   it('is read as it was written', () => {
     const history = historyOf(51)
-    expect(parseCompactionRecord(history.format())).toEqual({
+    expect(read(history.format())).toMatchObject({
       compactedAt: NO_TIMESTAMP,
       nextHorizon: NO_TIMESTAMP,
       droppedTombstonesEnd: 51,
     })
     history.onCompacted(timestampMs(1_790_000_000_000), timestampMs(1_800_000_000_000))
-    expect(parseCompactionRecord(history.format())).toEqual({
+    expect(read(history.format())).toMatchObject({
       compactedAt: 1_790_000_000_000,
       nextHorizon: 1_800_000_000_000,
       droppedTombstonesEnd: 51,
     })
   })
 
-  it('is unknown where its file is damaged', () => {
-    const bytes = historyOf(51).format()
-    expect(parseCompactionRecord(bytes.subarray(0, bytes.length - 1))).toBeNull()
-    expect(parseCompactionRecord(Buffer.from('0\n1\ndropped-tombstones-end-offset 5x\n'))).toBeNull()
-    expect(parseCompactionRecord(Buffer.alloc(0))).toBeNull()
+  it('comes from the other file if one is corrupt or stale, and is then saved again', () => {
+    const history = historyOf(20)
+    const stale = history.format()
+    history.dropsTombstonesBelow(offset(51))
+    const good = history.format()
+    for (const bad of [stale, good.subarray(0, -1), Buffer.from(String(good).replace(' 51', ' 11'))]) {
+      for (const record of [read(bad, good), read(good, bad)])
+        expect(new CompactionHistory(record)).toMatchObject({ droppedTombstonesEnd: 51, version: 1 })
+    }
+    expect(new CompactionHistory(read(good)).version).toBe(0)
+  })
+
+  it('comes from a file that an earlier release has rewritten, and is unknown without an intact file', () => {
+    const rewritten = Buffer.from('0\n1\ndropped-tombstones-end-offset 70\n')
+    expect(read(rewritten, historyOf(51).format()).droppedTombstonesEnd).toBe(70)
+    expect(read(Buffer.alloc(0))).toMatchObject(NEVER_COMPACTED)
   })
 })
 

@@ -8,6 +8,7 @@ import {
   LogDirectory,
   requireClaimedRecords,
 } from '../../src/index.ts'
+import { writeFile } from '../../src/files/transfer.ts'
 import { leaveSyncFailedMark } from '../../src/flush/failed-sync.ts'
 import {
   batch,
@@ -98,9 +99,11 @@ test('checkpoints have Kafka’s format and bring back recovery point, log start
   directory.setHighWatermark('flights', 0, offset(29))
   expect(run(disk, (done) => directory.checkpoint(done))).toBeNull()
   const content = (name: string) => disk.contentOf(`${PATH}/${name}`).toString()
-  expect(content('recovery-point-offset-checkpoint')).toBe('0\n1\nflights 0 30\n')
-  expect(content('log-start-offset-checkpoint')).toBe('0\n1\nflights 0 11\n')
-  expect(content('replication-offset-checkpoint')).toBe('0\n1\nflights 0 29\n')
+  expect(content('recovery-point-offset-checkpoint')).toMatch(
+    /^0\n2\nflights 0 30\n#checksum-\d+ 0 \d{16}\n$/,
+  )
+  expect(content('log-start-offset-checkpoint')).toMatch(/^0\n2\nflights 0 11\n#checksum-\d+ 0 \d{16}\n$/)
+  expect(content('replication-offset-checkpoint')).toMatch(/^0\n2\nflights 0 29\n#checksum-\d+ 0 \d{16}\n$/)
 
   disk.crash({ mode: 'none' })
   const again = await open(disk)
@@ -122,6 +125,7 @@ test('the clean mark is written after everything is durable, and gone, durably, 
   expect(JSON.parse(disk.contentOf(`${PATH}/.kafka_cleanshutdown`).toString())).toEqual({
     version: 0,
     brokerEpoch: 5,
+    checkpointSequence: expect.any(Number),
   })
 
   const again = await open(disk)
@@ -129,6 +133,21 @@ test('the clean mark is written after everything is durable, and gone, durably, 
   expect(readAll(openLog(again))).toEqual(all)
   disk.crash({ mode: 'none' })
   expect((await open(disk)).cleanShutdown).toBe(false)
+})
+
+test('a stale or corrupt clean mark does not hide a crash', async () => {
+  const disk = simDisk()
+  const path = `${PATH}/.kafka_cleanshutdown`
+  const directory = await open(disk)
+  openLog(directory)
+  run(disk, (done) => directory.close(5, done))
+  const stale = String(disk.contentOf(path))
+  write(openLog(await open(disk)))
+  for (const mark of [stale, '{"version":0,"brokerEpoch":4}', '']) {
+    disk.crash({ mode: 'none' })
+    writeFile(disk, path, Buffer.from(mark))
+    expect((await open(disk)).cleanShutdown).toBe(false)
+  }
 })
 
 test('the clean mark counts once for a log: opened again in the same process, it is scanned', async () => {
@@ -164,7 +183,7 @@ test('a removed partition leaves the checkpoints before its folder loses its nam
   directory.removeLog(log, () => (removed = true))
   expect(() => openLog(directory)).toThrow('still being removed')
   while (disk.exists(`${PATH}/flights-0`)) disk.completeNext()
-  expect(disk.contentOf(`${PATH}/recovery-point-offset-checkpoint`).toString()).toBe('0\n0\n')
+  expect(disk.contentOf(`${PATH}/recovery-point-offset-checkpoint`).toString()).not.toContain('flights')
   disk.settle()
   expect(removed).toBe(true)
 

@@ -67,6 +67,8 @@ export function nodeConfigs(
     ...DEFAULTS,
     'default.replication.factor': replicas,
     'min.insync.replicas': Math.max(1, replicas - 1),
+    // A test moves the date on purpose, and a single node has no peer to confirm it.
+    ...(plan.length === 1 && { 'clock.jump.delay.ms': 0 }),
     ...config,
     ...ONE_THREAD_SETTINGS,
   }

@@ -6,7 +6,7 @@
  * Invariants: the core gets one event at a time. A response leaves once its records are committed, or else with an error.
  * Each request is answered exactly once, also when the leadership ends.
  */
-import { AssertionError, LogLimiter, type Offset } from '@millrace/base'
+import { expiryMs, AssertionError, LogLimiter, type Offset } from '@millrace/base'
 import { RESTORE_EPOCHS_SKIPPED } from '@millrace/metadata'
 import { epochAt } from '@millrace/tiering'
 import type { CoreEffect, TransactionMarker } from '@millrace/coordinator'
@@ -210,7 +210,7 @@ export class PartitionCoordinator<T extends CoordinatorTypes> implements Partiti
     const core = this.#core
     if (core === null) return
     const { clock } = this.#dependencies
-    const now = { monoMs: clock.monoMs(), wallMs: clock.wallMs() }
+    const now = { monoMs: clock.monoMs(), wallMs: clock.wallMs(), expiryMs: expiryMs(clock) }
     try {
       for (const effect of core.step(now, event)) {
         this.#carryOut(effect)

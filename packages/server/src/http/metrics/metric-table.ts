@@ -398,6 +398,11 @@ export const quorumMetrics = {
     'kafka_server_brokermetadatametrics_last_applied_record_offset',
     'How far this node has followed the metadata log.',
   ),
+  clockSkew: gauge(
+    'millrace_clock_skew_seconds',
+    "How far a node's clock is ahead of the time by which data expires; negative if it is behind. Each broker reports itself and the controllers.",
+    ['node_id'],
+  ),
 } as const
 
 export const processMetrics = {

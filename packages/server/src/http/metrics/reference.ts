@@ -48,6 +48,12 @@ export const alerts: readonly Alert[] = [
     text: 'A broker runs without some of its replicas. Its log says whether it lacks memory or cannot read their files.',
   },
   {
+    name: 'ClockSkew',
+    expression: 'max by (node_id) (abs(millrace_clock_skew_seconds)) > 5',
+    lasts: '2m',
+    text: 'The clock of a node differs from the other nodes, or has jumped. Check its time synchronization. A single node deletes by that clock after clock.jump.delay.ms.',
+  },
+  {
     name: 'ProducersFillHeap',
     expression: 'millrace_shard_producer_state_bytes > 0.8 * millrace_shard_producer_state_max_bytes',
     lasts: '1m',

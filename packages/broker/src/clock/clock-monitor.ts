@@ -1,0 +1,160 @@
+/**
+ * Feeds a broker's `TimeEstimate` with the clocks that each heartbeat's response lists, and reports the result.
+ *
+ * Owns: the estimate, and the clock checkpoint. A node without peers needs that file to notice a jump across a restart.
+ * Must not know: shards, what expires.
+ */
+import type { Env, NodeId } from '@millrace/base'
+import type { MetadataImage } from '@millrace/metadata'
+import type { ResponseInputOf } from '@millrace/protocol'
+import { ClockCheckpoint, type LogDirectory } from '@millrace/storage'
+import type { BrokerConfig } from '../config.ts'
+import type { QuorumView } from '../quorum-view.ts'
+import { type ClusterTime, TimeEstimate } from './time-estimate.ts'
+
+interface ClockMonitorOptions {
+  readonly env: Pick<Env, 'clock' | 'disk' | 'log'>
+  readonly config: Pick<BrokerConfig, 'nodeId' | 'clock'>
+  readonly directory: Pick<LogDirectory, 'path' | 'onLogFailed'>
+  readonly quorum: Pick<QuorumView, 'leader'>
+}
+
+const SAVE_INTERVAL_MS = 300_000
+/** A start this close to the saved time is an ordinary restart. It must exceed `SAVE_INTERVAL_MS`. */
+const RESTART_MS_MAX = 900_000
+/** The shards don't hear of smaller changes. */
+const CHANGE_MS_MIN = 100
+
+const STATE_TEXTS = {
+  steady: "this node's clock is trusted again",
+  outvoted: "this node's clock differs from the cluster's time, which the broker uses instead. Set the clock",
+  disputed:
+    "the nodes' clocks differ, and no majority decides. Data expires by the earlier time. Set the clocks",
+  unconfirmed:
+    "no other node confirms this node's clock, which may have jumped, or the node was off. Data expires by the new time after clock.jump.delay.ms. If the clock is wrong, set it now",
+} as const
+
+export class ClockMonitor {
+  readonly #options: ClockMonitorOptions
+  readonly #onTime: (time: ClusterTime) => void
+  readonly #checkpoint: ClockCheckpoint
+  #estimate: TimeEstimate | null = null
+  #time: ClusterTime
+  #peerOffsetsMs: ReadonlyMap<NodeId, number> = new Map()
+  /** The active controller's clock according to its last metadata record. An earlier release reports it in no other way. */
+  #controllerOffsetMs: number | null = null
+  #recordTimeMs = -1
+  #hasOtherBrokers = false
+  #state: keyof typeof STATE_TEXTS = 'steady'
+  #savedAtMs = -Infinity
+
+  constructor(options: ClockMonitorOptions, onTime: (time: ClusterTime) => void) {
+    this.#options = options
+    this.#onTime = onTime
+    this.#checkpoint = new ClockCheckpoint(options.env.disk, options.directory.path)
+    this.#time = new TimeEstimate(options.config.clock).time
+  }
+
+  get time(): ClusterTime {
+    return this.#time
+  }
+
+  /** How far each node's clock is ahead of the time by which this broker deletes; empty while that is unknown. */
+  skewsMs(): Map<NodeId, number> {
+    const { env, config } = this.#options
+    const { earliestOffsetMs } = this.#time
+    if (earliestOffsetMs === -Infinity) return new Map()
+    const offsets = [
+      ...this.#peerOffsetsMs,
+      [config.nodeId, env.clock.wallMs() - env.clock.monoMs()] as const,
+    ]
+    return new Map(offsets.map(([id, offsetMs]) => [id, Math.round(offsetMs - earliestOffsetMs)]))
+  }
+
+  /** Call this only from the broker's own registration on, so that the image's last record is a new one. */
+  onImage({ position, brokers }: Pick<MetadataImage, 'position' | 'brokers'>): void {
+    this.#hasOtherBrokers = brokers.size > 1
+    if (position.timestampMs === this.#recordTimeMs) return
+    this.#recordTimeMs = position.timestampMs
+    this.#controllerOffsetMs = position.timestampMs - this.#options.env.clock.monoMs()
+  }
+
+  onHeartbeat(sentAtMs: number, { clocks = [] }: ResponseInputOf<'BrokerHeartbeat'>): void {
+    const { env, config, quorum } = this.#options
+    const monoMs = env.clock.monoMs()
+    const ownOffsetMs = env.clock.wallMs() - monoMs
+    const others = clocks.filter(({ nodeId }) => nodeId !== config.nodeId)
+    const peers = new Map(
+      others.flatMap(({ nodeId, wallMs }) => (wallMs < 0 ? [] : [[nodeId, wallMs - monoMs]])),
+    )
+    if (clocks.length === 0 && this.#controllerOffsetMs !== null && quorum.leader.id !== config.nodeId)
+      peers.set(quorum.leader.id, this.#controllerOffsetMs)
+    // Before the first image it is unknown whether this node is the only one.
+    if (peers.size === 0 && this.#controllerOffsetMs === null) return
+    this.#peerOffsetsMs = peers
+    const estimate = (this.#estimate ??= this.#resume(
+      monoMs,
+      ownOffsetMs,
+      others.length > 0 || this.#hasOtherBrokers,
+    ))
+    const peerOffsetsMs = [...peers.values()]
+    estimate.handleRound({
+      monoMs,
+      ownOffsetMs,
+      peerOffsetsMs,
+      delayMs: monoMs - sentAtMs,
+      nodeCount: others.length + 1,
+    })
+    this.#publish(estimate.time)
+    this.#report(estimate, ownOffsetMs)
+    if (monoMs - this.#savedAtMs >= SAVE_INTERVAL_MS) void this.save()
+  }
+
+  /** Writes the checkpoint if this node has no peers. A failure is logged, and at worst delays retention after a restart. */
+  async save(): Promise<void> {
+    const { env, directory } = this.#options
+    if (this.#estimate?.time.isAlone !== true) return
+    const { time, jump } = this.#estimate
+    const monoMs = env.clock.monoMs()
+    this.#savedAtMs = monoMs
+    const error = await this.#checkpoint.save({
+      trustedMs: monoMs + time.earliestOffsetMs,
+      jump: jump && { wallMs: monoMs + jump.offsetMs, lastedMs: monoMs - jump.sinceMonoMs },
+    })
+    if (error === null) return
+    env.log.warn({ error }, 'the clock checkpoint could not be written')
+    directory.onLogFailed(error)
+  }
+
+  #resume(monoMs: number, ownOffsetMs: number, hasPeers: boolean): TimeEstimate {
+    const { clock: config } = this.#options.config
+    const saved = this.#checkpoint.read()
+    if (saved === null) return new TimeEstimate(config, hasPeers ? -Infinity : ownOffsetMs)
+    const { trustedMs, jump } = saved
+    if (Math.abs(monoMs + ownOffsetMs - trustedMs) <= RESTART_MS_MAX)
+      return new TimeEstimate(config, ownOffsetMs)
+    const pending = jump && { offsetMs: jump.wallMs - monoMs, sinceMonoMs: monoMs - jump.lastedMs }
+    return new TimeEstimate(config, trustedMs - monoMs, pending)
+  }
+
+  #publish(time: ClusterTime): void {
+    const hasMoved = (key: 'earliestOffsetMs' | 'latestOffsetMs'): boolean =>
+      Math.abs(time[key] - this.#time[key]) >= CHANGE_MS_MIN
+    if (!hasMoved('earliestOffsetMs') && !hasMoved('latestOffsetMs') && time.isAlone === this.#time.isAlone)
+      return
+    this.#time = time
+    this.#onTime(time)
+  }
+
+  #report({ time, jump }: TimeEstimate, ownOffsetMs: number): void {
+    const { env, config } = this.#options
+    const skewMs = Math.round(ownOffsetMs - time.earliestOffsetMs)
+    let state: keyof typeof STATE_TEXTS = 'steady'
+    if (time.isAlone) state = jump === null ? 'steady' : 'unconfirmed'
+    else if (time.latestOffsetMs - time.earliestOffsetMs > config.clock.skewMsMax) state = 'disputed'
+    else if (Math.abs(skewMs) > config.clock.skewMsMax) state = 'outvoted'
+    if (state === this.#state) return
+    this.#state = state
+    env.log[state === 'steady' ? 'info' : 'warn']({ skewMs }, STATE_TEXTS[state])
+  }
+}

@@ -1,0 +1,24 @@
+/**
+ * The clock of a shard. It shows the machine's wall time while that is close to the cluster's, and otherwise the cluster's.
+ * Each reading compares the two, so a jump has no effect even before the next heartbeat.
+ */
+import type { Clock } from '@millrace/base'
+import type { ClockConfig, ClusterTime } from './time-estimate.ts'
+
+export function clusterClock(machine: Clock, config: ClockConfig, time: () => ClusterTime): Clock {
+  /** @param safer chooses between the two times if no other node can tell which is right */
+  const read = (offsetMs: number, safer: (a: number, b: number) => number): number => {
+    const ownMs = machine.wallMs()
+    const clusterMs = Math.max(0, Math.floor(machine.monoMs() + offsetMs))
+    if (Math.abs(ownMs - clusterMs) <= config.skewMsMax) return ownMs
+    if (!time().isAlone) return clusterMs
+    return config.jumpDelayMs === 0 ? ownMs : safer(ownMs, clusterMs)
+  }
+  return {
+    monoMs: () => machine.monoMs(),
+    wallMs: () => read(time().latestOffsetMs, Math.max),
+    earliestMs: () => read(time().earliestOffsetMs, Math.min),
+    machineMs: () => machine.wallMs(),
+    ...(machine.idleMs !== undefined && { idleMs: () => machine.idleMs!() }),
+  }
+}

@@ -1,0 +1,57 @@
+/**
+ * The wall clocks that nodes report in their metadata fetches. The active controller lists them in each heartbeat's
+ * response, and each broker decides by itself (`broker/src/clock/time-estimate.ts`).
+ *
+ * Invariant: this node's wall clock affects only its own entry.
+ */
+import type { Clock, NodeId } from '@millrace/base'
+import type { MetadataQuorum } from '@millrace/metadata-log'
+import type { RequestOf, ResponseOf } from '@millrace/protocol'
+
+interface Report {
+  readonly atMonoMs: number
+  /** The node's wall time less this node's monotonic time. */
+  readonly offsetMs: number
+  readonly previousOffsetMs: number
+}
+
+const REPORT_LASTS_MS = 60_000
+const UNKNOWN = -1
+
+export class NodeClocks {
+  readonly #clock: Clock
+  readonly #nodeId: NodeId
+  readonly #quorum: Pick<MetadataQuorum, 'image' | 'voters'>
+  readonly #reports = new Map<NodeId, Report>()
+
+  constructor(clock: Clock, nodeId: NodeId, quorum: Pick<MetadataQuorum, 'image' | 'voters'>) {
+    this.#clock = clock
+    this.#nodeId = nodeId
+    this.#quorum = quorum
+  }
+
+  onFetch({ clusterId, replicaId, replicaState, wallClockMs }: RequestOf<'Fetch'>): void {
+    const { image, voters } = this.#quorum
+    const id = Math.max(replicaId, replicaState.replicaId) as NodeId
+    const isMember = image.brokers.has(id) || voters.voters.some((voter) => voter.id === id)
+    if (!isMember || clusterId !== image.clusterId || wallClockMs < 0) return
+    const atMonoMs = this.#clock.monoMs()
+    const previousOffsetMs = this.#reports.get(id)?.offsetMs ?? -Infinity
+    this.#reports.set(id, { atMonoMs, offsetMs: wallClockMs - atMonoMs, previousOffsetMs })
+  }
+
+  /** Lists the voters, the unfenced brokers, and all other nodes that have reported lately. */
+  list(): ResponseOf<'BrokerHeartbeat'>['clocks'] {
+    const { image, voters } = this.#quorum
+    const monoMs = this.#clock.monoMs()
+    const clocks = new Map<NodeId, number>(voters.voters.map(({ id }) => [id, UNKNOWN]))
+    for (const { id, fenced } of image.brokers.values()) if (!fenced) clocks.set(id, UNKNOWN)
+    for (const [id, { atMonoMs, offsetMs, previousOffsetMs }] of this.#reports) {
+      // A delayed fetch makes its clock look behind, and a pause of this process delays one fetch of every node.
+      const wallMs = Math.floor(monoMs + Math.max(offsetMs, previousOffsetMs))
+      if (monoMs - atMonoMs <= REPORT_LASTS_MS && Number.isSafeInteger(wallMs)) clocks.set(id, wallMs)
+    }
+    clocks.set(this.#nodeId, Math.floor(this.#clock.wallMs()))
+    return [...clocks].map(([nodeId, wallMs]) => ({ nodeId, wallMs }))
+  }
+}

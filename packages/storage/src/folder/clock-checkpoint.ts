@@ -1,0 +1,52 @@
+/** The time that a node without peers last trusted. It needs no copy, because a corrupt or stale file only delays retention. */
+import type { Disk, DiskError } from '@millrace/base'
+import { diskErrorOf } from '../files/disk-step.ts'
+import { formatMirrored, type MirroredFormat, readMirrored } from '../files/mirrored-checkpoint.ts'
+import { ReplacedFile } from './replaced-file.ts'
+
+interface SavedClock {
+  /** −Infinity if the node trusted no time. */
+  readonly trustedMs: number
+  /** What the machine's clock showed instead, and for how much running time it had done so. */
+  readonly jump: { readonly wallMs: number; readonly lastedMs: number } | null
+}
+
+const NAME = 'clock-checkpoint'
+const FORMAT: MirroredFormat = { fieldCount: 2, isEntryKept: false }
+const TRUSTED = 'trusted-ms'
+const JUMP = 'jump-to-ms'
+const LASTED = 'jump-lasted-ms'
+
+export class ClockCheckpoint {
+  readonly #disk: Disk
+  readonly #path: string
+  readonly #file: ReplacedFile
+  #entries: [string, number][] = []
+
+  constructor(disk: Disk, directory: string) {
+    this.#disk = disk
+    this.#path = `${directory}/${NAME}`
+    this.#file = new ReplacedFile(disk, directory, NAME, () => formatMirrored(this.#entries, FORMAT, 1))
+  }
+
+  /** @returns null if there is no file. A corrupt or unreadable file trusts no time. */
+  read(): SavedClock | null {
+    const numbers = new Map<string, number>()
+    let isMissing = false
+    diskErrorOf(() => {
+      isMissing = !this.#disk.exists(this.#path)
+      const { entries, isVerified } = readMirrored(this.#disk, this.#path, FORMAT)
+      if (isVerified) for (const [name, value] of entries!) numbers.set(name!, Number(value))
+    })
+    if (isMissing) return null
+    const wallMs = numbers.get(JUMP)
+    const jump = wallMs === undefined ? null : { wallMs, lastedMs: numbers.get(LASTED) ?? 0 }
+    return { trustedMs: numbers.get(TRUSTED) ?? -Infinity, jump }
+  }
+
+  save({ trustedMs, jump }: SavedClock): Promise<DiskError | null> {
+    const values = { [TRUSTED]: trustedMs, [JUMP]: jump?.wallMs ?? -1, [LASTED]: jump?.lastedMs ?? -1 }
+    this.#entries = Object.entries(values).flatMap(([name, ms]) => (ms < 0 ? [] : [[name, Math.floor(ms)]]))
+    return new Promise((resolve) => this.#file.save(resolve))
+  }
+}
