@@ -46,7 +46,7 @@ export { SpaceWatch } from './space/space-watch.ts'
 export { secureStartReserve } from './space/start-reserve.ts'
 export { takeNamesBack } from './recovery/renewal.ts'
 export { replaceFile } from './flush/replace-file.ts'
-export { readFile, readFully, writeFully } from './files/transfer.ts'
+export { readFile, readFully, readRedundantFile, writeFully } from './files/transfer.ts'
 export { type ProducerBatchMetadata, type ProducerEntry } from './producer/producer-entry.ts'
 export { type FirstSequence, type ProducerRefusal, type ProducerVerdict } from './producer/producer-table.ts'
 export {

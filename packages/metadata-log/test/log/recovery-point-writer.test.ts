@@ -78,7 +78,7 @@ test('flushes that follow each other share a write of the recovery point, and no
     ['', '.copy'].map((suffix) => `${FOLDER}/recovery-point-offset-checkpoint${suffix}`),
   )
   await cluster.world.advance(10 * REST_MS)
-  expect(renamed).toHaveLength(1)
+  expect(renamed).toHaveLength(2)
 })
 
 test('writes no recovery point while the log starts over at a snapshot, because its new start must be durable first', () => {

@@ -6,7 +6,7 @@ import {
   LogDirectory,
   type LogDirectoryOptions,
   type MetaProperties,
-  readFile,
+  readRedundantFile,
   readMetaProperties,
   secureStartReserve,
 } from '@millrace/storage'
@@ -39,7 +39,7 @@ export async function openNodeFolder(env: Env, config: NodeConfig): Promise<Node
     requireIdentity(known, config)
     makeRoomToStart(env, config)
   }
-  const markedEpoch = brokerEpochOf(readFile(env.disk, `${path}/${CLEAN_MARK}`))
+  const markedEpoch = brokerEpochOf(readRedundantFile(env.disk, `${path}/${CLEAN_MARK}`))
   const onFailed = (reason: string): never => env.host.halt(`${FOLDER_FAILED} (${reason}). ${CHECK_DISK}`)
   const directory = await openLogDirectory({ ...env, logger: env.log, path, onFailed })
   const previousBrokerEpoch = directory.cleanShutdown ? markedEpoch : NO_BROKER_EPOCH

@@ -7,9 +7,9 @@
  *
  * Must not know: what the entries mean, when the files are written.
  */
-import { crc32c, type Disk, DiskError } from '@millrace/base'
+import { crc32c, type Disk } from '@millrace/base'
 import { formatCheckpoint, parseCheckpoint, parseCount } from './checkpoint-file.ts'
-import { readFile } from './transfer.ts'
+import { readRedundantFile } from './transfer.ts'
 
 type Entries = readonly (readonly (string | number)[])[]
 
@@ -46,16 +46,14 @@ export function formatMirrored(entries: Entries, { fieldCount }: MirroredFormat,
   return formatCheckpoint([...entries, [...key, String(checksum).padStart(CHECKSUM_DIGITS, '0')]])
 }
 
-/** @throws DiskError, except for an I/O error in only one of two files */
+/** @throws DiskError */
 export function readMirrored(disk: Disk, path: string, format: MirroredFormat): MirroredCheckpoint {
   const paths = [path, path + COPY_SUFFIX]
-  const contents = paths.map((each) => readOrError(disk, each))
-  const versions = contents.map((bytes) =>
-    bytes === null ? null : bytes instanceof DiskError ? CORRUPT : parse(bytes, format),
-  )
+  const versions = paths.map((each) => {
+    const bytes = readRedundantFile(disk, each)
+    return bytes === null ? null : parse(bytes, format)
+  })
   const newest = newerOf(versions[0] ?? CORRUPT, versions[1] ?? CORRUPT, format)
-  const error = contents.find((content) => content instanceof DiskError)
-  if (newest.entries === null && error !== undefined) throw error
   const isBad = (version: Version | null | undefined): boolean =>
     newest.isVerified ? version?.sequence !== newest.sequence : version === CORRUPT
   const sequence = Math.max(...versions.map((version) => version?.sequence ?? 0))
@@ -67,16 +65,6 @@ function newerOf(original: Version, copy: Version, { isEntryKept }: MirroredForm
   if (original.entries === null) return copy
   const isRewritten = !original.isVerified && (original.sequence > 0 || !isEntryKept)
   return isRewritten || original.sequence >= copy.sequence ? original : copy
-}
-
-function readOrError(disk: Disk, path: string): Buffer | DiskError | null {
-  try {
-    return readFile(disk, path)
-  } catch (error) {
-    // A bad sector is corruption like any other.
-    if (error instanceof DiskError && error.code === 'EIO') return error
-    throw error
-  }
 }
 
 function parse(bytes: Buffer, format: MirroredFormat): Version {

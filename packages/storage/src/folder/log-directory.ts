@@ -33,7 +33,7 @@ import {
 import type { RecoveryInput, RecoveryReport } from '../recovery/recovery.ts'
 import { renewName, takeNamesBack } from '../recovery/renewal.ts'
 import { replaceFile } from '../flush/replace-file.ts'
-import { readFile } from '../files/transfer.ts'
+import { readRedundantFile } from '../files/transfer.ts'
 import { TopicIds } from './topic-ids.ts'
 
 export interface LogDirectoryOptions {
@@ -114,7 +114,7 @@ export class LogDirectory implements LogCheckpoints {
     this.#owedEndOffsets = OffsetCheckpoint.open(disk, path, 'owed-offset-checkpoint')
     this.#cleanedEndOffsets = OffsetCheckpoint.open(disk, path, 'cleaner-offset-checkpoint')
     this.#topicIds = new TopicIds(disk, path)
-    const cleanMark = readFile(disk, `${path}/${CLEAN_MARK}`)
+    const cleanMark = readRedundantFile(disk, `${path}/${CLEAN_MARK}`)
     this.#wasClean = cleanMark !== null && isCleanMarkValid(cleanMark, this.#recoveryPoints.foundSequence)
     const paths = this.#offsetCheckpoints.flatMap(({ badPaths }) => badPaths)
     if (paths.length > 0)

@@ -44,8 +44,8 @@ test.each(PATHS)(
     }
     save(120)
     expect(open().badPaths).toEqual([])
-    disk.fail({ operation: 'pread', path: new RegExp(`${path}$`), code: 'EIO' })
-    expect(open().get(PARTITION)).toBe(120)
+    disk.fail({ operation: 'pread', path: new RegExp(`${path}$`), code: 'EIO', times: Infinity })
+    expect([open().get(PARTITION), open().badPaths]).toEqual([120, [path]])
   },
 )
 

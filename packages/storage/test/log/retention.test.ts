@@ -150,7 +150,10 @@ describe('a log', () => {
   test('whose records have no timestamps drops those that were written too long ago', () => {
     let wallMs = 1000
     const disk = simDisk({ wallMs: () => wallMs })
-    const log = openLog(disk, { config: { retentionMs: 1000 } })
+    const log = openLog(disk, {
+      clock: { monoMs: () => 0, wallMs: () => wallMs },
+      config: { retentionMs: 1000 },
+    })
     for (let index = 0; index < 50; index++) write(log, batch({ timestamp: -1, valueBytes: 200 }))
     const before = log.segmentCount
     wallMs = 1500
