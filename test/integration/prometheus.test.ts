@@ -35,7 +35,7 @@ const CASES: [when: string, changes: Record<string, string>, firing: string[], t
     ['NoActiveController', 'NodeDown'],
   ],
   ['the controllers have no leader', { [ACTIVE]: '0+0x40' }, ['NoActiveController']],
-  ['a clock is behind', { 'millrace_clock_skew_seconds{node_id="1"}': '-90+0x40' }, ['ClockSkew']],
+  ['a clock is behind', { 'millrace_clock_skew_seconds{nodeid="1"}': '-90+0x40' }, ['ClockSkew']],
   ['a group hangs', { [LAG]: '2993+0x40' }, ['ConsumerStandsStill']],
   ['a group falls behind', { [LAG]: '2000+100x40' }, ['ConsumerFallsBehind']],
   ['a rebalance hangs', { millrace_consumergroup_rebalance_seconds: '0+60x40' }, ['RebalanceWaits']],

@@ -401,7 +401,7 @@ export const quorumMetrics = {
   clockSkew: gauge(
     'millrace_clock_skew_seconds',
     "How far a node's clock is ahead of the time by which data expires; negative if it is behind. Each broker reports itself and the controllers.",
-    ['node_id'],
+    ['nodeid'],
   ),
 } as const
 

@@ -100,7 +100,7 @@ export class NodeMetrics {
     out.single(quorumMetrics.applied, quorum.image.position.lastOffset)
     for (const [id, skewMs] of this.#node.clockSkewsMs()) {
       if (id === nodeId || !quorum.image.brokers.has(id))
-        out.add(quorumMetrics.clockSkew, skewMs / 1000, labelText({ node_id: String(id) }))
+        out.add(quorumMetrics.clockSkew, skewMs / 1000, labelText({ nodeid: String(id) }))
     }
     this.#process(out, shards)
     return out.toString()

@@ -49,7 +49,7 @@ export const alerts: readonly Alert[] = [
   },
   {
     name: 'ClockSkew',
-    expression: 'max by (node_id) (abs(millrace_clock_skew_seconds)) > 5',
+    expression: 'max by (nodeid) (abs(millrace_clock_skew_seconds)) > 5',
     lasts: '2m',
     text: 'The clock of a node differs from the other nodes, or has jumped. Check its time synchronization. A single node deletes by that clock after clock.jump.delay.ms.',
   },
