@@ -1,5 +1,5 @@
 /** Folders in which `__transaction_state` and other partitions are from different moments, as in a copy of a running broker. */
-import { cpSync, mkdtempSync, readFileSync, rmSync, truncateSync } from 'node:fs'
+import { cpSync, mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -67,6 +67,8 @@ function mixed(stateMoment: string, dataMoment: string): string {
   cpSync(live, folder, { recursive: true })
   for (const name of ['recovery-point-offset-checkpoint', 'replication-offset-checkpoint'])
     for (const suffix of ['', '.copy']) rmSync(join(folder, name + suffix))
+  // The broker's own mark is valid only with its recovery points.
+  writeFileSync(join(folder, '.kafka_cleanshutdown'), '{"version":0}')
   for (const name of [STATE, ...DATA]) {
     rmSync(join(folder, name), { recursive: true })
     cpSync(join(root, name === STATE ? stateMoment : dataMoment, name), join(folder, name), {

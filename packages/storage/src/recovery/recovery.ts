@@ -38,7 +38,6 @@ import { copyAside, hasIntactBatch, moveAside } from './set-aside.ts'
 import { replaySegment } from '../segment/segment-replay.ts'
 import { Segment } from '../segment/segment.ts'
 import type { SegmentState } from '../segment/segment.ts'
-import { readFile } from '../files/transfer.ts'
 
 export interface RecoveryInput {
   /** `DIR/<topic>-<partition>` */
