@@ -49,6 +49,9 @@ const LEADER_IS_BEHIND =
   "this node can't follow the active controller, which has lost committed metadata that this node has. To keep that metadata, " +
   'run `millrace quorum recover` with the folder of this node (docs/operate/backup.md). To give it up, stop this node and delete its __cluster_metadata-0'
 
+const DISK_IS_SLOW =
+  'the active controller resigns, because its disk hangs or is far slower than those of the other voters: check the disk'
+
 export class EffectRunner {
   readonly #options: EffectRunnerOptions
   readonly #timers = new Map<RaftTimer, TimerId>()
@@ -183,6 +186,8 @@ export class EffectRunner {
         return this.#warnOfRival(effect)
       case 'leader-is-behind':
         return this.#options.logger.error({}, LEADER_IS_BEHIND)
+      case 'disk-is-slow':
+        return this.#options.logger.error({}, DISK_IS_SLOW)
       case 'voter-refused':
         return this.#warnOfRefusal(effect)
       case 'leadership':

@@ -114,8 +114,10 @@ export type RaftEffect =
       readonly endpoint: VoterEndpoint
       readonly reason: string | null
     }
-  /** Warn the operator once that the leader lacks records of this replica's snapshot, so that it can't be followed. */
+  /** Warn the operator once that the leader lacks committed records of this replica, so that it can't be followed. */
   | { readonly kind: 'leader-is-behind' }
+  /** Warn the operator that this leader resigns because the other voters flush far sooner. */
+  | { readonly kind: 'disk-is-slow' }
   /** Role, epoch, leader or voter set changed. */
   | {
       readonly kind: 'leadership'

@@ -16,6 +16,7 @@ import type { VoterSet } from './voter-set.ts'
  * - `voter-change`: on the leader, adding or removing a voter has timed out; on a follower, it is time to request the
  * voter change again.
  * - `apply-wait`: a follower stops waiting for committed records to be applied, and sends its next fetch.
+ * - `flush-wait`: a follower's flush takes long, so it tells the leader that it is alive.
  */
 export type RaftTimer =
   | 'election'
@@ -26,6 +27,7 @@ export type RaftTimer =
   | 'begin-quorum-epoch'
   | 'voter-change'
   | 'apply-wait'
+  | 'flush-wait'
   | 'fetch-waits'
   | `fetch-wait/${number}`
 
@@ -59,7 +61,7 @@ export type RaftEvent =
   | { readonly kind: 'snapshot-installed'; readonly snapshotId: SnapshotId; readonly voters: VoterSet | null }
   /** A fetched snapshot turned out to be damaged: fetch it again. */
   | { readonly kind: 'snapshot-rejected'; readonly snapshotId: SnapshotId }
-  /** The leader's disk has no space for an append. Another voter's disk may have. */
+  /** The leader's disk is full, or keeps corrupting files. Another voter's disk may work. */
   | { readonly kind: 'append-refused' }
   /** Hand over the leadership, and never stand for election again. */
   | { readonly kind: 'resign' }

@@ -15,6 +15,14 @@ export interface SnapshotId {
   readonly epoch: number
 }
 
+/** The end offset of a log, and the epoch of its last record. */
+export type LogEnd = SnapshotId
+
+/** Whether `log` is at least as up to date as `other` (Raft thesis §3.6.1). */
+export function reaches(log: LogEnd, other: LogEnd): boolean {
+  return log.epoch > other.epoch || (log.epoch === other.epoch && log.endOffset >= other.endOffset)
+}
+
 /** A voter set that applies from `offset` on: the offset of its Voters record, or the snapshot's end. */
 export interface VoterSetEntry {
   readonly offset: Offset
@@ -43,4 +51,9 @@ export interface QuorumState {
   readonly leaderId: NodeId
   /** The candidate that got this node's vote in this epoch. */
   readonly voted: ReplicaKey | null
+  /**
+   * Where the log ended before corruption took flushed records from it. Until they are back, the replica votes as if it
+   * still had them, and does not stand for election ("Protocol-Aware Recovery for Consensus-Based Storage", FAST 2018).
+   */
+  readonly lostEnd?: LogEnd
 }

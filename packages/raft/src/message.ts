@@ -39,6 +39,8 @@ export interface VoteRequest {
   readonly lastOffset: Offset
   readonly lastEpoch: number
   readonly preVote: boolean
+  /** Extends the sender's request timeout, for a voter with a slow disk. It is not sent. */
+  readonly extraWaitMs?: number
 }
 
 export interface VoteResponse extends LeadershipClaim {

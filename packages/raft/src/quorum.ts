@@ -90,6 +90,7 @@ export class Quorum implements RoleChanges {
     const { self, endpoint } = this.#replica
     this.#replica.electionFailures = 0
     this.#replica.fetchFailures = 0
+    this.#replica.leaderlessEpochs = 0
     this.#replica.followLeader(self.id, endpoint)
     this.#enter(new Leader(this.#replica, this, tally))
   }

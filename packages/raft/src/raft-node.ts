@@ -69,6 +69,11 @@ export class RaftNode {
     return this.#replica.isVoter
   }
 
+  /** Whether corruption has taken flushed records that are not back yet. */
+  get hasLostRecords(): boolean {
+    return this.#replica.hasLostRecords
+  }
+
   /** Records below this offset are committed, and on this replica's disk. */
   get highWatermark(): Offset {
     return this.#replica.log.highWatermark

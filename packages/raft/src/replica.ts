@@ -11,12 +11,17 @@ import { assert, isSameEndpoint, NO_NODE, type NodeId, type Offset, offset as to
 import type { Backoff } from './backoff.ts'
 import type { RaftEffect, RaftRole } from './effect.ts'
 import type { RaftTimer } from './event.ts'
-import type { SnapshotId } from './log-summary.ts'
+import { type LogEnd, reaches, type SnapshotId } from './log-summary.ts'
 import type { LeadershipClaim, RaftRequest, RaftResponse } from './message.ts'
 import type { RaftConfig, RaftOptions } from './raft-options.ts'
 import { ReplicaLog } from './replica-log.ts'
 import { isSameReplica, type ReplicaKey, type VoterEndpoint } from './replica-key.ts'
 import type { Voter, VoterSet } from './voter-set.ts'
+
+/** The election timeout doubles at most this often. */
+const ELECTION_DOUBLINGS_MAX = 6
+/** One split vote is no sign of slow disks, so this many epochs have the configured election timeout. */
+const QUICK_EPOCHS = 2
 
 export class Replica {
   readonly self: ReplicaKey
@@ -34,6 +39,8 @@ export class Replica {
   electionFailures = 0
   /** Number of consecutive fetches that failed or found no leader. */
   fetchFailures = 0
+  /** Epochs that this replica has entered since it last had a working leader. */
+  leaderlessEpochs = 0
   #isRivalTold = false
   #isLeaderBehindTold = false
 
@@ -43,6 +50,7 @@ export class Replica {
   #leaderEndpoint: VoterEndpoint | null = null
   #isLeaderSuspected = true
   #voted: ReplicaKey | null
+  #lostEnd: LogEnd | null
   #appliedOffset: Offset
 
   #effects: RaftEffect[] = []
@@ -76,6 +84,7 @@ export class Replica {
     this.#epoch = isCurrent ? state.epoch : this.log.lastEpoch
     this.#leaderId = isCurrent ? state.leaderId : NO_NODE
     this.#voted = isCurrent ? state.voted : null
+    this.#lostEnd = state?.lostEnd ?? null
   }
 
   get epoch(): number {
@@ -100,6 +109,22 @@ export class Replica {
     return this.#appliedOffset
   }
 
+  /** See `QuorumState.lostEnd`. */
+  get hasLostRecords(): boolean {
+    return this.#lostEnd !== null
+  }
+
+  /** How long to wait for votes. It grows while elections fail, until even slow disks store their votes in time. */
+  get electionTimeoutMs(): number {
+    const doublings = Math.min(Math.max(this.leaderlessEpochs - QUICK_EPOCHS, 0), ELECTION_DOUBLINGS_MAX)
+    return this.config.electionTimeoutMs * 2 ** doublings
+  }
+
+  /** Whether messages are waiting for an epoch or a vote to reach the disk. */
+  get isPersistingVote(): boolean {
+    return this.#voteOp !== null
+  }
+
   /** The voter set in force. */
   get voters(): VoterSet {
     return this.log.voters ?? this.#bootstrapVoters
@@ -115,6 +140,7 @@ export class Replica {
    * could be elected (Raft thesis §4.2.2).
    */
   get isElectable(): boolean {
+    if (this.hasLostRecords) return false
     return this.isVoter || (this.canVote && this.log.votersBeforeChange?.has(this.self) === true)
   }
 
@@ -146,6 +172,8 @@ export class Replica {
    */
   isUpToDate(lastOffset: Offset, lastEpoch: number): boolean {
     const { log } = this
+    const lostEnd = this.#lostEnd
+    if (lostEnd !== null && !reaches({ epoch: lastEpoch, endOffset: lastOffset }, lostEnd)) return false
     return lastEpoch > log.lastEpoch || (lastEpoch === log.lastEpoch && lastOffset >= log.logEndOffset)
   }
 
@@ -156,6 +184,7 @@ export class Replica {
     this.#isLeaderSuspected = true
     if (epoch === this.#epoch) return
     this.#epoch = epoch
+    this.leaderlessEpochs += 1
     this.#leaderId = NO_NODE
     this.#leaderEndpoint = null
     this.#voted = null
@@ -228,6 +257,15 @@ export class Replica {
     if (!this.log.advanceHighWatermark(offset)) return false
     this.#effects.push({ kind: 'high-watermark', offset })
     return true
+  }
+
+  /** @param hasAll the log has every record of the current leader, so whatever it still lacks was never committed */
+  maybeEndRepair(hasAll: boolean): void {
+    const { isFlushed, lastEpoch: epoch, logEndOffset: endOffset } = this.log
+    if (this.#lostEnd === null || !isFlushed) return
+    if (!hasAll && !reaches({ epoch, endOffset }, this.#lostEnd)) return
+    this.#lostEnd = null
+    this.#isStateDirty = true
   }
 
   onApplied(offset: Offset): void {
@@ -355,8 +393,8 @@ export class Replica {
   }
 
   /** @param maxWaitMs 0 to be answered at once */
-  fetch(leaderId: NodeId, maxWaitMs: number): number | null {
-    const { log, config } = this
+  fetch(leaderId: NodeId, maxWaitMs: number, maxBytes = this.config.fetchMaxBytes): number | null {
+    const { log } = this
     return this.send(leaderId, {
       kind: 'fetch',
       replica: this.self,
@@ -365,7 +403,7 @@ export class Replica {
       lastFetchedEpoch: log.epochBefore(log.flushedEndOffset),
       appliedOffset: this.#appliedOffset,
       maxWaitMs,
-      maxBytes: config.fetchMaxBytes,
+      maxBytes,
     })
   }
 
@@ -401,7 +439,8 @@ export class Replica {
     if (this.#isVoteDirty) this.#voteOp = this.#lastOp
     this.#isStateDirty = false
     this.#isVoteDirty = false
-    const state = { epoch: this.#epoch, leaderId: this.#leaderId, voted: this.#voted }
+    const vote = { epoch: this.#epoch, leaderId: this.#leaderId, voted: this.#voted }
+    const state = this.#lostEnd === null ? vote : { ...vote, lostEnd: this.#lostEnd }
     this.#effects.push({ kind: 'persist', op: this.#lastOp, state })
   }
 

@@ -98,7 +98,7 @@ export const raftMutants: readonly Mutant[] = [
       },
       {
         file: `${RAFT}/roles/follower.ts`,
-        find: 'if (!log.isFlushed) return\n',
+        find: 'if (!log.isFlushed) return this.#waitForFlush()\n',
         replace: 'if (!log.isFlushed && this.#hasFetched) return\n',
       },
       {

@@ -263,6 +263,7 @@ export class PeerConnection {
   /** How long the peer may hold the request before it answers. */
   #heldMs(request: RaftRequest): number {
     if (request.kind === 'fetch') return request.maxWaitMs
+    if (request.kind === 'vote') return request.extraWaitMs ?? 0
     const isProbed = request.kind === 'add-voter' || request.kind === 'update-voter'
     return isProbed ? this.#options.requestTimeoutMs * PROBE_TIMEOUTS : 0
   }

@@ -1,6 +1,6 @@
 /**
  * A voter that has won its pre-vote and asks for votes in a new epoch (Raft thesis §3.4). Like any other vote, its own
- * counts only once it is on disk.
+ * counts only once it is on disk. Its requests leave only then, so the election timeout begins then too.
  */
 import { type NodeId } from '@millrace/base'
 import { electionBackoff } from '../backoff.ts'
@@ -20,10 +20,7 @@ export class Candidate extends Role {
   }
 
   onEnter(): void {
-    const { replica } = this
-    const { config } = replica
-    this.#voteOp = replica.persistVote()
-    replica.arm('election', config.electionTimeoutMs, config.electionTimeoutMs)
+    this.#voteOp = this.replica.persistVote()
     this.requestVotes(false, this.#asked)
   }
 
@@ -37,6 +34,7 @@ export class Candidate extends Role {
     if (!this.replica.isVoteDurable(this.#voteOp)) return
     this.#tally.grant(self.id, self.directoryId)
     if (this.#tally.isWon) this.changes.becomeLeader(this.#tally)
+    else this.armElection()
   }
 
   /** After a timeout or a backoff, the candidate must win a new pre-vote before it raises the epoch again. */

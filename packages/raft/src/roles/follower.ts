@@ -3,7 +3,7 @@
  * acknowledgements (KIP-595). It downloads a snapshot if the leader's log no longer reaches back far enough (KIP-630).
  *
  * Owns: the fetch or snapshot fetch in flight, and the fetch timeout, which only a successful fetch resets.
- * Invariants: one request to the leader at a time. Nothing is fetched until the previous records are on disk. An answer
+ * Invariants: one request to the leader at a time. Nothing is appended until the previous records are on disk. An answer
  * that orders a truncation or a snapshot never raises the high watermark (KAFKA-14704).
  */
 import { LogLimiter, type NodeId, type Offset, offset as toOffset } from '@millrace/base'
@@ -43,6 +43,8 @@ export class Follower extends Role {
   /** Whether the last fetch got no answer. The leader may then be gone, so this replica grants pre-votes. */
   #isCutOff = false
   #fetchId: number | null = null
+  /** The `sendId` of the last fetch that only showed both sides that the other is alive. */
+  #heartbeatId: number | null = null
   #download: SnapshotDownload | null = null
   /**
    * The leader's high watermark. This replica's high watermark follows it, but never passes the flushed end of its log.
@@ -82,6 +84,8 @@ export class Follower extends Role {
       case 'apply-wait':
         this.#applyWaited = true
         return this.#maybeFetch()
+      case 'flush-wait':
+        return this.#sendHeartbeat()
       case 'backoff':
         return this.#maybeFetch()
       case 'voter-change':
@@ -91,6 +95,8 @@ export class Follower extends Role {
   }
 
   override onFlushed(): void {
+    this.replica.disarm('flush-wait')
+    this.replica.maybeEndRepair(false)
     this.replica.advanceHighWatermark(this.#leaderHighWatermark)
     this.#maybeFetch()
     this.#maybeAskForVoterChange()
@@ -134,8 +140,11 @@ export class Follower extends Role {
     }
     if (this.changes.heed(response, this.#leaderId)) return
     const isOfLeader = response.epoch === this.replica.epoch
-    if (response.kind === 'fetch' && response.error === 'NONE' && isOfLeader) this.#onFetched(response)
-    else if (response.kind === 'fetch-snapshot' && isOfLeader) this.#onChunk(response)
+    if (response.kind === 'fetch' && response.error === 'NONE' && isOfLeader) {
+      if (sendId !== this.#heartbeatId) return this.#onFetched(response)
+      this.#onLeaderAlive()
+      this.#maybeFetch()
+    } else if (response.kind === 'fetch-snapshot' && isOfLeader) this.#onChunk(response)
     else {
       // The leader of this epoch says that it doesn't lead, so it has resigned or was restarted.
       if (isOfLeader && response.error === 'NOT_LEADER_OR_FOLLOWER') this.onLeaderResigned(0)
@@ -152,7 +161,7 @@ export class Follower extends Role {
     if (this.#download !== null) {
       this.#fetchId = replica.send(this.#leaderId, this.#download.request(replica))
     } else {
-      if (!log.isFlushed) return
+      if (!log.isFlushed) return this.#waitForFlush()
       // Wait until the committed records are applied. The fetch reports the applied offset, and the leader may hold the
       // fetch for a while before we can report again.
       if (replica.appliedOffset < log.highWatermark && !this.#applyWaited) {
@@ -167,13 +176,26 @@ export class Follower extends Role {
     if (this.#fetchId === null) this.#waitToFetchAgain()
   }
 
+  #waitForFlush(): void {
+    const { replica } = this
+    if (!replica.isArmed('flush-wait')) replica.arm('flush-wait', replica.config.fetchTimeoutMs / 2)
+  }
+
+  /** Repeats the last acknowledgement. Otherwise each flush that outlasts the fetch timeout would cause an election. */
+  #sendHeartbeat(): void {
+    if (this.#fetchId !== null) return
+    this.#fetchId = this.replica.fetch(this.#leaderId, 0, 1)
+    this.#heartbeatId = this.#fetchId
+  }
+
   #onFetched(response: FetchResponse): void {
     const { replica } = this
     const { log } = replica
     if (response.diverging !== null) {
-      if (response.diverging.endOffset < log.logStartOffset) replica.tellLeaderIsBehind()
       const offset = log.truncationOffset(response.diverging)
-      if (offset >= log.logEndOffset || offset < log.logStartOffset) return this.#onFailure()
+      const isLeaderBehind = Math.min(offset, response.diverging.endOffset) < log.highWatermark
+      if (isLeaderBehind) replica.tellLeaderIsBehind()
+      if (offset >= log.logEndOffset || isLeaderBehind) return this.#onFailure()
       this.#onLeaderAlive()
       log.truncate(offset)
       replica.emit({ kind: 'truncate', generation: log.generation, offset })
@@ -188,6 +210,7 @@ export class Follower extends Role {
         this.#append(records)
       }
       this.#onLeaderAlive()
+      replica.maybeEndRepair(records === null && log.logEndOffset >= response.highWatermark)
       this.#knowsHighWatermark = true
       if (response.highWatermark > this.#leaderHighWatermark)
         this.#leaderHighWatermark = response.highWatermark
@@ -253,6 +276,7 @@ export class Follower extends Role {
     replica.trustLeader()
     replica.disarm('election')
     replica.electionFailures = 0
+    replica.leaderlessEpochs = 0
     replica.fetchFailures = 0
     this.#beginPatience()
   }

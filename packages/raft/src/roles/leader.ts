@@ -1,5 +1,6 @@
 /**
- * The leader of an epoch. It alone appends and decides what is committed, and it resigns when it loses its majority.
+ * The leader of an epoch. It alone appends and decides what is committed, and it resigns when it loses its majority,
+ * or when its disk is far slower than the other voters' disks.
  *
  * Owns: the high watermark, the check-quorum (which voters have fetched lately), announcing itself to the voters.
  * Must not know: records, time.
@@ -11,6 +12,7 @@ import { isSameEndpoint, NO_OFFSET, type NodeId, type Offset, offset as toOffset
 import type { LeaderEntry } from '../effect.ts'
 import type { RaftTimer } from '../event.ts'
 import { FetchService } from '../fetch-service.ts'
+import { FlushLag } from '../flush-lag.ts'
 import type {
   AddVoterRequest,
   FetchRequest,
@@ -45,6 +47,7 @@ export class Leader extends Role {
   readonly #gone = new Set<NodeId>()
   /** Tracks which voters are fetching. A voter that fetches already knows the leader, and needs no BeginQuorumEpoch. */
   readonly #life = new VoterLife()
+  readonly #flushLag = new FlushLag()
   readonly #told = new Map<number, NodeId>()
   /** The `sendId` of the probe of this leader's address in the voter set. It is sent at most once. */
   #ownProbeId: number | null = null
@@ -254,6 +257,14 @@ export class Leader extends Role {
   }
 
   #onTick(): void {
+    const { log, voters } = this.replica
+    const slowest = this.#preferredCandidates()[voters.majority - 1]
+    const peers = slowest === undefined ? undefined : this.fetches.progress.get(slowest)
+    this.#flushLag.onTick(log.logEndOffset, log.flushedEndOffset, peers?.flushedEndOffset ?? NO_OFFSET)
+    if (this.#flushLag.isLagging) {
+      this.replica.emit({ kind: 'disk-is-slow' })
+      return this.resign()
+    }
     this.#tellVoters()
     this.#life.onTick()
   }

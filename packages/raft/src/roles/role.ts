@@ -53,7 +53,8 @@ export abstract class Role {
 
   /** Asks every other voter for its vote or pre-vote, and enters each request into `asked` by its `sendId`. */
   protected requestVotes(preVote: boolean, asked: Map<number, NodeId>): void {
-    const { voters, self, epoch, log } = this.replica
+    const { voters, self, epoch, log, config, electionTimeoutMs } = this.replica
+    const extraWaitMs = preVote ? 0 : 2 * (electionTimeoutMs - config.electionTimeoutMs)
     for (const { id, directoryId } of voters.voters) {
       if (id === self.id) continue
       const sendId = this.replica.send(id, {
@@ -64,9 +65,15 @@ export abstract class Role {
         lastOffset: log.logEndOffset,
         lastEpoch: log.lastEpoch,
         preVote,
+        ...(extraWaitMs > 0 ? { extraWaitMs } : {}),
       })
       if (sendId !== null) asked.set(sendId, id)
     }
+  }
+
+  protected armElection(): void {
+    const { electionTimeoutMs } = this.replica
+    this.replica.arm('election', electionTimeoutMs, electionTimeoutMs)
   }
 
   /** Called after the next role is set, to answer waiting requests with the new leadership. */

@@ -36,10 +36,9 @@ export class Unattached extends Role {
 
   onEnter(): void {
     const { replica } = this
-    const { electionTimeoutMs } = replica.config
     if (!replica.isElectable) this.#askOrWait()
     else if (this.#isPrompt) replica.arm('election', 0, PROMPT_JITTER_MS)
-    else replica.arm('election', electionTimeoutMs, electionTimeoutMs)
+    else this.armElection()
   }
 
   override onLeaderKnown({ epoch, leaderId, leaderEndpoint }: LeadershipClaim): boolean {
@@ -49,8 +48,12 @@ export class Unattached extends Role {
 
   /** Restarts the election timer, to give the candidate time to win. */
   override onVoteGranted(): void {
-    const { electionTimeoutMs } = this.replica.config
-    if (this.replica.isElectable) this.replica.arm('election', electionTimeoutMs, electionTimeoutMs)
+    if (this.replica.isElectable) this.armElection()
+  }
+
+  /** The timeout has passed while the disk held the vote back. The candidate gets that vote only now. */
+  override onPersisted(): void {
+    if (this.replica.isElectable && !this.replica.isArmed('election')) this.armElection()
   }
 
   /** Restarts the role, because the snapshot's voter set may have changed whether this replica is a voter. */
@@ -62,7 +65,7 @@ export class Unattached extends Role {
 
   onTimer(timer: RaftTimer): void {
     if (timer === 'backoff') this.#ask()
-    else if (timer !== 'election') return
+    else if (timer !== 'election' || this.replica.isPersistingVote) return
     else if (this.replica.mayStandForElection) this.changes.becomeProspective()
     else this.onEnter()
   }

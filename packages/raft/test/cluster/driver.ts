@@ -216,6 +216,7 @@ export class Driver {
         return this.#applySoon(effect.offset)
       case 'leader-is-behind':
         throw new Error('a leader lacks committed records')
+      case 'disk-is-slow':
       case 'voter-is-alive':
       case 'voter-refused':
       case 'leadership':

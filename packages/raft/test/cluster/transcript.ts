@@ -36,6 +36,7 @@ export function describeEffect(effect: RaftEffect): string | null {
       const leader = leaderId === -1 || effect.role === 'leader' ? '' : ` of ${leaderId}`
       return `is ${effect.role}${leader}, epoch ${epoch}`
     }
+    case 'disk-is-slow':
     case 'leader-is-behind':
       return effect.kind
     case 'voter-is-alive':
