@@ -1,5 +1,5 @@
 /** The controllers lose their disks, and `millrace quorum recover` brings the cluster back (docs/operate/backup.md). */
-import { existsSync, readdirSync, rmSync } from 'node:fs'
+import { cpSync, existsSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { Producer } from '@millrace/producer-client'
 import { expect, it } from 'vitest'
@@ -53,6 +53,33 @@ it('a controller without its metadata stops, and is rebuilt from the brokers', a
   expect(await recover(controller, brokers)).toContain('with 1 topic')
   expect(existsSync(controller.data)).toBe(false)
   expect(await recover(controller, brokers, '--execute')).toContain('Start node 101')
+  await cluster.startAll()
+  await expectWhole(cluster)
+})
+
+it('a controller from an old backup stops, and is rebuilt from the brokers that did not follow it', async () => {
+  await using cluster = await Cluster.start({ controllers: 1, brokers: 3, settings })
+  const [controller, stale] = [cluster.node(101), cluster.node(3)]
+  const current = [cluster.node(1), cluster.node(2)]
+  const backup = `${controller.data}-backup`
+  for (const node of [stale, controller]) await node.stop()
+  cpSync(controller.data, backup, { recursive: true })
+  await controller.spawn()
+  await fill(cluster)
+  for (const node of [...current, controller]) await node.kill()
+  controller.wipe()
+  cpSync(backup, controller.data, { recursive: true })
+  for (const node of [controller, stale]) await node.spawn()
+  await stale.ready()
+  await current[0]!.spawn()
+  await expect.poll(() => controller.alive, PATIENCE).toBe(false)
+  expect(controller.output).toMatch(/old backup.*millrace quorum recover/)
+
+  for (const node of [stale, current[0]!]) await node.kill()
+  controller.wipe()
+  expect(await recover(controller, cluster.brokers, '--execute')).toContain('conflicting metadata')
+  expect(await recover(controller, current, '--allow-missing', '--execute')).toContain('Start node 101')
+  stale.wipe()
   await cluster.startAll()
   await expectWhole(cluster)
 })

@@ -238,7 +238,7 @@ test('a controller that is one of several keeps its damaged metadata log', async
   truncateSync(segment, statSync(segment).size >> 1)
   const before = contentsOf(join(data, '__cluster_metadata-0'))
   const { code, stderr } = await callCli(['log', 'repair', data, '--execute'])
-  expect([code, stderr]).toEqual([1, expect.stringContaining('empty data folder')])
+  expect([code, stderr]).toEqual([1, expect.stringContaining('fetches the records')])
   expect(contentsOf(join(data, '__cluster_metadata-0'))).toEqual(before)
 }, 180_000)
 

@@ -15,7 +15,13 @@ import {
   timestampMs,
   unreachable,
 } from '@millrace/base'
-import type { QuorumState, RaftEffect, RaftEvent, RaftTimer } from '@millrace/raft'
+import {
+  fetchRefusal,
+  type QuorumState,
+  type RaftEffect,
+  type RaftEvent,
+  type RaftTimer,
+} from '@millrace/raft'
 import { isOutOfSpace } from '@millrace/storage'
 import type { CommitApplier } from './commit/commit-applier.ts'
 import { controlRecords, encodeControlBatch } from './log/control-batch.ts'
@@ -23,9 +29,10 @@ import { bytesOf } from './peers/fetched-records.ts'
 import type { InboundRequests } from './peers/inbound-requests.ts'
 import { type LogStore, SPACE_RETRY_MS } from './log/log-store.ts'
 import type { PeerConnections } from './peers/peer-connections.ts'
+import { LEADER_IS_BEHIND } from './peers/restore-guard.ts'
 import type { QuorumStateFile } from './log/quorum-state-file.ts'
 import { UNFINISHED_SUFFIX } from './snapshot/snapshot-file.ts'
-import { DamagedSnapshotError } from './snapshot/snapshot-reader.ts'
+import { DamagedSnapshotError, type SnapshotContent } from './snapshot/snapshot-reader.ts'
 import type { SnapshotStore } from './snapshot/snapshot-store.ts'
 
 type Effect<Kind extends RaftEffect['kind']> = Extract<RaftEffect, { readonly kind: Kind }>
@@ -41,13 +48,13 @@ export interface EffectRunnerOptions {
   readonly applier: CommitApplier
   dispatch(...events: readonly RaftEvent[]): void
   onLeadership(effect: Effect<'leadership'>): void
+  /** Must call `interrupt`, because a corrupt log takes no appends. */
+  onCorrupt(problem: string): void
+  /** Called when a replica begins to download the snapshot. */
+  onSnapshotRequested(): void
   /** Called after a failure that the replica can't safely continue from. */
   onFailed(problem: string, error: unknown): void
 }
-
-const LEADER_IS_BEHIND =
-  "this node can't follow the active controller, which has lost committed metadata that this node has. To keep that metadata, " +
-  'run `millrace quorum recover` with the folder of this node (docs/operate/backup.md). To give it up, stop this node and delete its __cluster_metadata-0'
 
 const DISK_IS_SLOW =
   'the active controller resigns, because its disk hangs or is far slower than those of the other voters: check the disk'
@@ -61,6 +68,9 @@ export class EffectRunner {
   readonly #held = new Map<number, (() => void)[]>()
   #latestState: QuorumState | null = null
   #spaceTimers = new Set<TimerId>()
+  #interruption: ((resume: () => void) => void) | null = null
+  /** The last truncation that had to wait for a repair. */
+  #postponed: RaftEffect | null = null
   #isDraining = false
   #isBlocked = false
   #isStopped = false
@@ -88,6 +98,13 @@ export class EffectRunner {
     this.#drain()
   }
 
+  /** Starts `task` before the next effect, which then waits until the task calls `resume`. */
+  interrupt(task: (resume: () => void) => void): void {
+    assert(this.#interruption === null, 'one interruption at a time')
+    this.#interruption = task
+    this.#drain()
+  }
+
   /** Runs `callback` once every message about this leader's resignation has been answered or has failed. */
   whenResignationTold(callback: () => void): void {
     if (this.#resigning === 0) callback()
@@ -111,6 +128,13 @@ export class EffectRunner {
     if (this.#isDraining) return
     this.#isDraining = true
     while (!this.#isBlocked && !this.#isStopped) {
+      const task = this.#interruption
+      if (task !== null) {
+        this.#interruption = null
+        this.#isBlocked = true
+        task(() => this.#unblock())
+        break
+      }
       const effect = this.#queue.shift()
       if (effect === undefined) break
       this.#attempt(effect)
@@ -277,9 +301,13 @@ export class EffectRunner {
 
   #respondFetch(effect: Effect<'respond-fetch'>): void {
     const { id, offset, endOffset, maxBytes, highWatermark, logStartOffset, leadership } = effect
-    const { store, inbound, onFailed } = this.#options
-    const read = store.readForFetch(offset, endOffset, maxBytes)
-    if (read === null) return onFailed('the metadata log is damaged', store.log.corruption)
+    const { store, inbound, onCorrupt } = this.#options
+    // A repair may have pruned the log while this effect waited. The replica's next fetch gets the snapshot.
+    const read = offset < store.log.logStartOffset ? null : store.read(offset, endOffset, maxBytes)
+    if (read === null || typeof read === 'string') {
+      if (read !== null) onCorrupt(read)
+      return inbound.answer(id, fetchRefusal('REQUEST_TIMED_OUT', leadership))
+    }
     const records = { batches: [], data: read.records }
     inbound.answer(
       id,
@@ -298,6 +326,7 @@ export class EffectRunner {
   }
 
   #respondSnapshot({ id, snapshotId, position, maxBytes, leadership }: Effect<'respond-snapshot'>): void {
+    if (position === 0) this.#options.onSnapshotRequested()
     const chunk = this.#options.snapshots.readChunk(snapshotId, position, maxBytes)
     const isInside = chunk !== null && position >= 0 && position < chunk.sizeBytes
     const error = chunk === null ? 'SNAPSHOT_NOT_FOUND' : isInside ? 'NONE' : 'POSITION_OUT_OF_RANGE'
@@ -342,14 +371,23 @@ export class EffectRunner {
     if (entry.kind === 'proposal')
       assert(entry.proposal === baseOffset, 'the core and the log disagree on their end')
     else {
-      const batch = encodeControlBatch(controlRecords(entry), timestampMs(env.clock.wallMs()))
+      const batch = encodeControlBatch(controlRecords(entry, epoch), timestampMs(env.clock.wallMs()))
       const appended = store.append(batch, epoch)
       assert(appended.baseOffset === baseOffset, `append at ${appended.baseOffset}, not at ${baseOffset}`)
     }
     store.flushSoon(generation)
   }
 
-  #truncate({ generation, offset }: Effect<'truncate'>): void {
+  #truncate(effect: Effect<'truncate'>): void {
+    const { generation, offset } = effect
+    // A corrupt log would be cut at the corruption, and lose committed records.
+    const problem = this.#options.store.verify()
+    if (problem !== null) {
+      if (this.#postponed === effect) return this.#options.onFailed('the metadata log stays corrupt', problem)
+      this.#postponed = effect
+      this.#queue.unshift(effect)
+      return this.#options.onCorrupt(problem)
+    }
     this.#options.logger.info({ offset }, 'the metadata log has diverged from the leader and is truncated')
     this.#options.store.truncate(generation, offset, () => this.#unblock())
     this.#isBlocked = true
@@ -376,7 +414,7 @@ export class EffectRunner {
         logger.error({ error: outcome }, 'a fetched snapshot is damaged: it is fetched again')
         return fetchAgain()
       }
-      this.#restartLog(generation, snapshotId.endOffset, () => {
+      this.#restartLog(generation, outcome, () => {
         snapshots.removeBelow(snapshotId.endOffset)
         this.#isBlocked = false
         const { voters } = outcome
@@ -389,14 +427,14 @@ export class EffectRunner {
     })
   }
 
-  #restartLog(generation: number, endOffset: Effect<'prune-log'>['logStartOffset'], done: () => void): void {
+  #restartLog(generation: number, snapshot: SnapshotContent, done: () => void): void {
     try {
-      this.#options.store.restartAt(generation, endOffset, done)
+      this.#options.store.restartAt(generation, snapshot, done)
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
       if (!isOutOfSpace(error)) return this.#options.onFailed('the metadata log could not be emptied', error)
       this.#options.logger.error({ error }, 'no space for the metadata log: retrying until there is')
-      this.#afterPause(() => this.#restartLog(generation, endOffset, done))
+      this.#afterPause(() => this.#restartLog(generation, snapshot, done))
     }
   }
 

@@ -11,16 +11,14 @@
 import { assert, messageOf, NO_NODE, type NodeId, type Offset } from '@millrace/base'
 import { MetadataImage, type MetadataRecord } from '@millrace/metadata'
 import {
-  type RaftConfig,
   type RaftEffect,
   type RaftEvent,
-  RaftNode,
+  type RaftNode,
   type RaftRequest,
   type RaftResponse,
   type RaftRole,
   refusal,
-  UNKNOWN_DIRECTORY,
-  VoterSet,
+  type VoterSet,
 } from '@millrace/raft'
 import { AppliedWaits } from './commit/applied-waits.ts'
 import { CommitApplier } from './commit/commit-applier.ts'
@@ -34,16 +32,15 @@ import { LeaderAppends } from './commit/leader-appends.ts'
 import { LogStore } from './log/log-store.ts'
 import { MetadataLogError } from './metadata-log-error.ts'
 import type { MetadataQuorumOptions, QuorumLeader } from './metadata-quorum-options.ts'
-import type { QuorumConfig } from './quorum-config.ts'
+import { newRaftNode } from './new-raft-node.ts'
 import { METADATA_FOLDER } from './metadata-topic.ts'
 import { NotControllerError } from './not-controller-error.ts'
 import { PeerConnections } from './peers/peer-connections.ts'
 import { quorumHandlers, type QuorumHandlers } from './peers/quorum-handlers.ts'
 import { type RecoveredLog, recoverMetadataLog } from './log/recovered-log.ts'
+import { rejectStaleMetadata, RestoreGuard } from './peers/restore-guard.ts'
+import { OnlineRepair } from './repair/online-repair.ts'
 import { SnapshotStore } from './snapshot/snapshot-store.ts'
-
-const FETCH_BYTES_MAX = 8 * 1024 * 1024
-const SNAPSHOT_CHUNK_BYTES = 1024 * 1024
 
 const CHECK_DISK = 'Whether the last changes are stored is unknown. Check the disk and restart.'
 const RESTART = 'This node stops, because its metadata would diverge from the others.'
@@ -64,6 +61,7 @@ export class MetadataQuorum {
   readonly #inbound: InboundRequests
   readonly #peers: PeerConnections
   readonly #runner: EffectRunner
+  readonly #repair: OnlineRepair
   readonly #appends: LeaderAppends
   readonly #appliedWaits: AppliedWaits
   readonly #fetchTimes: FetchTimeTable
@@ -80,7 +78,7 @@ export class MetadataQuorum {
 
   private constructor(options: MetadataQuorumOptions, recovered: RecoveredLog, empty: MetadataImage) {
     const { env, clusterId, nodeId, config } = options
-    const { log, snapshot, stateFile } = recovered
+    const { log, snapshot } = recovered
     this.#options = options
     this.#node = newRaftNode(options, recovered)
     this.#leadership = {
@@ -90,9 +88,9 @@ export class MetadataQuorum {
     }
     this.#store = new LogStore({
       log,
-      recoveryPoint: recovered.recoveryPoint,
+      files: recovered.files,
+      tail: recovered.tail,
       timers: env.timers,
-      logger: env.log,
       canVote: options.canVote,
       onFlushed: (generation, endOffset) => this.#dispatch({ kind: 'flushed', generation, endOffset }),
       onFailed: (error) => this.#fail('cluster metadata could not be flushed', error),
@@ -127,23 +125,13 @@ export class MetadataQuorum {
       requestTimeoutMs: config.requestTimeoutMs,
       heldFeatureLevel: config.heldFeatureLevel,
       founding: this.founding,
+      committed: () => this.#store.committed,
       // Every replica watches the leader. The leader watches all peers, to notice at once when it loses voters.
       isWatched: (id) => id === this.leader.id || this.#leadership.role === 'leader',
       onGone: (id) => this.#dispatch({ kind: 'peer-gone', id }),
     })
-    this.#runner = new EffectRunner({
-      env,
-      logger: env.log,
-      store: this.#store,
-      stateFile,
-      snapshots: this.#snapshots,
-      peers: this.#peers,
-      inbound: this.#inbound,
-      applier: this.#applier,
-      dispatch: (...events) => this.#dispatch(...events),
-      onLeadership: (effect) => this.#onLeadership(effect),
-      onFailed: (problem, error) => this.#fail(problem, error),
-    })
+    this.#runner = this.#createRunner(recovered)
+    this.#repair = this.#createRepair(recovered, empty)
     this.#appends = this.#createAppends()
     this.#appliedWaits = new AppliedWaits(env.timers)
     this.#fetchTimes = new FetchTimeTable(env.clock)
@@ -151,6 +139,7 @@ export class MetadataQuorum {
     this.handlers = quorumHandlers({
       inbound: this.#inbound,
       founding: this.founding,
+      restore: this.#createRestoreGuard(),
       requestTimeoutMs: config.requestTimeoutMs,
       describe: (request) => describeQuorum(request, this.#describe()),
     })
@@ -158,7 +147,8 @@ export class MetadataQuorum {
 
   /**
    * Recovers log and snapshot. The image starts at the snapshot, because later records may not be committed.
-   * @throws MetadataLogError if the log is damaged, or written by a newer version; SecondFoundingError, DamagedFileError, DiskError
+   * @throws MetadataLogError if the only voter has lost records, or a newer version wrote the log; SecondFoundingError,
+   * StaleMetadataError, DamagedFileError, DiskError
    * @unpublished
    */
   static async open(options: MetadataQuorumOptions): Promise<MetadataQuorum> {
@@ -166,6 +156,7 @@ export class MetadataQuorum {
     const empty = MetadataImage.empty(clusterId)
     const directory = `${dataDirectory}/${METADATA_FOLDER}`
     refuseSecondFounding(env.disk, directory)
+    rejectStaleMetadata(env.disk, directory)
     const recovered = await recoverMetadataLog({
       disk: env.disk,
       clock: env.clock,
@@ -174,6 +165,7 @@ export class MetadataQuorum {
       segmentBytes: config.segmentBytes,
       empty,
       canVote,
+      hasPeers: options.bootstrapVoters.some(({ id }) => id !== options.nodeId),
     })
     return new MetadataQuorum(options, recovered, empty)
   }
@@ -222,6 +214,7 @@ export class MetadataQuorum {
    */
   get voteObstacle(): string | null {
     if (this.isActive) return null
+    if (this.#node.hasLostRecords) return 'catching up: this controller is fetching metadata that was corrupt'
     const { id, epoch } = this.leader
     if (id === NO_NODE) return 'catching up: this controller has found no active controller yet'
     // A new leader knows its high watermark only after it has committed a record of its own epoch.
@@ -258,6 +251,26 @@ export class MetadataQuorum {
   onLeaderChange(listener: () => void): () => void {
     this.#leaderListeners.add(listener)
     return () => this.#leaderListeners.delete(listener)
+  }
+
+  /**
+   * How often this process has found its metadata files corrupt, and how often it has repaired them.
+   * @unpublished
+   */
+  get corruptions(): { readonly found: number; readonly repaired: number } {
+    const { found, repaired } = this.#repair
+    return { found, repaired: repaired - Number(this.#node.hasLostRecords) }
+  }
+
+  /**
+   * Verifies the log, the snapshot and the small files once, and repairs them. It ends early if this replica stops.
+   * @param throttle is awaited after each read of about 256 KiB
+   * @throws what `throttle` throws; a DiskError that says nothing about a file, such as EMFILE
+   * @unpublished
+   */
+  async scrub(throttle: (bytes: number) => Promise<void>): Promise<void> {
+    assert(this.#isStarted, 'only a started replica is scrubbed')
+    await this.#repair.scrub(throttle)
   }
 
   /* ------------------------------------------------------------ deciding */
@@ -316,6 +329,7 @@ export class MetadataQuorum {
   async close(): Promise<void> {
     if (this.#isClosing) return
     this.#isClosing = true
+    await this.#repair.close()
     let failure: unknown = null
     try {
       if (this.#failure === null) await this.#store.flushNow()
@@ -332,6 +346,7 @@ export class MetadataQuorum {
     this.#failure = reason
     this.#events.length = 0
     this.#runner.stop()
+    void this.#repair.close()
     this.#store.stop()
     this.#applier.close()
     this.#inbound.close()
@@ -390,6 +405,7 @@ export class MetadataQuorum {
   }
 
   #onProgress(appliedBytes: number): void {
+    this.#store.onApplied(this.#publisher.endOffset, this.#node.epoch)
     this.#snapshots.onApplied(appliedBytes)
     if (!this.#isStepping && this.#runner.isIdle) this.#afterEvents()
   }
@@ -433,7 +449,13 @@ export class MetadataQuorum {
       empty,
       snapshotBytes: config.snapshotBytes,
       snapshotIntervalMs: config.snapshotIntervalMs,
-      current: () => ({ image: this.#publisher.image, voters: this.#applier.voters }),
+      current: () => ({
+        image: this.#publisher.image,
+        voters: this.#applier.voters,
+        history: this.#store.tail.history.filter(
+          ({ startOffset }) => startOffset < this.#publisher.endOffset,
+        ),
+      }),
       onCreated: (snapshotId) => this.#dispatch({ kind: 'snapshot-created', snapshotId }),
     })
   }
@@ -448,6 +470,53 @@ export class MetadataQuorum {
       existedAtMs: () =>
         (existedAtMs ??= this.#applier.voters === null ? null : this.image.position.timestampMs),
       onSecondFounding: (error) => this.#fail('the cluster exists twice', error, error.remedy),
+    })
+  }
+
+  #createRestoreGuard(): RestoreGuard {
+    return new RestoreGuard({
+      ...this.#options,
+      store: this.#store,
+      leaderEpoch: () =>
+        this.#leadership.role === 'leader' && this.#failure === null ? this.leader.epoch : null,
+      image: () => this.image,
+      resign: () => this.#dispatch({ kind: 'resign' }),
+      onStale: (error) => this.#fail('the metadata is stale', error, error.remedy),
+    })
+  }
+
+  #createRunner({ stateFile }: RecoveredLog): EffectRunner {
+    const { env } = this.#options
+    return new EffectRunner({
+      env,
+      logger: env.log,
+      store: this.#store,
+      stateFile,
+      snapshots: this.#snapshots,
+      peers: this.#peers,
+      inbound: this.#inbound,
+      applier: this.#applier,
+      dispatch: (...events) => this.#dispatch(...events),
+      onLeadership: (effect) => this.#onLeadership(effect),
+      onCorrupt: (problem) => this.#repair.onCorrupt(problem),
+      onSnapshotRequested: () => this.#repair.onSnapshotRequested(),
+      onFailed: (problem, error) => this.#fail(problem, error),
+    })
+  }
+
+  #createRepair({ stateFile, wasCorrupt }: RecoveredLog, empty: MetadataImage): OnlineRepair {
+    return new OnlineRepair({
+      env: this.#options.env,
+      store: this.#store,
+      stateFile,
+      snapshots: this.#snapshots,
+      runner: this.#runner,
+      empty,
+      wasCorrupt,
+      appliedEndOffset: () => this.#publisher.endOffset,
+      generation: () => this.#node.generation,
+      dispatch: (...events) => this.#dispatch(...events),
+      onFailed: (problem, error) => this.#fail(problem, error),
     })
   }
 
@@ -483,41 +552,5 @@ export class MetadataQuorum {
       voters: this.#node.voters,
       nowMs: this.#options.env.clock.wallMs(),
     }
-  }
-}
-
-function newRaftNode(options: MetadataQuorumOptions, recovered: RecoveredLog): RaftNode {
-  return new RaftNode({
-    self: { id: options.nodeId, directoryId: options.directoryId },
-    canVote: options.canVote,
-    endpoint: options.listener,
-    bootstrapVoters: bootstrapVoterSet(options),
-    quorumState: recovered.quorumState,
-    log: recovered.summary,
-    config: raftConfig(options.config),
-  })
-}
-
-function bootstrapVoterSet({ env, bootstrapVoters }: MetadataQuorumOptions): VoterSet {
-  return new VoterSet(
-    bootstrapVoters.map(({ id, host, port }) => ({
-      id,
-      directoryId: UNKNOWN_DIRECTORY,
-      endpoint: { host, port },
-    })),
-    Math.floor(env.clock.wallMs()),
-  )
-}
-
-function raftConfig(config: QuorumConfig): RaftConfig {
-  return {
-    fetchTimeoutMs: config.fetchTimeoutMs,
-    electionTimeoutMs: config.electionTimeoutMs,
-    electionBackoffMaxMs: config.electionBackoffMaxMs,
-    requestTimeoutMs: config.requestTimeoutMs,
-    fetchMaxWaitMs: config.fetchMaxWaitMs,
-    fetchMaxBytes: FETCH_BYTES_MAX,
-    snapshotChunkBytes: SNAPSHOT_CHUNK_BYTES,
-    autoJoin: config.autoJoin,
   }
 }

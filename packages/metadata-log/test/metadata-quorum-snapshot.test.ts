@@ -2,7 +2,6 @@
 import { DiskError } from '@millrace/base'
 import type { SimDisk } from '@millrace/sim'
 import { expect, test } from 'vitest'
-import { MetadataLogError } from '../src/metadata-log-error.ts'
 import { QuorumCluster, type QuorumNode } from './quorum-cluster.ts'
 import { topicRecords } from './rig.ts'
 import { stoppingDisk } from './stopping-disk.ts'
@@ -96,14 +95,13 @@ test('a replica that was away while topics came and went shows what the others s
   )
 })
 
-test('a snapshot that was damaged at the leader is never taken over', async () => {
+test('a snapshot that was damaged at the leader is never taken over, and is written again', async () => {
   const { cluster, leader } = await prunedQuorum()
   const [name] = filesOf(leader.disk)
   leader.disk.flipBit(`${FOLDER}/${name}`, 300, 2)
   const observer = await cluster.start(11, { config })
   await cluster.world.advance(3000)
-  expect(observer.topics).toEqual([])
-  expect(filesOf(observer.disk)).toEqual([])
+  expect(observer.topics).toEqual(leader.topics)
   expect(cluster.world.lines.some(({ message }) => message.includes('a fetched snapshot is damaged'))).toBe(
     true,
   )
@@ -112,7 +110,7 @@ test('a snapshot that was damaged at the leader is never taken over', async () =
   await cluster.until(() => observer.topics.length === 60)
 })
 
-test('a damaged snapshot of its own: a voter does not start, an observer fetches everything again', async () => {
+test('a damaged snapshot of its own: a voter and an observer fetch everything again', async () => {
   const { cluster, leader } = await prunedQuorum()
   const observer = await cluster.start(11, { config })
   await cluster.until(() => observer.topics.length === 30)
@@ -124,7 +122,8 @@ test('a damaged snapshot of its own: a voter does not start, an observer fetches
     const disk = cluster.disk(id)
     for (const name of filesOf(disk)) disk.flipBit(`${FOLDER}/${name}`, 300, 2)
   }
-  await expect(cluster.start(voter, { config })).rejects.toThrow(MetadataLogError)
+  const repaired = await cluster.start(voter, { config })
+  await cluster.until(() => repaired.topics.length === 30 && repaired.quorum.corruptions.repaired === 1)
   const again = await cluster.start(11, { config })
   await cluster.until(() => again.topics.length === 30)
   expect(filesOf(cluster.disk(11), /\.damaged$/).length).toBeGreaterThan(0)

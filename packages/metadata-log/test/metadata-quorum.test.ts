@@ -173,11 +173,14 @@ describe('a quorum of one', () => {
   })
 
   test('a torn tail is cut, and what was acknowledged before it is there', async () => {
-    const { cluster, append, disk } = await quorumOfOne()
+    const { cluster, quorum, append, disk } = await quorumOfOne()
     await append(0)
     const acknowledged = disk.contentOf(SEGMENT).length
-    await append(1)
+    disk.setHung(true)
+    void quorum.append(topicRecords(1))
+    await cluster.world.settle()
     await cluster.kill(1, 'all')
+    disk.heal()
     disk.replaceAtRest(SEGMENT, (bytes) => bytes.subarray(0, acknowledged + 90))
     const again = await cluster.start(1)
     expect(again.topics).toEqual([0])
@@ -206,7 +209,7 @@ describe('a quorum of one', () => {
     expect(again.topics).toEqual([0, 1])
   })
 
-  test('damage below the recovery point stops the start of a voter', async () => {
+  test('damage below the recovery point stops the start of the only voter', async () => {
     const { cluster, append, disk } = await quorumOfOne()
     await append(0, 1, 2)
     await cluster.stop(1)
@@ -221,6 +224,7 @@ describe('a quorum of one', () => {
     await append(0)
     await cluster.stop(1)
     const vote = disk.contentOf(`${FOLDER}/quorum-state`)
+    disk.deleteAtRest(`${FOLDER}/quorum-state.copy`)
     disk.replaceAtRest(`${FOLDER}/quorum-state`, () => Buffer.from('{"leaderId":1,'))
     await expect(cluster.start(1)).rejects.toThrow(
       'quorum-state is damaged. Without it this node might vote twice',

@@ -39,7 +39,7 @@ import {
 } from '../src/index.ts'
 import { raftApis, toWireRequest } from '../src/peers/wire-request.ts'
 import { fromWireResponse } from '../src/peers/wire-response.ts'
-import { topicNumbers, uuid } from './rig.ts'
+import { topicNumbers, topicRecords, uuid } from './rig.ts'
 
 const CONFIG: QuorumConfig = {
   fetchTimeoutMs: 2000,
@@ -344,6 +344,13 @@ export class QuorumCluster {
   async electedLeader(withinMs = 30_000): Promise<QuorumNode> {
     await this.until(() => this.active !== undefined, withinMs)
     return this.active!
+  }
+
+  /** Commits one more topic for each count, and waits until all running nodes have them. */
+  async addTopics(count: number): Promise<void> {
+    const leader = await this.electedLeader()
+    for (let added = 0; added < count; added++)
+      await this.converged(await this.settled(leader.quorum.append(topicRecords(leader.topics.length))))
   }
 
   /** Until all that run show the same, up to this offset. */

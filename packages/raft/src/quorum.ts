@@ -112,6 +112,11 @@ export class Quorum implements RoleChanges {
     }
     if (!isLedByOther) return false
     const isKnown = this.#replica.leaderId === leaderId
+    if (!isKnown && this.#replica.leaderId !== NO_NODE) {
+      // Voters that were restored from a backup have used this epoch again. Only a later one has a single leader.
+      this.becomeUnattached(epoch + 1)
+      return true
+    }
     this.#replica.learnLeaderEndpoint(leaderId, leaderEndpoint)
     // We already know this epoch's leader, and may have decided that it is gone. If another node still names that
     // leader, ignore the claim: its information may be older than ours.

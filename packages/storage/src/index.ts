@@ -1,6 +1,9 @@
 export { type Corruption, CorruptLogError, REPAIR_ADVICE } from './files/corruption.ts'
 export {
   isPartitionFile,
+  LEADER_EPOCH_CHECKPOINT,
+  parseSegmentFileName,
+  segmentFileName,
   parsePartitionFolderName,
   partitionFolderName,
   retiredFolderPath,
@@ -8,8 +11,8 @@ export {
 } from './files/file-name.ts'
 export { IDENTITY_FILES } from './folder/meta-properties.ts'
 export { discardRecords } from './folder/deleted-folders.ts'
-export { diskErrorOf, settled, type DiskDone } from './files/disk-step.ts'
-export { type EpochEndOffset, type EpochEntry } from './files/leader-epoch-cache.ts'
+export { diskErrorOf, runAll, settled, step, type DiskDone } from './files/disk-step.ts'
+export { type EpochEndOffset, type EpochEntry, LeaderEpochCache } from './files/leader-epoch-cache.ts'
 export { type AppendInfo } from './log/log-appender.ts'
 export { DEFAULT_LOG_CONFIG, type LogConfig } from './log/log-config.ts'
 export * from './folder/log-directory.ts'
@@ -44,9 +47,10 @@ export { drawOnReserve } from './space/reserve-file.ts'
 export { reservedDisk } from './space/reserved-disk.ts'
 export { SpaceWatch } from './space/space-watch.ts'
 export { secureStartReserve } from './space/start-reserve.ts'
-export { takeNamesBack } from './recovery/renewal.ts'
+export { renewName, takeNamesBack } from './recovery/renewal.ts'
+export { copyAside, intactBatches, moveAside } from './recovery/set-aside.ts'
 export { replaceFile } from './flush/replace-file.ts'
-export { readFile, readFully, readRedundantFile, writeFully } from './files/transfer.ts'
+export { readFile, readFully, readRedundantFile, withFile, writeFully } from './files/transfer.ts'
 export { type ProducerBatchMetadata, type ProducerEntry } from './producer/producer-entry.ts'
 export { type FirstSequence, type ProducerRefusal, type ProducerVerdict } from './producer/producer-table.ts'
 export {

@@ -91,8 +91,8 @@ export class SimCluster {
   }
 
   #mayForget(id: number): boolean {
-    const { plan, isDiskTouched } = this.node(id)
-    return isDiskTouched && !plan.isController
+    const { plan, isDiskTouched, machine } = this.node(id)
+    return machine.disk.hasFlippedBits || (isDiskTouched && !plan.isController)
   }
 
   #superviseSoon(): void {

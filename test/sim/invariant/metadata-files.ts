@@ -39,6 +39,8 @@ interface FileState {
 
 const VOTE_FILE = 'quorum-state'
 const VOTE_FILE_WRITTEN = 'quorum-state.tmp'
+/** A repair writes a whole segment under this name, and then renames it. */
+const SEGMENT_WRITTEN = '.log.tmp'
 const RENAMED = '.renamed'
 
 export class MetadataFiles {
@@ -133,7 +135,8 @@ export class MetadataFiles {
   onWrite(name: string, bytes: Buffer, position: number): void {
     const file = this.#file(name)
     file.changes += 1
-    if (name === VOTE_FILE_WRITTEN) file.tail = spliced(file.tail, bytes, position)
+    if (name === VOTE_FILE_WRITTEN || name.endsWith(SEGMENT_WRITTEN))
+      file.tail = spliced(file.tail, bytes, position)
     if (!isSegment(name)) return
     if (position < file.tailPosition + file.tail.length) this.#cut(file, position)
     const added = this.#take(file, bytes, false)
@@ -171,6 +174,7 @@ export class MetadataFiles {
     // A renewal renames a file away and back. The next start finds it under either name.
     if (from !== to + RENAMED && to !== from + RENAMED) file.isNamed = false
     if (isSegment(from) && !isSegment(to)) this.#remove(file.batches)
+    if (from.endsWith(SEGMENT_WRITTEN) && isSegment(to)) this.#onRewritten(file)
     if (to !== VOTE_FILE || from !== VOTE_FILE_WRITTEN) return
     const vote = parseVote(file.tail)
     if (vote === null) return
@@ -226,6 +230,15 @@ export class MetadataFiles {
     file.tail = Buffer.from(unread.subarray(end))
     file.tailPosition += end
     return batches
+  }
+
+  /** The new segment takes the place of all others, which stay until its name is durable. So its batches are as durable as before. */
+  #onRewritten(file: FileState): void {
+    const kept = new Set(this.#take(file, Buffer.alloc(0), false).map(({ baseOffset }) => baseOffset))
+    this.#remove(this.#batches.filter(({ baseOffset }) => !kept.has(baseOffset)))
+    for (const other of this.#files.values()) if (other !== file) other.batches = []
+    file.isNamed = true
+    this.#reorder()
   }
 
   #append(added: readonly LoggedBatch[]): void {

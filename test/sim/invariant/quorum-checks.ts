@@ -16,7 +16,7 @@ export interface QuorumChecksOptions {
   readonly genesisVoters: readonly VoterSeen[]
   /** Ends the run. */
   violate(invariant: string, details: string): void
-  /** True for an observer with a damaged disk. It fetches again what it can't read. */
+  /** True for a node with flipped bits, or an observer with a failed disk. It fetches again what it can't read. */
   mayForget(node: number): boolean
 }
 
@@ -120,7 +120,8 @@ export class QuorumChecks implements FilesObserver {
   onVoteWritten(files: MetadataFiles, vote: DurableVote, before: DurableVote | null): void {
     if (before === null) return
     // An observer starts over if its file was damaged, and may first hear from a leader that was already replaced.
-    if (vote.epoch < before.epoch && !this.#options.mayForget(files.node)) {
+    const isVoter = this.#options.genesisVoters.some(({ id }) => id === files.node)
+    if (vote.epoch < before.epoch && (isVoter || !this.#options.mayForget(files.node))) {
       this.#violate('epoch-monotonic', files.node, `epoch fell from ${before.epoch} to ${vote.epoch} on disk`)
     }
     const isSecond = vote.epoch === before.epoch && before.votedId !== -1 && vote.votedId !== before.votedId

@@ -9,6 +9,7 @@ import { clusterMutants } from './cluster-mutants.ts'
 import { consumerMutants } from './consumer-mutants.ts'
 import { demotionMutants } from './demotion-mutants.ts'
 import { deletionMutants } from './deletion-mutants.ts'
+import { controllerDiskMutants } from './controller-disk-mutants.ts'
 import { driverMutants } from './driver-mutants.ts'
 import { electionMutants } from './election-mutants.ts'
 import { groupMutants } from './group-mutants.ts'
@@ -40,6 +41,7 @@ export {
 export const catalogue: readonly Mutant[] = [
   ...raftMutants,
   ...driverMutants,
+  ...controllerDiskMutants,
   ...journalMutants,
   ...clusterMutants,
   ...replicationMutants,

@@ -194,7 +194,7 @@ export const driverMutants: readonly Mutant[] = [
   {
     id: 'damage-read-as-end',
     trap: 32,
-    foundBy: 'scenario damaged-voter',
+    foundBy: 'scenario damaged-partition',
     title: 'Damage below the recovery point is read as the end of the log',
     edits: [
       {
@@ -376,7 +376,7 @@ export const driverMutants: readonly Mutant[] = [
     edits: [
       {
         file: `${METADATA_LOG}/log/recovered-log.ts`,
-        find: 'firstMetadataMs(log) ?? ',
+        find: 'firstMetadataMs(tail) ?? ',
         replace: '',
       },
     ],

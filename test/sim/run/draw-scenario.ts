@@ -56,8 +56,8 @@ export function drawSchemaScenario(seed: number): Scenario {
 export function scenarioOf(seed: number, config: SwarmConfig): Scenario {
   const plans = nodePlans(config)
   const voters = plans.filter(({ isController }) => isController)
-  // No bit flips on voters: a damaged voter does not start, and the first election needs all of them.
-  const controllers = new Set(voters.map(({ name }) => name))
+  // Only fresh seeds flip bits on voters, so that known seeds keep their faults.
+  const spared = new Set(seed < FRESH_SEEDS_FROM ? voters.map(({ name }) => name) : [])
   // One broker keeps its data, so that clients always have a broker to talk to.
   const keeper = plans.find(({ isBroker }) => isBroker)?.name
   const rng = seededRng(seed).fork('scenario')
@@ -81,7 +81,7 @@ export function scenarioOf(seed: number, config: SwarmConfig): Scenario {
       dataLossNodesMax: losersMax(config),
     }).filter((fault) => {
       if (!DATA_LOSS_KINDS.has(fault.kind) || !('node' in fault)) return true
-      return fault.node !== keeper && !(fault.kind === 'bit-flip' && controllers.has(fault.node))
+      return fault.node !== keeper && !(fault.kind === 'bit-flip' && spared.has(fault.node))
     }),
   }
 }

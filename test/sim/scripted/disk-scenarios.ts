@@ -166,26 +166,6 @@ const failedFolder: ScriptedScenario = {
   },
 }
 
-const damagedVoter: ScriptedScenario = {
-  id: 'damaged-voter',
-  title: 'a voter with a damaged durable log reports it, and does not vote with what is left (trap 32)',
-  shape: {},
-  script(cluster) {
-    const { world } = cluster
-    const client = new ScriptedClient(cluster)
-    for (let i = 0; i < 10; i += 1) client.createTopic(`topic-${i}`)
-    const leader = requireActive(cluster, 1000)
-    const voter = cluster.controllers.find(({ id }) => id !== leader.id)!
-    restart(cluster, voter)
-    voter.kill()
-    damage(voter, '/data/__cluster_metadata-0')
-    voter.start()
-    world.runFor(10_000)
-    assert(voter.running === null, 'it serves although records that it had acknowledged are gone')
-    client.createTopic('others-go-on')
-  },
-}
-
 const damagedPartition: ScriptedScenario = {
   id: 'damaged-partition',
   title:
@@ -504,7 +484,6 @@ export const diskScenarios: readonly ScriptedScenario[] = [
   appendCuts,
   failedSyncs,
   failedFolder,
-  damagedVoter,
   damagedPartition,
   damagedOnly,
   damagedTopicId,

@@ -32,8 +32,11 @@ function secondFounding(id: string, shape: Partial<ClusterShape>, { awayMs }: Ab
       const putBacks = controllers.map((controller) => controller.wipe())
       for (const controller of controllers) controller.startUnchecked()
       world.runFor(awayMs ?? 1)
+      // A controller stops once its mark is on disk. Both starting brokers must reach it before that.
+      if (awayMs !== null) for (const { machine } of controllers) machine.disk.setSlow(200, 200)
       for (const broker of brokers) broker.start()
       world.runFor(MEETING_MS)
+      for (const { machine } of controllers) machine.disk.heal()
 
       for (const { plan } of brokers)
         assert(/quorum recover/.test(said(plan.name)), `${plan.name} has not named the remedy`)
@@ -53,7 +56,7 @@ function secondFounding(id: string, shape: Partial<ClusterShape>, { awayMs }: Ab
 }
 
 /** @returns the errors that a node has logged from now on */
-function errorsOf({ world }: SimCluster): (name: string) => string {
+export function errorsOf({ world }: SimCluster): (name: string) => string {
   const said = new Map<string | null, string>()
   world.log.listeners.push(({ node, level, message }) => {
     if (level === 'error') said.set(node, `${said.get(node) ?? ''}\n${message}`)

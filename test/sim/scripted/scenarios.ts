@@ -16,6 +16,7 @@ import { emptyReturnScenarios } from './empty-return-scenarios.ts'
 import { failoverScenarios } from './failover-scenarios.ts'
 import { fileScenarios } from './file-scenarios.ts'
 import { followerFlushScenarios } from './follower-flush-scenarios.ts'
+import { controllerDiskScenarios } from './controller-disk-scenarios.ts'
 import { foundingScenarios } from './founding-scenarios.ts'
 import { freezeScenarios } from './freeze-scenarios.ts'
 import { fullDiskScenarios } from './full-disk-scenarios.ts'
@@ -43,6 +44,7 @@ export const scriptedScenarios: readonly ScriptedScenario[] = [
   ...quorumScenarios,
   ...voterScenarios,
   ...foundingScenarios,
+  ...controllerDiskScenarios,
   ...diskScenarios,
   ...fullDiskScenarios,
   ...demotionScenarios,

@@ -32,6 +32,8 @@ export interface ControllerLinkOptions {
 const ANSWER_MARGIN_MS = 1000
 /** This timeout is short, because the broker's own requests are small and their callers retry. */
 const OWN_REQUEST_TIMEOUT_MS = 2000
+/** Each retry needs a commit of its own, so with the short timeout a controller on a slow disk would never give out a block. */
+const PRODUCER_IDS_TIMEOUT_MS = 15_000
 
 /** The request may or may not have been carried out. */
 class UnansweredError extends Error {
@@ -91,7 +93,7 @@ export class ControllerLink implements ControllerChannel<ForwardedApi> {
     request: RequestOf<N>,
     version: number,
   ): Promise<ResponseInputOf<N>> {
-    const timeoutMs = OWN_REQUEST_TIMEOUT_MS
+    const timeoutMs = api === 'AllocateProducerIds' ? PRODUCER_IDS_TIMEOUT_MS : OWN_REQUEST_TIMEOUT_MS
     const outcome = await this.#options.route.request(api, request, {
       requester: localRequester(null, version),
       timeoutMs,

@@ -46,7 +46,7 @@ export default defineCommand<Options>({
       throw new CliError(
         'DAMAGED',
         "the metadata log's loss can't be accepted, because other controllers may count on its records",
-        'While a majority of the controllers runs, start this node with an empty data folder. Otherwise restore its folder from a backup.',
+        'Start this node: it fetches the records from the other controllers. If none has them, run `millrace quorum recover`.',
       )
     if (unknown > 0)
       throw new CliError(

@@ -1,6 +1,6 @@
 /**
- * Turns committed offsets into images. It uses the leader's own appends if they are in memory, and otherwise reads the
- * log from disk.
+ * Turns committed offsets into images. It uses the leader's own appends if it has them, and otherwise decodes the
+ * batches of the log's tail in memory.
  *
  * Owns: the applied offset, appends that wait for their commit, the voter set at the applied offset.
  * Must not know: how offsets get committed, the listeners.
@@ -14,7 +14,7 @@ import { votersIn } from '../log/control-batch.ts'
 import type { ImagePublisher } from './image-publisher.ts'
 import type { LogStore } from '../log/log-store.ts'
 import { decodeMetadataBatches } from '../log/metadata-batch.ts'
-import { readMetadataBytes, unreadable } from '../log/metadata-log-reader.ts'
+import { READ_BYTES, unreadable } from '../log/metadata-log-reader.ts'
 import type { MetadataUpdate } from '../metadata-update.ts'
 import type { SnapshotContent } from '../snapshot/snapshot-reader.ts'
 
@@ -108,7 +108,7 @@ export class CommitApplier {
     while (!this.#isClosed && !this.#isPaused && this.#publisher.endOffset < this.#highWatermark) {
       const pending = this.#pending[0]
       if (pending?.baseOffset === this.#publisher.endOffset) this.#commit(pending)
-      else if (this.#applyFromDisk(pending?.baseOffset ?? this.#highWatermark)) this.#pause()
+      else if (this.#applyFromTail(pending?.baseOffset ?? this.#highWatermark)) this.#pause()
     }
     this.#isAdvancing = false
   }
@@ -121,7 +121,7 @@ export class CommitApplier {
   }
 
   /** Applies one read as one update. @returns whether more is left; the caller then lets other work run first */
-  #applyFromDisk(limit: Offset): boolean {
+  #applyFromTail(limit: Offset): boolean {
     const { store, onUnreadable } = this.#options
     const { image, endOffset: from } = this.#publisher
     const until = Math.min(limit, this.#highWatermark) as Offset
@@ -140,24 +140,21 @@ export class CommitApplier {
   }
 
   #readUpdate(store: LogStore, image: MetadataImage, from: Offset, until: Offset) {
-    const { log, pool } = store
+    const { log, tail } = store
     const delta = new MetadataDelta(image)
     const records: MetadataUpdate['records'][number][] = []
     let { position } = image
-    let appliedBytes = 0
-    for (const bytes of readMetadataBytes(log, from, until, pool)) {
-      for (const batch of decodeMetadataBatches(bytes)) {
-        if ('kind' in batch) throw unreadable(log, batch.offset, batch.reason)
-        this.#voters = votersIn(batch.control) ?? this.#voters
-        delta.replayAll(batch.records)
-        for (const record of batch.records) records.push(record)
-        position = { lastOffset: batch.lastOffset, epoch: batch.epoch, timestampMs: batch.timestampMs }
-      }
-      appliedBytes = bytes.length
-      break
+    const bytes = tail.read(from, until, READ_BYTES)
+    if (bytes.length === 0) throw unreadable(log, from, 'no batch is there')
+    for (const batch of decodeMetadataBatches(bytes)) {
+      if ('kind' in batch) throw unreadable(log, batch.offset, batch.reason)
+      this.#voters = votersIn(batch.control) ?? this.#voters
+      delta.replayAll(batch.records)
+      for (const record of batch.records) records.push(record)
+      position = { lastOffset: batch.lastOffset, epoch: batch.epoch, timestampMs: batch.timestampMs }
     }
     const endOffset = (position.lastOffset + 1) as Offset
-    return { update: { image: delta.apply(position), delta, records, endOffset }, bytes: appliedBytes }
+    return { update: { image: delta.apply(position), delta, records, endOffset }, bytes: bytes.length }
   }
 
   #pause(): void {

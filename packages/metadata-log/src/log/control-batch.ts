@@ -13,7 +13,14 @@ import {
   type QuorumRecordOf,
 } from '@millrace/protocol'
 import { type LeaderEntry, type Voter, VoterSet } from '@millrace/raft'
-import { type BuildOptions, RecordBatchBuilder, type RecordReader } from '@millrace/record'
+import {
+  type BuildOptions,
+  isBatchError,
+  readRecords,
+  RecordBatchBuilder,
+  type RecordBatchView,
+  type RecordReader,
+} from '@millrace/record'
 
 /** The listener name of a voter's address in a Voters record. */
 export const CONTROLLER_LISTENER = 'CONTROLLER'
@@ -35,7 +42,10 @@ export function encodeControlBatch(
 }
 
 /** The quorum's own entries as records. */
-export function controlRecords(entry: Exclude<LeaderEntry, { kind: 'proposal' }>): QuorumRecord[] {
+export function controlRecords(
+  entry: Exclude<LeaderEntry, { kind: 'proposal' }>,
+  leaderEpoch: number,
+): QuorumRecord[] {
   if (entry.kind === 'voters') {
     const voters = votersRecord(entry.voters)
     return entry.isFirst ? [kraftVersionRecord(), voters] : [voters]
@@ -44,6 +54,7 @@ export function controlRecords(entry: Exclude<LeaderEntry, { kind: 'proposal' }>
   return [
     quorumRecord('LeaderChangeMessage', {
       leaderId,
+      leaderEpoch,
       voters: voterIds.map((voterId) => ({ voterId })),
       grantingVoters: grantingVoterIds.map((voterId) => ({ voterId })),
     }),
@@ -85,6 +96,24 @@ export function readControlRecords(reader: RecordReader): QuorumRecord[] | BadCo
       return { kind: 'bad-control-record', reason: record.reason }
   }
   return records
+}
+
+/** @param batch has a valid checksum. @returns no records unless it is a control batch */
+export function controlRecordsOf({
+  bytes,
+  position,
+  isControl,
+}: RecordBatchView): QuorumRecord[] | BadControlRecord {
+  if (!isControl) return []
+  const reader = readRecords(bytes, { position, maxDecompressedBytes: 0, checkCrc: false })
+  return isBatchError(reader)
+    ? { kind: 'bad-control-record', reason: reader.message }
+    : readControlRecords(reader)
+}
+
+export function leaderChangeOf(batch: RecordBatchView): QuorumRecordOf<'LeaderChangeMessage'> | undefined {
+  const records = controlRecordsOf(batch)
+  return 'kind' in records ? undefined : records.find((record) => record.type === 'LeaderChangeMessage')
 }
 
 /** @returns the last voter set that the records name, or null */

@@ -1,29 +1,32 @@
 /**
  * The metadata log on disk, changed by the core's effects.
  *
- * Owns: the log, the pending flush. Must not know: roles, images.
+ * Owns: the log, its tail in memory, the pending flush. Must not know: roles, images.
  * Invariants: appends of one turn share a flush; a flush reports the log end and generation from the moment it began;
  * nothing is reported after a failure.
  */
 import {
+  assert,
   BufferPool,
   type DiskError,
   type LeaderEpoch,
-  type Logger,
   type Offset,
   queueMicrotask,
   type TimerId,
   type Timers,
 } from '@millrace/base'
 import { type AppendInfo, type DiskDone, diskErrorOf, isOutOfSpace, type Log } from '@millrace/storage'
-import type { RecoveryPoint } from './recovery-point.ts'
+import type { SnapshotContent } from '../snapshot/snapshot-reader.ts'
+import { type CommittedEnd, committedEnd } from './epoch-history.ts'
+import { discardLog, isUnreadableFile, type LogContent, type LogFiles, rewriteLog } from './log-files.ts'
+import { batchesIn, LogTail } from './log-tail.ts'
 import { RecoveryPointWriter } from './recovery-point-writer.ts'
 
 export interface LogStoreOptions {
   readonly log: Log
-  readonly recoveryPoint: RecoveryPoint
+  readonly files: LogFiles
+  readonly tail: LogTail
   readonly timers: Timers
-  readonly logger: Logger
   /** True for a voter. Other replicas rely on what it has flushed. */
   readonly canVote: boolean
   onFlushed(generation: number, endOffset: Offset): void
@@ -33,40 +36,67 @@ export interface LogStoreOptions {
 
 export interface FetchRead {
   readonly records: Buffer
+  readonly nextOffset: Offset
   release(): void
 }
 
 /** Pause before retrying on a full disk. */
 export const SPACE_RETRY_MS = 1000
 /**
- * Delay before a voter writes its recovery point. If a crash and disk damage coincide, the voter can lose the records
+ * Delay before a voter writes its recovery point. If a power cut and disk damage coincide, the voter can lose the records
  * that it flushed during this delay or while the recovery point was being written.
  */
 const VOTER_RECOVERY_POINT_PAUSE_MS = 100
 /**
- * Delay before an observer writes its recovery point. It can be long, because an observer refetches damaged records.
- * Its recovery point only limits how much of the log is scanned at startup.
+ * Delay before an observer writes its recovery point. It can be longer, because an observer refetches corrupt records.
+ * But a power cut makes it forget which of its last records are committed.
  */
-const OBSERVER_RECOVERY_POINT_PAUSE_MS = 10_000
+const OBSERVER_RECOVERY_POINT_PAUSE_MS = 1000
 const POOLED_BYTES_MAX = 8 * 1024 * 1024
-const NOTHING: FetchRead = { records: Buffer.alloc(0), release: () => {} }
 
 export class LogStore {
-  readonly log: Log
-  readonly pool = new BufferPool({ maxPooledBytes: POOLED_BYTES_MAX })
+  readonly files: LogFiles
+  readonly #pool = new BufferPool({ maxPooledBytes: POOLED_BYTES_MAX })
   readonly #options: LogStoreOptions
-  readonly #recoveryPointWriter: RecoveryPointWriter
+  #log: Log
+  /** False from the moment that `rewrite` closes the log until it has opened the new one. */
+  #isLogOpen = true
+  #tail: LogTail
+  #recoveryPointWriter: RecoveryPointWriter
   #generation = 0
   #flushDue = false
   readonly #spaceTimers = new Set<TimerId>()
   #isClosed = false
 
   constructor(options: LogStoreOptions) {
-    const { log, recoveryPoint, timers, logger, canVote } = options
-    const pauseMs = canVote ? VOTER_RECOVERY_POINT_PAUSE_MS : OBSERVER_RECOVERY_POINT_PAUSE_MS
-    this.log = log
+    this.files = options.files
+    this.#log = options.log
+    this.#tail = options.tail
     this.#options = options
-    this.#recoveryPointWriter = new RecoveryPointWriter({ log, recoveryPoint, timers, logger, pauseMs })
+    this.#recoveryPointWriter = this.#newRecoveryPointWriter()
+  }
+
+  get log(): Log {
+    return this.#log
+  }
+
+  get tail(): LogTail {
+    return this.#tail
+  }
+
+  /** It survives a restart, unlike the high watermark. */
+  get committed(): CommittedEnd {
+    return this.files.recoveryPoint.progress.committed
+  }
+
+  /** @param epoch this replica's current epoch */
+  onApplied(endOffset: Offset, epoch: number): void {
+    this.#tail.onApplied(endOffset)
+    if (endOffset <= this.committed.endOffset) return
+    this.files.recoveryPoint.progress.update({
+      committed: committedEnd(this.#tail.history, endOffset, epoch),
+    })
+    this.#recoveryPointWriter.onFlushed()
   }
 
   /**
@@ -76,6 +106,7 @@ export class LogStore {
   append(batch: Buffer, epoch: number): AppendInfo {
     const appended = this.log.append(batch, epoch as LeaderEpoch)
     this.log.writeStaged()
+    this.#tail.append(batch)
     return appended
   }
 
@@ -83,6 +114,7 @@ export class LogStore {
   appendFetched(batches: Buffer): void {
     this.log.appendAsFollower(batches)
     this.log.writeStaged()
+    this.#tail.append(batches)
   }
 
   /** Schedules one flush for everything that is appended before the next microtask. */
@@ -98,15 +130,37 @@ export class LogStore {
   /** @param done runs when the truncation is durable; don't append before that. @throws DiskError */
   truncate(generation: number, offset: Offset, done: () => void): void {
     this.#generation = generation
+    this.#noteFlushed(Math.min(offset, this.log.recoveryPoint) as Offset)
     this.log.truncateTo(offset)
+    assert(this.log.logEndOffset === offset, 'the log was truncated where the core said')
+    this.#tail.truncate(offset)
     this.#flush(done)
   }
 
-  /** Like `truncate`, but empties the log and continues at `offset`. @throws DiskError */
-  restartAt(generation: number, offset: Offset, done: () => void): void {
+  /** Like `truncate`, but empties the log and continues after the snapshot. @throws DiskError */
+  restartAt(generation: number, snapshot: SnapshotContent, done: () => void): void {
     this.#generation = generation
-    this.log.truncateFullyAndStartAt(offset)
-    this.#flush(done)
+    this.log.truncateFullyAndStartAt(snapshot.snapshotId.endOffset)
+    this.#flush(() => {
+      // Until now, the applier may have been reading the old tail.
+      this.#tail = new LogTail(snapshot)
+      done()
+    })
+  }
+
+  /** Replaces the log's files. Nothing else may use the log meanwhile. @throws DiskError; the call may be repeated */
+  async rewrite(content: LogContent): Promise<void> {
+    if (this.#isLogOpen) {
+      await this.flushNow()
+      this.#isLogOpen = false
+      this.stop()
+      await discardLog(this.files, this.#log)
+    }
+    this.#log = await rewriteLog(this.files, content)
+    this.#isLogOpen = true
+    this.#recoveryPointWriter = this.#newRecoveryPointWriter()
+    this.#flushDue = true
+    await this.flushNow()
   }
 
   /** Drops the records that a snapshot covers. @param done runs when that is durable. @throws DiskError */
@@ -119,16 +173,41 @@ export class LogStore {
     })
   }
 
-  /** Batches for a replica, in pooled memory. @returns null if the log is damaged. @throws DiskError */
-  readForFetch(offset: Offset, endOffset: Offset, maxBytes: number): FetchRead | null {
-    const options = { offset, endOffset, maxBytes, atLeastOneBatch: true, pool: this.pool }
-    const read = this.log.read({ ...options, verifyChecksums: true })
-    if (read.kind === 'corrupt') return null
-    return read.kind === 'ok' ? read : NOTHING
+  /**
+   * Reads at least one batch from the disk into pooled memory, and verifies it.
+   * @param offset within the log, and below `endOffset`
+   * @returns what is corrupt, if something is. @throws DiskError
+   */
+  read(offset: Offset, endOffset: Offset, maxBytes: number): FetchRead | string {
+    const options = { offset, endOffset, maxBytes, atLeastOneBatch: true, pool: this.#pool }
+    try {
+      const read = this.log.read({ ...options, verifyChecksums: true })
+      if (read.kind === 'corrupt') return `${read.corruption.path}: ${read.corruption.reason}`
+      if (read.kind !== 'ok' || read.records.length === 0) return `no batch is at offset ${offset}`
+      if (![...batchesIn(read.records)].some((batch) => this.#tail.hasWrongEpoch(batch))) return read
+      read.release()
+      return `a batch from offset ${offset} on has a wrong leader epoch`
+    } catch (error) {
+      // A bad sector is repaired like any other corruption.
+      if (isUnreadableFile(error)) return error.message
+      throw error
+    }
+  }
+
+  /** Reads the whole log at once. @returns what is corrupt, or null. @throws DiskError */
+  verify(): string | null {
+    for (let offset = this.log.logStartOffset; offset < this.log.logEndOffset;) {
+      const read = this.read(offset, this.log.logEndOffset, POOLED_BYTES_MAX)
+      if (typeof read === 'string') return read
+      offset = read.nextOffset
+      read.release()
+    }
+    return null
   }
 
   /** Flushes everything written so far, without waiting for a scheduled flush. @throws DiskError */
   async flushNow(): Promise<void> {
+    if (!this.#isLogOpen) return
     if (this.#flushDue) this.#flush()
     await new Promise<void>((resolve, reject) =>
       this.log.flush((error) => (error === null ? resolve() : reject(error))),
@@ -146,7 +225,8 @@ export class LogStore {
   async close(): Promise<void> {
     this.#isClosed = true
     this.stop()
-    const { recoveryPoint } = this.#options
+    if (!this.#isLogOpen) return
+    const { recoveryPoint } = this.files
     let failure: DiskError | null = this.log.failure
     // A cut writes its own checkpoints, in the order that makes a crash safe.
     if (failure === null && !this.log.isBeingCut)
@@ -154,6 +234,16 @@ export class LogStore {
     const closeFailure = await settled((done) => this.log.close(done))
     failure ??= closeFailure
     if (failure !== null) throw failure
+  }
+
+  #newRecoveryPointWriter(): RecoveryPointWriter {
+    const { timers, canVote } = this.#options
+    const pauseMs = canVote ? VOTER_RECOVERY_POINT_PAUSE_MS : OBSERVER_RECOVERY_POINT_PAUSE_MS
+    return new RecoveryPointWriter({ ...this.files, log: this.#log, timers, pauseMs })
+  }
+
+  #noteFlushed(endOffset: Offset): void {
+    this.files.recoveryPoint.progress.update({ flushed: this.#tail.endAt(endOffset) })
   }
 
   #flush(then?: () => void): void {
@@ -164,6 +254,7 @@ export class LogStore {
       if (this.#isClosed) return
       if (error !== null) return this.#onFlushFailed(error, then)
       then?.()
+      if (generation === this.#generation) this.#noteFlushed(endOffset)
       this.#options.onFlushed(generation, endOffset)
       this.#recoveryPointWriter.onFlushed()
     })
@@ -171,9 +262,9 @@ export class LogStore {
 
   /** On a full disk the flush is retried: nothing is lost, and nothing is reported as durable. */
   #onFlushFailed(error: DiskError, then?: () => void): void {
-    const { timers, logger, onFailed } = this.#options
+    const { timers, onFailed } = this.#options
     if (!isOutOfSpace(error) || this.log.failure !== null) return onFailed(error)
-    logger.error({ error }, 'no space to flush the metadata log: retrying until there is')
+    this.files.logger.error({ error }, 'no space to flush the metadata log: retrying until there is')
     const timer = timers.after(SPACE_RETRY_MS, () => {
       this.#spaceTimers.delete(timer)
       this.#flush(then)

@@ -1,58 +1,34 @@
 /** Reads what the core needs from a recovered log: epochs, start and end, voter sets. */
-import { BufferPool } from '@millrace/base'
+import type { Offset } from '@millrace/base'
 import type { LogSummary, VoterSetEntry } from '@millrace/raft'
-import { isBatchError, readRecords, RecordBatchView } from '@millrace/record'
 import type { Log } from '@millrace/storage'
-import { readControlRecords, votersIn } from './control-batch.ts'
-import { readMetadataBytes, unreadable } from './metadata-log-reader.ts'
 import type { SnapshotContent } from '../snapshot/snapshot-reader.ts'
-
-const POOLED_BYTES_MAX = 1024 * 1024
+import { controlRecordsOf, votersIn } from './control-batch.ts'
+import type { LogTail } from './log-tail.ts'
+import { unreadable } from './metadata-log-reader.ts'
 
 /**
- * Reads every batch header and all control batches. Everything in the log must be flushed.
- * @throws MetadataLogError if the log is damaged
+ * @param tail all batches of the log, which begins where the snapshot ends
+ * @throws MetadataLogError if a newer version wrote the log
  */
-export function readLogSummary(log: Log, snapshot: SnapshotContent | null): LogSummary {
-  const voterSets = [...voterSetsInLog(log)]
-  // Add the snapshot's voter set only if the log has no voter set below the snapshot's end.
-  if (snapshot !== null && snapshot.voters !== null) {
-    const { endOffset } = snapshot.snapshotId
-    const isInLog = voterSets.some(({ offset }) => offset < endOffset)
-    if (!isInLog) voterSets.unshift({ offset: endOffset, voters: snapshot.voters })
-  }
-  return {
-    logStartOffset: log.logStartOffset,
-    logEndOffset: log.logEndOffset,
-    epochs: log.leaderEpochs.map(({ epoch, startOffset }) => ({ epoch, startOffset })),
-    snapshot: snapshot?.snapshotId ?? null,
-    voterSets,
-  }
-}
-
-/** The time of the log's first batch from an active controller; null if it has none. */
-export function firstMetadataMs(log: Log): number | null {
-  for (const { view } of batchesOf(log)) if (!view.isControl) return view.maxTimestamp
-  return null
-}
-
-function* voterSetsInLog(log: Log): Generator<VoterSetEntry> {
-  for (const { view, bytes, position } of batchesOf(log)) {
-    if (!view.isControl) continue
-    const reader = readRecords(bytes, { position, maxDecompressedBytes: 0 })
-    if (isBatchError(reader)) throw unreadable(log, view.baseOffset, reader.message)
-    const control = readControlRecords(reader)
-    if ('kind' in control) throw unreadable(log, view.baseOffset, control.reason)
+export function readLogSummary(log: Log, tail: LogTail, snapshot: SnapshotContent | null): LogSummary {
+  const { logStartOffset, logEndOffset } = log
+  const voterSets: VoterSetEntry[] = snapshot?.voters
+    ? [{ offset: logStartOffset, voters: snapshot.voters }]
+    : []
+  const epochs: { epoch: number; startOffset: Offset }[] = []
+  for (const batch of tail.batches) {
+    const { baseOffset: offset, partitionLeaderEpoch: epoch } = batch
+    if (epoch !== epochs.at(-1)?.epoch) epochs.push({ epoch, startOffset: offset })
+    const control = controlRecordsOf(batch)
+    if ('kind' in control) throw unreadable(log, offset, control.reason)
     const voters = votersIn(control)
-    if (voters !== null) yield { offset: view.baseOffset, voters }
+    if (voters !== null) voterSets.push({ offset, voters })
   }
+  return { logStartOffset, logEndOffset, epochs, snapshot: snapshot?.snapshotId ?? null, voterSets }
 }
 
-function* batchesOf(log: Log): Generator<{ view: RecordBatchView; bytes: Buffer; position: number }> {
-  const pool = new BufferPool({ maxPooledBytes: POOLED_BYTES_MAX })
-  for (const bytes of readMetadataBytes(log, log.logStartOffset, log.logEndOffset, pool)) {
-    const view = new RecordBatchView(bytes)
-    for (let position = 0; position < bytes.length; position = view.end)
-      yield { view: view.at(bytes, position), bytes, position }
-  }
+/** The time of the first batch from an active controller; null if there is none. */
+export function firstMetadataMs({ batches }: LogTail): number | null {
+  return batches.find(({ isControl }) => !isControl)?.maxTimestamp ?? null
 }

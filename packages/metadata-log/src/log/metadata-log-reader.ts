@@ -1,52 +1,29 @@
-/** Reads the metadata log in order, from any offset. */
-import type { BufferPool, Offset } from '@millrace/base'
-import { RecordBatchView } from '@millrace/record'
+/** Reads the metadata log from its start. */
+import { BufferPool, type Offset } from '@millrace/base'
+import type { RecordBatchView } from '@millrace/record'
 import type { Log } from '@millrace/storage'
 import { MetadataLogError } from '../metadata-log-error.ts'
+import { batchesIn } from './log-tail.ts'
 
-const READ_BYTES = 256 * 1024
+export const READ_BYTES = 256 * 1024
 
-/**
- * @param fromOffset where to start; a batch that contains it is returned whole
- * @param endOffset only batches below it
- * @returns whole batches, in pieces: each is valid until the next is asked for
- * @throws MetadataLogError if the log is damaged
- */
-export function* readMetadataBytes(
-  log: Log,
-  fromOffset: Offset,
-  endOffset: Offset,
-  pool: BufferPool,
-): Generator<Buffer> {
-  for (let offset = fromOffset; offset < endOffset;) {
-    const read = log.read({ offset, maxBytes: READ_BYTES, endOffset, atLeastOneBatch: true, pool })
-    switch (read.kind) {
-      case 'out-of-range':
-        throw unreadable(log, offset, `the log holds ${log.logStartOffset} to ${log.logEndOffset}`)
-      case 'corrupt':
-        throw unreadable(log, read.corruption.offset, `${read.corruption.path}: ${read.corruption.reason}`)
-      case 'ok':
-        try {
-          if (read.records.length === 0) throw unreadable(log, offset, 'no batch is there')
-          offset = endOf(read.records)
-          yield read.records
-        } finally {
-          read.release()
-        }
-    }
+/** Ends before the first corrupt batch. The views stay valid. @throws DiskError */
+export function* readBatches(log: Log): Generator<RecordBatchView> {
+  const pool = new BufferPool({ maxPooledBytes: READ_BYTES })
+  const options = { endOffset: log.logEndOffset, maxBytes: READ_BYTES, atLeastOneBatch: true, pool }
+  for (let offset = log.logStartOffset; offset < options.endOffset;) {
+    const read = log.read({ ...options, offset, verifyChecksums: true })
+    if (read.kind !== 'ok' || read.records.length === 0) return
+    const bytes = Buffer.from(read.records)
+    read.release()
+    offset = read.nextOffset
+    yield* batchesIn(bytes)
   }
 }
 
-export function unreadable(log: Log, offset: Offset, reason: string): MetadataLogError {
+export function unreadable(log: Pick<Log, 'directory'>, offset: Offset, reason: string): MetadataLogError {
   return new MetadataLogError(
     `cluster metadata in ${log.directory} can't be read at offset ${offset}: ${reason}. ` +
-      'Nothing was changed; restore the folder from a copy, or start with the version that wrote it.',
+      'Nothing was changed; start with the version that wrote it, or rebuild it from other nodes with `millrace quorum recover`.',
   )
-}
-
-/** The offset after the last batch. The log has already checked these headers. */
-function endOf(batches: Buffer): Offset {
-  const view = new RecordBatchView(batches)
-  while (view.end < batches.length) view.at(batches, view.end)
-  return (view.lastOffset + 1) as Offset
 }

@@ -1,18 +1,20 @@
 /** Reads the metadata log of a stopped node, and changes it where an operator accepts a loss. */
-import { BufferPool, NO_NODE } from '@millrace/base'
+import { NO_NODE } from '@millrace/base'
 import type { Env, LeaderEpoch, Offset, TimestampMs } from '@millrace/base'
 import { MetadataDelta, MetadataImage, type MetadataRecord } from '@millrace/metadata'
 import { metadataRecord } from '@millrace/protocol'
 import { type Voter, VoterSet } from '@millrace/raft'
-import { acceptLoss, DEFAULT_LOG_CONFIG, findLoss, settled, takeNamesBack } from '@millrace/storage'
+import { DEFAULT_LOG_CONFIG, settled } from '@millrace/storage'
 import type { LogLoss } from '@millrace/storage'
 import { METADATA_FOLDER } from '../metadata-topic.ts'
+import { STALE_MARK } from '../peers/restore-guard.ts'
+import { type CommittedEnd, committedEnd, type EpochHistory } from './epoch-history.ts'
+import { SKIPPED_EPOCHS } from './log-salvage.ts'
 import { encodeControlBatch, votersRecord } from './control-batch.ts'
 import { decodeMetadataBatches, encodeMetadataBatch } from './metadata-batch.ts'
-import { readMetadataBytes, unreadable } from './metadata-log-reader.ts'
-import { openMetadataLog, recoverMetadataLog } from './recovered-log.ts'
+import { unreadable } from './metadata-log-reader.ts'
+import { recoverMetadataLog } from './recovered-log.ts'
 import type { RecoveredLog, RecoveryOptions } from './recovered-log.ts'
-import { RecoveryPoint } from './recovery-point.ts'
 
 type RepairEnv = Pick<Env, 'disk' | 'clock' | 'log'>
 
@@ -31,32 +33,31 @@ export interface MetadataInspection {
   /** The epoch of the last record. */
   readonly lastEpoch: number
   readonly endOffset: Offset
+  readonly history: EpochHistory
+  /** The last record of this copy that its node knew to be committed. */
+  readonly committed: CommittedEnd
 }
-
-/** More elections than a copy of the log can have missed while its node was counted as running. */
-const SKIPPED_EPOCHS = 1000
 
 /**
  * @param env its disk must be a `trialDisk`, because this drops whatever can't be read
  * @throws MetadataLogError if a newer version wrote the log; DamagedFileError, DiskError
  */
 export async function inspectMetadata(env: RepairEnv, folder: MetadataFolder): Promise<MetadataInspection> {
-  const loss = await acceptMetadataLoss(env, folder)
   const options = recoveryOptions(env, folder)
-  const { log, snapshot, summary, existedAtMs } = await recoverMetadataLog(options)
+  const recovered = await recoverMetadataLog(options)
+  const { log, tail, snapshot, summary, existedAtMs } = recovered
   const before = snapshot?.image ?? options.empty
   const delta = new MetadataDelta(before)
-  const from = snapshot?.snapshotId.endOffset ?? log.logStartOffset
-  for (const bytes of readMetadataBytes(log, from, log.logEndOffset, new BufferPool({ maxPooledBytes: 0 }))) {
-    for (const batch of decodeMetadataBatches(bytes)) {
-      if ('kind' in batch) throw unreadable(log, batch.offset, batch.reason)
-      delta.replayAll(batch.records)
-    }
+  for (const batch of decodeMetadataBatches(tail.read(0, tail.endOffset))) {
+    if ('kind' in batch) throw unreadable(log, batch.offset, batch.reason)
+    delta.replayAll(batch.records)
   }
   const voters = summary.voterSets.at(-1)?.voters ?? null
   const lastEpoch = summary.epochs.at(-1)?.epoch ?? summary.snapshot?.epoch ?? 0
   return {
-    loss,
+    loss: lossOf(recovered),
+    history: tail.history,
+    committed: keptCommit(recovered),
     image: delta.apply(before.position),
     voters,
     existedAtMs,
@@ -70,15 +71,31 @@ export async function inspectMetadata(env: RepairEnv, folder: MetadataFolder): P
  * @returns null if the log has lost nothing. @throws DamagedFileError, DiskError
  */
 export async function acceptMetadataLoss(env: RepairEnv, folder: MetadataFolder): Promise<LogLoss | null> {
-  const options = recoveryOptions(env, folder)
-  const { disk, directory } = options
-  disk.mkdir(directory)
-  takeNamesBack(disk, directory)
-  const log = openMetadataLog(options, new RecoveryPoint(disk, directory))
-  const loss = findLoss(disk, log, 0 as Offset, false)
-  if (loss !== null) await acceptLoss(disk, log, loss)
-  await settled((done) => log.close(done))
-  return loss
+  const recovered = await recoverMetadataLog(recoveryOptions(env, folder))
+  const { progress } = recovered.files.recoveryPoint
+  progress.update({ committed: keptCommit(recovered) })
+  await settled((done) => progress.sync(done))
+  await settled((done) => recovered.log.close(done))
+  return lossOf(recovered)
+}
+
+function lossOf({ loss, tail }: RecoveredLog): LogLoss | null {
+  if (loss === null) return null
+  const { endOffset } = loss.end
+  const lost = [{ firstOffset: tail.endOffset, lastOffset: (endOffset - 1) as Offset }]
+  return {
+    soundEndOffset: tail.endOffset,
+    endOffset,
+    lost,
+    reason: loss.reason,
+    isOnlyReplica: false,
+    transactions: [],
+  }
+}
+
+function keptCommit({ files, tail }: RecoveredLog): CommittedEnd {
+  const { endOffset, knownInEpoch } = files.recoveryPoint.progress.committed
+  return committedEnd(tail.history, Math.min(endOffset, tail.endOffset) as Offset, knownInEpoch)
 }
 
 /**
@@ -108,6 +125,8 @@ export async function skipProducerIds(
 export async function appointOnlyVoter(env: RepairEnv, folder: MetadataFolder, voter: Voter): Promise<void> {
   await acceptMetadataLoss(env, folder)
   const recovered = await recoverMetadataLog(recoveryOptions(env, folder))
+  const mark = `${recovered.log.directory}/${STALE_MARK}`
+  if (env.disk.exists(mark)) env.disk.unlink(mark)
   const voters = new VoterSet([voter], recovered.summary.voterSets.at(-1)?.voters.foundedAtMs)
   const batch = encodeControlBatch([votersRecord(voters)], env.clock.wallMs() as TimestampMs)
   await appendAndClose(recovered, batch, SKIPPED_EPOCHS)
@@ -142,5 +161,6 @@ function recoveryOptions(
     segmentBytes,
     empty: MetadataImage.empty(clusterId),
     canVote: false,
+    hasPeers: false,
   }
 }

@@ -1,16 +1,16 @@
 /**
  * The durable vote: epoch, leader and vote of this replica, in Kafka's file `quorum-state` beside the log, with an
- * extra checksum field that Kafka ignores.
+ * extra checksum field that Kafka ignores. No peer can tell a voter how it has voted, so `quorum-state.copy` has the same content.
  *
- * Owns: the file, replaced as a whole. Must not know: what a vote is for.
+ * Owns: both files, each replaced as a whole. Must not know: what a vote is for.
  * Invariants: one replacement at a time, in the order of the calls; each `done` runs when its own state, or a later
  * one, is on disk.
  */
-import { crc32c, type Disk, NO_NODE, nodeId, parseUuid, ZERO_UUID } from '@millrace/base'
+import { crc32c, type Disk, NO_NODE, nodeId, offset, parseUuid, ZERO_UUID } from '@millrace/base'
 import type { QuorumState } from '@millrace/raft'
-import { DamagedFileError, type DiskDone, readFile, replaceFile } from '@millrace/storage'
+import { DamagedFileError, type DiskDone, readRedundantFile, replaceFile, runAll } from '@millrace/storage'
 
-const FILE_NAME = 'quorum-state'
+const FILE_NAMES = ['quorum-state', 'quorum-state.copy']
 /** Version of the file's format. Version 1 has directory ids (KIP-853). */
 const DATA_VERSION = 1
 
@@ -18,6 +18,9 @@ export class QuorumStateFile {
   readonly #disk: Disk
   readonly #directory: string
   #running = false
+  #latest: QuorumState | null = null
+  /** The content of both files; null before the first write, during a write and after a failed one. */
+  #written: Buffer | null = null
   #waiting: { readonly state: QuorumState; readonly done: DiskDone }[] = []
 
   constructor(disk: Disk, directory: string) {
@@ -27,20 +30,40 @@ export class QuorumStateFile {
 
   /** @returns null if there is no file. @throws DamagedFileError if a vote may be lost; DiskError */
   read(): QuorumState | null {
-    const path = `${this.#directory}/${FILE_NAME}`
-    const bytes = readFile(this.#disk, path)
-    if (bytes === null) return null
-    const state = parseQuorumState(bytes)
-    if (state !== null) return state
+    const contents = this.#contents()
+    if (contents.every((bytes) => bytes === null)) return null
+    const [first, second] = contents.flatMap((bytes) =>
+      bytes === null ? [] : (parseQuorumState(bytes) ?? []),
+    )
+    if (first !== undefined) return second === undefined ? first : newerOf(first, second)
     const advice =
       'Without it this node might vote twice: restore it, or give the node an empty data folder and add it again.'
-    throw new DamagedFileError(path, advice)
+    throw new DamagedFileError(`${this.#directory}/${FILE_NAMES[0]}`, advice)
+  }
+
+  /** Whether a file is invalid, or differs from what this process has written. @throws DiskError */
+  get isCorrupt(): boolean {
+    const written = this.#written
+    return this.#contents().some((bytes) =>
+      written === null ? bytes !== null && parseQuorumState(bytes) === null : bytes?.equals(written) !== true,
+    )
+  }
+
+  /** Writes the latest state again, if there is one. */
+  rewrite(done: DiskDone): void {
+    if (this.#latest === null) done(null)
+    else this.write(this.#latest, done)
   }
 
   /** @param done runs later, when the state is durable, or the write has failed */
   write(state: QuorumState, done: DiskDone): void {
+    this.#latest = state
     this.#waiting.push({ state, done })
     if (!this.#running) this.#replace()
+  }
+
+  #contents(): (Buffer | null)[] {
+    return FILE_NAMES.map((name) => readRedundantFile(this.#disk, `${this.#directory}/${name}`))
   }
 
   /** Writes only the latest state, for all waiting calls. It supersedes the earlier ones. */
@@ -49,7 +72,12 @@ export class QuorumStateFile {
     const served = this.#waiting
     this.#waiting = []
     const content = formatQuorumState(served.at(-1)!.state)
-    replaceFile(this.#disk, this.#directory, FILE_NAME, content, (error) => {
+    this.#written = null
+    const replacements = FILE_NAMES.map(
+      (name) => (done: DiskDone) => replaceFile(this.#disk, this.#directory, name, content, done),
+    )
+    runAll(replacements, (error) => {
+      if (error === null) this.#written = content
       this.#running = false
       for (const { done } of served) done(error)
       if (this.#waiting.length > 0 && !this.#running) this.#replace()
@@ -57,13 +85,22 @@ export class QuorumStateFile {
   }
 }
 
-function formatQuorumState({ epoch, leaderId, voted }: QuorumState): Buffer {
+/** Within an epoch, a vote or a leader is only ever added. An outdated `lostEnd` merely makes the voter more careful. */
+function newerOf(original: QuorumState, copy: QuorumState): QuorumState {
+  if (original.epoch !== copy.epoch) return original.epoch > copy.epoch ? original : copy
+  const leaderId = original.leaderId === NO_NODE ? copy.leaderId : original.leaderId
+  return { ...copy, ...original, leaderId, voted: original.voted ?? copy.voted }
+}
+
+function formatQuorumState({ epoch, leaderId, voted, lostEnd }: QuorumState): Buffer {
   const fields = {
     leaderId,
     leaderEpoch: epoch,
     votedId: voted?.id ?? NO_NODE,
     votedDirectoryId: voted?.directoryId ?? ZERO_UUID,
     data_version: DATA_VERSION,
+    lostEpoch: lostEnd?.epoch,
+    lostEndOffset: lostEnd?.endOffset,
   }
   return Buffer.from(JSON.stringify({ ...fields, crc32c: checksumOf(fields) }))
 }
@@ -94,7 +131,10 @@ function parseQuorumState(bytes: Buffer): QuorumState | null {
   const directoryId = parseUuid(votedDirectory)
   if (directoryId === null) return null
   const voted = votedId < 0 ? null : { id: nodeId(votedId), directoryId }
-  return { epoch, leaderId: nodeId(leaderId), voted }
+  const vote = { epoch, leaderId: nodeId(leaderId), voted }
+  const { lostEpoch, lostEndOffset } = fields
+  if (typeof lostEpoch !== 'number' || typeof lostEndOffset !== 'number') return vote
+  return { ...vote, lostEnd: { epoch: lostEpoch, endOffset: offset(lostEndOffset) } }
 }
 
 function numberOf(value: unknown): number | null {

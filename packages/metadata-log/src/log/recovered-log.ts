@@ -1,119 +1,151 @@
 /**
  * Recovers the metadata log's folder after a stop: the log, the latest snapshot and the vote.
  *
+ * If the files disagree, the log is written again from the intact batches that continue the snapshot. If flushed records
+ * are then missing, a voter first stores where they ended (`QuorumState.lostEnd`), and later fetches them from the leader.
+ *
  * Invariant: everything returned is durable. That takes work: a killed process may have left unflushed bytes, and after
  * a failed sync, bytes and file names may be visible without being on disk (`storage/src/flush/failed-sync.ts`).
  */
-import { type Clock, type Disk, DiskError, type Logger, type Offset } from '@millrace/base'
+import { DiskError, NO_NODE, type Offset } from '@millrace/base'
 import type { MetadataImage } from '@millrace/metadata'
-import type { LogSummary, QuorumState } from '@millrace/raft'
+import { type EpochStart, type LogEnd, type LogSummary, type QuorumState, reaches } from '@millrace/raft'
 import {
   DamagedFileError,
-  DEFAULT_LOG_CONFIG,
-  type DiskDone,
   failedSyncs,
-  Log,
-  type LogConfig,
+  intactBatches,
+  type Log,
+  settled,
   takeNamesBack,
-  verifyChecksums,
+  TopicIdMismatchError,
 } from '@millrace/storage'
-import { firstMetadataMs, readLogSummary } from './log-summary-reader.ts'
 import { MetadataLogError } from '../metadata-log-error.ts'
-import { unreadable } from './metadata-log-reader.ts'
-import { METADATA_TOPIC_ID } from '../metadata-topic.ts'
-import { QuorumStateFile } from './quorum-state-file.ts'
-import { RecoveryPoint } from './recovery-point.ts'
-import { listSnapshots, removeUnfinishedSnapshots } from '../snapshot/snapshot-file.ts'
+import { listSnapshots, removeUnfinishedSnapshots, setSnapshotAside } from '../snapshot/snapshot-file.ts'
 import type { SnapshotContent } from '../snapshot/snapshot-reader.ts'
 import { loadLatestSnapshot } from '../snapshot/snapshot-store.ts'
+import { committedEnd, epochAt } from './epoch-history.ts'
+import {
+  discardLog,
+  isUnreadableFile,
+  listSegments,
+  type LogFiles,
+  openLog,
+  rewriteLog,
+  savedEpochs,
+} from './log-files.ts'
+import { LogSalvage } from './log-salvage.ts'
+import { firstMetadataMs, readLogSummary } from './log-summary-reader.ts'
+import type { LogTail } from './log-tail.ts'
+import { readBatches, unreadable } from './metadata-log-reader.ts'
+import { QuorumStateFile } from './quorum-state-file.ts'
+import { RecoveryPoint } from './recovery-point.ts'
 
-export interface RecoveryOptions {
-  readonly disk: Disk
-  readonly clock: Clock
-  readonly logger: Logger
-  /** The log's folder; created if missing. */
-  readonly directory: string
-  readonly segmentBytes: number
+export interface RecoveryOptions extends Omit<LogFiles, 'recoveryPoint'> {
   /** The empty image that a snapshot is loaded into. */
   readonly empty: MetadataImage
-  /** A voter must not drop a damaged part of its log, because others rely on it. An observer may. */
+  /** A voter must remember that it has lost records, because others rely on them. An observer need not. */
   readonly canVote: boolean
+  /** Whether the configuration names other voters. */
+  readonly hasPeers: boolean
 }
 
 export interface RecoveredLog {
   readonly log: Log
-  readonly recoveryPoint: RecoveryPoint
+  readonly files: LogFiles
+  /** All batches of the log. */
+  readonly tail: LogTail
   readonly stateFile: QuorumStateFile
   readonly quorumState: QuorumState | null
   readonly snapshot: SnapshotContent | null
   readonly summary: LogSummary
   /** The time of an active controller's record, or of the snapshot; null without either. Each proves that a voter set is committed. */
   readonly existedAtMs: number | null
+  readonly wasCorrupt: boolean
+  /** Null unless flushed records are missing. */
+  readonly loss: { readonly end: LogEnd; readonly reason: string } | null
 }
 
-/** Turns retention off: only snapshots allow records to be deleted. */
-function logConfig(segmentBytes: number): LogConfig {
-  return {
-    ...DEFAULT_LOG_CONFIG,
-    segmentBytes,
-    retentionMs: -1,
-    retentionBytes: -1,
-    segmentMs: 2 ** 47,
-    fileDeleteDelayMs: 0,
-  }
+interface Examined {
+  /** Null if the log must be written again. */
+  readonly log: Log | null
+  readonly salvage: LogSalvage
+  /** Null if nothing is corrupt. */
+  readonly problem: string | null
 }
 
-/** @throws MetadataLogError if the log is damaged, or written by a newer version; DamagedFileError, DiskError */
+const REFETCHING =
+  'the metadata log has lost records, and fetches them from the active controller. If no controller is elected, because too many have lost records, run `millrace quorum recover` (docs/operate/backup.md)'
+
+/**
+ * Creates the directory if it is missing.
+ * @throws MetadataLogError if the only voter has lost records, or a newer version wrote the log; DamagedFileError, DiskError
+ */
 export async function recoverMetadataLog(options: RecoveryOptions): Promise<RecoveredLog> {
-  const { disk, directory } = options
+  const { disk, directory, logger, canVote } = options
   disk.mkdir(directory)
   takeNamesBack(disk, directory)
   const recoveryPoint = new RecoveryPoint(disk, directory)
+  const { progress } = recoveryPoint
+  const files = { ...options, recoveryPoint }
   // After a failed sync, the checkpoints may be readable but not on disk. Write them again before opening the log,
   // which deletes everything below the checkpointed start offset.
-  if (failedSyncs(disk, directory) > 0) await completion((done) => recoveryPoint.renew(done))
+  if (failedSyncs(disk, directory) > 0 || recoveryPoint.hadBadCopy)
+    await settled((done) => recoveryPoint.renew(done))
   const stateFile = new QuorumStateFile(disk, directory)
-  const quorumState = readQuorumState(stateFile, options)
+  const stored = readQuorumState(stateFile, options)
   removeUnfinishedSnapshots(disk, directory)
-  const log = openMetadataLog(options, recoveryPoint)
+  const snapshots = listSnapshots(disk, directory)
+  const snapshot = loadLatestSnapshot(options, snapshots)
+  const startOffset = snapshot?.snapshotId.endOffset ?? (0 as Offset)
+  const corruptSnapshots = snapshots.filter(({ endOffset }) => endOffset > startOffset)
+  const epochs = savedEpochs(files)
+  const { salvage, problem, log: intactLog } = await examine(files, snapshot, epochs)
+  const { tail } = salvage
+  let log = intactLog
   try {
-    const snapshot = reconcile(options, log)
-    await completion((done) => log.flush(done))
-    await completion((done) => recoveryPoint.persistRecoveryPoint(log, done))
+    const lostEnd = [...corruptSnapshots, ...flushedEnds(recoveryPoint, stored, epochs, tail.endOffset)]
+      .filter((end) => end.endOffset > startOffset && !reaches(tail.end, end))
+      .reduce<LogEnd | null>((last, end) => (last !== null && reaches(last, end) ? last : end), null)
+    const loss = lostEnd && { end: lostEnd, reason: problem ?? `it had reached offset ${lostEnd.endOffset}` }
+    if (loss !== null && canVote && !options.hasPeers && (salvage.voters?.size ?? 1) === 1)
+      throw unreadable(files, tail.endOffset, loss.reason)
+    const wasCorrupt = (loss ?? problem) !== null || corruptSnapshots.length > 0 || stateFile.isCorrupt
+    if (loss !== null) logger.error({ directory, endOffset: tail.endOffset, ...loss }, REFETCHING)
+    else if (wasCorrupt)
+      logger.error({ directory, problem }, 'corrupt metadata files are written again, without a loss')
+    const quorumState = withLostEnd(stored, canVote ? lostEnd : null)
     // Write the vote again, because other replicas rely on it. An earlier sync of the file may have failed without
     // leaving a trace.
-    if (quorumState !== null) await completion((done) => stateFile.write(quorumState, done))
-    const summary = readLogSummary(log, snapshot)
-    const existedAtMs = firstMetadataMs(log) ?? snapshot?.image.position.timestampMs ?? null
-    return { log, recoveryPoint, stateFile, quorumState, snapshot, summary, existedAtMs }
+    if (quorumState !== null) await settled((done) => stateFile.write(quorumState, done))
+    for (const id of corruptSnapshots) setSnapshotAside(disk, directory, id)
+    const { endOffset } = tail
+    log ??= await rewriteLog(
+      files,
+      { startOffset, endOffset, batches: tail.read(0, endOffset) },
+      loss !== null,
+    )
+    if (stored !== null && startOffset > progress.committed.endOffset)
+      progress.update({ committed: committedEnd(tail.history, startOffset, stored.epoch) })
+    await makeDurable(files, log, tail)
+    const summary = readLogSummary(log, tail, snapshot)
+    const existedAtMs = firstMetadataMs(tail) ?? snapshot?.image.position.timestampMs ?? null
+    return { log, files, tail, stateFile, quorumState, snapshot, summary, existedAtMs, wasCorrupt, loss }
   } catch (error) {
-    await closeAfter(error, log)
+    if (log !== null && (error instanceof MetadataLogError || error instanceof DiskError))
+      await discardLog(files, log)
     throw error
   }
 }
 
-/** @throws DiskError */
-export function openMetadataLog(
-  { disk, clock, logger, directory, segmentBytes }: RecoveryOptions,
-  recoveryPoint: RecoveryPoint,
-): Log {
-  const { logStartOffset } = recoveryPoint
-  return Log.open({
-    disk,
-    clock,
-    directory,
-    topicId: METADATA_TOPIC_ID,
-    config: logConfig(segmentBytes),
-    recoveryPoint: recoveryPoint.offset,
-    cleanShutdown: false,
-    ...(logStartOffset === null ? {} : { logStartOffset }),
-    checkpoints: recoveryPoint,
-    tracksProducers: false,
-    logger,
-  })
+async function makeDurable({ recoveryPoint }: LogFiles, log: Log, tail: LogTail): Promise<void> {
+  // This drops an epoch without records, which a torn tail leaves in the checkpoint.
+  log.truncateTo(log.logEndOffset)
+  await settled((done) => log.flush(done))
+  recoveryPoint.progress.update({ flushed: tail.end })
+  await settled((done) => recoveryPoint.persistRecoveryPoint(log, done))
 }
 
-/** @returns null if there is no file, or if an observer's file is damaged (an observer has no vote to lose) */
+/** @returns null if there is no file, or if an observer's files are corrupt (an observer has no vote to lose) */
 function readQuorumState(file: QuorumStateFile, { canVote, logger }: RecoveryOptions): QuorumState | null {
   try {
     return file.read()
@@ -124,57 +156,80 @@ function readQuorumState(file: QuorumStateFile, { canVote, logger }: RecoveryOpt
   }
 }
 
-/**
- * Makes the log consistent with the latest snapshot. @returns the snapshot that the log continues, null when it begins
- * at 0
- */
-function reconcile(options: RecoveryOptions, log: Log): SnapshotContent | null {
-  const { disk, directory, canVote, logger } = options
-  const snapshot = loadLatestSnapshot(options, listSnapshots(disk, directory))
-  // A flipped bit must not spread to other replicas.
-  verifyChecksums(log)
-  const { corruption } = log
-  if (corruption !== null && canVote)
-    throw unreadable(log, corruption.offset, `${corruption.path}: ${corruption.reason}`)
-  // Only the log before the first damage counts. Find that point now and truncate once, because a second truncation
-  // would have to wait for the first.
-  const soundEnd = Math.min(corruption?.offset ?? log.logEndOffset, log.logEndOffset) as Offset
-  if (corruption !== null)
-    logger.error({ ...corruption }, 'the metadata log is damaged: its end is fetched again from the leader')
-  if (snapshot !== null && isBehind(log, soundEnd, snapshot)) {
-    // Either the process stopped after fetching the snapshot and before emptying the log, or the log is damaged below
-    // the snapshot's end.
-    log.truncateFullyAndStartAt(snapshot.snapshotId.endOffset)
-    return snapshot
+function withLostEnd(stored: QuorumState | null, lostEnd: LogEnd | null): QuorumState | null {
+  const vote = stored && { epoch: stored.epoch, leaderId: stored.leaderId, voted: stored.voted }
+  return lostEnd === null ? vote : { epoch: lostEnd.epoch, leaderId: NO_NODE, voted: null, ...vote, lostEnd }
+}
+
+/** Every position that some file says this replica has flushed. */
+function flushedEnds(
+  { offset, progress }: RecoveryPoint,
+  stored: QuorumState | null,
+  epochs: readonly EpochStart[],
+  intactEndOffset: Offset,
+): LogEnd[] {
+  const ends = [progress.flushed]
+  if (stored?.lostEnd !== undefined) ends.push(stored.lostEnd)
+  // Earlier releases keep only the recovery point, which has no epoch.
+  if (offset > Math.max(progress.flushed.endOffset, intactEndOffset))
+    ends.push({ endOffset: offset, epoch: epochAt(epochs, offset - 1)?.epoch ?? stored?.epoch ?? 0 })
+  return ends
+}
+
+async function examine(
+  files: LogFiles,
+  snapshot: SnapshotContent | null,
+  epochs: readonly EpochStart[],
+): Promise<Examined> {
+  const startOffset = snapshot?.snapshotId.endOffset ?? 0
+  const savedStart = files.recoveryPoint.logStartOffset ?? 0
+  // A lower start is no corruption: the process stopped between a snapshot and the pruning of the log.
+  let problem =
+    savedStart > startOffset ? `no snapshot is left that reaches its start at ${savedStart}` : null
+  if (savedStart === startOffset) {
+    const opened = await openIfIntact(files, new LogSalvage(snapshot, epochs))
+    if (opened.log !== null) return opened
+    problem = opened.problem
   }
-  const isContinued = log.logStartOffset <= (snapshot?.snapshotId.endOffset ?? 0)
-  if (isContinued) {
-    if (corruption !== null) log.truncateTo(soundEnd)
-    return snapshot
+  const salvage = new LogSalvage(snapshot, epochs)
+  for (const { path, baseOffset } of listSegments(files)) {
+    try {
+      salvage.add(baseOffset, intactBatches(files.disk, path, 0))
+    } catch (error) {
+      // The rest of this segment counts as missing.
+      if (!isUnreadableFile(error)) throw error
+      problem = error.message
+    }
   }
-  const problem = `no snapshot is left that reaches its start at ${log.logStartOffset}`
-  if (canVote) throw unreadable(log, log.logStartOffset, problem)
-  logger.error({ directory }, `the metadata log can't be used, ${problem}: all of it is fetched again`)
-  log.truncateFullyAndStartAt(0 as Offset)
-  return null
+  return { log: null, salvage, problem }
 }
 
-/** Whether the intact log (below `soundEnd`) ends before the snapshot or diverges from it. Kafka has the same rule. */
-function isBehind(log: Log, soundEnd: Offset, { snapshotId }: SnapshotContent): boolean {
-  if (soundEnd < snapshotId.endOffset) return true
-  const last = log.leaderEpochs.findLast(({ startOffset }) => startOffset < soundEnd)
-  return last !== undefined && last.epoch < snapshotId.epoch
+async function openIfIntact(files: LogFiles, salvage: LogSalvage): Promise<Examined> {
+  let log: Log | null = null
+  let problem: string | null
+  try {
+    log = openLog(files)
+    problem = problemOf(log, salvage)
+  } catch (error) {
+    // A rewrite replaces whichever file it was.
+    if (!isUnreadableFile(error) && !(error instanceof TopicIdMismatchError)) throw error
+    problem = error.message
+  }
+  if (problem !== null && log !== null) await discardLog(files, log)
+  return { log: problem === null ? log : null, salvage, problem }
 }
 
-/**
- * Closes the log after a `MetadataLogError` or `DiskError`. A failure to close is ignored, because the first error
- * explains it.
- */
-async function closeAfter(error: unknown, log: Log): Promise<void> {
-  if (!(error instanceof MetadataLogError || error instanceof DiskError)) return
-  await new Promise<void>((resolve) => log.close(() => resolve()))
-}
-
-function completion(start: (done: DiskDone) => void): Promise<void> {
-  return new Promise((resolve, reject) => start((error) => (error === null ? resolve() : reject(error))))
+/** Reads the whole log into `salvage`. @throws DiskError */
+function problemOf(log: Log, salvage: LogSalvage): string | null {
+  const { tail } = salvage
+  salvage.add(log.logStartOffset, readBatches(log))
+  if (log.corruption !== null) return `${log.corruption.path}: ${log.corruption.reason}`
+  if (tail.endOffset !== log.logEndOffset) return `no batch continues it at offset ${tail.endOffset}`
+  if (salvage.hasCorrectedEpochs) return 'a batch has a wrong leader epoch'
+  const isListed = tail.batches.every(({ baseOffset, lastOffset, partitionLeaderEpoch }) =>
+    [baseOffset, lastOffset].every(
+      (offset) => epochAt(log.leaderEpochs, offset)?.epoch === partitionLeaderEpoch,
+    ),
+  )
+  return isListed ? null : 'the leader epoch checkpoint disagrees with the batches'
 }

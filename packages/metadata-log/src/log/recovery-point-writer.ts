@@ -5,10 +5,9 @@
  * Owns: the pending write. Must not know: what is in the log.
  * Invariants: at most one write at a time, each after a pause; only flushed offsets are written.
  *
- * The recovery point on disk therefore lags by at most the pause plus the time of two writes. After a crash, damage
- * below the recovery point is reported, and a voter refuses to start. Damage above it looks like a torn tail and is
- * truncated. The voter then forgets the record. The cluster loses the record only if the same happens on all other
- * voters that had it.
+ * The recovery point on disk therefore lags by at most the pause plus the time of two writes. After a power cut, a voter
+ * knows that it has lost the corrupt records below the recovery point. Corruption above it looks like a torn tail, and the
+ * voter forgets those records. The cluster loses them only if the same happens on all other voters that had them.
  */
 import type { Logger, TimerId, Timers } from '@millrace/base'
 import type { Log } from '@millrace/storage'
@@ -34,7 +33,7 @@ export class RecoveryPointWriter {
     this.#options = options
   }
 
-  /** Something was flushed. */
+  /** Something was flushed or committed. */
   onFlushed(): void {
     this.#isDue = true
     this.#arm()

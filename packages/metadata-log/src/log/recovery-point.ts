@@ -4,8 +4,9 @@
  * `recovery-point-writer.ts` explains how far the recovery point can lag.
  */
 import { type Disk, type DiskError, offset, type Offset } from '@millrace/base'
-import { type Log, type LogCheckpoints, OffsetCheckpoint } from '@millrace/storage'
+import { type Log, type LogCheckpoints, OffsetCheckpoint, runAll } from '@millrace/storage'
 import { METADATA_PARTITION, METADATA_TOPIC } from '../metadata-topic.ts'
+import { ProgressFile } from './progress-file.ts'
 
 /** Kafka's names for such files. */
 const RECOVERY_POINT_FILE = 'recovery-point-offset-checkpoint'
@@ -15,6 +16,12 @@ const PARTITION = { topic: METADATA_TOPIC, partition: METADATA_PARTITION }
 type Done = (error: DiskError | null) => void
 
 export class RecoveryPoint implements LogCheckpoints {
+  readonly progress: ProgressFile
+  readonly #disk: Disk
+  readonly #directory: string
+  /** Saves that are running, and the files with a failed last save. Their content on disk is unknown. */
+  #saving = 0
+  readonly #unsaved = new Set<OffsetCheckpoint>()
   readonly #recoveryPoint: OffsetCheckpoint
   readonly #logStart: OffsetCheckpoint
 
@@ -22,6 +29,9 @@ export class RecoveryPoint implements LogCheckpoints {
   constructor(disk: Disk, directory: string) {
     this.#recoveryPoint = OffsetCheckpoint.open(disk, directory, RECOVERY_POINT_FILE)
     this.#logStart = OffsetCheckpoint.open(disk, directory, LOG_START_FILE)
+    this.progress = new ProgressFile(disk, directory)
+    this.#disk = disk
+    this.#directory = directory
   }
 
   /** 0 before the first was written. */
@@ -34,18 +44,49 @@ export class RecoveryPoint implements LogCheckpoints {
     return this.#logStart.get(PARTITION) ?? null
   }
 
-  /** Writes both files again. After a failed sync they may be readable but not on disk. @param done runs later */
+  /** Whether one of a checkpoint's two files was unusable at the start. */
+  get hadBadCopy(): boolean {
+    return this.#recoveryPoint.badPaths.length + this.#logStart.badPaths.length > 0
+  }
+
+  /** Compares the files with what was saved. @throws DamagedFileError, DiskError */
+  get isCorrupt(): boolean {
+    if (this.#saving > 0 || this.#unsaved.size > 0) return false
+    const differs = (saved: OffsetCheckpoint, name: string): boolean => {
+      const found = OffsetCheckpoint.open(this.#disk, this.#directory, name)
+      return found.badPaths.length > 0 || found.get(PARTITION) !== saved.get(PARTITION)
+    }
+    return (
+      this.progress.isCorrupt ||
+      differs(this.#recoveryPoint, RECOVERY_POINT_FILE) ||
+      differs(this.#logStart, LOG_START_FILE)
+    )
+  }
+
+  /** Writes both checkpoints again. After a failed sync they may be readable but not on disk. @param done runs later */
   renew(done: Done): void {
-    this.#recoveryPoint.save((error) => (error === null ? this.#logStart.save(done) : done(error)))
+    this.#save(this.#recoveryPoint, (error) =>
+      error === null ? this.#save(this.#logStart, done) : done(error),
+    )
   }
 
-  persistRecoveryPoint(log: Log, done: Done): void {
+  persistRecoveryPoint(log: Pick<Log, 'recoveryPoint'>, done: Done): void {
     this.#recoveryPoint.set(PARTITION, log.recoveryPoint)
-    this.#recoveryPoint.save(done)
+    runAll([(saved) => this.progress.sync(saved), (saved) => this.#save(this.#recoveryPoint, saved)], done)
   }
 
-  persistLogStartOffset(log: Log, done: Done): void {
+  persistLogStartOffset(log: Pick<Log, 'logStartOffset'>, done: Done): void {
     this.#logStart.set(PARTITION, log.logStartOffset)
-    this.#logStart.save(done)
+    this.#save(this.#logStart, done)
+  }
+
+  #save(checkpoint: OffsetCheckpoint, done: Done): void {
+    this.#saving += 1
+    checkpoint.save((error) => {
+      this.#saving -= 1
+      if (error === null) this.#unsaved.delete(checkpoint)
+      else this.#unsaved.add(checkpoint)
+      done(error)
+    })
   }
 }

@@ -1,8 +1,8 @@
 /** Verifies the record batches that a peer sent, before they reach the core or the log. */
 import type { Offset } from '@millrace/base'
 import type { BatchSummary, FetchedRecords, VoterSet } from '@millrace/raft'
-import { checkBatch, CorruptRecordError, isBatchError, readRecords, RecordBatchView } from '@millrace/record'
-import { readControlRecords, votersIn } from '../log/control-batch.ts'
+import { checkBatch, CorruptRecordError, RecordBatchView } from '@millrace/record'
+import { controlRecordsOf, votersIn } from '../log/control-batch.ts'
 
 export interface BadRecords {
   readonly kind: 'bad-records'
@@ -27,7 +27,7 @@ export function readFetchedRecords(bytes: Buffer, fetchOffset: Offset): FetchedR
     if (baseOffset !== expected) return bad(`offset ${baseOffset} where ${expected} was expected`)
     const previous = batches.at(-1)
     if (partitionLeaderEpoch < (previous?.epoch ?? 0)) return bad(`epoch ${partitionLeaderEpoch} goes back`)
-    const voters = isControl ? votersAt(bytes, position) : null
+    const voters = isControl ? votersOf(view) : null
     if (voters !== null && 'reason' in voters) return voters
     batches.push({
       baseOffset,
@@ -47,11 +47,9 @@ export function bytesOf(records: FetchedRecords): Buffer {
   return records.data as Buffer
 }
 
-function votersAt(bytes: Buffer, position: number): VoterSet | null | BadRecords {
-  const reader = readRecords(bytes, { position, maxDecompressedBytes: 0, checkCrc: false })
-  if (isBatchError(reader)) return bad(reader.message)
+function votersOf(batch: RecordBatchView): VoterSet | null | BadRecords {
   try {
-    const control = readControlRecords(reader)
+    const control = controlRecordsOf(batch)
     return 'kind' in control ? bad(control.reason) : votersIn(control)
   } catch (error) {
     // The checksum matches but the record is malformed, so the peer is a different implementation.

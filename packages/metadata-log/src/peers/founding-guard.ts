@@ -31,10 +31,10 @@ export const OTHER_FOUNDING: number = ErrorCode.INCONSISTENT_TOPIC_ID
 
 const MARK_FILE = 'second-founding'
 /** An older cluster may be in use on purpose, and one forgotten folder must not stop it. */
-const YOUNG_MS = 600_000
+export const YOUNG_MS = 600_000
 /** A request with an absurd time comes from no real log. It is refused, but stops nothing. */
 const CREDIBLE_AGE_MS = 20 * 365 * 86_400_000
-const ERROR_EVERY_MS = 60_000
+export const ERROR_EVERY_MS = 60_000
 const RECOVER =
   'If a majority of the old controllers runs, start the emptied one on an empty folder, with all of them in --controllers and with --cluster-id. ' +
   'Otherwise bring their old data folders back (not a backup, which lacks newer topics), or rebuild one with `millrace quorum recover` (docs/operate/backup.md).'

@@ -24,8 +24,10 @@ import {
 } from '@millrace/net'
 import { ErrorCode, errorInfo } from '@millrace/protocol'
 import { PROBE_TIMEOUTS, type RaftRequest, type RaftResponse } from '@millrace/raft'
+import type { CommittedEnd } from '../log/epoch-history.ts'
 import { type FoundingGuard, OTHER_FOUNDING } from './founding-guard.ts'
 import { PeerProblems } from './peer-problems.ts'
+import { LACKS_COMMITTED, LEADER_IS_BEHIND } from './restore-guard.ts'
 import { raftApis, toWireRequest } from './wire-request.ts'
 import { fromWireResponse } from './wire-response.ts'
 
@@ -41,6 +43,8 @@ export interface PeerOptions {
   /** `feature.level.hold`, which each fetch reports. */
   readonly heldFeatureLevel: number
   readonly founding: Pick<FoundingGuard, 'claim' | 'onFetchAnswered'>
+  /** Each fetch reports it. */
+  readonly committed: () => CommittedEnd
   /** Whether to probe the peer at once when its connection ends. */
   isWatched(): boolean
   /** Called if the connection was lost and the peer refuses new ones. */
@@ -232,8 +236,10 @@ export class PeerConnection {
     const sized = this.#sized(request)
     const isFetch = request.kind === 'fetch'
     const claim = isFetch || request.kind === 'begin-quorum-epoch' ? founding.claim() : null
-    const time = isFetch ? { wallClockMs: Math.floor(env.clock.wallMs()) } : null
-    const body = { ...toWireRequest(sized, clusterId, heldFeatureLevel), ...claim, ...time }
+    const report = isFetch
+      ? { wallClockMs: Math.floor(env.clock.wallMs()), committed: this.#options.committed() }
+      : null
+    const body = { ...toWireRequest(sized, clusterId, heldFeatureLevel), ...claim, ...report }
     const sentAtMs = env.clock.monoMs()
     connection.request(raftApis[request.kind], body, { timeoutMs }).then(
       (answer) => {
@@ -289,6 +295,7 @@ export class PeerConnection {
   #onBadAnswer(answer: { readonly reason: string } | { readonly errorCode: number } | null): void {
     if (answer === null) this.#problems.onWrongAnswer('a response that does not match the request')
     else if ('reason' in answer) this.#problems.onWrongAnswer(`damaged records: ${answer.reason}`)
+    else if (answer.errorCode === LACKS_COMMITTED) this.#problems.onRejected(LEADER_IS_BEHIND)
     else if (answer.errorCode === OTHER_FOUNDING)
       this.#problems.onWrongAnswer('it refuses this node, because it has another cluster with the same id')
     else if (answer.errorCode === ErrorCode.INCONSISTENT_CLUSTER_ID) {

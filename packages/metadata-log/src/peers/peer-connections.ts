@@ -13,6 +13,7 @@ export interface PeerConnectionsOptions {
   readonly requestTimeoutMs: number
   readonly heldFeatureLevel: number
   readonly founding: PeerOptions['founding']
+  readonly committed: PeerOptions['committed']
   /** Whether this peer's death must be noticed at once. That is so for the leader, for example. */
   isWatched(id: NodeId): boolean
   onGone(id: NodeId): void
@@ -54,6 +55,7 @@ export class PeerConnections {
       requestTimeoutMs,
       heldFeatureLevel,
       founding: this.#options.founding,
+      committed: this.#options.committed,
       isWatched: () => this.#peers.get(id) === peer && this.#options.isWatched(id),
       onGone: () => this.#options.onGone(id),
     })

@@ -54,6 +54,12 @@ export class PeerProblems {
     this.#say('warn', { problem })
   }
 
+  /** Like `onWrongAnswer`, for a rejection that only an operator can end. */
+  onRejected(remedy: string): void {
+    if (remedy !== this.#lastWrongAnswer) this.#options.logger.error({}, remedy)
+    this.#lastWrongAnswer = remedy
+  }
+
   #say(level: 'warn' | 'debug', fields: { readonly problem: string; readonly silentMs?: number }): void {
     const { logger, endpoint } = this.#options
     const peer = `${endpoint.host}:${endpoint.port}`

@@ -5,6 +5,7 @@ import type { Handler, RequestOf } from '@millrace/protocol'
 import type { RaftRequest } from '@millrace/raft'
 import { type FoundingGuard, OTHER_FOUNDING } from './founding-guard.ts'
 import type { InboundRequests } from './inbound-requests.ts'
+import type { RestoreGuard } from './restore-guard.ts'
 import {
   fromAddRaftVoterRequest,
   fromBeginQuorumEpochRequest,
@@ -23,6 +24,7 @@ export type QuorumHandlers = { readonly [N in QuorumApi]: Handler<N, RequestCont
 export interface QuorumHandlersOptions {
   readonly inbound: InboundRequests
   readonly founding: FoundingGuard
+  readonly restore: RestoreGuard
   /** Timeout for RemoveRaftVoter, which has none in its request. */
   readonly requestTimeoutMs: number
   readonly describe: QuorumHandlers['DescribeQuorum']
@@ -31,6 +33,7 @@ export interface QuorumHandlersOptions {
 export function quorumHandlers({
   inbound,
   founding,
+  restore,
   requestTimeoutMs,
   describe,
 }: QuorumHandlersOptions): QuorumHandlers {
@@ -54,7 +57,8 @@ export function quorumHandlers({
     },
     EndQuorumEpoch: asking('EndQuorumEpoch', fromEndQuorumEpochRequest),
     Fetch: (request, context) => {
-      const errorCode = founding.refusalOf(request, request.replicaState.replicaId)
+      const errorCode =
+        founding.refusalOf(request, request.replicaState.replicaId) ?? restore.rejectionOf(request)
       return errorCode === null ? fetch(request, context) : { errorCode, responses: [] }
     },
     FetchSnapshot: asking('FetchSnapshot', fromFetchSnapshotRequest),

@@ -4,13 +4,14 @@
  *
  * Must not know: where snapshots come from, what is done about a damaged one.
  */
-import { type Disk, type FileId, type Offset, type TimestampMs } from '@millrace/base'
+import { type Disk, type FileId, NO_OFFSET, type Offset } from '@millrace/base'
 import { MetadataDelta, MetadataImage } from '@millrace/metadata'
-import type { QuorumRecord } from '@millrace/protocol'
+import type { QuorumRecord, QuorumRecordOf } from '@millrace/protocol'
 import type { SnapshotId, VoterSet } from '@millrace/raft'
 import { batchSizeAt } from '@millrace/record'
 import { readFully } from '@millrace/storage'
 import { votersIn } from '../log/control-batch.ts'
+import type { EpochHistory } from '../log/epoch-history.ts'
 import { decodeMetadataBatches, type MetadataBatch } from '../log/metadata-batch.ts'
 
 export interface SnapshotContent {
@@ -18,6 +19,7 @@ export interface SnapshotContent {
   readonly image: MetadataImage
   /** The voter set at the snapshot's end; null if the quorum had none yet. */
   readonly voters: VoterSet | null
+  readonly history: EpochHistory
 }
 
 /** The snapshot's bytes are not what was written. */
@@ -28,7 +30,7 @@ export class DamagedSnapshotError extends Error {
 const READ_BYTES = 256 * 1024
 
 /**
- * Yields after each piece that it reads, so that the caller can let other work run.
+ * Yields the size of each piece that it reads, so that the caller can let other work run.
  * @throws DamagedSnapshotError, DiskError
  */
 export function* readSnapshot(
@@ -36,7 +38,7 @@ export function* readSnapshot(
   path: string,
   snapshotId: SnapshotId,
   empty: MetadataImage,
-): Generator<void, SnapshotContent> {
+): Generator<number, SnapshotContent> {
   const file = disk.open(path, 'read')
   try {
     const loader = new SnapshotLoader(path, empty)
@@ -45,7 +47,7 @@ export function* readSnapshot(
         if ('kind' in batch) throw new DamagedSnapshotError(`${path}: ${batch.reason}`)
         loader.add(batch)
       }
-      yield
+      yield bytes.length
     }
     return loader.finish(snapshotId)
   } finally {
@@ -57,7 +59,7 @@ class SnapshotLoader {
   readonly #path: string
   readonly #delta: MetadataDelta
   #nextOffset = 0
-  #timestampMs: TimestampMs | null = null
+  #header: QuorumRecordOf<'SnapshotHeaderRecord'> | null = null
   #voters: VoterSet | null = null
   #isWhole = false
 
@@ -71,21 +73,24 @@ class SnapshotLoader {
     if (this.#isWhole) throw this.#damaged('records behind its footer')
     this.#nextOffset = lastOffset + 1
     this.#addControl(control)
-    if (this.#timestampMs === null) throw this.#damaged('no header at its start')
+    if (this.#header === null) throw this.#damaged('no header at its start')
     this.#delta.replayAll(records)
   }
 
   finish(snapshotId: SnapshotId): SnapshotContent {
-    const timestampMs = this.#timestampMs
-    if (timestampMs === null || !this.#isWhole) throw this.#damaged('it ends before its footer')
+    if (this.#header === null || !this.#isWhole) throw this.#damaged('it ends before its footer')
+    const { lastContainedLogTimestamp: timestampMs, endOffset, epochs } = this.#header
+    if (endOffset !== NO_OFFSET && endOffset !== snapshotId.endOffset)
+      throw this.#damaged(`it has the content of the snapshot at offset ${endOffset}`)
     const lastOffset = (snapshotId.endOffset - 1) as Offset
     const image = this.#delta.apply({ lastOffset, epoch: snapshotId.epoch, timestampMs })
-    return { snapshotId, image, voters: this.#voters }
+    const undated = { epoch: snapshotId.epoch, startOffset: lastOffset, startedAtMs: 0, isForced: false }
+    return { snapshotId, image, voters: this.#voters, history: epochs.length > 0 ? epochs : [undated] }
   }
 
   #addControl(control: readonly QuorumRecord[]): void {
     for (const record of control) {
-      if (record.type === 'SnapshotHeaderRecord') this.#timestampMs = record.lastContainedLogTimestamp
+      if (record.type === 'SnapshotHeaderRecord') this.#header = record
       if (record.type === 'SnapshotFooterRecord') this.#isWhole = true
     }
     this.#voters = votersIn(control) ?? this.#voters
@@ -96,8 +101,8 @@ class SnapshotLoader {
   }
 }
 
-/** Pieces of the file that end where a batch ends. */
-function* wholeBatches(disk: Disk, file: FileId, path: string): Generator<Buffer> {
+/** Pieces of the file that end where a batch ends. @throws DamagedSnapshotError, DiskError */
+export function* wholeBatches(disk: Disk, file: FileId, path: string): Generator<Buffer> {
   const fileBytes = disk.size(file)
   for (let position = 0, wanted = READ_BYTES; position < fileBytes;) {
     const buffer = Buffer.alloc(Math.min(wanted, fileBytes - position))

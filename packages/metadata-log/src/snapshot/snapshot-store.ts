@@ -18,16 +18,11 @@ import {
   type Timers,
 } from '@millrace/base'
 import type { MetadataImage } from '@millrace/metadata'
-import type { SnapshotId, VoterSet } from '@millrace/raft'
-import { failedSyncs, readFully, syncDirectory, writeFully } from '@millrace/storage'
+import type { SnapshotId } from '@millrace/raft'
+import { failedSyncs, readFully, settled, syncDirectory, withFile, writeFully } from '@millrace/storage'
+import { isUnreadableFile } from '../log/log-files.ts'
 import { DamagedSnapshotError, readSnapshot, type SnapshotContent } from './snapshot-reader.ts'
-import {
-  isSameSnapshot,
-  removeSnapshotsBelow,
-  setSnapshotAside,
-  snapshotFileName,
-  UNFINISHED_SUFFIX,
-} from './snapshot-file.ts'
+import { isSameSnapshot, removeSnapshotsBelow, snapshotFileName, UNFINISHED_SUFFIX } from './snapshot-file.ts'
 import { SnapshotWriter } from './snapshot-writer.ts'
 
 export interface SnapshotStoreOptions {
@@ -40,8 +35,8 @@ export interface SnapshotStoreOptions {
   readonly empty: MetadataImage
   readonly snapshotBytes: number
   readonly snapshotIntervalMs: number
-  /** The content of a snapshot taken now; null if there is none. */
-  current(): { readonly image: MetadataImage; readonly voters: VoterSet | null } | null
+  /** The content of a snapshot taken now. */
+  current(): Omit<SnapshotContent, 'snapshotId'>
   onCreated(snapshotId: SnapshotId): void
 }
 
@@ -63,6 +58,7 @@ export class SnapshotStore {
   #writer: SnapshotWriter | null = null
   #download: Download | null = null
   #isInstalling = false
+  #isWritingNow = false
   #bytesSinceLast = 0
   #intervalTimer: TimerId | null = null
   #isClosed = false
@@ -85,17 +81,38 @@ export class SnapshotStore {
     })
   }
 
+  get isWriting(): boolean {
+    return this.#writer !== null || this.#isWritingNow
+  }
+
+  /** Takes a snapshot even if none is due, or its file exists. `onCreated` is not called. @throws DiskError */
+  async writeNow(): Promise<SnapshotId> {
+    assert(!this.isWriting, 'one snapshot is written at a time')
+    const { disk, timers, directory, current } = this.#options
+    const content = current()
+    this.#dropAbandonedDownload(content.image)
+    this.#restartInterval()
+    this.#isWritingNow = true
+    try {
+      await settled((done) => void new SnapshotWriter({ disk, timers, directory, ...content }, done))
+    } finally {
+      this.#isWritingNow = false
+    }
+    const { lastOffset, epoch } = content.image.position
+    return { endOffset: (lastOffset + 1) as Offset, epoch }
+  }
+
+  /** A download that the applied image has already reached was abandoned when its leader went away. */
+  #dropAbandonedDownload({ position }: MetadataImage): void {
+    if ((this.#download?.snapshotId.endOffset ?? Infinity) <= position.lastOffset + 1) this.#dropDownload()
+  }
+
   #create(): void {
     const { disk, timers, directory, current, onCreated, logger, clock } = this.#options
-    const content = this.#writer === null ? current() : null
-    if (content === null) return
-    if (this.#download !== null) {
-      // Drop a download if the applied image has already reached the snapshot's end. Such a download was abandoned when
-      // its leader went away.
-      const isAbandoned = this.#download.snapshotId.endOffset <= content.image.position.lastOffset + 1
-      if (!isAbandoned) return
-      this.#dropDownload()
-    }
+    if (this.isWriting) return
+    const content = current()
+    this.#dropAbandonedDownload(content.image)
+    if (this.#download !== null) return
     this.#restartInterval()
     const startedMs = clock.monoMs()
     const writer = new SnapshotWriter({ disk, timers, directory, ...content }, (error) => {
@@ -132,18 +149,20 @@ export class SnapshotStore {
 
   /* ------------------------------------------------------------ serving */
 
-  /** @returns null when there is no such snapshot. @throws DiskError */
+  /** @returns null if the snapshot is missing or unreadable. @throws DiskError */
   readChunk(snapshotId: SnapshotId, position: number, maxBytes: number): SnapshotChunk | null {
     const { disk, directory } = this.#options
     const path = `${directory}/${snapshotFileName(snapshotId)}`
-    if (!disk.exists(path)) return null
-    const file = disk.open(path, 'read')
     try {
-      const sizeBytes = disk.size(file)
-      const bytes = Buffer.alloc(Math.max(0, Math.min(maxBytes, sizeBytes - position)))
-      return { bytes: bytes.subarray(0, readFully(disk, file, bytes, position)), sizeBytes }
-    } finally {
-      disk.close(file)
+      return withFile(disk, path, 'read', (file) => {
+        const sizeBytes = disk.size(file)
+        const bytes = Buffer.alloc(Math.max(0, Math.min(maxBytes, sizeBytes - position)))
+        return { bytes: bytes.subarray(0, readFully(disk, file, bytes, position)), sizeBytes }
+      })
+    } catch (error) {
+      // The snapshot is verified whenever a download begins, and that reports the error.
+      if (isUnreadableFile(error)) return null
+      throw error
     }
   }
 
@@ -240,7 +259,7 @@ export class SnapshotStore {
 }
 
 /**
- * Loads the latest readable snapshot, without yielding to other work. Unreadable snapshots are renamed and kept.
+ * Loads the latest readable snapshot, without yielding to other work.
  * @param snapshots latest first
  * @throws DiskError
  */
@@ -256,9 +275,8 @@ export function loadLatestSnapshot(
         if (piece.done === true) return piece.value
       }
     } catch (error) {
-      if (!(error instanceof DamagedSnapshotError)) throw error
-      logger.error({ error, ...snapshotId }, 'a metadata snapshot is damaged: it is set aside')
-      setSnapshotAside(disk, directory, snapshotId)
+      if (!(error instanceof DamagedSnapshotError) && !isUnreadableFile(error)) throw error
+      logger.error({ error, ...snapshotId }, 'a metadata snapshot is corrupt')
     }
   }
   return null

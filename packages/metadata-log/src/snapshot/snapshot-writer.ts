@@ -14,6 +14,7 @@ import type { SnapshotId, VoterSet } from '@millrace/raft'
 import { RecordBatchBuilder } from '@millrace/record'
 import { type DiskDone, failedSyncs, syncDirectory, writeFully } from '@millrace/storage'
 import { encodeControlBatch, kraftVersionRecord, votersRecord } from '../log/control-batch.ts'
+import type { EpochHistory } from '../log/epoch-history.ts'
 import { snapshotFileName, UNFINISHED_SUFFIX } from './snapshot-file.ts'
 
 export interface SnapshotWriterOptions {
@@ -23,6 +24,8 @@ export interface SnapshotWriterOptions {
   readonly image: MetadataImage
   /** The voter set at the image's offset; null if the quorum has none yet. */
   readonly voters: VoterSet | null
+  /** The epochs up to the image's offset. */
+  readonly history: EpochHistory
 }
 
 /** Size of one batch, which is also one write. */
@@ -62,11 +65,13 @@ export class SnapshotWriter {
   }
 
   #begin(): void {
-    const { disk, image, voters } = this.#options
+    const { disk, image, voters, history } = this.#options
     this.#file = disk.open(this.#path + UNFINISHED_SUFFIX, 'create')
     disk.truncate(this.#file, 0)
     const header = quorumRecord('SnapshotHeaderRecord', {
       lastContainedLogTimestamp: image.position.timestampMs,
+      endOffset: this.snapshotId.endOffset,
+      epochs: [...history],
     })
     this.#writeControl(voters === null ? [header] : [header, kraftVersionRecord(), votersRecord(voters)])
     this.#atTurnEnd(() => this.#writeNext())

@@ -65,6 +65,7 @@ test('no flipped bit is read as another state', () => {
 test("Kafka's file of a leader that nobody was voted for is read", () => {
   const disk = diskWithFolder()
   write(disk, new QuorumStateFile(disk, '/data'), voted)
+  disk.deleteAtRest(`${PATH}.copy`)
   const text =
     '{"leaderId":1,"leaderEpoch":2,"votedId":-1,"votedDirectoryId":"AAAAAAAAAAAAAAAAAAAAAA","data_version":1}'
   disk.replaceAtRest(PATH, () => Buffer.from(text))
@@ -97,12 +98,26 @@ test('states that are written while one is on its way come to rest in their orde
 })
 
 test.each(['', '{}', '{"leaderId":1', '{"leaderId":1,"leaderEpoch":"2","votedId":-1}', '[]'])(
-  'a damaged file (%s) stops the start: a vote may be forgotten',
+  'a damaged file (%s) stops the start only without its copy: a vote may be forgotten',
   (text) => {
     const disk = diskWithFolder()
     const file = new QuorumStateFile(disk, '/data')
     write(disk, file, voted)
     disk.replaceAtRest(PATH, () => Buffer.from(text))
+    expect(file.read()).toEqual(voted)
+    disk.deleteAtRest(`${PATH}.copy`)
     expect(() => file.read()).toThrow('quorum-state is damaged')
   },
 )
+
+test.each([PATH, `${PATH}.copy`])('an older version of %s takes no vote back', (path) => {
+  for (const epoch of [voted.epoch - 1, voted.epoch]) {
+    const disk = diskWithFolder()
+    const file = new QuorumStateFile(disk, '/data')
+    write(disk, file, { ...voted, epoch, voted: null })
+    const older = disk.contentOf(path)
+    write(disk, file, voted)
+    disk.replaceAtRest(path, () => older)
+    expect(file.read()).toEqual(voted)
+  }
+})

@@ -42,7 +42,7 @@ async function written(image: MetadataImage): Promise<{ disk: SimDisk; turns: nu
   }
   const outcome: unknown[] = []
   const options = { disk, timers, directory: '/data', image, voters }
-  new SnapshotWriter(options, (error) => outcome.push(error))
+  new SnapshotWriter({ ...options, history: [] }, (error) => outcome.push(error))
   expect(disk.exists(PATH)).toBe(false)
   await world.settle()
   expect(outcome).toEqual([null])

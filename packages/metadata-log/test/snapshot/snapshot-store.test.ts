@@ -30,7 +30,7 @@ async function filesAfter(fetchedEnd: number): Promise<string[]> {
     empty,
     snapshotBytes: SNAPSHOT_BYTES,
     snapshotIntervalMs: 60_000,
-    current: () => ({ image, voters: null }),
+    current: () => ({ image, voters: null, history: [] }),
     onCreated: () => {},
   })
   store.writeChunk(upTo(fetchedEnd), 0, Buffer.alloc(10))

@@ -132,6 +132,16 @@ export const fetch = defineApi({
     reachesController: bool({ versions: '17+', tag: 10_040, default: false, ignorable: true }),
     /** The wall time of a replica of the metadata log; −1 if it reports none. Not part of Kafka's schema. */
     wallClockMs: int64({ versions: '17+', tag: 10_050, default: -1, ignorable: true }),
+    /** The last record that a replica of the metadata log knows to be committed. Not part of Kafka's schema. */
+    committed: struct(
+      {
+        endOffset: offset({ default: 0 as Offset }),
+        epoch: int32({ default: 0 }),
+        epochStartedAtMs: int64({ default: 0 }),
+        knownInEpoch: int32({ default: 0 }),
+      },
+      { versions: '17+', tag: 10_070, ignorable: true },
+    ),
   },
   response: {
     throttleTimeMs: int32({ versions: '1+', default: 0, ignorable: true }),

@@ -1,5 +1,5 @@
 import { ZERO_UUID } from '@millrace/base'
-import { array, int16, nodeId, struct, uuid } from '../schema/field.ts'
+import { array, int16, int32, nodeId, struct, uuid } from '../schema/field.ts'
 import { defineRecord } from '../schema/define-record.ts'
 
 /** Only version 1 has directory ids, and Kafka 4.2 neither writes nor reads that version. */
@@ -18,5 +18,7 @@ export const leaderChangeMessage = defineRecord({
     leaderId: nodeId(),
     voters: array(voter),
     grantingVoters: array(voter),
+    /** Repeats the batch's epoch, which the checksum leaves out. Not part of Kafka's schema. */
+    leaderEpoch: int32({ tag: 10_000, default: -1, ignorable: true }),
   },
 })

@@ -14,6 +14,7 @@ import {
   foundingOf,
   inspectMetadata,
   isSameFounding,
+  lacksCommitted,
   METADATA_FOLDER,
   type MetadataInspection,
   skipProducerIds,
@@ -89,8 +90,8 @@ export async function recoverQuorum({
   const copies: Copy[] = []
   for (const source of sources) copies.push(await readCopy(env, resolve(source)))
   copies.sort((a, b) => b.lastEpoch - a.lastEpoch || b.endOffset - a.endOffset)
-  const newest = copies[0]!
-  requireOneCluster(newest, copies)
+  requireOneCluster(copies[0]!, copies)
+  const newest = completeCopy(copies)
   const voter = chosenVoter(newest.voters, nodeId)
   const { clusterId, image, voters } = newest
   const isKept = (id: NodeId): boolean => id !== voter.id && copies.some((copy) => copy.nodeId === id)
@@ -107,7 +108,7 @@ export async function recoverQuorum({
   return {
     nodeId: voter.id,
     clusterId,
-    copies: copies.map((copy) => ({
+    copies: [newest, ...copies.filter((copy) => copy !== newest)].map((copy) => ({
       path: copy.path,
       nodeId: copy.nodeId,
       epoch: copy.lastEpoch,
@@ -148,6 +149,21 @@ function requireOneCluster(newest: Copy, copies: readonly Copy[]): void {
     'CLUSTER_ID_MISMATCH',
     `${one} and ${two} belong to different clusters`,
     'Name only folders of the cluster that you want back.',
+  )
+}
+
+/** The first copy that has the committed records of all others. A restored controller has high epochs, but lacks records. */
+function completeCopy(copies: readonly Copy[]): Copy {
+  const complete = copies.find((copy) => !copies.some(({ committed }) => lacksCommitted(copy, committed)))
+  if (complete !== undefined) return complete
+  const described = copies.map(
+    ({ path, committed }) =>
+      `${path} (its controller was elected at ${new Date(committed.epochStartedAtMs).toISOString()})`,
+  )
+  throw new StartupError(
+    'METADATA_STALE',
+    `these copies have conflicting metadata, because a controller has run from an old backup: ${described.join(', ')}`,
+    'Leave out those with an election after the restore, add --allow-missing, and start their nodes on empty directories.',
   )
 }
 

@@ -32,6 +32,10 @@ export const STARTUP_ERROR_CODES = {
     'Other machines could reach a listener that is not secured.',
     'Listen on loopback, or [secure it](../operate/security.md).',
   ],
+  METADATA_STALE: [
+    'The controller lacks committed metadata, as after a restore from an old backup.',
+    '[Recover the metadata](../operate/backup.md#lost-controllers) from the other nodes.',
+  ],
   NODE_ID_IN_USE: ['A running node has this id.', 'Stop it, or choose another `node.id`.'],
   REGISTRATION_REFUSED: [
     'The controller has refused the broker.',

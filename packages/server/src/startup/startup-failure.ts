@@ -1,7 +1,7 @@
 /** Turns expected failures at start into a StartupError with a message for the operator. */
 import { DiskError, type Endpoint, formatEndpoint, NetError } from '@millrace/base'
 import { BrokerRegistrationError } from '@millrace/broker'
-import { MetadataLogError, SecondFoundingError } from '@millrace/metadata-log'
+import { MetadataLogError, SecondFoundingError, StaleMetadataError } from '@millrace/metadata-log'
 import { CorruptLogError, DamagedFileError, isDiskFull, TopicIdMismatchError } from '@millrace/storage'
 import { fullDisk, StartupError } from './startup-error.ts'
 
@@ -17,6 +17,8 @@ export function asStartupError(error: unknown, dataDirectory: string, listener: 
       "a shard's heap is too small for the cluster's metadata and this broker's partitions",
       'Raise shard.heap.max.bytes, or give the broker more memory.',
     )
+  if (error instanceof StaleMetadataError)
+    return new StartupError('METADATA_STALE', error.message, error.remedy)
   // The repair stops at a damaged file too, and that error names its own remedy.
   return asFolderError(error, dataDirectory, !(error instanceof DamagedFileError))
 }

@@ -1,0 +1,58 @@
+/**
+ * Tells whether a log has a record that another replica knows to be committed.
+ *
+ * Offset and epoch are not enough for that. A controller that is restored from a backup uses the same epochs again, for other
+ * records. But it always begins a new epoch first, so the time of an epoch's first batch tells the two apart.
+ */
+import type { Offset } from '@millrace/base'
+import type { EpochStart, LogEnd } from '@millrace/raft'
+
+export interface EpochOrigin extends EpochStart {
+  /** The timestamp of its first batch. 0 after a snapshot of an earlier release; the epoch may then start earlier. */
+  readonly startedAtMs: number
+  /** No election began the epoch, but a command with which an operator accepted a loss. */
+  readonly isForced: boolean
+}
+
+/** In ascending order. It reaches back beyond the log's start, because snapshots keep it. */
+export type EpochHistory = readonly EpochOrigin[]
+
+export interface CommittedEnd extends LogEnd {
+  readonly epochStartedAtMs: number
+  /** The replica's epoch when it learned of the commit. The leaders of this epoch and all later ones have the record. */
+  readonly knownInEpoch: number
+}
+
+export const NOTHING_COMMITTED: CommittedEnd = {
+  endOffset: 0 as Offset,
+  epoch: 0,
+  epochStartedAtMs: 0,
+  knownInEpoch: 0,
+}
+
+/** The entry for the record at `offset`. */
+export function epochAt<Entry extends EpochStart>(
+  epochs: readonly Entry[],
+  offset: number,
+): Entry | undefined {
+  return epochs.findLast(({ startOffset }) => startOffset <= offset)
+}
+
+export function committedEnd(history: EpochHistory, endOffset: Offset, knownInEpoch: number): CommittedEnd {
+  const origin = epochAt(history, endOffset - 1)
+  if (origin === undefined) return NOTHING_COMMITTED
+  return { endOffset, epoch: origin.epoch, epochStartedAtMs: origin.startedAtMs, knownInEpoch }
+}
+
+/** @returns false if the log has the record, or its history is too short to tell */
+export function lacksCommitted(
+  log: { readonly history: EpochHistory; readonly endOffset: Offset },
+  { endOffset, epoch, epochStartedAtMs }: CommittedEnd,
+): boolean {
+  if (endOffset <= 0) return false
+  if (endOffset > log.endOffset) return true
+  const own = epochAt(log.history, endOffset - 1)
+  if (own === undefined) return epoch > (log.history[0]?.epoch ?? epoch)
+  if (own.epoch !== epoch) return true
+  return own.startedAtMs !== 0 && epochStartedAtMs !== 0 && own.startedAtMs !== epochStartedAtMs
+}

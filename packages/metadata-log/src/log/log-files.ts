@@ -1,0 +1,144 @@
+/** Opens the files of the metadata log, or replaces all of them. Must not know: why they are replaced. */
+import { type Clock, type Disk, DiskError, type Logger, type Offset } from '@millrace/base'
+import {
+  copyAside,
+  DEFAULT_LOG_CONFIG,
+  type EpochEntry,
+  failedSyncs,
+  isPartitionFile,
+  LEADER_EPOCH_CHECKPOINT,
+  LeaderEpochCache,
+  Log,
+  type LogConfig,
+  moveAside,
+  parseSegmentFileName,
+  readRedundantFile,
+  renewName,
+  replaceFile,
+  segmentFileName,
+  settled,
+  syncDirectory,
+} from '@millrace/storage'
+import { METADATA_TOPIC_ID } from '../metadata-topic.ts'
+import { listSnapshots, snapshotFileName } from '../snapshot/snapshot-file.ts'
+import type { RecoveryPoint } from './recovery-point.ts'
+
+export interface LogFiles {
+  readonly disk: Disk
+  readonly clock: Clock
+  readonly logger: Logger
+  readonly directory: string
+  readonly segmentBytes: number
+  readonly recoveryPoint: RecoveryPoint
+}
+
+export interface LogContent {
+  /** 0, or the end of a snapshot on disk. */
+  readonly startOffset: Offset
+  readonly endOffset: Offset
+  readonly batches: Buffer
+}
+
+/** Whether the error shows a bad sector or a lost file. Others, such as a lack of descriptors, say nothing about the file. */
+export function isUnreadableFile(error: unknown): error is DiskError {
+  return error instanceof DiskError && (error.code === 'EIO' || error.code === 'ENOENT')
+}
+
+/** Turns retention off: only snapshots allow records to be deleted. */
+function logConfig(segmentBytes: number): LogConfig {
+  return {
+    ...DEFAULT_LOG_CONFIG,
+    segmentBytes,
+    retentionMs: -1,
+    retentionBytes: -1,
+    segmentMs: 2 ** 47,
+    fileDeleteDelayMs: 0,
+  }
+}
+
+/** @throws DiskError, TopicIdMismatchError */
+export function openLog({ disk, clock, logger, directory, segmentBytes, recoveryPoint }: LogFiles): Log {
+  const { logStartOffset } = recoveryPoint
+  return Log.open({
+    disk,
+    clock,
+    directory,
+    topicId: METADATA_TOPIC_ID,
+    config: logConfig(segmentBytes),
+    recoveryPoint: recoveryPoint.offset,
+    cleanShutdown: false,
+    ...(logStartOffset === null ? {} : { logStartOffset }),
+    checkpoints: recoveryPoint,
+    tracksProducers: false,
+    logger,
+  })
+}
+
+/** Closes a log that is about to be replaced, or that has failed. An error then changes nothing, and is only logged. */
+export async function discardLog({ logger }: LogFiles, log: Log): Promise<void> {
+  const error = await new Promise<DiskError | null>((resolve) => log.close(resolve))
+  if (error !== null) logger.warn({ error }, 'the metadata log was not closed cleanly')
+}
+
+/** In ascending order. @throws DiskError */
+export function listSegments({ disk, directory }: LogFiles): { path: string; baseOffset: Offset }[] {
+  return disk
+    .list(directory)
+    .flatMap(({ name }) => {
+      const parsed = parseSegmentFileName(name)
+      return parsed?.suffix === '.log' && parsed.stage === ''
+        ? [{ path: `${directory}/${name}`, baseOffset: parsed.baseOffset }]
+        : []
+    })
+    .toSorted((a, b) => a.baseOffset - b.baseOffset)
+}
+
+/** @returns no entries if the checkpoint is missing or invalid. @throws DiskError */
+export function savedEpochs({ disk, directory }: LogFiles): readonly EpochEntry[] {
+  const bytes = readRedundantFile(disk, `${directory}/${LEADER_EPOCH_CHECKPOINT}`)
+  return (bytes === null ? null : LeaderEpochCache.parse(bytes)) ?? []
+}
+
+/**
+ * Replaces a closed log with one segment. The old segments go only once the new one is durable, so after a crash the
+ * next start finds every batch again.
+ * @param keepsOld sets the old segments aside, because they have intact records that `content` lacks
+ * @throws DiskError; the call may be repeated
+ */
+export async function rewriteLog(files: LogFiles, content: LogContent, keepsOld = false): Promise<Log> {
+  const { disk, directory, recoveryPoint } = files
+  const syncNames = () =>
+    settled((done) => syncDirectory(disk, directory, failedSyncs(disk, directory), done))
+  const name = segmentFileName(content.startOffset, '.log')
+  const path = `${directory}/${name}`
+  const old = listSegments(files).map((segment) => segment.path)
+  // A killed process or a failed sync may have left the snapshot's name only in the cache.
+  if (failedSyncs(disk, directory) > 0)
+    for (const id of listSnapshots(disk, directory)) renewName(disk, `${directory}/${snapshotFileName(id)}`)
+  for (const entry of disk.list(directory)) {
+    const derived = `${directory}/${entry.name}`
+    if (isPartitionFile(entry.name) && !old.includes(derived)) disk.unlink(derived)
+  }
+  if (keepsOld && old.includes(path)) keepCopy(files, path)
+  await syncNames()
+  await settled((done) => replaceFile(disk, directory, name, content.batches, done))
+  for (const replaced of old.filter((each) => each !== path)) {
+    if (keepsOld) moveAside(disk, replaced)
+    else disk.unlink(replaced)
+  }
+  await syncNames()
+  await settled((done) => recoveryPoint.persistRecoveryPoint({ recoveryPoint: content.endOffset }, done))
+  await settled((done) => recoveryPoint.persistLogStartOffset({ logStartOffset: content.startOffset }, done))
+  return openLog(files)
+}
+
+function keepCopy({ disk, logger }: LogFiles, path: string): void {
+  try {
+    const copy = copyAside(disk, path, 0)
+    disk.syncNow?.(copy)
+  } catch (error) {
+    // A bad sector must not prevent its own repair.
+    if (!isUnreadableFile(error)) throw error
+    logger.warn({ error }, 'no copy of the corrupt metadata segment was kept')
+  }
+}

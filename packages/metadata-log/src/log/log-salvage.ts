@@ -1,0 +1,96 @@
+/**
+ * Finds the batches that continue a snapshot, among those with a valid checksum.
+ *
+ * The checksum leaves out a batch's offset and epoch, so each needs a second source. A neighbour in the file, or the file's
+ * name, confirms the offset. The epoch is that of the last LeaderChange record, and a header that differs is corrected.
+ * Must not know: files, what is done about missing records.
+ */
+import { type LeaderEpoch, NO_NODE } from '@millrace/base'
+import type { EpochStart, VoterSet } from '@millrace/raft'
+import type { RecordBatchView } from '@millrace/record'
+import type { SnapshotContent } from '../snapshot/snapshot-reader.ts'
+import { controlRecordsOf, leaderChangeOf, votersIn } from './control-batch.ts'
+import { epochAt } from './epoch-history.ts'
+import { LogTail } from './log-tail.ts'
+import { decodeMetadataBatches } from './metadata-batch.ts'
+
+type Neighbour = RecordBatchView | undefined
+
+export class LogSalvage {
+  readonly tail: LogTail
+  /** The last voter set that was seen, even behind missing records. */
+  voters: VoterSet | null
+  hasCorrectedEpochs = false
+  readonly #savedEpochs: readonly EpochStart[]
+
+  /** @param savedEpochs from the leader epoch checkpoint, which may be corrupt or stale too */
+  constructor(snapshot: SnapshotContent | null, savedEpochs: readonly EpochStart[]) {
+    this.tail = new LogTail(snapshot)
+    this.voters = snapshot?.voters ?? null
+    this.#savedEpochs = savedEpochs
+  }
+
+  /** @param batches in the order of their file, which begins at `baseOffset`; each has its own bytes */
+  add(baseOffset: number, batches: Iterable<RecordBatchView>): void {
+    let previous: Neighbour
+    let current: Neighbour
+    const consider = (next: Neighbour): void => {
+      const expected = previous === undefined ? baseOffset : previous.lastOffset + 1
+      if (
+        current !== undefined &&
+        (current.baseOffset === expected || current.lastOffset + 1 === next?.baseOffset)
+      )
+        this.#take(current, previous, next)
+      previous = current
+      current = next
+    }
+    for (const batch of batches) consider(batch)
+    consider(undefined)
+  }
+
+  #take(batch: RecordBatchView, previous: Neighbour, next: Neighbour): void {
+    if (batch.baseOffset < this.tail.endOffset) return
+    this.voters = votersOf(batch) ?? this.voters
+    if (batch.baseOffset > this.tail.endOffset) return
+    const epoch = this.#epochOf(batch, previous, next)
+    // The batch belongs to a log that a snapshot or a truncation has replaced.
+    if (epoch < this.tail.end.epoch) return
+    this.hasCorrectedEpochs ||= epoch !== batch.partitionLeaderEpoch
+    batch.stampLeaderEpoch(epoch as LeaderEpoch)
+    this.tail.append(batch.bytes)
+  }
+
+  #epochOf(batch: RecordBatchView, previous: Neighbour, next: Neighbour): number {
+    const { partitionLeaderEpoch: stamped, baseOffset } = batch
+    const change = leaderChangeOf(batch)
+    if (change !== undefined && change.leaderEpoch >= 0) return change.leaderEpoch
+    const last = this.tail.history.at(-1)?.epoch
+    if (change === undefined && stamped === last) return stamped
+    const isSharedWithNext = next?.partitionLeaderEpoch === stamped && leaderChangeOf(next) === undefined
+    if (isSharedWithNext) return stamped
+    const saved = epochAt(this.#savedEpochs, baseOffset)
+    if (change !== undefined || last === undefined || mayBeForced(batch, last))
+      return saved?.startOffset === baseOffset ? saved.epoch : stamped
+    return saved?.epoch === stamped || previous?.partitionLeaderEpoch === stamped ? stamped : last
+  }
+}
+
+/** More elections than a copy of the log can have missed while its node was counted as running. */
+export const SKIPPED_EPOCHS = 1000
+
+/** Recognizes the batches with which `metadata-repair.ts` begins an epoch. */
+function mayBeForced(batch: RecordBatchView, lastEpoch: number): boolean {
+  if (batch.isControl) {
+    const records = controlRecordsOf(batch)
+    const isAlone = !('kind' in records) && records.length === 1 && votersIn(records)?.size === 1
+    return isAlone && batch.partitionLeaderEpoch >= lastEpoch + SKIPPED_EPOCHS
+  }
+  const [decoded] = decodeMetadataBatches(batch.bytes)
+  const first = decoded === undefined || 'kind' in decoded ? undefined : decoded.records[0]
+  return first?.type === 'ProducerIdsRecord' && first.brokerId === NO_NODE
+}
+
+function votersOf(batch: RecordBatchView): VoterSet | null {
+  const records = controlRecordsOf(batch)
+  return 'kind' in records ? null : votersIn(records)
+}

@@ -1,0 +1,90 @@
+/**
+ * The file `replica-progress`: how far this replica has flushed, and what it knows to be committed. The first shows that
+ * the log has lost records. The second shows that a controller has.
+ *
+ * Each change overwrites the file at once, so it survives a killed process. The file is synced only with the recovery point.
+ * Invariant: it may lag, but is never ahead of the truth. So a torn or corrupt file can count as missing.
+ */
+import { crc32c, type Disk, type DiskError, type Offset } from '@millrace/base'
+import type { LogEnd } from '@millrace/raft'
+import { type DiskDone, diskErrorOf, readRedundantFile, step, withFile, writeFully } from '@millrace/storage'
+import { type CommittedEnd, NOTHING_COMMITTED } from './epoch-history.ts'
+
+interface Progress {
+  readonly flushed: LogEnd
+  readonly committed: CommittedEnd
+}
+
+/** The size is fixed, so that a write needs no free space and touches one sector. */
+const FILE_BYTES = 256
+const CHECKSUM_BYTES = 9
+const NO_PROGRESS: Progress = { flushed: { endOffset: 0 as Offset, epoch: 0 }, committed: NOTHING_COMMITTED }
+
+export class ProgressFile {
+  readonly #disk: Disk
+  readonly #path: string
+  #progress = NO_PROGRESS
+  #isWritten = false
+
+  /** @throws DiskError */
+  constructor(disk: Disk, directory: string) {
+    this.#disk = disk
+    this.#path = `${directory}/replica-progress`
+    const bytes = readRedundantFile(disk, this.#path)
+    if (bytes === null) return
+    const json = bytes.toString('latin1', CHECKSUM_BYTES).trimEnd()
+    if (json !== '' && bytes.equals(withChecksum(json))) this.#progress = JSON.parse(json) as Progress
+    else disk.unlink(this.#path)
+  }
+
+  get flushed(): LogEnd {
+    return this.#progress.flushed
+  }
+
+  get committed(): CommittedEnd {
+    return this.#progress.committed
+  }
+
+  /** @throws DiskError */
+  get isCorrupt(): boolean {
+    return this.#isWritten && readRedundantFile(this.#disk, this.#path)?.equals(this.#content) !== true
+  }
+
+  /** If the write fails, `sync` repeats it and reports the error. */
+  update(change: Partial<Progress>): void {
+    this.#progress = { ...this.#progress, ...change }
+    this.#write()
+  }
+
+  /** @param done runs later */
+  sync(done: DiskDone): void {
+    step(done, () => {
+      const error = this.#write()
+      if (error !== null) throw error
+      const file = this.#disk.open(this.#path, 'write')
+      this.#disk.sync(file, (syncError) => {
+        const closeError = diskErrorOf(() => this.#disk.close(file))
+        done(syncError ?? closeError)
+      })
+    })
+  }
+
+  get #content(): Buffer {
+    return withChecksum(JSON.stringify(this.#progress))
+  }
+
+  #write(): DiskError | null {
+    const error = diskErrorOf(() =>
+      withFile(this.#disk, this.#path, 'create', (file) =>
+        writeFully(this.#disk, file, this.#path, this.#content, 0),
+      ),
+    )
+    this.#isWritten = error === null
+    return error
+  }
+}
+
+function withChecksum(json: string): Buffer {
+  const checksum = crc32c(Buffer.from(json)).toString(16).padEnd(CHECKSUM_BYTES)
+  return Buffer.from(`${(checksum + json).padEnd(FILE_BYTES - 1)}\n`)
+}

@@ -1,0 +1,111 @@
+/**
+ * Stops a leader that lacks committed records, as after a restore from an old backup. Such a leader would make brokers
+ * drop newer topics, and would elect replicas that have left the ISR. Raft assumes that this can't happen.
+ *
+ * Each fetch names the sender's last committed record, and the leader compares it with its own log.
+ * Owns: the file that marks stale metadata. Must not know: records.
+ * Invariant: a leader's core never gets a fetch from a replica that has other committed records.
+ */
+import { type Disk, LogLimiter } from '@millrace/base'
+import type { MetadataImage } from '@millrace/metadata'
+import { ErrorCode, type RequestOf } from '@millrace/protocol'
+import { replaceFile } from '@millrace/storage'
+import { type CommittedEnd, epochAt, lacksCommitted } from '../log/epoch-history.ts'
+import type { LogStore } from '../log/log-store.ts'
+import type { QuorumEnv } from '../metadata-quorum-options.ts'
+import { ERROR_EVERY_MS, YOUNG_MS } from './founding-guard.ts'
+
+interface RestoreGuardOptions {
+  readonly env: Pick<QuorumEnv, 'clock' | 'disk' | 'log'>
+  readonly clusterId: string
+  readonly store: LogStore
+  /** Null unless this replica leads. */
+  leaderEpoch(): number | null
+  image(): MetadataImage
+  /** Must end the leadership at once. */
+  resign(): void
+  /** Must stop the node. */
+  onStale(error: StaleMetadataError): void
+}
+
+/** The error for a fetch that names a committed record which the leader lacks. */
+export const LACKS_COMMITTED: number = ErrorCode.OFFSET_OUT_OF_RANGE
+export const STALE_MARK = 'stale-metadata'
+
+const RECOVER =
+  'Stop all nodes. Put the newest data directories of the controllers back, or give the restored controllers empty ones and run ' +
+  '`millrace quorum recover EMPTY_DIRECTORY --from OTHER_NODES_DIRECTORIES... --execute`. Then start all nodes (docs/operate/backup.md).'
+
+export const LEADER_IS_BEHIND =
+  "this node can't follow the active controller, which has lost committed metadata that this node has, as after a restore from an old backup. " +
+  `${RECOVER} To give that metadata up instead, stop this node and delete its __cluster_metadata-0`
+
+export class StaleMetadataError extends Error {
+  override readonly name = 'StaleMetadataError'
+  readonly remedy: string
+
+  constructor(directory: string) {
+    super(
+      'this controller lacks committed metadata that another node has, as after a restore from an old backup',
+    )
+    this.remedy = `${RECOVER} To give the newer metadata up, which can lose topics and records, delete ${directory}/${STALE_MARK}, and __cluster_metadata-0 on the nodes that were not restored.`
+  }
+}
+
+/** @throws StaleMetadataError if an earlier process has stopped for that reason */
+export function rejectStaleMetadata(disk: Disk, directory: string): void {
+  if (disk.exists(`${directory}/${STALE_MARK}`)) throw new StaleMetadataError(directory)
+}
+
+export class RestoreGuard {
+  readonly #options: RestoreGuardOptions
+  readonly #logLimiter = new LogLimiter(ERROR_EVERY_MS)
+  #isStopping = false
+
+  constructor(options: RestoreGuardOptions) {
+    this.#options = options
+  }
+
+  /** @returns the error code for this fetch; null if it may go on */
+  rejectionOf({ clusterId, committed, replicaState }: RequestOf<'Fetch'>): number | null {
+    const { env, store } = this.#options
+    if (this.#isStopping) return LACKS_COMMITTED
+    const epoch = this.#options.leaderEpoch()
+    // A deposed leader may lack later commits. The fetch tells it the newer epoch.
+    if (epoch === null || epoch < committed.knownInEpoch || clusterId !== this.#options.clusterId) return null
+    if (!lacksCommitted(store.tail, committed)) return null
+    if (this.#logLimiter.admits(env.clock.monoMs()))
+      env.log.error(
+        { peerId: replicaState.replicaId, committed, endOffset: store.tail.endOffset },
+        `a node is rejected, because it has committed metadata that this controller lacks. To keep that metadata: ${RECOVER} To give it up, delete __cluster_metadata-0 on that node`,
+      )
+    if (this.#isStale(committed)) this.#stop()
+    return LACKS_COMMITTED
+  }
+
+  /** Decides whether this controller must stop, or only the other node must stay out. */
+  #isStale({ endOffset, epoch, epochStartedAtMs }: CommittedEnd): boolean {
+    const { env, store, image } = this.#options
+    const { history } = store.tail
+    const own = epochAt(history, endOffset - 1)
+    if (own === undefined || history.some((later) => later.isForced && later.epoch > epoch)) return false
+    // If this log had that offset or epoch first, it is the other node that has followed a restored controller.
+    const rivals = [own, ...history.filter((later) => later.epoch >= epoch)]
+    if (rivals.some(({ startedAtMs }) => startedAtMs !== 0 && startedAtMs < epochStartedAtMs)) return false
+    const isInUse = [...image().brokers.values()].some(({ fenced }) => !fenced)
+    return !isInUse || env.clock.wallMs() - own.startedAtMs < YOUNG_MS
+  }
+
+  /** Without the mark, a restart would serve the brokers that have no newer metadata. */
+  #stop(): void {
+    const { env, store, resign, onStale } = this.#options
+    const { directory } = store.log
+    const error = new StaleMetadataError(directory)
+    this.#isStopping = true
+    resign()
+    replaceFile(env.disk, directory, STALE_MARK, Buffer.from(`${error.remedy}\n`), (failure) => {
+      if (failure !== null) env.log.error({ error: failure }, 'the stale metadata could not be marked')
+      onStale(error)
+    })
+  }
+}

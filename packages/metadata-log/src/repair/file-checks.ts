@@ -1,0 +1,106 @@
+/**
+ * Compares the files of a running replica with their checksums and with its memory. Files are opened by name, because the
+ * log's own descriptors would not show a file that was replaced.
+ *
+ * Must not know: what is done about a finding. A finding is void if the log was truncated or pruned during the check.
+ */
+import type { Disk } from '@millrace/base'
+import type { MetadataImage } from '@millrace/metadata'
+import { checkBatch, RecordBatchView } from '@millrace/record'
+import { readPartitionMetadata, withFile } from '@millrace/storage'
+import { epochAt } from '../log/epoch-history.ts'
+import { listSegments, savedEpochs } from '../log/log-files.ts'
+import type { LogStore } from '../log/log-store.ts'
+import type { QuorumStateFile } from '../log/quorum-state-file.ts'
+import { listSnapshots, snapshotFileName } from '../snapshot/snapshot-file.ts'
+import { readSnapshot, wholeBatches } from '../snapshot/snapshot-reader.ts'
+
+/**
+ * Yields the size of each read, and returns what is corrupt, or null.
+ * Some findings are thrown instead, as DamagedSnapshotError, DamagedFileError or DiskError.
+ */
+export type FileCheck = Generator<number, string | null>
+
+export function* checkAllFiles(store: LogStore, stateFile: QuorumStateFile, empty: MetadataImage): FileCheck {
+  return (
+    smallFileProblem(store, stateFile) ??
+    (yield* checkSnapshot(store, empty)) ??
+    (yield* checkSegments(store))
+  )
+}
+
+export function* checkSnapshot({ files, log }: LogStore, empty: MetadataImage): FileCheck {
+  if (log.logStartOffset === 0) return null
+  const { disk, directory } = files
+  const id = listSnapshots(disk, directory).find(({ endOffset }) => endOffset === log.logStartOffset)
+  if (id === undefined) return `the snapshot at offset ${log.logStartOffset} is missing`
+  const path = `${directory}/${snapshotFileName(id)}`
+  dropCachedPages(disk, path)
+  yield* readSnapshot(disk, path, id, empty)
+  return null
+}
+
+function smallFileProblem({ files, log }: LogStore, stateFile: QuorumStateFile): string | null {
+  if (stateFile.isCorrupt) return 'quorum-state or its copy has changed'
+  if (files.recoveryPoint.isCorrupt) return 'an offset checkpoint has changed'
+  if (readPartitionMetadata(files.disk, files.directory) !== log.topicId)
+    return 'partition.metadata has changed'
+  const saved = savedEpochs(files)
+  const areSaved = log.leaderEpochs.every(
+    ({ epoch, startOffset }) =>
+      startOffset >= log.recoveryPoint || epochAt(saved, startOffset)?.epoch === epoch,
+  )
+  return areSaved ? null : 'the leader epoch checkpoint has changed'
+}
+
+function* checkSegments(store: LogStore): FileCheck {
+  const { logStartOffset, logEndOffset } = store.log
+  const all = listSegments(store.files)
+  const first = all.findLastIndex(({ baseOffset }) => baseOffset <= logStartOffset)
+  if (first === -1) return `the segment of offset ${logStartOffset} is missing`
+  const segments = all.slice(first)
+  for (const [index, { path, baseOffset }] of segments.entries()) {
+    const problem = yield* checkSegment(
+      store,
+      path,
+      baseOffset,
+      segments[index + 1]?.baseOffset ?? logEndOffset,
+    )
+    if (problem !== null) return `${path}: ${problem}`
+  }
+  return null
+}
+
+function* checkSegment(
+  { files, tail }: LogStore,
+  path: string,
+  baseOffset: number,
+  endOffset: number,
+): FileCheck {
+  if (baseOffset === endOffset) return null
+  let next = baseOffset
+  dropCachedPages(files.disk, path)
+  const file = files.disk.open(path, 'read')
+  try {
+    for (const bytes of wholeBatches(files.disk, file, path)) {
+      const batch = new RecordBatchView(bytes)
+      for (let position = 0; position < bytes.length && next < endOffset; position = batch.end) {
+        const error = checkBatch(bytes, position, bytes.length)
+        if (error !== null) return error.message
+        if (batch.at(bytes, position).baseOffset !== next || tail.hasWrongEpoch(batch))
+          return `the batch of offset ${next} has a wrong offset or leader epoch`
+        next = batch.lastOffset + 1
+      }
+      yield bytes.length
+      if (next >= endOffset) return null
+    }
+    return `it ends at offset ${next}, not at ${endOffset}`
+  } finally {
+    files.disk.close(file)
+  }
+}
+
+/** Cached pages would hide what the disk has. */
+function dropCachedPages(disk: Disk, path: string): void {
+  withFile(disk, path, 'read', (file) => disk.pages?.drop(file, 0, Math.max(disk.size(file), 1)))
+}
