@@ -6,7 +6,14 @@ import type { ClusterNode } from '../cluster/cluster-node.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 import { CHANGE_MS, keep, leaderOf, partitionOf, requireAllInSync } from './replicated-topic.ts'
 import { requireRead, ScriptedClient } from './scripted-client.ts'
-import { cutOff, reconnect, requireServing, restart, type ScriptedScenario } from './scripted-cluster.ts'
+import {
+  cutOff,
+  reconnect,
+  requireActive,
+  requireServing,
+  restart,
+  type ScriptedScenario,
+} from './scripted-cluster.ts'
 
 const CUT_MODES: readonly CrashMode[] = ['none', 'torn', 'subset', 'zeros', 'prefix']
 /** Each half takes four commits. */
@@ -213,11 +220,13 @@ const lostJournal: ScriptedScenario = {
     const { world } = cluster
     const topics = new TwoTopics(cluster, 2)
     topics.useJournal()
-    const leader = leaderOf(cluster)!
+    // The controller forgets the last high watermark, which alone would prevent the election.
+    for (const node of cluster.nodes) node.powerCut('none')
+    cluster.controllers[0]!.start()
+    requireActive(cluster, CHANGE_MS)
+    world.runUntil(() => leaderOf(cluster) === undefined, CHANGE_MS, 'the fencing')
+    const leader = cluster.node(partitionOf(cluster).isr[0]!)
     const follower = cluster.brokers.find((broker) => broker !== leader)!
-    follower.powerCut('none')
-    world.runUntil(() => partitionOf(cluster).isr.length === 1, CHANGE_MS, 'the smaller ISR')
-    leader.powerCut('none')
     leader.isDiskTouched = true
     lose(leader, /\.journal$/)
     leader.start()

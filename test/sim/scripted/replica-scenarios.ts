@@ -144,8 +144,10 @@ const lastStanding: ScriptedScenario = {
       // The first append of a process is synced.
       keep(kept, client, [`${round}.0`])
       world.runFor(SETTLED_MS)
-      keep(kept, client, [`${round}.1`])
       const last = leaderOf(cluster)!
+      // The controller must not learn the last high watermark, or that alone would prevent the election.
+      world.network.cut(last.plan.name, cluster.controllers[0]!.plan.name)
+      keep(kept, client, [`${round}.1`])
       const others = cluster.brokers.filter((broker) => broker !== last)
       for (const other of others) {
         other.kill()
@@ -156,9 +158,11 @@ const lastStanding: ScriptedScenario = {
         )
       }
       last.powerCut('none')
-      world.runFor(1000)
+      world.runUntil(() => leaderOf(cluster) === undefined, CHANGE_MS, 'the fencing')
+      world.network.healAll()
       last.start()
       world.runFor(5000)
+      assert(leaderOf(cluster) === undefined, 'a replica leads without its tail')
       for (const other of others) other.start()
       requireAllInSync(cluster)
       requireRead(client, kept)
