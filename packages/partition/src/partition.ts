@@ -33,6 +33,8 @@ import type { BatchValidator } from './batch-validator.ts'
 import type { FetchWait } from './fetch-wait.ts'
 import type { RemoteDependencies } from './remote/remote-dependencies.ts'
 import { RemoteLog } from './remote/remote-log.ts'
+import type { RepairServices } from './repair/repair-dependencies.ts'
+import { ReplicaRepair } from './repair/replica-repair.ts'
 import type { SchemaValidator } from './schemas/schema-validator.ts'
 import { StableReads } from './stable-reads.ts'
 import { StagedAppends } from './staged-appends.ts'
@@ -52,6 +54,7 @@ export interface PartitionDependencies {
   readonly waitingBytes: WaitingBytes
   readonly logger: Logger
   readonly replicas: ReplicaDependencies
+  readonly repair: RepairServices
   /** Default: the partition never uses a bucket. */
   readonly remote?: RemoteDependencies
   /** Whether the shard has memory for one more producer in this partition. A known one has ended its transaction. */
@@ -75,7 +78,8 @@ export interface PartitionOptions {
 
 export type PartitionRead =
   | { readonly kind: 'ok'; readonly records: Buffer; readonly nextOffset: Offset; release(): void }
-  | { readonly kind: 'failed'; readonly errorCode: number }
+  /** `corruptEndOffset` is set if no intact copy of the next records exists. Reads can go on from there. */
+  | { readonly kind: 'failed'; readonly errorCode: number; readonly corruptEndOffset?: Offset }
 
 /** The waits that this partition gives to the replica, and gets back in `onReleased` and `onFailed`. */
 type Waiter = AckWait & Pick<Append, 'succeed' | 'fail'>
@@ -90,6 +94,7 @@ export class Partition implements ReplicaEvents {
   readonly own: OwnAppends
   readonly transactions: PartitionTransactions
   readonly remote: RemoteLog | null
+  readonly repair: ReplicaRepair
   /** The fetches that wait for records. Each wait adds and removes itself. */
   readonly fetchWaits = new Set<FetchWait>()
   readonly #dependencies: PartitionDependencies
@@ -146,6 +151,15 @@ export class Partition implements ReplicaEvents {
       dependencies: replicas,
       traffic: this.traffic,
       events: this,
+    })
+    const { nodeId, deadlines } = replicas
+    this.repair = new ReplicaRepair(this, {
+      ...options.dependencies.repair,
+      nodeId,
+      deadlines,
+      clock,
+      logger,
+      remote,
     })
     this.#staged = new StagedAppends({
       replica: this.replica,
@@ -270,11 +284,16 @@ export class Partition implements ReplicaEvents {
       const read = this.log.read({ offset, maxBytes, endOffset, atLeastOneBatch, pool, passesEmpty: true })
       if (read.kind === 'ok') return read
       if (read.kind === 'out-of-range') return { kind: 'failed', errorCode: ErrorCode.OFFSET_OUT_OF_RANGE }
-      this.#dependencies.logger.error({ ...read.corruption }, 'corrupt batch, not served')
-      this.replica.damaged(read.corruption.offset)
+      const lost = this.repair
+        .ranges()
+        .find((range) => range.startOffset <= offset && offset < range.endOffset)
+      // A log that recovery has stopped can't be read behind the range either.
+      if (lost?.isLost === true && this.log.corruption === null)
+        return { kind: 'failed', errorCode: ErrorCode.CORRUPT_MESSAGE, corruptEndOffset: lost.endOffset }
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
       this.#dependencies.logger.error({ topic: this.topic, partition: this.index, error }, 'read failed')
+      this.repair.suspect(offset)
     }
     return { kind: 'failed', errorCode: ErrorCode.KAFKA_STORAGE_ERROR }
   }
@@ -392,6 +411,7 @@ export class Partition implements ReplicaEvents {
     this.#staged.close()
     this.#closed = true
     this.#closedWith = errorCode
+    this.repair.close()
     this.remote?.close()
     this.replica.stop()
     this.#dependencies.schemas.release(this)

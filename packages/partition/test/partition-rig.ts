@@ -112,6 +112,11 @@ export class PartitionRig {
         }),
         waitingBytes,
         admitProducer: () => true,
+        repair: {
+          counts: { found: 0, repaired: 0, copiedBytes: 0 },
+          readReplica: () => Promise.reject(new Error('there is no other broker')),
+          reopen: () => {},
+        },
         logger,
         replicas: {
           ...replicaDependencies(this.time, this.deadlines),

@@ -59,6 +59,7 @@ import { offsetDelete } from './api/offset-delete.ts'
 import { offsetFetch } from './api/offset-fetch.ts'
 import { offsetForLeaderEpoch } from './api/offset-for-leader-epoch.ts'
 import { produce } from './api/produce.ts'
+import { readReplica } from './api/read-replica.ts'
 import { removeRaftVoter } from './api/remove-raft-voter.ts'
 import { saslAuthenticate } from './api/sasl-authenticate.ts'
 import { saslHandshake } from './api/sasl-handshake.ts'
@@ -209,4 +210,5 @@ export const apis = {
   Backup: backup,
   CutBackup: cutBackup,
   AlterRemoteState: alterRemoteState,
+  ReadReplica: readReplica,
 } as const

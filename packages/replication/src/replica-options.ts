@@ -29,6 +29,8 @@ export interface ReplicationConfig extends ReplicationSettings {
   readonly isDiskFull?: boolean
   /** The log's start only says what has left this disk, so followers don't follow it. Each replica moves its own. */
   readonly isTiered?: boolean
+  /** A damaged log is being repaired in place. Its follower waits, instead of truncating it and fetching the rest again. */
+  readonly awaitsRepair?: boolean
   /** Under `commit`, acknowledged records are flushed. Under the other policies they are only written. */
   readonly flushPolicy: 'commit' | 'interval' | 'os'
   /** `min.insync.replicas`. If a partition has fewer replicas than this, all of them must be in sync. */

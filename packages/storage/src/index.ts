@@ -62,7 +62,12 @@ export type { OpenTransaction } from './transaction/transaction-table.ts'
 export type { AbortedTransaction } from './transaction/txn-index.ts'
 export { recoverSegments } from './recovery/recover-segments.job.ts'
 export { isSmallLog } from './recovery/small-log.ts'
-export { recoverLog, type RecoveryInput, type RecoveryReport } from './recovery/recovery.ts'
+export {
+  recoverLog,
+  type RecoveryInput,
+  type RepairPolicy,
+  type RecoveryReport,
+} from './recovery/recovery.ts'
 export {
   findTimestampInBatch,
   latestTimestampInBatch,
@@ -77,3 +82,7 @@ export { trialDisk } from './repair/trial-disk.ts'
 export { RecentWrites } from './segment/recent-writes.ts'
 export type { Retention } from './log/retention.ts'
 export { FlushMonitor, type FlushSample } from './flush/flush-monitor.ts'
+export type { CorruptRange } from './integrity/log-integrity.ts'
+export { LogChangedError, LogScanner } from './integrity/log-scanner.ts'
+export { type CopiedBatches, RangeRepair, type RangeRepairResult } from './integrity/range-repair.ts'
+export { removeIndexes } from './integrity/segment-rewrite.ts'

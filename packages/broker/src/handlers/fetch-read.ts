@@ -47,7 +47,7 @@ const NO_RECORDS = Buffer.alloc(0)
 const NONE_ABORTED: readonly AbortedTransaction[] = []
 const READ_COMMITTED = 1
 /** The replica id of tools such as `kafka-replica-verification`. They read this replica even if it is not the leader. */
-const DEBUGGING_CONSUMER = -2
+export const DEBUGGING_CONSUMER = -2
 /** Before this version, Kafka's followers serve no consumers (KIP-392). */
 const FOLLOWERS_SINCE_VERSION = 11
 /**
@@ -379,7 +379,11 @@ export class FetchRead {
   ): PartitionResponse {
     const atLeastOneBatch = this.bytes === 0
     const stored = this.#readBatches(partition, request.fetchOffset, maxBytes, endOffset)
-    if (stored.kind === 'failed') return this.#failed(request, stored.errorCode)
+    if (stored.kind === 'failed')
+      return {
+        ...this.#failed(request, stored.errorCode),
+        corruptEndOffset: stored.corruptEndOffset ?? NO_OFFSET,
+      }
     let read: PooledRecords = stored
     let { records } = stored
     const { nextOffset } = stored

@@ -39,6 +39,7 @@ import { listOffsetsHandler } from './list-offsets.ts'
 import { metadataHandler } from './metadata.ts'
 import { offsetForLeaderEpochHandler } from './offset-for-leader-epoch.ts'
 import { produceHandler } from './produce.ts'
+import { readReplicaHandler } from './read-replica.ts'
 import { schemaRegistryHandler } from './schema-registry.ts'
 import { transactionHandlers } from './transaction-handlers.ts'
 import { unlessStale } from './unless-stale.ts'
@@ -87,6 +88,7 @@ export function localHandlers(dependencies: HandlerDependencies): LocalHandlers 
     InitProducerId: initProducerIdHandler(dependencies),
     WriteTxnMarkers: writeTxnMarkersHandler(dependencies),
     DescribeProducers: describeProducersHandler(dependencies),
+    ReadReplica: readReplicaHandler(dependencies),
     OffsetForLeaderEpoch: offsetForLeaderEpochHandler(dependencies),
     DescribeCluster: unlessStale(dependencies, describeClusterHandler(dependencies)),
     AlterReplicaLogDirs: alterReplicaLogDirsHandler(dependencies),

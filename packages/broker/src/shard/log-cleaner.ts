@@ -34,6 +34,8 @@ interface Failure {
   /** Failures in a row. */
   readonly count: number
   readonly error: unknown
+  /** The log's number of repairs. One more ends the pause. */
+  readonly repairs: number
 }
 
 type PassResult = Awaited<ReturnType<typeof runCleaning>>
@@ -82,7 +84,8 @@ export class LogCleaner {
       if (!log.config.cleanupPolicy.includes('compact')) continue
       const limits = this.#limits(partition, nowMs)
       if (partition.remote?.pausesCompaction === true) continue
-      if (nowMs < (this.#failures.get(partition)?.untilMs ?? 0)) continue
+      const failure = this.#failures.get(partition)
+      if (failure?.repairs === partition.repair.repairs && nowMs < failure.untilMs) continue
       const { isDue, dirtyRatio } = this.#rangeOf(partition, limits)
       if (isDue && dirtyRatio >= (dirtiest?.dirtyRatio ?? 0))
         dirtiest = { topic, partition: index, dirtyRatio }
@@ -100,7 +103,8 @@ export class LogCleaner {
 
   /** Also reports a damaged or failed log, for which compaction is never attempted. */
   #faultOf(partition: Partition): string | null {
-    const { corruption, failure } = partition.log
+    const { failure, integrity } = partition.log
+    const corruption = partition.log.corruption ?? integrity.ranges[0] ?? null
     const { wasKeyMapFull } = partition.log.compaction
     if (corruption !== null) return new CorruptLogError(corruption).message
     const error = failure ?? this.#failures.get(partition)?.error ?? null
@@ -149,6 +153,8 @@ export class LogCleaner {
       if (partition.log.compaction.wasKeyMapFull) env.log.warn({ topic, partition: index }, KEY_MAP_FULL)
     } catch (error) {
       if (error instanceof AbandonedCleaningError) return
+      // An error from a thread of the pool does not say whether a batch is corrupt, or which one.
+      partition.repair.suspect(NOTHING, partition.log.logEndOffset)
       this.#setAside(partition, error)
     }
   }
@@ -157,7 +163,12 @@ export class LogCleaner {
     const { clock, log } = this.#options.env
     const count = (this.#failures.get(partition)?.count ?? 0) + 1
     const pauseMs = backoffMs(BACKOFF, count)
-    this.#failures.set(partition, { untilMs: clock.monoMs() + pauseMs, count, error })
+    this.#failures.set(partition, {
+      untilMs: clock.monoMs() + pauseMs,
+      count,
+      error,
+      repairs: partition.repair.repairs,
+    })
     const { topic, index } = partition
     log.error({ topic, partition: index, error, pauseMs }, 'the log could not be compacted')
   }

@@ -27,9 +27,10 @@ import type {
   LogConfig,
   PartitionOffsets,
   RecoveryReport,
+  RepairPolicy,
   TopicPartition,
 } from '@millrace/storage'
-import type { ReplicaCheckpoint } from '@millrace/partition'
+import type { CheckpointedReplica, ReplicaCheckpoint } from '@millrace/partition'
 import type { ShardConfig } from '../config.ts'
 import { txnIndexBytesMax } from '../heap-shares.ts'
 import type { PartitionCheckpoint, StartingPoint } from './shard-control.ts'
@@ -60,7 +61,7 @@ export class LogOpener {
   readonly #followerPages: FollowerPages | undefined
   readonly #recentWrites = new RecentWrites()
   readonly #txnIndexCache: TxnIndexCache
-  readonly #startingPoints: Map<string, StartingPoint>
+  readonly #startingPoints: Map<string, StartingPoint & { readonly isReopened?: boolean }>
 
   constructor(options: LogOpenerOptions) {
     this.#options = options
@@ -72,11 +73,12 @@ export class LogOpener {
   }
 
   /** Opens a log that was there when the shard started. @throws DiskError, TopicIdMismatchError, DamagedFileError */
-  async recover(identity: LogIdentity, config: LogConfig): Promise<Log> {
+  async recover(identity: LogIdentity, config: LogConfig, repair?: RepairPolicy): Promise<Log> {
     const { env } = this.#options
     const recoverInPool = this.#options.config.jobThreads.maintenance > 0
-    const point = this.#startingPoints.get(folderName(identity))
-    if (point === undefined) return this.#open(identity, config, NEW)
+    const saved = this.#startingPoints.get(folderName(identity))
+    if (saved === undefined) return this.#open(identity, config, NEW)
+    const point = { ...saved, repair }
     for (const journal of point.journals ?? [])
       await replayJournalInto(env, this.#options.config.dataDirectory, journal, folderName(identity))
     const directory = this.#directory(identity)
@@ -86,7 +88,9 @@ export class LogOpener {
     // started.
     if (isThere && !point.isClaimed) requireClaimedRecords(env.disk, directory, identity.topicId)
     const { recoveryPoint, logStartOffset, cleanShutdown } = point
-    if (cleanShutdown || !recoverInPool || !isThere) return this.#open(identity, config, point)
+    // After a repair, recovery may have to rebuild indexes and producers.
+    if ((cleanShutdown && point.isReopened !== true) || !recoverInPool || !isThere)
+      return this.#open(identity, config, point)
     if (this.#startingPoints.size >= MANY_LOGS && isSmallLog(env.disk, directory))
       return this.#open(identity, config, point)
     const recovery = await env.jobs.run(recoverSegments, {
@@ -95,10 +99,25 @@ export class LogOpener {
       cleanShutdown,
       logStartOffset,
       indexIntervalBytes: config.indexIntervalBytes,
+      repair,
       gapsAllowed: config.cleanupPolicy.includes('compact'),
       endedProducersMax: this.#options.endedProducers?.replayMax,
     })
     return this.#open(identity, config, point, recovery)
+  }
+
+  /** The next `recover` starts from where this log was closed. */
+  onClosed(replica: CheckpointedReplica, cleanShutdown: boolean): void {
+    const { topic, index: partition, log, highWatermark, owedEndOffset } = replica
+    const {
+      isClaimed,
+      recoveryPoint,
+      logStartOffset,
+      compaction: { cleanedEndOffset },
+    } = log
+    const offsets = { recoveryPoint, logStartOffset, cleanedEndOffset, highWatermark, owedEndOffset }
+    const point = { topic, partition, isClaimed, cleanShutdown, ...offsets, isReopened: true }
+    this.#startingPoints.set(folderName(point), point)
   }
 
   /** The checkpoint of a log as of the shard's start. */
@@ -138,7 +157,7 @@ export class LogOpener {
   #open(
     identity: LogIdentity,
     config: LogConfig,
-    point: Omit<StartingPoint, keyof TopicPartition>,
+    point: Omit<StartingPoint, keyof TopicPartition> & { readonly repair?: RepairPolicy | undefined },
     recovery?: RecoveryReport,
   ): Log {
     const { recoveryPoint, logStartOffset, cleanShutdown, isClaimed, cleanedEndOffset } = point
@@ -155,6 +174,7 @@ export class LogOpener {
       cleanedEndOffset,
       ...(logStartOffset !== null && { logStartOffset }),
       ...(recovery !== undefined && { recovery }),
+      repair: point.repair,
       checkpoints: this.#checkpointsFor(identity),
       journal: this.#options.journal,
       followerPages: this.#followerPages,

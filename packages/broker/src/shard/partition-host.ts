@@ -10,10 +10,10 @@ import { backoffMs, type BackoffOptions, type Env, type Uuid } from '@millrace/b
 import { brokerConfigSources, MetadataImage, resolveTopicConfig } from '@millrace/metadata'
 import type { ConfigEntries, MetadataDelta, PartitionImage, TopicDelta } from '@millrace/metadata'
 import { ErrorCode } from '@millrace/protocol'
-import type { Log } from '@millrace/storage'
+import type { Log, RepairPolicy } from '@millrace/storage'
 import type { ShardConfig } from '../config.ts'
-import { Partition, type CheckpointedReplica, topicSettings } from '@millrace/partition'
-import type { PartitionDependencies, TopicSettings } from '@millrace/partition'
+import { hasPeers, Partition, type CheckpointedReplica, topicSettings } from '@millrace/partition'
+import type { PartitionDependencies, ReopenOptions, TopicSettings } from '@millrace/partition'
 import type { Slot, TopicEntry, TopicTable } from '../view/topic-table.ts'
 import { FolderRemovals } from './folder-removals.ts'
 import type { Removal } from './folder-removals.ts'
@@ -120,6 +120,42 @@ export class PartitionHost {
     await Promise.all(openings)
   }
 
+  /** Closes a partition, and recovers its log again. If it leads, another in-sync replica takes over. */
+  reopen({ topicId, index }: Pick<Partition, 'topicId' | 'index'>, options: ReopenOptions): void {
+    const {
+      env,
+      logs,
+      dependencies: { replicas },
+    } = this.#options
+    const entry = this.#topics.byId(topicId)!
+    const partition = entry.slots[index] as Partition
+    const { log, topic } = partition
+    // A sound log would fail to write its indexes. The scrubber or the repair asks again.
+    if (log.corruption === null && replicas.isDiskFull?.() === true) return
+    partition.writeStaged()
+    partition.close(ErrorCode.NOT_LEADER_OR_FOLLOWER)
+    const replica = new UnopenedReplica(identityOf(entry, index), partition.image, replicas)
+    entry.slots[index] = replica
+    // Recovery deletes the segments below the log start, so that must be durable first.
+    const prepare = (): Promise<void> => replicas.saveCheckpoint(partition.replica)
+    const again = { ...options, entry, index, replica, resumesEpochs: true, failures: 0, prepare }
+    replica.opening = closed(log).then(async (isClean) => {
+      if (log.failure !== null)
+        return env.log.error(
+          { topic, partition: index, error: log.failure },
+          'the disk failed: restart the broker',
+        )
+      logs.onClosed(partition.replica, isClean)
+      try {
+        await options.whileClosed?.()
+      } catch (error) {
+        // The files are as before, or recovery completes the change.
+        env.log.error({ topic, partition: index, error }, 'a repair failed, and is tried again')
+      }
+      if (this.#isUnopened(again)) await this.#openAgain(again)
+    })
+  }
+
   /** Leaves out logs that are being truncated. They save their own checkpoints, in a crash-safe order. */
   checkpoints(): PartitionCheckpoint[] {
     return [...this.partitions()]
@@ -170,11 +206,21 @@ export class PartitionHost {
 
   async #recover(entry: TopicEntry, index: number, opening: Opening): Promise<void> {
     try {
-      const log = await this.#options.logs.recover(identityOf(entry, index), opening.settings.logConfig)
+      const log = await this.#options.logs.recover(
+        identityOf(entry, index),
+        opening.settings.logConfig,
+        this.#repairPolicy(entry, index),
+      )
       entry.slots[index] = this.#newPartition(entry, index, log, opening)
     } catch (error) {
       entry.slots[index] = this.#newUnopened(entry, index, opening, error)
     }
+  }
+
+  #repairPolicy({ id, name }: TopicEntry, index: number, cutsTornTail = false): RepairPolicy | undefined {
+    if (!hasPeers(this.#image.topics.byId(id)!.partitions[index]!, this.#options.config.nodeId))
+      return undefined
+    return { keepsTornTail: !cutsTornTail && this.#settingsOf(name).flushPolicy === 'commit' }
   }
 
   #create(entry: TopicEntry, index: number, image: PartitionImage, settings: TopicSettings): void {
@@ -245,7 +291,10 @@ export class PartitionHost {
     const { entry, index, resumesEpochs, failures } = again
     const { env, logs } = this.#options
     try {
-      const log = await logs.recover(identityOf(entry, index), this.#settingsOf(entry.name).logConfig)
+      await again.prepare?.()
+      if (!this.#isUnopened(again)) return
+      const repair = this.#repairPolicy(entry, index, again.cutsTornTail)
+      const log = await logs.recover(identityOf(entry, index), this.#settingsOf(entry.name).logConfig, repair)
       if (!this.#isUnopened(again)) return void (await closed(log))
       const image = this.#image.topics.byId(entry.id)!.partitions[index]!
       const settings = this.#settingsOf(entry.name)
@@ -436,7 +485,9 @@ interface Opening {
 }
 
 /** A retry to open a partition's log. */
-interface Reopening extends Pick<Opening, 'resumesEpochs'> {
+interface Reopening extends Pick<Opening, 'resumesEpochs'>, Pick<ReopenOptions, 'cutsTornTail'> {
+  /** Must succeed before the log is recovered. */
+  readonly prepare?: () => Promise<void>
   readonly entry: TopicEntry
   readonly index: number
   readonly replica: UnopenedReplica
@@ -474,5 +525,7 @@ export function checkpointOf(replica: CheckpointedReplica): PartitionCheckpoint 
 
 function closed(log: Log): Promise<boolean> {
   if (log.closeIfAtRest()) return Promise.resolve(true)
-  return new Promise((resolve) => log.close((error) => resolve(error === null)))
+  // A recovery that has stopped at corruption has not checked the log for a torn tail.
+  const isChecked = log.corruption === null || log.integrity.wasClosedCleanly
+  return new Promise((resolve) => log.close((error) => resolve(error === null && isChecked)))
 }

@@ -6,7 +6,7 @@
  */
 import type { DiskError } from '@millrace/base'
 import { BatchValidator, SchemaValidator, StagedWrites, WaitingBytes } from '@millrace/partition'
-import type { ReplicaDependencies } from '@millrace/partition'
+import type { RepairCounts, ReplicaDependencies } from '@millrace/partition'
 import { Journal } from '@millrace/storage'
 import type { ShardCoordinators } from '../coordinator/shard-coordinators.ts'
 import { ShardBucket } from '../remote/shard-bucket.ts'
@@ -15,6 +15,7 @@ import { LogOpener } from './log-opener.ts'
 import { PartitionHost } from './partition-host.ts'
 import { verificationsMax } from '../heap-shares.ts'
 import { ProducerBudget } from './producer-budget.ts'
+import { ReplicaReader } from './replica-reader.ts'
 import type { ShardStopped } from './shard-control.ts'
 import type { ShardContext } from './shard-context.ts'
 
@@ -27,6 +28,8 @@ export class ShardStorage {
   readonly cleaner: LogCleaner
   readonly bucket: ShardBucket
   readonly producerBudget: ProducerBudget
+  readonly repairCounts: RepairCounts = { found: 0, repaired: 0, copiedBytes: 0 }
+  readonly #replicaReader: ReplicaReader
   readonly #journal: Journal | undefined
   readonly #context: ShardContext
   readonly #coordinators: () => Coordinators
@@ -40,6 +43,7 @@ export class ShardStorage {
     this.producerBudget = this.#newProducerBudget()
     this.#journal = this.#newJournal()
     this.bucket = new ShardBucket(context, () => this.host.partitions())
+    this.#replicaReader = new ReplicaReader(context)
     this.host = this.#newHost(replicas)
     this.cleaner = new LogCleaner({ env, config, partitions: () => this.host.partitions() })
   }
@@ -47,6 +51,7 @@ export class ShardStorage {
   async close(): Promise<ShardStopped> {
     this.stagedWrites.writeAll()
     const stopped = await this.host.closeAll()
+    this.#replicaReader.close()
     this.#journal?.close()
     this.bucket.close()
     return stopped
@@ -109,6 +114,12 @@ export class ShardStorage {
         },
         logger: env.log,
         replicas,
+        repair: {
+          counts: this.repairCounts,
+          readReplica: (broker, request, isCompacted) =>
+            this.#replicaReader.read(broker, request, isCompacted),
+          reopen: (partition, options) => this.host.reopen(partition, options),
+        },
         remote: this.bucket.dependencies,
       },
     })

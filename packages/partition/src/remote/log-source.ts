@@ -27,7 +27,7 @@ export class LogSource implements UploadSource {
   }
 
   async read(offset: Offset, endOffset: Offset, maxBytes: number): Promise<Buffer> {
-    const { log, replica } = this.#partition
+    const { log } = this.#partition
     const { pool, timers, copyPace } = this.#dependencies
     const range = { offset, endOffset, maxBytes, minBytes: COLD_BYTES_MIN }
     this.#check()
@@ -38,10 +38,7 @@ export class LogSource implements UploadSource {
     this.#check()
     const read = log.read({ ...range, pool, atLeastOneBatch: true, verifyChecksums: true })
     if (read.kind === 'out-of-range') throw new OvertakenError()
-    if (read.kind === 'corrupt') {
-      replica.damaged(read.corruption.offset)
-      throw new CorruptLogError(read.corruption)
-    }
+    if (read.kind === 'corrupt') throw new CorruptLogError(read.corruption)
     this.#reads.push(read)
     this.#firstOffset = Math.min(this.#firstOffset, offset)
     if (read.records.length === 0) throw new OvertakenError()

@@ -6,7 +6,7 @@
  * Invariants: a damaged log's `owedEndOffset` is on disk before any record is removed. A cut that removes records is
  * reported only once it is on disk. On a full disk a cut waits for space.
  */
-import { DiskError } from '@millrace/base'
+import { DiskError, NO_OFFSET } from '@millrace/base'
 import type { Logger, Offset } from '@millrace/base'
 import type { ReplicationEffect } from '@millrace/replication'
 import { isOutOfSpace } from '@millrace/storage'
@@ -34,8 +34,8 @@ export interface LogCutsOptions {
 type Truncate = ReplicationEffect & { readonly kind: 'truncate' }
 type RestartLog = ReplicationEffect & { readonly kind: 'restart-log' }
 
-/** Pause between retries on a full disk. */
-const SPACE_RETRY_MS = 1000
+/** Pause between retries on a full disk, or while the records before a cut are being repaired. */
+const RETRY_MS = 1000
 
 export class LogCuts {
   readonly #options: LogCutsOptions
@@ -57,7 +57,7 @@ export class LogCuts {
       logger.warn(facts, 'committed records are dropped: an unclean leader was elected')
     else if (reason === 'damage') logger.warn(facts, 'damaged records are dropped, to be fetched again')
     if (reason !== 'damage' && this.#endsDurablyAt(offset)) return this.#dropEpochsAtEnd(generation, offset)
-    const cut = (): void => this.#cut(generation, () => log.truncateTo(offset))
+    const cut = (): void => this.#cut(generation, () => log.truncateTo(offset), offset)
     if (reason === 'damage') this.#afterCheckpoint(cut)
     else cut()
   }
@@ -110,22 +110,25 @@ export class LogCuts {
     )
   }
 
-  #cut(generation: number, change: () => void): void {
+  /** @param keptEnd the records below this offset must stay */
+  #cut(generation: number, change: () => void, keptEnd = NO_OFFSET): void {
     const { begins, log } = this.#options
     const isWanted = begins()
     log.compaction.afterSwap(() => {
-      if (isWanted()) this.#cutNow(generation, isWanted, change)
+      if (isWanted()) this.#cutNow(generation, isWanted, change, keptEnd)
     })
   }
 
-  #cutNow(generation: number, isWanted: () => boolean, change: () => void): void {
-    const { logger, name } = this.#options
+  #cutNow(generation: number, isWanted: () => boolean, change: () => void, keptEnd: Offset): void {
+    const { log, logger, name } = this.#options
+    const again = (): void => this.#cut(generation, change, keptEnd)
     try {
+      if (!log.integrity.mayTruncateTo(keptEnd)) return this.#retry(isWanted, again)
       change()
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
       logger.error({ ...name, error }, 'truncation failed')
-      return this.#onFailed(error, isWanted, () => this.#cut(generation, change))
+      return this.#onFailed(error, isWanted, again)
     }
     this.#isUnderWay = true
     this.#flush(generation, isWanted)
@@ -144,15 +147,16 @@ export class LogCuts {
     })
   }
 
+  #retry(isWanted: () => boolean, again: () => void): void {
+    this.#options.deadlines.after(RETRY_MS, () => {
+      if (isWanted()) again()
+    })
+  }
+
   /** @param again retries the step if the disk is full. A full disk does not count as a failure of the log. */
   #onFailed(error: unknown, isWanted: () => boolean, again: () => void): void {
-    const { log, deadlines, onLogFailed } = this.#options
-    if (isOutOfSpace(error as DiskError) && log.failure === null) {
-      deadlines.after(SPACE_RETRY_MS, () => {
-        if (isWanted()) again()
-      })
-      return
-    }
+    const { log, onLogFailed } = this.#options
+    if (isOutOfSpace(error as DiskError) && log.failure === null) return this.#retry(isWanted, again)
     this.#isUnderWay = false
     onLogFailed()
   }

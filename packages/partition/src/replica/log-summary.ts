@@ -1,17 +1,28 @@
 /** A replica's initial state: its log as recovery found it, plus its checkpoint. */
-import type { LeaderEpoch } from '@millrace/base'
+import type { LeaderEpoch, NodeId, Offset } from '@millrace/base'
 import type { LogSummary } from '@millrace/replication'
 import type { Log } from '@millrace/storage'
 import type { ReplicaCheckpoint } from './replica-dependencies.ts'
+import type { ReplicaImage } from './replica-driver-options.ts'
+
+/** Whether other replicas may have the records that this log lacks. Replicas that are being added count only once they are in sync. */
+export function hasPeers({ replicas, isr, addingReplicas }: ReplicaImage, nodeId: NodeId): boolean {
+  return replicas.some((id) => id !== nodeId && (isr.includes(id) || !addingReplicas.includes(id)))
+}
 
 /**
- * @param hasPeers whether other replicas exist. Without them, lost records can't be fetched again, so the summary
+ * @param isReplicated whether other replicas exist. Without them, lost records can't be fetched again, so the summary
  *   reports no damage
  */
-export function summaryOf(log: Log, checkpoint: ReplicaCheckpoint, hasPeers: boolean): LogSummary {
-  const { logStartOffset, logEndOffset, recoveryPoint, corruption } = log
+export function summaryOf(log: Log, checkpoint: ReplicaCheckpoint, isReplicated: boolean): LogSummary {
+  const { logStartOffset, recoveryPoint, corruption } = log
+  // A torn tail may never have been acknowledged, so the replica must not owe its records.
+  const logEndOffset =
+    corruption?.mayBeTorn === true
+      ? (Math.max(corruption.offset, logStartOffset) as Offset)
+      : log.logEndOffset
   const { highWatermark, owedEndOffset } = checkpoint
-  const found = log.leaderEpochs.map(({ epoch, startOffset }) => ({ epoch, startOffset }))
+  const found = log.leaderEpochs.filter(({ startOffset }) => startOffset <= logEndOffset)
   const isUnknown = found.length === 0 && logEndOffset > logStartOffset
   return {
     logStartOffset,
@@ -20,7 +31,7 @@ export function summaryOf(log: Log, checkpoint: ReplicaCheckpoint, hasPeers: boo
     // If damage has destroyed all epochs along with their batches, assume epoch 0.
     epochs: isUnknown ? [{ epoch: 0 as LeaderEpoch, startOffset: logStartOffset }] : found,
     highWatermark,
-    owedEndOffset: hasPeers ? owedEndOffset : null,
-    damagedFrom: hasPeers ? (corruption?.offset ?? null) : null,
+    owedEndOffset: isReplicated ? owedEndOffset : null,
+    damagedFrom: isReplicated ? (corruption?.offset ?? null) : null,
   }
 }

@@ -24,12 +24,12 @@ import type {
   ReplicationEffect,
   ReplicationEvent,
 } from '@millrace/replication'
-import type { Log } from '@millrace/storage'
+import type { Corruption, Log } from '@millrace/storage'
 import type { Deadline } from '../deadlines.ts'
 import type { TopicSettings } from '../topic-settings.ts'
 import type { TopicTraffic } from '../topic-traffic.ts'
 import { LogCuts } from './log-cuts.ts'
-import { summaryOf } from './log-summary.ts'
+import { hasPeers, summaryOf } from './log-summary.ts'
 import type { FetchingReplica, ReplicaFetchWaiter, ReplicaRead, ServingReplica } from './replica-fetch.ts'
 import type { ReplicaDriverOptions, ReplicaImage } from './replica-driver-options.ts'
 import { refusalText } from './replica-error.ts'
@@ -148,7 +148,7 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
   /** Whether the log has failed and this is the only replica, so that no other replica could lead. */
   get isStranded(): boolean {
     const { nodeId } = this.#dependencies
-    return this.log.failure !== null && !this.#hasPeers && this.#image.leader === nodeId && !this.#isStopped
+    return this.log.failure !== null && !this.hasPeers && this.#image.leader === nodeId && !this.#isStopped
   }
 
   get leaderEpoch(): LeaderEpoch {
@@ -243,11 +243,11 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
    * @param settings new settings from the same update, which must also go to `reconfigure`; null if unchanged
    */
   update(image: ReplicaImage, settings: TopicSettings | null = null): void {
-    const hadPeers = this.#hasPeers
+    const hadPeers = this.hasPeers
     this.#image = image
     if (settings !== null) this.#settings = settings
     // The last peer is gone, so the damaged records can't be fetched again.
-    if (hadPeers && !this.#hasPeers && this.log.corruption !== null) return this.reopen()
+    if (hadPeers && !this.hasPeers && this.log.corruption !== null) return this.reopen()
     if (this.#gate?.isToShut === true) return this.reopen()
     this.#step({ kind: 'metadata', partition: image, ...(settings !== null && { config: this.#config() }) })
   }
@@ -294,9 +294,12 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
     this.#step({ kind: 'log-failed' })
   }
 
-  /** A read found damage. A replica without peers can't fetch the records again, and carries on with the intact ones. */
-  damaged(offset: Offset): void {
-    if (this.#hasPeers) this.#step({ kind: 'damaged', offset })
+  /** Truncates a follower's log at this corruption, to fetch the rest again. A leader only steps down. */
+  resyncFrom({ path, position, offset, reason }: Corruption): void {
+    this.log.stopAt({ path, position, offset, reason })
+    this.#step({ kind: 'damaged', offset })
+    for (const awaitsRepair of [false, true])
+      this.#step({ kind: 'config', config: { ...this.#config(), awaitsRepair } })
   }
 
   tick(): void {
@@ -376,14 +379,8 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
     return { topic: this.topic, partition: this.index }
   }
 
-  /**
-   * Whether other replicas may have the records that this log lacks. Replicas that are being added count only once they are
-   * in sync.
-   */
-  get #hasPeers(): boolean {
-    const { replicas, isr, addingReplicas } = this.#image
-    const { nodeId } = this.#dependencies
-    return replicas.some((id) => id !== nodeId && (isr.includes(id) || !addingReplicas.includes(id)))
+  get hasPeers(): boolean {
+    return hasPeers(this.#image, this.#dependencies.nodeId)
   }
 
   #newFlusher(): ReplicaFlusher {
@@ -436,7 +433,7 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
       id: nodeId,
       brokerEpoch: brokerEpoch(),
       log: {
-        ...summaryOf(this.log, this.#checkpoint, this.#hasPeers),
+        ...summaryOf(this.log, this.#checkpoint, this.hasPeers),
         isStartFlushed: this.#unflushedStartOffset === null,
       },
       config: this.#config(),
@@ -455,6 +452,7 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
       minInsyncReplicas,
       isDiskFull,
       isTiered: this.isTiered,
+      awaitsRepair: true,
       proposalBackoffMs: PROPOSAL_BACKOFF_MS,
     }
   }

@@ -1,6 +1,6 @@
 /** A leader's read for a follower, with each failure as an error code. */
 import { DiskError } from '@millrace/base'
-import type { BufferPool, LeaderEpoch, Logger, Offset } from '@millrace/base'
+import type { BufferPool, LeaderEpoch, Logger } from '@millrace/base'
 import { ErrorCode } from '@millrace/protocol'
 import type { Log } from '@millrace/storage'
 import type { ReplicaRead } from './replica-fetch.ts'
@@ -10,7 +10,6 @@ interface ReadReplica {
   readonly topic: string
   readonly index: number
   readonly log: Log
-  damaged(offset: Offset): void
 }
 
 export function readShared(
@@ -24,7 +23,6 @@ export function readShared(
   }: { readonly leaderEpoch: LeaderEpoch; readonly range: ReadRange; readonly pool: BufferPool },
 ): ReplicaRead {
   const { log, topic, index } = replica
-  const { corruption: known } = log
   try {
     const read = reads.read(leaderEpoch, range, pool)
     if (read.kind === 'ok') {
@@ -32,12 +30,10 @@ export function readShared(
       return { kind: 'ok', records: read.records, droppedTombstonesEnd, release: () => read.release() }
     }
     if (read.kind === 'out-of-range') return { kind: 'failed', errorCode: ErrorCode.OFFSET_OUT_OF_RANGE }
-    // Log the damage only once, because a new replica keeps fetching the same damaged range.
-    if (read.corruption !== known) logger.error({ ...read.corruption }, 'corrupt batch, not replicated')
-    replica.damaged(read.corruption.offset)
   } catch (error) {
     if (!(error instanceof DiskError)) throw error
     logger.error({ topic, partition: index, error }, 'read failed')
+    log.integrity.suspect(range.offset)
   }
   return { kind: 'failed', errorCode: ErrorCode.KAFKA_STORAGE_ERROR }
 }

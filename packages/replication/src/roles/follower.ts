@@ -405,7 +405,8 @@ export class Follower {
   }
 
   #cutDamage(offset: Offset): void {
-    const { log } = this.#replica
+    const { log, config } = this.#replica
+    if (config.awaitsRepair === true) return
     if (offset <= log.logStartOffset) this.#truncate(log.logStartOffset, 'damage')
     else this.#truncate(least(offset, log.logEndOffset), 'damage')
   }

@@ -47,8 +47,8 @@ export interface CleaningReport {
   readonly cleanedEndOffset: Offset
 }
 
-/** Compaction as the users of a log see it (`Log.compaction`). The omitted members are for the log's own parts. */
-export type Compaction = Omit<LogCompaction, 'isSwapping' | 'onTruncated' | 'abandon'>
+/** Compaction as the users of a log see it (`Log.compaction`). The omitted member is for the log's own parts. */
+export type Compaction = Omit<LogCompaction, 'onTruncated'>
 
 interface LogCompactionOptions {
   readonly cleanedEndOffset: Offset
@@ -126,6 +126,21 @@ export class LogCompaction {
     return this.#parts.compactions.mayFollow(leadersEnd, { isEmpty: logStartOffset === endOffset, endOffset })
   }
 
+  /** Whether this log's batches may differ from those that were appended, and so from other replicas'. */
+  get isCompacted(): boolean {
+    const wasCompacted = this.#cleanedEndOffset > 0 || this.compactedAt >= 0 || this.droppedTombstonesEnd > 0
+    return wasCompacted || this.#parts.config().cleanupPolicy.includes('compact')
+  }
+
+  get isRunning(): boolean {
+    return this.#map !== null
+  }
+
+  /** A repair brings back records that later ones replace. Save `cleanedEndOffset` before they are in the log. */
+  cleanAgainFrom(offset: Offset): void {
+    if (offset < this.#cleanedEndOffset) this.#cleanedEndOffset = offset
+  }
+
   /** Segment files are being swapped, so no segment may be removed. */
   get isSwapping(): boolean {
     return this.#isSwapping
@@ -156,7 +171,7 @@ export class LogCompaction {
   range({ nowWallMs, highWatermark, replicatedEndOffset }: CleaningLimits): CleanableRange {
     const { log, segments, producers, config, compactions, flusher, isSound } = this.#parts
     // While a truncation is held, every run would be abandoned, and the cleaner would start the next at once.
-    if (!isSound() || flusher.isHeld || this.#map !== null)
+    if (!isSound() || flusher.isHeld || this.#map !== null || log.integrity.ranges.length > 0)
       return { segments: 0, dirtyRatio: 0, isDue: false }
     const lastStableOffset = producers.transactions.table.lastStableOffset(highWatermark)
     const range = cleanableRange(segments.all, {

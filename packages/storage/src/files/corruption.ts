@@ -1,8 +1,8 @@
-import type { Offset } from '@millrace/base'
+import { DiskError, type Offset } from '@millrace/base'
 
 /** Ends every message about records that a log has lost. */
 export const REPAIR_ADVICE =
-  'A partition is refilled from another replica that has its records. If there is none, stop the node and run `millrace log repair` on its data folder'
+  'A partition is repaired from any replica that has its records. If there is none, stop the node and run `millrace log repair` on its data folder'
 
 /** Damage below the recovery point: data that was durable and can't be read any more. */
 export interface Corruption {
@@ -12,11 +12,15 @@ export interface Corruption {
   /** The first offset that can't be read. All records from the log's start up to this offset are readable. */
   readonly offset: Offset
   readonly reason: string
+  /** It lies above the recovery point, so a power cut may have torn records that were never acknowledged. */
+  readonly mayBeTorn?: boolean
+  /** A read failed with EIO, at or after `position`. It may work next time. */
+  readonly isReadError?: boolean
 }
 
 /**
- * Thrown on an append to a damaged log. This replica must not lead until `truncateTo` has cut off the damage and the
- * log has been refilled from another replica.
+ * Thrown on an append to a damaged log. This replica must not lead until the log is repaired and recovered again,
+ * or truncated and fetched again.
  */
 export class CorruptLogError extends Error {
   override readonly name = 'CorruptLogError'
@@ -27,4 +31,10 @@ export class CorruptLogError extends Error {
     )
     this.corruption = corruption
   }
+}
+
+/** Describes an EIO from a read of the file at `path`. @throws any other error */
+export function asCorruption(error: unknown, path: string, position: number, offset: Offset): Corruption {
+  if (!(error instanceof DiskError) || error.code !== 'EIO' || error.path !== path) throw error
+  return { path, position, offset, reason: error.message, isReadError: true }
 }

@@ -66,6 +66,17 @@ export class LeaderEpochCache {
     return this.#entries.at(-1)?.epoch ?? NO_LEADER_EPOCH
   }
 
+  /** The epoch of the record at `offset`; −1 if it lies before the first entry. */
+  epochAt(offset: Offset): LeaderEpoch {
+    let [low, high] = [0, this.#entries.length]
+    while (low < high) {
+      const middle = (low + high) >>> 1
+      if (this.#entries[middle]!.startOffset <= offset) low = middle + 1
+      else high = middle
+    }
+    return low === 0 ? NO_LEADER_EPOCH : this.#entries[low - 1]!.epoch
+  }
+
   /** Starts `epoch` at the log's end. Entries at or past that offset have no records and are dropped. */
   assign(epoch: LeaderEpoch, startOffset: Offset): void {
     if (epoch <= this.latest) return

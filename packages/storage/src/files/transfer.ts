@@ -5,7 +5,12 @@ import type { Disk, FileId, OpenMode } from '@millrace/base'
 const READ_ATTEMPTS = 2
 
 /** @returns bytes read: fewer than `into` holds only at the end of the file */
-export function readFully(disk: Disk, file: FileId, into: Uint8Array, position: number): number {
+export function readFully(
+  disk: Pick<Disk, 'pread'>,
+  file: FileId,
+  into: Uint8Array,
+  position: number,
+): number {
   let done = disk.pread(file, into, position)
   if (done === into.length) return done
   for (;;) {

@@ -88,7 +88,6 @@ export class Flusher {
   #bytesAtLastRound = 0
   #hasFlushed = false
   #recoveryPoint: Offset
-  /** Rises with every truncation. */
   #generation = 0
   #running = false
   #waiting: DiskDone[] = []
@@ -135,6 +134,11 @@ export class Flusher {
     const marks = this.#dirtySegments.size + this.#dirtyFiles.size + this.#dirtyDirectories.size
     const hasBegun = this.#hasRun || this.#holds > 0 || this.#failure !== null
     return !hasBegun && marks === 0 && this.#options.compactions.version === 0
+  }
+
+  /** Rises with every truncation. */
+  get generation(): number {
+    return this.#generation
   }
 
   get isHeld(): boolean {

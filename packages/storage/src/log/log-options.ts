@@ -5,7 +5,7 @@ import type { RecentWrites } from '../segment/recent-writes.ts'
 import type { FollowerPages } from '../flush/follower-pages.ts'
 import type { Journal } from '../journal/journal.ts'
 import type { LogConfig } from './log-config.ts'
-import type { RecoveryInput, RecoveryReport } from '../recovery/recovery.ts'
+import type { RecoveryInput, RecoveryReport, RepairPolicy } from '../recovery/recovery.ts'
 import type { EndedProducers } from '../transaction/ended-producers.ts'
 import type { TxnIndexCache } from '../transaction/txn-index-cache.ts'
 
@@ -30,6 +30,7 @@ export interface LogOptions {
    * The report of `recoverSegments`, if the maintenance pool has already run it. Otherwise `Log.open` runs recovery.
    */
   readonly recovery?: RecoveryReport
+  readonly repair?: RepairPolicy | undefined
   readonly checkpoints: LogCheckpoints
   /** Lets small flushes share a sync with other logs. After a crash it must be replayed before this log is recovered. */
   readonly journal?: Journal | undefined
@@ -74,6 +75,7 @@ export function recoveryInputOf(options: LogOptions): RecoveryInput {
     logStartOffset: options.logStartOffset ?? null,
     indexIntervalBytes: options.config.indexIntervalBytes,
     gapsAllowed: options.config.cleanupPolicy.includes('compact'),
+    repair: options.repair,
     tracksProducers: options.tracksProducers ?? true,
     endedProducersMax: options.endedProducers?.replayMax,
   }

@@ -21,6 +21,7 @@ interface LogState extends CheckpointedLog {
   readonly isClaimed: boolean
   readonly failure: DiskError | null
   readonly corruption: Corruption | null
+  readonly integrity: { readonly ranges: readonly Corruption[] }
   readonly producers: readonly ProducerEntry[]
 }
 

@@ -2,7 +2,7 @@
  * Reads that return a range of a segment's file instead of its bytes, for `sendfile`.
  *
  * Must not know: connections, why a reader stops at `endOffset`.
- * Invariant: a range holds whole batches with records, and their headers were read and checked just now, as in any other
+ * Invariant: a range holds whole batches with records, which were checked just now, as in any other
  * read. Everything unusual is left to `LogReader`: damage, disk errors, gaps, empty batches, the ends of the log.
  */
 import { DiskError } from '@millrace/base'
@@ -65,7 +65,15 @@ export class LogRanges {
     return this.#attempt(options, (segment, pages) => {
       const window = this.#windowOf(segment, options)
       if (window === null || !pages.canSend(window.file)) return null
-      return this.#walk(segment, window.position, options, atLeastOneBatch)
+      const intact = this.#parts.reader.check(segment, options)
+      if (intact === null) return this.#walk(segment, window.position, options, atLeastOneBatch)
+      if ('reason' in intact) return null
+      return this.#walk(
+        segment,
+        intact.position,
+        { ...options, endOffset: intact.endOffset },
+        atLeastOneBatch,
+      )
     })
   }
 

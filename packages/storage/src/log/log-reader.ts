@@ -44,6 +44,17 @@ export type LogRead =
   | { readonly kind: 'out-of-range' }
   | { readonly kind: 'corrupt'; readonly corruption: Corruption }
 
+export type ReadLimits = Pick<ReadOptions, 'offset' | 'endOffset' | 'maxBytes'>
+
+/** Where the verified batches of a read begin, and the offset that it must not pass. */
+export interface IntactPart {
+  readonly position: number
+  readonly endOffset: Offset
+}
+
+/** See `LogIntegrity.check`. */
+type ReadCheck = (segment: Segment, limits: ReadLimits) => IntactPart | Corruption | null
+
 /** Small requests read at least this much, which covers the span between two index entries plus a header. */
 const READ_BYTES_MIN = 16 * 1024
 
@@ -101,10 +112,12 @@ export interface ReadRange {
 
 export class LogReader {
   readonly recentBatches = new RecentBatches()
+  readonly check: ReadCheck
   readonly #segments: SegmentList
   readonly #hints = new ReadHints()
 
-  constructor(segments: SegmentList) {
+  constructor(segments: SegmentList, check: ReadCheck) {
+    this.check = check
     this.#segments = segments
   }
 
@@ -156,9 +169,12 @@ export class LogReader {
   }
 
   /** @returns null when all batches of the segment end before the offset */
-  #readSegment(segment: Segment, options: ReadOptions, gapsAllowed: boolean): LogRead | null {
-    if (options.offset >= segment.writtenEndOffset) return null
-    const known = this.knownPosition(segment, options.offset)
+  #readSegment(segment: Segment, wanted: ReadOptions, gapsAllowed: boolean): LogRead | null {
+    if (wanted.offset >= segment.writtenEndOffset) return null
+    const intact = this.check(segment, wanted)
+    if (intact !== null && 'reason' in intact) return { kind: 'corrupt', corruption: intact }
+    const options = intact === null ? wanted : { ...wanted, endOffset: intact.endOffset }
+    const known = intact?.position ?? this.knownPosition(segment, options.offset)
     const position = known >= 0 ? known : segment.indexedPosition(options.offset)
     const baseOffsetMax = known >= 0 && gapsAllowed ? Infinity : options.offset
     let read = this.#readFrom(segment, { position, baseOffsetMax, gapsAllowed }, options)

@@ -25,6 +25,7 @@ import type { ProducerTrail } from '../producer/producer-trail.ts'
 import { closeLogFiles } from './log-close.ts'
 import type { LogConfig } from './log-config.ts'
 import { type LogOptions, recoveryInputOf } from './log-options.ts'
+import { LogIntegrity } from '../integrity/log-integrity.ts'
 import { LogRanges } from './log-ranges.ts'
 import { type LogRead, LogReader, type ReadOptions, type ReadRange } from './log-reader.ts'
 import { claimFolder } from '../files/partition-metadata.ts'
@@ -55,6 +56,7 @@ export class Log {
   readonly #reader: LogReader
   /** Reads for `sendfile`. */
   readonly ranges: LogRanges
+  readonly integrity: LogIntegrity
   readonly #appender: LogAppender
   readonly #dropped: DroppedSegments
   readonly #producers: LogProducers
@@ -87,7 +89,7 @@ export class Log {
     this.#segments = SegmentList.open(disk, directory, recovery)
     this.#epochs = new LeaderEpochCache(recovery.epochs)
     this.#compactions = new CompactionHistory(recovery.compactions)
-    this.#reader = new LogReader(this.#segments)
+    this.#reader = new LogReader(this.#segments, (segment, limits) => this.integrity.check(segment, limits))
     const durableEnd = options.cleanShutdown
       ? Infinity
       : Math.max(options.recoveryPoint, recovery.logStartOffset)
@@ -101,7 +103,7 @@ export class Log {
       journal: options.journal,
       followerPages: options.followerPages,
       recoveryPoint: Math.min(durableEnd, recovery.logEndOffset) as Offset,
-      writtenEndOffset: () => this.#segments.active.writtenEndOffset,
+      writtenEndOffset: () => this.#readableEnd(),
       active: () => this.#segments.active,
       onFailure: (error) => this.#onFailure(error),
     })
@@ -131,6 +133,7 @@ export class Log {
       onWriteError: (error) => this.#onWriteError(error),
     })
     const parts = this.#parts()
+    this.integrity = new LogIntegrity(parts)
     const compaction = new LogCompaction(parts, {
       cleanedEndOffset: Math.min(options.cleanedEndOffset ?? 0, this.recoveryPoint) as Offset,
       isAbandoned: () => this.#isAbandoned,
@@ -230,7 +233,7 @@ export class Log {
   }
 
   /**
-   * Damage found when the log was opened or read. While it is set, this replica must not lead. A `truncateTo` at or
+   * Corruption that has stopped the log: see `LogIntegrity`. While it is set, this replica must not lead. A `truncateTo` at or
    * below the damaged offset clears it.
    */
   get corruption(): Corruption | null {
@@ -303,7 +306,7 @@ export class Log {
    * @throws DiskError when the log has failed or no segment can be started; CorruptLogError
    */
   append(batches: Buffer, leaderEpoch: LeaderEpoch): AppendInfo {
-    this.#assertAppendable()
+    this.#beforeAppend()
     return this.#appender.append(batches, leaderEpoch)
   }
 
@@ -312,7 +315,7 @@ export class Log {
    * @param hasReaders consumers read this log, so its pages stay in the cache
    */
   appendAsFollower(batches: Buffer, hasReaders = false): AppendInfo {
-    this.#assertAppendable()
+    this.#beforeAppend()
     return this.#appender.appendAsFollower(batches, hasReaders)
   }
 
@@ -376,13 +379,14 @@ export class Log {
       endOffset < options.endOffset ? { ...options, endOffset } : options,
       this.#readRange,
     )
-    if (read.kind === 'corrupt') this.#onDamage(read.corruption)
+    if (read.kind === 'corrupt' && !this.integrity.suspect(read.corruption.offset))
+      this.stopAt(read.corruption)
     return read
   }
 
   /** The first record at or after a time, in `[from, endOffset)`. @throws DiskError */
   findByTimestamp(timestamp: TimestampMs, endOffset: Offset, from = 0): OffsetAndTimestamp | null {
-    return findByTimestamp(this.#disk, this.#segments.all, timestamp, {
+    return findByTimestamp(this.integrity, timestamp, {
       logStartOffset: Math.max(from, this.#start.offset) as Offset,
       endOffset: Math.min(endOffset, this.#readableEnd()) as Offset,
     })
@@ -390,7 +394,7 @@ export class Log {
 
   /** The first record with the greatest timestamp from `from` on. @throws DiskError */
   maxTimestamp(from = 0): OffsetAndTimestamp | null {
-    return findMaxTimestamp(this.#disk, this.#segments.all, {
+    return findMaxTimestamp(this.integrity, {
       logStartOffset: Math.max(from, this.#start.offset) as Offset,
       endOffset: this.#readableEnd(),
     })
@@ -548,11 +552,12 @@ export class Log {
     return this.#corruption === null ? writtenEndOffset : this.#corruption.offset
   }
 
-  #assertAppendable(): void {
+  #beforeAppend(): void {
     assert(!this.#isClosed, `append to closed log ${this.directory}`)
     if (this.#failure !== null) throw this.#failure
     if (this.#corruption !== null) throw new CorruptLogError(this.#corruption)
     assert(!this.#flusher.isHeld, `append to ${this.directory} before the truncation was flushed`)
+    this.integrity.beforeAppend()
   }
 
   #onWriteError(error: DiskError): void {
@@ -579,7 +584,8 @@ export class Log {
     )
   }
 
-  #onDamage(corruption: Corruption): void {
+  /** Takes the log out of service from this corruption on. */
+  stopAt(corruption: Corruption): void {
     if (this.#corruption !== null && this.#corruption.offset <= corruption.offset) return
     this.#leastEndOffset = this.logEndOffset
     this.#corruption = corruption

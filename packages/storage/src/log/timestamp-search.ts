@@ -12,6 +12,7 @@ import {
   isBatchError,
   RecordBatchView,
 } from '@millrace/record'
+import type { LogIntegrity } from '../integrity/log-integrity.ts'
 import { scanBatches } from '../segment/batch-scan.ts'
 import type { Segment } from '../segment/segment.ts'
 import type { TimestampOffset } from '../segment/time-index.ts'
@@ -46,15 +47,24 @@ interface BatchPlace {
 
 /** @returns the first record with a timestamp at or after `timestamp`, or null. @throws DiskError */
 export function findByTimestamp(
-  disk: Disk,
-  segments: readonly Segment[],
+  integrity: LogIntegrity,
   timestamp: TimestampMs,
   range: TimestampSearchRange,
 ): OffsetAndTimestamp | null {
-  for (const segment of segments) {
+  const { options, segments } = integrity.parts
+  for (const segment of segments.all) {
     if (segment.maxTimestamp < timestamp || segment.endOffset <= range.logStartOffset) continue
     if (segment.baseOffset >= range.endOffset) break
-    const found = findInSegment(disk, segment, timestamp, range)
+    const entry = segment.timeIndex.lower(timestamp)
+    const from = Math.max(entry?.offset ?? 0, range.logStartOffset, segment.baseOffset) as Offset
+    const before = entry?.offset === from ? entry : null
+    const found = findInSegment(options.disk, segment, { from, before }, timestamp, range)
+    const searchedEnd = Math.min((found?.offset ?? Infinity) + 1, range.endOffset, segment.writtenEndOffset)
+    integrity.requireIntact(
+      segment,
+      from,
+      Math.max(Math.min(from + 1, segment.writtenEndOffset), searchedEnd) as Offset,
+    )
     if (found !== null) return found
   }
   return null
@@ -62,13 +72,14 @@ export function findByTimestamp(
 
 /** @returns the first record with the greatest timestamp; null in a log without timestamps. @throws DiskError */
 export function findMaxTimestamp(
-  disk: Disk,
-  segments: readonly Segment[],
+  integrity: LogIntegrity,
   range: TimestampSearchRange,
 ): OffsetAndTimestamp | null {
+  const { disk } = integrity.parts.options
+  const segments = integrity.parts.segments.all
   const find = (timestampOf: (segment: Segment) => TimestampMs): OffsetAndTimestamp | null => {
     const latest = timestampMs(Math.max(NO_TIMESTAMP, ...segments.map(timestampOf)))
-    return latest === NO_TIMESTAMP ? null : findByTimestamp(disk, segments, latest, range)
+    return latest === NO_TIMESTAMP ? null : findByTimestamp(integrity, latest, range)
   }
   const { logStartOffset } = range
   return (
@@ -129,12 +140,10 @@ function readBatch(disk: Disk, segment: Segment, { position, sizeInBytes }: Batc
 function findInSegment(
   disk: Disk,
   segment: Segment,
+  { from, before }: Omit<SearchStart, 'position'>,
   timestamp: TimestampMs,
   range: TimestampSearchRange,
 ): OffsetAndTimestamp | null {
-  const entry = segment.timeIndex.lower(timestamp)
-  const from = Math.max(entry?.offset ?? 0, range.logStartOffset, segment.baseOffset) as Offset
-  const before = entry?.offset === from ? entry : null
   const position = segment.indexedPosition(from)
   const hinted =
     position > 0 ? scanForTimestamp(disk, segment, { position, from, before }, timestamp, range) : LYING_INDEX

@@ -141,6 +141,13 @@ export class LogProducers {
     this.#keepSnapshots((offset) => latest.includes(offset) || bases.has(offset) || offset < first)
   }
 
+  /** The offset from which a truncation to `endOffset` replays the batches. */
+  replayStart(endOffset: Offset): number {
+    return this.#endOffset <= endOffset
+      ? endOffset
+      : (this.#snapshots.findLast((offset) => offset <= endOffset) ?? 0)
+  }
+
   /** The log ends at `endOffset` now. @throws DiskError */
   onTruncated(endOffset: Offset, segments: readonly ReplayedSegment[]): void {
     this.#keepSnapshots((offset) => offset <= endOffset)

@@ -26,6 +26,8 @@ export interface ProducerRecoveryInput {
   readonly recoveryPoint: Offset
   readonly droppedTombstonesEnd: Offset
   readonly endedProducersMax?: number | undefined
+  /** See `ProducerReplayOptions`. */
+  readonly verifiesAll: boolean
   /**
    * The producers of a damaged log are recovered later, when the damage is cut off. Its transactions are recovered up to
    * the damage, because that part can still be read.

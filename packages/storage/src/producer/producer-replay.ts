@@ -6,7 +6,7 @@
  */
 import { type BufferPool, type Disk, NO_TIMESTAMP, type Offset } from '@millrace/base'
 import type { RecordBatchView } from '@millrace/record'
-import type { Corruption } from '../files/corruption.ts'
+import { asCorruption, type Corruption } from '../files/corruption.ts'
 import { type BatchScan, scanBatches } from '../segment/batch-scan.ts'
 import { FileSuffix, segmentFileName } from '../files/file-name.ts'
 import { OffsetIndex } from '../segment/offset-index.ts'
@@ -84,7 +84,7 @@ export function replayProducers(options: ProducerReplayOptions): ReplayedProduce
   const owner: ProducerOwner = { drop: (producerId) => void entries.delete(producerId) }
   const transactions = new TransactionTable(loaded.transactions)
   const state = () => ({ entries: [...entries.values()], transactions: transactions.state })
-  let hasTransactions = transactions.oldest !== null || options.verifiesAll === true
+  let needsAll = options.verifiesAll === true || transactions.oldest !== null
   let corruption: Corruption | null = null
   let endOffset = start
   let scannedBytes = 0
@@ -103,17 +103,17 @@ export function replayProducers(options: ProducerReplayOptions): ReplayedProduce
       endOffset = (batch.lastOffset + 1) as Offset
       const change = transactionChangeOf(batch)
       if (change === null) return
-      hasTransactions = true
+      needsAll = true
       const aborted = transactions.apply(change, NO_TIMESTAMP)
       if (aborted !== null) txnIndexes?.add(segment.baseOffset, aborted)
     })
     scannedBytes += scan.scannedBytes
     corruption ??= scan.corruption
-    if (hasTransactions && corruption !== null) break
+    if (needsAll && corruption !== null) break
   }
   return {
     ...state(),
-    corruption: hasTransactions ? corruption : null,
+    corruption: needsAll ? corruption : null,
     endOffset,
     damagedSnapshots,
     scannedBytes,
@@ -176,10 +176,21 @@ function scanSegment(
   let isConfirmed = entry === null
   const scanFrom = (from: number): BatchScan =>
     scanBatches(
-      { disk, pool, file, from, to: sizeBytes, verifyFrom: verifiesAll ? 0 : Infinity, readsControl: true },
+      {
+        disk,
+        pool,
+        file,
+        from,
+        to: sizeBytes,
+        verifyFrom: verifiesAll ? start : Infinity,
+        readsControl: true,
+      },
       (batch) => {
         isConfirmed ||= batch.lastOffset === entry!.offset
         if (!isConfirmed) return LYING_INDEX
+        // The first batch after an index entry has no predecessor to compare with.
+        const isInOrder = batch.baseOffset === nextOffset || (from > 0 && nextOffset === baseOffset)
+        if (verifiesAll && !isInOrder) return `offset ${batch.baseOffset} instead of ${nextOffset}`
         visit(batch)
         nextOffset = (batch.lastOffset + 1) as Offset
         return null
@@ -196,6 +207,9 @@ function scanSegment(
     const { end: position, problem: reason } = scan
     const corruption = reason === null ? null : { path, position, offset: nextOffset, reason }
     return { scannedBytes: sizeBytes - from, corruption }
+  } catch (error) {
+    if (!verifiesAll) throw error
+    return { scannedBytes: 0, corruption: asCorruption(error, path, 0, nextOffset) }
   } finally {
     disk.close(file)
   }

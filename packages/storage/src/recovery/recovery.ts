@@ -15,7 +15,7 @@ import type { Disk, Logger, Offset } from '@millrace/base'
 import type { RecordBatchView } from '@millrace/record'
 import { COMPACTION_FILES, NEVER_COMPACTED, readCompactionRecord } from '../compaction/compaction-history.ts'
 import type { CompactionRecord } from '../compaction/compaction-history.ts'
-import { REPAIR_ADVICE } from '../files/corruption.ts'
+import { asCorruption, REPAIR_ADVICE } from '../files/corruption.ts'
 import type { Corruption } from '../files/corruption.ts'
 import { diskErrorOf } from '../files/disk-step.ts'
 import {
@@ -35,9 +35,22 @@ import type { RecoveredProducers } from '../producer/producer-recovery.ts'
 import { renewLogFolder } from './renewal.ts'
 import { readSavedEpochs } from './saved-epochs.ts'
 import { copyAside, hasIntactBatch, moveAside } from './set-aside.ts'
+import { CUT_OFF } from '../segment/batch-scan.ts'
 import { replaySegment } from '../segment/segment-replay.ts'
 import { Segment } from '../segment/segment.ts'
 import type { SegmentState } from '../segment/segment.ts'
+
+/**
+ * For a log that other replicas can repair. Recovery then verifies every batch that it reads, and reports a gap or a read
+ * error as corruption.
+ */
+export interface RepairPolicy {
+  /**
+   * A bad batch above the recovery point is reported (`Corruption.mayBeTorn`) instead of cut, because it may have been
+   * acknowledged. The leader epoch checkpoint must cover all acknowledged batches, as it does under `flush.policy=commit`.
+   */
+  readonly keepsTornTail: boolean
+}
 
 export interface RecoveryInput {
   /** `DIR/<topic>-<partition>` */
@@ -51,6 +64,7 @@ export interface RecoveryInput {
   readonly indexIntervalBytes: number
   /** Whether offsets may be missing between batches, as they are in compacted topics. */
   readonly gapsAllowed: boolean
+  readonly repair?: RepairPolicy | undefined
   /** False for a log that no producer appends to. Default true. */
   readonly tracksProducers?: boolean
   /** Only this many producers of ended transactions are recovered, the newest. Default: all. */
@@ -97,10 +111,11 @@ const POOLED_BYTES_MAX = 4 * 2 ** 20
 
 /** Throws a `DiskError` naming the file when the disk fails. */
 export function recoverLog(disk: Disk, input: RecoveryInput): RecoveryReport {
-  return new Recovery(disk, input).run()
+  return new Recovery(disk, input.repair === undefined ? input : { ...input, gapsAllowed: false }).run()
 }
 
 const DAMAGED = `the log is damaged below its recovery point, and takes no writes. ${REPAIR_ADVICE}`
+const MAY_BE_TORN = 'the end of the log is torn or corrupt. It is cut unless another replica has its records'
 const SET_ASIDE =
   'intact batches that no longer fit into the log were set aside. After a power cut they were never flushed; otherwise files are missing or damaged. Read them with `millrace log dump`, and delete them when you no longer need them'
 const START_UNKNOWN =
@@ -113,7 +128,8 @@ export function reportRecovery(logger: Logger, input: RecoveryInput, recovery: R
     recovery
   if (recovery.wasInDoubt)
     logger.warn({ directory }, 'the disk had failed to sync: the log was written again')
-  if (corruption !== null) logger.error({ ...corruption }, DAMAGED)
+  if (corruption?.mayBeTorn === true) logger.warn({ ...corruption }, MAY_BE_TORN)
+  else if (corruption !== null) logger.error({ ...corruption }, DAMAGED)
   if (input.logStartOffset === null && recovery.logStartOffset > 0)
     logger.warn({ directory, logStartOffset: recovery.logStartOffset }, START_UNKNOWN)
   if (cutReason !== null) logger.warn({ directory, cutBytes, cutReason, logEndOffset }, 'a torn tail was cut')
@@ -233,6 +249,8 @@ class Recovery {
     // Keep an epoch that starts at the log's end. Its leader had not written yet, or its first batches were lost.
     const atEnd = this.#savedEpochs?.find(({ startOffset }) => startOffset === logEndOffset)
     if (atEnd !== undefined) this.#epochs.assign(atEnd.epoch, logEndOffset)
+    if (this.#corruption !== null && this.#input.repair !== undefined)
+      this.#keepSavedEpochs(this.#corruption.offset)
     this.#epochs.truncateFromStart(logStartOffset)
     // No batch confirms that epoch. If it were too high, the log would reject its next leader's appends.
     if (!this.#hasEpochChecksum) this.#epochs.truncateFromEnd(logEndOffset)
@@ -265,6 +283,16 @@ class Recovery {
     return readCompactionRecord(this.#disk, this.#input.directory)
   }
 
+  /** The repair needs the epochs of the batches that can't be read, even beyond the log's known end. */
+  #keepSavedEpochs(offset: Offset): void {
+    const { cleanShutdown, recoveryPoint } = this.#input
+    if (this.#savedEpochs === null || cleanShutdown) return
+    const from = Math.max(offset, recoveryPoint) as Offset
+    this.#epochs.truncateFromEnd(from)
+    for (const { epoch, startOffset } of this.#savedEpochs)
+      if (startOffset >= from) this.#epochs.assign(epoch, startOffset)
+  }
+
   /**
    * Whether a flush has certainly made the leader epoch checkpoint durable. If not, it must be saved again, because a
    * sync may have failed without leaving a `sync-failed` mark. A power cut would then lose the file's epochs for good:
@@ -292,6 +320,7 @@ class Recovery {
       recoveryPoint,
       droppedTombstonesEnd,
       endedProducersMax: this.#input.endedProducersMax,
+      verifiesAll: this.#input.repair !== undefined,
       corruption: this.#corruption,
     })
   }
@@ -305,7 +334,7 @@ class Recovery {
       // A gap below the log's start is harmless.
       const expected = Math.max(previous.endOffset, this.#input.logStartOffset ?? 0) as Offset
       const gap = this.#gapProblem(expected, baseOffset)
-      if (gap !== null && this.#isTorn(expected)) {
+      if (gap !== null && this.#isTorn(expected) && !this.#keepsTornTail) {
         this.#cutReason = gap
         this.#cutBytes += this.#removeSegments([baseOffset], 'cut')
         return true
@@ -317,8 +346,8 @@ class Recovery {
     })
     try {
       const fileBytes = this.#disk.size(segment.file)
-      const problem = this.#replay(segment, nextBase, fileBytes)
-      const cut = problem !== null && this.#corruption === null && this.#isTorn(segment.endOffset)
+      const problem = this.#replayIfReadable(segment, nextBase, fileBytes)
+      const cut = problem !== null && this.#corruption === null && this.#isToCut(segment, problem, nextBase)
       if (cut) {
         this.#cutReason = `${problem} at byte ${segment.sizeBytes} of ${segment.logPath}`
         this.#cutBytes += fileBytes - segment.sizeBytes
@@ -336,6 +365,28 @@ class Recovery {
       return cut
     } finally {
       segment.close()
+    }
+  }
+
+  get #keepsTornTail(): boolean {
+    return this.#input.repair?.keepsTornTail === true && this.#savedEpochs !== null
+  }
+
+  /** Half a batch at the very end is what most crashes leave, and is cut without asking the other replicas. */
+  #isToCut({ endOffset, logPath, sizeBytes }: Segment, problem: string, nextBase: Offset | null): boolean {
+    if (!this.#isTorn(endOffset)) return false
+    if (!this.#keepsTornTail) return true
+    return nextBase === null && problem.startsWith(CUT_OFF) && !hasIntactBatch(this.#disk, logPath, sizeBytes)
+  }
+
+  #replayIfReadable(segment: Segment, nextBase: Offset | null, fileBytes: number): string | null {
+    try {
+      return this.#replay(segment, nextBase, fileBytes)
+    } catch (error) {
+      if (this.#input.repair === undefined) throw error
+      const corruption = asCorruption(error, segment.logPath, segment.sizeBytes, segment.endOffset)
+      this.#corruption ??= corruption
+      return null
     }
   }
 
@@ -375,7 +426,7 @@ class Recovery {
       indexesBelow: allDurable ? Infinity : recoveryPoint,
       // Also verify the last durable batch. If its length field were damaged, the rest of that batch would look like a
       // torn tail.
-      verifyFrom: cleanShutdown ? Infinity : recoveryPoint - 1,
+      verifyFrom: this.#input.repair !== undefined ? 0 : cleanShutdown ? Infinity : recoveryPoint - 1,
       stopOffset: Infinity,
       onStart: () => {
         this.#epochs = new LeaderEpochCache(epochsBefore)
@@ -394,6 +445,11 @@ class Recovery {
   #observeEpoch(batch: RecordBatchView): string | null {
     const { partitionLeaderEpoch: epoch, baseOffset } = batch
     const isAbove = !this.#input.cleanShutdown && baseOffset >= this.#input.recoveryPoint
+    const saved =
+      isAbove && this.#keepsTornTail
+        ? this.#savedEpochs!.findLast((each) => each.startOffset <= baseOffset)
+        : undefined
+    if (saved !== undefined && saved.epoch !== epoch) return `leader epoch ${epoch} instead of ${saved.epoch}`
     if (isAbove && epoch >= 0 && epoch < this.#epochs.latest) return `leader epoch ${epoch} goes back`
     if (isAbove || this.#savedEpochs === null) this.#epochs.assign(epoch, baseOffset)
     return null
@@ -413,7 +469,8 @@ class Recovery {
   #reportDamage(baseOffset: Offset, position: number, offset: Offset, reason: string): void {
     if (this.#corruption !== null) return
     const path = `${this.#input.directory}/${logName(baseOffset)}`
-    this.#corruption = { path, position, offset, reason }
+    const mayBeTorn = this.#keepsTornTail && this.#isTorn(offset) && !this.#found.names.has(REPAIR_MARK)
+    this.#corruption = { path, position, offset, reason, ...(mayBeTorn && { mayBeTorn }) }
   }
 
   /** Removes from last to first, so that a crash leaves a shorter log without a gap. @returns bytes of log removed */

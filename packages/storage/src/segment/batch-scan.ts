@@ -13,8 +13,11 @@ const WINDOW_BYTES = 2 ** 20
 /** A batch that claims a larger size is damaged. */
 const BATCH_BYTES_MAX = 2 ** 30
 
+/** Begins the problem of a batch that reaches beyond the scanned bytes. */
+export const CUT_OFF = 'cut off'
+
 export interface BatchScanOptions {
-  readonly disk: Disk
+  readonly disk: Pick<Disk, 'pread'>
   readonly file: FileId
   readonly pool: BufferPool
   /** A batch boundary. */
@@ -27,6 +30,8 @@ export interface BatchScanOptions {
   readonly readsControl?: boolean
   /** Size of a read. Default 1 MiB. */
   readonly windowBytes?: number
+  /** Ends the scan before a batch's body is read. Only the header is valid. */
+  readonly stopsBefore?: (header: RecordBatchView, position: number) => boolean
 }
 
 /** Returns why the batch is not acceptable, or null to continue. The view is valid only during the call. */
@@ -48,12 +53,13 @@ export function scanBatches(options: BatchScanOptions, visit: BatchVisitor): Bat
   try {
     while (position < options.to) {
       if (!window.ensure(position, RECORD_BATCH_HEADER_BYTES))
-        return { end: position, problem: 'cut off in a header' }
+        return { end: position, problem: `${CUT_OFF} in a header` }
       const problem = headerProblem(view.at(window.bytes, position - window.start))
       if (problem !== null) return { end: position, problem }
+      if (options.stopsBefore?.(view, position) === true) break
       const size = view.sizeInBytes
       if (position + size > options.to)
-        return { end: position, problem: `cut off in a batch of ${size} bytes` }
+        return { end: position, problem: `${CUT_OFF} in a batch of ${size} bytes` }
       if (view.lastOffset >= options.verifyFrom || (options.readsControl === true && view.isControl)) {
         if (!window.ensure(position, size))
           return { end: position, problem: 'the file ended while it was read' }

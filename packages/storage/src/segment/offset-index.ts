@@ -65,11 +65,11 @@ export class OffsetIndex {
 
   /** The last entry at or before `offset`. */
   floor(offset: Offset): OffsetPosition | null {
-    return this.#entry(this.#floor(offset))
+    return this.at(this.#floor(offset))
   }
 
   last(): OffsetPosition | null {
-    return this.#entry(this.file.entries - 1)
+    return this.at(this.file.entries - 1)
   }
 
   /** Drops every second entry, but keeps the last one. */
@@ -106,7 +106,7 @@ export class OffsetIndex {
     }
   }
 
-  #entry(entry: number): OffsetPosition | null {
+  at(entry: number): OffsetPosition | null {
     if (entry < 0) return null
     const at = this.file.locate(entry)
     const { bytes } = this.file

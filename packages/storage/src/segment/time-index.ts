@@ -62,11 +62,11 @@ export class TimeIndex {
       if (this.#timestamp(middle) < timestamp) low = middle + 1
       else high = middle
     }
-    return this.#entry(low - 1)
+    return this.at(low - 1)
   }
 
   last(): TimestampOffset | null {
-    return this.#entry(this.file.entries - 1)
+    return this.at(this.file.entries - 1)
   }
 
   /** Drops the entries of offsets at or after `offset`. */
@@ -102,7 +102,7 @@ export class TimeIndex {
     }
   }
 
-  #entry(entry: number): TimestampOffset | null {
+  at(entry: number): TimestampOffset | null {
     return entry < 0 ? null : { timestamp: this.#timestamp(entry), offset: this.#offset(entry) }
   }
 

@@ -29,6 +29,7 @@ interface CoordinatorLoadOptions<Stored> {
 const READ_BYTES = 256 * 1024
 /** The load yields to other work after this long. */
 const SLICE_MS = 5
+const REPAIR_POLL_MS = 100
 
 export class CoordinatorLoad<Stored extends object> {
   readonly #options: CoordinatorLoadOptions<Stored>
@@ -60,7 +61,7 @@ export class CoordinatorLoad<Stored extends object> {
     if (this.#pause !== null) this.#options.deadlines.cancel(this.#pause)
   }
 
-  /** @returns whether the load has ended */
+  /** @returns whether the load has ended, or waits for a repair */
   #readOnce(): boolean {
     const { partition, codec, pool, onRecords, onFailed } = this.#options
     if (this.#offset >= this.#endOffset) {
@@ -68,6 +69,10 @@ export class CoordinatorLoad<Stored extends object> {
       return true
     }
     const read = partition.read(this.#offset, READ_BYTES, this.#endOffset, true, pool)
+    if (read.kind === 'failed' && partition.repair.isUnderWay) {
+      this.#pause = this.#options.deadlines.after(REPAIR_POLL_MS, () => this.start())
+      return true
+    }
     if (read.kind === 'failed') {
       onFailed(
         `error ${read.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE ? 'OFFSET_OUT_OF_RANGE' : read.errorCode}`,

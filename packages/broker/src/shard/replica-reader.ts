@@ -1,0 +1,103 @@
+/**
+ * Reads other brokers' replicas for the repairs of one shard.
+ *
+ * Owns: connections that nothing else uses, because a broker of an earlier release closes the connection on ReadReplica.
+ * Such a broker is read with the Fetch of a debugging consumer, which gets committed records from any replica.
+ */
+import { NO_LEADER_EPOCH, ownedCopy } from '@millrace/base'
+import type { NodeId, Offset } from '@millrace/base'
+import { BrokerChannel, ConnectionError, UnsupportedApiError } from '@millrace/net'
+import type { ReplicaBatches } from '@millrace/partition'
+import { apiOf, ErrorCode, errorInfo, type RequestOf } from '@millrace/protocol'
+import { emptyBatch, RECORD_BATCH_HEADER_BYTES, RecordBatchView } from '@millrace/record'
+import { Turns } from '@millrace/tiering'
+import { DEBUGGING_CONSUMER } from '../handlers/fetch-read.ts'
+import type { ShardContext } from './shard-context.ts'
+
+type Request = RequestOf<'ReadReplica'>
+
+const CONNECT_TIMEOUT_MS = 1000
+const TIMEOUT_MS = 5000
+const FETCH_BYTES = 2 ** 20
+/** Limits the memory of the responses from one broker, if a disk has corrupted many replicas. */
+const IN_FLIGHT_MAX = 4
+const NO_BYTES = Buffer.alloc(0)
+
+export class ReplicaReader {
+  readonly #channel: BrokerChannel
+  readonly #inFlight = new Map<NodeId, Turns>()
+
+  constructor({ config, dialNode, cluster }: ShardContext) {
+    this.#channel = new BrokerChannel({
+      nodeId: config.nodeId,
+      dialNode,
+      connectTimeoutMs: CONNECT_TIMEOUT_MS,
+      endpointOf: (broker) => cluster.image.brokers.get(broker)?.endpoints[0],
+    })
+  }
+
+  /** Rejects if the broker gives no usable response. */
+  read(broker: NodeId, request: Request, isCompacted: boolean): Promise<ReplicaBatches> {
+    const inFlight = this.#inFlight.get(broker) ?? new Turns(IN_FLIGHT_MAX)
+    this.#inFlight.set(broker, inFlight)
+    return inFlight.run(async () => {
+      try {
+        const response = await this.#channel.request(broker, 'ReadReplica', request, {
+          timeoutMs: TIMEOUT_MS,
+        })
+        requireSuccess(response.errorCode)
+        return { ...response, records: ownedCopy(response.records ?? NO_BYTES) }
+      } catch (error) {
+        const wasClosed =
+          error instanceof ConnectionError && (error.reason === 'eof' || error.reason === 'reset')
+        if (!wasClosed && !(error instanceof UnsupportedApiError)) throw error
+        return this.#fetch(broker, request, isCompacted)
+      }
+    })
+  }
+
+  close(): void {
+    this.#channel.close()
+  }
+
+  async #fetch(broker: NodeId, request: Request, isCompacted: boolean): Promise<ReplicaBatches> {
+    const { topic, topicId, partition, offset, endOffset } = request
+    const fetch = async (fetchOffset: Offset) => {
+      const body = {
+        replicaState: { replicaId: DEBUGGING_CONSUMER as NodeId, replicaEpoch: -1 },
+        maxWaitMs: 0,
+        minBytes: 0,
+        topics: [
+          { topic, topicId, partitions: [{ partition, fetchOffset, partitionMaxBytes: FETCH_BYTES }] },
+        ],
+      }
+      const options = { timeoutMs: TIMEOUT_MS, version: apiOf('Fetch').served.max }
+      const { errorCode, responses } = await this.#channel.request(broker, 'Fetch', body, options)
+      requireSuccess(errorCode)
+      return responses[0]!.partitions[0]!
+    }
+    // Only a fetch within the log tells where that ends, and one below the log tells where it starts.
+    let response = await fetch(offset)
+    const hasRecords = response.errorCode === ErrorCode.NONE && offset < endOffset
+    for (let tries = 0; tries < 2 && response.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE; tries++)
+      response = await fetch(Math.max(0, response.logStartOffset) as Offset)
+    requireSuccess(response.errorCode)
+    const { logStartOffset, highWatermark: logEndOffset } = response
+    const records = hasRecords ? withLeadingGap(ownedCopy(response.records ?? NO_BYTES), offset) : NO_BYTES
+    // The response does not say how far the log is compacted. No range of it may be combined with another copy's.
+    const droppedTombstonesEnd = (isCompacted ? Infinity : 0) as Offset
+    const compaction = { cleanedEndOffset: 0 as Offset, droppedTombstonesEnd }
+    return { records, isComplete: true, logStartOffset, logEndOffset, ...compaction }
+  }
+}
+
+function requireSuccess(errorCode: number): void {
+  if (errorCode !== ErrorCode.NONE) throw new Error(errorInfo(errorCode).name)
+}
+
+/** A consumer's fetch leaves out compaction's empty batches, but in a ReadReplica response a gap means corruption. */
+function withLeadingGap(records: Buffer, offset: Offset): Buffer {
+  const first = records.length < RECORD_BATCH_HEADER_BYTES ? offset : new RecordBatchView(records).baseOffset
+  if (first <= offset) return records
+  return Buffer.concat([emptyBatch(offset, (first - 1) as Offset, NO_LEADER_EPOCH), records])
+}

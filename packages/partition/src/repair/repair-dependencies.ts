@@ -1,0 +1,47 @@
+/** What the repair of a replica needs from its shard and its partition. */
+import type { Clock, Logger, NodeId, Offset } from '@millrace/base'
+import type { RequestOf } from '@millrace/protocol'
+import type { CopiedBatches } from '@millrace/storage'
+import type { Deadlines } from '../deadlines.ts'
+import type { RemoteDependencies, RemotePartition } from '../remote/remote-dependencies.ts'
+
+/** See the response of ReadReplica. */
+export interface ReplicaBatches extends CopiedBatches {
+  readonly isComplete: boolean
+  readonly logStartOffset: Offset
+  readonly logEndOffset: Offset
+}
+
+/** Totals of a shard since its start. A corrupt range counts once, and so does a segment with a wrong index. */
+export interface RepairCounts {
+  found: number
+  repaired: number
+  copiedBytes: number
+}
+
+export interface ReopenOptions {
+  /** Runs while the log is closed. */
+  readonly whileClosed?: () => void | Promise<void>
+  /** No other copy has the batches of a tail that may be torn, so recovery cuts it. */
+  readonly cutsTornTail?: boolean
+}
+
+export interface RepairServices {
+  readonly counts: RepairCounts
+  /** Rejects if the broker gives no usable response. */
+  readReplica(
+    broker: NodeId,
+    request: RequestOf<'ReadReplica'>,
+    isCompacted: boolean,
+  ): Promise<ReplicaBatches>
+  /** Closes the partition at once, and replaces it with one that has recovered the log again. */
+  reopen(partition: RemotePartition, options: ReopenOptions): void
+}
+
+export interface RepairDependencies extends RepairServices {
+  readonly nodeId: NodeId
+  readonly clock: Clock
+  readonly deadlines: Deadlines
+  readonly logger: Logger
+  readonly remote: RemoteDependencies | undefined
+}

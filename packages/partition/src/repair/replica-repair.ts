@@ -1,0 +1,349 @@
+/**
+ * Repairs one replica's corruption, whoever has met it: a read, compaction, the scrubber or recovery. It works in rounds.
+ * Each round locates the corrupt ranges behind the reports, and replaces them from the other copies.
+ *
+ * A log that was recovered whole stays in service meanwhile, as leader or follower. One that recovery has found corrupt
+ * (`Log.corruption`) takes no role until it is repaired and recovered again. Both give their intact batches to other replicas.
+ *
+ * Owns: the reports, and the rounds. Must not know: how files are changed, when the scrubber runs.
+ * Invariant: one round runs at a time, and rounds go on while anything is corrupt.
+ */
+import { backoffMs, type BackoffOptions, DiskError } from '@millrace/base'
+import type { Offset } from '@millrace/base'
+import { LogChangedError, LogScanner, RangeRepair, removeIndexes } from '@millrace/storage'
+import type { Corruption, CorruptRange, RangeRepairResult } from '@millrace/storage'
+import type { Deadline } from '../deadlines.ts'
+import { nameOf, pause, type RemotePartition } from '../remote/remote-dependencies.ts'
+import type { ReopenOptions, RepairDependencies, ReplicaBatches } from './repair-dependencies.ts'
+import { RepairSources } from './repair-sources.ts'
+import { ReplicaResync } from './replica-resync.ts'
+
+export interface UnrepairedRange {
+  readonly startOffset: Offset
+  readonly endOffset: Offset
+  readonly path: string
+  readonly reason: string
+  /** Every source has responded, and none has an intact copy. */
+  readonly isLost: boolean
+}
+
+interface Finding {
+  readonly endOffset: Offset
+  state: 'new' | 'waiting' | 'lost'
+}
+
+const RETRY: BackoffOptions = { initialMs: 100, maxMs: 2000 }
+/** A lost range comes back only if an operator restores a file. */
+const LOST_RETRY: BackoffOptions = { initialMs: 500, maxMs: 30_000 }
+/** How long a tail that may be torn waits for replicas that are down. A power cut tears tails, and must not need them. */
+const TORN_TAIL_WAIT_MS = 15_000
+/** A reader that is left out reports again when it retries. */
+const SUSPECTS_MAX = 1000
+const WAITING =
+  'corrupt records wait for an intact copy: start the brokers that are down, and check remote storage'
+const LOST =
+  'no replica has an intact copy of corrupt records. Restore the file, or accept the loss: stop the node and run `millrace log repair` on its data directory'
+
+export class ReplicaRepair {
+  readonly #partition: RemotePartition
+  readonly #dependencies: RepairDependencies
+  readonly #scanner: LogScanner
+  readonly #resync: ReplicaResync
+  readonly #openedAtMs: number
+  /** The ranges to verify in the next round: end offsets by start offset. */
+  readonly #suspects = new Map<Offset, Offset>()
+  /** By start offset. */
+  readonly #findings = new Map<Offset, Finding>()
+  #nextRound: Deadline | null = null
+  #isRunning = false
+  #isClosed = false
+  #failedRounds = 0
+  /** How often this replica's files were repaired. */
+  repairs = 0
+
+  constructor(partition: RemotePartition, dependencies: RepairDependencies) {
+    this.#partition = partition
+    this.#dependencies = dependencies
+    this.#scanner = new LogScanner(partition.log, () => pause(dependencies, 0))
+    this.#resync = new ReplicaResync(partition, dependencies.nodeId)
+    this.#openedAtMs = dependencies.clock.monoMs()
+    partition.log.integrity.watch((offset) => this.suspect(offset))
+    if (partition.log.corruption !== null) this.#schedule(0)
+  }
+
+  /** Has these offsets verified, and repaired if they are corrupt. */
+  suspect(offset: Offset, endOffset = (offset + 1) as Offset): void {
+    const isKnown = [...this.#findings].some(
+      ([start, each]) => start <= offset && endOffset <= each.endOffset,
+    )
+    if (isKnown || this.#suspects.size >= SUSPECTS_MAX || this.#partition.log.corruption !== null) return
+    if (endOffset <= (this.#suspects.get(offset) ?? -1)) return
+    this.#suspects.set(offset, endOffset)
+    this.#schedule(0)
+  }
+
+  /** Whether a read that has just failed may soon succeed. */
+  get isUnderWay(): boolean {
+    const hasHope =
+      this.#suspects.size > 0 || [...this.#findings.values()].some(({ state }) => state !== 'lost')
+    return hasHope && this.#partition.log.failure === null
+  }
+
+  /** The corruption among the log's records that is not repaired yet. */
+  ranges(): UnrepairedRange[] {
+    const { integrity, corruption, logStartOffset, logEndOffset } = this.#partition.log
+    if (corruption?.mayBeTorn === true) return []
+    const located = integrity.ranges.filter(({ endOffset }) => endOffset > logStartOffset)
+    const all =
+      located.length === 0 && corruption !== null ? [{ ...corruption, endOffset: logEndOffset }] : located
+    return all.map(({ offset, endOffset, path, reason }) => ({
+      startOffset: offset,
+      endOffset: Math.max(offset, Math.min(endOffset, logEndOffset)) as Offset,
+      path,
+      reason,
+      isLost: this.#findings.get(offset)?.state === 'lost',
+    }))
+  }
+
+  /**
+   * Verifies about a megabyte on the disk, with the indexes. If the log changes meanwhile, it verifies nothing.
+   * @returns `nextOffset` is null at the log's end. @throws DiskError
+   */
+  async scrub(from: Offset): Promise<{ readonly bytes: number; readonly nextOffset: Offset | null }> {
+    const { log } = this.#partition
+    try {
+      const { bytes, nextOffset, range, wrongIndexes } = await this.#scanner.scrub(from)
+      if (range !== null) this.suspect(range.offset)
+      if (wrongIndexes !== null && log.integrity.ranges.length === 0)
+        this.#rebuildIndexes(wrongIndexes.logPath)
+      return { bytes, nextOffset }
+    } catch (error) {
+      if (!(error instanceof LogChangedError)) throw error
+      return { bytes: 0, nextOffset: from }
+    }
+  }
+
+  /** Reads for another replica's repair. @throws DiskError, LogChangedError */
+  async readIntact(offset: Offset, endOffset: Offset): Promise<ReplicaBatches> {
+    const { log, replica } = this.#partition
+    // Compaction may go on meanwhile. The batches are compacted as far as before the read, and lack no tombstone beyond
+    // those that are dropped after it.
+    const { cleanedEndOffset, droppedTombstonesEnd: droppedBefore } = log.compaction
+    const records = await this.#scanner.readIntact(offset, endOffset)
+    const { logStartOffset, logEndOffset, corruption, compaction } = log
+    const { droppedTombstonesEnd } = compaction
+    if (droppedTombstonesEnd !== droppedBefore) throw new LogChangedError(`${log.directory} was compacted`)
+    const isComplete = corruption === null && replica.owedEndOffset === null
+    return { records, isComplete, logStartOffset, logEndOffset, cleanedEndOffset, droppedTombstonesEnd }
+  }
+
+  /** Closes the log and recovers it again, which rebuilds the files that are derived from its batches. */
+  reopen(options: ReopenOptions = {}): void {
+    if (!this.#isClosed) this.#dependencies.reopen(this.#partition, options)
+  }
+
+  close(): void {
+    this.#isClosed = true
+    if (this.#nextRound !== null) this.#dependencies.deadlines.cancel(this.#nextRound)
+  }
+
+  #rebuildIndexes(path: string): void {
+    const { logger, counts } = this.#dependencies
+    const { log } = this.#partition
+    if (log.failure !== null || log.isBeingCut) return
+    logger.error({ ...nameOf(this.#partition), path }, 'an index of a segment is corrupt, and is rebuilt')
+    counts.found++
+    const whileClosed = (): void => {
+      removeIndexes(log, path)
+      counts.repaired++
+    }
+    this.reopen({ whileClosed })
+  }
+
+  #schedule(delayMs: number): void {
+    const { deadlines } = this.#dependencies
+    if (this.#isRunning || this.#isClosed) return
+    if (this.#nextRound !== null) deadlines.cancel(this.#nextRound)
+    this.#nextRound = deadlines.after(delayMs, () => void this.#run())
+  }
+
+  async #run(): Promise<void> {
+    const { log } = this.#partition
+    // A log on a failed disk takes no writes. The next start recovers it.
+    if (log.failure !== null) return
+    const { repairs } = this
+    this.#isRunning = true
+    try {
+      const sources = new RepairSources(this.#partition, this.#dependencies)
+      if (log.corruption === null) await this.#repairInService(sources)
+      else await this.#repairForRecovery(sources, log.corruption)
+    } catch (error) {
+      // The next round starts from what is on the disk then.
+      if (!(error instanceof DiskError || error instanceof LogChangedError)) throw error
+      if (error instanceof DiskError && !this.#isClosed)
+        this.#dependencies.logger.error(
+          { ...nameOf(this.#partition), error },
+          'a repair failed, and is tried again',
+        )
+    }
+    this.#isRunning = false
+    const isDone = this.#suspects.size + this.#findings.size === 0 && log.corruption === null
+    this.#failedRounds = isDone || this.repairs > repairs ? 0 : this.#failedRounds + 1
+    if (isDone) return
+    const isIdle = this.#suspects.size === 0 && log.corruption === null
+    const isAllLost = isIdle && [...this.#findings.values()].every(({ state }) => state === 'lost')
+    this.#schedule(
+      this.#failedRounds === 0 ? 0 : backoffMs(isAllLost ? LOST_RETRY : RETRY, this.#failedRounds),
+    )
+  }
+
+  async #repairInService(sources: RepairSources): Promise<void> {
+    const { log } = this.#partition
+    for (const [offset, endOffset] of [...this.#suspects]) {
+      await this.#verify(offset, endOffset)
+      if (this.#suspects.get(offset) === endOffset) this.#suspects.delete(offset)
+    }
+    for (const [offset, { endOffset }] of [...this.#findings]) {
+      await this.#verify(offset, endOffset)
+      if (!log.integrity.ranges.some((range) => range.offset === offset)) this.#onRepaired(offset)
+    }
+    for (const range of log.integrity.ranges) this.#noteFound(range)
+    for (const range of log.integrity.ranges) {
+      const { kind } = await this.#replace(sources, range, range.endOffset)
+      if (kind === 'rewritten') return
+      if (kind !== 'patched' && (await this.#resyncOrWait(sources, range, kind === 'no-copy'))) return
+    }
+  }
+
+  async #repairForRecovery(sources: RepairSources, corruption: Corruption): Promise<void> {
+    const { log, image } = this.#partition
+    const mayBeTorn = corruption.mayBeTorn === true
+    const range = await this.#firstRange(corruption.offset)
+    // A read error may have passed, or an operator may have restored the file.
+    if (
+      range === null &&
+      (corruption.isReadError === true || this.#findings.size > 0) &&
+      this.#failedRounds > 0
+    )
+      return this.#reopenRepaired()
+    if (range !== null && !mayBeTorn) this.#noteFound(range)
+    const isLeaderComplete =
+      sources.peers.includes(image.leader) && (await sources.describe(image.leader))?.isComplete === true
+    const endOffset = range === null ? null : await this.#endToReach(sources, range, isLeaderComplete)
+    const kind =
+      range === null || endOffset === null ? 'unfit' : (await this.#replace(sources, range, endOffset)).kind
+    if (kind === 'patched') return this.#reopenRepaired()
+    if (kind === 'rewritten' || (range === null && corruption.isReadError === true)) return
+    if (!mayBeTorn) return void (await this.#resyncOrWait(sources, range ?? corruption, kind === 'no-copy'))
+    const hasWaited = this.#dependencies.clock.monoMs() - this.#openedAtMs >= TORN_TAIL_WAIT_MS
+    if (log.corruption !== null && (isLeaderComplete || hasWaited || sources.failures.length === 0))
+      this.reopen({ cutsTornTail: true })
+  }
+
+  /**
+   * After a crash, a log that has lost its end may have acknowledged more than it knows. Unless a leader has those records,
+   * it takes all that any copy has, and so needs a response from each. @returns null if it must wait
+   */
+  async #endToReach(
+    sources: RepairSources,
+    range: CorruptRange,
+    isLeaderComplete: boolean,
+  ): Promise<Offset | null> {
+    const { log } = this.#partition
+    if (range.endOffset < Infinity) return range.endOffset
+    if (isLeaderComplete || log.integrity.wasClosedCleanly)
+      return Math.max(log.logEndOffset, range.offset + 1) as Offset
+    if (log.corruption?.mayBeTorn === true) return range.endOffset
+    const peers = await Promise.all(sources.peers.map((id) => sources.describe(id)))
+    return peers.includes(null) ? null : range.endOffset
+  }
+
+  async #verify(from: Offset, endOffset: Offset): Promise<void> {
+    for (let at: Offset | null = from; at !== null && at < endOffset;)
+      at = (await this.#scanner.step(at, { endOffset })).nextOffset
+  }
+
+  async #firstRange(from: Offset): Promise<CorruptRange | null> {
+    for (let at: Offset | null = from; at !== null;) {
+      const step = await this.#scanner.step(at)
+      if (step.range !== null) return step.range
+      at = step.nextOffset
+    }
+    return null
+  }
+
+  async #replace(sources: RepairSources, range: CorruptRange, endOffset: Offset): Promise<RangeRepairResult> {
+    const { log, replica } = this.#partition
+    const { counts } = this.#dependencies
+    // A truncation may have come since the range was located.
+    if (!log.integrity.ranges.includes(range)) throw new LogChangedError(`${range.path} has changed`)
+    const result = await new RangeRepair({
+      log,
+      scanner: this.#scanner,
+      range,
+      endOffset,
+      mayRestamp: !replica.hasPeers,
+      read: (from, end) => sources.read(from, end),
+      onCopied: (bytes) => (counts.copiedBytes += bytes),
+    }).run()
+    if (result.kind === 'patched') this.repairs++
+    if (result.kind === 'rewritten')
+      this.reopen({ whileClosed: () => result.swap().then(() => this.#onRepaired(range.offset)) })
+    return result
+  }
+
+  /** @returns whether the replica has given up its records from the corruption on */
+  async #resyncOrWait(sources: RepairSources, corruption: Corruption, hasNoCopy: boolean): Promise<boolean> {
+    const { log, replica } = this.#partition
+    const check = this.#scanner.guard(null)
+    const finding = this.#findings.get(corruption.offset)
+    const isDeleted =
+      log.corruption === null && finding !== undefined && finding.endOffset <= log.logStartOffset
+    const isSafe =
+      replica.hasPeers && !isDeleted && (await this.#resync.isSafe(sources, log.corruption ?? corruption))
+    check()
+    if (isSafe) {
+      this.#partition.writeStaged()
+      replica.resyncFrom(corruption)
+      return true
+    }
+    const { failures } = sources
+    const state = hasNoCopy && failures.length === 0 ? 'lost' : 'waiting'
+    if (finding === undefined || finding.state === state) return false
+    finding.state = state
+    if (isDeleted) return false
+    const { path, offset } = corruption
+    const fields = { ...nameOf(this.#partition), path, offset, endOffset: finding.endOffset, failures }
+    this.#dependencies.logger.error(fields, state === 'lost' ? LOST : WAITING)
+    return false
+  }
+
+  #noteFound({ path, position, offset, endOffset: end, reason }: CorruptRange): void {
+    if (this.#findings.has(offset)) return
+    const endOffset = Math.max(offset + 1, Math.min(end, this.#partition.log.logEndOffset)) as Offset
+    this.#findings.set(offset, { endOffset, state: 'new' })
+    this.#dependencies.counts.found++
+    const fields = { ...nameOf(this.#partition), path, position, offset, endOffset, reason }
+    this.#dependencies.logger.error(
+      fields,
+      'corrupt records were found, and are not served until they are repaired',
+    )
+  }
+
+  #reopenRepaired(): void {
+    for (const offset of this.#findings.keys()) this.#onRepaired(offset)
+    this.reopen()
+  }
+
+  #onRepaired(offset: Offset): void {
+    const finding = this.#findings.get(offset)
+    if (finding === undefined) return
+    this.#findings.delete(offset)
+    const { log } = this.#partition
+    // Retention has deleted the range.
+    if (finding.endOffset <= log.logStartOffset && finding.state !== 'new') return
+    this.#dependencies.counts.repaired++
+    const fields = { ...nameOf(this.#partition), offset, endOffset: finding.endOffset }
+    this.#dependencies.logger.info(fields, 'corrupt records were repaired')
+  }
+}

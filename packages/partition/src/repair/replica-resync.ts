@@ -1,0 +1,51 @@
+/**
+ * The last resort for a corrupt range that can't be replaced by itself: the replica truncates its log there, and fetches the
+ * rest from its leader. That is needed if the range was never committed, if the other replicas have deleted it, or if they
+ * are compacted too differently.
+ *
+ * Invariant: nothing is truncated until the leader has delivered an intact copy of every committed record that would go.
+ */
+import type { NodeId, Offset } from '@millrace/base'
+import { mayBeReplaced } from '@millrace/replication'
+import type { Corruption } from '@millrace/storage'
+import type { RemotePartition } from '../remote/remote-dependencies.ts'
+import type { RepairSources } from './repair-sources.ts'
+
+export class ReplicaResync {
+  readonly #partition: RemotePartition
+  readonly #nodeId: NodeId
+  /** Where each peer's log was corrupt last time. It is read again only once that has changed. */
+  readonly #missing = new Map<NodeId, Offset>()
+
+  constructor(partition: RemotePartition, nodeId: NodeId) {
+    this.#partition = partition
+    this.#nodeId = nodeId
+  }
+
+  /** Whether the leader has all that a truncation would remove. If this replica leads, whether a successor has. */
+  async isSafe(sources: RepairSources, { offset }: Corruption): Promise<boolean> {
+    const { leader, leaderEpoch, isr, eligibleLeaderReplicas } = this.#partition.image
+    const candidates = leader === this.#nodeId ? [...isr, ...eligibleLeaderReplicas] : [leader]
+    for (const id of sources.peers.filter((peer) => candidates.includes(peer)))
+      if (await this.#hasAll(sources, id, offset)) return this.#partition.image.leaderEpoch === leaderEpoch
+    return false
+  }
+
+  async #hasAll(sources: RepairSources, id: NodeId, offset: Offset): Promise<boolean> {
+    const { log, highWatermark, image, replica } = this.#partition
+    const peer = await sources.describe(id)
+    if (peer === null || !peer.isComplete) return false
+    if (peer.logEndOffset < highWatermark && !mayBeReplaced(image, this.#nodeId)) return false
+    if (replica.isTiered && peer.logStartOffset > offset && sources.hasRemoteFailed) return false
+    // A follower that has missed a dropped tombstone empties its whole log.
+    const first = peer.droppedTombstonesEnd > offset ? log.logStartOffset : offset
+    const from = Math.max(first, peer.logStartOffset) as Offset
+    const known = this.#missing.get(id) ?? (-1 as Offset)
+    const isStillThere = known >= from && known < peer.logEndOffset
+    if (isStillThere && (await sources.firstMissing(id, known, (known + 1) as Offset)) !== null) return false
+    // After a failed recovery, the files may reach beyond the log's known end.
+    const missing = await sources.firstMissing(id, from, peer.logEndOffset)
+    if (missing !== null) this.#missing.set(id, missing)
+    return missing === null
+  }
+}

@@ -1,0 +1,169 @@
+/**
+ * What an open log knows about its corrupt ranges, and the check that keeps every read out of them.
+ *
+ * A log that is watched stays in service when a read meets corruption: its offsets, producers and transactions are in
+ * memory, so only the corrupt range is unreadable until it is repaired. Any other log stops there (`Log.corruption`).
+ *
+ * Owns: the known ranges. Must not know: how a range is located or repaired.
+ * Invariant: a watched log returns only batches that were verified during the read, or appended within the last two seconds.
+ */
+import { DiskError, type Offset } from '@millrace/base'
+import type { Corruption } from '../files/corruption.ts'
+import type { LogParts } from '../log/log-parts.ts'
+import type { IntactPart, ReadLimits } from '../log/log-reader.ts'
+import { ReadHints } from '../log/read-hints.ts'
+import type { Segment } from '../segment/segment.ts'
+import { indexedBoundary, skippingBadBlocks, verifyBatches } from './segment-verifier.ts'
+import type { BatchBoundary, VerifiedFile } from './segment-verifier.ts'
+
+/** Bytes of one segment file without an intact batch, and the offsets that belong there. */
+export interface CorruptRange extends Corruption {
+  /** Null if the log's first segments are missing. */
+  readonly segment: Segment | null
+  /** Infinity if it is unknown how long the file was. */
+  readonly endPosition: number
+  /** Infinity if it is unknown where the log ended. */
+  readonly endOffset: Offset
+}
+
+/** Appends are verified, so followers and consumers at the log's end need no second check, and no copy for it. */
+const TRUSTED_MS = 2000
+/** Further ranges are found again once some of these are repaired. */
+const RANGES_MAX = 1000
+const NO_APPEND = { atMs: -Infinity, offset: 0 }
+
+export class LogIntegrity {
+  readonly parts: LogParts
+  readonly #hints = new ReadHints()
+  #onSuspected: ((offset: Offset) => void) | null = null
+  #ranges: readonly CorruptRange[] = []
+  /** The flusher's generation when the ranges and hints were found. A truncation outdates them. */
+  #generation = 0
+  /** The log's end before two recent appends. */
+  #older = NO_APPEND
+  #newer = NO_APPEND
+
+  constructor(parts: LogParts) {
+    this.parts = parts
+  }
+
+  /** @param onSuspected called during a read that has failed at this offset */
+  watch(onSuspected: (offset: Offset) => void): void {
+    this.#onSuspected = onSuspected
+  }
+
+  /** @returns false if the log is not watched */
+  suspect(offset: Offset): boolean {
+    this.#onSuspected?.(offset)
+    return this.#onSuspected !== null
+  }
+
+  /** Whether the log was opened after a clean shutdown, so that its recovery point is known to be its end. */
+  get wasClosedCleanly(): boolean {
+    return this.parts.options.cleanShutdown
+  }
+
+  /** By rising offset. */
+  get ranges(): readonly CorruptRange[] {
+    const { flusher, segments } = this.parts
+    if (this.#generation !== flusher.generation) {
+      this.#generation = flusher.generation
+      this.#hints.clear()
+      this.#ranges = []
+    }
+    if (this.#ranges.length === 0) return this.#ranges
+    return (this.#ranges = this.#ranges.filter(
+      ({ segment }) => segment === null || segments.all[segments.floorIndex(segment.baseOffset)] === segment,
+    ))
+  }
+
+  add(range: CorruptRange): void {
+    const others = this.ranges.filter(({ offset }) => offset < range.offset || offset >= range.endOffset)
+    this.#ranges = [...others.slice(0, RANGES_MAX - 1), range].toSorted((a, b) => a.offset - b.offset)
+  }
+
+  /** The batches from offset `from` up to `end` are intact. */
+  onVerified(segment: Segment, from: Offset, end: BatchBoundary): void {
+    this.#ranges = this.ranges.filter(({ offset }) => offset < from || offset >= end.offset)
+    this.#hints.add(end.offset, segment, end.position)
+  }
+
+  /** A repair has changed the range's bytes, so its extent must be found again. */
+  forget(range: CorruptRange): void {
+    this.#ranges = this.ranges.filter(({ offset }) => offset !== range.offset)
+  }
+
+  beforeAppend(): void {
+    const { options, segments } = this.parts
+    const atMs = options.clock.monoMs()
+    if (atMs - this.#newer.atMs < TRUSTED_MS / 2) return
+    this.#older = this.#newer
+    this.#newer = { atMs, offset: segments.active.endOffset }
+  }
+
+  /** A boundary at or before `offset`, with no known range in between. */
+  boundaryFor(source: VerifiedFile, segment: Segment, offset: Offset): BatchBoundary {
+    const range = this.ranges.findLast((each) => each.segment === segment && each.offset <= offset)
+    if (range !== undefined && offset < range.endOffset) return range
+    const position = this.#hints.find(offset, segment)
+    if (position >= 0) return { position, offset }
+    const indexed = indexedBoundary(source, segment.offsetIndex, offset)
+    if (range === undefined || indexed.offset >= range.endOffset) return indexed
+    return { position: range.endPosition, offset: range.endOffset }
+  }
+
+  /** Verifies what a read of this segment would return. @returns null if it needs no check. @throws DiskError */
+  check(segment: Segment, { offset, endOffset, maxBytes }: ReadLimits): IntactPart | Corruption | null {
+    if (this.#onSuspected === null || this.#isRecent(offset)) return null
+    const source = this.#fileOf(segment)
+    const from = this.boundaryFor(source, segment, offset)
+    const { position, end, problem } = verifyBatches(source, from, { offset, endOffset, maxBytes })
+    if (problem !== null && end.offset <= Math.max(offset, segment.baseOffset))
+      return { ...end, path: segment.logPath, reason: problem }
+    this.#hints.add(end.offset, segment, end.position)
+    return { position, endOffset: Math.min(endOffset, end.offset) as Offset }
+  }
+
+  /**
+   * Verifies the batches of a segment that a search by timestamp has read. A corrupt one may hide the wanted record.
+   * @throws DiskError
+   */
+  requireIntact(segment: Segment, offset: Offset, endOffset: Offset): void {
+    const intact = offset < endOffset ? this.check(segment, { offset, endOffset, maxBytes: Infinity }) : null
+    if (intact === null || ('endOffset' in intact && intact.endOffset >= endOffset)) return
+    this.suspect('reason' in intact ? intact.offset : intact.endOffset)
+    throw new DiskError('EIO', segment.logPath, 'corrupt records in')
+  }
+
+  /**
+   * Whether the batches that a truncation to `offset` has to read are intact. If not, it would end at the corruption, and
+   * take committed records with it. @throws DiskError
+   */
+  mayTruncateTo(offset: Offset): boolean {
+    const { log, segments, producers } = this.parts
+    const isPartial = offset > log.logStartOffset && offset < log.logEndOffset
+    if (this.#onSuspected === null || !isPartial || log.corruption !== null) return true
+    const last = (offset - 1) as Offset
+    const segment = segments.all[segments.floorIndex(last)]!
+    const source = this.#fileOf(segment)
+    // The truncation of a closed segment does not trust its indexes.
+    const readFrom = segment === segments.active ? Math.min(last, producers.replayStart(offset)) : 0
+    const from = indexedBoundary(source, segment.offsetIndex, readFrom as Offset)
+    const { end, problem } = verifyBatches(source, from, { endOffset: offset, maxBytes: Infinity })
+    if (problem === null || end.offset >= offset) return true
+    this.suspect(end.offset)
+    return false
+  }
+
+  #isRecent(offset: Offset): boolean {
+    const { atMs } =
+      offset >= this.#newer.offset ? this.#newer : offset >= this.#older.offset ? this.#older : NO_APPEND
+    return this.#ranges.length === 0 && this.parts.options.clock.monoMs() - atMs < TRUSTED_MS
+  }
+
+  #fileOf({ file, baseOffset, writtenBytes, writtenEndOffset }: Segment): VerifiedFile {
+    const { options, epochs } = this.parts
+    const end = { position: writtenBytes, offset: writtenEndOffset }
+    return { disk: skippingBadBlocks(options.disk), file, epochs, baseOffset, end }
+  }
+}

@@ -1,0 +1,230 @@
+/**
+ * Verifies a log's files in short steps, and locates its corrupt ranges. The scrubber, the repair and the reads for other
+ * replicas' repairs all use it. It also works behind the point at which recovery has stopped (`Log.corruption`).
+ *
+ * It opens each file by its name, so it sees what the next start would see, even if the file was removed or replaced.
+ *
+ * Must not know: other replicas, when to scan. It changes no file.
+ */
+import type { FileId, Offset } from '@millrace/base'
+import type { RecordBatchView } from '@millrace/record'
+import { FileSuffix, segmentFileName } from '../files/file-name.ts'
+import type { LogParts } from '../log/log-parts.ts'
+import type { Log } from '../log/log.ts'
+import type { Segment } from '../segment/segment.ts'
+import { IndexCheck } from './index-check.ts'
+import type { CorruptRange, LogIntegrity } from './log-integrity.ts'
+import { boundaryAfter, searchBoundary, skippingBadBlocks, verifyBatches } from './segment-verifier.ts'
+import type { BatchBoundary, VerifiedFile } from './segment-verifier.ts'
+
+/** The log was closed or truncated, or a segment was replaced or dropped, so what was read before is outdated. */
+export class LogChangedError extends Error {
+  override readonly name = 'LogChangedError'
+}
+
+export interface ScanStep {
+  readonly bytes: number
+  /** Null at the log's end. */
+  readonly nextOffset: Offset | null
+  /** The range at which the step has ended; `nextOffset` lies behind it. */
+  readonly range: CorruptRange | null
+}
+
+interface StepOptions {
+  readonly endOffset?: Offset
+  /** Reads the disk instead of the page cache, and leaves nothing there that was not there before. */
+  readonly bypassesCache?: boolean
+  /** The view is valid only during the call. */
+  readonly visit?: (batch: RecordBatchView, position: number, segment: Segment) => void
+}
+
+interface OpenSegment extends VerifiedFile {
+  readonly segment: Segment
+  /** @throws LogChangedError */
+  readonly check: () => void
+}
+
+const STEP_BYTES = 2 ** 20
+const UNKNOWN = Infinity as Offset
+
+export class LogScanner {
+  readonly #log: Log
+  readonly #integrity: LogIntegrity
+  readonly #parts: LogParts
+  readonly #pause: () => Promise<void>
+  #indexCheck: IndexCheck | null = null
+
+  /** @param pause lets the thread's other work run */
+  constructor(log: Log, pause: () => Promise<void>) {
+    this.#log = log
+    this.#integrity = log.integrity
+    this.#parts = log.integrity.parts
+    this.#pause = pause
+  }
+
+  /** @returns a function that throws `LogChangedError` if the segment's bytes may have changed since this call */
+  guard(segment: Segment | null): () => void {
+    const { flusher, segments, isClosed } = this.#parts
+    const { generation } = flusher
+    const check = (): void => {
+      const isBusy = isClosed() || flusher.isHeld || this.#log.compaction.isSwapping
+      if (
+        isBusy ||
+        flusher.generation !== generation ||
+        (segment !== null && !segments.all.includes(segment))
+      )
+        throw new LogChangedError(`${this.#log.directory} has changed`)
+    }
+    check()
+    return check
+  }
+
+  /** Like `step`, from the disk, and with the indexes. @throws DiskError, LogChangedError */
+  async scrub(from: Offset): Promise<ScanStep & { readonly wrongIndexes: Segment | null }> {
+    const { segments } = this.#parts
+    const visit: StepOptions['visit'] = (batch, position, segment) => {
+      if (segment === segments.active || this.#log.corruption !== null) return
+      if (this.#indexCheck?.segment !== segment || this.#indexCheck.nextOffset !== batch.baseOffset)
+        this.#indexCheck = new IndexCheck(segment, batch.baseOffset)
+      this.#indexCheck.onBatch(batch, position)
+    }
+    const step = await this.step(from, { bypassesCache: true, visit })
+    const wrongIndexes = this.#indexCheck?.hasFailed === true ? this.#indexCheck.segment : null
+    if (wrongIndexes !== null) this.#indexCheck = null
+    return { ...step, wrongIndexes }
+  }
+
+  /**
+   * The first run of intact batches in `[from, endOffset)`, up to about a megabyte. It begins after `from` if this log
+   * lacks that offset. @throws DiskError, LogChangedError
+   */
+  async readIntact(from: Offset, endOffset: Offset): Promise<Buffer> {
+    const batches: Buffer[] = []
+    const visit = ({ bytes, position, end }: RecordBatchView): void =>
+      void batches.push(Buffer.from(bytes.subarray(position, end)))
+    for (let next: Offset | null = from; next !== null && next < endOffset && batches.length === 0;) {
+      const step: ScanStep = await this.step(next, { endOffset, visit })
+      if (step.range !== null) this.#integrity.suspect(step.range.offset)
+      next = step.nextOffset
+    }
+    return Buffer.concat(batches)
+  }
+
+  /** Verifies the batch at `from`, and those after it, up to about a megabyte. @throws DiskError, LogChangedError */
+  async step(from: Offset, options: StepOptions = {}): Promise<ScanStep> {
+    await this.#pause()
+    const { segments, epochs } = this.#parts
+    const { disk } = this.#parts.options
+    const { corruption, directory } = this.#log
+    const segment = segments.all[segments.floorIndex(from)]!
+    const check = this.guard(segment)
+    const { baseOffset, logPath } = segment
+    if (corruption !== null && Math.max(from, corruption.offset) < baseOffset) {
+      const path = `${directory}/${segmentFileName(corruption.offset, FileSuffix.log)}`
+      const range = { ...corruption, path, segment: null, endPosition: Infinity, endOffset: baseOffset }
+      this.#integrity.add(range)
+      return { bytes: 0, nextOffset: baseOffset, range }
+    }
+    if (corruption === null && Math.max(from, baseOffset) >= segment.writtenEndOffset)
+      return { bytes: 0, nextOffset: this.#nextBase(segment), range: null }
+    if (!disk.exists(logPath)) return this.#rejectFile(segment, 'the file is missing')
+    const file = disk.open(logPath, 'read')
+    try {
+      // An older version of a compacted segment has valid batches, but with records that were deleted since.
+      if (corruption === null && segment !== segments.active && disk.size(file) > segment.writtenBytes)
+        return this.#rejectFile(segment, 'the file is larger than it was written')
+      const end = this.#endOf(segment, file)
+      const source = { disk: skippingBadBlocks(disk), file, epochs, baseOffset, end, segment, check }
+      return await this.#verify(source, from, options)
+    } finally {
+      disk.close(file)
+    }
+  }
+
+  async #verify(source: OpenSegment, from: Offset, options: StepOptions): Promise<ScanStep> {
+    const { segment } = source
+    const visit = (batch: RecordBatchView, position: number): void => {
+      if (batch.lastOffset >= from) options.visit?.(batch, position, segment)
+    }
+    const limits = { endOffset: options.endOffset ?? Infinity, maxBytes: STEP_BYTES, visit }
+    const start = this.#integrity.boundaryFor(source, segment, from)
+    for (let at = start; ; await this.#pause()) {
+      const unload = await this.#load(source, at.position, options.bypassesCache === true)
+      const { end, problem } = verifyBatches(source, at, limits)
+      unload()
+      this.#integrity.onVerified(segment, at.offset, end)
+      const isShort = end.position >= source.end.position && end.offset < this.#log.logEndOffset
+      const reason =
+        problem ?? (isShort && source.end.offset === UNKNOWN ? 'the end of the log is missing' : null)
+      const range = reason === null ? null : await this.#locate(source, end, reason)
+      at = range === null ? end : { position: range.endPosition, offset: range.endOffset }
+      const bytes = Math.max(0, Math.min(at.position, source.end.position) - start.position)
+      if (at.position >= source.end.position) return { bytes, nextOffset: this.#after(source), range }
+      if (at.offset > from || at.offset >= limits.endOffset) return { bytes, nextOffset: at.offset, range }
+    }
+  }
+
+  async #locate(source: OpenSegment, start: BatchBoundary, reason: string): Promise<CorruptRange> {
+    const known = this.#integrity.ranges.find(({ offset }) => offset === start.offset)
+    if (known !== undefined) return known
+    let end = boundaryAfter(source, start)
+    for (let at = start.position; end === null && at < source.end.position; at += STEP_BYTES) {
+      await this.#pause()
+      await this.#load(source, at, false)
+      end = searchBoundary(source, at, Math.min(STEP_BYTES, source.end.position - at), start.offset)
+    }
+    end ??= source.end
+    const isSizeUnknown = end === source.end && this.#log.corruption !== null
+    return this.#add(source.segment, start, isSizeUnknown ? { ...end, position: Infinity } : end, reason)
+  }
+
+  #rejectFile(segment: Segment, reason: string): ScanStep {
+    const start = { position: 0, offset: segment.baseOffset }
+    const end = { position: Infinity, offset: this.#nextBase(segment) ?? segment.writtenEndOffset }
+    return { bytes: 0, nextOffset: this.#nextBase(segment), range: this.#add(segment, start, end, reason) }
+  }
+
+  #add(segment: Segment, start: BatchBoundary, end: BatchBoundary, reason: string): CorruptRange {
+    const { position: endPosition, offset: endOffset } = end
+    const range = { ...start, endPosition, endOffset, segment, path: segment.logPath, reason }
+    this.#integrity.add(range)
+    return range
+  }
+
+  /** Brings a step's bytes into the page cache, on another thread. @returns what to call after they were read */
+  async #load(
+    { file, end, check }: OpenSegment,
+    position: number,
+    bypassesCache: boolean,
+  ): Promise<() => void> {
+    const { pages } = this.#parts.options.disk
+    const length = Math.min(STEP_BYTES, end.position - position)
+    check()
+    if (pages === undefined || length <= 0) return () => {}
+    const wasCached = pages.has(file, position, length)
+    if (bypassesCache) pages.drop(file, position, length)
+    if (bypassesCache || !wasCached)
+      await new Promise<void>((done) => pages.load(file, position, length, done))
+    check()
+    return () => {
+      if (bypassesCache && !wasCached) pages.drop(file, position, length)
+    }
+  }
+
+  /** After a failed recovery, a segment's state ends at its first corrupt batch. */
+  #endOf(segment: Segment, file: FileId): BatchBoundary {
+    if (this.#log.corruption === null)
+      return { position: segment.writtenBytes, offset: segment.writtenEndOffset }
+    return { position: this.#parts.options.disk.size(file), offset: this.#nextBase(segment) ?? UNKNOWN }
+  }
+
+  /** The segment may have grown since the step began. */
+  #after({ segment, end }: OpenSegment): Offset | null {
+    return end.offset < segment.writtenEndOffset ? end.offset : this.#nextBase(segment)
+  }
+
+  #nextBase({ baseOffset }: Segment): Offset | null {
+    const { segments } = this.#parts
+    return segments.all[segments.floorIndex(baseOffset) + 1]?.baseOffset ?? null
+  }
+}

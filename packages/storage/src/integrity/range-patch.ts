@@ -1,0 +1,94 @@
+/**
+ * Repairs a corrupt range in place, while the log stays in service.
+ *
+ * Must not know: where the replacement comes from.
+ * Invariant: it writes only over bytes that hold no intact batch. So after a crash, each batch of the range is either
+ * repaired or still fails its check, and no other batch has changed.
+ */
+import { assert } from '@millrace/base'
+import type { Offset } from '@millrace/base'
+import { LOG_OVERHEAD, RECORD_BATCH_HEADER_BYTES, RecordBatchView } from '@millrace/record'
+import { readFully, writeFully } from '../files/transfer.ts'
+import type { Log } from '../log/log.ts'
+import type { CorruptRange } from './log-integrity.ts'
+import { type Replacement, replacementIn } from './replacement-batches.ts'
+import { type BatchBoundary, skippingBadBlocks } from './segment-verifier.ts'
+
+/** Indexes store positions as int32. */
+export const SEGMENT_BYTES_MAX = 2 ** 31 - 1
+const RESTAMPED_BYTES_MAX = 64 * 2 ** 20
+const LENGTH_POSITION = 8
+const MAGIC_POSITION = 16
+
+export class RangePatch {
+  readonly #log: Log
+  readonly #range: CorruptRange
+  /** What is still corrupt. */
+  #start: BatchBoundary
+  #end: BatchBoundary
+
+  constructor(log: Log, range: CorruptRange) {
+    assert(range.segment !== null, 'a missing segment is patched')
+    this.#log = log
+    this.#range = range
+    this.#start = range
+    this.#end = { position: range.endPosition, offset: range.endOffset }
+  }
+
+  get offset(): Offset {
+    return this.#start.offset
+  }
+
+  get endOffset(): Offset {
+    return this.#end.offset
+  }
+
+  /**
+   * Whether the batches have a known place: at the start or at the end of what is still corrupt.
+   * @param isCompacted the copies' batches may differ, so only a replacement of the whole range with its exact size fits
+   */
+  fits({ bytes, offset, endOffset }: Replacement, isCompacted: boolean): boolean {
+    const room = this.#end.position - this.#start.position
+    const [isFirst, isLast] = [offset === this.offset, endOffset === this.endOffset]
+    if (room === Infinity)
+      return isFirst && !isCompacted && this.#start.position + bytes.length <= SEGMENT_BYTES_MAX
+    if (isFirst && isLast) return bytes.length === room
+    return (isFirst || isLast) && !isCompacted && bytes.length < room
+  }
+
+  /** The log's next flush makes this durable. @throws DiskError */
+  write(replacement: Replacement): void {
+    assert(this.fits(replacement, false), 'a repair would overwrite intact batches')
+    const { bytes, offset, endOffset } = replacement
+    const { integrity } = this.#log
+    const { options, flusher } = integrity.parts
+    const segment = this.#range.segment!
+    const position = offset === this.offset ? this.#start.position : this.#end.position - bytes.length
+    writeFully(options.disk, segment.file, segment.logPath, bytes, position)
+    flusher.markSegment(segment)
+    integrity.forget(this.#range)
+    if (offset === this.offset) this.#start = { position: position + bytes.length, offset: endOffset }
+    else this.#end = { position, offset }
+  }
+
+  /**
+   * The range as one batch, with the header fields outside its CRC set to what the log knows. This needs no other copy.
+   * @returns null if more than those fields is corrupt. @throws DiskError
+   */
+  restamped(): Replacement | null {
+    const { options, epochs } = this.#log.integrity.parts
+    const { file } = this.#range.segment!
+    const { position, offset } = this.#start
+    const size = Math.min(this.#end.position, options.disk.size(file)) - position
+    if (size < RECORD_BATCH_HEADER_BYTES || size > RESTAMPED_BYTES_MAX) return null
+    const bytes = Buffer.alloc(size)
+    readFully(skippingBadBlocks(options.disk), file, bytes, position)
+    const batch = new RecordBatchView(bytes)
+    batch.stampBaseOffset(offset)
+    const epoch = epochs.epochAt(batch.lastOffset)
+    if (epoch >= 0) batch.stampLeaderEpoch(epoch)
+    bytes.writeInt32BE(size - LOG_OVERHEAD, LENGTH_POSITION)
+    bytes[MAGIC_POSITION] = 2
+    return replacementIn(bytes, offset, this.endOffset, epochs)
+  }
+}

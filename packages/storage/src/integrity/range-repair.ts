@@ -1,0 +1,144 @@
+/**
+ * One attempt to repair one corrupt range from other copies of the log. Each part of the range may come from another copy.
+ *
+ * Must not know: what the copies are, when to try again.
+ * Invariant: it removes no intact batch.
+ */
+import type { Offset } from '@millrace/base'
+import { diskErrorOf, settled } from '../files/disk-step.ts'
+import { isOutOfSpace } from '../files/out-of-space.ts'
+import type { Log } from '../log/log.ts'
+import type { CorruptRange } from './log-integrity.ts'
+import { LogChangedError, type LogScanner } from './log-scanner.ts'
+import { RangePatch } from './range-patch.ts'
+import {
+  cleanedBelow,
+  type CompactionProgress,
+  type Replacement,
+  replacementIn,
+} from './replacement-batches.ts'
+import { SegmentRewrite } from './segment-rewrite.ts'
+
+/** Unverified batches from another copy of the log. */
+export interface CopiedBatches extends CompactionProgress {
+  readonly records: Buffer
+}
+
+export interface RangeRepairOptions {
+  readonly log: Log
+  readonly scanner: LogScanner
+  readonly range: CorruptRange
+  /** The range's end. If that is unknown, the offset up to which batches are taken. */
+  readonly endOffset: Offset
+  /** Whether a header may be restored without another copy. With replicas, a wrong epoch may instead mark a batch that was truncated. */
+  readonly mayRestamp: boolean
+  /** Asks one copy after the other for these offsets. */
+  read(offset: Offset, endOffset: Offset): AsyncIterable<CopiedBatches>
+  onCopied(bytes: number): void
+}
+
+export type RangeRepairResult =
+  /** The range, or a part of it, was repaired in place. */
+  | { readonly kind: 'patched' }
+  /** A new file is ready. The log must be closed for `swap`, and recovered afterwards. */
+  | { readonly kind: 'rewritten'; swap(): Promise<void> }
+  /** `no-copy`: no copy has the first missing batch. `unfit`: one has, but it can't be combined with this log. */
+  | { readonly kind: 'no-copy' | 'unfit' }
+
+export class RangeRepair {
+  readonly #options: RangeRepairOptions
+  readonly #check: () => void
+  /** Whether the last search has met the first batch that it wanted. */
+  #hasSeenCopy = false
+
+  /** @throws LogChangedError */
+  constructor(options: RangeRepairOptions) {
+    this.#options = options
+    this.#check = options.scanner.guard(options.range.segment)
+  }
+
+  /** @throws DiskError, LogChangedError */
+  async run(): Promise<RangeRepairResult> {
+    const { log, range } = this.#options
+    const isFileRejected = range.endPosition === Infinity && log.corruption === null
+    const outcome = range.segment === null || isFileRejected ? 'unwritable' : await this.#patch()
+    if (outcome === 'patched') return { kind: 'patched' }
+    if (outcome === 'unwritable' || (this.#hasSeenCopy && log.compaction.isCompacted)) return this.#rewrite()
+    return this.#failure
+  }
+
+  get #failure(): RangeRepairResult {
+    return { kind: this.#hasSeenCopy ? 'unfit' : 'no-copy' }
+  }
+
+  async #patch(): Promise<'patched' | 'unwritable' | 'unchanged'> {
+    const { log, scanner, range, endOffset, mayRestamp } = this.#options
+    const patch = new RangePatch(log, range)
+    const fits = (batches: Replacement, copy: CompactionProgress): boolean =>
+      patch.fits(batches, log.compaction.isCompacted || cleanedBelow(copy) > batches.offset)
+    while (patch.offset < Math.min(patch.endOffset, endOffset)) {
+      const found = await this.#find(patch.offset, Math.min(patch.endOffset, endOffset) as Offset, fits)
+      const batches = found?.batches ?? (mayRestamp ? patch.restamped() : null)
+      if (batches === null || !patch.fits(batches, false)) break
+      this.#check()
+      const error = diskErrorOf(() => patch.write(batches))
+      if (error !== null && isOutOfSpace(error)) throw error
+      if (error !== null) return 'unwritable'
+      await settled((done) => log.flush(done))
+      this.#check()
+    }
+    if (patch.offset === range.offset) return patch.endOffset === range.endOffset ? 'unchanged' : 'patched'
+    // The write has no effect on a bad block that the disk can't remap, or on a file that was replaced while it was open.
+    const reread = await scanner.step(range.offset, { bypassesCache: true })
+    return reread.range?.offset === range.offset ? 'unwritable' : 'patched'
+  }
+
+  async #rewrite(): Promise<RangeRepairResult> {
+    const { log, scanner, range, endOffset } = this.#options
+    const { segments, appender } = log.integrity.parts
+    if (log.corruption === null && range.segment === segments.active) {
+      appender.roll()
+      log.integrity.forget(range)
+      throw new LogChangedError(`${range.path} was closed for its repair`)
+    }
+    log.compaction.abandon()
+    if (log.compaction.isRunning) throw new LogChangedError(`${log.directory} is being compacted`)
+    const rewrite = new SegmentRewrite(log, scanner, range)
+    try {
+      while (rewrite.offset < endOffset) {
+        const found = await this.#find(rewrite.offset, endOffset, (batches, copy) =>
+          rewrite.fits(batches, copy),
+        )
+        if (found === null) break
+        await rewrite.write(found.batches, found.copy)
+      }
+      const isWhole =
+        range.endOffset === Infinity
+          ? !this.#hasSeenCopy || rewrite.offset >= endOffset
+          : rewrite.offset >= endOffset
+      if (rewrite.offset === range.offset || !isWhole) return this.#failure
+      return (await rewrite.finish()) ? { kind: 'rewritten', swap: () => rewrite.swap() } : { kind: 'unfit' }
+    } finally {
+      rewrite.discard()
+    }
+  }
+
+  async #find(
+    offset: Offset,
+    endOffset: Offset,
+    fits: (batches: Replacement, copy: CompactionProgress) => boolean,
+  ): Promise<{ readonly batches: Replacement; readonly copy: CompactionProgress } | null> {
+    const { log, range, read, onCopied } = this.#options
+    this.#hasSeenCopy = false
+    for await (const copy of read(offset, endOffset)) {
+      this.#check()
+      onCopied(copy.records.length)
+      const limit = range.endOffset === Infinity ? range.endOffset : endOffset
+      const batches = replacementIn(copy.records, offset, limit, log.integrity.parts.epochs)
+      this.#hasSeenCopy ||= batches?.offset === offset
+      if (batches !== null && fits(batches, copy)) return { batches, copy }
+    }
+    this.#check()
+    return null
+  }
+}

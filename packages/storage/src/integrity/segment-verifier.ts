@@ -1,0 +1,180 @@
+/**
+ * Verifies the batches of one segment file, and finds where intact batches resume after corrupt bytes.
+ *
+ * A batch's CRC leaves out its base offset, length, leader epoch and magic byte. So a batch is intact only if it also
+ * continues the previous batch's offsets, and has the epoch that the leader epoch cache gives for its offset.
+ *
+ * Must not know: open logs, other replicas. It only reads.
+ */
+import { BufferPool } from '@millrace/base'
+import type { Disk, FileId, Offset } from '@millrace/base'
+import { RECORD_BATCH_HEADER_BYTES, RecordBatchView } from '@millrace/record'
+import { diskErrorOf } from '../files/disk-step.ts'
+import type { LeaderEpochCache } from '../files/leader-epoch-cache.ts'
+import { readFully } from '../files/transfer.ts'
+import { headerProblem, scanBatches } from '../segment/batch-scan.ts'
+import type { OffsetIndex } from '../segment/offset-index.ts'
+
+/** Where a batch begins, or where a segment ends. */
+export interface BatchBoundary {
+  readonly position: number
+  readonly offset: Offset
+}
+
+export interface VerifiedFile {
+  readonly disk: Pick<Disk, 'pread'>
+  readonly file: FileId
+  readonly epochs: Pick<LeaderEpochCache, 'epochAt'>
+  readonly baseOffset: Offset
+  /** Where the batches must end. The offset is Infinity if it is unknown. */
+  readonly end: BatchBoundary
+}
+
+export interface VerifyLimits {
+  /** Of the batches that end below this offset, only the headers are verified. Default 0. */
+  readonly offset?: number
+  readonly endOffset?: number
+  /** Counted from the batch at `offset`, which is verified whatever its size. */
+  readonly maxBytes: number
+  /** Gets each intact batch from `offset` on. The view is valid only during the call. */
+  readonly visit?: ((batch: RecordBatchView, position: number) => void) | undefined
+}
+
+export interface Verified {
+  /** Position of the batch that holds the wanted offset. */
+  readonly position: number
+  /** The batches before this boundary are intact. */
+  readonly end: BatchBoundary
+  /** What is wrong at `end`; null if a limit or the segment's end was reached. */
+  readonly problem: string | null
+}
+
+/** A read of this size stays in the processor's cache until its checksums are computed. */
+const WINDOW_BYTES = 256 * 1024
+const BLOCK_BYTES = 4096
+const MAGIC_POSITION = 16
+/** Fills unreadable blocks. Zeros might be their true content, which would hide the error. */
+const UNREADABLE = 0xa5
+
+const pool = new BufferPool({ maxPooledBytes: 4 * 2 ** 20 })
+const header = new RecordBatchView(Buffer.alloc(RECORD_BATCH_HEADER_BYTES))
+
+/** Turns the blocks that fail with EIO into corrupt bytes, so that the blocks around them can still be read. */
+export function skippingBadBlocks(disk: Disk): Pick<Disk, 'pread'> {
+  const pread = (file: FileId, into: Uint8Array, position: number): number => {
+    let bytes = 0
+    const error = diskErrorOf(() => (bytes = disk.pread(file, into, position)))
+    if (error === null) return bytes
+    if (error.code !== 'EIO') throw error
+    const restOfBlock = BLOCK_BYTES - (position % BLOCK_BYTES)
+    if (into.length <= restOfBlock) return into.fill(UNREADABLE).length
+    return pread(file, into.subarray(0, restOfBlock), position)
+  }
+  return { pread }
+}
+
+/** @throws DiskError */
+export function verifyBatches(source: VerifiedFile, from: BatchBoundary, limits: VerifyLimits): Verified {
+  const { disk, file, end } = source
+  const { offset = 0, endOffset = Infinity, maxBytes, visit } = limits
+  let first = from.position
+  let next = from.offset
+  const stopsBefore = ({ sizeInBytes }: RecordBatchView, position: number): boolean =>
+    next >= endOffset || (position > first && position + sizeInBytes - first > maxBytes)
+  const windowBytes = Math.min(WINDOW_BYTES, maxBytes + 2 * BLOCK_BYTES)
+  const options = { disk, file, pool, from: from.position, to: end.position, verifyFrom: offset }
+  const scan = scanBatches({ ...options, windowBytes, stopsBefore }, (batch, position) => {
+    const problem = placeProblem(source, batch, next)
+    if (problem !== null) return problem
+    next = (batch.lastOffset + 1) as Offset
+    if (next <= offset) first = position + batch.sizeInBytes
+    else visit?.(batch, position)
+    return null
+  })
+  const isShort = scan.end >= end.position && next < end.offset && end.offset < Infinity
+  const problem = scan.problem ?? (isShort ? `offsets ${next} to ${end.offset - 1} are missing` : null)
+  return { position: first, end: { position: scan.end, offset: next }, problem }
+}
+
+/** Checks the header fields that the CRC leaves out. @returns the problem, or null */
+export function placeProblem(
+  { epochs, end }: Pick<VerifiedFile, 'epochs' | 'end'>,
+  { baseOffset, lastOffset, partitionLeaderEpoch }: RecordBatchView,
+  expected: Offset,
+): string | null {
+  if (baseOffset !== expected) return `offset ${baseOffset} instead of ${expected}`
+  if (lastOffset >= end.offset) return `offset ${lastOffset} in a segment that ends at ${end.offset}`
+  const epoch = epochs.epochAt(lastOffset)
+  if (epoch < 0 || epoch === partitionLeaderEpoch) return null
+  return `leader epoch ${partitionLeaderEpoch} instead of ${epoch} at offset ${baseOffset}`
+}
+
+/** A boundary at or before `offset` on which the index and the file agree, or else the segment's start. */
+export function indexedBoundary(source: VerifiedFile, index: OffsetIndex, offset: Offset): BatchBoundary {
+  let found: BatchBoundary = { position: 0, offset: source.baseOffset }
+  // An index is only a hint. If it can't be read, the scrubber has it rebuilt.
+  diskErrorOf(() => {
+    for (let wanted: number = offset, step = 1; wanted >= source.baseOffset; step *= 2) {
+      const entry = index.floor(wanted as Offset)
+      if (entry === null) return
+      if (readHeader(source, entry.position)?.lastOffset === entry.offset) {
+        found = { position: entry.position, offset: header.baseOffset }
+        return
+      }
+      wanted = Math.min(wanted, entry.offset) - step
+    }
+  })
+  return found
+}
+
+/**
+ * Where the corrupt batch ends if its length is right; otherwise null. Try this before a search, which could take a batch
+ * inside a record's value for a real one. @throws DiskError
+ */
+export function boundaryAfter(source: VerifiedFile, corrupt: BatchBoundary): BatchBoundary | null {
+  const size = readHeader(source, corrupt.position, false)?.sizeInBytes ?? 0
+  if (size < RECORD_BATCH_HEADER_BYTES) return null
+  const position = corrupt.position + size
+  return position === source.end.position ? source.end : intactAt(source, position, corrupt.offset)
+}
+
+/** The first intact batch after offset `after` that begins within these bytes; null if there is none. @throws DiskError */
+export function searchBoundary(
+  source: VerifiedFile,
+  position: number,
+  length: number,
+  after: Offset,
+): BatchBoundary | null {
+  const buffer = Buffer.allocUnsafe(length + RECORD_BATCH_HEADER_BYTES)
+  const bytes = buffer.subarray(0, readFully(source.disk, source.file, buffer, position))
+  const view = new RecordBatchView(bytes)
+  for (let at = 0; at < length && at + RECORD_BATCH_HEADER_BYTES <= bytes.length; at++) {
+    if (bytes[at + MAGIC_POSITION] !== 2 || !mayFollow(source, view.at(bytes, at), after)) continue
+    const boundary = intactAt(source, position + at, after)
+    if (boundary !== null) return boundary
+  }
+  return null
+}
+
+function mayFollow(source: VerifiedFile, batch: RecordBatchView, after: Offset): boolean {
+  const { baseOffset } = batch
+  const isInSegment = baseOffset > after && baseOffset - source.baseOffset < 2 ** 31
+  return isInSegment && headerProblem(batch) === null && placeProblem(source, batch, baseOffset) === null
+}
+
+function intactAt(source: VerifiedFile, position: number, after: Offset): BatchBoundary | null {
+  if (readHeader(source, position) === null || !mayFollow(source, header, after)) return null
+  const boundary = { position, offset: header.baseOffset }
+  const { end } = verifyBatches(source, boundary, { maxBytes: 0 })
+  // No earlier batch confirms this one's base offset, so the next one must not contradict it.
+  const nextOffset = readHeader(source, end.position)?.baseOffset ?? end.offset
+  return end.position > position && nextOffset === end.offset ? boundary : null
+}
+
+/** @returns a view that is valid until the next call; null if there is no header */
+function readHeader(source: VerifiedFile, position: number, mustBeValid = true): RecordBatchView | null {
+  const { bytes } = header
+  if (position < 0 || position + bytes.length > source.end.position) return null
+  if (readFully(source.disk, source.file, bytes, position) < bytes.length) return null
+  return mustBeValid && headerProblem(header) !== null ? null : header
+}
