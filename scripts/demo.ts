@@ -1,12 +1,14 @@
 /**
  * The demo: real records through a real cluster, three controllers and three brokers, while a leader and the active
- * controller are killed. Exits with 1 when anything is lost, doubled or out of order, or when replicas differ.
+ * controller are killed and a segment is corrupted. Exits with 1 when anything is lost, doubled or out of order, or when
+ * replicas differ.
  */
 import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { AckTimes } from './demo/ack-times.ts'
+import { corruptAndRepair } from './demo/corruption.ts'
 import { DevCluster } from './demo/dev-cluster.ts'
 import { differences, contentHash, type Flight, FlightCollector, loadFlights } from './demo/flights.ts'
 import { shareInGroup } from './demo/group.ts'
@@ -55,6 +57,7 @@ async function main(): Promise<number> {
     const inSyncMs = performance.now()
     await allInSync(admin)
     step('killed nodes are back', `every replica in sync again, ${seconds(inSyncMs)} after the last read`)
+    await corruptAndRepair(admin, brokers[0]!, flightsTopic.name)
     await admin.createTopics([{ name: probeTopic.name, partitions: 1, ...REPLICATION }])
     const latency = await measureLatency(bootstrap)
     const exitCode = await cluster.stop()

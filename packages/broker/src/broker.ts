@@ -7,6 +7,7 @@ import type { BrokerConnections } from './connections.ts'
 import { PooledJobs } from './node/pooled-jobs.ts'
 import type { ShardMetrics } from './shard/shard-metrics.ts'
 import type { BrokerHealth } from './supervisor/health-monitor.ts'
+import type { ScrubResult, ScrubStep, StorageReport } from './shard/storage-report.ts'
 import type { ShardLauncher } from './supervisor/shard-launcher.ts'
 import { Supervisor } from './supervisor/supervisor.ts'
 import type { RegistryAnswer } from '@millrace/registry'
@@ -25,6 +26,10 @@ export interface Broker {
   transitionClients(): Promise<readonly TransitionClient[]>
   /** Asks this broker without a connection, which a single secured node may be unable to open. Null unless it serves. */
   listOffsets(request: RequestOf<'ListOffsets'>): Promise<ResponseInputOf<'ListOffsets'> | null>
+  /** Checks about 1 MiB of a log. Null if the log is not open. */
+  scrubLog(step: ScrubStep): Promise<ScrubResult | null>
+  /** One report for each serving shard. */
+  storageReports(): Promise<readonly StorageReport[]>
   /** Calls the schema registry. Null before the broker has begun to start. */
   callRegistry(call: BrokerRegistryCall): Promise<RegistryAnswer | null>
   /**
@@ -61,6 +66,12 @@ export function createBroker(env: Env, config: BrokerConfig, connections: Broker
     },
     async listOffsets(request) {
       return supervisor === null ? null : await supervisor.listOffsets(request)
+    },
+    async scrubLog(step) {
+      return (await supervisor?.scrubLog(step)) ?? null
+    },
+    async storageReports() {
+      return (await supervisor?.storageReports()) ?? []
     },
     async callRegistry(call) {
       return supervisor === null ? null : await supervisor.registry.call(call)

@@ -1,7 +1,7 @@
 /** What the hosting process gives a broker, besides its configuration. */
 import type { DialNode } from '@millrace/net'
 import type { FlushMonitor, LogDirectory, SpaceWatch } from '@millrace/storage'
-import type { NodeSecurityReport } from '@millrace/protocol'
+import type { NodeSecurityReport, RequestOf, ResponseInputOf } from '@millrace/protocol'
 import type { ControllerChannel } from './controller-channel.ts'
 import type { BrokerIdentity } from './lifecycle/broker-lifecycle.ts'
 import type { MetadataPublisher } from './metadata-publisher.ts'
@@ -23,6 +23,8 @@ export interface BrokerConnections {
   /** Measures the syncs of the main thread. If it is left out, only those of worker threads count. */
   readonly flushes?: Pick<FlushMonitor, 'sample' | 'maybeProbe'>
   readonly identity: BrokerIdentity
+  /** Passes a request to the node's scrubber. */
+  readonly scrub?: ((request: RequestOf<'Scrub'>) => Promise<ResponseInputOf<'Scrub'>>) | undefined
   /** Reports on the whole node, for DescribeCluster. */
   readonly describeSecurity?: (() => Promise<NodeSecurityReport>) | undefined
 }

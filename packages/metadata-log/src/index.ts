@@ -1,7 +1,7 @@
 export { MetadataLogError } from './metadata-log-error.ts'
 export { MetadataQuorum } from './metadata-quorum.ts'
 export type * from './metadata-quorum-options.ts'
-export { METADATA_FOLDER } from './metadata-topic.ts'
+export { METADATA_FOLDER, METADATA_TOPIC } from './metadata-topic.ts'
 export type { MetadataUpdate } from './metadata-update.ts'
 export { NotControllerError } from './not-controller-error.ts'
 export { foundingOf, isSameFounding, SecondFoundingError } from './peers/founding-guard.ts'

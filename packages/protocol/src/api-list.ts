@@ -64,6 +64,7 @@ import { removeRaftVoter } from './api/remove-raft-voter.ts'
 import { saslAuthenticate } from './api/sasl-authenticate.ts'
 import { saslHandshake } from './api/sasl-handshake.ts'
 import { schemaRegistry } from './api/schema-registry.ts'
+import { scrub } from './api/scrub.ts'
 import { syncGroup } from './api/sync-group.ts'
 import { txnOffsetCommit } from './api/txn-offset-commit.ts'
 import { unregisterBroker } from './api/unregister-broker.ts'
@@ -211,4 +212,5 @@ export const apis = {
   CutBackup: cutBackup,
   AlterRemoteState: alterRemoteState,
   ReadReplica: readReplica,
+  Scrub: scrub,
 } as const

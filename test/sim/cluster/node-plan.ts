@@ -117,6 +117,8 @@ function common(shape: ClusterShape): NodePlan['settings'] {
     ...(shape.retentionCheckMs !== undefined && {
       'log.retention.check.interval.ms': String(shape.retentionCheckMs),
     }),
+    'log.scrub.enable': String(shape.scrubMs !== undefined),
+    ...(shape.scrubMs !== undefined && { 'log.scrub.interval.ms': String(shape.scrubMs) }),
     ...(shape.journalBytes !== undefined && { 'log.flush.journal.bytes': String(shape.journalBytes) }),
     ...(shape.lingerMs !== undefined && { 'replica.linger.ms': String(shape.lingerMs) }),
     ...(shape.sendfileBytes !== undefined && { 'sendfile.min.bytes': String(shape.sendfileBytes) }),

@@ -50,6 +50,8 @@ export interface SwarmConfig {
   readonly retentionMs?: number
   /** `log.retention.check.interval.ms`; default: the broker's own. */
   readonly retentionCheckMs?: number
+  /** `log.scrub.interval.ms`; default: nodes scrub only on request. */
+  readonly scrubMs?: number
   /** `log.cleaner.backoff.ms`; default: the broker's own. */
   readonly cleanerMs?: number
   /** `sendfile.min.bytes`; default: the broker's own, which few simulated answers reach. */

@@ -41,6 +41,7 @@ import { offsetForLeaderEpochHandler } from './offset-for-leader-epoch.ts'
 import { produceHandler } from './produce.ts'
 import { readReplicaHandler } from './read-replica.ts'
 import { schemaRegistryHandler } from './schema-registry.ts'
+import { scrubHandler } from './scrub.ts'
 import { transactionHandlers } from './transaction-handlers.ts'
 import { unlessStale } from './unless-stale.ts'
 import { writeTxnMarkersHandler } from './write-txn-markers.ts'
@@ -56,6 +57,7 @@ export type HandlerDependencies = Parameters<typeof produceHandler>[0] &
   Parameters<typeof describeConfigsHandler>[0] &
   Parameters<typeof describeLogDirsHandler>[0] &
   Parameters<typeof schemaRegistryHandler>[0] &
+  Parameters<typeof scrubHandler>[0] &
   Parameters<typeof initProducerIdHandler>[0] & {
     /** The whole configuration, so that a handler can read any key. */
     readonly config: ShardConfig
@@ -93,6 +95,7 @@ export function localHandlers(dependencies: HandlerDependencies): LocalHandlers 
     DescribeCluster: unlessStale(dependencies, describeClusterHandler(dependencies)),
     AlterReplicaLogDirs: alterReplicaLogDirsHandler(dependencies),
     SchemaRegistry: schemaRegistryHandler(dependencies),
+    Scrub: scrubHandler(dependencies),
     ...dependencies.backupHandlers,
     DescribeLogDirs: describeLogDirsHandler(dependencies),
     DescribeTopicPartitions: unlessStale(dependencies, describeTopicPartitionsHandler(dependencies)),

@@ -25,6 +25,7 @@ import type { TopicPartition } from '@millrace/storage'
 import type { ClusterTime } from '../clock/time-estimate.ts'
 import type { DirtyLog, LeaderLoss, PartitionCheckpoint, SupervisorCalls } from '../shard/shard-control.ts'
 import type { ShardMetrics } from '../shard/shard-metrics.ts'
+import type { ScrubResult, ScrubStep, StorageReport } from '../shard/storage-report.ts'
 import { Calls, PortClosedError, RemoteError } from '../thread/calls.ts'
 import type { LaunchedShard } from '../supervisor/shard-launcher.ts'
 import type { PooledJobs } from './pooled-jobs.ts'
@@ -70,6 +71,7 @@ export class ShardThread implements LaunchedShard {
       allocateProducerIds: (request) => supervisor.allocateProducerIds(request),
       alterRemoteState: (request) => supervisor.alterRemoteState(request),
       describeConfigs: (request) => supervisor.describeConfigs(request),
+      scrub: (request) => supervisor.scrub(request),
       describeSecurity: () => supervisor.describeSecurity(),
       callRegistry: (call) => supervisor.callRegistry(call),
       schemaIds: (subject) => supervisor.schemaIds(subject),
@@ -163,6 +165,14 @@ export class ShardThread implements LaunchedShard {
 
   applyRetention(): Promise<void> {
     return this.#calls.call('applyRetention', undefined)
+  }
+
+  scrubLog(step: ScrubStep): Promise<ScrubResult | null> {
+    return this.#calls.call('scrubLog', step)
+  }
+
+  storageReport(): Promise<StorageReport> {
+    return this.#calls.call('storageReport', undefined)
   }
 
   dirtiestLog(): Promise<DirtyLog | null> {

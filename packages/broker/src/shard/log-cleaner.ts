@@ -101,6 +101,11 @@ export class LogCleaner {
     return { dirtyBytes, cleanedAt, fault: this.#faultOf(partition) }
   }
 
+  isUncleanable(partition: Partition): boolean {
+    const fault = this.stateOf(partition)?.fault ?? null
+    return fault !== null && fault !== KEY_MAP_FULL
+  }
+
   /** Also reports a damaged or failed log, for which compaction is never attempted. */
   #faultOf(partition: Partition): string | null {
     const { failure, integrity } = partition.log

@@ -12,6 +12,7 @@ import type { NodeSecurityReport, RequestOf, ResponseInputOf } from '@millrace/p
 import type { FlushSample, JournalFile, PartitionOffsets, TopicPartition } from '@millrace/storage'
 import type { AnnouncedPorts, BrokerStanding, ClusterView } from '../view/cluster-view.ts'
 import type { ShardMetrics } from './shard-metrics.ts'
+import type { ScrubResult, ScrubStep, StorageReport } from './storage-report.ts'
 import type { RegistryAnswer } from '@millrace/registry'
 import type {
   AppendOutcome,
@@ -161,6 +162,9 @@ export interface ShardControl {
   dirtiestLog(): Promise<DirtyLog | null>
   /** Resolves when the compaction is done, which may take minutes. */
   cleanLog(partition: TopicPartition): Promise<void>
+  /** Checks about 1 MiB of a log. Null if the log is not open. */
+  scrubLog(step: ScrubStep): Promise<ScrubResult | null>
+  storageReport(): Promise<StorageReport>
   /** Takes no more requests, answers those in flight, closes all connections. */
   drain(): Promise<void>
   /** Flushes and closes all logs. No shard may still forward requests to this one. */
@@ -182,6 +186,7 @@ export interface SupervisorCalls {
   describeConfigs(request: RequestOf<'DescribeConfigs'>): Promise<ResponseInputOf<'DescribeConfigs'>>
   /** Null if the broker is not part of a node that makes such reports. */
   describeSecurity(): Promise<NodeSecurityReport | null>
+  scrub(request: RequestOf<'Scrub'>): Promise<ResponseInputOf<'Scrub'>>
   callRegistry(call: BrokerRegistryCall): Promise<RegistryAnswer>
   /** Includes every schema that was acknowledged before this call. Null if the registry can't be read now. */
   schemaIds(subject: string): Promise<SubjectIds | null>

@@ -163,6 +163,7 @@ export class ShardRequests {
       transactions: this.coordinators.transactions,
       isDraining: () => this.#context.isDraining,
       describeConfigs: (request) => supervisor.describeConfigs(request),
+      scrub: (request) => supervisor.scrub(request),
       describeSecurity: () => supervisor.describeSecurity(),
       callRegistry: (call) => supervisor.callRegistry(call),
     })

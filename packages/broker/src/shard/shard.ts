@@ -36,6 +36,7 @@ import { ShardContext } from './shard-context.ts'
 import { ShardReplication } from './shard-replication.ts'
 import { ShardRequests } from './shard-requests.ts'
 import { ShardStorage } from './shard-storage.ts'
+import { scrubLog, type ScrubResult, type ScrubStep, type StorageReport } from './storage-report.ts'
 import type {
   AppendOutcome,
   SchemasAppend,
@@ -224,6 +225,22 @@ export class Shard implements ShardControl {
 
   cleanLog(partition: TopicPartition): Promise<void> {
     return this.#storage.cleaner.clean(partition)
+  }
+
+  scrubLog(step: ScrubStep): Promise<ScrubResult | null> {
+    return scrubLog(this.#context.topics, step)
+  }
+
+  async storageReport(): Promise<StorageReport> {
+    const { host, cleaner, repairCounts } = this.#storage
+    const partitions = [...host.partitions()]
+    return {
+      repairs: { ...repairCounts },
+      ranges: partitions.flatMap(({ topic, index, repair }) =>
+        repair.ranges().map((range) => ({ ...range, topic, partition: index })),
+      ),
+      uncleanablePartitions: partitions.filter((partition) => cleaner.isUncleanable(partition)).length,
+    }
   }
 
   connectPeer(shard: number, port: Port): void {

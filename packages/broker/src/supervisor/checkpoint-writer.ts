@@ -21,6 +21,7 @@ export class CheckpointWriter implements Omit<
   | 'allocateProducerIds'
   | 'describeConfigs'
   | 'describeSecurity'
+  | 'scrub'
   | 'callRegistry'
   | 'schemaIds'
   | 'lostFollowers'

@@ -40,6 +40,10 @@ export class ShardMap {
     )
   }
 
+  shardOf(topicId: Uuid, partition: number): number | undefined {
+    return this.#topics.get(topicId)?.shards.get(partition)
+  }
+
   /** @returns the placements that are new since the last image */
   update(image: MetadataImage): Placement[] {
     for (const topicId of this.#topics.keys()) {

@@ -11,6 +11,7 @@ import type { Endpoint, Env, JobRunner, Uuid } from '@millrace/base'
 import { describeConfigs, imageRecords } from '@millrace/metadata'
 import type { TransitionClient } from '@millrace/net'
 import type { MetadataImage, MetadataRecord } from '@millrace/metadata'
+import { ErrorCode } from '@millrace/protocol'
 import type { RequestOf, ResponseInputOf } from '@millrace/protocol'
 import { LeftJournals } from '@millrace/storage'
 import type { LogDirectory } from '@millrace/storage'
@@ -35,6 +36,7 @@ import type {
   SupervisorCalls,
 } from '../shard/shard-control.ts'
 import type { ShardMetrics } from '../shard/shard-metrics.ts'
+import type { ScrubResult, ScrubStep, StorageReport } from '../shard/storage-report.ts'
 import type { BrokerStanding } from '../view/cluster-view.ts'
 import { CheckpointWriter } from './checkpoint-writer.ts'
 import { HealthMonitor } from './health-monitor.ts'
@@ -147,6 +149,8 @@ export class Supervisor {
         this.#controller.askOnce('AllocateProducerIds', request, ALLOCATE_PRODUCER_IDS_VERSION),
       alterRemoteState: (request) => this.#controller.askOnce('AlterRemoteState', request, 0),
       describeConfigs: (request) => this.#describeConfigs(request),
+      scrub: async (request) =>
+        (await options.scrub?.(request)) ?? { errorCode: ErrorCode.UNSUPPORTED_VERSION },
       describeSecurity: async () => (await options.describeSecurity?.()) ?? null,
       lostFollowers: async () => {
         if (this.#standing === 'session-over') this.#stand('replaced')
@@ -196,6 +200,17 @@ export class Supervisor {
       ),
     )
     return lists.flatMap((list) => list ?? [])
+  }
+
+  async scrubLog(step: ScrubStep): Promise<ScrubResult | null> {
+    const slot = this.#slots[this.#map.shardOf(step.topicId, step.partition) ?? -1]
+    return slot?.isServing === true ? await slot.askAside((shard) => shard.scrubLog(step)) : null
+  }
+
+  async storageReports(): Promise<StorageReport[]> {
+    const serving = this.#slots.filter(({ isServing }) => isServing)
+    const reports = await Promise.all(serving.map((slot) => slot.askAside((shard) => shard.storageReport())))
+    return reports.filter((report) => report !== null)
   }
 
   /** Metrics of the shards that answer, by shard number. */

@@ -31,6 +31,10 @@ export const CLI_ERROR_CODES = {
     'Run `millrace cluster rebalance --cancel`.',
   ],
   CONFIRMATION_REQUIRED: ['An unclean election loses records.', 'Add `--yes` to accept that.'],
+  CORRUPTION_UNREPAIRED: [
+    'A scrub has ended, and some corruption is not repaired.',
+    '`millrace scrub status` lists the ranges and the remedy.',
+  ],
   DAMAGED: ['The check has found damaged files.', 'Look into a segment with `millrace log dump`.'],
   DATA_FOLDER_GONE: ['The folder of `millrace dev` was removed while it ran.', 'Start a new cluster.'],
   DEFECT: ['Millrace has a bug.', 'Report it, with the stack that `MILLRACE_DEBUG=1` prints.'],
@@ -95,6 +99,10 @@ export const CLI_ERROR_CODES = {
     'Follow the hint, and repeat the command.',
   ],
   SCHEMA_NOT_FOUND: ['There is no such subject, version or id.', 'See `millrace schema list --deleted`.'],
+  SCRUB_INCOMPLETE: [
+    'A node did not respond, or could not read a log.',
+    'Fix the cause that the output names, and repeat the command.',
+  ],
   SECRETS_UNWRITABLE: ["The generated secrets can't be stored.", 'Choose a folder that you may write to.'],
   TOO_FEW_BROKERS: ['A topic has more replicas than there would be brokers left.', 'Add a broker first.'],
   UNKNOWN_ENDPOINT: ["The quorum does not know the new voter's address.", 'Name it, as the hint shows.'],

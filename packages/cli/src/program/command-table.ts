@@ -97,6 +97,19 @@ export const commandTable: readonly (CommandEntry | CommandGroup | CommandFamily
     ],
   },
   {
+    name: 'scrub',
+    summary: "check the nodes' logs for corruption, and repair it",
+    examples: ['millrace scrub status', 'millrace scrub start --wait'],
+    commands: [
+      { name: 'start', summary: 'check the logs now', load: () => import('../commands/scrub-start.ts') },
+      {
+        name: 'status',
+        summary: 'show the progress, and the corruption found and repaired',
+        load: () => import('../commands/scrub-status.ts'),
+      },
+    ],
+  },
+  {
     name: 'backup',
     summary: 'make, list and check the backups in a bucket',
     examples: ['millrace backup status', 'millrace backup now'],

@@ -47,6 +47,7 @@ import { alterClientQuotas, describeClientQuotas } from './quota-operations.ts'
 import type { ClientQuotas, QuotaAlteration, QuotaEntity } from './quota-operations.ts'
 import { listPartitionReassignments, alterPartitionReassignments } from './reassignment-operations.ts'
 import type { OngoingReassignment, PartitionReassignment } from './reassignment-operations.ts'
+import { DESCRIBE_SCRUB, requestScrub, type ScrubDescription } from './scrub-operations.ts'
 import { createPartitions, createTopics, deleteTopics, listTopics } from './topic-operations.ts'
 import type { CreatedTopic, NewPartitions, NewTopic, TopicListing } from './topic-operations.ts'
 import { deleteScramUsers, describeScramUsers, setScramUsers } from './user-operations.ts'
@@ -435,6 +436,24 @@ export class Admin {
       options.validateOnly ?? false,
       this.#cluster.scope(options),
     )
+  }
+
+  /**
+   * Makes all nodes, or one, check their logs or one topic for corruption. It does not wait for the result.
+   * @throws MillraceError UNKNOWN_TOPIC_OR_PARTITION; UNSUPPORTED_VERSION with Kafka's brokers
+   */
+  startScrub(
+    options: CallOptions & { readonly nodeId?: number | undefined; readonly topic?: string | undefined } = {},
+  ): Promise<ScrubDescription> {
+    const action = { start: true, topic: options.topic ?? null }
+    return requestScrub(this.#cluster, action, options.nodeId, this.#cluster.scope(options))
+  }
+
+  /** The scrubber's progress and the corruption found, for all brokers and controllers or for one. */
+  describeScrub(
+    options: CallOptions & { readonly nodeId?: number | undefined } = {},
+  ): Promise<ScrubDescription> {
+    return requestScrub(this.#cluster, DESCRIBE_SCRUB, options.nodeId, this.#cluster.scope(options))
   }
 
   /** The metadata quorum as its leader sees it. Waits while the controllers elect a leader. */

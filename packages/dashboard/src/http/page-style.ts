@@ -157,15 +157,15 @@ i.leads { background: var(--accent); }
 i.holds { background: color-mix(in srgb, var(--accent) 26%, var(--card)); }
 i.lags { border-color: var(--warning); border-style: dashed; }
 .squares i.none { background: var(--sunk); opacity: 0.6; }
-.security .scroll { max-height: 340px; overflow-y: auto; }
+:is(.security, .node-health) .scroll { max-height: 340px; overflow-y: auto; }
 .security :is(.scroll, .note) + * { margin-top: 12px; }
-.security table { width: 100%; font-size: 13px; }
-.security caption { padding: 10px 10px 2px; text-align: left; font-weight: 600; }
-.security :is(th, td) { padding: 6px 10px; text-align: left; vertical-align: top; white-space: nowrap; }
-.security th { color: var(--soft); font-size: 12.5px; font-weight: 400; border-bottom: 1px solid var(--line); }
+:is(.security, .node-health) table { width: 100%; font-size: 13px; }
+:is(.security, .node-health) caption { padding: 10px 10px 2px; text-align: left; font-weight: 600; }
+:is(.security, .node-health) :is(th, td) { padding: 6px 10px; text-align: left; vertical-align: top; white-space: nowrap; }
+:is(.security, .node-health) th { color: var(--soft); font-size: 12.5px; font-weight: 400; border-bottom: 1px solid var(--line); }
 .security td:first-child { min-width: 160px; white-space: normal; overflow-wrap: anywhere; }
 .security .due { color: var(--warning); font-weight: 600; }
-.security .expired { color: var(--bad); font-weight: 600; }
+.security .expired, .node-health .faulty { color: var(--bad); font-weight: 600; }
 .controllers { margin-top: 8px; color: var(--soft); font-size: 12.5px; }
 .counts { font-size: 12.5px; color: var(--soft); }
 

@@ -12,6 +12,7 @@ import { brokers } from './parts/brokers.ts'
 import { bucket } from './parts/bucket.ts'
 import { connect } from './parts/connect.ts'
 import { letters } from './parts/letters.ts'
+import { nodeHealth } from './parts/node-health.ts'
 import { records } from './parts/records.ts'
 import { security } from './parts/security.ts'
 import { timeline } from './parts/timeline.ts'
@@ -241,6 +242,7 @@ class Page implements PageContext {
           bucket(this),
           !isEmpty && topics(this),
           brokers(this),
+          nodeHealth(this),
           security(this),
           timeline(this),
           !isEmpty && connect(this, false),

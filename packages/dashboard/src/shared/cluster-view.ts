@@ -35,6 +35,8 @@ export interface ClusterView {
   readonly problems: readonly ProblemView[]
   readonly brokers: readonly BrokerView[]
   readonly controllers: readonly ControllerView[]
+  /** The nodes that have reported. Empty with Kafka's brokers, or if the user may not see it. */
+  readonly nodeHealth: readonly NodeHealthView[]
   /** Null if no broker has certificates or is in a transition, or if the user may not see that. */
   readonly nodeSecurity: NodeSecurityView | null
   /** Null if the cluster has no bucket, or if the user may not see that. */
@@ -126,12 +128,32 @@ export interface ProblemView {
   } | null
 }
 
+export interface NodeHealthView {
+  readonly id: number
+  readonly isScrubEnabled: boolean
+  /** Null while the scrubber is idle. */
+  readonly scrubPercent: number | null
+  /** The time since the last complete pass; null before the first. */
+  readonly scrubAgeMs: number | null
+  /** Corruptions since the node started. */
+  readonly found: number
+  readonly repaired: number
+  readonly unrepaired: number
+  readonly uncleanablePartitions: number
+  /** Null unless a flush is stuck. */
+  readonly stuckFlushMs: number | null
+  /** Positive if the clock is ahead; null if the skew is harmless. */
+  readonly clockSkewMs: number | null
+}
+
 export interface BrokerView {
   readonly id: number
   readonly address: string
   readonly rack: string | null
   readonly isAway: boolean
   readonly isDiskFull: boolean
+  /** Why the broker had to step down as leader; null if it did not. */
+  readonly demotion: string | null
   readonly leads: number
   readonly replicas: number
   /** Null: not known. */

@@ -8,6 +8,7 @@ import type {
   ClusterDescription,
   OpenTransaction,
   QuorumDescription,
+  ScrubDescription,
   TopicDescription,
 } from '@millrace/client'
 import { formatEndpoint } from '@millrace/client'
@@ -29,6 +30,7 @@ import { brokerChanges, type Change, controllerChange, groupChanges, topicChange
 import { type GroupSeen, type Offsets, placeKey, type SizesSeen } from './cluster-reader.ts'
 import { topicOwners } from './group-topics.ts'
 import { isInternalTopic } from './internal-topic.ts'
+import { nodeHealthView } from './node-health.ts'
 import { nodeSecurityView, type SecurityReports } from './node-security.ts'
 import { ProblemDates } from './problem-dates.ts'
 import { type Facts, type Problem, problemsOf, silentControllers } from './problems.ts'
@@ -94,6 +96,7 @@ export class ClusterMemory {
   /** Null until the first view after each poll of the sizes. */
   #balance: readonly Problem[] | null = null
   #backups: BackupsSeen | null = null
+  #health: ScrubDescription | null = null
   #nodeSecurity: NodeSecurityView | null = null
   #transactions: readonly OpenTransaction[] = []
   readonly #events: EventView[] = []
@@ -271,6 +274,10 @@ export class ClusterMemory {
     this.#transactions = transactions
   }
 
+  seeHealth(health: ScrubDescription | null): void {
+    this.#health = health
+  }
+
   seeSecurity(reports: SecurityReports): void {
     this.#nodeSecurity = nodeSecurityView(reports)
   }
@@ -309,6 +316,7 @@ export class ClusterMemory {
       bucket: bucketProblems(this.#backups, uploads),
       transactions: this.#transactions,
       nodeSecurity: this.#nodeSecurity,
+      health: this.#health,
       balance: this.#balanceProblems(),
       isRestricted: !this.#rights.onCluster('Alter'),
     })
@@ -333,6 +341,7 @@ export class ClusterMemory {
       problems: this.#dates.date(problems, now, this.#lookingSince),
       brokers,
       controllers: this.#controllerViews(),
+      nodeHealth: this.#health?.nodes.map(nodeHealthView) ?? [],
       nodeSecurity: this.#nodeSecurity,
       bucket: this.#backups && bucketView(this.#backups, uploads, this.#topics?.values() ?? []),
       deadLetters: this.#deadLetters,
@@ -431,6 +440,7 @@ export class ClusterMemory {
       rack: broker.rack,
       isAway: broker.isFenced || this.#unreachable !== null,
       isDiskFull: broker.isDiskFull,
+      demotion: this.#health?.demoted.find(({ nodeId }) => nodeId === broker.nodeId)?.reason ?? null,
       leads: leads.get(broker.nodeId) ?? 0,
       replicas: replicas.get(broker.nodeId) ?? 0,
       sizeBytes: this.#sizes?.ofBrokers.get(broker.nodeId) ?? null,

@@ -10,6 +10,7 @@ import type {
   OffsetQuery,
   OpenTransaction,
   QuorumDescription,
+  ScrubDescription,
   SkippedOffsets,
   TopicDescription,
 } from '@millrace/client'
@@ -25,6 +26,8 @@ const TIMEOUT_MS = 3000
  * one broker is silent.
  */
 const SIZES_TIMEOUT_MS = 8000
+/** Allows for a silent broker, and then for a silent controller. */
+const NODES_TIMEOUT_MS = 12_000
 const GROUPS_AT_ONCE = 16
 const MINIMUM_KEY = 'min.insync.replicas'
 /** The action of a `Backup` request that changes nothing. */
@@ -308,6 +311,16 @@ export class ClusterReader {
       if (error instanceof MillraceError && error.code === 'UNSUPPORTED_VERSION') return null
       throw error
     }
+  }
+
+  /** Kafka's brokers and older releases report nothing. */
+  async health(signal: AbortSignal): Promise<ScrubDescription | null> {
+    await this.#rights.refresh()
+    if (!this.#rights.onCluster('Describe')) return null
+    const asking = this.#clients.admin.describeScrub({ timeoutMs: NODES_TIMEOUT_MS, signal })
+    // Other polls report a cluster that does not respond.
+    const [description] = await answered([asking], signal, () => {})
+    return description ?? null
   }
 
   /** Asks each broker, because each knows only its own certificates and clients. Kafka's brokers report nothing. */

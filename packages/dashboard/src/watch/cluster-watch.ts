@@ -159,6 +159,14 @@ export class ClusterWatch {
       [
         10_000,
         async (signal) => {
+          const health = await reader.health(signal)
+          memory.seeHealth(health)
+          return health?.nodes.length ?? 1
+        },
+      ],
+      [
+        10_000,
+        async (signal) => {
           memory.seeBackups(await reader.backups(signal))
           return 1
         },

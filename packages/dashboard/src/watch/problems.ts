@@ -4,12 +4,14 @@ import type {
   OpenTransaction,
   QuorumDescription,
   QuorumReplica,
+  ScrubDescription,
   TopicDescription,
 } from '@millrace/client'
 import type { NodeSecurityView, ProblemView, ReadingView, StandstillView } from '../shared/cluster-view.ts'
 import { shellWord } from '../shared/shell-word.ts'
 import { nameIn, plainText } from '../shared/plain-text.ts'
 import { count, plural } from '../shared/quantities.ts'
+import { demotionProblem, nodeProblems } from './node-health.ts'
 import { securityProblems } from './node-security.ts'
 import { transactionProblems } from './transaction-problems.ts'
 
@@ -33,6 +35,7 @@ export interface Facts {
   /** The result of `bucketProblems`. */
   readonly bucket?: readonly Problem[]
   readonly transactions: readonly OpenTransaction[]
+  readonly health?: ScrubDescription | null
   readonly nodeSecurity?: NodeSecurityView | null
   /** The result of `balanceProblems`, which costs too much to repeat for each view. */
   readonly balance?: readonly Problem[]
@@ -61,9 +64,11 @@ export function problemsOf(facts: Facts): Problem[] {
   const away = facts.brokers.filter(({ isFenced }) => isFenced)
   const problems = [
     ...(facts.isQuorumLost ? [noController()] : []),
+    ...(facts.health?.demoted ?? []).map(demotionProblem),
     ...partitionProblems(facts, away),
     ...controllerProblems(facts),
     ...transactionProblems(facts.transactions, facts.now, facts.isRestricted),
+    ...(facts.health?.nodes ?? []).flatMap(nodeProblems),
     ...faultProblems(facts.faults),
     ...(facts.bucket ?? []),
     ...unseenGroups(facts.groupFailures),
@@ -108,7 +113,7 @@ interface Harm {
 
 /** Reports one problem per cause, such as a missing broker, however many effects it has. */
 function partitionProblems(
-  { brokers, topics, minimums, quorum, now }: Facts,
+  { brokers, topics, minimums, quorum, now, health }: Facts,
   away: readonly BrokerDescription[],
 ): Problem[] {
   const harm = harmOf(topics, minimums)
@@ -127,6 +132,9 @@ function partitionProblems(
   const ids = away.map(({ nodeId }) => nodeId as number)
   const who = ids.length === 1 ? `Broker ${ids[0]} is gone` : `Brokers ${ids.join(', ')} are gone`
   const [first] = away
+  const advice = ids.every((id) => health?.demoted.some(({ nodeId }) => nodeId === id))
+    ? 'Fix the cause of the demotion'
+    : `Start ${ids.length === 1 ? 'it' : 'them'} again`
   return [
     {
       ...problem(
@@ -135,7 +143,7 @@ function partitionProblems(
         `${who}; ${effect ?? 'every partition has all its copies elsewhere'}`,
       ),
       since: oldest(ids.map((id) => lastSeen(id, quorum, now))),
-      help: `Start ${ids.length === 1 ? 'it' : 'them'} again: missing records are copied automatically. If a broker won’t come back, move its replicas to the others:`,
+      help: `${advice}: missing records are copied automatically. If a broker won’t come back, move its replicas to the others:`,
       command: `millrace broker decommission ${first!.nodeId}`,
     },
     ...(full.length > 0 ? [fullDisks(full, topics, 'warning', null)] : []),

@@ -21,6 +21,7 @@ import { nodeListeners } from './node-listeners.ts'
 import { nodeSecurity } from './node-security.ts'
 import { requirePrincipals } from './permission-checks.ts'
 import { type FirstUser, firstUser } from './sasl-settings.ts'
+import { scrubArea } from './scrub-keys.ts'
 import { configTable } from './server-config.ts'
 import { mainHeapBytes } from './shard-sizes.ts'
 
@@ -47,6 +48,7 @@ export interface NodeConfig {
   readonly permissions: PermissionConfig
   readonly membership: ConfigOf<typeof clusterWaitsArea> & { readonly sessionTimeoutMs: number }
   readonly faults: FaultDetectorConfig
+  readonly scrub: ConfigOf<typeof scrubArea>
   readonly leaderBalance: ConfigOf<typeof leaderBalanceArea>
 }
 
@@ -97,6 +99,7 @@ export function nodeConfig(loaded: LoadedConfig, shardHeapBytes?: number): NodeC
       faultTimeoutMs: values['broker.fault.timeout.ms'],
       slowFlushMs: values['broker.slow.flush.ms'],
     },
+    scrub: scrubArea.read(values),
     leaderBalance: leaderBalanceArea.read(values),
   }
 }

@@ -7,6 +7,7 @@ import { quorumArea } from '@millrace/metadata-log'
 import { clusterWaitsArea, leaderBalanceArea } from './cluster-keys.ts'
 import { httpKeys, registryHttpKeys } from './http-keys.ts'
 import { bearerKeys, loginKeys } from './sasl-keys.ts'
+import { scrubArea } from './scrub-keys.ts'
 import { betweenNodesKeys, tlsKeys } from './security-keys.ts'
 import { identityKeys, listenerKeys, loggingKeys, roleKeys, shardKeys } from './server-keys.ts'
 
@@ -26,6 +27,7 @@ const serverKeys = {
   ...controllerArea.keys,
   ...brokerArea.keys,
   ...replicationThrottleKeys,
+  ...scrubArea.keys,
   ...shardKeys,
   ...loggingKeys,
 }
@@ -92,7 +94,7 @@ export const configSections: readonly ConfigSection[] = [
     brokerKeys.transactions,
   ),
   section('The bucket', 'Backups, and old records in object storage.', brokerKeys.remote),
-  section('Housekeeping', 'How often background maintenance runs.', brokerKeys.housekeeping),
+  section('Housekeeping', 'How often background maintenance runs.', brokerKeys.housekeeping, scrubArea.keys),
   section(
     'Replication throttles',
     'Bandwidth limits for replicas that are catching up (KIP-73). `millrace partition reassign --throttle` sets all of these keys for you.',

@@ -33,6 +33,7 @@ export interface ControllerRoleOptions {
   readonly config: NodeConfig
   readonly clusterId: string
   readonly quorum: MetadataQuorum
+  readonly scrub: Handler<'Scrub', RequestContext>
 }
 
 const DRAIN_MS = 1000
@@ -200,6 +201,7 @@ export class ControllerRole {
           keys: configTable,
           staticEntries: decisions.staticEntries,
         }),
+      Scrub: this.#options.scrub,
       Envelope: (envelope, { requester }) => this.guard.onEnvelope(envelope, requester),
       DescribeAcls: (filter) => describeAcls(filter, quorum.image, config.permissions.hasAuthorizer),
       ...noLoginHandlers,

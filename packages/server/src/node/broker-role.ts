@@ -6,6 +6,7 @@ import { type Endpoint, type Env, NO_NODE, type TimerId } from '@millrace/base'
 import {
   type Broker,
   type BrokerConfig,
+  type BrokerConnections,
   type ControllerChannel,
   createBroker,
   type ShardMetrics,
@@ -28,6 +29,7 @@ export interface BrokerRoleOptions {
   /** The controller in the same process, if there is one. */
   readonly localController: ControllerChannel | null
   readonly describeSecurity: () => Promise<NodeSecurityReport>
+  readonly scrub: BrokerConnections['scrub']
   /** How long a start waits for an active controller. */
   readonly registrationTimeoutMs: number
   readonly signal: AbortSignal | undefined
@@ -52,6 +54,7 @@ export class BrokerRole {
       directory: folder.directory,
       space: options.space,
       flushes: options.flushes,
+      scrub: options.scrub,
       describeSecurity: options.describeSecurity,
       identity: { directoryId, previousBrokerEpoch: folder.previousBrokerEpoch },
     })
@@ -73,6 +76,8 @@ export class BrokerRole {
   }
 
   readonly callRegistry: Broker['callRegistry'] = (call) => this.#broker.callRegistry(call)
+  readonly scrubLog: Broker['scrubLog'] = (step) => this.#broker.scrubLog(step)
+  readonly storageReports: Broker['storageReports'] = () => this.#broker.storageReports()
 
   readonly clockSkewsMs: Broker['clockSkewsMs'] = () => this.#broker.clockSkewsMs()
 

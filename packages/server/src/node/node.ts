@@ -24,6 +24,7 @@ import { QuorumWatch } from './quorum-watch.ts'
 import { RightsWatch } from './rights-watch.ts'
 import { SecurityReport } from './security-report.ts'
 import { syncProbe } from './sync-probe.ts'
+import { NodeScrub, type ScrubStatus } from '../scrub/node-scrub.ts'
 import { StartupError } from '../startup/startup-error.ts'
 import { asStartupError } from '../startup/startup-failure.ts'
 
@@ -86,6 +87,7 @@ export interface NodeView extends NodeHealth {
   syncObstacle(): string | null
   /** The metrics of each shard, by shard number. */
   shardMetrics(): Promise<ReadonlyMap<number, ShardMetrics>>
+  scrubStatus(): Promise<ScrubStatus>
   /** Asks this node's broker without a connection. Null unless it has one that serves. */
   readonly listOffsets: (request: RequestOf<'ListOffsets'>) => Promise<ResponseInputOf<'ListOffsets'> | null>
   readonly callRegistry: Broker['callRegistry']
@@ -130,8 +132,9 @@ export async function startNode(
     watchRights(env, loaded, config, quorum, opened)
 
     const { clusterId } = folder.identity
+    const scrub = new NodeScrub({ env, config, quorum, dialNode })
     const controller = config.roles.isController
-      ? new ControllerRole({ env, config, clusterId, quorum })
+      ? new ControllerRole({ env, config, clusterId, quorum, scrub: scrub.handle })
       : null
     if (controller !== null) opened.defer(() => controller.stop())
     const controllerEndpoint = (await controller?.start()) ?? null
@@ -149,22 +152,21 @@ export async function startNode(
             quorum,
             localController: controller?.guard ?? null,
             registrationTimeoutMs: config.membership.registrationTimeoutMs,
+            scrub: scrub.handle,
             describeSecurity: () => security.read(),
             signal,
           })
+    const health = nodeHealth(disk, broker, config.faults)
+    scrub.attach(broker, health)
     security.addRoles([controller, broker])
     // A controller is ready once it listens. It must not wait for the others, because they may be waiting for it.
     onParts?.({
-      nodeId: config.nodeId,
-      isBroker: config.roles.isBroker,
-      isController: config.roles.isController,
+      ...configViews(env, loaded, config),
       quorum,
-      dialNode: routeDialler(env, config.security.brokers),
-      staticEntries: loaded.explicit,
-      backupIntervalMs: config.broker?.remote.bucket ? config.broker.remote.backupIntervalMs : null,
       security,
-      ...nodeHealth(disk, broker, config.faults),
+      ...health,
       syncObstacle: syncProbe({ nodeId: config.nodeId, isController: controller !== null, quorum, broker }),
+      scrubStatus: () => scrub.status(),
       ...roleViews(broker, controller),
     })
     const refused = watchQuorum(env, { dialNode, nodeId: config.nodeId, clusterId, quorum, broker }, opened)
@@ -175,6 +177,7 @@ export async function startNode(
       const warning = minimumWarning(quorum.image, config.nodeId, loaded.explicit)
       if (warning !== null) env.log.warn({}, warning)
     }
+    opened.adopt(scrub.scrubber, (scrubber) => scrubber.stop()).start()
     opened.defer(warnHourly(env, openDoors(loaded, config)))
     return runningNode(env, { config, folder, quorum, refused, controllerEndpoint, brokerEndpoint }, opened)
   } catch (error) {
@@ -204,6 +207,24 @@ function roleViews(
     uncleanElections: () => controller?.active.uncleanElections ?? 0,
     stepDowns: () => controller?.active.stepDowns ?? 0,
     controllerRefusals: () => controller?.guard.permissions.refusalCount ?? 0,
+  }
+}
+
+function configViews(
+  env: Env,
+  loaded: LoadedConfig,
+  config: NodeConfig,
+): Pick<
+  NodeView,
+  'nodeId' | 'isBroker' | 'isController' | 'dialNode' | 'staticEntries' | 'backupIntervalMs'
+> {
+  return {
+    nodeId: config.nodeId,
+    isBroker: config.roles.isBroker,
+    isController: config.roles.isController,
+    dialNode: routeDialler(env, config.security.brokers),
+    staticEntries: loaded.explicit,
+    backupIntervalMs: config.broker?.remote.bucket ? config.broker.remote.backupIntervalMs : null,
   }
 }
 

@@ -53,6 +53,7 @@ function brokerHead({
   rack,
   isAway,
   isDiskFull,
+  demotion,
   leads,
   replicas,
   sizeBytes,
@@ -67,6 +68,7 @@ function brokerHead({
     { key: id, scope: 'col', class: isAway ? 'away' : isDiskFull ? 'full' : '' },
     h('strong', null, `Broker ${id}`),
     h('span', null, isAway ? 'gone' : facts.filter((fact) => fact !== null).join(' · ')),
+    demotion !== null && h('span', null, `demoted: ${plainText(demotion)}`),
     h('span', { class: 'address' }, rack === null ? address : `${address} · ${plainText(rack)}`),
   )
 }

@@ -4,6 +4,7 @@ import { plainText } from '../../shared/plain-text.ts'
 import { ago, duration, fullTime } from '../../shared/quantities.ts'
 import { type Child, type Description, h } from '../element.ts'
 import type { PageContext } from '../page-context.ts'
+import { table } from './table.ts'
 
 const LACKS: Readonly<Record<string, string>> = { tls: 'TLS', login: 'login', 'tls+login': 'TLS and login' }
 const KINDS: Readonly<Record<string, string>> = { certificate: 'own chain', authority: 'trusted' }
@@ -56,26 +57,4 @@ function certificateRow(certificate: CertificateView, now: number): Child[] {
     listeners.join(', '),
     brokers.join(', '),
   ]
-}
-
-function table(title: string, columns: readonly string[], rows: readonly Child[][]): Description {
-  const head = columns.map((column) => h('th', { scope: 'col' }, column))
-  const body = rows.map((cells) =>
-    h(
-      'tr',
-      null,
-      cells.map((cell) => h('td', null, cell)),
-    ),
-  )
-  return h(
-    'div',
-    { key: title, class: 'scroll', tabindex: 0, role: 'group', 'aria-label': title },
-    h(
-      'table',
-      null,
-      h('caption', null, title),
-      h('thead', null, h('tr', null, head)),
-      h('tbody', null, body),
-    ),
-  )
 }

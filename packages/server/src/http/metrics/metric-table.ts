@@ -213,6 +213,27 @@ export const logMetrics = {
   ),
 } as const
 
+export const scrubMetrics = {
+  found: counter(
+    'millrace_corruptions_found_total',
+    'Corruptions that the scrubber or another reader has found. `log` is `partitions` or `metadata`.',
+    ['log'],
+  ),
+  repaired: counter('millrace_corruptions_repaired_total', 'Corruptions that were repaired.', ['log']),
+  unrepaired: gauge('millrace_corruptions_unrepaired', 'Corruptions that are not repaired yet.', ['log']),
+  lost: gauge('millrace_corruptions_lost', 'Unrepaired ranges of partitions that have no intact copy.'),
+  copiedBytes: counter('millrace_repair_copied_bytes_total', 'Bytes that repairs of partitions have copied.'),
+  uncleanable: gauge('millrace_log_uncleanable_partitions', 'Replicas for which compaction fails.'),
+  bytes: counter('millrace_scrub_bytes_total', 'Bytes that the scrubber has checked.'),
+  progress: gauge('millrace_scrub_progress_ratio', 'The finished part of the running pass; 1 while idle.'),
+  skipped: gauge('millrace_scrub_skipped_logs', 'Logs that the scrubber could not check at its last try.'),
+  age: gauge(
+    'millrace_scrub_age_seconds',
+    'Time since the last pass that skipped no log, or else since the node started.',
+  ),
+  interval: gauge('millrace_scrub_interval_seconds', '`log.scrub.interval.ms`; absent if scrubbing is off.'),
+} as const
+
 export const remoteMetrics = {
   bytes: gauge(
     'kafka_server_brokertopicmetrics_remotelogsizebytes',
@@ -503,6 +524,7 @@ export const metricSections: readonly MetricSection[] = [
   { title: 'Quotas', metrics: quotaMetrics },
   { title: 'Replication', metrics: replicationMetrics },
   { title: 'Logs', metrics: logMetrics },
+  { title: 'Corruption, scrubbing and compaction', metrics: scrubMetrics },
   { title: 'The bucket', metrics: remoteMetrics },
   { title: 'Backups', metrics: backupMetrics },
   { title: 'Consumer groups', metrics: groupMetrics },

@@ -29,6 +29,7 @@ import {
 } from './metric-table.ts'
 import { writeQuotaMetrics } from './quota-metrics.ts'
 import { RecentDurations } from './recent-durations.ts'
+import { writeScrubMetrics } from './scrub-metrics.ts'
 import { writeSecurityMetrics } from './security-metrics.ts'
 import { writeStateMetrics } from './state-metrics.ts'
 
@@ -94,6 +95,7 @@ export class NodeMetrics {
     if (isBroker) out.single(replicationMetrics.demoted, demotedFor)
     const refusals = [...shards.values()].reduce((sum, shard) => sum + (shard.refusals ?? 0), 0)
     out.single(requestMetrics.refusals, refusals + this.#node.controllerRefusals())
+    writeScrubMetrics(out, await this.#node.scrubStatus())
     writeSecurityMetrics(out, await this.#node.security.read())
     out.single(quorumMetrics.leader, quorum.leader.id)
     out.single(quorumMetrics.epoch, quorum.leader.epoch)

@@ -130,6 +130,45 @@ export const alerts: readonly Alert[] = [
     text: 'A shard has more work than CPU, so all its requests are late. Add cores, shards or brokers, and look for topics with a very low segment.ms.',
   },
   {
+    name: 'CorruptionFound',
+    // A node may find corruption before its first scrape, and `increase` would miss that.
+    expression:
+      'increase(millrace_corruptions_found_total[1h]) > 0 or (millrace_corruptions_found_total > 0 unless millrace_corruptions_found_total offset 1h)',
+    lasts: '1m',
+    text: 'A node has found corruption in the last hour. It repairs that by itself, but its disk may be failing. See millrace scrub status.',
+  },
+  {
+    name: 'CorruptionUnrepaired',
+    expression: 'millrace_corruptions_unrepaired > 0',
+    lasts: '5m',
+    text: 'A node cannot repair a corrupt log. Start the nodes that hold the other replicas, and see millrace scrub status.',
+  },
+  {
+    name: 'RecordsLost',
+    isOutage: true,
+    expression: 'millrace_corruptions_lost > 0',
+    lasts: '1m',
+    text: 'Corrupt records have no intact copy, and consumers stop at them. millrace scrub status names them and the remedy.',
+  },
+  {
+    name: 'ScrubOverdue',
+    expression: 'millrace_scrub_age_seconds > millrace_scrub_interval_seconds + 14 * 86400',
+    lasts: '1h',
+    text: 'A pass of the scrubber takes over two weeks, so corruption may go unnoticed. Raise log.scrub.bytes.per.second.',
+  },
+  {
+    name: 'ScrubSkipsLogs',
+    expression: 'millrace_scrub_skipped_logs > 0',
+    lasts: '2h',
+    text: 'The scrubber cannot read some logs. Find the reason with millrace scrub status.',
+  },
+  {
+    name: 'CompactionFails',
+    expression: 'millrace_log_uncleanable_partitions > 0',
+    lasts: '15m',
+    text: 'Compaction fails for some replicas, so they keep growing. The dashboard and the log of the broker give the reason.',
+  },
+  {
     name: 'BackupOverdue',
     // A broker that is cut off from the controllers doesn't learn of new backups, so the lowest age counts.
     expression: 'min(millrace_backup_age_seconds) > 2 * max(millrace_backup_interval_seconds) + 60',

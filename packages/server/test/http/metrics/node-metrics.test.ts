@@ -1,4 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
+import { damageFile } from '../../../../../test/rig/file-damage.ts'
 import { PATIENT_WITH_BROKERS } from '../../../../../test/rig/patient-settings.ts'
 import { stallGroup } from '../../../../../test/rig/stalled-group.ts'
 import { openTransaction, transactionalTopic, whenStableAt } from '../../../../cli/test/transaction-rig.ts'
@@ -30,6 +31,42 @@ async function scrape(address: string | null | undefined): Promise<Map<string, n
 function sum(nodes: readonly Map<string, number>[], name: string): number {
   return nodes.reduce((total, samples) => total + (samples.get(name) ?? 0), 0)
 }
+
+test('the scrubber finds corruption on every shard by itself, and the metrics count it', async () => {
+  const settings = { 'http.listeners': '127.0.0.1:0', shards: '2', 'log.scrub.interval.ms': '100' }
+  await using cluster = await startCluster({
+    controllers: 1,
+    brokers: 1,
+    settings: { ...PATIENT_WITH_BROKERS, ...settings },
+  })
+  const { bootstrap, nodes } = cluster
+  const [controller, broker] = nodes
+  await using admin = new Admin({ bootstrap })
+  await using producer = new Producer({ bootstrap })
+  await admin.createTopics([{ name: 'flights', partitions: 2 }])
+  for (const partition of [0, 1]) await producer.send('flights', { partition, value: Buffer.alloc(100) })
+  for (const directory of [
+    `${broker.data}/flights-0`,
+    `${broker.data}/flights-1`,
+    `${controller.data}/__cluster_metadata-0`,
+  ])
+    damageFile(`${directory}/${'0'.repeat(20)}.log`, { kind: 'flipped-bit', position: 70, bit: 0 })
+  const samplesOf = async ({ server }) => Object.fromEntries(await scrape(server.httpListener))
+  await expect
+    .poll(() => samplesOf(broker))
+    .toMatchObject({
+      'millrace_corruptions_found_total{log="partitions"}': 2,
+      'millrace_corruptions_unrepaired{log="partitions"}': 2,
+      millrace_corruptions_lost: 2,
+      millrace_scrub_skipped_logs: 0,
+    })
+  await expect
+    .poll(() => samplesOf(controller))
+    .toMatchObject({
+      'millrace_corruptions_repaired_total{log="metadata"}': 1,
+      'millrace_corruptions_unrepaired{log="metadata"}': 0,
+    })
+})
 
 test('a cluster tells who wrote and read how much, how far groups are behind, and which replicas are missing', async () => {
   await using cluster = await startCluster({

@@ -1,0 +1,34 @@
+/** What a shard does for the node's scrubber: one step in a log, and a report of its faults. All values are cloneable. */
+import type { Offset, Uuid } from '@millrace/base'
+import { Partition } from '@millrace/partition'
+import type { TopicPartition } from '@millrace/storage'
+import type { TopicTable } from '../view/topic-table.ts'
+
+export interface ScrubStep {
+  readonly topicId: Uuid
+  readonly partition: number
+  readonly offset: Offset
+}
+
+export interface ScrubResult {
+  readonly bytes: number
+  /** Null at the end of the log. The step's own offset if a truncation or compaction interrupted it. */
+  readonly nextOffset: Offset | null
+  readonly logEndOffset: Offset
+}
+
+export interface StorageReport {
+  /** Since the shard started. */
+  readonly repairs: Readonly<Record<'found' | 'repaired' | 'copiedBytes', number>>
+  /** Corruption that is not repaired yet. */
+  readonly ranges: readonly (TopicPartition & ReturnType<Partition['repair']['ranges']>[number])[]
+  readonly uncleanablePartitions: number
+}
+
+/** @returns null if the log is not open on this shard @throws DiskError */
+export async function scrubLog(topics: TopicTable, step: ScrubStep): Promise<ScrubResult | null> {
+  const slot = topics.byId(step.topicId)?.slots[step.partition]
+  if (!(slot instanceof Partition)) return null
+  const { logEndOffset } = slot.log
+  return { ...(await slot.repair.scrub(step.offset)), logEndOffset }
+}

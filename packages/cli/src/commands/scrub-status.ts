@@ -1,0 +1,27 @@
+import { INT_MAX } from '@millrace/base'
+import { addConnectionOptions, type ConnectionOptions, integer } from '../options/options.ts'
+import { defineCommand } from '../program/command.ts'
+
+export default defineCommand<ConnectionOptions & { readonly broker?: number }>({
+  examples: ['millrace scrub status', "millrace scrub status --output json | jq '.nodes[].ranges'"],
+
+  configure(command) {
+    command
+      .option('--broker <id>', 'only this broker or controller', integer(0, INT_MAX))
+      .addHelpText(
+        'after',
+        '\nFOUND and REPAIRED count since the node started, and include what other readers of its logs found.',
+      )
+    addConnectionOptions(command)
+  },
+
+  async run({ options, output }) {
+    const { withCluster } = await import('../connection/client-session.ts')
+    const { requireResponse, scrubText } = await import('../scrub/scrub-report.ts')
+    const description = await withCluster(options, (_, admin) =>
+      admin.describeScrub({ nodeId: options.broker }),
+    )
+    requireResponse(description)
+    output.result(description, () => scrubText(description))
+  },
+})

@@ -1,0 +1,58 @@
+/** Waits until the nodes have finished a requested scrub, and have had time to repair what it found. */
+import type { Admin, NodeScrub, ScrubDescription } from '@millrace/client'
+import type { Output } from '../terminal/output.ts'
+import { stateText, unrepairedOf } from './scrub-report.ts'
+
+interface WaitOptions {
+  readonly nodeId: number | undefined
+  readonly topic: string | undefined
+  readonly output: Pick<Output, 'note'>
+  readonly sleep: (ms: number) => Promise<void>
+  readonly nowMs: () => number
+}
+
+const POLL_MS = 500
+const NOTE_INTERVAL_MS = 10_000
+/** How long the command waits for a node that went down, or for repairs that make no progress. */
+const STALL_MS = 30_000
+
+export async function waitForScrub(
+  admin: Pick<Admin, 'startScrub' | 'describeScrub'>,
+  started: ScrubDescription,
+  { nodeId, topic, output, sleep, nowMs }: WaitOptions,
+): Promise<ScrubDescription> {
+  /** The start time of each process that has accepted the request. */
+  const accepted = new Map(started.nodes.map((node) => [node.nodeId, node.startedAtMs]))
+  const isScrubbing = (node: NodeScrub): boolean =>
+    topic === undefined ? node.isPassRequested : node.requestedTopics.includes(topic)
+  let [activeAtMs, notedAtMs, copiedBefore] = [nowMs(), nowMs(), 0]
+  for (;;) {
+    await sleep(POLL_MS)
+    const description = await admin.describeScrub({ nodeId })
+    const { nodes, unreachable } = description
+    // A restarted node has forgotten the request, and would look as if it had finished.
+    const restarted = nodes.filter((node) => accepted.get(node.nodeId) !== node.startedAtMs)
+    const unasked: ScrubDescription['unreachable'][number][] = []
+    for (const node of restarted) {
+      const again = await admin.startScrub({ nodeId: node.nodeId, topic })
+      for (const { startedAtMs } of again.nodes) accepted.set(node.nodeId, startedAtMs)
+      unasked.push(...again.unreachable)
+    }
+    const busy = nodes.filter(isScrubbing)
+    const isBusy = busy.length > 0 || restarted.length > unasked.length
+    const copied = nodes.reduce((sum, { partitions }) => sum + partitions.copiedBytes, 0)
+    if (isBusy || copied > copiedBefore) activeAtMs = nowMs()
+    copiedBefore = Math.max(copiedBefore, copied)
+    const mayImprove =
+      unreachable.some((node) => accepted.has(node.nodeId)) ||
+      nodes.map((node) => unrepairedOf(node, topic)).some(({ unrepaired, lost }) => unrepaired > lost)
+    if (!isBusy && (!mayImprove || nowMs() - activeAtMs >= STALL_MS))
+      return { ...description, unreachable: [...unreachable, ...unasked] }
+    if (nowMs() - notedAtMs < NOTE_INTERVAL_MS) continue
+    notedAtMs = nowMs()
+    output.note(
+      busy.map((node) => `node ${node.nodeId}: ${stateText(node)}`).join('; ') ||
+        'waiting for repairs, or for a node',
+    )
+  }
+}

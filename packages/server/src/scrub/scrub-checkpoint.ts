@@ -1,0 +1,67 @@
+/**
+ * The file `scrub-checkpoint`, from which a pass resumes after a restart. It is overwritten in place and never synced, so
+ * that it doesn't delay producers' flushes. If it is lost or corrupt, the pass starts over.
+ */
+import { crc32c, type Env, type Offset } from '@millrace/base'
+import { diskErrorOf, readFile, withFile, writeFully } from '@millrace/storage'
+
+/** A pass visits the partitions by topic id, then by index. It has checked all that come before this position. */
+export interface ScrubPosition {
+  readonly topicId: string
+  readonly partition: number
+  readonly offset: Offset
+  /** The log end when the pass reached this log. The pass stops there, or a fast producer could hold it forever. */
+  readonly endOffset: Offset
+}
+
+export interface SavedScrub {
+  /** Null between two passes. */
+  readonly position: ScrubPosition | null
+  /** The wall time of the last complete pass. It is only reported, and schedules nothing. */
+  readonly completedAtMs: number | null
+}
+
+const NOTHING_SAVED: SavedScrub = { position: null, completedAtMs: null }
+const VERSION = 0
+/** The content is padded, so that the file never has to be truncated. */
+const FILE_BYTES = 256
+
+export class ScrubCheckpoint {
+  readonly #env: Pick<Env, 'disk' | 'log'>
+  readonly #path: string
+  #isFailing = false
+
+  constructor(env: Pick<Env, 'disk' | 'log'>, dataDirectory: string) {
+    this.#env = env
+    this.#path = `${dataDirectory}/scrub-checkpoint`
+  }
+
+  read(): SavedScrub {
+    let text: string | undefined
+    const error = diskErrorOf(() => (text = readFile(this.#env.disk, this.#path)?.toString()))
+    if (error === null && text === undefined) return NOTHING_SAVED
+    const [header, json = ''] = (text ?? '').split('\n')
+    if (header === headerOf(json) && json !== '') return JSON.parse(json) as SavedScrub
+    this.#env.log.warn(
+      { path: this.#path, error },
+      'the scrub checkpoint is unreadable, so the scrubber starts over',
+    )
+    return NOTHING_SAVED
+  }
+
+  /** A failure is only logged, because a failing disk needs the scrubber most. */
+  write(saved: SavedScrub): void {
+    const { disk, log } = this.#env
+    const json = JSON.stringify(saved)
+    const content = Buffer.from(`${headerOf(json)}\n${json}\n`.padEnd(FILE_BYTES))
+    const error = diskErrorOf(() =>
+      withFile(disk, this.#path, 'create', (file) => writeFully(disk, file, this.#path, content, 0)),
+    )
+    if (error !== null && !this.#isFailing) log.warn({ error }, 'the scrub checkpoint could not be written')
+    this.#isFailing = error !== null
+  }
+}
+
+function headerOf(json: string): string {
+  return `${VERSION} ${crc32c(Buffer.from(json))}`
+}

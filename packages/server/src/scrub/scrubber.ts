@@ -1,0 +1,288 @@
+/**
+ * Schedules the checks of a node's logs: passes over all of them, and single topics on request.
+ *
+ * Owns: the rate limit, the checkpoint, one timer. Must not know: how a log is checked or repaired.
+ * Invariants: one step runs at a time. Only the monotonic clock schedules work. A request never restarts a pass, so
+ * frequent requests can't keep the last logs from being checked.
+ */
+import { backoffMs, type ConfigOf, type Env, messageOf, type Offset, type TimerId } from '@millrace/base'
+import type { ScrubResult } from '@millrace/broker'
+import { METADATA_TOPIC } from '@millrace/metadata-log'
+import type { TopicPartition } from '@millrace/storage'
+import type { scrubArea } from '../config/scrub-keys.ts'
+import { type SavedScrub, ScrubCheckpoint } from './scrub-checkpoint.ts'
+import { PASS_START, type ScrubbedLog, ScrubPass } from './scrub-pass.ts'
+
+export interface NodeLogs {
+  list(): Promise<ScrubbedLog[]>
+  /** False once the replica has been deleted or reassigned. */
+  has(log: ScrubbedLog): boolean
+  /** @returns null if the log is not open */
+  scrub(log: ScrubbedLog, offset: Offset): Promise<ScrubResult | null>
+  scrubMetadata(throttle: (bytes: number) => Promise<void>): Promise<void>
+}
+
+interface SkippedLog extends TopicPartition {
+  readonly reason: string
+}
+
+type ScrubEnv = Pick<Env, 'clock' | 'timers' | 'disk' | 'log'>
+type ScrubConfig = ConfigOf<typeof scrubArea>
+
+/** The client's `NodeScrub` documents the fields. */
+interface ScrubProgress extends ScrubConfig {
+  readonly startedAtMs: number
+  readonly scrubbedBytes: number
+  readonly pass: Pick<ScrubPass, 'doneBytes' | 'totalBytes'> | null
+  readonly isPassRequested: boolean
+  readonly requestedTopics: string[]
+  readonly hasCompletedPass: boolean
+  readonly ageMs: number
+  readonly skipped: SkippedLog[]
+}
+
+/** A node first catches up with its peers. */
+const FIRST_PASS_MS = 60_000
+/** A pass that was due before the restart waits less, so that a node that restarts often still makes progress. */
+const RESUME_MS = 5000
+/** The longest pause after a pass that had to skip a log. */
+const INCOMPLETE_PAUSE_MS = 3_600_000
+const SAVE_INTERVAL_MS = 1000
+/** Each step counts as at least this much, which limits the CPU that many small logs take. */
+const STEP_BYTES_MIN = 64 * 1024
+const RETRY_BACKOFF = { initialMs: 50, maxMs: 2000 }
+
+export class Scrubber {
+  readonly #env: ScrubEnv
+  readonly #config: ScrubConfig
+  readonly #logs: NodeLogs
+  readonly #checkpoint: ScrubCheckpoint
+  readonly #startedAtMs: number
+  readonly #stopping = new AbortController()
+  /** Requests that have not begun, and those that are being served. Null stands for all logs. */
+  readonly #queued = new Set<string | null>()
+  readonly #serving = new Set<string | null>()
+  /** The logs for which the latest check failed, by `keyOf`. */
+  readonly #skipped = new Map<string, { readonly log: ScrubbedLog; readonly reason: string }>()
+  #metadataFailure: string | null = null
+  #saved: SavedScrub
+  #pass: ScrubPass | null = null
+  #scrubbedBytes = 0
+  /** These three are on the monotonic clock. */
+  #completedAtMs: number
+  #savedAtMs = -Infinity
+  #nextStepAtMs = -Infinity
+  #sleep: { readonly timer: TimerId; readonly wake: () => void; readonly isIdle: boolean } | null = null
+
+  constructor(env: ScrubEnv, config: ScrubConfig, dataDirectory: string, logs: NodeLogs) {
+    this.#env = env
+    this.#config = config
+    this.#logs = logs
+    this.#checkpoint = new ScrubCheckpoint(env, dataDirectory)
+    this.#startedAtMs = Math.round(env.clock.wallMs())
+    const { position, completedAtMs } = this.#checkpoint.read()
+    const ageMs = this.#startedAtMs - (completedAtMs ?? Infinity)
+    this.#saved = { position, completedAtMs: ageMs < 0 ? null : completedAtMs }
+    this.#completedAtMs = env.clock.monoMs() - Math.max(0, ageMs)
+  }
+
+  start(): void {
+    void this.#run()
+  }
+
+  /** Does not wait for a running step, because the disk may hang. */
+  stop(): void {
+    this.#stopping.abort()
+    this.#wake()
+  }
+
+  /** Checks a topic before anything else. With null, begins a pass, after the running one if there is one. */
+  request(topic: string | null): void {
+    this.#queued.add(topic)
+    if (this.#sleep?.isIdle === true) this.#wake()
+  }
+
+  progress(): ScrubProgress {
+    const requests = new Set([...this.#serving, ...this.#queued])
+    for (const [key, { log }] of this.#skipped) if (!this.#logs.has(log)) this.#skipped.delete(key)
+    const skipped = [...this.#skipped.values()].map(({ log: { topic, partition }, reason }) => ({
+      topic,
+      partition,
+      reason,
+    }))
+    if (this.#metadataFailure !== null)
+      skipped.unshift({ topic: METADATA_TOPIC, partition: 0, reason: this.#metadataFailure })
+    return {
+      ...this.#config,
+      startedAtMs: this.#startedAtMs,
+      scrubbedBytes: this.#scrubbedBytes,
+      pass: this.#pass && { doneBytes: this.#pass.doneBytes, totalBytes: this.#pass.totalBytes },
+      isPassRequested: requests.has(null),
+      requestedTopics: [...requests].filter((topic) => topic !== null),
+      hasCompletedPass: this.#saved.completedAtMs !== null,
+      ageMs: Math.round(this.#env.clock.monoMs() - this.#completedAtMs),
+      skipped,
+    }
+  }
+
+  async #run(): Promise<void> {
+    const { isEnabled, intervalMs } = this.#config
+    let pauseMs: number | null = null
+    while (!this.#stopping.signal.aborted) {
+      try {
+        if (!isEnabled) await this.#idle(Infinity)
+        else await (pauseMs === null ? this.#idleAfterStart() : this.#idle(pauseMs))
+        pauseMs = (await this.#scrubAll()) ? intervalMs : Math.min(intervalMs, INCOMPLETE_PAUSE_MS)
+      } catch (error) {
+        // `stop` ends the loop with an error. Any other error must not end scrubbing for good.
+        if (this.#stopping.signal.aborted) return
+        this.#env.log.error({ error }, 'the scrubber failed, and will try again')
+        for (const request of this.#serving) this.#queued.add(request)
+        this.#serving.clear()
+        this.#pass = null
+        pauseMs = 0
+        await this.#wait(RESUME_MS)
+      }
+    }
+  }
+
+  async #idleAfterStart(): Promise<void> {
+    const firstMs = Math.min(this.#config.intervalMs, FIRST_PASS_MS)
+    await this.#idle(Math.min(firstMs, RESUME_MS))
+    if (this.#saved.position !== null) return
+    this.#save({ position: PASS_START })
+    await this.#idle(firstMs - RESUME_MS)
+  }
+
+  /** Serves requests for topics until the time is over, or a pass is requested. */
+  async #idle(ms: number): Promise<void> {
+    const { clock } = this.#env
+    const untilMs = clock.monoMs() + ms
+    while (!this.#queued.has(null) && clock.monoMs() < untilMs) {
+      if (this.#queued.size > 0) await this.#scrubRequestedTopics()
+      else await this.#wait(Math.min(Math.ceil(untilMs - clock.monoMs()), INCOMPLETE_PAUSE_MS), true)
+      this.#stopping.signal.throwIfAborted()
+    }
+  }
+
+  /** @returns whether no log was skipped */
+  async #scrubAll(): Promise<boolean> {
+    const { clock, log } = this.#env
+    const startedMs = clock.monoMs()
+    const from = this.#saved.position ?? PASS_START
+    // A resumed pass does not satisfy a request, because it checked some logs before that request.
+    if (from.topicId === PASS_START.topicId && this.#queued.delete(null)) this.#serving.add(null)
+    const pass = new ScrubPass(await this.#logs.list(), from)
+    while (pass.log !== undefined) {
+      await this.#scrubRequestedTopics()
+      this.#pass = pass
+      const pause = await this.#step(pass, pass.log)
+      if (clock.monoMs() - this.#savedAtMs >= SAVE_INTERVAL_MS) this.#save({ position: pass.position })
+      await this.#wait(pause)
+    }
+    // The check of the metadata log can't resume. So it comes last, and a restart during it begins the next pass.
+    this.#pass = pass
+    this.#save({ position: PASS_START })
+    await this.#scrubMetadata()
+    const skipped = this.progress().skipped.length
+    if (skipped === 0) this.#completedAtMs = clock.monoMs()
+    this.#save({ position: null, ...(skipped === 0 && { completedAtMs: Math.round(clock.wallMs()) }) })
+    this.#pass = null
+    this.#serving.delete(null)
+    const tookMs = Math.round(clock.monoMs() - startedMs)
+    log.debug({ bytes: pass.totalBytes, skipped, tookMs }, 'the scrubber has finished a pass')
+    return skipped === 0
+  }
+
+  async #scrubRequestedTopics(): Promise<void> {
+    const topics = [...this.#queued].filter((topic) => topic !== null)
+    for (const topic of topics) {
+      this.#queued.delete(topic)
+      this.#serving.add(topic)
+      const logs = (await this.#logs.list()).filter((log) => log.topic === topic)
+      const pass = (this.#pass = new ScrubPass(logs, PASS_START))
+      while (pass.log !== undefined) await this.#wait(await this.#step(pass, pass.log))
+      if (topic === METADATA_TOPIC) await this.#scrubMetadata()
+      this.#pass = null
+      this.#serving.delete(topic)
+    }
+  }
+
+  /** @returns the pause before the next step, in ms */
+  async #step(pass: ScrubPass, log: ScrubbedLog): Promise<number> {
+    this.#stopping.signal.throwIfAborted()
+    if (!this.#logs.has(log)) {
+      pass.nextLog()
+      return 0
+    }
+    // An error such as EMFILE may pass, and must not keep the other logs from being checked.
+    const result =
+      (await this.#logs.scrub(log, pass.position.offset).catch(messageOf)) ?? 'the log is not open'
+    this.#stopping.signal.throwIfAborted()
+    if (typeof result !== 'string' && pass.onStep(result)) {
+      if (pass.log !== log) this.#skipped.delete(keyOf(log))
+      return this.#charge(result.bytes)
+    }
+    const failures = pass.onFailure()
+    if (failures !== null) return backoffMs(RETRY_BACKOFF, failures)
+    const reason = typeof result === 'string' ? result : 'the check keeps being interrupted'
+    this.#skipped.set(keyOf(log), { log, reason })
+    this.#env.log.warn(
+      { topic: log.topic, partition: log.partition, reason },
+      'the scrubber had to skip a log',
+    )
+    return 0
+  }
+
+  async #scrubMetadata(): Promise<void> {
+    const { signal } = this.#stopping
+    try {
+      await this.#logs.scrubMetadata(async (bytes) => {
+        await this.#wait(this.#charge(bytes))
+        signal.throwIfAborted()
+      })
+      this.#metadataFailure = null
+    } catch (error) {
+      // The failure is reported like that of any other log.
+      signal.throwIfAborted()
+      this.#metadataFailure = messageOf(error)
+      this.#env.log.warn({ error }, 'the scrubber had to skip the metadata log')
+    }
+  }
+
+  /** Idle time pays for one step at most, so there are no bursts. @returns the pause that keeps to the rate, in ms */
+  #charge(bytes: number): number {
+    const nowMs = this.#env.clock.monoMs()
+    const costMs = (1000 * Math.max(bytes, STEP_BYTES_MIN)) / this.#config.bytesPerSecond
+    this.#scrubbedBytes += bytes
+    this.#nextStepAtMs = Math.max(nowMs, this.#nextStepAtMs + costMs)
+    return this.#nextStepAtMs - nowMs
+  }
+
+  #save(change: Partial<SavedScrub>): void {
+    // After the stop, another process may own the data directory.
+    this.#stopping.signal.throwIfAborted()
+    this.#saved = { ...this.#saved, ...change }
+    this.#savedAtMs = this.#env.clock.monoMs()
+    this.#checkpoint.write(this.#saved)
+  }
+
+  /** `stop` ends the wait early. So does a request, if `isIdle`. */
+  #wait(ms: number, isIdle = false): Promise<void> {
+    if (this.#stopping.signal.aborted) return Promise.resolve()
+    return new Promise((wake) => {
+      this.#sleep = { timer: this.#env.timers.after(ms, () => this.#wake()), wake, isIdle }
+    })
+  }
+
+  #wake(): void {
+    if (this.#sleep === null) return
+    this.#env.timers.cancel(this.#sleep.timer)
+    this.#sleep.wake()
+    this.#sleep = null
+  }
+}
+
+function keyOf({ topicId, partition }: ScrubbedLog): string {
+  return `${topicId} ${partition}`
+}
