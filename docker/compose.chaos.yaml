@@ -1,16 +1,17 @@
 # What scripts/chaos adds to compose.yaml, to break more of it than an engine can: each broker's disk is a small one in
-# memory, and each node's wall clock is ahead by what its file in the volume `clocks` says.
+# memory, and each node's files in the volume `faults` say how far its clock is ahead, and how long its syncs take.
 #
-# `keeper` is no node. It holds the disks while nodes are down; in it, disks are filled and emptied, and clocks are set.
+# `keeper` is no node. It holds the disks while nodes are down; in it, disks are filled, emptied and corrupted.
 version: '3.9'
 
 x-chaotic: &chaotic
   volumes:
     - ../test/rig/skewed-clock.ts:/chaos/skewed-clock.mts:ro
-    - clocks:/clocks:ro
+    - ../test/rig/delayed-syncs.ts:/chaos/delayed-syncs.mts:ro
+    - faults:/faults:ro
 
-x-clock: &clock
-  NODE_OPTIONS: --import=/chaos/skewed-clock.mts
+x-preloads: &preloads
+  NODE_OPTIONS: --import=/chaos/skewed-clock.mts --import=/chaos/delayed-syncs.mts
 
 x-small-disk: &small-disk
   driver_opts: { type: tmpfs, device: tmpfs, o: 'size=256m,uid=1000,gid=1000' }
@@ -24,7 +25,8 @@ services:
     user: '0'
     network_mode: none
     volumes:
-      - clocks:/clocks
+      - ../test/rig/file-damage.ts:/chaos/file-damage.mts:ro
+      - faults:/faults
       - controller-101:/disks/controller-101
       - controller-102:/disks/controller-102
       - controller-103:/disks/controller-103
@@ -32,15 +34,45 @@ services:
       - broker-2:/disks/broker-2
       - broker-3:/disks/broker-3
 
-  controller-101: { <<: *chaotic, environment: { <<: *clock, CLOCK_SKEW_FILE: /clocks/controller-101 } }
-  controller-102: { <<: *chaotic, environment: { <<: *clock, CLOCK_SKEW_FILE: /clocks/controller-102 } }
-  controller-103: { <<: *chaotic, environment: { <<: *clock, CLOCK_SKEW_FILE: /clocks/controller-103 } }
-  broker-1: { <<: *chaotic, environment: { <<: *clock, CLOCK_SKEW_FILE: /clocks/broker-1 } }
-  broker-2: { <<: *chaotic, environment: { <<: *clock, CLOCK_SKEW_FILE: /clocks/broker-2 } }
-  broker-3: { <<: *chaotic, environment: { <<: *clock, CLOCK_SKEW_FILE: /clocks/broker-3 } }
+  controller-101:
+    <<: *chaotic
+    environment:
+      <<: *preloads
+      CLOCK_SKEW_FILE: /faults/controller-101.clock
+      SYNC_DELAY_FILE: /faults/controller-101.syncs
+  controller-102:
+    <<: *chaotic
+    environment:
+      <<: *preloads
+      CLOCK_SKEW_FILE: /faults/controller-102.clock
+      SYNC_DELAY_FILE: /faults/controller-102.syncs
+  controller-103:
+    <<: *chaotic
+    environment:
+      <<: *preloads
+      CLOCK_SKEW_FILE: /faults/controller-103.clock
+      SYNC_DELAY_FILE: /faults/controller-103.syncs
+  broker-1:
+    <<: *chaotic
+    environment:
+      <<: *preloads
+      CLOCK_SKEW_FILE: /faults/broker-1.clock
+      SYNC_DELAY_FILE: /faults/broker-1.syncs
+  broker-2:
+    <<: *chaotic
+    environment:
+      <<: *preloads
+      CLOCK_SKEW_FILE: /faults/broker-2.clock
+      SYNC_DELAY_FILE: /faults/broker-2.syncs
+  broker-3:
+    <<: *chaotic
+    environment:
+      <<: *preloads
+      CLOCK_SKEW_FILE: /faults/broker-3.clock
+      SYNC_DELAY_FILE: /faults/broker-3.syncs
 
 volumes:
-  clocks: {}
+  faults: {}
   broker-1: *small-disk
   broker-2: *small-disk
   broker-3: *small-disk

@@ -27,10 +27,22 @@ export interface RunArguments {
   readonly history: string | null
 }
 
+export interface TrialArguments {
+  /** Null: a new one. */
+  readonly seed: number | null
+  /** The number of trials with damage on one node. */
+  readonly oneNode: number
+  /** The number of trials with damage on all three replicas. */
+  readonly allReplicas: number
+  /** A kind of file is damaged if its name contains one of these. */
+  readonly kinds: readonly string[]
+}
+
 /** Faults that need no privileges, and lose nothing if records have several replicas. */
 const DEFAULT_FAULTS = 'kill,stop,pause,partition,oneway,slow,restart-all,rolling'
 const ALL_FAULTS = Object.keys(FAULTS).join(',')
 const PORTS_MAX = 1000
+const TRIALS_MAX = 100_000
 
 export function runArguments(args: readonly string[]): RunArguments {
   const values = parse(args, {
@@ -48,12 +60,15 @@ export function runArguments(args: readonly string[]): RunArguments {
   })
   const faults = faultsNamed(values.faults ?? DEFAULT_FAULTS)
   const replicationFactor = integer('--replication-factor', values['replication-factor'], 1, 3)
-  if (replicationFactor === 1 && faults.includes('wipe'))
-    throw new UsageError('--faults: wipe loses records that have no other replica: --replication-factor 3')
+  const lossy = faults.find((kind) => kind === 'wipe' || kind === 'corrupt')
+  if (replicationFactor === 1 && lossy !== undefined)
+    throw new UsageError(
+      `--faults: ${lossy} loses records that have no other replica: --replication-factor 3`,
+    )
   return {
     target: targetNamed(values.target),
     minutes: positive('--minutes', values.minutes),
-    seed: values.seed === undefined ? null : integer('--seed', values.seed, 0, 2 ** 32 - 1),
+    seed: seedOf(values.seed),
     faults,
     areFaultsChosen: values.faults !== undefined,
     replicationFactor,
@@ -69,6 +84,24 @@ export function runArguments(args: readonly string[]): RunArguments {
 export function upArguments(args: readonly string[]): { readonly target: TargetName } {
   const { target } = parse(args, { target: { type: 'string', default: 'local' } })
   return { target: targetNamed(target) }
+}
+
+export function trialArguments(args: readonly string[]): TrialArguments {
+  const values = parse(args, {
+    seed: { type: 'string' },
+    'one-node': { type: 'string', default: '200' },
+    'all-replicas': { type: 'string' },
+    kinds: { type: 'string' },
+  })
+  const oneNode = integer('--one-node', values['one-node'], 0, TRIALS_MAX)
+  const allText = values['all-replicas'] ?? (values.kinds === undefined ? '20' : '0')
+  const allReplicas = integer('--all-replicas', allText, 0, TRIALS_MAX)
+  if (oneNode + allReplicas === 0) throw new UsageError('--one-node and --all-replicas are both 0')
+  return { seed: seedOf(values.seed), oneNode, allReplicas, kinds: (values.kinds ?? '').split(',') }
+}
+
+function seedOf(text: string | undefined): number | null {
+  return text === undefined ? null : integer('--seed', text, 0, 2 ** 32 - 1)
 }
 
 function parse<T extends ParseArgsOptionsConfig>(args: readonly string[], options: T) {

@@ -33,8 +33,20 @@ export interface ChaosTarget extends AsyncDisposable {
   freeDisk(node: string): Promise<void>
   /** @param skewMs ahead of this machine's wall clock */
   setClock(node: string, skewMs: number): Promise<void>
+  /** @param delayMs added to each sync; `Infinity` hangs them until the next call */
+  delaySyncs(node: string, delayMs: number): Promise<void>
+  /** Flips a bit in one of its segments. @returns false if it has no records */
+  corruptSegment(node: string): Promise<boolean>
   /** Empties the disk of a stopped node. */
   wipe(node: string): Promise<void>
+}
+
+/** Controllers and clients still reach it. */
+export async function isolateFromBrokers(target: ChaosTarget, node: string): Promise<void> {
+  for (const other of target.nodes.filter((name) => name.startsWith('broker') && name !== node)) {
+    await target.cut(node, other)
+    await target.cut(other, node)
+  }
 }
 
 /** Everything that runs is killed at once, and everything started. */

@@ -26,7 +26,8 @@ export async function startCompose(): Promise<ChaosTarget | string> {
 async function missingFaults(cluster: ComposeCluster): Promise<Map<FaultKind, string>> {
   const missing = new Map<FaultKind, string>()
   const noCuts = await cluster.whyNoCuts()
-  if (noCuts !== null) for (const kind of ['oneway', 'slow'] as const) missing.set(kind, noCuts)
+  if (noCuts !== null)
+    for (const kind of ['oneway', 'slow', 'isolated-leader'] as const) missing.set(kind, noCuts)
   return missing
 }
 
@@ -68,6 +69,8 @@ function targetOf(
     fillDisk: (node) => cluster.fillDisk(node),
     freeDisk: (node) => cluster.freeDisk(node),
     setClock: (node, skewMs) => cluster.setClock(node, skewMs),
+    delaySyncs: (node, delayMs) => cluster.delaySyncs(node, delayMs),
+    corruptSegment: (node) => cluster.corruptSegment(node),
     wipe: (node) => cluster.wipe(node),
     async [Symbol.asyncDispose]() {
       await cluster[Symbol.asyncDispose]()

@@ -1,6 +1,8 @@
 /** The faults that can be injected into a running cluster. */
 
-/** By name: what it does, and to what: any node, a broker, or all of them. */
+export const SLOW_SYNC_MS = 800
+
+/** By name: what it does, and to what: any node, a broker, a partition's leader, or all of them. */
 export const FAULTS = {
   kill: { about: 'SIGKILL to one node, started again later', to: 'node' },
   stop: { about: 'SIGTERM to one node, started again later', to: 'node' },
@@ -13,7 +15,15 @@ export const FAULTS = {
   'restart-all': { about: 'SIGKILL to all nodes at once, all started again', to: 'all' },
   rolling: { about: 'all brokers are stopped and started one after another', to: 'all' },
   wipe: { about: 'one node is killed and comes back with an empty disk', to: 'node' },
-} as const satisfies Readonly<Record<string, { about: string; to: 'node' | 'broker' | 'all' }>>
+  corrupt: { about: 'a bit flips in a segment of one running broker', to: 'broker' },
+  'hung-disk': { about: 'no sync of one node completes for a while', to: 'node' },
+  'slow-disk': { about: `each sync of one node takes ${SLOW_SYNC_MS} ms for a while`, to: 'node' },
+  'isolated-leader': {
+    about: 'a leader is cut off from the other brokers, but not from controllers or clients',
+    to: 'leader',
+  },
+  'clock-year': { about: 'the wall clock of one node is a year ahead or behind for a while', to: 'node' },
+} as const satisfies Readonly<Record<string, { about: string; to: 'node' | 'broker' | 'leader' | 'all' }>>
 
 export type FaultKind = keyof typeof FAULTS
 
@@ -35,6 +45,6 @@ export interface PlannedFault {
   readonly aim: string | null
   /** Until what was done is undone. */
   readonly durationMs: number
-  /** How far the clock jumps in a `clock` fault; 0 for other faults. */
+  /** How far the clock jumps in a `clock` or `clock-year` fault; 0 for other faults. */
   readonly skewMs: number
 }

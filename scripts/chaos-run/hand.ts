@@ -1,6 +1,6 @@
 /** Manual faults for a running cluster. Each is started by one command and undone by another. */
-import { type ChaosTarget, restartAll } from './chaos-target.ts'
-import type { FaultKind } from './fault.ts'
+import { type ChaosTarget, isolateFromBrokers, restartAll } from './chaos-target.ts'
+import { type FaultKind, SLOW_SYNC_MS } from './fault.ts'
 
 /** Callbacks for recording manual faults in the history. */
 export interface HandEvents {
@@ -30,9 +30,14 @@ export const HAND_COMMANDS = {
   cut: { takes: ['FROM', 'TO'], about: 'nothing passes between the two any more' },
   'cut-oneway': { takes: ['FROM', 'TO'], about: 'what FROM sends to TO is lost' },
   isolate: { takes: ['NODE'], about: 'nothing passes between it and any other node' },
+  'cut-brokers': { takes: ['NODE'], about: 'nothing passes between it and the other brokers' },
   slow: { takes: ['NODE'], about: 'its links to other nodes are slow and narrow' },
   fill: { takes: ['NODE'], about: 'its disk is full' },
   free: { takes: ['NODE'], about: 'its disk has room again' },
+  corrupt: { takes: ['NODE'], about: 'flips a bit in its largest segment' },
+  'hung-disk': { takes: ['NODE'], about: 'none of its syncs completes' },
+  'slow-disk': { takes: ['NODE'], about: `each of its syncs takes ${SLOW_SYNC_MS} ms` },
+  'heal-disk': { takes: ['NODE'], about: 'its syncs are fast again' },
   clock: { takes: ['NODE', 'SECONDS'], about: 'sets its wall clock ahead by SECONDS; 0 resets it' },
   heal: { takes: [], about: 'no link is cut or slow any more' },
   'restart-all': { takes: [], about: 'SIGKILL to all nodes at once, all started again' },
@@ -97,6 +102,11 @@ export class Hand {
       slow: 'slow',
       fill: 'full-disk',
       clock: 'clock',
+      corrupt: 'corrupt',
+      'hung-disk': 'hung-disk',
+      'slow-disk': 'slow-disk',
+      'heal-disk': 'slow-disk',
+      'cut-brokers': 'isolated-leader',
     }
     const kind = kinds[name]
     const reason = kind === undefined ? undefined : this.#target.missing.get(kind)
@@ -127,6 +137,18 @@ export class Hand {
       case 'free':
         await target.freeDisk(node)
         return this.#events.ended('full-disk', node)
+      case 'corrupt':
+        if (!(await target.corruptSegment(node))) throw new HandError(`${node} has no records to corrupt`)
+        this.#events.began(name, node)
+        return this.#events.ended(name, node)
+      case 'hung-disk':
+      case 'slow-disk':
+        this.#events.began(name, node)
+        return target.delaySyncs(node, name === 'hung-disk' ? Infinity : SLOW_SYNC_MS)
+      case 'heal-disk':
+        await target.delaySyncs(node, 0)
+        for (const kind of ['hung-disk', 'slow-disk'] as const) this.#events.ended(kind, node)
+        return
       case 'clock':
         return this.#setClock(node, second)
       case 'restart-all':
@@ -135,6 +157,7 @@ export class Hand {
         return this.#events.ended('restart-all', null)
       case 'cut':
       case 'cut-oneway':
+      case 'cut-brokers':
       case 'isolate':
       case 'slow':
         return this.#spoilLinks(name, node, second)
@@ -154,7 +177,7 @@ export class Hand {
   }
 
   async #spoilLinks(
-    name: 'cut' | 'cut-oneway' | 'isolate' | 'slow',
+    name: 'cut' | 'cut-oneway' | 'cut-brokers' | 'isolate' | 'slow',
     from: string,
     to: string,
   ): Promise<void> {
@@ -164,6 +187,7 @@ export class Hand {
     this.#events.began(kind, about)
     this.#onLinks.set(`${kind} ${about}`, [kind, about])
     if (name === 'slow') return target.slow(from)
+    if (name === 'cut-brokers') return isolateFromBrokers(target, from)
     if (name === 'isolate') return target.isolate(from, false)
     await target.cut(from, to)
     if (name === 'cut') await target.cut(to, from)

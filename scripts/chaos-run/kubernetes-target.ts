@@ -12,6 +12,11 @@ import type { FaultKind } from './fault.ts'
 export const NOT_ON_KUBERNETES: ReadonlyMap<FaultKind, string> = new Map([
   ['full-disk', "the pods' volumes share this machine's disk; use --target local or compose"],
   ['clock', "the pods share this machine's clock; use --target local or compose"],
+  ['clock-year', "the pods share this machine's clock; use --target local or compose"],
+  ['hung-disk', "the pods' volumes share this machine's disk; use --target local or compose"],
+  ['slow-disk', "the pods' volumes share this machine's disk; use --target local or compose"],
+  ['corrupt', "files in the pods' volumes are left alone; use --target local or compose"],
+  ['isolated-leader', 'each broker is also a controller; use --target local or compose'],
 ])
 
 const NODES = ['broker-0', 'broker-1', 'broker-2']
@@ -120,6 +125,14 @@ class KubernetesTarget implements ChaosTarget {
     return refuse('clock')
   }
 
+  delaySyncs(): Promise<void> {
+    return refuse('slow-disk')
+  }
+
+  corruptSegment(): Promise<boolean> {
+    return refuse('corrupt')
+  }
+
   async wipe(node: string): Promise<void> {
     const volume = await this.#release.volumeOf(NODES.indexOf(node))
     for (const name of readdirSync(volume)) rmSync(join(volume, name), { recursive: true })
@@ -152,7 +165,7 @@ function podName(node: string): string {
   return `pod/millrace-${NODES.indexOf(node)}`
 }
 
-function refuse(kind: FaultKind): Promise<void> {
+function refuse(kind: FaultKind): Promise<never> {
   return Promise.reject(new Error(NOT_ON_KUBERNETES.get(kind)))
 }
 

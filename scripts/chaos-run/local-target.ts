@@ -1,5 +1,6 @@
 /** Processes on this machine, each behind a proxy so that single links can be cut. */
 import { Cluster, type ClusterNode } from '../../test/rig/cluster.ts'
+import { corruptSegment } from '../../test/rig/file-damage.ts'
 import { SmallDisk } from '../../test/rig/small-disk.ts'
 import type { ChaosTarget, NodeState } from './chaos-target.ts'
 import type { FaultKind } from './fault.ts'
@@ -14,10 +15,16 @@ export async function startLocal(faults: readonly FaultKind[]): Promise<ChaosTar
   const missing = new Map<FaultKind, string>()
   const noDisks = faults.includes('full-disk') ? SmallDisk.whyNot() : 'not asked for when the cluster began'
   if (noDisks !== null) missing.set('full-disk', noDisks)
-  const settableClocks = faults.includes('clock')
+  const settableClocks = faults.includes('clock') || faults.includes('clock-year')
   if (!settableClocks) missing.set('clock', 'not asked for when the cluster began')
   const disks = noDisks === null ? { brokerDiskMegabytes: DISK_MEGABYTES } : {}
-  const cluster = await Cluster.start({ proxied: true, settableClocks, ownProcessGroups: true, ...disks })
+  const cluster = await Cluster.start({
+    proxied: true,
+    delayableSyncs: true,
+    settableClocks,
+    ownProcessGroups: true,
+    ...disks,
+  })
   return targetOf(cluster, missing)
 }
 
@@ -47,6 +54,8 @@ function targetOf(cluster: Cluster, missing: ReadonlyMap<FaultKind, string>): Ch
     fillDisk: async (name) => on(name).fillDisk(),
     freeDisk: async (name) => on(name).freeDisk(),
     setClock: async (name, skewMs) => on(name).setClock(skewMs),
+    delaySyncs: async (name, delayMs) => on(name).delaySyncs(delayMs),
+    corruptSegment: async (name) => corruptSegment(on(name).data, on(name).id),
     wipe: async (name) => on(name).wipe(),
     [Symbol.asyncDispose]: () => cluster[Symbol.asyncDispose](),
   }

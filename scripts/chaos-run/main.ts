@@ -5,6 +5,8 @@
  *                     [--replication-factor 3] [--topics 1] [--partitions 3] [--history FILE]
  *                     [--kcat] a Kafka client writes, too      [--plain-producers] without idempotence
  *                     [--transactions] transactional clients write, too
+ *   scripts/chaos trials [--one-node 200] [--all-replicas 20] [--seed N] [--kinds .txnindex,quorum-state,…]
+ *                                     damages every kind of file of three local nodes, and waits for each repair
  *   scripts/chaos check FILE          judges a history again
  *   scripts/chaos faults              lists the faults
  *   scripts/chaos up [--target …]     starts a cluster for manual faults, until Ctrl-C or: scripts/chaos down
@@ -17,20 +19,30 @@
  * both roles, always in the cluster of scripts/kubernetes.
  *
  * Exit code: 0 nothing is wrong; 1 an acknowledged record was lost, duplicated or reordered, a transaction was torn or did
- * not end, or a node exited by itself; 2 undecided, or invalid arguments; 3 this machine can't run the chosen target.
+ * not end, a node exited by itself, or a trial failed; 2 undecided, or invalid arguments;
+ * 3 this machine can't run the chosen target.
  */
-import { createReadStream, createWriteStream, existsSync, mkdtempSync } from 'node:fs'
+import { createWriteStream, existsSync, mkdtempSync } from 'node:fs'
 import { once } from 'node:events'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { HistoryChecker, HistoryError, HistoryReader, VerdictCode, verdictOf } from '@millrace/checker'
+import { VerdictCode } from '@millrace/checker'
 import { asksForHelp, headerOf } from '../../test/rig/script-arguments.ts'
 import { findTool } from '../../test/rig/tool.ts'
-import { runArguments, type RunArguments, type TargetName, upArguments, UsageError } from './arguments.ts'
+import {
+  runArguments,
+  type RunArguments,
+  type TargetName,
+  trialArguments,
+  type TrialArguments,
+  upArguments,
+  UsageError,
+} from './arguments.ts'
 import type { ChaosTarget } from './chaos-target.ts'
 import { command } from './control-socket.ts'
 import { type FaultKind, FAULTS } from './fault.ts'
 import { HAND_COMMANDS, HandError, isHandCommand, requireArguments } from './hand.ts'
+import { judgeHistory } from './judge-history.ts'
 import { View } from './view.ts'
 
 const SIGNALS = ['SIGINT', 'SIGTERM'] as const
@@ -58,6 +70,7 @@ async function main([name, ...args]: string[]): Promise<number> {
     if (name === undefined) throw new UsageError('a command is missing')
     if (name === 'help' || asksForHelp([name, ...args])) return list([[usage()]])
     if (name === 'run') return await run(runArguments(args))
+    if (name === 'trials') return await trials(trialArguments(args))
     if (name === 'check') return await check(args)
     if (name === 'up') return await up(args)
     if (isHandCommand(name) || name === 'down') return await byHand(name, args)
@@ -103,6 +116,13 @@ async function run(options: RunArguments): Promise<number> {
   return problems.length > 0 ? VerdictCode.wrong : code
 }
 
+async function trials(options: TrialArguments): Promise<number> {
+  const seed = options.seed ?? Math.floor(Math.random() * SEED_LIMIT)
+  const signal = interruption()
+  const { runTrials } = await import('./trials/trials.ts')
+  return await runTrials({ ...options, seed, view, signal })
+}
+
 async function up(args: readonly string[]): Promise<number> {
   const { target: name } = upArguments(args)
   if (name === 'kubernetes' && LOADED_IMAGE === undefined) return await repeatInKubernetes()
@@ -129,16 +149,7 @@ async function check([file, ...more]: readonly string[]): Promise<number> {
 }
 
 async function judge(file: string): Promise<number> {
-  const checker = new HistoryChecker()
-  const reader = new HistoryReader((line) => checker.add(line))
-  try {
-    for await (const chunk of createReadStream(file, 'utf8')) reader.push(chunk as string)
-    reader.end()
-  } catch (error) {
-    if (!(error instanceof HistoryError)) throw error
-    throw new UsageError(`${file}: ${error.message}`, { cause: error })
-  }
-  const { code, text } = verdictOf(checker.finish())
+  const { code, text } = await judgeHistory(file)
   view.say(text)
   return code
 }
@@ -219,7 +230,7 @@ function again(options: RunArguments, seed: number): string {
 }
 
 function list(rows: readonly (readonly string[])[]): number {
-  for (const [first = '', ...rest] of rows) view.say([first.padEnd(12), ...rest].join(' ').trimEnd())
+  for (const [first = '', ...rest] of rows) view.say([first.padEnd(16), ...rest].join(' ').trimEnd())
   return 0
 }
 

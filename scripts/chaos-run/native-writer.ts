@@ -20,7 +20,7 @@ export interface WriterOptions {
 }
 
 const BURST = 5
-const PAUSE_MS = 20
+export const PAUSE_MS = 20
 const DELIVERY_MS = 20_000
 /**
  * Never appended, whatever happened to earlier attempts. Not NOT_ENOUGH_REPLICAS: the client repeats a send by itself, and

@@ -1,9 +1,9 @@
 /** Carries faults out, one after another, and writes down when each began and ended. */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { HistoryRecorder } from '@millrace/checker'
-import { type ChaosTarget, restartAll } from './chaos-target.ts'
+import { type ChaosTarget, isolateFromBrokers, restartAll } from './chaos-target.ts'
 import type { ClusterEye } from './cluster-eye.ts'
-import type { FaultKind, PlannedFault } from './fault.ts'
+import { type FaultKind, type PlannedFault, SLOW_SYNC_MS } from './fault.ts'
 
 export interface NemesisEvents {
   /** @param node the affected node; null for all */
@@ -84,12 +84,9 @@ export class Nemesis {
       if (state === 'down') await this.#target.start(name)
   }
 
-  async #toNode(
-    node: string,
-    { kind, durationMs, skewMs }: PlannedFault,
-    signal: AbortSignal,
-  ): Promise<void> {
+  async #toNode(node: string, fault: PlannedFault, signal: AbortSignal): Promise<void> {
     const target = this.#target
+    const { kind, durationMs, skewMs } = fault
     const wait = (): Promise<void> => pause(durationMs, signal)
     switch (kind) {
       case 'kill':
@@ -122,7 +119,20 @@ export class Nemesis {
         await target.fillDisk(node)
         await wait()
         return target.freeDisk(node)
+      case 'corrupt':
+        if (await target.corruptSegment(node)) return wait()
+        return this.#events.onSkipped(fault, `${node} has no records`)
+      case 'hung-disk':
+      case 'slow-disk':
+        await target.delaySyncs(node, kind === 'hung-disk' ? Infinity : SLOW_SYNC_MS)
+        await wait()
+        return target.delaySyncs(node, 0)
+      case 'isolated-leader':
+        await isolateFromBrokers(target, node)
+        await wait()
+        return target.heal()
       case 'clock':
+      case 'clock-year':
         await target.setClock(node, skewMs)
         await wait()
         return target.setClock(node, 0)

@@ -43,6 +43,14 @@ const RECOVERY_MS = 60_000
 
 /** Resolves when the history is complete. */
 export async function runChaos(options: RunOptions): Promise<RunSummary> {
+  return await withHistory(options, (recorder) => new Run(options, recorder).run())
+}
+
+/** Resolves when `run` has ended, and the file is complete. */
+export async function withHistory<T>(
+  options: Pick<RunOptions, 'historyFile' | 'idempotent'>,
+  run: (recorder: HistoryRecorder) => Promise<T>,
+): Promise<T> {
   const file = createWriteStream(options.historyFile)
   const recorder = new HistoryRecorder(
     () => Math.round(performance.now()),
@@ -55,7 +63,7 @@ export async function runChaos(options: RunOptions): Promise<RunSummary> {
     mops: [['m', { idempotent: options.idempotent }]],
   })
   try {
-    return await new Run(options, recorder).run()
+    return await run(recorder)
   } finally {
     file.end()
     await finished(file)
@@ -127,6 +135,7 @@ class Run {
     this.#say('writers have stopped; waiting for all replicas to be in sync')
     await target.heal()
     for (const [name, state] of await target.states()) {
+      if (!target.missing.has('hung-disk')) await target.delaySyncs(name, 0)
       if (state === 'paused') await target.resume(name)
       if (state === 'down') await target.start(name)
     }

@@ -16,10 +16,20 @@ const CALM_MS = 3000
 const LAST_CALM_MS = 3000
 const PAUSE_MS = { least: 2000, spread: 4000 }
 const FAULT_MS = { least: 2000, spread: 5000 }
-/** A disk stays full for longer than `replica.lag.time.max.ms`: a shorter fault would end any pause by itself. */
-const FULL_DISK_EXTRA_MS = 10_000
+/** These faults last longer than `replica.lag.time.max.ms`: a shorter fault would end any pause by itself. */
+const LONG_FAULTS: ReadonlySet<FaultKind> = new Set([
+  'full-disk',
+  'hung-disk',
+  'slow-disk',
+  'isolated-leader',
+])
+const LONG_EXTRA_MS = 10_000
 const DAY_MS = 86_400_000
-const SKEWS_MS = [-10 * 365 * DAY_MS, -DAY_MS, -60_000, 60_000, DAY_MS, 10 * 365 * DAY_MS]
+const YEAR_MS = 365 * DAY_MS
+const SKEWS_MS: Partial<Record<FaultKind, readonly number[]>> = {
+  clock: [-10 * YEAR_MS, -DAY_MS, -60_000, 60_000, DAY_MS, 10 * YEAR_MS],
+  'clock-year': [-YEAR_MS, YEAR_MS],
+}
 
 /** One fault at a time, with time in between to recover. Every kind comes once before one comes again. */
 export function schedule({ seed, durationMs, faults, nodes }: ScheduleOptions): PlannedFault[] {
@@ -30,9 +40,9 @@ export function schedule({ seed, durationMs, faults, nodes }: ScheduleOptions): 
     if (deck.length === 0) deck = shuffled(rng, faults)
     const kind = deck.pop()!
     const aim = aimOf(rng, kind, nodes)
-    const skewMs = kind === 'clock' ? oneOf(rng, SKEWS_MS) : 0
-    const faultMs =
-      FAULT_MS.least + rng.below(FAULT_MS.spread) + (kind === 'full-disk' ? FULL_DISK_EXTRA_MS : 0)
+    const skewsMs = SKEWS_MS[kind]
+    const skewMs = skewsMs === undefined ? 0 : oneOf(rng, skewsMs)
+    const faultMs = FAULT_MS.least + rng.below(FAULT_MS.spread) + (LONG_FAULTS.has(kind) ? LONG_EXTRA_MS : 0)
     if (atMs + faultMs + LAST_CALM_MS > durationMs) break
     planned.push({ atMs, kind, aim, durationMs: faultMs, skewMs })
     atMs += faultMs + PAUSE_MS.least + rng.below(PAUSE_MS.spread)
@@ -47,6 +57,8 @@ function aimOf(rng: Rng, kind: FaultKind, nodes: readonly string[]): string | nu
   switch (to) {
     case 'all':
       return null
+    case 'leader':
+      return 'leader'
     case 'broker':
       return oneOf(rng, ['leader', oneOf(rng, brokers)])
     case 'node':
@@ -59,6 +71,6 @@ function shuffled<T>(rng: Rng, items: readonly T[]): T[] {
   return items.map(() => rest.splice(rng.below(rest.length), 1)[0]!)
 }
 
-function oneOf<T>(rng: Rng, choices: readonly T[]): T {
+export function oneOf<T>(rng: Rng, choices: readonly T[]): T {
   return choices[rng.below(choices.length)]!
 }

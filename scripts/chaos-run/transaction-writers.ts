@@ -20,6 +20,8 @@ export interface TransactionWritersOptions {
   readonly recorder: HistoryRecorder
   readonly seed: number
   readonly firstValue: number
+  /** Multiplies the pauses. Default 1. */
+  readonly slowdown?: number
 }
 
 const TIMEOUT_MS = 4000
@@ -95,7 +97,7 @@ export class TransactionWriters implements Writer {
   }
 
   #optionsOf(proc: string, transactionalId = proc): TransactorOptions {
-    const { bootstrap, seed } = this.#options
+    const { bootstrap, seed, slowdown = 1 } = this.#options
     return {
       env: nodeClientEnv(),
       rng: seededRng(seed).fork(proc),
@@ -103,7 +105,7 @@ export class TransactionWriters implements Writer {
       proc,
       transactionalId,
       transactionTimeoutMs: TIMEOUT_MS,
-      pauseMsMax: PAUSE_MS_MAX,
+      pauseMsMax: PAUSE_MS_MAX * slowdown,
       book: this.#book,
       signal: this.#stopping.signal,
     }

@@ -7,7 +7,7 @@ import { Admin, type MillraceErrorCode } from '@millrace/client'
 import { finalRead } from './final-read.ts'
 import { FollowingReader } from './following-reader.ts'
 import { KcatWriter } from './kcat-writer.ts'
-import { NativeWriter } from './native-writer.ts'
+import { NativeWriter, PAUSE_MS } from './native-writer.ts'
 import { Progress } from './progress.ts'
 import { TransactionWriters } from './transaction-writers.ts'
 import type { Place } from './place.ts'
@@ -25,6 +25,8 @@ export interface WorkloadOptions {
   readonly kcat: string | null
   /** The seed of the transactional writers; null: there are none. */
   readonly transactionSeed: number | null
+  /** Slows the writers down by this factor. Default 1. */
+  readonly slowdown?: number
   readonly recorder: HistoryRecorder
 }
 
@@ -53,11 +55,12 @@ export class Workload {
     )
     const progress = new Progress()
     this.progress = progress
+    const { slowdown = 1 } = options
     const writing = { bootstrap, recorder, progress, idempotent }
     const everywhere = { bootstrap, recorder, places: this.#places, firstValue: TRANSACTIONS_FIRST_VALUE }
-    this.transactions = seed === null ? null : new TransactionWriters({ ...everywhere, seed })
+    this.transactions = seed === null ? null : new TransactionWriters({ ...everywhere, seed, slowdown })
     this.#writers = [
-      ...this.#places.map((place) => new NativeWriter({ ...writing, place })),
+      ...this.#places.map((place) => new NativeWriter({ ...writing, place, pauseMs: PAUSE_MS * slowdown })),
       ...(kcat === null
         ? []
         : [new KcatWriter({ ...writing, place: this.#places[0]!, kcat, firstValue: KCAT_FIRST_VALUE })]),

@@ -81,7 +81,7 @@ describe('a schedule', () => {
     for (const { kind, aim, skewMs } of Array.from({ length: 50 }, (_, seed) => of(seed)).flat()) {
       if (FAULTS[kind].to === 'all') expect(aim).toBeNull()
       if (FAULTS[kind].to === 'broker') expect(aim).toMatch(/^(leader|broker-\d)$/)
-      expect(skewMs !== 0).toBe(kind === 'clock')
+      expect(skewMs !== 0).toBe(kind.startsWith('clock'))
     }
   })
 
@@ -152,6 +152,12 @@ describe('a run of half a minute with a killed, a paused and a cut off node', ()
   })
 })
 
+it('a cluster under load repairs damaged files by itself, on one node and on all replicas', async () => {
+  const { code, output } = await chaos('trials', '--one-node', '5', '--all-replicas', '1', '--seed', '7')
+  expect(output).toContain('verdict: all 6 trials passed')
+  expect(code).toBe(0)
+})
+
 describe('a cluster that is up', () => {
   it('is broken and mended by hand, and goes when it is told to', async () => {
     const up = spawn(join(root, 'scripts/chaos'), ['up'], { env: { ...process.env, CHAOS_SOCKET: socket } })
@@ -165,6 +171,9 @@ describe('a cluster that is up', () => {
     expect(await hand('pause', 'broker-1')).toContain('broker-1 paused')
     expect(await hand('resume', 'broker-1')).toContain('broker-1 running')
     expect((await chaos('cut', 'broker-1', 'broker-3')).code).toBe(0)
+    for (const command of ['cut-brokers', 'hung-disk', 'slow-disk', 'heal-disk'])
+      expect(await hand(command, 'broker-1')).toContain('broker-1 running')
+    expect(await hand('corrupt', 'broker-1')).toContain('broker-1 has no records')
     expect((await chaos('heal')).code).toBe(0)
     expect(await hand('kill', 'broker-9')).toContain("there is no node 'broker-9'")
     expect(await hand('down')).toContain('going down')
@@ -211,6 +220,9 @@ describe('scripts/chaos refuses', () => {
     ["--seed: 'x' is no whole number", ['run', '--seed', 'x']],
     ["--replication-factor: '4'", ['run', '--replication-factor', '4']],
     ['wipe loses records', ['run', '--faults', 'wipe', '--replication-factor', '1']],
+    ['corrupt loses records', ['run', '--faults', 'corrupt', '--replication-factor', '1']],
+    ["hung-disk can't be done here", ['run', '--faults', 'hung-disk', '--target', 'kubernetes']],
+    ["--one-node: 'x' is no whole number", ['trials', '--one-node', 'x']],
     ["Unknown option '--fast'", ['run', '--fast']],
     ['--history: ENOENT', ['run', '--history', '/no/such/folder/history']],
     ['there is no file /no/such/file', ['check', '/no/such/file']],

@@ -29,8 +29,9 @@ const KEEPER = 'keeper'
 const FILL = `for size in 1M 4k; do
   dd if=/dev/zero of=$0/ballast bs=$size oflag=append conv=notrunc 2>&1 | grep -q 'No space left' || exit 1
 done`
-/** Sets the clock $0 to be ahead by $1 ms, in one step: the node reads it at any time. */
-const SET_CLOCK = 'echo "$1" > "/clocks/$0.new" && mv "/clocks/$0.new" "/clocks/$0"'
+/** Writes $1 to the fault file $0, in one step: the node reads it at any time. */
+const SET_FAULT = 'echo "$1" > "/faults/$0.new" && mv "/faults/$0.new" "/faults/$0"'
+const CORRUPT = "require('/chaos/file-damage.mts').corruptSegment(process.argv[1], Number(process.argv[2]))"
 
 /** Kills the containers first. They are thrown away, so a clean shutdown would waste time. */
 const TAKE_DOWN = [['kill'], ['down', '--volumes']]
@@ -208,7 +209,18 @@ export class ComposeCluster implements AsyncDisposable {
 
   /** @param skewMs how far its wall clock is ahead of this machine's, a moment later; survives restarts */
   async setClock(service: string, skewMs: number): Promise<void> {
-    await this.#inKeeper('bash', '-c', SET_CLOCK, service, String(skewMs))
+    await this.#inKeeper('bash', '-c', SET_FAULT, `${service}.clock`, String(skewMs))
+  }
+
+  /** @param delayMs added to each sync; `Infinity` hangs them until the next call */
+  async delaySyncs(service: string, delayMs: number): Promise<void> {
+    await this.#inKeeper('bash', '-c', SET_FAULT, `${service}.syncs`, String(delayMs))
+  }
+
+  /** @returns false if the node has no records */
+  async corruptSegment(service: string): Promise<boolean> {
+    const nodeId = service.split('-')[1]!
+    return (await this.exec(KEEPER, 'node', '-p', CORRUPT, `/disks/${service}`, nodeId)).includes('true')
   }
 
   /** Wipes the disk of a stopped container. The next `start` finds it empty. */

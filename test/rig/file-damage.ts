@@ -1,7 +1,17 @@
 /** Damages a real file in place, so that a process that has it open sees the damage too. None of these creates a file. */
-import { closeSync, fstatSync, ftruncateSync, openSync, readSync, writeSync } from 'node:fs'
+import {
+  closeSync,
+  fstatSync,
+  ftruncateSync,
+  globSync,
+  openSync,
+  readSync,
+  statSync,
+  writeSync,
+} from 'node:fs'
+import { join } from 'node:path'
 
-const BLOCK_BYTES = 4096
+export const BLOCK_BYTES = 4096
 
 export type FileDamage =
   | { readonly kind: 'flipped-bit'; readonly position: number; readonly bit: number }
@@ -42,4 +52,19 @@ function apply(descriptor: number, size: number, damage: FileDamage): void {
       write(damage.bytes, 0)
       return ftruncateSync(descriptor, damage.bytes.length)
   }
+}
+
+/**
+ * Flips a bit in the largest segment of an application's topic. Its place depends on the node, so that three replicas of
+ * one log are corrupted in different places.
+ * @returns false if there are no records
+ */
+export function corruptSegment(dataDirectory: string, nodeId: number): boolean {
+  const [largest] = globSync('[!_]*-+([0-9])/*.log', { cwd: dataDirectory })
+    .map((file) => join(dataDirectory, file))
+    .map((path) => ({ path, size: statSync(path).size }))
+    .toSorted((a, b) => b.size - a.size)
+  if (largest === undefined) return false
+  const position = Math.floor((largest.size * (nodeId % 4)) / 4)
+  return damageFile(largest.path, { kind: 'flipped-bit', position, bit: 0 })
 }

@@ -45,7 +45,7 @@ test('nodes get the id that their cluster has now, those of a stranger do not', 
     [broker!, 'stranger'],
   ] as const) {
     mkdirSync(dirname(file))
-    writeFileSync(file, properties(id))
+    writeFileSync(file, properties(id).replace('#', file === controller ? '#crc32c=0123abcd' : '#'))
   }
   const state = { ...STATE, clusterId: 'new', formerClusterId: STATE.clusterId }
   // Twice, as after a run that was interrupted.
