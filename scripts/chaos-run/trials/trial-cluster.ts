@@ -21,6 +21,7 @@ export class TrialFailure extends Error {
 const SETTINGS = {
   ...PATIENT_WITH_BROKERS,
   'log.scrub.interval.ms': 1000,
+  'log.scrub.bytes.per.second': 2 ** 25,
   'log.roll.ms': 4000,
   'log.index.interval.bytes': 512,
   'log.segment.delete.delay.ms': 1000,
