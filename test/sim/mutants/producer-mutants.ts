@@ -135,12 +135,12 @@ export const producerMutants: readonly Mutant[] = [
       {
         file: `${PRODUCERS}/log-producers.ts`,
         find: 'this.table.stage(batch, this.#options.clock.monoMs())',
-        replace: 'this.table.stage(batch, this.#options.clock.machineMs!())',
+        replace: 'this.table.stage(batch, this.#options.clock.machineMs?.() ?? 0)',
       },
       {
         file: `${PRODUCERS}/log-producers.ts`,
         find: 'this.table.expire(this.#options.clock.monoMs())',
-        replace: 'this.table.expire(this.#options.clock.machineMs!())',
+        replace: 'this.table.expire(this.#options.clock.machineMs?.() ?? 0)',
       },
     ],
   },

@@ -22,7 +22,7 @@ export interface ClusterTime {
   readonly isAlone: boolean
 }
 
-export interface ClockRound {
+interface ClockRound {
   readonly monoMs: number
   readonly ownOffsetMs: number
   /** The clocks of the other nodes that have reported one. */
@@ -34,7 +34,7 @@ export interface ClockRound {
 }
 
 /** A jump of the machine's clock that no other node can confirm. The clock has been at least this far off all along. */
-export interface PendingJump {
+interface PendingJump {
   readonly offsetMs: number
   readonly sinceMonoMs: number
 }

@@ -20,7 +20,7 @@ export interface MirroredFormat {
   readonly isEntryKept: boolean
 }
 
-export interface MirroredCheckpoint {
+interface MirroredCheckpoint {
   /** Null if neither file is usable. */
   readonly entries: readonly (readonly string[])[] | null
   /** The highest sequence number in the files; 0 if they have none. Changed entries must get a higher one. */
