@@ -153,8 +153,8 @@ export const driverMutants: readonly Mutant[] = [
     edits: [
       {
         file: `${STORAGE}/recovery/recovery.ts`,
-        find: 'verifyFrom: cleanShutdown ? Infinity : recoveryPoint - 1',
-        replace: 'verifyFrom: Infinity',
+        find: 'cleanShutdown ? Infinity : recoveryPoint - 1',
+        replace: 'Infinity',
       },
     ],
   },
@@ -194,9 +194,10 @@ export const driverMutants: readonly Mutant[] = [
   {
     id: 'damage-read-as-end',
     trap: 32,
-    foundBy: 'scenario damaged-partition',
+    foundBy: 'scenario damaged-voter',
     title: 'Damage below the recovery point is read as the end of the log',
     edits: [
+      { file: `${METADATA_LOG}/log/recovered-log.ts`, find: '  return ends\n', replace: '  return []\n' },
       {
         file: `${STORAGE}/recovery/recovery.ts`,
         find: 'return !this.#input.cleanShutdown && offset >= this.#input.recoveryPoint\n',
@@ -204,8 +205,8 @@ export const driverMutants: readonly Mutant[] = [
       },
       {
         file: `${STORAGE}/recovery/recovery.ts`,
-        find: 'verifyFrom: cleanShutdown ? Infinity : recoveryPoint - 1',
-        replace: 'verifyFrom: 0',
+        find: 'cleanShutdown ? Infinity : recoveryPoint - 1',
+        replace: '0',
       },
       {
         file: `${STORAGE}/recovery/recovery.ts`,
