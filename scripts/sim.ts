@@ -15,6 +15,7 @@
  *   with --transactions                whole clusters with transactional clients (with --seed, --seeds or --minutes)
  *   with --security                    the same for clusters with logins and ACLs that keep changing
  *   with --schemas                     the same for clients of the schema registry
+ *   with --corruption                  the same for corrupt segments on up to all replicas
  *   with --tiering                     the same for clusters with a bucket, which are lost and restored
  *   with --consumer-protocol           only fresh seeds with groups of KIP-848 (with --minutes; they are the seeds from 3000000000 on)
  *   with --workers N (2)               worker processes for many seeds
@@ -61,6 +62,7 @@ const CHECKED_SECURITY_SEEDS: SeedRange = { from: 4, to: 20 }
 const KNOWN_SCHEMA_SEEDS: SeedRange = { from: 1, to: 2 }
 const CHECKED_SCHEMA_SEEDS: SeedRange = { from: 3, to: 16 }
 /** Both restore twice, and take a store over. */
+const CHECKED_CORRUPTION_SEEDS: SeedRange = { from: 1, to: 40 }
 const KNOWN_TIERING_SEEDS: SeedRange = { from: 7, to: 8 }
 const CHECKED_TIERING_SEEDS: SeedRange = { from: 9, to: 19 }
 /** A rolling change of protocol, a group of only new members, and a mixed one with patterns. */
@@ -93,6 +95,7 @@ const { values, positionals } = scriptArguments(import.meta.filename, {
     handlers: { type: 'boolean', default: false },
     kafkajs: { type: 'boolean', default: false },
     state: { type: 'boolean', default: false },
+    corruption: { type: 'boolean', default: false },
     transactions: { type: 'boolean', default: false },
     security: { type: 'boolean', default: false },
     schemas: { type: 'boolean', default: false },
@@ -118,7 +121,17 @@ async function main(): Promise<boolean> {
     )
   const range = values.seeds === undefined ? null : seedRangeOf('--seeds', values.seeds)
   const casts = (
-    ['rude', 'handlers', 'kafkajs', 'state', 'transactions', 'security', 'schemas', 'tiering'] as const
+    [
+      'rude',
+      'handlers',
+      'kafkajs',
+      'state',
+      'corruption',
+      'transactions',
+      'security',
+      'schemas',
+      'tiering',
+    ] as const
   ).filter((cast) => values[cast])
   if (casts.length > 1)
     usageError(`only one of ${casts.map((cast) => `--${cast}`).join(' and ')} can be done`)
@@ -127,6 +140,7 @@ async function main(): Promise<boolean> {
   const kind =
     (['transactions', 'security', 'schemas', 'tiering'] as const).find((cast) => values[cast]) ?? 'seeds'
   if (values.kafkajs) return await rude('kafkajs', range)
+  if (values.corruption) return await rude('corruption', range)
   if (values.state) return await rude('state', range)
   if (values.rude || values.handlers) return await rude(values.rude ? 'rude' : 'handlers', range)
   if (values.check) return await check(range ?? usageError('--check needs --seeds'))
@@ -280,6 +294,7 @@ async function check(range: SeedRange): Promise<boolean> {
     await batch('transactions', CHECKED_PROTOCOL_SEEDS),
     await huntRude('handlers', seedsOf('handlers', CHECKED_PROTOCOL_SEEDS)),
     await huntRude('state', seedsOf('state', CHECKED_STATE_SEEDS)),
+    await huntRude('corruption', seedsOf('corruption', CHECKED_CORRUPTION_SEEDS)),
     await checkRepeatable(),
     await huntSample(workers),
     await batch('seeds', range),

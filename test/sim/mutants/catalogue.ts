@@ -7,6 +7,7 @@ import { consumerGroupMutants } from './consumer-group-mutants.ts'
 import type { Mutant } from './mutant.ts'
 import { clusterMutants } from './cluster-mutants.ts'
 import { consumerMutants } from './consumer-mutants.ts'
+import { corruptionMutants } from './corruption-mutants.ts'
 import { demotionMutants } from './demotion-mutants.ts'
 import { deletionMutants } from './deletion-mutants.ts'
 import { controllerDiskMutants } from './controller-disk-mutants.ts'
@@ -47,6 +48,7 @@ export const catalogue: readonly Mutant[] = [
   ...replicationMutants,
   ...electionMutants,
   ...rackMutants,
+  ...corruptionMutants,
   ...demotionMutants,
   ...producerMutants,
   ...securityMutants,

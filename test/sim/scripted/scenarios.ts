@@ -10,6 +10,7 @@ import { clockScenarios } from './clock-scenarios.ts'
 import { compactionScenarios } from './compaction-scenarios.ts'
 import { consumerGroupScenarios } from './consumer-group-scenarios.ts'
 import { demotionScenarios } from './demotion-scenarios.ts'
+import { corruptionScenarios } from './corruption-scenarios.ts'
 import { diskScenarios } from './disk-scenarios.ts'
 import { divergenceScenarios } from './divergence-scenarios.ts'
 import { emptyReturnScenarios } from './empty-return-scenarios.ts'
@@ -73,6 +74,7 @@ export const scriptedScenarios: readonly ScriptedScenario[] = [
   ...schemaScenarios,
   ...tieringScenarios,
   ...backupScenarios,
+  ...corruptionScenarios,
   ...bucketDamageScenarios,
   ...bucketLossScenarios,
   ...bucketReplicaScenarios,

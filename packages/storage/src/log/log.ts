@@ -42,7 +42,7 @@ import { SegmentList } from './segment-list.ts'
 import { closeSegments } from '../segment/segment.ts'
 import { isForWantOfSpace } from './staged-batches.ts'
 import { findByTimestamp, findMaxTimestamp, type OffsetAndTimestamp } from './timestamp-search.ts'
-import { isAsClosed, markUnsynced } from './unsynced.ts'
+import { durableEndOf, isAsClosed, markUnsynced } from './unsynced.ts'
 
 export class Log {
   readonly directory: string
@@ -90,9 +90,6 @@ export class Log {
     this.#epochs = new LeaderEpochCache(recovery.epochs)
     this.#compactions = new CompactionHistory(recovery.compactions)
     this.#reader = new LogReader(this.#segments, (segment, limits) => this.integrity.check(segment, limits))
-    const durableEnd = options.cleanShutdown
-      ? Infinity
-      : Math.max(options.recoveryPoint, recovery.logStartOffset)
     this.#flusher = new Flusher({
       disk,
       directory,
@@ -102,7 +99,7 @@ export class Log {
       compactions: this.#compactions,
       journal: options.journal,
       followerPages: options.followerPages,
-      recoveryPoint: Math.min(durableEnd, recovery.logEndOffset) as Offset,
+      recoveryPoint: durableEndOf(options, recovery),
       writtenEndOffset: () => this.#readableEnd(),
       active: () => this.#segments.active,
       onFailure: (error) => this.#onFailure(error),

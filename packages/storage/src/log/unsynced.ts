@@ -2,10 +2,12 @@
  * Decides what the first flush of a newly opened log must sync. After an unclean stop, existing data may be only in the
  * page cache. Nothing is synced before that flush is asked for.
  */
+import type { Offset } from '@millrace/base'
 import { parentOf, PARTITION_METADATA } from '../files/file-name.ts'
 import type { Flusher } from '../flush/flusher.ts'
 import { snapshotPath } from '../producer/snapshot-file.ts'
 import type { RecoveryReport } from '../recovery/recovery.ts'
+import type { LogOptions } from './log-options.ts'
 import type { SegmentList } from './segment-list.ts'
 
 export interface OpenedLog {
@@ -13,6 +15,12 @@ export interface OpenedLog {
   readonly cleanShutdown: boolean
   readonly segments: SegmentList
   readonly flusher: Flusher
+}
+
+/** The recovery point of a log that was just opened. */
+export function durableEndOf({ cleanShutdown, recoveryPoint }: LogOptions, recovery: RecoveryReport): Offset {
+  const durableEnd = cleanShutdown ? Infinity : Math.max(recoveryPoint, recovery.logStartOffset)
+  return Math.min(durableEnd, recovery.logEndOffset) as Offset
 }
 
 /** Whether the log's files are all durable: it was closed cleanly, and recovery has changed none of them. */

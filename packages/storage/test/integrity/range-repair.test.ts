@@ -1,0 +1,201 @@
+import assert from 'node:assert/strict'
+import { DiskError } from '@millrace/base'
+import { describe, expect, it } from 'vitest'
+import { LogChangedError, LogScanner, RangeRepair } from '../../src/index.ts'
+import { maySplice } from '../../src/integrity/replacement-batches.ts'
+import {
+  baseOffsets,
+  batch,
+  close,
+  DIRECTORY,
+  flush,
+  openLog,
+  readAll,
+  readBatches,
+  segmentFiles,
+  simDisk,
+  TestClock,
+  write,
+} from '../rig.ts'
+
+const FIRST = `${DIRECTORY}/00000000000000000000.log`
+const BATCH_BYTES = batch({ records: 2, valueBytes: 20 }).length
+const BATCHES = 100
+
+/** A watched log of three segments, with two records in each batch. */
+function replica({ leaderEpoch = 3, config = {} } = {}) {
+  const disk = simDisk()
+  const clock = new TestClock()
+  const log = openLog(disk, { clock, config })
+  for (let at = 0; at < BATCHES; at++)
+    write(log, batch({ records: 2, valueBytes: 20, timestamp: 1000 + 2 * at }), leaderEpoch)
+  flush(log, disk)
+  clock.monoNow += 10_000
+  return watched(disk, log)
+}
+
+function watched(disk, log) {
+  const suspects = []
+  log.integrity.watch((offset) => suspects.push(offset))
+  const scanner = new LogScanner(log, async () => {})
+  /** Completes the disk's work until the task has ended. */
+  const run = async (task) => {
+    const state = { isDone: false }
+    const outcome = Promise.allSettled([task]).then(() => (state.isDone = true))
+    while (!state.isDone) await Promise.resolve(disk.settle())
+    await outcome
+    return task
+  }
+  return { disk, log, scanner, suspects, run }
+}
+
+async function repair({ log, scanner, run }, peers, from = 0) {
+  const { range } = await run(scanner.step(from))
+  let copiedBytes = 0
+  async function* read(offset, endOffset) {
+    for (const peer of peers) {
+      const records = await peer.run(peer.scanner.readIntact(offset, endOffset))
+      yield { records, cleanedEndOffset: 0, droppedTombstonesEnd: 0 }
+    }
+  }
+  const options = { log, scanner, range, read, endOffset: range.endOffset, mayRestamp: peers.length === 0 }
+  const result = await run(new RangeRepair({ ...options, onCopied: (bytes) => (copiedBytes += bytes) }).run())
+  return { ...result, copiedBytes }
+}
+
+function zero({ disk }, firstBatch, endBatch) {
+  disk.replaceAtRest(FIRST, (bytes) =>
+    Buffer.from(bytes).fill(0, firstBatch * BATCH_BYTES, endBatch * BATCH_BYTES),
+  )
+}
+
+describe('a corrupt range', () => {
+  it.each([0, 3, 4])(
+    'is never served and is replaced alone, whichever byte of batch %i has changed',
+    async (index) => {
+      const [own, peer] = [replica(), replica()]
+      for (let byte = 0; byte < BATCH_BYTES; byte++) {
+        own.disk.flipBit(FIRST, index * BATCH_BYTES + byte, byte % 8)
+        assert.throws(() => readBatches(own.log, 2 * index + 1, { verifyChecksums: false }), /corrupt/)
+        assert.equal(own.suspects.pop(), 2 * index)
+        assert.deepEqual(await repair(own, [peer]), { kind: 'patched', copiedBytes: BATCH_BYTES })
+        assert.ok(own.disk.contentOf(FIRST).equals(peer.disk.contentOf(FIRST)))
+      }
+      expect(own.log.integrity.ranges).toEqual([])
+    },
+  )
+
+  it('leaves the log writable, and readable on both sides', async () => {
+    const own = replica()
+    zero(own, 2, 4)
+    expect(await repair(own, [])).toMatchObject({ kind: 'no-copy' })
+    expect(own.log.integrity.ranges).toMatchObject([{ offset: 4, endOffset: 8 }])
+    expect(write(own.log, batch(), 3)).toBe(2 * BATCHES)
+    expect(baseOffsets(readBatches(own.log, 0))).toEqual([0, 2])
+    expect(readAll(own.log, 8)).toHaveLength(BATCHES - 3)
+  })
+
+  it('is put together from copies that each have a part', async () => {
+    const [own, left, right] = [replica(), replica(), replica()]
+    zero(own, 2, 10)
+    zero(left, 6, 20)
+    zero(right, 0, 6)
+    await repair(own, [left, right])
+    expect(readAll(own.log)).toHaveLength(BATCHES)
+  })
+
+  it('shrinks to the batches that no copy has', async () => {
+    const [own, peer] = [replica(), replica()]
+    zero(own, 2, 10)
+    zero(peer, 5, 6)
+    await repair(own, [peer])
+    expect(own.log.integrity.ranges).toMatchObject([{ offset: 10, endOffset: 12 }])
+  })
+
+  it("takes no batch from another leader's log", async () => {
+    const own = replica()
+    zero(own, 2, 3)
+    expect(await repair(own, [replica({ leaderEpoch: 2 })])).toMatchObject({ kind: 'no-copy' })
+  })
+
+  it('gets a new file if a block stays unreadable', async () => {
+    const config = { segmentBytes: 10_000 }
+    const [own, peer] = [replica({ config }), replica({ config })]
+    const { disk } = own
+    const pread = disk.pread.bind(disk)
+    disk.pread = (file, into, position) => {
+      if (position < 8192 && position + into.length > 4096) throw new DiskError('EIO', FIRST, 'read')
+      return pread(file, into, position)
+    }
+    expect(() => readAll(own.log)).toThrow()
+    const { kind, swap } = await repair(own, [peer])
+    expect(kind).toBe('rewritten')
+    close(own.log, disk)
+    await own.run(swap())
+    disk.pread = pread
+    disk.crash({ mode: 'none' })
+    expect(readAll(openLog(disk, { cleanShutdown: true }))).toEqual(readAll(peer.log))
+  })
+
+  it.each([0, 1])('is the whole of segment %i if a start finds that missing', async (index) => {
+    const [{ disk, log }, peer] = [replica(), replica()]
+    close(log, disk)
+    disk.deleteAtRest(`${DIRECTORY}/${segmentFiles(disk)[index]}`)
+    const options = {
+      cleanShutdown: true,
+      logStartOffset: 0,
+      repair: { keepsTornTail: true },
+      config: { cleanupPolicy: ['compact'] },
+    }
+    const own = watched(disk, openLog(disk, options))
+    const { swap } = await repair(own, [peer], own.log.corruption.offset)
+    close(own.log, disk)
+    await own.run(swap())
+    expect(readAll(openLog(disk, options))).toEqual(readAll(peer.log))
+  })
+
+  it('holds back a truncation that would end at it', () => {
+    const own = replica()
+    zero(own, 2, 3)
+    expect([4, 6].map((offset) => own.log.integrity.mayTruncateTo(offset))).toEqual([true, false])
+    expect(own.suspects).toEqual([4])
+  })
+
+  it('fails a search by timestamp that would skip its records', () => {
+    const own = replica()
+    zero(own, 2, 3)
+    expect(() => own.log.findByTimestamp(1004, own.log.logEndOffset)).toThrow(/corrupt records/)
+    expect(own.suspects).toEqual([4])
+  })
+
+  it('is not repaired in a log that was truncated meanwhile', async () => {
+    const [own, peer] = [replica(), replica()]
+    zero(own, 5, 6)
+    const run = (task) => {
+      own.log.truncateTo(2)
+      return peer.run(task)
+    }
+    await expect(repair(own, [{ ...peer, run }])).rejects.toThrow(LogChangedError)
+  })
+})
+
+it.each(['.index', '.timeindex'])('a scrub finds any changed byte of a closed %s', async (suffix) => {
+  const { disk, scanner, run } = replica()
+  const path = FIRST.replace('.log', suffix)
+  for (let byte = 0; byte < disk.contentOf(path).length; byte++) {
+    disk.flipBit(path, byte, byte % 8)
+    assert.equal((await run(scanner.scrub(0))).wrongIndexes?.baseOffset, 0)
+    disk.flipBit(path, byte, byte % 8)
+  }
+  expect((await run(scanner.scrub(0))).wrongIndexes).toBeNull()
+})
+
+it('a copy that lacks tombstones may follow only records that have had them applied', () => {
+  const copy = { cleanedEndOffset: 50, droppedTombstonesEnd: 20 }
+  expect([maySplice(0, copy, 20, 30), maySplice(20, copy, 10, 30), maySplice(15, copy, 10, 15)]).toEqual([
+    true,
+    true,
+    true,
+  ])
+  expect([maySplice(0, copy, 19, 30), maySplice(19, copy, 10, 30)]).toEqual([false, false])
+})
