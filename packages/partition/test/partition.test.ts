@@ -176,16 +176,14 @@ describe('an append that is not written yet when its leader goes', () => {
     return rig
   }
 
-  it('fails where a read has found damage', () => {
+  it('is not failed by a read that has found corruption', () => {
     const rig = staged()
     rig.disk.flipBit('/data/flights-0/00000000000000000000.log', 16, 3)
     const appends = ([-1, 1] as const).map((acks) => rig.append(batchOf(['late']), acks))
     expect(rig.partition.read(offset(0), 1000, offset(1), true, rig.pool).kind).toBe('failed')
     rig.write()
-    expect(appends.map(({ errorCode }) => errorCode)).toEqual([
-      ErrorCode.KAFKA_STORAGE_ERROR,
-      ErrorCode.KAFKA_STORAGE_ERROR,
-    ])
+    expect(appends.map(({ errorCode }) => errorCode)).toEqual([ErrorCode.NONE, ErrorCode.NONE])
+    expect([rig.partition.isLed, rig.partition.repair.isUnderWay]).toEqual([true, true])
   })
 
   it('fails where a flush has failed', () => {

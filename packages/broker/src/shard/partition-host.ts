@@ -291,7 +291,7 @@ export class PartitionHost {
     const { entry, index, resumesEpochs, failures } = again
     const { env, logs } = this.#options
     try {
-      await again.prepare?.()
+      if (again.prepare !== undefined) await again.prepare()
       if (!this.#isUnopened(again)) return
       const repair = this.#repairPolicy(entry, index, again.cutsTornTail)
       const log = await logs.recover(identityOf(entry, index), this.#settingsOf(entry.name).logConfig, repair)

@@ -17,6 +17,7 @@ class Rig {
   readonly warnings: string[] = []
   /** What it is cut for has passed. */
   isUnwanted = false
+  isCorruptBeforeCut = false
   cutFailure: DiskError | null = null
   /** While a compaction replaces segments: what has to wait for that. */
   heldUp: (() => void)[] | null = null
@@ -27,6 +28,7 @@ class Rig {
     truncateTo: (end: Offset) => this.#change(`to ${end}`, end),
     truncateFullyAndStartAt: (start: Offset) => this.#change(`all, to begin at ${start}`, start),
     flush: (done: Done) => void this.flushes.push(done),
+    integrity: { mayTruncateTo: () => !this.isCorruptBeforeCut },
     compaction: {
       afterSwap: (cut: () => void) => (this.heldUp === null ? cut() : void this.heldUp.push(cut)),
     },
@@ -152,4 +154,15 @@ describe('a log that is cut', () => {
     await microtasks()
     expect(rig.done).toEqual(['to 5', 'checkpoint'])
   })
+})
+
+it('a cut waits for the repair of the records before it', () => {
+  const rig = new Rig()
+  rig.isCorruptBeforeCut = true
+  rig.truncate('divergence')
+  rig.time.advance(1000)
+  expect(rig.done).toEqual([])
+  rig.isCorruptBeforeCut = false
+  rig.time.advance(1000)
+  expect(rig.done).toEqual(['to 5'])
 })

@@ -78,7 +78,7 @@ describe('a corrupt range', () => {
         own.disk.flipBit(FIRST, index * BATCH_BYTES + byte, byte % 8)
         assert.throws(() => readBatches(own.log, 2 * index + 1, { verifyChecksums: false }), /corrupt/)
         assert.equal(own.suspects.pop(), 2 * index)
-        assert.deepEqual(await repair(own, [peer]), { kind: 'patched', copiedBytes: BATCH_BYTES })
+        assert.deepEqual(await repair(own, [peer], 2 * index), { kind: 'patched', copiedBytes: BATCH_BYTES })
         assert.ok(own.disk.contentOf(FIRST).equals(peer.disk.contentOf(FIRST)))
       }
       expect(own.log.integrity.ranges).toEqual([])
