@@ -289,7 +289,8 @@ describe('Fetch', () => {
     connection.close('reset by peer')
     expect(await fixture.produce('t', 0, batchOf(['a']))).toMatchObject({ errorCode: 0 })
     expect(await isPending(waiting)).toBe(true)
-    expect(fixture.broker.time.pendingTimers).toBeLessThanOrEqual(1)
+    // The shard's deadlines and its reports to the controller have one timer each.
+    expect(fixture.broker.time.pendingTimers).toBeLessThanOrEqual(2)
   })
 
   it('is completed with an error when its topic is deleted', async () => {

@@ -22,7 +22,7 @@ const RECORDS = {
 function serve({ world, net, pool }: FetcherRig, records: Buffer, onAbsent: () => void): void {
   const { clock, timers, log } = world
   const deadlines = new Deadlines(clock, timers)
-  const dependencies = { timers, deadlines, pool, responseBytesMax: 8 << 20, quota: testQuota(clock) }
+  const dependencies = { clock, timers, deadlines, pool, responseBytesMax: 8 << 20, quota: testQuota(clock) }
   const session = new ReplicaSession(dependencies, onAbsent)
   const take = (index: number, fetchId: number, bytesMax: number): void => {
     const replica = new TestLeader(index)

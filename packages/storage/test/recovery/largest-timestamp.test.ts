@@ -52,9 +52,12 @@ test.each(['.index', '.timeindex'])('a rebuilt %s keeps none of its garbage', (s
   expect(disk.contentOf(PATH + suffix)).toEqual(good)
 })
 
-test('a sound index is believed against the damaged timestamp of its batch', () => {
+test('a segment with a corrupt timestamp stays until it is repaired', () => {
   const { disk, reopen } = closedLog(0)
   const maxTimestampPosition = 35
   disk.replaceAtRest(`${PATH}.log`, (bytes) => flipped(bytes, 8 * (maxTimestampPosition + 2)))
-  expect(startsAroundExpiry(reopen())).toEqual([0, BATCHES])
+  const log = reopen()
+  expect(startsAroundExpiry(log)).toEqual([0, 0])
+  disk.replaceAtRest(`${PATH}.log`, (bytes) => flipped(bytes, 8 * (maxTimestampPosition + 2)))
+  expect(startsAroundExpiry(log)).toEqual([0, BATCHES])
 })
