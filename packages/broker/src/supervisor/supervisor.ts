@@ -203,13 +203,16 @@ export class Supervisor {
   }
 
   async scrubLog(step: ScrubStep): Promise<ScrubResult | null> {
-    const slot = this.#slots[this.#map.shardOf(step.topicId, step.partition) ?? -1]
-    return slot?.isServing === true ? await slot.askAside((shard) => shard.scrubLog(step)) : null
+    const owner = this.#map.shardOf(step.topicId, step.partition)
+    const slot = this.healthMonitor.responsiveSlots.find(({ index }) => index === owner)
+    return (await slot?.askAside((shard) => shard.scrubLog(step))) ?? null
   }
 
   async storageReports(): Promise<StorageReport[]> {
-    const serving = this.#slots.filter(({ isServing }) => isServing)
-    const reports = await Promise.all(serving.map((slot) => slot.askAside((shard) => shard.storageReport())))
+    const asked = this.healthMonitor.responsiveSlots.map((slot) =>
+      slot.askAside((shard) => shard.storageReport()),
+    )
+    const reports = await Promise.all(asked.map((report) => this.healthMonitor.unlessBlocked(report)))
     return reports.filter((report) => report !== null)
   }
 

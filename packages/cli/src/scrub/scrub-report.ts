@@ -26,7 +26,7 @@ export function scrubText({ nodes, unreachable }: ScrubDescription): string {
   const findings = [
     ...nodes.flatMap((node) => findingsOf(node).map((text) => `node ${node.nodeId}: ${text}`)),
     ...unreachable.map(unreachableText),
-    ...remedies(nodes, undefined),
+    ...remedies(nodes),
   ]
   return [
     table(columns, rows),
@@ -75,7 +75,7 @@ export function requireIntact({ nodes, unreachable }: ScrubDescription, topic: s
     throw new CliError(
       'CORRUPTION_UNREPAIRED',
       `${plural(ranges, 'corrupt range')} could not be repaired`,
-      remedies(nodes, topic).join(' '),
+      '`millrace scrub status` lists the ranges and the remedy.',
     )
   const partial = nodes.filter(
     ({ skipped, skippedCount }) =>
@@ -95,7 +95,7 @@ function findingsOf({ ranges, partitions, metadata, skipped, skippedCount }: Nod
   return [
     ...ranges.map(
       ({ topic, partition, startOffset, endOffset, path, reason, isLost }) =>
-        `${topic}-${partition} is corrupt at offsets ${startOffset} to ${endOffset - 1}, ${isLost ? 'with no intact copy' : 'and awaits repair'} (${path}: ${reason})`,
+        `${topic}-${partition} is corrupt at offsets ${startOffset} to ${Math.max(startOffset, endOffset - 1)}, ${isLost ? 'with no intact copy' : 'and awaits repair'} (${path}: ${reason})`,
     ),
     ...(metadata.unrepaired > 0 ? ['the metadata log is corrupt, and awaits repair'] : []),
     ...skipped.map(({ topic, partition, reason }) => `${topic}-${partition} could not be checked: ${reason}`),
@@ -103,8 +103,8 @@ function findingsOf({ ranges, partitions, metadata, skipped, skippedCount }: Nod
   ]
 }
 
-function remedies(nodes: readonly NodeScrub[], topic: string | undefined): string[] {
-  const counts = nodes.map((node) => unrepairedOf(node, topic))
+function remedies(nodes: readonly NodeScrub[]): string[] {
+  const counts = nodes.map((node) => unrepairedOf(node, undefined))
   return [
     ...(counts.some(({ unrepaired, lost }) => unrepaired > lost) ? [PENDING_REMEDY] : []),
     ...(counts.some(({ lost }) => lost > 0) ? [LOST_REMEDY] : []),

@@ -48,12 +48,13 @@ test('records without an intact copy fail the wait, and are listed with the reme
   for (const id of [1, 2, 3]) corrupt(segment(id, 'lost-0'))
   const { code, stdout, stderr } = await scrub('start', '--topic', 'lost', '--wait')
   expect(stdout).toContain('node 3: lost-0 is corrupt at offsets 0 to 0, with no intact copy')
-  expect([code, stderr]).toEqual([1, expect.stringContaining('millrace log repair')])
+  expect(stdout).toContain('millrace log repair')
+  expect([code, stderr]).toEqual([1, expect.stringContaining('3 corrupt ranges could not be repaired')])
 })
 
 test.each([
   ['--topic', 'typo', 'knows no topic typo'],
-  ['--broker', '9', 'neither a running broker nor a voter'],
+  ['--broker', '9', 'neither a broker nor a voter'],
 ])('%s %s is rejected', async (flag, value, message) => {
   expect(await scrub('start', flag, value)).toMatchObject({
     code: 1,

@@ -55,7 +55,7 @@ function corruption(node: NodeScrub): Problem | null {
     ...problem('corruption', node, `${log} is corrupt on node ${node.nodeId}${more}`),
     level: isLost ? 'bad' : 'warning',
     help: isLost
-      ? `Offsets ${range.startOffset} to ${range.endOffset - 1} have no intact copy, and consumers stop there. The command shows the files and the remedy.`
+      ? `The records at offset ${range.startOffset} have no intact copy, and consumers stop there. The command shows the files and the remedy.`
       : 'The node repairs it from an intact copy. If this lasts, start the nodes that hold the other replicas.',
     command: `millrace scrub status --broker ${node.nodeId}`,
     topic: range?.topic ?? null,

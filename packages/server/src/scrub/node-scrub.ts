@@ -114,7 +114,7 @@ export class NodeScrub {
     const errorCode = ErrorCode.NETWORK_EXCEPTION
     const voter = quorum.voters.voters.find(({ id }) => id === request.nodeId)
     if (voter === undefined || request.isForwarded)
-      return { errorCode, errorMessage: 'it is neither a running broker nor a voter' }
+      return { errorCode, errorMessage: 'the node is fenced, or is neither a broker nor a voter' }
     let connection: ClientConnection | null = null
     try {
       connection = await dialNode(voter.endpoint, {
