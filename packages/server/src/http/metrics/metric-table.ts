@@ -231,7 +231,7 @@ export const scrubMetrics = {
     'millrace_scrub_age_seconds',
     'Time since the last pass that skipped no log, or else since the node started.',
   ),
-  interval: gauge('millrace_scrub_interval_seconds', '`log.scrub.interval.ms`; absent if scrubbing is off.'),
+  interval: gauge('millrace_scrub_interval_seconds', 'Pause between passes; absent if scrubbing is off.'),
 } as const
 
 export const remoteMetrics = {
