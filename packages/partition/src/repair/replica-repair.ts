@@ -1,5 +1,5 @@
 /**
- * Repairs one replica's corruption, whoever has met it: a read, compaction, the scrubber or recovery. It works in rounds.
+ * Repairs one replica's corruption, which a read, compaction, the scrubber or recovery has found. It works in rounds.
  * Each round locates the corrupt ranges behind the reports, and replaces them from the other copies.
  *
  * A log that was recovered whole stays in service meanwhile, as leader or follower. One that recovery has found corrupt

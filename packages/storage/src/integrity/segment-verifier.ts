@@ -31,7 +31,7 @@ export interface VerifiedFile {
 }
 
 export interface VerifyLimits {
-  /** Of the batches that end below this offset, only the headers are verified. Default 0. */
+  /** Batches that end below this offset have only their headers verified. Default 0. */
   readonly offset?: number
   readonly endOffset?: number
   /** Counted from the batch at `offset`, which is verified whatever its size. */

@@ -75,7 +75,7 @@ export class Log {
   #isAbandoned = false
 
   private constructor(options: LogOptions, recovery: RecoveryReport) {
-    const { disk, directory, clock } = options
+    const { disk, directory, clock, cleanShutdown } = options
     this.#options = options
     this.#disk = disk
     this.directory = directory
@@ -83,8 +83,7 @@ export class Log {
     this.#config = options.config
     this.#corruption = recovery.corruption
     this.#leastEndOffset = recovery.corruption === null ? NO_OFFSET : recovery.logEndOffset
-    // Claim the folder before opening any file. The claim throws on a full disk, and files that were already open would
-    // leak with each retry.
+    // The claim throws on a full disk, so it comes first: open files would leak with each retry.
     const claim = options.isClaimed === true ? null : claimFolder(disk, directory, options.topicId)
     this.#segments = SegmentList.open(disk, directory, recovery)
     this.#epochs = new LeaderEpochCache(recovery.epochs)
@@ -148,7 +147,6 @@ export class Log {
       isAbandoned: () => this.#isAbandoned,
     })
     if (claim !== null) this.#flusher.markFile(claim)
-    const { cleanShutdown } = options
     this.#wasDurable = claim === null && isAsClosed(cleanShutdown, recovery)
     if (!this.#wasDurable)
       markUnsynced({ directory, cleanShutdown, segments: this.#segments, flusher: this.#flusher }, recovery)
@@ -567,18 +565,13 @@ export class Log {
 
   #onFailure(error: DiskError): void {
     this.#failure = error
+    const { logger } = this.#options
     const markError = leaveSyncFailedMark(this.#disk, this.directory, this.#flusher.removedNames)
     if (markError !== null)
-      this.#options.logger.error(
-        { error: markError },
-        'could not write the sync-failed mark for the next start',
-      )
+      logger.error({ error: markError }, 'could not write the sync-failed mark for the next start')
     this.#options.onFailed?.(error)
     if (this.#isClosed) return
-    this.#options.logger.error(
-      { error, directory: this.directory },
-      'the disk failed: the log takes no more appends',
-    )
+    logger.error({ error, directory: this.directory }, 'the disk failed: the log takes no more appends')
   }
 
   /** Takes the log out of service from this corruption on. */
