@@ -225,8 +225,11 @@ describe('a node that cannot start', () => {
     const port = await freePort()
     const both = brokerAndController(port)
     await (await start(both)).close()
-    const mark = (): string => readFileSync(join(folder, 'node-101', '.kafka_cleanshutdown'), 'utf8')
+    // The mark also names the newest checkpoint, which each stop writes again.
+    const mark = (): number =>
+      JSON.parse(readFileSync(join(folder, 'node-101', '.kafka_cleanshutdown'), 'utf8')).brokerEpoch
     const before = mark()
+    expect(before).toBeGreaterThan(0)
     await expect(start(both, { signal: AbortSignal.abort(new Error('stopped')) })).rejects.toThrow('stopped')
     expect(mark()).toBe(before)
     await start({ ...controller(port), 'log.dirs': join(folder, 'twin') })
