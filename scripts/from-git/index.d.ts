@@ -823,6 +823,19 @@ declare const apis: {
     }[], true>;
     heldFeatureLevel: Field$1<number, number, true>;
     takesReaders: Field$1<boolean, boolean, true>;
+    reachesController: Field$1<boolean, boolean, true>;
+    wallClockMs: Field$1<number, number, true>;
+    committed: Field$1<{
+      endOffset: Offset;
+      epoch: number;
+      epochStartedAtMs: number;
+      knownInEpoch: number;
+    }, {
+      readonly endOffset?: Offset | undefined;
+      readonly epoch?: number | undefined;
+      readonly epochStartedAtMs?: number | undefined;
+      readonly knownInEpoch?: number | undefined;
+    }, true>;
   }, {
     throttleTimeMs: Field$1<number, number, true>;
     errorCode: Field$1<number, number, true>;
@@ -860,6 +873,7 @@ declare const apis: {
         takesFlushReports: boolean;
         isTiered: boolean;
         hasComparedDeleted: boolean;
+        corruptEndOffset: Offset;
       }[];
     }[], readonly {
       readonly partitions: readonly {
@@ -867,6 +881,7 @@ declare const apis: {
           readonly firstOffset: Offset;
           readonly producerId: number;
         }[] | null | undefined;
+        readonly corruptEndOffset?: Offset | undefined;
         readonly currentLeader?: {
           readonly leaderEpoch?: LeaderEpoch | undefined;
           readonly leaderId?: NodeId | undefined;
@@ -2162,12 +2177,62 @@ declare const apis: {
         partitionId: number;
         errorCode: number;
         errorMessage: string | null;
+        plan: {
+          leader: NodeId;
+          committed: {
+            epoch: LeaderEpoch;
+            endOffset: Offset;
+          } | null;
+          lostOffsets: number;
+          replicas: {
+            id: NodeId;
+            log: {
+              state: number;
+              startOffset: Offset;
+              end: {
+                epoch: LeaderEpoch;
+                endOffset: Offset;
+              };
+              owedEndOffset: Offset;
+              isFlushed: boolean;
+              epochs: {
+                epoch: LeaderEpoch;
+                startOffset: Offset;
+              }[];
+            } | null;
+          }[];
+        } | null;
       }[];
     }[], readonly {
       readonly partitionResult: readonly {
         readonly errorCode?: number | undefined;
         readonly errorMessage?: string | null | undefined;
         readonly partitionId: number;
+        readonly plan?: {
+          readonly committed?: {
+            readonly endOffset: Offset;
+            readonly epoch: LeaderEpoch;
+          } | null | undefined;
+          readonly leader: NodeId;
+          readonly lostOffsets: number;
+          readonly replicas: readonly {
+            readonly id: NodeId;
+            readonly log?: {
+              readonly end: {
+                readonly endOffset: Offset;
+                readonly epoch: LeaderEpoch;
+              };
+              readonly epochs: readonly {
+                readonly epoch: LeaderEpoch;
+                readonly startOffset: Offset;
+              }[];
+              readonly isFlushed: boolean;
+              readonly owedEndOffset: Offset;
+              readonly startOffset: Offset;
+              readonly state: number;
+            } | null | undefined;
+          }[];
+        } | null | undefined;
       }[];
       readonly topic: string;
     }[], false>;
@@ -2757,9 +2822,11 @@ declare const apis: {
         leaderRecoveryState: number;
         partitionEpoch: number;
         leadershipRefusal: number;
+        isBehind: boolean;
       }[];
     }[], readonly {
       readonly partitions: readonly {
+        readonly isBehind?: boolean | undefined;
         readonly leaderEpoch: LeaderEpoch;
         readonly leaderRecoveryState?: number | undefined;
         readonly leadershipRefusal?: number | undefined;
@@ -2773,6 +2840,51 @@ declare const apis: {
       }[];
       readonly topicId?: Uuid | undefined;
     }[], false>;
+    replicaLogs: Field$1<{
+      topicId: Uuid;
+      partitionIndex: number;
+      leaderEpoch: LeaderEpoch;
+      committed: {
+        epoch: LeaderEpoch;
+        endOffset: Offset;
+      } | null;
+      log: {
+        state: number;
+        startOffset: Offset;
+        end: {
+          epoch: LeaderEpoch;
+          endOffset: Offset;
+        };
+        owedEndOffset: Offset;
+        isFlushed: boolean;
+        epochs: {
+          epoch: LeaderEpoch;
+          startOffset: Offset;
+        }[];
+      } | null;
+    }[], readonly {
+      readonly committed?: {
+        readonly endOffset: Offset;
+        readonly epoch: LeaderEpoch;
+      } | null | undefined;
+      readonly leaderEpoch: LeaderEpoch;
+      readonly log?: {
+        readonly end: {
+          readonly endOffset: Offset;
+          readonly epoch: LeaderEpoch;
+        };
+        readonly epochs: readonly {
+          readonly epoch: LeaderEpoch;
+          readonly startOffset: Offset;
+        }[];
+        readonly isFlushed: boolean;
+        readonly owedEndOffset: Offset;
+        readonly startOffset: Offset;
+        readonly state: number;
+      } | null | undefined;
+      readonly partitionIndex: number;
+      readonly topicId: Uuid;
+    }[], true>;
   }, {
     throttleTimeMs: Field$1<number, number, true>;
     errorCode: Field$1<number, number, true>;
@@ -3065,6 +3177,7 @@ declare const apis: {
     logDirs: Field$1<Uuid[], readonly Uuid[], true>;
     previousBrokerEpoch: Field$1<number, number, true>;
     acknowledgesUnflushed: Field$1<boolean, boolean, true>;
+    replicasMax: Field$1<number, number, true>;
   }, {
     throttleTimeMs: Field$1<number, number, true>;
     errorCode: Field$1<number, number, true>;
@@ -3080,6 +3193,16 @@ declare const apis: {
     wantShutDown: Field$1<boolean, boolean, false>;
     offlineLogDirs: Field$1<Uuid[], readonly Uuid[], true>;
     isDiskFull: Field$1<boolean, boolean, true>;
+    flushMs: Field$1<number, number, true>;
+    localFault: Field$1<number, number, true>;
+    unreachableBrokers: Field$1<NodeId[], readonly NodeId[], true>;
+    demotedBrokers: Field$1<{
+      brokerId: NodeId;
+      fault: number;
+    }[], readonly {
+      readonly brokerId: NodeId;
+      readonly fault: number;
+    }[], true>;
   }, {
     throttleTimeMs: Field$1<number, number, true>;
     errorCode: Field$1<number, number, true>;
@@ -3088,6 +3211,21 @@ declare const apis: {
     shouldShutDown: Field$1<boolean, boolean, true>;
     decidedOffset: Field$1<Offset, Offset, true>;
     sessionTimeoutMs: Field$1<number, number, true>;
+    demotedBrokers: Field$1<{
+      brokerId: NodeId;
+      fault: number;
+    }[], readonly {
+      readonly brokerId: NodeId;
+      readonly fault: number;
+    }[], true>;
+    wantsFlushProbe: Field$1<boolean, boolean, true>;
+    clocks: Field$1<{
+      nodeId: NodeId;
+      wallMs: number;
+    }[], readonly {
+      readonly nodeId: NodeId;
+      readonly wallMs: number;
+    }[], true>;
   }>, {
     readonly controller: "active-controller";
   }>;
@@ -3655,6 +3793,138 @@ declare const apis: {
   }>, {
     readonly controller: "active-controller";
   }>;
+  readonly ReadReplica: Api<"ReadReplica", BodiesOf<{
+    topic: Field$1<string, string, false>;
+    topicId: Field$1<Uuid, Uuid, false>;
+    partition: Field$1<number, number, false>;
+    offset: Field$1<Offset, Offset, false>;
+    endOffset: Field$1<Offset, Offset, false>;
+  }, {
+    errorCode: Field$1<number, number, true>;
+    records: Field$1<Buffer<ArrayBufferLike> | null, Uint8Array<ArrayBufferLike> | null, true>;
+    isComplete: Field$1<boolean, boolean, true>;
+    logStartOffset: Field$1<Offset, Offset, true>;
+    logEndOffset: Field$1<Offset, Offset, true>;
+    cleanedEndOffset: Field$1<Offset, Offset, true>;
+    droppedTombstonesEnd: Field$1<Offset, Offset, true>;
+  }>, {
+    readonly broker: "partition-shard";
+  }>;
+  readonly Scrub: Api<"Scrub", BodiesOf<{
+    nodeId: Field$1<NodeId, NodeId, false>;
+    start: Field$1<boolean, boolean, true>;
+    topic: Field$1<string | null, string | null, true>;
+    isForwarded: Field$1<boolean, boolean, true>;
+  }, {
+    throttleTimeMs: Field$1<number, number, true>;
+    errorCode: Field$1<number, number, true>;
+    errorMessage: Field$1<string | null, string | null, true>;
+    nodeIds: Field$1<NodeId[], readonly NodeId[], true>;
+    demoted: Field$1<{
+      nodeId: NodeId;
+      reason: string;
+    }[], readonly {
+      readonly nodeId: NodeId;
+      readonly reason: string;
+    }[], true>;
+    clocks: Field$1<{
+      nodeId: NodeId;
+      skewMs: number;
+    }[], readonly {
+      readonly nodeId: NodeId;
+      readonly skewMs: number;
+    }[], true>;
+    status: Field$1<{
+      startedAtMs: number;
+      isEnabled: boolean;
+      intervalMs: number;
+      bytesPerSecond: number;
+      scrubbedBytes: number;
+      pass: {
+        doneBytes: number;
+        totalBytes: number;
+      } | null;
+      isPassRequested: boolean;
+      requestedTopics: string[];
+      hasCompletedPass: boolean;
+      ageMs: number;
+      skippedCount: number;
+      skipped: {
+        topic: string;
+        partition: number;
+        reason: string;
+      }[];
+      partitions: {
+        found: number;
+        repaired: number;
+        unrepaired: number;
+        lost: number;
+        copiedBytes: number;
+      };
+      metadata: {
+        found: number;
+        repaired: number;
+        unrepaired: number;
+      };
+      ranges: {
+        topic: string;
+        partition: number;
+        startOffset: number;
+        endOffset: number;
+        path: string;
+        reason: string;
+        isLost: boolean;
+      }[];
+      uncleanablePartitions: number;
+      pendingFlushMs: number;
+    } | null, {
+      readonly ageMs: number;
+      readonly bytesPerSecond: number;
+      readonly hasCompletedPass: boolean;
+      readonly intervalMs: number;
+      readonly isEnabled: boolean;
+      readonly isPassRequested: boolean;
+      readonly metadata: {
+        readonly found: number;
+        readonly repaired: number;
+        readonly unrepaired: number;
+      };
+      readonly partitions: {
+        readonly copiedBytes: number;
+        readonly found: number;
+        readonly lost: number;
+        readonly repaired: number;
+        readonly unrepaired: number;
+      };
+      readonly pass?: {
+        readonly doneBytes: number;
+        readonly totalBytes: number;
+      } | null | undefined;
+      readonly pendingFlushMs: number;
+      readonly ranges: readonly {
+        readonly endOffset: number;
+        readonly isLost: boolean;
+        readonly partition: number;
+        readonly path: string;
+        readonly reason: string;
+        readonly startOffset: number;
+        readonly topic: string;
+      }[];
+      readonly requestedTopics: readonly string[];
+      readonly scrubbedBytes: number;
+      readonly skipped: readonly {
+        readonly partition: number;
+        readonly reason: string;
+        readonly topic: string;
+      }[];
+      readonly skippedCount: number;
+      readonly startedAtMs: number;
+      readonly uncleanablePartitions: number;
+    } | null, true>;
+  }>, {
+    readonly broker: "any-shard";
+    readonly controller: "any-controller";
+  }>;
 };
 type Apis = typeof apis;
 type ApiName = keyof Apis;
@@ -3852,6 +4122,7 @@ declare const metadataRecordSchemas: readonly [RecordSchema<"RegisterBrokerRecor
   logDirs: Uuid[];
   acknowledgesUnflushed: boolean;
   isDiskFull: boolean;
+  replicasMax: number;
 }, {
   readonly acknowledgesUnflushed?: boolean | undefined;
   readonly brokerEpoch: number;
@@ -3874,6 +4145,7 @@ declare const metadataRecordSchemas: readonly [RecordSchema<"RegisterBrokerRecor
   readonly isMigratingZkBroker?: boolean | undefined;
   readonly logDirs?: readonly Uuid[] | undefined;
   readonly rack: string | null;
+  readonly replicasMax?: number | undefined;
 }, {}>, RecordSchema<"UnregisterBrokerRecord", {
   brokerId: NodeId;
   brokerEpoch: number;
@@ -3900,8 +4172,16 @@ declare const metadataRecordSchemas: readonly [RecordSchema<"RegisterBrokerRecor
   directories: Uuid[];
   eligibleLeaderReplicas: NodeId[] | null;
   lastKnownElr: NodeId[] | null;
+  committed: {
+    epoch: LeaderEpoch;
+    endOffset: Offset;
+  } | null;
 }, {
   readonly addingReplicas: readonly NodeId[];
+  readonly committed?: {
+    readonly endOffset: Offset;
+    readonly epoch: LeaderEpoch;
+  } | null | undefined;
   readonly directories: readonly Uuid[];
   readonly eligibleLeaderReplicas?: readonly NodeId[] | null | undefined;
   readonly isr: readonly NodeId[];
@@ -3936,8 +4216,16 @@ declare const metadataRecordSchemas: readonly [RecordSchema<"RegisterBrokerRecor
   eligibleLeaderReplicas: NodeId[] | null;
   lastKnownElr: NodeId[] | null;
   directories: Uuid[] | null;
+  committed: {
+    epoch: LeaderEpoch;
+    endOffset: Offset;
+  } | null;
 }, {
   readonly addingReplicas?: readonly NodeId[] | null | undefined;
+  readonly committed?: {
+    readonly endOffset: Offset;
+    readonly epoch: LeaderEpoch;
+  } | null | undefined;
   readonly directories?: readonly Uuid[] | null | undefined;
   readonly eligibleLeaderReplicas?: readonly NodeId[] | null | undefined;
   readonly isr?: readonly NodeId[] | null | undefined;
@@ -4110,6 +4398,13 @@ type MetadataRecordType = Schema['name'];
 type MetadataRecordOf<Type extends MetadataRecordType> = Extract<MetadataRecord, {
   readonly type: Type;
 }>;
+/** The end of some records. Two logs that contain the same position have the same records below it. */
+declare const logPositionFields: {
+  /** The leader epoch of the record before `endOffset`; −1 if that record is deleted, or there is none. */
+  epoch: Field$1<LeaderEpoch, LeaderEpoch, false>;
+  endOffset: Field$1<Offset, Offset, false>;
+};
+type LogPosition = Readonly<ValueOf$1<typeof logPositionFields>>;
 /** The head of a partition: what the bucket holds of it. */
 declare const remoteHeadFields: {
   /** Rises by one with each manifest. The keys that were written for that manifest have the same number. */
@@ -5085,6 +5380,75 @@ interface OngoingReassignment extends TopicPartition {
   /** Replicas that are removed once the new ones have caught up. */
   readonly removingReplicas: readonly NodeId[];
 }
+/** Offsets of one replica that are corrupt, and not repaired yet. */
+interface CorruptRange extends TopicPartition {
+  readonly startOffset: number;
+  /** Exclusive. */
+  readonly endOffset: number;
+  /** The file on the node. */
+  readonly path: string;
+  readonly reason: string;
+  /** Neither the other replicas nor remote storage have an intact copy. */
+  readonly isLost: boolean;
+}
+/** One node's scrubber and faults. Counts begin at zero when the node, or one of its shards, starts. */
+interface NodeScrub {
+  readonly nodeId: NodeId;
+  /** When the node started, in ms since 1970. A restart drops the requests of `startScrub`. */
+  readonly startedAtMs: number;
+  /** `log.scrub.enable` */
+  readonly isEnabled: boolean;
+  /** `log.scrub.interval.ms` */
+  readonly intervalMs: number;
+  /** `log.scrub.bytes.per.second` */
+  readonly bytesPerSecond: number;
+  readonly scrubbedBytes: number;
+  /** Progress through the partitions; null while the scrubber is idle. */
+  readonly pass: {
+    readonly doneBytes: number;
+    readonly totalBytes: number;
+  } | null;
+  /** Whether a requested pass over all logs is unfinished. */
+  readonly isPassRequested: boolean;
+  /** The requested topics that are unfinished. */
+  readonly requestedTopics: readonly string[];
+  /** Whether a pass has ever ended without skipping a log. */
+  readonly hasCompletedPass: boolean;
+  /** The time since the last such pass, or else since the node started. */
+  readonly ageMs: number;
+  /** The number of logs that could not be checked. */
+  readonly skippedCount: number;
+  /** Up to 100 of those logs. */
+  readonly skipped: readonly (TopicPartition & {
+    readonly reason: string;
+  })[];
+  /** Corruption in partitions, found by any reader. `lost` counts the unrepaired ranges that have no intact copy. */
+  readonly partitions: Readonly<Record<'found' | 'repaired' | 'unrepaired' | 'lost' | 'copiedBytes', number>>;
+  /** Corruption in the node's copy of the metadata log. */
+  readonly metadata: Readonly<Record<'found' | 'repaired' | 'unrepaired', number>>;
+  /** Up to 100 unrepaired ranges, lost ones first. */
+  readonly ranges: readonly CorruptRange[];
+  /** The number of replicas for which compaction fails. */
+  readonly uncleanablePartitions: number;
+  /** How long the oldest unfinished flush has been running; 0 if there is none. */
+  readonly pendingFlushMs: number;
+  /** How far the node's clock is ahead of the cluster's; 0 if that is unknown. */
+  readonly clockSkewMs: number;
+}
+/** The result of `startScrub` and `describeScrub`. Nodes are sorted by id. */
+interface ScrubDescription {
+  readonly nodes: readonly NodeScrub[];
+  /** Nodes that are down, or run a release without a scrubber. */
+  readonly unreachable: readonly {
+    readonly nodeId: NodeId;
+    readonly reason: string;
+  }[];
+  /** Brokers that had to step down as leaders, such as for a hung disk. They may also be unreachable. */
+  readonly demoted: readonly {
+    readonly nodeId: NodeId;
+    readonly reason: string;
+  }[];
+}
 /** A topic to create. */
 interface NewTopic {
   /** Up to 249 letters, digits, `.`, `_` and `-`. */
@@ -5395,6 +5759,18 @@ export declare class Admin {
    * @throws BrokerError INVALID_UPDATE_VERSION for a lower level, or for one that some node can't read
    */
   upgradeFeatures(upgrades: readonly FeatureUpgrade[], options?: UpgradeFeaturesOptions): Promise<void>;
+  /**
+   * Makes all nodes, or one, check their logs or one topic for corruption. It does not wait for the result.
+   * @throws MillraceError UNKNOWN_TOPIC_OR_PARTITION; UNSUPPORTED_VERSION with Kafka's brokers
+   */
+  startScrub(options?: CallOptions & {
+    readonly nodeId?: number | undefined;
+    readonly topic?: string | undefined;
+  }): Promise<ScrubDescription>;
+  /** The scrubber's progress and the corruption found, for all brokers and controllers or for one. */
+  describeScrub(options?: CallOptions & {
+    readonly nodeId?: number | undefined;
+  }): Promise<ScrubDescription>;
   /** The metadata quorum as its leader sees it. Waits while the controllers elect a leader. */
   describeQuorum(options?: CallOptions): Promise<QuorumDescription>;
   /**
@@ -6280,6 +6656,14 @@ declare class ReadReplica {
   /** Drops the follower, and reads from the leader for `AVOID_MS`. */
   avoid(nowMs: number): void;
 }
+declare class RepairWait {
+  #private;
+  readonly offset: number;
+  readonly sinceMs: number;
+  constructor(offset: number, nowMs: number);
+  /** @returns the delay before the next fetch; null if the wait is over */
+  onCorrupt(nowMs: number): number | null;
+}
 declare class SkippedAhead {
   #private;
   /** @param batches whole batches that follow those of the last call */
@@ -6343,6 +6727,8 @@ declare class PartitionCursor {
   failingSinceMs: number;
   retryAtMs: number;
   lastError: Error | null;
+  /** The wait for the latest corrupt batch since the last seek. */
+  repairWait: RepairWait | null;
   /** The time since which brokers have reported the partition as missing; Infinity if they don't. */
   missingSinceMs: number;
   /** A held partition's limit for its bytes in the next fetch. With 0, the partition is blocked: it is not fetched. */
@@ -6552,7 +6938,7 @@ type PartitionRef = number | TopicPartition;
  * Iterate over it for messages, or over `batches()`. Leaving the loop keeps the position: another loop goes on where
  * the last one stopped. Iteration throws
  * - `OffsetOutOfRangeError` when the next record is gone and `offsetReset` is `error`,
- * - `CorruptBatchError` for a batch with a wrong checksum or structure,
+ * - `CorruptBatchError` for a batch with a wrong checksum or structure that the broker does not repair,
  * - `UnreadableBatchError` for a compression or format that this version cannot read,
  * - `BrokerError` when a broker refuses for good; iterating again tries again.
  *
@@ -8053,6 +8439,8 @@ interface BrokerImage {
   readonly logDirs: readonly Uuid[];
   /** A crash of this process may lose acknowledged records of topics that don't set `flush.policy`. */
   readonly acknowledgesUnflushed: boolean;
+  /** How many replicas fit into the broker's memory; −1 if unknown. */
+  readonly replicasMax: number;
   /** The broker's last heartbeat said that it has no room for records. */
   readonly isDiskFull: boolean;
 }
@@ -8080,6 +8468,8 @@ interface PartitionImage {
   readonly partitionEpoch: number;
   /** 1 while the leader recovers from an unclean election. */
   readonly leaderRecoveryState: number;
+  /** A recent high watermark. A log without this position lacks committed records. Left out if none is known. */
+  readonly committed?: LogPosition;
   /** What the bucket holds; left out if it never held anything. A new head does not raise `partitionEpoch`. */
   readonly head?: RemoteHead;
 }
@@ -8417,6 +8807,7 @@ declare const STARTUP_ERROR_CODES: {
   DATA_FOLDER_IN_USE: [string, string];
   DATA_FOLDER_UNWRITABLE: [string, string];
   LISTENER_INSECURE: [string, string];
+  METADATA_STALE: [string, string];
   NODE_ID_IN_USE: [string, string];
   REGISTRATION_REFUSED: [string, string];
 };
@@ -8555,4 +8946,4 @@ export declare function startEmbeddedServer(options: ServerOptions & {
   readonly schemaRegistryUrl: string;
 }>;
 export declare function startEmbeddedServer(options?: ServerOptions): Promise<RunningServer>;
-export type { Acks, Acl, AclFilter, AclOperation, AclPatternType, AclPermission, AclResourceType, AggregateOptions, Assignment, AssignorName, Attempt, BatchAttempt, BatchHandler, BatchOf, BearerToken, BrakeStatus, BreakerOptions, BrokerDescription, BulkRecords, CallOptions, ClientEvent, ClientEventName, ClientIdentity, ClientOptions, ClientQuotas, ClusterDescription, ClusterNode, ClusterOptions, CommittedOffset, Compression, ConfigAlteration, ConfigDescription, ConfigEntry, ConfigResource, ConfigSource, ConfigType, ConsumerOptions, CreateTopicsOptions, CreatedTopic, DeadLetter, DeadLettersOptions, DeleteRecordsTarget, DeletedRecords, DescribeClusterOptions, DescribeConfigsOptions, DiscardOptions, DiscardPlan, Disposal, ElectionOutcome, ElectionType, EncodedField, Failure, FencedProducer, FoundOffset, GroupDescription, GroupListing, GroupMemberDescription, GroupOffset, GroupOffsets, GroupOptions, GroupReaderStatus, Handler, HandlerOptions, HeaderEntry, HeaderValue, HeadersInput, HeldLetters, IsolationLevel, JoinOptions, KeyState, KeyTimers, LetterCount, LetterEdit, LetterPlace, LetterSelection, ListLettersOptions, ListTransactionsOptions, Logger, MessageHeader, MessageOf, MillraceErrorCode, MissingTopic, NewAcl, NewPartitions, NewTopic, NewVoter, OffsetQuery, OffsetReset, OffsetSpec, OngoingReassignment, OpenTelemetryApi, Origin, Output, PartitionDescription, PartitionFunction, PartitionOffset, PartitionOffsets, PartitionReassignment, PartitionRef, PartitionRequest, PartitionerOption, PasswordLogin, PlannedError, Position, ProducerDescription, ProducerOptions, ProducerRecord, QueryOptions, QueryResult, QuorumDescription, QuorumEndpoint, QuorumReplica, QuotaAlteration, QuotaEntity, QuotaKey, RateLimitOptions, RawInput, RawMessage, RawTopic, ReadOptions, ReaderReset, ReaderStatus, ReaderWait, RecordResult, RedriveOptions, RedrivePlan, RedriveResult, ReplicaCompaction, ReplicaDescription, ReplicaDescriptions, RetryOptions, RunBatchesOptions, RunOptions, RunStatus, RunningCluster, RunningNode, RunningServer, SaslOptions, SchemaInput, SchemaIssue, SchemaOutput, SchemaResult, ScramMechanism, ScramPassword, ScramUser, SendManyResult, Serde, ServerOptions, StandardSchema, StartupErrorCode, StateAttempt, StateHandler, StateStatus, Store, StoredRange, SubscribeOptions, TableChange, TableOptions, Timer, TlsOptions, TokenLogin, Topic, TopicDescription, TopicListing, TopicPartition, TopicSerdes, Transaction, TransactionDescription, TransactionListing, TransactionToAbort, TransformHandler, TransformOptions, Unfinished, ValidateOptions, VoterKey, WindowResult };
+export type { Acks, Acl, AclFilter, AclOperation, AclPatternType, AclPermission, AclResourceType, AggregateOptions, Assignment, AssignorName, Attempt, BatchAttempt, BatchHandler, BatchOf, BearerToken, BrakeStatus, BreakerOptions, BrokerDescription, BulkRecords, CallOptions, ClientEvent, ClientEventName, ClientIdentity, ClientOptions, ClientQuotas, ClusterDescription, ClusterNode, ClusterOptions, CommittedOffset, Compression, ConfigAlteration, ConfigDescription, ConfigEntry, ConfigResource, ConfigSource, ConfigType, ConsumerOptions, CorruptRange, CreateTopicsOptions, CreatedTopic, DeadLetter, DeadLettersOptions, DeleteRecordsTarget, DeletedRecords, DescribeClusterOptions, DescribeConfigsOptions, DiscardOptions, DiscardPlan, Disposal, ElectionOutcome, ElectionType, EncodedField, Failure, FencedProducer, FoundOffset, GroupDescription, GroupListing, GroupMemberDescription, GroupOffset, GroupOffsets, GroupOptions, GroupReaderStatus, Handler, HandlerOptions, HeaderEntry, HeaderValue, HeadersInput, HeldLetters, IsolationLevel, JoinOptions, KeyState, KeyTimers, LetterCount, LetterEdit, LetterPlace, LetterSelection, ListLettersOptions, ListTransactionsOptions, Logger, MessageHeader, MessageOf, MillraceErrorCode, MissingTopic, NewAcl, NewPartitions, NewTopic, NewVoter, NodeScrub, OffsetQuery, OffsetReset, OffsetSpec, OngoingReassignment, OpenTelemetryApi, Origin, Output, PartitionDescription, PartitionFunction, PartitionOffset, PartitionOffsets, PartitionReassignment, PartitionRef, PartitionRequest, PartitionerOption, PasswordLogin, PlannedError, Position, ProducerDescription, ProducerOptions, ProducerRecord, QueryOptions, QueryResult, QuorumDescription, QuorumEndpoint, QuorumReplica, QuotaAlteration, QuotaEntity, QuotaKey, RateLimitOptions, RawInput, RawMessage, RawTopic, ReadOptions, ReaderReset, ReaderStatus, ReaderWait, RecordResult, RedriveOptions, RedrivePlan, RedriveResult, ReplicaCompaction, ReplicaDescription, ReplicaDescriptions, RetryOptions, RunBatchesOptions, RunOptions, RunStatus, RunningCluster, RunningNode, RunningServer, SaslOptions, SchemaInput, SchemaIssue, SchemaOutput, SchemaResult, ScramMechanism, ScramPassword, ScramUser, ScrubDescription, SendManyResult, Serde, ServerOptions, StandardSchema, StartupErrorCode, StateAttempt, StateHandler, StateStatus, Store, StoredRange, SubscribeOptions, TableChange, TableOptions, Timer, TlsOptions, TokenLogin, Topic, TopicDescription, TopicListing, TopicPartition, TopicSerdes, Transaction, TransactionDescription, TransactionListing, TransactionToAbort, TransformHandler, TransformOptions, Unfinished, ValidateOptions, VoterKey, WindowResult };

@@ -17,6 +17,8 @@ metadata.log.max.snapshot.interval.ms: {"type":"long","min":1000,"max":214748364
 metadata.log.segment.bytes: {"type":"int","min":1024,"max":2147483647,"unit":"bytes","valid":"1024 … 2147483647"}
 broker.heartbeat.interval.ms: {"type":"int","min":10,"max":86400000,"unit":"ms","valid":"10 … 86400000"}
 broker.session.timeout.ms: {"type":"int","min":50,"max":86400000,"unit":"ms","valid":"50 … 86400000"}
+broker.fault.timeout.ms: {"type":"int","min":100,"max":86400000,"unit":"ms","valid":"100 … 86400000"}
+broker.slow.flush.ms: {"type":"int","min":1,"max":86400000,"unit":"ms","valid":"1 … 86400000"}
 controlled.shutdown.timeout.ms: {"type":"int","min":0,"max":2147483647,"unit":"ms","valid":"0 … 2147483647"}
 request.timeout.ms: {"type":"int","min":1,"max":2147483647,"unit":"ms","valid":"1 … 2147483647"}
 controller.wait.timeout.ms: {"type":"int","min":0,"max":2147483647,"unit":"ms","valid":"0 … 2147483647"}
@@ -163,6 +165,11 @@ log.cleaner.backoff.ms: {"type":"long","min":1,"max":2147483647,"unit":"ms","val
 log.cleaner.dedupe.buffer.size: {"type":"long","min":1048576,"max":2147483647,"unit":"bytes","valid":"1048576 … 2147483647"}
 log.cleaner.io.max.bytes.per.second: {"type":"double","min":1,"unit":"bytes","valid":"≥ 1"}
 log.retention.check.interval.ms: {"type":"long","min":1,"max":2147483647,"unit":"ms","valid":"1 … 2147483647"}
+clock.max.skew.ms: {"type":"long","min":1000,"unit":"ms","valid":"≥ 1000"}
+clock.jump.delay.ms: {"type":"long","min":0,"unit":"ms","valid":"≥ 0"}
+log.scrub.enable: {"type":"boolean"}
+log.scrub.bytes.per.second: {"type":"long","min":1024,"unit":"bytes","valid":"≥ 1024"}
+log.scrub.interval.ms: {"type":"long","min":1,"max":2147483647,"unit":"ms","valid":"1 … 2147483647"}
 leader.replication.throttled.rate: {"type":"long","min":0,"unit":"bytes","valid":"≥ 0"}
 follower.replication.throttled.rate: {"type":"long","min":0,"unit":"bytes","valid":"≥ 0"}
 shards: {"type":"int","min":-1,"max":1024,"valid":"-1 … 1024"}
