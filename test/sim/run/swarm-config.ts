@@ -159,6 +159,7 @@ export function swarmConfig(seed: number): SwarmConfig {
     ...(seed >= FRESH_SEEDS_FROM && of('racks').below(2) === 0 && { racks: 2 + of('rack-count').below(2) }),
     ...(seed >= FRESH_SEEDS_FROM &&
       of('gray').below(3) === 0 && { grayFault: oneOf(of('gray-fault'), GRAY_FAULTS) }),
+    ...(seed >= FRESH_SEEDS_FROM && of('scrub').below(4) === 0 && { scrubMs: 3000 }),
     load,
     ...(protocols !== undefined && { protocols }),
     faults: faultConfig(of('faults')),

@@ -369,7 +369,7 @@ class Recovery {
   }
 
   get #keepsTornTail(): boolean {
-    return this.#input.repair?.keepsTornTail === true && this.#savedEpochs !== null
+    return this.#input.repair?.keepsTornTail === true && this.#hasEpochChecksum
   }
 
   /** Half a batch at the very end is what most crashes leave, and is cut without asking the other replicas. */
