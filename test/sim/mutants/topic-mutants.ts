@@ -47,8 +47,8 @@ export const topicMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'packages/broker/src/shard/log-cleaner.ts',
-        find: 'partitionEpoch === partitionEpoch && isr.length === replicas.length',
-        replace: 'partitionEpoch === partitionEpoch',
+        find: ' && isr.length === replicas.length',
+        replace: '',
       },
     ],
   },

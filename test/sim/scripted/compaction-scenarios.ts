@@ -97,6 +97,22 @@ const halfCopy: ScriptedScenario = {
   },
 }
 
+const busyPartition: ScriptedScenario = {
+  id: 'tombstone-goes-under-load',
+  title: 'a tombstone is removed while writes keep raising the partition epoch',
+  shape: { controllers: 1, brokers: 2, cleanerMs: 15_000 },
+  script(cluster) {
+    const client = new ScriptedClient(cluster)
+    client.createTopic('data', 1, 2, COMPACTED)
+    client.produceKeyed('data', 'a', null)
+    for (let round = 0; round < 25; round++) {
+      client.produceKeyed('data', 'often', String(round))
+      cluster.world.runFor(3000)
+    }
+    assert(![...client.read('data').values()].includes(''), 'the tombstone stays')
+  },
+}
+
 function isInSync(cluster: SimCluster, { id }: ClusterNode): boolean {
   return partitionOf(cluster).isr.some((member) => member === id)
 }
@@ -107,4 +123,4 @@ function bytesOf({ machine: { disk } }: ClusterNode): number {
   return segments.reduce((sum, path) => sum + disk.contentOf(path).length, 0)
 }
 
-export const compactionScenarios: readonly ScriptedScenario[] = [deletedKey, halfCopy]
+export const compactionScenarios: readonly ScriptedScenario[] = [deletedKey, halfCopy, busyPartition]

@@ -43,7 +43,9 @@ type PassResult = Awaited<ReturnType<typeof runCleaning>>
 /** A partition's replication state when it was last checked. */
 interface Standing {
   readonly seenAtMs: number
-  readonly partitionEpoch: number
+  readonly leaderEpoch: number
+  /** Every change of the ISR makes a new array. The partition epoch would not do, because it also rises under writes. */
+  readonly isr: Partition['image']['isr']
   readonly highWatermark: Offset
   /** All replicas have the records below this offset. */
   readonly replicatedEndOffset: Offset
@@ -190,12 +192,13 @@ export class LogCleaner {
 
   #standingOf(partition: Partition, nowMs: number): Standing {
     const { highWatermark } = partition
-    const { partitionEpoch, isr, replicas } = partition.image
+    const { leaderEpoch, isr, replicas } = partition.image
     const before = this.#standings.get(partition)
-    const isAsBefore = before?.partitionEpoch === partitionEpoch && isr.length === replicas.length
+    const isAsBefore =
+      before?.leaderEpoch === leaderEpoch && before.isr === isr && isr.length === replicas.length
     if (isAsBefore && nowMs - before.seenAtMs < SETTLED_MS) return { ...before, highWatermark }
     const replicatedEndOffset = isAsBefore ? before.highWatermark : NOTHING
-    const standing = { seenAtMs: nowMs, partitionEpoch, highWatermark, replicatedEndOffset }
+    const standing = { seenAtMs: nowMs, leaderEpoch, isr, highWatermark, replicatedEndOffset }
     this.#standings.set(partition, standing)
     return standing
   }
