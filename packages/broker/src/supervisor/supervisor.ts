@@ -193,13 +193,7 @@ export class Supervisor {
 
   /** The lists of the shards that answer, one after the other. */
   async transitionClients(): Promise<TransitionClient[]> {
-    const serving = this.healthMonitor.responsiveSlots
-    const lists = await Promise.all(
-      serving.map((slot) =>
-        this.healthMonitor.unlessBlocked(slot.askAside((shard) => shard.transitionClients())),
-      ),
-    )
-    return lists.flatMap((list) => list ?? [])
+    return [...(await this.#askResponsive((shard) => shard.transitionClients())).values()].flat()
   }
 
   async scrubLog(step: ScrubStep): Promise<ScrubResult | null> {
@@ -209,27 +203,22 @@ export class Supervisor {
   }
 
   async storageReports(): Promise<StorageReport[]> {
-    const asked = this.healthMonitor.responsiveSlots.map((slot) =>
-      slot.askAside((shard) => shard.storageReport()),
-    )
-    const reports = await Promise.all(asked.map((report) => this.healthMonitor.unlessBlocked(report)))
-    return reports.filter((report) => report !== null)
+    return [...(await this.#askResponsive((shard) => shard.storageReport())).values()]
   }
 
   /** Metrics of the shards that answer, by shard number. */
-  async metrics(): Promise<ReadonlyMap<number, ShardMetrics>> {
-    const serving = this.healthMonitor.responsiveSlots
-    const answers = await Promise.all(
-      serving.map(
-        async (slot) =>
-          [
-            slot.index,
-            await this.healthMonitor.unlessBlocked(slot.askAside((shard) => shard.metrics())),
-          ] as const,
-      ),
+  metrics(): Promise<ReadonlyMap<number, ShardMetrics>> {
+    return this.#askResponsive((shard) => shard.metrics())
+  }
+
+  /** @returns the responses by shard number. Shards that are blocked or down are left out. */
+  async #askResponsive<T>(call: (shard: LaunchedShard) => Promise<T>): Promise<Map<number, T>> {
+    const slots = this.healthMonitor.responsiveSlots
+    const responses = await Promise.all(
+      slots.map((slot) => this.healthMonitor.unlessBlocked(slot.askAside(call))),
     )
     return new Map(
-      answers.flatMap(([index, metrics]) => (metrics === null ? [] : [[index, metrics] as const])),
+      responses.flatMap((response, at) => (response === null ? [] : [[slots[at]!.index, response]])),
     )
   }
 

@@ -95,6 +95,25 @@ it('a start fails with the reason for which a shard died', async () => {
   await expect(broker.start()).rejects.toBe(reason)
 })
 
+it('a blocked shard does not hold up the reports that /metrics needs', async () => {
+  const { promise: blocked } = Promise.withResolvers<never>()
+  class BlockedLauncher extends InlineLauncher {
+    override launch(...[start, supervisor]: Parameters<InlineLauncher['launch']>) {
+      const shard = super.launch(start, supervisor)
+      shard.checkHealth = shard.storageReport = shard.metrics = shard.transitionClients = () => blocked
+      return shard
+    }
+  }
+  const launcher = new BlockedLauncher(nodeEnv({ log: silentLog }))
+  const { broker, quorum, path } = await brokerParts({ faultTimeoutMs: 100 }, { launcher })
+  onTestFinished(() => rmSync(path, { recursive: true }))
+  quorum.elect(NODE)
+  await broker.start()
+  const reports = await Promise.all([broker.storageReports(), broker.metrics(), broker.transitionClients()])
+  expect(reports).toEqual([[], new Map(), []])
+  await broker.stop()
+})
+
 it('a leader that one shard has lost is lost for all others', async () => {
   const launcher = new ListeningLauncher(nodeEnv({ log: silentLog }))
   const { broker, quorum, path } = await brokerParts({ shards: 3 }, { launcher })
