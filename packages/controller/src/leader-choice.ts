@@ -29,6 +29,8 @@ export interface ElectionRules extends DirectoryRules {
   isDemoted(id: NodeId): boolean
   /** False for a broker of an earlier release. */
   reportsLogs(id: NodeId): boolean
+  /** Whether the flush policy lets a power cut take acknowledged records from this replica. */
+  acknowledgesUnflushed(id: NodeId): boolean
 }
 
 export interface WantedLeader {
@@ -161,9 +163,9 @@ export class LeaderChoice {
   }
 
   /**
-   * Every replica that should have the committed records lacks some. Once all replicas have reported, waiting can't bring
-   * a better log, so the most complete one leads. If it lacks records that a lost disk or a corrupt log may still yield,
-   * an operator has to decide.
+   * Every replica that should have the committed records lacks some. Once all replicas have reported, the most complete
+   * log leads. If it lacks records that another disk or a corrupt log may still yield, an operator has to decide. Only a
+   * flush policy that accepts the loss in a power cut needs no operator.
    */
   #recover(): Election | null {
     const logs = this.#logs
@@ -179,12 +181,15 @@ export class LeaderChoice {
       state === ReplicaLogState.intact ||
       (isComplete(best, logs) && contains(best, end) && best.end.endOffset >= owedEndOffset)
     if (!trusted.every(isExpendable)) return null
-    return { leader, isr: [leader], isUnclean: !isComplete(best, logs) }
+    const isUnclean = !isComplete(best, logs)
+    if (isUnclean && !this.#trusted.every((id) => this.#rules.acknowledgesUnflushed(id))) return null
+    return { leader, isr: [leader], isUnclean }
   }
 
   #electUnclean(among: readonly NodeId[]): Election {
     const isExpected = (id: NodeId): boolean =>
-      this.#owesReport(id) && (this.#rules.mayLead(id) || this.#rules.isAlive(id))
+      (this.#owesReport(id) || this.#mayBeRepaired(id)) &&
+      (this.#rules.mayLead(id) || this.#rules.isAlive(id))
     const live = this.#ranked(among).filter((id) => this.#mayLead(id))
     if (live.length === 0) return this.#none
     const usable = this.#ranked(among).filter(
@@ -201,6 +206,12 @@ export class LeaderChoice {
       ? mostComplete(candidates, this.#logs)
       : candidates[0]
     return leader === undefined ? this.#none : { leader, isr: [leader], isUnclean: true }
+  }
+
+  /** A log with a torn tail is corrupt until its peers have responded, and then offline while it is reopened. */
+  #mayBeRepaired(id: NodeId): boolean {
+    const log = this.#logOf(id)
+    return this.#wanted.election !== 'unclean' && log !== undefined && !isUsable(log)
   }
 
   /**

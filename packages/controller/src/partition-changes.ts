@@ -17,6 +17,7 @@ import {
   type TopicImage,
 } from '@millrace/metadata'
 import type { DecisionContext, UncleanElection } from './decision.ts'
+import { mayLoseAcknowledged } from './flush-policies.ts'
 import { lostOffsets, type PartitionLogs, unreported } from './log-comparison.ts'
 import { directoryOf } from './log-directory.ts'
 import { changePartition, type PartitionRules, type WantedPartition } from './partition-change.ts'
@@ -116,6 +117,10 @@ export class PartitionChanges {
       isAlive: (id) => sessions?.isAlive(id, image.brokers.get(id)?.epoch ?? -1) ?? true,
       reportsLogs: (id) =>
         image.brokers.get(id)?.features.some(({ name }) => name === LOG_REPORTS_FEATURE.name) ?? false,
+      acknowledgesUnflushed(brokerId) {
+        const broker = image.brokers.get(brokerId)
+        return broker !== undefined && mayLoseAcknowledged(image, topic.name, { ...broker, brokerId })
+      },
       mayStayLeader: (id) => this.#mayStayLeader(id),
     }
     this.#rules = { topicId: topic.id, rules }

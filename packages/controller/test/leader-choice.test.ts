@@ -9,8 +9,8 @@ import { ReplicatedCluster } from './replicated-cluster.ts'
 class StoppedCluster extends ReplicatedCluster {
   readonly logs = new ReportedLogs()
 
-  constructor() {
-    super(undefined, { 'min.insync.replicas': '1' })
+  constructor(configs: Record<string, string> = {}) {
+    super(undefined, { 'min.insync.replicas': '1', ...configs })
     this.send(1, { committed: { epoch: 0, endOffset: 10 }, log: null })
     this.crash(2, 3, 1)
     this.pass(10_000)
@@ -46,6 +46,8 @@ class StoppedCluster extends ReplicatedCluster {
     return this.partition().leader
   }
 }
+
+const UNCLEAN = { 'unclean.leader.election.enable': 'true' }
 
 const replacedFrom = (startOffset: number) => ({
   epochs: [
@@ -84,12 +86,35 @@ test('a log with new records in place of committed ones loses against a shorter 
   expect(cluster.uncleanElections).toEqual([])
 })
 
-test('records that no replica has are given up, and the loss is reported', () => {
+test('only an operator gives up flushed records that no replica has', () => {
   const cluster = new StoppedCluster().start(1, 2, 3)
-  for (const id of [1, 2, 3]) cluster.report(id, 4 + id)
-  expect(cluster.uncleanElections).toMatchObject([{ leader: 3, logEndOffset: 7, lostOffsets: 3 }])
-  expect(cluster.partition().committed).toBeUndefined()
+  expect([1, 2, 3].map((id) => cluster.report(id, 4 + id))).toEqual([-1, -1, -1])
+  expect(cluster.electUncleanly()).toBe(3)
 })
+
+test.each(['corrupt', 'offline'] as const)(
+  'an automatic unclean election waits five seconds for a log that is %s',
+  (name) => {
+    const cluster = new StoppedCluster(UNCLEAN).start(1, 2)
+    cluster.report(1, 10, { state: ReplicaLogState[name] })
+    expect(cluster.report(2, 5)).toBe(-1)
+    for (let second = 0; second < 5; second++) {
+      cluster.pass(1000)
+      for (const id of [1, 2]) cluster.heartbeat(id)
+    }
+    expect(cluster.report(2, 5)).toBe(2)
+  },
+)
+
+test.each([{ 'flush.policy': 'os' }, UNCLEAN])(
+  'with %o, records that no replica has are given up, and the loss is reported',
+  (configs) => {
+    const cluster = new StoppedCluster(configs).start(1, 2, 3)
+    for (const id of [1, 2, 3]) cluster.report(id, 4 + id)
+    expect(cluster.uncleanElections).toMatchObject([{ leader: 3, logEndOffset: 7, lostOffsets: 3 }])
+    expect(cluster.partition().committed).toBeUndefined()
+  },
+)
 
 test.each([
   [12, { state: ReplicaLogState.corrupt }],

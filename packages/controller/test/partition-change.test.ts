@@ -45,6 +45,7 @@ function change(
     isAlive: (id) => live.includes(id),
     isDemoted: () => false,
     reportsLogs: () => false,
+    acknowledgesUnflushed: () => false,
     mayStayLeader: (id) => live.includes(id),
   }
   return changePartition(located, wanted, rules)

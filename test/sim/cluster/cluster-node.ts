@@ -91,7 +91,7 @@ export class ClusterNode {
 
   /** Whether a fault may have removed acknowledged records of the topic from its disk. */
   mayHaveLost(topic: string): boolean {
-    return this.isDiskTouched || (this.hasLostPower && this.#acknowledgesUnflushed(topic))
+    return this.isDiskTouched || (this.hasLostPower && this.acknowledgesUnflushed(topic))
   }
 
   /**
@@ -99,14 +99,14 @@ export class ClusterNode {
    * flush.policy=os a kill looks like a power cut.
    */
   isSuspect(topic: string): boolean {
-    return this.mayHaveLost(topic) || (this.hasEndedUncleanly && this.#acknowledgesUnflushed(topic))
+    return this.mayHaveLost(topic) || (this.hasEndedUncleanly && this.acknowledgesUnflushed(topic))
   }
 
   /**
    * Whether it has ever acknowledged unflushed records of the topic. The topic's policy overrides the brokers' dynamic
    * one, which overrides the one that they were started with.
    */
-  #acknowledgesUnflushed(topic: string): boolean {
+  acknowledgesUnflushed(topic: string): boolean {
     const { facts } = this.#options.checks
     const own = facts.configValues(topic, FLUSH_KEYS.topic)
     const ofBrokers = ['', String(this.id)].flatMap((name) => facts.configValues(name, FLUSH_KEYS.broker))

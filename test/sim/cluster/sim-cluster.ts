@@ -41,7 +41,7 @@ export class SimCluster {
       world,
       plans,
       (id) => this.#mayForget(id),
-      (id, topic) => this.node(id).mayHaveLost(topic),
+      (id, topic) => this.node(id).mayHaveLost(topic) && this.node(id).acknowledgesUnflushed(topic),
     )
     this.bootstrap = bootstrap
     this.nodes = plans.map(

@@ -17,7 +17,7 @@ export interface ImageChecksOptions {
   /** Called with all committed records, some of them more than once. */
   onCommitted(records: readonly MetadataRecord[]): void
   violate(invariant: string, details: string): void
-  /** Whether a fault may have removed acknowledged records of the topic from the node's disk. */
+  /** Whether a fault may have removed acknowledged records of the topic from the node's disk, under a policy other than `commit`. */
   mayHaveLost(node: number, topic: string): boolean
 }
 

@@ -22,6 +22,13 @@ export const electionMutants: readonly Mutant[] = [
     edits: [{ file: REPORTS, find: 'nowMs - reports.sinceMs < this.#storeIntervalMs', replace: 'true' }],
   },
   {
+    id: 'flushed-records-given-up',
+    trap: 0,
+    foundBy: 'scenario snapshot-wrote-alone',
+    title: 'Records that no replica reports are given up without an operator',
+    edits: [{ file: CHOICE, find: 'this.#rules.acknowledgesUnflushed(id)', replace: 'true' }],
+  },
+  {
     id: 'longer-log-ignored',
     trap: 0,
     foundBy: 'scenario snapshot-outage-longer',

@@ -124,7 +124,7 @@ const stoppedLast = RESTORES.map(({ id, minimum, isCold, path, startsLast }): Sc
 
 const wroteAlone: ScriptedScenario = {
   id: 'snapshot-wrote-alone',
-  title: 'a restore loses only the records that no other replica had, and needs no operator',
+  title: 'records that only the restored broker had are not given up, so its newer disk can bring them back',
   shape: SHAPE,
   script(cluster) {
     const topic = new Replicas(cluster, 1)
@@ -133,13 +133,36 @@ const wroteAlone: ScriptedScenario = {
     topic.stop(shorter)
     topic.write()
     topic.stop(longer)
-    topic.writeRecordsToLose()
+    topic.write()
     cluster.world.runFor(1000)
+    const putBack = restored.snapshot()
     restore()
     topic.start(restored, shorter, longer)
-    topic.requireHealed(restored)
+    topic.requireLeaderless()
+    putBack()
+    topic.start(restored)
+    topic.requireHealed(longer)
   },
 }
+
+const powerCuts = [1, 2].map((minimum): ScriptedScenario => ({
+  id: `power-cut-unflushed-${minimum}`,
+  title:
+    'under flush.policy=os, a power cut that takes committed records from all replicas needs no operator',
+  shape: { ...SHAPE, flushPolicy: 'os' },
+  script(cluster) {
+    const topic = new Replicas(cluster, minimum)
+    // The first records get flushed. The last ones only have the time to be reported.
+    cluster.world.runFor(12_000)
+    topic.writeRecordsToLose()
+    cluster.world.runFor(600)
+    for (const node of topic.nodes) node.powerCut('none')
+    topic.start(...topic.nodes)
+    requireAllInSync(cluster)
+    assert(topic.client.end('data') === topic.kept.size, 'the power cut has lost nothing')
+    topic.requireHealed(topic.nodes[0])
+  },
+}))
 
 interface Outage {
   readonly id: string
@@ -225,6 +248,7 @@ const unclean = [false, true].map((isAutomatic): ScriptedScenario => ({
 export const snapshotScenarios: readonly ScriptedScenario[] = [
   ...stoppedLast,
   wroteAlone,
+  ...powerCuts,
   ...outages,
   ...unclean,
 ]

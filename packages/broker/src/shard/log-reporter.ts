@@ -26,7 +26,7 @@ const REQUEST_PARTITIONS_MAX = 1000
 const EPOCHS_MAX = 16
 
 const LACKS_RECORDS =
-  'this replica lacks committed records, as after a restore from a snapshot, so it is not elected. Start the brokers of all other replicas. If one is gone for good, run `millrace partition elect --unclean`'
+  'this replica lacks committed records, as after a restore from a snapshot, so it is not elected. Start the brokers of all other replicas, or put the newest data directory back. To give the records up, run `millrace partition elect --unclean`'
 
 const OFFLINE: ReplicaLogInfo = {
   state: ReplicaLogState.offline,
