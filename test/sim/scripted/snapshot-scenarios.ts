@@ -145,19 +145,23 @@ const wroteAlone: ScriptedScenario = {
   },
 }
 
-const powerCuts = [1, 2].map((minimum): ScriptedScenario => ({
-  id: `power-cut-unflushed-${minimum}`,
+const powerCuts = [false, true].map((isCheckpointed): ScriptedScenario => ({
+  id: isCheckpointed ? 'power-cut-below-checkpoint' : 'power-cut-unflushed',
   title:
-    'under flush.policy=os, a power cut that takes committed records from all replicas needs no operator',
+    'under flush.policy=os, a power cut of all replicas needs an operator only if they had saved the lost high watermark',
   shape: { ...SHAPE, flushPolicy: 'os' },
   script(cluster) {
-    const topic = new Replicas(cluster, minimum)
-    // The first records get flushed. The last ones only have the time to be reported.
+    const topic = new Replicas(cluster, 2)
+    // Only the first write is flushed.
     cluster.world.runFor(12_000)
     topic.writeRecordsToLose()
-    cluster.world.runFor(600)
+    cluster.world.runFor(isCheckpointed ? 6000 : 600)
     for (const node of topic.nodes) node.powerCut('none')
     topic.start(...topic.nodes)
+    if (isCheckpointed) {
+      topic.requireLeaderless()
+      topic.client.electUncleanly('data')
+    }
     requireAllInSync(cluster)
     assert(topic.client.end('data') === topic.kept.size, 'the power cut has lost nothing')
     topic.requireHealed(topic.nodes[0])
