@@ -30,6 +30,7 @@ export const COMPACTED = {
 }
 /** After this long, the recovery point is saved, and reads verify the batches. */
 export const SETTLED_MS = 6000
+export const TOMBSTONES_GONE_MS = 25_000
 
 export function segmentsOf(disk: SimDisk, directory = 'data-0'): string[] {
   const isSegment = (path: string): boolean =>
@@ -171,4 +172,11 @@ export class CorruptedTopic {
   #fail(invariant: string, details: string): never {
     throw new Error(`[${invariant}] ${details}`)
   }
+}
+
+export function settledTopic(cluster: SimCluster, configs?: Record<string, string>): CorruptedTopic {
+  const topic = new CorruptedTopic(cluster, configs)
+  topic.writeMany(20)
+  cluster.world.runFor(SETTLED_MS)
+  return topic
 }

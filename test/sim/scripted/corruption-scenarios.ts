@@ -8,6 +8,8 @@ import {
   flip,
   segmentsOf,
   SETTLED_MS,
+  settledTopic,
+  TOMBSTONES_GONE_MS,
 } from '../corruption/corrupted-topic.ts'
 import { SHAPE as WITH_REMOTE_STORAGE } from './bucket-topic.ts'
 import { CHANGE_MS, leaderOf, partitionOf, requireAllInSync } from './replicated-topic.ts'
@@ -15,14 +17,6 @@ import { attempt } from './scripted-client.ts'
 import { requireServing, type ScriptedScenario } from './scripted-cluster.ts'
 
 const THREE = { controllers: 1, brokers: 3 }
-const TOMBSTONES_GONE_MS = 25_000
-
-function settledTopic(cluster: SimCluster, configs?: Record<string, string>): CorruptedTopic {
-  const topic = new CorruptedTopic(cluster, configs)
-  topic.writeMany(20)
-  cluster.world.runFor(SETTLED_MS)
-  return topic
-}
 
 function followersOf(cluster: SimCluster): SimCluster['brokers'] {
   return cluster.brokers.filter((node) => node !== leaderOf(cluster))

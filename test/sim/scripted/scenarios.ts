@@ -29,6 +29,7 @@ import { producerScenarios } from './producer-scenarios.ts'
 import { quorumScenarios } from './quorum-scenarios.ts'
 import { rackScenarios } from './rack-scenarios.ts'
 import { reassignmentScenarios } from './reassignment-scenarios.ts'
+import { repairScenarios } from './repair-scenarios.ts'
 import { replicaScenarios } from './replica-scenarios.ts'
 import { restScenarios } from './rest-scenarios.ts'
 import { schemaScenarios } from './schema-scenarios.ts'
@@ -75,6 +76,7 @@ export const scriptedScenarios: readonly ScriptedScenario[] = [
   ...tieringScenarios,
   ...backupScenarios,
   ...corruptionScenarios,
+  ...repairScenarios,
   ...bucketDamageScenarios,
   ...bucketLossScenarios,
   ...bucketReplicaScenarios,

@@ -10,7 +10,7 @@
  */
 import { backoffMs, type BackoffOptions, DiskError } from '@millrace/base'
 import type { Offset } from '@millrace/base'
-import { LogChangedError, LogScanner, RangeRepair, removeIndexes } from '@millrace/storage'
+import { isOutOfFiles, LogChangedError, LogScanner, RangeRepair, removeIndexes } from '@millrace/storage'
 import type { Corruption, CorruptRange, RangeRepairResult } from '@millrace/storage'
 import type { Deadline } from '../deadlines.ts'
 import { nameOf, pause, type RemotePartition } from '../remote/remote-dependencies.ts'
@@ -39,6 +39,10 @@ const LOST_RETRY: BackoffOptions = { initialMs: 500, maxMs: 30_000 }
 const TORN_TAIL_WAIT_MS = 15_000
 /** A reader that is left out reports again when it retries. */
 const SUSPECTS_MAX = 1000
+/** After this many rounds in a row have failed on this node's disk, the replica stops waiting for it. */
+const DISK_FAILURES_MAX = 4
+const ACCEPTED =
+  'a segment is larger than compaction left it, but no other copy can replace it. If it was restored from a backup, deleted keys may be back'
 const WAITING =
   'corrupt records wait for an intact copy: start the brokers that are down, and check remote storage'
 const LOST =
@@ -58,6 +62,7 @@ export class ReplicaRepair {
   #isRunning = false
   #isClosed = false
   #failedRounds = 0
+  #diskFailures = 0
   /** How often this replica's files were repaired. */
   repairs = 0
 
@@ -169,14 +174,13 @@ export class ReplicaRepair {
 
   async #run(): Promise<void> {
     const { log } = this.#partition
-    // A log on a failed disk takes no writes. The next start recovers it.
-    if (log.failure !== null) return
+    // A log on a failed disk takes no writes. The next start recovers it. If the repair's own write has failed, the
+    // replica does not know yet.
+    if (log.failure !== null) return this.#partition.replica.logFailed()
     const { repairs } = this
     this.#isRunning = true
     try {
-      const sources = new RepairSources(this.#partition, this.#dependencies)
-      if (log.corruption === null) await this.#repairInService(sources)
-      else await this.#repairForRecovery(sources, log.corruption)
+      await this.#repair(new RepairSources(this.#partition, this.#dependencies))
     } catch (error) {
       // The next round starts from what is on the disk then.
       if (!(error instanceof DiskError || error instanceof LogChangedError)) throw error
@@ -197,11 +201,38 @@ export class ReplicaRepair {
     )
   }
 
+  async #repair(sources: RepairSources): Promise<void> {
+    const { log } = this.#partition
+    try {
+      if (log.corruption === null) await this.#repairInService(sources)
+      else await this.#repairForRecovery(sources, log.corruption)
+      this.#diskFailures = 0
+    } catch (error) {
+      const isDiskAtFault = error instanceof DiskError && !isOutOfFiles(error) && log.failure === null
+      if (isDiskAtFault && ++this.#diskFailures >= DISK_FAILURES_MAX) await this.#resyncAfter(sources, error)
+      throw error
+    }
+  }
+
+  /** A leader hands over, so that readers get an intact copy. A follower's truncation needs no room on the disk. */
+  async #resyncAfter(sources: RepairSources, { path, message: reason }: DiskError): Promise<void> {
+    const { corruption, integrity, logStartOffset, logEndOffset } = this.#partition.log
+    const offset = Math.max(logStartOffset, Math.min(...this.#suspects.keys())) as Offset
+    const unread = offset < logEndOffset ? { path, position: 0, offset, reason } : null
+    const first = corruption ?? integrity.ranges[0] ?? unread
+    if (first !== null && corruption?.mayBeTorn !== true) await this.#resyncOrWait(sources, first, false)
+  }
+
   async #repairInService(sources: RepairSources): Promise<void> {
     const { log } = this.#partition
     for (const [offset, endOffset] of [...this.#suspects]) {
       await this.#verify(offset, endOffset)
       if (this.#suspects.get(offset) === endOffset) this.#suspects.delete(offset)
+      this.#scanner.guard(null)
+      this.#partition.writeStaged()
+      const restored = log.integrity.restoredAt(offset)
+      if (restored?.isShort === false) return this.#reopenRepaired()
+      if (restored !== null) await this.#verify(offset, restored.endOffset)
     }
     for (const [offset, { endOffset }] of [...this.#findings]) {
       await this.#verify(offset, endOffset)
@@ -211,14 +242,20 @@ export class ReplicaRepair {
     for (const range of log.integrity.ranges) {
       const { kind } = await this.#replace(sources, range, range.endOffset)
       if (kind === 'rewritten') return
-      if (kind !== 'patched' && (await this.#resyncOrWait(sources, range, kind === 'no-copy'))) return
+      if (kind === 'patched') continue
+      const isOutdated = log.integrity.isOutdated(range.segment)
+      if (await this.#resyncOrWait(sources, range, kind === 'no-copy' && !isOutdated)) return
+      if (!isOutdated || sources.failures.length > 0) continue
+      this.#dependencies.logger.warn({ ...nameOf(this.#partition), path: range.path }, ACCEPTED)
+      log.integrity.accept(range)
+      log.compaction.cleanAgainFrom(range.offset)
     }
   }
 
   async #repairForRecovery(sources: RepairSources, corruption: Corruption): Promise<void> {
     const { log, image } = this.#partition
     const mayBeTorn = corruption.mayBeTorn === true
-    const range = await this.#firstRange(corruption.offset)
+    const range = await this.#firstRange(corruption)
     // A read error may have passed, or an operator may have restored the file.
     if (
       range === null &&
@@ -263,7 +300,9 @@ export class ReplicaRepair {
       at = (await this.#scanner.step(at, { endOffset })).nextOffset
   }
 
-  async #firstRange(from: Offset): Promise<CorruptRange | null> {
+  async #firstRange({ offset, position }: Corruption): Promise<CorruptRange | null> {
+    // Behind a segment's last batch, the offset already belongs to the next segment.
+    const from = (position > 0 ? offset - 1 : offset) as Offset
     for (let at: Offset | null = from; at !== null;) {
       const step = await this.#scanner.step(at)
       if (step.range !== null) return step.range
@@ -283,6 +322,8 @@ export class ReplicaRepair {
       range,
       endOffset,
       mayRestamp: !replica.hasPeers,
+      // A tiered log starts where its local records do, so the earlier ones are not deleted.
+      mayDropDeleted: () => !replica.isTiered && sources.failures.length === 0,
       read: (from, end) => sources.read(from, end),
       onCopied: (bytes) => (counts.copiedBytes += bytes),
     }).run()

@@ -16,6 +16,7 @@ import {
   type MirroredFormat,
   readMirrored,
 } from '../files/mirrored-checkpoint.ts'
+import type { SegmentState } from '../segment/segment.ts'
 
 /** Plain data, so that a recovery in another thread can return it. */
 export interface CompactionRecord {
@@ -24,6 +25,8 @@ export interface CompactionRecord {
   readonly droppedTombstonesEnd: Offset
   /** The time at which the first tombstone of the cleaned part may be dropped; `NO_TIMESTAMP` if it has none. */
   readonly nextHorizon: TimestampMs
+  /** The sizes of the cleaned segments, by `sizeName`. They reveal a file that was replaced with an older version. */
+  readonly segmentSizes?: ReadonlyMap<string, number> | undefined
   /** Describes the files that the record was read from. Unless both are intact, the next flush replaces them. */
   readonly files?: { readonly sequence: number; readonly areIntact: boolean }
 }
@@ -37,6 +40,7 @@ export const NEVER_COMPACTED: CompactionRecord = {
 const COMPACTED_AT = 'compacted-at-ms'
 const NEXT_HORIZON = 'next-delete-horizon-ms'
 const DROPPED_TOMBSTONES_END = 'dropped-tombstones-end-offset'
+const SEGMENT_BYTES = 'segment-bytes'
 
 const FORMAT: MirroredFormat = { fieldCount: 2, isEntryKept: false }
 
@@ -44,6 +48,12 @@ export const COMPACTION_FILES: readonly string[] = [
   COMPACTION_CHECKPOINT,
   COMPACTION_CHECKPOINT + COPY_SUFFIX,
 ]
+
+type SegmentSize = Pick<SegmentState, 'baseOffset' | 'endOffset' | 'sizeBytes'>
+
+function sizeName({ baseOffset, endOffset }: SegmentSize): string {
+  return `${SEGMENT_BYTES}-${baseOffset}-${endOffset}`
+}
 
 /** A log without an intact file counts as never compacted. @throws DiskError */
 export function readCompactionRecord(disk: Disk, directory: string): CompactionRecord {
@@ -53,7 +63,9 @@ export function readCompactionRecord(disk: Disk, directory: string): CompactionR
     FORMAT,
   )
   const numbers = new Map(entries?.map(([name, value]) => [name!, Number(value)]))
+  const sizes = [...numbers].filter(([name]) => name.startsWith(SEGMENT_BYTES))
   return {
+    ...(sizes.length > 0 && { segmentSizes: new Map(sizes) }),
     compactedAt: (numbers.get(COMPACTED_AT) ?? NO_TIMESTAMP) as TimestampMs,
     nextHorizon: (numbers.get(NEXT_HORIZON) ?? NO_TIMESTAMP) as TimestampMs,
     droppedTombstonesEnd: (numbers.get(DROPPED_TOMBSTONES_END) ?? 0) as Offset,
@@ -88,15 +100,45 @@ export class CompactionHistory {
   }
 
   format(): Buffer {
-    const { compactedAt, droppedTombstonesEnd, nextHorizon } = this.#record
+    const { compactedAt, droppedTombstonesEnd, nextHorizon, segmentSizes = [] } = this.#record
     const entries: [string, number][] = [[DROPPED_TOMBSTONES_END, droppedTombstonesEnd]]
     if (compactedAt >= 0) entries.push([COMPACTED_AT, compactedAt])
     if (nextHorizon >= 0) entries.push([NEXT_HORIZON, nextHorizon])
-    return formatMirrored(entries, FORMAT, (this.#record.files?.sequence ?? 0) + this.#version)
+    return formatMirrored(
+      [...entries, ...segmentSizes],
+      FORMAT,
+      (this.#record.files?.sequence ?? 0) + this.#version,
+    )
   }
 
   onCompacted(compactedAt: TimestampMs, nextHorizon: TimestampMs): void {
     this.#change({ compactedAt, nextHorizon })
+  }
+
+  /** Call it after `onCompacted`. In a log that never had a tombstone, an older file brings no deleted key back. */
+  saveSizes(cleaned: readonly SegmentSize[]): void {
+    if (this.droppedTombstonesEnd === 0 && this.nextHorizon < 0) return
+    this.#change({ segmentSizes: new Map(cleaned.map((each) => [sizeName(each), each.sizeBytes])) })
+  }
+
+  /** Whether the segment is larger than the last compaction left it. */
+  hasGrown(segment: SegmentSize): boolean {
+    return segment.sizeBytes > (this.#record.segmentSizes?.get(sizeName(segment)) ?? Infinity)
+  }
+
+  /** The segment gets this size from a repair or a compaction. */
+  onResized(segment: SegmentSize): void {
+    if (!this.hasGrown(segment)) return
+    this.#change({
+      segmentSizes: new Map(this.#record.segmentSizes).set(sizeName(segment), segment.sizeBytes),
+    })
+  }
+
+  /** Segments that are fetched again may be less compacted. */
+  onTruncated(endOffset: Offset): void {
+    const sizes = [...(this.#record.segmentSizes ?? [])]
+    const kept = sizes.filter(([name]) => Number(name.split('-').at(-1)) <= endOffset)
+    if (kept.length < sizes.length) this.#change({ segmentSizes: new Map(kept) })
   }
 
   /** Raises `droppedTombstonesEnd`. The change must be durable before the tombstones are removed. */
@@ -106,7 +148,7 @@ export class CompactionHistory {
 
   /** The log was emptied to start over. */
   onRestarted(): void {
-    this.#change(NEVER_COMPACTED)
+    this.#change({ ...NEVER_COMPACTED, segmentSizes: undefined })
   }
 
   /**

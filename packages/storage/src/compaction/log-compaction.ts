@@ -153,6 +153,7 @@ export class LogCompaction {
   }
 
   onTruncated(endOffset: Offset): void {
+    this.#parts.compactions.onTruncated(endOffset)
     if (endOffset < this.#cleanedEndOffset) this.#cleanedEndOffset = endOffset
     if (endOffset < this.#highWatermark && this.#parts.producers.transactions.isUsed) this.abandon()
     if (endOffset >= this.#chosenEndOffset) return
@@ -232,6 +233,9 @@ export class LogCompaction {
       const nextHorizonMs = Math.min(otherHorizonMs, tailHorizonMs ?? Infinity)
       const nextHorizon = nextHorizonMs === Infinity ? NO_TIMESTAMP : timestampMs(nextHorizonMs)
       this.#parts.compactions.onCompacted(timestampMs(run.latestWallMs ?? run.nowWallMs), nextHorizon)
+      this.#parts.compactions.saveSizes(
+        segments.all.slice(0, -1).filter(({ baseOffset }) => baseOffset < mapped.endOffset),
+      )
       await this.#flush()
       return { bytesBefore, bytesAfter: log.sizeBytes, cleanedEndOffset: mapped.endOffset }
     } finally {
@@ -308,6 +312,11 @@ export class LogCompaction {
     try {
       if (copied.droppedTombstonesEnd > compactions.droppedTombstonesEnd) {
         compactions.dropsTombstonesBelow(copied.droppedTombstonesEnd)
+        await this.#flush()
+      }
+      // A delete horizon makes its batch larger.
+      if (compactions.hasGrown(copied.segment)) {
+        compactions.onResized(copied.segment)
         await this.#flush()
       }
       // A replay of the journal must not write old records into the new segment, which has the same name.

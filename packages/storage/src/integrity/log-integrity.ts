@@ -8,7 +8,9 @@
  * Invariant: a watched log returns only batches that were verified during the read, or appended within the last two seconds.
  */
 import { DiskError, type Offset } from '@millrace/base'
+import type { RecordBatchView } from '@millrace/record'
 import type { Corruption } from '../files/corruption.ts'
+import { withFile } from '../files/transfer.ts'
 import type { LogParts } from '../log/log-parts.ts'
 import type { IntactPart, ReadLimits } from '../log/log-reader.ts'
 import { ReadHints } from '../log/read-hints.ts'
@@ -31,10 +33,13 @@ const TRUSTED_MS = 2000
 /** Further ranges are found again once some of these are repaired. */
 const RANGES_MAX = 1000
 const NO_APPEND = { atMs: -Infinity, offset: 0 }
+const COPY_BYTES = 2 ** 20
+export const OUTDATED = 'the file is larger than compaction left it'
 
 export class LogIntegrity {
   readonly parts: LogParts
   readonly #hints = new ReadHints()
+  #outdated: readonly Segment[] = []
   #onSuspected: ((offset: Offset) => void) | null = null
   #ranges: readonly CorruptRange[] = []
   /** The flusher's generation when the ranges and hints were found. A truncation outdates them. */
@@ -49,7 +54,56 @@ export class LogIntegrity {
 
   /** @param onSuspected called during a read that has failed at this offset */
   watch(onSuspected: (offset: Offset) => void): void {
+    const { log, segments, compactions } = this.parts
     this.#onSuspected = onSuspected
+    if (log.corruption !== null) return
+    this.#outdated = segments.all.slice(0, -1).filter((segment) => compactions.hasGrown(segment))
+    for (const { baseOffset } of this.#outdated) onSuspected(baseOffset)
+  }
+
+  /** Whether the log was opened with what seems an older version of this segment, which may have deleted keys. */
+  isOutdated(segment: Segment | null): boolean {
+    return segment !== null && this.#outdated.includes(segment) && this.parts.compactions.hasGrown(segment)
+  }
+
+  /** Serves an outdated segment as it is. */
+  accept(range: CorruptRange): void {
+    this.parts.compactions.onResized(range.segment!)
+    this.forget(range)
+  }
+
+  /**
+   * Intact batches from `offset` on, from the file that the segment has open. That file outlives its name if another program
+   * removes or replaces it. @throws DiskError
+   */
+  readOpenFile(segment: Segment, offset: Offset, endOffset: Offset): Buffer {
+    const batches: Buffer[] = []
+    const visit = ({ bytes, position, end }: RecordBatchView): void =>
+      void batches.push(Buffer.from(bytes.subarray(position, end)))
+    const isAsWritten = segment.isOpen && this.parts.options.disk.size(segment.file) === segment.writtenBytes
+    if (isAsWritten && !this.isOutdated(segment)) {
+      const source = this.#fileOf(segment)
+      const from = indexedBoundary(source, segment.offsetIndex, offset)
+      verifyBatches(source, from, { offset, endOffset, maxBytes: COPY_BYTES, visit })
+    }
+    return Buffer.concat(batches)
+  }
+
+  /**
+   * Call it after a scan of `offset`. If that found nothing but reads still fail, the open file was replaced with an intact one.
+   * @returns null if it was not. `isShort`: the new file lacks later appends. @throws DiskError
+   */
+  restoredAt(offset: Offset): { readonly isShort: boolean; readonly endOffset: Offset } | null {
+    const {
+      segments,
+      options: { disk },
+    } = this.parts
+    const segment = segments.all[segments.floorIndex(offset)]!
+    const { writtenEndOffset: endOffset, writtenBytes, logPath } = segment
+    if (offset >= endOffset || this.ranges.some((range) => range.segment === segment)) return null
+    const read = this.check(segment, { offset, endOffset, maxBytes: 0 })
+    if (read === null || !('reason' in read)) return null
+    return { isShort: withFile(disk, logPath, 'read', (file) => disk.size(file)) < writtenBytes, endOffset }
   }
 
   /** @returns false if the log is not watched */
@@ -115,6 +169,8 @@ export class LogIntegrity {
   /** Verifies what a read of this segment would return. @returns null if it needs no check. @throws DiskError */
   check(segment: Segment, { offset, endOffset, maxBytes }: ReadLimits): IntactPart | Corruption | null {
     if (this.#onSuspected === null || this.#isRecent(offset)) return null
+    if (this.isOutdated(segment))
+      return { path: segment.logPath, position: 0, offset: segment.baseOffset, reason: OUTDATED }
     const source = this.#fileOf(segment)
     const from = this.boundaryFor(source, segment, offset)
     const { position, end, problem } = verifyBatches(source, from, { offset, endOffset, maxBytes })

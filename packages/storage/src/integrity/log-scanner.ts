@@ -13,7 +13,7 @@ import type { LogParts } from '../log/log-parts.ts'
 import type { Log } from '../log/log.ts'
 import type { Segment } from '../segment/segment.ts'
 import { IndexCheck } from './index-check.ts'
-import type { CorruptRange, LogIntegrity } from './log-integrity.ts'
+import { type CorruptRange, type LogIntegrity, OUTDATED } from './log-integrity.ts'
 import { boundaryAfter, searchBoundary, skippingBadBlocks, verifyBatches } from './segment-verifier.ts'
 import type { BatchBoundary, VerifiedFile } from './segment-verifier.ts'
 
@@ -128,6 +128,7 @@ export class LogScanner {
     if (corruption === null && Math.max(from, baseOffset) >= segment.writtenEndOffset)
       return { bytes: 0, nextOffset: this.#nextBase(segment), range: null }
     if (!disk.exists(logPath)) return this.#rejectFile(segment, 'the file is missing')
+    if (this.#integrity.isOutdated(segment)) return this.#rejectFile(segment, OUTDATED)
     const file = disk.open(logPath, 'read')
     try {
       // An older version of a compacted segment has valid batches, but with records that were deleted since.

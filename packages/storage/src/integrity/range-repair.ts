@@ -2,12 +2,14 @@
  * One attempt to repair one corrupt range from other copies of the log. Each part of the range may come from another copy.
  *
  * Must not know: what the copies are, when to try again.
- * Invariant: it removes no intact batch.
+ * Invariant: it removes no intact batch without its replacement.
  */
 import type { Offset } from '@millrace/base'
 import { diskErrorOf, settled } from '../files/disk-step.ts'
 import { isOutOfSpace } from '../files/out-of-space.ts'
+import { withFile } from '../files/transfer.ts'
 import type { Log } from '../log/log.ts'
+import { hasIntactBatch } from '../recovery/set-aside.ts'
 import type { CorruptRange } from './log-integrity.ts'
 import { LogChangedError, type LogScanner } from './log-scanner.ts'
 import { RangePatch } from './range-patch.ts'
@@ -32,6 +34,8 @@ export interface RangeRepairOptions {
   readonly endOffset: Offset
   /** Whether a header may be restored without another copy. With replicas, a wrong epoch may instead mark a batch that was truncated. */
   readonly mayRestamp: boolean
+  /** Whether a range below the log start offset may be given up. Asked after the copies were tried. */
+  mayDropDeleted?(): boolean
   /** Asks one copy after the other for these offsets. */
   read(offset: Offset, endOffset: Offset): AsyncIterable<CopiedBatches>
   onCopied(bytes: number): void
@@ -59,11 +63,53 @@ export class RangeRepair {
 
   /** @throws DiskError, LogChangedError */
   async run(): Promise<RangeRepairResult> {
+    const whole = this.#mayBeOlderVersion() ? await this.#replaceSegment() : null
+    if (whole?.kind === 'rewritten') return whole
+    const result = await this.#replaceRange()
+    const hasFailed = result.kind === 'no-copy' || result.kind === 'unfit'
+    return hasFailed && this.#isUnneeded() ? this.#rewrite('empty') : result
+  }
+
+  /**
+   * Compaction merges segments into the first one's file. So a cleaned segment that ends early, after a whole batch, may be an
+   * older version. Its batches are intact, but may have keys that were deleted since.
+   */
+  #mayBeOlderVersion(): boolean {
+    const {
+      log,
+      range: { segment, path, position, endOffset },
+    } = this.#options
+    const { disk } = log.integrity.parts.options
+    if (segment === null || position === 0 || endOffset === Infinity) return false
+    if (cleanedBelow(log.compaction) <= segment.baseOffset) return false
+    const size = withFile(disk, path, 'read', (file) => disk.size(file))
+    return size <= position || size < segment.writtenBytes
+  }
+
+  #replaceSegment(): Promise<RangeRepairResult> {
+    const { range } = this.#options
+    const { baseOffset: offset, writtenEndOffset } = range.segment!
+    const endOffset = Math.max(range.endOffset, writtenEndOffset) as Offset
+    const whole = { ...range, position: 0, offset, endPosition: Infinity, endOffset }
+    return new RangeRepair({ ...this.#options, range: whole, endOffset }).#rewrite('copied')
+  }
+
+  /** Whether no reader would miss the range. Left as it is, it would still stop recovery, truncations and compaction. */
+  #isUnneeded(): boolean {
+    const { log, range, mayDropDeleted } = this.#options
+    if (range.segment === null || log.corruption?.mayBeTorn === true) return false
+    if (range.offset === range.endOffset)
+      return !hasIntactBatch(log.integrity.parts.options.disk, range.path, range.position)
+    return range.endOffset <= log.logStartOffset && mayDropDeleted?.() === true
+  }
+
+  async #replaceRange(): Promise<RangeRepairResult> {
     const { log, range } = this.#options
     const isFileRejected = range.endPosition === Infinity && log.corruption === null
     const outcome = range.segment === null || isFileRejected ? 'unwritable' : await this.#patch()
     if (outcome === 'patched') return { kind: 'patched' }
-    if (outcome === 'unwritable' || (this.#hasSeenCopy && log.compaction.isCompacted)) return this.#rewrite()
+    if (outcome === 'unwritable' || (this.#hasSeenCopy && log.compaction.isCompacted))
+      return this.#rewrite('copied')
     return this.#failure
   }
 
@@ -93,7 +139,7 @@ export class RangeRepair {
     return reread.range?.offset === range.offset ? 'unwritable' : 'patched'
   }
 
-  async #rewrite(): Promise<RangeRepairResult> {
+  async #rewrite(content: 'copied' | 'empty'): Promise<RangeRepairResult> {
     const { log, scanner, range, endOffset } = this.#options
     const { segments, appender } = log.integrity.parts
     if (log.corruption === null && range.segment === segments.active) {
@@ -105,6 +151,7 @@ export class RangeRepair {
     if (log.compaction.isRunning) throw new LogChangedError(`${log.directory} is being compacted`)
     const rewrite = new SegmentRewrite(log, scanner, range)
     try {
+      if (content === 'empty') await rewrite.writeEmpty()
       while (rewrite.offset < endOffset) {
         const found = await this.#find(rewrite.offset, endOffset, (batches, copy) =>
           rewrite.fits(batches, copy),
@@ -116,11 +163,21 @@ export class RangeRepair {
         range.endOffset === Infinity
           ? !this.#hasSeenCopy || rewrite.offset >= endOffset
           : rewrite.offset >= endOffset
-      if (rewrite.offset === range.offset || !isWhole) return this.#failure
+      if (content === 'copied' && (rewrite.offset === range.offset || !isWhole)) return this.#failure
       return (await rewrite.finish()) ? { kind: 'rewritten', swap: () => rewrite.swap() } : { kind: 'unfit' }
     } finally {
       rewrite.discard()
     }
+  }
+
+  async *#copies(offset: Offset, endOffset: Offset): AsyncGenerator<CopiedBatches> {
+    const { log, range, read } = this.#options
+    yield* read(offset, endOffset)
+    this.#check()
+    if (range.segment === null || log.corruption !== null) return
+    const { cleanedEndOffset, droppedTombstonesEnd } = log.compaction
+    const records = log.integrity.readOpenFile(range.segment, offset, endOffset)
+    yield { records, cleanedEndOffset, droppedTombstonesEnd }
   }
 
   async #find(
@@ -128,9 +185,9 @@ export class RangeRepair {
     endOffset: Offset,
     fits: (batches: Replacement, copy: CompactionProgress) => boolean,
   ): Promise<{ readonly batches: Replacement; readonly copy: CompactionProgress } | null> {
-    const { log, range, read, onCopied } = this.#options
+    const { log, range, onCopied } = this.#options
     this.#hasSeenCopy = false
-    for await (const copy of read(offset, endOffset)) {
+    for await (const copy of this.#copies(offset, endOffset)) {
       this.#check()
       onCopied(copy.records.length)
       const limit = range.endOffset === Infinity ? range.endOffset : endOffset

@@ -6,8 +6,8 @@
  * Invariant: one rename of a durable file replaces the segment, after everything that was derived from the old file is
  * durably gone. Recovery rebuilds those files, and deletes the new file if a crash comes first.
  */
-import type { FileId, Offset, ProducerId } from '@millrace/base'
-import { RecordBatchView } from '@millrace/record'
+import { DiskError, type FileId, type Offset, type ProducerId } from '@millrace/base'
+import { emptyBatch, RecordBatchView } from '@millrace/record'
 import { settled } from '../files/disk-step.ts'
 import { FileSuffix, parseSegmentFileName } from '../files/file-name.ts'
 import { readFully, withFile, writeFully } from '../files/transfer.ts'
@@ -76,6 +76,15 @@ export class SegmentRewrite {
       this.#droppedTombstonesEnd = Math.min(copy.droppedTombstonesEnd, endOffset)
   }
 
+  /** Replaces the whole range with a batch without records. @throws DiskError, LogChangedError */
+  async writeEmpty(): Promise<void> {
+    const { offset, endOffset } = this.#range
+    const last = (endOffset - 1) as Offset
+    await this.#begin()
+    if (offset < endOffset) await this.#append(emptyBatch(offset, last, this.#parts.epochs.epochAt(last)))
+    this.offset = endOffset
+  }
+
   /**
    * Completes the new file. Close the log next, and then call `swap`.
    * @returns false if the file must not be used. @throws DiskError, LogChangedError
@@ -90,6 +99,8 @@ export class SegmentRewrite {
     if (droppedEnd > this.#range.offset && this.#unended.size > 0) return false
     await this.#copy(this.#range.endPosition, Infinity)
     if (this.#bytes > SEGMENT_BYTES_MAX) return false
+    const { segment } = this.#range
+    if (segment !== null) compactions.onResized({ ...segment.state, sizeBytes: this.#bytes })
     compactions.dropsTombstonesBelow(this.#droppedTombstonesEnd as Offset)
     this.#log.compaction.cleanAgainFrom(this.#cleanedBelow as Offset)
     await settled((done) => options.checkpoints.persistRecoveryPoint(this.#log, done))
@@ -130,6 +141,9 @@ export class SegmentRewrite {
     const { disk } = this.#parts.options
     const { segment, offset, position } = this.#range
     this.#check()
+    // Each attempt would otherwise fill the disk, and fail the appends of other logs.
+    if (disk.freeBytes(this.#log.directory) < (segment?.writtenBytes ?? 0))
+      throw new DiskError('ENOSPC', this.#path, 'no room for')
     this.#file = disk.open(this.#path, 'create')
     disk.truncate(this.#file, 0)
     await this.#copy(0, position)

@@ -38,6 +38,20 @@ describe('the history of compactions', () => {
     })
   })
 
+  it("keeps a cleaned segment's size until the segment is resized or truncated", () => {
+    const segment = { baseOffset: offset(10), endOffset: offset(60), sizeBytes: 500 }
+    const history = historyOf(51)
+    const hasGrown = (sizeBytes: number) =>
+      new CompactionHistory(read(history.format())).hasGrown({ ...segment, sizeBytes })
+    history.saveSizes([segment])
+    expect([500, 501].map(hasGrown)).toEqual([false, true])
+    history.onResized({ ...segment, sizeBytes: 600 })
+    history.onTruncated(offset(60))
+    expect([600, 601].map(hasGrown)).toEqual([false, true])
+    history.onTruncated(offset(59))
+    expect(hasGrown(601)).toBe(false)
+  })
+
   it('comes from the other file if one is corrupt or stale, and is then saved again', () => {
     const history = historyOf(20)
     const stale = history.format()
