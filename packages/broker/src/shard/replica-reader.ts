@@ -8,7 +8,7 @@ import { NO_LEADER_EPOCH, ownedCopy } from '@millrace/base'
 import type { NodeId, Offset } from '@millrace/base'
 import { BrokerChannel, ConnectionError, UnsupportedApiError } from '@millrace/net'
 import type { ReplicaBatches } from '@millrace/partition'
-import { apiOf, ErrorCode, errorInfo, type RequestOf } from '@millrace/protocol'
+import { ErrorCode, errorInfo, type RequestOf } from '@millrace/protocol'
 import { emptyBatch, RECORD_BATCH_HEADER_BYTES, RecordBatchView } from '@millrace/record'
 import { Turns } from '@millrace/tiering'
 import { DEBUGGING_CONSUMER } from '../handlers/fetch-read.ts'
@@ -18,6 +18,8 @@ type Request = RequestOf<'ReadReplica'>
 
 const CONNECT_TIMEOUT_MS = 1000
 const TIMEOUT_MS = 5000
+/** The last one without `replicaState`. A broker takes another node's fetch with that field for a follower's. */
+const FETCH_VERSION = 14
 const FETCH_BYTES = 2 ** 20
 /** Limits the memory of the responses from one broker, if a disk has corrupted many replicas. */
 const IN_FLIGHT_MAX = 4
@@ -64,14 +66,14 @@ export class ReplicaReader {
     const { topic, topicId, partition, offset, endOffset } = request
     const fetch = async (fetchOffset: Offset) => {
       const body = {
-        replicaState: { replicaId: DEBUGGING_CONSUMER as NodeId, replicaEpoch: -1 },
+        replicaId: DEBUGGING_CONSUMER as NodeId,
         maxWaitMs: 0,
         minBytes: 0,
         topics: [
           { topic, topicId, partitions: [{ partition, fetchOffset, partitionMaxBytes: FETCH_BYTES }] },
         ],
       }
-      const options = { timeoutMs: TIMEOUT_MS, version: apiOf('Fetch').served.max }
+      const options = { timeoutMs: TIMEOUT_MS, version: FETCH_VERSION }
       const { errorCode, responses } = await this.#channel.request(broker, 'Fetch', body, options)
       requireSuccess(errorCode)
       return responses[0]!.partitions[0]!
