@@ -173,11 +173,18 @@ export class LogIntegrity {
       return { path: segment.logPath, position: 0, offset: segment.baseOffset, reason: OUTDATED }
     const source = this.#fileOf(segment)
     const from = this.boundaryFor(source, segment, offset)
-    const { position, end, problem } = verifyBatches(source, from, { offset, endOffset, maxBytes })
+    let hasEmpty = false
+    const visit = ({ recordCount }: RecordBatchView): void => void (hasEmpty ||= recordCount === 0)
+    const { position, end, problem } = verifyBatches(source, from, { offset, endOffset, maxBytes, visit })
     if (problem !== null && end.offset <= Math.max(offset, segment.baseOffset))
       return { ...end, path: segment.logPath, reason: problem }
     this.#hints.add(end.offset, segment, end.position)
-    return { position, endOffset: Math.min(endOffset, end.offset) as Offset }
+    const fits = !hasEmpty && end.offset <= endOffset && end.position - position <= maxBytes
+    return {
+      position,
+      endOffset: Math.min(endOffset, end.offset) as Offset,
+      endPosition: fits ? end.position : null,
+    }
   }
 
   /**

@@ -68,12 +68,10 @@ export class LogRanges {
       const intact = this.#parts.reader.check(segment, options)
       if (intact === null) return this.#walk(segment, window.position, options, atLeastOneBatch)
       if ('reason' in intact) return null
-      return this.#walk(
-        segment,
-        intact.position,
-        { ...options, endOffset: intact.endOffset },
-        atLeastOneBatch,
-      )
+      const { position, endPosition, endOffset } = intact
+      if (endPosition !== null && endPosition - position >= options.minBytes)
+        return this.#lend(segment, position, endPosition, endOffset)
+      return this.#walk(segment, position, { ...options, endOffset }, atLeastOneBatch)
     })
   }
 
@@ -143,7 +141,6 @@ export class LogRanges {
   }
 
   #walk(segment: Segment, from: number, options: RangeOptions, atLeastOneBatch: boolean): RangeRead | null {
-    const { reader } = this.#parts
     const { disk } = this.#parts.options
     const { offset, maxBytes, minBytes } = options
     const { file, writtenBytes, writtenEndOffset } = segment
@@ -177,8 +174,12 @@ export class LogRanges {
     // Something else may have shortened the file. A header behind the range shows that it has not.
     if (nextOffset === null || end - start < minBytes || (lastHeaderAt < end && disk.size(file) < end))
       return null
-    reader.noteEnd(nextOffset, segment, end)
-    const records = segment.lent.lend(file, start, end - start)
+    return this.#lend(segment, start, end, nextOffset)
+  }
+
+  #lend(segment: Segment, start: number, end: number, nextOffset: Offset): RangeRead {
+    this.#parts.reader.noteEnd(nextOffset, segment, end)
+    const records = segment.lent.lend(segment.file, start, end - start)
     return { kind: 'ok', records, nextOffset, release: () => segment.lent.giveBack(records) }
   }
 }

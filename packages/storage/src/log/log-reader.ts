@@ -50,6 +50,8 @@ export type ReadLimits = Pick<ReadOptions, 'offset' | 'endOffset' | 'maxBytes'>
 export interface IntactPart {
   readonly position: number
   readonly endOffset: Offset
+  /** Where the batches end, if all have records and lie within the read's limits. Otherwise null. */
+  readonly endPosition: number | null
 }
 
 /** See `LogIntegrity.check`. */
