@@ -32,8 +32,8 @@ function secondFounding(id: string, shape: Partial<ClusterShape>, { awayMs }: Ab
       const putBacks = controllers.map((controller) => controller.wipe())
       for (const controller of controllers) controller.startUnchecked()
       world.runFor(awayMs ?? 1)
-      // A controller stops once its mark is on disk. Both starting brokers must reach it before that.
-      if (awayMs !== null) for (const { machine } of controllers) machine.disk.setSlow(200, 200)
+      // A controller stops once its mark is on disk. Both brokers must reach it before that.
+      for (const { machine } of controllers) machine.disk.setSlow(200, 200)
       for (const broker of brokers) broker.start()
       world.runFor(MEETING_MS)
       for (const { machine } of controllers) machine.disk.heal()

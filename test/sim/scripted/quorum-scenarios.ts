@@ -160,9 +160,20 @@ const heldLevel = (role: string, id: number): ScriptedScenario => ({
   id: `level-held-by-${role}`,
   title: `one ${role} holds the feature level under any active controller, even while it is down, until an upgrade`,
   shape: { brokers: 2, ownSettings: new Map([[id, { 'feature.level.hold': 0 }]]) },
+  // A new cluster's level rises as soon as all voters have fetched. So one of them waits until the node has joined.
+  duringStart(cluster) {
+    const { world, controllers } = cluster
+    const isLeader = (node: (typeof controllers)[number]): boolean => node.quorum?.leader.id === node.id
+    world.runUntil(() => controllers.some(isLeader), MINUTE_MS, 'the first election')
+    const late = controllers.find((node) => !isLeader(node) && node.id !== id)!
+    late.kill()
+    world.runUntil(() => cluster.node(id).running !== null, MINUTE_MS, 'the start')
+    late.start()
+  },
   script(cluster) {
     const { world, checks } = cluster
     const level = (): number => featureLevel(requireActive(cluster, MINUTE_MS).quorum!.image)
+    assert(level() === 0, `node ${id} has joined the new cluster too late to hold its level`)
     for (let round = 0; round < 3; round += 1) restart(cluster, requireActive(cluster, MINUTE_MS))
     cluster.node(id).kill()
     const leader = requireActive(cluster, MINUTE_MS)

@@ -6,13 +6,13 @@ import { simulate } from '../../src/index.ts'
 
 const CONTROLLERS = [101, 102, 103]
 
-it('a leader without controllers names its end only while no other replica can have been elected', () =>
+it('a leader without controllers names its end only while no other replica can have committed records', () =>
   simulate({ seed: 1, brokers: 3, controllers: 3 }, async (sim) => {
     await using admin = new Admin({ bootstrap: sim.bootstrap })
     await using producer = new Producer({ bootstrap: sim.bootstrap })
     await using consumer = new Consumer({ bootstrap: sim.bootstrap })
     await admin.createTopics([
-      { name: 'shared', assignments: [[1, 2, 3]] },
+      { name: 'shared', assignments: [[1, 2, 3]], configs: { 'min.insync.replicas': '2' } },
       { name: 'alone', assignments: [[1]] },
     ])
     for (const topic of ['shared', 'alone']) await producer.send(topic, { value: 'a' })
@@ -30,8 +30,11 @@ it('a leader without controllers names its end only while no other replica can h
     await sim.sleep(5000)
     expect(reader.status().waiting).toEqual([])
 
-    // For all that broker 1 can tell, broker 2 is with the controllers, and leads.
+    // Broker 2 may be with the controllers and lead, but it can't commit alone.
     sim.cutOff(2)
+    await sim.sleep(2000)
+    expect(await endOf('shared')).toBe(1)
+    sim.cutOff(3)
     await sim.sleep(2000)
     expect([await endOf('shared'), await endOf('alone')]).toEqual(['TimeoutError', 1])
     await sim.sleep(10_000)
