@@ -25,7 +25,7 @@ import {
 import { isOutOfSpace } from '@millrace/storage'
 import type { CommitApplier } from './commit/commit-applier.ts'
 import { controlRecords, encodeControlBatch } from './log/control-batch.ts'
-import { bytesOf } from './peers/fetched-records.ts'
+import { listedBytesOf } from './peers/fetched-records.ts'
 import type { InboundRequests } from './peers/inbound-requests.ts'
 import { type LogStore, SPACE_RETRY_MS } from './log/log-store.ts'
 import type { PeerConnections } from './peers/peer-connections.ts'
@@ -43,7 +43,7 @@ export interface EffectRunnerOptions {
   readonly store: LogStore
   readonly stateFile: QuorumStateFile
   readonly snapshots: SnapshotStore
-  readonly peers: PeerConnections
+  readonly peers: Pick<PeerConnections, 'send'>
   readonly inbound: InboundRequests
   readonly applier: CommitApplier
   dispatch(...events: readonly RaftEvent[]): void
@@ -194,7 +194,7 @@ export class EffectRunner {
       case 'append':
         return this.#append(effect)
       case 'append-fetched':
-        this.#options.store.appendFetched(bytesOf(effect.records))
+        this.#options.store.appendFetched(listedBytesOf(effect.records))
         return this.#options.store.flushSoon(effect.generation)
       case 'truncate':
         return this.#truncate(effect)

@@ -35,11 +35,13 @@ import type { MetadataQuorumOptions, QuorumLeader } from './metadata-quorum-opti
 import { newRaftNode } from './new-raft-node.ts'
 import { METADATA_FOLDER } from './metadata-topic.ts'
 import { NotControllerError } from './not-controller-error.ts'
+import type { Answered } from './peers/peer-connection.ts'
 import { PeerConnections } from './peers/peer-connections.ts'
 import { quorumHandlers, type QuorumHandlers } from './peers/quorum-handlers.ts'
 import { type RecoveredLog, recoverMetadataLog } from './log/recovered-log.ts'
 import { rejectStaleMetadata, RestoreGuard } from './peers/restore-guard.ts'
 import { OnlineRepair } from './repair/online-repair.ts'
+import { RepairSource } from './repair/repair-source.ts'
 import { SnapshotStore } from './snapshot/snapshot-store.ts'
 
 const CHECK_DISK = 'Whether the last changes are stored is unknown. Check the disk and restart.'
@@ -62,6 +64,7 @@ export class MetadataQuorum {
   readonly #peers: PeerConnections
   readonly #runner: EffectRunner
   readonly #repair: OnlineRepair
+  readonly #repairSource: RepairSource
   readonly #appends: LeaderAppends
   readonly #appliedWaits: AppliedWaits
   readonly #fetchTimes: FetchTimeTable
@@ -112,7 +115,7 @@ export class MetadataQuorum {
     this.#inbound = new InboundRequests({
       clusterId,
       refusalOf: (request) => this.#refusalOf(request),
-      onRequest: (id, request) => this.#dispatch({ kind: 'request', id, request }),
+      onRequest: (id, request) => this.#onRequest(id, request),
       onDropped: (id) => this.#dispatch({ kind: 'request-dropped', id }),
     })
     this.founding = this.#createFoundingGuard(recovered)
@@ -132,6 +135,7 @@ export class MetadataQuorum {
     })
     this.#runner = this.#createRunner(recovered)
     this.#repair = this.#createRepair(recovered, empty)
+    this.#repairSource = new RepairSource(this.#node, this.#store)
     this.#appends = this.#createAppends()
     this.#appliedWaits = new AppliedWaits(env.timers)
     this.#fetchTimes = new FetchTimeTable(env.clock)
@@ -394,6 +398,19 @@ export class MetadataQuorum {
     this.#tellLeadership()
   }
 
+  #onRequest(id: number, request: RaftRequest): void {
+    const effect = this.#repairSource.effectFor(id, request, this.#runner.isIdle)
+    if (effect === null) this.#dispatch({ kind: 'request', id, request })
+    else this.#runner.run([effect])
+  }
+
+  #send(effect: Extract<RaftEffect, { readonly kind: 'send' }>, answered: Answered): void {
+    const { nodeId, env } = this.#options
+    if (effect.to.id !== nodeId || effect.request.kind !== 'fetch') return this.#peers.send(effect, answered)
+    const response = this.#repairSource.fetchSetAside(effect.request)
+    env.timers.endOfTurn(() => answered(response))
+  }
+
   #onFetch(request: Parameters<FetchTimeTable['onFetch']>[0]): void {
     if (this.#leadership.role !== 'leader') return
     this.#fetchTimes.onFetch(request, this.#node.logEndOffset)
@@ -407,6 +424,7 @@ export class MetadataQuorum {
   #onProgress(appliedBytes: number): void {
     this.#store.onApplied(this.#publisher.endOffset, this.#node.epoch)
     this.#snapshots.onApplied(appliedBytes)
+    this.#repairSource.maybeRelease()
     if (!this.#isStepping && this.#runner.isIdle) this.#afterEvents()
   }
 
@@ -493,7 +511,7 @@ export class MetadataQuorum {
       store: this.#store,
       stateFile,
       snapshots: this.#snapshots,
-      peers: this.#peers,
+      peers: { send: (effect, answered) => this.#send(effect, answered) },
       inbound: this.#inbound,
       applier: this.#applier,
       dispatch: (...events) => this.#dispatch(...events),

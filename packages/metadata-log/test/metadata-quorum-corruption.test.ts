@@ -190,7 +190,7 @@ test('a voter that has lost records elects only a voter that has them, even afte
   await cluster.stop(3)
   await cluster.addTopics(TOPICS - 1)
   for (const id of [1, 2]) await cluster.kill(id, 'process')
-  cluster.disk(2).flipBit(FIRST_SEGMENT, 500, 0)
+  cluster.disk(2).flipBit(FIRST_SEGMENT, cluster.disk(2).contentOf(FIRST_SEGMENT).indexOf('topic-1'), 0)
   await cluster.start(2)
   await cluster.kill(2)
   await cluster.startAll([2, 3])

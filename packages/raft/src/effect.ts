@@ -79,7 +79,7 @@ export type RaftEffect =
       readonly epoch: number
       readonly entry: LeaderEntry
     }
-  /** Append fetched batches with their offsets and epochs unchanged. Then flush, and report `flushed`. */
+  /** Append the listed batches unchanged; `data` may have more. Then flush, and report `flushed`. */
   | { readonly kind: 'append-fetched'; readonly generation: number; readonly records: FetchedRecords }
   /** Remove everything from `offset` on. Later flushes carry the new generation. */
   | { readonly kind: 'truncate'; readonly generation: number; readonly offset: Offset }

@@ -1,7 +1,7 @@
 export type { LeaderEntry, RaftEffect, RaftRole } from './effect.ts'
 export type { RaftEvent, RaftTimer } from './event.ts'
 export type { EpochStart, LogSummary, QuorumState, SnapshotId, VoterSetEntry } from './log-summary.ts'
-export { type LogEnd, reaches } from './log-summary.ts'
+export { type LogEnd, type LostEnd, reaches } from './log-summary.ts'
 export type * from './message.ts'
 export type { QuorumDescription, ReplicaDescription } from './quorum-description.ts'
 export { RaftNode } from './raft-node.ts'

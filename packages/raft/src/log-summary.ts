@@ -44,6 +44,11 @@ export interface LogSummary {
   readonly voterSets: readonly VoterSetEntry[]
 }
 
+export interface LostEnd extends LogEnd {
+  /** The epochs of the log before the loss, as far back as they are known. */
+  readonly epochs?: readonly EpochStart[]
+}
+
 /** The durable vote (Kafka's `quorum-state` file). */
 export interface QuorumState {
   readonly epoch: number
@@ -55,5 +60,5 @@ export interface QuorumState {
    * Where the log ended before corruption took flushed records from it. Until they are back, the replica votes as if it
    * still had them, and does not stand for election ("Protocol-Aware Recovery for Consensus-Based Storage", FAST 2018).
    */
-  readonly lostEnd?: LogEnd
+  readonly lostEnd?: LostEnd
 }

@@ -9,6 +9,7 @@
 import { assert, NO_OFFSET, type NodeId, type Offset } from '@millrace/base'
 import type { RaftEffect, RaftRole } from './effect.ts'
 import type { RaftEvent } from './event.ts'
+import type { LostEnd, SnapshotId } from './log-summary.ts'
 import type { LeadershipClaim } from './message.ts'
 import type { QuorumDescription } from './quorum-description.ts'
 import { Quorum } from './quorum.ts'
@@ -72,6 +73,14 @@ export class RaftNode {
   /** Whether corruption has taken flushed records that are not back yet. */
   get hasLostRecords(): boolean {
     return this.#replica.hasLostRecords
+  }
+
+  get lostEnd(): LostEnd | null {
+    return this.#replica.lostEnd
+  }
+
+  get snapshotId(): SnapshotId | null {
+    return this.#replica.log.snapshot
   }
 
   /** Records below this offset are committed, and on this replica's disk. */

@@ -11,12 +11,18 @@ import { assert, isSameEndpoint, NO_NODE, type NodeId, type Offset, offset as to
 import type { Backoff } from './backoff.ts'
 import type { RaftEffect, RaftRole } from './effect.ts'
 import type { RaftTimer } from './event.ts'
-import { type LogEnd, reaches, type SnapshotId } from './log-summary.ts'
-import type { LeadershipClaim, RaftRequest, RaftResponse } from './message.ts'
+import { type LostEnd, reaches, type SnapshotId } from './log-summary.ts'
+import type {
+  FetchedRecords,
+  FetchSnapshotResponse,
+  LeadershipClaim,
+  RaftRequest,
+  RaftResponse,
+} from './message.ts'
 import type { RaftConfig, RaftOptions } from './raft-options.ts'
 import { ReplicaLog } from './replica-log.ts'
 import { isSameReplica, type ReplicaKey, type VoterEndpoint } from './replica-key.ts'
-import type { Voter, VoterSet } from './voter-set.ts'
+import { type Voter, VoterSet } from './voter-set.ts'
 
 /** The election timeout doubles at most this often. */
 const ELECTION_DOUBLINGS_MAX = 6
@@ -50,7 +56,7 @@ export class Replica {
   #leaderEndpoint: VoterEndpoint | null = null
   #isLeaderSuspected = true
   #voted: ReplicaKey | null
-  #lostEnd: LogEnd | null
+  #lostEnd: LostEnd | null
   #appliedOffset: Offset
 
   #effects: RaftEffect[] = []
@@ -110,6 +116,10 @@ export class Replica {
   }
 
   /** See `QuorumState.lostEnd`. */
+  get lostEnd(): LostEnd | null {
+    return this.#lostEnd
+  }
+
   get hasLostRecords(): boolean {
     return this.#lostEnd !== null
   }
@@ -128,6 +138,12 @@ export class Replica {
   /** The voter set in force. */
   get voters(): VoterSet {
     return this.log.voters ?? this.#bootstrapVoters
+  }
+
+  /** The other known voters, and the leader. */
+  get peerIds(): NodeId[] {
+    const known = [...this.voters.voters, ...this.#bootstrapVoters.voters].map(({ id }) => id)
+    return [...new Set([...known, this.#leaderId])].filter((id) => id !== NO_NODE && id !== this.self.id)
   }
 
   get isVoter(): boolean {
@@ -251,6 +267,38 @@ export class Replica {
 
   // Log
 
+  /**
+   * Whether the fetched batches have contiguous offsets and epochs that don't fall. This is a check and not an
+   * assertion, because the batches come from a peer.
+   */
+  fits({ batches }: FetchedRecords): boolean {
+    const { log, epoch } = this
+    let next: number = log.logEndOffset
+    let lastEpoch = log.lastEpoch
+    for (const batch of batches) {
+      const isNext = batch.baseOffset === next && batch.lastOffset >= batch.baseOffset
+      if (!isNext || batch.epoch < lastEpoch || batch.epoch > epoch) return false
+      next = batch.lastOffset + 1
+      lastEpoch = batch.epoch
+    }
+    return true
+  }
+
+  appendFetched(records: FetchedRecords): void {
+    const { log } = this
+    for (const { epoch, lastOffset, voters, foundedAtMs } of records.batches) {
+      log.append(epoch, toOffset(lastOffset + 1), voters === null ? null : new VoterSet(voters, foundedAtMs))
+    }
+    this.emit({ kind: 'append-fetched', generation: log.generation, records })
+  }
+
+  storeChunk({ snapshotId, position, data }: FetchSnapshotResponse, isLast: boolean): void {
+    this.emit({ kind: 'write-snapshot-chunk', snapshotId, position, data })
+    if (!isLast) return
+    this.installing = snapshotId
+    this.emit({ kind: 'install-snapshot', generation: this.log.beginInstall(), snapshotId })
+  }
+
   /** @param limit the committed end; the high watermark never passes this replica's flushed end */
   advanceHighWatermark(limit: Offset): boolean {
     const offset = toOffset(Math.min(limit, this.log.flushedEndOffset))
@@ -322,7 +370,7 @@ export class Replica {
 
   /** @returns the `sendId` of the response; null if the node's address is unknown */
   send(id: NodeId, request: RaftRequest): number | null {
-    const endpoint = this.#endpointOf(id)
+    const endpoint = id === this.self.id ? this.endpoint : this.#endpointOf(id)
     if (endpoint === null) return null
     const sendId = this.#sendTo({ id, endpoint }, request)
     this.#sent.set(sendId, { id, endpoint })
@@ -379,12 +427,10 @@ export class Replica {
    * in `asked`. Returns NO_NODE if none is left.
    */
   nextPeer(asked: ReadonlySet<NodeId>): NodeId {
-    const known = [...this.voters.voters, ...this.#bootstrapVoters.voters].map(({ id }) => id)
-    const ids = new Set(this.#leaderId === NO_NODE ? known : [...known, this.#leaderId])
-    ids.delete(this.self.id)
-    for (let step = 1; step <= ids.size; step += 1) {
-      const turn = (this.#peerTurn + step) % ids.size
-      const id = [...ids][turn]!
+    const ids = this.peerIds
+    for (let step = 1; step <= ids.length; step += 1) {
+      const turn = (this.#peerTurn + step) % ids.length
+      const id = ids[turn]!
       if (asked.has(id)) continue
       this.#peerTurn = turn
       return id

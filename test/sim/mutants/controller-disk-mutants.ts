@@ -52,6 +52,13 @@ export const controllerDiskMutants: readonly Mutant[] = [
     ],
   },
   {
+    id: 'metadata-repair-takes-any-epoch',
+    trap: 32,
+    foundBy: 'scenario corrupt-voters-diverged',
+    title: 'A voter replaces lost records with those of another epoch',
+    edits: [{ file: `${RAFT}/log-repair.ts`, find: 'epoch !== lostEpoch', replace: 'false' }],
+  },
+  {
     id: 'metadata-scrub-trusts-epochs',
     trap: 0,
     foundBy: 'scenario scrubbed-metadata',

@@ -12,7 +12,7 @@ import { requireActive, requireServing, type ScriptedScenario } from './scripted
 const SEGMENT = '/data/__cluster_metadata-0/00000000000000000000.log'
 const EPOCH_BYTE = 15
 
-function slowControllers(controllers: number, syncMs: number): ScriptedScenario {
+function slowControllers(controllers: 1 | 3, syncMs: number): ScriptedScenario {
   return {
     id: `slow-controllers-${controllers}`,
     title: `${controllers} controllers with syncs of ${syncMs} ms elect a leader, and keep it`,
@@ -76,6 +76,87 @@ const damagedVoter: ScriptedScenario = {
     world.runUntil(() => voter.quorum?.corruptions.repaired === 1, CHANGE_MS, 'the repair')
     leader.kill()
     client.createTopic('without-the-leader')
+  },
+}
+
+type Corruption = 'bit' | 'block' | 'truncation'
+
+/** Corrupts the batch that creates this topic. */
+function corruptTopic(node: ClusterNode, topic: string, kind: Corruption): void {
+  const { disk } = node.machine
+  const at = disk.contentOf(SEGMENT).indexOf(topic)
+  if (kind === 'bit') disk.flipBit(SEGMENT, at, 3)
+  else if (kind === 'block')
+    disk.replaceAtRest(SEGMENT, (bytes) => Buffer.from(bytes).fill(0, at - 128, at + 128))
+  else disk.replaceAtRest(SEGMENT, (bytes) => bytes.subarray(0, at))
+  node.files.rebuild(disk)
+}
+
+function requireRepaired(cluster: SimCluster, nodes: readonly ClusterNode[]): void {
+  for (const node of nodes) node.start()
+  cluster.world.runUntil(
+    () => nodes.every(({ quorum }) => quorum?.corruptions.repaired === 1),
+    CHANGE_MS,
+    'the repairs',
+  )
+  requireActive(cluster, CHANGE_MS)
+}
+
+function corruptVoters(end: 'stopped' | 'killed', kind: Corruption): ScriptedScenario {
+  return {
+    id: `corrupt-voters-${end}-${kind}`,
+    title: `${end} voters that are all corrupt in different places repair each other (${kind})`,
+    shape: {},
+    script(cluster) {
+      const { world, controllers } = cluster
+      const client = new ScriptedClient(cluster)
+      const kept = new Map<number, string>()
+      for (let i = 0; i < 9; i += 1) {
+        if (i === 3) restartAll(cluster, controllers)
+        client.createTopic(`topic-${i}`)
+      }
+      client.createTopic('data')
+      keep(kept, client, ['value'])
+      for (const node of controllers) {
+        if (end === 'killed') node.kill()
+        else node.stop(() => {})
+      }
+      world.runUntil(() => controllers.every(({ machine }) => !machine.isAlive), CHANGE_MS, 'the stops')
+      // One voter must keep the end of the log.
+      for (const [index, node] of controllers.entries())
+        corruptTopic(node, `topic-${3 * index + 1}`, index === 0 && kind === 'truncation' ? 'bit' : kind)
+      requireRepaired(cluster, controllers)
+      requireAllInSync(cluster)
+      requireRead(client, kept)
+    },
+  }
+}
+
+const divergedSource: ScriptedScenario = {
+  id: 'corrupt-voters-diverged',
+  title: 'a corrupt voter takes no batch that a deposed leader has at the lost offset',
+  shape: {},
+  script(cluster) {
+    const { world } = cluster
+    const client = new ScriptedClient(cluster)
+    client.createTopic('shared')
+    world.runFor(1000)
+    const deposed = requireActive(cluster, CHANGE_MS)
+    const others = cluster.controllers.filter((node) => node !== deposed)
+    const voter = others[0]!
+    const has = ({ machine }: ClusterNode, topic: string) => machine.disk.contentOf(SEGMENT).includes(topic)
+    for (const node of others) node.powerCut('all')
+    client.createTopicSoon('diverged')
+    world.runUntil(() => has(deposed, 'diverged'), 1000, 'the uncommitted batch')
+    deposed.kill()
+    for (const node of others) node.start()
+    client.createTopic('data')
+    for (const node of others) node.kill()
+    const intact = voter.machine.disk.contentOf(SEGMENT)
+    corruptTopic(voter, 'shared', 'bit')
+    deposed.start()
+    requireRepaired(cluster, [voter])
+    assert(voter.machine.disk.contentOf(SEGMENT).indexOf(intact) === 0, 'the repair has changed the log')
   },
 }
 
@@ -158,6 +239,10 @@ export const controllerDiskScenarios: readonly ScriptedScenario[] = [
   slowControllers(3, 2000),
   hungController,
   damagedVoter,
+  ...(['stopped', 'killed'] as const).flatMap((end) =>
+    (['bit', 'block', 'truncation'] as const).map((kind) => corruptVoters(end, kind)),
+  ),
+  divergedSource,
   scrubbedMetadata,
   restoredControllers('running', { controllers: 1 }, 1, false),
   restoredControllers('reused-epoch', { controllers: 1 }, 1, true),

@@ -44,6 +44,15 @@ export function committedEnd(history: EpochHistory, endOffset: Offset, knownInEp
   return { endOffset, epoch: origin.epoch, epochStartedAtMs: origin.startedAtMs, knownInEpoch }
 }
 
+/** Whether the log has another epoch with the number of the committed record's epoch. */
+export function hasReusedEpoch(history: EpochHistory, committed: CommittedEnd): boolean {
+  const times = [
+    history.find(({ epoch }) => epoch === committed.epoch)?.startedAtMs ?? 0,
+    committed.epochStartedAtMs,
+  ]
+  return !times.includes(0) && times[0] !== times[1]
+}
+
 /** @returns false if the log has the record, or its history is too short to tell */
 export function lacksCommitted(
   log: { readonly history: EpochHistory; readonly endOffset: Offset },

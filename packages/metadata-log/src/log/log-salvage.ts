@@ -78,6 +78,14 @@ export class LogSalvage {
 /** More elections than a copy of the log can have missed while its node was counted as running. */
 export const SKIPPED_EPOCHS = 1000
 
+/** Whether the batch can come right after one of `lastEpoch`: it continues that epoch, or is the first of a later one. */
+export function mayFollow(batch: RecordBatchView, lastEpoch: number): boolean {
+  const epoch = batch.partitionLeaderEpoch
+  const change = leaderChangeOf(batch)
+  if (change === undefined) return epoch === lastEpoch || (epoch > lastEpoch && mayBeForced(batch, lastEpoch))
+  return epoch > lastEpoch && (change.leaderEpoch < 0 || change.leaderEpoch === epoch)
+}
+
 /** Recognizes the batches with which `metadata-repair.ts` begins an epoch. */
 function mayBeForced(batch: RecordBatchView, lastEpoch: number): boolean {
   if (batch.isControl) {

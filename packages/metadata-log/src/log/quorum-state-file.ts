@@ -101,6 +101,7 @@ function formatQuorumState({ epoch, leaderId, voted, lostEnd }: QuorumState): Bu
     data_version: DATA_VERSION,
     lostEpoch: lostEnd?.epoch,
     lostEndOffset: lostEnd?.endOffset,
+    lostEpochs: lostEnd?.epochs?.map((start) => [start.epoch, start.startOffset]),
   }
   return Buffer.from(JSON.stringify({ ...fields, crc32c: checksumOf(fields) }))
 }
@@ -132,9 +133,15 @@ function parseQuorumState(bytes: Buffer): QuorumState | null {
   if (directoryId === null) return null
   const voted = votedId < 0 ? null : { id: nodeId(votedId), directoryId }
   const vote = { epoch, leaderId: nodeId(leaderId), voted }
-  const { lostEpoch, lostEndOffset } = fields
+  const { lostEpoch, lostEndOffset, lostEpochs } = fields
   if (typeof lostEpoch !== 'number' || typeof lostEndOffset !== 'number') return vote
-  return { ...vote, lostEnd: { epoch: lostEpoch, endOffset: offset(lostEndOffset) } }
+  const lostEnd = { epoch: lostEpoch, endOffset: offset(lostEndOffset) }
+  if (checksum === undefined || !Array.isArray(lostEpochs)) return { ...vote, lostEnd }
+  const epochs = (lostEpochs as [number, number][]).map((pair) => ({
+    epoch: pair[0],
+    startOffset: offset(pair[1]),
+  }))
+  return { ...vote, lostEnd: { ...lostEnd, epochs } }
 }
 
 function numberOf(value: unknown): number | null {

@@ -2,14 +2,21 @@
  * Recovers the metadata log's folder after a stop: the log, the latest snapshot and the vote.
  *
  * If the files disagree, the log is written again from the intact batches that continue the snapshot. If flushed records
- * are then missing, a voter first stores where they ended (`QuorumState.lostEnd`), and later fetches them from the leader.
+ * are then missing, a voter first stores where they ended (`QuorumState.lostEnd`), and later fetches them from other voters.
  *
  * Invariant: everything returned is durable. That takes work: a killed process may have left unflushed bytes, and after
  * a failed sync, bytes and file names may be visible without being on disk (`storage/src/flush/failed-sync.ts`).
  */
 import { DiskError, NO_NODE, type Offset } from '@millrace/base'
 import type { MetadataImage } from '@millrace/metadata'
-import { type EpochStart, type LogEnd, type LogSummary, type QuorumState, reaches } from '@millrace/raft'
+import {
+  type EpochStart,
+  type LogEnd,
+  type LogSummary,
+  type LostEnd,
+  type QuorumState,
+  reaches,
+} from '@millrace/raft'
 import {
   DamagedFileError,
   failedSyncs,
@@ -68,13 +75,15 @@ export interface RecoveredLog {
 interface Examined {
   /** Null if the log must be written again. */
   readonly log: Log | null
+  /** A corrupt log that is still open. Closing it may drop the lost epochs from their checkpoint. */
+  readonly corruptLog: Log | null
   readonly salvage: LogSalvage
   /** Null if nothing is corrupt. */
   readonly problem: string | null
 }
 
 const REFETCHING =
-  'the metadata log has lost records, and fetches them from the active controller. If no controller is elected, because too many have lost records, run `millrace quorum recover` (docs/operate/backup.md)'
+  'the metadata log has lost records, and fetches them from the controllers. If all of them run and none is elected, run `millrace quorum recover` (docs/operate/backup.md)'
 
 /**
  * Creates the directory if it is missing.
@@ -99,9 +108,9 @@ export async function recoverMetadataLog(options: RecoveryOptions): Promise<Reco
   const startOffset = snapshot?.snapshotId.endOffset ?? (0 as Offset)
   const corruptSnapshots = snapshots.filter(({ endOffset }) => endOffset > startOffset)
   const epochs = savedEpochs(files)
-  const { salvage, problem, log: intactLog } = await examine(files, snapshot, epochs)
+  const { salvage, problem, log: intactLog, corruptLog } = await examine(files, snapshot, epochs)
   const { tail } = salvage
-  let log = intactLog
+  let log = intactLog ?? corruptLog
   try {
     const lostEnd = [...corruptSnapshots, ...flushedEnds(recoveryPoint, stored, epochs, tail.endOffset)]
       .filter((end) => end.endOffset > startOffset && !reaches(tail.end, end))
@@ -113,10 +122,16 @@ export async function recoverMetadataLog(options: RecoveryOptions): Promise<Reco
     if (loss !== null) logger.error({ directory, endOffset: tail.endOffset, ...loss }, REFETCHING)
     else if (wasCorrupt)
       logger.error({ directory, problem }, 'corrupt metadata files are written again, without a loss')
-    const quorumState = withLostEnd(stored, canVote ? lostEnd : null)
+    const histories = [stored?.lostEnd?.epochs ?? [], epochs, tail.history]
+    const quorumState = withLostEnd(
+      stored,
+      canVote && lostEnd !== null ? withEpochs(lostEnd, histories) : null,
+    )
     // Write the vote again, because other replicas rely on it. An earlier sync of the file may have failed without
     // leaving a trace.
     if (quorumState !== null) await settled((done) => stateFile.write(quorumState, done))
+    log = intactLog
+    if (corruptLog !== null) await discardLog(files, corruptLog)
     for (const id of corruptSnapshots) setSnapshotAside(disk, directory, id)
     const { endOffset } = tail
     log ??= await rewriteLog(
@@ -156,7 +171,13 @@ function readQuorumState(file: QuorumStateFile, { canVote, logger }: RecoveryOpt
   }
 }
 
-function withLostEnd(stored: QuorumState | null, lostEnd: LogEnd | null): QuorumState | null {
+/** All logs with an epoch agree on what precedes it. So any history that has the last lost epoch is right. */
+function withEpochs({ epoch, endOffset }: LogEnd, histories: readonly (readonly EpochStart[])[]): LostEnd {
+  const epochs = histories.find((history) => epochAt(history, endOffset - 1)?.epoch === epoch) ?? []
+  return { epoch, endOffset, epochs: [...epochs] }
+}
+
+function withLostEnd(stored: QuorumState | null, lostEnd: LostEnd | null): QuorumState | null {
   const vote = stored && { epoch: stored.epoch, leaderId: stored.leaderId, voted: stored.voted }
   return lostEnd === null ? vote : { epoch: lostEnd.epoch, leaderId: NO_NODE, voted: null, ...vote, lostEnd }
 }
@@ -177,7 +198,7 @@ function flushedEnds(
 }
 
 async function examine(
-  files: LogFiles,
+  files: LogFiles & Pick<RecoveryOptions, 'canVote'>,
   snapshot: SnapshotContent | null,
   epochs: readonly EpochStart[],
 ): Promise<Examined> {
@@ -186,10 +207,14 @@ async function examine(
   // A lower start is no corruption: the process stopped between a snapshot and the pruning of the log.
   let problem =
     savedStart > startOffset ? `no snapshot is left that reaches its start at ${savedStart}` : null
+  let corruptLog: Log | null = null
   if (savedStart === startOffset) {
-    const opened = await openIfIntact(files, new LogSalvage(snapshot, epochs))
+    const opened = openIfIntact(files, new LogSalvage(snapshot, epochs))
     if (opened.log !== null) return opened
     problem = opened.problem
+    const hasLostEpochs = files.canVote && (epochs.at(-1)?.epoch ?? 0) > opened.salvage.tail.end.epoch
+    if (hasLostEpochs) corruptLog = opened.corruptLog
+    else if (opened.corruptLog !== null) await discardLog(files, opened.corruptLog)
   }
   const salvage = new LogSalvage(snapshot, epochs)
   for (const { path, baseOffset } of listSegments(files)) {
@@ -201,10 +226,10 @@ async function examine(
       problem = error.message
     }
   }
-  return { log: null, salvage, problem }
+  return { log: null, corruptLog, salvage, problem }
 }
 
-async function openIfIntact(files: LogFiles, salvage: LogSalvage): Promise<Examined> {
+function openIfIntact(files: LogFiles, salvage: LogSalvage): Examined {
   let log: Log | null = null
   let problem: string | null
   try {
@@ -215,8 +240,7 @@ async function openIfIntact(files: LogFiles, salvage: LogSalvage): Promise<Exami
     if (!isUnreadableFile(error) && !(error instanceof TopicIdMismatchError)) throw error
     problem = error.message
   }
-  if (problem !== null && log !== null) await discardLog(files, log)
-  return { log: problem === null ? log : null, salvage, problem }
+  return { log: problem === null ? log : null, corruptLog: problem === null ? null : log, salvage, problem }
 }
 
 /** Reads the whole log into `salvage`. @throws DiskError */

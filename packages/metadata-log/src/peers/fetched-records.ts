@@ -47,6 +47,13 @@ export function bytesOf(records: FetchedRecords): Buffer {
   return records.data as Buffer
 }
 
+/** Like `bytesOf`, without the batches that the core has dropped from the end of the list. */
+export function listedBytesOf(records: FetchedRecords): Buffer {
+  const bytes = bytesOf(records)
+  const end = records.batches.reduce((position) => new RecordBatchView(bytes, position).end, 0)
+  return bytes.subarray(0, end)
+}
+
 function votersOf(batch: RecordBatchView): VoterSet | null | BadRecords {
   try {
     const control = controlRecordsOf(batch)

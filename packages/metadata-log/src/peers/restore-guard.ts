@@ -6,11 +6,11 @@
  * Owns: the file that marks stale metadata. Must not know: records.
  * Invariant: a leader's core never gets a fetch from a replica that has other committed records.
  */
-import { type Disk, LogLimiter } from '@millrace/base'
+import { type Disk, LogLimiter, NO_LEADER_EPOCH } from '@millrace/base'
 import type { MetadataImage } from '@millrace/metadata'
 import { ErrorCode, type RequestOf } from '@millrace/protocol'
 import { replaceFile } from '@millrace/storage'
-import { type CommittedEnd, epochAt, lacksCommitted } from '../log/epoch-history.ts'
+import { type CommittedEnd, epochAt, hasReusedEpoch, lacksCommitted } from '../log/epoch-history.ts'
 import type { LogStore } from '../log/log-store.ts'
 import type { QuorumEnv } from '../metadata-quorum-options.ts'
 import { ERROR_EVERY_MS, YOUNG_MS } from './founding-guard.ts'
@@ -67,10 +67,13 @@ export class RestoreGuard {
   }
 
   /** @returns the error code for this fetch; null if it may go on */
-  rejectionOf({ clusterId, committed, replicaState }: RequestOf<'Fetch'>): number | null {
+  rejectionOf({ clusterId, committed, replicaState, topics }: RequestOf<'Fetch'>): number | null {
     const { env, store } = this.#options
     if (this.#isStopping) return LACKS_COMMITTED
     const epoch = this.#options.leaderEpoch()
+    // Without a leader, a fetch may be a repair. That relies on epochs, which a restore lets the voters use twice.
+    const isRepair = topics[0]?.partitions[0]?.currentLeaderEpoch === NO_LEADER_EPOCH
+    if (isRepair && hasReusedEpoch(store.tail.history, committed)) return LACKS_COMMITTED
     // A deposed leader may lack later commits. The fetch tells it the newer epoch.
     if (epoch === null || epoch < committed.knownInEpoch || clusterId !== this.#options.clusterId) return null
     if (!lacksCommitted(store.tail, committed)) return null

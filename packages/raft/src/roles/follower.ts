@@ -6,20 +6,13 @@
  * Invariants: one request to the leader at a time. Nothing is appended until the previous records are on disk. An answer
  * that orders a truncation or a snapshot never raises the high watermark (KAFKA-14704).
  */
-import { LogLimiter, type NodeId, type Offset, offset as toOffset } from '@millrace/base'
+import { LogLimiter, type NodeId, type Offset } from '@millrace/base'
 import { exponentialBackoff } from '../backoff.ts'
 import type { RaftTimer } from '../event.ts'
-import type {
-  ChangeVotersResponse,
-  FetchedRecords,
-  FetchResponse,
-  FetchSnapshotResponse,
-  RaftResponse,
-} from '../message.ts'
+import type { ChangeVotersResponse, FetchResponse, FetchSnapshotResponse, RaftResponse } from '../message.ts'
 import type { Replica } from '../replica.ts'
 import { SnapshotDownload } from '../snapshot-download.ts'
 import { nextVoterRequest } from '../voter-request.ts'
-import { VoterSet } from '../voter-set.ts'
 import { Role, type RoleChanges } from './role.ts'
 
 const PROMPT_JITTER_MS = 60
@@ -206,8 +199,8 @@ export class Follower extends Role {
     } else {
       const { records } = response
       if (records !== null && records.batches.length > 0) {
-        if (!this.#fits(records)) return this.#onFailure()
-        this.#append(records)
+        if (!replica.fits(records)) return this.#onFailure()
+        replica.appendFetched(records)
       }
       this.#onLeaderAlive()
       replica.maybeEndRepair(records === null && log.logEndOffset >= response.highWatermark)
@@ -218,31 +211,6 @@ export class Follower extends Role {
     }
     this.#maybeFetch()
     this.#maybeAskForVoterChange()
-  }
-
-  /**
-   * Whether the fetched batches have contiguous offsets and epochs that don't fall. This is a check and not an
-   * assertion, because the batches come from a peer.
-   */
-  #fits({ batches }: FetchedRecords): boolean {
-    const { log, epoch } = this.replica
-    let next: number = log.logEndOffset
-    let lastEpoch = log.lastEpoch
-    for (const batch of batches) {
-      const isNext = batch.baseOffset === next && batch.lastOffset >= batch.baseOffset
-      if (!isNext || batch.epoch < lastEpoch || batch.epoch > epoch) return false
-      next = batch.lastOffset + 1
-      lastEpoch = batch.epoch
-    }
-    return true
-  }
-
-  #append(records: FetchedRecords): void {
-    const { log } = this.replica
-    for (const { epoch, lastOffset, voters, foundedAtMs } of records.batches) {
-      log.append(epoch, toOffset(lastOffset + 1), voters === null ? null : new VoterSet(voters, foundedAtMs))
-    }
-    this.replica.emit({ kind: 'append-fetched', generation: log.generation, records })
   }
 
   // Snapshots
@@ -257,15 +225,9 @@ export class Follower extends Role {
       return this.#onFailure()
     }
     this.#onLeaderAlive()
-    const { snapshotId, position, data } = response
-    replica.emit({ kind: 'write-snapshot-chunk', snapshotId, position, data })
-    if (outcome === 'complete') {
-      this.#download = null
-      replica.installing = snapshotId
-      replica.emit({ kind: 'install-snapshot', generation: replica.log.beginInstall(), snapshotId })
-    } else {
-      this.#maybeFetch()
-    }
+    replica.storeChunk(response, outcome === 'complete')
+    if (outcome === 'complete') this.#download = null
+    else this.#maybeFetch()
   }
 
   // The leader's liveness

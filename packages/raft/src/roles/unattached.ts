@@ -8,6 +8,7 @@
 import { NO_NODE, type NodeId } from '@millrace/base'
 import { electionBackoff } from '../backoff.ts'
 import type { RaftTimer } from '../event.ts'
+import { LogRepair } from '../log-repair.ts'
 import type { LeadershipClaim, RaftResponse } from '../message.ts'
 import type { Replica } from '../replica.ts'
 import { Role, type RoleChanges } from './role.ts'
@@ -19,11 +20,14 @@ import { Role, type RoleChanges } from './role.ts'
 const PROMPT_JITTER_MS = 20
 /** An election usually takes a fraction of a second, so observers ask often to find the new leader quickly. */
 const ASK_PAUSE_MS_MAX = 100
+/** A leader is the best source of lost records. A voter looks for one this often, about two seconds, before it turns to others. */
+const ASKS_BEFORE_REPAIR = 30
 
 export class Unattached extends Role {
   readonly kind = 'unattached'
   readonly #isPrompt: boolean
   readonly #asked = new Map<number, NodeId>()
+  readonly #repair = new LogRepair(this.replica)
 
   constructor(replica: Replica, changes: RoleChanges, isPrompt: boolean) {
     super(replica, changes)
@@ -71,6 +75,7 @@ export class Unattached extends Role {
   }
 
   onResponse(sendId: number, response: RaftResponse | null): void {
+    if (this.#repair.onResponse(sendId, response)) return this.changes.becomeUnattached(this.replica.epoch)
     const id = this.#asked.get(sendId)
     if (id === undefined) return
     this.#asked.delete(sendId)
@@ -88,6 +93,7 @@ export class Unattached extends Role {
     const sendId = id === NO_NODE ? null : replica.fetch(id, 0)
     if (sendId !== null) this.#asked.set(sendId, id)
     replica.fetchFailures += 1
+    if (replica.fetchFailures > ASKS_BEFORE_REPAIR) this.#repair.poll()
     this.#waitToAsk()
   }
 

@@ -1,5 +1,5 @@
 /**
- * Keeps batches that must leave a log, in files that end in `.cut`. No code reads or deletes those files: they are for an
+ * Keeps batches that must leave a log, in files that end in `.cut`. They are for a repair, or for an
  * operator.
  *
  * Must not know: why the batches leave. The caller syncs the files and their folder.

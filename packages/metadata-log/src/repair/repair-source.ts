@@ -1,0 +1,112 @@
+/**
+ * Serves the voters that have lost records and have no leader (`raft/src/log-repair.ts`), this one included. It offers the
+ * snapshot, the log, and the intact batches behind this replica's own corruption.
+ *
+ * Owns: the set-aside batches in memory. Must not know: roles, which batches the sender accepts.
+ * Invariant: such a request never reaches the core.
+ */
+import { DiskError, NO_LEADER_EPOCH, type Offset } from '@millrace/base'
+import {
+  fetchRefusal,
+  type FetchRequest,
+  type FetchResponse,
+  type RaftEffect,
+  type RaftNode,
+  type RaftRequest,
+  type RaftResponse,
+  refusal,
+} from '@millrace/raft'
+import type { RecordBatchView } from '@millrace/record'
+import { mayFollow } from '../log/log-salvage.ts'
+import type { LogStore } from '../log/log-store.ts'
+import { readFetchedRecords } from '../peers/fetched-records.ts'
+import { readSetAsideBatches } from './set-aside-batches.ts'
+
+const RESPONSE_BYTES_MAX = 1024 * 1024
+
+export class RepairSource {
+  readonly #node: RaftNode
+  readonly #store: LogStore
+  #setAside: Map<number, RecordBatchView> | null = null
+
+  constructor(node: RaftNode, store: LogStore) {
+    this.#node = node
+    this.#store = store
+  }
+
+  /** @param isIdle see `EffectRunner.isIdle`. @returns the effect that responds; null if the request is for the core */
+  effectFor(id: number, request: RaftRequest, isIdle: boolean): RaftEffect | null {
+    if (request.kind !== 'fetch' && request.kind !== 'fetch-snapshot') return null
+    if (request.epoch !== NO_LEADER_EPOCH) return null
+    const { leadership, snapshotId, logStartOffset, logEndOffset: endOffset } = this.#node
+    const maxBytes = Math.min(request.maxBytes, RESPONSE_BYTES_MAX)
+    const respond = (response: RaftResponse): RaftEffect => ({ kind: 'respond', id, response, after: null })
+    if (!isIdle || (request.kind === 'fetch-snapshot' && request.position < 0))
+      return respond(
+        refusal(request, isIdle ? 'POSITION_OUT_OF_RANGE' : 'REQUEST_TIMED_OUT', leadership, request.replica),
+      )
+    if (request.kind === 'fetch-snapshot') {
+      return {
+        kind: 'respond-snapshot',
+        id,
+        snapshotId: request.snapshotId,
+        position: request.position,
+        maxBytes,
+        leadership,
+      }
+    }
+    const { fetchOffset: offset, lastFetchedEpoch } = request
+    if (offset < logStartOffset) return respond({ ...fetchRefusal('NONE', leadership), snapshotId })
+    const { tail, committed } = this.#store
+    if (offset >= endOffset || tail.endAt(offset).epoch !== lastFetchedEpoch)
+      return respond(this.fetchSetAside(request))
+    const highWatermark = Math.min(committed.endOffset, endOffset) as Offset
+    return {
+      kind: 'respond-fetch',
+      id,
+      offset,
+      endOffset,
+      maxBytes,
+      highWatermark,
+      logStartOffset,
+      leadership,
+    }
+  }
+
+  fetchSetAside(request: FetchRequest): FetchResponse {
+    const { leadership } = this.#node
+    const { logger } = this.#store.files
+    try {
+      const records = readFetchedRecords(this.#readSetAside(request), request.fetchOffset)
+      if (records === null || !('reason' in records)) return { ...fetchRefusal('NONE', leadership), records }
+      logger.warn({ reason: records.reason }, 'set-aside metadata batches are invalid')
+    } catch (error) {
+      // The sender tries again.
+      if (!(error instanceof DiskError)) throw error
+      logger.warn({ error }, 'the set-aside metadata segments could not be read')
+    }
+    return fetchRefusal('REQUEST_TIMED_OUT', leadership)
+  }
+
+  /** Frees the set-aside batches once the log has them again. */
+  maybeRelease(): void {
+    if (!this.#node.hasLostRecords) this.#setAside = null
+  }
+
+  #readSetAside({ fetchOffset, lastFetchedEpoch, maxBytes }: FetchRequest): Buffer {
+    const { lostEnd, logStartOffset } = this.#node
+    if (lostEnd === null) return Buffer.alloc(0)
+    this.#setAside ??= readSetAsideBatches(this.#store.files, lostEnd, logStartOffset)
+    const chunks: Buffer[] = []
+    let epoch = lastFetchedEpoch
+    let bytesLeft = Math.min(maxBytes, RESPONSE_BYTES_MAX)
+    let batch = this.#setAside.get(fetchOffset)
+    while (batch !== undefined && bytesLeft > 0 && mayFollow(batch, epoch)) {
+      chunks.push(batch.bytes)
+      bytesLeft -= batch.bytes.length
+      epoch = batch.partitionLeaderEpoch
+      batch = this.#setAside.get(batch.lastOffset + 1)
+    }
+    return Buffer.concat(chunks)
+  }
+}

@@ -1,0 +1,56 @@
+/** Finds the batches that a voter's log had behind its corruption. Must not know: requests. */
+import type { LostEnd } from '@millrace/raft'
+import type { RecordBatchView } from '@millrace/record'
+import { intactBatches } from '@millrace/storage'
+import { epochAt } from '../log/epoch-history.ts'
+import { isUnreadableFile, type LogFiles } from '../log/log-files.ts'
+import { mayFollow } from '../log/log-salvage.ts'
+
+const SET_ASIDE_SEGMENT = /^\d+\.log\.\d+\.cut$/
+
+/**
+ * The checksum leaves out a batch's offset and epoch. A neighbour or the log's end must confirm the offset, and the lost
+ * epochs must confirm the epoch. That also leaves out the diverged batches in the files of an earlier loss.
+ * @returns the batches from `fromOffset` on, by base offset. @throws DiskError
+ */
+export function readSetAsideBatches(
+  files: LogFiles,
+  lostEnd: LostEnd,
+  fromOffset: number,
+): Map<number, RecordBatchView> {
+  const { disk, directory } = files
+  const found = new Map<number, RecordBatchView>()
+  const names = disk
+    .list(directory)
+    .map(({ name }) => name)
+    .filter((name) => SET_ASIDE_SEGMENT.test(name))
+  const ends = new Set([lostEnd.endOffset, ...names.map((name) => Number.parseInt(name))])
+  for (const name of names) {
+    const batches = readableBatches(files, `${directory}/${name}`)
+    for (const [index, batch] of batches.entries()) {
+      const { baseOffset, lastOffset, partitionLeaderEpoch: epoch } = batch
+      if (baseOffset < fromOffset || epochAt(lostEnd.epochs ?? [], baseOffset)?.epoch !== epoch) continue
+      const [previous, next] = [batches[index - 1], batches[index + 1]]
+      const followsPrevious =
+        previous?.lastOffset === baseOffset - 1 && mayFollow(batch, previous.partitionLeaderEpoch)
+      const precedesNext =
+        next === undefined
+          ? ends.has(lastOffset + 1)
+          : next.baseOffset === lastOffset + 1 && mayFollow(next, epoch)
+      if (followsPrevious || precedesNext) found.set(baseOffset, batch)
+    }
+  }
+  return found
+}
+
+function readableBatches({ disk, logger }: LogFiles, path: string): RecordBatchView[] {
+  const batches: RecordBatchView[] = []
+  try {
+    for (const batch of intactBatches(disk, path, 0)) batches.push(batch)
+  } catch (error) {
+    // Another voter may have the rest.
+    if (!isUnreadableFile(error)) throw error
+    logger.warn({ error }, 'a set-aside metadata segment could not be read to its end')
+  }
+  return batches
+}

@@ -1,0 +1,108 @@
+/**
+ * Gets a voter's lost records back while there is no leader. It fetches in turn from its own set-aside segments and from
+ * each other voter. These fetches name no epoch, so they acknowledge nothing, and earlier releases reject them.
+ *
+ * Owns: the request in flight. Must not know: where a replica finds the batches.
+ * Invariants: nothing is truncated. The log gains only what it had before, or what is committed. An epoch has one leader,
+ * so a batch with the same offset and epoch is the same batch (Raft thesis §3.5).
+ */
+import { NO_LEADER_EPOCH, NO_OFFSET, type NodeId } from '@millrace/base'
+import type { FetchedRecords, FetchResponse, RaftRequest, RaftResponse } from './message.ts'
+import type { Replica } from './replica.ts'
+import { SnapshotDownload } from './snapshot-download.ts'
+
+export class LogRepair {
+  readonly #replica: Replica
+  #turn = 0
+  #sent: { readonly sendId: number; readonly sourceId: NodeId } | null = null
+  #download: SnapshotDownload | null = null
+
+  constructor(replica: Replica) {
+    this.#replica = replica
+  }
+
+  /** Fetches from the next source, unless the last step is unfinished. */
+  poll(): void {
+    const { hasLostRecords, installing, log, self, peerIds } = this.#replica
+    if (!hasLostRecords || this.#sent !== null || installing !== null || !log.isFlushed) return
+    const sourceIds = peerIds.flatMap((id) => [self.id, id])
+    this.#download = null
+    this.#send(sourceIds[this.#turn % sourceIds.length] ?? self.id)
+  }
+
+  /** @returns whether this response has completed the repair */
+  onResponse(sendId: number, response: RaftResponse | null): boolean {
+    if (sendId !== this.#sent?.sendId) return false
+    const replica = this.#replica
+    const { sourceId } = this.#sent
+    this.#sent = null
+    if (response?.error === 'NONE' && this.#take(response, sourceId)) return false
+    this.#turn += 1
+    // After a power cut, the set-aside segments may have flushed batches beyond `lostEnd`. So they have the last word.
+    if (sourceId === replica.self.id && response?.error === 'NONE') replica.maybeEndRepair(false)
+    return !replica.hasLostRecords
+  }
+
+  #send(sourceId: NodeId): void {
+    const replica = this.#replica
+    const { log, self, config } = replica
+    const request: RaftRequest = {
+      ...(this.#download?.request(replica) ?? {
+        kind: 'fetch',
+        replica: self,
+        fetchOffset: log.logEndOffset,
+        lastFetchedEpoch: log.lastEpoch,
+        appliedOffset: NO_OFFSET,
+        maxWaitMs: 0,
+        maxBytes: config.fetchMaxBytes,
+      }),
+      epoch: NO_LEADER_EPOCH,
+    }
+    const sendId = replica.send(sourceId, request)
+    if (sendId === null) this.#turn += 1
+    else this.#sent = { sendId, sourceId }
+  }
+
+  /** @returns whether the source had something of use */
+  #take(response: RaftResponse, sourceId: NodeId): boolean {
+    const replica = this.#replica
+    if (response.kind === 'fetch') return this.#takeFetched(response, sourceId)
+    if (response.kind !== 'fetch-snapshot' || this.#download === null) return false
+    const outcome = this.#download.accept(response)
+    if (outcome === 'restart') return false
+    replica.storeChunk(response, outcome === 'complete')
+    if (outcome === 'more') this.#send(sourceId)
+    // The snapshot may turn out to be corrupt, so the next source has its turn.
+    else this.#turn += 1
+    return true
+  }
+
+  #takeFetched({ snapshotId, records, highWatermark }: FetchResponse, sourceId: NodeId): boolean {
+    const replica = this.#replica
+    if (snapshotId !== null) {
+      if (snapshotId.endOffset <= replica.log.logEndOffset || snapshotId.epoch > replica.epoch) return false
+      this.#download = new SnapshotDownload(snapshotId)
+      this.#send(sourceId)
+      return true
+    }
+    if (records === null) return false
+    const matching = this.#matchingPrefix(records, highWatermark)
+    if (matching.batches.length === 0 || !replica.fits(matching)) return false
+    replica.appendFetched(matching)
+    return true
+  }
+
+  #matchingPrefix({ batches, data }: FetchedRecords, highWatermark: number): FetchedRecords {
+    const { lostEnd, log } = this.#replica
+    const epochAt = (offset: number) =>
+      lostEnd?.epochs?.findLast(({ startOffset }) => startOffset <= offset)?.epoch
+    // A leader may have given this replica other records since the loss.
+    if ((epochAt(log.logEndOffset - 1) ?? log.lastEpoch) !== log.lastEpoch) return { batches: [], data }
+    const end = batches.findIndex(({ lastOffset, epoch }) => {
+      const lostEpoch = epochAt(lastOffset)
+      // The epochs are unknown if they were in a corrupt snapshot or checkpoint.
+      return lostEpoch === undefined ? lastOffset >= highWatermark : epoch !== lostEpoch
+    })
+    return { batches: end === -1 ? batches : batches.slice(0, end), data }
+  }
+}
