@@ -110,10 +110,12 @@ export class LogCleaner {
 
   /** Also reports a damaged or failed log, for which compaction is never attempted. */
   #faultOf(partition: Partition): string | null {
-    const { failure, integrity } = partition.log
-    const corruption = partition.log.corruption ?? integrity.ranges[0] ?? null
+    const { corruption, failure, integrity } = partition.log
+    const [range] = integrity.ranges
     const { wasKeyMapFull } = partition.log.compaction
     if (corruption !== null) return new CorruptLogError(corruption).message
+    if (range !== undefined)
+      return `a segment is damaged: ${range.reason} at byte ${range.position} of ${range.path}`
     const error = failure ?? this.#failures.get(partition)?.error ?? null
     if (error === null) return wasKeyMapFull ? KEY_MAP_FULL : null
     // An error from a thread of the pool has lost its class and its code.
