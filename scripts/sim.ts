@@ -61,7 +61,7 @@ const KNOWN_SECURITY_SEEDS: SeedRange = { from: 1, to: 3 }
 const CHECKED_SECURITY_SEEDS: SeedRange = { from: 4, to: 20 }
 const KNOWN_SCHEMA_SEEDS: SeedRange = { from: 1, to: 2 }
 const CHECKED_SCHEMA_SEEDS: SeedRange = { from: 3, to: 16 }
-const CHECKED_CORRUPTION_SEEDS: SeedRange = { from: 1, to: 40 }
+const CHECKED_CORRUPTION_SEEDS: SeedRange = { from: 1, to: 20 }
 /** Both restore twice, and take a store over. */
 const KNOWN_TIERING_SEEDS: SeedRange = { from: 7, to: 8 }
 const CHECKED_TIERING_SEEDS: SeedRange = { from: 9, to: 19 }

@@ -16,7 +16,7 @@ const TOOLS = ['esbuild@0.28.2', 'webpack@5.114.1', 'jest@30.5.2']
 const ZSTD_NODE = '22.15.0'
 const ALL = 'none gzip snappy lz4 zstd OFFSET_OUT_OF_RANGE'
 /** Downloads and a busy machine: it is for what hangs. */
-const TIMEOUT_MS = 360_000
+const TIMEOUT_MS = 720_000
 
 let work: string
 let tarballs: Map<string, string>
