@@ -39,7 +39,7 @@ async function createTopic(connection: RawConnection, name: string): Promise<num
  */
 function foldersAndFiles(): string[] {
   return readdirSync(broker.data)
-    .filter((name) => !name.endsWith('.tmp') && !name.endsWith('-checkpoint'))
+    .filter((name) => !/(\.tmp|-checkpoint(\.copy)?)$/.test(name))
     .map((name) => name.replace(/\.[0-9a-f]{32}-delete$/, ''))
     .sort()
 }

@@ -111,8 +111,8 @@ const CASES: [when: string, changes: Record<string, string>, firing: string[], t
   ],
   ['that was hours ago', { [ACTIVE]: '1+0x200', millrace_corruptions_found_total: '1+0x200' }, [], '3h'],
   [
-    'more is found',
-    { [ACTIVE]: '1+0x200', millrace_corruptions_found_total: '1+0x150 2+0x50' },
+    'more is found every hour',
+    { [ACTIVE]: '1+0x200', millrace_corruptions_found_total: '1+0x90 2+0x59 3+0x50' },
     ['CorruptionFound'],
     '3h',
   ],

@@ -100,6 +100,7 @@ export class NodeMetrics {
     out.single(quorumMetrics.leader, quorum.leader.id)
     out.single(quorumMetrics.epoch, quorum.leader.epoch)
     out.single(quorumMetrics.applied, quorum.image.position.lastOffset)
+    out.begin(quorumMetrics.clockSkew)
     for (const [id, skewMs] of this.#node.clockSkewsMs()) {
       if (id === nodeId || !quorum.image.brokers.has(id))
         out.add(quorumMetrics.clockSkew, skewMs / 1000, labelText({ nodeid: String(id) }))
