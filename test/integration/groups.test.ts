@@ -73,6 +73,9 @@ class Work implements AsyncDisposable {
   }
 }
 
+// The first call downloads Kafka and blocks this thread, which would let the clients of concurrent tests time out.
+beforeAll(() => void kafkaTool('', []))
+
 describe.each(deployments)('against $name', ({ start }) => {
   let server: AsyncDisposable & { readonly bootstrap: string }
   beforeAll(async () => {

@@ -29,7 +29,10 @@ it('the broker serves what fits, names the remedy, and opens the rest once there
     'has room for',
   )
   await admin.alterGroupOffsets('readers', [{ topic: offline!, partition: 0, offset: 0 }])
-  await admin.deleteTopics(names.filter((name) => name !== offline))
+  // On a busy machine the client retries, and then finds the topics gone. The send shows that they are.
+  await admin.deleteTopics(names.filter((name) => name !== offline)).catch((error: Error) => {
+    if (!error.message.includes('may have deleted it')) throw error
+  })
   expect(await send(offline!)).toBe(1)
   expect(broker.output).not.toContain('a shard died')
 })
