@@ -10,8 +10,9 @@ it('the broker serves what fits, names the remedy, and opens the rest once there
   await using admin = cluster.admin()
   const broker = cluster.brokers[0]!
   const names = ['a', 'b', 'c', 'd', 'e', 'f']
+  // Removing thousands of replicas keeps the shard from responding for seconds.
   const send = async (name: string): Promise<number> => {
-    await using producer = new Producer({ bootstrap: cluster.bootstrap })
+    await using producer = new Producer({ bootstrap: cluster.bootstrap, noBrokerTimeoutMs: 120_000 })
     return (await producer.send(name, { partition: 999, value: name })).offset
   }
   for (const name of names) {
