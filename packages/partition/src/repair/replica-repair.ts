@@ -5,10 +5,9 @@
  * A log that was recovered whole stays in service meanwhile, as leader or follower. One that recovery has found corrupt
  * (`Log.corruption`) takes no role until it is repaired and recovered again. Both give their intact batches to other replicas.
  *
- * Owns: the reports, and the rounds. Must not know: how files are changed, when the scrubber runs.
- * Invariant: one round runs at a time, and rounds go on while anything is corrupt.
+ * Must not know: how files are changed, when the scrubber runs. `RepairState` decides when a round is due.
  */
-import { backoffMs, type BackoffOptions, DiskError } from '@millrace/base'
+import { DiskError } from '@millrace/base'
 import type { Offset } from '@millrace/base'
 import { isOutOfFiles, LogChangedError, LogScanner, RangeRepair, removeIndexes } from '@millrace/storage'
 import type { Corruption, CorruptRange, RangeRepairResult } from '@millrace/storage'
@@ -16,6 +15,7 @@ import type { Deadline } from '../deadlines.ts'
 import { nameOf, pause, type RemotePartition } from '../remote/remote-dependencies.ts'
 import type { ReopenOptions, RepairDependencies, ReplicaBatches } from './repair-dependencies.ts'
 import { RepairSources } from './repair-sources.ts'
+import { RepairState } from './repair-state.ts'
 import { ReplicaResync } from './replica-resync.ts'
 
 export interface UnrepairedRange {
@@ -27,18 +27,8 @@ export interface UnrepairedRange {
   readonly isLost: boolean
 }
 
-interface Finding {
-  readonly endOffset: Offset
-  state: 'new' | 'waiting' | 'lost'
-}
-
-const RETRY: BackoffOptions = { initialMs: 100, maxMs: 2000 }
-/** A lost range comes back only if an operator restores a file. */
-const LOST_RETRY: BackoffOptions = { initialMs: 500, maxMs: 30_000 }
 /** How long a tail that may be torn waits for replicas that are down. A power cut tears tails, and must not need them. */
 const TORN_TAIL_WAIT_MS = 15_000
-/** A reader that is left out reports again when it retries. */
-const SUSPECTS_MAX = 1000
 /** After this many rounds in a row have failed on this node's disk, the replica stops waiting for it. */
 const DISK_FAILURES_MAX = 4
 const ACCEPTED =
@@ -54,14 +44,9 @@ export class ReplicaRepair {
   readonly #scanner: LogScanner
   readonly #resync: ReplicaResync
   readonly #openedAtMs: number
-  /** The ranges to verify in the next round: end offsets by start offset. */
-  readonly #suspects = new Map<Offset, Offset>()
-  /** By start offset. */
-  readonly #findings = new Map<Offset, Finding>()
+  readonly #state = new RepairState()
   #nextRound: Deadline | null = null
-  #isRunning = false
   #isClosed = false
-  #failedRounds = 0
   #diskFailures = 0
   /** How often this replica's files were repaired. */
   repairs = 0
@@ -78,20 +63,13 @@ export class ReplicaRepair {
 
   /** Has these offsets verified, and repaired if they are corrupt. */
   suspect(offset: Offset, endOffset = (offset + 1) as Offset): void {
-    const isKnown = [...this.#findings].some(
-      ([start, each]) => start <= offset && endOffset <= each.endOffset,
-    )
-    if (isKnown || this.#suspects.size >= SUSPECTS_MAX || this.#partition.log.corruption !== null) return
-    if (endOffset <= (this.#suspects.get(offset) ?? -1)) return
-    this.#suspects.set(offset, endOffset)
-    this.#schedule(0)
+    if (this.#partition.log.corruption === null && this.#state.onSuspected(offset, endOffset))
+      this.#schedule(0)
   }
 
   /** Whether a read that has just failed may soon succeed. */
   get isUnderWay(): boolean {
-    const hasHope =
-      this.#suspects.size > 0 || [...this.#findings.values()].some(({ state }) => state !== 'lost')
-    return hasHope && this.#partition.log.failure === null
+    return this.#state.mayRepair && this.#partition.log.failure === null
   }
 
   /** The corruption among the log's records that is not repaired yet. */
@@ -106,7 +84,7 @@ export class ReplicaRepair {
       endOffset: Math.max(offset, Math.min(endOffset, logEndOffset)) as Offset,
       path,
       reason,
-      isLost: this.#findings.get(offset)?.state === 'lost',
+      isLost: this.#state.findings.get(offset)?.state === 'lost',
     }))
   }
 
@@ -167,7 +145,7 @@ export class ReplicaRepair {
 
   #schedule(delayMs: number): void {
     const { deadlines } = this.#dependencies
-    if (this.#isRunning || this.#isClosed) return
+    if (this.#isClosed) return
     if (this.#nextRound !== null) deadlines.cancel(this.#nextRound)
     this.#nextRound = deadlines.after(delayMs, () => void this.#run())
   }
@@ -178,7 +156,7 @@ export class ReplicaRepair {
     // replica does not know yet.
     if (log.failure !== null) return this.#partition.replica.logFailed()
     const { repairs } = this
-    this.#isRunning = true
+    this.#state.beginRound()
     try {
       await this.#repair(new RepairSources(this.#partition, this.#dependencies))
     } catch (error) {
@@ -190,15 +168,11 @@ export class ReplicaRepair {
           'a repair failed, and is tried again',
         )
     }
-    this.#isRunning = false
-    const isDone = this.#suspects.size + this.#findings.size === 0 && log.corruption === null
-    this.#failedRounds = isDone || this.repairs > repairs ? 0 : this.#failedRounds + 1
-    if (isDone) return
-    const isIdle = this.#suspects.size === 0 && log.corruption === null
-    const isAllLost = isIdle && [...this.#findings.values()].every(({ state }) => state === 'lost')
-    this.#schedule(
-      this.#failedRounds === 0 ? 0 : backoffMs(isAllLost ? LOST_RETRY : RETRY, this.#failedRounds),
-    )
+    const delayMs = this.#state.endRound({
+      hasRepaired: this.repairs > repairs,
+      isOffline: log.corruption !== null,
+    })
+    if (delayMs !== null) this.#schedule(delayMs)
   }
 
   async #repair(sources: RepairSources): Promise<void> {
@@ -217,7 +191,7 @@ export class ReplicaRepair {
   /** A leader hands over, so that readers get an intact copy. A follower's truncation needs no room on the disk. */
   async #resyncAfter(sources: RepairSources, { path, message: reason }: DiskError): Promise<void> {
     const { corruption, integrity, logStartOffset, logEndOffset } = this.#partition.log
-    const offset = Math.max(logStartOffset, Math.min(...this.#suspects.keys())) as Offset
+    const offset = Math.max(logStartOffset, Math.min(...this.#state.suspects.keys())) as Offset
     const unread = offset < logEndOffset ? { path, position: 0, offset, reason } : null
     const first = corruption ?? integrity.ranges[0] ?? unread
     if (first !== null && corruption?.mayBeTorn !== true) await this.#resyncOrWait(sources, first, false)
@@ -225,16 +199,16 @@ export class ReplicaRepair {
 
   async #repairInService(sources: RepairSources): Promise<void> {
     const { log } = this.#partition
-    for (const [offset, endOffset] of [...this.#suspects]) {
+    for (const [offset, endOffset] of [...this.#state.suspects]) {
       await this.#verify(offset, endOffset)
-      if (this.#suspects.get(offset) === endOffset) this.#suspects.delete(offset)
+      this.#state.onVerified(offset, endOffset)
       this.#scanner.guard(null)
       this.#partition.writeStaged()
       const restored = log.integrity.restoredAt(offset)
       if (restored?.isShort === false) return this.#reopenRepaired()
       if (restored !== null) await this.#verify(offset, restored.endOffset)
     }
-    for (const [offset, { endOffset }] of [...this.#findings]) {
+    for (const [offset, { endOffset }] of [...this.#state.findings]) {
       await this.#verify(offset, endOffset)
       if (!log.integrity.ranges.some((range) => range.offset === offset)) this.#onRepaired(offset)
     }
@@ -259,8 +233,8 @@ export class ReplicaRepair {
     // A read error may have passed, or an operator may have restored the file.
     if (
       range === null &&
-      (corruption.isReadError === true || this.#findings.size > 0) &&
-      this.#failedRounds > 0
+      (corruption.isReadError === true || this.#state.findings.size > 0) &&
+      this.#state.isRetry
     )
       return this.#reopenRepaired()
     if (range !== null && !mayBeTorn) this.#noteFound(range)
@@ -337,32 +311,36 @@ export class ReplicaRepair {
   async #resyncOrWait(sources: RepairSources, corruption: Corruption, hasNoCopy: boolean): Promise<boolean> {
     const { log, replica } = this.#partition
     const check = this.#scanner.guard(null)
-    const finding = this.#findings.get(corruption.offset)
-    const isDeleted =
-      log.corruption === null && finding !== undefined && finding.endOffset <= log.logStartOffset
     const isSafe =
-      replica.hasPeers && !isDeleted && (await this.#resync.isSafe(sources, log.corruption ?? corruption))
+      replica.hasPeers &&
+      !this.#isDeleted(corruption.offset) &&
+      (await this.#resync.isSafe(sources, log.corruption ?? corruption))
     check()
     if (isSafe) {
       this.#partition.writeStaged()
       replica.resyncFrom(corruption)
       return true
     }
-    const { failures } = sources
-    const state = hasNoCopy && failures.length === 0 ? 'lost' : 'waiting'
-    if (finding === undefined || finding.state === state) return false
-    finding.state = state
-    if (isDeleted) return false
-    const { path, offset } = corruption
-    const fields = { ...nameOf(this.#partition), path, offset, endOffset: finding.endOffset, failures }
-    this.#dependencies.logger.error(fields, state === 'lost' ? LOST : WAITING)
+    this.#noteUnrepaired(sources, corruption, hasNoCopy)
     return false
   }
 
+  /** Whether no reader needs the corrupt range that begins here. */
+  #isDeleted(offset: Offset): boolean {
+    const { corruption, logStartOffset } = this.#partition.log
+    return corruption === null && (this.#state.findings.get(offset)?.endOffset ?? Infinity) <= logStartOffset
+  }
+
+  #noteUnrepaired({ failures }: RepairSources, { path, offset }: Corruption, hasNoCopy: boolean): void {
+    const finding = this.#state.onUnrepaired(offset, hasNoCopy && failures.length === 0 ? 'lost' : 'waiting')
+    if (finding === null || this.#isDeleted(offset)) return
+    const fields = { ...nameOf(this.#partition), path, offset, endOffset: finding.endOffset, failures }
+    this.#dependencies.logger.error(fields, finding.state === 'lost' ? LOST : WAITING)
+  }
+
   #noteFound({ path, position, offset, endOffset: end, reason }: CorruptRange): void {
-    if (this.#findings.has(offset)) return
     const endOffset = Math.max(offset + 1, Math.min(end, this.#partition.log.logEndOffset)) as Offset
-    this.#findings.set(offset, { endOffset, state: 'new' })
+    if (!this.#state.onFound(offset, endOffset)) return
     this.#dependencies.counts.found++
     const fields = { ...nameOf(this.#partition), path, position, offset, endOffset, reason }
     this.#dependencies.logger.error(
@@ -372,17 +350,13 @@ export class ReplicaRepair {
   }
 
   #reopenRepaired(): void {
-    for (const offset of this.#findings.keys()) this.#onRepaired(offset)
+    for (const offset of this.#state.findings.keys()) this.#onRepaired(offset)
     this.reopen()
   }
 
   #onRepaired(offset: Offset): void {
-    const finding = this.#findings.get(offset)
-    if (finding === undefined) return
-    this.#findings.delete(offset)
-    const { log } = this.#partition
-    // Retention has deleted the range.
-    if (finding.endOffset <= log.logStartOffset && finding.state !== 'new') return
+    const finding = this.#state.onGone(offset, this.#partition.log.logStartOffset)
+    if (finding === null) return
     this.#dependencies.counts.repaired++
     const fields = { ...nameOf(this.#partition), offset, endOffset: finding.endOffset }
     this.#dependencies.logger.info(fields, 'corrupt records were repaired')

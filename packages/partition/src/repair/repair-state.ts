@@ -1,0 +1,109 @@
+/**
+ * What the repair of one replica has left to do, and when its next round is due. It does no I/O.
+ *
+ * Owns: the reported offsets, and the state of each corrupt range. Must not know: files, other replicas, clocks.
+ * Invariants: one round runs at a time. Only a round locates a range or gives up on it. Rounds go on while anything is left.
+ */
+import { assert, backoffMs, type BackoffOptions, type Offset } from '@millrace/base'
+
+/** A corrupt range. It is `waiting` while a source may still have a copy, and `lost` once each has responded without one. */
+interface Finding {
+  readonly endOffset: Offset
+  readonly state: 'new' | 'waiting' | 'lost'
+}
+
+interface RoundResult {
+  readonly hasRepaired: boolean
+  /** Recovery has stopped at corruption, so the replica is out of service. */
+  readonly isOffline: boolean
+}
+
+const RETRY: BackoffOptions = { initialMs: 100, maxMs: 2000 }
+/** A lost range comes back only if an operator restores a file. */
+const LOST_RETRY: BackoffOptions = { initialMs: 500, maxMs: 30_000 }
+/** A reader that is left out reports again when it retries. */
+const SUSPECTS_MAX = 1000
+
+export class RepairState {
+  readonly #suspects = new Map<Offset, Offset>()
+  readonly #findings = new Map<Offset, Finding>()
+  #isRunning = false
+  #failedRounds = 0
+
+  /** The ranges to verify: end offsets by start offset. */
+  get suspects(): ReadonlyMap<Offset, Offset> {
+    return this.#suspects
+  }
+
+  /** By start offset. */
+  get findings(): ReadonlyMap<Offset, Finding> {
+    return this.#findings
+  }
+
+  /** Whether anything is left that is not known to be lost. */
+  get mayRepair(): boolean {
+    return this.#suspects.size > 0 || [...this.#findings.values()].some(({ state }) => state !== 'lost')
+  }
+
+  /** Whether the previous round has repaired nothing. */
+  get isRetry(): boolean {
+    return this.#failedRounds > 0
+  }
+
+  /** @returns whether a round should begin at once */
+  onSuspected(offset: Offset, endOffset: Offset): boolean {
+    const isKnown =
+      endOffset <= (this.#suspects.get(offset) ?? -1) ||
+      [...this.#findings].some(([start, each]) => start <= offset && endOffset <= each.endOffset)
+    if (isKnown || this.#suspects.size >= SUSPECTS_MAX) return false
+    this.#suspects.set(offset, endOffset)
+    return !this.#isRunning
+  }
+
+  beginRound(): void {
+    assert(!this.#isRunning, 'two rounds of a repair overlap')
+    this.#isRunning = true
+  }
+
+  /** A suspect stays if a reader has widened it during the verification. */
+  onVerified(offset: Offset, endOffset: Offset): void {
+    if (this.#suspects.get(offset) === endOffset) this.#suspects.delete(offset)
+  }
+
+  /** @returns whether the range is new */
+  onFound(offset: Offset, endOffset: Offset): boolean {
+    assert(this.#isRunning, 'corruption is located outside a round')
+    assert(offset < endOffset, 'a corrupt range is empty')
+    if (this.#findings.has(offset)) return false
+    this.#findings.set(offset, { endOffset, state: 'new' })
+    return true
+  }
+
+  /** @returns the finding, if its state has changed */
+  onUnrepaired(offset: Offset, state: 'waiting' | 'lost'): Finding | null {
+    assert(this.#isRunning, 'a repair fails outside a round')
+    const finding = this.#findings.get(offset)
+    if (finding === undefined || finding.state === state) return null
+    const changed = { ...finding, state }
+    this.#findings.set(offset, changed)
+    return changed
+  }
+
+  /** The range is no longer corrupt. @returns the finding, unless it is unknown, or retention has deleted it unrepaired */
+  onGone(offset: Offset, logStartOffset: Offset): Finding | null {
+    const finding = this.#findings.get(offset)
+    this.#findings.delete(offset)
+    if (finding === undefined) return null
+    return finding.endOffset <= logStartOffset && finding.state !== 'new' ? null : finding
+  }
+
+  /** @returns the delay of the next round in ms; null if nothing is left */
+  endRound({ hasRepaired, isOffline }: RoundResult): number | null {
+    assert(this.#isRunning, 'a round of a repair ends twice')
+    this.#isRunning = false
+    const isDone = this.#suspects.size + this.#findings.size === 0 && !isOffline
+    this.#failedRounds = isDone || hasRepaired ? 0 : this.#failedRounds + 1
+    if (isDone) return null
+    return hasRepaired ? 0 : backoffMs(isOffline || this.mayRepair ? RETRY : LOST_RETRY, this.#failedRounds)
+  }
+}
