@@ -269,7 +269,7 @@ export class MetadataQuorum {
   /**
    * Verifies the log, the snapshot and the small files once, and repairs them. It ends early if this replica stops.
    * @param throttle is awaited after each read of about 256 KiB
-   * @throws what `throttle` throws; a DiskError that says nothing about a file, such as EMFILE
+   * @throws what `throttle` throws; a DiskError that says nothing about a file, such as EMFILE; LogChangedError
    * @unpublished
    */
   async scrub(throttle: (bytes: number) => Promise<void>): Promise<void> {

@@ -122,6 +122,21 @@ test('a file that fails to be read is replaced, at a start and by a scrub', asyn
   }
 })
 
+test('a scrub that snapshots keep interrupting fails, so that it does not count as a pass', async () => {
+  const cluster = new QuorumCluster([1])
+  const { quorum } = await cluster.start(1, { config })
+  await cluster.addTopics(TOPICS)
+  let pause = Promise.withResolvers<void>()
+  const outcome = quorum.scrub(() => pause.promise).catch(String)
+  for (let attempt = 0; attempt < 3; attempt++) {
+    await cluster.world.advance(100)
+    await cluster.addTopics(2 * TOPICS)
+    pause.resolve()
+    pause = Promise.withResolvers()
+  }
+  expect(await cluster.settled(outcome)).toContain('keeps being interrupted')
+})
+
 test('the only voter corrects the leader epoch of any batch', async () => {
   const cluster = new QuorumCluster([1])
   for (const count of [TOPICS - 1, 0, 1, 0]) {

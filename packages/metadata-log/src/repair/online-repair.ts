@@ -7,7 +7,7 @@
 import { DiskError, type Env, type Offset } from '@millrace/base'
 import type { MetadataImage } from '@millrace/metadata'
 import type { RaftEvent } from '@millrace/raft'
-import { DamagedFileError, isOutOfSpace, settled } from '@millrace/storage'
+import { DamagedFileError, isOutOfSpace, LogChangedError, settled } from '@millrace/storage'
 import type { EffectRunner } from '../effect-runner.ts'
 import { isUnreadableFile } from '../log/log-files.ts'
 import { type LogStore, SPACE_RETRY_MS } from '../log/log-store.ts'
@@ -36,7 +36,7 @@ interface OnlineRepairOptions {
 type Throttle = (bytes: number) => Promise<void>
 
 const POLL_MS = 20
-/** A check starts over if the log is truncated or pruned. After this many attempts it is left to the next pass. */
+/** A check starts over if the log is truncated or pruned. After this many attempts it fails. */
 const ATTEMPTS_MAX = 3
 /** Corruption this soon after a repair shows a failing disk, so a leader resigns. */
 const RELAPSE_MS = 10_000
@@ -105,6 +105,7 @@ export class OnlineRepair {
       while (!this.#isClosed && !this.#options.runner.isIdle)
       if (this.#isClosed || (await this.#runCheck(start(), throttle))) return
     }
+    throw new LogChangedError('the check keeps being interrupted')
   }
 
   /** @returns false if the files were changed on purpose before the check ended */
