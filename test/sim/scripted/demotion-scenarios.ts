@@ -169,12 +169,14 @@ const hungWithoutFlushes: ScriptedScenario = {
     const send = (value: string): unknown =>
       world.perform(machine, () => producer.send('data', { value }), RESUME_MS)
     const readiness = (): string | null => world.perform(hung.machine, async () => hung.view!.obstacle(), 1)
+    const probe = (): string | null => world.perform(hung.machine, async () => hung.view!.syncObstacle(), 1)
     send('before')
     world.runFor(6000)
     const heal = strikeGray(cluster, 'hung-disk', hung)
-    assert(readiness() === null, 'the broker was unready before the hang')
+    assert((readiness() ?? probe()) === null, 'the broker was unready before the hang')
     world.runFor(RESUME_MS)
     assert(readiness()?.includes('flushes hang') === true, 'the broker is ready')
+    assert(probe()?.includes('flushes hang') === true, 'a rolling restart would count on the broker')
     assert(leaderOf(cluster) !== hung, 'the hung broker still leads')
     send('during')
     assert([...load.client.read('data').values()].includes('during'), 'the old leader took a write')
@@ -182,7 +184,7 @@ const hungWithoutFlushes: ScriptedScenario = {
     assert(load.client.read('single').size === 2, 'the single replica lacks a record')
     heal()
     load.requireReturnOf(hung)
-    assert(readiness() === null, 'the broker stays unready')
+    assert((readiness() ?? probe()) === null, 'the broker stays unready')
   },
 }
 

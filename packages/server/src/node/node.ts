@@ -83,7 +83,7 @@ export interface NodeView extends NodeHealth {
   /** Null unless it is a broker with a bucket. */
   readonly backupIntervalMs: number | null
   readonly security: SecurityReport
-  /** One line that says why the node has not caught up since its start; null ever after it has. */
+  /** One line that says why a rolling restart can't count on the node; null if it can. */
   syncObstacle(): string | null
   /** The metrics of each shard, by shard number. */
   shardMetrics(): Promise<ReadonlyMap<number, ShardMetrics>>

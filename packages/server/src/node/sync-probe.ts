@@ -1,24 +1,28 @@
 /**
  * Says whether a node has caught up since its start, so that a rolling restart may stop the next one.
  *
- * Invariant: after its first yes, the answer stays yes. Otherwise one node's failure could make all nodes unready, and a
- * load balancer would cut their clients off.
+ * Invariant: after its first yes, it says no only while the controller has demoted the broker for a hang, which needs most
+ * other brokers to be healthy. Otherwise one failure could make all nodes unready, and a load balancer would cut their clients off.
  */
 import type { NodeId } from '@millrace/base'
+import type { Broker } from '@millrace/broker'
 import { laggingReplicas, type MetadataImage } from '@millrace/metadata'
 import type { MetadataQuorum } from '@millrace/metadata-log'
+import { BrokerFault, brokerFaultText, isHang } from '@millrace/protocol'
 
 interface ProbedNode {
   readonly nodeId: NodeId
   readonly isController: boolean
   readonly quorum: Pick<MetadataQuorum, 'image' | 'voteObstacle'>
-  readonly broker: { readonly obstacle: string | null } | null
+  readonly broker: Pick<Broker, 'obstacle' | 'health'> | null
 }
 
 /** @returns a function that says in one line what the node still lacks; null once it has caught up */
 export function syncProbe({ nodeId, isController, quorum, broker }: ProbedNode): () => string | null {
   let hasCaughtUp = false
   return () => {
+    const fault = broker?.health?.demotedFor ?? BrokerFault.none
+    if (isHang(fault)) return `this broker is demoted: ${brokerFaultText(fault)}`
     if (hasCaughtUp) return null
     // The ISRs count only once the broker serves. Until then, they may still list its previous process.
     const ofBroker = broker === null ? null : (broker.obstacle ?? replicaObstacle(quorum.image, nodeId))
