@@ -228,6 +228,53 @@ test('a repaired replica does not lead, so the records on another broker stay', 
   expect(await readOrders(cluster.bootstrap)).toEqual(['0a', '1b', '2c'])
 }, 180_000)
 
+test.each([
+  ['is the last in the ISR', 1],
+  ['has left the ISR', 2],
+])(
+  'a batch that is corrupt on all replicas costs no other batch, if the kept replica %s',
+  async (_, kept) => {
+    await using cluster = await startCluster({
+      controllers: 1,
+      brokers: 2,
+      settings: { ...PATIENT_NODES, 'flush.policy': 'commit' },
+    })
+    const { bootstrap } = cluster
+    const cli = (line: string) => callCli([...line.split(' '), '--topic', 'orders', '--bootstrap', bootstrap])
+    const dataOf = (id: number): string => cluster.nodes.find((node) => node.id === id)!.data
+    await using admin = new Admin({ bootstrap, ...PATIENT })
+    await admin.createTopics([
+      { name: 'orders', partitions: 1, replicationFactor: 2, configs: { 'min.insync.replicas': '1' } },
+    ])
+    await send(bootstrap, [...'abcdef'])
+    for (const id of [2, 1]) {
+      await cluster.stop(id)
+      const path = join(dataOf(id), 'orders-0', SEGMENT)
+      const bytes = readFileSync(path)
+      for (const offset of [1, 2 * id + 1]) bytes[(offset * bytes.length) / 6 + 65]! ^= 1
+      writeFileSync(path, bytes)
+    }
+    // Without a reassignment, the option changes nothing.
+    expect(await repair(dataOf(kept), '--last-replica')).toMatchObject({
+      partitions: [{ isOnlyReplica: false }],
+    })
+    for (const id of [1, 2]) await cluster.restart(id)
+    expect(await cli('scrub start --wait')).toMatchObject({ code: 1 })
+    expect(await cli(`partition reassign --replicas ${kept}`)).toMatchObject({ code: 0 })
+    await cluster.stop(kept)
+    expect(await repair(dataOf(kept), '--last-replica', '--execute')).toMatchObject({
+      partitions: [{ lost: [{ firstOffset: 1, lastOffset: 1 }] }],
+    })
+    await cluster.restart(kept)
+    expect(await cli('partition elect --unclean --yes')).toMatchObject({ code: 0 })
+    await send(bootstrap, ['g'])
+    expect(await cli('partition reassign --replicas 1,2 --wait')).toMatchObject({ code: 0 })
+    await cluster.stop(kept)
+    expect(await readOrders(bootstrap)).toEqual(['0a', '2c', '3d', '4e', '5f', '6g'])
+  },
+  180_000,
+)
+
 test('a controller that is one of several keeps its damaged metadata log', async () => {
   await using cluster = await startCluster({ controllers: 3, brokers: 1, settings: PATIENT_NODES })
   const { id, data } = cluster.nodes[0]!

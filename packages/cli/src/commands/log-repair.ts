@@ -8,6 +8,7 @@ import { plural } from '../terminal/units.ts'
 
 interface Options extends NodeOptions {
   readonly execute?: true
+  readonly lastReplica?: true
 }
 
 export default defineCommand<Options>({
@@ -17,6 +18,10 @@ export default defineCommand<Options>({
     command
       .argument('<dir>', 'data folder of a stopped node')
       .option('--execute', 'accept the loss; without this option, only show it')
+      .option(
+        '--last-replica',
+        'ignore the other replicas of a leaderless partition that is being reassigned to this broker alone',
+      )
     addConfigOptions(command)
   },
 
@@ -28,9 +33,12 @@ export default defineCommand<Options>({
     const hasConfig = options.config !== undefined || options.kafkaImage === true
     const given = hasConfig ? configSources(options) : { environment: { MILLRACE_LOG_CLEANUP_POLICY } }
     const sources = { ...given, flags: nodeSettings(options, 'text', []) }
-    const repair = await repairDataFolder(folder, executed, sources).catch((error: unknown) => {
-      throw error instanceof StartupError ? new CliError(error.code, error.message, error.hint) : error
-    })
+    const isLastReplica = options.lastReplica === true
+    const repair = await repairDataFolder(folder, executed, sources, { isLastReplica }).catch(
+      (error: unknown) => {
+        throw error instanceof StartupError ? new CliError(error.code, error.message, error.hint) : error
+      },
+    )
     const { partitions, metadata, hasLostProducerIds } = repair
     output.result({ executed, ...repair }, () => linesOf(repair, executed).join('\n'))
     const unknown = partitions.filter(({ otherReplicas }) => otherReplicas === null).length
@@ -124,7 +132,8 @@ function consequences(repair: PartitionRepair, isDone: boolean, endsTransactions
       ]
     : [
         `The log ${isDone ? 'ends' : 'would end'} at offset ${soundEndOffset}. Brokers ${otherReplicas.join(', ')} may have the rest, and refill it when they run, also without a repair.`,
-        `If no replica can lead, repair all, and run \`millrace partition elect --unclean --topic ${topic} --partition ${partition}\`.`,
+        ...(isDone ? [] : lastReplicaSteps(repair)),
+        `If no replica can lead${isDone ? ', repair all, and' : ' after the repair,'} run \`millrace partition elect --unclean --topic ${topic} --partition ${partition}\`.`,
       ]
   return [
     ...fate,
@@ -142,5 +151,14 @@ function consequences(repair: PartitionRepair, isDone: boolean, endsTransactions
           `Producer ${open.producerId} has a transaction open from offset ${open.firstOffset}. If its marker is lost, it hangs: see \`millrace transaction list\`.`,
         ]),
     ...repair.asideFiles.map((path) => `The segment as it was is kept in ${path}.`),
+  ]
+}
+
+function lastReplicaSteps({ topic, partition }: PartitionRepair): string[] {
+  return [
+    'If `millrace scrub status` finds no intact copy, keep the records after the corrupt ones instead:',
+    `  1. Start this broker, and run \`millrace scrub start --topic ${topic} --wait\`.`,
+    `  2. Run \`millrace partition reassign --topic ${topic} --partition ${partition} --replicas ID\`, with the leader or the most complete replica.`,
+    '  3. Stop that broker, and repair it with --last-replica. Start it, and once it leads, add the other replicas again.',
   ]
 }

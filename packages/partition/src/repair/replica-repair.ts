@@ -208,10 +208,8 @@ export class ReplicaRepair {
       if (restored?.isShort === false) return this.#reopenRepaired()
       if (restored !== null) await this.#verify(offset, restored.endOffset)
     }
-    for (const [offset, { endOffset }] of [...this.#state.findings]) {
-      await this.#verify(offset, endOffset)
-      if (!log.integrity.ranges.some((range) => range.offset === offset)) this.#onRepaired(offset)
-    }
+    for (const [offset, { endOffset }] of [...this.#state.findings])
+      await this.#verifyFinding(offset, endOffset)
     for (const range of log.integrity.ranges) this.#noteFound(range)
     for (const range of log.integrity.ranges) {
       const { kind } = await this.#replace(sources, range, range.endOffset)
@@ -240,15 +238,40 @@ export class ReplicaRepair {
     if (range !== null && !mayBeTorn) this.#noteFound(range)
     const isLeaderComplete =
       sources.peers.includes(image.leader) && (await sources.describe(image.leader))?.isComplete === true
-    const endOffset = range === null ? null : await this.#endToReach(sources, range, isLeaderComplete)
-    const kind =
-      range === null || endOffset === null ? 'unfit' : (await this.#replace(sources, range, endOffset)).kind
+    const kind = range === null ? 'unfit' : await this.#replaceOffline(sources, range, isLeaderComplete)
     if (kind === 'patched') return this.#reopenRepaired()
     if (kind === 'rewritten' || (range === null && corruption.isReadError === true)) return
-    if (!mayBeTorn) return void (await this.#resyncOrWait(sources, range ?? corruption, kind === 'no-copy'))
+    if (!mayBeTorn) {
+      if (await this.#resyncOrWait(sources, range ?? corruption, kind === 'no-copy')) return
+      return range === null ? undefined : this.#repairAfter(sources, range, isLeaderComplete)
+    }
     const hasWaited = this.#dependencies.clock.monoMs() - this.#openedAtMs >= TORN_TAIL_WAIT_MS
     if (log.corruption !== null && (isLeaderComplete || hasWaited || sources.failures.length === 0))
       this.reopen({ cutsTornTail: true })
+  }
+
+  /**
+   * Repairs what the scrubber has located after a range that has to wait. If an operator gives that range up, only one
+   * replica is kept, and it must have all other records.
+   */
+  async #repairAfter(sources: RepairSources, first: CorruptRange, isLeaderComplete: boolean): Promise<void> {
+    const { integrity } = this.#partition.log
+    for (const range of integrity.ranges.filter(({ offset }) => offset > first.offset)) {
+      this.#noteFound(range)
+      const kind = await this.#replaceOffline(sources, range, isLeaderComplete)
+      if (kind === 'rewritten') return
+      if (kind === 'patched') await this.#verifyFinding(range.offset, range.endOffset)
+      else this.#noteUnrepaired(sources, range, kind === 'no-copy')
+    }
+  }
+
+  async #replaceOffline(
+    sources: RepairSources,
+    range: CorruptRange,
+    isLeaderComplete: boolean,
+  ): Promise<RangeRepairResult['kind']> {
+    const endOffset = await this.#endToReach(sources, range, isLeaderComplete)
+    return endOffset === null ? 'unfit' : (await this.#replace(sources, range, endOffset)).kind
   }
 
   /**
@@ -272,6 +295,15 @@ export class ReplicaRepair {
   async #verify(from: Offset, endOffset: Offset): Promise<void> {
     for (let at: Offset | null = from; at !== null && at < endOffset;)
       at = (await this.#scanner.step(at, { endOffset })).nextOffset
+  }
+
+  async #verifyFinding(offset: Offset, endOffset: Offset): Promise<void> {
+    await this.#verify(offset, endOffset)
+    if (!this.#isLocated(offset)) this.#onRepaired(offset)
+  }
+
+  #isLocated(offset: Offset): boolean {
+    return this.#partition.log.integrity.ranges.some((range) => range.offset === offset)
   }
 
   async #firstRange({ offset, position }: Corruption): Promise<CorruptRange | null> {
@@ -350,7 +382,7 @@ export class ReplicaRepair {
   }
 
   #reopenRepaired(): void {
-    for (const offset of this.#state.findings.keys()) this.#onRepaired(offset)
+    for (const offset of this.#state.findings.keys()) if (!this.#isLocated(offset)) this.#onRepaired(offset)
     this.reopen()
   }
 

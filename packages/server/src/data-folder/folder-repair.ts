@@ -7,11 +7,13 @@
  * them, or after an unclean election. So the repair never makes another replica drop a record.
  */
 import { resolve } from 'node:path'
+import { NO_NODE } from '@millrace/base'
 import type { LeaderEpoch, Logger, NodeId, Offset, ProducerId, TimestampMs, Uuid } from '@millrace/base'
 import {
   brokerConfigSources,
   type ConfigEntries,
   type MetadataImage,
+  type PartitionImage,
   resolveTopicConfig,
 } from '@millrace/metadata'
 import { acceptMetadataLoss, inspectMetadata, skipProducerIds } from '@millrace/metadata-log'
@@ -68,10 +70,14 @@ export interface FolderRepair {
   readonly journalProblems: readonly { readonly message: string; readonly facts: object }[]
 }
 
-interface BrokerView {
+interface RepairSettings {
+  readonly staticEntries: ConfigEntries
+  readonly isLastReplica: boolean
+}
+
+interface BrokerView extends RepairSettings {
   readonly nodeId: NodeId
   readonly image: MetadataImage
-  readonly staticEntries: ConfigEntries
 }
 
 interface Replica extends TopicPartition {
@@ -85,20 +91,22 @@ export const SKIPPED_PRODUCER_IDS = 1e9
 
 /**
  * @param sources the broker's configuration, for the defaults of its topics
+ * @param options.isLastReplica ignores the replicas that a reassignment is removing from a partition without a leader
  * @throws StartupError if the configuration is invalid, or the folder is in use, is not a node's, or can't be read or written
  */
 export async function repairDataFolder(
   dataDir: string,
   isAccepted: boolean,
   sources: ConfigSources = {},
+  { isLastReplica = false }: { readonly isLastReplica?: boolean } = {},
 ): Promise<FolderRepair> {
-  const { explicit } = await loadConfig(sources)
+  const settings = { staticEntries: (await loadConfig(sources)).explicit, isLastReplica }
   const path = resolve(dataDir)
   const env = repairEnv()
   try {
     const identity = await stoppedIdentity(env, path)
-    if (!isAccepted) return await repairFolder(env, path, identity, explicit, false)
-    return await whileLocked(path, () => repairFolder(env, path, identity, explicit, true))
+    if (!isAccepted) return await repairFolder(env, path, identity, settings, false)
+    return await whileLocked(path, () => repairFolder(env, path, identity, settings, true))
   } catch (error) {
     throw asFolderError(error, path, false)
   }
@@ -109,14 +117,14 @@ async function repairFolder(
   env: RepairEnv,
   path: string,
   { nodeId, clusterId }: MetaProperties,
-  staticEntries: ConfigEntries,
+  settings: RepairSettings,
   isAccepted: boolean,
 ): Promise<FolderRepair> {
   const trial = { ...env, disk: trialDisk(env.disk) }
   const folder = { dataDirectory: path, clusterId }
   await renewAfterFailedSync(isAccepted ? env : trial, path)
   const inspection = await inspectMetadata(trial, folder)
-  const view = { nodeId, image: inspection.image, staticEntries }
+  const view = { nodeId, image: inspection.image, ...settings }
   const metadata = metadataLossOf(inspection, nodeId)
   const journalProblems: FolderRepair['journalProblems'][number][] = []
   const search = await StoppedBroker.open(trial, path, view)
@@ -188,15 +196,15 @@ class StoppedBroker {
   readonly #directory: LogDirectory
   readonly #nodeId: NodeId
   readonly #image: MetadataImage
-  readonly #staticEntries: ConfigEntries
+  readonly #settings: RepairSettings
   #journals: LeftJournals | null = null
 
-  private constructor(env: RepairEnv, directory: LogDirectory, { nodeId, image, staticEntries }: BrokerView) {
+  private constructor(env: RepairEnv, directory: LogDirectory, { nodeId, image, ...settings }: BrokerView) {
     this.#env = env
     this.#directory = directory
     this.#nodeId = nodeId
     this.#image = image
-    this.#staticEntries = staticEntries
+    this.#settings = settings
   }
 
   static async open(env: RepairEnv, path: string, view: BrokerView): Promise<StoppedBroker> {
@@ -235,7 +243,7 @@ class StoppedBroker {
     const folder = partitionFolderName(replica.topic, replica.partition)
     for (const journal of this.#journals?.unfinishedFor(folder) ?? [])
       await replayJournalInto(this.#env, this.#directory.path, journal, folder)
-    const sources = brokerConfigSources(this.#image, this.#nodeId, this.#staticEntries)
+    const sources = brokerConfigSources(this.#image, this.#nodeId, this.#settings.staticEntries)
     const topic = resolveTopicConfig(this.#image.configs.forTopic(replica.topic), sources)
     const isCompacted = topic['cleanup.policy'].includes('compact') && !topic['remote.storage.enable']
     const config = { ...DEFAULT_LOG_CONFIG, ...(isCompacted && { cleanupPolicy: ['compact'] as const }) }
@@ -250,10 +258,8 @@ class StoppedBroker {
   ): PartitionRepair | null {
     const folder = log.directory.slice(this.#directory.path.length + 1)
     const { topic, partition } = parsePartitionFolderName(folder)!
-    const replicas = isImageCurrent
-      ? this.#image.topics.byId(log.topicId)?.partitions[partition]?.replicas
-      : null
-    const otherReplicas = replicas?.filter((id) => id !== this.#nodeId) ?? null
+    const state = isImageCurrent ? this.#image.topics.byId(log.topicId)?.partitions[partition] : undefined
+    const otherReplicas = state === undefined ? null : this.#otherReplicas(state)
     const isOnlyReplica = otherReplicas?.length === 0
     const committed = [...(commits.get(folder) ?? [])]
       .map(([group, offset]) => ({ group, offset }))
@@ -295,6 +301,13 @@ class StoppedBroker {
       await settled((done) => log.close(done))
     }
     await settled((done) => this.#directory.checkpoint(done))
+  }
+
+  /** A reassignment can't complete without a leader. The election that follows the repair completes it, and deletes the others. */
+  #otherReplicas({ leader, replicas, removingReplicas }: PartitionImage): NodeId[] {
+    const others = replicas.filter((id) => id !== this.#nodeId)
+    const areLeaving = leader === NO_NODE && others.every((id) => removingReplicas.includes(id))
+    return this.#settings.isLastReplica && areLeaving ? [] : others
   }
 
   async #repair(
