@@ -4,7 +4,14 @@ import type { ClusterNode } from '../cluster/cluster-node.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 import { leaderOf } from '../scripted/replicated-topic.ts'
 import { runScripted } from '../scripted/scripted-cluster.ts'
-import { COMPACTED, CorruptedTopic, segmentsOf, SETTLED_MS, storedBatches } from './corrupted-topic.ts'
+import {
+  COMPACTED,
+  CorruptedTopic,
+  segmentsOf,
+  SETTLED_MS,
+  type StoredBatch,
+  storedBatches,
+} from './corrupted-topic.ts'
 
 const KINDS = ['header-bit', 'header-bit', 'any-bit', 'zeros', 'truncation', 'removal'] as const
 const STATES = ['running', 'running', 'stopped', 'killed', 'just killed'] as const
@@ -12,8 +19,11 @@ const HEADER_BYTES = 61
 /** The fields before the CRC. */
 const UNCHECKED_BYTES = 17
 const KEYS = 12
+const LATE_MS = 12_000
 
 type Round = ReturnType<typeof drawCorruptionPlan>['rounds'][number]
+/** The nodes on which each offset is corrupt. */
+type Hits = Map<number, Set<ClusterNode>>
 
 export function drawCorruptionPlan(seed: number) {
   const rng = seededRng(seed).fork('corruption-plan')
@@ -26,6 +36,9 @@ export function drawCorruptionPlan(seed: number) {
       replicas: 1 + rng.below(3),
       state: STATES[rng.below(STATES.length)]!,
       cutsPower: rng.below(3) === 0,
+      faultsPerReplica: 1 + rng.below(4),
+      /** The others have to wait for the copies of a replica that starts late. */
+      startsLate: rng.below(3) === 0,
     })),
   }
 }
@@ -68,7 +81,7 @@ export async function runCorruptionSeed(seed: number) {
 function play(
   cluster: SimCluster,
   topic: CorruptedTopic,
-  { replicas, state, cutsPower }: Round,
+  { replicas, state, cutsPower, faultsPerReplica, startsLate }: Round,
   rng: Rng,
 ): void {
   const { world, brokers } = cluster
@@ -77,13 +90,20 @@ function play(
   if (state !== 'just killed') world.runFor(SETTLED_MS)
   if (state === 'stopped') topic.stopAll(victims)
   else if (state !== 'running') for (const node of victims) node.kill()
-  const hit = new Map<number, number>()
+  const hit: Hits = new Map()
   // Above the recovery point, nothing shows that a file has lost its end. So one replica must keep its end.
   const kinds = KINDS.filter(
     (kind) => state !== 'just killed' || replicas === 1 || (kind !== 'truncation' && kind !== 'removal'),
   )
-  for (const node of victims) corrupt(node, kinds[rng.below(kinds.length)]!, hit, rng)
-  for (const node of victims) node.start()
+  for (const node of victims) {
+    const batches = storedBatches(node)
+    for (let i = 0; i < faultsPerReplica; i++)
+      corrupt(node, batches, kinds[rng.below(kinds.length)]!, hit, rng)
+  }
+  for (const node of victims) {
+    if (startsLate && node === victims.at(-1)) world.runFor(LATE_MS)
+    node.start()
+  }
   if (cutsPower) {
     world.runFor(rng.below(1500))
     victims[0]!.powerCut('random')
@@ -93,13 +113,19 @@ function play(
   topic.requireRepaired()
 }
 
-/** @param hit how many copies of each offset are corrupt. A fault that would hit the last copy is left out */
-function corrupt(node: ClusterNode, kind: (typeof KINDS)[number], hit: Map<number, number>, rng: Rng): void {
+/** A fault that would hit the last copy is left out. @param all the node's batches before its first fault */
+function corrupt(
+  node: ClusterNode,
+  all: readonly StoredBatch[],
+  kind: (typeof KINDS)[number],
+  hit: Hits,
+  rng: Rng,
+): void {
   const { disk } = node.machine
-  const all = storedBatches(node)
   const isSwapping = disk.files().some((path) => path.endsWith('.swap'))
   if (isSwapping || segmentsOf(disk).length === 0) return
   const { path, position, endPosition } = all[rng.below(all.length)]!
+  if (!disk.exists(path) || disk.contentOf(path).length < endPosition) return
   const within =
     position +
     rng.below(kind === 'header-bit' ? [UNCHECKED_BYTES, HEADER_BYTES][rng.below(2)]! : endPosition - position)
@@ -111,8 +137,8 @@ function corrupt(node: ClusterNode, kind: (typeof KINDS)[number], hit: Map<numbe
     .flatMap(({ baseOffset, lastOffset }) =>
       Array.from({ length: lastOffset - baseOffset + 1 }, (_, i) => baseOffset + i),
     )
-  if (offsets.some((offset) => hit.get(offset) === 2)) return
-  for (const offset of offsets) hit.set(offset, (hit.get(offset) ?? 0) + 1)
+  if (offsets.some((offset) => new Set(hit.get(offset)).add(node).size === 3)) return
+  for (const offset of offsets) hit.set(offset, new Set(hit.get(offset)).add(node))
   node.isDiskTouched = true
   if (kind === 'removal') disk.deleteAtRest(path)
   else if (kind === 'truncation') disk.replaceAtRest(path, (bytes) => Buffer.from(bytes.subarray(0, from)))

@@ -172,7 +172,7 @@ export class LogScanner {
     for (let at = start.position; end === null && at < source.end.position; at += STEP_BYTES) {
       await this.#pause()
       await this.#load(source, at, false)
-      end = searchBoundary(source, at, Math.min(STEP_BYTES, source.end.position - at), start.offset)
+      end = searchBoundary(source, at, Math.min(STEP_BYTES, source.end.position - at), start)
     }
     end ??= source.end
     const isSizeUnknown = end === source.end && this.#log.corruption !== null

@@ -53,6 +53,7 @@ export interface Verified {
 const WINDOW_BYTES = 256 * 1024
 const BLOCK_BYTES = 4096
 const MAGIC_POSITION = 16
+const COMPARED_HEADERS = 3
 /** Fills unreadable blocks. Zeros might be their true content, which would hide the error. */
 const UNREADABLE = 0xa5
 
@@ -135,22 +136,23 @@ export function boundaryAfter(source: VerifiedFile, corrupt: BatchBoundary): Bat
   const size = readHeader(source, corrupt.position, false)?.sizeInBytes ?? 0
   if (size < RECORD_BATCH_HEADER_BYTES) return null
   const position = corrupt.position + size
-  return position === source.end.position ? source.end : intactAt(source, position, corrupt.offset)
+  if (position === source.end.position) return source.end
+  return intactAt(source, position, corrupt, corrupt.offset + header.lastOffsetDelta + 1)
 }
 
-/** The first intact batch after offset `after` that begins within these bytes; null if there is none. @throws DiskError */
+/** The first intact batch after the start of the corruption that begins within these bytes; null if there is none. @throws DiskError */
 export function searchBoundary(
   source: VerifiedFile,
   position: number,
   length: number,
-  after: Offset,
+  corrupt: BatchBoundary,
 ): BatchBoundary | null {
   const buffer = Buffer.allocUnsafe(length + RECORD_BATCH_HEADER_BYTES)
   const bytes = buffer.subarray(0, readFully(source.disk, source.file, buffer, position))
   const view = new RecordBatchView(bytes)
   for (let at = 0; at < length && at + RECORD_BATCH_HEADER_BYTES <= bytes.length; at++) {
-    if (bytes[at + MAGIC_POSITION] !== 2 || !mayFollow(source, view.at(bytes, at), after)) continue
-    const boundary = intactAt(source, position + at, after)
+    if (bytes[at + MAGIC_POSITION] !== 2 || !mayFollow(source, view.at(bytes, at), corrupt.offset)) continue
+    const boundary = intactAt(source, position + at, corrupt)
     if (boundary !== null) return boundary
   }
   return null
@@ -162,13 +164,36 @@ function mayFollow(source: VerifiedFile, batch: RecordBatchView, after: Offset):
   return isInSegment && headerProblem(batch) === null && placeProblem(source, batch, baseOffset) === null
 }
 
-function intactAt(source: VerifiedFile, position: number, after: Offset): BatchBoundary | null {
-  if (readHeader(source, position) === null || !mayFollow(source, header, after)) return null
+/** @param expected the offset at which the previous, corrupt batch claims to end */
+function intactAt(
+  source: VerifiedFile,
+  position: number,
+  corrupt: BatchBoundary,
+  expected?: number,
+): BatchBoundary | null {
+  if (readHeader(source, position) === null || !mayFollow(source, header, corrupt.offset)) return null
   const boundary = { position, offset: header.baseOffset }
   const { end } = verifyBatches(source, boundary, { maxBytes: 0 })
-  // No earlier batch confirms this one's base offset, so the next one must not contradict it.
-  const nextOffset = readHeader(source, end.position)?.baseOffset ?? end.offset
-  return end.position > position && nextOffset === end.offset ? boundary : null
+  if (end.position === position) return null
+  // Where the corruption starts, the intact batch before it disagrees, so only a later header can confirm the offset.
+  const isPlaced = boundary.offset === expected || (continuesAt(source, end) ?? position > corrupt.position)
+  return isPlaced ? boundary : null
+}
+
+/**
+ * Whether the headers from `end` on agree with its offset. The first one may be corrupt too, so any that agrees is enough.
+ * @returns null if there is nothing to compare
+ */
+function continuesAt(source: VerifiedFile, end: BatchBoundary): boolean | null {
+  let { position, offset }: { position: number; offset: number } = end
+  for (let count = 0; count < COMPARED_HEADERS; count++) {
+    if (position === source.end.position && source.end.offset < Infinity) return offset === source.end.offset
+    if (readHeader(source, position) === null) return count === 0 ? null : false
+    if (header.baseOffset === offset) return true
+    position += header.sizeInBytes
+    offset += header.lastOffsetDelta + 1
+  }
+  return false
 }
 
 /** @returns a view that is valid until the next call; null if there is no header */

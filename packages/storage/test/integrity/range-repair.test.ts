@@ -85,6 +85,31 @@ describe('a corrupt range', () => {
     },
   )
 
+  it.each([
+    [10, 11],
+    [10, 12],
+    [BATCHES - 3, BATCHES - 1],
+    [BATCHES - 2, BATCHES - 1],
+  ])(
+    'holds no intact batch and misses no corrupt one, whichever fields of batches %i and %i have changed',
+    async (...indexes) => {
+      const { disk, log, scanner, run } = replica({ config: { segmentBytes: 2 ** 20 } })
+      const intact = baseOffsets(readAll(log)).filter((offset) => !indexes.includes(offset / 2))
+      const fields = [0, 7, 11, 15, 16, 26, 63]
+      for (const bytes of fields.flatMap((first) => fields.map((second) => [first, second]))) {
+        const flipBoth = () =>
+          indexes.forEach((index, i) => disk.flipBit(FIRST, index * BATCH_BYTES + bytes[i], 1 - i))
+        const seen = []
+        const visit = ({ baseOffset }) => seen.push(baseOffset)
+        flipBoth()
+        for (let at = 0; at !== null;) at = (await run(scanner.step(at, { visit }))).nextOffset
+        assert.deepEqual(seen, intact, `bytes ${bytes.join()}`)
+        flipBoth()
+        for (const range of log.integrity.ranges) log.integrity.forget(range)
+      }
+    },
+  )
+
   it('leaves the log writable, and readable on both sides', async () => {
     const own = replica()
     zero(own, 2, 4)
