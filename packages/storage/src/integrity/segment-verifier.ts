@@ -82,9 +82,10 @@ export function verifyBatches(source: VerifiedFile, from: BatchBoundary, limits:
   let next = from.offset
   const stopsBefore = ({ sizeInBytes }: RecordBatchView, position: number): boolean =>
     next >= endOffset || (position > first && position + sizeInBytes - first > maxBytes)
-  const windowBytes = Math.min(WINDOW_BYTES, maxBytes + 2 * BLOCK_BYTES)
+  const expectedEnd = from.position + maxBytes + 2 * BLOCK_BYTES
+  const windowBytes = Math.min(WINDOW_BYTES, expectedEnd - from.position)
   const options = { disk, file, pool, from: from.position, to: end.position, verifyFrom: offset }
-  const scan = scanBatches({ ...options, windowBytes, stopsBefore }, (batch, position) => {
+  const scan = scanBatches({ ...options, windowBytes, expectedEnd, stopsBefore }, (batch, position) => {
     const problem = placeProblem(source, batch, next)
     if (problem !== null) return problem
     next = (batch.lastOffset + 1) as Offset

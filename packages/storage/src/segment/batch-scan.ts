@@ -3,13 +3,15 @@
  * given offset on.
  *
  * Must not know: segments, indexes, what the caller does about a bad batch.
- * Cost: reads of 1 MiB. An unverified body that extends past the current read is skipped.
+ * Cost: reads of 1 MiB, or of one large batch. An unverified body that extends past the current read is skipped.
  */
 import type { BufferPool, Disk, FileId } from '@millrace/base'
 import { checkBatch, RECORD_BATCH_HEADER_BYTES, RecordBatchView } from '@millrace/record'
 import { readFully } from '../files/transfer.ts'
 
 const WINDOW_BYTES = 2 ** 20
+/** A larger batch is read by itself. Reading ahead would end in the middle of the next one, which would then be read twice. */
+const SMALL_BATCH_BYTES = 32 * 1024
 /** A batch that claims a larger size is damaged. */
 const BATCH_BYTES_MAX = 2 ** 30
 
@@ -30,6 +32,8 @@ export interface BatchScanOptions {
   readonly readsControl?: boolean
   /** Size of a read. Default 1 MiB. */
   readonly windowBytes?: number
+  /** The position at which `stopsBefore` will probably end the scan. Nothing is read ahead across it. */
+  readonly expectedEnd?: number
   /** Ends the scan before a batch's body is read. Only the header is valid. */
   readonly stopsBefore?: (header: RecordBatchView, position: number) => boolean
 }
@@ -103,11 +107,15 @@ class FileWindow {
     if (position >= this.start && position + bytes <= this.start + this.#length) return true
     const { disk, file, to, pool } = this.#options
     if (position + bytes > to) return false
-    if (bytes > this.bytes.length) {
+    const needed = bytes + RECORD_BATCH_HEADER_BYTES
+    const wanted = Math.min(
+      bytes > SMALL_BATCH_BYTES ? needed : Math.max(needed, this.#readAheadBytes(position)),
+      to - position,
+    )
+    if (wanted > this.bytes.length) {
       pool.give(this.bytes)
-      this.bytes = pool.take(bytes)
+      this.bytes = pool.take(wanted)
     }
-    const wanted = Math.min(this.bytes.length, to - position)
     this.start = position
     this.#length = readFully(disk, file, this.bytes.subarray(0, wanted), position)
     return this.#length >= bytes
@@ -115,5 +123,12 @@ class FileWindow {
 
   release(): void {
     this.#options.pool.give(this.bytes)
+  }
+
+  #readAheadBytes(position: number): number {
+    const { from, windowBytes = WINDOW_BYTES, expectedEnd = 0 } = this.#options
+    if (position >= expectedEnd) return windowBytes
+    // The first batch may be a large one.
+    return Math.min(position === from ? SMALL_BATCH_BYTES / 2 : windowBytes, expectedEnd - position)
   }
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { DiskError } from '@millrace/base'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { LogChangedError, LogScanner, RangeRepair } from '../../src/index.ts'
 import { maySplice } from '../../src/integrity/replacement-batches.ts'
 import {
@@ -68,6 +68,26 @@ function zero({ disk }, firstBatch, endBatch) {
     Buffer.from(bytes).fill(0, firstBatch * BATCH_BYTES, endBatch * BATCH_BYTES),
   )
 }
+
+it.each([1000, 20_000, 150_000, 600_000, 1_000_000])(
+  'a fetch of %i-byte batches reads each byte about once to verify it',
+  (valueBytes) => {
+    const [disk, clock, maxBytes] = [simDisk(), new TestClock(), 2 ** 20]
+    const log = openLog(disk, { clock, config: { segmentBytes: 8 * maxBytes } })
+    const bytes = batch({ records: 1, valueBytes })
+    for (let size = 0; size < 2 * maxBytes; size += valueBytes) write(log, bytes, 3)
+    clock.monoNow += 10_000
+    watched(disk, log)
+    const pread = vi.spyOn(disk, 'pread')
+    const { endPosition } = log.integrity.check(log.integrity.parts.segments.active, {
+      offset: 0,
+      endOffset: Infinity,
+      maxBytes,
+    })
+    expect(endPosition).toBe(maxBytes - (maxBytes % bytes.length))
+    expect(pread.mock.results.reduce((sum, { value }) => sum + value, 0) / endPosition).toBeLessThan(1.1)
+  },
+)
 
 describe('a corrupt range', () => {
   it.each([0, 3, 4])(
