@@ -95,13 +95,19 @@ async function measureHogs(cluster: Cluster, sender: SteadySender, minutes: numb
 }
 
 async function main(): Promise<void> {
-  const { client, combined } = flags
+  const { client } = flags
   const faults = flags.faults.split(',')
   const [rounds, hogMinutes] = [Number(flags.rounds), Number(flags['hog-minutes'])]
   if (!faults.every((fault) => FAULTS.has(fault)))
     throw new Error(`--faults takes ${[...FAULTS.keys()].join(', ')}`)
   if (client !== 'native' && client !== 'librdkafka') throw new Error('--client takes native or librdkafka')
   if (!(rounds >= 1 && hogMinutes >= 0)) throw new Error('--rounds and --hog-minutes take positive numbers')
+  // Each round has a new cluster, because every relapse doubles the time until the broker leads again.
+  for (let round = 0; round < rounds; round++) await runRound(faults, hogMinutes)
+}
+
+async function runRound(faults: readonly string[], hogMinutes: number): Promise<void> {
+  const { client, combined } = flags
   const hasFaults = hogMinutes === 0
   await using cluster = await Cluster.start({
     ...(combined ? { combined } : { controllers: 1 }),
@@ -122,9 +128,7 @@ async function main(): Promise<void> {
       : new LibrdkafkaSender(bootstrap, TOPIC, { 'enable.idempotence': 'true' })
   try {
     if (!hasFaults) await measureHogs(cluster, sender, hogMinutes)
-    else
-      for (let round = 0; round < rounds; round++)
-        for (const fault of faults) await measureFault(cluster, sender, fault)
+    else for (const fault of faults) await measureFault(cluster, sender, fault)
   } finally {
     await sender.stop()
   }
