@@ -191,6 +191,10 @@ export function systemsNamed(names: string): System[] {
     ['kafka', kafka],
     ['millrace', millrace('os')],
     ['millrace-commit', millrace('commit')],
+    [
+      'millrace-unverified',
+      { ...millrace('os', ['sendfile.verify.checksums=false']), name: 'millrace unverified' },
+    ],
   ])
   return names.split(',').map((name) => {
     const system = name.startsWith('millrace@') ? millrace('os', [], name.slice(9)) : available.get(name)

@@ -47,6 +47,7 @@ connection.produce.max.bytes: {"type":"int","min":65536,"unit":"bytes","valid":"
 connection.output.max.bytes: {"type":"int","min":65536,"unit":"bytes","valid":"≥ 65536"}
 fetch.max.bytes: {"type":"int","min":1024,"max":2147483647,"unit":"bytes","valid":"1024 … 2147483647"}
 sendfile.min.bytes: {"type":"int","min":1,"max":2147483647,"unit":"bytes","valid":"1 … 2147483647"}
+sendfile.verify.checksums: {"type":"boolean"}
 replica.selector.class: {"type":"string"}
 max.request.partition.size.limit: {"type":"int","min":1,"valid":"≥ 1"}
 quota.window.num: {"type":"int","min":1,"max":3600,"valid":"1 … 3600"}

@@ -33,7 +33,10 @@ export interface FetchReadDependencies extends RackReaderDependencies {
   readonly pool: BufferPool
   /** Limits the record bytes of one response, whatever the client asks for. */
   readonly unsentRecords: UnsentRecords
-  readonly config: RackReaderDependencies['config'] & { readonly rangeBytesMin: number }
+  readonly config: RackReaderDependencies['config'] & {
+    readonly rangeBytesMin: number
+    readonly verifiesRanges: boolean
+  }
 }
 
 export interface FetchPass {
@@ -351,7 +354,7 @@ export class FetchRead {
       return this.#answered(partition, request, NO_RECORDS)
     }
     const mayExceed = this.bytes === 0 && this.#dependencies.unsentRecords.firstBatchBytesMax === Infinity
-    const read = ranges.read(options, mayExceed)
+    const read = ranges.read(options, mayExceed, this.#dependencies.config.verifiesRanges)
     if (read === null) return null
     const { records, nextOffset } = read
     const aborted = this.isCommittedOnly

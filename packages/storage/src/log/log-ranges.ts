@@ -60,12 +60,17 @@ export class LogRanges {
     this.#readableEnd = readableEnd
   }
 
-  /** @returns null if the caller has to use `Log.read` */
-  read(options: RangeOptions, atLeastOneBatch: boolean): RangeRead | null {
+  /**
+   * @param verifiesChecksums with false, they are verified only while the log has known corruption
+   * @returns null if the caller has to use `Log.read`
+   */
+  read(options: RangeOptions, atLeastOneBatch: boolean, verifiesChecksums = true): RangeRead | null {
     return this.#attempt(options, (segment, pages) => {
       const window = this.#windowOf(segment, options)
       if (window === null || !pages.canSend(window.file)) return null
-      const intact = this.#parts.reader.check(segment, options)
+      const { reader, log } = this.#parts
+      const intact =
+        verifiesChecksums || log.integrity.ranges.length > 0 ? reader.check(segment, options) : null
       if (intact === null) return this.#walk(segment, window.position, options, atLeastOneBatch)
       if ('reason' in intact) return null
       const { position, endPosition, endOffset } = intact

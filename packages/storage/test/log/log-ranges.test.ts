@@ -1,8 +1,8 @@
 import { describe, expect, it, vi } from 'vitest'
 import { RECORD_BATCH_HEADER_BYTES } from '@millrace/record'
 import { sentFrom } from '../../../sim/src/disk/sim-pages.ts'
-import type { Log, RangeOptions, RangeRead } from '../../src/index.ts'
-import { batch, close, DIRECTORY, flush, offset, openLog, pool, simDisk, write } from '../rig.ts'
+import { type Log, LogScanner, type RangeOptions, type RangeRead } from '../../src/index.ts'
+import { batch, close, DIRECTORY, flush, offset, openLog, pool, simDisk, TestClock, write } from '../rig.ts'
 
 const BATCH_BYTES = batch({ records: 2, valueBytes: 200 }).length
 const FIRST_FILE = `${DIRECTORY}/00000000000000000000.log`
@@ -30,6 +30,19 @@ function copied(log: Log, options: RangeOptions, atLeastOneBatch = true) {
 }
 
 describe('a range of a log', () => {
+  it('has a wrong checksum only if the caller skips checksums, and no scan has found it', async () => {
+    const [disk, clock] = [simDisk(), new TestClock()]
+    const log = openLog(disk, { clock })
+    for (let index = 0; index < 3; index++) write(log, batch({ records: 2, valueBytes: 200 }))
+    log.integrity.watch(() => {})
+    clock.monoNow += 10_000
+    disk.flipBit(FIRST_FILE, BATCH_BYTES + 100, 0)
+    const endOf = (verifies) => log.ranges.read(optionsOf(log, 0), true, verifies)!.nextOffset
+    expect([endOf(undefined), endOf(false)]).toEqual([2, 6])
+    await new LogScanner(log, async () => {}).step(offset(0))
+    expect(endOf(false)).toBe(2)
+  })
+
   it('holds what an ordinary read returns, from any offset and within any limits', () => {
     const { log } = filledLog(20, simDisk({ shortOneIn: 5 }))
     for (let from = 0; from < 40; from++) {
