@@ -19,6 +19,7 @@ export const SEGMENT_BYTES_MAX = 2 ** 31 - 1
 const RESTAMPED_BYTES_MAX = 64 * 2 ** 20
 const LENGTH_POSITION = 8
 const MAGIC_POSITION = 16
+const CRC_POSITION = 17
 
 export class RangePatch {
   readonly #log: Log
@@ -45,7 +46,8 @@ export class RangePatch {
 
   /**
    * Whether the batches have a known place: at the start or at the end of what is still corrupt.
-   * @param isCompacted the copies' batches may differ, so only a replacement of the whole range with its exact size fits
+   * @param isCompacted the copies' batches may differ, so a part of the range fits only if the stored checksums match
+   * @throws DiskError
    */
   fits({ bytes, offset, endOffset }: Replacement, isCompacted: boolean): boolean {
     const room = this.#end.position - this.#start.position
@@ -53,7 +55,9 @@ export class RangePatch {
     if (room === Infinity)
       return isFirst && !isCompacted && this.#start.position + bytes.length <= SEGMENT_BYTES_MAX
     if (isFirst && isLast) return bytes.length === room
-    return (isFirst || isLast) && !isCompacted && bytes.length < room
+    if (!(isFirst || isLast) || bytes.length >= room) return false
+    const position = isFirst ? this.#start.position : this.#end.position - bytes.length
+    return !isCompacted || this.#hasChecksumsOf(bytes, position)
   }
 
   /** The log's next flush makes this durable. @throws DiskError */
@@ -90,5 +94,16 @@ export class RangePatch {
     bytes.writeInt32BE(size - LOG_OVERHEAD, LENGTH_POSITION)
     bytes[MAGIC_POSITION] = 2
     return replacementIn(bytes, offset, this.endOffset, epochs)
+  }
+
+  /** Whether the corrupt bytes from `position` on still have each batch's CRC field, and so held these same batches. */
+  #hasChecksumsOf(bytes: Buffer, position: number): boolean {
+    const { disk } = this.#log.integrity.parts.options
+    const stored = Buffer.alloc(bytes.length)
+    readFully(skippingBadBlocks(disk), this.#range.segment!.file, stored, position)
+    const batch = new RecordBatchView(bytes)
+    for (let at = 0; at < bytes.length; at = batch.at(bytes, at).end)
+      if (stored.readUInt32BE(at + CRC_POSITION) !== bytes.readUInt32BE(at + CRC_POSITION)) return false
+    return true
   }
 }

@@ -157,6 +157,18 @@ describe('a corrupt range', () => {
     expect(own.log.integrity.ranges).toMatchObject([{ offset: 10, endOffset: 12 }])
   })
 
+  it.each([
+    ['shrinks if the stored checksums match the copy', 65, { offset: 6, endOffset: 8 }],
+    ['stays if the copy may be compacted differently', 18, { offset: 4, endOffset: 10 }],
+  ])('of a compacted log %s', async (_, byte, left) => {
+    const config = { cleanupPolicy: ['compact'] }
+    const [own, peer] = [replica({ config }), replica({ config })]
+    for (const index of [2, 3, 4]) own.disk.flipBit(FIRST, index * BATCH_BYTES + byte, 0)
+    zero(peer, 3, 4)
+    await repair(own, [peer])
+    expect(own.log.integrity.ranges).toMatchObject([left])
+  })
+
   it("takes no batch from another leader's log", async () => {
     const own = replica()
     zero(own, 2, 3)
