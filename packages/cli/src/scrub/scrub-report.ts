@@ -9,7 +9,7 @@ const METADATA_TOPIC = '__cluster_metadata'
 const PENDING_REMEDY =
   "A repair needs an intact copy. Start the brokers that hold the other replicas, and read the node's log."
 const LOST_REMEDY =
-  'If there is no intact copy, restore the file from a backup. To accept the loss instead, stop the node and run `millrace log repair` on its data directory.'
+  'If there is no intact copy, restore the file from a backup. To accept the loss instead, follow docs/operate/corruption.md#no-intact-copy-is-left. With several replicas, `millrace log repair` alone also drops the later records.'
 
 export function scrubText({ nodes, unreachable }: ScrubDescription): string {
   const counts = ['found', 'repaired', 'unrepaired'] as const

@@ -49,6 +49,7 @@ test('records without an intact copy fail the wait, and are listed with the reme
   const { code, stdout, stderr } = await scrub('start', '--topic', 'lost', '--wait')
   expect(stdout).toContain('node 3: lost-0 is corrupt at offsets 0 to 0, with no intact copy')
   expect(stdout).toContain('millrace log repair')
+  expect(stdout).toContain('docs/operate/corruption.md#no-intact-copy-is-left')
   expect([code, stderr]).toEqual([1, expect.stringContaining('3 corrupt ranges could not be repaired')])
 })
 

@@ -36,7 +36,7 @@ const ACCEPTED =
 const WAITING =
   'corrupt records wait for an intact copy: start the brokers that are down, and check remote storage'
 const LOST =
-  'no replica has an intact copy of corrupt records. Restore the file, or accept the loss: stop the node and run `millrace log repair` on its data directory'
+  'no replica has an intact copy of corrupt records. Restore the file, or accept the loss with `millrace log repair`, as in docs/operate/corruption.md#no-intact-copy-is-left'
 
 export class ReplicaRepair {
   readonly #partition: RemotePartition
