@@ -33,7 +33,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     id: 'refusals-counted',
     trap: 2,
-    foundBy: 'core seed 25',
+    foundBy: 'core seed 10',
     title: 'Answers to a vote request are counted, whatever they say',
     edits: [
       {
@@ -150,7 +150,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     id: 'truncates-too-far',
     trap: 7,
-    foundBy: 'core seed 9',
+    foundBy: 'core scenario figure-8',
     title: 'A follower cuts its log to where its own high watermark was',
     edits: [
       {
@@ -194,7 +194,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     id: 'empty-log-forgets-epoch',
     trap: 9,
-    foundBy: 'core seed 307',
+    foundBy: 'core seed 232',
     title: 'The last epoch of a log that a snapshot emptied is taken for 0',
     edits: [
       {
@@ -260,7 +260,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     id: 'log-not-compared',
     trap: 4,
-    foundBy: 'core seed 11',
+    foundBy: 'core seed 2',
     title: 'A candidate with an outdated log gets votes',
     edits: [
       {

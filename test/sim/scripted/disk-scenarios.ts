@@ -38,6 +38,7 @@ const snapshotCuts: ScriptedScenario = {
       cutPowerAtWrite(cluster, controller!, round % 12, round % 5 === 4 ? 'none' : 'subset')
       world.runFor(2000)
       requireServing(cluster)
+      requireNoRepair(controller!)
     }
   },
 }
@@ -60,6 +61,7 @@ const installCuts: ScriptedScenario = {
       cutPowerAtWrite(cluster, follower, round % 11, CUT_MODES[round % CUT_MODES.length]!)
       cluster.world.runFor(1500)
       requireServing(cluster)
+      requireNoRepair(follower)
     }
   },
 }
@@ -77,6 +79,10 @@ const appendCuts: ScriptedScenario = {
     // Try each mode at each of the first writes. Hit the append most often, because a torn one rarely looks whole.
     for (let round = 0; round < 14 * CUT_MODES.length; round += 1) {
       if (round % 3 === 0) restart(cluster, broker!)
+      assert(
+        !broker!.machine.disk.files().includes('/data/.kafka_cleanshutdown'),
+        'a crash would count as a clean stop',
+      )
       cutPowerAtWrite(cluster, broker!, Math.max(1, (round % 14) - 6), CUT_MODES[round % CUT_MODES.length]!)
       const values = Array.from({ length: 5 }, (_, i) => `${round}.${i} ${LARGE}`)
       const offsets = attempt(() => client.produce('data', values)) ?? []
@@ -454,6 +460,11 @@ const failingFiles: ScriptedScenario = {
     }
     assert(kept.size > 20, `only ${kept.size} records were acknowledged`)
   },
+}
+
+/** A node repairs its metadata files by itself, which would hide a write in the wrong order. */
+function requireNoRepair({ quorum }: ClusterNode): void {
+  assert(quorum!.corruptions.found === 0, 'a power cut has left corrupt metadata files')
 }
 
 function powerCutAll(cluster: SimCluster): void {
