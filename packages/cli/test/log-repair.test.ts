@@ -246,7 +246,7 @@ test.each([
     await admin.createTopics([
       { name: 'orders', partitions: 1, replicationFactor: 2, configs: { 'min.insync.replicas': '1' } },
     ])
-    await send(bootstrap, [...'abcdef'])
+    await send(bootstrap, ['a', 'b', 'c', 'd', 'e', 'f'])
     for (const id of [2, 1]) {
       await cluster.stop(id)
       const path = join(dataOf(id), 'orders-0', SEGMENT)
