@@ -178,7 +178,7 @@ class Recovery {
   }
 
   run(): RecoveryReport {
-    const { logStartOffset } = this.#input
+    const logStartOffset = this.#knownStart
     const { segments, cleared, isInDoubt } = this.#found
     if (isInDoubt) this.#renew()
     // Segments below the log start were dropped before the stop, so remove them without checking them.
@@ -187,7 +187,7 @@ class Recovery {
     this.#removeSegments(segments.slice(0, Math.max(0, kept)))
     const firstBase = bases[0] ?? (0 as Offset)
     const start = logStartOffset ?? (this.#wasNeverFlushed ? (0 as Offset) : firstBase)
-    if (firstBase > start && this.#isTorn(start)) {
+    if (firstBase > start && this.#isTorn(start) && !this.#keepsTornTail) {
       this.#cutReason = `the segments from offset ${start} on are missing`
       this.#cutBytes += this.#removeSegments(bases.splice(0), 'cut')
     } else if (firstBase > start) {
@@ -214,6 +214,19 @@ class Recovery {
   }
 
   /**
+   * A new log's start is not saved until the next checkpoint, but always before a segment is deleted. So if only an index of
+   * the first segment is left, that segment was lost, and other replicas have it.
+   */
+  get #knownStart(): Offset | null {
+    const { logStartOffset, repair } = this.#input
+    const start = 0 as Offset
+    const isFirstLost = [FileSuffix.offsetIndex, FileSuffix.timeIndex].some((suffix) =>
+      this.#found.cleared.includes(segmentFileName(start, suffix)),
+    )
+    return logStartOffset ?? (repair !== undefined && isFirstLost ? start : null)
+  }
+
+  /**
    * A log's first flush writes the leader epoch checkpoint, once the first segment's name is durable. So only a log without
    * that file can have lost that segment to a power cut. The epochs can't tell the start: retention does not save them.
    */
@@ -225,7 +238,7 @@ class Recovery {
   #report(clearedFiles: string[]): RecoveryReport {
     const { recoveryPoint } = this.#input
     const foundStart = this.#segments[0]?.baseOffset ?? (0 as Offset)
-    const logStartOffset = this.#input.logStartOffset ?? foundStart
+    const logStartOffset = this.#knownStart ?? foundStart
     const foundEnd = this.#segments.at(-1)?.endOffset ?? (0 as Offset)
     const isInRepair = this.#found.names.has(REPAIR_MARK)
     if (isInRepair || (foundEnd < recoveryPoint && logStartOffset < recoveryPoint)) {

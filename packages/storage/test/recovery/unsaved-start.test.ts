@@ -79,6 +79,13 @@ describe('the first flush', () => {
 })
 
 describe('a flushed log without its first segment', () => {
+  test('awaits its repair if it has other replicas, which would otherwise follow its later start', () => {
+    const disk = stored()
+    disk.deleteAtRest(segment(0))
+    const log = openLog(disk, { config: CONFIG, repair: { keepsTornTail: true } })
+    expect([log.logStartOffset, log.corruption?.offset, disk.exists(segment(3))]).toEqual([0, 0, true])
+  })
+
   test.each([
     ['with a warning if its start is not saved', {}, [expect.stringContaining('no saved start')]],
     ['without a warning if its start is saved', { logStartOffset: offset(3) }, []],
