@@ -32,7 +32,12 @@ export interface Leftovers {
 }
 
 /** @returns what remains in the folder: every segment in it has its final name */
-export function clearLeftovers(disk: Disk, directory: string, pool: BufferPool): Leftovers {
+export function clearLeftovers(
+  disk: Disk,
+  directory: string,
+  pool: BufferPool,
+  kept: readonly string[] = [],
+): Leftovers {
   const cleared: string[] = []
   const names = new Set(finalNames(disk, directory))
   const unlink = (name: string) => {
@@ -74,7 +79,8 @@ export function clearLeftovers(disk: Disk, directory: string, pool: BufferPool):
     }
   }
   for (const { name, stage, suffix, baseOffset } of files) {
-    if (stage === '' && INDEX_SUFFIXES.includes(suffix) && !segments.has(baseOffset)) unlink(name)
+    const isOrphan = stage === '' && INDEX_SUFFIXES.includes(suffix) && !segments.has(baseOffset)
+    if (isOrphan && (segments.size === 0 || !kept.includes(name))) unlink(name)
   }
   const isInDoubt = names.has(SYNC_FAILED_MARK)
   return { segments: [...segments].toSorted((a, b) => a - b), cleared, aside, names, isInDoubt }

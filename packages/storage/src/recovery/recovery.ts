@@ -108,6 +108,9 @@ export interface RecoveryReport {
 
 /** The most memory that a recovery keeps between reads. */
 const POOLED_BYTES_MAX = 4 * 2 ** 20
+const FIRST_INDEXES = [FileSuffix.offsetIndex, FileSuffix.timeIndex].map((suffix) =>
+  segmentFileName(0 as Offset, suffix),
+)
 
 /** Throws a `DiskError` naming the file when the disk fails. */
 export function recoverLog(disk: Disk, input: RecoveryInput): RecoveryReport {
@@ -168,7 +171,9 @@ class Recovery {
   constructor(disk: Disk, input: RecoveryInput) {
     this.#disk = disk
     this.#input = input
-    this.#found = clearLeftovers(disk, input.directory, this.#pool)
+    // These indexes stay until the start is saved, so that `#knownStart` survives another crash.
+    const kept = input.repair !== undefined && input.logStartOffset === null ? FIRST_INDEXES : []
+    this.#found = clearLeftovers(disk, input.directory, this.#pool, kept)
     const saved = readSavedEpochs({ ...input, ...this.#found, disk, pool: this.#pool })
     this.#savedEpochs = saved.entries
     this.#hasEpochChecksum = saved.hasChecksum
@@ -190,6 +195,8 @@ class Recovery {
     if (firstBase > start && this.#isTorn(start) && !this.#keepsTornTail) {
       this.#cutReason = `the segments from offset ${start} on are missing`
       this.#cutBytes += this.#removeSegments(bases.splice(0), 'cut')
+      for (const path of FIRST_INDEXES.map((name) => `${this.#input.directory}/${name}`))
+        if (this.#disk.exists(path)) this.#disk.unlink(path)
     } else if (firstBase > start) {
       const reason = `the segments from offset ${start} on are missing, the file ${logName(start)} or earlier ones`
       this.#reportDamage(firstBase, 0, start, reason)
@@ -218,12 +225,8 @@ class Recovery {
    * the first segment is left, that segment was lost, and other replicas have it.
    */
   get #knownStart(): Offset | null {
-    const { logStartOffset, repair } = this.#input
-    const start = 0 as Offset
-    const isFirstLost = [FileSuffix.offsetIndex, FileSuffix.timeIndex].some((suffix) =>
-      this.#found.cleared.includes(segmentFileName(start, suffix)),
-    )
-    return logStartOffset ?? (repair !== undefined && isFirstLost ? start : null)
+    const hasFirstIndex = FIRST_INDEXES.some((name) => this.#found.names.has(name))
+    return this.#input.logStartOffset ?? (hasFirstIndex ? (0 as Offset) : null)
   }
 
   /**

@@ -82,6 +82,8 @@ describe('a flushed log without its first segment', () => {
   test('awaits its repair if it has other replicas, which would otherwise follow its later start', () => {
     const disk = stored()
     disk.deleteAtRest(segment(0))
+    openLog(disk, { config: CONFIG, repair: { keepsTornTail: true } })
+    disk.crash({ mode: 'all' })
     const log = openLog(disk, { config: CONFIG, repair: { keepsTornTail: true } })
     expect([log.logStartOffset, log.corruption?.offset, disk.exists(segment(3))]).toEqual([0, 0, true])
   })
