@@ -11,6 +11,9 @@ interface Options extends NodeOptions {
   readonly lastReplica?: true
 }
 
+const NO_COPY_ADVICE =
+  'If `millrace scrub status` finds no intact copy, keep the later records instead: see docs/operate/corruption.md#no-intact-copy-is-left.'
+
 export default defineCommand<Options>({
   examples: ['millrace log repair ./data', 'millrace log repair ./data --config server.properties --execute'],
 
@@ -132,7 +135,7 @@ function consequences(repair: PartitionRepair, isDone: boolean, endsTransactions
       ]
     : [
         `The log ${isDone ? 'ends' : 'would end'} at offset ${soundEndOffset}. Brokers ${otherReplicas.join(', ')} may have the rest, and refill it when they run, also without a repair.`,
-        ...(isDone ? [] : lastReplicaSteps(repair)),
+        ...(isDone ? [] : [NO_COPY_ADVICE]),
         `If no replica can lead${isDone ? ', repair all, and' : ' after the repair,'} run \`millrace partition elect --unclean --topic ${topic} --partition ${partition}\`.`,
       ]
   return [
@@ -151,14 +154,5 @@ function consequences(repair: PartitionRepair, isDone: boolean, endsTransactions
           `Producer ${open.producerId} has a transaction open from offset ${open.firstOffset}. If its marker is lost, it hangs: see \`millrace transaction list\`.`,
         ]),
     ...repair.asideFiles.map((path) => `The segment as it was is kept in ${path}.`),
-  ]
-}
-
-function lastReplicaSteps({ topic, partition }: PartitionRepair): string[] {
-  return [
-    'If `millrace scrub status` finds no intact copy, keep the records after the corrupt ones instead:',
-    `  1. Start this broker, and run \`millrace scrub start --topic ${topic} --wait\`.`,
-    `  2. Run \`millrace partition reassign --topic ${topic} --partition ${partition} --replicas ID\`, with the leader or the most complete replica.`,
-    '  3. Stop that broker, and repair it with --last-replica. Start it, and once it leads, add the other replicas again.',
   ]
 }

@@ -19,7 +19,6 @@ export const SEGMENT_BYTES_MAX = 2 ** 31 - 1
 const RESTAMPED_BYTES_MAX = 64 * 2 ** 20
 const LENGTH_POSITION = 8
 const MAGIC_POSITION = 16
-const CRC_POSITION = 17
 
 export class RangePatch {
   readonly #log: Log
@@ -103,7 +102,7 @@ export class RangePatch {
     readFully(skippingBadBlocks(disk), this.#range.segment!.file, stored, position)
     const batch = new RecordBatchView(bytes)
     for (let at = 0; at < bytes.length; at = batch.at(bytes, at).end)
-      if (stored.readUInt32BE(at + CRC_POSITION) !== bytes.readUInt32BE(at + CRC_POSITION)) return false
+      if (batch.at(stored, at).crc !== batch.at(bytes, at).crc) return false
     return true
   }
 }
