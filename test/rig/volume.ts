@@ -1,0 +1,17 @@
+/**
+ * Sets how many cases a property test, model test or sweep runs. The first tier runs enough to show each behaviour once.
+ * `pnpm test --long` runs every test file that imports this module again, with all cases. `FULL_VOLUME=1` does that by hand.
+ */
+const isFull = process.env['FULL_VOLUME'] === '1'
+
+/** @returns the number of runs, seeds or steps for this tier */
+export function runs(full: number, quick: number): number {
+  return isFull ? full : quick
+}
+
+/** @returns all cases, or in the first tier `quick` of them, evenly spaced from the first to the last */
+export function sample<Case>(cases: readonly Case[], quick: number): readonly Case[] {
+  if (isFull || cases.length <= quick) return cases
+  const step = (cases.length - 1) / Math.max(1, quick - 1)
+  return Array.from({ length: quick }, (_, index) => cases[Math.round(index * step)]!)
+}
