@@ -1,12 +1,13 @@
 /** Loads the addons of the folder `native`, which are built for Linux on x64 and arm64. */
 import { loadNativeModule } from './native-module.ts'
+import { platform } from './node/platform.ts'
 
 /** Locations of an addon: next to a bundle's modules, or next to the folder of sources or compiled modules. */
 const ADDON_FOLDERS = ['./', '../native/']
 
 /** @returns null if there is no binary for this platform */
 export function ownAddon<Exports>(name: string): { readonly file: string; readonly exports: Exports } | null {
-  const file = `${name}-${process.platform}-${process.arch}.node`
+  const file = `${name}-${platform.binaryTarget}.node`
   for (const folder of ADDON_FOLDERS) {
     const exports = optionalModule<Exports>(folder + file)
     if (exports !== undefined) return { file, exports }

@@ -5,6 +5,7 @@
  */
 import net, { type AddressInfo } from 'node:net'
 import { getSystemErrorName } from 'node:util'
+import { platform } from './platform.ts'
 
 interface Handle {
   getsockname(into: Partial<AddressInfo>): number
@@ -37,7 +38,7 @@ export async function bindPort(
   const bound: Partial<AddressInfo> = {}
   const errno = handle.getsockname(bound)
   // Keep the port bound only on Linux. On other platforms a bound port blocks every listener, even one of this process.
-  const mayHold = errno === 0 && process.platform === 'linux'
+  const mayHold = errno === 0 && platform.sharesPorts
   if (!mayHold) handle.close()
   if (errno !== 0) throw errnoError(errno)
   return { port: bound.port!, release: () => mayHold && handle.close() }

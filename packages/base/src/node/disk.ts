@@ -15,8 +15,8 @@ import type { DirEntry, Disk, FileId, OpenMode, PageCache } from '../env.ts'
 import { queueMicrotask } from '../microtask.ts'
 import { Descriptors, isOutOfDescriptors, type OpenFile } from './descriptors.ts'
 import { FileRemoval } from './file-removal.ts'
-import { openFilesMax } from './open-files.ts'
 import { NodePageCache } from './page-cache.ts'
+import { openFilesMax, platform } from './platform.ts'
 import { sendfileAddon } from './sendfile-addon.ts'
 import { SyncTurns } from './sync-turns.ts'
 import { nodeTimers } from './timers.ts'
@@ -166,6 +166,7 @@ class NodeDisk implements Disk {
   }
 
   syncDir(path: string, done: SyncDone): void {
+    if (!platform.syncsDirectories) return nodeTimers.endOfTurn(() => done(null))
     const waiting = this.#directorySyncs.get(path)
     if (waiting !== undefined) return void waiting.push(done)
     const waiters = [done]
@@ -203,7 +204,9 @@ class NodeDisk implements Disk {
 
   syncNow(path: string): void {
     attempt(path, 'sync', () => {
-      const descriptor = this.#descriptors.withRoom(() => fs.openSync(path, OPEN_FLAGS.read))
+      if (!platform.syncsDirectories && fs.statSync(path).isDirectory()) return
+      const flags = platform.syncsReadOnlyFiles ? OPEN_FLAGS.read : OPEN_FLAGS.write
+      const descriptor = this.#descriptors.withRoom(() => fs.openSync(path, flags))
       try {
         fs.fsyncSync(descriptor)
       } finally {

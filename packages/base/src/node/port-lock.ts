@@ -8,6 +8,7 @@
  */
 import { createServer, type Server } from 'node:net'
 import { setTimeout } from 'node:timers/promises'
+import { platform } from './platform.ts'
 
 const RETRY_MS = 2
 /** The lock is normally held for milliseconds. This limit keeps a suspended holder from blocking others forever. */
@@ -16,7 +17,7 @@ const WAIT_MS_MAX = 10_000
 /** @returns the result of `work`; rejects with EADDRINUSE if another process holds the lock for too long */
 export async function withPortLock<T>(port: number, work: () => Promise<T>): Promise<T> {
   // On other platforms threads can't share a port, and `work` reports that.
-  if (process.platform !== 'linux') return await work()
+  if (!platform.sharesPorts) return await work()
   const lock = await acquire(`\0millrace-listen-${port}`)
   try {
     return await work()

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import type { DatabaseSync, StatementSync } from 'node:sqlite'
 import { StateFileError } from '../state-files.ts'
 import type { FileTable, StateFile, StateFiles, StateRow, StateTotals } from '../state-files.ts'
+import { platform } from './platform.ts'
 
 type Columns = [key: string, value: string, dueMs: number | null, hash: number]
 
@@ -90,7 +91,7 @@ class SqliteFile implements StateFile {
 
   close({ removes } = { removes: false }): void {
     // While the lock is held, so that no other process has begun to use the file. Windows allows that only after the close.
-    const removesFirst = removes && process.platform !== 'win32'
+    const removesFirst = removes && !platform.openFilesBlockNames
     if (removesFirst) removeFiles(this.#path)
     this.#database.close()
     if (removes && !removesFirst) removeFiles(this.#path)

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { expect, test } from 'vitest'
 
-const MODULE = fileURLToPath(new URL('../../src/node/open-files.ts', import.meta.url))
+const MODULE = fileURLToPath(new URL('../../src/node/platform.ts', import.meta.url))
 
 /** In a process of its own that starts with these limits. */
 function openFilesMaxWith(limits: string): number {

@@ -1,5 +1,5 @@
 /** CPU seconds of a process since it started: of this one, or of another by pid where there is /proc. */
-import { readFileSync } from 'node:fs'
+import { processStatus } from '@millrace/base/node/platform'
 
 export interface CpuSeconds {
   readonly user: number
@@ -11,20 +11,9 @@ export function ownCpu(): CpuSeconds {
   return { user: user / 1e6, system: system / 1e6 }
 }
 
-/** Linux counts in hundredths of a second on every platform that Node supports. */
-const TICKS_PER_SECOND = 100
-
 /** @returns null when there is no such process, or no /proc to look into */
 export function cpuOfProcess(pid: number): CpuSeconds | null {
-  let stat: string
-  try {
-    stat = readFileSync(`/proc/${pid}/stat`, 'utf8')
-  } catch {
-    // The process is gone, or this is not Linux. The report then omits its CPU time.
-    return null
-  }
-  const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
-  return { user: Number(fields[11]) / TICKS_PER_SECOND, system: Number(fields[12]) / TICKS_PER_SECOND }
+  return processStatus(pid)?.cpuSeconds ?? null
 }
 
 export function cpuBetween(before: CpuSeconds, after: CpuSeconds): CpuSeconds {

@@ -2,6 +2,7 @@
 import { statSync } from 'node:fs'
 import { type ConfigFiles, configFiles } from '@millrace/credentials/node'
 import { StartupError } from '../startup/startup-error.ts'
+import { platform } from '@millrace/base/node/platform'
 
 const READ_OR_WRITE_BY_OTHERS = 0o006
 
@@ -16,8 +17,7 @@ export const { read: readConfigFile, text: configText } = nodeConfigFiles
  * @returns null if other users have no access, or if the file can't be examined
  */
 export function secretFileWarning(path: string): string | null {
-  // Windows has no such modes.
-  if (process.platform === 'win32') return null
+  if (!platform.hasFileModes) return null
   let mode: number
   try {
     mode = statSync(path).mode

@@ -22,6 +22,7 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { join } from 'node:path'
+import { bootId, processStatus } from '@millrace/base/node/platform'
 import { StartupError } from '../startup/startup-error.ts'
 
 const LOCK_FILE = '.lock'
@@ -175,22 +176,7 @@ function isAlive(holder: LockHolder): boolean {
 }
 
 function holderOf(pid: number): LockHolder {
-  return { pid, startTime: startTimeOf(pid), bootId: bootId() }
-}
-
-/**
- * Field 22 of /proc/PID/stat; empty when there is no such process. The second field, the command, may itself contain
- * spaces and brackets; the third is the state, and a zombie (Z, X) holds no files any more.
- */
-function startTimeOf(pid: number): string {
-  const stat = readIfPresent(`/proc/${pid}/stat`)
-  if (stat === null) return ''
-  const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
-  return fields[0] === 'Z' || fields[0] === 'X' ? '' : (fields[19] ?? '')
-}
-
-function bootId(): string {
-  return readIfPresent('/proc/sys/kernel/random/boot_id')?.trim() ?? ''
+  return { pid, startTime: processStatus(pid)?.startTime ?? '', bootId: bootId() }
 }
 
 function hasProcess(pid: number): boolean {
@@ -234,8 +220,7 @@ function readIfPresent(path: string): string | null {
   try {
     return readFileSync(path, 'utf8')
   } catch (error) {
-    // ESRCH: /proc/PID vanished between opening and reading.
-    if (['ENOENT', 'ESRCH'].includes(codeOf(error))) return null
+    if (codeOf(error) === 'ENOENT') return null
     // An unreadable lock names no holder, like a corrupt one. The socket still shows a holder that lives.
     if (codeOf(error) === 'EIO') return ''
     throw error

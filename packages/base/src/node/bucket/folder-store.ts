@@ -11,6 +11,7 @@ import { fileURLToPath } from 'node:url'
 import { type ByteRange, type ObjectStore, ObjectStoreError } from '../../object-store.ts'
 import { FolderTurns } from './folder-turns.ts'
 import { PAGE_KEYS, requireKey } from './object-key.ts'
+import { platform } from '../platform.ts'
 
 /** A listing that has filled a page. Without it, each page would read and sort the same large folder again. */
 interface Cursor {
@@ -248,7 +249,7 @@ async function readFully(file: FileHandle, position: number, bytes: Buffer): Pro
 
 async function flushFolder(path: string): Promise<void> {
   // Neither Windows nor every share can flush a folder.
-  if (process.platform === 'win32') return
+  if (!platform.syncsDirectories) return
   await using folder = await open(path)
   await unless(['EINVAL', 'ENOTSUP'], folder.sync())
 }

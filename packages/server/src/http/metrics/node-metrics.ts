@@ -4,9 +4,8 @@
  *
  * Owns: the state kept between two scrapes.
  */
-import { readdirSync } from 'node:fs'
 import { DurationHistogram, type Logger } from '@millrace/base'
-import { openFilesMax } from '@millrace/base/node'
+import { openFileCount, openFilesMax } from '@millrace/base/node/platform'
 import { backupStatus, PARTITION_COLUMNS, type ShardMetrics } from '@millrace/broker'
 import type { NodeView } from '../../node/node.ts'
 import { writeBucketMetrics } from './bucket-metrics.ts'
@@ -347,8 +346,8 @@ export class NodeMetrics {
     out.single(processMetrics.externalBytes, external)
     out.single(processMetrics.cpuSeconds, (user + system) / 1e6)
     // An asynchronous call would wait for the thread pool, which a hung disk fills.
-    if (process.platform === 'linux')
-      out.single(processMetrics.openFiles, readdirSync('/proc/self/fd').length)
+    const openFiles = openFileCount()
+    if (openFiles !== null) out.single(processMetrics.openFiles, openFiles)
     out.single(processMetrics.filesMax, openFilesMax())
     out.single(processMetrics.startTime, performance.timeOrigin / 1000)
   }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { cpuQuota } from '../../src/config/process-limits.ts'
+import { cpuQuota } from '../../src/node/platform.ts'
 
 const version1 = (quota) => ({ 'cpu/cpu.cfs_quota_us': `${quota}\n`, 'cpu/cpu.cfs_period_us': '100000\n' })
 

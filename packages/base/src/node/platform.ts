@@ -1,0 +1,125 @@
+/**
+ * What differs between operating systems and between JavaScript runtimes. Other modules ask for a capability by name,
+ * and never test `process.platform` or read `/proc` themselves.
+ *
+ * Invariant: everything here has a result on a system without `/proc`, which may also be Linux in a sandbox.
+ */
+import { readdirSync, readFileSync } from 'node:fs'
+
+const isLinux = (): boolean => process.platform === 'linux'
+const isWindows = (): boolean => process.platform === 'win32'
+
+export const platform = {
+  /** Names the native binaries that fit, such as `linux-x64`. */
+  get binaryTarget(): string {
+    return `${process.platform}-${process.arch}`
+  },
+
+  /* -------------------------------------------------------------- files */
+
+  /** Windows has no documented way to sync a directory. */
+  get syncsDirectories(): boolean {
+    return !isWindows()
+  },
+  /** `FlushFileBuffers` needs write access. */
+  get syncsReadOnlyFiles(): boolean {
+    return !isWindows()
+  },
+  /** Whether an open file can prevent a deletion or a rename, be it of the file or of a directory above it. */
+  get openFilesBlockNames(): boolean {
+    return isWindows()
+  },
+  /** Whether a file's mode tells who may read it. */
+  get hasFileModes(): boolean {
+    return !isWindows()
+  },
+
+  /* -------------------------------------------------------------- sockets */
+
+  /** Whether several sockets can be bound to one port, so that threads can share its connections. */
+  get sharesPorts(): boolean {
+    return isLinux()
+  },
+
+  /* -------------------------------------------------------------- processes */
+}
+
+/** macOS and Windows allow a process about this many open files. */
+const OPEN_FILES_FALLBACK = 8192
+/** Linux counts in hundredths of a second on every architecture that Node supports. */
+const TICKS_PER_SECOND = 100
+
+/**
+ * How many files and sockets this process may have open at once. Node raises the soft limit to the hard limit at start.
+ * Only the operator can raise the hard limit (`ulimit -Hn`, `LimitNOFILE=`, `docker run --ulimit nofile=`).
+ */
+export function openFilesMax(): number {
+  return Number(/^Max open files +(\d+)/m.exec(kernelFile('/proc/self/limits'))?.[1] ?? OPEN_FILES_FALLBACK)
+}
+
+/** @returns null if the system does not tell */
+export function openFileCount(): number | null {
+  return askKernel(() => readdirSync('/proc/self/fd').length)
+}
+
+/** Changes with every boot of the machine. Empty if the system does not tell. */
+export function bootId(): string {
+  return kernelFile('/proc/sys/kernel/random/boot_id').trim()
+}
+
+interface ProcessStatus {
+  /** Clock ticks between the boot and the start of the process. */
+  readonly startTime: string
+  readonly cpuSeconds: { readonly user: number; readonly system: number }
+}
+
+/** @returns null if the process has ended, or if the system does not tell */
+export function processStatus(pid: number): ProcessStatus | null {
+  const stat = kernelFile(`/proc/${pid}/stat`)
+  // The second field, the command, may itself contain spaces and brackets. The third is the state: Z and X are zombies.
+  const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
+  if (fields[19] === undefined || fields[0] === 'Z' || fields[0] === 'X') return null
+  return {
+    startTime: fields[19],
+    cpuSeconds: {
+      user: Number(fields[11]) / TICKS_PER_SECOND,
+      system: Number(fields[12]) / TICKS_PER_SECOND,
+    },
+  }
+}
+
+/**
+ * The lowest CPU limit of this process's cgroup and its parents, in cores. Node misses it on some systems with cgroup v1.
+ * In a container, the path may be that of the host, and the container's own group is then the root.
+ */
+export function cpuQuota(read: (path: string) => string = kernelFile): number {
+  let cores = Infinity
+  for (const [, controllers = '', path = ''] of read('/proc/self/cgroup').matchAll(/^\d+:([^:]*):(.*)$/gm)) {
+    const isVersion2 = controllers === ''
+    if (!isVersion2 && !controllers.split(',').includes('cpu')) continue
+    let folder = isVersion2 ? '/sys/fs/cgroup' : '/sys/fs/cgroup/cpu'
+    for (const part of path.split('/')) {
+      folder += `${part}/`
+      const [quota, period] = isVersion2
+        ? read(`${folder}cpu.max`).split(' ')
+        : [read(`${folder}cpu.cfs_quota_us`), read(`${folder}cpu.cfs_period_us`)]
+      const limit = Number(quota) / Number(period)
+      if (limit > 0) cores = Math.min(cores, limit)
+    }
+  }
+  return cores
+}
+
+function kernelFile(path: string): string {
+  return askKernel(() => readFileSync(path, 'utf8')) ?? ''
+}
+
+function askKernel<Result>(read: () => Result): Result | null {
+  if (!isLinux()) return null
+  try {
+    return read()
+  } catch {
+    // The process has ended, the file system is not mounted, or a sandbox hides it.
+    return null
+  }
+}
