@@ -23,7 +23,7 @@ else {
 /** Loads the README's code block as a module, so that no copy of it is needed. */
 async function runReadme(): Promise<void> {
   const readme = new URL('../README.md', import.meta.url)
-  const source = /^```ts\n(.*?)^```$/ms.exec(readFileSync(readme, 'utf8'))![1]!
+  const source = /^```ts\r?\n(.*?)^```$/ms.exec(readFileSync(readme, 'utf8'))![1]!
   const hooks = registerHooks({
     load(url, context, next) {
       if (url !== readme.href) return next(url, context)

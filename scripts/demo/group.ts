@@ -2,6 +2,7 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
 import { setTimeout as delay } from 'node:timers/promises'
+import { fileURLToPath } from 'node:url'
 
 const MEMBERS = 3
 const PATIENCE_MS = 60_000
@@ -56,7 +57,7 @@ function startMember(
   topic: string,
   onProcessed: (partition: string, offset: string) => void,
 ): ChildProcess {
-  const program = new URL('member.ts', import.meta.url).pathname
+  const program = fileURLToPath(new URL('member.ts', import.meta.url))
   const child = spawn(process.execPath, [program, bootstrap, 'demo', topic], {
     stdio: ['ignore', 'pipe', 'inherit'],
   })

@@ -2,6 +2,7 @@
 import { spawn } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { createInterface } from 'node:readline'
+import { fileURLToPath } from 'node:url'
 import { FROM_SOURCES } from '../../test/rig/from-sources.ts'
 import type { RunResult } from '../../test/sim/run/run-scenario.ts'
 import type { Scenario } from '../../test/sim/run/scenario.ts'
@@ -85,9 +86,9 @@ export interface WorkerRange {
   readonly variables?: Readonly<Record<string, string>>
 }
 
-const WORKER = new URL('seed-worker.ts', import.meta.url).pathname
+const WORKER = fileURLToPath(new URL('seed-worker.ts', import.meta.url))
 /** Node checks each entry against its source, so a planted bug never reaches another run through this cache. */
-const COMPILE_CACHE = new URL('../../.cache/compiled', import.meta.url).pathname
+const COMPILE_CACHE = fileURLToPath(new URL('../../.cache/compiled', import.meta.url))
 
 /** @param onLine called for each finished seed. @returns the worker's exit code. @throws Error if a signal ended it */
 export function runWorker(range: WorkerRange, onLine: (line: SeedLine) => void): Promise<number> {

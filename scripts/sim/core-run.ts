@@ -5,6 +5,7 @@
  * Call `loadCore` only after the mutant is installed.
  */
 import { readdirSync, readFileSync } from 'node:fs'
+import { fileURLToPath } from 'node:url'
 
 export const CORES = ['raft', 'replication', 'coordinator'] as const
 export type CoreName = (typeof CORES)[number]
@@ -64,7 +65,7 @@ export function coreScenarios(folder: string | null): string[] {
   return readdirSync(url)
     .filter((name) => name.endsWith('.txt'))
     .toSorted()
-    .map((name) => new URL(name, url).pathname)
+    .map((name) => fileURLToPath(new URL(name, url)))
 }
 
 /** @returns null if all invariants held and the output matches the recorded one, if there is any */

@@ -2,12 +2,13 @@
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { usageError } from './arguments.ts'
 import type { RunResult } from '../../test/sim/run/run-scenario.ts'
 import type { Scenario } from '../../test/sim/run/scenario.ts'
 import { shrinkScenario } from '../../test/sim/run/shrink-scenario.ts'
 
-const root = new URL('../../', import.meta.url).pathname
+const root = fileURLToPath(new URL('../../', import.meta.url))
 export const REGRESSIONS = join(root, 'test/sim/regressions')
 const SHRINK_MS = 60_000
 /** Bound before a simulation bans it. */

@@ -1,4 +1,5 @@
 /** kafka-python 2.0.2 of Debian: infers the broker's version, then sends fixed old request versions. */
+import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
 import { BrokerProcess } from '../rig/broker-process.ts'
 import { findKafkaPython, runTool } from '../rig/tool.ts'
@@ -8,7 +9,7 @@ const python = findKafkaPython()
 describe.runIf(python !== null)('kafka-python', () => {
   it('produces with acks 0, 1 and all, and reads back by offset and by time', async () => {
     await using broker = await BrokerProcess.start()
-    const script = new URL('./kafka-python.py', import.meta.url).pathname
+    const script = fileURLToPath(new URL('./kafka-python.py', import.meta.url))
     const { code, stdout, stderr } = await runTool(python!, [script, broker.bootstrap, 'python'])
     expect(code, `${stderr}\n${broker.output}`).toBe(0)
     expect(JSON.parse(stdout.toString())).toEqual({

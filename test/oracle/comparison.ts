@@ -4,6 +4,7 @@
  */
 import { spawnSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
+import { fileURLToPath } from 'node:url'
 import { expect } from 'vitest'
 import type { AcceptedDifference } from './accepted-differences.ts'
 
@@ -16,7 +17,7 @@ export class Comparison {
 
   /** @param file Kafka's recorded answers by scenario, beside this file */
   constructor(file: string, accepted: ReadonlyMap<string, AcceptedDifference>) {
-    this.#path = new URL(`./${file}`, import.meta.url).pathname
+    this.#path = fileURLToPath(new URL(`./${file}`, import.meta.url))
     this.#recorded = new Map(Object.entries(JSON.parse(readFileSync(this.#path, 'utf8')) as object))
     this.#accepted = accepted
   }

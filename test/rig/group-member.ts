@@ -2,6 +2,7 @@
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
+import { fileURLToPath } from 'node:url'
 import { downloadKafka, kafkaJars, SHORT_RUN_JVM } from './java.ts'
 import { exclusively } from './shared-folder.ts'
 import { findGo, findKafkaPython, findKcat, findTool } from './tool.ts'
@@ -15,7 +16,7 @@ export interface GroupClient {
 }
 
 const script = (name: string): string =>
-  new URL(`../integration/group-members/${name}`, import.meta.url).pathname
+  fileURLToPath(new URL(`../integration/group-members/${name}`, import.meta.url))
 
 export const groupClients: readonly GroupClient[] = [
   {
@@ -115,7 +116,7 @@ export const kafkaGo: GroupClient = {
   command(...args) {
     const go = findGo()
     if (go === null) return null
-    const program = new URL('../../.cache/kafka-go-member', import.meta.url).pathname
+    const program = fileURLToPath(new URL('../../.cache/kafka-go-member', import.meta.url))
     const build = ['build', '-buildvcs=false', '-o', program, '.']
     exclusively(program, () => execFileSync(go, build, { cwd: script('kafka-go') }))
     return [program, ...args]

@@ -1,8 +1,8 @@
 /** What the tidy tests look at: the packages, their source files and their imports, read as text. */
 import { readdirSync, readFileSync, statSync } from 'node:fs'
-import { join, relative } from 'node:path'
+import { join, posix } from 'node:path'
 
-export const root = new URL('../..', import.meta.url).pathname.replace(/\/$/, '')
+export const root = join(import.meta.dirname, '../..')
 
 export interface Package {
   readonly folder: string
@@ -44,15 +44,15 @@ function readJson(path: string): unknown {
   return JSON.parse(readFileSync(join(root, path), 'utf8'))
 }
 
-/** The files below a folder with one of these endings, without build output. */
+/** The files below a folder with one of these endings, without build output. Paths have slashes on every platform. */
 export function filesBelow(folder: string, ...endings: string[]): string[] {
   const skipped = new Set(['node_modules', 'dist', '.cache', '.git', '.pack', 'vectors'])
   const found: string[] = []
   for (const entry of readdirSync(join(root, folder), { withFileTypes: true })) {
     if (skipped.has(entry.name)) continue
-    const path = join(folder, entry.name)
+    const path = posix.join(folder, entry.name)
     if (entry.isDirectory()) found.push(...filesBelow(path, ...endings))
-    else if (endings.some((ending) => entry.name.endsWith(ending))) found.push(relative('.', path))
+    else if (endings.some((ending) => entry.name.endsWith(ending))) found.push(path)
   }
   return found
 }

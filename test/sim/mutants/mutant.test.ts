@@ -1,11 +1,12 @@
 import { spawnSync } from 'node:child_process'
+import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
 import { installMutant, MUTANT_VARIABLE } from './mutant-hook.ts'
 import { mutate } from './mutant.ts'
 import { TOY } from './fixture/toy.ts'
 
 function runWith(mutant: string | undefined): { status: number | null; stdout: string; stderr: string } {
-  const runner = new URL('./fixture/runner.ts', import.meta.url).pathname
+  const runner = fileURLToPath(new URL('./fixture/runner.ts', import.meta.url))
   const env = { ...process.env, ...(mutant === undefined ? {} : { [MUTANT_VARIABLE]: mutant }) }
   return spawnSync(process.execPath, ['--conditions=source', runner], {
     env,

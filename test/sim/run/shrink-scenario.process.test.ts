@@ -1,6 +1,7 @@
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { sim, simWithMutant, traceOf } from './sim-process.ts'
 
@@ -39,7 +40,7 @@ describe('arguments that make no sense', () => {
     [['--seeds', '1..2..3'], 'a range is FROM..TO'],
     [['--minutes', '0'], 'a number above 0'],
     [['--replay', '/nowhere.json'], '/nowhere.json: ENOENT'],
-    [['--replay', new URL('../../../package.json', import.meta.url).pathname], 'no scenario'],
+    [['--replay', fileURLToPath(new URL('../../../package.json', import.meta.url))], 'no scenario'],
     [['--scripted', 'unheard-of'], 'there is no scenario unheard-of'],
     [['--seed', '1', '--check'], '--check needs --seeds'],
     [['--sed', '1'], "Unknown option '--sed'"],

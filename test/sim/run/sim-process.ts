@@ -3,10 +3,11 @@
  * time there.
  */
 import { execFile } from 'node:child_process'
+import { fileURLToPath } from 'node:url'
 import { FROM_SOURCES } from '../../rig/from-sources.ts'
 
-const SCRIPT = new URL('../../../scripts/sim.ts', import.meta.url).pathname
-const WITH_MUTANT = new URL('../../../scripts/sim/with-mutant.ts', import.meta.url).pathname
+const SCRIPT = fileURLToPath(new URL('../../../scripts/sim.ts', import.meta.url))
+const WITH_MUTANT = fileURLToPath(new URL('../../../scripts/sim/with-mutant.ts', import.meta.url))
 
 interface SimOutcome {
   readonly code: number
