@@ -3,6 +3,7 @@ import { defineConfig } from 'vitest/config'
 import { patternsOf, type Project } from './scripts/check/projects.ts'
 import { FROM_SOURCES } from './test/rig/from-sources.ts'
 import { LongestFirst } from './test/rig/longest-first.ts'
+import { TEST_MS, WAIT_MS } from './test/rig/time-limits.ts'
 
 // Tests start hundreds of processes and threads from the sources: each would strip and compile them anew.
 process.env['NODE_COMPILE_CACHE'] ??= join(import.meta.dirname, '.cache/compiled')
@@ -17,18 +18,13 @@ const shared = {
   isolate: false,
   execArgv: [...FROM_SOURCES],
   setupFiles: ['test/rig/property-seed.ts', 'test/rig/shared-process.ts'],
-  // These limits are for what hangs, not for a machine that has other work.
-  testTimeout: 300_000,
-  hookTimeout: 300_000,
 }
 const withProcesses = {
   ...native,
-  testTimeout: 480_000,
-  hookTimeout: 480_000,
   globalSetup: ['test/rig/compile-first.ts'],
 }
 
-function project(name: Project, settings: object): { extends: true; test: object } {
+function project(name: Project, settings: object = {}): { extends: true; test: object } {
   return { extends: true, test: { name, ...patternsOf(name), ...settings } }
 }
 
@@ -48,23 +44,19 @@ export default defineConfig({
     // Vitest leaves one core free, which on two cores is half of the time.
     maxWorkers: '100%',
     sequence: { sequencer: LongestFirst },
-    // On a busy machine a process can stall for longer than the default of one second.
-    expect: { poll: { timeout: 60_000 } },
+    testTimeout: TEST_MS,
+    hookTimeout: TEST_MS,
+    expect: { poll: { timeout: WAIT_MS } },
     projects: [
       project('unit', shared),
-      project('isolated', { testTimeout: 120_000 }),
+      project('isolated'),
       project('tidy', shared),
       // These files wait about half of their time. Vitest wants a group for each number of workers.
       project('integration', { ...withProcesses, maxWorkers: 4, sequence: { groupOrder: 1 } }),
       project('systems', { ...withProcesses, maxWorkers: 3, sequence: { groupOrder: 2 } }),
       project('browser', { ...withProcesses, fileParallelism: false }),
-      project('compose', { testTimeout: 300_000, hookTimeout: 600_000 }),
-      project('kubernetes', {
-        ...native,
-        testTimeout: 900_000,
-        hookTimeout: 1_200_000,
-        fileParallelism: false,
-      }),
+      project('compose'),
+      project('kubernetes', { ...native, fileParallelism: false }),
     ],
   },
 })

@@ -27,7 +27,6 @@ it.for([
   ['Apache Kafka', startKafka],
 ] as const)(
   'on %s, windows and joins write what Kafka Streams writes, although workers and brokers were killed',
-  { timeout: 900_000 },
   async ([, start], { skip }) => {
     if (classPath === null) return skip('Java or Maven is not installed')
     const folder = mkdtempSync(join(tmpdir(), 'millrace-streams-'))

@@ -16,11 +16,12 @@ import { Authority } from '../rig/certificates.ts'
 import { freePort } from '../rig/free-port.ts'
 import { install } from '../rig/installed-packages.ts'
 import { QUICK_COORDINATORS } from '../rig/quick-coordinators.ts'
+import { WAIT_MS } from '../rig/time-limits.ts'
 import { TlsProxy } from '../rig/tls-proxy.ts'
 import { type GateOptions, openLoginGate } from './login-gate.ts'
 
 const MSK = '@jm18457/kafkajs-msk-iam-authentication-mechanism'
-const PATIENCE = { timeout: 60_000, interval: 20 }
+const PATIENCE = { timeout: WAIT_MS, interval: 20 }
 const host = '127.0.0.1'
 const work = mkdtempSync(join(tmpdir(), 'millrace-kafkajs-connections-'))
 let broker: BrokerProcess

@@ -4,12 +4,13 @@ import * as ours from '@millrace/kafkajs'
 import kafkajs, { type Consumer } from 'kafkajs'
 import { expect, it, onTestFinished } from 'vitest'
 import { BrokerProcess } from '../rig/broker-process.ts'
+import { WAIT_MS } from '../rig/time-limits.ts'
 
 const LIBRARIES = { kafkajs, ours: ours as unknown as typeof kafkajs }
 const [topic, groupId] = ['orders', 'billing']
 const PARTITIONS = [0, 1, 2, 3, 4, 5]
 const INSTANCES = 3
-const PATIENCE = { timeout: 120_000, interval: 20 }
+const PATIENCE = { timeout: WAIT_MS, interval: 20 }
 
 type Kind = keyof typeof LIBRARIES
 

@@ -6,9 +6,10 @@ import { expect, vi } from 'vitest'
 import type { Cluster } from '../rig/cluster.ts'
 import { GroupMember } from '../rig/group-member.ts'
 import { RawConnection } from '../rig/raw-connection.ts'
+import { WAIT_MS } from '../rig/time-limits.ts'
 import type { Client, Commands } from './group-client.ts'
 
-export const PATIENCE = { timeout: 120_000, interval: 200 }
+export const PATIENCE = { timeout: WAIT_MS, interval: 200 }
 export const ROUND_MS = 200
 const PARTITIONS = [0, 1, 2, 3, 4, 5]
 

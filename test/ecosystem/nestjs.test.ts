@@ -105,7 +105,7 @@ it("the guide's microservice bills and commits at SIGTERM, and its hybrid applic
   const hybrid = start('module/hybrid.js', { BOOTSTRAP: bootstrap, PORT: String(port) })
   const health = async (): Promise<unknown> => (await fetch(`http://127.0.0.1:${port}/health`)).json()
   await expect
-    .poll(health, { timeout: PATIENTLY.timeoutMs })
+    .poll(health)
     .toMatchObject({ status: 'ok', info: { kafka: { status: 'up', handled: 1, lag: 0 } } })
   hybrid.kill('SIGTERM')
   expect(await once(hybrid, 'exit')).toEqual([null, 'SIGTERM'])

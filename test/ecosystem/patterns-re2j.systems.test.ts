@@ -47,7 +47,7 @@ function verdictOf(source: string): string {
   }
 }
 
-it.skipIf(classPath === null)('accepts, refuses and matches as RE2J does', { timeout: 180_000 }, () => {
+it.skipIf(classPath === null)('accepts, refuses and matches as RE2J does', () => {
   const sources = [...new Set(Array.from({ length: PATTERNS }, () => generated(2)))].filter(
     (source) => !FOLDED_CATEGORY.test(source),
   )

@@ -11,12 +11,13 @@ import { expect, it, onTestFinished } from 'vitest'
 import { installedMain } from '../rig/installed-main.ts'
 import { SHORT_RUN_JVM } from '../rig/java.ts'
 import { FOLLOWER_BYTES_OUT, startRackCluster } from '../rig/rack-cluster.ts'
+import { WAIT_MS } from '../rig/time-limits.ts'
 import { findKcat } from '../rig/tool.ts'
 import { kafkaClassPath } from './java-program.ts'
 
 const RACK = 'rack-2'
 const TOPICS = ['kcat', 'java', 'kafkajs', 'millrace']
-const PATIENCE = { timeout: 90_000, interval: 500 }
+const PATIENCE = { timeout: WAIT_MS, interval: 500 }
 const SETTINGS = {
   shards: 2,
   'replica.selector.class': 'org.apache.kafka.common.replica.RackAwareReplicaSelector',

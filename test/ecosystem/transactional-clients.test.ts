@@ -15,7 +15,6 @@ import { kafkaClassPath } from './java-program.ts'
 
 const COMMITTED = ['committed', 'successor']
 const PARTITIONS = [0, 1]
-const PATIENCE = { timeout: 120_000 }
 
 let broker: BrokerProcess
 let bootstrap: string
@@ -50,7 +49,7 @@ async function expectOutcome(name: string): Promise<void> {
     return records.map(({ partition, value }) => `${partition} ${String(value)}`).sort()
   }
   await expect
-    .poll(read, PATIENCE)
+    .poll(read)
     .toEqual(PARTITIONS.flatMap((partition) => COMMITTED.map((value) => `${partition} ${value}`)))
   expect(await admin.listGroupOffsets(name)).toMatchObject([{ topic: name, partition: 0, offset: 1 }])
 }
@@ -111,7 +110,7 @@ it('kafkajs commits, aborts and is fenced', async () => {
     eachMessage: async ({ partition, message }) =>
       void (partition === 0 && values.push(String(message.value))),
   })
-  await expect.poll(() => values, PATIENCE).toEqual(COMMITTED)
+  await expect.poll(() => values).toEqual(COMMITTED)
 })
 
 it('@platformatic/kafka commits, aborts and is fenced', async () => {

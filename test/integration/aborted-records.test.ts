@@ -6,6 +6,7 @@ import { Admin } from '../../packages/client/src/index.ts'
 import { Consumer } from '../../packages/consumer-client/src/index.ts'
 import { Producer } from '../../packages/producer-client/src/index.ts'
 import { startEmbeddedServer } from '../../packages/server/src/index.ts'
+import { WAIT_MS } from '../rig/time-limits.ts'
 import { findKcat, runTool } from '../rig/tool.ts'
 
 const SEED = Number(process.env['ABORTED_SEED'] ?? 1)
@@ -93,7 +94,7 @@ async function writeInterleaved(): Promise<void> {
   for (const partition of PARTITIONS) await send(plain, END, partition)
   // kcat stops at the last stable offset, so the last markers must be there.
   const places = PARTITIONS.map((partition) => ({ topic: TOPIC, partition }))
-  await vi.waitFor(async () => expect(await admin.findOpenTransactions(places)).toEqual([]), 60_000)
+  await vi.waitFor(async () => expect(await admin.findOpenTransactions(places)).toEqual([]), WAIT_MS)
 }
 
 async function readWithKafkajs({ group: groupId, maxBytes, take }: Reading): Promise<void> {

@@ -16,6 +16,7 @@ import { BrokerProcess } from '../rig/broker-process.ts'
 import { Authority, type Identity } from '../rig/certificates.ts'
 import { freePort } from '../rig/free-port.ts'
 import { downloadKafka, kafkaJars, SHORT_RUN_JVM } from '../rig/java.ts'
+import { WAIT_MS } from '../rig/time-limits.ts'
 import { AUDIENCE, ISSUER, TokenIssuer } from '../rig/token-issuer.ts'
 import { findKafkaPython, findKcat, findTool, runTool } from '../rig/tool.ts'
 
@@ -26,7 +27,7 @@ type Login = (typeof LOGINS)[number]
 
 const USER = { username: 'ann', password: 'canary pä55 w²rd' }
 const SESSION_MS = 3000
-const PATIENCE = { timeout: 120_000, interval: 100 }
+const PATIENCE = { timeout: WAIT_MS, interval: 100 }
 const [kcat, python, javac] = [findKcat(), findKafkaPython(), findTool('javac', 'default-jdk-headless')]
 const issuer = new TokenIssuer('one', 'RS256')
 const token = issuer.token({ exp: Math.floor(Date.now() / 1000) + 3600 })

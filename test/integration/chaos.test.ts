@@ -16,6 +16,7 @@ import { FAULTS, type FaultKind } from '../../scripts/chaos-run/fault.ts'
 import { schedule } from '../../scripts/chaos-run/schedule.ts'
 import { View } from '../../scripts/chaos-run/view.ts'
 import { root } from '../rig/broker-process.ts'
+import { WAIT_MS } from '../rig/time-limits.ts'
 import { runTool } from '../rig/tool.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'millrace-chaos-test-'))
@@ -192,7 +193,7 @@ describe('a cluster that is up', () => {
     const clusters = (): string[] => readdirSync(place).filter((name) => name.startsWith('millrace-cluster'))
     expect([await hasNodes(), clusters().length]).toEqual([true, 1])
     up.kill('SIGKILL')
-    await vi.waitFor(async () => expect([await hasNodes(), clusters()]).toEqual([false, []]), 60_000)
+    await vi.waitFor(async () => expect([await hasNodes(), clusters()]).toEqual([false, []]), WAIT_MS)
   })
 })
 
@@ -207,7 +208,7 @@ describe('commands by hand', () => {
     const second = `const { ControlSocket } = await import('${module}'); console.log(await ControlSocket.open())`
     const { code, stdout } = await runTool(process.execPath, ['--input-type=module', '-e', second])
     expect([code, stdout.toString()]).toEqual([0, 'null\n'])
-  }, 120_000)
+  })
 })
 
 describe('scripts/chaos refuses', () => {

@@ -8,7 +8,6 @@ import { Producer } from '@millrace/producer-client'
 import { startCluster } from '../../packages/testkit/src/index.ts'
 import type { TestCluster } from '../../packages/testkit/src/index.ts'
 
-const PATIENCE = { timeout: 60_000 }
 const ORDERS = { topic: 'orders', partition: 0 }
 
 let cluster: TestCluster
@@ -77,7 +76,7 @@ it('a member that is stuck tells that it lost its partitions', async () => {
     heartbeatIntervalMs: 100,
   })
   await consumer.subscribe('orders').messages().next()
-  await expect.poll(() => named('lose')[0], PATIENCE).toMatchObject({ partitions: [ORDERS] })
+  await expect.poll(() => named('lose')[0]).toMatchObject({ partitions: [ORDERS] })
 })
 
 it('a member tells of a last commit that reached no broker', async () => {
@@ -94,11 +93,9 @@ it('a dead broker shows as a broken connection, failed dials and retries', async
   await producer.send('orders', { value: 'before' })
   await cluster.kill(1)
   const sending = producer.send('orders', { value: 'after' })
+  await expect.poll(() => named('connect-error')[0]).toMatchObject({ error: { code: 'CONNECTION' } })
   await expect
-    .poll(() => named('connect-error')[0], PATIENCE)
-    .toMatchObject({ error: { code: 'CONNECTION' } })
-  await expect
-    .poll(() => named('retry'), PATIENCE)
+    .poll(() => named('retry'))
     .toContainEqual(expect.objectContaining({ operation: 'produce to orders-0' }))
   await cluster.restart(1)
   await sending

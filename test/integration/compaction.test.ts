@@ -13,11 +13,12 @@ import { runMillrace } from '../rig/millrace-run.ts'
 import { QUICK_COORDINATORS } from '../rig/quick-coordinators.ts'
 import { RawConnection } from '../rig/raw-connection.ts'
 import { SmallDisk } from '../rig/small-disk.ts'
+import { WAIT_MS } from '../rig/time-limits.ts'
 import { runTool } from '../rig/tool.ts'
 
 type Batch = readonly (readonly [key: string | null, value: string | null])[]
 
-const PATIENCE = { timeout: 90_000, interval: 100 }
+const PATIENCE = { timeout: WAIT_MS, interval: 100 }
 const CONFIG = {
   ...QUICK_COORDINATORS,
   'log.cleaner.backoff.ms': 50,

@@ -27,47 +27,43 @@ function shell(cluster: ComposeCluster, line: string): Promise<string> {
   return cluster.exec('broker-1', 'sh', '-ec', line)
 }
 
-it(
-  'a cluster that has lost all its volumes is restored from the bucket',
-  { timeout: 1_200_000 },
-  async ({ skip }) => {
-    const found = await DockerEngine.open()
-    if (typeof found === 'string') return skip(`NOT TESTED: ${found}`)
-    await using engine = found
-    const image = await engine.image()
-    if (typeof image === 'string') return skip(`NOT TESTED: ${image}`)
+it('a cluster that has lost all its volumes is restored from the bucket', async ({ skip }) => {
+  const found = await DockerEngine.open()
+  if (typeof found === 'string') return skip(`NOT TESTED: ${found}`)
+  await using engine = found
+  const image = await engine.image()
+  if (typeof image === 'string') return skip(`NOT TESTED: ${image}`)
 
-    await using cleanup = new AsyncDisposableStack()
-    await buildGarage(engine, image.tag)
-    cleanup.defer(async () => void (await engine.docker('image', 'rm', S3_IMAGE)))
-    await engine.docker('volume', 'create', BUCKET_VOLUME)
-    cleanup.defer(
-      bequeath(['docker', 'volume', 'rm', BUCKET_VOLUME], { ...process.env, DOCKER_HOST: engine.host }),
-    )
-    cleanup.defer(async () => void (await engine.docker('volume', 'rm', BUCKET_VOLUME)))
-    const up = (): Promise<ComposeCluster> =>
-      ComposeCluster.upWithBucket(engine, image.tag, { S3_IMAGE, BUCKET_VOLUME })
+  await using cleanup = new AsyncDisposableStack()
+  await buildGarage(engine, image.tag)
+  cleanup.defer(async () => void (await engine.docker('image', 'rm', S3_IMAGE)))
+  await engine.docker('volume', 'create', BUCKET_VOLUME)
+  cleanup.defer(
+    bequeath(['docker', 'volume', 'rm', BUCKET_VOLUME], { ...process.env, DOCKER_HOST: engine.host }),
+  )
+  cleanup.defer(async () => void (await engine.docker('volume', 'rm', BUCKET_VOLUME)))
+  const up = (): Promise<ComposeCluster> =>
+    ComposeCluster.upWithBucket(engine, image.tag, { S3_IMAGE, BUCKET_VOLUME })
 
-    {
-      await using cluster = await up()
-      await shell(cluster, 'millrace topic create greetings --partitions 3')
-      await shell(cluster, "printf 'en:hello\\nde:hallo\\n' | millrace produce greetings --key-separator :")
-      await shell(cluster, 'millrace backup now')
-      expect(await shell(cluster, 'millrace backup verify')).toMatch(/greetings +3 .* ok\n[^]* is whole/)
-    }
-
+  {
     await using cluster = await up()
-    expect(await shell(cluster, 'millrace topic list')).not.toContain('greetings')
-    expect(await shell(cluster, 'millrace cluster restore --take-over')).toContain('every partition serves')
-    await shell(cluster, 'echo fr:salut | millrace produce greetings --key-separator :')
-    const read = await shell(cluster, 'millrace consume greetings --from beginning --exit-at-end')
-    expect(read.match(/hallo|hello|salut/g)?.toSorted()).toEqual(['hallo', 'hello', 'salut'])
+    await shell(cluster, 'millrace topic create greetings --partitions 3')
+    await shell(cluster, "printf 'en:hello\\nde:hallo\\n' | millrace produce greetings --key-separator :")
     await shell(cluster, 'millrace backup now')
-    expect(await shell(cluster, 'millrace backup verify')).toContain('is whole')
+    expect(await shell(cluster, 'millrace backup verify')).toMatch(/greetings +3 .* ok\n[^]* is whole/)
+  }
 
-    // The chart's bucket.useRole needs this package in the image. Importing it asks nobody for credentials.
-    const program =
-      "import('@aws-sdk/credential-provider-node').then((sdk) => console.log(typeof sdk.defaultProvider))"
-    expect(await cluster.exec('broker-1', 'node', '--eval', program)).toBe('function\n')
-  },
-)
+  await using cluster = await up()
+  expect(await shell(cluster, 'millrace topic list')).not.toContain('greetings')
+  expect(await shell(cluster, 'millrace cluster restore --take-over')).toContain('every partition serves')
+  await shell(cluster, 'echo fr:salut | millrace produce greetings --key-separator :')
+  const read = await shell(cluster, 'millrace consume greetings --from beginning --exit-at-end')
+  expect(read.match(/hallo|hello|salut/g)?.toSorted()).toEqual(['hallo', 'hello', 'salut'])
+  await shell(cluster, 'millrace backup now')
+  expect(await shell(cluster, 'millrace backup verify')).toContain('is whole')
+
+  // The chart's bucket.useRole needs this package in the image. Importing it asks nobody for credentials.
+  const program =
+    "import('@aws-sdk/credential-provider-node').then((sdk) => console.log(typeof sdk.defaultProvider))"
+  expect(await cluster.exec('broker-1', 'node', '--eval', program)).toBe('function\n')
+})

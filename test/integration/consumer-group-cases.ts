@@ -9,12 +9,13 @@ import type { ConsumerOptions, GroupReader, SubscribeOptions } from '@millrace/c
 import { Producer } from '@millrace/producer-client'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { root } from '../rig/broker-process.ts'
+import { WAIT_MS } from '../rig/time-limits.ts'
 import { findKcat } from '../rig/tool.ts'
 import { consumerProtocolCases } from './consumer-protocol-cases.ts'
 
 const kcat = findKcat()
 const PARTITIONS = 6
-const WAIT = { timeout: 60_000, interval: 20 }
+const WAIT = { timeout: WAIT_MS, interval: 20 }
 
 type Raw = Buffer | null
 

@@ -9,8 +9,9 @@ import type { ConsumerOptions, SubscribeOptions } from '@millrace/consumer-clien
 import { Producer } from '@millrace/producer-client'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { root } from '../rig/broker-process.ts'
+import { WAIT_MS } from '../rig/time-limits.ts'
 
-const WAIT = { timeout: 60_000, interval: 20 }
+const WAIT = { timeout: WAIT_MS, interval: 20 }
 const PARTITIONS = 6
 
 let bootstrap: string

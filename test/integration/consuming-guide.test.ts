@@ -18,8 +18,9 @@ import { Producer } from '@millrace/producer-client'
 import { startCluster } from '../../packages/testkit/src/index.ts'
 import type { TestCluster } from '../../packages/testkit/src/index.ts'
 import { root } from '../rig/broker-process.ts'
+import { WAIT_MS } from '../rig/time-limits.ts'
 
-const PATIENCE = { timeout: 60_000, interval: 10 }
+const PATIENCE = { timeout: WAIT_MS, interval: 10 }
 
 /** The code blocks of each section of a page, by its title. */
 function sections(page: string): Map<string, string[]> {

@@ -14,7 +14,6 @@ import { openBrowser, openPage } from '../rig/dashboard-page.ts'
 
 const browser = await openBrowser()
 const HTTP = { 'http.listeners': '127.0.0.1:0' }
-const POLL = { timeout: 30_000 }
 const BYTES = Buffer.from([0, 0xff, 0xfe, 0x41, 0x42, 0x80])
 
 let server: RunningServer
@@ -234,7 +233,7 @@ describe.skipIf(browser === null)('dead letters in the dashboard', () => {
     })
     await run.ready
     const waiting = async (): Promise<unknown> => (await consumer.deadLetters().count())?.waiting
-    await expect.poll(waiting, POLL).toBe(53)
+    await expect.poll(waiting).toBe(53)
     isMended = true
     const page = await open('/')
     await page.getByRole('link', { name: '53 dead letters of billing' }).click()
@@ -247,16 +246,16 @@ describe.skipIf(browser === null)('dead letters in the dashboard', () => {
     await ready(page, 'Redrive').click()
     await page.getByText('This letter was redriven.').waitFor()
     await hasFocus(page.getByRole('heading', { name: 'Letter 0:51' }))
-    await expect.poll(() => handled, POLL).toEqual(['value-51'])
+    await expect.poll(() => handled).toEqual(['value-51'])
     await page.getByRole('button', { name: 'Redrive all' }).click()
     await page.getByText('52 letters go to retry.billing.0').waitFor()
     await producer.send('charges', { value: 'late' })
-    await expect.poll(waiting, POLL).toBe(53)
+    await expect.poll(waiting).toBe(53)
     await ready(page, 'Redrive').click()
     await notice(page, 'Redrove 52 dead letters')
     await page.getByText('1 letter waits in dlq.billing').waitFor()
     await page.getByRole('link', { name: '<b>late</b> was declined' }).waitFor()
-    await expect.poll(() => handled.length, POLL).toBe(53)
+    await expect.poll(() => handled.length).toBe(53)
     expect(new Set(handled).size).toBe(53)
     await page.getByRole('button', { name: 'Redrive all' }).click()
     await page.getByLabel('Send to').selectOption('source')
@@ -271,7 +270,7 @@ describe.skipIf(browser === null)('dead letters in the dashboard', () => {
     const options = { from: 'beginning', retry: { attempts: 1, delaysMs: [3_600_000] } } as const
     await using run = consumer.run('mails', () => Promise.reject(new Error('later')), options)
     await run.ready
-    await expect.poll(() => stored('retry.mailer.3600000'), POLL).toHaveLength(2)
+    await expect.poll(() => stored('retry.mailer.3600000')).toHaveLength(2)
     const page = await open('/?group=mailer&of=mails')
     await page.getByText('delays retries by 1 h: 2 not due yet').waitFor()
     await page.getByText('2 messages wait for a retry').waitFor()

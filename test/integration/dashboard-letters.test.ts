@@ -8,7 +8,6 @@ import { startEmbeddedServer } from '../../packages/server/src/index.ts'
 import { notice, ready, runCommand } from '../rig/dashboard-dialog.ts'
 import { openBrowser, openPage } from '../rig/dashboard-page.ts'
 
-const POLL = { timeout: 30_000 }
 const BYTES = Buffer.from([0, 0xff, 0xfe, 0x41])
 const browser = await openBrowser()
 const server = await startEmbeddedServer({ settings: { 'http.listeners': '127.0.0.1:0' } })
@@ -37,11 +36,11 @@ describe.skipIf(browser === null)('closing dead letters in the dashboard', () =>
     await ready(page, 'Discard').click()
     await page.getByText('This letter was discarded.').waitFor()
     await page.getByText('3 letters wait').waitFor()
-    await expect.poll(() => page.locator('.rows li').count(), POLL).toBe(3)
+    await expect.poll(() => page.locator('.rows li').count()).toBe(3)
     await page.getByRole('button', { name: 'Discard all' }).click()
     await page.getByText('3 letters will no longer wait').waitFor()
     await producer.send('billing', { value: 'late' })
-    await expect.poll(group.waiting, POLL).toBe(4)
+    await expect.poll(group.waiting).toBe(4)
     await ready(page, 'Discard').click()
     await notice(page, 'Discarded 3 dead letters')
     await page.getByText('1 letter waits').waitFor()
@@ -103,7 +102,7 @@ describe.skipIf(browser === null)('closing dead letters in the dashboard', () =>
       await page.getByRole('dialog').locator('pre').getByText("<b>it's</b>").waitFor()
       if (offset === 0) await ready(page, 'Redrive').click()
       else await runCommand(page)
-      await expect.poll(() => group.handled.length, POLL).toBe(offset + 1)
+      await expect.poll(() => group.handled.length).toBe(offset + 1)
     }
     const value = Buffer.from('{\r\n"<b>it\'s</b> $(é)": 12\r\n}\r\n')
     const edited = { key: BYTES, value, headers: [...kept, { key: 'v', value: Buffer.from('2') }] }
@@ -136,7 +135,7 @@ describe.skipIf(browser === null)('closing dead letters in the dashboard', () =>
     await ready(page, 'Redrive').click()
     await page.getByText('This letter was redriven.').waitFor()
     const edited = { key: Buffer.from([0, 0xfd]), value, headers: [{ key: 'fixed', value: null }] }
-    await expect.poll(() => group.handled, POLL).toEqual([edited])
+    await expect.poll(() => group.handled).toEqual([edited])
   })
 })
 
@@ -180,6 +179,6 @@ async function failing(name: string, records: readonly object[]) {
   )
   await run.ready
   const waiting = async (): Promise<unknown> => (await consumer.deadLetters().count())?.waiting
-  await expect.poll(waiting, POLL).toBe(records.length)
+  await expect.poll(waiting).toBe(records.length)
   return { handled, waiting, mend: () => void (isMended = true) }
 }

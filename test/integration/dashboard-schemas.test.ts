@@ -11,7 +11,6 @@ import { notice, ready } from '../rig/dashboard-dialog.ts'
 import { openBrowser, openPage, serveDashboard } from '../rig/dashboard-page.ts'
 import { freePort } from '../rig/free-port.ts'
 
-const POLL = { timeout: 30_000 }
 const MARKUP = '<img src=x onerror=alert(1)>'
 const CENTS = { name: 'cents', type: 'long' }
 const NOTE = { name: 'note', type: 'string', default: '', doc: MARKUP }
@@ -63,10 +62,10 @@ describe.skipIf(browser === null)('schemas in the dashboard', () => {
       '$.cents > 7': big,
     })) {
       await page.locator('input.filter').fill(filter)
-      await expect.poll(values, POLL).toEqual([found])
+      await expect.poll(values).toEqual([found])
     }
     await producer.sendMany('orders', [{ value: framed(first, '02') }, { value: framed(first, '10') }])
-    await expect.poll(values, POLL).toEqual([`#${first} {"cents":8}`, big])
+    await expect.poll(values).toEqual([`#${first} {"cents":8}`, big])
   })
 
   it('encodes a new record with the latest schema and an edit with its own, and names a wrong field', async () => {

@@ -7,6 +7,7 @@ import { describe, expect, test, vi } from 'vitest'
 import { contentHash, differences, FlightCollector, loadFlights } from '../../scripts/demo/flights.ts'
 import { root } from '../rig/broker-process.ts'
 import { freePort } from '../rig/free-port.ts'
+import { WAIT_MS } from '../rig/time-limits.ts'
 import { runTool } from '../rig/tool.ts'
 
 function collected(...records: readonly [origin: string, value: string][]): FlightCollector {
@@ -84,6 +85,6 @@ test('the cluster of a demo that is killed ends, too', async () => {
     (await runTool('pgrep', ['-f', `data ${folder}`])).code === 0
   expect(await isRunning()).toBe(true)
   demo.kill('SIGKILL')
-  await vi.waitFor(async () => expect(await isRunning()).toBe(false), 60_000)
+  await vi.waitFor(async () => expect(await isRunning()).toBe(false), WAIT_MS)
   rmSync(folder, { recursive: true })
 })

@@ -11,6 +11,7 @@ import { RecordBatchBuilder } from '@millrace/record'
 import { afterAll, beforeAll, expect, it, vi } from 'vitest'
 import { BrokerProcess } from '../rig/broker-process.ts'
 import { RawConnection } from '../rig/raw-connection.ts'
+import { WAIT_MS } from '../rig/time-limits.ts'
 
 const mountPoint = mkdtempSync(join(tmpdir(), 'millrace-small-disk-'))
 const data = join(mountPoint, 'data')
@@ -101,14 +102,12 @@ it.runIf(mounted)(
     await vi.waitFor(() => {
       fillDisk()
       expect(statfsSync(mountPoint).bfree).toBe(0)
-    }, 60_000)
+    }, WAIT_MS)
     await connection.request('DeleteTopics', 5, { topicNames: [topic], timeoutMs: 60_000 })
-    await expect.poll(() => statfsSync(mountPoint).bfree, { timeout: 60_000 }).toBeGreaterThan(1000)
+    await expect.poll(() => statfsSync(mountPoint).bfree).toBeGreaterThan(1000)
     const topics = [{ name: topic, numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }]
     await connection.request('CreateTopics', 7, { topics, timeoutMs: 60_000 })
-    await expect
-      .poll(() => produce(connection), { timeout: 60_000 })
-      .toMatchObject({ errorCode: 0, baseOffset: 0 })
+    await expect.poll(() => produce(connection)).toMatchObject({ errorCode: 0, baseOffset: 0 })
   },
 )
 
@@ -124,7 +123,7 @@ it.runIf(mounted)('starts on it after a kill, serves reads, and deletes', async 
   using connection = await RawConnection.open(broker.port, 'kafka')
   expect(await fetchedBytes(connection, 0)).toBeGreaterThan(200_000)
   await connection.request('DeleteTopics', 5, { topicNames: [topic], timeoutMs: 60_000 })
-  await expect.poll(() => broker.output, { timeout: 60_000 }).toContain('the disk has room again')
+  await expect.poll(() => broker.output).toContain('the disk has room again')
 })
 
 it.runIf(mounted).each(['stop', 'kill'] as const)(
@@ -146,9 +145,9 @@ it.runIf(mounted).each(['stop', 'kill'] as const)(
     using connection = await RawConnection.open(broker.port, 'kafka')
     for (const offset of [0, 22, 39]) expect(await fetchedBytes(connection, offset)).toBeGreaterThan(200_000)
     const described = async () => (await connection.request('DescribeCluster', 2, {})).brokers
-    await expect.poll(described, { timeout: 60_000 }).toMatchObject([{ isFenced: false, isDiskFull: true }])
+    await expect.poll(described).toMatchObject([{ isFenced: false, isDiskFull: true }])
     await connection.request('DeleteTopics', 5, { topicNames: [topic], timeoutMs: 60_000 })
-    await expect.poll(() => broker.output, { timeout: 60_000 }).toContain('the disk has room again')
+    await expect.poll(() => broker.output).toContain('the disk has room again')
   },
 )
 

@@ -13,9 +13,10 @@ import { afterAll, beforeAll, expect, it } from 'vitest'
 import { BrokerProcess } from '../rig/broker-process.ts'
 import { groupClients, GroupMember, kafkaGo } from '../rig/group-member.ts'
 import { RawConnection } from '../rig/raw-connection.ts'
+import { WAIT_MS } from '../rig/time-limits.ts'
 import { findKafkaPython, runTool } from '../rig/tool.ts'
 
-const PATIENCE = { timeout: 60_000, interval: 100 }
+const PATIENCE = { timeout: WAIT_MS, interval: 100 }
 /** The batches of each partition: a letter is a record, a number an empty batch of so many offsets. */
 const LOGS = [
   ['a', 1, 2, 1, 'b'],

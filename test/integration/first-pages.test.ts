@@ -106,5 +106,5 @@ it('the application in docs/start/getting-started.md reads its own record', asyn
   await using broker = await BrokerProcess.start({ config: { 'offsets.topic.num.partitions': 1 } })
   const program = save('application-run.ts', application.replaceAll('127.0.0.1:9092', broker.bootstrap))
   await using member = new GroupMember([process.execPath, '--conditions=source', program])
-  await expect.poll(() => member.values, { timeout: 60_000 }).toEqual(['SFO 12'])
+  await expect.poll(() => member.values).toEqual(['SFO 12'])
 })

@@ -16,6 +16,7 @@ import { FROM_SOURCES } from '../rig/from-sources.ts'
 import { root } from '../rig/broker-process.ts'
 import { Cluster } from '../rig/cluster.ts'
 import { QUICK_COORDINATORS } from '../rig/quick-coordinators.ts'
+import { WAIT_MS } from '../rig/time-limits.ts'
 
 const RUNS = Number(process.env['GROUP_RUNS'] ?? 1)
 /** At a time, over the same processes and brokers. */
@@ -140,7 +141,7 @@ it.each(seeds)(
     await sending
     const counts = () => [...members.reports.values()].map(readCount)
     await vi.waitFor(() => expect(counts()).toEqual(names.map(() => RECORDS)), {
-      timeout: 90_000,
+      timeout: WAIT_MS,
       interval: 200,
     })
     expect([...members.reports.values()].flatMap(repeated)).toEqual([])

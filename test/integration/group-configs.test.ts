@@ -4,12 +4,13 @@ import { ErrorCode } from '@millrace/protocol'
 import { startEmbeddedServer } from '@millrace/server'
 import { expect, it, onTestFinished } from 'vitest'
 import { RawConnection } from '../rig/raw-connection.ts'
+import { WAIT_MS } from '../rig/time-limits.ts'
 
 const GROUP = 32
 const SESSION = 'consumer.session.timeout.ms'
 const HEARTBEAT = 'consumer.heartbeat.interval.ms'
 const DONE = { errorCode: ErrorCode.NONE }
-const PATIENT = { timeout: 30_000, interval: 5 }
+const PATIENT = { timeout: WAIT_MS, interval: 5 }
 const JOIN = {
   groupId: 'g',
   memberId: 'm',

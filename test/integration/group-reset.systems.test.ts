@@ -6,7 +6,7 @@ import { type Deployment, startKafka } from './handlers/deployment.ts'
 
 describe.runIf(javaWorks())('a group with stores on Apache Kafka', () => {
   let kafka: Deployment
-  beforeAll(async () => void (kafka = await startKafka()), 600_000)
+  beforeAll(async () => void (kafka = await startKafka()))
   afterAll(() => kafka[Symbol.asyncDispose]())
 
   stateCases(() => kafka.bootstrap)

@@ -10,11 +10,12 @@ import { Cluster } from '../rig/cluster.ts'
 import { groupClients, GroupMember, kafkaTool } from '../rig/group-member.ts'
 import { PATIENT } from '../rig/patient-settings.ts'
 import { QUICK_COORDINATORS } from '../rig/quick-coordinators.ts'
+import { WAIT_MS } from '../rig/time-limits.ts'
 import { runTool } from '../rig/tool.ts'
 
 const PARTITIONS = 6
 /** For a member to start, to join and to get its first records on a machine that is busy. */
-const PATIENCE = { timeout: 120_000, interval: 250 }
+const PATIENCE = { timeout: WAIT_MS, interval: 250 }
 const SETTINGS = { ...PATIENT, ...QUICK_COORDINATORS }
 
 const deployments: { name: string; start(): Promise<AsyncDisposable & { readonly bootstrap: string }> }[] = [

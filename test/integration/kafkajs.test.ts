@@ -40,7 +40,7 @@ it('administers topics and sees what it produced', async () => {
     await producer.send({ topic: 'js', acks, compression: CompressionTypes.GZIP, messages })
   }
   await producer.send({ topic: 'js', acks: 0, messages: [{ key: null, value: null, partition: 1 }] })
-  await expect.poll(async () => totalOf(await admin.fetchTopicOffsets('js')), { timeout: 60_000 }).toBe(201)
+  await expect.poll(async () => totalOf(await admin.fetchTopicOffsets('js'))).toBe(201)
   await producer.disconnect()
   await admin.deleteTopics({ topics: ['js'] })
   expect(await admin.listTopics()).not.toContain('js')

@@ -19,6 +19,7 @@ import {
   unsignedToken,
   USER,
 } from '../rig/secured-kafka.ts'
+import { WAIT_MS } from '../rig/time-limits.ts'
 
 const WITH_PASSWORD = ['plain', 'scram-sha-256', 'scram-sha-512'] as const
 const MECHANISMS = [...WITH_PASSWORD, 'oauthbearer'] as const
@@ -96,7 +97,7 @@ beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), 'millrace-login-'))
   kafka = await startSecuredKafka(folder)
   identity = await kafka.authority.issue(['some-client'])
-  for (const login of WITH_PASSWORD) await vi.waitFor(() => connect(optionsFor(login)), { timeout: 30_000 })
+  for (const login of WITH_PASSWORD) await vi.waitFor(() => connect(optionsFor(login)), WAIT_MS)
 })
 afterAll(async () => {
   await kafka[Symbol.asyncDispose]()
@@ -295,7 +296,7 @@ describe('the command line', () => {
         expect(
           (await callCli(['topic', 'describe', 'cli', '--command-config', javaFile()])).stdout,
         ).toContain('7654321'),
-      { timeout: 60_000 },
+      WAIT_MS,
     )
     expect(await callCli(['broker', 'list', ...config])).toMatchObject(OK)
     expect(await runCli(['produce', 'cli', ...config], { input: 'hello\n' })).toMatchObject({ code: 0 })

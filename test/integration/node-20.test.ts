@@ -11,6 +11,7 @@ import { Authority } from '../rig/certificates.ts'
 import { freePort } from '../rig/free-port.ts'
 import { install, pack, run } from '../rig/installed-packages.ts'
 import { QUICK_COORDINATORS } from '../rig/quick-coordinators.ts'
+import { WAIT_MS } from '../rig/time-limits.ts'
 
 const OLDEST = '20.18.0'
 const NODE = `node-${process.platform}-${process.arch}`
@@ -35,7 +36,7 @@ beforeAll(async () => {
     '--legacy-peer-deps',
     '--prefer-offline',
   ])
-}, 360_000)
+})
 afterAll(() => rmSync(cwd, { recursive: true }))
 
 async function printed(node: string, ...args: string[]) {
@@ -121,7 +122,7 @@ it('everything but zstd and state on disk works, imported and required, and thos
       compression: 'zstd',
     })
     await producer.send('zstd', { value: 'tea'.repeat(100) })
-  }, 60_000)
+  }, WAIT_MS)
 
   const refusal = expect.stringContaining(`zstd needs Node 22.15 or newer; this is ${OLDEST}`)
   const expected = {

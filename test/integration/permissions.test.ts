@@ -18,11 +18,12 @@ import { startConfigured } from '../../packages/server/src/server.ts'
 import { freePort } from '../rig/free-port.ts'
 import { RawConnection, type RawWire } from '../rig/raw-connection.ts'
 import { logIn } from '../rig/raw-login.ts'
+import { WAIT_MS } from '../rig/time-limits.ts'
 
 const PASSWORD = 'the same for all'
 const CONTROLLER = 101
 const USERS = ['ann', 'bob', 'nobody', "o'hara", 'known-to-brokers', 'stranger']
-const PATIENT = { timeout: 60_000, interval: 5 }
+const PATIENT = { timeout: WAIT_MS, interval: 5 }
 
 const folder = mkdtempSync(join(tmpdir(), 'millrace-permissions-'))
 const ports = new Map<number, number>()

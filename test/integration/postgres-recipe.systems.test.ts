@@ -13,6 +13,7 @@ import { root } from '../rig/broker-process.ts'
 import { GroupMember } from '../rig/group-member.ts'
 import { findPostgres, startPostgres } from '../rig/postgres.ts'
 import type { Postgres } from '../rig/postgres.ts'
+import { WAIT_MS } from '../rig/time-limits.ts'
 
 const [SCHEMA, WORKER, ORIGIN_KEY] = Array.from(
   readFileSync(join(root, 'docs/build/postgres.md'), 'utf8').matchAll(/^```(?:sql|js)\n(.*?)\n```$/gms),
@@ -122,7 +123,7 @@ async function balancesAfter({
     const offsets = await admin.listGroupOffsets('billing')
     return sum(offsets.map(({ offset }) => offset)) === records.length
   }
-  await vi.waitUntil(isDone, { timeout: 60_000, interval: 50 })
+  await vi.waitUntil(isDone, { timeout: WAIT_MS, interval: 50 })
   await member.stop()
   expect(commits).toBeGreaterThanOrEqual(records.length + lostAnswers.length + kills.length)
   expect(await cluster.records('dlq.billing')).toEqual([])

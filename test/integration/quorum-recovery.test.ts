@@ -7,8 +7,9 @@ import { Cluster, type ClusterNode } from '../rig/cluster.ts'
 import { installedMain } from '../rig/installed-main.ts'
 import { runMillrace } from '../rig/millrace-run.ts'
 import { forEarlierRelease, PATIENT } from '../rig/patient-settings.ts'
+import { WAIT_MS } from '../rig/time-limits.ts'
 
-const PATIENCE = { timeout: 60_000, interval: 100 }
+const PATIENCE = { timeout: WAIT_MS, interval: 100 }
 const settings = { ...forEarlierRelease(PATIENT), 'http.listeners': '' }
 
 async function write({ bootstrap }: Cluster, value: string) {

@@ -12,11 +12,12 @@ import {
   type RegistryCall,
 } from '../rig/registry/registrar.ts'
 import { RegistryBook } from '../rig/registry/registry-book.ts'
+import { WAIT_MS } from '../rig/time-limits.ts'
 
 const CLIENTS = 20
 const PRODUCERS = 4
 const KILLS = 3
-const PATIENCE = { timeout: 60_000, interval: 50 }
+const PATIENCE = { timeout: WAIT_MS, interval: 50 }
 
 function overHttp(port: () => number): RegistryCall {
   return async ({ method, path, body }) => {
@@ -91,4 +92,4 @@ it('no id is given twice and no acknowledged schema is lost', async () => {
   expect(book.violations.slice(0, 10)).toEqual([])
   for (const [name, count] of Object.entries(book.counts)) expect(count, name).toBeGreaterThan(0)
   expect(cluster.nodes.filter(({ alive }) => !alive)).toEqual([])
-}, 240_000)
+})

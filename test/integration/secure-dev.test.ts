@@ -16,9 +16,10 @@ import { installedMain } from '../rig/installed-main.ts'
 import { downloadKafka, kafkaJars, SHORT_RUN_JVM } from '../rig/java.ts'
 import { labelledText, paste } from '../rig/pasted-lines.ts'
 import { FORMATS, registerEachFormat, registryCall } from '../rig/registry-call.ts'
+import { WAIT_MS } from '../rig/time-limits.ts'
 import { findTool } from '../rig/tool.ts'
 
-const PATIENCE = { timeout: 90_000, interval: 50 }
+const PATIENCE = { timeout: WAIT_MS, interval: 50 }
 const kcat = findTool('kcat', 'kcat')
 const java = findTool('java', 'openjdk-17-jre-headless')
 

@@ -6,15 +6,13 @@ import { afterAll, beforeAll, expect, it } from 'vitest'
 import { root } from '../rig/broker-process.ts'
 import { compile, npmEnv, pack, run } from '../rig/installed-packages.ts'
 
-const TIMEOUT_MS = 360_000
-
 let work: string
 let tarballs: Map<string, string>
 
 beforeAll(() => {
   work = mkdtempSync(join(tmpdir(), 'millrace-testkit-'))
   tarballs = pack()
-}, TIMEOUT_MS)
+})
 
 afterAll(() => rmSync(work, { recursive: true, force: true }))
 
@@ -41,29 +39,25 @@ async function npmTest(folder: string): Promise<string> {
   return output.stdout + output.stderr
 }
 
-it.concurrent('Vitest, from TypeScript, with kafkajs', { timeout: TIMEOUT_MS }, async () => {
+it.concurrent('Vitest, from TypeScript, with kafkajs', async () => {
   expect(await npmTest(await project('vitest', '@millrace/testkit', 'millrace'))).toMatch(
     /Tests +2 passed \(2\)/,
   )
 })
 
-it.concurrent('node --test, from TypeScript, with @platformatic/kafka', { timeout: TIMEOUT_MS }, async () => {
+it.concurrent('node --test, from TypeScript, with @platformatic/kafka', async () => {
   const folder = await project('node', '@millrace/testkit', '@millrace/producer-client')
   expect(await npmTest(folder)).toMatch(/pass 3\n.*fail 0/)
   await compile(folder, 'typed.ts')
 })
 
-it.concurrent(
-  'Jest, from TypeScript and CommonJS, under jsdom and fake timers, with our clients and @millrace/kafkajs',
-  { timeout: TIMEOUT_MS },
-  async () => {
-    const folder = await project(
-      'jest',
-      '@millrace/testkit',
-      'millrace',
-      '@millrace/kafkajs',
-      '@millrace/schemas',
-    )
-    expect(await npmTest(folder)).toMatch(/Tests: +10 passed, 10 total/)
-  },
-)
+it.concurrent('Jest, from TypeScript and CommonJS, under jsdom and fake timers, with our clients and @millrace/kafkajs', async () => {
+  const folder = await project(
+    'jest',
+    '@millrace/testkit',
+    'millrace',
+    '@millrace/kafkajs',
+    '@millrace/schemas',
+  )
+  expect(await npmTest(folder)).toMatch(/Tests: +10 passed, 10 total/)
+})

@@ -8,13 +8,14 @@ import { installedMain } from '../rig/installed-main.ts'
 import { runMillrace } from '../rig/millrace-run.ts'
 import { forEarlierRelease, PATIENT_WITH_BROKERS } from '../rig/patient-settings.ts'
 import { RecordStream } from '../rig/record-stream.ts'
+import { WAIT_MS } from '../rig/time-limits.ts'
 import { runTool } from '../rig/tool.ts'
 
 /** It knows no feature levels. */
 const RELEASE = '729e1df'
 /** It has the same feature level as this checkout, so a rollback needs no hold. */
 const LAST_RELEASE = '3845457'
-const PATIENCE = { timeout: 60_000, interval: 100 }
+const PATIENCE = { timeout: WAIT_MS, interval: 100 }
 
 const HOLD = ['--set', 'feature.level.hold=0']
 
@@ -202,4 +203,4 @@ it('a rolling upgrade from the last release, its rollback and a second upgrade l
   ])
   expect(read.output.match(/step-\d+/g)).toEqual(values)
   expect(cluster.nodes.filter(({ alive }) => !alive)).toEqual([])
-}, 900_000)
+})

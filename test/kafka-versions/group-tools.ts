@@ -7,8 +7,6 @@ import { callCli } from '../../packages/cli/test/run-cli.ts'
 import { stallGroup } from '../rig/stalled-group.ts'
 import type { BrokerUnderTest } from './broker-under-test.ts'
 
-const PATIENCE = { timeout: 60_000 }
-
 /** @returns what the command prints, with its exit code unless that is 0 */
 async function printed({ bootstrap }: BrokerUnderTest, line: string): Promise<string> {
   const args = line.startsWith('kafka-') ? `kafka-tool -- ${line} --bootstrap-server` : `${line} --bootstrap`
@@ -83,7 +81,7 @@ export function groupTools(broker: () => BrokerUnderTest): void {
     const key = 'consumer.session.timeout.ms'
     expect(await run(`group alter tuned --set ${key}=50000`)).toContain('altered group tuned')
     await expect
-      .poll(() => run('group describe tuned --configs'), PATIENCE)
+      .poll(() => run('group describe tuned --configs'))
       .toMatch(/session.timeout.ms +50000 +dynamic-group/)
     expect(await run('kafka-configs --describe --group tuned')).toContain(`${key}=50000`)
     expect(await run(`group alter tuned --set ${key}=1`)).toMatch(/^exit 1.*INVALID_CONFIG\)\n$/)
@@ -91,7 +89,7 @@ export function groupTools(broker: () => BrokerUnderTest): void {
     await using admin = new Admin({ bootstrap: broker().bootstrap })
     await admin.alterConfigs([{ type: 'group', name: 'tuned', remove: [key] }])
     await expect
-      .poll(() => run('group describe tuned --configs'), PATIENCE)
+      .poll(() => run('group describe tuned --configs'))
       .toMatch(/consumer.session.timeout.ms +45000/)
   })
 }

@@ -8,8 +8,6 @@ import { Producer } from '@millrace/producer-client'
 import { expect, it, onTestFinished } from 'vitest'
 import type { BrokerUnderTest } from './broker-under-test.ts'
 
-const PATIENCE = { timeout: 60_000 }
-
 export function groups(broker: () => BrokerUnderTest): void {
   it.each(['cooperative-sticky', 'range'] as const)(
     'shares partitions by %s, and hands them over without a repeat',
@@ -38,17 +36,17 @@ export function groups(broker: () => BrokerUnderTest): void {
       const loops = readers.map(async (reader, index) => {
         for await (const { value } of reader) seen[index]!.push(String(value))
       })
-      await expect.poll(() => readers.map(({ partitions }) => partitions.length), PATIENCE).toEqual([1, 1])
+      await expect.poll(() => readers.map(({ partitions }) => partitions.length)).toEqual([1, 1])
       const member = { partitions: [{ topic }] }
       await expect
-        .poll(() => admin.describeGroups([topic]), PATIENCE)
+        .poll(() => admin.describeGroups([topic]))
         .toMatchObject([{ state: 'Stable', assignor, members: [member, member] }])
       await sendToBoth('a')
-      await expect.poll(() => seen, PATIENCE).toEqual([['a'], ['a']])
+      await expect.poll(() => seen).toEqual([['a'], ['a']])
       await leaving.close()
       await sendToBoth('b')
-      await expect.poll(() => readers[0]!.partitions, PATIENCE).toHaveLength(2)
-      await expect.poll(() => seen, PATIENCE).toEqual([['a', 'b', 'b'], ['a']])
+      await expect.poll(() => readers[0]!.partitions).toHaveLength(2)
+      await expect.poll(() => seen).toEqual([['a', 'b', 'b'], ['a']])
       await staying.close()
       await Promise.all(loops)
       expect(await admin.listGroupOffsets(topic)).toMatchObject([{ offset: 2 }, { offset: 2 }])
@@ -88,7 +86,7 @@ export function groups(broker: () => BrokerUnderTest): void {
     const listed = async (): Promise<string[]> => (await admin.listGroups()).map((listing) => listing.group)
     expect(await listed()).toContain(group)
     await admin.deleteGroups([group])
-    await expect.poll(listed, PATIENCE).not.toContain(group)
+    await expect.poll(listed).not.toContain(group)
     await expect(admin.describeGroups([group])).rejects.toMatchObject({ code: 'GROUP_ID_NOT_FOUND' })
   })
 }

@@ -6,8 +6,6 @@ import { Producer } from '@millrace/producer-client'
 import { expect, it } from 'vitest'
 import type { BrokerUnderTest } from './broker-under-test.ts'
 
-const PATIENCE = { timeout: 60_000 }
-
 export function handlers(broker: () => BrokerUnderTest): void {
   // Without a source topic to copy from, the run leaves partitions and replicas to the broker's defaults.
   it.each(['before', 'after'])(
@@ -34,9 +32,9 @@ export function handlers(broker: () => BrokerUnderTest): void {
       await run.ready
       if (when === 'after') await admin.createTopics([{ name }])
       await producer.send(name, { value: 'a' })
-      await expect.poll(() => run.status().deadLettered, PATIENCE).toBe(1)
+      await expect.poll(() => run.status().deadLettered).toBe(1)
       expect(await consumer.redrive()).toEqual({ sent: 1 })
-      await expect.poll(() => attempts, PATIENCE).toEqual([1, 2, 1])
+      await expect.poll(() => attempts).toEqual([1, 2, 1])
       await run.close()
       expect(await admin.listGroupOffsets(name)).toMatchObject([{ offset: 1 }, { offset: 1 }, { offset: 1 }])
     },

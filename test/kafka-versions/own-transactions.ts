@@ -9,16 +9,13 @@ import { tapRequests } from '../../packages/producer-client/test/transaction/req
 import type { BrokerUnderTest } from './broker-under-test.ts'
 import { valuesOf } from './values-of.ts'
 
-const PATIENCE = { timeout: 60_000 }
-
 export function ownTransactions(broker: () => BrokerUnderTest): void {
   async function withTopic(name: string) {
     const { bootstrap } = broker()
     await using admin = new Admin({ bootstrap })
     await admin.createTopics([{ name, partitions: 1 }])
     const write = (value: string) => (tx: Transaction) => tx.send(name, { value })
-    const expectValues = (values: string[]) =>
-      expect.poll(() => valuesOf(bootstrap, name), PATIENCE).toEqual(values)
+    const expectValues = (values: string[]) => expect.poll(() => valuesOf(bootstrap, name)).toEqual(values)
     return { options: { bootstrap, transactionalId: name }, write, expectValues }
   }
 
@@ -85,7 +82,7 @@ export function ownTransactions(broker: () => BrokerUnderTest): void {
     await expectValues(values)
     await run.close()
     await using admin = new Admin({ bootstrap })
-    await expect.poll(() => admin.listGroupOffsets('transform'), PATIENCE).toMatchObject([{ offset: 20 }])
+    await expect.poll(() => admin.listGroupOffsets('transform')).toMatchObject([{ offset: 20 }])
     expect(tap.bodies('EndTxn')).toContainEqual(expect.objectContaining({ committed: false }))
   })
 

@@ -10,8 +10,6 @@ import { netDial } from '../../packages/client/src/cluster/net-dial.ts'
 import { KafkaCluster } from '../rig/kafka-cluster.ts'
 import { valuesOf } from './values-of.ts'
 
-const PATIENCE = { timeout: 120_000 }
-
 export function threeBrokers(version: '3.9' | '4.2'): void {
   let kafka: KafkaCluster
   let bootstrap: string
@@ -60,7 +58,7 @@ export function threeBrokers(version: '3.9' | '4.2'): void {
     await kafka.kill(3)
     truncateSync(segment, size)
     await kafka.spawn(3)
-    await expect.poll(() => valuesOf(bootstrap, 'cut'), PATIENCE).toEqual(['a'])
+    await expect.poll(() => valuesOf(bootstrap, 'cut')).toEqual(['a'])
     await producer.send('cut', { value: 'b' })
     expect(await valuesOf(bootstrap, 'cut')).toEqual(['a', 'b'])
   })

@@ -9,10 +9,11 @@ import { Authority } from '../rig/certificates.ts'
 import { freePort } from '../rig/free-port.ts'
 import { PATIENT } from '../rig/patient-settings.ts'
 import { startKafkaWithListeners, unsignedToken, USER } from '../rig/secured-kafka.ts'
+import { WAIT_MS } from '../rig/time-limits.ts'
 import { AUDIENCE, ISSUER, TokenIssuer } from '../rig/token-issuer.ts'
 import type { Broker } from './program.ts'
 
-export const PATIENCE = { timeout: 120_000, interval: 50 }
+export const PATIENCE = { timeout: WAIT_MS, interval: 50 }
 
 export const SETTINGS = {
   'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',

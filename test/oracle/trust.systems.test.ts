@@ -85,7 +85,7 @@ describe.runIf(javaWorks())('Apache Kafka', () => {
     await running.disposeAsync()
   })
 
-  it.for(rows.map((row) => [row.title, row] as const))('%s', { timeout: 60_000 }, async ([title, row]) => {
+  it.for(rows.map((row) => [row.title, row] as const))('%s', async ([title, row]) => {
     const client = await askAsClient(row, ports.get(storesOf(row))!)
     comparison.kafka(title, { client, server: await askAsServer(row, (port) => dial(row, port)) })
   })

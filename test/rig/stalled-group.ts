@@ -3,9 +3,9 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { Admin, Cluster, findCoordinator } from '@millrace/client'
 import { ErrorCode, type RequestInputOf } from '@millrace/protocol'
 import { expect, vi } from 'vitest'
+import { WAIT_MS } from './time-limits.ts'
 
 const HEARTBEAT_MS = 50
-const PATIENCE = { timeout: 60_000 }
 
 type Fields = Partial<RequestInputOf<'ConsumerGroupHeartbeat'>>
 
@@ -48,7 +48,7 @@ export async function stallGroup(bootstrap: string, name: string): Promise<Async
       }
     })()
     stack.defer(() => (stop.abort(), beating))
-    return (count) => vi.waitFor(() => expect(assigned, `error ${errorCode}`).toBe(count), PATIENCE)
+    return (count) => vi.waitFor(() => expect(assigned, `error ${errorCode}`).toBe(count), WAIT_MS)
   }
   const slow = member('slow')
   await slow(2)

@@ -17,6 +17,7 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { text } from 'node:stream/consumers'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
+import { WAIT_MS } from '../../../test/rig/time-limits.ts'
 import { callCli, runCli } from './run-cli.ts'
 import { installedMain } from '../../../test/rig/installed-main.ts'
 
@@ -101,7 +102,7 @@ describe('millrace broker', () => {
       const lines = readFileSync(log, 'utf8')
       expect(lines).toContain('broker is ready')
       return lines
-    }, 60_000)
+    }, WAIT_MS)
     child.kill('SIGHUP')
     const { code } = await callCli(['topic', 'list', '--bootstrap', /127\.0\.0\.1:\d+/.exec(printed)![0]])
     child.kill('SIGTERM')
@@ -151,7 +152,7 @@ describe('millrace broker', () => {
     // One step: a file that the broker writes meanwhile would make a removal fail.
     renameSync(data, join(folder, 'taken-away'))
     expect(await exited).toEqual([70, null])
-    await vi.waitFor(() => expect(lines.at(-1)).toContain(`The data folder ${data} is gone`), 60_000)
+    await vi.waitFor(() => expect(lines.at(-1)).toContain(`The data folder ${data} is gone`), WAIT_MS)
     expect(existsSync(data)).toBe(false)
   })
 

@@ -9,6 +9,7 @@ import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } fro
 import { freePort } from '../../../test/rig/free-port.ts'
 import { PATIENT_WITH_BROKERS } from '../../../test/rig/patient-settings.ts'
 import { FORMATS, registerEachFormat } from '../../../test/rig/registry-call.ts'
+import { WAIT_MS } from '../../../test/rig/time-limits.ts'
 import { callCli, runCli } from './run-cli.ts'
 import { installedMain } from '../../../test/rig/installed-main.ts'
 
@@ -69,7 +70,7 @@ async function stop({ child, ready }: Dev, signal: NodeJS.Signals = 'SIGINT'): P
   const exited = once(child, 'exit')
   child.kill(signal)
   const how = await exited
-  await vi.waitFor(() => expect(ready.nodes.filter(({ pid }) => lives(pid))).toEqual([]), 60_000)
+  await vi.waitFor(() => expect(ready.nodes.filter(({ pid }) => lives(pid))).toEqual([]), WAIT_MS)
   return how
 }
 
@@ -217,10 +218,10 @@ describe('millrace dev', () => {
     await vi.waitFor(
       () =>
         expect(dev.events).toMatchObject([{ event: 'node-exited', id: 1, how: 'SIGKILL', restartInMs: 500 }]),
-      60_000,
+      WAIT_MS,
     )
     expect((dev.events[0]!.lastLines as string[]).join('\n')).toContain('broker is ready')
-    await vi.waitFor(() => json('topic list', dev.ready.bootstrap), 60_000)
+    await vi.waitFor(() => json('topic list', dev.ready.bootstrap), WAIT_MS)
     expect(await json('topic create again', dev.ready.bootstrap)).toMatchObject({ created: true })
     expect(await runCli(['dev', '--data', folder])).toMatchObject({
       code: 1,
@@ -238,7 +239,7 @@ describe('millrace dev', () => {
     expect(await exited).toEqual([1, null])
     await vi.waitFor(
       () => expect(dev.events.at(-1)).toMatchObject({ error: { code: 'DATA_FOLDER_GONE' } }),
-      60_000,
+      WAIT_MS,
     )
     expect(existsSync(folder)).toBe(false)
   })
@@ -262,7 +263,7 @@ describe('millrace dev', () => {
     }
     expect(existsSync(place!)).toBe(true)
     terminal.kill('SIGKILL')
-    await vi.waitFor(() => expect(existsSync(place!)).toBe(false), 60_000)
+    await vi.waitFor(() => expect(existsSync(place!)).toBe(false), WAIT_MS)
   })
 
   test('does not start what cannot work, and says why', async () => {
@@ -294,7 +295,7 @@ describe('millrace dev', () => {
         { isUnderReplicated: false, isr: expect.objectContaining({ length: 3 }) },
       ])
       expect((partitions as { lags: { lag: number }[] }[])[0]!.lags.map(({ lag }) => lag)).toEqual([0, 0])
-    }, 60_000)
+    }, WAIT_MS)
     const decommission = ['broker', 'decommission', '2', '--bootstrap', bootstrap]
     const running = /error: broker 2 is running at .*\nIt has no replicas\. Stop it/
     expect(await callCli(decommission)).toMatchObject({
@@ -321,7 +322,7 @@ describe('millrace dev', () => {
         { lag: 0 },
         { lag: 0 },
       ])
-    }, 60_000)
+    }, WAIT_MS)
     expect(await json('quorum remove-voter 103', bootstrap)).toMatchObject({ id: 103, voters: [101, 102] })
     expect(await callCli(['quorum', 'remove-voter', '103', '--bootstrap', bootstrap])).toMatchObject({
       code: 1,
@@ -331,7 +332,7 @@ describe('millrace dev', () => {
     await vi.waitFor(async () => {
       const { observers } = await json('quorum describe', bootstrap)
       expect(observers).toContainEqual(expect.objectContaining({ id: 103 }))
-    }, 60_000)
+    }, WAIT_MS)
     const { listen } = nodes.find(({ id }) => id === 103)!
     expect(await json(`quorum add-voter 103 --endpoint ${listen}`, bootstrap)).toMatchObject({
       id: 103,

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Cluster } from '@millrace/client'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
+import { WAIT_MS } from '../../../test/rig/time-limits.ts'
 import { RawProducer } from '../../testkit/test/transactions/raw-producer.ts'
 import { Admin, Consumer, startServer } from '../src/index.ts'
 import { callCli } from './run-cli.ts'
@@ -41,7 +42,7 @@ async function start(folder: string) {
     },
     async commit(): Promise<void> {
       expect(await producer.end(true, 5)).toBe('NONE')
-      await vi.waitFor(async () => expect(await producer.state()).toBe('CompleteCommit'), 30_000)
+      await vi.waitFor(async () => expect(await producer.state()).toBe('CompleteCommit'), WAIT_MS)
     },
     async [Symbol.asyncDispose]() {
       cluster.close()
@@ -126,13 +127,13 @@ beforeAll(async () => {
     expect(await node.producer.produce('orders', 0, value, 9)).toBe('NONE')
     keep(`${value} open`)
     expect(await node.producer.end(value === 'f', 3)).toBe('NONE')
-    await vi.waitFor(async () => expect(await node.producer.state()).toContain('Complete'), 30_000)
+    await vi.waitFor(async () => expect(await node.producer.state()).toContain('Complete'), WAIT_MS)
   }
   keep('f decided')
   dropLastBatch(join(root, 'f decided', STATE, `${'0'.repeat(20)}.log`))
   expect(await node.producer.produce('orders', 0, 'g', 12)).toBe('NONE')
   keep('g open')
-}, 120_000)
+})
 afterAll(() => rmSync(root, { recursive: true }))
 
 test.each([
@@ -151,7 +152,6 @@ test.each([
     expect(await repair(folder)).toContain('No log is known to lack records')
     expect(await resume(folder)).toEqual([offset, values])
   },
-  120_000,
 )
 
 test('a state that also ends below its recovery point is repaired in the same run', async () => {
@@ -160,7 +160,7 @@ test('a state that also ends below its recovery point is repaired in the same ru
   cpSync(join(live, checkpoint), join(folder, checkpoint))
   expect(await repair(folder, '--execute')).toContain(`${STATE} lacks offsets`)
   expect(await resume(folder)).toEqual([3, 'abcz'])
-}, 120_000)
+})
 
 test.each(['b open', 'b done', 'e open', 'f open'])(
   'logs that are all from "%s" need no repair',
@@ -173,4 +173,4 @@ test('a decided commit of the older protocol still reaches a partition that lack
   const folder = mixed('f decided', 'f open')
   expect(await repair(folder, '--execute')).toBe('No log is known to lack records.\n')
   expect(await resume(folder)).toEqual([4, 'abcdfz'])
-}, 120_000)
+})

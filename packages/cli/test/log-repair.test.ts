@@ -14,6 +14,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import { PATIENT as PATIENT_NODES } from '../../../test/rig/patient-settings.ts'
+import { WAIT_MS } from '../../../test/rig/time-limits.ts'
 import { Admin, Consumer, Producer, startCluster, startServer } from '../src/index.ts'
 import { callCli } from './run-cli.ts'
 
@@ -88,7 +89,7 @@ beforeAll(async () => {
   await send(second.bootstrap, ['d', 'e', 'f'])
   await using admin = new Admin({ bootstrap: second.bootstrap, ...PATIENT })
   await admin.alterGroupOffsets('billing', [{ ...ORDERS, offset: 5 }])
-}, 120_000)
+})
 afterAll(() => rmSync(root, { recursive: true }))
 
 test('a log that ends too early names the command, which shows the loss and accepts it', async () => {
@@ -112,21 +113,17 @@ test('a log that ends too early names the command, which shows the loss and acce
   expect(await readOrders(server.bootstrap)).toEqual(['0a', '1b', '2c'])
   await send(server.bootstrap, ['g'])
   expect(await readOrders(server.bootstrap)).toEqual(['0a', '1b', '2c', '6g'])
-}, 120_000)
+})
 
 test.each([
   ['the high watermark', ['recovery-point-offset-checkpoint'], 6],
   ["a group's offset", ['recovery-point-offset-checkpoint', 'replication-offset-checkpoint'], 5],
-])(
-  'a loss that only %s shows is found, and its offsets are not used again',
-  async (_, checkpoints, end) => {
-    const folder = mixed('orders-0', ...checkpoints)
-    await repair(folder, '--execute')
-    await using server = await start(folder)
-    expect(await send(server.bootstrap, ['g'])).toEqual([end])
-  },
-  120_000,
-)
+])('a loss that only %s shows is found, and its offsets are not used again', async (_, checkpoints, end) => {
+  const folder = mixed('orders-0', ...checkpoints)
+  await repair(folder, '--execute')
+  await using server = await start(folder)
+  expect(await send(server.bootstrap, ['g'])).toEqual([end])
+})
 
 test("a partition's missing folder is a loss of all its records", async () => {
   const folder = mixed()
@@ -135,7 +132,7 @@ test("a partition's missing folder is a loss of all its records", async () => {
     partitions: [{ lost: [{ firstOffset: 0, lastOffset: 5 }] }],
   })
   expect(await repair(folder)).toMatchObject({ partitions: [] })
-}, 120_000)
+})
 
 test('the only controller starts again after the end of its metadata log is given up', async () => {
   const folder = mixed(`__cluster_metadata-0/${SEGMENT}`)
@@ -147,7 +144,7 @@ test('the only controller starts again after the end of its metadata log is give
   await using server = await start(folder)
   await send(server.bootstrap, ['g'])
   expect(await readOrders(server.bootstrap)).toEqual(['0a', '1b', '2c', '3d', '4e', '5f', '6g'])
-}, 120_000)
+})
 
 test('metadata that is older than the logs gives no producer id out again', async () => {
   const folder = mixed('__cluster_metadata-0')
@@ -155,7 +152,7 @@ test('metadata that is older than the logs gives no producer id out again', asyn
   expect(await repair(folder)).toMatchObject({ hasLostProducerIds: false })
   await using server = await start(folder)
   expect(await send(server.bootstrap, ['g'])).toEqual([6])
-}, 120_000)
+})
 
 test('a log stays as it is if the metadata does not say whether it has other replicas', async () => {
   const folder = mixed('orders-0')
@@ -174,7 +171,7 @@ test('a damaged checkpoint names its own remedy, and not the command that stops 
   const { code, stderr } = await callCli(['log', 'repair', folder])
   expect([code, stderr]).toEqual([1, expect.stringContaining('Restore it, or delete it.')])
   expect(stderr).not.toContain('millrace log repair')
-}, 120_000)
+})
 
 test('log verify refuses a damaged checkpoint of the metadata log, which stops the start', async () => {
   const folder = mixed()
@@ -184,7 +181,7 @@ test('log verify refuses a damaged checkpoint of the metadata log, which stops t
   await expect(start(folder)).rejects.toThrow(`${checkpoint} is damaged`)
   const { code, stdout } = await callCli(['log', 'verify', folder])
   expect([code, stdout]).toEqual([1, expect.stringContaining(`${checkpoint} is damaged`)])
-}, 120_000)
+})
 
 test('a folder that is not a node’s is refused', async () => {
   expect(await callCli(['log', 'repair', root])).toMatchObject({
@@ -217,7 +214,7 @@ test('a repaired replica does not lead, so the records on another broker stay', 
   const partition = async () => (await admin.describeTopics(['orders']))[0]!.partitions[0]!
   expect((await partition()).leader).toBe(-1)
   await cluster.restart(2)
-  await vi.waitFor(async () => expect((await partition()).isr).toHaveLength(2), 60_000)
+  await vi.waitFor(async () => expect((await partition()).isr).toHaveLength(2), WAIT_MS)
   expect(
     await callCli(['partition', 'elect', '--unclean', '--all', '--yes', '--bootstrap', cluster.bootstrap]),
   ).toMatchObject({
@@ -226,7 +223,7 @@ test('a repaired replica does not lead, so the records on another broker stay', 
   })
   await cluster.stop(2)
   expect(await readOrders(cluster.bootstrap)).toEqual(['0a', '1b', '2c'])
-}, 180_000)
+})
 
 test.each([
   ['is the last in the ISR', 1],
@@ -272,7 +269,6 @@ test.each([
     await cluster.stop(kept)
     expect(await readOrders(bootstrap)).toEqual(['0a', '2c', '3d', '4e', '5f', '6g'])
   },
-  180_000,
 )
 
 test('a controller that is one of several keeps its damaged metadata log', async () => {
@@ -287,7 +283,7 @@ test('a controller that is one of several keeps its damaged metadata log', async
   const { code, stderr } = await callCli(['log', 'repair', data, '--execute'])
   expect([code, stderr]).toEqual([1, expect.stringContaining('fetches the records')])
   expect(contentsOf(join(data, '__cluster_metadata-0'))).toEqual(before)
-}, 180_000)
+})
 
 test.each([
   ['', []],
@@ -309,7 +305,6 @@ test.each([
     await send(server.bootstrap, ['g'])
     expect(await readOrders(server.bootstrap)).toEqual(['0a', '1b', '2c', '6g'])
   },
-  120_000,
 )
 
 /** Removes the second batch, as Kafka's compaction would. */
@@ -335,4 +330,4 @@ test("a gap is no loss if the cluster's default compacts the topic", async () =>
     await admin.alterConfigs([{ type: 'broker', name: '', set: { 'log.cleanup.policy': 'compact' } }])
   }
   expect(await repair(withGap(folder))).toMatchObject({ partitions: [] })
-}, 120_000)
+})

@@ -85,5 +85,5 @@ test('a client goes on with a new connection when a new token is for another pri
   sub = 'bob'
   skippedMs = 0.9 * SESSION_MS
   expect(await admin.listTopics()).toEqual(topics)
-  await expect.poll(() => log.text(), { timeout: 30_000 }).toContain('a renewal must keep the user')
+  await expect.poll(() => log.text()).toContain('a renewal must keep the user')
 })

@@ -2,6 +2,7 @@ import { Admin } from '@millrace/client'
 import { type RunningCluster, startCluster } from '@millrace/server'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import { PATIENT_WITH_BROKERS } from '../../../test/rig/patient-settings.ts'
+import { WAIT_MS } from '../../../test/rig/time-limits.ts'
 import { callCli } from './run-cli.ts'
 
 let cluster: RunningCluster
@@ -34,7 +35,7 @@ test('an outage is not taken for a wrong address, and partitions are shown witho
   await vi.waitFor(async () => {
     const [topic] = await admin.describeTopics(['half'])
     expect(topic!.partitions.map(({ leader }) => leader)).toContain(-1)
-  }, 60_000)
+  }, WAIT_MS)
   expect(await call('consume half --exit-at-end --timeout 1000')).toMatchObject({
     code: 1,
     stderr: expect.stringMatching(/no leader.*\nThe cluster was reached\..*partition list --leaderless/),

@@ -6,7 +6,6 @@ import { Consumer } from '../../consumer-client/src/index.ts'
 import { Producer } from '../../producer-client/src/index.ts'
 import { callCli, jsonLines } from './run-cli.ts'
 
-const WAIT = { timeout: 60_000 }
 const STORES = ['_by', '_checkpoint', 'sums']
 const NOTES = [
   ';state:1;figures:86400000,2,40,sums=1500/2500,_timers=1/9',
@@ -81,7 +80,7 @@ export function stateCases(bootstrapOf: () => string): void {
     )
     expect(await left()).toEqual({ stores: 3, offsets: 2 })
     expect(await json('group reset pay --execute')).toMatchObject({ executed: true, topics: { length: 3 } })
-    await expect.poll(left, WAIT).toEqual({ stores: 0, offsets: 0 })
+    await expect.poll(left).toEqual({ stores: 0, offsets: 0 })
     expect(await neighbour.left()).toEqual({ stores: 3, offsets: 2 })
     expect(await admin.describeTopics(['pay'])).toHaveLength(1)
     expect(await cli('group reset pay --execute')).toMatchObject({
@@ -102,13 +101,13 @@ export function stateCases(bootstrapOf: () => string): void {
   test('group reset finishes what was interrupted, and finds the stores of a deleted group', async () => {
     const [half, orphan] = [await stopped('half'), await stopped('orphan')]
     await half.admin.deleteTopics(['store.half._checkpoint'])
-    await expect.poll(half.left, WAIT).toMatchObject({ stores: 2 })
+    await expect.poll(half.left).toMatchObject({ stores: 2 })
     expect((await cli('group reset half --execute')).stderr).toMatch(/has no checkpoint topic[^]*was reset/)
     expect((await cli('group delete orphan')).stderr).toMatch(
       /refuse to start.*`millrace group reset orphan`/,
     )
     expect(await cli('group reset orphan --execute')).toMatchObject({ code: 0 })
-    for (const { left } of [half, orphan]) await expect.poll(left, WAIT).toEqual({ stores: 0, offsets: 0 })
+    for (const { left } of [half, orphan]) await expect.poll(left).toEqual({ stores: 0, offsets: 0 })
   })
 
   test.each([
@@ -123,7 +122,7 @@ export function stateCases(bootstrapOf: () => string): void {
       expect(await cli(`group reset ${group} --execute`)).toMatchObject({ code: 0 })
       await expect(own()).rejects.toThrow(/epoch/i)
       await other()
-      await expect.poll(left, WAIT).toEqual({ stores: 0, offsets: 0 })
+      await expect.poll(left).toEqual({ stores: 0, offsets: 0 })
     },
   )
 

@@ -1,6 +1,7 @@
 /** What the dashboard makes of markers, aborted records and open transactions, against a real broker. */
 import type { OpenTransaction } from '@millrace/client'
 import { afterAll, expect, test, vi } from 'vitest'
+import { WAIT_MS } from '../../../test/rig/time-limits.ts'
 import { openTransaction, transactionalTopic } from '../../cli/test/transaction-rig.ts'
 import { startEmbeddedServer } from '../../server/src/index.ts'
 import { alterOffsets, planOffsets } from '../src/actions/offset-actions.ts'
@@ -45,18 +46,15 @@ test('viewers get lag without markers and aborted records, and the transaction t
   try {
     await vi.waitFor(
       () => expect([readings.get('waiting')?.lag, readings.get('done')?.lag]).toEqual([1, 0]),
-      { timeout: 60_000 },
+      WAIT_MS,
     )
     const now = Date.now
     vi.spyOn(Date, 'now').mockImplementation(() => now() + 30_000)
-    await vi.waitFor(
-      async () => {
-        // This polls again at once.
-        await watch.showAction('nothing')
-        expect(problems.map(({ what }) => what)).toContainEqual(expect.stringContaining('worker 1'))
-      },
-      { timeout: 60_000 },
-    )
+    await vi.waitFor(async () => {
+      // This polls again at once.
+      await watch.showAction('nothing')
+      expect(problems.map(({ what }) => what)).toContainEqual(expect.stringContaining('worker 1'))
+    }, WAIT_MS)
   } finally {
     vi.restoreAllMocks()
     await watch.close()

@@ -55,7 +55,7 @@ async function run(seed: number): Promise<string[]> {
   return history
 }
 
-it('every order is stored once and charged, and the seed replays the run', { timeout: 120_000 }, async () => {
+it('every order is stored once and charged, and the seed replays the run', async () => {
   expect(await run(1)).toEqual(await run(1))
   // As an `afterEach` would.
   await Promise.all([producer.disconnect(), consumer.disconnect()])

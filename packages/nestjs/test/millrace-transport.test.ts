@@ -263,7 +263,7 @@ it("the producer's connections don't keep a process alive whose run has stopped,
   expect(open).toBeGreaterThan(0)
   await producer.send(name, { value: 'a' })
   await stopped
-  await expect.poll(() => open, { timeout: 10_000 }).toBe(0)
+  await expect.poll(() => open).toBe(0)
   await producer.send(out, { value: 'b' })
 })
 
@@ -329,8 +329,8 @@ it("a topic with a registry's serde gives decoded payloads, also after a redrive
   const { app, transport, producer } = await application(totals.name, [handlers], DEAD_LETTERS)
   await producer.send(totals, { value: 7n })
   await app.listen()
-  await expect.poll(() => transport.health().deadLettered, { timeout: 15_000 }).toBe(1)
+  await expect.poll(() => transport.health().deadLettered).toBe(1)
   await transport.unwrap().deadLetters().redrive()
-  await expect.poll(() => transport.health().handled, { timeout: 15_000 }).toBe(1)
+  await expect.poll(() => transport.health().handled).toBe(1)
   expect(seen).toEqual([7n, 7n, 7n])
 })

@@ -133,4 +133,4 @@ async function run(seed: number): Promise<void> {
   await cluster.until(consumer.close())
 }
 
-it('misses nothing that replaces what was lost', () => forSeeds(SEEDS, run), 120_000)
+it('misses nothing that replaces what was lost', () => forSeeds(SEEDS, run))

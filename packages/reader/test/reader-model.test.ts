@@ -224,4 +224,4 @@ async function run(seed: number): Promise<void> {
   await cluster.until(consumer.close())
 }
 
-it('misses nothing and repeats nothing', () => forSeeds(SEEDS, run), 120_000)
+it('misses nothing and repeats nothing', () => forSeeds(SEEDS, run))

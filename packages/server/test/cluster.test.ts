@@ -6,6 +6,7 @@ import { DiskError } from '@millrace/base'
 import { silentLog } from '@millrace/base/node'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { PATIENT, PATIENT_WITH_BROKERS } from '../../../test/rig/patient-settings.ts'
+import { WAIT_MS } from '../../../test/rig/time-limits.ts'
 import { Admin } from '../../client/src/index.ts'
 import { type ClusterNode, type RunningCluster, startCluster } from '../src/cluster.ts'
 
@@ -20,7 +21,7 @@ const controllersOf = ({ nodes }: RunningCluster) => nodes.filter(({ role }) => 
 
 /** Waits, because a stall of this process can start an election at any time. */
 function activeOf(cluster: RunningCluster): Promise<ClusterNode> {
-  return vi.waitUntil(() => controllersOf(cluster).find(({ server }) => server?.quorum.isActive), 60_000)
+  return vi.waitUntil(() => controllersOf(cluster).find(({ server }) => server?.quorum.isActive), WAIT_MS)
 }
 
 /** Waits until what running nodes have applied satisfies `condition`; told after every commit and election. */

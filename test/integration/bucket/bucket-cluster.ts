@@ -9,8 +9,9 @@ import { PATIENT } from '../../rig/patient-settings.ts'
 import { QUICK_COORDINATORS } from '../../rig/quick-coordinators.ts'
 import type { S3Server } from '../../rig/s3-server.ts'
 import { At, listOffset } from '../../rig/tiered-partition.ts'
+import { WAIT_MS } from '../../rig/time-limits.ts'
 
-export const WAIT = { timeout: 120_000, interval: 50 }
+export const WAIT = { timeout: WAIT_MS, interval: 50 }
 /** The smallest segments. With `local.retention.bytes=1`, only the last one stays on disk. */
 export const TIERED = {
   'remote.storage.enable': 'true',

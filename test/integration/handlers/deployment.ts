@@ -8,8 +8,9 @@ import { vi } from 'vitest'
 import { BrokerProcess } from '../../rig/broker-process.ts'
 import { freePort } from '../../rig/free-port.ts'
 import { KafkaCluster } from '../../rig/kafka-cluster.ts'
+import { WAIT_MS } from '../../rig/time-limits.ts'
 
-export const WAIT = { timeout: 90_000, interval: 25 }
+export const WAIT = { timeout: WAIT_MS, interval: 25 }
 
 const GUEST = { username: 'guest', password: 'guest-password' }
 /** Clients that don't log in may do everything. */

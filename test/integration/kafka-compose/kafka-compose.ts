@@ -3,9 +3,10 @@ import { basename, join } from 'node:path'
 import { expect } from 'vitest'
 import type { DockerEngine } from '../../rig/docker.ts'
 import { freePort } from '../../rig/free-port.ts'
+import { WAIT_MS } from '../../rig/time-limits.ts'
 
 const TAKE_DOWN = ['down', '--volumes', '--timeout', '0']
-const PATIENT = { timeout: 120_000, interval: 500 }
+const PATIENT = { timeout: WAIT_MS, interval: 500 }
 
 type Variables = Readonly<Record<string, string>>
 

@@ -86,7 +86,7 @@ export const quotas = [
     await alter(world, { user: null, 'client-id': 'etl' }, [['producer_byte_rate', 4000]])
     await alter(world, { 'client-id': 'etl' }, [['producer_byte_rate', 5000]])
     // Kafka answers before its broker has applied the change.
-    await expect.poll(() => described(world, []), { timeout: 30_000 }).toHaveLength(4)
+    await expect.poll(() => described(world, [])).toHaveLength(4)
     return {
       all: await described(world, []),
       noneStrictly: await described(world, [], true),

@@ -66,12 +66,12 @@ export const users = [
       await alter(world, [user('ann')]),
       await alter(world, [user('ann', 2, 16_384), user('few', 1, 1)]),
     ]
-    await expect.poll(() => described(world), { timeout: 30_000 }).toEqual(['ann 1:4096 2:16384'])
+    await expect.poll(() => described(world)).toEqual(['ann 1:4096 2:16384'])
     const asked = [await described(world, 'ann', 'missing'), await described(world, 'ann', 'ann')]
     const both = await alter(world, [user('ann')], [{ name: 'ann', mechanism: 2 }])
     const deleted = []
     for (const mechanism of [1, 2]) deleted.push(await alter(world, [], [{ name: 'ann', mechanism }]))
-    await expect.poll(() => described(world), { timeout: 30_000 }).toEqual([])
+    await expect.poll(() => described(world)).toEqual([])
     return { created, asked, both, deleted }
   }),
 

@@ -44,13 +44,9 @@ describe('arguments that make no sense', () => {
     [['--scripted', 'unheard-of'], 'there is no scenario unheard-of'],
     [['--seed', '1', '--check'], '--check needs --seeds'],
     [['--sed', '1'], "Unknown option '--sed'"],
-  ])(
-    '%j end the process with code 2 and say why',
-    async (args, problem) => {
-      const { code, output } = await sim(...args)
-      expect(output).toContain(problem)
-      expect(code).toBe(2)
-    },
-    30_000,
-  )
+  ])('%j end the process with code 2 and say why', async (args, problem) => {
+    const { code, output } = await sim(...args)
+    expect(output).toContain(problem)
+    expect(code).toBe(2)
+  })
 })

@@ -197,7 +197,7 @@ test('a large file that loses its name while it is open is closed elsewhere, too
   own.unlink(`${root}/replaced`)
   own.close(file)
   expect(closeSync).not.toHaveBeenCalled()
-  await expect.poll(() => close.mock.calls.length, { timeout: 60_000 }).toBe(2)
+  await expect.poll(() => close.mock.calls.length).toBe(2)
 })
 
 test('the bytes of large files without a name are given back elsewhere, one file after another', () => {

@@ -8,7 +8,6 @@ import { nodeDisk } from '../../src/node/disk.ts'
 import { FileRemoval } from '../../src/node/file-removal.ts'
 
 const MIB = 2 ** 20
-const PATIENT = { timeout: 60_000 }
 /** Only Linux tells whether another program has a file open. */
 const onLinux = test.runIf(process.platform === 'linux')
 
@@ -31,7 +30,7 @@ onLinux('a large file is freed in steps that end at multiples of 2 MiB', async (
   using truncate = vi.spyOn(fs, 'ftruncate')
   using close = vi.spyOn(fs, 'close')
   disk.unlink(`${root}/large`)
-  await expect.poll(() => close.mock.calls.length, PATIENT).toBe(1)
+  await expect.poll(() => close.mock.calls.length).toBe(1)
   expect(truncate.mock.calls.map(([, bytes]) => bytes)).toEqual([6 * MIB, 4 * MIB, 2 * MIB])
 })
 
@@ -60,7 +59,7 @@ onLinux('an unlinked file stays whole until its last reader has closed it', asyn
   expect(truncate).not.toHaveBeenCalled()
   expect(reader.size(file)).toBe(3 * MIB)
   reader.close(file)
-  await expect.poll(() => close.mock.calls.length, PATIENT).toBe(3)
+  await expect.poll(() => close.mock.calls.length).toBe(3)
   expect(truncate).toHaveBeenCalledTimes(1)
 })
 
@@ -83,7 +82,7 @@ test('a program that is copying a file gets all of it, although the file is dele
   await once(copy.stdout, 'readable')
   using close = vi.spyOn(fs, 'close')
   disk.unlink(`${root}/large`)
-  await expect.poll(() => close.mock.calls.length, PATIENT).toBe(1)
+  await expect.poll(() => close.mock.calls.length).toBe(1)
   expect(Buffer.concat(await copy.stdout.toArray()).length).toBe(7 * MIB)
 })
 
@@ -118,7 +117,7 @@ test('a slow disk frees small files elsewhere too, and they leave descriptors fo
   expect(countDeferred(1, 0)).toBe(0)
   expect(countDeferred(6, 10)).toBe(4)
   expect(countDeferred(6, MIB)).toBe(4)
-  await expect.poll(() => close.mock.calls.length, PATIENT).toBe(8)
+  await expect.poll(() => close.mock.calls.length).toBe(8)
   expect(countDeferred(2, 10)).toBe(0)
   expect(unlink).toHaveBeenCalledTimes(17)
 })

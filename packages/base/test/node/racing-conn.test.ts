@@ -6,6 +6,7 @@ import { connect, type Socket } from 'node:net'
 import { Worker } from 'node:worker_threads'
 import { nodeNet } from '@millrace/base/node'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
+import { WAIT_MS } from '../../../../test/rig/time-limits.ts'
 
 const ECHO_SERVER = `
 const { parentPort, workerData } = require('node:worker_threads')
@@ -58,7 +59,7 @@ describe.runIf(process.platform === 'linux')('a name with several addresses', ()
     const { conn, events, accept } = await dialSlowServer()
     conn.write([Buffer.from('early')])
     accept()
-    await vi.waitFor(() => expect(events).toEqual(['open', 'early']), { timeout: 60_000 })
+    await vi.waitFor(() => expect(events).toEqual(['open', 'early']), WAIT_MS)
   })
 
   test('leaves no dial behind when it is given up, and closes once', async () => {

@@ -5,11 +5,12 @@ import { FEATURE_NAME } from '@millrace/metadata'
 import { ANONYMOUS, permissionArea } from '@millrace/net'
 import { AclOperationCode, AclResourceCode, metadataRecord } from '@millrace/protocol'
 import { describe, expect, it } from 'vitest'
+import { WAIT_MS } from '../../../../test/rig/time-limits.ts'
 import { ErrorCode, TestConnection } from '../support/shard-fixture.ts'
 import { TwoShards } from '../support/two-shards.ts'
 
 const JOIN = { memberId: 'm', memberEpoch: 0, rebalanceTimeoutMs: 60_000, topicPartitions: [] }
-const PATIENT = { timeout: 20_000, interval: 1 }
+const PATIENT = { timeout: WAIT_MS, interval: 1 }
 const [LITERAL, DENY] = [3, 2]
 
 async function open(): Promise<TwoShards> {

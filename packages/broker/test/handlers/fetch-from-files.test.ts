@@ -14,7 +14,6 @@ import { batchOf, produceRequest, ShardFixture, TestConnection } from '../suppor
 import { TwoShards } from '../support/two-shards.ts'
 
 const LARGE = 'x'.repeat(300_000)
-const PATIENT = { timeout: 60_000 }
 
 afterEach(() => vi.restoreAllMocks())
 
@@ -62,7 +61,7 @@ async function brokerWith(partitions: number, batches: number) {
   const client = await broker.connect()
   for (let index = 0; index < partitions * batches; index++) {
     const produce = async () => (await produceTo(client, 't', index % partitions, batchOf([LARGE]))).errorCode
-    await expect.poll(produce, PATIENT).toBe(0)
+    await expect.poll(produce).toBe(0)
   }
   return { broker, client }
 }
@@ -88,7 +87,7 @@ async function slowReader({ endpoint }: RunningBroker) {
   return { socket, records }
 }
 
-describe.runIf(process.platform === 'linux')('over real sockets', PATIENT, () => {
+describe.runIf(process.platform === 'linux')('over real sockets', () => {
   it.for(['kafka', 'native'] as const)('large answers arrive whole on the %s wire', async (wire) => {
     const { ranges, unreleased } = watchRanges()
     const { broker } = await brokerWith(3, 3)
@@ -97,20 +96,20 @@ describe.runIf(process.platform === 'linux')('over real sockets', PATIENT, () =>
     const counts = answers.map((partitions) => partitions.map(({ records }) => soundBatches(records!)))
     expect(counts.flat()).toEqual([3, 3, 3, 2, 2, 2, 1, 1, 1])
     expect(ranges()).toHaveLength(9)
-    await expect.poll(unreleased, PATIENT).toEqual([])
+    await expect.poll(unreleased).toEqual([])
   })
 
   it('a slow reader holds up nobody, and gets its answer although the topic is deleted; another one leaves', async () => {
     const { ranges, unreleased } = watchRanges()
     const { broker, client } = await brokerWith(1, 60)
     const [staying, leaving] = [await slowReader(broker), await slowReader(broker)]
-    await expect.poll(() => ranges().length, PATIENT).toBe(2)
+    await expect.poll(() => ranges().length).toBe(2)
     expect(soundBatches((await fetchFrom(client, 't', [0]))[0]!.records!)).toBe(3)
     leaving.socket.resetAndDestroy()
-    await expect.poll(() => unreleased().length, PATIENT).toBe(1)
+    await expect.poll(() => unreleased().length).toBe(1)
     const [waiting] = unreleased()
     broker.metadata.deleteTopic('t')
-    await expect.poll(() => waiting!.isInFile, PATIENT).toBe(false)
+    await expect.poll(() => waiting!.isInFile).toBe(false)
     expect(soundBatches(await staying.records())).toBe(60)
   })
 })

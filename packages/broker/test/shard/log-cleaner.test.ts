@@ -2,6 +2,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { JobRunner } from '@millrace/base'
 import { describe, expect, it, vi } from 'vitest'
+import { WAIT_MS } from '../../../../test/rig/time-limits.ts'
 import { valuesOf } from '../../../partition/test/support/batches.ts'
 import { batchOf, ShardFixture } from '../support/shard-fixture.ts'
 
@@ -44,7 +45,7 @@ describe('the compaction of a shard', () => {
     const { shard } = fixture
     expect(await shard.dirtiestLog()).toBeNull()
     await write(fixture, 'much', 8)
-    const due = await vi.waitUntil(() => shard.dirtiestLog(), 60_000)
+    const due = await vi.waitUntil(() => shard.dirtiestLog(), WAIT_MS)
     expect(due).toEqual({ topic: 'much', partition: 0, dirtyRatio: 1 })
     await shard.cleanLog(due!)
     expect(await shard.dirtiestLog()).toBeNull()

@@ -5,6 +5,7 @@ import type { JobRunner } from '@millrace/base'
 import { nodeEntropy } from '@millrace/base/node'
 import type { MetadataRecord } from '@millrace/metadata'
 import { metadataRecord } from '@millrace/protocol'
+import { WAIT_MS } from '../../../../test/rig/time-limits.ts'
 import type { StartingPoint } from '../../src/shard/shard-control.ts'
 import { valuesOf } from '../../../partition/test/support/batches.ts'
 import { NODE, partitionRecord } from '../support/local-metadata.ts'
@@ -195,7 +196,7 @@ it('applies metadata while the log of a deleted topic whose name is used again i
   recovered.resolve()
   await vi.waitFor(async () => {
     expect(await fixture.produce('t', 0, batchOf(['new']))).toMatchObject({ errorCode: 0, baseOffset: 0 })
-  }, 60_000)
+  }, WAIT_MS)
   await fixture.stop()
   broker.remove()
 })
@@ -413,7 +414,7 @@ describe('a topic with many partitions', () => {
     await vi.waitFor(async () => {
       time.advance(1)
       expect(await isOpen(59)).toBe(true)
-    }, 60_000)
+    }, WAIT_MS)
     for (let partition = 0; partition < 60; partition += 1) expect(await isOpen(partition)).toBe(true)
   })
 

@@ -41,10 +41,10 @@ it('a broker is ready again after one death of a shard, and not after the second
     quorum.elect(NODE)
     await broker.start()
     await threads.at(-1)!.terminate()
-    await expect.poll(returns, { timeout: 60_000 }).toBe(1)
+    await expect.poll(returns).toBe(1)
     expect(broker.obstacle).toBeNull()
     await threads.at(-1)!.terminate()
-    await expect.poll(returns, { timeout: 60_000 }).toBe(2)
+    await expect.poll(returns).toBe(2)
     expect(broker.obstacle).toMatch(/^shard 0 keeps dying, 2 times in a row/)
   } finally {
     process.off('worker', onWorker)

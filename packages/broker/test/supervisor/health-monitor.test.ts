@@ -2,6 +2,7 @@ import { nodeId } from '@millrace/base'
 import { silentLog } from '@millrace/base/node'
 import { BrokerFault } from '@millrace/protocol'
 import { expect, test, vi } from 'vitest'
+import { WAIT_MS } from '../../../../test/rig/time-limits.ts'
 import { HealthMonitor } from '../../src/supervisor/health-monitor.ts'
 import type { LaunchedShard } from '../../src/supervisor/shard-launcher.ts'
 import { ShardSlot } from '../../src/supervisor/shard-slot.ts'
@@ -24,5 +25,5 @@ test('a blocked shard is reported until it responds, and does not hold monitorin
   expect([await scrape, monitor.responsiveSlots]).toEqual([null, []])
 
   resolve({ unreachable: [] })
-  await vi.waitFor(() => expect(monitor.obstacle).toBeNull())
+  await vi.waitFor(() => expect(monitor.obstacle).toBeNull(), WAIT_MS)
 })

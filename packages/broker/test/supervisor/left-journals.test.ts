@@ -2,10 +2,11 @@ import { readdirSync, statSync, truncateSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Worker } from 'node:worker_threads'
 import { expect, onTestFinished, test, vi } from 'vitest'
+import { WAIT_MS } from '../../../../test/rig/time-limits.ts'
 import { batchOf } from '../../../partition/test/support/batches.ts'
 import { fetchFrom, produceTo, readBack, RunningBroker } from '../support/running-broker.ts'
 
-const PATIENT = { timeout: 60_000, interval: 20 }
+const PATIENT = { timeout: WAIT_MS, interval: 20 }
 
 test('the journal of a shard that died is replayed before its logs open, and a stop leaves none', async () => {
   const threads: Worker[] = []
@@ -50,4 +51,4 @@ test('the journal of a shard that died is replayed before its logs open, and a s
   expect(read).toEqual([values, values])
   await broker.stop()
   expect(journalFiles()).toEqual([])
-}, 120_000)
+})

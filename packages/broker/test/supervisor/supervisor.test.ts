@@ -6,6 +6,7 @@ import { nodeEntropy, nodeEnv, silentLog } from '@millrace/base/node'
 import { claimPort } from '@millrace/net'
 import { ErrorCode, errorInfo, metadataRecord } from '@millrace/protocol'
 import { CompressionType } from '@millrace/record'
+import { WAIT_MS } from '../../../../test/rig/time-limits.ts'
 import type { ListenerConfig } from '../../src/config.ts'
 import type { LeaderLoss, SupervisorCalls } from '../../src/shard/shard-control.ts'
 import { InlineLauncher } from '../../src/supervisor/inline-launcher.ts'
@@ -155,7 +156,7 @@ it('a shard that is busy with a slow call still gets its lease renewed', async (
   const started = broker.start()
   await begun.promise
   renewals = 0
-  await vi.waitFor(() => expect(renewals).toBeGreaterThan(0), 10_000)
+  await vi.waitFor(() => expect(renewals).toBeGreaterThan(0), WAIT_MS)
   done.resolve()
   await started
 })

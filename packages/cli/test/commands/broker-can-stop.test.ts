@@ -17,9 +17,7 @@ test('a broker waits for the one before it, and a controller counts no voter tha
   await cluster.stop(3)
   const waiting = canStop(cluster, '1', '--wait')
   const stderr = vi.spyOn(process.stderr, 'write')
-  await expect
-    .poll(() => stderr.mock.calls.join(), { timeout: 60_000 })
-    .toContain('broker 3 is unreachable or behind')
+  await expect.poll(() => stderr.mock.calls.join()).toContain('broker 3 is unreachable or behind')
   await cluster.restart(3)
   expect(await waiting).toMatchObject({ code: 0, stdout: 'node 1 can stop\n' })
   await expect.poll(async () => (await admin.describeTopics(['t']))[0].partitions[0].isr).toHaveLength(3)
@@ -30,7 +28,7 @@ test('a broker waits for the one before it, and a controller counts no voter tha
   expect(await canStop(cluster, String(next), '--wait-timeout', '1s')).toMatchObject(
     failure(`controller ${stopped} is unreachable or behind`),
   )
-}, 120_000)
+})
 
 test('a single node does not wait for what never comes, and bad input is refused', async () => {
   await using server = await startEmbeddedServer()
@@ -51,7 +49,7 @@ test('the wait outlasts a time in which no broker answers', async () => {
   expect(await canStop({ bootstrap }, ...short, '--wait-timeout', '0s')).toMatchObject(failure('--bootstrap'))
   const waiting = canStop({ bootstrap }, ...short, '--wait')
   const stderr = vi.spyOn(process.stderr, 'write')
-  await expect.poll(() => stderr.mock.calls.join(), { timeout: 60_000 }).toContain('connect to the cluster')
+  await expect.poll(() => stderr.mock.calls.join()).toContain('connect to the cluster')
   const server = await startEmbeddedServer({ settings: { listeners: bootstrap } })
   onTestFinished(() => server.close())
   expect(await waiting).toMatchObject({ code: 0, stdout: 'node 1 can stop\n' })

@@ -4,6 +4,7 @@ import { Producer } from '@millrace/producer-client'
 import { type RunningCluster, startCluster, startEmbeddedServer } from '@millrace/server'
 import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest'
 import { PATIENT_WITH_BROKERS } from '../../../../test/rig/patient-settings.ts'
+import { WAIT_MS } from '../../../../test/rig/time-limits.ts'
 import { describeAllTopics, partitionCounts } from '../../src/cluster/hosted-partitions.ts'
 import rebalance from '../../src/commands/cluster-rebalance.ts'
 import { runReassignments } from '../../src/partitions/reassignment-run.ts'
@@ -32,7 +33,7 @@ afterAll(async () => {
 
 const cli = (args: string) => callCli(args.split(' '))
 const untilSaid = (text: string) =>
-  vi.waitFor(() => expect(process.stderr.write).toHaveBeenCalledWith(expect.stringContaining(text)), 60_000)
+  vi.waitFor(() => expect(process.stderr.write).toHaveBeenCalledWith(expect.stringContaining(text)), WAIT_MS)
 
 /** @param records of 100 kB, for each partition */
 async function fill(name: string, assignments: number[][], records: number): Promise<void> {

@@ -5,13 +5,13 @@ import type { Attempt, Disposal, Message } from '@millrace/consumer-client'
 import { Producer } from '@millrace/producer-client'
 import { type RunningServer, startEmbeddedServer } from '@millrace/server'
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
+import { WAIT_MS } from '../../../../test/rig/time-limits.ts'
 import { callCli, type CliResult, jsonLines } from '../run-cli.ts'
 import { whenStableAt } from '../transaction-rig.ts'
 
 type Order = Message<Buffer | null, Buffer | null>
 
 const ESCAPES = '\x1b]0;title\x07\x1b[2J'
-const WAIT = { timeout: 60_000 }
 const SILENT = { debug() {}, info() {}, warn() {}, error() {} }
 const consumers: Consumer[] = []
 let server: RunningServer
@@ -57,7 +57,7 @@ async function failing(group: string, onFailure: Disposal = 'dead-letter') {
   consumers.push(consumer)
   const start = () => consumer.run(group, handler, { retry: { attempts: 2, backoffMs: 1 }, onFailure })
   const first = start()
-  await vi.waitFor(() => expect(state.handled).toEqual([[3, 1]]), WAIT)
+  await vi.waitFor(() => expect(state.handled).toEqual([[3, 1]]), WAIT_MS)
   await first.close()
   state.handled = []
   return { state, start }
@@ -80,9 +80,9 @@ test('poison becomes dead letters, and after the mend each is redriven and handl
     { executed: true, sent: 1 },
   ])
   billing.start()
-  await vi.waitFor(() => expect(billing.state.handled).toEqual([[1, 1]]), WAIT)
+  await vi.waitFor(() => expect(billing.state.handled).toEqual([[1, 1]]), WAIT_MS)
   expect((await cli('dead-letters redrive billing --execute')).stderr).toBe('sent 2 dead letters\n')
-  await vi.waitFor(() => expect(billing.state.handled.map(([offset]) => offset)).toEqual([1, 0, 2]), WAIT)
+  await vi.waitFor(() => expect(billing.state.handled.map(([offset]) => offset)).toEqual([1, 0, 2]), WAIT_MS)
 
   expect(await json('dead-letters redrive billing --execute')).toMatchObject([{ letters: 0, sent: 0 }])
   expect(await json('dead-letters list billing')).toEqual([])
@@ -98,7 +98,7 @@ test('a message that fails again is a new letter, with its first origin and no m
   again.start()
   const [before] = await json('dead-letters show again 0:1')
   await json('dead-letters redrive again --key b --execute')
-  await vi.waitFor(async () => expect(await json('dead-letters list again --key b')).toHaveLength(1), WAIT)
+  await vi.waitFor(async () => expect(await json('dead-letters list again --key b')).toHaveLength(1), WAIT_MS)
   expect(await json('dead-letters list again --key b')).toMatchObject([
     {
       offset: 3,

@@ -4,6 +4,7 @@ import { Producer } from '@millrace/producer-client'
 import { type ClusterNode, startCluster, startEmbeddedServer } from '@millrace/server'
 import { expect, test, vi } from 'vitest'
 import { PATIENT_WITH_BROKERS } from '../../../../test/rig/patient-settings.ts'
+import { WAIT_MS } from '../../../../test/rig/time-limits.ts'
 import { callCli } from '../run-cli.ts'
 
 test('group describe tells members apart that have the same client id', async () => {
@@ -94,7 +95,7 @@ test('groups and topics are described while partitions have no leader, or one th
   const fencedAt = ({ server }: ClusterNode) =>
     [...(server?.quorum.image.brokers.values() ?? [])].filter(({ fenced }) => fenced).map(({ id }) => id)
   await expect.poll(() => new Set(cluster.nodes.flatMap(fencedAt))).toEqual(new Set([follower]))
-  await vi.waitFor(() => admin.describeGroups(['readers']), 60_000)
+  await vi.waitFor(() => admin.describeGroups(['readers']), WAIT_MS)
 
   const group = await call('group describe readers')
   const topic = await call('topic describe safe')
@@ -126,5 +127,5 @@ test('group describe shows the protocol of each member in a mixed group', async 
     )
     expect(stdout).toMatch(/^young +\S+ +no +words:0-2 +words:0-2 +consumer /m)
     expect(stdout).toMatch(/^old +\S+ +no +words:3-5 +words:3-5 +classic /m)
-  }, 60_000)
+  }, WAIT_MS)
 })

@@ -41,7 +41,7 @@ test('with only the rights of the presets, an aggregate runs, is described, is r
     })
     const described = async () =>
       (await callCli(['group', 'describe', 'count', '--bootstrap', bootstrap])).stdout
-    await expect.poll(described, { timeout: 60_000 }).toMatch(/read everything[^]*^_windows +2 /m)
+    await expect.poll(described).toMatch(/read everything[^]*^_windows +2 /m)
     await consumer.close()
     expect(await cli('group reset count --execute')).toMatch(/^store.count._windows +1 +\?$/m)
     expect(await cli('topic list')).not.toContain('store.')

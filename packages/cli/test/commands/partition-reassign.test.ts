@@ -3,6 +3,7 @@ import { Producer } from '@millrace/producer-client'
 import { type RunningCluster, startCluster } from '@millrace/server'
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import { PATIENT_WITH_BROKERS } from '../../../../test/rig/patient-settings.ts'
+import { WAIT_MS } from '../../../../test/rig/time-limits.ts'
 import { callCli, type CliResult } from '../run-cli.ts'
 
 const VALUE = 'x'.repeat(100_000)
@@ -142,7 +143,7 @@ test('millrace broker decommission goes on when a topic is deleted that it moves
   const [from, to] = await topicOnOne('deleted')
   await cli(`--topic deleted --partition 0 --replicas ${to} --throttle 1kB`)
   const decommissioned = callCli(['broker', 'decommission', String(from)])
-  await vi.waitFor(() => expect(process.stderr.write).toHaveBeenCalled(), 60_000)
+  await vi.waitFor(() => expect(process.stderr.write).toHaveBeenCalled(), WAIT_MS)
   await admin.deleteTopics(['deleted'])
   const { code, stdout, stderr } = await decommissioned
   expect(stderr).toContain(`broker ${from} has no replicas any more\n`)

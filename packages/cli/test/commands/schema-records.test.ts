@@ -1,6 +1,7 @@
 import { Consumer } from '@millrace/consumer-client'
 import { RecordSchemas, RegistryApi, RegistryError } from '@millrace/schemas/tools'
 import { beforeAll, expect, onTestFinished, test, vi } from 'vitest'
+import { WAIT_MS } from '../../../../test/rig/time-limits.ts'
 import { jsonLines } from '../run-cli.ts'
 import { avroRecord, schemaRig } from '../schema-rig.ts'
 
@@ -113,9 +114,7 @@ test('a dead letter is shown and edited as JSON', async () => {
     retry: { attempts: 1 },
     onFailure: 'dead-letter',
   })
-  await vi.waitFor(async () => expect(await succeeds('dead-letters list billing')).toContain('"al"'), {
-    timeout: 60_000,
-  })
+  await vi.waitFor(async () => expect(await succeeds('dead-letters list billing')).toContain('"al"'), WAIT_MS)
   await run.close()
   const [{ partition, offset } = {}] = jsonLines(
     await succeeds('dead-letters list billing --output json'),

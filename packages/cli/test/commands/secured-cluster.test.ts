@@ -7,10 +7,10 @@ import { Consumer } from '@millrace/consumer-client'
 import { Producer } from '@millrace/producer-client'
 import { startEmbeddedServer } from '@millrace/server'
 import { afterAll, describe, expect, test, vi } from 'vitest'
+import { WAIT_MS } from '../../../../test/rig/time-limits.ts'
 import { commandTable } from '../../src/program/command-table.ts'
 import { callCli, jsonLines, runCli } from '../run-cli.ts'
 
-const WAIT = { timeout: 60_000 }
 const log = { debug() {}, info() {}, warn() {}, error() {} }
 const server = await startEmbeddedServer({
   settings: {
@@ -178,11 +178,11 @@ test('--producer suffices to send, and --consumer to run with retries, dead lett
   )
   await vi.waitFor(
     async () => expect(await succeeds('dead-letters list')).toMatch(/dlq.billing +1 +1 /),
-    WAIT,
+    WAIT_MS,
   )
   isMended = true
   await consumer.redrive()
-  await vi.waitFor(() => expect(tries).toHaveLength(4), WAIT)
+  await vi.waitFor(() => expect(tries).toHaveLength(4), WAIT_MS)
   await run.close()
   // The run could read the source's configuration.
   expect(await succeeds('topic describe retry.billing.20 --configs')).toContain('2016384')

@@ -27,7 +27,7 @@ test('a transaction that cannot end names the partitions that take no marker', a
   const describe = async (...flags: string[]) =>
     (await callCli(['transaction', 'describe', 'payer', '--bootstrap', bootstrap, ...flags])).stdout
   await expect
-    .poll(async () => JSON.parse(await describe('--output', 'json')).partitions, { timeout: 60_000 })
+    .poll(async () => JSON.parse(await describe('--output', 'json')).partitions)
     .toMatchObject([
       { topic: 'fine', problem: null },
       { topic: 'lost', problem: 'no leader' },

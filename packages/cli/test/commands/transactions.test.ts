@@ -158,7 +158,7 @@ test('offsets in an open transaction are named by the group and by the transacti
   )
   await transaction.commit()
   await expect
-    .poll(async () => (await cli('group describe blocked')).stdout, { timeout: 60_000 })
+    .poll(async () => (await cli('group describe blocked')).stdout)
     .toContain('it has read everything')
   expect((await json('transaction describe blocker')).groups).toEqual([])
 })

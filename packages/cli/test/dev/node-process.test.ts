@@ -2,6 +2,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
+import { WAIT_MS } from '../../../../test/rig/time-limits.ts'
 import { type NodeExit, NodeProcess } from '../../src/dev/node-process.ts'
 
 let folder: string
@@ -25,7 +26,7 @@ function started(script: string, onExit: (exit: NodeExit) => void = () => {}): N
 }
 
 async function printed(text: string): Promise<void> {
-  await vi.waitFor(() => expect(readFileSync(join(folder, 'log'), 'utf8')).toContain(text), 60_000)
+  await vi.waitFor(() => expect(readFileSync(join(folder, 'log'), 'utf8')).toContain(text), WAIT_MS)
 }
 
 const ALIVE = 'setInterval(() => {}, 1000); console.log("alive")'
@@ -34,7 +35,7 @@ describe('a node process', () => {
   test('that dies tells its last words and is started again, after longer pauses', async () => {
     const exits: NodeExit[] = []
     started('console.log("last words"); process.exit(3)', (exit) => exits.push(exit))
-    await vi.waitFor(() => expect(exits).toHaveLength(2), 60_000)
+    await vi.waitFor(() => expect(exits).toHaveLength(2), WAIT_MS)
     expect(exits[0]).toEqual({ how: 3, lastLines: ['last words'], restartInMs: 500 })
     expect(exits[1]).toEqual({ how: 3, lastLines: ['last words', 'last words'], restartInMs: 1000 })
     expect(node!.pid).toBeNull()

@@ -6,7 +6,6 @@ import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
 import { startCluster } from '../../../testkit/src/index.ts'
 
 const DELAYED = { retry: { attempts: 1, delaysMs: [1000] } }
-const PATIENTLY = { timeout: 90_000 }
 let cluster
 
 beforeAll(async () => {
@@ -33,7 +32,7 @@ it("the presets let a run read another member's retry topic, and pass a retry on
   const headers = Object.fromEntries(origin.map(([name, value]) => [`__dlq.errors.${name}`, value]))
   await producer.send('retry.billing.2000', { value: 'refund', headers, timestamp: Date.now() - 60_000 })
   await consumer.run('orders', () => undefined, DELAYED).ready
-  await expect.poll(() => warnings, PATIENTLY).toContainEqual(expect.stringContaining('is passed on'))
+  await expect.poll(() => warnings).toContainEqual(expect.stringContaining('is passed on'))
 })
 
 it('a run leaves out a retry topic that it may see but not read, and warns', async () => {
@@ -50,11 +49,9 @@ it("a run warns of a canary's retry topic that is hidden from it, and again afte
   await using canary = new Consumer({ ...cluster.admin, group: 'mail' })
   await canary.run('orders', () => undefined, DELAYED).ready
   await consumer.run('orders', () => undefined, DELAYED).ready
-  await expect
-    .poll(() => warnings, PATIENTLY)
-    .toContainEqual(expect.stringMatching(/retry.mail.2000.*hidden/))
+  await expect.poll(() => warnings).toContainEqual(expect.stringMatching(/retry.mail.2000.*hidden/))
   await canary.close()
   await expect
-    .poll(() => warnings, PATIENTLY)
+    .poll(() => warnings)
     .toContainEqual(expect.stringMatching(/no member.*retry.mail.2000 any more/))
 })

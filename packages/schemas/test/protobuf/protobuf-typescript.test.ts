@@ -30,7 +30,7 @@ const FILES = {
     export const id: number = order.id`,
 }
 
-test('a generated module compiles, and its schema is the registered one', { timeout: 60_000 }, async () => {
+test('a generated module compiles, and its schema is the registered one', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'millrace-protobuf-'))
   onTestFinished(() => rmSync(folder, { recursive: true }))
   symlinkSync(join(PACKAGE, 'node_modules'), join(folder, 'node_modules'))

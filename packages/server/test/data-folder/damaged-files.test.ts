@@ -3,6 +3,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
+import { WAIT_MS } from '../../../../test/rig/time-limits.ts'
 import { startEmbeddedServer } from '../../src/embedded-server.ts'
 import {
   Complaints,
@@ -19,7 +20,6 @@ import {
 const SETTINGS = { 'flush.policy': 'commit', 'log.flush.offset.checkpoint.interval.ms': 20 }
 /** Starts wait for sessions and elections, not for the processor. */
 const AT_ONCE = 32
-const AT_REST_MS = 30_000
 
 let folder: string
 beforeAll(() => {
@@ -76,7 +76,7 @@ describe('any file of a data folder that is empty, cut, full of NULs or gone lea
       expect(saved('topic-id-checkpoint')).toContain('trips 0 ')
       for (const file of ['recovery-point-offset-checkpoint', 'replication-offset-checkpoint'])
         expect(saved(file)).toContain(`trips 0 ${VALUES.length}\n`)
-    }, AT_REST_MS)
+    }, WAIT_MS)
     copyFolder(original('stopped'), original('killed'))
     await server.close()
   })

@@ -3,12 +3,13 @@ import { copyFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { ErrorCode } from '@millrace/protocol'
 import { expect, test } from 'vitest'
+import { WAIT_MS } from '../../../../test/rig/time-limits.ts'
 import { Admin, type ClientOptions, Cluster } from '../../../client/src/index.ts'
 import { startEmbeddedServer } from '../../src/embedded-server.ts'
 import { Visitor } from '../http/visitor.ts'
 import { CA, keptLog, SSL_NODE, store, temporaryFolder } from '../security/secured-node.ts'
 
-const POLL = { timeout: 30_000, interval: 250 }
+const POLL = { timeout: WAIT_MS, interval: 250 }
 const login = (username: string) => ({ mechanism: 'scram-sha-256', username, password: 'secret' }) as const
 
 /** The values of one metric, by their labels. */

@@ -37,7 +37,7 @@ test('a controller without its vote or its peers is ready, but not in sync', asy
     const response = await fetch(node(id).server.httpUrl + path)
     return `${response.status} ${(await response.text()).trim()}`
   }
-  const soon = (id) => expect.poll(() => ask(id), { timeout: 60_000 })
+  const soon = (id) => expect.poll(() => ask(id))
   for (const { id } of cluster.nodes) await soon(id).toBe('200 ready')
   await cluster.stop(1)
 
@@ -53,4 +53,4 @@ test('a controller without its vote or its peers is ready, but not in sync', asy
   expect(await ask(101)).toContain('503 catching up')
   await cluster.restart(102)
   for (const id of [101, 102]) await soon(id).toBe('200 ready')
-}, 120_000)
+})

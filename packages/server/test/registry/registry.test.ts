@@ -68,9 +68,7 @@ test('every broker takes changes and sees them at once, and readers outlast the 
   // Calls that wait leave room for those that need not.
   const crowd = connect(Number(new URL(urlOf(leader)!).port), '127.0.0.1')
   await new Promise((sent) => crowd.write('GET /subjects HTTP/1.1\r\nHost: a\r\n\r\n'.repeat(1000), sent))
-  await expect
-    .poll(async () => (await ask(urlOf(leader), 'GET /schemas/ids/1')).status, { timeout: 5000 })
-    .toBe(200)
+  await expect.poll(async () => (await ask(urlOf(leader), 'GET /schemas/ids/1')).status).toBe(200)
   crowd.destroy()
   await cluster.restart(leader)
   expect(await unknown).toMatchObject({ error_code: 40403 })

@@ -165,4 +165,4 @@ test('acknowledged batches survive every crash, and truncated ones stay away', a
     savedByJournal += run.savedByJournal
   }
   expect(savedByJournal).toBeGreaterThan(SEEDS / 5)
-}, 120_000)
+})

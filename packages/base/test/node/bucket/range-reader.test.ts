@@ -7,6 +7,7 @@ import { createServer as createTlsServer, getCACertificates, setDefaultCACertifi
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { Authority, type Identity } from '../../../../../test/rig/certificates.ts'
 import { failureOf } from '../../../../../test/rig/object-store-contract.ts'
+import { WAIT_MS } from '../../../../../test/rig/time-limits.ts'
 import { environmentCredentials } from '../../../src/node/bucket/s3-credentials.ts'
 import { S3Store } from '../../../src/node/bucket/s3-store.ts'
 
@@ -117,7 +118,7 @@ test('a server that hangs fails the call', async () => {
 test('closing the store fails a running call', async () => {
   const { store, get, requests } = await scripted([() => undefined])
   const failure = failureOf(get())
-  await vi.waitUntil(() => requests.length > 0, { timeout: 60_000, interval: 5 })
+  await vi.waitUntil(() => requests.length > 0, { timeout: WAIT_MS, interval: 5 })
   store.close()
   expect(await failure).toMatch(/closed/)
 })

@@ -2,6 +2,7 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import { damageFile } from '../../../../../test/rig/file-damage.ts'
 import { PATIENT_WITH_BROKERS } from '../../../../../test/rig/patient-settings.ts'
 import { stallGroup } from '../../../../../test/rig/stalled-group.ts'
+import { WAIT_MS } from '../../../../../test/rig/time-limits.ts'
 import { openTransaction, transactionalTopic, whenStableAt } from '../../../../cli/test/transaction-rig.ts'
 import { Admin } from '../../../../client/src/index.ts'
 import { Consumer } from '../../../../consumer-client/src/index.ts'
@@ -154,7 +155,7 @@ test('a cluster tells who wrote and read how much, how far groups are behind, an
     expect(left.get('kafka_server_replicamanager_underreplicatedpartitions')).toBeGreaterThanOrEqual(2)
     expect(left.get('kafka_server_replicamanager_isrshrinks_total')).toBeGreaterThan(0)
     expect(left.get('millrace_replicamanager_elections_total')).toBeGreaterThan(0)
-  }, 60_000)
+  }, WAIT_MS)
 })
 
 test('a broker shows the brake of a run, but not one that a dead member has left behind', async () => {
