@@ -176,6 +176,9 @@ importers:
       '@bufbuild/protobuf':
         specifier: 2.17.0
         version: 2.17.0
+      '@msgpack/msgpack':
+        specifier: 3.1.3
+        version: 3.1.3
       ajv:
         specifier: 8.21.0
         version: 8.21.0
@@ -294,6 +297,9 @@ importers:
       knip:
         specifier: 'catalog:'
         version: 6.44.2
+      msgpackr:
+        specifier: 'catalog:'
+        version: 2.1.3
       oxfmt:
         specifier: 'catalog:'
         version: 0.78.0
@@ -884,7 +890,6 @@ importers:
       '@millrace/credentials':
         specifier: workspace:*
         version: link:../credentials
-    devDependencies:
       msgpackr:
         specifier: 'catalog:'
         version: 2.1.3
@@ -1771,6 +1776,10 @@ packages:
   '@lukeed/csprng@1.1.0':
     resolution: {integrity: sha512-Z7C/xXCiGWsg0KuKsHTKJxbWhpI3Vs5GwLfOean7MGyVFGqdRgBbAjOCh6u4bbjPc/8MJ2pZmK/0DLdCbivLDA==}
     engines: {node: '>=8'}
+
+  '@msgpack/msgpack@3.1.3':
+    resolution: {integrity: sha512-47XIizs9XZXvuJgoaJUIE2lFoID8ugvc0jzSHP+Ptfk8nTbnR8g788wv48N03Kx0UkAv559HWRQ3yzOgzlRNUA==}
+    engines: {node: '>= 18'}
 
   '@msgpackr-extract/msgpackr-extract-darwin-arm64@3.0.7':
     resolution: {integrity: sha512-2zPHLn+MuGJ6GP/5jDrwa9Jy0CI+D3Ibpvopf5SFfmc1G9gdofR4uB7YrJAAp4vodn/7iDOciyv8bgkRPLw7cA==}
@@ -5755,6 +5764,8 @@ snapshots:
       '@braidai/lang': 1.1.2
 
   '@lukeed/csprng@1.1.0': {}
+
+  '@msgpack/msgpack@3.1.3': {}
 
   '@msgpackr-extract/msgpackr-extract-darwin-arm64@3.0.7':
     optional: true

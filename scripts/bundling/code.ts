@@ -1,9 +1,11 @@
 /** Replaces the modules in a package's dist by bundles of them. */
 import { createHash } from 'node:crypto'
 import { globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { createRequire } from 'node:module'
+import { dirname, isAbsolute, join } from 'node:path'
 import { type InputOptions, type OutputChunk, type OutputOptions, type Plugin, rolldown } from 'rolldown'
-import { manifestOf, publishedName } from './packages.ts'
+import { licencesOf } from './licences.ts'
+import { manifestOf, publishedName, withSlashes } from './packages.ts'
 
 export interface Bundle {
   readonly input: Readonly<Record<string, string>>
@@ -15,12 +17,13 @@ export interface Bundle {
 }
 
 /** The comment that the bundler writes above each module names the folder in which it was built. */
-const BUILD_PATH = /^\/\/ \S*packages\/\S+\.c?js\n/gm
+const BUILD_PATH = /^\/\/ .*(?:packages|node_modules|bundling)[/\\]\S+\.(?:c?js|ts)(?:\?original)?\n/gm
 /** It lets an application's bundler drop the exports that are not used, which it can't do in CommonJS. */
 const PURE = '/* @__PURE__ */ '
 const SCHEMA_LIBRARY = /^(@bufbuild\/protobuf|ajv|avsc|protobufjs)(\/|$)/
 /** The prefix of a module that only requires a library. */
 const WRAPPED = '\0required:'
+const MSGPACKR = 'msgpackr/index-no-eval'
 const STAND_INS = join(import.meta.dirname, 'node-20-stand-ins.ts')
 /** test/integration/node-20.test.ts fails if a client uses anything else that Node 20 lacks. */
 const FOR_NODE_20: Record<string, [file: string, name: string]> = {
@@ -32,7 +35,7 @@ const FOR_NODE_20: Record<string, [file: string, name: string]> = {
 
 /** @returns text by file name */
 export async function bundle({ input, ours, output, regroup }: Bundle): Promise<Map<string, string>> {
-  const isBundled = (id: string): boolean => id.startsWith('.') || id.startsWith('/') || ours.has(id)
+  const isBundled = (id: string): boolean => id.startsWith('.') || isAbsolute(id) || ours.has(id)
   const isOneFile = output?.codeSplitting === false
   const options: InputOptions = {
     input,
@@ -70,7 +73,7 @@ export async function bundle({ input, ours, output, regroup }: Bundle): Promise<
   await build.close()
   const trimmed = (code: string): string =>
     (output?.format === 'cjs' ? code.replaceAll(PURE, '') : code).replaceAll(BUILD_PATH, '')
-  return new Map(chunks.map(({ fileName, code }) => [fileName, inLatin1(trimmed(code))]))
+  return new Map(chunks.map((chunk) => [chunk.fileName, inLatin1(trimmed(chunk.code) + licencesOf(chunk))]))
 }
 
 export function replaceModules(folder: string, files: ReadonlyMap<string, string>): void {
@@ -119,12 +122,14 @@ export function nodeCheck(folder: string): string {
 const msgpackrWhenNeeded: Plugin = {
   name: 'msgpackr-when-needed',
   transform(code, id) {
-    if (!id.endsWith('/protocol/dist/native/msgpack.js')) return null
-    const [start, body, ...more] = code.split("import msgpackr from '../../vendor/msgpackr.cjs';")
+    if (!withSlashes(id).endsWith('/protocol/dist/native/msgpack.js')) return null
+    const [start, body, ...more] = code.split(`import msgpackr from '${MSGPACKR}';`)
     const [before, after, ...rest] = (body ?? '').split('= msgpackr;')
     if (after === undefined || more.length + rest.length > 0)
       throw new Error(`${id} does not use msgpackr as it did`)
-    return `${start}${before}= require('../../vendor/msgpackr.cjs');${after}`
+    // `id` may be in a copy outside the repository, where no library is installed.
+    const file = createRequire(new URL('../../packages/protocol/', import.meta.url)).resolve(MSGPACKR)
+    return `${start}${before}= require(${JSON.stringify(file)});${after}`
   },
 }
 
@@ -154,7 +159,7 @@ function errorsOnce(ours: ReadonlyMap<string, string>): Plugin {
     name: 'errors-once',
     resolveId: (id) => (id === original ? id : null),
     load(id) {
-      if (id !== errors && id.endsWith('/client/dist/errors.js'))
+      if (id !== errors && withSlashes(id).endsWith('/client/dist/errors.js'))
         throw new Error(`${id} is not ${errors}, so the error classes would not be shared`)
       if (id !== errors && id !== original) return null
       const code = readFileSync(errors, 'utf8')

@@ -23,7 +23,7 @@ const DEEP_MODULES = {
  */
 const HOOKS = 'node_modules/kafkajs'
 
-/** In the third build, Node took these names of the bundled msgpackr for exports. They are undefined, but an `import` of one still links. */
+/** In 0.3.0, Node took these names of the bundled msgpackr for exports. They are undefined, but an `import` of one still links. */
 const ONCE_IMPORTABLE = `ALWAYS, C1, DECIMAL_FIT, DECIMAL_ROUND, Decoder, Encoder, FLOAT32_OPTIONS, NEVER, Packr,
   RESERVE_START_SPACE, RESET_BUFFER_MODE, REUSE_BUFFER_MODE, Unpackr, addExtension, clearSource, decode, decodeIter, encode,
   encodeIter, isNativeAccelerationEnabled, mapsAsObjects, pack, roundFloat32, unpack, unpackMultiple, useRecords`

@@ -1,6 +1,6 @@
 /** Reads a compiled package's entry points and dependencies for the bundler. */
 import { globSync, readFileSync, writeFileSync } from 'node:fs'
-import { basename, join, resolve } from 'node:path'
+import { basename, join, resolve, sep } from 'node:path'
 
 interface Entry {
   readonly default: string
@@ -19,6 +19,14 @@ export interface Manifest {
   readonly devDependencies?: Readonly<Record<string, string>>
   readonly peerDependencies?: Readonly<Record<string, string>>
   readonly optionalDependencies?: Readonly<Record<string, string>>
+}
+
+/** Dependencies that the published packages contain instead. msgpackr would bring an install script, which pnpm rejects. */
+export const BUNDLED_LIBRARIES: readonly string[] = ['msgpackr']
+
+/** On Windows, paths and the bundler's module ids have backslashes. */
+export function withSlashes(path: string): string {
+  return path.replaceAll(sep, '/')
 }
 
 export function manifestOf(folder: string): Manifest {
@@ -111,5 +119,6 @@ export function declareImports(folder: string, files: ReadonlyMap<string, string
     .flatMap((library) => Object.entries(manifestOf(library).dependencies ?? {}))
     .filter(([name]) => names.has(name) && manifest.peerDependencies?.[name] === undefined)
   const dependencies = { ...Object.fromEntries(brought), ...manifest.dependencies }
+  for (const name of BUNDLED_LIBRARIES) delete dependencies[name]
   writeFileSync(join(folder, 'package.json'), JSON.stringify({ ...manifest, dependencies }, null, 2))
 }

@@ -1,8 +1,9 @@
 /** Pages that packages serve to browsers: `dist/page/main.js` becomes one small file with all its modules in it. */
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { rolldown } from 'rolldown'
+import { licencesOf } from './licences.ts'
 
 const MAIN = 'page/main.js'
 
@@ -22,10 +23,5 @@ export async function bundlePage(folder: string): Promise<Map<string, string>> {
   await build.close()
   const [file, ...others] = output
   if (others.length > 0) throw new Error(`${input} has become several files`)
-  return new Map([[MAIN, PAGE_LIBRARIES.map(licenceOf).join('') + file.code]])
-}
-
-function licenceOf(library: string): string {
-  const file = new URL('LICENSE', import.meta.resolve(`${library}/package.json`))
-  return `/*! Contains ${library}.\n${readFileSync(file, 'utf8')}*/\n`
+  return new Map([[MAIN, licencesOf(file) + file.code]])
 }

@@ -1,5 +1,6 @@
 /** Writes the public API of `millrace` as two files, for installs from git. */
 import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
 import { exportsOf, librariesOf } from './packages.ts'
 import { rollUpTypes } from './types.ts'
 
@@ -8,7 +9,9 @@ export async function publicApi(root: string): Promise<Map<string, string>> {
   const cli = join(root, 'packages/cli')
   const ours = new Map(librariesOf(cli).flatMap((folder) => [...exportsOf(folder)]))
   const types = await rollUpTypes(join(cli, 'dist/index.js'), ours, { comments: false })
-  const names = Object.keys((await import(join(cli, 'dist/index.js'))) as object).toSorted()
+  const names = Object.keys(
+    (await import(pathToFileURL(join(cli, 'dist/index.js')).href)) as object,
+  ).toSorted()
   return new Map([
     ['index.d.ts', types],
     [

@@ -6,6 +6,7 @@
  * the merged chunks don't import each other in a circle.
  */
 import type { OutputChunk } from 'rolldown'
+import { withSlashes } from './packages.ts'
 
 /** The prefix of the merged chunks' names. */
 export const START_CHUNK = 'start-'
@@ -40,7 +41,9 @@ export function startChunks(chunks: readonly OutputChunk[]): Map<string, string>
 }
 
 function loadedWith(first: RegExp, chunks: readonly OutputChunk[]): Set<OutputChunk> {
-  const loaded = new Set(chunks.filter(({ moduleIds }) => moduleIds.some((id) => first.test(id))))
+  const loaded = new Set(
+    chunks.filter(({ moduleIds }) => moduleIds.some((id) => first.test(withSlashes(id)))),
+  )
   if (loaded.size === 0) throw new Error(`the program has no module that matches ${first}`)
   for (const { imports } of loaded)
     for (const chunk of chunks) if (imports.includes(chunk.fileName)) loaded.add(chunk)

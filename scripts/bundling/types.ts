@@ -2,7 +2,7 @@
  * Rolls a package's public types up into one declaration file, including the types from our other packages.
  */
 import { globSync, rmSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { isAbsolute, join } from 'node:path'
 import { rolldown } from 'rolldown'
 import { dts } from 'rolldown-plugin-dts'
 
@@ -30,7 +30,7 @@ export async function rollUpTypes(
     ],
     // It says which plugin takes most of the time; there is one.
     checks: { bundlerTimings: false },
-    external: (id) => !id.startsWith('.') && !id.startsWith('/') && !ours.has(id),
+    external: (id) => !id.startsWith('.') && !isAbsolute(id) && !ours.has(id),
   })
   const { output } = await build.generate({ format: 'esm', comments })
   await build.close()

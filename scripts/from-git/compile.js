@@ -14,7 +14,7 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { stripTypeScriptTypes } from 'node:module'
-import { dirname, join, relative } from 'node:path'
+import { dirname, join, relative, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
@@ -30,11 +30,15 @@ const entries = new Map(
       .map(([subpath, { source }]) => [name + subpath.slice(1), join(dirname(path), source)])
   }),
 )
+entries.set('msgpackr/index-no-eval', '../msgpackr.js')
 
 /** @param {string} path @param {string} specifier */
 function compiledSpecifier(path, specifier) {
   const entry = entries.get(specifier)
-  const target = entry === undefined ? specifier : `./${relative(dirname(path), entry)}`
+  const target =
+    entry === undefined
+      ? specifier
+      : `./${relative(join(unfinished, dirname(path)), join(unfinished, entry)).replaceAll(sep, '/')}`
   return target.startsWith('.') ? target.replace(/\.ts$/, '.js') : target
 }
 
@@ -49,7 +53,7 @@ try {
       code.replace(imports, (_, word, space, name) => `${word}${space}'${compiledSpecifier(path, name)}'`),
     )
   }
-  for (const path of globSync('packages/*/{package.json,native,vendor}', { cwd: root }))
+  for (const path of globSync('packages/*/{package.json,native}', { cwd: root }))
     cpSync(join(root, path), join(unfinished, path), { recursive: true })
   if (!existsSync(target)) renameSync(unfinished, target)
 } catch (error) {

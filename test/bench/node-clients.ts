@@ -94,7 +94,7 @@ function nodeClient(client: string, commit?: string): Contender {
 
 function contenders(): Contender[] {
   const ofNode = Object.keys(CLIENTS).flatMap((client) =>
-    // The first release has no groups.
+    // Release 0.1.0 has no groups.
     flags.baseline !== undefined &&
     (flags.baseline.startsWith('89368c1') ? /millrace (?!group)/ : /millrace /).test(client)
       ? [nodeClient(client), nodeClient(client, flags.baseline)]

@@ -2,13 +2,12 @@
 import { once } from 'node:events'
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import { createServer as createSecureServer } from 'node:https'
-import { createRequire } from 'node:module'
 import type { AddressInfo } from 'node:net'
 import { buffer } from 'node:stream/consumers'
 import { unzipSync } from 'node:zlib'
+import { Unpackr } from 'msgpackr'
 import { Authority } from '../rig/certificates.ts'
 
-const { Unpackr } = createRequire(import.meta.url)('../../packages/protocol/vendor/msgpackr.cjs')
 const unpackr = new Unpackr({ int64AsType: 'string', useRecords: false })
 
 export type Tracer = 'datadog' | 'sentry' | 'newrelic'

@@ -1,5 +1,5 @@
 /**
- * Logs with consecutive and trailing empty batches, as compaction in 729e1df left them. Every client reads each record
+ * Logs with consecutive and trailing empty batches, as compaction in 0.2.0 left them. Every client reads each record
  * once, and then goes idle.
  */
 import { readFileSync, writeFileSync } from 'node:fs'

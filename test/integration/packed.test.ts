@@ -250,7 +250,7 @@ describe('@millrace/kafkajs, installed alone as kafkajs', { timeout: 360_000 }, 
     await compile(folder, file)
   })
 
-  it('still links an import of a name that the third build exported by accident', async () => {
+  it('still links an import of a name that 0.3.0 exported by accident', async () => {
     const program =
       "import { Kafka, Packr, useRecords } from 'kafkajs'; console.log(typeof Kafka, Packr, useRecords)"
     const { stdout } = await run(process.execPath, ['--input-type=module', '-e', program], { cwd: folder })

@@ -301,7 +301,7 @@ function sourceHash(): string {
   const bundling = filesBelow('scripts/bundling')
   const packages = [
     ...globSync('packages/*/{package,tsconfig}.json', { cwd: root }),
-    ...globSync('packages/*/{src,native,vendor}', { cwd: root }).flatMap(filesBelow),
+    ...globSync('packages/*/{src,native}', { cwd: root }).flatMap(filesBelow),
   ]
   const hash = createHash('sha256')
   for (const file of [...single, ...docker, ...bundling.sort(), ...packages.sort()]) {

@@ -12,7 +12,7 @@ const WAIT_MAX_MS = 600_000
 const RETRY_MS = 100
 /** Everything that bundles and tarballs are made from. */
 const INPUTS = [
-  'packages/*/{src,native,vendor}/**',
+  'packages/*/{src,native}/**',
   'packages/*/{package.json,tsconfig.json,README.md}',
   'scripts/{bundle.ts,stage,pack}',
   'scripts/bundling/**',

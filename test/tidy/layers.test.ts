@@ -1,6 +1,7 @@
 /** layers.json says which packages may import which. Imports, manifests and compiler references must all obey it. */
 import { posix } from 'node:path'
 import { describe, expect, it } from 'vitest'
+import { BUNDLED_LIBRARIES } from '../../scripts/bundling/packages.ts'
 import { PAGE_LIBRARIES } from '../../scripts/bundling/page.ts'
 import { codeOf, importsOf, layers, packages, sourcesOf } from './sources.ts'
 
@@ -100,7 +101,7 @@ describe('the published command line', () => {
     const third = (kind: 'dependencies' | 'optionalDependencies'): string[] =>
       bundled
         .flatMap(({ manifest }) => Object.keys(manifest[kind] ?? {}))
-        .filter((name) => external(name) && !PAGE_LIBRARIES.includes(name))
+        .filter((name) => external(name) && ![...PAGE_LIBRARIES, ...BUNDLED_LIBRARIES].includes(name))
     const own = sourcesOf('cli').flatMap(importsOf).filter(external)
     expect(Object.keys(command.manifest.dependencies!).sort()).toEqual(
       [...new Set([...third('dependencies'), ...own])].sort(),

@@ -35,6 +35,8 @@ export interface Env {
   readonly download?: Download | undefined
   /** Makes no request yet. Undefined in an environment without buckets. @unpublished */
   readonly openObjectStore?: ((config: ObjectStoreConfig) => ObjectStore) | undefined
+  /** The release that connections report to their peers. Undefined in the simulator. */
+  readonly softwareVersion?: string | undefined
 }
 
 /** Gets the body of an HTTP resource. It fails on any status but 200, so it follows no redirect. */
@@ -46,7 +48,7 @@ export type Download = (
 /** Clients need no disk, no job pools and no process control. */
 export interface ClientEnv extends Pick<
   Env,
-  'clock' | 'timers' | 'rng' | 'entropy' | 'net' | 'log' | 'saltPassword'
+  'clock' | 'timers' | 'rng' | 'entropy' | 'net' | 'log' | 'saltPassword' | 'softwareVersion'
 > {
   /** Creates a `Pulse`. Undefined if the environment has no other threads, as in the simulator. */
   readonly pulse?: (() => Pulse) | undefined

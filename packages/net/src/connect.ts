@@ -3,7 +3,14 @@
  * switches to the native one if the server offers it. That costs a second dial, so callers may remember the wire and ask
  * for it next time.
  */
-import { BufferPool, messageOf, type ClientEnv, type Dialler, type Endpoint } from '@millrace/base'
+import {
+  BufferPool,
+  clientSoftware,
+  messageOf,
+  type ClientEnv,
+  type Dialler,
+  type Endpoint,
+} from '@millrace/base'
 import {
   apis,
   ErrorCode,
@@ -20,7 +27,7 @@ const RESPONSE_BYTES_MAX = 256 * 1024 * 1024
 const POOLED_BYTES_MAX = 16 * 1024 * 1024
 
 export interface ConnectOptions {
-  readonly env: Pick<ClientEnv, 'timers' | 'clock'> & { readonly net: Dialler }
+  readonly env: Pick<ClientEnv, 'timers' | 'clock' | 'softwareVersion'> & { readonly net: Dialler }
   readonly endpoint: Endpoint
   readonly clientId: string | null
   readonly wire: WireName | 'auto'
@@ -121,10 +128,7 @@ class Attempt {
   }
 
   async #askVersions(connection: ClientConnection, version: number): Promise<ResponseOf<'ApiVersions'>> {
-    const body = {
-      clientSoftwareName: NATIVE_CLIENT_NAME,
-      clientSoftwareVersion: String(NATIVE_WIRE_VERSION),
-    }
+    const body = clientSoftware(NATIVE_CLIENT_NAME, this.#options.env)
     return connection.request('ApiVersions', body, { version, timeoutMs: this.#remainingMs() })
   }
 

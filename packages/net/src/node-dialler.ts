@@ -44,7 +44,12 @@ export function routeDialler(env: Env, route: NodeRoute | null | undefined): Dia
   const { tls = null, login = null } = route ?? {}
   const net = tls === null ? env.net : env.net.withNodeTls?.(tls)
   assert(net !== undefined, 'a node with TLS starts only on a network that has TLS')
-  const dial = nodeDialler({ clock: env.clock, timers: env.timers, net })
+  const dial = nodeDialler({
+    clock: env.clock,
+    timers: env.timers,
+    softwareVersion: env.softwareVersion,
+    net,
+  })
   if (tls === null && login === null) return dial
   const logins = login === null ? null : new NodeLogins(env, login)
   const logLimiter = new LogLimiter(WARNING_INTERVAL_MS)

@@ -4,6 +4,7 @@
  */
 import { saltInThreadPool } from '@millrace/credentials'
 import type { ClientEnv, Logger } from '../env.ts'
+import { VERSION } from '../version.ts'
 import { nodeClock } from './clock.ts'
 import { silentLog } from './log.ts'
 import { nodeNet } from './net.ts'
@@ -31,5 +32,6 @@ export function nodeClientEnv({ log = silentLog }: { log?: Logger | undefined } 
     pulse: nodePulse,
     stateFiles: nodeStateFiles,
     saltPassword: saltInThreadPool,
+    softwareVersion: VERSION,
   }
 }

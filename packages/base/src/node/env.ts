@@ -1,6 +1,7 @@
 /** The real `Env` for servers. */
 import { saltInThreadPool } from '@millrace/credentials'
 import type { Env, Logger } from '../env.ts'
+import { VERSION } from '../version.ts'
 import { openObjectStore } from './bucket/open-object-store.ts'
 import { sharePoolLanes } from './bucket/pool-lane.ts'
 import { nodeClock } from './clock.ts'
@@ -30,6 +31,7 @@ export function nodeEnv({ log = silentLog, ...disk }: NodeEnvOptions = {}): Env 
     disk: nodeDisk(disk),
     jobs: inlineJobs,
     saltPassword: saltInThreadPool,
+    softwareVersion: VERSION,
     host: nodeHost(log),
     log,
     download: nodeDownload,

@@ -1,4 +1,5 @@
 /** The tools that compose files call to see whether a broker is up. */
+import { clientSoftware } from '@millrace/base'
 import { formatEndpoint, type QuorumReplica } from '@millrace/client'
 import { apiNameOf } from '@millrace/protocol'
 import brokerList from '../commands/broker-list.ts'
@@ -20,7 +21,7 @@ export const apiVersions: KafkaTool = {
     withCluster(connectionOf(args), output, async (admin, cluster) => {
       if (args.hasOwnFormat)
         return await runOwnCommand(brokerList, { args: [], options: connectionOf(args), output })
-      const request = { clientSoftwareName: 'millrace-cli', clientSoftwareVersion: '1' }
+      const request = clientSoftware('millrace-cli', cluster.env)
       for (const broker of (await admin.describeCluster()).brokers) {
         const head = `${formatEndpoint(broker)} (id: ${broker.nodeId} rack: ${broker.rack} isFenced: false) ->`
         const answer = await cluster.request(broker, 'ApiVersions', request).then(

@@ -1,4 +1,5 @@
 /** Feature levels (KIP-584): what one broker knows of them, and raising them. */
+import { clientSoftware } from '@millrace/base'
 import { brokerTimeoutMs } from '../client-options.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import { ConfigError } from '../errors.ts'
@@ -30,7 +31,7 @@ const LEVEL_MAX = 0x7fff
 
 export function describeFeatures(cluster: Cluster, scope: CallScope): Promise<readonly FeatureDescription[]> {
   return cluster.retrying('describe the features', scope, async (signal) => {
-    const request = { clientSoftwareName: 'millrace-admin', clientSoftwareVersion: '1' }
+    const request = clientSoftware('millrace-admin', cluster.env)
     const { supportedFeatures, finalizedFeatures } = await cluster.requestAny('ApiVersions', request, {
       signal,
     })

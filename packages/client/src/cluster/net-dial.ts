@@ -27,13 +27,16 @@ export function netDial(env: ClientEnv, tls: TlsDialler | undefined): Dial {
   const pool = new BufferPool({ maxPooledBytes: POOLED_BYTES_MAX })
   const hasTls = tls !== undefined
   const net = tls ?? env.net
-  const { clock, timers } = env
+  const { clock, timers, softwareVersion } = env
   let hasConnected = false
   const dial = async (endpoint: Endpoint, how: DialOptions, isServerUp: boolean): Promise<Link> => {
     const { clientId, wire, connectTimeoutMs, signal } = how
     try {
       const options = { endpoint, clientId, wire, connectTimeoutMs, signal, pool }
-      const link = new NetLink(await connect({ ...options, env: { net, clock, timers } }), timers)
+      const link = new NetLink(
+        await connect({ ...options, env: { net, clock, timers, softwareVersion } }),
+        timers,
+      )
       hasConnected = true
       return link
     } catch (error) {

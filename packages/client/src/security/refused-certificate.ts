@@ -15,7 +15,7 @@ export function hasCertificate({ cert, pfx }: TlsOptions): boolean {
 
 /** Whether the server answers a client without a certificate, if only with the alert that demands one. */
 export async function answersWithoutCertificate(
-  { net, clock, timers }: ClientEnv,
+  { net, clock, timers, softwareVersion }: ClientEnv,
   endpoint: Endpoint,
   options: TlsOptions,
 ): Promise<boolean> {
@@ -23,7 +23,7 @@ export async function answersWithoutCertificate(
   const tls = net.withTls?.(anonymous)
   if (tls === undefined) return false
   try {
-    const env = { net: tls, clock, timers }
+    const env = { net: tls, clock, timers, softwareVersion }
     const connection = await connect({
       env,
       endpoint,

@@ -1,5 +1,5 @@
 /** Sends a transactional producer's requests to coordinators, and repeats them until the answer is final. */
-import type { Endpoint } from '@millrace/base'
+import { clientSoftware, type Endpoint } from '@millrace/base'
 import { BrokerError, ConnectionError, delay, findCoordinator, versionOf } from '@millrace/client'
 import type { CallScope, Cluster, CoordinatorKind, Link } from '@millrace/client'
 import { ErrorCode, errorInfo } from '@millrace/protocol'
@@ -87,7 +87,7 @@ export class CoordinatorRequests {
       {
         what: `find the transaction version for ${this.#key}`,
         api: 'ApiVersions',
-        body: { clientSoftwareName: 'millrace', clientSoftwareVersion: '1' },
+        body: clientSoftware('millrace', this.#cluster.env),
         errorOf: ({ errorCode }) => errorCode,
       },
       scope,
