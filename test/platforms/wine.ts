@@ -1,6 +1,6 @@
 /** Wine 10, mounted over the machine's older Wine, which supplies the other libraries. Each run has its own drive C. */
 import { execFileSync } from 'node:child_process'
-import { readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { TEST_MS } from '../rig/time-limits.ts'
 import { cached, DEBIAN_RELEASE, requireDebianPackages, unpackDebianPackages } from './downloads.ts'
@@ -10,8 +10,14 @@ export const WINE = '/usr/lib/wine/wine64'
 const SERVER = '/usr/lib/wine/wineserver64'
 const LIBRARIES = '/usr/lib/x86_64-linux-gnu/wine'
 const PACKAGES = 'wine wine64 libwine libz-mingw-w64 libc6 libgcc-s1 liblzma5 libunwind8'.split(' ')
-/** The overrides keep Wine from downloading Mono and Gecko, and from writing desktop menus. */
-const ENV = { WINEDEBUG: '-all', WINEDLLOVERRIDES: 'mscoree,mshtml,winemenubuilder.exe=', LC_ALL: 'C.UTF-8' }
+const ENV = {
+  WINEDEBUG: '-all',
+  // Keeps Wine from downloading Mono and Gecko, and from writing desktop menus.
+  WINEDLLOVERRIDES: 'mscoree,mshtml,winemenubuilder.exe=',
+  LC_ALL: 'C.UTF-8',
+  // Debian's Wine 10 crashes if this is set.
+  TMPDIR: undefined,
+}
 
 /** @param scratch an empty directory for all that the run changes */
 export function prepareWine(scratch: string): { setup: Command[]; env: NodeJS.ProcessEnv } {
@@ -20,13 +26,14 @@ export function prepareWine(scratch: string): { setup: Command[]; env: NodeJS.Pr
   const mounts: Command[] = [
     overlay('/usr', `lowerdir=${files}/usr:/usr`),
     ['mount', '--bind', join(files, LIBRARIES), LIBRARIES],
+    // The socket of Wine's server goes here, instead of staying behind in /tmp.
+    ['mount', '-t', 'tmpfs', 'tmpfs', '/run'],
+    ['mkdir', '-p', '/run/user/0'],
   ]
   const template = cached(`wine-prefix-${DEBIAN_RELEASE}`, (directory, work) => {
     const [program, ...args] = inNamespaces([...mounts, [WINE, 'wineboot', '--init']], [SERVER, '--wait'])
-    const env = { PATH: process.env['PATH'], ...ENV, WINEPREFIX: directory, HOME: work, TMPDIR: scratch }
+    const env = { PATH: process.env['PATH'], ...ENV, WINEPREFIX: directory, HOME: work }
     execFileSync(program, args, { env, stdio: 'pipe', timeout: TEST_MS, killSignal: 'SIGKILL' })
-    // Debian's Wine notes its socket's directory here, which each run must choose anew.
-    rmSync(join(directory, 'wineserver'), { force: true })
   })
   const prefix = join(scratch, 'prefix')
   return {
