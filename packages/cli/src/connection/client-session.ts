@@ -4,8 +4,10 @@ import {
   BrokerError,
   type ClientOptions,
   Cluster,
+  ConnectionError,
   MillraceError,
   PartialFailureError,
+  TimeoutError,
 } from '@millrace/client'
 import type { CliErrorCode } from '../program/cli-error-codes.ts'
 import { CliError } from '../program/cli-error.ts'
@@ -34,10 +36,25 @@ export function clientOptions({ bootstrap, wire, timeout, tls, sasl }: Connectio
     sasl,
     clientId: 'millrace-cli',
     connectTimeoutMs: Math.min(timeout, CONNECT_TIMEOUT_MS),
+    noBrokerTimeoutMs: CONNECT_TIMEOUT_MS,
     apiTimeoutMs: timeout,
     unknownTopicTimeoutMs: UNKNOWN_TOPIC_TIMEOUT_MS,
     noControllerTimeoutMs: NO_CONTROLLER_TIMEOUT_MS,
   } satisfies ClientOptions
+}
+
+/**
+ * Fails within seconds at a wrong address. Once a broker has responded, authentication and the first metadata get the
+ * command's whole timeout.
+ */
+export async function connectFirst(client: Pick<Admin, 'connect'>): Promise<void> {
+  try {
+    await client.connect({ signal: interruptSignalIfAny() })
+  } catch (error) {
+    // Scripts expect the code TIMEOUT, whichever limit has ended the attempts.
+    if (!(error instanceof ConnectionError)) throw error
+    throw new TimeoutError(error.message.replace(' (noBrokerTimeoutMs)', ''), error.cause)
+  }
 }
 
 /**
@@ -49,11 +66,8 @@ export async function withAdmin<Result>(
   work: (admin: Admin) => Promise<Result>,
   patience?: Patience,
 ): Promise<Result> {
-  const { connectTimeoutMs, ...client } = clientOptions(options)
-  await using admin = await withClientErrors(options, async () => new Admin({ ...client, connectTimeoutMs }))
-  // Connect first, so that a wrong address fails within seconds, whatever the command's timeout is.
-  const connect = (): Promise<void> =>
-    admin.connect({ timeoutMs: connectTimeoutMs, signal: interruptSignalIfAny() })
+  await using admin = await withClientErrors(options, async () => new Admin(clientOptions(options)))
+  const connect = (): Promise<void> => connectFirst(admin)
   await withClientErrors(options, () => (patience === undefined ? connect() : patiently(patience, connect)))
   return await withClusterErrors(options, () => work(admin))
 }

@@ -2,7 +2,7 @@
 import type { Command } from 'commander'
 import { Option } from 'commander'
 import type { Producer } from '@millrace/producer-client'
-import { clientOptions, withClientErrors, withClusterErrors } from './client-session.ts'
+import { clientOptions, connectFirst, withClientErrors, withClusterErrors } from './client-session.ts'
 import { interruptSignalIfAny } from '../program/interrupt.ts'
 import { type ConnectionOptions, integer } from '../options/options.ts'
 
@@ -51,10 +51,8 @@ export async function withProducer<Result>(
   const { Producer } = await import('@millrace/producer-client')
   const requestBytesMax = Math.max(REQUEST_BYTES, recordBytesMax + REQUEST_OVERHEAD_BYTES)
   return await withClientErrors(options, async () => {
-    const { connectTimeoutMs, ...client } = clientOptions(options)
     const producer = new Producer({
-      ...client,
-      connectTimeoutMs,
+      ...clientOptions(options),
       unknownTopicTimeoutMs: Math.min(NEW_TOPIC_MS, Math.ceil(options.timeout / 2)),
       acks: options.acks === 'all' ? 'all' : (Number(options.acks) as 0 | 1),
       compression: options.compression,
@@ -65,7 +63,7 @@ export async function withProducer<Result>(
       maxBlockMs: options.timeout,
     })
     try {
-      await producer.connect({ timeoutMs: connectTimeoutMs, signal: interruptSignalIfAny() })
+      await connectFirst(producer)
       return await withClusterErrors(options, () => work(producer))
     } finally {
       await close(producer)

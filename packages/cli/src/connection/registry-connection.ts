@@ -5,7 +5,7 @@ import type { RegistryApi } from '@millrace/schemas/tools'
 import type { RegistryOptions } from '../options/registry-options.ts'
 import { CliError, ExitCode } from '../program/cli-error.ts'
 import { interruptSignalIfAny } from '../program/interrupt.ts'
-import { clientOptions, withClientErrors } from './client-session.ts'
+import { clientOptions, connectFirst, withClientErrors } from './client-session.ts'
 
 const OFFER_ATTEMPTS_MAX = 10
 const LOGIN_HINT =
@@ -39,7 +39,10 @@ export class RegistryConnection implements Disposable {
     }
     try {
       if (cluster === null) await api.call('GET', '/schemas/types', undefined, limits)
-      else await withClientErrors(this.#options, () => cluster.connect(cluster.scope(limits)))
+      else
+        await withClientErrors(this.#options, () =>
+          connectFirst({ connect: (call = {}) => cluster.connect(cluster.scope(call)) }),
+        )
     } catch (error) {
       if (error instanceof CliError)
         throw new CliError(error.code, error.message, error.hint, ExitCode.noRegistry)
