@@ -3,6 +3,8 @@ import { setTimeout as delay } from 'node:timers/promises'
 import type { HistoryRecorder, Value } from '@millrace/checker'
 import { Admin, type ClientOptions, MillraceError } from '@millrace/client'
 import { Consumer } from '@millrace/consumer-client'
+import { PATIENT_CLIENT } from '../../test/rig/patient-settings.ts'
+import { WAIT_MS } from '../../test/rig/time-limits.ts'
 import type { Place } from './place.ts'
 
 export interface FinalReadOptions extends Pick<ClientOptions, 'tls' | 'sasl'> {
@@ -13,8 +15,6 @@ export interface FinalReadOptions extends Pick<ClientOptions, 'tls' | 'sasl'> {
   readonly endOffsetMin: number
 }
 
-/** After the last fault. */
-const TIMEOUT_MS = 60_000
 /** Time for a new leader to learn the high watermark. A log that is still too short after it has lost records. */
 const END_WAIT_MS = 20_000
 const POLL_MS = 100
@@ -26,10 +26,10 @@ export async function finalRead(options: FinalReadOptions): Promise<void> {
   const { key, topic, partition } = place
   const proc = `final-${key}`
   recorder.record({ proc, f: 'final', type: 'invoke', mops: [['e', key, 0]] })
-  const signal = AbortSignal.timeout(TIMEOUT_MS)
+  const signal = AbortSignal.timeout(WAIT_MS)
   try {
     const endOffset = await endOf(options, signal)
-    await using consumer = new Consumer({ bootstrap, tls, sasl })
+    await using consumer = new Consumer({ bootstrap, tls, sasl, ...PATIENT_CLIENT })
     let polled: [number, Value][] = []
     const poll = (): void => {
       if (polled.length > 0)
@@ -54,7 +54,7 @@ async function endOf(
   signal: AbortSignal,
 ): Promise<number> {
   const { topic, partition } = place
-  await using admin = new Admin({ bootstrap, tls, sasl })
+  await using admin = new Admin({ bootstrap, tls, sasl, ...PATIENT_CLIENT })
   const deadline = performance.now() + END_WAIT_MS
   for (;;) {
     const [end] = await admin.listOffsets([{ topic, partition, at: 'end' }], { signal })

@@ -40,7 +40,7 @@ export class Nemesis {
 
   /**
    * What takes longer than planned moves everything after it, so that the cluster has its time to recover; what would
-   * begin too late is left out.
+   * begin too late is left out. The first fault of each kind always happens, however slow the machine is.
    * @param signal the fault that is on is undone, and no other one begins
    */
   async run(faults: readonly PlannedFault[], durationMs: number, signal: AbortSignal): Promise<void> {
@@ -48,7 +48,8 @@ export class Nemesis {
     let lateMs = 0
     for (const fault of faults) {
       const elapsedMs = (): number => performance.now() - startMs
-      if (fault.atMs + lateMs + fault.durationMs > durationMs) {
+      const isFirst = faults.find(({ kind }) => kind === fault.kind) === fault
+      if (!isFirst && fault.atMs + lateMs + fault.durationMs > durationMs) {
         this.#events.onSkipped(fault, 'too late')
         continue
       }

@@ -3,6 +3,7 @@ import { createWriteStream } from 'node:fs'
 import { finished } from 'node:stream/promises'
 import { setTimeout as delay } from 'node:timers/promises'
 import { HistoryRecorder } from '@millrace/checker'
+import { WAIT_MS } from '../../test/rig/time-limits.ts'
 import type { ChaosTarget } from './chaos-target.ts'
 import { ClusterEye } from './cluster-eye.ts'
 import { ControlSocket } from './control-socket.ts'
@@ -38,8 +39,6 @@ export interface RunSummary {
 
 const STATUS_MS = 500
 const SILENCE_MS = 1000
-/** For the cluster to recover from the last fault, before the last reads. */
-const RECOVERY_MS = 60_000
 
 /** Resolves when the history is complete. */
 export async function runChaos(options: RunOptions): Promise<RunSummary> {
@@ -139,8 +138,8 @@ class Run {
       if (state === 'paused') await target.resume(name)
       if (state === 'down') await target.start(name)
     }
-    const isInSync = await eye.allInSync(RECOVERY_MS, new AbortController().signal)
-    if (!isInSync) this.#say(`not all replicas are in sync ${RECOVERY_MS / 1000} s after the last fault`)
+    const isInSync = await eye.allInSync(WAIT_MS, new AbortController().signal)
+    if (!isInSync) this.#say(`not all replicas are in sync ${WAIT_MS / 1000} s after the last fault`)
     for (const crash of await target.crashes()) this.#crashes.add(crash)
   }
 

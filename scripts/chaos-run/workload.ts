@@ -4,6 +4,7 @@
  */
 import type { HistoryRecorder } from '@millrace/checker'
 import { Admin, type MillraceErrorCode } from '@millrace/client'
+import { WAIT_MS } from '../../test/rig/time-limits.ts'
 import { finalRead } from './final-read.ts'
 import { FollowingReader } from './following-reader.ts'
 import { KcatWriter } from './kcat-writer.ts'
@@ -30,7 +31,6 @@ export interface WorkloadOptions {
   readonly recorder: HistoryRecorder
 }
 
-const CREATE_MS = 60_000
 /** Values of kcat begin here: they are unique per partition, and the native writer's begin at 0. */
 const KCAT_FIRST_VALUE = 1e12
 const TRANSACTIONS_FIRST_VALUE = 2e12
@@ -74,7 +74,7 @@ export class Workload {
     const configs = { 'min.insync.replicas': String(Math.max(1, replicationFactor - 1)) }
     const wanted = topics.map((name) => ({ name, partitions, replicationFactor, configs }))
     try {
-      await admin.createTopics(wanted, { timeoutMs: CREATE_MS })
+      await admin.createTopics(wanted, { timeoutMs: WAIT_MS })
     } catch (error) {
       // The cluster is new, so an earlier attempt must have created the topics and timed out.
       if ((error as { code?: MillraceErrorCode }).code !== 'TOPIC_ALREADY_EXISTS') throw error

@@ -7,8 +7,8 @@ import { promisify } from 'node:util'
 import { Admin, type ClientOptions } from '@millrace/client'
 import { root } from '../rig/broker-process.ts'
 import { Cluster } from '../rig/cluster.ts'
+import { freePort } from '../rig/free-port.ts'
 import { installedMain } from '../rig/installed-main.ts'
-import { lowPort } from '../rig/kafka-cluster.ts'
 import { type Usage, usageOf, used } from '../rig/system.ts'
 
 const run = promisify(execFile)
@@ -38,7 +38,7 @@ async function millrace(
 
 async function kafka(): Promise<Target> {
   const data = join(root, '.cache/kafka-cluster')
-  const env = { ...process.env, KAFKA_PORT: String(await lowPort([0, 1, 10, 11, 20, 21])), KAFKA_DATA: data }
+  const env = { ...process.env, KAFKA_PORT: String(await freePort([0, 1, 10, 11, 20, 21])), KAFKA_DATA: data }
   const script = join(root, 'scripts/kafka')
   const { stdout } = await run(script, ['up', '--nodes', '3'], { env })
   return {

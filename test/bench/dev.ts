@@ -13,8 +13,8 @@ import { once } from 'node:events'
 import { createInterface } from 'node:readline'
 import { setTimeout as delay } from 'node:timers/promises'
 import { Cluster } from '../rig/cluster.ts'
+import { DEV_OFFSETS, freePort } from '../rig/free-port.ts'
 import { installedMain } from '../rig/installed-main.ts'
-import { lowPort } from '../rig/kafka-cluster.ts'
 import { refuseArguments, scriptArguments } from '../rig/script-arguments.ts'
 import { compiled, jsonOf, requireLinux, touchFreeMemory, usageOf } from '../rig/system.ts'
 import { newTopic, type Target, usedSince } from './cluster-target.ts'
@@ -40,7 +40,7 @@ const { values: flags } = scriptArguments(import.meta.filename, {
 })
 
 async function startDev(main: string): Promise<Target> {
-  const port = String(await lowPort([0, 1, 2, 100, 101, 102]))
+  const port = String(await freePort(DEV_OFFSETS))
   const child = spawn(process.execPath, [main, 'dev', '--base-port', port, '--output', 'json'], {
     stdio: ['ignore', 'pipe', 'ignore'],
   })

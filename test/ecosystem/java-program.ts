@@ -6,11 +6,11 @@ import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { onTestFinished } from 'vitest'
 import { downloadOnce, DOWNLOADS, SHORT_RUN_JVM } from '../rig/java.ts'
+import { WAIT_MS } from '../rig/time-limits.ts'
 import { findTool } from '../rig/tool.ts'
 
 const KAFKA_VERSION = '4.2.0'
 const CACHE = join(DOWNLOADS, 'ecosystem')
-const WAIT_MAX_MS = 240_000
 
 const dependency = (group: string, artifact: string, version: string): string =>
   `<dependency><groupId>${group}</groupId><artifactId>${artifact}</artifactId><version>${version}</version></dependency>`
@@ -68,7 +68,7 @@ export class JavaProgram {
 
   /** Retries `check` until it passes. If the program exits or the time runs out, fails with the end of its log. */
   async until<T>(check: () => Promise<T>): Promise<T> {
-    const deadlineMs = performance.now() + WAIT_MAX_MS
+    const deadlineMs = performance.now() + WAIT_MS
     for (;;) {
       try {
         return await check()

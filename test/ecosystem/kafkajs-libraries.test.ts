@@ -8,6 +8,7 @@ import { BrokerProcess } from '../rig/broker-process.ts'
 import { freePort } from '../rig/free-port.ts'
 import { install, pack, run } from '../rig/installed-packages.ts'
 import { registryCall } from '../rig/registry-call.ts'
+import { WAIT_MS } from '../rig/time-limits.ts'
 
 const TRACING = [
   '@opentelemetry/api@1.9.1',
@@ -38,6 +39,7 @@ interface Traced extends Record<'eachMessage' | 'eachBatch', Record<string, stri
   readonly logged: string[]
 }
 
+const tarballs = pack()
 const work = mkdtempSync(join(tmpdir(), 'millrace-kafkajs-libraries-'))
 let broker: BrokerProcess
 let registry: string
@@ -46,7 +48,7 @@ beforeAll(async () => {
   const internalPartitions = { 'offsets.topic.num.partitions': 1, 'transaction.state.log.num.partitions': 1 }
   const config = { shards: 1, 'group.initial.rebalance.delay.ms': 0, ...internalPartitions }
   const both = [
-    `kafkajs@file:${pack().get('@millrace/kafkajs')}`,
+    `kafkajs@file:${tarballs.get('@millrace/kafkajs')}`,
     ...TRACING,
     '--prefer-offline',
     '--ignore-scripts',
@@ -71,7 +73,7 @@ afterAll(async () => {
 async function resultOf<T>(layout: Layout, topic: string, program: string, ...args: string[]): Promise<T> {
   await using admin = new Admin({ bootstrap: broker.bootstrap })
   await admin.createTopics([{ name: topic, partitions: 1 }])
-  const options = { cwd: join(work, layout), timeout: 240_000 }
+  const options = { cwd: join(work, layout), timeout: WAIT_MS }
   const { stdout } = await run(process.execPath, [program, broker.bootstrap, ...args], options)
   return JSON.parse(stdout.trimEnd().split('\n').at(-1)!) as T
 }

@@ -6,6 +6,7 @@ import { Admin } from '@millrace/client'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { BrokerProcess } from '../rig/broker-process.ts'
 import { install, pack, run } from '../rig/installed-packages.ts'
+import { WAIT_MS } from '../rig/time-limits.ts'
 import { type Span, startMockCollector, type Tracer } from './mock-collector.ts'
 
 const TRACERS = ['dd-trace@6.24.0', '@sentry/node@11.27.0', 'newrelic@14.5.1']
@@ -61,7 +62,7 @@ async function traced(tracer: Tracer, layout: string, library: string, loading: 
   const { stdout, stderr } = await run(process.execPath, args, {
     cwd: join(work, layout),
     env,
-    timeout: 120_000,
+    timeout: WAIT_MS,
   })
   expect(stderr).not.toContain('REFUSED')
   const spans = mock.collected.spans.filter(({ name }) => !SOCKET_SPAN.test(name))

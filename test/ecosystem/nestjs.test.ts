@@ -11,6 +11,7 @@ import { startCluster } from '@millrace/testkit'
 import { root } from '../rig/broker-process.ts'
 import { freePort } from '../rig/free-port.ts'
 import { bin, install, pack, run } from '../rig/installed-packages.ts'
+import { WAIT_MS } from '../rig/time-limits.ts'
 
 /** `NESTJS=11` tests the major version before the current one. */
 const IS_11 = process.env['NESTJS'] === '11'
@@ -23,13 +24,14 @@ const NESTJS = IS_11
       'platform-express': '12.6.3',
       terminus: '12.2.0',
     }
-const PATIENTLY = { timeoutMs: 120_000 }
+const PATIENTLY = { timeoutMs: WAIT_MS }
 
 let folder: string
 
+const tarballs = pack()
+
 beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), 'millrace-nestjs-'))
-  const tarballs = pack()
   await install(folder, 'pnpm', [
     `file:${tarballs.get('@millrace/nestjs')}`,
     `kafkajs@file:${tarballs.get('@millrace/kafkajs')}`,
@@ -124,7 +126,7 @@ it("NestJS's own Kafka transport runs on @millrace/kafkajs: events, and replies 
   await using cluster = await startCluster()
   for (const name of ['greetings', 'math', 'math.reply']) await cluster.createTopic(name, { partitions: 2 })
   const env = { ...process.env, BOOTSTRAP: cluster.bootstrap }
-  const options = { cwd: folder, env, timeout: PATIENTLY.timeoutMs }
+  const options = { cwd: folder, env, timeout: WAIT_MS }
   const { stdout } = await run(process.execPath, ['nestjs-kafka.js'], options)
   expect(JSON.parse(stdout)).toEqual({
     events: [{ topic: 'greetings', key: 'ada', value: { text: 'hello' }, headers: { lang: 'en' } }],

@@ -5,6 +5,7 @@ import { seededRng } from '@millrace/base'
 import { expect, it } from 'vitest'
 import { LinearPattern, PatternError } from '../../packages/coordinator/src/index.ts'
 import { SHORT_RUN_JVM } from '../rig/java.ts'
+import { WAIT_MS } from '../rig/time-limits.ts'
 import { mavenClassPath } from './java-program.ts'
 
 const PATTERNS = 30_000
@@ -57,7 +58,7 @@ it.skipIf(classPath === null)('accepts, refuses and matches as RE2J does', () =>
     input,
     encoding: 'utf8',
     maxBuffer: 2 ** 26,
-    timeout: 120_000,
+    timeout: WAIT_MS,
   }).split('\n')
   expect(verdicts.filter((verdict) => verdict.includes('1')).length).toBeGreaterThan(sources.length / 10)
   const told = (verdict: string): string =>

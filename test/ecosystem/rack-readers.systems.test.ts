@@ -35,7 +35,11 @@ function linesOf(program: string, args: readonly string[]): string[] {
 
 async function readWithKafkajs(bootstrap: string): Promise<{ values: string[] } & AsyncDisposable> {
   const values: string[] = []
-  const kafka = new kafkajs.Kafka({ brokers: [bootstrap], logLevel: kafkajs.logLevel.NOTHING })
+  const kafka = new kafkajs.Kafka({
+    brokers: [bootstrap],
+    logLevel: kafkajs.logLevel.NOTHING,
+    connectionTimeout: 30_000,
+  })
   const consumer = kafka.consumer({ groupId: 'kafkajs', rackId: RACK, maxWaitTimeInMs: 500 })
   await consumer.subscribe({ topic: 'kafkajs', fromBeginning: true })
   await consumer.run({

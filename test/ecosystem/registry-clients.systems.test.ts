@@ -10,6 +10,7 @@ import { startCluster, type TestCluster } from '@millrace/testkit'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { run } from '../rig/installed-packages.ts'
 import { FORMATS, registryCall } from '../rig/registry-call.ts'
+import { WAIT_MS } from '../rig/time-limits.ts'
 import {
   type Client,
   doTasks,
@@ -42,7 +43,7 @@ const ALL: Sample[] = [
     'shop.Tax': { rate: { value: '+y4=', precision: 4, scale: 2 } },
   }).map(([name, json]): Sample => ({ format: 'PROTOBUF', name, json })),
 ]
-const PATIENTLY = { timeoutMs: 60_000 }
+const PATIENTLY = { timeoutMs: WAIT_MS }
 
 const folder = mkdtempSync(join(tmpdir(), 'millrace-registry-clients-'))
 beforeAll(() => installClients(folder))

@@ -76,7 +76,11 @@ it.for(['4.2.0', '3.9.1'])('Java %s commits, aborts and is fenced', async (versi
 
 it('kafkajs commits, aborts and is fenced', async () => {
   const name = await withTopic('kafkajs')
-  const kafka = new kafkajs.Kafka({ brokers: [bootstrap], logLevel: kafkajs.logLevel.NOTHING })
+  const kafka = new kafkajs.Kafka({
+    brokers: [bootstrap],
+    logLevel: kafkajs.logLevel.NOTHING,
+    connectionTimeout: 30_000,
+  })
   const start = async (): Promise<kafkajs.Producer> => {
     const producer = kafka.producer({ transactionalId: name, idempotent: true, maxInFlightRequests: 1 })
     onTestFinished(() => producer.disconnect())

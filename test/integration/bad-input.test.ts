@@ -10,6 +10,7 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from
 import { BrokerProcess } from '../rig/broker-process.ts'
 import { RawConnection, type RawWire } from '../rig/raw-connection.ts'
 import { randomBytes } from '../rig/random-bytes.ts'
+import { WAIT_MS } from '../rig/time-limits.ts'
 
 const topic = 'plain'
 const PRODUCE = 9
@@ -29,7 +30,7 @@ afterAll(async () => {
 
 async function createTopic(connection: RawConnection, name: string): Promise<number> {
   const topics = [{ name, numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }]
-  const response = await connection.request('CreateTopics', 7, { topics, timeoutMs: 60_000 })
+  const response = await connection.request('CreateTopics', 7, { topics, timeoutMs: WAIT_MS })
   return response.topics[0]!.errorCode
 }
 
@@ -52,7 +53,7 @@ function batch(value: string | Buffer = 'value', options: BuildOptions = {}): Bu
 
 async function produce(connection: RawConnection, name: string, records: Buffer, acks = -1): Promise<number> {
   const topicData = [{ name, partitionData: [{ index: 0, records }] }]
-  const response = await connection.request('Produce', PRODUCE, { acks, timeoutMs: 5000, topicData })
+  const response = await connection.request('Produce', PRODUCE, { acks, timeoutMs: WAIT_MS, topicData })
   return response.responses[0]!.partitionResponses[0]!.errorCode
 }
 
@@ -101,7 +102,7 @@ describe.each<RawWire>(['kafka', 'native'])('on the %s wire', (wire) => {
     const records = batch()
     const frame = attacker.encode('Produce', PRODUCE, {
       acks: 1,
-      timeoutMs: 5000,
+      timeoutMs: WAIT_MS,
       topicData: [{ name: topic, partitionData: [{ index: 0, records }] }],
     })
     attacker.send(frame.subarray(0, frame.length - 5))
@@ -179,7 +180,7 @@ describe.each<RawWire>(['kafka', 'native'])('on the %s wire', (wire) => {
     const name = `deleted-${wire}`
     expect(await createTopic(attacker, name)).toBe(ErrorCode.NONE)
     expect(await produce(attacker, name, batch())).toBe(ErrorCode.NONE)
-    await attacker.request('DeleteTopics', 5, { topicNames: [name], timeoutMs: 60_000 } as never)
+    await attacker.request('DeleteTopics', 5, { topicNames: [name], timeoutMs: WAIT_MS } as never)
     expect(await produce(attacker, name, batch())).toBe(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
   })
 

@@ -29,6 +29,7 @@ const USER = { username: 'ann', password: 'canary pä55 w²rd' }
 const SESSION_MS = 3000
 const PATIENCE = { timeout: WAIT_MS, interval: 100 }
 const [kcat, python, javac] = [findKcat(), findKafkaPython(), findTool('javac', 'default-jdk-headless')]
+if (javac !== null) downloadKafka('4.2')
 const issuer = new TokenIssuer('one', 'RS256')
 const token = issuer.token({ exp: Math.floor(Date.now() / 1000) + 3600 })
 
@@ -250,7 +251,6 @@ test.runIf(javac !== null)(
       ...LOGINS.map((login) => propertiesOf(login)),
       ...WITH_PASSWORD.map((login) => propertiesOf(login, { username: 'java', password: 'beans' })),
     ].map((lines, at) => file(`${at}.properties`, lines.join('\n')))
-    downloadKafka('4.2')
     const source = join(import.meta.dirname, 'broker-logins/Logins.java')
     const { stdout, stderr } = await runTool('java', [
       ...SHORT_RUN_JVM,

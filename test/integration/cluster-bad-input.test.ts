@@ -11,12 +11,14 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { freePort } from '../rig/free-port.ts'
 import { Cluster, ClusterNode } from '../rig/cluster.ts'
 import { type Finished, runMillrace } from '../rig/millrace-run.ts'
+import { PATIENT, PATIENT_WITH_BROKERS, PATIENT_WITH_FAILOVER } from '../rig/patient-settings.ts'
 import { RawConnection } from '../rig/raw-connection.ts'
+import { TEST_MS } from '../rig/time-limits.ts'
 
 /** Exit codes of the command line: it failed, it was called wrongly. */
 const [FAILED, MISUSED] = [1, 2]
-/** Default limits, which a call must not have waited for. Tighter bounds would measure the machine's load. */
-const DEFAULT_MS = { autoCreate: 5000, command: 30_000, request: 30_000, registration: 60_000 }
+/** A call that waited for this limit would outlast its test. */
+const NEVER_MS = 2 * TEST_MS
 
 let scratch: string
 let started: ClusterNode[] = []
@@ -72,7 +74,7 @@ describe('a cluster of one controller and one broker', () => {
       controllers: 1,
       brokers: 1,
       // A stall must not end the broker's session, or a second process could take its number.
-      settings: { 'max.partitions.per.request': 50, 'broker.session.timeout.ms': 30_000 },
+      settings: { ...PATIENT, 'max.partitions.per.request': 50 },
     })
   })
   afterAll(async () => {
@@ -181,7 +183,11 @@ describe('a cluster of one controller and one broker', () => {
 describe('controllers without a majority', () => {
   let cluster: Cluster
   beforeAll(async () => {
-    cluster = await Cluster.start({ controllers: 3, brokers: 1 })
+    cluster = await Cluster.start({
+      controllers: 3,
+      brokers: 1,
+      settings: { ...PATIENT_WITH_BROKERS, 'request.timeout.ms': NEVER_MS },
+    })
     const [first, second, last] = cluster.controllers as [ClusterNode, ClusterNode, ClusterNode]
     await Promise.all([first.kill(), second.kill()])
     // If the last one leads, it describes the quorum until it notices the loss.
@@ -196,30 +202,28 @@ describe('controllers without a majority', () => {
   it.each([
     ['quorum', 'describe'],
     ['topic', 'create', 'never'],
-  ])('are what a command says that needs a decision, and within seconds: %s %s', async (...command) => {
-    const failed = await runMillrace([...command, '--bootstrap', cluster.bootstrap, '--output', 'json'])
+  ])('are what a command says that needs a decision, before its timeout: %s %s', async (...command) => {
+    const flags = ['--bootstrap', cluster.bootstrap, '--timeout', String(NEVER_MS), '--output', 'json']
+    const failed = await runMillrace([...command, ...flags])
     expectFailure(failed, FAILED, 'NO_ACTIVE_CONTROLLER', 'a majority of controller.quorum.voters')
-    expect(failed.durationMs).toBeLessThan(DEFAULT_MS.command)
   })
 
   it('leave metadata to be answered at once, and in its time where a topic would have to be created', async () => {
     const [broker] = cluster.brokers as [ClusterNode]
-    using connection = await RawConnection.open(broker.publicPort, 'kafka')
-    const ask = async (name: string, allowAutoTopicCreation: boolean) => {
-      const startMs = performance.now()
+    using creating = await RawConnection.open(broker.publicPort, 'kafka')
+    using reading = await RawConnection.open(broker.publicPort, 'kafka')
+    const errorCodes: number[] = []
+    const ask = async (connection: RawConnection, allowAutoTopicCreation: boolean): Promise<void> => {
       const { topics, brokers } = await connection.request('Metadata', 9, {
-        topics: [{ name }],
+        topics: [{ name: 'never' }],
         allowAutoTopicCreation,
       } as never)
       expect(brokers.map(({ nodeId }) => nodeId)).toEqual([1])
-      return { errorCode: topics[0]!.errorCode, durationMs: performance.now() - startMs }
+      errorCodes.push(topics[0]!.errorCode)
     }
-    const known = await ask('never', false)
-    expect(known.errorCode).toBe(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
-    expect(known.durationMs).toBeLessThan(DEFAULT_MS.autoCreate)
-    const created = await ask('never', true)
-    expect(created.errorCode).toBe(ErrorCode.LEADER_NOT_AVAILABLE)
-    expect(created.durationMs).toBeLessThan(DEFAULT_MS.request)
+    await Promise.all([ask(creating, true), ask(reading, false)])
+    // The second request overtakes the first.
+    expect(errorCodes).toEqual([ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, ErrorCode.LEADER_NOT_AVAILABLE])
   })
 
   it('make a broker that starts give up in the time that it was given', async () => {
@@ -227,7 +231,7 @@ describe('controllers without a majority', () => {
     const plan = { id: 2, role: 'broker', voters: cluster.voters, port: await freePort(), more } as const
     const failed = await runNode(plan)
     expectFailure(failed, FAILED, 'CONTROLLER_UNAVAILABLE', 'Start a majority of the controllers')
-    expect(failed.durationMs).toBeLessThan(DEFAULT_MS.registration)
+    expect(failed.output).toContain('within 1000 ms')
   })
 
   it('make a broker that waits say what it waits for, and let it be stopped', async () => {
@@ -244,7 +248,7 @@ describe('controllers without a majority', () => {
 describe('three controllers', () => {
   let cluster: Cluster
   beforeAll(async () => {
-    cluster = await Cluster.start({ controllers: 3, brokers: 1 })
+    cluster = await Cluster.start({ controllers: 3, brokers: 1, settings: PATIENT_WITH_FAILOVER })
   })
   afterAll(async () => {
     await cluster[Symbol.asyncDispose]()

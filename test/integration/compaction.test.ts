@@ -8,7 +8,7 @@ import { Consumer } from '@millrace/consumer-client'
 import { CompressionType, RecordBatchBuilder } from '@millrace/record'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { BrokerProcess } from '../rig/broker-process.ts'
-import { groupClients, GroupMember, kafkaGo, kafkaTool } from '../rig/group-member.ts'
+import { groupClients, GroupMember, kafkaGo, kafkaTool, prepareKafkaTools } from '../rig/group-member.ts'
 import { runMillrace } from '../rig/millrace-run.ts'
 import { QUICK_COORDINATORS } from '../rig/quick-coordinators.ts'
 import { RawConnection } from '../rig/raw-connection.ts'
@@ -107,6 +107,10 @@ function bytesOf(batch: Batch, compression: CompressionType): Buffer {
 function keyed(keys: number, value: string | null): Batch {
   return Array.from({ length: keys }, (_, key) => [String(key), value])
 }
+
+prepareKafkaTools()
+// This compiles the program.
+kafkaGo.command('', '', '')
 
 let broker: BrokerProcess
 beforeAll(async () => {

@@ -8,6 +8,7 @@ import { ErrorCode } from '@millrace/protocol'
 import { expect, it } from 'vitest'
 import { BrokerProcess } from '../rig/broker-process.ts'
 import { RawConnection } from '../rig/raw-connection.ts'
+import { WAIT_MS } from '../rig/time-limits.ts'
 
 const kills = Number(process.env['CRASH_KILLS'] ?? 5)
 const connections = 4
@@ -85,7 +86,7 @@ async function readAll(broker: BrokerProcess): Promise<Map<number, string>> {
   }
 }
 
-it(`keeps every acknowledged record over ${kills} kills`, { timeout: 480_000 + kills * 30_000 }, async () => {
+it(`keeps every acknowledged record over ${kills} kills`, { timeout: kills * WAIT_MS }, async () => {
   await using broker = await BrokerProcess.start({
     flush: 'commit',
     config: { 'log.segment.bytes': 1 << 20 },

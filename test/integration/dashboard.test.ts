@@ -23,6 +23,7 @@ import {
   serveDashboard,
   type ServedDashboard,
 } from '../rig/dashboard-page.ts'
+import { PATIENT } from '../rig/patient-settings.ts'
 import { QUICK_COORDINATORS } from '../rig/quick-coordinators.ts'
 import { stallGroup } from '../rig/stalled-group.ts'
 
@@ -45,8 +46,7 @@ describe.skipIf(browser === null)('the dashboard', () => {
         ...QUICK_COORDINATORS,
         'default.replication.factor': 3,
         'min.insync.replicas': 2,
-        // A slow broker must not be fenced. A killed one is noticed at once, because its port refuses.
-        'broker.session.timeout.ms': 30_000,
+        ...PATIENT,
       },
     })
     bootstrap = cluster.brokers.map(({ publicPort }) => `127.0.0.1:${publicPort}`).join(',')

@@ -15,6 +15,7 @@ import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest'
 import { FROM_SOURCES } from '../rig/from-sources.ts'
 import { root } from '../rig/broker-process.ts'
 import { Cluster } from '../rig/cluster.ts'
+import { PATIENT } from '../rig/patient-settings.ts'
 import { QUICK_COORDINATORS } from '../rig/quick-coordinators.ts'
 import { WAIT_MS } from '../rig/time-limits.ts'
 
@@ -38,7 +39,7 @@ interface Report {
 
 let cluster: Cluster
 beforeAll(async () => {
-  cluster = await Cluster.start({ settings: QUICK_COORDINATORS })
+  cluster = await Cluster.start({ settings: { ...PATIENT, ...QUICK_COORDINATORS } })
 })
 afterAll(() => cluster[Symbol.asyncDispose]())
 /** Where a broker did not come back, its own words say why. */

@@ -7,8 +7,8 @@ import { Producer, string, topic } from '@millrace/producer-client'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { BrokerProcess } from '../rig/broker-process.ts'
 import { Cluster } from '../rig/cluster.ts'
-import { groupClients, GroupMember, kafkaTool } from '../rig/group-member.ts'
-import { PATIENT } from '../rig/patient-settings.ts'
+import { groupClients, GroupMember, kafkaTool, prepareKafkaTools } from '../rig/group-member.ts'
+import { PATIENT, PATIENT_CLIENT } from '../rig/patient-settings.ts'
 import { QUICK_COORDINATORS } from '../rig/quick-coordinators.ts'
 import { WAIT_MS } from '../rig/time-limits.ts'
 import { runTool } from '../rig/tool.ts'
@@ -32,13 +32,13 @@ class Work implements AsyncDisposable {
 
   private constructor(name: string, bootstrap: string) {
     this.topic = name
-    this.#producer = new Producer({ bootstrap })
+    this.#producer = new Producer({ bootstrap, ...PATIENT_CLIENT })
   }
 
   /** @param client the client library that the group uses */
   static async start(bootstrap: string, client: string, replicationFactor: number): Promise<Work> {
     const name = `numbers-${replicationFactor}-${client.replaceAll(/[^a-z]/gi, '')}`
-    await using admin = new Admin({ bootstrap })
+    await using admin = new Admin({ bootstrap, ...PATIENT_CLIENT })
     await admin.createTopics([{ name, partitions: PARTITIONS, replicationFactor }])
     return new Work(name, bootstrap)
   }
@@ -74,8 +74,7 @@ class Work implements AsyncDisposable {
   }
 }
 
-// The first call downloads Kafka and blocks this thread, which would let the clients of concurrent tests time out.
-beforeAll(() => void kafkaTool('', []))
+prepareKafkaTools()
 
 describe.each(deployments)('against $name', ({ start }) => {
   let server: AsyncDisposable & { readonly bootstrap: string }
@@ -123,9 +122,9 @@ describe.each(deployments)('against $name', ({ start }) => {
     }
     if (kafkaTool('', []) === null) return skip('Apache Kafka is not installed')
     const administered = topic(group, { key: string(), value: string() })
-    await using admin = new Admin({ bootstrap: server.bootstrap })
+    await using admin = new Admin({ bootstrap: server.bootstrap, ...PATIENT_CLIENT })
     await admin.createTopics([{ name: group, partitions: 1 }])
-    await using producer = new Producer({ bootstrap: server.bootstrap })
+    await using producer = new Producer({ bootstrap: server.bootstrap, ...PATIENT_CLIENT })
     await producer.sendMany(
       administered,
       Array.from({ length: 7 }, (_, i) => ({ key: '', value: String(i) })),
@@ -156,7 +155,7 @@ describe.each(deployments)('against $name', ({ start }) => {
 it.for(['kcat', 'kafkajs'])(
   'a group of %s outlives each broker, its coordinator included',
   async (name, { skip }) => {
-    await using cluster = await Cluster.start({ settings: SETTINGS })
+    await using cluster = await Cluster.start({ controllers: 1, settings: SETTINGS })
     await using work = await Work.start(cluster.bootstrap, name, 3)
     const client = groupClients.find((candidate) => candidate.name === name)!
     const member = client.command(cluster.bootstrap, `of-${name}`, work.topic)

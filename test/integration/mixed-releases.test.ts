@@ -11,9 +11,11 @@ import { expect, it } from 'vitest'
 import { nodeDialler } from '../../packages/net/src/index.ts'
 import { Cluster, type ClusterNode } from '../rig/cluster.ts'
 import { installedMain } from '../rig/installed-main.ts'
-import { forEarlierRelease, PATIENT } from '../rig/patient-settings.ts'
+import { PATIENT } from '../rig/patient-settings.ts'
 
-const RELEASES = (process.env['RELEASES'] ?? '729e1df').split(',')
+const RELEASES = (process.env['RELEASES'] ?? '729e1df')
+  .split(',')
+  .map((commit) => [commit, installedMain(commit)])
 const RECORDS = 300
 
 function segmentOn({ data }: ClusterNode, partition: number): Buffer {
@@ -47,10 +49,10 @@ async function fetchAhead(leader: ClusterNode, topicId: Uuid, currentLeaderEpoch
   }
 }
 
-it.each(RELEASES)('brokers of %s and new ones lead and follow each other', async (release) => {
-  const settings = { ...forEarlierRelease(PATIENT), 'replica.lag.time.max.ms': 120_000 }
+it.each(RELEASES)('brokers of %s and new ones lead and follow each other', async (_, main) => {
+  const settings = { ...PATIENT, 'replica.lag.time.max.ms': 120_000 }
   await using cluster = await Cluster.start({
-    main: installedMain(release),
+    main,
     controllers: 1,
     brokers: 2,
     settings,

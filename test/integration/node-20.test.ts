@@ -26,8 +26,9 @@ const ITERATOR_HELPER = /\.(keys|values|entries)\(\)\s*\.(?!next\b|return\b)\w+\
 const cwd = mkdtempSync(join(tmpdir(), 'millrace-node-20-'))
 const oldest = join(cwd, 'node_modules', NODE, 'bin/node')
 
+const tarballs = pack()
+
 beforeAll(async () => {
-  const tarballs = pack()
   await install(cwd, 'npm', [
     ...CLIENTS.map((name) => `file:${tarballs.get(name)}`),
     `kafkajs@file:${tarballs.get('@millrace/kafkajs')}`,
@@ -41,7 +42,7 @@ afterAll(() => rmSync(cwd, { recursive: true }))
 
 async function printed(node: string, ...args: string[]) {
   const env = { ...process.env, KAFKAJS_NO_PARTITIONER_WARNING: '1' }
-  return JSON.parse((await run(node, args, { cwd, env, timeout: 90_000 })).stdout)
+  return JSON.parse((await run(node, args, { cwd, env, timeout: WAIT_MS })).stdout)
 }
 
 /** @returns the built-in names in `code` that the Node of this test has, and the oldest lacks */

@@ -1,18 +1,30 @@
 /** A broker restarts with a heap that is too small for its replicas. */
+import { Admin } from '@millrace/client'
 import { Producer } from '@millrace/producer-client'
 import { expect, it } from 'vitest'
 import { Cluster } from '../rig/cluster.ts'
-import { PATIENT_WITH_BROKERS } from '../rig/patient-settings.ts'
+import { PATIENT_CLIENT, PATIENT_WITH_BROKERS } from '../rig/patient-settings.ts'
+import { WAIT_MS } from '../rig/time-limits.ts'
 
 it('the broker serves what fits, names the remedy, and opens the rest once there is room', async () => {
-  const settings = { ...PATIENT_WITH_BROKERS, shards: 1, 'shard.heap.max.bytes': 2 ** 29 }
+  const settings = {
+    ...PATIENT_WITH_BROKERS,
+    'request.timeout.ms': WAIT_MS,
+    shards: 1,
+    'shard.heap.max.bytes': 2 ** 29,
+  }
   await using cluster = await Cluster.start({ controllers: 1, brokers: 1, settings })
-  await using admin = cluster.admin()
+  // A repeated request would find its topics already created or deleted.
+  await using admin = new Admin({
+    bootstrap: cluster.bootstrap,
+    ...PATIENT_CLIENT,
+    requestTimeoutMs: WAIT_MS,
+  })
   const broker = cluster.brokers[0]!
   const names = ['a', 'b', 'c', 'd', 'e', 'f']
   // Removing thousands of replicas keeps the shard from responding for seconds.
   const send = async (name: string): Promise<number> => {
-    await using producer = new Producer({ bootstrap: cluster.bootstrap, noBrokerTimeoutMs: 120_000 })
+    await using producer = new Producer({ bootstrap: cluster.bootstrap, ...PATIENT_CLIENT })
     return (await producer.send(name, { partition: 999, value: name })).offset
   }
   for (const name of names) {
@@ -30,10 +42,7 @@ it('the broker serves what fits, names the remedy, and opens the rest once there
     'has room for',
   )
   await admin.alterGroupOffsets('readers', [{ topic: offline!, partition: 0, offset: 0 }])
-  // On a busy machine the client retries, and then finds the topics gone. The send shows that they are.
-  await admin.deleteTopics(names.filter((name) => name !== offline)).catch((error: Error) => {
-    if (!error.message.includes('may have deleted it')) throw error
-  })
+  await admin.deleteTopics(names.filter((name) => name !== offline))
   expect(await send(offline!)).toBe(1)
   expect(broker.output).not.toContain('a shard died')
 })

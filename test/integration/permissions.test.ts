@@ -56,7 +56,7 @@ async function start(id: number, changes: object = {}, signal?: AbortSignal): Pr
     'authorizer.class.name': 'StandardAuthorizer',
     'super.users': isController ? 'User:admin' : 'User:admin; User:known-to-brokers',
     // The nodes share a thread, which a busy machine may hold up.
-    'broker.session.timeout.ms': 60_000,
+    ...PATIENT,
     ...changes,
   }
   nodes.set(id, await startConfigured(await loadSettings({ settings }), logOf(id), { signal }))
@@ -294,7 +294,7 @@ it('on PLAINTEXT, nodes work together without being super users, and anonymous c
   const settings = {
     'authorizer.class.name': 'AclAuthorizer',
     'allow.everyone.if.no.acl.found': true,
-    'broker.session.timeout.ms': 60_000,
+    ...PATIENT,
   }
   await using cluster = await startCluster({ controllers: 1, brokers: 2, settings })
   await using anonymous = new Admin({ bootstrap: cluster.bootstrap })

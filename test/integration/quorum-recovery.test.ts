@@ -6,11 +6,12 @@ import { expect, it } from 'vitest'
 import { Cluster, type ClusterNode } from '../rig/cluster.ts'
 import { installedMain } from '../rig/installed-main.ts'
 import { runMillrace } from '../rig/millrace-run.ts'
-import { forEarlierRelease, PATIENT } from '../rig/patient-settings.ts'
+import { PATIENT } from '../rig/patient-settings.ts'
 import { WAIT_MS } from '../rig/time-limits.ts'
 
 const PATIENCE = { timeout: WAIT_MS, interval: 100 }
-const settings = { ...forEarlierRelease(PATIENT), 'http.listeners': '' }
+const released = installedMain('729e1df')
+const settings = { ...PATIENT, 'http.listeners': '' }
 
 async function write({ bootstrap }: Cluster, value: string) {
   await using producer = new Producer({ bootstrap })
@@ -106,7 +107,7 @@ it('the last of three controllers and the last replica are enough', async () => 
 
 it('a cluster that a release founded is protected once its nodes are updated', async () => {
   await using cluster = await Cluster.start({
-    main: installedMain('729e1df'),
+    main: released,
     controllers: 1,
     brokers: 2,
     settings,

@@ -6,7 +6,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import type { QuorumReplica } from '@millrace/client'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { Cluster, type ClusterNode } from '../rig/cluster.ts'
-import { PATIENT_WITH_BROKERS } from '../rig/patient-settings.ts'
+import { PATIENT_CLIENT, PATIENT_WITH_FAILOVER } from '../rig/patient-settings.ts'
 import { TopicLedger } from '../rig/topic-ledger.ts'
 
 const kills = Number(process.env['QUORUM_KILLS'] ?? 3)
@@ -52,9 +52,7 @@ describe('three controllers and three brokers as processes', () => {
   let cluster: Cluster
 
   beforeAll(async () => {
-    cluster = await Cluster.start({
-      settings: { ...PATIENT_WITH_BROKERS, 'controller.quorum.fetch.timeout.ms': 4000 },
-    })
+    cluster = await Cluster.start({ settings: PATIENT_WITH_FAILOVER })
   })
   afterAll(async () => {
     await cluster[Symbol.asyncDispose]()
@@ -137,7 +135,7 @@ describe('three controllers and two brokers behind proxies', () => {
   let cluster: Cluster
 
   beforeAll(async () => {
-    cluster = await Cluster.start({ brokers: 2, proxied: true })
+    cluster = await Cluster.start({ brokers: 2, proxied: true, settings: PATIENT_WITH_FAILOVER })
   })
   afterAll(async () => {
     await cluster[Symbol.asyncDispose]()
@@ -168,7 +166,7 @@ describe('three controllers and two brokers behind proxies', () => {
 /** Waits until a broker shows so many brokers to clients. */
 async function brokersSeen(broker: ClusterNode, count: number): Promise<void> {
   const { Admin } = await import('@millrace/client')
-  await using admin = new Admin({ bootstrap: `127.0.0.1:${broker.publicPort}`, noBrokerTimeoutMs: 100_000 })
+  await using admin = new Admin({ bootstrap: `127.0.0.1:${broker.publicPort}`, ...PATIENT_CLIENT })
   while ((await admin.describeCluster()).brokers.length !== count) await delay(20)
 }
 

@@ -128,7 +128,11 @@ it.runIf(kcat !== null)('our producer continues, and stores each record once and
 
 it.runIf(kcat !== null)('kafkajs continues without a retry, in which it would lose records', async () => {
   await create('js')
-  const kafka = new kafkajs.Kafka({ brokers: [broker.bootstrap], logLevel: kafkajs.logLevel.NOTHING })
+  const kafka = new kafkajs.Kafka({
+    brokers: [broker.bootstrap],
+    logLevel: kafkajs.logLevel.NOTHING,
+    connectionTimeout: 30_000,
+  })
   // A retry would give these records to other partitions, under sequences that some of those have stored.
   const producer = kafka.producer({
     idempotent: true,

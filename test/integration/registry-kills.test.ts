@@ -5,6 +5,7 @@ import { Consumer } from '@millrace/consumer-client'
 import { Producer } from '@millrace/producer-client'
 import { Cluster } from '../rig/cluster.ts'
 import { freePort } from '../rig/free-port.ts'
+import { PATIENT } from '../rig/patient-settings.ts'
 import {
   insistingValues,
   NEW_INSISTING_TOPIC,
@@ -37,7 +38,7 @@ it('no id is given twice and no acknowledged schema is lost', async () => {
   const ports = [await freePort(), await freePort(), await freePort()]
   await using cluster = await Cluster.start({
     controllers: 1,
-    settings: { 'http.listeners': '' },
+    settings: { ...PATIENT, 'http.listeners': '' },
     ownSettings: new Map(
       ports.map((port, at) => [at + 1, { 'schema.registry.listeners': `127.0.0.1:${port}` }]),
     ),

@@ -1,5 +1,6 @@
 /** Data folders of earlier releases (test/released) open with their content unchanged. */
 import { readdirSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { root } from '../rig/broker-process.ts'
@@ -14,7 +15,10 @@ it('there is something of every release', () =>
   expect(names).toEqual(expect.arrayContaining(['89368c1-killed', '729e1df-killed', '7b65888-journal'])))
 
 it.runIf(hasTools).each(names)('%s opens whole', async (name) => {
-  const { code, stdout, stderr } = await runTool('env', [
+  // A stored cluster has fixed ports, so two checkouts must take turns.
+  const { code, stdout, stderr } = await runTool('flock', [
+    join(tmpdir(), `millrace-released-${name}.lock`),
+    'env',
     `MAIN=${installedMain()}`,
     join(folder, 'open-old-data'),
     name,

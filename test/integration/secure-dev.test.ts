@@ -11,7 +11,7 @@ import { Kafka } from 'kafkajs'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { startCluster } from '../../packages/testkit/src/index.ts'
 import { root } from '../rig/broker-process.ts'
-import { freePort } from '../rig/free-port.ts'
+import { DEV_OFFSETS, freePort } from '../rig/free-port.ts'
 import { installedMain } from '../rig/installed-main.ts'
 import { downloadKafka, kafkaJars, SHORT_RUN_JVM } from '../rig/java.ts'
 import { labelledText, paste } from '../rig/pasted-lines.ts'
@@ -22,6 +22,7 @@ import { findTool } from '../rig/tool.ts'
 const PATIENCE = { timeout: WAIT_MS, interval: 50 }
 const kcat = findTool('kcat', 'kcat')
 const java = findTool('java', 'openjdk-17-jre-headless')
+if (java !== null) downloadKafka('4.2')
 
 const work = mkdtempSync(join(tmpdir(), 'millrace-secure-dev-'))
 /** This name needs quoting in a shell, in code and in Java's properties. */
@@ -93,7 +94,7 @@ describe('millrace dev --secure', () => {
       '--brokers',
       '1',
       '--base-port',
-      String(await freePort()),
+      String(await freePort(DEV_OFFSETS)),
     )
     printed = running.output()
     await paste(line('shell'), work)
@@ -127,7 +128,6 @@ describe('millrace dev --secure', () => {
   })
 
   it.skipIf(java === null)("prints a line for Java's tools", async () => {
-    downloadKafka('4.2')
     const tool = `kafka-topics.sh() { java ${SHORT_RUN_JVM.join(' ')} -cp "$JARS/*" org.apache.kafka.tools.TopicCommand "$@"; }`
     const variables = { JARS: kafkaJars('4.2'), LC_ALL: 'C.UTF-8' }
     expect(await paste(`${tool}\n${line('Java')}`, work, variables)).toMatch(/^flights$/m)

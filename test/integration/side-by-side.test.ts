@@ -20,12 +20,15 @@ function elsewhere(module: string, code: string): Promise<ToolResult> {
   return runTool(process.execPath, ['--input-type=module', '--eval', program])
 }
 
-it('no other process gets a port that has no server yet', async () => {
-  const port = await freePort()
-  vi.stubEnv('TEST_PORTS', `${port}-${port + 23}`)
-  const { stderr } = await elsewhere('free-port.ts', 'await rig.freePort()')
-  expect(stderr).toContain(`no port from ${port} to ${port + 23} is free`)
-})
+it.each([0, 96])(
+  'no other process gets a port that has no server yet, %i above the base port',
+  async (offset) => {
+    const port = (await freePort([offset])) + offset
+    vi.stubEnv('TEST_PORTS', `${port}-${port + 23}`)
+    const { stderr } = await elsewhere('free-port.ts', 'await rig.freePort()')
+    expect(stderr).toContain(`no port from ${port} to ${port + 23} is free`)
+  },
+)
 
 it('processes take turns, also after one was killed in its turn', async () => {
   const path = join(folder, 'count')

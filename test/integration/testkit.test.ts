@@ -7,11 +7,10 @@ import { root } from '../rig/broker-process.ts'
 import { compile, npmEnv, pack, run } from '../rig/installed-packages.ts'
 
 let work: string
-let tarballs: Map<string, string>
+const tarballs = pack()
 
 beforeAll(() => {
   work = mkdtempSync(join(tmpdir(), 'millrace-testkit-'))
-  tarballs = pack()
 })
 
 afterAll(() => rmSync(work, { recursive: true, force: true }))
@@ -23,7 +22,7 @@ async function project(name: string, ...packages: readonly string[]): Promise<st
   const files = packages.map(
     (each) => `${each === '@millrace/kafkajs' ? 'kafkajs@' : ''}file:${tarballs.get(each)}`,
   )
-  await run('npm', ['install', '--no-audit', '--no-fund', ...files], { cwd: folder, env: npmEnv })
+  await run('npm', ['install', '--prefer-offline', ...files], { cwd: folder, env: npmEnv })
   return folder
 }
 

@@ -3,21 +3,23 @@ import { expect, it } from 'vitest'
 import { VerdictCode } from '@millrace/checker'
 import { Producer } from '@millrace/producer-client'
 import { Cluster, type ClusterNode } from '../rig/cluster.ts'
-import { kafkaTool } from '../rig/group-member.ts'
+import { kafkaTool, prepareKafkaTools } from '../rig/group-member.ts'
 import { installedMain } from '../rig/installed-main.ts'
 import { runMillrace } from '../rig/millrace-run.ts'
-import { forEarlierRelease, PATIENT_WITH_BROKERS } from '../rig/patient-settings.ts'
+import { PATIENT_WITH_BROKERS } from '../rig/patient-settings.ts'
 import { RecordStream } from '../rig/record-stream.ts'
 import { WAIT_MS } from '../rig/time-limits.ts'
 import { runTool } from '../rig/tool.ts'
 
 /** It knows no feature levels. */
-const RELEASE = '729e1df'
+const RELEASE = installedMain('729e1df')
 /** It has the same feature level as this checkout, so a rollback needs no hold. */
-const LAST_RELEASE = '3845457'
+const LAST_RELEASE = installedMain('3845457')
 const PATIENCE = { timeout: WAIT_MS, interval: 100 }
 
 const HOLD = ['--set', 'feature.level.hold=0']
+
+prepareKafkaTools()
 
 async function restart(node: ClusterNode, main: string, args: readonly string[] = []): Promise<void> {
   expect(await node.stop(), node.output).toBe(0)
@@ -27,8 +29,11 @@ async function restart(node: ClusterNode, main: string, args: readonly string[] 
 }
 
 it('nothing is lost, the feature level rises with the last node, and old nodes are refused then', async () => {
-  const released = installedMain(RELEASE)
-  await using cluster = await Cluster.start({ main: released, settings: { 'http.listeners': '' } })
+  const released = RELEASE
+  await using cluster = await Cluster.start({
+    main: released,
+    settings: { ...PATIENT_WITH_BROKERS, 'http.listeners': '' },
+  })
   await using admin = cluster.admin()
   await using stream = await RecordStream.open(cluster.bootstrap, 'load')
   const level = async (): Promise<number> => (await admin.describeFeatures())[0]?.level ?? 0
@@ -40,9 +45,8 @@ it('nothing is lost, the feature level rises with the last node, and old nodes a
     // A change of metadata, which nodes of both versions have to read.
     await admin.createTopics([{ name: `before-${node.id}`, partitions: 1, replicationFactor: 3 }])
     expect(await level()).toBe(0)
-    const printedBefore = node.output.length
     await restart(node, installedMain())
-    await expect.poll(() => node.output.slice(printedBefore), PATIENCE).toContain(`${node.role} is ready`)
+    await stream.slowDuring(node.ready())
     await expect.poll(inSync, PATIENCE).toBe(3)
   }
   await expect.poll(level, PATIENCE).toBe(3)
@@ -77,9 +81,9 @@ it('nothing is lost, the feature level rises with the last node, and old nodes a
 })
 
 it('with a held level an update can be undone, and only an upgrade closes the way back', async () => {
-  const released = installedMain(RELEASE)
+  const released = RELEASE
   const settings = {
-    ...forEarlierRelease(PATIENT_WITH_BROKERS),
+    ...PATIENT_WITH_BROKERS,
     'http.listeners': '',
     'offsets.topic.num.partitions': 1,
   }
@@ -143,9 +147,9 @@ it('with a held level an update can be undone, and only an upgrade closes the wa
 })
 
 it('a rolling upgrade from the last release, its rollback and a second upgrade lose nothing', async () => {
-  const [released, current] = [installedMain(LAST_RELEASE), installedMain()]
+  const [released, current] = [LAST_RELEASE, installedMain()]
   const settings = {
-    ...forEarlierRelease(PATIENT_WITH_BROKERS),
+    ...PATIENT_WITH_BROKERS,
     'http.listeners': '',
     'offsets.topic.num.partitions': 1,
     'transaction.state.log.num.partitions': 1,
@@ -183,7 +187,7 @@ it('a rolling upgrade from the last release, its rollback and a second upgrade l
         node.main = main
         await node.spawn()
       } else await restart(node, main)
-      await node.ready()
+      await stream.slowDuring(node.ready())
       await expect.poll(notInSync, PATIENCE).toEqual([])
       expect(await admin.listGroupOffsets('readers')).toMatchObject([{ offset: values.length }])
       await write()

@@ -53,7 +53,7 @@ export function groupTools(broker: () => BrokerUnderTest): void {
     expect(
       await run('kafka-consumer-groups --reset-offsets --group busy --topic busy --to-earliest'),
     ).toContain('is inactive')
-    const kafka = new Kafka({ brokers: [bootstrap] })
+    const kafka = new Kafka({ brokers: [bootstrap], connectionTimeout: 30_000 })
     const admin = stack.adopt(kafka.admin(), (each) => each.disconnect())
     await expect(admin.resetOffsets({ groupId: 'busy', topic: 'busy', earliest: true })).rejects.toThrow(
       /no running instances, current state: \w+Rebalance/,

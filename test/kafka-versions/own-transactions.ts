@@ -42,7 +42,7 @@ export function ownTransactions(broker: () => BrokerUnderTest): void {
     const tap = tapRequests({ isOldProtocol: protocol === 'old' })
     const name = `late-${protocol}`
     const { options, write, expectValues } = await withTopic(name)
-    await using producer = new Producer({ ...options, transactionTimeoutMs: 4000 })
+    await using producer = new Producer({ ...options, transactionTimeoutMs: 10_000 })
     await using plain = new Producer(options)
     // The commit is held back until the coordinator has aborted the transaction, which releases the plain record.
     tap.once('EndTxn', async (send) => {

@@ -17,7 +17,12 @@ export function transactions(broker: () => BrokerUnderTest): void {
     const topic = 'transactions'
     await using admin = new Admin({ bootstrap })
     await admin.createTopics([{ name: topic, partitions: 1 }])
-    const kafka = new Kafka({ brokers: [bootstrap], logLevel: logLevel.NOTHING, retry: { retries: 20 } })
+    const kafka = new Kafka({
+      brokers: [bootstrap],
+      logLevel: logLevel.NOTHING,
+      retry: { retries: 20 },
+      connectionTimeout: 30_000,
+    })
     const [one, other, plain] = [
       kafka.producer({ transactionalId: 'one', idempotent: true, maxInFlightRequests: 1 }),
       kafka.producer({ transactionalId: 'other', idempotent: true, maxInFlightRequests: 1 }),

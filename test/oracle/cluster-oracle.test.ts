@@ -1,10 +1,10 @@
 /** Three brokers answer each scenario as those of Apache Kafka 4.2 did, unless accepted-differences.ts says why not. */
 import { it } from 'vitest'
 import { Cluster } from '../rig/cluster.ts'
+import { PATIENT } from '../rig/patient-settings.ts'
 import { clusterCases, comparison, keys, SETTINGS } from './cluster-cases.ts'
 
-/** A slow broker must not be fenced. A killed one is noticed at once, because its port refuses. */
-const settings = { ...SETTINGS, 'broker.session.timeout.ms': 10_000 }
+const settings = { ...PATIENT, ...SETTINGS }
 const ownSettings = new Map([1, 2, 3].map((id) => [id, { 'broker.rack': `rack-${id}` }]))
 
 clusterCases('millrace', async () => {

@@ -12,15 +12,13 @@ import {
   ErrorCode,
   type RequestInputOf,
 } from '@millrace/protocol'
+import { WAIT_MS } from '../rig/time-limits.ts'
 import { GroupTranscript, LOOK_MS, TIMEOUT_MS, untilLoaded } from './group-transcript.ts'
 import { createTopic, type Scenario, scenario, type World } from './scenario.ts'
 import { alter, describeConfigs } from './scenarios/configs.ts'
 
 export type Beat = Partial<RequestInputOf<'ConsumerGroupHeartbeat'>>
 type Partitions = readonly { readonly topicId: Uuid; readonly partitions: readonly number[] }[]
-
-/** Kafka resolves a group's patterns at most every 10 s. */
-const PATIENCE_MS = 30_000
 
 /** A scenario that returns the transcript of a new group. Its topic `t` has four partitions. */
 export function consumerScenario(
@@ -38,7 +36,7 @@ export function consumerScenario(
 
 /** Asks until the answer is the awaited one. Kafka learns of topics and configs a moment after it has confirmed them. */
 export async function eventually<T>(ask: () => Promise<T>, isAwaited: (answer: T) => boolean): Promise<T> {
-  for (const end = performance.now() + PATIENCE_MS; ; await delay(LOOK_MS)) {
+  for (const end = performance.now() + WAIT_MS; ; await delay(LOOK_MS)) {
     const answer = await ask()
     if (isAwaited(answer)) return answer
     if (performance.now() > end) throw new Error(`the answer is still ${JSON.stringify(answer)}`)

@@ -7,6 +7,7 @@ import { CompressionType, RecordBatchBuilder } from '@millrace/record'
 import { expect, it } from 'vitest'
 import { BrokerProcess, root } from '../rig/broker-process.ts'
 import { downloadKafka, SHORT_RUN_JVM } from '../rig/java.ts'
+import { WAIT_MS } from '../rig/time-limits.ts'
 import { findTool, runTool, type ToolResult } from '../rig/tool.ts'
 import { RawConnection } from '../rig/raw-connection.ts'
 
@@ -29,10 +30,10 @@ it.runIf(java !== null)('DumpLogSegments reads a segment and its indexes', async
   await using broker = await BrokerProcess.start()
   using connection = await RawConnection.open(broker.port, 'kafka')
   const topics = [{ name: 'dumped', numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }]
-  await connection.request('CreateTopics', 7, { topics, timeoutMs: 10_000 })
+  await connection.request('CreateTopics', 7, { topics, timeoutMs: WAIT_MS })
   for (let index = 0; index < batches; index++) {
     const topicData = [{ name: 'dumped', partitionData: [{ index: 0, records: batch(index) }] }]
-    await connection.request('Produce', 9, { acks: -1, timeoutMs: 10_000, topicData })
+    await connection.request('Produce', 9, { acks: -1, timeoutMs: WAIT_MS, topicData })
   }
   await broker.stop()
 

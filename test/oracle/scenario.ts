@@ -5,6 +5,7 @@
 import { ErrorCode, errorInfo } from '@millrace/protocol'
 import { RecordBatchBuilder, type BuildOptions } from '@millrace/record'
 import type { RawConnection } from '../rig/raw-connection.ts'
+import { WAIT_MS } from '../rig/time-limits.ts'
 
 export interface World {
   /** A connection of this scenario's own. */
@@ -47,7 +48,7 @@ export async function createTopic(world: World, hint: string, options: TopicOpti
   const topics = [{ name, numPartitions, replicationFactor: 1, assignments: [], configs }]
   const response = await world.connection.request('CreateTopics', 7, {
     topics,
-    timeoutMs: 10_000,
+    timeoutMs: WAIT_MS,
     validateOnly: false,
   })
   const { errorCode, errorMessage } = response.topics[0]!
@@ -95,7 +96,7 @@ export async function produce(
   records: Buffer | null,
   options: ProduceOptions = {},
 ): Promise<unknown> {
-  const { partition = 0, acks = -1, version = 9, timeoutMs = 10_000 } = options
+  const { partition = 0, acks = -1, version = 9, timeoutMs = WAIT_MS } = options
   const topicData = [{ name: topic, partitionData: [{ index: partition, records }] }]
   const body = { transactionalId: null, acks, timeoutMs, topicData }
   const response = await world.connection.request('Produce', version, body)

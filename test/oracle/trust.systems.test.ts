@@ -26,7 +26,7 @@ async function startKafka(): Promise<Map<string, number>> {
   let port = 0
   for (const row of rows) {
     if (ports.has(storesOf(row))) continue
-    port = ports.size % PORTS_PER_BLOCK === 0 ? await freePort() : port + 1
+    port = ports.size % PORTS_PER_BLOCK === 0 ? await freePort([...Array(PORTS_PER_BLOCK).keys()]) : port + 1
     ports.set(storesOf(row), port)
     for (const [key, value] of Object.entries(storeSettings(row)))
       settings[`listener.name.p${port}.${key}`] = value

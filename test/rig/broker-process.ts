@@ -12,6 +12,8 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { freePort } from './free-port.ts'
 import { installedMain } from './installed-main.ts'
+import { PATIENT_WITH_BROKERS } from './patient-settings.ts'
+import { WAIT_MS } from './time-limits.ts'
 
 export const root = fileURLToPath(new URL('../..', import.meta.url))
 
@@ -68,7 +70,7 @@ export class BrokerProcess implements AsyncDisposable {
 
   /** Starts the process on the same port and folder as before, and waits until it serves. */
   async startAgain(): Promise<void> {
-    const { flush, config = {}, startTimeoutMs = 100_000, openFilesMax } = this.#options
+    const { flush, config = {}, startTimeoutMs = WAIT_MS, openFilesMax } = this.#options
     const args = [
       'broker',
       '--listen',
@@ -77,7 +79,8 @@ export class BrokerProcess implements AsyncDisposable {
       this.data,
     ]
     if (flush !== undefined) args.push('--flush', flush)
-    for (const [key, value] of Object.entries(config)) args.push('--set', `${key}=${value}`)
+    for (const [key, value] of Object.entries({ ...PATIENT_WITH_BROKERS, ...config }))
+      args.push('--set', `${key}=${value}`)
     const limit = openFilesMax === undefined ? '' : `ulimit -n ${openFilesMax} && `
     const command = ['-c', `${limit}exec "$@"`, 'sh', process.execPath, installedMain(), ...args]
     const child = spawn('sh', command, { stdio: ['ignore', 'pipe', 'pipe'] })

@@ -3,13 +3,13 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { Admin } from '@millrace/client'
 import { Producer } from '@millrace/producer-client'
 import type { KafkaCluster } from './kafka-cluster.ts'
+import { WAIT_MS } from './time-limits.ts'
 
 export const BYTES_PER_SECOND = 8192
 export const RECORD_BYTES = 100
 /** Small, because the broker throttles by whole batches. */
 export const BATCH_BYTES = 2048
 export const ALL_ACKS = [0, 1, 'all'] as const
-const STORE_TIMEOUT_MS = 120_000
 /** The broker measures over two seconds instead of eleven, so that a quota is felt at once. */
 export const SHORT_QUOTA_WINDOW = { 'quota.window.num': 2 }
 
@@ -39,6 +39,6 @@ export async function sendThrottled(
   // With acks 0 the last record has left long before the broker reads it.
   await using admin = new Admin({ bootstrap })
   const end = { topic, partition: 0, at: 'end' } as const
-  const deadline = AbortSignal.timeout(STORE_TIMEOUT_MS)
+  const deadline = AbortSignal.timeout(WAIT_MS)
   while ((await admin.listOffsets([end], { signal: deadline }))[0]!.offset < values.length) await delay(50)
 }

@@ -13,11 +13,13 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { Admin } from '@millrace/client'
 import { accepts, root } from './broker-process.ts'
 import { freePort } from './free-port.ts'
-import { installedMain } from './installed-main.ts'
+import { installedMain, isOfOtherCommit } from './installed-main.ts'
 import type { Slowness } from './lane.ts'
 import { bequeath } from './last-will.ts'
 import { type Direction, NodeProxy, type Peer } from './node-proxy.ts'
+import { forEarlierRelease, PATIENT_CLIENT } from './patient-settings.ts'
 import { SmallDisk } from './small-disk.ts'
+import { WAIT_MS } from './time-limits.ts'
 
 const SKEWED_CLOCK = join(root, 'test/rig/skewed-clock.ts')
 const DELAYED_SYNCS = join(root, 'test/rig/delayed-syncs.ts')
@@ -133,7 +135,8 @@ export class ClusterNode {
   /** Spawns the process; it listens a little later. */
   async spawn(): Promise<void> {
     await this.proxy?.accept()
-    const child = spawn(process.execPath, [this.main, ...this.#args, ...this.moreArgs], {
+    const args = isOfOtherCommit(this.main) ? forEarlierRelease(this.#args) : this.#args
+    const child = spawn(process.execPath, [this.main, ...args, ...this.moreArgs], {
       stdio: ['ignore', 'pipe', 'pipe'],
       detached: this.#hasOwnGroup,
       env: { ...process.env, ...this.#preloads() },
@@ -148,7 +151,7 @@ export class ClusterNode {
   }
 
   /** Waits until the process accepts connections. */
-  async listening(timeoutMs = 100_000): Promise<void> {
+  async listening(timeoutMs = WAIT_MS): Promise<void> {
     const deadline = performance.now() + timeoutMs
     while (!(await accepts(this.port))) {
       if (!this.alive) throw new Error(`node ${this.id} ended:\n${this.#output}`)
@@ -158,12 +161,12 @@ export class ClusterNode {
   }
 
   /** Waits until the process has printed this. */
-  prints(text: string, timeoutMs = 100_000): Promise<void> {
+  prints(text: string, timeoutMs = WAIT_MS): Promise<void> {
     return this.#printsFrom(0, text, timeoutMs)
   }
 
   /** Waits until the latest process has finished its start. A broker listens earlier, while it is still fenced. */
-  ready(timeoutMs = 100_000): Promise<void> {
+  ready(timeoutMs = WAIT_MS): Promise<void> {
     return this.#printsFrom(this.#outputStart, `${this.role} is ready`, timeoutMs)
   }
 
@@ -342,7 +345,7 @@ export class Cluster implements AsyncDisposable {
   }
 
   admin(): Admin {
-    return new Admin({ bootstrap: this.bootstrap, noBrokerTimeoutMs: 100_000 })
+    return new Admin({ bootstrap: this.bootstrap, ...PATIENT_CLIENT })
   }
 
   /** Spawns every node that does not run, and waits until all brokers serve and see each other. */
@@ -352,7 +355,7 @@ export class Cluster implements AsyncDisposable {
     await this.allBrokersKnown()
   }
 
-  async allBrokersKnown(timeoutMs = 100_000): Promise<void> {
+  async allBrokersKnown(timeoutMs = WAIT_MS): Promise<void> {
     const deadline = performance.now() + timeoutMs
     for (const broker of this.brokers) {
       await broker.listening(timeoutMs)

@@ -9,8 +9,10 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { Admin } from '@millrace/client'
 import { root } from './broker-process.ts'
 import { ContainerLinks } from './container-links.ts'
-import { freePort } from './free-port.ts'
+import { freePort, subnetOf } from './free-port.ts'
 import type { DockerEngine } from './docker.ts'
+import { PATIENT_CLIENT } from './patient-settings.ts'
+import { WAIT_MS } from './time-limits.ts'
 
 const FILE = join(root, 'docker/compose.yaml')
 const CHAOS_FILE = join(root, 'docker/compose.chaos.yaml')
@@ -76,7 +78,6 @@ export class ComposeCluster implements AsyncDisposable {
     return ComposeCluster.#up(engine, image, false, {
       COMPOSE_FILE: SECURE_FILE,
       COMPOSE_PROJECT_NAME: `millrace-test-secure-${process.pid}`,
-      CLUSTER_NET: `10.215.${process.pid % 256}`,
       CLIENT_FOLDER: clientFolder,
     })
   }
@@ -104,8 +105,8 @@ export class ComposeCluster implements AsyncDisposable {
       COMPOSE_FILE: [FILE, ...(isChaotic ? [CHAOS_FILE] : [])].join(delimiter),
       COMPOSE_PROJECT_NAME: `millrace-test-${process.pid}`,
       MILLRACE_IMAGE: image,
-      // Networks of one engine must not overlap.
-      CLUSTER_NET: `10.214.${process.pid % 256}`,
+      // Networks of one machine must not overlap.
+      CLUSTER_NET: subnetOf(ports[0]!),
       ...Object.fromEntries(ports.map((port, i) => [`BROKER_${i + 1}_PORT`, String(port)])),
       ...overrides,
     }
@@ -142,7 +143,7 @@ export class ComposeCluster implements AsyncDisposable {
 
   /** @returns the service that is the active controller */
   async activeController(): Promise<string> {
-    await using admin = new Admin({ bootstrap: this.bootstrap })
+    await using admin = new Admin({ ...PATIENT_CLIENT, bootstrap: this.bootstrap })
     return `controller-${(await admin.describeQuorum()).leaderId}`
   }
 
@@ -283,7 +284,7 @@ export class ComposeCluster implements AsyncDisposable {
   }
 
   /** Waits until every container says so. */
-  async healthy(timeoutMs = 120_000): Promise<void> {
+  async healthy(timeoutMs = WAIT_MS): Promise<void> {
     const format = '{{.Name}} {{.State.Status}} {{.State.Health.Status}}'
     const deadline = performance.now() + timeoutMs
     for (;;) {

@@ -4,6 +4,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { createDashboard, type DashboardOptions } from '@millrace/dashboard'
 import { type Browser, chromium, type Page } from 'playwright-core'
+import { WAIT_MS } from './time-limits.ts'
 import { findTool } from './tool.ts'
 
 const FLAGS = [
@@ -16,9 +17,6 @@ const FLAGS = [
   '--disable-sync',
 ]
 
-/** For what hangs, not for a busy machine. */
-const WAIT_MAX_MS = 120_000
-
 /** A notice goes away after a few seconds, so the page keeps their texts for a test that looks late. */
 const KEEP_NOTICES = `{
   const shown = (globalThis.noticesShown = new Set())
@@ -30,7 +28,9 @@ const KEEP_NOTICES = `{
 /** Null, with a loud line, where there is none. */
 export async function openBrowser(): Promise<Browser | null> {
   const executablePath = findTool('chromium', 'chromium')
-  return executablePath === null ? null : await chromium.launch({ executablePath, args: FLAGS })
+  return executablePath === null
+    ? null
+    : await chromium.launch({ executablePath, args: FLAGS, timeout: WAIT_MS })
 }
 
 export interface ServedDashboard extends AsyncDisposable {
@@ -64,7 +64,7 @@ export async function openPage(
   url: string,
 ): Promise<{ readonly page: Page; readonly failures: string[] }> {
   const page = await browser.newPage({ viewport: { width: 1400, height: 1000 } })
-  page.setDefaultTimeout(WAIT_MAX_MS)
+  page.setDefaultTimeout(WAIT_MS)
   await page.addInitScript(KEEP_NOTICES)
   const failures: string[] = []
   page.on('pageerror', (error) => failures.push(error.message))

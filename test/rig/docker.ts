@@ -27,6 +27,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import { root } from './broker-process.ts'
 import { bequeath } from './last-will.ts'
+import { TEST_MS, WAIT_MS } from './time-limits.ts'
 
 const run = promisify(execFile)
 
@@ -36,10 +37,7 @@ const RELEASED_IMAGE = 'millrace-test-released'
 const OFFICIAL_BASE = 'node:24-bookworm-slim'
 const LOCAL_BASE = 'local/node:24-bookworm-slim'
 const INSTALL = 'Debian: apt-get install docker.io docker-compose'
-const START_TIMEOUT_MS = 60_000
 const NPM_ANSWERS = ['view', 'npm', 'version', '--fetch-retries=1', '--fetch-timeout=15000']
-/** Most of this time goes to fetching packages. Without a registry, the fetch fails by itself and says why. */
-const IMAGE_TIMEOUT_MS = 480_000
 const OUTPUT_MAX_BYTES = 64 << 20
 
 /**
@@ -202,7 +200,7 @@ export class DockerEngine implements AsyncDisposable {
       const { stdout } = await run(program!, args, {
         env,
         maxBuffer: OUTPUT_MAX_BYTES,
-        timeout: IMAGE_TIMEOUT_MS,
+        timeout: TEST_MS,
       })
       return stdout
     } catch (error) {
@@ -240,7 +238,7 @@ async function startEngine(
   closeSync(log)
   const disinherit = bequeath(['sh', '-c', END_ENGINE, runFolder, String(child.pid)], env)
   const engine = { process: child, runFolder, disinherit }
-  const deadline = performance.now() + START_TIMEOUT_MS
+  const deadline = performance.now() + WAIT_MS
   while (!works('docker', ['info'], { ...env, DOCKER_HOST })) {
     if (hasEnded(child) || performance.now() > deadline) {
       await stopEngine(engine)

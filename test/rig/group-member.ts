@@ -63,6 +63,11 @@ export function kafkaTool(mainClass: string, args: readonly string[]): string[] 
   return [java, '-Xmx256m', ...SHORT_RUN_JVM, '-cp', `${jars}/*`, mainClass, ...args]
 }
 
+/** Call it while a file loads. A download blocks the thread, so later it would use up the time of tests and their clients. */
+export function prepareKafkaTools(): void {
+  kafkaTool('', [])
+}
+
 export class GroupMember implements AsyncDisposable {
   readonly #child: ChildProcess
   #output = ''
@@ -117,7 +122,8 @@ export const kafkaGo: GroupClient = {
     const go = findGo()
     if (go === null) return null
     const program = fileURLToPath(new URL('../../.cache/kafka-go-member', import.meta.url))
-    const build = ['build', '-buildvcs=false', '-o', program, '.']
+    // Optimizing Go's standard library would take far longer than the program runs.
+    const build = ['build', '-buildvcs=false', '-gcflags=all=-N -l -dwarf=false', '-o', program, '.']
     exclusively(program, () => execFileSync(go, build, { cwd: script('kafka-go') }))
     return [program, ...args]
   },

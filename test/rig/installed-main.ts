@@ -9,6 +9,7 @@ import { refuseArguments } from './script-arguments.ts'
 import { buildOnce, exclusively } from './shared-folder.ts'
 
 const root = join(import.meta.dirname, '../..')
+const CLONES = join(root, '.cache/baseline')
 /** By checkout. compile-first.ts names this checkout's bundle, so that no test file has to hash the sources again. */
 const mains = new Map<string, string | undefined>([[root, process.env['INSTALLED_MAIN']]])
 
@@ -24,6 +25,10 @@ export function installedMain(commit?: string): string {
   return main
 }
 
+export function isOfOtherCommit(main: string): boolean {
+  return main.startsWith(CLONES)
+}
+
 /** @returns the folder of this checkout, or of another commit's clone, with its packages compiled */
 export function compiledCheckout(commit?: string): string {
   const checkout = commit === undefined ? root : cloneOf(commit)
@@ -33,7 +38,9 @@ export function compiledCheckout(commit?: string): string {
 
 function compile(checkout: string): void {
   const tsc = join(checkout, 'node_modules/typescript/bin/tsc')
-  execFileSync(process.execPath, [tsc, '-b'], { cwd: checkout, stdio: 'inherit' })
+  // The types of another commit were checked in its time.
+  const flags = checkout === root ? [] : ['--noCheck']
+  execFileSync(process.execPath, [tsc, '-b', ...flags], { cwd: checkout, stdio: 'inherit' })
 }
 
 function install(checkout: string): string {
@@ -41,8 +48,11 @@ function install(checkout: string): string {
   const installed = join(checkout, '.cache/installed')
   buildOnce(installed, checkout, () => {
     compile(checkout)
-    // Older commits don't know the flag, which only saves time.
-    const flags = checkout === root ? ['--program'] : []
+    // The oldest commits don't know the flag, which only saves time.
+    const flags =
+      checkout === root || readFileSync(join(checkout, 'scripts/bundle.ts'), 'utf8').includes('--program')
+        ? ['--program']
+        : []
     execFileSync(join(checkout, 'scripts/stage'), [installed, ...flags], { cwd: checkout, stdio: 'inherit' })
     symlinkSync(join(checkout, 'packages/cli/node_modules'), join(installed, 'packages/cli/node_modules'))
   })
@@ -62,7 +72,7 @@ export function hashOf(commit: string): string {
 
 function cloneOf(commit: string): string {
   const hash = hashOf(commit)
-  const clone = join(root, '.cache/baseline', hash)
+  const clone = join(CLONES, hash)
   exclusively(clone, () => existsSync(join(clone, 'node_modules')) || makeClone(hash, clone))
   return clone
 }

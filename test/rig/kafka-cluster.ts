@@ -9,10 +9,11 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import { Admin } from '@millrace/client'
 import { root } from './broker-process.ts'
-import { freePort, isFree } from './free-port.ts'
+import { freePort } from './free-port.ts'
 import { downloadKafka, type KafkaVersion, SHORT_RUN_SERVER_JVM } from './java.ts'
 import { bequeath } from './last-will.ts'
 import { isAlive } from './shared-folder.ts'
+import { WAIT_MS } from './time-limits.ts'
 
 const run = promisify(execFile)
 const script = join(root, 'scripts/kafka')
@@ -59,7 +60,7 @@ export class KafkaCluster implements AsyncDisposable {
     isMeasured = false,
   }: KafkaClusterOptions): Promise<KafkaCluster> {
     downloadKafka(version)
-    const port = await lowPort([1, 2, 3].slice(0, nodes).flatMap((id) => [offsetOf(id), offsetOf(id) + 1]))
+    const port = await freePort([1, 2, 3].slice(0, nodes).flatMap((id) => [offsetOf(id), offsetOf(id) + 1]))
     const data = join(root, '.cache', `${name}-${port}`)
     const lines = Object.entries(settings).map(([key, value]) => `${key}=${value}`)
     if (listeners.length > 0) {
@@ -138,7 +139,7 @@ export class KafkaCluster implements AsyncDisposable {
  * then it refuses new topics: "Replication factor: 1 larger than available brokers: 0".
  */
 async function awaitBrokers(port: number, count: number): Promise<void> {
-  const signal = AbortSignal.timeout(120_000)
+  const signal = AbortSignal.timeout(WAIT_MS)
   for (;;) {
     // A new client asks its bootstrap address, and no other broker.
     await using admin = new Admin({ bootstrap: `127.0.0.1:${port}` })
@@ -149,13 +150,4 @@ async function awaitBrokers(port: number, count: number): Promise<void> {
 
 function offsetOf(id: number): number {
   return 10 * (id - 1)
-}
-
-/** @param offsets ports that must be free, counted from the one that is returned */
-export async function lowPort(offsets: readonly number[]): Promise<number> {
-  for (;;) {
-    const port = await freePort()
-    const free = await Promise.all(offsets.map((offset) => isFree(port + offset)))
-    if (!free.includes(false)) return port
-  }
 }

@@ -2,8 +2,7 @@
 import { spawnSync } from 'node:child_process'
 import { createInterface } from 'node:readline'
 import type { Bequest, WillLine } from './last-will.ts'
-
-const TIMEOUT_MS = 60_000
+import { WAIT_MS } from './time-limits.ts'
 
 const left = new Map<number, Bequest>()
 for await (const text of createInterface({ input: process.stdin })) {
@@ -14,5 +13,5 @@ for await (const text of createInterface({ input: process.stdin })) {
 for (const { command, env } of [...left.values()].reverse()) {
   const [program, ...args] = command
   // Ignore failures: the other commands must still run, and no parent is left to report to.
-  spawnSync(program!, args, { env, stdio: 'ignore', timeout: TIMEOUT_MS })
+  spawnSync(program!, args, { env, stdio: 'ignore', timeout: WAIT_MS })
 }

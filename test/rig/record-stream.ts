@@ -4,6 +4,8 @@ import { HistoryChecker, HistoryReader, HistoryRecorder, type Verdict, verdictOf
 import { Admin } from '@millrace/client'
 import { Producer } from '@millrace/producer-client'
 import { finalRead } from '../../scripts/chaos-run/final-read.ts'
+import { PATIENT_CLIENT } from './patient-settings.ts'
+import { WAIT_MS } from './time-limits.ts'
 
 export interface StreamVerdict extends Verdict {
   /** The errors of sends that failed. */
@@ -16,6 +18,7 @@ interface Waiter {
 }
 
 const PAUSE_MS = 5
+const SLOW_PAUSE_MS = 100
 
 export class RecordStream implements AsyncDisposable {
   readonly #bootstrap: string
@@ -35,18 +38,19 @@ export class RecordStream implements AsyncDisposable {
   #acknowledgedAtMs = performance.now()
   #longestGapMs = 0
   #isRunning = true
+  #pauseMs = PAUSE_MS
 
   private constructor(bootstrap: string, topic: string) {
     this.#bootstrap = bootstrap
     this.#topic = topic
     this.#key = `${topic}-0`
-    this.#producer = new Producer({ bootstrap, lingerMs: 0 })
+    this.#producer = new Producer({ bootstrap, ...PATIENT_CLIENT, lingerMs: 0, deliveryTimeoutMs: WAIT_MS })
     this.#running = this.#run()
   }
 
   /** Creates the topic and begins to write. */
   static async open(bootstrap: string, topic: string): Promise<RecordStream> {
-    await using admin = new Admin({ bootstrap })
+    await using admin = new Admin({ bootstrap, ...PATIENT_CLIENT })
     const configs = { 'min.insync.replicas': '2' }
     await admin.createTopics([{ name: topic, partitions: 1, replicationFactor: 3, configs }])
     return new RecordStream(bootstrap, topic)
@@ -57,6 +61,12 @@ export class RecordStream implements AsyncDisposable {
     const { promise, resolve } = Promise.withResolvers<void>()
     this.#waiters.push({ goal: this.#acknowledged + count, resolve })
     return promise
+  }
+
+  /** Writes few records meanwhile, which leaves the CPU to a node that starts. */
+  async slowDuring(work: Promise<void>): Promise<void> {
+    this.#pauseMs = SLOW_PAUSE_MS
+    await work.finally(() => (this.#pauseMs = PAUSE_MS))
   }
 
   /** Longest time between two acknowledgements since the last call. */
@@ -92,7 +102,7 @@ export class RecordStream implements AsyncDisposable {
     const sent: Promise<void>[] = []
     while (this.#isRunning) {
       sent.push(this.#send(sent.length))
-      await delay(PAUSE_MS)
+      await delay(this.#pauseMs)
     }
     await Promise.all(sent)
   }

@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import { type IncomingMessage, request as httpRequest } from 'node:http'
 import { request as httpsRequest } from 'node:https'
 import { text } from 'node:stream/consumers'
+import { WAIT_MS } from './time-limits.ts'
 
 export interface RegistryAccess {
   /** As PEM. */
@@ -12,7 +13,6 @@ export interface RegistryAccess {
 }
 
 const TIMED_OUT = '"error_code":50002'
-const ATTEMPTS_MAX = 4
 
 /**
  * Posts the body, or gets the URL if there is none. Tries again if the registry ran out of time, because a first call
@@ -24,10 +24,10 @@ export async function registryCall(
   access: RegistryAccess = {},
   body?: object,
 ): Promise<unknown> {
-  for (let attempt = 1; ; attempt++) {
+  for (const deadlineMs = performance.now() + WAIT_MS; ;) {
     const { status, answer } = await exchange(url, access, body)
     if (status === 200) return JSON.parse(answer)
-    if (attempt === ATTEMPTS_MAX || !answer.includes(TIMED_OUT)) throw new Error(`${status}: ${answer}`)
+    if (performance.now() > deadlineMs || !answer.includes(TIMED_OUT)) throw new Error(`${status}: ${answer}`)
     console.warn(`Trying ${url} again after ${answer}`)
   }
 }

@@ -11,6 +11,7 @@ import type { ObjectStoreConfig } from '@millrace/base'
 import { condaProgram } from './conda.ts'
 import { freePort } from './free-port.ts'
 import { bequeath } from './last-will.ts'
+import { WAIT_MS } from './time-limits.ts'
 
 /** Garage is for the long check. MinIO, for `--systems`, is larger and stricter. */
 export type S3Kind = 'garage' | 'minio'
@@ -47,7 +48,6 @@ interface Launch {
 
 const BUCKET = 'millrace'
 const REGION = 'test-region'
-const START_MS_MAX = 60_000
 const run = promisify(execFile)
 
 export function s3Program(kind: S3Kind): string {
@@ -60,8 +60,7 @@ export async function startS3Server(kind: S3Kind = 'garage'): Promise<S3Server> 
   const program = s3Program(kind)
   const folder = mkdtempSync(join(tmpdir(), `millrace-${kind}-`))
   const keepFolder = bequeath(['rm', '-rf', folder], process.env)
-  // The ports after it belong to the same block.
-  const port = await freePort()
+  const port = await freePort([1, 2])
   const env = { AWS_ACCESS_KEY_ID: `GK${hex(12)}`, AWS_SECRET_ACCESS_KEY: hex(32) }
   const launch = kind === 'garage' ? garage(program, folder, port, env) : minio(folder, port, env)
   let server: ChildProcess | null = null
@@ -77,7 +76,7 @@ export async function startS3Server(kind: S3Kind = 'garage'): Promise<S3Server> 
       const response = await fetch(launch.health, { headers: { connection: 'close' } })
       if (!response.ok) throw new Error(`${launch.health} answers ${response.status}`)
     }
-    const deadlineMs = performance.now() + START_MS_MAX
+    const deadlineMs = performance.now() + WAIT_MS
     for (const step of [prepare, isHealthy])
       for (;;) {
         const problem = await step?.().then(() => undefined, String)

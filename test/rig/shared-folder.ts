@@ -7,8 +7,8 @@ import { createHash } from 'node:crypto'
 import { existsSync, globSync, mkdirSync, readFileSync, readlinkSync } from 'node:fs'
 import { rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { TEST_MS } from './time-limits.ts'
 
-const WAIT_MAX_MS = 600_000
 const RETRY_MS = 100
 /** Everything that bundles and tarballs are made from. */
 const INPUTS = [
@@ -23,7 +23,7 @@ const INPUTS = [
 export function exclusively<T>(path: string, work: () => T): T {
   const lock = `${path}.lock`
   mkdirSync(dirname(lock), { recursive: true })
-  const deadlineMs = performance.now() + WAIT_MAX_MS
+  const deadlineMs = performance.now() + TEST_MS
   while (!tryLock(lock)) {
     if (performance.now() > deadlineMs)
       throw new Error(`process ${ownerOf(lock)} still holds ${lock}; if it is no test, delete that file`)

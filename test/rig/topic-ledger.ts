@@ -5,6 +5,8 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { Admin, BrokerError, MillraceError } from '@millrace/client'
 import { ErrorCode } from '@millrace/protocol'
+import { PATIENT_CLIENT } from './patient-settings.ts'
+import { WAIT_MS } from './time-limits.ts'
 
 export interface LedgerVerdict {
   readonly acknowledged: number
@@ -18,10 +20,6 @@ interface Waiter {
   resolve(): void
   reject(error: MillraceError): void
 }
-
-/** Long enough for all nodes to restart on a busy machine. */
-const CREATE_TIMEOUT_MS = 90_000
-const CATCH_UP_TIMEOUT_MS = 60_000
 
 export class TopicLedger {
   readonly acknowledged = new Set<string>()
@@ -37,7 +35,7 @@ export class TopicLedger {
   #waiters: Waiter[] = []
 
   constructor(bootstrap: string, prefix: string) {
-    this.#admin = new Admin({ bootstrap, noBrokerTimeoutMs: 100_000 })
+    this.#admin = new Admin({ bootstrap, ...PATIENT_CLIENT })
     this.#prefix = prefix
   }
 
@@ -67,10 +65,10 @@ export class TopicLedger {
 
   /** Asks one broker after the other. A creation does not wait for fenced brokers, so each gets time to catch up. */
   async verdict(bootstraps: readonly string[]): Promise<LedgerVerdict> {
-    const deadline = performance.now() + CATCH_UP_TIMEOUT_MS
+    const deadline = performance.now() + WAIT_MS
     const missing: string[] = []
     for (const bootstrap of bootstraps) {
-      await using admin = new Admin({ bootstrap, noBrokerTimeoutMs: 100_000 })
+      await using admin = new Admin({ bootstrap, ...PATIENT_CLIENT })
       const lacking = async (): Promise<Set<string>> =>
         this.acknowledged.difference(new Set((await admin.listTopics()).map(({ name }) => name)))
       let names = await lacking()
@@ -85,7 +83,7 @@ export class TopicLedger {
       const name = `${this.#prefix}-${this.#sequence++}`
       try {
         await this.#admin.createTopics([{ name, partitions: 1, replicationFactor: 1 }], {
-          timeoutMs: CREATE_TIMEOUT_MS,
+          timeoutMs: WAIT_MS,
         })
       } catch (error) {
         if (!(error instanceof MillraceError)) throw error

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
-import { freePort } from '../../../test/rig/free-port.ts'
+import { DEV_OFFSETS, freePort } from '../../../test/rig/free-port.ts'
 import { PATIENT_WITH_BROKERS } from '../../../test/rig/patient-settings.ts'
 import { FORMATS, registerEachFormat } from '../../../test/rig/registry-call.ts'
 import { WAIT_MS } from '../../../test/rig/time-limits.ts'
@@ -101,7 +101,7 @@ async function json(args: string, bootstrap: string): Promise<Record<string, unk
 
 /** A free port for node 1. */
 async function basePort(): Promise<string> {
-  return String(await freePort())
+  return String(await freePort(DEV_OFFSETS))
 }
 
 const SMALL = ['--controllers', '1', '--brokers', '1']

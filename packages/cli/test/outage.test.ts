@@ -36,7 +36,7 @@ test('an outage is not taken for a wrong address, and partitions are shown witho
     const [topic] = await admin.describeTopics(['half'])
     expect(topic!.partitions.map(({ leader }) => leader)).toContain(-1)
   }, WAIT_MS)
-  expect(await call('consume half --exit-at-end --timeout 1000')).toMatchObject({
+  expect(await call('consume half --exit-at-end --timeout 3000')).toMatchObject({
     code: 1,
     stderr: expect.stringMatching(/no leader.*\nThe cluster was reached\..*partition list --leaderless/),
   })

@@ -39,16 +39,12 @@ async function work(bank: Bank, name: string): Promise<void> {
   // With a name, a restarted worker gets its partitions back at once.
   await using consumer = new Consumer({ bootstrap: bank.bootstrap, group: bank.group, groupInstanceId: name })
   process.once('disconnect', () => process.exit())
-  await consumer.transform(
-    transfersOf(bank),
-    async ({ value: { from, to, euros } }, output) => {
-      output.send(entries, { key: from, value: -euros })
-      process.send!('debited')
-      await delay(3) // a kill here would destroy money, without a transaction
-      output.send(entries, { key: to, value: euros })
-    },
-    { transactionTimeoutMs: 3000 },
-  ).done
+  await consumer.transform(transfersOf(bank), async ({ value: { from, to, euros } }, output) => {
+    output.send(entries, { key: from, value: -euros })
+    process.send!('debited')
+    await delay(3) // a kill here would destroy money, without a transaction
+    output.send(entries, { key: to, value: euros })
+  }).done
 }
 
 export async function transfers(print: (line: string) => void = console.log): Promise<void> {

@@ -110,12 +110,12 @@ describe('a cluster in one process', () => {
   })
 
   test('comes back at its addresses with everything in its folder', async () => {
-    const first = await startCluster({ data: folder, brokers: 2 })
+    const first = await startCluster({ data: folder, brokers: 2, settings: PATIENT_WITH_BROKERS })
     await create(brokersOf(first)[0]!, 'kept')
     const clusterId = first.nodes[0]!.server!.clusterId
     await first.close()
     await first.close()
-    await using second = await startCluster({ data: folder, brokers: 2 })
+    await using second = await startCluster({ data: folder, brokers: 2, settings: PATIENT_WITH_BROKERS })
     expect(second.bootstrap).toBe(first.bootstrap)
     expect(second.nodes[0]!.server!.clusterId).toBe(clusterId)
     for (const broker of brokersOf(second)) expect(await topicsAt(broker)).toEqual(['kept'])
@@ -142,7 +142,7 @@ describe('a cluster in one process', () => {
   })
 
   test('restarts all nodes at once', async () => {
-    await using cluster = await startCluster({ brokers: 2 })
+    await using cluster = await startCluster({ brokers: 2, settings: PATIENT_WITH_BROKERS })
     await create(brokersOf(cluster)[0]!, 'kept')
     await Promise.all(cluster.nodes.map(({ id }) => cluster.stop(id)))
     await Promise.all(cluster.nodes.map(({ id }) => cluster.restart(id)))

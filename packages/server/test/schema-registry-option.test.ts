@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest'
+import { PATIENT } from '../../../test/rig/patient-settings.ts'
 import { FORMATS, registerEachFormat, registryCall } from '../../../test/rig/registry-call.ts'
 import { startCluster, startEmbeddedServer } from '../src/index.ts'
 
@@ -10,7 +11,12 @@ it('an embedded server serves the registry over HTTP only on request', async () 
 })
 
 it("a cluster's registry keeps its URL over a restart", async () => {
-  await using cluster = await startCluster({ controllers: 1, brokers: 2, schemaRegistry: true })
+  await using cluster = await startCluster({
+    controllers: 1,
+    brokers: 2,
+    schemaRegistry: true,
+    settings: PATIENT,
+  })
   const url = cluster.schemaRegistryUrl
   expect(cluster.nodes.map(({ server }) => server!.schemaRegistryUrl)).toEqual([
     null,

@@ -8,6 +8,7 @@ import type { HistoryRecorder } from '@millrace/checker'
 import { type Admin, MillraceError } from '@millrace/client'
 import { Consumer } from '@millrace/consumer-client'
 import { Producer } from '@millrace/producer-client'
+import { WAIT_MS } from '../../../test/rig/time-limits.ts'
 import type { Writer } from '../writer.ts'
 
 export const COMPACTED_TOPIC = 'compacted'
@@ -15,7 +16,6 @@ const PARTITION = `${COMPACTED_TOPIC}-0`
 const VALUES_PER_KEY = 3
 const COMMITS_PER_GROUP = 10
 const PAUSE_MS = 60
-const READ_MS = 60_000
 
 export class KeyedWriter implements Writer {
   readonly #bootstrap: string
@@ -59,7 +59,7 @@ export class KeyedWriter implements Writer {
     }
     await using consumer = new Consumer({ bootstrap: this.#bootstrap })
     const read = new Map<string, number>()
-    const signal = AbortSignal.timeout(READ_MS)
+    const signal = AbortSignal.timeout(WAIT_MS)
     for await (const { key, value } of consumer.read(COMPACTED_TOPIC, {
       from: 'beginning',
       until: 'end',

@@ -6,6 +6,7 @@ import type { HistoryRecorder } from '@millrace/checker'
 import { type Admin, MillraceError, partitionName } from '@millrace/client'
 import { Cluster, type ClusterNode } from '../../../test/rig/cluster.ts'
 import { PATIENT_WITH_BROKERS } from '../../../test/rig/patient-settings.ts'
+import { WAIT_MS } from '../../../test/rig/time-limits.ts'
 import { ClusterEye } from '../cluster-eye.ts'
 import { Workload } from '../workload.ts'
 import { METADATA_LOG } from './data-files.ts'
@@ -44,7 +45,6 @@ const PARTITIONS = [
 ]
 /** Leaves half of two cores to the nodes that restart. */
 const SLOWDOWN = 4
-const REPAIR_MS = 60_000
 const POLL_MS = 200
 const CALL = { timeoutMs: 5000 }
 const NEVER = new AbortController().signal
@@ -96,7 +96,7 @@ export class TrialCluster implements AsyncDisposable {
   /** Waits until all nodes are ready, all replicas are in sync, and the plain topic takes writes. @throws TrialFailure */
   async healthy(): Promise<void> {
     for (const node of this.nodes)
-      await node.ready(REPAIR_MS).catch((cause: unknown) => {
+      await node.ready(WAIT_MS).catch((cause: unknown) => {
         throw new TrialFailure(`node ${node.id} ${node.alive ? 'did not get ready' : 'exited'}`, { cause })
       })
     const keys = PARTITIONS.slice(0, PLAIN_PARTITIONS).map(partitionName)
@@ -172,7 +172,7 @@ export class TrialCluster implements AsyncDisposable {
   }
 
   async #until(findProblem: () => Promise<string | null>): Promise<void> {
-    for (const deadline = performance.now() + REPAIR_MS; ; await delay(POLL_MS)) {
+    for (const deadline = performance.now() + WAIT_MS; ; await delay(POLL_MS)) {
       const problem = await findProblem().catch((error: unknown) => {
         // Requests fail while leaders change.
         if (error instanceof MillraceError) return error.message
@@ -181,7 +181,7 @@ export class TrialCluster implements AsyncDisposable {
       const exited = this.nodes.find(({ endedByItself }) => endedByItself !== null)
       if (exited !== undefined) throw new TrialFailure(`node ${exited.id} exited (${exited.endedByItself})`)
       if (problem === null) return
-      if (performance.now() > deadline) throw new TrialFailure(`after ${REPAIR_MS / 1000} s: ${problem}`)
+      if (performance.now() > deadline) throw new TrialFailure(`after ${WAIT_MS / 1000} s: ${problem}`)
     }
   }
 }

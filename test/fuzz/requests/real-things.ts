@@ -8,6 +8,7 @@ import { encodeConsumerAssignment, encodeConsumerSubscription, ErrorCode } from 
 import { RecordBatchBuilder } from '@millrace/record'
 import { RawConnection } from '../../rig/raw-connection.ts'
 import { joinAlone } from '../../rig/raw-member.ts'
+import { WAIT_MS } from '../../rig/time-limits.ts'
 import type { Ports } from './target.ts'
 
 export interface RealMember {
@@ -35,7 +36,7 @@ const PARTITIONS = 16
 
 /** @param name for the topic and the group: new ones each time, because requests ruin the old */
 export async function createRealThings(ports: Ports, name: string): Promise<RealThings> {
-  await using admin = new Admin({ bootstrap: `127.0.0.1:${ports.broker}`, apiTimeoutMs: 30_000 })
+  await using admin = new Admin({ bootstrap: `127.0.0.1:${ports.broker}`, apiTimeoutMs: WAIT_MS })
   const [created] = await admin.createTopics([{ name, partitions: PARTITIONS }])
   const { clusterId } = await admin.describeCluster()
   // A commit waits until the group's coordinator can write.
@@ -48,7 +49,7 @@ export async function createRealThings(ports: Ports, name: string): Promise<Real
   const batch = builder.build()
   const indexes = Array.from({ length: PARTITIONS }, (_, index) => index)
   const topicData = [{ name, partitionData: indexes.map((index) => ({ index, records: batch })) }]
-  await connection.request('Produce', 7, { transactionalId: null, acks: 1, timeoutMs: 10_000, topicData })
+  await connection.request('Produce', 7, { transactionalId: null, acks: 1, timeoutMs: WAIT_MS, topicData })
   const subscription = encodeConsumerSubscription({ topics: [name] })
   const { memberId, generationId } = await connection.request('JoinGroup', 3, {
     groupId: name,

@@ -6,6 +6,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { GCProfiler } from 'node:v8'
 import { type Logger, messageOf } from '@millrace/base'
 import { startCluster } from '../../../packages/server/src/index.ts'
+import { WAIT_MS } from '../../rig/time-limits.ts'
 import type { Command, Cost, Ports } from './target.ts'
 
 const TICK_MS = 4
@@ -81,8 +82,12 @@ async function end(): Promise<Cost> {
   return { pauseMs: meter.pauseMs, bytes: Math.max(0, peakBytes - meter.startBytes), failures }
 }
 
-// A crowded machine must not get the broker fenced.
-const settings = { 'broker.session.timeout.ms': 120_000, 'group.consumer.session.timeout.ms': 300_000 }
+// A crowded machine must not get the broker fenced or demoted.
+const settings = {
+  'broker.session.timeout.ms': 120_000,
+  'broker.fault.timeout.ms': WAIT_MS,
+  'group.consumer.session.timeout.ms': 300_000,
+}
 const cluster = await startCluster({ brokers: 1, controllers: 1, settings, data: process.argv[2]!, log })
 setInterval(tick, TICK_MS)
 process.on('disconnect', () => process.exit())

@@ -4,6 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { FROM_SOURCES } from '../../rig/from-sources.ts'
+import { WAIT_MS } from '../../rig/time-limits.ts'
 
 export type Command = 'begin' | 'begin-collecting' | 'rest' | 'end'
 
@@ -27,7 +28,6 @@ export class TargetDeath extends Error {}
 export const HEAP_MIB = 512
 /** Small, because the meter can't tell young garbage from what is needed. */
 const YOUNG_MB = 4
-const ANSWER_MS_MAX = 60_000
 
 export class Target implements AsyncDisposable {
   ports!: Promise<Ports>
@@ -100,9 +100,9 @@ export class Target implements AsyncDisposable {
 
   async #answer<T>(id: number): Promise<T> {
     const timer = setTimeout(() => {
-      this.#output = `killed after ${ANSWER_MS_MAX / 1000} s without rest`
+      this.#output = `killed after ${WAIT_MS / 1000} s without rest`
       this.#child.kill('SIGKILL')
-    }, ANSWER_MS_MAX)
+    }, WAIT_MS)
     try {
       const answer = await Promise.race([
         new Promise((resolve) => this.#waiting.set(id, resolve)),

@@ -8,6 +8,7 @@ import { Admin } from '@millrace/client'
 import { type ApiName, ErrorCode, type RequestInputOf, type ResponseOf } from '@millrace/protocol'
 import { RecordBatchBuilder } from '@millrace/record'
 import { RawConnection } from '../../rig/raw-connection.ts'
+import { WAIT_MS } from '../../rig/time-limits.ts'
 
 export interface Flood {
   readonly ids: number
@@ -24,7 +25,6 @@ const LONG_TIMEOUT_MS = 900_000
 const STAYING_ONE_IN = 50
 const CONNECTIONS = 32
 const LOOK_MS = 200
-const END_MS_MAX = 300_000
 
 /** @param markersMax limits ids times partitions */
 export function planFlood(rng: Rng, markersMax: number): Flood {
@@ -35,7 +35,7 @@ export function planFlood(rng: Rng, markersMax: number): Flood {
 
 /** Refusals for lack of memory are fine. @returns how many transactions have begun */
 export async function beginTransactions(port: number, flood: Flood): Promise<number> {
-  await using admin = new Admin({ bootstrap: `127.0.0.1:${port}`, apiTimeoutMs: 60_000 })
+  await using admin = new Admin({ bootstrap: `127.0.0.1:${port}`, apiTimeoutMs: WAIT_MS })
   await admin.createTopics([{ name: TOPIC, partitions: flood.partitions }])
   // These two wait until their coordinators exist.
   await admin.alterGroupOffsets(TOPIC, [{ topic: TOPIC, partition: 0, offset: 0 }])
@@ -73,7 +73,7 @@ async function begin(connection: RawConnection, flood: Flood, index: number): Pr
     builder.tryAppend(Date.now(), null, 'value')
     const records = builder.build({ producerId, producerEpoch, baseSequence: 0, isTransactional: true })
     const topicData = [{ name: TOPIC, partitionData: indexes.map((each) => ({ index: each, records })) }]
-    await ask('Produce', { transactionalId, acks: -1, timeoutMs: 10_000, topicData })
+    await ask('Produce', { transactionalId, acks: -1, timeoutMs: WAIT_MS, topicData })
   } else if (index % flood.writersOneIn === 1) {
     const groupId = `${TOPIC}-${index % 7}`
     const partitions = indexes.map((partitionIndex) => ({
@@ -92,10 +92,10 @@ async function begin(connection: RawConnection, flood: Flood, index: number): Pr
 export async function awaitTimeouts(port: number): Promise<void> {
   using connection = await RawConnection.open(port, 'kafka')
   const stateFilters = ['Ongoing', 'PrepareCommit', 'PrepareAbort']
-  for (const endMs = performance.now() + END_MS_MAX; performance.now() < endMs; await delay(LOOK_MS)) {
+  for (const endMs = performance.now() + WAIT_MS; performance.now() < endMs; await delay(LOOK_MS)) {
     const { errorCode, transactionStates } = await connection.request('ListTransactions', 0, { stateFilters })
     const isOver = transactionStates.every(({ transactionalId }) => transactionalId.startsWith('staying'))
     if (errorCode === ErrorCode.NONE && isOver) return
   }
-  throw new Error(`transactions are unfinished ${END_MS_MAX / 1000} s after their timeout`)
+  throw new Error(`transactions are unfinished ${WAIT_MS / 1000} s after their timeout`)
 }

@@ -13,6 +13,8 @@ const TOPIC = 'events'
 /** More than a segment. */
 const RECORDS = 1500
 const WRONG_SECRET = 'a-wrong-secret-that-no-log-may-show'
+/** Each poll starts a process. */
+const COMMAND_POLL = { interval: 1000 }
 const READ_FAILED = 'records could not be read from the bucket'
 
 const valueAt = (offset: number): string => String(offset).padEnd(1000, '.')
@@ -258,7 +260,7 @@ export function faults(server: () => S3Server): void {
       broker.moreArgs = ['--set', `remote.storage.url=${rig.url}-wrong`]
       await rig.cluster.startAll()
       await expect
-        .poll(() => rig.succeeds('partition list --leaderless'), WAIT)
+        .poll(() => rig.succeeds('partition list --leaderless'), COMMAND_POLL)
         .toMatch(/events-0: the replica waits.*Reads and writes wait for this replica/)
     })
 
@@ -273,7 +275,7 @@ export function faults(server: () => S3Server): void {
       await restartBroker(rig, server(), MISTAKES[1], 2)
       const reason = /broker 2: the replica waits for its records from the bucket.*remote.storage.url/s
       await admin.alterPartitionReassignments([{ topic: TOPIC, partition: 0, replicas: [1, 2] }])
-      await expect.poll(async () => (await rig.run('backup status')).output, WAIT).toMatch(reason)
+      await expect.poll(async () => (await rig.run('backup status')).output, COMMAND_POLL).toMatch(reason)
       expect(await rig.succeeds('partition list --moving')).toMatch(reason)
       const stalled = await rig.fails('cluster rebalance --wait-timeout 2s')
       expect(stalled).toMatch(reason)

@@ -7,12 +7,12 @@ import { mkdtempDisposableSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
+import { WAIT_MS } from '../../rig/time-limits.ts'
 import type { Brokers } from './brokers.ts'
 import { assertSameLines, type FlightTopics } from './flight-topics.ts'
 import { type Job, JOBS, plainResults } from './jobs.ts'
 import { WorkerProcess } from './worker-process.ts'
 
-const WAIT_MAX_MS = 120_000
 /** Enough flights to close a day's windows. */
 const DAY_OF_FLIGHTS = 250
 
@@ -35,7 +35,7 @@ class Crashes {
 
   /** Retries `check` until it passes. If a worker ends or the time runs out, fails with the workers' logs. */
   async until(check: () => Promise<void>, intervalMs = 100): Promise<void> {
-    const deadlineMs = performance.now() + WAIT_MAX_MS
+    const deadlineMs = performance.now() + WAIT_MS
     for (;;) {
       try {
         return await check()

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { Admin } from '@millrace/client'
 import { Consumer } from '@millrace/consumer-client'
 import { Producer } from '@millrace/producer-client'
+import { PATIENT_CLIENT } from '../../rig/patient-settings.ts'
 import { arrivals, departures, type Job, JOBS, lineOf, loadReports } from './jobs.ts'
 
 const PARTITIONS = [0, 1, 2]
@@ -17,9 +18,9 @@ export class FlightTopics implements AsyncDisposable {
   #sent = 0
 
   constructor(bootstrap: string) {
-    this.admin = new Admin({ bootstrap })
-    this.#producer = new Producer({ bootstrap })
-    this.#consumer = new Consumer({ bootstrap })
+    this.admin = new Admin({ bootstrap, ...PATIENT_CLIENT })
+    this.#producer = new Producer({ bootstrap, ...PATIENT_CLIENT })
+    this.#consumer = new Consumer({ bootstrap, ...PATIENT_CLIENT })
   }
 
   async create(names: readonly string[] = [departures.name, arrivals.name, ...JOBS]): Promise<void> {

@@ -31,8 +31,8 @@ function start(consumer: Consumer, job: Job): Run {
     idleMs: Infinity,
     stateDirectory,
     stateBytesMax,
-    // The next owner waits this long for a worker that never comes back.
-    transactionTimeoutMs: 4000,
+    // The next owner waits this long for a worker that never comes back. The test also pauses workers in their transactions.
+    transactionTimeoutMs: 30_000,
     signal: stopping.signal,
   } as const
   const graceMs = GRACE_MS

@@ -2,7 +2,11 @@
 import kafkajs from 'kafkajs'
 
 const [bootstrap, groupId, topic] = process.argv.slice(2)
-const kafka = new kafkajs.Kafka({ brokers: bootstrap.split(','), logLevel: kafkajs.logLevel.ERROR })
+const kafka = new kafkajs.Kafka({
+  brokers: bootstrap.split(','),
+  logLevel: kafkajs.logLevel.ERROR,
+  connectionTimeout: 30_000,
+})
 const consumer = kafka.consumer({
   groupId,
   sessionTimeout: 10_000,

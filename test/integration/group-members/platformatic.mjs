@@ -6,6 +6,7 @@ const consumer = new Consumer({
   groupId,
   clientId: 'member',
   bootstrapBrokers: bootstrap.split(','),
+  connectTimeout: 30_000,
   autocommit: 200,
   sessionTimeout: 10_000,
   heartbeatInterval: 500,

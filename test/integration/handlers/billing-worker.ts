@@ -16,7 +16,7 @@ const consumer = new Consumer({
   bootstrap,
   group: name,
   clientId: `worker-${worker}`,
-  sessionTimeoutMs: 6000,
+  sessionTimeoutMs: 20_000,
   heartbeatIntervalMs: 200,
   commitIntervalMs: 200,
 })

@@ -3,6 +3,7 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
 import { FROM_SOURCES } from '../../rig/from-sources.ts'
+import { TEST_MS } from '../../rig/time-limits.ts'
 
 interface Ending {
   readonly code: number | null
@@ -18,7 +19,7 @@ export class Program implements AsyncDisposable {
   constructor(file: string, args: readonly string[]) {
     const child = spawn(process.execPath, [...FROM_SOURCES, join(import.meta.dirname, file), ...args], {
       // A program that hangs must not outlive its test.
-      timeout: 200_000,
+      timeout: TEST_MS,
       killSignal: 'SIGKILL',
     })
     const output = { stdout: '', stderr: '' }

@@ -1,5 +1,6 @@
 /** Requests that name the same thing twice. */
 import type { ApiName, RequestInputOf, ResponseOf } from '@millrace/protocol'
+import { WAIT_MS } from '../../rig/time-limits.ts'
 import { batchOf, createTopic, errorName, produce, scenario, type World } from '../scenario.ts'
 
 const TOPIC = 2
@@ -46,7 +47,7 @@ async function filled(world: World, hint: string): Promise<string> {
 }
 
 const deletion = (world: World, version: number, body: object): Promise<unknown> =>
-  ask(world, 'DeleteTopics', version, { timeoutMs: 10_000, ...body }, ({ responses }) =>
+  ask(world, 'DeleteTopics', version, { timeoutMs: WAIT_MS, ...body }, ({ responses }) =>
     responses
       .map(({ name, errorCode }) => `${name === null ? 'no name' : 'name'} ${errorName(errorCode)}`)
       .toSorted(),
@@ -91,7 +92,7 @@ export const doubles = [
         { name, count: 3, assignments: null },
         { name: beside, count: 2, assignments: null },
       ],
-      timeoutMs: 10_000,
+      timeoutMs: WAIT_MS,
       validateOnly: false,
     }
     const answer = await ask(world, 'CreatePartitions', 2, body, ({ results }) => errorsOf(results))
@@ -130,7 +131,7 @@ export const doubles = [
   scenario('DeleteRecords', async (world) => {
     const name = await filled(world, 'twice')
     const remove = (topics: readonly object[]): Promise<unknown> =>
-      ask(world, 'DeleteRecords', 2, { topics, timeoutMs: 10_000 }, (response) =>
+      ask(world, 'DeleteRecords', 2, { topics, timeoutMs: WAIT_MS }, (response) =>
         response.topics.flatMap(({ partitions }) =>
           partitions
             .map(
@@ -156,7 +157,7 @@ export const doubles = [
   scenario('ElectLeaders', async (world) => {
     const topic = await createTopic(world, 'twice')
     const elect = (topicPartitions: readonly object[]): Promise<unknown> =>
-      ask(world, 'ElectLeaders', 2, { electionType: 0, topicPartitions, timeoutMs: 10_000 }, (response) => [
+      ask(world, 'ElectLeaders', 2, { electionType: 0, topicPartitions, timeoutMs: WAIT_MS }, (response) => [
         errorName(response.errorCode),
         ...response.replicaElectionResults.map(({ partitionResult }) => errorsOf(partitionResult)),
       ])
@@ -172,7 +173,7 @@ export const doubles = [
     const name = await createTopic(world, 'twice')
     const partition = { partitionIndex: 0, replicas: null }
     const reassign = (topics: readonly object[]): Promise<unknown> =>
-      ask(world, 'AlterPartitionReassignments', 0, { timeoutMs: 10_000, topics }, (response) => [
+      ask(world, 'AlterPartitionReassignments', 0, { timeoutMs: WAIT_MS, topics }, (response) => [
         errorName(response.errorCode),
         ...response.responses.map(({ partitions }) => errorsOf(partitions)),
       ])
@@ -187,7 +188,7 @@ export const doubles = [
         world,
         'ListPartitionReassignments',
         0,
-        { timeoutMs: 10_000, topics: [twice, twice] },
+        { timeoutMs: WAIT_MS, topics: [twice, twice] },
         ({ errorCode, topics }) => [errorName(errorCode), topics.length],
       ),
     }
@@ -246,7 +247,7 @@ export const doubles = [
         world,
         'Produce',
         9,
-        { transactionalId: null, acks: -1, timeoutMs: 10_000, topicData },
+        { transactionalId: null, acks: -1, timeoutMs: WAIT_MS, topicData },
         (response) => response.responses.map(({ partitionResponses }) => errorsOf(partitionResponses)),
       )
     const data = (value: string) => ({ index: 0, records: batchOf([{ value }]) })

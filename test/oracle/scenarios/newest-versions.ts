@@ -1,6 +1,7 @@
 /** The versions that current clients ask for first. Most of them name topics by id (KIP-516). */
 import { type Offset, type Uuid, ZERO_UUID } from '@millrace/base'
 import { ErrorCode } from '@millrace/protocol'
+import { WAIT_MS } from '../../rig/time-limits.ts'
 import { groupScenario } from '../group-transcript.ts'
 import { batchOf, createTopic, errorName, listOffset, produce, scenario, type World } from '../scenario.ts'
 
@@ -16,7 +17,7 @@ async function idOf({ connection }: World, name: string): Promise<Uuid> {
 
 async function produceById({ connection }: World, topicId: Uuid, index = 0): Promise<unknown> {
   const topicData = [{ topicId, partitionData: [{ index, records: batchOf([{ value: 'a' }]) }] }]
-  const { responses } = await connection.request('Produce', 13, { acks: -1, timeoutMs: 10_000, topicData })
+  const { responses } = await connection.request('Produce', 13, { acks: -1, timeoutMs: WAIT_MS, topicData })
   const { errorCode, baseOffset } = responses[0]!.partitionResponses[0]!
   return { error: errorName(errorCode), baseOffset, repeatsId: responses[0]!.topicId === topicId }
 }
@@ -56,7 +57,7 @@ export const newestVersions = [
   scenario('Produce 13 refuses the id of a topic that was deleted and created again', async (world) => {
     const name = await createTopic(world, 'replaced')
     const oldId = await idOf(world, name)
-    await world.connection.request('DeleteTopics', 6, { topics: [{ name }], timeoutMs: 10_000 })
+    await world.connection.request('DeleteTopics', 6, { topics: [{ name }], timeoutMs: WAIT_MS })
     while ((await idOf(world, name)) !== ZERO_UUID) continue
     await createTopic({ ...world, topicName: () => name }, '')
     return { old: await produceById(world, oldId), new: await produceById(world, await idOf(world, name)) }

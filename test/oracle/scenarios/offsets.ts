@@ -1,5 +1,6 @@
 import type { TimestampMs } from '@millrace/base'
 import { RecordBatchView } from '@millrace/record'
+import { WAIT_MS } from '../../rig/time-limits.ts'
 import {
   batchOf,
   createTopic,
@@ -14,7 +15,7 @@ import {
 import type { World } from '../scenario.ts'
 
 async function deleteRecords(world: World, topic: string, offset: number): Promise<unknown> {
-  const body = { topics: [{ name: topic, partitions: [{ partitionIndex: 0, offset }] }], timeoutMs: 10_000 }
+  const body = { topics: [{ name: topic, partitions: [{ partitionIndex: 0, offset }] }], timeoutMs: WAIT_MS }
   const response = await world.connection.request('DeleteRecords', 2, body as never)
   const { errorCode, lowWatermark } = response.topics[0]!.partitions[0]!
   return { error: errorName(errorCode), lowWatermark }

@@ -1,4 +1,5 @@
 import { CompressionType } from '@millrace/record'
+import { WAIT_MS } from '../../rig/time-limits.ts'
 import {
   batchOf,
   createTopic,
@@ -130,7 +131,7 @@ export const producing = [
     const body = {
       transactionalId: null,
       acks: -1,
-      timeoutMs: 10_000,
+      timeoutMs: WAIT_MS,
       topicData: [{ name: topic, partitionData }],
     }
     const response = await world.connection.request('Produce', 9, body)

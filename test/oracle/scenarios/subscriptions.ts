@@ -1,4 +1,5 @@
 /** What the members of a consumer group (KIP-848) read: topics by name and by pattern, and the assignors' results. */
+import { WAIT_MS } from '../../rig/time-limits.ts'
 import { consumerScenario, eventually } from '../consumer-group-transcript.ts'
 
 const PATTERNS =
@@ -30,13 +31,13 @@ export const subscriptions = [
     await group.show()
     await connection.request('CreatePartitions', 2, {
       topics: [{ name, count: 2, assignments: null }],
-      timeoutMs: 10_000,
+      timeoutMs: WAIT_MS,
       validateOnly: false,
     })
     await group.untilAssigned('a', 'u:0,1')
     await group.show()
     await group.commit('a', 1, { topic: name })
-    await connection.request('DeleteTopics', 5, { topicNames: [name], timeoutMs: 10_000 })
+    await connection.request('DeleteTopics', 5, { topicNames: [name], timeoutMs: WAIT_MS })
     await group.untilAssigned('a', '')
     await group.show()
     await group.createTopic('u', 2, 'second u')

@@ -1,3 +1,4 @@
+import { WAIT_MS } from '../../rig/time-limits.ts'
 import { createTopic, errorName, scenario, type World } from '../scenario.ts'
 
 interface NewTopic {
@@ -21,7 +22,7 @@ async function create(
     configs: [],
     ...topic,
   }))
-  const body = { topics: complete, timeoutMs: 10_000, validateOnly }
+  const body = { topics: complete, timeoutMs: WAIT_MS, validateOnly }
   const response = await world.connection.request('CreateTopics', version, body as never)
   return response.topics
     .map(({ errorCode, numPartitions, replicationFactor, configs }) => ({
@@ -146,7 +147,7 @@ export const topics = [
   scenario('a deleted topic is unknown, and deleting it again fails', async (world) => {
     const name = await createTopic(world, 'deleted')
     const remove = async (): Promise<string[]> => {
-      const body = { topicNames: [name], timeoutMs: 10_000 }
+      const body = { topicNames: [name], timeoutMs: WAIT_MS }
       const response = await world.connection.request('DeleteTopics', 5, body as never)
       return response.responses.map(({ errorCode }) => errorName(errorCode))
     }
@@ -161,7 +162,7 @@ export const topics = [
     const grow = async (topic: string, count: number): Promise<string> => {
       const body = {
         topics: [{ name: topic, count, assignments: null }],
-        timeoutMs: 10_000,
+        timeoutMs: WAIT_MS,
         validateOnly: false,
       }
       const response = await world.connection.request('CreatePartitions', 2, body)

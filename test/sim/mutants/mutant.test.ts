@@ -1,6 +1,7 @@
 import { spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
+import { WAIT_MS } from '../../rig/time-limits.ts'
 import { installMutant, MUTANT_VARIABLE } from './mutant-hook.ts'
 import { mutate } from './mutant.ts'
 import { TOY } from './fixture/toy.ts'
@@ -11,7 +12,7 @@ function runWith(mutant: string | undefined): { status: number | null; stdout: s
   return spawnSync(process.execPath, ['--conditions=source', runner], {
     env,
     encoding: 'utf8',
-    timeout: 20_000,
+    timeout: WAIT_MS,
   })
 }
 

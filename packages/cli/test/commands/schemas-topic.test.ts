@@ -1,5 +1,6 @@
 import { startCluster } from '@millrace/server'
 import { expect, test } from 'vitest'
+import { PATIENT } from '../../../../test/rig/patient-settings.ts'
 import { callCli } from '../run-cli.ts'
 import { schemaRig } from '../schema-rig.ts'
 
@@ -34,7 +35,7 @@ test.each([
     await using cluster = await startCluster({
       brokers: 2,
       controllers: 1,
-      settings: { 'offsets.topic.replication.factor': 1 },
+      settings: { ...PATIENT, 'offsets.topic.replication.factor': 1 },
     })
     const brokers = () => cluster.nodes.filter(({ role, server }) => role === 'broker' && server !== null)
     const run = (line: string) =>

@@ -3,6 +3,7 @@ import { createServer, request } from 'node:http'
 import { type AddressInfo, connect } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { describe, expect, test } from 'vitest'
+import { freePort } from '../../../../test/rig/free-port.ts'
 import { startEmbeddedServer } from '../../src/embedded-server.ts'
 import { nodeId } from '@millrace/base'
 import { nodeEnv, silentLog } from '@millrace/base/node'
@@ -30,7 +31,9 @@ const OPEN = httpAccess(await configured(''))
 
 describe('the HTTP listener', () => {
   test('says that the node serves, lists what there is, and ends with it', async () => {
-    const server = await startEmbeddedServer({ settings: { 'http.listeners': '127.0.0.1:0' } })
+    const server = await startEmbeddedServer({
+      settings: { 'http.listeners': `127.0.0.1:${await freePort()}` },
+    })
     const address = server.httpListener!
     expect(await get(address, '/healthz')).toEqual([200, 'alive'])
     expect(await get(address, '/readyz?verbose')).toEqual([200, 'ready'])

@@ -2,6 +2,7 @@ import { once } from 'node:events'
 import { get, type IncomingMessage, request } from 'node:http'
 import { connect } from 'node:net'
 import { expect, onTestFinished, test } from 'vitest'
+import { PATIENT } from '../../../../test/rig/patient-settings.ts'
 import { Admin, type ClientOptions, Cluster } from '../../../client/src/index.ts'
 import { Producer } from '../../../producer-client/src/index.ts'
 import { startCluster } from '../../src/cluster.ts'
@@ -42,7 +43,7 @@ test('every broker takes changes and sees them at once, and readers outlast the 
   await using cluster = await startCluster({
     brokers: 3,
     controllers: 1,
-    settings: { ...LISTENER, 'offsets.topic.replication.factor': 1 },
+    settings: { ...PATIENT, ...LISTENER, 'offsets.topic.replication.factor': 1 },
   })
   const brokers = cluster.nodes.filter(({ role }) => role === 'broker').map(({ server }) => server!)
   const topic = () => brokers[0]!.quorum.image.topics.byName('_schemas')

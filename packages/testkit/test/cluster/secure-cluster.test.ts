@@ -2,10 +2,11 @@ import { readFileSync } from 'node:fs'
 import { Admin } from '@millrace/client'
 import { Consumer } from '@millrace/consumer-client'
 import { expect, test } from 'vitest'
+import { WAIT_MS } from '../../../../test/rig/time-limits.ts'
 import { Producer } from '../../../producer-client/src/index.ts'
 import { simulate, startCluster } from '../../src/index.ts'
 
-const WAIT = { timeoutMs: 60_000 }
+const WAIT = { timeoutMs: WAIT_MS }
 
 test('a user of a secured cluster has the rights that the test gave it, and no others', async () => {
   await using cluster = await startCluster({ secure: true, config: { 'super.users': 'User:root' } })

@@ -4,11 +4,12 @@ import { join } from 'node:path'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { int32, json, topic } from '@millrace/client'
 import { Consumer } from '@millrace/consumer-client'
+import { WAIT_MS } from '../../../../test/rig/time-limits.ts'
 import { Producer } from '../../../producer-client/src/index.ts'
 import { simulate, startCluster } from '../../src/index.ts'
 
 /** The default of 4 s is too short for a busy machine. */
-const WAIT = { timeoutMs: 60_000 }
+const WAIT = { timeoutMs: WAIT_MS }
 
 describe('records of a topic', () => {
   it('come as text by partition and offset, or as a typed topic decodes them', async () => {

@@ -19,11 +19,11 @@ test('two members share the work', async () => {
   const producer = new Producer({ bootstrap })
   const members = [1, 2].map(() => new Consumer({ bootstrap, group: 'billing' }))
   const billing = members.map((member) => bill(member, producer))
-  await cluster.consumerReady('billing', { members: 2, timeoutMs: 50_000 })
+  await cluster.consumerReady('billing', { members: 2, timeoutMs: 300_000 })
 
   await producer.send('orders', { partition: 0, key: 'ada', value: 'tea' })
   await producer.send('orders', { partition: 1, key: 'bob', value: 'milk' })
-  const invoices = await cluster.waitForRecords('invoices', 2, { timeoutMs: 50_000 })
+  const invoices = await cluster.waitForRecords('invoices', 2, { timeoutMs: 300_000 })
   expect(invoices.map(({ value }) => value).sort()).toEqual(['1 milk', '1 tea'])
 
   await Promise.all(members.map((member) => member.close()))

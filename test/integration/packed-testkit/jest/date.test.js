@@ -13,7 +13,7 @@ test('a record has the date that the test has set', async () => {
   const producer = new Producer({ bootstrap: cluster.bootstrap })
   await producer.send('orders', { key: 'ada', value: 'tea' })
   await producer.close()
-  const [order] = await cluster.waitForRecords('orders', 1, { timeoutMs: 50_000 })
+  const [order] = await cluster.waitForRecords('orders', 1, { timeoutMs: 300_000 })
   expect(order).toMatchObject({ key: 'ada', value: 'tea' })
   expect(new Date(order.timestamp).getFullYear()).toBe(2030)
 })

@@ -1,8 +1,6 @@
 import { simulate } from '@millrace/testkit'
 import kafkajs, { Kafka } from 'kafkajs'
 
-jest.setTimeout(60_000)
-
 test('code that was written for kafkajs runs in a simulation, through a crash', async () => {
   await simulate({ seed: 3, brokers: 3 }, async (sim) => {
     await sim.createTopic('orders', { partitions: 2 })

@@ -3,8 +3,6 @@ const { Consumer, Producer } = require('millrace')
 const { simulate } = require('@millrace/testkit')
 
 jest.useFakeTimers()
-jest.setTimeout(60_000)
-
 /** Returns what the consumer has read, and when. */
 async function readInChaos(seed) {
   const read = []

@@ -3,8 +3,6 @@ const { SchemaRegistry } = require('@millrace/schemas')
 const { simulate, startCluster } = require('@millrace/testkit')
 const { Producer, topic } = require('millrace')
 
-jest.setTimeout(60_000)
-
 async function roundTrips(cluster, registry) {
   const serdes = {
     avro: registry.avro({ type: 'record', name: 'Text', fields: [{ name: 'value', type: 'string' }] }),
@@ -15,7 +13,7 @@ async function roundTrips(cluster, registry) {
   for (const [format, serde] of Object.entries(serdes)) {
     const typed = topic(format, { value: serde })
     await producer.send(typed, { value: { value: format } })
-    expect(await cluster.waitForRecords(typed, 1, { timeoutMs: 50_000 })).toMatchObject([
+    expect(await cluster.waitForRecords(typed, 1, { timeoutMs: 300_000 })).toMatchObject([
       { value: { value: format } },
     ])
   }

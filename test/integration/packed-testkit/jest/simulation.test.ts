@@ -1,8 +1,6 @@
 import { readFile } from 'node:fs/promises'
 import { simulate } from '@millrace/testkit'
 
-jest.setTimeout(60_000)
-
 test('a rejection that an application forgets fails the run', async () => {
   const run = simulate({ seed: 7 }, async (sim) => {
     sim.start('shop', () => void Promise.reject(new Error('no tea')))

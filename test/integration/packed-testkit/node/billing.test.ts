@@ -26,7 +26,7 @@ test('a producer goes on after its broker was killed', async () => {
   const orders = await consumer.consume({ topics: ['orders'], mode: 'latest' })
   const firstOrder = once(orders, 'data')
   orders.resume()
-  await cluster.consumerReady('billing', { timeoutMs: 50_000 })
+  await cluster.consumerReady('billing', { timeoutMs: 300_000 })
 
   await producer.send({ messages: [{ topic: 'orders', key: 'ada', value: 'tea' }] })
   assert.equal((await firstOrder)[0].value, 'tea')

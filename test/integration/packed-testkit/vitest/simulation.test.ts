@@ -2,7 +2,7 @@ import { simulate } from '@millrace/testkit'
 import { Consumer, Producer } from 'millrace'
 import { expect, test } from 'vitest'
 
-test('every order is charged once, whatever breaks', { timeout: 60_000 }, async () => {
+test('every order is charged once, whatever breaks', async () => {
   await simulate({ seed: 1, runs: 3, brokers: 3 }, async (sim) => {
     const { bootstrap } = sim
     const database = { charged: new Set<string>(), total: 0 }
