@@ -28,8 +28,8 @@ if (isNodeTooOld(process.versions.node)) {
   // Imported late: Node 20 lacks this export, and would crash before it could print that it is too old.
   const { enableCompileCache } = await import('node:module')
   // Cuts the start time by a quarter from the second run on. That matters because `dev` starts six processes
-  // at once.
-  const { directory } = enableCompileCache()
+  // at once. Deno returns nothing.
+  const directory = (enableCompileCache() as { directory?: string } | undefined)?.directory
   // A broker's shards are worker threads, which find the cache only through this variable.
   if (directory !== undefined) process.env['NODE_COMPILE_CACHE'] ??= dirname(directory)
   const { runProgram } = await import('./program/program.ts')

@@ -2,7 +2,6 @@
  * The page's static files. Its scripts are the compiled modules, or a single file if the package was bundled.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
-import { stripTypeScriptTypes } from 'node:module'
 import { StaticFile } from './http/answer.ts'
 import { document } from './http/page-document.ts'
 import { style } from './http/page-style.ts'
@@ -25,6 +24,8 @@ export function pageFiles(): ReadonlyMap<string, StaticFile> {
     .filter((name) => name.endsWith(ending) && !name.endsWith('.d.ts'))
     .map((name) => name.replaceAll('\\', '/'))
     .toSorted()
+  // Not an import: Bun lacks this export, and would not load the module.
+  const { stripTypeScriptTypes } = process.getBuiltinModule('node:module')
   const modules = names.map((name) => {
     const text = readFileSync(new URL(name, folder), 'utf8')
     return [`/dashboard/${name}`, isSource ? stripTypeScriptTypes(text) : text] as const

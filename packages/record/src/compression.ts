@@ -10,6 +10,7 @@ import type { Surplus } from './compression-type.ts'
 import { compressLz4Frame, decompressLz4Frame } from './lz4-frame.ts'
 import { compressionProblem, zlib } from './optional-codec.ts'
 import { compressSnappy, decompressSnappy } from './snappy-framing.ts'
+import { zstdFrameBytes } from './zstd-frame.ts'
 
 /**
  * The largest window that a zstd frame may ask for, as a power of two. It does not depend on the output cap, because at
@@ -81,10 +82,7 @@ interface Frame {
 
 type DecompressFrame = (input: Buffer, maxOutputLength: number) => Frame
 
-/**
- * Decompresses consecutive frames. Node stops after the first zstd frame, but reads consecutive gzip members in one
- * call.
- */
+/** Decompresses consecutive frames. Node reads consecutive gzip members in one call. */
 function decompressFrames(
   codec: string,
   decompressFrame: DecompressFrame,
@@ -124,9 +122,9 @@ function gunzipFrame(input: Buffer, maxOutputLength: number): Frame {
 function unzstdFrame(input: Buffer, maxOutputLength: number): Frame {
   const { zstdDecompressSync, constants } = zlib()
   const params = { [constants.ZSTD_d_windowLogMax]: ZSTD_WINDOW_LOG_MAX }
-  return frameOf(
-    zstdDecompressSync(input, { maxOutputLength, chunkSize: chunkBytes(input), info: true, params }),
-  )
+  const length = zstdFrameBytes(input)
+  const options = { maxOutputLength, chunkSize: chunkBytes(input), params }
+  return { output: zstdDecompressSync(input.subarray(0, length), options), length }
 }
 
 /** Node's types don't cover the result of `info: true`. */

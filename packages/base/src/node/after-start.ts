@@ -3,11 +3,11 @@
  * took (module sources, parse trees, half-empty heap pages). Neither would happen by itself. Node writes the cache only
  * when a thread ends, but a server runs until it is killed. V8 collects garbage only when the heap grows.
  */
-import { flushCompileCache } from 'node:module'
 import { performance } from 'node:perf_hooks'
 import { getHeapStatistics } from 'node:v8'
 import type { Logger } from '../env.ts'
 import { silentLog } from './log.ts'
+import { platform } from './platform.ts'
 import { sendfileAddon } from './sendfile-addon.ts'
 
 /** The thread counts as calm if it was busy for at most `CALM_UTILIZATION_MAX` of the last `CALM_MS`. */
@@ -53,7 +53,9 @@ function cpuMs(): number {
  * busy too. So it waits until the whole process is calm: a broker's main thread is idle even while its shards need every core.
  */
 export function tidyUpWhenCalm(logger: Logger = silentLog): void {
-  whenCalm(flushCompileCache)
+  if (!platform.measuresIdleTime) return
+  // Not an import: Deno lacks this export, and would not load the module.
+  whenCalm(process.getBuiltinModule('node:module').flushCompileCache)
   whenCalm(() => {
     // This is only an optimization, so the thread continues if it fails.
     trimMemory().catch((error: unknown) => logger.warn({ error }, 'could not free memory after the start'))

@@ -1,6 +1,6 @@
 /**
  * Binds a port without listening on it, so that connections to it are refused. Node's public API binds and listens in
- * one step, so this module uses an undocumented function. If a Node version removes that function, the fallback listens
+ * one step, so this module uses an undocumented function. Without that function, the fallback listens
  * on the port for a moment.
  */
 import net, { type AddressInfo } from 'node:net'
@@ -28,7 +28,7 @@ const { _createServerHandle: nodeCreateHandle } = net as unknown as { _createSer
 export async function bindPort(
   address: string,
   port: number,
-  createHandle: CreateHandle | null = nodeCreateHandle ?? null,
+  createHandle: CreateHandle | null = platform.hasSocketHandles ? (nodeCreateHandle ?? null) : null,
 ): Promise<BoundPort> {
   if (createHandle === null) return { port: await listenOnce(address, port), release() {} }
   // Not `isIPv6`: its pattern takes 5 ms to compile.

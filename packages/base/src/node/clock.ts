@@ -1,13 +1,37 @@
 import { performance } from 'node:perf_hooks'
 import type { Clock } from '../env.ts'
+import { platform } from './platform.ts'
 
 /** Captured when this module loads, so that fake timers in tests can't replace it. */
 const now = performance.now.bind(performance)
 
+/** `alignClock` stops after a round trip this short, or after this many. */
+const ROUND_TRIP_MS_GOOD = 1
+const ROUND_TRIPS_MAX = 50
+
+/** The main thread's monotonic time at which this thread's `now` was 0. */
+let originMs = 0
+
 /** The clocks of this machine. */
 export const nodeClock: Clock = {
-  monoMs: () => now(),
+  monoMs: () => originMs + now(),
   // Not captured: a test that fakes the date expects its records to carry that date.
   wallMs: () => Date.now(),
-  idleMs: () => performance.nodeTiming.idleTime,
+  ...(platform.measuresIdleTime && { idleMs: () => performance.nodeTiming.idleTime }),
+}
+
+/**
+ * Gives a new thread the monotonic time of its parent, because leases and quotas pass such times between threads. The
+ * thread's clock may be ahead by one round trip, but never behind, so a lease never ends late. `timeOrigin` can't serve:
+ * it is a wall time, which jumps when a laptop wakes up.
+ */
+export async function alignClock(askParent: () => Promise<number>): Promise<void> {
+  if (platform.threadsShareClock) return
+  let leastMs = Infinity
+  for (let trip = 0; trip < ROUND_TRIPS_MAX; trip += 1) {
+    const askedMs = now()
+    leastMs = Math.min(leastMs, (await askParent()) - askedMs)
+    if (now() - askedMs <= ROUND_TRIP_MS_GOOD) break
+  }
+  originMs = leastMs
 }

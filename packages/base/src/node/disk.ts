@@ -300,7 +300,13 @@ function attempt<T>(path: string, operation: string, call: () => T): T {
 
 /** Converts an errno error. Any other error, such as a wrong argument, is our own bug and is rethrown unchanged. */
 function diskError(error: unknown, path: string, operation: string): DiskError {
-  if (isError(error) && 'code' in error && 'errno' in error && typeof error.code === 'string') {
+  // Deno sets no `errno` for calls on a descriptor. Node's codes for a wrong argument have an underscore.
+  if (
+    isError(error) &&
+    'code' in error &&
+    typeof error.code === 'string' &&
+    ('errno' in error || /^E[A-Z]+$/.test(error.code))
+  ) {
     return new DiskError(error.code, path, operation)
   }
   throw error

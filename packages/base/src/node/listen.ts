@@ -16,7 +16,9 @@ import {
   type Logger,
 } from '../env.ts'
 import { bindPort } from './bound-port.ts'
+import { platform } from './platform.ts'
 import { withPortLock } from './port-lock.ts'
+import { nodeTimers } from './timers.ts'
 
 /** The socket at one address. */
 interface Opened extends Endpoint {
@@ -114,7 +116,12 @@ async function openOne(
     const bound = await bindPort(host, port)
     return { host, port: bound.port, close: async () => bound.release() }
   }
-  const server = createServer(socketOptions, accept)
+  const { noDelay = false, keepAlive, keepAliveInitialDelay } = socketOptions
+  const server = createServer(socketOptions, (socket) => {
+    // Deno's servers ignore these options.
+    if (!platform.hasSocketHandles) socket.setNoDelay(noDelay).setKeepAlive(keepAlive, keepAliveInitialDelay)
+    accept(socket)
+  })
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject)
     server.listen({ host, port, reusePort }, () => {
@@ -130,7 +137,10 @@ async function openOne(
 }
 
 function closeServer(server: Server): Promise<void> {
-  return new Promise((resolve) => server.close(() => resolve()))
+  if (platform.hasSocketHandles) return new Promise((resolve) => server.close(() => resolve()))
+  // The server still owns its connections (see `acceptedSocket`), so its callback would wait for them to end.
+  server.close()
+  return new Promise((resolve) => nodeTimers.endOfTurn(resolve))
 }
 
 async function closeAll(opened: readonly Opened[]): Promise<void> {

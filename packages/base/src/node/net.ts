@@ -8,7 +8,7 @@ import type { Conn, ConnEvents, Endpoint, ListenHandlers, Logger, Net } from '..
 import { NodeConn } from './conn.ts'
 import { listen } from './listen.ts'
 import { silentLog } from './log.ts'
-import { acceptedSocket } from './on-read.ts'
+import { acceptedSocket, dialledSocket } from './on-read.ts'
 import { type AddressChoice, RacingConn } from './racing-conn.ts'
 import { tlsConnector } from './tls.ts'
 
@@ -69,7 +69,10 @@ export function dialWith(
     const open = (ownEvents: ConnEvents, choice: AddressChoice): { conn: Conn; socket: Socket } => {
       const conn = new NodeConn(receiveBuffer, endpoint)
       conn.events = ownEvents
-      const socket = openSocket({ ...endpoint, ...SOCKET_OPTIONS, ...choice, onread: conn.onRead })
+      const socket = dialledSocket(
+        (reading) => openSocket({ ...endpoint, ...SOCKET_OPTIONS, ...choice, ...reading }),
+        conn.onRead,
+      )
       conn.attach(socket, openEvent)
       return { conn, socket }
     }

@@ -1,9 +1,10 @@
 /**
  * Makes an accepted socket read into our own memory. `net.connect` takes `onread`, but `net.createServer` does not, so
- * the handle of the paused socket is moved into a new socket that has the option. `_handle` is undocumented. If a Node
- * version removes it, the fallback uses `'data'` events, which are slower and allocate memory.
+ * the handle of the paused socket is moved into a new socket that has the option. `_handle` is undocumented. Without
+ * it, as under Bun and Deno, the fallback uses `'data'` events, which are slower and allocate memory.
  */
 import { Socket, type OnReadOpts } from 'node:net'
+import { platform } from './platform.ts'
 
 interface Handle {
   useUserBuffer?(buffer: Uint8Array): void
@@ -13,11 +14,8 @@ interface Handle {
 export function acceptedSocket(accepted: Socket, onRead: OnReadOpts): Socket {
   const holder = accepted as unknown as { _handle?: Handle | null }
   const handle = holder._handle
-  if (handle === undefined || handle === null) {
-    accepted.on('data', (chunk: Buffer) => onRead.callback(chunk.length, chunk))
-    accepted.pause()
-    return accepted
-  }
+  if (!platform.hasSocketHandles || handle === undefined || handle === null)
+    return readByEvents(accepted, onRead).pause()
   holder._handle = null
   const options = { handle, onread: onRead }
   const socket = new Socket(options as ConstructorParameters<typeof Socket>[0])
@@ -38,11 +36,26 @@ export function redirectReads(socket: Socket, onRead: OnReadOpts & { buffer(): U
     symbols.find(({ description }) => description === name),
   )
   const handle = (socket as unknown as { _handle?: Handle | null })._handle
-  if (!buffer || !callback || !next || handle?.useUserBuffer === undefined) {
-    socket.on('data', (chunk: Buffer) => onRead.callback(chunk.length, chunk))
+  if (!platform.hasSocketHandles || !buffer || !callback || !next || handle?.useUserBuffer === undefined) {
+    readByEvents(socket, onRead)
     return
   }
   const first = onRead.buffer()
   Object.assign(socket, { [buffer]: first, [callback]: onRead.callback, [next]: onRead.buffer })
   handle.useUserBuffer(first)
+}
+
+/**
+ * Connections share their read buffer, so nothing may run between a read and its callback. Only Node guarantees that.
+ * @param open adds the given options to those of `connect`
+ */
+export function dialledSocket(
+  open: (options: { onread?: OnReadOpts }) => Socket,
+  onRead: OnReadOpts,
+): Socket {
+  return platform.hasSocketHandles ? open({ onread: onRead }) : readByEvents(open({}), onRead)
+}
+
+function readByEvents(socket: Socket, onRead: OnReadOpts): Socket {
+  return socket.on('data', (chunk: Buffer) => onRead.callback(chunk.length, chunk))
 }

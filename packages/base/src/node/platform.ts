@@ -8,11 +8,42 @@ import { readdirSync, readFileSync } from 'node:fs'
 
 const isLinux = (): boolean => process.platform === 'linux'
 const isWindows = (): boolean => process.platform === 'win32'
+const isBun = (): boolean => 'bun' in process.versions
+const isDeno = (): boolean => 'deno' in process.versions
+const isNode = (): boolean => !isBun() && !isDeno()
 
 export const platform = {
   /** Names the native binaries that fit, such as `linux-x64`. */
   get binaryTarget(): string {
     return `${process.platform}-${process.arch}`
+  },
+
+  /* -------------------------------------------------------------- runtimes */
+
+  /** For messages, such as `Bun 1.5.0`. */
+  get runtime(): string {
+    const name = isBun() ? 'Bun' : isDeno() ? 'Deno' : 'Node'
+    return `${name} ${process.versions[name.toLowerCase()]}`
+  },
+  /** Whether sockets have Node's undocumented handles. Bun and Deno have fields of the same names that behave differently. */
+  get hasSocketHandles(): boolean {
+    return isNode()
+  },
+  /** Whether `performance.now()` counts from the start of the process in every thread, and not from the thread's own start. */
+  get threadsShareClock(): boolean {
+    return isNode()
+  },
+  /** Whether the event loop measures its idle time. Bun reports a constant. */
+  get measuresIdleTime(): boolean {
+    return isNode()
+  },
+  /** Whether the heap has a fixed limit. What Bun reports as the limit grows with the heap. */
+  get limitsHeap(): boolean {
+    return !isBun()
+  },
+  /** Whether a program can run pending promise continuations and watch all asynchronous resources, as virtual time needs. */
+  get controlsEventLoop(): boolean {
+    return isNode()
   },
 
   /* -------------------------------------------------------------- files */

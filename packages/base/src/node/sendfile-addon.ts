@@ -1,5 +1,6 @@
 /** Loads `native/sendfile.c`. Files and sockets are descriptors, and a negative result is an errno. */
 import { ownAddon } from '../own-addon.ts'
+import { platform } from './platform.ts'
 
 export interface SendfileAddon {
   /** @returns the number of bytes that the socket took */
@@ -33,5 +34,7 @@ export function sendfileAddon(): SendfileAddon | null {
 /** How large answers are sent, for `millrace --version --verbose`. */
 export function sendfileSource(): string {
   const addon = load()
-  return addon === null ? 'copies through memory' : `${addon.file} (sendfile, without TLS)`
+  return addon === null || !platform.hasSocketHandles
+    ? 'copies through memory'
+    : `${addon.file} (sendfile, without TLS)`
 }

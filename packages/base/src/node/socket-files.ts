@@ -1,13 +1,14 @@
 /**
- * Sends files to a plain TCP socket, past Node's stream. `_handle.fd` is undocumented. If a Node version removes it, the
+ * Sends files to a plain TCP socket, past Node's stream. `_handle.fd` is undocumented. Without it, the
  * connection has no `FileSink`, and its answers are copied.
  */
 import type { Socket } from 'node:net'
 import type { FileSink } from '../env.ts'
+import { platform } from './platform.ts'
 import { sendfileAddon } from './sendfile-addon.ts'
 
 export function socketFiles(socket: Socket): FileSink | undefined {
-  const addon = sendfileAddon()
+  const addon = platform.hasSocketHandles ? sendfileAddon() : null
   if (addon === null || descriptorOf(socket) < 0) return undefined
   return {
     send(file, position, length) {

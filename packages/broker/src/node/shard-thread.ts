@@ -9,6 +9,7 @@ import { MessageChannel } from 'node:worker_threads'
 import type { MessagePort, Worker } from 'node:worker_threads'
 import { NetError } from '@millrace/base'
 import type { Logger, Timers } from '@millrace/base'
+import { nodeClock } from '@millrace/base/node'
 import type {
   HealthReport,
   HealthVerdict,
@@ -60,6 +61,8 @@ export class ShardThread implements LaunchedShard {
     const { port1, port2 } = new MessageChannel()
     this.#worker = takeShardWorker(start.shard, start.config.shardHeapBytes)
     this.#worker.postMessage({ start, supervisor: port2 } satisfies ShardWorkerData, [port2])
+    // The thread uses this port only to ask for the time: see `alignClock`.
+    this.#worker.on('message', () => this.#worker.postMessage(nodeClock.monoMs()))
     this.#worker.on('error', (error: Error) => (this.#reason ??= error))
     this.#worker.once('exit', (code) => {
       this.#calls.close()

@@ -4,7 +4,8 @@ import { getHeapStatistics } from 'node:v8'
 import { parentPort } from 'node:worker_threads'
 import { AssertionError } from '@millrace/base'
 import type { Env, Job, JobRunner, Logger } from '@millrace/base'
-import { nodeEnv, nodeTimers, tidyUpWhenCalm } from '@millrace/base/node'
+import { alignClock, nodeEnv, nodeTimers, tidyUpWhenCalm } from '@millrace/base/node'
+import { platform } from '@millrace/base/node/platform'
 import { FlushMonitor, reservedDisk } from '@millrace/storage'
 import { Shard } from '../shard/shard.ts'
 import { Calls, PortClosedError } from '../thread/calls.ts'
@@ -14,6 +15,10 @@ import { threadPort } from './thread-port.ts'
 type SupervisorChannel = Calls<SupervisorThreadCalls, WorkerCalls>
 
 const [{ start, supervisor }] = (await once(parentPort!, 'message')) as [ShardWorkerData]
+await alignClock(async () => {
+  parentPort!.postMessage('monoMs')
+  return ((await once(parentPort!, 'message')) as [number])[0]
+})
 
 // The channel can be created before the shard, because the first call arrives in a later message.
 let shard: Shard | null = null
@@ -39,7 +44,8 @@ const channel: SupervisorChannel = new Calls<SupervisorThreadCalls, WorkerCalls>
     publish: (update) => running().publish(update),
     checkpoints: () => running().checkpoints(),
     metrics: async () => {
-      const { used_heap_size: usedBytes, heap_size_limit: maxBytes } = getHeapStatistics()
+      const { used_heap_size: usedBytes, heap_size_limit: limit } = getHeapStatistics()
+      const maxBytes = platform.limitsHeap ? limit : (start.config.shardHeapBytes ?? limit)
       return { ...(await running().metrics()), heap: { usedBytes, maxBytes } }
     },
     transitionClients: () => running().transitionClients(),

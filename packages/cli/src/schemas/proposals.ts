@@ -1,5 +1,4 @@
 /** The schemas that `schema check` and `schema register` are given, from files and from modules that export topics. */
-import { registerHooks } from 'node:module'
 import { basename } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { messageOf } from '@millrace/base'
@@ -90,7 +89,9 @@ async function load(file: string): Promise<unknown> {
   // The module may open connections or start timers.
   exitAfterCommand()
   // Projects that compile their TypeScript import ./order.ts as ./order.js or ./order, which Node doesn't find.
-  const hooks = registerHooks({
+  // Bun finds them, and has no hooks.
+  const { registerHooks } = process.getBuiltinModule('node:module') as Partial<typeof import('node:module')>
+  const hooks = registerHooks?.({
     resolve(specifier, context, next) {
       const { parentURL = '' } = context
       if (!specifier.startsWith('.') || !/^file:.*\.[cm]?ts$/.test(parentURL)) return next(specifier, context)
@@ -112,6 +113,6 @@ async function load(file: string): Promise<unknown> {
       : null
     throw usageError(`${file} can't be loaded: ${messageOf(error)}`, hint)
   } finally {
-    hooks.deregister()
+    hooks?.deregister()
   }
 }

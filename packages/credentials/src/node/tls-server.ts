@@ -5,9 +5,10 @@ import { usageProblem } from './key-store/certificate-use.ts'
 /** Node's servers drop the option `allowPartialTrustChain`, and have no public way to set it. Call this for each new context. */
 export function withPartialChains<Own extends Server>(server: Own, options: SecureContextOptions): Own {
   const { _sharedCreds } = server as unknown as {
-    _sharedCreds: { context: { setAllowPartialTrustChain(): void } }
+    _sharedCreds?: { context?: { setAllowPartialTrustChain?(): void } }
   }
-  if (options.allowPartialTrustChain === true) _sharedCreds.context.setAllowPartialTrustChain()
+  // Bun and Deno lack the method, and go by their own rules.
+  if (options.allowPartialTrustChain === true) _sharedCreds?.context?.setAllowPartialTrustChain?.()
   return server
 }
 

@@ -1,5 +1,6 @@
 /** Fits the number of shards, their heaps and their buffers into the process's limits. */
 import { getHeapStatistics } from 'node:v8'
+import { platform } from '@millrace/base/node/platform'
 import { type ProcessLimits, processLimits } from './process-limits.ts'
 
 const MIB = 2 ** 20
@@ -44,10 +45,14 @@ export function memoryWarning(shards: number, heapBytes: number, limits = proces
 /** The young generation and the other parts of the node. They matter only in a small heap. */
 const OTHERS_BYTES = 24 * MIB
 const SMALL_HEAP_BYTES = 512 * MIB
+/** A heap without a limit counts as half of the memory, and at most this much, like Node's default. */
+const UNLIMITED_HEAP_BYTES = 4096 * MIB
 
 /** The heap of the main thread, for a controller or a shard that runs on it. */
 export function mainHeapBytes(): number {
-  const { heap_size_limit: limit } = getHeapStatistics()
+  const limit = platform.limitsHeap
+    ? getHeapStatistics().heap_size_limit
+    : Math.min(UNLIMITED_HEAP_BYTES, Math.floor(processLimits().memoryBytes / 2))
   return limit >= SMALL_HEAP_BYTES ? limit : Math.max(OTHERS_BYTES, limit - OTHERS_BYTES)
 }
 

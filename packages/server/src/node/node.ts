@@ -24,6 +24,7 @@ import { QuorumWatch } from './quorum-watch.ts'
 import { RightsWatch } from './rights-watch.ts'
 import { SecurityReport } from './security-report.ts'
 import { syncProbe } from './sync-probe.ts'
+import { OpenedParts } from './opened-parts.ts'
 import { NodeScrub, type ScrubStatus } from '../scrub/node-scrub.ts'
 import { StartupError } from '../startup/startup-error.ts'
 import { asStartupError } from '../startup/startup-failure.ts'
@@ -115,7 +116,7 @@ export async function startNode(
   const { config } = certificates
   const { env, ...disk } = nodeSpace(world, config)
   const dialNode = routeDialler(env, config.security.controllers)
-  const opened = new AsyncDisposableStack()
+  const opened = new OpenedParts(env.log)
   try {
     const security = startWarnings(env, loaded, certificates, opened)
     await refuseTwin(dialNode, config)
@@ -179,7 +180,7 @@ export async function startNode(
     }
     opened.adopt(scrub.scrubber, (scrubber) => scrubber.stop()).start()
     opened.defer(warnHourly(env, openDoors(loaded, config)))
-    return runningNode(env, { config, folder, quorum, refused, controllerEndpoint, brokerEndpoint }, opened)
+    return runningNode({ config, folder, quorum, refused, controllerEndpoint, brokerEndpoint }, opened)
   } catch (error) {
     await closeAfterFailure(env, opened)
     throw asStartupError(error, config.dataDirectory, config.broker?.listener ?? config.controllerListener!)
@@ -233,7 +234,7 @@ function startWarnings(
   env: Env,
   loaded: LoadedConfig,
   certificates: NodeCertificates,
-  opened: AsyncDisposableStack,
+  opened: OpenedParts,
 ): SecurityReport {
   const report = new SecurityReport(certificates.config)
   for (const warning of configWarnings(loaded, certificates)) env.log.warn({}, warning)
@@ -247,7 +248,7 @@ function watchRights(
   { values }: LoadedConfig,
   { broker, permissions }: NodeConfig,
   quorum: MetadataQuorum,
-  opened: AsyncDisposableStack,
+  opened: OpenedParts,
 ): void {
   if (broker === null) return
   const hasLogins = [broker.listener, ...broker.clientListeners].some(
@@ -269,7 +270,7 @@ interface WatchedNode {
 function watchQuorum(
   env: Env,
   { dialNode, nodeId, clusterId, quorum, broker }: WatchedNode,
-  opened: AsyncDisposableStack,
+  opened: OpenedParts,
 ): Promise<StartupError> {
   const { promise: refused, resolve: refuse } = Promise.withResolvers<StartupError>()
   const watch = new QuorumWatch({
@@ -295,23 +296,11 @@ function watchQuorum(
  * Closes the parts that were opened. An error from closing is only logged, because the caller needs to see why the node
  * did not start.
  */
-async function closeAfterFailure(env: Env, opened: AsyncDisposableStack): Promise<void> {
+async function closeAfterFailure(env: Env, opened: OpenedParts): Promise<void> {
   try {
-    await opened.disposeAsync()
+    await opened.close()
   } catch (error) {
     env.log.error({ error }, 'the node did not start, and could not be closed cleanly')
-  }
-}
-
-/** @throws the first error; later ones are logged */
-async function closeAll(env: Env, opened: AsyncDisposableStack): Promise<void> {
-  try {
-    await opened.disposeAsync()
-  } catch (error) {
-    let first: unknown = error
-    for (; first instanceof SuppressedError; first = first.suppressed)
-      env.log.error({ error: first.error }, 'another part of the node could not be closed cleanly, either')
-    throw first
   }
 }
 
@@ -372,10 +361,10 @@ interface NodeParts {
   readonly brokerEndpoint: Endpoint | null
 }
 
-function runningNode(env: Env, parts: NodeParts, opened: AsyncDisposableStack): RunningNode {
+function runningNode(parts: NodeParts, opened: OpenedParts): RunningNode {
   const { config, folder, quorum, refused, controllerEndpoint, brokerEndpoint } = parts
   let closing: Promise<void> | null = null
-  const close = (): Promise<void> => (closing ??= closeAll(env, opened))
+  const close = (): Promise<void> => (closing ??= opened.close())
   return {
     nodeId: config.nodeId,
     clusterId: folder.identity.clusterId,

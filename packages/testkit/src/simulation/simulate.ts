@@ -7,6 +7,7 @@
 import { randomInt } from 'node:crypto'
 import { bootstrapOf, type Logger } from '@millrace/base'
 import { silentLog } from '@millrace/base/node'
+import { platform } from '@millrace/base/node/platform'
 import { type LoadedConfig, preloadInlineShard, preloadRegistry, registryStarts } from '@millrace/server'
 import { simulate as simulateWorld, Violation, type World } from '@millrace/sim'
 import { idsOf, loadNodeConfig, nodeConfigs, rolesOf } from '../cluster/node-configs.ts'
@@ -54,6 +55,12 @@ const DEFAULTS = {
 export async function simulate(options: SimulateOptions, test: (sim: Simulation) => unknown): Promise<void> {
   if (typeof options !== 'object' || typeof test !== 'function')
     throw new TypeError('simulate takes options and a function: simulate({ seed: 7 }, async (sim) => { … })')
+  if (!platform.controlsEventLoop) {
+    throw new Error(
+      `simulate needs Node, because virtual time takes over its event loop; this is ${platform.runtime}. ` +
+        'Run this test with Node, or use startCluster',
+    )
+  }
   if (isSimulating()) throw new Error("a simulation can't start inside another one")
   if ('secure' in options && options.secure !== false && options.secure !== undefined) {
     throw new TypeError(

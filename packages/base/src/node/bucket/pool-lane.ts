@@ -6,6 +6,7 @@
  * that was terminated does not keep it.
  */
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
+import { nodeClock } from '../clock.ts'
 
 const NAME = 'millrace.pool-lanes'
 const LANES = 2
@@ -56,5 +57,5 @@ export class PoolLane {
 
 /** The same in all threads, and never 0. */
 function nowSeconds(): number {
-  return process.hrtime()[0] + 1
+  return Math.floor(nodeClock.monoMs() / 1000) + 1
 }

@@ -7,6 +7,7 @@
  */
 import { connect, isIP, type Socket } from 'node:net'
 import { connect as connectTls } from 'node:tls'
+import { dialledSocket } from '../on-read.ts'
 import type { HttpAnswer } from './http-exchange.ts'
 
 export interface RangeRequest {
@@ -71,16 +72,20 @@ export class RangeReader {
 
   #open({ protocol, hostname, port }: URL): Connection {
     const buffer = (this.#scratch ??= Buffer.allocUnsafeSlow(READ_BYTES))
-    const callback = (bytes: number): boolean => {
-      this.#onData(connection, buffer.subarray(0, bytes))
+    const callback = (bytes: number, filled: Uint8Array): boolean => {
+      this.#onData(connection, (filled as Buffer).subarray(0, bytes))
       return true
     }
     const isSecure = protocol === 'https:'
     const host = hostname.replace(/^\[(.*)\]$/, '$1')
-    const options = { host, port: Number(port || (isSecure ? 443 : 80)), onread: { buffer, callback } }
-    const socket = isSecure
-      ? connectTls({ ...options, ...(isIP(host) === 0 && { servername: host }) })
-      : connect(options)
+    const options = { host, port: Number(port || (isSecure ? 443 : 80)) }
+    const socket = dialledSocket(
+      (reading) =>
+        isSecure
+          ? connectTls({ ...options, ...reading, ...(isIP(host) === 0 && { servername: host }) })
+          : connect({ ...options, ...reading }),
+      { buffer, callback },
+    )
     const connection: Connection = { socket, read: null }
     this.#connections.add(connection)
     socket.setNoDelay()

@@ -1,0 +1,22 @@
+import { constants, zstdCompressSync } from 'node:zlib'
+import { expect, it } from 'vitest'
+import { zstdFrameBytes } from '../src/zstd-frame.ts'
+
+const frames = [0, 10, 300, 400_000].flatMap((bytes) =>
+  [0, 1].map((flag) =>
+    zstdCompressSync(Buffer.alloc(bytes, 'a'), {
+      params: { [constants.ZSTD_c_checksumFlag]: flag, [constants.ZSTD_c_contentSizeFlag]: flag },
+    }),
+  ),
+)
+frames.push(Buffer.from('5f2a4d18020000000102', 'hex'))
+
+it('a frame ends where the next one begins', () => {
+  for (const frame of frames) expect(zstdFrameBytes(Buffer.concat([frame, frame]))).toBe(frame.length)
+})
+
+it('a frame that lacks any of its last bytes is an error', () => {
+  for (const frame of frames)
+    for (let end = 0; end < frame.length; end += 1)
+      expect(() => zstdFrameBytes(frame.subarray(0, end))).toThrow('truncated')
+})
