@@ -1,12 +1,13 @@
 /** Every way to get Millrace into an application: package managers, git, bundlers, Jest, an older Node. */
-import { execFileSync, spawn } from 'node:child_process'
+import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { startCluster } from '@millrace/testkit'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { accepts, BrokerProcess, root } from '../rig/broker-process.ts'
+import { accepts, BrokerProcess } from '../rig/broker-process.ts'
+import { commitWorkingTree } from '../rig/commit-working-tree.ts'
 import { freePort } from '../rig/free-port.ts'
 import { compile, install, managers, npmEnv, pack, run } from '../rig/installed-packages.ts'
 import { QUICK_COORDINATORS } from '../rig/quick-coordinators.ts'
@@ -60,32 +61,8 @@ it.each(managers)(
 describe('from git, without a build', () => {
   let url: string
 
-  /** What is in the working tree, committed or not. */
   beforeAll(() => {
-    const clone = join(work, 'clone')
-    const git = (...args: string[]): string =>
-      execFileSync('git', ['-c', 'user.name=test', '-c', 'user.email=test@localhost', ...args], {
-        cwd: clone,
-        encoding: 'utf8',
-        stdio: ['ignore', 'pipe', 'ignore'],
-      })
-    mkdirSync(clone)
-    git('init', '--quiet')
-    const files = git(
-      '-C',
-      root,
-      'ls-files',
-      '-z',
-      '--cached',
-      '--others',
-      '--exclude-standard',
-      '--deduplicate',
-    )
-    for (const file of files.split('\0').filter((name) => name !== ''))
-      cpSync(join(root, file), join(clone, file), { recursive: true })
-    git('add', '--all')
-    git('commit', '--quiet', '--message', 'all')
-    url = `git+file://${clone}`
+    url = `git+file://${commitWorkingTree(join(work, 'clone'))}`
   }, TIMEOUT_MS)
 
   it.each(['npm', 'pnpm'] as const)(
