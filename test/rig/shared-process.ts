@@ -1,6 +1,7 @@
 /** Runs before each unit test file. These files share their process, so each leaves it as it found it. */
 import { flushCompileCache, setSourceMapsSupport } from 'node:module'
 import { afterAll, beforeAll, chai, vi } from 'vitest'
+import './disk-platform.ts'
 import './equal-bytes.ts'
 
 // Stripped types keep every position, so the search for source maps would only slow down each stack trace.

@@ -9,22 +9,38 @@ import type { SimFile } from './sim-file.ts'
 
 export type TreeNode = SimFile | SimDirectory
 
-/** One atomic change to a directory's names. A null value removes the name. */
-type NameChange = ReadonlyMap<string, TreeNode | null>
+type Entry = readonly [name: string, node: TreeNode]
+
+/** One atomic change to a directory's names, by key. A null value removes the name. */
+type NameChange = ReadonlyMap<string, Entry | null>
 
 export class SimDirectory {
   readonly kind = 'directory'
-  #current = new Map<string, TreeNode>()
-  readonly #durable = new Map<string, TreeNode>()
+  #current = new Map<string, Entry>()
+  readonly #durable = new Map<string, Entry>()
   #unsynced: NameChange[] = []
   #settledChanges = 0
+  readonly #keyOf: (name: string) => string
 
-  get(name: string): TreeNode | undefined {
-    return this.#current.get(name)
+  /** @param keyOf see `PlatformRules` */
+  constructor(keyOf: (name: string) => string) {
+    this.#keyOf = keyOf
   }
 
-  entries(): [string, TreeNode][] {
-    return [...this.#current].toSorted(([a], [b]) => (a < b ? -1 : 1))
+  get(name: string): TreeNode | undefined {
+    return this.#current.get(this.#keyOf(name))?.[1]
+  }
+
+  entries(): Entry[] {
+    return [...this.#current.values()].toSorted(([a], [b]) => (a < b ? -1 : 1))
+  }
+
+  /** Whether `directory` is this one, or lies below it. */
+  contains(directory: SimDirectory): boolean {
+    return (
+      directory === this ||
+      this.entries().some(([, node]) => node.kind === 'directory' && node.contains(directory))
+    )
   }
 
   get isEmpty(): boolean {
@@ -32,22 +48,22 @@ export class SimDirectory {
   }
 
   set(name: string, node: TreeNode | null): void {
-    this.#change(new Map([[name, node]]))
+    this.#change(new Map([[this.#keyOf(name), node && [name, node]]]))
   }
 
   rename(from: string, to: string): void {
     this.#change(
       new Map([
-        [from, null],
-        [to, this.#current.get(from)!],
+        [this.#keyOf(from), null],
+        [this.#keyOf(to), [to, this.get(from)!]],
       ]),
     )
   }
 
   /** A durable copy of the current names, with their content. */
   copy(): SimDirectory {
-    const copy = new SimDirectory()
-    for (const [name, node] of this.#current) copy.set(name, node.copy())
+    const copy = new SimDirectory(this.#keyOf)
+    for (const [name, node] of this.#current.values()) copy.set(name, node.copy())
     copy.makeDurable(copy.mark())
     return copy
   }
@@ -90,9 +106,9 @@ export class SimDirectory {
   }
 }
 
-function applyNames(names: Map<string, TreeNode>, change: NameChange): void {
-  for (const [name, node] of change) {
-    if (node === null) names.delete(name)
-    else names.set(name, node)
+function applyNames(names: Map<string, Entry>, change: NameChange): void {
+  for (const [key, entry] of change) {
+    if (entry === null) names.delete(key)
+    else names.set(key, entry)
   }
 }

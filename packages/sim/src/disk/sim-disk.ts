@@ -13,6 +13,7 @@ import { SimulatedStop } from '../kernel/simulated-stop.ts'
 import type { CrashMode } from './crash-mode.ts'
 import { DiskFaults } from './disk-fault.ts'
 import type { DiskFault, DiskOperation } from './disk-fault.ts'
+import { type DiskPlatform, namesIn, PLATFORM_RULES, type PlatformRules } from './platform-rules.ts'
 import { SimDirectory } from './sim-directory.ts'
 import type { TreeNode } from './sim-directory.ts'
 import { SimFile } from './sim-file.ts'
@@ -22,6 +23,8 @@ type SyncDone = (error: DiskError | null) => void
 
 export interface SimDiskOptions {
   readonly rng: Rng
+  /** The platform with the rules for names and open files. Default: `SimDisk.defaultPlatform`. */
+  readonly platform?: DiskPlatform
   /** The clock for modification times. Without it, files never get old. */
   readonly wallMs?: () => number
   /** Runs a completion after `delayMs` of the test's time. Without it completions wait for `settle`. */
@@ -41,17 +44,22 @@ export interface SimDiskOptions {
 
 interface OpenFile {
   readonly file: SimFile
+  readonly parent: SimDirectory
   readonly path: string
   readonly writable: boolean
 }
 
 export class SimDisk implements Disk {
+  static defaultPlatform: DiskPlatform = 'linux'
   readonly pages: PageCache
   readonly #options: SimDiskOptions
-  #root = new SimDirectory()
+  readonly #rules: PlatformRules
+  #root: SimDirectory
   readonly #faults = new DiskFaults()
   readonly #paths = new Map<string, readonly string[]>()
   readonly #open = new Map<FileId, OpenFile>()
+  /** One entry for each running sync, which keeps its file open even after `close`. */
+  readonly #syncing = new Set<OpenFile>()
   #nextId = 1
   #completions: (() => void)[] = []
   /** Rises with every crash. Each completion remembers the value at its start, so that stale ones are dropped. */
@@ -75,6 +83,8 @@ export class SimDisk implements Disk {
 
   constructor(options: SimDiskOptions) {
     this.#options = options
+    this.#rules = PLATFORM_RULES[options.platform ?? SimDisk.defaultPlatform]
+    this.#root = new SimDirectory(this.#rules.keyOf)
     this.#capacityBytes = options.capacityBytes ?? Infinity
     this.#shortOneIn = options.shortOneIn ?? 0
     this.pages = simPages({
@@ -148,13 +158,14 @@ export class SimDisk implements Disk {
     this.#completions = []
     this.#hung &&= []
     this.#open.clear()
+    this.#syncing.clear()
     this.#callsUntilStop = Infinity
   }
 
   /** Replaces the disk with an empty one. @returns a function that puts the old one back; call it while no process runs */
   wipe(): () => void {
     const former = this.#root
-    this.#replace(new SimDirectory())
+    this.#replace(new SimDirectory(this.#rules.keyOf))
     return () => this.#replace(former)
   }
 
@@ -231,6 +242,7 @@ export class SimDisk implements Disk {
     const [parent, name] = this.#parent(path, 'open')
     let node = parent.get(name)
     if (node === undefined && mode === 'create') {
+      this.#requireLegal(name, path)
       node = new SimFile()
       this.#usedBytes = null
       parent.set(name, node)
@@ -238,7 +250,7 @@ export class SimDisk implements Disk {
     if (node === undefined) throw new DiskError('ENOENT', path, 'open')
     if (node.kind === 'directory') throw new DiskError('EISDIR', path, 'open')
     const id = this.#nextId++ as FileId
-    this.#open.set(id, { file: node, path, writable: mode !== 'read' })
+    this.#open.set(id, { file: node, parent, path, writable: mode !== 'read' })
     return id
   }
 
@@ -295,8 +307,15 @@ export class SimDisk implements Disk {
   }
 
   sync(id: FileId, done: SyncDone): void {
-    const { file, path } = this.#opened(id, 'sync')
-    this.#sync('sync', path, file, done)
+    const opened = { ...this.#opened(id, 'sync') }
+    const { file, path, writable } = opened
+    if (!writable && !this.#rules.syncsReadOnlyFiles)
+      return this.#later(() => done(new DiskError('EPERM', path, 'sync')))
+    this.#syncing.add(opened)
+    this.#sync('sync', path, file, (error) => {
+      this.#syncing.delete(opened)
+      done(error)
+    })
   }
 
   syncDir(path: string, done: SyncDone): void {
@@ -320,7 +339,10 @@ export class SimDisk implements Disk {
     const node = parent.get(name)
     if (node === undefined) throw new DiskError('ENOENT', from, 'rename')
     if (parent !== toParent) throw new DiskError('EXDEV', from, `rename to another directory ${to}`)
-    const target = parent.get(toName)
+    this.#requireLegal(toName, to)
+    const target = parent.get(toName) === node ? undefined : parent.get(toName)
+    if ((node.kind === 'directory' && this.#isBlocked(node)) || (target && this.#isBlocked(target)))
+      throw new DiskError('EBUSY', from, `rename to ${to}`)
     this.#usedBytes = null
     if (target?.kind === 'directory' && !target.isEmpty) throw new DiskError('ENOTEMPTY', to, 'rename')
     if (name !== toName) parent.rename(name, toName)
@@ -346,7 +368,8 @@ export class SimDisk implements Disk {
     for (const name of this.#segments(path)) {
       let node = directory.get(name)
       if (node === undefined) {
-        node = new SimDirectory()
+        this.#requireLegal(name, path)
+        node = new SimDirectory(this.#rules.keyOf)
         directory.set(name, node)
       }
       if (node.kind === 'file') throw new DiskError('EEXIST', path, 'make directory')
@@ -359,7 +382,7 @@ export class SimDisk implements Disk {
     const [parent, name] = this.#parent(path, 'remove directory')
     const node = parent.get(name)
     if (node?.kind !== 'directory') throw new DiskError('ENOENT', path, 'remove directory')
-    if (!node.isEmpty) throw new DiskError('ENOTEMPTY', path, 'remove directory')
+    if (!node.isEmpty || this.#isBlocked(node)) throw new DiskError('ENOTEMPTY', path, 'remove directory')
     parent.set(name, null)
   }
 
@@ -376,6 +399,18 @@ export class SimDisk implements Disk {
   }
 
   /* ------------------------------------------------------------ inside */
+
+  /** Whether an open file prevents the removal of this name. A deleted file still blocks its directory. */
+  #isBlocked(node: TreeNode): boolean {
+    if (!this.#rules.openFilesBlockNames) return false
+    return [...this.#open.values(), ...this.#syncing].some(({ file, parent }) =>
+      node.kind === 'file' ? node === file : node.contains(parent),
+    )
+  }
+
+  #requireLegal(name: string, path: string): void {
+    if (!this.#rules.isLegal(name)) throw new DiskError('EINVAL', path, 'create')
+  }
 
   #touch(file: SimFile): void {
     file.modifiedMs = this.#options.wallMs?.() ?? Infinity
@@ -493,18 +528,11 @@ export class SimDisk implements Disk {
   #segments(path: string): readonly string[] {
     const known = this.#paths.get(path)
     if (known !== undefined) return known
-    const names = segments(path)
-    if (names.some((name) => name.length > NAME_BYTES_MAX)) throw new DiskError('ENAMETOOLONG', path, 'use')
+    const names = namesIn(path, this.#rules)
+    if (names === null) throw new DiskError('ENAMETOOLONG', path, 'use')
     this.#paths.set(path, names)
     return names
   }
-}
-
-/** The longest file name on common file systems. Names are ASCII here. */
-const NAME_BYTES_MAX = 255
-
-function segments(path: string): string[] {
-  return path.split('/').filter((name) => name !== '' && name !== '.')
 }
 
 /** A random time of up to `maxMs`, in steps of 1/1024 ms. It draws no random number if `maxMs` is 0. */

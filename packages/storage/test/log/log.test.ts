@@ -507,7 +507,8 @@ test.each(['open', 'size', 'pread'] as const)(
 
 describe('the end', () => {
   test('removal renames the folder, and a waiting flush is answered', async () => {
-    const disk = simDisk()
+    // Windows renames only after the flush: see platforms.test.ts.
+    const disk = simDisk({ platform: 'linux' })
     const log = openLog(disk)
     write(log)
     let answer: unknown
@@ -558,7 +559,7 @@ describe('the end', () => {
   test.each(['takes no file of', 'tells of no failed sync to'])(
     'a removed log whose flush is under way %s the next one of its name',
     (what) => {
-      const disk = simDisk()
+      const disk = simDisk({ platform: 'linux' })
       const outcomes: (DiskError | null)[] = []
       const flushing = () => {
         const log = openLog(disk)
