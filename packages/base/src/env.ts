@@ -329,7 +329,10 @@ export interface Disk {
   /** @returns bytes written, in order over the chunks; may be short */
   pwritev(file: FileId, chunks: readonly Uint8Array[], position: number): number
   truncate(file: FileId, bytes: number): void
-  /** `done` gets null on success. After an error the content must be treated as lost: never retry a failed sync. */
+  /**
+   * The file must be open for writing. `done` gets null on success. After an error the content must be treated as lost:
+   * never retry a failed sync.
+   */
   sync(file: FileId, done: (error: DiskError | null) => void): void
   syncDir(path: string, done: (error: DiskError | null) => void): void
   /**
@@ -337,6 +340,10 @@ export interface Disk {
    * A disk that makes nothing durable may leave it out.
    */
   syncNow?(path: string): void
+  /**
+   * On Windows it fails with `EBUSY` while `to` is open, or a file in the directory `from`. A closed file stays open
+   * until its syncs end.
+   */
   rename(from: string, to: string): void
   unlink(path: string): void
   exists(path: string): boolean

@@ -10,6 +10,7 @@
  */
 import fs from 'node:fs'
 import { dirname } from 'node:path'
+import { retryWhileBusy } from './busy-files.ts'
 import type { FileRemoval, Holder } from './file-removal.ts'
 
 /** Use this class only through `Descriptors`. */
@@ -117,6 +118,13 @@ export class Descriptors {
     return holders
   }
 
+  /** Whether the rename would replace an open file, or move a directory that has one. */
+  isInTheWay(from: string, to: string): boolean {
+    return (
+      this.#folders.has(from) || [...(this.#folders.get(dirname(to)) ?? [])].some(({ path }) => path === to)
+    )
+  }
+
   /** Updates the paths after a file or a folder was renamed. */
   onRenamed(from: string, to: string): void {
     if (from === to) return
@@ -145,7 +153,7 @@ export class Descriptors {
 
   #acquire(file: OpenFile, flags: number): number {
     if (this.#held.size >= this.#max) this.#giveUp(this.#held.size - this.#max + 1)
-    const descriptor = this.withRoom(() => fs.openSync(file.path, flags, 0o644))
+    const descriptor = this.withRoom(() => retryWhileBusy(() => fs.openSync(file.path, flags, 0o644)))
     file.descriptor = descriptor
     this.#held.add(file)
     return descriptor

@@ -13,7 +13,10 @@ import { isError } from '../any-realm.ts'
 import { DiskError } from '../env.ts'
 import type { DirEntry, Disk, FileId, OpenMode, PageCache } from '../env.ts'
 import { queueMicrotask } from '../microtask.ts'
+import { mayBeBusy, retryWhileBusy } from './busy-files.ts'
+import { finishDeletion, unlinkFreeingName } from './deleted-names.ts'
 import { Descriptors, isOutOfDescriptors, type OpenFile } from './descriptors.ts'
+import { directorySyncFlags, lacksDirectorySync } from './directory-sync.ts'
 import { FileRemoval } from './file-removal.ts'
 import { NodePageCache } from './page-cache.ts'
 import { openFilesMax, platform } from './platform.ts'
@@ -28,7 +31,6 @@ const OPEN_FLAGS: Record<OpenMode, number> = {
   write: fs.constants.O_RDWR,
   create: fs.constants.O_RDWR | fs.constants.O_CREAT,
 }
-const DIRECTORY = fs.constants.O_RDONLY | fs.constants.O_DIRECTORY
 /** This is more than the thread pool runs at a time, so the pool stays busy. */
 const SYNCS_AT_ONCE = 16
 /** A busy thread may have more in flight, within a share of its descriptors. */
@@ -166,7 +168,6 @@ class NodeDisk implements Disk {
   }
 
   syncDir(path: string, done: SyncDone): void {
-    if (!platform.syncsDirectories) return nodeTimers.endOfTurn(() => done(null))
     const waiting = this.#directorySyncs.get(path)
     if (waiting !== undefined) return void waiting.push(done)
     const waiters = [done]
@@ -185,14 +186,16 @@ class NodeDisk implements Disk {
   #syncDirectory(path: string, done: SyncDone): void {
     let descriptor: number
     try {
-      descriptor = this.#descriptors.withRoom(() => fs.openSync(path, DIRECTORY))
+      descriptor = this.#descriptors.withRoom(() => fs.openSync(path, directorySyncFlags()))
     } catch (error) {
       if (isOutOfDescriptors(error))
         return void nodeTimers.after(SCARCE_PAUSE_MS, () => this.#syncDirectory(path, done))
-      return nodeTimers.endOfTurn(() => done(diskError(error, path, 'open directory')))
+      return nodeTimers.endOfTurn(() =>
+        done(lacksDirectorySync(error) ? null : diskError(error, path, 'open directory')),
+      )
     }
     fs.fsync(descriptor, (syncError) => {
-      let error: unknown = syncError
+      let error: unknown = syncError !== null && lacksDirectorySync(syncError) ? null : syncError
       try {
         fs.closeSync(descriptor)
       } catch (closeError) {
@@ -204,27 +207,39 @@ class NodeDisk implements Disk {
 
   syncNow(path: string): void {
     attempt(path, 'sync', () => {
-      if (!platform.syncsDirectories && fs.statSync(path).isDirectory()) return
       const flags = platform.syncsReadOnlyFiles ? OPEN_FLAGS.read : OPEN_FLAGS.write
-      const descriptor = this.#descriptors.withRoom(() => fs.openSync(path, flags))
+      let descriptor: number | undefined
       try {
+        descriptor = this.#descriptors.withRoom(() => retryWhileBusy(() => fs.openSync(path, flags)))
         fs.fsyncSync(descriptor)
+      } catch (error) {
+        if (!lacksDirectorySync(error) || !fs.statSync(path).isDirectory()) throw error
       } finally {
-        fs.closeSync(descriptor)
+        if (descriptor !== undefined) fs.closeSync(descriptor)
       }
     })
   }
 
   rename(from: string, to: string): void {
-    attempt(from, `rename to ${to}`, () => {
+    const operation = `rename to ${to}`
+    // No wait would help, because this thread can't close its files meanwhile.
+    if (platform.openFilesBlockNames && this.#descriptors.isInTheWay(from, to))
+      throw new DiskError('EBUSY', from, operation)
+    try {
       this.#descriptors.beforeUnlink(to)
-      fs.renameSync(from, to)
+      retryWhileBusy(() => fs.renameSync(from, to))
       this.#descriptors.onRenamed(from, to)
-    })
+    } catch (error) {
+      throw mayBeBusy(error) ? new DiskError('EBUSY', from, operation) : diskError(error, from, operation)
+    }
   }
 
   unlink(path: string): void {
-    attempt(path, 'unlink', () => this.#removal.unlink(path, this.#descriptors.beforeUnlink(path)))
+    attempt(path, 'unlink', () => {
+      const holders = this.#descriptors.beforeUnlink(path)
+      if (platform.openFilesBlockNames) unlinkFreeingName(path)
+      else this.#removal.unlink(path, holders)
+    })
   }
 
   exists(path: string): boolean {
@@ -236,14 +251,14 @@ class NodeDisk implements Disk {
   }
 
   rmdir(path: string): void {
-    attempt(path, 'remove directory', () => fs.rmdirSync(path))
+    attempt(path, 'remove directory', () => retryWhileBusy(() => fs.rmdirSync(path)))
   }
 
   list(path: string): DirEntry[] {
     const found = attempt(path, 'list directory', () =>
       this.#descriptors.withRoom(() => fs.readdirSync(path, { withFileTypes: true })),
     )
-    return found
+    return (platform.openFilesBlockNames ? found.filter(({ name }) => !finishDeletion(path, name)) : found)
       .map((entry): DirEntry => ({ name: entry.name, kind: entry.isDirectory() ? 'directory' : 'file' }))
       .toSorted((a, b) => (a.name < b.name ? -1 : 1))
   }

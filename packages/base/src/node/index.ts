@@ -1,5 +1,6 @@
 // Released programs import these from here.
 export { clientRefusal, ReloadingTls, trialHandshake, withPartialChains } from '@millrace/credentials/node'
+export { retryWhileBusy } from './busy-files.ts'
 export * from './client-env.ts'
 export * from './clock.ts'
 export * from './disk.ts'

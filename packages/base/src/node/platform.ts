@@ -48,17 +48,20 @@ export const platform = {
 
   /* -------------------------------------------------------------- files */
 
-  /** Windows has no documented way to sync a directory. */
-  get syncsDirectories(): boolean {
-    return !isWindows()
-  },
-  /** `FlushFileBuffers` needs write access. */
+  /** `FlushFileBuffers` needs write access, also to a directory. */
   get syncsReadOnlyFiles(): boolean {
     return !isWindows()
   },
   /** Whether an open file can prevent a deletion or a rename, be it of the file or of a directory above it. */
   get openFilesBlockNames(): boolean {
     return isWindows()
+  },
+  /** The flags that make `open` lock the file, or fail at once. Node exports no names for them. Null on Linux. */
+  get exclusiveOpenFlags(): number | null {
+    // libuv's UV_FS_O_EXLOCK
+    if (isWindows()) return 0x1000_0000
+    // O_EXLOCK | O_NONBLOCK
+    return process.platform === 'darwin' ? 0x20 | 0x4 : null
   },
   /** Whether a file's mode tells who may read it. */
   get hasFileModes(): boolean {

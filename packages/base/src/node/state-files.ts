@@ -1,10 +1,11 @@
 /** State files in SQLite. `node:sqlite` needs no install, and its cache has a limit, whereas a mapped file counts as the process's memory. */
 import { existsSync, lstatSync, mkdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { join, toNamespacedPath } from 'node:path'
 import type { DatabaseSync, StatementSync } from 'node:sqlite'
 import { StateFileError } from '../state-files.ts'
 import type { FileTable, StateFile, StateFiles, StateRow, StateTotals } from '../state-files.ts'
+import { retryWhileBusy } from './busy-files.ts'
 import { platform } from './platform.ts'
 
 type Columns = [key: string, value: string, dueMs: number | null, hash: number]
@@ -60,7 +61,8 @@ class SqliteFile implements StateFile {
   constructor(path: string) {
     const sqlite = process.getBuiltinModule?.('node:sqlite') as typeof import('node:sqlite') | undefined
     if (sqlite === undefined) throw new Error('state on disk needs Node 22.15 or newer')
-    const database = (this.#database = new sqlite.DatabaseSync(path))
+    // Unlike Node, SQLite does not add the prefix that allows long paths and reserved names on Windows.
+    const database = (this.#database = new sqlite.DatabaseSync(toNamespacedPath(path)))
     this.#path = path
     try {
       database.exec(`pragma locking_mode = exclusive; pragma journal_mode = wal; pragma synchronous = normal;
@@ -72,7 +74,7 @@ class SqliteFile implements StateFile {
       database.close()
       throw error
     }
-    if (path !== '') rmSync(`${path}-staged`, { force: true })
+    if (path !== '') removeFile(`${path}-staged`)
   }
 
   table(name: string): FileTable {
@@ -99,14 +101,14 @@ class SqliteFile implements StateFile {
 
   #beginStaging(): void {
     if (this.#stagedCount++ > 0) return
-    this.#database.prepare('attach ? as staged').run(this.#path && `${this.#path}-staged`)
+    this.#database.prepare('attach ? as staged').run(this.#path && toNamespacedPath(`${this.#path}-staged`))
     this.#database.exec('pragma staged.journal_mode = off; pragma staged.synchronous = off')
   }
 
   #endStaging(): void {
     if (--this.#stagedCount > 0) return
     this.#database.exec('detach staged')
-    if (this.#path !== '') rmSync(`${this.#path}-staged`, { force: true })
+    if (this.#path !== '') removeFile(`${this.#path}-staged`)
   }
 }
 
@@ -260,7 +262,11 @@ function unescaped(text: string): string {
 }
 
 function removeFiles(path: string): void {
-  if (path !== '') for (const suffix of ['-wal', '-staged', '']) rmSync(path + suffix, { force: true })
+  if (path !== '') for (const suffix of ['-wal', '-staged', '']) removeFile(path + suffix)
+}
+
+function removeFile(path: string): void {
+  retryWhileBusy(() => rmSync(path, { force: true }))
 }
 
 function codeOf(error: unknown): number {

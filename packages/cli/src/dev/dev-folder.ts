@@ -15,6 +15,7 @@ import {
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
+import { isDesktopFile } from '@millrace/base'
 import { CliError } from '../program/cli-error.ts'
 import { type DevState, formatState, nodeName, parseState, type PlannedNode } from './dev-plan.ts'
 
@@ -117,7 +118,7 @@ export class DevFolder implements Disposable {
   }
 
   #requireEmpty(): void {
-    const others = readdirSync(this.path).filter((name) => !name.startsWith('.'))
+    const others = readdirSync(this.path).filter((name) => !name.startsWith('.') && !isDesktopFile(name))
     if (others.length === 0) return
     throw new CliError(
       'DATA_FOLDER_FOREIGN',

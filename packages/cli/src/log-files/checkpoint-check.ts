@@ -1,6 +1,7 @@
 /** Checks the offset checkpoints of data folders as a start reads them, and changes nothing. */
 import { readdirSync } from 'node:fs'
 import { basename, dirname, relative } from 'node:path'
+import { isDesktopFile } from '@millrace/base'
 import { nodeDisk } from '@millrace/base/node'
 import { DamagedFileError, OffsetCheckpoint } from '@millrace/storage'
 import { readingFiles } from './readable.ts'
@@ -17,7 +18,7 @@ export function checkCheckpoints(root: string, folders: readonly string[]): stri
   return [...new Set([...below.map((folder) => dirname(folder)), ...ofMetadata])].flatMap((dataFolder) =>
     readingFiles(dataFolder, () =>
       readdirSync(dataFolder)
-        .filter((name) => name.endsWith('-offset-checkpoint'))
+        .filter((name) => name.endsWith('-offset-checkpoint') && !isDesktopFile(name))
         .flatMap((name) => damageIn(dataFolder, name) ?? []),
     ),
   )

@@ -1,6 +1,7 @@
 /** Reads schema files, and finds the files that they import. Nothing is fetched. */
 import { readdirSync, statSync } from 'node:fs'
 import { basename, dirname, extname, join, resolve } from 'node:path'
+import { isDesktopFile } from '@millrace/base'
 import { configFiles } from '@millrace/credentials/node'
 import { SCHEMA_LIMITS, type SchemaType } from '@millrace/registry'
 import {
@@ -175,7 +176,7 @@ function jsonFilesIn(folder: string): string[] {
   if (statSync(folder, { throwIfNoEntry: false })?.isDirectory() !== true)
     throw usageError(`${folder} is not a folder`)
   return readdirSync(folder)
-    .flatMap((name) => (/\.(?:avsc|jsonc?)$/i.test(name) ? join(folder, name) : []))
+    .flatMap((name) => (/\.(?:avsc|jsonc?)$/i.test(name) && !isDesktopFile(name) ? join(folder, name) : []))
     .filter(isFile)
 }
 

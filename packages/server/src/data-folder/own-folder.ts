@@ -1,6 +1,7 @@
 /** Checks that a data folder holds no foreign data that could be mistaken for partitions. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { isDesktopFile } from '@millrace/base'
 import { IDENTITY_FILES, isPartitionFile, parsePartitionFolderName } from '@millrace/storage'
 import { StartupError } from '../startup/startup-error.ts'
 
@@ -22,7 +23,7 @@ export function requireOwnFolder(path: string): void {
   for (const entry of readdirSync(path, { withFileTypes: true })) {
     if (!entry.isDirectory() || parsePartitionFolderName(entry.name) === null) continue
     const content = readdirSync(join(path, entry.name))
-    if (content.length === 0 || content.some(isPartitionFile)) continue
+    if (content.every(isDesktopFile) || content.some(isPartitionFile)) continue
     throw new StartupError(
       'DATA_FOLDER_FOREIGN',
       `data folder ${path} has other things in it: ${entry.name} is no partition, though it is named like one`,

@@ -7,11 +7,14 @@
 import { randomUUID } from 'node:crypto'
 import { type FileHandle, mkdir, open, readdir, rename, rm, rmdir, stat, unlink } from 'node:fs/promises'
 import { join } from 'node:path'
+import { setTimeout as pause } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
+import { isDesktopFile } from '../../desktop-file.ts'
 import { type ByteRange, type ObjectStore, ObjectStoreError } from '../../object-store.ts'
+import { BUSY_PAUSES_MS, mayBeBusy } from '../busy-files.ts'
+import { directorySyncFlags, lacksDirectorySync } from '../directory-sync.ts'
 import { FolderTurns } from './folder-turns.ts'
 import { PAGE_KEYS, requireKey } from './object-key.ts'
-import { platform } from '../platform.ts'
 
 /** A listing that has filled a page. Without it, each page would read and sort the same large folder again. */
 interface Cursor {
@@ -40,10 +43,11 @@ export class FolderStore implements ObjectStore {
   readonly #flushed = new Set<string>()
   #cursor: Cursor | null = null
   #sweptAtMs = -Infinity
+  #preservesCase = false
 
   constructor(url: string) {
     this.#url = url.endsWith('/') ? url : `${url}/`
-    this.#root = fileURLToPath(url)
+    this.#root = rootOf(url)
     this.#turns = new FolderTurns(url, OPERATION_MS_MAX)
   }
 
@@ -52,9 +56,11 @@ export class FolderStore implements ObjectStore {
     await this.#run('write', key, async (givenUp) => {
       await this.#prepareUnfinished()
       givenUp.throwIfAborted()
-      const unfinished = join(this.#root, UNFINISHED, randomUUID())
+      const name = `Part-${randomUUID()}`
+      const unfinished = join(this.#root, UNFINISHED, name)
       try {
         await writeFlushed(unfinished, chunks)
+        await this.#requireCasePreserved(name)
         // After a failure, the caller may have reused the chunks while they were written.
         givenUp.throwIfAborted()
         await this.#moveIn(unfinished, key)
@@ -114,11 +120,19 @@ export class FolderStore implements ObjectStore {
   async delete(keys: readonly string[]): Promise<void> {
     for (const key of keys) requireKey(key)
     for (const key of keys)
-      await this.#run('delete', key, () => unless(ABSENT, unlink(join(this.#root, key))))
+      await this.#run('delete', key, () =>
+        unless(
+          ABSENT,
+          whenFree(() => unlink(join(this.#root, key))),
+        ),
+      )
     // In this order, a folder comes before its parent.
     for (const folder of [...new Set(keys.flatMap(foldersOf))].toSorted().toReversed())
       await this.#run('delete', folder, () =>
-        unless([...ABSENT, 'ENOTEMPTY', 'EEXIST', 'EBUSY'], rmdir(join(this.#root, folder))),
+        unless(
+          [...ABSENT, 'ENOTEMPTY', 'EEXIST', 'EBUSY'],
+          whenFree(() => rmdir(join(this.#root, folder))),
+        ),
       )
     await this.#run('delete', '', () => this.#requireRoot())
   }
@@ -152,6 +166,18 @@ export class FolderStore implements ObjectStore {
     )
   }
 
+  /** Keys contain ids in mixed case. If a listing changed them, live objects would seem to belong to deleted topics. */
+  async #requireCasePreserved(unfinishedName: string): Promise<void> {
+    this.#preservesCase ||= !(await readdir(join(this.#root, UNFINISHED))).some(
+      (name) => name !== unfinishedName && name.toLowerCase() === unfinishedName.toLowerCase(),
+    )
+    if (this.#preservesCase) return
+    throw new ObjectStoreError(
+      'refused',
+      `the file system of ${this.#root} does not preserve the case of names. Choose a directory on another one for remote.storage.url`,
+    )
+  }
+
   async #prepareUnfinished(): Promise<void> {
     const folder = join(this.#root, UNFINISHED)
     await unless(['EEXIST'], mkdir(folder))
@@ -168,7 +194,13 @@ export class FolderStore implements ObjectStore {
   async #moveIn(unfinished: string, key: string): Promise<void> {
     const path = join(this.#root, key)
     for (let tries = 1; tries < RENAME_TRIES; tries += 1) {
-      if ((await unless(['ENOENT'], rename(unfinished, path))) !== null) return
+      if (
+        (await unless(
+          ['ENOENT'],
+          whenFree(() => rename(unfinished, path)),
+        )) !== null
+      )
+        return
       for (const folder of foldersOf(key)) await unless(['EEXIST', 'ENOENT'], mkdir(join(this.#root, folder)))
     }
     await rename(unfinished, path)
@@ -204,7 +236,7 @@ export class FolderStore implements ObjectStore {
       const entries = await unless(ABSENT, readdir(join(this.#root, folder), { withFileTypes: true }))
       if (entries === null) await this.#requireRoot()
       return (entries ?? [])
-        .filter(({ name }) => !name.startsWith('.') && name !== 'lost+found')
+        .filter(({ name }) => !name.startsWith('.') && name !== 'lost+found' && !isDesktopFile(name))
         .map((entry) => (entry.isDirectory() ? `${entry.name}/` : entry.name))
         .sort()
     })
@@ -213,6 +245,18 @@ export class FolderStore implements ObjectStore {
   #dropCursor(): void {
     clearTimeout(this.#cursor?.expiry)
     this.#cursor = null
+  }
+}
+
+function rootOf(url: string): string {
+  try {
+    return fileURLToPath(url)
+  } catch (error) {
+    const hint = 'On Windows, name the drive: file:///C:/folder'
+    throw new ObjectStoreError(
+      'refused',
+      `remote.storage.url is invalid: ${(error as Error).message}. ${hint}`,
+    )
   }
 }
 
@@ -248,10 +292,26 @@ async function readFully(file: FileHandle, position: number, bytes: Buffer): Pro
 }
 
 async function flushFolder(path: string): Promise<void> {
-  // Neither Windows nor every share can flush a folder.
-  if (!platform.syncsDirectories) return
-  await using folder = await open(path)
-  await unless(['EINVAL', 'ENOTSUP'], folder.sync())
+  try {
+    await using folder = await open(path, directorySyncFlags())
+    // Not every share can flush a folder.
+    await unless(['EINVAL', 'ENOTSUP'], folder.sync())
+  } catch (error) {
+    if (!lacksDirectorySync(error)) throw error
+  }
+}
+
+/** Like `retryWhileBusy`, without blocking the thread. */
+async function whenFree(operation: () => Promise<void>): Promise<void> {
+  for (const pauseMs of BUSY_PAUSES_MS) {
+    try {
+      return await operation()
+    } catch (error) {
+      if (!mayBeBusy(error)) throw error
+    }
+    await pause(pauseMs)
+  }
+  await operation()
 }
 
 /** @returns null if the operation fails with one of these codes */

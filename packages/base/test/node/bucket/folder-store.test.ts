@@ -1,8 +1,11 @@
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
+import files from 'node:fs/promises'
+import { syncBuiltinESMExports } from 'node:module'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
+import { asPlatform } from '../../../../../test/rig/as-platform.ts'
 import { failureOf, testObjectStore } from '../../../../../test/rig/object-store-contract.ts'
 import { FolderStore } from '../../../src/node/bucket/folder-store.ts'
 
@@ -45,8 +48,38 @@ test('a root that does not exist is not created, and does not look empty', async
   expect(readdirSync(root)).toEqual([])
 })
 
+function applySpies(): void {
+  syncBuiltinESMExports()
+  onTestFinished(() => {
+    vi.restoreAllMocks()
+    syncBuiltinESMExports()
+  })
+}
+
+test('a file system that lists names in lower case gets no object', async () => {
+  vi.spyOn(files, 'readdir').mockImplementation(
+    async (path) => readdirSync(path).map((name) => name.toLowerCase()) as never,
+  )
+  applySpies()
+  expect(await failureOf(new FolderStore(url).put('Key', []))).toMatch(
+    /^refused: .* does not preserve the case/,
+  )
+  expect(readdirSync(root, { recursive: true })).toEqual(['.unfinished'])
+})
+
+test('on Windows, writes and deletions outlast a virus scanner', async () => {
+  asPlatform('win32')
+  for (const name of ['rename', 'unlink', 'rmdir'] as const)
+    vi.spyOn(files, name).mockRejectedValueOnce({ code: 'EPERM' })
+  applySpies()
+  const store = new FolderStore(url)
+  await store.put('a/b', [])
+  await store.delete(['a/b'])
+  expect(readdirSync(root)).toEqual(['.unfinished'])
+})
+
 test('what a crash left is never listed, and is removed once it is old', async () => {
-  fill(['.unfinished/old', '.unfinished/new', 'lost+found/1'])
+  fill(['.unfinished/old', '.unfinished/new', 'lost+found/1', 'Thumbs.db', 'desktop.ini'])
   utimesSync(join(root, '.unfinished/old'), 1, 1)
   const store = new FolderStore(url)
   expect([await store.list('', ''), await store.folders('')]).toEqual([[], []])

@@ -1,0 +1,35 @@
+/** On Windows, virus scanners and indexers open new files for a moment. Meanwhile our own calls on these files fail. */
+import { platform } from './platform.ts'
+
+/** Their sum is well below a broker's session timeout. */
+export const BUSY_PAUSES_MS: readonly number[] = [1, 4, 15, 40, 90, 150, 200, 250]
+/** After a wait in vain, the waits are short for this long. Otherwise many files that stay busy would stall the thread. */
+const IMPATIENT_MS = 5000
+const SHORT_PAUSES_MS = [1, 4]
+
+let impatientUntilMs = -Infinity
+
+/** Whether another open handle may have caused the error. Windows reports a missing permission in the same way. */
+export function mayBeBusy(error: unknown): boolean {
+  const { code } = error as NodeJS.ErrnoException
+  return platform.openFilesBlockNames && (code === 'EPERM' || code === 'EBUSY' || code === 'EACCES')
+}
+
+/** Blocks the thread between the attempts. @throws the last error of `call` */
+export function retryWhileBusy<Result>(call: () => Result): Result {
+  if (!platform.openFilesBlockNames) return call()
+  const isPatient = performance.now() >= impatientUntilMs
+  for (let attempt = 0; ; attempt++) {
+    try {
+      return call()
+    } catch (error) {
+      if (!mayBeBusy(error)) throw error
+      const pauseMs = (isPatient ? BUSY_PAUSES_MS : SHORT_PAUSES_MS)[attempt]
+      if (pauseMs === undefined) {
+        if (isPatient) impatientUntilMs = performance.now() + IMPATIENT_MS
+        throw error
+      }
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, pauseMs)
+    }
+  }
+}
