@@ -10,6 +10,7 @@ export {
   type TopicPartition,
 } from './files/file-name.ts'
 export { IDENTITY_FILES } from './folder/meta-properties.ts'
+export { findPartitionDirectory, makePartitionDirectory } from './folder/partition-directory.ts'
 export { discardRecords } from './folder/deleted-folders.ts'
 export { diskErrorOf, runAll, settled, step, type DiskDone } from './files/disk-step.ts'
 export { type EpochEndOffset, type EpochEntry, LeaderEpochCache } from './files/leader-epoch-cache.ts'

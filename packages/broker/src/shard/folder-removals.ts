@@ -3,7 +3,8 @@
  * may be waiting for the name, and is emptied later.
  *
  * Owns: each removal until its folder is renamed. Must not know: what waits for a removal, metadata.
- * Invariant: on a full disk a removal is retried until it succeeds. After any other error the folder stays.
+ * Invariant: a removal is retried for as long as the disk is full, or Windows has a file in the folder open. After any
+ * other error the folder stays.
  */
 import type { DiskError, Env } from '@millrace/base'
 import { diskErrorOf, isOutOfSpace, partitionFolderName } from '@millrace/storage'
@@ -32,6 +33,10 @@ export interface Removal {
 }
 
 const RETRY_PAUSE_MS = 1000
+/** Our own syncs, scans and compactions keep a folder busy only for a moment. */
+const BUSY_ATTEMPTS_PER_WARNING = 10
+const STILL_BUSY =
+  "the directory of a deleted partition can't be renamed yet: close the programs that use it, and check its permissions"
 
 export class FolderRemovals {
   readonly #options: FolderRemovalsOptions
@@ -54,7 +59,8 @@ export class FolderRemovals {
   begin(identity: LogIdentity, replica: Partition | UnopenedReplica, delayMs: number | null): void {
     const name = partitionFolderName(identity.topic, identity.partition)
     if (replica instanceof Partition) replica.log.abandon()
-    const remove = (): Promise<boolean> => this.#remove(identity, replica, delayMs)
+    let attempts = 0
+    const remove = (): Promise<boolean> => this.#remove(identity, replica, delayMs, ++attempts)
     const tried = remove()
     const ended = this.#untilEnded(tried, remove).finally(() => this.#removals.delete(name))
     this.#removals.set(name, { tried, ended, mayTakeLong: replica instanceof UnopenedReplica })
@@ -71,11 +77,12 @@ export class FolderRemovals {
       await new Promise<void>((resolve) => deadlines.after(RETRY_PAUSE_MS, resolve))
   }
 
-  /** @returns false if the disk is too full to record that the partition is gone */
+  /** @returns false if the disk is too full to record that the partition is gone, or the folder is busy */
   async #remove(
     identity: LogIdentity,
     replica: Partition | UnopenedReplica,
     delayMs: number | null,
+    attempt: number,
   ): Promise<boolean> {
     const { folders, env, logs } = this.#options
     const { topic, partition } = identity
@@ -93,6 +100,10 @@ export class FolderRemovals {
         )
       else if (path !== null) await folders.folderRemoved({ topic, partition, path, delayMs })
     } catch (error) {
+      if ((error as DiskError).code === 'EBUSY') {
+        if (attempt % BUSY_ATTEMPTS_PER_WARNING === 0) env.log.warn({ topic, partition, error }, STILL_BUSY)
+        return false
+      }
       env.log.error({ topic, partition, error }, 'could not remove the folder of a deleted partition')
       if (!isOutOfSpace(error as DiskError)) return true
       if (delayMs !== null) this.#discardRecords(identity)

@@ -8,10 +8,12 @@ import { DiskError } from '@millrace/base'
 import type { Env, Offset, Uuid } from '@millrace/base'
 import {
   discardRecords,
+  findPartitionDirectory,
   FollowerPages,
   RecentWrites,
   isSmallLog,
   Log,
+  makePartitionDirectory,
   NEW_LOG,
   readPartitionMetadata,
   recoverSegments,
@@ -79,17 +81,19 @@ export class LogOpener {
     const saved = this.#startingPoints.get(folderName(identity))
     if (saved === undefined) return this.#open(identity, config, NEW)
     const point = { ...saved, repair }
+    const { dataDirectory } = this.#options.config
+    const name = findPartitionDirectory(env.disk, dataDirectory, identity)
     for (const journal of point.journals ?? [])
-      await replayJournalInto(env, this.#options.config.dataDirectory, journal, folderName(identity))
-    const directory = this.#directory(identity)
+      await replayJournalInto(env, dataDirectory, journal, name ?? folderName(identity))
     // The folder is missing if a crash came after the topic was created but before its log was.
-    const isThere = env.disk.exists(directory)
+    if (name === null) return this.#open(identity, config, point)
+    const directory = `${dataDirectory}/${name}`
     // A missing topic id is damage here. Folders that only lost it in a power cut were set aside before the shard
     // started.
-    if (isThere && !point.isClaimed) requireClaimedRecords(env.disk, directory, identity.topicId)
+    if (!point.isClaimed) requireClaimedRecords(env.disk, directory, identity.topicId)
     const { recoveryPoint, logStartOffset, cleanShutdown } = point
     // After a repair, recovery may have to rebuild indexes and producers.
-    if ((cleanShutdown && point.isReopened !== true) || !recoverInPool || !isThere)
+    if ((cleanShutdown && point.isReopened !== true) || !recoverInPool)
       return this.#open(identity, config, point)
     if (this.#startingPoints.size >= MANY_LOGS && isSmallLog(env.disk, directory))
       return this.#open(identity, config, point)
@@ -130,7 +134,7 @@ export class LogOpener {
     // An older partition may have had the same name.
     this.#startingPoints.delete(folderName(identity))
     // The folder may exist if a crash came before the broker learned that it has the partition.
-    const isThere = this.#options.env.disk.exists(this.#directory(identity))
+    const isThere = this.#directory(identity) !== null
     return this.#open(identity, config, NEW, isThere ? undefined : NEW_LOG)
   }
 
@@ -162,10 +166,14 @@ export class LogOpener {
   ): Log {
     const { recoveryPoint, logStartOffset, cleanShutdown, isClaimed, cleanedEndOffset } = point
     const { env, onFailed } = this.#options
+    const { dataDirectory } = this.#options.config
+    const directory =
+      this.#directory(identity) ??
+      `${dataDirectory}/${makePartitionDirectory(env.disk, dataDirectory, identity)}`
     return Log.open({
       disk: env.disk,
       clock: env.clock,
-      directory: this.#directory(identity),
+      directory,
       topicId: identity.topicId,
       isClaimed,
       config,
@@ -175,7 +183,7 @@ export class LogOpener {
       ...(logStartOffset !== null && { logStartOffset }),
       ...(recovery !== undefined && { recovery }),
       repair: point.repair,
-      checkpoints: this.#checkpointsFor(identity),
+      checkpoints: this.#checkpointsFor(identity, directory),
       journal: this.#options.journal,
       followerPages: this.#followerPages,
       recentWrites: this.#recentWrites,
@@ -191,29 +199,30 @@ export class LogOpener {
   #ownDirectory(identity: LogIdentity): string | null {
     const { disk } = this.#options.env
     const directory = this.#directory(identity)
-    if (!disk.exists(directory)) return null
+    if (directory === null) return null
     return (readPartitionMetadata(disk, directory) ?? identity.topicId) === identity.topicId
       ? directory
       : null
   }
 
-  #directory(identity: LogIdentity): string {
-    return `${this.#options.config.dataDirectory}/${folderName(identity)}`
+  /** @returns null if there is no folder. @throws DiskError */
+  #directory(identity: LogIdentity): string | null {
+    const { env, config } = this.#options
+    const name = findPartitionDirectory(env.disk, config.dataDirectory, identity)
+    return name === null ? null : `${config.dataDirectory}/${name}`
   }
 
   /**
    * Saves a log's checkpoints through the supervisor, which owns the files. During a truncation the recovery point and
    * the log start offset are saved separately, because their order on disk matters.
    */
-  #checkpointsFor(identity: LogIdentity): LogCheckpoints {
+  #checkpointsFor(identity: LogIdentity, directory: string): LogCheckpoints {
     const { topic, partition } = identity
     const persist = (offsets: PartitionOffsets, done: (error: DiskError | null) => void): void => {
       this.#options.saveCheckpoint({ topic, partition, ...offsets }).then(
         () => done(null),
         (error: Error & { readonly code?: string }) =>
-          done(
-            new DiskError(error.code ?? 'EIO', this.#directory(identity), `checkpoint (${error.message})`),
-          ),
+          done(new DiskError(error.code ?? 'EIO', directory, `checkpoint (${error.message})`)),
       )
     }
     return {

@@ -69,7 +69,7 @@ export class PartitionFolders {
     const { directory } = this.#options
     return this.#options.map.all().map(({ topicId, partition }) => {
       const { name: topic } = this.#options.image().topics.byId(topicId)!
-      const input = directory.recoveryInput({ topic, partition }, DEFAULT_LOG_CONFIG)
+      const input = directory.recoveryInput({ topic, partition, topicId }, DEFAULT_LOG_CONFIG)
       const { recoveryPoint, logStartOffset, cleanShutdown } = input
       const highWatermark = directory.highWatermark(topic, partition)
       const owedEndOffset = directory.owedEndOffset(topic, partition)

@@ -31,13 +31,13 @@ export async function setStraysAside(
   image: MetadataImage,
 ): Promise<ReadonlySet<string>> {
   const claimed = new Set<string>()
-  for (const { topic, partition, topicId, isUnclaimed } of folders.partitions) {
+  for (const { topic, partition, topicId, isUnclaimed, escapedName } of folders.partitions) {
     const name = partitionFolderName(topic, partition)
     if (isReplicaIn(image, folders.nodeId, { topic, partition, topicId }) && !isUnclaimed) {
       if (topicId !== null && image.topics.byId(topicId)?.name === topic) claimed.add(name)
       continue
     }
-    const folder = `${folders.path}/${name}`
+    const folder = `${folders.path}/${escapedName ?? name}`
     const aside = retiredFolderPath(folder, topicId ?? ZERO_UUID, 'stray', (path) => disk.exists(path))
     await folders.forgetPartition({ topic, partition })
     disk.rename(folder, aside)

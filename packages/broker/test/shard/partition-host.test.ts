@@ -1,3 +1,4 @@
+import { Log } from '@millrace/storage'
 import { describe, expect, it, vi } from 'vitest'
 import { readdirSync, rmSync, statSync } from 'node:fs'
 import { DiskError, nodeId, offset, randomUuid } from '@millrace/base'
@@ -346,6 +347,21 @@ it('gives the space of a deleted topic back where a full disk has no other', asy
   await new Promise(setImmediate)
   expect(statSync(`${broker.directory}/t-0/00000000000000000000.log`).size).toBe(0)
   fixture.forgetting = Promise.resolve()
+  broker.time.advance(1000)
+  await new Promise(setImmediate)
+  expect(fixture.removedFolders).toHaveLength(1)
+})
+
+it('tries again to remove a folder that Windows keeps busy', async () => {
+  await using fixture = await ShardFixture.open({ topics: { t: 1 } })
+  const { broker } = fixture
+  using remove = vi.spyOn(Log.prototype, 'remove')
+  remove.mockImplementationOnce(() => {
+    throw new DiskError('EBUSY', broker.directory, 'rename')
+  })
+  broker.metadata.deleteTopic('t')
+  await new Promise(setImmediate)
+  expect(fixture.removedFolders).toHaveLength(0)
   broker.time.advance(1000)
   await new Promise(setImmediate)
   expect(fixture.removedFolders).toHaveLength(1)

@@ -28,7 +28,7 @@ it('tells which folders are known to be of the topic that they are named after, 
     { topic: 'renamed', partition: 0, topicId: idOf('other'), isUnclaimed: false },
     { topic: 'deleted', partition: 0, topicId: randomUuid(nodeEntropy), isUnclaimed: false },
     { topic: 'moved', partition: 0, topicId: movedId, isUnclaimed: false },
-    { topic: 'nobody', partition: 0, topicId: null, isUnclaimed: false },
+    { topic: 'Nobody', partition: 0, escapedName: '1@nobody-0', topicId: null, isUnclaimed: false },
   ]
   const renamed: string[] = []
   const disk = Object.create(new FaultyDisk().disk, {
@@ -40,7 +40,7 @@ it('tells which folders are known to be of the topic that they are named after, 
     metadata.image,
   )
   expect([...claimed]).toEqual(['kept-0'])
-  expect(renamed).toEqual(['/data/kept-1', '/data/deleted-0', '/data/moved-0', '/data/nobody-0'])
+  expect(renamed).toEqual(['/data/kept-1', '/data/deleted-0', '/data/moved-0', '/data/1@nobody-0'])
 })
 
 it('sets folders aside whose names are as long as they may be', async () => {

@@ -22,6 +22,7 @@ import {
   acceptLoss,
   DEFAULT_LOG_CONFIG,
   findLoss,
+  findPartitionDirectory,
   LeftJournals,
   parsePartitionFolderName,
   partitionFolderName,
@@ -231,7 +232,7 @@ class StoppedBroker {
     const missing = [...topics.values()].flatMap(({ name: topic, id: topicId, partitions }) =>
       partitions.flatMap(({ replicas }, partition) =>
         replicas.includes(this.#nodeId) &&
-        !this.#env.disk.exists(`${path}/${partitionFolderName(topic, partition)}`)
+        findPartitionDirectory(this.#env.disk, path, { topic, partition, topicId }) === null
           ? [{ topic, partition, topicId }]
           : [],
       ),
@@ -240,7 +241,9 @@ class StoppedBroker {
   }
 
   async openLog(replica: Replica): Promise<Log> {
-    const folder = partitionFolderName(replica.topic, replica.partition)
+    const folder =
+      findPartitionDirectory(this.#env.disk, this.#directory.path, replica) ??
+      partitionFolderName(replica.topic, replica.partition)
     for (const journal of this.#journals?.unfinishedFor(folder) ?? [])
       await replayJournalInto(this.#env, this.#directory.path, journal, folder)
     const sources = brokerConfigSources(this.#image, this.#nodeId, this.#settings.staticEntries)
@@ -261,7 +264,7 @@ class StoppedBroker {
     const state = isImageCurrent ? this.#image.topics.byId(log.topicId)?.partitions[partition] : undefined
     const otherReplicas = state === undefined ? null : this.#otherReplicas(state)
     const isOnlyReplica = otherReplicas?.length === 0
-    const committed = [...(commits.get(folder) ?? [])]
+    const committed = [...(commits.get(partitionFolderName(topic, partition)) ?? [])]
       .map(([group, offset]) => ({ group, offset }))
       .filter(({ offset }) => offset - log.logEndOffset < COMMIT_AHEAD_MAX)
     // A follower may lag behind a group. The only replica can't: it had every record that the group has read.

@@ -72,14 +72,36 @@ export interface TopicPartition {
   readonly partition: number
 }
 
+/** Kafka's name, which also serves as a key. The directory may have another: see `folder/partition-directory.ts`. */
 export function partitionFolderName(topic: string, partition: number): string {
   return `${topic}-${partition}`
 }
 
+/**
+ * A name that is unique and legal on every disk: `1@orders-0` for the topic `Orders`. No topic has an `@`. Each digit
+ * before it has base 32, and marks the capitals among five characters, with the lowest bit for the first.
+ */
+export function escapedFolderName({ topic, partition }: TopicPartition): string {
+  const digits: (number | undefined)[] = [0]
+  for (const { index } of topic.matchAll(/[A-Z]/g)) {
+    const place = Math.floor(index / 5)
+    digits[place] = (digits[place] ?? 0) | (1 << (index % 5))
+  }
+  const capitals = Array.from(digits, (digit = 0) => digit.toString(32)).join('')
+  return `${capitals}@${partitionFolderName(topic.toLowerCase(), partition)}`
+}
+
 /** @returns null when the folder holds no partition */
 export function parsePartitionFolderName(name: string): TopicPartition | null {
-  const match = /^(.+)-(0|[1-9]\d{0,9})$/.exec(name)
-  return match === null ? null : { topic: match[1]!, partition: Number(match[2]) }
+  const [, capitals, base, number] = /^(?:([\da-v]+)@)?(.+)-(0|[1-9]\d{0,9})$/.exec(name) ?? []
+  if (base === undefined) return null
+  const partition = Number(number)
+  if (capitals === undefined) return { topic: base, partition }
+  const topic = base.replace(/[a-z]/g, (letter, index: number) => {
+    const digit = Number.parseInt(capitals[Math.floor(index / 5)] ?? '0', 32)
+    return digit & (1 << (index % 5)) ? letter.toUpperCase() : letter
+  })
+  return escapedFolderName({ topic, partition }) === name ? { topic, partition } : null
 }
 
 /**
@@ -107,7 +129,9 @@ export function retiredFolderPath(
 /** The parent folder of `path`: `/` for an entry of the root, and `.` for a bare name. */
 export function parentOf(path: string): string {
   const split = path.lastIndexOf('/')
-  return split > 0 ? path.slice(0, split) : split === 0 ? '/' : '.'
+  // On Windows, the data directory's own path has backslashes. The last one stays, because `C:` is not the root.
+  if (split < 0) return /^.*\\(?=.)/.exec(path)?.[0] ?? '.'
+  return split > 0 ? path.slice(0, split) : '/'
 }
 
 export function isDeletedFolderName(name: string): boolean {

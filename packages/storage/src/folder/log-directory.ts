@@ -25,6 +25,7 @@ import type { LogCheckpoints } from '../log/log-options.ts'
 import { formatMetaProperties, IDENTITY_FILES, readMetaProperties } from './meta-properties.ts'
 import type { MetaProperties } from './meta-properties.ts'
 import { OffsetCheckpoint } from './offset-checkpoint.ts'
+import { findPartitionDirectory, makePartitionDirectory } from './partition-directory.ts'
 import {
   hasUnclaimedRecords,
   readPartitionMetadata,
@@ -55,6 +56,8 @@ export interface PartitionFolder extends TopicPartition {
   readonly topicId: Uuid | null
   /** The folder has records, but their topic id was never recorded (`partition-metadata.ts`). */
   readonly isUnclaimed: boolean
+  /** The folder's name, if it is not `partitionFolderName`. */
+  readonly escapedName?: string
 }
 
 export interface OpenLogOptions extends TopicPartition {
@@ -208,23 +211,25 @@ export class LogDirectory implements LogCheckpoints {
 
   /**
    * Lists the partitions that have a folder, except the metadata log.
-   * @param isIncluded filters by folder name, because a folder that another thread uses may vanish while it is read
+   * @param isIncluded filters by `partitionFolderName`, because a folder that another thread uses may vanish while it is read
    * @throws DiskError
    */
   partitions(isIncluded: (folder: string) => boolean = () => true): PartitionFolder[] {
     const found: PartitionFolder[] = []
     for (const { name, kind } of this.#disk.list(this.path)) {
       const parsed = kind === 'directory' ? parsePartitionFolderName(name) : null
-      if (parsed === null || parsed.topic === METADATA_TOPIC || !isIncluded(name)) continue
+      if (parsed === null || parsed.topic === METADATA_TOPIC) continue
+      const key = keyOf(parsed)
+      if (!isIncluded(key)) continue
       const folder = `${this.path}/${name}`
       const ownWord = readPartitionMetadata(this.#disk, folder)
       const wasFlushed = this.#wasFlushed(parsed)
       // Add a flushed folder to `topic-id-checkpoint` now. From the next start on, an unlisted folder counts as never
       // flushed.
       if (ownWord !== null && wasFlushed) this.#topicIds.set(parsed, ownWord)
-      const topicId = ownWord ?? this.#restoreTopicId(parsed)
+      const topicId = ownWord ?? this.#restoreTopicId(parsed, folder)
       const isUnclaimed = topicId === null && !wasFlushed && hasUnclaimedRecords(this.#disk, folder)
-      found.push({ ...parsed, topicId, isUnclaimed })
+      found.push({ ...parsed, topicId, isUnclaimed, ...(name !== key && { escapedName: name }) })
     }
     return found
   }
@@ -233,10 +238,10 @@ export class LogDirectory implements LogCheckpoints {
    * Rewrites a lost `partition.metadata` from `topic-id-checkpoint`. A folder is listed in the checkpoint only after
    * its `partition.metadata` is durable. So a power cut can't have caused the loss, and the listed id is right.
    */
-  #restoreTopicId(partition: TopicPartition): Uuid | null {
+  #restoreTopicId(partition: TopicPartition, folder: string): Uuid | null {
     const topicId = this.#topicIds.get(partition)
     if (topicId === null) return null
-    const path = writePartitionMetadata(this.#disk, this.#folderOf(partition), topicId)
+    const path = writePartitionMetadata(this.#disk, folder, topicId)
     this.#options.logger.warn({ path, topicId }, 'the file was damaged or missing, and was written again')
     return topicId
   }
@@ -247,12 +252,15 @@ export class LogDirectory implements LogCheckpoints {
   }
 
   /** What a recovery of this partition needs to know: for `recoverSegments`, or for `Log.open` in another thread. */
-  recoveryInput(partition: TopicPartition, { indexIntervalBytes, cleanupPolicy }: LogConfig): RecoveryInput {
-    const directory = this.#folderOf(partition)
+  recoveryInput(
+    partition: TopicPartition & { readonly topicId?: Uuid },
+    { indexIntervalBytes, cleanupPolicy }: LogConfig,
+  ): RecoveryInput {
+    const name = findPartitionDirectory(this.#disk, this.path, partition)
     return {
-      directory,
+      directory: `${this.path}/${name ?? keyOf(partition)}`,
       recoveryPoint: this.#recoveryPoints.get(partition) ?? (0 as Offset),
-      cleanShutdown: this.#wasClean && !this.#usedFolders.has(directory) && this.#disk.exists(directory),
+      cleanShutdown: this.#wasClean && !this.#usedFolders.has(keyOf(partition)) && name !== null,
       logStartOffset: this.#logStartOffsets.get(partition) ?? null,
       indexIntervalBytes,
       gapsAllowed: cleanupPolicy.includes('compact'),
@@ -262,7 +270,11 @@ export class LogDirectory implements LogCheckpoints {
   /** Opens the partition's log, creating it if needed. @throws DiskError; TopicIdMismatchError */
   openLog(options: OpenLogOptions): Log {
     const { topic, partition, topicId, config, recovery } = options
-    const { directory, recoveryPoint, cleanShutdown, logStartOffset } = this.recoveryInput(options, config)
+    const { recoveryPoint, cleanShutdown, logStartOffset } = this.recoveryInput(options, config)
+    const name =
+      findPartitionDirectory(this.#disk, this.path, options) ??
+      makePartitionDirectory(this.#disk, this.path, options)
+    const directory = `${this.path}/${name}`
     assert(!this.#removing.has(directory), `${directory} is still being removed`)
     const log = Log.open({
       disk: this.#disk,
@@ -279,7 +291,7 @@ export class LogDirectory implements LogCheckpoints {
       logger: this.#options.logger,
       onFailed: (error) => this.onLogFailed(error),
     })
-    this.#usedFolders.add(directory)
+    this.#usedFolders.add(keyOf(options))
     this.#logs.set(log, { topic, partition })
     return log
   }
@@ -311,7 +323,7 @@ export class LogDirectory implements LogCheckpoints {
   setOffsets(partition: TopicPartition, offsets: PartitionOffsets): void {
     const { recoveryPoint, logStartOffset, highWatermark, owedEndOffset, topicId } = offsets
     // The clean mark does not apply to a folder that is being written to.
-    this.#usedFolders.add(this.#folderOf(partition))
+    this.#usedFolders.add(keyOf(partition))
     if (recoveryPoint !== undefined) this.#recoveryPoints.set(partition, recoveryPoint)
     if (logStartOffset !== undefined) this.#logStartOffsets.set(partition, logStartOffset)
     if (highWatermark !== undefined) this.#highWatermarks.set(partition, highWatermark)
@@ -462,10 +474,10 @@ export class LogDirectory implements LogCheckpoints {
       done(error)
     }
   }
+}
 
-  #folderOf({ topic, partition }: TopicPartition): string {
-    return `${this.path}/${partitionFolderName(topic, partition)}`
-  }
+function keyOf({ topic, partition }: TopicPartition): string {
+  return partitionFolderName(topic, partition)
 }
 
 /**

@@ -11,6 +11,7 @@ import type { Disk, Offset } from '@millrace/base'
 import { REPAIR_ADVICE } from '../files/corruption.ts'
 import { settled } from '../files/disk-step.ts'
 import {
+  escapedFolderName,
   FileSuffix,
   parsePartitionFolderName,
   parseSegmentFileName,
@@ -69,10 +70,12 @@ export class LeftJournals {
     this.#removeEnded((id) => (shard === null ? !this.#unfinished.has(id) : done.has(id)))
   }
 
-  /** The journals that must be replayed into this folder before its log is opened. */
+  /** The journals that must be replayed into this folder, under either of its names, before its log is opened. */
   unfinishedFor(folder: string): JournalFile[] {
     return [...this.#unfinished.values()].flatMap(({ journal, folders }) =>
-      folders.has(folder) ? [journal] : [],
+      folders.has(folder) || folders.has(escapedFolderName(parsePartitionFolderName(folder)!))
+        ? [journal]
+        : [],
     )
   }
 

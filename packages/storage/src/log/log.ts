@@ -503,7 +503,7 @@ export class Log {
   /**
    * Closes an abandoned log and renames its folder, for deletion or to keep it. The files still exist.
    * @returns the folder's new path
-   * @throws DiskError
+   * @throws DiskError; after EBUSY, call it again later
    */
   remove(why: 'delete' | 'stray' = 'delete'): string {
     assert(this.#isAbandoned, `removal of log ${this.directory} in use`)

@@ -1,0 +1,77 @@
+/**
+ * Finds and creates the directory of a partition. It has Kafka's name, unless the disk can't give it that name:
+ *
+ * - the disk ignores case, and a topic that differs only in case was there first;
+ * - the disk does not preserve case, so the topic could not be read from the name;
+ * - the disk rejects the name, as Windows may for `aux.events-0`.
+ *
+ * It then has its `escapedFolderName`, for good, and also after a copy to another disk.
+ * Invariant: two partitions never get the same directory, even if two threads create them at the same time.
+ */
+import { type Disk, DiskError, type Uuid } from '@millrace/base'
+import { diskErrorOf } from '../files/disk-step.ts'
+import {
+  escapedFolderName,
+  NAME_BYTES_MAX,
+  partitionFolderName,
+  type TopicPartition,
+} from '../files/file-name.ts'
+import { readPartitionMetadata } from '../files/partition-metadata.ts'
+import { IDENTITY_FILES } from './meta-properties.ts'
+
+interface Owner extends TopicPartition {
+  readonly topicId?: Uuid | null
+}
+
+/** An empty file on disks that ignore case. It stays, because another thread may be looking for it. */
+const CASE_PROBE = '.Case-Probe'
+const DEVICE_NAME = /^(con|prn|aux|nul|com\d|lpt\d)\./i
+
+/** @returns the name of the partition's directory; null if it has none. @throws DiskError */
+export function findPartitionDirectory(disk: Disk, dataDirectory: string, owner: Owner): string | null {
+  const exists = (name: string): boolean =>
+    name.length <= NAME_BYTES_MAX && disk.exists(`${dataDirectory}/${name}`)
+  const escaped = escapedFolderName(owner)
+  if (exists(escaped)) return escaped
+  const name = partitionFolderName(owner.topic, owner.partition)
+  if (!exists(name)) return null
+  const inOtherCase = name === name.toLowerCase() ? name.toUpperCase() : name.toLowerCase()
+  if (inOtherCase === name || !exists(inOtherCase)) return name
+  // The id saves a listing for each partition. It also finds a directory that was copied to a disk that loses case.
+  if (owner.topicId && readPartitionMetadata(disk, `${dataDirectory}/${name}`) === owner.topicId) return name
+  return isListed(disk, dataDirectory, name) ? name : null
+}
+
+/** Call it for a partition that has no directory. The caller syncs. @returns the new one's name. @throws DiskError */
+export function makePartitionDirectory(
+  disk: Disk,
+  dataDirectory: string,
+  { topic, partition }: TopicPartition,
+): string {
+  const name = partitionFolderName(topic, partition)
+  if (name === name.toLowerCase() || preservesCase(disk, dataDirectory)) {
+    const error = diskErrorOf(() => disk.mkdir(`${dataDirectory}/${name}`))
+    if (error !== null && !(DEVICE_NAME.test(name) && ['EINVAL', 'ENOENT', 'EEXIST'].includes(error.code)))
+      throw error
+    // Only the result shows whether another partition was first.
+    if (findPartitionDirectory(disk, dataDirectory, { topic, partition }) === name) return name
+  }
+  const escaped = escapedFolderName({ topic, partition })
+  if (escaped.length > NAME_BYTES_MAX) {
+    const problem =
+      'this disk ignores case or reserves the name, so the topic needs a name of at most 200 characters:'
+    throw new DiskError('ENAMETOOLONG', `${dataDirectory}/${name}`, problem)
+  }
+  disk.mkdir(`${dataDirectory}/${escaped}`)
+  return escaped
+}
+
+function preservesCase(disk: Disk, dataDirectory: string): boolean {
+  if (!IDENTITY_FILES.some((name) => disk.exists(`${dataDirectory}/${name.toUpperCase()}`))) return true
+  disk.close(disk.open(`${dataDirectory}/${CASE_PROBE}`, 'create'))
+  return isListed(disk, dataDirectory, CASE_PROBE)
+}
+
+function isListed(disk: Disk, directory: string, name: string): boolean {
+  return disk.list(directory).some((entry) => entry.name === name)
+}
