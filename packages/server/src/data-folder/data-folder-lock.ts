@@ -2,14 +2,17 @@
  * Allows one process per data folder. The file `.lock` names its holder by pid, process start time and boot id. The
  * start time distinguishes the holder from a later process with the same pid: a container's broker is pid 1 before and
  * after a crash. The file also records its own location. So if a running broker's folder is copied with its lock, the
- * copy does not count as locked.
+ * copy does not count as locked. Where the system tells no start times, `kernel-lock.ts` shows whether the holder lives.
  *
  * Owns: `.lock` in the data folder.
- * Invariant: the file appears complete (written under another name, then linked), so it is never read half written.
+ * Invariants: the file appears complete (written under another name, then linked), so it is never read half written.
+ * An error advises `kill` only if the start time proves that the pid is still the holder's.
  */
 import { randomUUID } from 'node:crypto'
 import {
   closeSync,
+  constants,
+  copyFileSync,
   fstatSync,
   linkSync,
   openSync,
@@ -22,11 +25,14 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { join } from 'node:path'
+import { retryWhileBusy } from '@millrace/base/node'
 import { bootId, processStatus } from '@millrace/base/node/platform'
 import { StartupError } from '../startup/startup-error.ts'
+import { takeKernelLock } from './kernel-lock.ts'
 
 const LOCK_FILE = '.lock'
 const OR_ANOTHER = 'or choose another folder with --data.'
+const OWN_FOLDERS = 'Give each server of a process its own folder.'
 
 interface LockHolder {
   readonly pid: number
@@ -34,6 +40,8 @@ interface LockHolder {
   readonly startTime: string
   /** Changes with every boot of the machine; empty where unknown. */
   readonly bootId: string
+  /** The holder keeps the kernel's lock for as long as it uses the directory. */
+  readonly hasKernelLock?: boolean
 }
 
 /** Where the lock was created. Older releases did not record this. */
@@ -42,6 +50,13 @@ interface LockPlace {
   readonly folder: string
   /** Device and inode of the lock file. */
   readonly file: string
+}
+
+/** One attempt to lock a directory. */
+interface Claim {
+  readonly dataDir: string
+  readonly isServed: boolean
+  readonly hasKernelLock: boolean
 }
 
 export interface DataFolderLock {
@@ -56,16 +71,14 @@ export interface DataFolderLock {
  * @throws StartupError DATA_FOLDER_IN_USE while the holder lives
  */
 export function lockDataFolder(dataDir: string, isServed = false): DataFolderLock {
+  const claim = beginClaim(dataDir, isServed)
   const path = join(dataDir, LOCK_FILE)
-  if (isServed && readIfPresent(path) === null) {
-    throw inUse(dataDir, 'a process whose lock was removed', `Stop that process first, ${OR_ANOTHER}`)
-  }
-  const candidate = `${path}.${process.pid}.${randomUUID()}`
-  const own = writeLock(candidate, realpathSync(dataDir))
+  let own: string
   try {
-    while (!linkUnlessPresent(candidate, path)) clearIfStale(path, dataDir, isServed)
-  } finally {
-    unlinkSync(candidate)
+    own = placeLock(path, claim)
+  } catch (error) {
+    claim.release()
+    throw error
   }
 
   let held = true
@@ -73,7 +86,11 @@ export function lockDataFolder(dataDir: string, isServed = false): DataFolderLoc
     release(): void {
       if (!held) return
       held = false
-      if (readIfPresent(path)?.trim() === own) unlinkIfPresent(path)
+      try {
+        if (readIfPresent(path)?.trim() === own) unlinkIfPresent(path)
+      } finally {
+        claim.release()
+      }
     },
   }
 }
@@ -83,15 +100,49 @@ export function lockDataFolder(dataDir: string, isServed = false): DataFolderLoc
  * @throws StartupError DATA_FOLDER_IN_USE while the holder lives
  */
 export function removeStaleLock(dataDir: string, isServed: boolean): void {
-  clearIfStale(join(dataDir, LOCK_FILE), dataDir, isServed)
+  const claim = beginClaim(dataDir, isServed)
+  try {
+    clearIfStale(join(dataDir, LOCK_FILE), claim)
+  } finally {
+    claim.release()
+  }
+}
+
+function beginClaim(dataDir: string, isServed: boolean): Claim & DataFolderLock {
+  const lock = takeKernelLock(dataDir)
+  if (lock === 'unsupported') return { dataDir, isServed, hasKernelLock: false, release() {} }
+  if (lock !== 'taken') return { dataDir, isServed, hasKernelLock: true, release: () => closeSync(lock) }
+  const pid = parseHolder(readIfPresent(join(dataDir, LOCK_FILE)) ?? '')?.pid
+  if (pid === process.pid) throw inUse(dataDir, 'this process', OWN_FOLDERS)
+  throw inUse(
+    dataDir,
+    pid === undefined ? 'another process' : `process ${pid}`,
+    `Stop that broker first, ${OR_ANOTHER}`,
+  )
+}
+
+/** @returns the text of the lock */
+function placeLock(path: string, claim: Claim): string {
+  if (claim.isServed && readIfPresent(path) === null) {
+    throw inUse(claim.dataDir, 'a process whose lock was removed', `Stop that process first, ${OR_ANOTHER}`)
+  }
+  const candidate = `${path}.${process.pid}.${randomUUID()}`
+  const own = writeLock(candidate, claim)
+  try {
+    while (!linkUnlessPresent(candidate, path, claim)) clearIfStale(path, claim)
+  } finally {
+    unlinkIfPresent(candidate)
+  }
+  return own
 }
 
 /** @returns the text written */
-function writeLock(path: string, folder: string): string {
+function writeLock(path: string, { dataDir, hasKernelLock }: Claim): string {
+  const folder = realpathSync(dataDir)
   const file = openSync(path, 'wx')
   try {
     const place: LockPlace = { folder, file: fileIdOf(fstatSync(file)) }
-    const text = JSON.stringify({ ...holderOf(process.pid), ...place })
+    const text = JSON.stringify({ ...holderOf(process.pid), ...place, hasKernelLock })
     writeFileSync(file, text + '\n')
     return text
   } catch (error) {
@@ -107,10 +158,11 @@ function fileIdOf({ dev, ino }: Stats): string {
 }
 
 /** Removes the lock if its holder is gone; throws if the holder is still running. */
-function clearIfStale(path: string, dataDir: string, isServed: boolean): void {
+function clearIfStale(path: string, claim: Claim): void {
+  const { dataDir, isServed } = claim
   const text = readIfPresent(path)
   if (text === null) return
-  refuseIfAlive(text, path, dataDir)
+  refuseIfAlive(text, path, claim)
   if (isServed)
     throw inUse(dataDir, 'a process in another container', `Stop that container first, ${OR_ANOTHER}`)
 
@@ -119,9 +171,9 @@ function clearIfStale(path: string, dataDir: string, isServed: boolean): void {
   const taken = `${path}.stale.${randomUUID()}`
   if (!renameIfPresent(path, taken)) return
   try {
-    refuseIfAlive(readIfPresent(taken) ?? '', taken, dataDir)
+    refuseIfAlive(readIfPresent(taken) ?? '', taken, claim)
   } catch (error) {
-    linkUnlessPresent(taken, path)
+    linkUnlessPresent(taken, path, claim)
     throw error
   } finally {
     unlinkIfPresent(taken)
@@ -133,12 +185,21 @@ function inUse(dataDir: string, holder: string, hint: string): StartupError {
 }
 
 /** @param path the lock file that contains `text` */
-function refuseIfAlive(text: string, path: string, dataDir: string): void {
+function refuseIfAlive(text: string, path: string, { dataDir, hasKernelLock }: Claim): void {
   const holder = parseHolder(text)
-  if (holder === null || !isAlive(holder) || isCopied(holder, path, dataDir)) return
+  if (holder === null || (hasKernelLock && holder.hasKernelLock === true)) return
+  const state = stateOf(holder)
+  if (state === 'dead' || isCopied(holder, path, dataDir)) return
   const { pid } = holder
+  const ifStale = `If no server uses the directory, the lock is stale and its pid was reused: remove ${join(dataDir, LOCK_FILE)}`
   if (pid === process.pid)
-    throw inUse(dataDir, 'this process', 'Give each server of a process its own folder.')
+    throw inUse(dataDir, 'this process', state === 'alive' ? OWN_FOLDERS : `${OWN_FOLDERS} ${ifStale}`)
+  if (state === 'unknown')
+    throw inUse(
+      dataDir,
+      `process ${pid}`,
+      `If that process is a broker, stop it first, ${OR_ANOTHER} ${ifStale}`,
+    )
   const copied =
     holder.file === undefined ? ` If this is a copy of its folder, remove ${LOCK_FILE} here.` : ''
   throw inUse(dataDir, `process ${pid}`, `Stop that broker first (kill ${pid}), ${OR_ANOTHER}${copied}`)
@@ -162,17 +223,20 @@ function parseHolder(text: string): (LockHolder & Partial<LockPlace>) | null {
     // We did not write this file, so it has no holder.
     return null
   }
-  const { pid, startTime, bootId, folder, file } = (parsed ?? {}) as Partial<LockHolder & LockPlace>
+  const { pid, startTime, bootId, hasKernelLock, folder, file } = (parsed ?? {}) as Partial<
+    LockHolder & LockPlace
+  >
   if (typeof pid !== 'number' || typeof startTime !== 'string' || typeof bootId !== 'string') return null
   const isPlaced = typeof folder === 'string' && typeof file === 'string'
-  return { pid, startTime, bootId, ...(isPlaced && { folder, file }) }
+  return { pid, startTime, bootId, hasKernelLock: hasKernelLock === true, ...(isPlaced && { folder, file }) }
 }
 
-function isAlive(holder: LockHolder): boolean {
+/** @returns `unknown` if some process has the holder's pid, and may be another one */
+function stateOf(holder: LockHolder): 'alive' | 'dead' | 'unknown' {
+  if (holder.startTime === '' || processStatus(process.pid) === null)
+    return hasProcess(holder.pid) ? 'unknown' : 'dead'
   const now = holderOf(holder.pid)
-  if (holder.bootId !== now.bootId) return false
-  if (holder.startTime !== '' || now.startTime !== '') return holder.startTime === now.startTime
-  return hasProcess(holder.pid)
+  return holder.bootId === now.bootId && holder.startTime === now.startTime ? 'alive' : 'dead'
 }
 
 function holderOf(pid: number): LockHolder {
@@ -188,9 +252,11 @@ function hasProcess(pid: number): boolean {
   }
 }
 
-function linkUnlessPresent(from: string, to: string): boolean {
+function linkUnlessPresent(from: string, to: string, { hasKernelLock }: Claim): boolean {
   try {
-    linkSync(from, to)
+    // The kernel's lock keeps others from judging a half-written copy, and exFAT has no hard links.
+    if (hasKernelLock) retryWhileBusy(() => copyFileSync(from, to, constants.COPYFILE_EXCL))
+    else linkSync(from, to)
     return true
   } catch (error) {
     if (codeOf(error) === 'EEXIST') return false
@@ -200,7 +266,7 @@ function linkUnlessPresent(from: string, to: string): boolean {
 
 function renameIfPresent(from: string, to: string): boolean {
   try {
-    renameSync(from, to)
+    retryWhileBusy(() => renameSync(from, to))
     return true
   } catch (error) {
     if (codeOf(error) === 'ENOENT') return false
@@ -210,7 +276,7 @@ function renameIfPresent(from: string, to: string): boolean {
 
 function unlinkIfPresent(path: string): void {
   try {
-    unlinkSync(path)
+    retryWhileBusy(() => unlinkSync(path))
   } catch (error) {
     if (codeOf(error) !== 'ENOENT') throw error
   }

@@ -10,7 +10,7 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { nodeDisk } from '@millrace/base/node'
+import { nodeDisk, retryWhileBusy } from '@millrace/base/node'
 import { drawOnReserve, secureStartReserve } from '@millrace/storage'
 import { type DataFolderLock, lockDataFolder, removeStaleLock } from './data-folder-lock.ts'
 import { fullDisk, StartupError } from '../startup/startup-error.ts'
@@ -70,7 +70,7 @@ export function renameCluster(path: string, from: string, to: string): void {
     // Write a new file and rename it, so that an interruption can't leave half a file. The next start adds the new
     // checksum.
     writeFileSync(`${file}.new`, renamed.replace(/^#crc32c=.*/, '#'), { flush: true })
-    renameSync(`${file}.new`, file)
+    retryWhileBusy(() => renameSync(`${file}.new`, file))
   } catch (error) {
     throw unwritable(path, reasonOf(error))
   }

@@ -5,6 +5,7 @@ import { failedSyncs, type MetaProperties, readMetaProperties } from '@millrace/
 import { StartupError } from '../startup/startup-error.ts'
 import { claimDataFolder } from './data-folder.ts'
 import { isServed, showServing } from './data-folder-socket.ts'
+import { isKernelLocked } from './kernel-lock.ts'
 import { openLogDirectory } from './node-folder.ts'
 
 export type RepairEnv = Pick<Env, 'disk' | 'clock' | 'log'>
@@ -21,7 +22,7 @@ export async function stoppedIdentity({ disk }: RepairEnv, path: string): Promis
       'Name the folder that the node was given with --data. `millrace dev` has one for each node in its own.'
     throw new StartupError('DATA_FOLDER_FOREIGN', `${path} is not the data folder of a node`, hint)
   }
-  if (await isServed(path))
+  if (isKernelLocked(path) || (await isServed(path)))
     throw new StartupError('DATA_FOLDER_IN_USE', `data folder ${path} is in use`, 'Stop its node first.')
   return identity
 }
