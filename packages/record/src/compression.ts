@@ -22,6 +22,9 @@ const ZSTD_WINDOW_LOG_MAX = 27
  * short as 9 bytes. Real batches have few: parallel compressors write one frame per megabyte.
  */
 const FRAMES_MAX = 200
+/** zlib names the operating system in the header (RFC 1952). With a fixed value, batches are the same on all of them. */
+const GZIP_OS_AT = 9
+const GZIP_OS_UNIX = 3
 
 /**
  * @param level for gzip (1 to 9, default 6) and zstd (1 to 22, default 3); the other types have no levels
@@ -31,8 +34,11 @@ export function compress(type: CompressionType, bytes: Uint8Array, level?: numbe
   switch (type) {
     case CompressionType.none:
       return asBuffer(bytes)
-    case CompressionType.gzip:
-      return zlib().gzipSync(bytes, level === undefined ? {} : { level })
+    case CompressionType.gzip: {
+      const member = zlib().gzipSync(bytes, level === undefined ? {} : { level })
+      member[GZIP_OS_AT] = GZIP_OS_UNIX
+      return member
+    }
     case CompressionType.snappy:
       return compressSnappy(bytes)
     case CompressionType.lz4:

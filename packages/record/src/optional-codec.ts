@@ -3,7 +3,7 @@
  * Node. For snappy and lz4, the optional packages `snappy` and `lz4-napi` are fastest. If they are missing, as in an
  * application that was bundled into one file, our own code is used.
  */
-import { loadNativeModule } from '@millrace/base'
+import { isSimulating, loadNativeModule } from '@millrace/base'
 import { compressionName, CompressionType } from './compression-type.ts'
 import { lz4Blocks, type Lz4Library } from './lz4-block.ts'
 import { snappyBlocks, type SnappyLibrary } from './snappy-block.ts'
@@ -38,6 +38,8 @@ export function compressionProblem(type: number): string | null {
 }
 
 function nativeOr<Library>(name: string, ours: Library): Library {
+  // The two compress to different bytes, and a seed's run must not depend on what is installed.
+  if (isSimulating()) return ours
   let library = loaded.get(name) as Library | undefined
   if (library === undefined) {
     try {

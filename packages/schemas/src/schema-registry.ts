@@ -1,6 +1,6 @@
 /** Makes serdes that keep their schemas in a registry. It holds no ids: each client has its own session. */
 import type { DescMessage, MessageInitShape, MessageShape } from '@bufbuild/protobuf'
-import { SIMULATED_ENV } from '@millrace/base/node'
+import { isSimulating } from '@millrace/base'
 import { ConfigError, json, registeredSerde, requireBetween } from '@millrace/client'
 import type { Cluster, JsonOptions, SchemaInput, SchemaOutput, Serde, StandardSchema } from '@millrace/client'
 import { avroCodec } from './avro/avro-codec.ts'
@@ -111,8 +111,7 @@ export class SchemaRegistry {
   #sessionOf(cluster: Cluster): RegistrySession {
     const known = this.#sessions.get(cluster)
     if (known !== undefined) return known
-    const transport =
-      this.#http === null || SIMULATED_ENV in globalThis ? clusterTransport(cluster) : this.#http
+    const transport = this.#http === null || isSimulating() ? clusterTransport(cluster) : this.#http
     // The session retries, because it knows whether anything still waits.
     const limits = { retries: false, timeoutMs: Infinity, requestTimeoutMs: this.#requestTimeoutMs }
     const session = new RegistrySession(cluster, new RegistryApi(transport, cluster.env, limits))

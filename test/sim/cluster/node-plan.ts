@@ -72,6 +72,7 @@ export function loadPlan({ settings, flushPolicies }: NodePlan): Promise<LoadedC
   const load = (flushPolicy: FlushPolicy): Promise<LoadedConfig> => {
     const entries = Object.entries({ ...settings, 'flush.policy': flushPolicy })
     return loadConfig({
+      isSimulated: true,
       flags: entries.map(([key, value]) => ({ key, value: String(value), origin: 'simulation' })),
     })
   }

@@ -4,6 +4,7 @@
  */
 import { saltInThreadPool } from '@millrace/credentials'
 import type { ClientEnv, Logger } from '../env.ts'
+import { SIMULATED_ENV } from '../simulated-env.ts'
 import { VERSION } from '../version.ts'
 import { nodeClock } from './clock.ts'
 import { silentLog } from './log.ts'
@@ -13,11 +14,7 @@ import { nodeEntropy, nodeRng } from './random.ts'
 import { nodeStateFiles } from './state-files.ts'
 import { nodeTimers } from './timers.ts'
 
-/**
- * During a testkit simulation, `globalThis` has a function under this key that returns the caller's simulated `Env`. It
- * is a global because an application's clients and the testkit each have their own copy of this module.
- */
-export const SIMULATED_ENV: unique symbol = Symbol.for('millrace.simulatedEnv')
+export { SIMULATED_ENV }
 
 export function nodeClientEnv({ log = silentLog }: { log?: Logger | undefined } = {}): ClientEnv {
   const simulated = (globalThis as { [SIMULATED_ENV]?: () => ClientEnv })[SIMULATED_ENV]

@@ -6,7 +6,7 @@
  * fails on another group's dead letter.
  */
 import { inspect } from 'node:util'
-import { isError, messageOf } from '@millrace/base'
+import { isError, isSimulating, messageOf } from '@millrace/base'
 import type { TopicPartition } from '@millrace/client'
 import type { MessageHeader } from '@millrace/reader'
 
@@ -85,9 +85,9 @@ function stackText(error: unknown, depth: number): string {
   if (!isError(error)) return messageText(error)
   const causes =
     depth <= 1 ? [] : [...innerErrors(error), ...(error.cause === undefined ? [] : [error.cause])]
-  return [error.stack ?? error.message, ...causes.map((cause) => stackText(cause, depth - 1))].join(
-    '\nCaused by: ',
-  )
+  // Frames hold this machine's paths, so they would give a seed another run on each machine.
+  const own = isSimulating() ? String(error) : (error.stack ?? error.message)
+  return [own, ...causes.map((cause) => stackText(cause, depth - 1))].join('\nCaused by: ')
 }
 
 function innerErrors(error: Error): unknown[] {

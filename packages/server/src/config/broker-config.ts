@@ -1,18 +1,11 @@
 /** Builds a broker's config from its own keys, the node's keys, and values that depend on this machine. */
-import { resolve } from 'node:path'
 import { nodeId } from '@millrace/base'
 import { brokerArea, type BrokerConfig } from '@millrace/broker'
 import { invalidConfig, type LoadedConfig } from './load-config.ts'
 import type { BrokerListeners } from './node-listeners.ts'
+import { nodeMachine } from './node-machine.ts'
 import { configTable } from './server-config.ts'
-import {
-  defaultShardHeapBytes,
-  fittedBufferBytes,
-  lastingHeapBytes,
-  mainHeapBytes,
-  SHARD_HEAP_BYTES_MIN,
-  shardCount,
-} from './shard-sizes.ts'
+import { defaultShardHeapBytes, fittedBufferBytes, SHARD_HEAP_BYTES_MIN, shardCount } from './shard-sizes.ts'
 
 const BUFFER_KEYS = ['fetch.max.bytes', 'queued.max.request.bytes', 'log.cleaner.dedupe.buffer.size'] as const
 
@@ -26,6 +19,7 @@ export function brokerConfig(
   { listener, clientListeners }: BrokerListeners,
 ): BrokerConfig {
   const { values } = loaded
+  const { limits, lastingHeapBytes } = nodeMachine(loaded)
   return {
     ...brokerArea.read(withFittedBuffers(loaded)),
     nodeId: nodeId(values['node.id']),
@@ -34,9 +28,9 @@ export function brokerConfig(
     dataDirectory: dataDirectory(loaded),
     listener,
     clientListeners,
-    shards: shardCount(values.shards),
+    shards: shardCount(values.shards, limits),
     shardHeapBytes: shardHeapBytes(loaded),
-    mainHeapBytes: lastingHeapBytes(),
+    mainHeapBytes: lastingHeapBytes,
     measuresRequests: values['http.listeners'].length > 0,
     staticEntries: loaded.explicit,
     brokerKeys: configTable,
@@ -44,23 +38,30 @@ export function brokerConfig(
 }
 
 /** Absolute path. @throws StartupError CONFIG_INVALID unless exactly one folder is named */
-export function dataDirectory({ values, origins }: LoadedConfig): string {
+export function dataDirectory(loaded: LoadedConfig): string {
+  const { values, origins } = loaded
   const [folder, ...more] = values['log.dirs']
   if (folder === undefined || folder === '' || more.length > 0) {
     throw invalidConfig([`${origins.get('log.dirs') ?? 'default'}: log.dirs must name exactly one folder`])
   }
-  return resolve(folder)
+  return nodeMachine(loaded).absolutePath(folder)
 }
 
-function shardHeapBytes({ values }: LoadedConfig): number {
-  if (values.shards === 0) return mainHeapBytes()
+function shardHeapBytes(loaded: LoadedConfig): number {
+  const { values } = loaded
+  const { limits, mainHeapBytes } = nodeMachine(loaded)
+  if (values.shards === 0) return mainHeapBytes
   const configured = values['shard.heap.max.bytes']
-  return configured > 0 ? Math.max(configured, SHARD_HEAP_BYTES_MIN) : defaultShardHeapBytes(values.shards)
+  return configured > 0
+    ? Math.max(configured, SHARD_HEAP_BYTES_MIN)
+    : defaultShardHeapBytes(values.shards, limits)
 }
 
-function withFittedBuffers({ values, explicit }: LoadedConfig): LoadedConfig['values'] {
+function withFittedBuffers(loaded: LoadedConfig): LoadedConfig['values'] {
+  const { values, explicit } = loaded
+  const { limits } = nodeMachine(loaded)
   const fitted = { ...values }
   for (const key of BUFFER_KEYS)
-    if (!explicit.has(key)) fitted[key] = fittedBufferBytes(values[key], values.shards)
+    if (!explicit.has(key)) fitted[key] = fittedBufferBytes(values[key], values.shards, limits)
   return fitted
 }

@@ -38,6 +38,8 @@ export interface ConfigSources {
    * images. `root` is the folder that stands for `/`.
    */
   readonly kafkaImage?: { readonly root: string } | null
+  /** Whether the node runs in a simulation. It then takes no paths or sizes from the real machine. */
+  readonly isSimulated?: boolean
 }
 
 export interface LoadedConfig {
@@ -50,6 +52,7 @@ export interface LoadedConfig {
   readonly origins: ReadonlyMap<string, string>
   /** Ignored keys, and secrets that other users can read. */
   readonly warnings: readonly string[]
+  readonly isSimulated: boolean
 }
 
 /** @throws StartupError CONFIG_INVALID with one line for each problem, CONFIG_UNREADABLE */
@@ -93,6 +96,7 @@ export async function loadConfig(sources: ConfigSources): Promise<LoadedConfig> 
     secrets: { reveal: () => secrets },
     origins: new Map(used.map(({ key, origin }) => [key, origin])),
     warnings,
+    isSimulated: sources.isSimulated ?? false,
   }
 }
 

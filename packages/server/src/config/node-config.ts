@@ -16,6 +16,7 @@ import { brokerConfig, dataDirectory } from './broker-config.ts'
 import { requireBucket } from './bucket-checks.ts'
 import { clusterWaitsArea, leaderBalanceArea } from './cluster-keys.ts'
 import { invalidConfig, type LoadedConfig } from './load-config.ts'
+import { nodeMachine } from './node-machine.ts'
 import { type NodeRoles, nodeRoles } from './node-roles.ts'
 import { nodeListeners } from './node-listeners.ts'
 import { nodeSecurity } from './node-security.ts'
@@ -23,7 +24,6 @@ import { requirePrincipals } from './permission-checks.ts'
 import { type FirstUser, firstUser } from './sasl-settings.ts'
 import { scrubArea } from './scrub-keys.ts'
 import { configTable } from './server-config.ts'
-import { mainHeapBytes } from './shard-sizes.ts'
 
 export interface NodeConfig {
   readonly nodeId: NodeId
@@ -82,7 +82,7 @@ export function nodeConfig(loaded: LoadedConfig, shardHeapBytes?: number): NodeC
           },
     security,
     firstUser: roles.isController ? firstUser(loaded, security) : null,
-    limits: { ...serverLimitsArea.read(values), heapBytes: mainHeapBytes() },
+    limits: { ...serverLimitsArea.read(values), heapBytes: nodeMachine(loaded).mainHeapBytes },
     permissions,
     decisions: {
       ...controllerArea.read(values),

@@ -3,6 +3,7 @@
  * belong to their connections; the link notifies them when it heals.
  */
 import type { Rng } from '@millrace/base'
+import { exponential } from '../kernel/exponential.ts'
 import { LOOPBACK_LATENCY_MS, type NetworkProfile } from './network-profile.ts'
 
 export interface LinkDelay {
@@ -97,8 +98,4 @@ export class Link {
     if (this.from === this.to) return { latencyMs: LOOPBACK_LATENCY_MS, jitterMs: 0 }
     return this.#profile
   }
-}
-
-function exponential(rng: Rng, mean: number): number {
-  return -Math.log(1 - rng.u32() / 2 ** 32) * mean
 }

@@ -83,8 +83,12 @@ export function idsOf(plan: readonly PlannedRole[], role: PlannedRole['role']): 
 }
 
 /** @throws StartupError CONFIG_INVALID */
-export function loadNodeConfig({ settings }: NodeConfig): Promise<LoadedConfig> {
+export function loadNodeConfig(
+  { settings }: NodeConfig,
+  { isSimulated = false }: { readonly isSimulated?: boolean } = {},
+): Promise<LoadedConfig> {
   return loadConfig({
+    isSimulated,
     flags: Object.entries(settings).map(([key, value]) => ({ key, value: String(value), origin: 'config' })),
   })
 }

@@ -16,10 +16,6 @@ import { virtualTimers } from './virtual-timers.ts'
 /** Captured at load time, because fake timers may replace it later. */
 const nextTick = mainRealm.process.nextTick.bind(mainRealm.process)
 
-export function isSimulating(): boolean {
-  return SIMULATED_ENV in globalThis
-}
-
 /** @returns a function that puts the originals back */
 export function installVirtualGlobals(caller: () => Caller): () => void {
   let isVirtual = true

@@ -5,7 +5,7 @@
  * processes are dead.
  */
 import { randomInt } from 'node:crypto'
-import { bootstrapOf, type Logger } from '@millrace/base'
+import { bootstrapOf, isSimulating, type Logger } from '@millrace/base'
 import { silentLog } from '@millrace/base/node'
 import { platform } from '@millrace/base/node/platform'
 import { type LoadedConfig, preloadInlineShard, preloadRegistry, registryStarts } from '@millrace/server'
@@ -14,7 +14,7 @@ import { idsOf, loadNodeConfig, nodeConfigs, rolesOf } from '../cluster/node-con
 import { requireDuration, requireWhole } from '../cluster/number-checks.ts'
 import { ReadingMembers } from '../cluster/reading-members.ts'
 import { watchRealWorld } from '../globals/real-world-watch.ts'
-import { installVirtualGlobals, isSimulating } from '../globals/virtual-globals.ts'
+import { installVirtualGlobals } from '../globals/virtual-globals.ts'
 import { RunningSimulation, type SimulationFacts } from './running-simulation.ts'
 import { hostOf, SimMachines } from './sim-machines.ts'
 import { SimulationError } from './simulation-error.ts'
@@ -89,7 +89,7 @@ async function planCluster(options: SimulateOptions): Promise<ClusterPlan> {
     controllers: idsOf(plan, 'controller'),
     bootstrap: bootstrapOf(plan),
     nodes: await Promise.all(
-      nodes.map(async (node) => ({ id: node.id, config: await loadNodeConfig(node) })),
+      nodes.map(async (node) => ({ id: node.id, config: await loadNodeConfig(node, { isSimulated: true }) })),
     ),
     logger: options.log ?? silentLog,
     hasRegistry: options.schemaRegistry === true,

@@ -1,0 +1,33 @@
+/** What a node's configuration takes from the machine that it runs on. */
+import { posix, resolve } from 'node:path'
+import type { LoadedConfig } from './load-config.ts'
+import { type ProcessLimits, processLimits } from './process-limits.ts'
+import { lastingHeapBytes, mainHeapBytes } from './shard-sizes.ts'
+
+interface NodeMachine {
+  readonly limits: ProcessLimits
+  readonly mainHeapBytes: number
+  readonly lastingHeapBytes: number
+  absolutePath(path: string): string
+}
+
+/** Node 24's default on a machine with 16 GiB or more. */
+const SIMULATED_HEAP_BYTES = 4288 * 2 ** 20
+
+/** These values show in requests and responses, so a change gives every seed another run. */
+const SIMULATED: NodeMachine = {
+  limits: { cores: 2, memoryBytes: 16 * 2 ** 30 },
+  mainHeapBytes: SIMULATED_HEAP_BYTES,
+  lastingHeapBytes: SIMULATED_HEAP_BYTES,
+  absolutePath: (path) => posix.resolve('/', path),
+}
+
+export function nodeMachine({ isSimulated }: LoadedConfig): NodeMachine {
+  if (isSimulated) return SIMULATED
+  return {
+    limits: processLimits(),
+    mainHeapBytes: mainHeapBytes(),
+    lastingHeapBytes: lastingHeapBytes(),
+    absolutePath: resolve,
+  }
+}

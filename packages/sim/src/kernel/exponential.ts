@@ -1,0 +1,46 @@
+/**
+ * Draws exponentially distributed numbers that are the same on every machine. `Math.log` is not: Node for Apple silicon
+ * fuses multiplications with additions there, which changes the last bit. JavaScript's own operators never do that.
+ */
+import type { Rng } from '@millrace/base'
+
+/** ln 2 in two parts. The first has so few bits that its multiples are exact. */
+const LN2_HIGH = 0.6931471803691238
+const LN2_LOW = 1.9082149292705877e-10
+
+export function exponential(rng: Pick<Rng, 'u32'>, mean: number): number {
+  return -logOfFraction(2 ** 32 - rng.u32()) * mean
+}
+
+/**
+ * The natural logarithm of `numerator / 2³²`, by the method and the coefficients of fdlibm, which V8 also uses. The
+ * thresholds and the order of operations decide the last bit, which equals that of `Math.log` on x64.
+ */
+function logOfFraction(numerator: number): number {
+  if (numerator === 2 ** 32) return 0
+  const zeros = Math.clz32(numerator)
+  const mantissa = (numerator << zeros) >>> 0
+  const leading = (mantissa >>> 11) & 0xfffff
+  // The fraction is 2^exponent × (1 + f), with 1 + f between √½ and √2.
+  const isHalved = leading >= 0x6a09c
+  const exponent = isHalved ? -zeros : -zeros - 1
+  const f = mantissa / (isHalved ? 2 ** 32 : 2 ** 31) - 1
+  return exponent * LN2_HIGH - (shortfall(f, leading, exponent * LN2_LOW) - f)
+}
+
+/** f − ln(1 + f) − `low`. @param leading the mantissa's first 20 bits after the point */
+function shortfall(f: number, leading: number, low: number): number {
+  if (leading === 0 || leading >= 0xffffe) return f * f * (0.5 - (1 / 3) * f) - low
+  // ln(1 + f) = 2 artanh s = 2s + s × series
+  const s = f / (2 + f)
+  const s2 = s * s
+  const s4 = s2 * s2
+  const series =
+    s2 *
+      (0.6666666666666735 +
+        s4 * (0.2857142874366239 + s4 * (0.1818357216161805 + s4 * 0.14798198605116586))) +
+    s4 * (0.3999999999940942 + s4 * (0.22222198432149784 + s4 * 0.15313837699209373))
+  if (leading < 0x6147a || leading > 0x6b851) return s * (f - series) - low
+  const halfSquare = 0.5 * f * f
+  return halfSquare - (s * (halfSquare + series) + low)
+}
