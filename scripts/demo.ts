@@ -7,6 +7,10 @@ import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
+import { shellWord } from '@millrace/base'
+import { Admin, json, string, topic } from '@millrace/client'
+import { Consumer } from '@millrace/consumer-client'
+import { Producer } from '@millrace/producer-client'
 import { AckTimes } from './demo/ack-times.ts'
 import { corruptAndRepair } from './demo/corruption.ts'
 import { DevCluster } from './demo/dev-cluster.ts'
@@ -15,6 +19,7 @@ import { shareInGroup } from './demo/group.ts'
 import { replicaDifferences } from './demo/replica-files.ts'
 import { blank, count, fact, failure, step, title } from './demo/report.ts'
 
+const MILLRACE = join('scripts', 'millrace')
 const PARTITIONS = 6
 const REPLICATION = { replicationFactor: 3, configs: { 'min.insync.replicas': '2' } }
 const LATENCY_SAMPLES = 300
@@ -23,12 +28,6 @@ const METADATA_PROBE = 'metadata-probe'
 const SLICE_MS = 10
 const SLICES = 300
 const IN_SYNC_TIMEOUT_MS = 15_000
-
-requireNode(24, 11)
-// Only now: an old Node could not even load these.
-const { Admin, json, string, topic } = await import('@millrace/client')
-const { Consumer } = await import('@millrace/consumer-client')
-const { Producer } = await import('@millrace/producer-client')
 
 const flightsTopic = topic('flights', { key: string(), value: json<Flight>() })
 const probeTopic = topic('latency-probe', { key: string(), value: string() })
@@ -72,8 +71,8 @@ async function main(): Promise<number> {
     )
     fact('data', folder)
     const segment = join(brokers[0]!.data, 'flights-0', `${'0'.repeat(20)}.log`)
-    fact('look', `scripts/millrace log dump --records ${segment}`)
-    fact('go on', `scripts/millrace dev --data ${folder}`)
+    fact('look', `${MILLRACE} log dump --records ${shellWord(segment)}`)
+    fact('go on', `${MILLRACE} dev --data ${shellWord(folder)}`)
     blank()
     return isVerified && areSame && exitCode === 0 ? 0 : 1
   } catch (error) {
@@ -82,12 +81,10 @@ async function main(): Promise<number> {
   }
 }
 
-type AdminClient = InstanceType<typeof Admin>
-
 /** Sends at a steady pace, whatever happens: a leader is killed after the first third, the active controller after the second. */
 async function streamThroughFailovers(
   cluster: DevCluster,
-  admin: AdminClient,
+  admin: Admin,
   flights: readonly Flight[],
 ): Promise<FlightCollector> {
   const { bootstrap } = cluster
@@ -139,7 +136,7 @@ function started<T>(promise: Promise<T>): Promise<T> {
   return promise
 }
 
-async function killLeader(cluster: DevCluster, admin: AdminClient): Promise<Failover> {
+async function killLeader(cluster: DevCluster, admin: Admin): Promise<Failover> {
   const [flightsNow] = await admin.describeTopics([flightsTopic.name])
   const { leader } = flightsNow!.partitions[0]!
   const led = flightsNow!.partitions.filter((partition) => partition.leader === leader)
@@ -153,7 +150,7 @@ async function killLeader(cluster: DevCluster, admin: AdminClient): Promise<Fail
   }
 }
 
-async function killController(cluster: DevCluster, admin: AdminClient): Promise<Failover> {
+async function killController(cluster: DevCluster, admin: Admin): Promise<Failover> {
   const { leaderId } = await admin.describeQuorum()
   const killedMs = performance.now()
   cluster.kill(leaderId)
@@ -193,7 +190,7 @@ async function shareTheWork(bootstrap: string, records: number): Promise<void> {
 }
 
 /** @throws Error when a replica stays away */
-async function allInSync(admin: AdminClient): Promise<void> {
+async function allInSync(admin: Admin): Promise<void> {
   const deadlineMs = performance.now() + IN_SYNC_TIMEOUT_MS
   for (;;) {
     const topics = await admin.describeTopics([flightsTopic.name])
@@ -237,13 +234,4 @@ function throughput({ count: records, bytes }: FlightCollector, startedMs: numbe
 
 function seconds(sinceMs: number): string {
   return `${((performance.now() - sinceMs) / 1000).toFixed(2)} s`
-}
-
-function requireNode(major: number, minor: number): void {
-  const [haveMajor = 0, haveMinor = 0] = process.versions.node.split('.').map(Number)
-  if (haveMajor > major || (haveMajor === major && haveMinor >= minor)) return
-  process.stderr.write(
-    `Node ${major}.${minor} or newer is needed, this is ${process.versions.node}. Run: npx -y pnpm@12.21.0 demo\n`,
-  )
-  process.exit(1)
 }

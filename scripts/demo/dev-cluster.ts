@@ -3,7 +3,6 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
-import { bequeath } from '../../test/rig/last-will.ts'
 
 const MAIN = fileURLToPath(new URL('../../packages/cli/dist/main.js', import.meta.url))
 const START_TIMEOUT_MS = 120_000
@@ -35,13 +34,16 @@ export class DevCluster implements AsyncDisposable {
   /** Resolves when all nodes take part. @throws Error with what was printed, when they do not */
   static async start(folder: string, basePort = BASE_PORT): Promise<DevCluster> {
     const args = ['dev', '--data', folder, '--base-port', String(basePort), '--output', 'json']
-    const child = spawn(process.execPath, [MAIN, ...args], { stdio: ['ignore', 'pipe', 'pipe'] })
-    // The process prints nothing more, so it would not notice that its reader is gone.
-    if (child.pid !== undefined) child.once('exit', bequeath(['kill', String(child.pid)], process.env))
+    // Ctrl-C reaches only the demo. Its end closes the IPC channel, which stops the cluster.
+    const child = spawn(process.execPath, [MAIN, ...args, '--stop-with-parent'], {
+      stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
+      detached: true,
+      windowsHide: true,
+    })
     try {
       return new DevCluster(child, await readyLineOf(child))
     } catch (error) {
-      child.kill('SIGTERM')
+      if (child.connected) child.disconnect()
       throw error
     }
   }
@@ -66,7 +68,7 @@ export class DevCluster implements AsyncDisposable {
   async stop(): Promise<number | null> {
     if (this.#child.exitCode === null && this.#child.signalCode === null) {
       const exited = once(this.#child, 'exit')
-      this.#child.kill('SIGINT')
+      if (this.#child.connected) this.#child.disconnect()
       await exited
     }
     return this.#child.exitCode

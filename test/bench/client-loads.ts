@@ -5,6 +5,7 @@
  * our `send` is called for as many records at a time. Consumers touch every value.
  */
 import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
 import type * as ConsumerClient from '@millrace/consumer-client'
 import type * as ProducerClient from '@millrace/producer-client'
 
@@ -28,7 +29,7 @@ const textOf = (bytes: number): string => Buffer.alloc(bytes, 'x').toString()
 const newGroup = (): string => `bench-${process.pid}`
 
 function ownPackage<Module>({ checkout }: Load, name: string): Promise<Module> {
-  return import(join(checkout, 'packages', name, 'dist/index.js')) as Promise<Module>
+  return import(pathToFileURL(join(checkout, 'packages', name, 'dist/index.js')).href) as Promise<Module>
 }
 
 async function ownProducer(load: Load): Promise<ProducerClient.Producer> {

@@ -6,6 +6,7 @@
  */
 import { readdirSync } from 'node:fs'
 import { basename, join } from 'node:path'
+import { pathToFileURL } from 'node:url'
 import { Admin } from '@millrace/client'
 import * as ours from '@millrace/kafkajs'
 import kafkajs from 'kafkajs'
@@ -75,7 +76,7 @@ export function programCases(name: Broker['name'], judge: (title: string, outcom
 async function loadPrograms(): Promise<(readonly [string, Programs[string]])[]> {
   const folder = join(import.meta.dirname, 'programs')
   const files = readdirSync(folder).map(async (file) => {
-    const module = (await import(join(folder, file))) as { programs: Programs }
+    const module = (await import(pathToFileURL(join(folder, file)).href)) as { programs: Programs }
     const entries = Object.entries(module.programs)
     return entries.map(([title, program]) => [`${basename(file, '.ts')}: ${title}`, program] as const)
   })

@@ -1,9 +1,8 @@
 /** What `pnpm test --changed` runs. */
-import { globSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { affectedBy, importsOf, withPageTests } from '../../scripts/check/affected.ts'
 import { stepsOf, TIERS } from '../../scripts/check/tiers.ts'
-import { root } from './sources.ts'
+import { filesBelow, root } from './sources.ts'
 
 const imports = importsOf(root)
 const all = (...steps) => Object.fromEntries(steps.map((step) => [step, []]))
@@ -42,7 +41,7 @@ it('the third tier never runs', () => {
 })
 
 it('a source file affects all tests of its package, and all that run the whole product', () => {
-  const own = globSync('packages/kafkajs/test/**/*.test.ts', { cwd: root })
+  const own = filesBelow('packages/kafkajs/test', '.test.ts')
   expect(own).toContain('packages/kafkajs/test/consumer/consumer.test.ts')
   expect(affected('packages/kafkajs/src/consumer/portion-handler.ts')).toEqual({
     ...EVERYTHING,

@@ -1,5 +1,5 @@
 /** The files of a package import each other without a cycle, so there is an order in which to read them. Types count too. */
-import { dirname, join } from 'node:path'
+import { dirname, join } from 'node:path/posix'
 import { expect, it } from 'vitest'
 import { importsOf, packages, type Source, sourcesBelow, sourcesOf } from './sources.ts'
 

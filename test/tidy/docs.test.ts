@@ -105,11 +105,11 @@ describe('top level', () => {
         'vitest.config.ts',
         'knip.json',
       ],
-      ...['.gitignore', '.oxlintrc.json', '.oxfmtrc.json', '.dockerignore'],
+      ...['.gitattributes', '.gitignore', '.oxlintrc.json', '.oxfmtrc.json', '.dockerignore'],
     ]
     // The last two are where the README has a broker and a cluster keep their data.
     const ignored = new Set([
-      ...['.git', 'node_modules', '.cache', '.pack', 'coverage'],
+      ...['.git', 'node_modules', '.cache', '.pack', 'coverage', '.DS_Store'],
       ...['data', 'millrace-data'],
     ])
     const found = readdirSync(root).filter((name) => !ignored.has(name))

@@ -1,14 +1,12 @@
 /** Tests are not type-checked, so assertions about types stand in `*.test-d.ts` files, which are compiled and never run. */
-import { spawnSync } from 'node:child_process'
 import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
+import { tsc } from '../rig/tsc.ts'
 import { root } from './sources.ts'
 
 function expectToCompile(...args: string[]): void {
-  const tsc = join(root, 'node_modules/.bin/tsc')
-  const { status, stdout } = spawnSync(tsc, [...args, '--checkers', '1'], { cwd: root, encoding: 'utf8' })
-  expect({ status, stdout }).toEqual({ status: 0, stdout: '' })
+  expect(tsc([...args, '--checkers', '1'], root)).toEqual({ status: 0, stdout: '' })
 }
 
 it('the assertions about types hold', () => expectToCompile('-p', 'tsconfig.test.json'))

@@ -1,8 +1,12 @@
 import { execFileSync } from 'node:child_process'
-import { expect, test } from 'vitest'
+import { afterEach, expect, test, vi } from 'vitest'
+import { hasPosixShell } from '../../../test/rig/machine-features.ts'
+import { platform } from '../src/node/platform.ts'
 import { shellWord } from '../src/shell-word.ts'
 
-test('a shell reads each word back unchanged', () => {
+afterEach(() => void vi.restoreAllMocks())
+
+test.runIf(hasPosixShell)('a shell reads each word back unchanged', () => {
   const words = [
     '',
     'a b',
@@ -24,5 +28,18 @@ test('a shell reads each word back unchanged', () => {
 })
 
 test.each(['User:ann@example.com', './a/b-c_d.pem', 'a:1,b:2'])('%s needs no quotes', (word) => {
+  vi.spyOn(platform, 'hasPosixShell', 'get').mockReturnValue(true)
   expect(shellWord(word)).toBe(word)
+})
+
+test.each([
+  ['User:ann@example.com', 'User:ann@example.com'],
+  ['a:1,b:2', "'a:1,b:2'"],
+  ['@all', "'@all'"],
+  ["it's ’", "'it''s ’’'"],
+  ['C:\\Zoë Müller\\ca.pem', '"C:\\Zoë Müller\\ca.pem"'],
+  ['C:\\$HOME', "'C:\\$HOME'"],
+])('for PowerShell, %s is written as %s', (text, word) => {
+  vi.spyOn(platform, 'hasPosixShell', 'get').mockReturnValue(false)
+  expect(shellWord(text)).toBe(word)
 })

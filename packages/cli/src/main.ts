@@ -5,9 +5,9 @@ import { isNodeTooOld, NODE_NEEDED, versionLine } from './version.ts'
 
 const argv = process.argv.slice(2)
 
-// A reader that stops early (`millrace consume … | head`) is not a failure.
+// A reader that stops early (`millrace consume … | head`) is not a failure. Windows may report EOF, and macOS ENOTCONN.
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {
-  if (error.code === 'EPIPE') process.exit(0)
+  if (['EPIPE', 'EOF', 'ENOTCONN'].includes(error.code ?? '')) process.exit(0)
   process.stderr.write(`error: the output can't be written: ${error.message}\n`)
   process.exit(1)
 })

@@ -8,6 +8,7 @@ import { fileURLToPath } from 'node:url'
 import { type RunningServer, startEmbeddedServer } from '@millrace/server'
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import { FROM_SOURCES } from '../../../test/rig/from-sources.ts'
+import { hasSignals } from '../../../test/rig/machine-features.ts'
 import { callCli, type CliResult, jsonLines, runCli } from './run-cli.ts'
 
 const MAIN = fileURLToPath(new URL('../src/main.ts', import.meta.url))
@@ -242,16 +243,19 @@ describe('millrace produce and consume', () => {
     expect(stderr).not.toContain('at ')
   })
 
-  test('Ctrl-C ends a produce that waits for input with 130, and what it had read is stored', async () => {
-    await cli('topic create typed')
-    const child = spawn(process.execPath, [...FROM_SOURCES, MAIN, 'produce', 'typed'])
-    child.stdin.write('x\n')
-    expect((await cli('consume typed --max 1')).stdout).toBe('x\n')
-    child.kill('SIGINT')
-    expect(await once(child, 'exit')).toEqual([130, null])
-  })
+  test.runIf(hasSignals)(
+    'Ctrl-C ends a produce that waits for input with 130, and what it had read is stored',
+    async () => {
+      await cli('topic create typed')
+      const child = spawn(process.execPath, [...FROM_SOURCES, MAIN, 'produce', 'typed'])
+      child.stdin.write('x\n')
+      expect((await cli('consume typed --max 1')).stdout).toBe('x\n')
+      child.kill('SIGINT')
+      expect(await once(child, 'exit')).toEqual([130, null])
+    },
+  )
 
-  test('Ctrl-C ends a command that cannot reach the cluster', async () => {
+  test.runIf(hasSignals)('Ctrl-C ends a command that cannot reach the cluster', async () => {
     const commands = ['consume waiting', 'produce waiting', 'broker decommission 1']
     for (const command of commands) {
       // Takes connections, and never says a word. A shared one could report a late connection of the last command.
@@ -275,7 +279,7 @@ describe('millrace produce and consume', () => {
     expect(await once(child, 'exit')).toEqual([1, null])
   })
 
-  test('Ctrl-C ends a waiting consume with 130 and what it had printed', async () => {
+  test.runIf(hasSignals)('Ctrl-C ends a waiting consume with 130 and what it had printed', async () => {
     await cli('topic create waiting')
     await cli('produce waiting', 'x\n')
     const child = spawn(process.execPath, [...FROM_SOURCES, MAIN, 'consume', 'waiting'], {

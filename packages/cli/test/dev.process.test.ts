@@ -51,7 +51,7 @@ afterEach(async () => {
 
 async function startDev(...args: string[]): Promise<Dev> {
   const child = spawn(process.execPath, [MAIN, 'dev', ...args, '--output', 'json'], {
-    stdio: ['ignore', 'pipe', 'pipe'],
+    stdio: ['ignore', 'pipe', 'pipe', ...(args.includes('--stop-with-parent') ? ['ipc' as const] : [])],
   })
   const events: Record<string, unknown>[] = []
   createInterface(child.stderr).on('line', (line) => events.push(JSON.parse(line) as Record<string, unknown>))
@@ -242,6 +242,19 @@ describe('millrace dev', () => {
       WAIT_MS,
     )
     expect(existsSync(folder)).toBe(false)
+  })
+
+  test.for([[], ['--in-process']])('stops cleanly when its parent disconnects: %j', async (mode) => {
+    const { child, ready } = await startDev(
+      ...SMALL,
+      ...mode,
+      '--stop-with-parent',
+      '--base-port',
+      await basePort(),
+    )
+    child.disconnect()
+    expect(await once(child, 'exit')).toEqual([0, null])
+    expect(ready.nodes.filter(({ pid, data }) => lives(pid) || existsSync(data))).toEqual([])
   })
 
   test('leaves nothing of a temporary folder when it ends', async () => {

@@ -4,6 +4,7 @@ import { join, relative } from 'node:path'
 import { crc32c, leaderEpoch, offset, timestampMs } from '@millrace/base'
 import { CompressionType, RecordBatchBuilder } from '@millrace/record'
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
+import { hasSymlinks } from '../../../test/rig/machine-features.ts'
 import logDump from '../src/commands/log-dump.ts'
 import { scanSegment } from '../src/log-files/segment-scan.ts'
 import { Output } from '../src/terminal/output.ts'
@@ -167,7 +168,7 @@ test('log dump ends with Ctrl-C in the midst of a file, also where its output ne
 })
 
 describe('millrace log verify', () => {
-  test('ends where links lead in circles, as in node_modules', async () => {
+  test.runIf(hasSymlinks)('ends where links lead in circles, as in node_modules', async () => {
     const links = ['a', 'b', 'c'].map((name) => join(root, 'flights-0', name))
     for (const link of links) symlinkSync('..', link)
     const { code, stdout } = await callCli(['log', 'verify', root])

@@ -47,6 +47,10 @@ function parseAddress(address: string): Endpoint {
   if (bracketed !== null) return { host: bracketed[1]!, port: parsePort(address, bracketed[2]) }
   const plain = /^([^\s:[\]/]+)(?::(\d+))?$/.exec(address)
   if (plain !== null) return { host: plain[1]!, port: parsePort(address, plain[2]) }
+  if (/:\d+ \S+:\d+$/.test(address))
+    throw new ConfigError(
+      `cannot read the bootstrap address ${JSON.stringify(address)}: separate addresses with commas, and quote the list in PowerShell`,
+    )
   // Two colons suggest IPv6, unless the address is a URL such as `http://host:9092`.
   const isIpv6 = /:.*:/.test(address) && !address.includes('/')
   const hint = isIpv6 ? 'write IPv6 in brackets, such as [::1]:9092' : 'write it as host:port'

@@ -17,6 +17,7 @@ import {
   planRoles,
 } from '@millrace/base'
 import { silentLog } from '@millrace/base/node'
+import { REMOVE_TREE } from '@millrace/base/node/platform'
 import { claimAddresses, type ClusterAddresses, portOf } from './cluster-addresses.ts'
 import type { ProcessRole } from './config/node-roles.ts'
 import { loadSettings, TEST_SETTINGS } from './embedded-server.ts'
@@ -103,7 +104,7 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Runnin
     const nodes = newNodes(plan, folder, claimed, options)
     const cluster = new Cluster(nodes, () => {
       claimed.release()
-      if (kept === null) rmSync(folder, { recursive: true, force: true })
+      if (kept === null) rmSync(folder, REMOVE_TREE)
     })
     try {
       await Promise.all(nodes.map((node) => node.start()))

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type Logger, ONE_THREAD_SETTINGS } from '@millrace/base'
 import { silentLog } from '@millrace/base/node'
+import { REMOVE_TREE } from '@millrace/base/node/platform'
 import { type LoadedConfig, loadConfig } from './config/load-config.ts'
 import type { Setting } from './config/setting.ts'
 import { isServer, type RunningServer, startConfigured } from './server.ts'
@@ -92,7 +93,7 @@ export async function startEmbeddedServer(options: ServerOptions = {}): Promise<
   const given = await loadSettings(options, EMBEDDED_SETTINGS)
   if (given.explicit.has('log.dirs')) return await serve(given, options)
   const folder = mkdtempSync(join(tmpdir(), 'millrace-'))
-  const forget = (): void => rmSync(folder, { recursive: true, force: true })
+  const forget = (): void => rmSync(folder, REMOVE_TREE)
   try {
     const loaded = await loadSettings(options, { ...EMBEDDED_SETTINGS, 'log.dirs': folder })
     const server = await serve(loaded, options)

@@ -21,20 +21,20 @@ export { DEFAULT_HTTP_LISTENERS, StartupError }
 export const EXIT_UNEXPECTED = 70
 
 /**
- * Resolves when the node has stopped.
+ * Resolves when the node has stopped. The option `signal` stops it as SIGTERM does.
  * @throws StartupError when it cannot start, finds later that it belongs to another cluster than its peers, or cannot leave
  * its data folder in order
  */
 export async function runNode(
   sources: ConfigSources,
-  callbacks: Pick<ProcessOptions, 'onHttp' | 'onSchemaRegistry'> = {},
+  { signal, ...callbacks }: Pick<ProcessOptions, 'signal' | 'onHttp' | 'onSchemaRegistry'> = {},
 ): Promise<void> {
   const loaded = await loadConfig(sources)
   const { broker } = nodeConfig(loaded)
   prepareShardWorkers(broker?.shards ?? 0, broker?.shardHeapBytes)
   const { 'logging.level': level, 'logging.format': format } = loaded.values
   const log = createLog({ level, format })
-  const stop = stopSignal(log)
+  const stop = stopSignal(log, signal)
   dieOnDefects(log)
 
   const node = await startUnlessStopped(loaded, log, { signal: stop.signal, ownsProcess: true, ...callbacks })
@@ -58,6 +58,7 @@ async function startUnlessStopped(
   logger: Logger,
   options: ProcessOptions & { readonly signal: AbortSignal },
 ): Promise<RunningNode | null> {
+  if (options.signal.aborted) return null
   try {
     return await startConfigured(loaded, logger, options)
   } catch (error) {
@@ -117,17 +118,27 @@ function nameOf({ bootstrap }: RunningNode): string {
   return bootstrap === null ? 'controller' : 'broker'
 }
 
-function stopSignal(logger: Logger): { readonly requested: Promise<void>; readonly signal: AbortSignal } {
+function stopSignal(
+  logger: Logger,
+  request: AbortSignal | undefined,
+): { readonly requested: Promise<void>; readonly signal: AbortSignal } {
   const { promise, resolve } = Promise.withResolvers<void>()
   const abort = new AbortController()
+  const stop = (fields: { readonly signal?: string }): void => {
+    if (abort.signal.aborted) return
+    logger.info(fields, 'stopping')
+    abort.abort()
+    resolve()
+  }
+  if (request?.aborted === true) stop({})
+  request?.addEventListener('abort', () => stop({}))
+  let signals = 0
   onStopSignal((signal) => {
-    if (abort.signal.aborted) {
+    if (++signals > 1) {
       logger.warn({ signal }, 'second signal: stopping at once')
       process.exit(STOP_EXIT_CODES[signal])
     }
-    logger.info({ signal }, 'stopping')
-    abort.abort()
-    resolve()
+    stop({ signal })
   })
   return { requested: promise, signal: abort.signal }
 }

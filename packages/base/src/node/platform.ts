@@ -70,13 +70,29 @@ export const platform = {
 
   /* -------------------------------------------------------------- sockets */
 
+  /** Whether a port can be bound on one address while another process listens on it on all addresses. */
+  get shadowsWildcardListeners(): boolean {
+    return !isLinux()
+  },
   /** Whether several sockets can be bound to one port, so that threads can share its connections. */
   get sharesPorts(): boolean {
     return isLinux()
   },
 
   /* -------------------------------------------------------------- processes */
+
+  /** Windows only imitates signals: SIGINT for Ctrl-C, SIGBREAK for Ctrl-Break, and SIGHUP when the console closes. */
+  get hasSignals(): boolean {
+    return !isWindows()
+  },
+  /** Whether users type their commands into a shell like `sh`. */
+  get hasPosixShell(): boolean {
+    return !isWindows()
+  },
 }
+
+/** Options for `rm` of a temporary directory. On Windows, a virus scanner may hold a new file open for a moment. */
+export const REMOVE_TREE = { recursive: true, force: true, maxRetries: 5 } as const
 
 /** macOS and Windows allow a process about this many open files. */
 const OPEN_FILES_FALLBACK = 8192

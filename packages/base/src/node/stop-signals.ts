@@ -4,9 +4,12 @@
  * SIGHUP is ignored if no standard stream is a terminal or a pipe, because that indicates `nohup`. `nohup` sets SIGHUP
  * to be ignored, but Node resets that at start and would be killed. A pipe counts like a terminal, because it means
  * that another program started this process. That program also ends when the terminal is closed.
+ *
+ * Windows has no `nohup`. Its Ctrl-Break counts as Ctrl-C.
  */
 import { fstatSync } from 'node:fs'
 import { isatty } from 'node:tty'
+import { platform } from './platform.ts'
 
 export type StopSignal = 'SIGINT' | 'SIGTERM' | 'SIGHUP'
 
@@ -19,8 +22,9 @@ export const STOP_EXIT_CODES: Readonly<Record<StopSignal, number>> = {
 
 export function onStopSignal(listener: (signal: StopSignal) => void): void {
   process.on('SIGINT', listener).on('SIGTERM', listener)
+  if (!platform.hasSignals) process.on('SIGBREAK', () => listener('SIGINT'))
   // Check now, because `isatty` is false once the terminal is closed.
-  const hasCompany = [0, 1, 2].some(isShared)
+  const hasCompany = !platform.hasSignals || [0, 1, 2].some(isShared)
   let isClosed = false
   process.on('SIGHUP', () => {
     // Both the shell and the kernel may send SIGHUP. The second one must not count as a request to stop at once.

@@ -24,6 +24,7 @@ import { freePort, isPortFree } from '../dev/free-port.ts'
 import type { Readiness } from '../dev/readiness.ts'
 import { registryListener } from '../dev/registry-listener.ts'
 import { integer, keyValue } from '../options/options.ts'
+import { parentDisconnected, stopWithParentOption } from '../program/parent-channel.ts'
 
 interface Options {
   readonly controllers?: number
@@ -31,6 +32,7 @@ interface Options {
   readonly data?: string | true
   readonly basePort?: number
   readonly inProcess?: true
+  readonly stopWithParent?: true
   readonly secure?: boolean
   readonly set?: ReadonlyMap<string, string>
 }
@@ -51,7 +53,9 @@ export default defineCommand<Options>({
 
   configure: addOptions,
 
-  async run({ options, output, signal }) {
+  async run({ options, output, signal: interrupt }) {
+    const signal =
+      options.stopWithParent === true ? AbortSignal.any([interrupt, parentDisconnected()]) : interrupt
     // Keep running if the reader of standard output goes away (`millrace dev | head`), as a broker does. This also lets
     // the command clean up after the terminal has closed.
     process.stdout.removeAllListeners('error').on('error', () => {})
@@ -92,6 +96,9 @@ export default defineCommand<Options>({
       screen.ready(state.clusterId, performance.now() - startedMs, security?.access ?? null)
       await watchCluster({ bootstrap, ...security?.client }, end, (report) => screen?.show(report))
       failed.signal.throwIfAborted()
+    } catch (error) {
+      // A request to stop during the start is not a failure.
+      if (!signal.aborted || error !== signal.reason) throw error
     } finally {
       screen?.stopping()
       const clean = await cluster.stop()
@@ -122,6 +129,7 @@ function addOptions(command: Command): void {
     .option('--no-secure', 'open a cluster that last ran with --secure')
     .option('--in-process', 'run all nodes in this process instead of one for each')
     .option('--set <key=value>', 'set any config key on every node; repeatable', keyValue)
+    .addOption(stopWithParentOption())
     .addHelpText(
       'after',
       [

@@ -16,6 +16,7 @@ import {
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { isDesktopFile } from '@millrace/base'
+import { REMOVE_TREE } from '@millrace/base/node/platform'
 import { CliError } from '../program/cli-error.ts'
 import { type DevState, formatState, nodeName, parseState, type PlannedNode } from './dev-plan.ts'
 
@@ -114,7 +115,7 @@ export class DevFolder implements Disposable {
 
   [Symbol.dispose](): void {
     this.#unlock()
-    if (this.isTemporary) rmSync(this.path, { recursive: true, force: true })
+    if (this.isTemporary) rmSync(this.path, REMOVE_TREE)
   }
 
   #requireEmpty(): void {

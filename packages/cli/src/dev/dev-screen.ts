@@ -7,7 +7,7 @@ import type { Output } from '../terminal/output.ts'
 import { paint } from '../terminal/output.ts'
 import { type ClusterReport, reportSummary, type RunningNode } from './cluster-view.ts'
 import type { ClientAccess } from './client-files.ts'
-import { connectLines, replacedLine } from './connect-text.ts'
+import { connectLines, replacedLine, unsetCommand } from './connect-text.ts'
 import type { DevCluster, DevNode } from './dev-cluster.ts'
 import type { DevFolder } from './dev-folder.ts'
 import { type MovedNode, nodeName, type PlannedNode } from './dev-plan.ts'
@@ -61,7 +61,7 @@ export class DevScreen {
   opened(): void {
     this.#event({ event: 'security-off' }, [
       'this cluster is open again: its users and ACLs are kept, but have no effect',
-      'in shells that used it with a login, run: unset MILLRACE_COMMAND_CONFIG',
+      `in shells that used it with a login, run: ${unsetCommand('MILLRACE_COMMAND_CONFIG')}`,
     ])
   }
 

@@ -1,10 +1,28 @@
 /** Finds free loopback ports. Another process may still take one right after the check. */
 import { once } from 'node:events'
 import { type AddressInfo, createServer } from 'node:net'
+import { platform } from '@millrace/base/node/platform'
 import { DEV_HOST } from './dev-plan.ts'
 
 export async function isPortFree(port: number): Promise<boolean> {
+  if (platform.shadowsWildcardListeners && (await hasWildcardListener(port))) return false
   return (await boundPort(port)) !== null
+}
+
+/** Such a listener, as for a port that Docker publishes, would lose its local clients to us. */
+async function hasWildcardListener(port: number): Promise<boolean> {
+  // Binding without listening accepts no connection, and does not make the firewall ask the user.
+  const { bindPort } = await import('@millrace/base/node')
+  for (const address of ['0.0.0.0', '::']) {
+    try {
+      const bound = await bindPort(address, port)
+      bound.release()
+    } catch (error) {
+      // Other errors, as on a machine without IPv6, say nothing about listeners.
+      if ((error as NodeJS.ErrnoException).code === 'EADDRINUSE') return true
+    }
+  }
+  return false
 }
 
 export async function freePort(): Promise<number> {

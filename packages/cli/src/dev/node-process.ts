@@ -74,17 +74,17 @@ export class NodeProcess {
     if (this.#timer !== null) clearTimeout(this.#timer)
   }
 
-  /** Sends SIGTERM, and SIGKILL after `graceMs`. @returns whether the process stopped cleanly */
+  /** Closes the IPC channel, and kills the process after `graceMs`. @returns whether the process stopped cleanly */
   async stop(graceMs: number): Promise<boolean> {
     this.leaveDown()
     const child = this.#child
     if (child === null) return true
     const deadline = setTimeout(() => child.kill('SIGKILL'), graceMs)
     const exited = once(child, 'exit')
-    child.kill('SIGTERM')
+    if (child.connected) child.disconnect()
     const [code, signal] = (await exited) as [number | null, NodeJS.Signals | null]
     clearTimeout(deadline)
-    // An exit by the SIGTERM signal also counts as clean: the node was still loading, and had nothing to shut down.
+    // A service manager may send SIGTERM to all processes. That ends a node only while it is loading, which is clean.
     return code === 0 || signal === 'SIGTERM'
   }
 
@@ -99,10 +99,11 @@ export class NodeProcess {
   #spawn(mode: 'w' | 'a'): void {
     const log = openSync(this.#command.logFile, mode)
     // Use a separate process group, so that Ctrl-C reaches only us and we can stop the nodes in order. The IPC channel
-    // closes when we exit for any reason, which stops the node.
+    // closes when we exit for any reason, which stops the node. On Windows, an attached child would be killed then.
     const child = spawn(process.execPath, this.#command.args, {
       stdio: ['ignore', log, log, 'ipc'],
       detached: true,
+      windowsHide: true,
     })
     closeSync(log)
     child.channel?.unref()

@@ -2,6 +2,7 @@
 import type { ConfigSources } from '@millrace/server'
 import { type Command, Option } from 'commander'
 import { CliError } from '../program/cli-error.ts'
+import { parentDisconnected, stopWithParentOption } from '../program/parent-channel.ts'
 import { integer, keyValue } from './options.ts'
 import type { OutputFormat } from '../terminal/output.ts'
 
@@ -58,9 +59,7 @@ export function addGeneralNodeOptions(command: Command): Command {
         'silent',
       ]),
     )
-    .addOption(
-      new Option('--stop-with-parent', 'for `millrace dev`: stop when the channel closes').hideHelp(),
-    )
+    .addOption(stopWithParentOption())
 }
 
 /** The options that a check of the configuration shares with a running node. */
@@ -147,23 +146,23 @@ export async function serveNode(
   { answersHttp = false }: { readonly answersHttp?: boolean } = {},
 ): Promise<void> {
   const { runNode, StartupError, DEFAULT_HTTP_LISTENERS } = await import('@millrace/server/process')
-  const { stopWithParent } = options
-  const stop = (): boolean => process.kill(process.pid, 'SIGTERM')
-  if (stopWithParent === true) process.once('disconnect', stop)
   try {
     const http = { key: 'http.listeners', value: DEFAULT_HTTP_LISTENERS, origin: 'default' }
     const defaults = answersHttp ? [http] : []
     const sources = { ...configSources(options), flags, defaults }
     await runNode(sources, {
-      onHttp: (_address, url) => process.send?.({ http: url } satisfies NodeMessage),
-      onSchemaRegistry: (url) => process.send?.({ schemaRegistry: url } satisfies NodeMessage),
+      ...(options.stopWithParent === true && { signal: parentDisconnected() }),
+      onHttp: (_address, url) => tellParent({ http: url }),
+      onSchemaRegistry: (url) => tellParent({ schemaRegistry: url }),
     })
   } catch (error) {
     if (error instanceof StartupError) throw new CliError(error.code, error.message, error.hint)
     throw error
-  } finally {
-    process.off('disconnect', stop)
-    // An open channel would keep this process alive.
-    if (stopWithParent === true && process.connected) process.disconnect()
   }
+}
+
+function tellParent(message: NodeMessage): void {
+  process.send?.(message, undefined, {}, () => {
+    // The send fails only if the parent has disconnected, and then it needs no message.
+  })
 }

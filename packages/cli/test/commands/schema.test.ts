@@ -7,6 +7,7 @@ import { promisify } from 'node:util'
 import { RegistryApi, RegistryError } from '@millrace/schemas/tools'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { FROM_SOURCES } from '../../../../test/rig/from-sources.ts'
+import { hasPosixShell } from '../../../../test/rig/machine-features.ts'
 import { callCli, MAIN, runCli } from '../run-cli.ts'
 import { avroRecord, schemaRig } from '../schema-rig.ts'
 
@@ -217,7 +218,7 @@ test('an import keeps GUIDs, and reports a schema that has another one here', as
   expect(await target.fails(1, `schema import ${source.url}`)).toContain('has the GUID 08080808')
 })
 
-test('a settings file may be a pipe, which can be read only once', async () => {
+test.runIf(hasPosixShell)('a settings file may be a pipe, which can be read only once', async () => {
   await source.succeeds(`schema register ${file('piped-value.avsc', '"int"')}`)
   const pipe = `echo schema.registry.url=${source.url} | "$@" --config /dev/stdin`
   const command = [process.execPath, ...FROM_SOURCES, MAIN, 'schema', 'list', '--bootstrap', bootstrap]

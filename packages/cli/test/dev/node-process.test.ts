@@ -18,7 +18,7 @@ afterEach(async () => {
 
 function started(script: string, onExit: (exit: NodeExit) => void = () => {}): NodeProcess {
   node = new NodeProcess(
-    { args: ['-e', script], logFile: join(folder, 'log') },
+    { args: ['--conditions=source', '--input-type=module', '-e', script], logFile: join(folder, 'log') },
     { onExit, mayRestart: () => true },
   )
   node.start()
@@ -29,6 +29,7 @@ async function printed(text: string): Promise<void> {
   await vi.waitFor(() => expect(readFileSync(join(folder, 'log'), 'utf8')).toContain(text), WAIT_MS)
 }
 
+const CHANNEL = `import { parentDisconnected } from ${JSON.stringify(import.meta.resolve('../../src/program/parent-channel.ts'))}`
 const ALIVE = 'setInterval(() => {}, 1000); console.log("alive")'
 
 describe('a node process', () => {
@@ -41,23 +42,27 @@ describe('a node process', () => {
     expect(node!.pid).toBeNull()
   })
 
-  test('ends by SIGTERM, and is not started again', async () => {
+  test('stops when it is asked to, and is not started again', async () => {
     const onExit = vi.fn<(exit: NodeExit) => void>()
-    const running = started(`process.on('SIGTERM', () => process.exit(0)); ${ALIVE}`, onExit)
+    const running = started(
+      `${CHANNEL}; parentDisconnected().onabort = () => process.exit(0); ${ALIVE}`,
+      onExit,
+    )
     await printed('alive')
-    expect(await running.stop(60_000)).toBe(true)
+    expect(await running.stop(WAIT_MS)).toBe(true)
     expect(running.pid).toBeNull()
     expect(onExit).not.toHaveBeenCalled()
   })
 
-  test('that has not come to handle SIGTERM ends by it as cleanly', async () => {
-    const running = started(ALIVE)
-    await printed('alive')
-    expect(await running.stop(60_000)).toBe(true)
+  test('that was still loading when it was asked to stop finds that out', async () => {
+    const loading =
+      "if (process.connected) await new Promise((resolve) => process.once('disconnect', resolve))"
+    const running = started(`${CHANNEL}; ${loading}; process.exit(parentDisconnected().aborted ? 0 : 1)`)
+    expect(await running.stop(WAIT_MS)).toBe(true)
   })
 
-  test('that does not heed SIGTERM is killed after the grace period, which is not a clean end', async () => {
-    const running = started(`process.on('SIGTERM', () => console.log('no')); ${ALIVE}`)
+  test('that does not stop is killed after the grace period, which is not a clean end', async () => {
+    const running = started(ALIVE)
     await printed('alive')
     expect(await running.stop(50)).toBe(false)
     expect(running.pid).toBeNull()

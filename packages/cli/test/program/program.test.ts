@@ -1,6 +1,7 @@
 import { spawnSync } from 'node:child_process'
 import { closeSync, existsSync, openSync } from 'node:fs'
 import { stripVTControlCharacters } from 'node:util'
+import { shellWord } from '@millrace/base'
 import { describe, expect, test } from 'vitest'
 import { commandTable } from '../../src/program/command-table.ts'
 import { callCli, MAIN, runCli } from '../run-cli.ts'
@@ -16,7 +17,7 @@ describe('the command line', () => {
   })
 
   test.runIf(process.platform === 'linux')('has help that fits a terminal of 60 columns', () => {
-    const line = `stty cols 60; ${process.execPath} --conditions=source ${MAIN} topic create --help`
+    const line = `stty cols 60; ${shellWord(process.execPath)} --conditions=source ${shellWord(MAIN)} topic create --help`
     const { stdout } = spawnSync('script', ['-qec', line, '/dev/null'], { encoding: 'utf8' })
     const [options = ''] = stripVTControlCharacters(stdout).split('Examples:')
     expect(options).toContain('--if-not-exists')

@@ -1,4 +1,5 @@
 /** The entries of a .properties file, each with its line. */
+import { sep } from 'node:path'
 
 /** The package `dot-properties`. Callers bring it, so that clients need not install it. */
 export interface PropertiesParser {
@@ -14,10 +15,27 @@ export interface PropertyEntry {
   readonly line: number
 }
 
-/** @param file with every line ending in a line feed */
-export function propertyEntries(file: string, parser: PropertiesParser): PropertyEntry[] {
+/** The value of a key that names a path, or a reference to a file. */
+const PATHS = /(?<=^[ \t]*[\w.-]+\.(?:dirs?|location|paths|url)[ \t]*[=:]).*|\$\{(?:file|dir):[^}\n]*\}/gm
+
+/**
+ * Java would read `C:\data\new` as `C:data`, a line feed and `ew`, so data would go to the wrong directory. A path that
+ * is escaped for Java has no single backslash before a name, and stays as it is.
+ */
+function withLiteralBackslashes(path: string): string {
+  const isLiteral = /\\[\p{L}\p{N}._]/u.test(path.replaceAll(/\\\\|\\u[\da-fA-F]{4}/g, '/'))
+  return isLiteral ? path.replaceAll('\\', '\\\\') : path
+}
+
+/** @param file with every line ending in a line feed @param separator the system's path separator */
+export function propertyEntries(
+  file: string,
+  parser: PropertiesParser,
+  separator: string = sep,
+): PropertyEntry[] {
   // Spaces after a continuation backslash are invisible, and would cut the value short.
-  const text = file.replaceAll(/[^\S\n]+$/gm, '')
+  const trimmed = file.replaceAll(/[^\S\n]+$/gm, '')
+  const text = separator === '/' ? trimmed : trimmed.replaceAll(PATHS, withLiteralBackslashes)
   return parser
     .parseLines(text, true)
     .flatMap(({ key, value = '', range }) =>

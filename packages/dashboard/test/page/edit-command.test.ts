@@ -1,5 +1,6 @@
 import { execFileSync } from 'node:child_process'
 import { expect, test } from 'vitest'
+import { hasPosixShell } from '../../../../test/rig/machine-features.ts'
 import { editCommand } from '../../src/page/edit-command.ts'
 import type { LetterChanges } from '../../src/shared/letter-view.ts'
 
@@ -22,7 +23,7 @@ test('the command encodes only what the page would encode', () => {
   expect(editCommand({ ...request, changes: { key: 'k', value: '1' } }, [], ['b:1'])).toBeNull()
 })
 
-test('a shell takes the user’s text as text', () => {
+test.runIf(hasPosixShell)('a shell takes the user’s text as text', () => {
   const text = "-it's $(echo x) `echo y` \\n"
   const script = `millrace() { printf '%s\\n' "$@"; }; ${commandOf({ value: text }, text)}`
   const words = execFileSync('sh', ['-c', script], { encoding: 'utf8' }).trimEnd().split('\n')
@@ -38,10 +39,12 @@ test('a shell takes the user’s text as text', () => {
   ])
 })
 
-test.each([
-  Buffer.from("-{\r\n\t'é' %s \\c \\0101\u00007\n"),
-  Buffer.from(Array.from({ length: 256 }, (_, byte) => byte)),
-])('a value with line breaks or raw bytes arrives exactly, through a pipe: %#', (bytes) => {
+test
+  .runIf(hasPosixShell)
+  .each([
+    Buffer.from("-{\r\n\t'é' %s \\c \\0101\u00007\n"),
+    Buffer.from(Array.from({ length: 256 }, (_, byte) => byte)),
+  ])('a value with line breaks or raw bytes arrives exactly, through a pipe: %#', (bytes) => {
   const command = commandOf({ value: { base64: bytes.toString('base64') } })
   expect(command).toContain('--value-file /dev/stdin --encoding binary')
   expect(execFileSync('sh', ['-c', `millrace() { cat; }; ${command}`])).toEqual(bytes)

@@ -1,8 +1,9 @@
-import { spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
 import { expect, onTestFinished, test } from 'vitest'
+import { tsc } from '../../../../test/rig/tsc.ts'
 import { avroCodec } from '../../src/avro/avro-codec.ts'
 import type { AvroDocument } from '../../src/avro/avro-inference.ts'
 import { avroTools } from '../../src/avro/avro-tools.ts'
@@ -88,8 +89,9 @@ test('generated modules compile to the inferred types, and keep text as text', a
     type R = [${JSON.stringify(TREE)}]
     export const same = (a: Inferred, b: Generated): [Generated, Inferred, Date] => [a, b, b[0]]`,
   )
-  const tsc = join(import.meta.dirname, '../../../../node_modules/.bin/tsc')
-  expect(spawnSync(tsc, ['-p', folder], { encoding: 'utf8' })).toMatchObject({ stdout: '', status: 0 })
-  const { DateSchema } = (await import(join(folder, 'types.mts'))) as { DateSchema: AvroDocument }
+  expect(tsc(['-p', folder], folder)).toMatchObject({ stdout: '', status: 0 })
+  const { DateSchema } = (await import(pathToFileURL(join(folder, 'types.mts')).href)) as {
+    DateSchema: AvroDocument
+  }
   expect(avroCodec(DateSchema).schema).toEqual(avroCodec(schema, { references: [TREE] }).schema)
 })

@@ -1,9 +1,10 @@
-import { spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
 import type { SchemaSource } from '@millrace/registry'
 import { expect, onTestFinished, test } from 'vitest'
+import { tsc } from '../../../../test/rig/tsc.ts'
 import { jsonSchemaOf } from '../../src/json/json-schema-of.ts'
 import { jsonTools } from '../../src/json/json-tools.ts'
 import { standardSchemaOf } from '../../src/json/standard-schema-of.ts'
@@ -82,13 +83,14 @@ test("the TypeScript compiles, and the schema's text stays text", async () => {
   onTestFinished(() => rmSync(folder, { recursive: true }))
   writeFileSync(join(folder, 'order.mts'), jsonTools.typescript(source, 'Order'))
   writeFileSync(join(folder, 'uses.mts'), USES)
-  const tsc = join(import.meta.dirname, '../../../../node_modules/.bin/tsc')
   const flags = '--strict --noEmit --allowImportingTsExtensions --module nodenext --lib es5 uses.mts'
-  expect(spawnSync(tsc, flags.split(' '), { cwd: folder, encoding: 'utf8' })).toMatchObject({
+  expect(tsc(flags.split(' '), folder)).toMatchObject({
     status: 0,
     stdout: '',
   })
-  const { OrderSchema } = (await import(join(folder, 'order.mts'))) as { OrderSchema: object }
+  const { OrderSchema } = (await import(pathToFileURL(join(folder, 'order.mts')).href)) as {
+    OrderSchema: object
+  }
   expect(jsonSchemaOf(standardSchemaOf(OrderSchema)).schema).toMatchObject({
     text: source.text,
     imports: [{ name: "mo'ney.json" }],

@@ -1,9 +1,9 @@
-import { spawnSync } from 'node:child_process'
-import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
 import { protobufFormat } from '@millrace/schema-formats/protobuf'
 import { expect, onTestFinished, test } from 'vitest'
+import { tsc } from '../../../../test/rig/tsc.ts'
 import { protobufCodec } from '../../src/protobuf/protobuf-codec.ts'
 import { typescript } from '../../src/protobuf/protobuf-typescript.ts'
 import { hex, proto3, SHOP } from './sample-messages.ts'
@@ -31,20 +31,17 @@ const FILES = {
 }
 
 test('a generated module compiles, and its schema is the registered one', async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'millrace-protobuf-'))
+  // Inside the package, the module finds the package's dependencies.
+  mkdirSync(join(PACKAGE, '.cache'), { recursive: true })
+  const folder = mkdtempSync(join(PACKAGE, '.cache/protobuf-'))
   onTestFinished(() => rmSync(folder, { recursive: true }))
-  symlinkSync(join(PACKAGE, 'node_modules'), join(folder, 'node_modules'))
   for (const [name, text] of Object.entries(FILES)) writeFileSync(join(folder, name), text)
   const flags =
-    '--noEmit --strict --skipLibCheck --noUnusedLocals --erasableSyntaxOnly --allowImportingTsExtensions --module nodenext --lib es2022'
-  const compiled = spawnSync(
-    join(PACKAGE, '../../node_modules/.bin/tsc'),
-    [...flags.split(' '), ...Object.keys(FILES)],
-    { cwd: folder, encoding: 'utf8' },
-  )
+    '--ignoreConfig --noEmit --strict --skipLibCheck --noUnusedLocals --erasableSyntaxOnly --allowImportingTsExtensions --module nodenext --lib es2022'
+  const compiled = tsc([...flags.split(' '), ...Object.keys(FILES)], folder)
   expect(compiled).toMatchObject({ status: 0, stdout: '' })
 
-  const { OrdersSchema, order } = await import(join(folder, 'use.mts'))
+  const { OrdersSchema, order } = await import(pathToFileURL(join(folder, 'use.mts')).href)
   const codec = protobufCodec(OrdersSchema)
   expect(codec.decoderFor(SHOP)(Buffer.from(codec.encode(order, hex(''))), 0)).toEqual(order)
   const canonical = (text: string): string => protobufFormat.canonical({ ...SHOP, text }, false)

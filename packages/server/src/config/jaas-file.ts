@@ -34,8 +34,8 @@ export function readJaasFile(environment: Environment, listeners: readonly strin
   const properties = javaProperties(environment)
   const named = properties.get(JAAS_PROPERTY)
   if (named === undefined) return { settings: [], warnings: [] }
-  // A leading `=` tells Java to read no other file.
-  const path = named.value.replace(/^=?(?:file:(?:\/\/)?)?/, '')
+  // A leading `=` tells Java to read no other file. A URL has a slash before a Windows drive.
+  const path = named.value.replace(/^=?(?:file:(?:\/\/)?(?:\/(?=[A-Za-z]:))?)?/, '')
   const subject = `${named.origin} refers to the file ${path}, which`
   const refuse = (problem: string, hint?: string): never => {
     throw new StartupError('CONFIG_INVALID', `${subject} ${problem}`, hint)

@@ -9,6 +9,8 @@ import { configTable } from './server-config.ts'
 import type { Setting } from './setting.ts'
 import { characterName } from './written-text.ts'
 
+const BACKSLASH_HINT = 'In double quotes, a backslash starts an escape. Put a Windows path in single quotes.'
+
 /** @throws StartupError CONFIG_INVALID if the file is not a YAML mapping of keys to values */
 export async function yamlSettings(path: string, bytes: Buffer): Promise<Setting[]> {
   // CR, LF and CRLF all end a line in YAML, but the parser reads a text with bare CRs as a single line.
@@ -25,7 +27,11 @@ export async function yamlSettings(path: string, bytes: Buffer): Promise<Setting
     const problem = /password|jaas/i.test(source.split('\n')[line - 1] ?? '')
       ? 'this line is not valid YAML: put its value in single quotes'
       : error.message.split('\n')[0]?.replace(/ at line.*/, '')
-    throw new StartupError('CONFIG_INVALID', `${path}:${line}: ${problem}`)
+    throw new StartupError(
+      'CONFIG_INVALID',
+      `${path}:${line}: ${problem}`,
+      error.code === 'BAD_DQ_ESCAPE' ? BACKSLASH_HINT : undefined,
+    )
   }
 
   const settings: Setting[] = []
@@ -52,6 +58,9 @@ export async function yamlSettings(path: string, bytes: Buffer): Promise<Setting
 
 function plainValue(yaml: typeof import('yaml'), node: Node | null, key: string, origin: string): string {
   if (yaml.isScalar(node)) {
+    // In "C:\temp\new", both backslashes happen to start valid escapes.
+    if (node.type === 'QUOTE_DOUBLE' && /^(?:[a-z]:|\.\.?)\p{Cc}/iu.test(String(node.value)))
+      throw new StartupError('CONFIG_INVALID', `${origin}: ${key} has a control character`, BACKSLASH_HINT)
     // The text as written: 9007199254740993 and 1e3 must reach the key's own parser untouched.
     if (typeof node.value === 'string') return node.value
     return node.value === null ? '' : (node.source ?? '')

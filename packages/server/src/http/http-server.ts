@@ -82,7 +82,9 @@ export class HttpServer {
         break
       } catch (error) {
         const { code } = error as NodeJS.ErrnoException
-        if (code !== 'EADDRINUSE' || next >= portMax) throw listenFailure(error as Error, listener)
+        // Windows reports EACCES for a port that Hyper-V has reserved, or that a process holds exclusively.
+        const isTaken = code === 'EADDRINUSE' || code === 'EACCES'
+        if (!isTaken || next >= portMax) throw listenFailure(error as Error, listener)
       }
     }
     server.unref()

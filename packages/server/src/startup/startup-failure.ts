@@ -1,5 +1,5 @@
 /** Turns expected failures at start into a StartupError with a message for the operator. */
-import { DiskError, type Endpoint, formatEndpoint, NetError } from '@millrace/base'
+import { DiskError, type Endpoint, formatEndpoint, NetError, shellWord } from '@millrace/base'
 import { BrokerRegistrationError } from '@millrace/broker'
 import { MetadataLogError, SecondFoundingError, StaleMetadataError } from '@millrace/metadata-log'
 import { CorruptLogError, DamagedFileError, isDiskFull, TopicIdMismatchError } from '@millrace/storage'
@@ -43,7 +43,7 @@ export function asFolderError(error: unknown, dataDirectory: string, suggestsRep
   const isDamage = [DamagedFileError, CorruptLogError, TopicIdMismatchError, MetadataLogError]
   if (isDamage.some((kind) => error instanceof kind)) {
     const remedy = suggestsRepair
-      ? `Restore the folder from a backup, or see what its logs have lost: \`millrace log repair ${dataDirectory}\`.`
+      ? `Restore the folder from a backup, or see what its logs have lost: \`millrace log repair ${shellWord(dataDirectory)}\`.`
       : "If you can't mend this, restore the folder from a backup."
     return new StartupError(
       'DATA_FOLDER_DAMAGED',
@@ -78,7 +78,10 @@ export function listenFailure({ code, message }: NetError, listener: Endpoint): 
   const reasons: ReadonlyMap<string, string> = new Map([
     ['EADDRNOTAVAIL', 'this machine has no such address'],
     ['ENOTFOUND', 'the host name is not known'],
-    ['EACCES', 'permission denied; ports below 1024 are for privileged users'],
+    [
+      'EACCES',
+      `permission denied; ${listener.port < 1024 ? 'ports below 1024 are for privileged users' : 'the system or another process has reserved the port'}`,
+    ],
   ])
   return new StartupError(
     'ADDRESS_UNAVAILABLE',

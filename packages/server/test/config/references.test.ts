@@ -1,6 +1,7 @@
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, parse, sep } from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'
+import { hasSymlinks } from '../../../../test/rig/machine-features.ts'
 import { loadConfig } from '../../src/config/load-config.ts'
 import { temporaryFolder } from '../security/secured-node.ts'
 
@@ -10,9 +11,11 @@ for (const name of ['open', 'open-not', 'etc/kafka/secrets']) {
   mkdirSync(join(folder.path, name, 'sub'), { recursive: true })
   writeFileSync(join(folder.path, name, 'secret'), 'a=canary')
 }
-symlinkSync(join(folder.path, 'open'), join(folder.path, 'link'))
-symlinkSync(join(folder.path, 'open-not/sub'), join(folder.path, 'open/out'))
-symlinkSync(join(folder.path, 'open-not/secret'), join(folder.path, 'open/leak'))
+if (hasSymlinks) {
+  symlinkSync(join(folder.path, 'open'), join(folder.path, 'link'))
+  symlinkSync(join(folder.path, 'open-not/sub'), join(folder.path, 'open/out'))
+  symlinkSync(join(folder.path, 'open-not/secret'), join(folder.path, 'open/leak'))
+}
 
 /** @param lines in which `~` stands for the folder */
 async function password(reference: string, ...lines: string[]): Promise<unknown> {
@@ -35,9 +38,7 @@ describe('allowed.paths', () => {
     ['${file:~/open/secret}', '~/open'],
     ['${file:~/open/secret:a}', '~/etc, ~/open/'],
     ['${own:~/open/secret:a}', '~/open/secret'],
-    ['${dir:~/open:secret}', '~/link'],
-    ['${dir:~/link:secret}', '~/open'],
-    ['${file:~/open/secret}', '/'],
+    ['${file:~/open/secret}', parse(folder.path).root.replace('\\', '/')],
     ['${file:~/open/secret}', ''],
   ])('admits %s if it is "%s"', async (reference, paths) => {
     expect(await password(reference, ...limits(paths))).toContain('canary')
@@ -48,8 +49,6 @@ describe('allowed.paths', () => {
     '${own:~/open-not/secret:a}',
     '${dir:~/open-not:secret}',
     '${file:~/open/../open-not/secret}',
-    '${file:~/open/out/../secret}',
-    '${dir:~/open:leak}',
   ])('refuses %s', async (reference) => {
     await expect(password(reference, ...limits('~/open'))).rejects.toMatchObject({
       code: 'CONFIG_INVALID',
@@ -65,6 +64,15 @@ describe('allowed.paths', () => {
     ['~/open,~/gone', /allowed.paths has ".*gone", which does not exist/],
   ])('says what is wrong with a missing file and %s', async (paths, message) => {
     await expect(password('${file:~/open/missing}', ...limits(paths))).rejects.toThrow(message)
+  })
+
+  test.runIf(hasSymlinks)('follows links before it compares', async () => {
+    expect(await password('${dir:~/open:secret}', ...limits('~/link'))).toContain('canary')
+    expect(await password('${dir:~/link:secret}', ...limits('~/open'))).toContain('canary')
+    // Windows itself removes `out/..` before it follows the link, so that path stays inside.
+    const outside = ['${dir:~/open:leak}', ...(sep === '/' ? ['${file:~/open/out/../secret}'] : [])]
+    for (const reference of outside)
+      await expect(password(reference, ...limits('~/open'))).rejects.toThrow('which is outside')
   })
 
   test('limits only its own provider, and the last value counts', async () => {

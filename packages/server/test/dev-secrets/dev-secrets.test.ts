@@ -2,6 +2,7 @@ import { X509Certificate } from 'node:crypto'
 import { chmodSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { hasFileModes } from '../../../../test/rig/machine-features.ts'
 import { prepareDevSecrets } from '../../src/dev-secrets/dev-secrets.ts'
 import { temporaryFolder } from '../security/secured-node.ts'
 
@@ -21,7 +22,8 @@ test('secrets are made once, are for their owner alone, and appear in no setting
   chmodSync(join(folder, 'node.pem'), 0o644)
   expect(await prepareDevSecrets(folder)).toMatchObject({ admin, node, replaced: [] })
   expect(filesIn(folder)).toEqual(files)
-  const isShared = (name: string): boolean => (statSync(join(folder, name)).mode & 0o077) !== 0
+  const isShared = (name: string): boolean =>
+    hasFileModes && (statSync(join(folder, name)).mode & 0o077) !== 0
   expect(['.', ...Object.keys(files)].filter((name) => name !== 'ca.pem' && isShared(name))).toEqual([])
   expect(files['ca.pem']).not.toContain('PRIVATE')
   expect(admin.password).not.toBe(node.password)

@@ -203,47 +203,55 @@ describe('client certificates', () => {
   })
 })
 
-test('certificates change under load without an error: by a swapped link, and one file at a time', async () => {
-  using folder = temporaryFolder()
-  const authority = await Authority.create()
-  const file = (...names: string[]): string => join(folder.path, ...names)
-  const link = async (name: string): Promise<void> => {
-    const { cert, key } = await authority.issue([name, '127.0.0.1'])
-    mkdirSync(file(name))
-    writeFileSync(file(name, 'tls.crt'), cert)
-    writeFileSync(file(name, 'tls.key'), key)
-    symlinkSync(name, file('next'))
-    renameSync(file('next'), file('current'))
-  }
-  await link('first')
-  const log = keptLog()
-  const settings = {
-    listeners: 'SSL://127.0.0.1:0',
-    'ssl.keystore.key': file('current', 'tls.key'),
-    'ssl.keystore.certificate.chain': file('current', 'tls.crt'),
-  }
-  await using server = await startEmbeddedServer({ settings, log })
-  await using producer = new Producer({ bootstrap: server.bootstrap, tls: { ca: authority.cert } })
-  // Any failed send or handshake fails the test, also while the files don't match.
-  const loadUntil = async (isDone: (name: unknown) => boolean): Promise<void> => {
-    const round = async (): Promise<boolean> => {
-      await producer.send('load', { value: 'x' })
-      using socket = await handshake(server.bootstrap, { ca: authority.cert })
-      return isDone(socket.getPeerCertificate().subject.CN)
+// Windows can't rename a link onto a link to a directory.
+const swapsLinks = process.platform !== 'win32'
+
+test.runIf(swapsLinks)(
+  'certificates change under load without an error: by a swapped link, and one file at a time',
+  async () => {
+    using folder = temporaryFolder()
+    const authority = await Authority.create()
+    const file = (...names: string[]): string => join(folder.path, ...names)
+    const link = async (name: string): Promise<void> => {
+      const { cert, key } = await authority.issue([name, '127.0.0.1'])
+      mkdirSync(file(name))
+      writeFileSync(file(name, 'tls.crt'), cert)
+      writeFileSync(file(name, 'tls.key'), key)
+      symlinkSync(name, file('next'))
+      renameSync(file('next'), file('current'))
     }
-    const step = (): Promise<unknown> => round().catch((error: unknown) => error)
-    let outcome: unknown
-    await expect.poll(async () => (outcome = await step())).not.toBe(false)
-    expect(outcome).toBe(true)
-  }
-  await link('second')
-  await loadUntil((name) => name === 'second')
-  const third = await authority.issue(['third', '127.0.0.1'])
-  writeFileSync(file('current', 'tls.key'), third.key)
-  await loadUntil((name) => name === 'second' && log.text().includes('the earlier certificates stay in use'))
-  writeFileSync(file('current', 'tls.crt'), third.cert)
-  await loadUntil((name) => name === 'third')
-})
+    await link('first')
+    const log = keptLog()
+    const settings = {
+      listeners: 'SSL://127.0.0.1:0',
+      'ssl.keystore.key': file('current', 'tls.key'),
+      'ssl.keystore.certificate.chain': file('current', 'tls.crt'),
+    }
+    await using server = await startEmbeddedServer({ settings, log })
+    await using producer = new Producer({ bootstrap: server.bootstrap, tls: { ca: authority.cert } })
+    // Any failed send or handshake fails the test, also while the files don't match.
+    const loadUntil = async (isDone: (name: unknown) => boolean): Promise<void> => {
+      const round = async (): Promise<boolean> => {
+        await producer.send('load', { value: 'x' })
+        using socket = await handshake(server.bootstrap, { ca: authority.cert })
+        return isDone(socket.getPeerCertificate().subject.CN)
+      }
+      const step = (): Promise<unknown> => round().catch((error: unknown) => error)
+      let outcome: unknown
+      await expect.poll(async () => (outcome = await step())).not.toBe(false)
+      expect(outcome).toBe(true)
+    }
+    await link('second')
+    await loadUntil((name) => name === 'second')
+    const third = await authority.issue(['third', '127.0.0.1'])
+    writeFileSync(file('current', 'tls.key'), third.key)
+    await loadUntil(
+      (name) => name === 'second' && log.text().includes('the earlier certificates stay in use'),
+    )
+    writeFileSync(file('current', 'tls.crt'), third.cert)
+    await loadUntil((name) => name === 'third')
+  },
+)
 
 test('a node warns of a certificate that expires soon, or that is for another host', async () => {
   const { cert, key } = await (await Authority.create()).issue(['elsewhere'], { daysLeft: 1 })

@@ -11,6 +11,7 @@ import { join } from 'node:path'
 import { bootstrapOf } from '@millrace/base'
 import { nodeEnv, silentLog } from '@millrace/base/node'
 import { nodeClientEnv } from '@millrace/base/node/client'
+import { REMOVE_TREE } from '@millrace/base/node/platform'
 import { claimPort } from '@millrace/net'
 import { type DevSecrets, prepareDevSecrets } from '@millrace/server/dev-secrets'
 import type { ClusterHelpers } from './cluster-helpers.ts'
@@ -97,7 +98,7 @@ export async function startCluster(options: StartOptions = {}): Promise<TestClus
   const plan = roles.map((role, i) => ({ ...role, listen: `${HOST}:${claims[i]!.port}` }))
   const release = async (): Promise<void> => {
     for (const claim of claims) claim.release()
-    await rm(folder, { recursive: true, force: true })
+    await rm(folder, REMOVE_TREE)
   }
   const secrets = secure
     ? await prepareDevSecrets(join(folder, 'secrets')).catch(async (error: unknown) => {

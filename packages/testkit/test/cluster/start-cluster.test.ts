@@ -225,7 +225,7 @@ describe('options', () => {
 
   it('of a cluster that is closed leave nothing behind', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'testkit-'))
-    vi.stubEnv('TMPDIR', folder)
+    vi.stubEnv('TMPDIR', folder).stubEnv('TEMP', folder)
     onTestFinished(() => {
       vi.unstubAllEnvs()
       rmSync(folder, { recursive: true })
