@@ -24,7 +24,7 @@ import { freePort, isPortFree } from '../dev/free-port.ts'
 import type { Readiness } from '../dev/readiness.ts'
 import { registryListener } from '../dev/registry-listener.ts'
 import { integer, keyValue } from '../options/options.ts'
-import { parentDisconnected, stopWithParentOption } from '../program/parent-channel.ts'
+import { stopWithParentOption, watchParent } from '../program/parent-channel.ts'
 
 interface Options {
   readonly controllers?: number
@@ -54,8 +54,8 @@ export default defineCommand<Options>({
   configure: addOptions,
 
   async run({ options, output, signal: interrupt }) {
-    const signal =
-      options.stopWithParent === true ? AbortSignal.any([interrupt, parentDisconnected()]) : interrupt
+    using parent = options.stopWithParent === true ? watchParent() : null
+    const signal = parent === null ? interrupt : AbortSignal.any([interrupt, parent.signal])
     // Keep running if the reader of standard output goes away (`millrace dev | head`), as a broker does. This also lets
     // the command clean up after the terminal has closed.
     process.stdout.removeAllListeners('error').on('error', () => {})

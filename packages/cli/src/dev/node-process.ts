@@ -106,7 +106,6 @@ export class NodeProcess {
       windowsHide: true,
     })
     closeSync(log)
-    child.channel?.unref()
     this.#child = child
     this.#startedMs = performance.now()
     child.on('message', (message) => (this.#urls = { ...this.#urls, ...(message as NodeMessage) }))

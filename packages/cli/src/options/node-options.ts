@@ -2,7 +2,7 @@
 import type { ConfigSources } from '@millrace/server'
 import { type Command, Option } from 'commander'
 import { CliError } from '../program/cli-error.ts'
-import { parentDisconnected, stopWithParentOption } from '../program/parent-channel.ts'
+import { stopWithParentOption, watchParent } from '../program/parent-channel.ts'
 import { integer, keyValue } from './options.ts'
 import type { OutputFormat } from '../terminal/output.ts'
 
@@ -145,13 +145,14 @@ export async function serveNode(
   flags: readonly FlagSetting[],
   { answersHttp = false }: { readonly answersHttp?: boolean } = {},
 ): Promise<void> {
+  using parent = options.stopWithParent === true ? watchParent() : null
   const { runNode, StartupError, DEFAULT_HTTP_LISTENERS } = await import('@millrace/server/process')
   try {
     const http = { key: 'http.listeners', value: DEFAULT_HTTP_LISTENERS, origin: 'default' }
     const defaults = answersHttp ? [http] : []
     const sources = { ...configSources(options), flags, defaults }
     await runNode(sources, {
-      ...(options.stopWithParent === true && { signal: parentDisconnected() }),
+      signal: parent?.signal,
       onHttp: (_address, url) => tellParent({ http: url }),
       onSchemaRegistry: (url) => tellParent({ schemaRegistry: url }),
     })

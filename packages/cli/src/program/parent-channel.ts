@@ -12,15 +12,20 @@ export function stopWithParentOption(): Option {
   )
 }
 
-/** @returns a signal that aborts when the channel closes @throws CliError if this process has no channel */
-export function parentDisconnected(): AbortSignal {
+/** It keeps the process alive until it is disposed. */
+interface ParentWatch extends Disposable {
+  /** Aborts when the channel closes. */
+  readonly signal: AbortSignal
+}
+
+/** @throws CliError if this process has no channel */
+export function watchParent(): ParentWatch {
   if (process.send === undefined)
     throw usageError('--stop-with-parent needs an IPC channel', "Start the process with Node's fork().")
-  // The channel may have closed while the modules were loading.
-  if (!process.connected) return AbortSignal.abort()
   const controller = new AbortController()
-  process.once('disconnect', () => controller.abort())
-  // The channel must not keep this process alive after the command has ended.
-  process.channel?.unref()
-  return controller.signal
+  const abort = (): void => controller.abort()
+  // The channel may have closed while the modules were loading.
+  if (process.connected) process.once('disconnect', abort)
+  else abort()
+  return { signal: controller.signal, [Symbol.dispose]: () => void process.off('disconnect', abort) }
 }

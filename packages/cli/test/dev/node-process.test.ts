@@ -29,7 +29,7 @@ async function printed(text: string): Promise<void> {
   await vi.waitFor(() => expect(readFileSync(join(folder, 'log'), 'utf8')).toContain(text), WAIT_MS)
 }
 
-const CHANNEL = `import { parentDisconnected } from ${JSON.stringify(import.meta.resolve('../../src/program/parent-channel.ts'))}`
+const CHANNEL = `import { watchParent } from ${JSON.stringify(import.meta.resolve('../../src/program/parent-channel.ts'))}`
 const ALIVE = 'setInterval(() => {}, 1000); console.log("alive")'
 
 describe('a node process', () => {
@@ -45,7 +45,7 @@ describe('a node process', () => {
   test('stops when it is asked to, and is not started again', async () => {
     const onExit = vi.fn<(exit: NodeExit) => void>()
     const running = started(
-      `${CHANNEL}; parentDisconnected().onabort = () => process.exit(0); ${ALIVE}`,
+      `${CHANNEL}; watchParent().signal.onabort = () => process.exit(0); ${ALIVE}`,
       onExit,
     )
     await printed('alive')
@@ -57,7 +57,7 @@ describe('a node process', () => {
   test('that was still loading when it was asked to stop finds that out', async () => {
     const loading =
       "if (process.connected) await new Promise((resolve) => process.once('disconnect', resolve))"
-    const running = started(`${CHANNEL}; ${loading}; process.exit(parentDisconnected().aborted ? 0 : 1)`)
+    const running = started(`${CHANNEL}; ${loading}; process.exit(watchParent().signal.aborted ? 0 : 1)`)
     expect(await running.stop(WAIT_MS)).toBe(true)
   })
 
