@@ -14,8 +14,8 @@
  * Modules that other threads start with (`*.job.js`, `*.worker.js`) are entries in the bundle's top folder, where all
  * chunks are: see `moduleBeside` of base. The folder `page`, which is served to browsers, is there too.
  */
-import { cpSync, globSync, realpathSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { copyFileSync, globSync, realpathSync, writeFileSync } from 'node:fs'
+import { basename, join } from 'node:path'
 import { bundle, nodeCheck, replaceModules } from './bundling/code.ts'
 import { bundlePage } from './bundling/page.ts'
 import {
@@ -24,6 +24,7 @@ import {
   librariesOf,
   threadEntriesOf,
   withoutBundled,
+  withSlashes,
   workspaceExportsOf,
 } from './bundling/packages.ts'
 import { withRequiredBuiltins } from './bundling/required-builtins.ts'
@@ -37,7 +38,8 @@ const [packages, only] = process.argv.slice(2)
 if (packages === undefined) throw new Error('usage: node scripts/bundle.ts FOLDER [--program]')
 
 /** Without symbolic links: the bundler resolves them in imports, and would take two paths of one file for two modules. */
-const folderOf = (name: string): string => realpathSync(join(packages, name))
+const folderOf = (name: string): string => realpathSync.native(join(packages, name))
+const isClient = (folder: string): boolean => !['cli', 'testkit'].includes(basename(folder))
 /** What nodes and their clients run. The others are for tests, and start once. */
 const libraries = librariesOf(folderOf('cli'))
 const ours = new Map(
@@ -58,6 +60,7 @@ async function commonJs(folder: string): Promise<Map<string, string>> {
   return await bundle({
     input: { index: join(folder, 'dist/index.js') },
     ours,
+    isClient: isClient(folder),
     output: {
       format: 'cjs',
       entryFileNames: '[name].cjs',
@@ -91,7 +94,12 @@ async function bundleProgram(folder: string): Promise<void> {
 /** One module, with our other packages in it. */
 async function bundleAlone(folder: string): Promise<void> {
   const input = { index: join(folder, 'dist/index.js') }
-  const files = await bundle({ input, ours, output: { banner: nodeCheck(folder) } })
+  const files = await bundle({
+    input,
+    ours,
+    isClient: isClient(folder),
+    output: { banner: nodeCheck(folder) },
+  })
   writes.push(() => {
     replaceModules(folder, files)
     declareImports(folder, files)
@@ -101,7 +109,7 @@ async function bundleAlone(folder: string): Promise<void> {
 async function bundlePart(folder: string): Promise<void> {
   const prefix = join(folder, 'dist/')
   const entries = [...exportsOf(folder).values()].map((file) => [
-    file.slice(prefix.length, -'.js'.length),
+    withSlashes(file.slice(prefix.length, -'.js'.length)),
     file,
   ])
   const files = await bundle({
@@ -119,7 +127,7 @@ async function bundlePart(folder: string): Promise<void> {
 async function completeAlone(folder: string): Promise<void> {
   const { replaceTypes, rollUpTypes } = await import('./bundling/types.ts')
   const required = await commonJs(folder)
-  const types = await rollUpTypes(join(folder, 'dist/index.js'), ours)
+  const types = await rollUpTypes(join(folder, 'dist/index.js'), ours, { isClient: isClient(folder) })
   writes.push(() => {
     for (const [name, text] of required) writeFileSync(join(folder, 'dist', name), text)
     replaceTypes(folder, types)
@@ -147,4 +155,4 @@ for (const name of only === '--program'
   for (const file of globSync(name === 'cli' || name === 'base' ? '*.node' : 'crc32c-*.node', {
     cwd: native,
   }))
-    cpSync(join(native, file), join(folderOf(name), 'dist', file))
+    copyFileSync(join(native, file), join(folderOf(name), 'dist', file))

@@ -2,15 +2,18 @@
 import { createHash } from 'node:crypto'
 import { globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
-import { dirname, isAbsolute, join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { type InputOptions, type OutputChunk, type OutputOptions, type Plugin, rolldown } from 'rolldown'
+import { withoutInterNodeApis } from './inter-node-apis.ts'
 import { licencesOf } from './licences.ts'
-import { manifestOf, publishedName, withSlashes } from './packages.ts'
+import { manifestOf, publishedName } from './packages.ts'
 
 export interface Bundle {
   readonly input: Readonly<Record<string, string>>
   /** Compiled entries of those of our packages that are bundled, by specifier; all other packages stay outside. */
   readonly ours: ReadonlyMap<string, string>
+  /** The bundle has no server in it. */
+  readonly isClient?: boolean
   readonly output?: OutputOptions
   /** Gets the bundler's own chunks. @returns the name of a chunk for each module that should move */
   readonly regroup?: (chunks: readonly OutputChunk[]) => ReadonlyMap<string, string>
@@ -20,6 +23,8 @@ export interface Bundle {
 const BUILD_PATH = /^\/\/ .*(?:packages|node_modules|bundling)[/\\]\S+\.(?:c?js|ts)(?:\?original)?\n/gm
 /** It lets an application's bundler drop the exports that are not used, which it can't do in CommonJS. */
 const PURE = '/* @__PURE__ */ '
+/** A specifier that is neither one of Node's modules nor a path, such as `C:\x`. */
+const PACKAGE = /^(?!node:)[@\w][\w-]/
 const SCHEMA_LIBRARY = /^(@bufbuild\/protobuf|ajv|avsc|protobufjs)(\/|$)/
 /** The prefix of a module that only requires a library. */
 const WRAPPED = '\0required:'
@@ -34,22 +39,30 @@ const FOR_NODE_20: Record<string, [file: string, name: string]> = {
 }
 
 /** @returns text by file name */
-export async function bundle({ input, ours, output, regroup }: Bundle): Promise<Map<string, string>> {
-  const isBundled = (id: string): boolean => id.startsWith('.') || isAbsolute(id) || ours.has(id)
+export async function bundle({
+  input,
+  ours,
+  isClient,
+  output,
+  regroup,
+}: Bundle): Promise<Map<string, string>> {
   const isOneFile = output?.codeSplitting === false
   const options: InputOptions = {
     input,
     platform: 'node',
+    external: /^node:/,
+    // It would tell everybody who packs that an inner package could have fewer chunks.
+    checks: { ineffectiveChunkOptimization: false },
     ...(regroup !== undefined && { preserveEntrySignatures: 'allow-extension' }),
     // Node 20 runs the clients, and Node 18 must get as far as saying that it is too old.
     transform: { target: 'es2022', inject: FOR_NODE_20 },
     plugins: [
-      { name: 'our-packages', resolveId: (id) => ours.get(id) ?? null },
       msgpackrWhenNeeded,
       errorsOnce(ours),
+      isClient === true && withoutInterNodeApis,
       isOneFile && schemaLibrariesWhenNeeded,
+      ourPackages(ours),
     ],
-    external: (id) => !isBundled(id) && !(isOneFile && SCHEMA_LIBRARY.test(id.replace(WRAPPED, ''))),
   }
   const build = await rolldown(options)
   const generate = async (more?: OutputOptions): Promise<OutputChunk[]> => {
@@ -74,6 +87,21 @@ export async function bundle({ input, ours, output, regroup }: Bundle): Promise<
   const trimmed = (code: string): string =>
     (output?.format === 'cjs' ? code.replaceAll(PURE, '') : code).replaceAll(BUILD_PATH, '')
   return new Map(chunks.map((chunk) => [chunk.fileName, inLatin1(trimmed(chunk.code) + licencesOf(chunk))]))
+}
+
+/**
+ * Resolves our packages to these files, and leaves all other packages outside the bundle. Like every hook here, it has a
+ * filter, because each call crosses threads, and there are tens of thousands of imports.
+ */
+export function ourPackages(files: ReadonlyMap<string, string>): Plugin {
+  return {
+    name: 'our-packages',
+    resolveId: {
+      order: 'pre',
+      filter: { id: PACKAGE },
+      handler: (id) => files.get(id) ?? { id, external: true },
+    },
+  }
 }
 
 export function replaceModules(folder: string, files: ReadonlyMap<string, string>): void {
@@ -121,15 +149,17 @@ export function nodeCheck(folder: string): string {
 /** msgpackr stays a function that runs with the first native frame: an import would run it at once. */
 const msgpackrWhenNeeded: Plugin = {
   name: 'msgpackr-when-needed',
-  transform(code, id) {
-    if (!withSlashes(id).endsWith('/protocol/dist/native/msgpack.js')) return null
-    const [start, body, ...more] = code.split(`import msgpackr from '${MSGPACKR}';`)
-    const [before, after, ...rest] = (body ?? '').split('= msgpackr;')
-    if (after === undefined || more.length + rest.length > 0)
-      throw new Error(`${id} does not use msgpackr as it did`)
-    // `id` may be in a copy outside the repository, where no library is installed.
-    const file = createRequire(new URL('../../packages/protocol/', import.meta.url)).resolve(MSGPACKR)
-    return `${start}${before}= require(${JSON.stringify(file)});${after}`
+  transform: {
+    filter: { id: /\/protocol\/dist\/native\/msgpack\.js$/ },
+    handler(code, id) {
+      const [start, body, ...more] = code.split(`import msgpackr from '${MSGPACKR}';`)
+      const [before, after, ...rest] = (body ?? '').split('= msgpackr;')
+      if (after === undefined || more.length + rest.length > 0)
+        throw new Error(`${id} does not use msgpackr as it did`)
+      // `id` may be in a copy outside the repository, where no library is installed.
+      const file = createRequire(new URL('../../packages/protocol/', import.meta.url)).resolve(MSGPACKR)
+      return `${start}${before}= require(${JSON.stringify(file)});${after}`
+    },
   },
 }
 
@@ -139,11 +169,15 @@ const msgpackrWhenNeeded: Plugin = {
  */
 const schemaLibrariesWhenNeeded: Plugin = {
   name: 'schema-libraries-when-needed',
-  resolveId(id, _importer, { kind }) {
-    if (!SCHEMA_LIBRARY.test(id)) return null
-    return kind === 'require-call' ? { id, external: true } : WRAPPED + id
+  resolveId: {
+    order: 'pre',
+    filter: { id: SCHEMA_LIBRARY },
+    handler: (id, _importer, { kind }) => (kind === 'require-call' ? { id, external: true } : WRAPPED + id),
   },
-  load: (id) => (id.startsWith(WRAPPED) ? `module.exports = require('${id.slice(WRAPPED.length)}')` : null),
+  load: {
+    filter: { id: new RegExp(`^${WRAPPED}`) },
+    handler: (id) => `module.exports = require('${id.slice(WRAPPED.length)}')`,
+  },
 }
 
 /**
@@ -157,18 +191,20 @@ function errorsOnce(ours: ReadonlyMap<string, string>): Plugin {
   const original = `${errors}?original`
   return {
     name: 'errors-once',
-    resolveId: (id) => (id === original ? id : null),
-    load(id) {
-      if (id !== errors && withSlashes(id).endsWith('/client/dist/errors.js'))
-        throw new Error(`${id} is not ${errors}, so the error classes would not be shared`)
-      if (id !== errors && id !== original) return null
-      const code = readFileSync(errors, 'utf8')
-      if (id === original) return code
-      const names = [...code.matchAll(/^export class (\w+)/gm)].map(([, name]) => name)
-      const version = createHash('sha256').update(code).digest('hex').slice(0, 16)
-      return `import * as original from ${JSON.stringify(original)}
+    resolveId: { filter: { id: /\?original$/ }, handler: (id) => id },
+    load: {
+      filter: { id: /\/client\/dist\/errors\.js/ },
+      handler(id) {
+        if (id !== errors && id !== original)
+          throw new Error(`${id} is not ${errors}, so the error classes would not be shared`)
+        const code = readFileSync(errors, 'utf8')
+        if (id === original) return code
+        const names = [...code.matchAll(/^export class (\w+)/gm)].map(([, name]) => name)
+        const version = createHash('sha256').update(code).digest('hex').slice(0, 16)
+        return `import * as original from ${JSON.stringify(original)}
 const errors = (globalThis[Symbol.for('millrace.errors.${version}')] ??= { ...original })
 export const { ${names.join(', ')} } = errors`
+      },
     },
   }
 }

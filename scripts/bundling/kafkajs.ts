@@ -61,6 +61,7 @@ export async function bundleKafkajs(folder: string): Promise<() => void> {
   const files = await bundle({
     input: { bundle: entry },
     ours,
+    isClient: true,
     output: {
       format: 'cjs',
       entryFileNames: 'dist/[name].js',
@@ -73,7 +74,7 @@ export async function bundleKafkajs(folder: string): Promise<() => void> {
     },
   })
   addHookFiles(files, manifestOf(folder).version)
-  files.set('types/index.d.ts', await rollUpTypes(entry, ours))
+  files.set('types/index.d.ts', await rollUpTypes(entry, ours, { isClient: true }))
   for (const [path, value] of Object.entries(DEEP_MODULES)) {
     const main = `${'../'.repeat(path.split('/').length - 1)}dist/index.js`
     files.set(path, `const kafkajs = require('${main}')\nmodule.exports = ${value}\n`)

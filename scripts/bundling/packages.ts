@@ -9,6 +9,7 @@ interface Entry {
 export interface Manifest {
   readonly name: string
   readonly version: string
+  readonly private?: boolean
   readonly engines: { readonly node: string }
   readonly exports: Readonly<Record<string, Entry>>
   /** In the form `{ default }`, or `{ import: { default }, require: { default } }` for packages that stand alone. */

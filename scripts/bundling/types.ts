@@ -2,9 +2,11 @@
  * Rolls a package's public types up into one declaration file, including the types from our other packages.
  */
 import { globSync, rmSync, writeFileSync } from 'node:fs'
-import { isAbsolute, join } from 'node:path'
+import { join } from 'node:path'
 import { rolldown } from 'rolldown'
 import { dts } from 'rolldown-plugin-dts'
+import { ourPackages } from './code.ts'
+import { withoutInterNodeApis } from './inter-node-apis.ts'
 
 /** A member with the tag `@unpublished`. Applications can't reach it, and it would pull internal types into the published ones. */
 const UNPUBLISHED = /\/\*\*(?:(?!\*\/)[\s\S])*@unpublished[\s\S]*?\*\/\s*.*;\n/g
@@ -13,24 +15,26 @@ const UNPUBLISHED = /\/\*\*(?:(?!\*\/)[\s\S])*@unpublished[\s\S]*?\*\/\s*.*;\n/g
 export async function rollUpTypes(
   entry: string,
   ours: ReadonlyMap<string, string>,
-  { comments = true } = {},
+  { comments = true, isClient = false } = {},
 ): Promise<string> {
   const declarations = (file: string): string => file.replace(/\.js$/, '.d.ts')
-  const resolveId = {
+  const transform = {
     order: 'pre' as const,
-    handler: (id: string): string | null => (ours.has(id) ? declarations(ours.get(id)!) : null),
+    filter: { code: '@unpublished' },
+    handler: (code: string) => code.replaceAll(UNPUBLISHED, ''),
   }
-  const transform = { order: 'pre' as const, handler: (code: string) => code.replaceAll(UNPUBLISHED, '') }
   const build = await rolldown({
     input: { index: declarations(entry) },
     // Nothing is left to be generated: any generator does.
     plugins: [
-      { name: 'our-packages', resolveId, transform },
+      ourPackages(new Map(Array.from(ours, ([specifier, file]) => [specifier, declarations(file)]))),
+      { name: 'without-unpublished', transform },
+      isClient && withoutInterNodeApis,
       dts({ dtsOnly: true, generator: 'oxc', tsconfig: false }),
     ],
     // It says which plugin takes most of the time; there is one.
     checks: { bundlerTimings: false },
-    external: (id) => !id.startsWith('.') && !isAbsolute(id) && !ours.has(id),
+    external: /^node:/,
   })
   const { output } = await build.generate({ format: 'esm', comments })
   await build.close()

@@ -4,7 +4,7 @@
  * can compile at the same time.
  */
 import {
-  cpSync,
+  copyFileSync,
   existsSync,
   globSync,
   mkdirSync,
@@ -15,7 +15,11 @@ import {
 } from 'node:fs'
 import { stripTypeScriptTypes } from 'node:module'
 import { dirname, join, relative, sep } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
+
+const RETRY_MS = 100
+const RETRIES_MAX = 600
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 const target = join(import.meta.dirname, 'compiled')
@@ -42,6 +46,18 @@ function compiledSpecifier(path, specifier) {
   return target.startsWith('.') ? target.replace(/\.ts$/, '.js') : target
 }
 
+/** Windows can't rename a directory while a file in it is open, and virus scanners open every new file. */
+async function publish() {
+  for (let retries = 0; !existsSync(target); retries++) {
+    try {
+      renameSync(unfinished, target)
+    } catch (error) {
+      if (!['EPERM', 'EACCES', 'EBUSY'].includes(error.code) || retries === RETRIES_MAX) throw error
+      await delay(RETRY_MS)
+    }
+  }
+}
+
 try {
   for (const path of globSync('packages/*/src/**/*.ts', { cwd: root })) {
     const code = stripTypeScriptTypes(readFileSync(join(root, path), 'utf8'))
@@ -53,9 +69,11 @@ try {
       code.replace(imports, (_, word, space, name) => `${word}${space}'${compiledSpecifier(path, name)}'`),
     )
   }
-  for (const path of globSync('packages/*/{package.json,native}', { cwd: root }))
-    cpSync(join(root, path), join(unfinished, path), { recursive: true })
-  if (!existsSync(target)) renameSync(unfinished, target)
+  for (const path of globSync('packages/*/{package.json,native/*.node}', { cwd: root })) {
+    mkdirSync(dirname(join(unfinished, path)), { recursive: true })
+    copyFileSync(join(root, path), join(unfinished, path))
+  }
+  await publish()
 } catch (error) {
   // Another process was faster.
   if (!existsSync(target)) {
@@ -64,5 +82,5 @@ try {
     process.exitCode = 1
   }
 } finally {
-  rmSync(unfinished, { recursive: true, force: true })
+  rmSync(unfinished, { recursive: true, force: true, maxRetries: 10 })
 }

@@ -1,7 +1,16 @@
 /** What npm would publish, used as an application uses it: one command in an empty folder. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, globSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import {
+  existsSync,
+  globSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
@@ -43,129 +52,113 @@ function bytesBelow(folder: string): number {
     .reduce((sum, entry) => sum + statSync(join(entry.parentPath, entry.name)).size, 0)
 }
 
-it(
-  'an application compiles against the packages and runs against a broker started by npx',
-  { timeout: 360_000 },
-  async () => {
-    await compile(application, 'app.ts')
+it('an application compiles against the packages and runs against a broker started by npx', async () => {
+  await compile(application, 'app.ts')
 
-    const port = await freePort()
-    const args = ['millrace', 'broker', '--listen', `127.0.0.1:${port}`, '--data', join(application, 'data')]
-    const broker = spawn('npx', ['--no-install', ...args], {
-      cwd: application,
-      env: npmEnv,
-      stdio: ['ignore', 'pipe', 'ignore'],
-      detached: true,
-    })
+  const port = await freePort()
+  const args = ['millrace', 'broker', '--listen', `127.0.0.1:${port}`, '--data', join(application, 'data')]
+  const broker = spawn('npx', ['--no-install', ...args], {
+    cwd: application,
+    env: npmEnv,
+    stdio: ['ignore', 'pipe', 'ignore'],
+    detached: true,
+  })
+  let output = ''
+  broker.stdout.on('data', (text: Buffer) => (output += text.toString()))
+  try {
+    await expect.poll(() => output).toContain('broker is ready')
+    const { stdout } = await run(process.execPath, ['app.js', `127.0.0.1:${port}`], { cwd: application })
+    expect(stdout).toMatch(/SFO BOS 13 \d 0/)
+  } finally {
+    const closed = once(broker, 'close')
+    // npx puts a process between itself and the broker; the group has them all
+    process.kill(-broker.pid!, 'SIGTERM')
+    await closed
+  }
+})
+
+it('a broker of the packages has its shards and its jobs on threads of their own, and keeps what it compiled', async () => {
+  const folder = join(work, 'threads')
+  const port = await freePort()
+  const flights = topic('flights', { key: string(), value: string() })
+  const bootstrap = `127.0.0.1:${port}`
+  const compiled = join(folder, 'compiled')
+  const registry = `127.0.0.1:${await freePort()}`
+  // Every compressed batch is validated by the codec pool.
+  const settings = [
+    'shards=2',
+    `schema.registry.listeners=${registry}`,
+    'codec.threads=1',
+    'codec.inline.max.bytes=0',
+    'num.recovery.threads.per.data.dir=1',
+  ]
+  const start = async (): Promise<ChildProcess> => {
+    const args = ['broker', '--listen', bootstrap, '--data', join(folder, 'data'), '--output', 'json']
+    for (const setting of settings) args.push('--set', setting)
+    const broker = spawn(
+      process.execPath,
+      [join(application, 'node_modules/millrace/dist/main.js'), ...args],
+      {
+        stdio: ['ignore', 'pipe', 'inherit'],
+        env: { ...process.env, NODE_COMPILE_CACHE: compiled },
+      },
+    )
     let output = ''
-    broker.stdout.on('data', (text: Buffer) => (output += text.toString()))
-    try {
-      await expect.poll(() => output, { timeout: 60_000 }).toContain('broker is ready')
-      const { stdout } = await run(process.execPath, ['app.js', `127.0.0.1:${port}`], { cwd: application })
-      expect(stdout).toMatch(/SFO BOS 13 \d 0/)
-    } finally {
-      // npx puts a process between itself and the broker; the group has them all
-      process.kill(-broker.pid!, 'SIGTERM')
-    }
-  },
-)
+    broker.stdout!.on('data', (text: Buffer) => (output += text.toString()))
+    await expect.poll(() => output).toMatch(/"shards":2,.*broker is ready/)
+    return broker
+  }
+  const kill = async (broker: ChildProcess): Promise<void> => {
+    const exit = once(broker, 'exit')
+    broker.kill('SIGKILL')
+    await exit
+  }
 
-it(
-  'a broker of the packages has its shards and its jobs on threads of their own, and keeps what it compiled',
-  { timeout: 360_000 },
-  async () => {
-    const folder = join(work, 'threads')
-    const port = await freePort()
-    const flights = topic('flights', { key: string(), value: string() })
-    const bootstrap = `127.0.0.1:${port}`
-    const compiled = join(folder, 'compiled')
-    const registry = `127.0.0.1:${await freePort()}`
-    // Every compressed batch is validated by the codec pool.
-    const settings = [
-      'shards=2',
-      `schema.registry.listeners=${registry}`,
-      'codec.threads=1',
-      'codec.inline.max.bytes=0',
-      'num.recovery.threads.per.data.dir=1',
-    ]
-    const start = async (): Promise<ChildProcess> => {
-      const args = ['broker', '--listen', bootstrap, '--data', join(folder, 'data'), '--output', 'json']
-      for (const setting of settings) args.push('--set', setting)
-      const broker = spawn(
-        process.execPath,
-        [join(application, 'node_modules/millrace/dist/main.js'), ...args],
-        {
-          stdio: ['ignore', 'pipe', 'inherit'],
-          env: { ...process.env, NODE_COMPILE_CACHE: compiled },
-        },
-      )
-      let output = ''
-      broker.stdout!.on('data', (text: Buffer) => (output += text.toString()))
-      await expect.poll(() => output, { timeout: 60_000 }).toMatch(/"shards":2,.*broker is ready/)
-      return broker
-    }
-    const kill = async (broker: ChildProcess): Promise<void> => {
-      const exit = once(broker, 'exit')
-      broker.kill('SIGKILL')
-      await exit
-    }
+  const first = await start()
+  try {
+    await using producer = new Producer({ bootstrap, compression: 'gzip' })
+    await producer.send(flights, { key: 'SFO', value: 'BOS' })
+    expect(await registerEachFormat(`http://${registry}`)).toEqual(FORMATS)
+    await expect.poll(() => existsSync(compiled) && bytesBelow(compiled)).toBeGreaterThan(0)
+  } finally {
+    await kill(first)
+  }
+  // The maintenance pool looks through the log that the crash left: without it the partition would not open.
+  const second = await start()
+  try {
+    await using consumer = new Consumer({ bootstrap })
+    const values: string[] = []
+    for await (const { value } of consumer.read(flights, { from: 'beginning', until: 'end' }))
+      values.push(value!)
+    expect(values).toEqual(['BOS'])
+  } finally {
+    await kill(second)
+  }
+})
 
-    const first = await start()
-    try {
-      await using producer = new Producer({ bootstrap, compression: 'gzip' })
-      await producer.send(flights, { key: 'SFO', value: 'BOS' })
-      expect(await registerEachFormat(`http://${registry}`)).toEqual(FORMATS)
-      await expect
-        .poll(() => existsSync(compiled) && bytesBelow(compiled), { timeout: 60_000 })
-        .toBeGreaterThan(0)
-    } finally {
-      await kill(first)
-    }
-    // The maintenance pool looks through the log that the crash left: without it the partition would not open.
-    const second = await start()
-    try {
-      await using consumer = new Consumer({ bootstrap })
-      const values: string[] = []
-      for await (const { value } of consumer.read(flights, { from: 'beginning', until: 'end' }))
-        values.push(value!)
-      expect(values).toEqual(['BOS'])
-    } finally {
-      await kill(second)
-    }
-  },
-)
+it('the clients are small without their optional packages, and one module each', async () => {
+  const folder = await installed('clients', CLIENTS, '--omit=optional')
+  expect(bytesBelow(join(folder, 'node_modules')) / 1e6).toBeLessThanOrEqual(5)
+  expect(globSync('node_modules/*', { cwd: folder })).toEqual(['node_modules/@millrace'])
+  // Importing a client costs what its modules cost to find and compile: one file each.
+  for (const client of CLIENTS) {
+    const dist = join(folder, 'node_modules', client, 'dist')
+    expect(readdirSync(dist).toSorted()).toEqual([
+      'crc32c-linux-arm64.node',
+      'crc32c-linux-x64.node',
+      'index.cjs',
+      'index.d.cts',
+      'index.d.ts',
+      'index.js',
+    ])
+    // The consumer contains the producer, which writes its retries and dead letters, and state with its windows.
+    expect(bytesBelow(dist) / 1e6).toBeLessThanOrEqual(client.includes('consumer') ? 3 : 2)
+  }
+})
 
-it(
-  'the clients are small without their optional packages, and one module each',
-  { timeout: 360_000 },
-  async () => {
-    const folder = await installed('clients', CLIENTS, '--omit=optional')
-    expect(bytesBelow(join(folder, 'node_modules')) / 1e6).toBeLessThanOrEqual(5)
-    expect(globSync('node_modules/*', { cwd: folder })).toEqual(['node_modules/@millrace'])
-    // Importing a client costs what its modules cost to find and compile: one file each.
-    for (const client of CLIENTS) {
-      const dist = join(folder, 'node_modules', client, 'dist')
-      expect(readdirSync(dist).toSorted()).toEqual([
-        'crc32c-linux-arm64.node',
-        'crc32c-linux-x64.node',
-        'index.cjs',
-        'index.d.cts',
-        'index.d.ts',
-        'index.js',
-      ])
-      // The consumer contains the producer, which writes its retries and dead letters, and state with its windows.
-      expect(bytesBelow(dist) / 1e6).toBeLessThanOrEqual(client.includes('consumer') ? 3 : 2)
-    }
-  },
-)
-
-it(
-  'the packages share their error classes, and classes have their own names',
-  { timeout: 360_000 },
-  async () => {
-    const packages = [...CLIENTS, 'millrace']
-    const folder = await installed('errors', packages, '--omit=optional')
-    const program = `
+it('the packages share their error classes, and classes have their own names', async () => {
+  const packages = [...CLIENTS, 'millrace']
+  const program = `
     import { createRequire } from 'node:module'
     import { inspect } from 'node:util'
     const names = ${JSON.stringify(packages)}
@@ -176,12 +169,51 @@ it(
       misnamed: misnamed.map(([, { name }]) => name),
       printed: inspect(new all[0].ConfigError('wrong')).split('\\n')[0],
     }))`
-    const { stdout } = await run(process.execPath, ['--input-type=module', '-e', program], { cwd: folder })
-    expect(JSON.parse(stdout)).toEqual({ classes: 1, misnamed: [], printed: 'ConfigError: wrong' })
-  },
-)
+  const { stdout } = await run(process.execPath, ['--input-type=module', '-e', program], { cwd: application })
+  expect(JSON.parse(stdout)).toEqual({ classes: 1, misnamed: [], printed: 'ConfigError: wrong' })
+})
 
-describe('schemas', { timeout: 360_000 }, () => {
+/** The text of a tarball's files that match the pattern. */
+async function textOf(name: string, pattern: string): Promise<string> {
+  const args = ['-xzOf', tarballs.get(name)!, '--wildcards', pattern]
+  return (await run('tar', args, { maxBuffer: 64 << 20 })).stdout
+}
+
+describe('the contents of the tarballs', () => {
+  const WITH_SERVERS = ['millrace', '@millrace/testkit', '@millrace/protocol']
+  const WITHOUT_SERVERS = [...CLIENTS, '@millrace/client', '@millrace/kafkajs', '@millrace/nestjs']
+
+  it.each([...WITH_SERVERS, ...WITHOUT_SERVERS])(
+    '%s has the inter-node APIs only if servers use it',
+    async (name) => {
+      const text = await textOf(name, '*.*[jt]s')
+      const interNode = [
+        'Vote',
+        'FetchSnapshot',
+        'BrokerRegistration',
+        'AlterPartition',
+        'Envelope',
+        'RemoteLogRecord',
+      ]
+      expect(text.includes('"Produce"')).toBe(true)
+      expect(interNode.filter((api) => text.includes(`"${api}"`))).toEqual(
+        WITH_SERVERS.includes(name) ? interNode : [],
+      )
+    },
+  )
+
+  it.each([
+    ...[...WITH_SERVERS, ...WITHOUT_SERVERS].map((name) => [name, 'msgpackr']),
+    ['millrace', 'preact'],
+    ['@millrace/dashboard', 'preact'],
+  ])('%s has the licence of %s, which it bundles', async (name, library) => {
+    const licence = readFileSync(join(root, 'node_modules', library, 'LICENSE'), 'utf8')
+    expect((await textOf(name, '*js')).includes(licence)).toBe(true)
+    expect(await textOf(name, 'package/package.json')).not.toContain('msgpackr')
+  })
+})
+
+describe('schemas', () => {
   let folder: string
   const output = async (...args: string[]): Promise<string> =>
     (await run(process.execPath, args, { cwd: folder })).stdout
@@ -192,7 +224,7 @@ describe('schemas', { timeout: 360_000 }, () => {
       [...CLIENTS, 'millrace', '@millrace/schemas', '@millrace/testkit'],
       'zod@4.6.7',
     )
-  }, 360_000)
+  })
 
   it('a simulation replays from the first run on', async () => {
     expect(await output('schemas-simulated.js')).toMatch(/^(ada 7n \d+\n)\1$/)
@@ -218,13 +250,13 @@ describe('schemas', { timeout: 360_000 }, () => {
   )
 })
 
-describe('@millrace/kafkajs, installed alone as kafkajs', { timeout: 360_000 }, () => {
+describe('@millrace/kafkajs, installed alone as kafkajs', () => {
   let folder: string
 
   beforeAll(async () => {
     folder = join(work, 'kafkajs')
     await install(folder, 'npm', [`kafkajs@file:${tarballs.get('@millrace/kafkajs')}`, '--omit=optional'])
-  }, 360_000)
+  })
 
   it('runs a program that imports and requires it, and lets the process exit', async () => {
     await using cluster = await startCluster()

@@ -14,7 +14,7 @@ const RETRY_MS = 100
 const INPUTS = [
   'packages/*/{src,native}/**',
   'packages/*/{package.json,tsconfig.json,README.md}',
-  'scripts/{bundle.ts,stage,pack}',
+  'scripts/{bundle,stage,pack}{,.ts}',
   'scripts/bundling/**',
   '{LICENSE,package.json,pnpm-lock.yaml,pnpm-workspace.yaml,tsconfig.base.json}',
 ]
