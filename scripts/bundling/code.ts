@@ -4,6 +4,7 @@ import { globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:f
 import { createRequire } from 'node:module'
 import { dirname, join } from 'node:path'
 import { type InputOptions, type OutputChunk, type OutputOptions, type Plugin, rolldown } from 'rolldown'
+import { avscInside } from './avsc-inside.ts'
 import { withoutInterNodeApis } from './inter-node-apis.ts'
 import { licencesOf } from './licences.ts'
 import { manifestOf, publishedName } from './packages.ts'
@@ -60,7 +61,7 @@ export async function bundle({
       msgpackrWhenNeeded,
       errorsOnce(ours),
       isClient === true && withoutInterNodeApis,
-      isOneFile && schemaLibrariesWhenNeeded,
+      isOneFile ? schemaLibrariesWhenNeeded : avscInside,
       ourPackages(ours),
     ],
   }
