@@ -114,9 +114,6 @@ catalogs:
     reflect-metadata:
       specifier: 0.2.2
       version: 0.2.2
-    rolldown:
-      specifier: 1.5.1
-      version: 1.5.1
     rolldown-plugin-dts:
       specifier: 0.31.0
       version: 0.31.0
@@ -212,6 +209,9 @@ importers:
       protobufjs:
         specifier: 8.8.1
         version: 8.8.1
+      rolldown:
+        specifier: 1.5.1
+        version: 1.5.1
       selfsigned:
         specifier: 5.5.0
         version: 5.5.0
@@ -318,9 +318,6 @@ importers:
       publint:
         specifier: 'catalog:'
         version: 0.3.25
-      rolldown:
-        specifier: 'catalog:'
-        version: 1.5.1
       rolldown-plugin-dts:
         specifier: 'catalog:'
         version: 0.31.0(rolldown@1.5.1)(typescript@7.0.2)

@@ -56,7 +56,6 @@ catalog:
   protobufjs: 8.8.1
   publint: 0.3.25
   reflect-metadata: 0.2.2
-  rolldown: 1.5.1
   rolldown-plugin-dts: 0.31.0
   rxjs: 7.8.2
   selfsigned: 5.5.0

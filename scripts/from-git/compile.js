@@ -1,5 +1,6 @@
 /**
- * Strips the types off all sources, into `compiled`, with the same folders as `packages`. Imports of our packages
+ * Strips the types off all sources, into the directory that the argument names, with the same folders as `packages`.
+ * Imports of our packages
  * become relative ones, because no package manager has linked them. The output appears atomically, so several processes
  * can compile at the same time.
  */
@@ -13,7 +14,6 @@ import {
   rmSync,
   writeFileSync,
 } from 'node:fs'
-import { stripTypeScriptTypes } from 'node:module'
 import { dirname, join, relative, sep } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
@@ -22,7 +22,8 @@ const RETRY_MS = 100
 const RETRIES_MAX = 600
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
-const target = join(import.meta.dirname, 'compiled')
+const directory = process.argv[2]
+const target = join(import.meta.dirname, directory)
 const unfinished = `${target}-${process.pid}`
 
 /** Source by the specifier that imports it. */
@@ -58,15 +59,39 @@ async function publish() {
   }
 }
 
+/** @returns {Promise<(path: string, source: string) => string>} */
+async function compiler() {
+  const { stripTypeScriptTypes } = process.getBuiltinModule('node:module')
+  if (directory === 'compiled') return (_path, source) => stripTypeScriptTypes(source)
+  // Node 22 can't parse `using`, and Bun has no `stripTypeScriptTypes`.
+  const [{ build }, { transformSync }] = await Promise.all([import('rolldown'), import('rolldown/utils')])
+  const helper = '@oxc-project/runtime/helpers/usingCtx'
+  entries.set(helper, 'using.js')
+  await build({ input: helper, output: { file: join(unfinished, 'using.js') } })
+  const options = { target: 'es2024', tsconfig: false, typescript: { onlyRemoveTypeImports: true } }
+  return (path, source) => {
+    const { code, errors } = transformSync(path, source, options)
+    if (errors.length > 0) throw errors[0]
+    return code.replace(helper, compiledSpecifier(path, helper))
+  }
+}
+
 try {
+  const compile = await compiler()
   for (const path of globSync('packages/*/src/**/*.ts', { cwd: root })) {
-    const code = stripTypeScriptTypes(readFileSync(join(root, path), 'utf8'))
+    const source = readFileSync(join(root, path), 'utf8')
     const file = join(unfinished, path.replace(/\.ts$/, '.js'))
     mkdirSync(dirname(file), { recursive: true })
     const imports = /\b(from|import)(\s*\(?\s*)'([^'\n]+)'/g
     writeFileSync(
       file,
-      code.replace(imports, (_, word, space, name) => `${word}${space}'${compiledSpecifier(path, name)}'`),
+      compile(
+        path,
+        source.replace(
+          imports,
+          (_, word, space, name) => `${word}${space}'${compiledSpecifier(path, name)}'`,
+        ),
+      ),
     )
   }
   for (const path of globSync('packages/*/{package.json,native/*.node}', { cwd: root })) {

@@ -240,7 +240,7 @@ describe('on another Node', () => {
         () => 'it runs',
         ({ stderr }: { stderr: string }) => stderr,
       )
-    const message = 'millrace needs Node 24.11 or newer; this is 20.15.0'
+    const message = 'millrace needs Node 22.15 or a newer 22, or 24.0 or newer; this is 20.15.0'
     expect(await failure(['--input-type=module', '--eval', "import 'millrace'"])).toContain(message)
     expect(await failure(['--eval', "require('millrace')"])).toContain(message)
     expect(await failure(['node_modules/.bin/millrace', '--help'])).toContain(message)

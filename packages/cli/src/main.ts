@@ -16,7 +16,7 @@ process.stderr.on('error', () => {})
 
 if (isNodeTooOld(process.versions.node)) {
   process.stderr.write(
-    `error: millrace needs Node ${NODE_NEEDED} or newer; this is ${process.versions.node}\nGet it from https://nodejs.org.\n`,
+    `error: millrace needs Node ${NODE_NEEDED}; this is ${process.versions.node}\nGet it from https://nodejs.org.\n`,
   )
   process.exitCode = 1
 } else if (argv.length === 1 && argv[0] === '--version') {

@@ -3,10 +3,11 @@ import { readFileSync } from 'node:fs'
 import type { OutputFormat } from './terminal/output.ts'
 
 /** The same as `engines` in package.json, which npm does not enforce. */
-export const NODE_NEEDED = '24.11'
+export const NODE_NEEDED = '22.15 or a newer 22, or 24.0 or newer'
 
 export function isNodeTooOld(version: string): boolean {
-  return version.localeCompare(NODE_NEEDED, 'en', { numeric: true }) < 0
+  const [major = 0, minor = 0] = version.split('.').map(Number)
+  return major === 22 ? minor < 15 : major < 24
 }
 
 export function versionLine(format: OutputFormat): string {
