@@ -133,7 +133,7 @@ export class NodeConn implements Conn {
     if (this.#reason !== null) return
     const trouble = tlsTrouble(error, this.#open)
     this.#reason = trouble === null ? reasonOf(error, this.#open) : 'untrusted'
-    if (trouble !== null) this.#detail = trouble
+    this.#detail = trouble ?? missingPermission(error)
   }
 
   #writeAsOne(chunks: readonly Uint8Array[], bytes: number, onWritten?: () => void): boolean {
@@ -210,6 +210,13 @@ function endpointOf(address: string | undefined, port: number | undefined): Endp
   if (address === undefined || port === undefined) return null
   // A socket that listens on :: sees IPv4 peers in their mapped form.
   return { host: address.startsWith('::ffff:') ? address.slice('::ffff:'.length) : address, port }
+}
+
+/** Deno's sandbox names the flag for an address, but not for a host name. */
+function missingPermission({ name, code, syscall, message }: NodeJS.ErrnoException): string | undefined {
+  if (name === 'NotCapable') return message
+  const isDenied = code === 'EPERM' && syscall === 'getaddrinfo'
+  return isDenied ? 'this process may not look up the host; under Deno, add --allow-net' : undefined
 }
 
 export function reasonOf(error: NodeJS.ErrnoException, open: boolean): CloseReason {

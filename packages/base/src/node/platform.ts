@@ -33,9 +33,25 @@ export const platform = {
   get threadsShareClock(): boolean {
     return isNode()
   },
+  /** Whether `port.on('message')` visits every byte of a message. Deno does, in search of ports, at about 3 MB/s. */
+  get scansThreadMessages(): boolean {
+    return isDeno()
+  },
+  /** Whether TLS applies revocation lists. Deno ignores them without an error. */
+  get checksRevocations(): boolean {
+    return !isDeno()
+  },
+  /** Whether TLS uses only the listed cipher suites. Deno ignores the list, and Bun's library has fixed suites for TLS 1.3. */
+  get restrictsCiphers(): boolean {
+    return isNode()
+  },
   /** Whether the event loop measures its idle time. Bun reports a constant. */
   get measuresIdleTime(): boolean {
     return isNode()
+  },
+  /** Whether `worker.cpuUsage()` responds while the worker is busy. Node has it from 22.19 on. */
+  get measuresThreadCpu(): boolean {
+    return isNode() && 'cpuUsage' in process.getBuiltinModule('node:worker_threads').Worker.prototype
   },
   /** Whether the heap has a fixed limit. What Bun reports as the limit grows with the heap. */
   get limitsHeap(): boolean {

@@ -9,6 +9,7 @@ import { dialWith, nodeNet, RECEIVE_BUFFER_BYTES, SOCKET_OPTIONS } from './net.t
 import { redirectReads } from './on-read.ts'
 import { socketFiles } from './socket-files.ts'
 import { type OnAccepted, TlsAcceptor } from './tls-acceptor.ts'
+import { requireTlsSupport } from './tls-support.ts'
 
 /** Create one per thread. Failed `accept` calls and handshakes are reported to `logger`. */
 export function serverNet(logger: Logger): Net {
@@ -49,6 +50,7 @@ export function serverNet(logger: Logger): Net {
       }
     },
     withNodeTls(settings, { isAnonymous } = { isAnonymous: false }) {
+      requireTlsSupport(settings)
       const tls = process.getBuiltinModule('node:tls')
       const contexts = new ReloadingTls(settings, ({ key, cert, ...trust }) => ({
         secureContext: tls.createSecureContext(isAnonymous ? trust : { ...trust, key, cert }),

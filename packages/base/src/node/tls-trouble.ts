@@ -53,6 +53,8 @@ export function tlsTrouble(error: TlsError, isOpen: boolean): string | null {
   if (OF_CHAIN.test(code)) return `its certificate is refused: ${message}`
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') return otherName(error)
   if (!code.startsWith('ERR_SSL_') && !code.startsWith('ERR_TLS_')) return null
+  // Deno gives corrupt bytes the code of a failed handshake.
+  if (message.includes('cannot decrypt')) return null
   // In TLS 1.3 a server refuses the client's certificate after the client's handshake is over.
   if (OF_CLIENT.test(code)) return NO_CLIENT_CERTIFICATE
   if (isOpen || isNoTls(error) || DAMAGED.test(code)) return null

@@ -5,6 +5,7 @@
  * Owns: the pools. Must not know: what a job does.
  */
 import { type Job, type JobRunner, keepReportsOffNetwork, type Logger } from '@millrace/base'
+import { platform } from '@millrace/base/node/platform'
 import type { Piscina } from 'piscina'
 
 type PoolName = Job<unknown, unknown>['pool']
@@ -31,7 +32,9 @@ export class PooledJobs implements JobRunner {
   }
 
   async run<Input, Output>(job: Pick<Job<Input, Output>, 'pool' | 'module'>, input: Input): Promise<Output> {
-    if (this.#options.threads[job.pool] === 0) return runHere(job.module, input)
+    // Passing a batch to Piscina's thread would take far longer than validating it.
+    const isCheaperHere = job.pool === 'codec' && platform.scansThreadMessages
+    if (isCheaperHere || this.#options.threads[job.pool] === 0) return runHere(job.module, input)
     const pool = await this.#pool(job.pool)
     const signal = job.pool === 'schemas' ? AbortSignal.timeout(SCHEMA_JOB_MS_MAX) : null
     return (await pool.run(input, { filename: job.module, signal })) as Output

@@ -7,6 +7,7 @@
  */
 import { Worker } from 'node:worker_threads'
 import { messageOf, moduleBeside } from '@millrace/base'
+import { platform } from '@millrace/base/node/platform'
 import type { RegistryTransport } from '@millrace/schemas/tools'
 import { PortCalls } from './port-calls.ts'
 import { type Job, REGISTRY_LIMITS, type RelayedRequest, type SchemaJobs } from './thread-messages.ts'
@@ -84,7 +85,8 @@ export class SchemaThread {
       return
     }
     if (!this.#isOnline) return
-    const { user, system } = await this.#worker.cpuUsage()
+    // Where a thread's own time is unknown, that of the process is an upper bound.
+    const { user, system } = platform.measuresThreadCpu ? await this.#worker.cpuUsage() : process.cpuUsage()
     const cpuMs = (user + system) / 1000
     this.#startCpuMs ??= cpuMs
     if (cpuMs - this.#startCpuMs > cpuMsMax)

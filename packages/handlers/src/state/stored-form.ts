@@ -61,8 +61,18 @@ export function keepField(message: AnyMessage, field: 'key' | 'value', serde: Se
 }
 
 export function keptField(kept: string, serde: Serde<unknown, never>, what: string): unknown {
-  if (kept.startsWith(CLONE)) return deserialize(Buffer.from(kept.slice(1), 'latin1'))
+  if (kept.startsWith(CLONE)) return fromClone(kept.slice(1), what)
   return decodeValue(serde, kept === NULL ? null : kept.slice(1), what)
+}
+
+function fromClone(stored: string, what: string): unknown {
+  try {
+    return deserialize(Buffer.from(stored, 'latin1'))
+  } catch (cause) {
+    const remedy =
+      'another runtime may have stored it. Run all members of this group on the runtime and version that did'
+    throw new SerdeError('decode', what, new Error(remedy, { cause }))
+  }
 }
 
 /** JSON turns NaN into null, with which a sum would silently start again at 0. */

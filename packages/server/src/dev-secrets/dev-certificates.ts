@@ -69,8 +69,11 @@ export function identityText({ key, cert }: Identity): string {
 /** @returns null unless the text has a certificate that stays valid for a while, and its key */
 export function validIdentity(text: string, nowMs: number): Identity | null {
   try {
-    const certificate = new X509Certificate(text)
-    const key = createPrivateKey(text)
+    // Deno reads only a text with a single block.
+    const block = (label: string): string =>
+      new RegExp(`-----BEGIN [A-Z ]*${label}-----[^-]+-----END [A-Z ]+-----`).exec(text)?.[0] ?? ''
+    const certificate = new X509Certificate(block('CERTIFICATE'))
+    const key = createPrivateKey(block('PRIVATE KEY'))
     const isCurrent =
       certificate.validFromDate.getTime() <= nowMs &&
       certificate.validToDate.getTime() > nowMs + MARGIN_DAYS * DAY_MS

@@ -1,6 +1,7 @@
 /** An HTTPS server that follows its certificate files, as the other listeners do. */
 import type { RequestListener, Server } from 'node:http'
 import type { TlsSettings } from '@millrace/base'
+import { requireTlsSupport } from '@millrace/base/node'
 import { clientRefusal, ReloadingTls, withPartialChains } from '@millrace/credentials/node'
 
 const HANDSHAKE_TIMEOUT_MS = 10_000
@@ -13,6 +14,7 @@ export interface HttpsServer {
 
 /** @throws TlsOptionsError */
 export function httpsServer(settings: TlsSettings, onRequest: RequestListener): HttpsServer {
+  requireTlsSupport(settings)
   const tls = new ReloadingTls(settings, (options) => {
     // Unusable files must fail here, so that the earlier ones stay in use.
     process.getBuiltinModule('node:tls').createSecureContext(options)
