@@ -27,7 +27,7 @@ const METADATA_PROBE = 'metadata-probe'
 /** The stream takes three seconds: long enough for a failover in each third. */
 const SLICE_MS = 10
 const SLICES = 300
-const IN_SYNC_TIMEOUT_MS = 15_000
+const IN_SYNC_TIMEOUT_MS = 120_000
 
 const flightsTopic = topic('flights', { key: string(), value: json<Flight>() })
 const probeTopic = topic('latency-probe', { key: string(), value: string() })

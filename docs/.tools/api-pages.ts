@@ -1,7 +1,7 @@
 /** Generates docs/reference/api with TypeDoc, from the compiled declarations. A name that several packages export is on one page. */
 import { mkdtempDisposableSync, readFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { join, sep } from 'node:path'
 import {
   Application,
   Comment,
@@ -49,7 +49,10 @@ const OPTIONS: TypeDocOptions & PluginOptions = {
 /** @returns text by file name, and every exported name */
 export async function apiPages(root: string): Promise<{ pages: Map<string, string>; names: ApiName[] }> {
   using out = mkdtempDisposableSync(join(tmpdir(), 'millrace-api-'))
-  const entryPoints = PACKAGES.map(({ folder }) => join(root, 'packages', folder, 'dist/index.d.ts'))
+  // Entry points are globs, in which a backslash is an escape.
+  const entryPoints = PACKAGES.map(({ folder }) =>
+    join(root, 'packages', folder, 'dist/index.d.ts').replaceAll(sep, '/'),
+  )
   const app = await Application.bootstrapWithPlugins({ ...OPTIONS, entryPoints, out: out.path })
   app.options.setValue('modifierTags', [...app.options.getValue('modifierTags'), '@unpublished'])
   let names: ApiName[] = []

@@ -3,7 +3,7 @@
  * so those become pages too, below `repository/`.
  */
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
-import { basename, dirname, extname, join } from 'node:path'
+import { basename, dirname, extname, join } from 'node:path/posix'
 import { anchorsOf, replaceLinks } from './markdown.ts'
 
 const PICTURE = /\.(png|svg)$/

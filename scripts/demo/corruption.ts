@@ -6,7 +6,7 @@ import type { Admin } from '@millrace/client'
 import type { DemoNode } from './dev-cluster.ts'
 import { count, step } from './report.ts'
 
-const REPAIR_TIMEOUT_MS = 30_000
+const REPAIR_TIMEOUT_MS = 120_000
 
 /** @throws Error if the segment does not get its bytes back */
 export async function corruptAndRepair(

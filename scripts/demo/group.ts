@@ -5,7 +5,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 
 const MEMBERS = 3
-const PATIENCE_MS = 60_000
+const PATIENCE_MS = 120_000
 
 export interface GroupOutcome {
   readonly processed: number

@@ -6,6 +6,8 @@ import { platform } from '../../packages/base/src/node/platform.ts'
 
 export const { hasFileModes, hasPosixShell, hasSignals } = platform
 export const hasNetworkNamespaces: boolean = process.platform === 'linux'
+/** Windows reports a socket's write only when all of it is done. */
+export const hasPartialWrites: boolean = process.platform !== 'win32'
 export const hasSymlinks: boolean = process.platform !== 'win32' || mayCreateSymlinks()
 
 function mayCreateSymlinks(): boolean {

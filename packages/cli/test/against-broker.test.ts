@@ -9,7 +9,7 @@ import { type RunningServer, startEmbeddedServer } from '@millrace/server'
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import { FROM_SOURCES } from '../../../test/rig/from-sources.ts'
 import { hasSignals } from '../../../test/rig/machine-features.ts'
-import { callCli, type CliResult, jsonLines, runCli } from './run-cli.ts'
+import { callCli, type CliResult, jsonLines, runCli, wordsOf } from './run-cli.ts'
 
 const MAIN = fileURLToPath(new URL('../src/main.ts', import.meta.url))
 
@@ -31,7 +31,7 @@ afterAll(async () => {
 async function cli(args: string, input: string | null = null): Promise<CliResult> {
   const path = join(folder, 'input')
   if (input !== null) writeFileSync(path, input)
-  return await callCli([...args.split(' '), ...(input === null ? [] : ['--file', path])])
+  return await callCli([...wordsOf(args), ...(input === null ? [] : ['--file', path])])
 }
 
 async function json(args: string): Promise<Record<string, unknown>> {

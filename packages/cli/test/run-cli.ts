@@ -1,5 +1,6 @@
 /** The command line as tests call it: in a process of its own, as people run it, or within this one. */
 import { spawn } from 'node:child_process'
+import { tmpdir } from 'node:os'
 import { fileURLToPath } from 'node:url'
 import { vi } from 'vitest'
 import { FROM_SOURCES } from '../../../test/rig/from-sources.ts'
@@ -60,4 +61,12 @@ export function jsonLines(text: string): Record<string, unknown>[] {
     .split('\n')
     .filter((line) => line !== '')
     .map((line) => JSON.parse(line) as Record<string, unknown>)
+}
+
+/** Splits a command line at its spaces, except those in the temporary directory, which has the user's name on Windows. */
+export function wordsOf(line: string): string[] {
+  return line
+    .replaceAll(tmpdir(), '\0')
+    .split(' ')
+    .map((word) => word.split('\0').join(tmpdir()))
 }

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { startEmbeddedServer } from '@millrace/server'
 import { afterAll, expect } from 'vitest'
-import { callCli } from './run-cli.ts'
+import { callCli, wordsOf } from './run-cli.ts'
 
 export async function schemaRig() {
   const server = await startEmbeddedServer({
@@ -15,7 +15,7 @@ export async function schemaRig() {
     await server.close()
     rmSync(folder, { recursive: true })
   })
-  const cli = (line: string) => callCli([...line.split(' '), '--bootstrap', server.bootstrap])
+  const cli = (line: string) => callCli([...wordsOf(line), '--bootstrap', server.bootstrap])
   const succeeds = async (line: string): Promise<string> => {
     const { code, stdout, stderr } = await cli(line)
     expect(code, `${line}\n${stderr}`).toBe(0)

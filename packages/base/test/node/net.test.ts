@@ -10,6 +10,7 @@ import type {
   NetError,
 } from '@millrace/base'
 import { nodeNet } from '@millrace/base/node'
+import { hasPartialWrites } from '../../../../test/rig/machine-features.ts'
 
 const HOST = '127.0.0.1'
 const net = nodeNet()
@@ -300,7 +301,7 @@ describe('TCP', () => {
     expect(received).toBe(sent * 1_000_000 + 1)
   })
 
-  it('tells how much the peer has taken of one large chunk', async () => {
+  it.runIf(hasPartialWrites)('tells how much the peer has taken of one large chunk', async () => {
     let received = 0
     const half = Promise.withResolvers<void>()
     const endpoint = await listen((conn) => ({

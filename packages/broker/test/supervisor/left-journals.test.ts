@@ -1,5 +1,5 @@
 import { readdirSync, statSync, truncateSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, sep } from 'node:path'
 import type { Worker } from 'node:worker_threads'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { WAIT_MS } from '../../../../test/rig/time-limits.ts'
@@ -37,7 +37,7 @@ test('the journal of a shard that died is replayed before its logs open, and a s
     )
     expect(answers.map(({ errorCode }) => errorCode)).toEqual([0, 0])
   }
-  while (!journalFiles().some((path) => path.startsWith('flights-0/'))) {
+  while (!journalFiles().some((path) => path.startsWith(`flights-0${sep}`))) {
     expect(values.length).toBeLessThan(2000)
     await produce()
   }

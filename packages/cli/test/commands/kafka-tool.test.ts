@@ -5,7 +5,7 @@ import { Readable } from 'node:stream'
 import { type RunningServer, startEmbeddedServer } from '@millrace/server'
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { freePort } from '../../../../test/rig/free-port.ts'
-import { callCli, type CliResult } from '../run-cli.ts'
+import { callCli, type CliResult, wordsOf } from '../run-cli.ts'
 
 let server: RunningServer
 beforeAll(async () => {
@@ -19,7 +19,7 @@ function call(line: string): Promise<CliResult> {
   return callCli([
     'kafka-tool',
     '--',
-    ...`kafka-${line}`.split(/\s+/),
+    ...wordsOf(`kafka-${line}`.replaceAll(/\s+/g, ' ')),
     `--bootstrap-server=PLAINTEXT://${server.bootstrap}`,
   ])
 }

@@ -9,7 +9,7 @@ import { startEmbeddedServer } from '@millrace/server'
 import { afterAll, describe, expect, test, vi } from 'vitest'
 import { WAIT_MS } from '../../../../test/rig/time-limits.ts'
 import { commandTable } from '../../src/program/command-table.ts'
-import { callCli, jsonLines, runCli } from '../run-cli.ts'
+import { callCli, jsonLines, runCli, wordsOf } from '../run-cli.ts'
 
 const log = { debug() {}, info() {}, warn() {}, error() {} }
 const server = await startEmbeddedServer({
@@ -41,7 +41,7 @@ const properties = fileWith(
   'root.properties',
   `bootstrap.servers=${bootstrap}\nsasl.mechanism=SCRAM-SHA-512\nsasl.username=root\nsasl.password=root-secret\n`,
 )
-const argsOf = (line: string): string[] => [...line.split(' '), '--command-config', properties]
+const argsOf = (line: string): string[] => [...wordsOf(line), '--command-config', properties]
 const cli = (line: string) => callCli(argsOf(line))
 
 async function succeeds(line: string): Promise<string> {
@@ -210,7 +210,7 @@ test("Kafka's scripts take the login from the option or the variable", async () 
   const line = 'kafka-tool kafka-topics --list'
   await succeeds(line)
   vi.stubEnv('MILLRACE_COMMAND_CONFIG', properties)
-  expect(await callCli(line.split(' ')).finally(() => vi.unstubAllEnvs())).toMatchObject({ code: 0 })
+  expect(await callCli(wordsOf(line)).finally(() => vi.unstubAllEnvs())).toMatchObject({ code: 0 })
 })
 
 test('the commands that open several clients log in with each', async () => {
@@ -281,7 +281,7 @@ test("schemas need the cluster's login, and no rights beyond those for their top
     'typist',
     `sasl.mechanism=SCRAM-SHA-512\nsasl.username=typist\nsasl.password=${password}`,
   )
-  const typist = (line: string) => callCli([...line.split(' '), '--bootstrap', bootstrap, '--config', file])
+  const typist = (line: string) => callCli([...wordsOf(line), '--bootstrap', bootstrap, '--config', file])
   expect(await typist(`schema check ${schema} --allow-new`)).toMatchObject({ code: 3 })
   await succeeds('acl add typist --producer --consumer --topic typed --group typists')
   expect(await typist(`schema check ${fileWith('typed-value.avsc', '"bytes"')}`)).toMatchObject({ code: 0 })

@@ -8,7 +8,7 @@ import { startEmbeddedServer } from '@millrace/server'
 import kafkajs from 'kafkajs'
 import { afterAll, expect, onTestFinished, test } from 'vitest'
 import { doubtOf, planAbort } from '../../src/transactions/abort-plan.ts'
-import { callCli } from '../run-cli.ts'
+import { callCli, wordsOf } from '../run-cli.ts'
 import { openTransaction, transactionalTopic, whenStableAt } from '../transaction-rig.ts'
 
 const HANGING_PRODUCER = 4007
@@ -43,7 +43,7 @@ afterAll(async () => {
 })
 await transactionalTopic(bootstrap, 'paid')
 
-const cli = (line: string) => callCli([...line.split(' '), '--bootstrap', bootstrap])
+const cli = (line: string) => callCli([...wordsOf(line), '--bootstrap', bootstrap])
 const json = async (line: string) => JSON.parse((await cli(`${line} --output json`)).stdout)
 
 test('a hanging transaction is listed, and gets a marker only when the user insists', async () => {

@@ -1,3 +1,4 @@
+import { pathToFileURL } from 'node:url'
 import 'jose'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { expect, it, vi } from 'vitest'
@@ -55,6 +56,6 @@ it.each([
   const content = Buffer.from(EMPTY.padStart(size))
   const pread = (_, target, at) => content.copy(target, 0, at, at + 100_000)
   const disk = { open: () => 3, size: () => size, pread, close: vi.fn() }
-  expect(await rig({ disk }, { keySetUrl: 'file:///keys' }).keySet.reload()).toBe(isLoaded)
+  expect(await rig({ disk }, { keySetUrl: pathToFileURL('/keys').href }).keySet.reload()).toBe(isLoaded)
   expect(disk.close.mock.calls).toEqual([[3]])
 })

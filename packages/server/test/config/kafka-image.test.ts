@@ -143,7 +143,7 @@ test.each([
   ['KAFKA_ADVERTISED_LISTENERS', 'PLAINTEXT://_{HOSTNAME_COMMAND}:9092', 'is not filled in'],
   ['KAFKA_ZOOKEEPER_CONNECT', 'hunter2:2181', 'list the controllers'],
   ['KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS', 'hunter2:9093', 'list the controllers'],
-  ['KAFKA_SSL_KEY_CREDENTIALS', 'missing', 'etc/kafka/secrets/missing, which does not exist'],
+  ['KAFKA_SSL_KEY_CREDENTIALS', 'missing', `${join('etc/kafka/secrets/missing')}, which does not exist`],
 ])('%s=%s is refused', async (name, value, reason) => {
   const refusal = await loadConfig(inImage({ ...NODE, [name]: value })).then(() => 'accepted', String)
   expect(refusal).toContain(`environment variable ${name}`)

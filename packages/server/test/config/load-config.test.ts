@@ -1,6 +1,6 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { hostname, tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { join, resolve, sep } from 'node:path'
 import { resolveTopicConfig, type TopicConfig } from '@millrace/metadata'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { BrokerConfig } from '@millrace/broker'
@@ -34,7 +34,7 @@ async function topicConfig(sources: ConfigSources): Promise<TopicConfig> {
 async function refusal(sources: ConfigSources): Promise<string> {
   return await loadConfig(sources).then(
     () => 'accepted',
-    (error: Error) => error.message.replaceAll(`${dir}/`, ''),
+    (error: Error) => error.message.replaceAll(dir + sep, ''),
   )
 }
 
@@ -63,7 +63,7 @@ describe('precedence', () => {
       configFile: file('log.dirs: /from/file\n'),
       environment: { MILLRACE_DATA_DIR: '/from/env' },
     })
-    expect(dataDirectory(loaded)).toBe('/from/env')
+    expect(dataDirectory(loaded)).toBe(resolve('/from/env'))
   })
 
   test('within retention is ms over minutes over hours, as in Kafka', async () => {
@@ -187,7 +187,7 @@ describe('an environment variable', () => {
 
   test('counts where an env file of Windows gives it, with a byte order mark before and a line end behind it', async () => {
     const loaded = await loadConfig({ environment: { '\ufeffMILLRACE_LOG_DIRS': '/data\r' } })
-    expect(dataDirectory(loaded)).toBe('/data')
+    expect(dataDirectory(loaded)).toBe(resolve('/data'))
   })
 
   test('of the command line is left alone', async () => {

@@ -2,6 +2,7 @@ import { chmodSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { inspect } from 'node:util'
 import { afterAll, expect, test } from 'vitest'
+import { hasFileModes } from '../../../../test/rig/machine-features.ts'
 import { checkConfig } from '../../src/config/check-config.ts'
 import { loadConfig } from '../../src/config/load-config.ts'
 import { store, temporaryFolder } from '../security/secured-node.ts'
@@ -77,7 +78,7 @@ sasl.jaas.config=PlainLoginModule required password="\${env:SECRET}";`)
     'ssl.truststore.password': 'canary-1',
     'sasl.jaas.config': 'PlainLoginModule required password="canary-$&";',
   })
-  expect(shown.warnings).toEqual([expect.stringContaining(`${whole} holds a secret`)])
+  expect(shown.warnings).toEqual(hasFileModes ? [expect.stringContaining(`${whole} holds a secret`)] : [])
   expect(inspect(shown, { depth: null })).not.toContain('canary')
 })
 

@@ -1,6 +1,6 @@
 /** Damage to the files of a data folder, as disks, tools and people do it, and what comes of a start with it. */
 import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, sep } from 'node:path'
 import type { Logger } from '@millrace/base'
 import { silentLog } from '@millrace/base/node'
 import { Admin } from '../../../client/src/index.ts'
@@ -31,13 +31,17 @@ export const DAMAGES = {
 export type Damage = keyof typeof DAMAGES
 
 /** Files of no use to a process that does not run. */
-const OF_A_PROCESS = /\.(lock(\.socket)?|reserve)$/
+const OF_A_PROCESS = /\.(lock(\.socket|\.kernel)?|reserve)$/
 
-/** Relative paths. */
+/** Relative paths, with slashes. */
 export function filesIn(folder: string): string[] {
   return readdirSync(folder, { withFileTypes: true, recursive: true })
     .filter((entry) => entry.isFile() && !OF_A_PROCESS.test(entry.name))
-    .map((entry) => join(entry.parentPath, entry.name).slice(folder.length + 1))
+    .map((entry) =>
+      join(entry.parentPath, entry.name)
+        .slice(folder.length + 1)
+        .replaceAll(sep, '/'),
+    )
     .toSorted()
 }
 

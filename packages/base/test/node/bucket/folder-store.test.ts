@@ -89,9 +89,13 @@ test('what a crash left is never listed, and is removed once it is old', async (
 
 test('a put that fails leaves no file', async () => {
   fill(['file'])
-  expect(await failureOf(new FolderStore(url).put('file/key', [Buffer.from('x')]))).toBe(
-    `refused: can't write ${url}/file/key (ENOTDIR). Check the folder of remote.storage.url`,
-  )
+  const failure = await failureOf(new FolderStore(url).put('file/key', [Buffer.from('x')]))
+  // Windows reports a file in a directory's place as a missing directory.
+  if (process.platform === 'win32') expect(failure).toContain(`can't write ${url}/file/key (ENOENT)`)
+  else
+    expect(failure).toBe(
+      `refused: can't write ${url}/file/key (ENOTDIR). Check the folder of remote.storage.url`,
+    )
   expect(readdirSync(join(root, '.unfinished'))).toEqual([])
 })
 
