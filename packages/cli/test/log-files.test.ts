@@ -219,7 +219,7 @@ describe('millrace log verify', () => {
     const ofPartition = await callCli(['log', 'verify', join(root, 'flights-0')])
     rmSync(checkpoint)
     expect([code, ofPartition.code]).toEqual([1, 0])
-    expect(stdout).toContain(`${checkpoint} is damaged. Restore it, or delete it.`)
+    expect(stdout).toContain(`${root}/recovery-point-offset-checkpoint is damaged. Restore it, or delete it.`)
   })
 
   test('finds a damaged commit in the flush journal', async () => {
@@ -241,7 +241,7 @@ describe('millrace log verify', () => {
       ok: false,
       segments: [
         {
-          file: 'flights-0/00000000000000000000.log',
+          file: relative(root, segment),
           damage: [{ position: good[0]!.length + good[1]!.length }],
         },
       ],

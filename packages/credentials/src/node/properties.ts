@@ -15,8 +15,8 @@ export interface PropertyEntry {
   readonly line: number
 }
 
-/** The value of a key that names a path, or a reference to a file. */
-const PATHS = /(?<=^[ \t]*[\w.-]+\.(?:dirs?|location|paths|url)[ \t]*[=:]).*|\$\{(?:file|dir):[^}\n]*\}/gm
+/** The value of a key that names a path, or a config provider's reference. */
+const PATHS = /(?<=^[ \t]*[\w.-]+\.(?:dirs?|location|paths|url)[ \t]*[=:]).*|\$\{[\w.-]+:[^}\n]*\}/gm
 
 /**
  * Java would read `C:\data\new` as `C:data`, a line feed and `ew`, so data would go to the wrong directory. A path that

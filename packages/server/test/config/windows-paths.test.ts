@@ -11,7 +11,7 @@ test.each([
   ['log.dirs', 'C:\\users\\Zoë Müller\\'],
   ['log.dir', '.\\records'],
   ['ssl.keystore.location', '\\\\server\\share\\node.p12'],
-  ['ssl.key.password', '${file:C:\\run\\node.properties:key}'],
+  ['ssl.key.password', '${secrets:C:\\run\\node.properties:key}'],
 ])('on Windows, %s=%s means the same with single and with doubled backslashes', (key, path) => {
   expect(valueOf(`${key}=${path}`)).toBe(path)
   expect(valueOf(`${key} = ${path.replaceAll('\\', '\\\\')}`)).toBe(path)
