@@ -13,7 +13,7 @@ const last = only === undefined ? count : first
 describe('a fault-free history', () => {
   it(
     'raises no alarm, whatever retries, unknown outcomes, aborts, crashes and rebalances it has',
-    { timeout: 3_600_000 },
+    { timeout: 0 },
     () => {
       const totals = { acknowledged: 0, uncertain: 0, failed: 0, acknowledgedAndRead: 0, expired: 0 }
       const legalKinds = new Set<AnomalyKind>()

@@ -13,6 +13,7 @@ import {
 } from '@millrace/metadata'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { TEST_MS } from '../../../test/rig/time-limits.ts'
 import { handleIncrementalAlterConfigs } from '../src/alter-configs.ts'
 import { handleAlterPartitionReassignments } from '../src/alter-partition-reassignments.ts'
 import { handleAlterPartition } from '../src/alter-partition.ts'
@@ -26,7 +27,7 @@ import { type Licence, ReplicasOracle } from './replicas-oracle.ts'
 const PARTITIONS = 2
 /** `CONTROLLER_RUNS=20` for twenty times as many. */
 const RUNS_FACTOR = Number(process.env['CONTROLLER_RUNS'] ?? 1)
-const TIMEOUT_MS = 120_000 * RUNS_FACTOR
+const TIMEOUT_MS = TEST_MS * RUNS_FACTOR
 const runs = (count: number) => count * RUNS_FACTOR
 const brokerIds = [1, 2, 3, 4]
 const broker = fc.constantFrom(...brokerIds)

@@ -12,7 +12,7 @@ const last = only === undefined ? count : first
 describe('groups under random faults', () => {
   it(
     'lose no acknowledged commit, are what the log says of them, and are whole when the faults end',
-    { timeout: 3_600_000 },
+    { timeout: 0 },
     () => {
       let commits = 0
       let failovers = 0

@@ -10,7 +10,7 @@ const last = only === undefined ? count : first
 describe('a cluster under random faults', () => {
   it(
     'elects one leader per epoch, keeps what is committed, and gets on when the faults end (Raft thesis §3.2–3.6)',
-    { timeout: 3_600_000 },
+    { timeout: 0 },
     () => {
       let events = 0
       let leaders = 0

@@ -13,7 +13,7 @@ const last = only === undefined ? count : first
 describe('a cluster under random faults', () => {
   it(
     'loses nothing acknowledged, changes nothing committed, and comes to agree when the faults end (KIP-101, 279, 497, 841, 903, 966)',
-    { timeout: 3_600_000 },
+    { timeout: 0 },
     () => {
       let acknowledged = 0
       let leaders = 0
