@@ -28,6 +28,7 @@ const { values } = parseArgs({
 const root = new URL('../../', import.meta.url).href
 // The mutant must be installed before any file that it patches is imported.
 const installed = installMutant(process.env[MUTANT_VARIABLE], catalogue, root)
+await import('../../test/rig/disk-platform.ts')
 
 const monoMs = performance.now.bind(performance)
 const endMs = monoMs() + Number(values.seconds) * 1000

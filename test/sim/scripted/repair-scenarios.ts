@@ -35,6 +35,8 @@ function backUp({ machine: { disk } }: ClusterNode): () => void {
     const file = disk.open(`${path}~`, 'create')
     disk.pwritev(file, [bytes], 0)
     disk.close(file)
+    // Windows renames nothing onto an open file.
+    if (disk.exists(path)) disk.unlink(path)
     disk.rename(`${path}~`, path)
   }
 }

@@ -17,7 +17,8 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { lockDataFolder } from '../../src/data-folder/data-folder-lock.ts'
 import { StartupError } from '../../src/startup/startup-error.ts'
 
-describe('the lock of a data folder', () => {
+// kernel-lock.test.ts covers the systems without `/proc`.
+describe.runIf(process.platform === 'linux')('the lock of a data folder', () => {
   let dir: string
   let path: string
   beforeEach(() => {

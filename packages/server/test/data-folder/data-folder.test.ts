@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { claimDataFolder } from '../../src/data-folder/data-folder.ts'
+import { hasSymlinks } from '../../../../test/rig/machine-features.ts'
 
 let dir: string
 beforeEach(() => {
@@ -23,7 +24,7 @@ test('a file in the way is said to be one', () => {
   }
 })
 
-test('a link that leads nowhere is no folder', () => {
+test.runIf(hasSymlinks)('a link that leads nowhere is no folder', () => {
   symlinkSync(join(dir, 'nowhere'), join(dir, 'link'))
   expect(() => claimDataFolder(join(dir, 'link'))).toThrow(/cannot be used/)
 })

@@ -45,6 +45,13 @@ function leaveLock(changes: object): void {
   lock.release()
 }
 
+test.runIf(platform.exclusiveOpenFlags !== null)("this system's own kernel holds the lock", () => {
+  const lock = lockDataFolder(directory)
+  expect(isKernelLocked(directory)).toBe(true)
+  lock.release()
+  expect(isKernelLocked(directory)).toBe(false)
+})
+
 test('a stale lock is taken over, although its pid was reused', () => {
   asMacOs({ hasLocks: true })
   for (const pid of [process.pid, process.ppid]) {
