@@ -81,7 +81,7 @@ export function testObjectStore(empty: () => ObjectStoreConfig, fill?: (keys: st
   })
 
   test('keys are listed in their order, by any prefix and from any place', async () => {
-    const keys = ['t/1-x', 't/1.x', 't/1/a', 't/1/b/c', 't/10/a', 't/2/a', 'tt', 'u/A', 'u/_', 'u/a']
+    const keys = ['t/1-x', 't/1.x', 't/1/a', 't/1/b/c', 't/10/a', 't/2/a', 'tt', 'u/B', 'u/_', 'u/a']
     await putAll(keys.toReversed())
     for (const prefix of ['', 't', 't/', 't/1', 't/1/', 'u/a', 'v/'])
       for (const after of ['', 't/1', 't/1/a', 't/1/b/', 'tt', 'z'])
@@ -94,7 +94,8 @@ export function testObjectStore(empty: () => ObjectStoreConfig, fill?: (keys: st
   })
 
   test('a key may have characters that URLs and XML escape', async () => {
-    const key = `a b/c+d&e=<f>'(é)%20,;@$.data`
+    // File names on Windows can't have angle brackets, and Millrace's own keys have none.
+    const key = `a b/c+d&e=${process.platform === 'win32' ? '' : '<f>'}'(é)%20,;@$.data`
     await putAll([key])
     expect(await store.list('a b/c+', 'a b/c+d&')).toEqual([key])
     expect((await store.get(key)).toString()).toBe(key)

@@ -43,7 +43,7 @@ test('a root that does not exist is not created, and does not look empty', async
   ]
   for (const failure of await Promise.all(calls.map(failureOf)))
     expect(failure).toBe(
-      `refused: there is no folder ${root}/unmounted. Create or mount it, or correct remote.storage.url`,
+      `refused: there is no folder ${join(root, 'unmounted')}. Create or mount it, or correct remote.storage.url`,
     )
   expect(readdirSync(root)).toEqual([])
 })
