@@ -101,6 +101,10 @@ export const platform = {
   get hasSignals(): boolean {
     return !isWindows()
   },
+  /** Whether `nice` slows only the calling thread. On macOS it slows the whole process, and Windows rejects its values. */
+  get hasThreadNiceness(): boolean {
+    return isLinux()
+  },
   /** Whether users type their commands into a shell like `sh`. */
   get hasPosixShell(): boolean {
     return !isWindows()

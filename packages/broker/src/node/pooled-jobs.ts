@@ -78,12 +78,15 @@ export class PooledJobs implements JobRunner {
       idleTimeout: IDLE_TIMEOUT_MS,
       // With Piscina's default setting, an idle thread would block its event loop.
       atomics: 'disabled',
-      niceIncrement: NICE_INCREMENT[name],
+      niceIncrement: platform.hasThreadNiceness ? NICE_INCREMENT[name] : 0,
       resourceLimits: { maxOldGenerationSizeMb: OLD_GENERATION_MB_MAX },
     })
-    pool.on('error', (error: unknown) =>
-      this.#options.logger.error({ pool: name, error }, 'a job thread failed'),
-    )
+    pool.on('error', (error: unknown) => {
+      this.#options.logger.error({ pool: name, error }, 'a job thread failed')
+      // Piscina does not replace a thread that failed to start, so the queued jobs would wait for ever. This rejects
+      // them, and the next job starts a new thread.
+      if (pool.threads.length === 0) void pool.destroy()
+    })
     return pool
   }
 }

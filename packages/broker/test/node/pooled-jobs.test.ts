@@ -1,7 +1,9 @@
+import { getPriority } from 'node:os'
 import { afterEach, describe, expect, it } from 'vitest'
 import { silentLog } from '@millrace/base/node'
 import { batchValidation, CompressionType } from '@millrace/record'
 import { PooledJobs } from '../../src/node/pooled-jobs.ts'
+import { asPlatform } from '../../../../test/rig/as-platform.ts'
 import { batchOf } from '../../../partition/test/support/batches.ts'
 
 const LIMITS = { maxBatchBytes: 1 << 20, maxDecompressedBytes: 1 << 24, requireKey: false }
@@ -59,6 +61,22 @@ describe('PooledJobs', () => {
     await expect(jobs.run(batchValidation, { batch: sound, limits: LIMITS })).rejects.toThrow()
     threads.codec = 1
     expect(await jobs.run(batchValidation, { batch: sound, limits: LIMITS })).toBeNull()
+  })
+
+  it('rejects a job if its thread fails to start, and runs the next one', async () => {
+    const jobs = jobsWith({ codec: 1, maintenance: 0 })
+    process.once('worker', (worker) => worker.emit('error', new Error('EMFILE')))
+    await expect(jobs.run(batchValidation, { batch: sound, limits: LIMITS })).rejects.toThrow()
+    expect(await jobs.run(batchValidation, { batch: sound, limits: LIMITS })).toBeNull()
+  })
+
+  it.each(['win32', 'darwin'] as const)('leaves the priority of maintenance alone on %s', async (name) => {
+    // Piscina must not load under the pretended platform.
+    await import('piscina')
+    asPlatform(name)
+    const module = new URL('priority.job.ts', import.meta.url).href
+    const jobs = jobsWith({ codec: 0, maintenance: 1 })
+    expect(await jobs.run({ pool: 'maintenance', module }, 0)).toBe(getPriority())
   })
 
   it('rejects a job that throws, and runs the next one', async () => {

@@ -1,0 +1,2 @@
+/** A job that reports the priority of its thread. */
+export { getPriority as default } from 'node:os'
