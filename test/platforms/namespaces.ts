@@ -15,10 +15,14 @@ export function requireRoot(): void {
 /** @param setup runs first, inside the namespaces; a failure there fails the whole command */
 export function inNamespaces(setup: readonly Command[], command: Command): Command {
   requireDebianPackages('iproute2')
-  // The last line keeps the shell as process 1, which reaps orphans and is treated specially by signals.
-  const script = ['ip link set lo up', ...[...setup, command].map(shellLine), 'exit'].join('\n')
-  const namespaces = ['--mount', '--net', '--pid', '--mount-proc', '--kill-child']
-  return ['setpriv', '--pdeathsig=KILL', 'unshare', ...namespaces, 'sh', '-ec', script]
+  return withOwnProcesses(['--net'], ['ip link set lo up', ...[...setup, command].map(shellLine)].join('\n'))
+}
+
+/** @param flags more options of `unshare`; without `--net`, the script has the machine's network */
+export function withOwnProcesses(flags: readonly string[], script: string): Command {
+  const unshare = ['unshare', '--mount', '--pid', '--mount-proc', '--kill-child', ...flags]
+  // The last line keeps the shell as process 1, which must reap orphans, and ignores most signals.
+  return ['setpriv', '--pdeathsig=KILL', ...unshare, 'sh', '-ec', `${script}\nexit`]
 }
 
 export function shellLine(command: Command): string {
