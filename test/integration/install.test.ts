@@ -20,13 +20,12 @@ const ZSTD_NODE = '22.15.0'
 const ALL = 'none gzip snappy lz4 zstd OFFSET_OUT_OF_RANGE'
 
 let work: string
-let tarballs: Map<string, string>
+const tarballs = pack()
 
 const tarball = (name: string): string => `file:${tarballs.get(name)}`
 
 beforeAll(() => {
   work = mkdtempSync(join(tmpdir(), 'millrace-install-'))
-  tarballs = pack()
 })
 
 afterAll(() => rmSync(work, { recursive: true, force: true }))

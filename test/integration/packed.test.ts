@@ -27,13 +27,12 @@ import type { Findings } from './lint-tarballs.ts'
 const CLIENTS = ['@millrace/consumer-client', '@millrace/producer-client']
 
 let work: string
-let tarballs: Map<string, string>
+const tarballs = pack()
 /** An application with both clients and `millrace`. */
 let application: string
 
 beforeAll(async () => {
   work = mkdtempSync(join(tmpdir(), 'millrace-packed-'))
-  tarballs = pack()
   application = await installed('app', [...CLIENTS, 'millrace'])
 })
 
