@@ -79,7 +79,7 @@ export const platform = {
     // O_EXLOCK | O_NONBLOCK
     return process.platform === 'darwin' ? 0x20 | 0x4 : null
   },
-  /** Whether a file's mode tells who may read it. */
+  /** Whether a file's mode tells which users may read it. */
   get hasFileModes(): boolean {
     return !isWindows()
   },

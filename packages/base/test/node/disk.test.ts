@@ -3,6 +3,10 @@ import { tmpdir } from 'node:os'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { DiskError } from '../../src/env.ts'
 import { nodeDisk } from '../../src/node/disk.ts'
+import { platform } from '../../src/node/platform.ts'
+
+/** On Windows, the disk frees a deleted file at once. */
+const onPosix = test.skipIf(platform.openFilesBlockNames)
 
 let root: string
 beforeEach(() => {
@@ -188,7 +192,7 @@ test('lists a directory by name, with kinds; makes parents; tells free space', (
   expect(disk.freeBytes(root)).toBeGreaterThan(0)
 })
 
-test('a large file that loses its name while it is open is closed elsewhere, too', async () => {
+onPosix('a large file that loses its name while it is open is closed elsewhere, too', async () => {
   const own = nodeDisk()
   const file = own.open(`${root}/replaced`, 'create')
   own.truncate(file, 2 ** 21)
@@ -200,7 +204,7 @@ test('a large file that loses its name while it is open is closed elsewhere, too
   await expect.poll(() => close.mock.calls.length).toBe(2)
 })
 
-test('the bytes of large files without a name are given back elsewhere, one file after another', () => {
+onPosix('the bytes of large files without a name are given back elsewhere, one file after another', () => {
   const closings: (() => void)[] = []
   const close = vi.spyOn(fs, 'close').mockImplementation((descriptor, done) => {
     closings.push(() => {

@@ -6,6 +6,10 @@ import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import type { Disk, FileId } from '../../src/env.ts'
 import { nodeDisk } from '../../src/node/disk.ts'
 import { FileRemoval } from '../../src/node/file-removal.ts'
+import { platform } from '../../src/node/platform.ts'
+
+/** On Windows, the disk frees a deleted file at once. */
+const onPosix = test.skipIf(platform.openFilesBlockNames)
 
 const MIB = 2 ** 20
 /** Only Linux tells whether another program has a file open. */
@@ -73,7 +77,7 @@ test('a file with another hard link keeps its bytes', () => {
   expect(statSync(`${root}/backup`).size).toBe(7 * MIB)
 })
 
-test('a program that is copying a file gets all of it, although the file is deleted', async () => {
+onPosix('a program that is copying a file gets all of it, although the file is deleted', async () => {
   const disk = nodeDisk()
   disk.close(create(disk, 7 * MIB))
   const copy = spawn('cat', [`${root}/large`])
@@ -122,7 +126,7 @@ test('a slow disk frees small files elsewhere too, and they leave descriptors fo
   expect(unlink).toHaveBeenCalledTimes(17)
 })
 
-test('a full disk gets the space back at once', () => {
+onPosix('a full disk gets the space back at once', () => {
   const disk = nodeDisk()
   disk.close(create(disk, 7 * MIB))
   using statfs = vi.spyOn(fs, 'statfsSync').mockReturnValue({ bavail: 3, bsize: 4096 })
