@@ -12,11 +12,18 @@ const conditions = ['source']
 
 /** Node loads the modules itself, which is faster than Vite's runner, also while they run. */
 const native = { experimental: { viteModuleRunner: false, nodeLoader: false } }
+const GC_FLAGS = [
+  // Without these, V8 collects the whole heap after every 64 MiB of buffers.
+  '--external-memory-accounted-in-global-limit',
+  '--initial-old-space-size=768',
+  // A test that set this flag later would invalidate the compile cache.
+  '--expose-gc',
+]
 /** The files share their processes: loading the packages for each of hundreds took longer than the tests. */
 const shared = {
   ...native,
   isolate: false,
-  execArgv: [...FROM_SOURCES],
+  execArgv: [...FROM_SOURCES, ...GC_FLAGS],
   setupFiles: ['test/rig/property-seed.ts', 'test/rig/shared-process.ts'],
 }
 const withProcesses = {

@@ -1,9 +1,10 @@
 /**
- * The check, the same for a person and for CI. It prints one line per step, the details of what failed, and as its last line
- * `N passed, N failed`. Each step's whole output is in .cache/check.
+ * The check, the same for a person and for CI. It prints its progress, one line per step, the details of what failed, and as
+ * its last line `N passed, N failed`. Each step's whole output is in .cache/check.
  *
- *   pnpm test                  every package's own behaviour: types, format, lint, tidy, unit, simulation
- *   pnpm test --long           processes and other people's clients: integration, compose, chaos, browser, hunt
+ *   pnpm test                  every package's behaviour, once: types, unit
+ *   pnpm test --long           lint (format, lint, tidy), volume (volume, simulation, hunt), and processes and other people's
+ *                              clients (integration, compose, chaos, browser)
  *   pnpm test --systems        other people's servers: systems (such as Apache Kafka), kubernetes
  *   pnpm test --only unit      one step
  *   pnpm test --changed [REF]  what the changes since REF (by default, HEAD) can reach in the first two tiers
@@ -16,6 +17,7 @@ import { styleText } from 'node:util'
 import { refuseArguments, scriptArguments } from '../test/rig/script-arguments.ts'
 import { affectedBy, changedSince, importsOf, withPageTests } from './check/affected.ts'
 import type { Affected } from './check/affected.ts'
+import { Progress } from './check/progress.ts'
 import { logOf, root } from './check/step.ts'
 import type { Step, StepResult } from './check/step.ts'
 import { type Stage, stepsOf, TIERS } from './check/tiers.ts'
@@ -44,8 +46,10 @@ async function main(): Promise<void> {
     (values.only ?? name) === name && (affected?.has(name) ?? true)
   const startedMs = performance.now()
   const results: StepResult[] = []
+  const progress = new Progress(process.stdout, process.stdout.isTTY && !values.verbose)
   const runAll = async (steps: readonly Step[], isBackground: () => boolean): Promise<void> => {
-    for (const step of steps) results.push(await run(step, isBackground(), affected?.get(step.name) ?? []))
+    for (const step of steps)
+      results.push(await run(step, progress, isBackground(), affected?.get(step.name) ?? []))
   }
   for (const stage of stages()) {
     const chosen = stage.lanes.map((steps) => steps.filter(isChosen))
@@ -58,6 +62,7 @@ async function main(): Promise<void> {
     if (values.verbose) await first
     await Promise.all([first, runAll(background, () => areLanesBusy)])
   }
+  progress.stop()
   const [passed, failed, skipped] = (['passed', 'failed', 'skipped'] as const).map((count) =>
     results.reduce((sum, result) => sum + result[count], 0),
   )
@@ -99,16 +104,24 @@ function changes(): Affected | null {
   return affected
 }
 
-async function run(step: Step, isBackground: boolean, paths: readonly string[]): Promise<StepResult> {
+async function run(
+  step: Step,
+  progress: Progress,
+  isBackground: boolean,
+  paths: readonly string[],
+): Promise<StepResult> {
   const startedMs = performance.now()
-  const result = await step.run({ isBackground, isVerbose: values.verbose, paths })
+  const onProgress = (status: string): void => void progress.running.set(step.name, status)
+  onProgress('')
+  const result = await step.run({ isBackground, isVerbose: values.verbose, paths, onProgress })
+  progress.running.delete(step.name)
   const { passed, failed, skipped, details } = result
   const mark =
     failed > 0 ? styleText('red', '✗') : passed === 0 ? styleText('yellow', '–') : styleText('green', '✓')
   const counts = `${String(passed).padStart(5)} passed ${failed} failed${skipped > 0 ? ` ${skipped} skipped` : ''}`
-  console.log(`${mark} ${step.name.padEnd(12)} ${counts}  ${secondsSince(startedMs)} s`)
+  progress.print(`${mark} ${step.name.padEnd(12)} ${counts}  ${secondsSince(startedMs)} s`)
   const whole = failed > 0 ? [`The whole output: ${relative(root, logOf(step.name))}`] : []
-  for (const detail of [...details, ...whole]) console.log(detail.replaceAll(/^/gm, '    '))
+  for (const detail of [...details, ...whole]) progress.print(detail.replaceAll(/^/gm, '    '))
   return result
 }
 

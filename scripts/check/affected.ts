@@ -16,8 +16,8 @@ export type Affected = ReadonlyMap<string, readonly string[]>
 export type Imports = ReadonlyMap<string, ReadonlySet<string>>
 
 const ALWAYS = ['types', 'lint', 'format', 'tidy']
-/** These run the product in other processes, so their imports don't tell which packages they use. */
-const WHOLE_PRODUCT = ['simulation', 'integration', 'browser', 'compose', 'chaos', 'hunt']
+/** These choose their own files, or run the product in other processes, so imports don't tell which packages they use. */
+const WHOLE_PRODUCT = ['volume', 'simulation', 'integration', 'browser', 'compose', 'chaos', 'hunt']
 const PAGE = /\.(md|svg|png)$/
 const SITE_TEST = 'test/integration/manual-site.test.ts'
 

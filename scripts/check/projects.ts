@@ -1,5 +1,6 @@
 /** The test files of each Vitest project. What a file needs decides where it belongs; how long it takes does not. */
-import { matchesGlob } from 'node:path/posix'
+import { globSync, readFileSync } from 'node:fs'
+import { join, matchesGlob } from 'node:path/posix'
 
 interface Files {
   readonly include: string[]
@@ -53,4 +54,11 @@ export function projectOf(path: string): Project | undefined {
   if (!known.has(path))
     known.set(path, matches(NOT_OURS) ? undefined : PROJECTS.find((name) => matches(PATTERNS[name])))
   return known.get(path)
+}
+
+/** The first-tier files that have more cases in the long tier. */
+export function volumeTests(root: string): string[] {
+  return globSync(PATTERNS.unit, { cwd: root, exclude: NOT_OURS }).filter((path) =>
+    readFileSync(join(root, path), 'utf8').includes("/rig/volume.ts'"),
+  )
 }

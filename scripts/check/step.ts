@@ -1,7 +1,8 @@
 /** One step of the check: a program that runs in silence, and the result that is read from its output. */
-import { spawn } from 'node:child_process'
+import { spawn, type SpawnOptions } from 'node:child_process'
 import { once } from 'node:events'
 import { createWriteStream, existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs'
+import { constants, setPriority } from 'node:os'
 import { join } from 'node:path'
 import { finished } from 'node:stream/promises'
 import { failuresIn } from './failures.ts'
@@ -23,6 +24,7 @@ interface Conditions {
   readonly isVerbose: boolean
   /** Test files or folders; empty: all. */
   readonly paths: readonly string[]
+  readonly onProgress: (status: string) => void
 }
 
 export interface Step {
@@ -48,7 +50,10 @@ export function logOf(name: string): string {
   return join(OUTPUT, `${name}.log`)
 }
 
-/** @param notTestedCode the exit code by which the program says that it could not run */
+/**
+ * @param invocation Node's arguments. The files in node_modules/.bin would need a shell on Windows
+ * @param notTestedCode the exit code by which the program says that it could not run
+ */
 export function command(name: string, invocation: readonly string[], notTestedCode?: number): Step {
   return {
     name,
@@ -61,17 +66,30 @@ export function command(name: string, invocation: readonly string[], notTestedCo
   }
 }
 
-/** A step that runs the Vitest project of the same name, and perhaps others. */
-export function vitest(name: string, ...others: readonly string[]): Step {
+interface VitestOptions {
+  /** By default, the project that has the step's name. */
+  readonly projects?: readonly string[]
+  /** The files or directories to run; by default, all of the projects. */
+  readonly paths?: () => readonly string[]
+  readonly environment?: NodeJS.ProcessEnv
+}
+
+export function vitest(name: string, { projects = [name], paths, environment }: VitestOptions = {}): Step {
   return {
     name,
     async run(conditions) {
       const report = join(OUTPUT, `${name}.json`)
       rmSync(report, { force: true })
-      const flags = [name, ...others].map((project) => `--project=${project}`)
+      const flags = projects.map((project) => `--project=${project}`)
       flags.push('--reporter=default', '--reporter=json', `--outputFile.json=${report}`)
+      flags.push('--reporter=./scripts/check/progress-reporter.ts')
       if (conditions.paths.length > 0) flags.push('--passWithNoTests', ...conditions.paths)
-      const outcome = await execute(name, ['vitest', 'run', ...flags], conditions)
+      else flags.push(...(paths?.() ?? []))
+      const invocation = ['node_modules/vitest/vitest.mjs', 'run', ...flags]
+      const outcome = await execute(name, invocation, conditions, {
+        env: { ...process.env, ...environment },
+        stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
+      })
       const json = existsSync(report) ? (JSON.parse(readFileSync(report, 'utf8')) as VitestReport) : null
       return resultOf(json, outcome)
     },
@@ -91,15 +109,20 @@ function resultOf(json: VitestReport | null, { code, lines }: Outcome): StepResu
 
 async function execute(
   name: string,
-  [program, ...args]: readonly string[],
-  { isBackground, isVerbose }: Conditions,
+  invocation: readonly string[],
+  { isBackground, isVerbose, onProgress }: Conditions,
+  options: SpawnOptions = {},
 ): Promise<Outcome> {
   mkdirSync(OUTPUT, { recursive: true })
   const log = createWriteStream(logOf(name))
-  const path = join(root, program!.includes('/') ? '' : 'node_modules/.bin', program!)
-  const [file, ...rest] = [...(isBackground ? ['nice', '-n', '19'] : []), path, ...args]
-  const child = spawn(file!, rest, { cwd: root, stdio: ['ignore', 'pipe', 'pipe'] })
-  for (const stream of [child.stdout, child.stderr]) {
+  const child = spawn(process.execPath, invocation, {
+    cwd: root,
+    stdio: ['ignore', 'pipe', 'pipe'],
+    ...options,
+  })
+  if (isBackground) setPriority(child.pid!, constants.priority.PRIORITY_LOW)
+  child.on('message', onProgress)
+  for (const stream of [child.stdout!, child.stderr!]) {
     stream.pipe(log, { end: false })
     if (isVerbose) stream.pipe(process.stdout, { end: false })
   }

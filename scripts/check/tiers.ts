@@ -1,5 +1,6 @@
 /** The steps of the check's three tiers. projects.ts says which test files each step has. */
-import { command, type Step, vitest } from './step.ts'
+import { volumeTests } from './projects.ts'
+import { command, root, type Step, vitest } from './step.ts'
 
 /** The lanes of a stage run side by side, and the steps of each lane one after another. */
 export interface Stage {
@@ -9,9 +10,11 @@ export interface Stage {
 }
 
 /** Seeds are fixed, so that a failure is the change's doing. `pnpm sim --minutes 60` tries fresh ones. */
-const simulator = (...args: string[]): string[] => ['node', '--conditions=source', 'scripts/sim.ts', ...args]
+const simulator = (...args: string[]): string[] => ['--conditions=source', 'scripts/sim.ts', ...args]
+const FIRST_TIER = ['unit', 'isolated']
 const CHAOS = [
-  'scripts/chaos',
+  '--conditions=source',
+  'scripts/chaos-run/main.ts',
   'run',
   '--target',
   'compose',
@@ -28,25 +31,32 @@ const CHAOS_NOT_TESTED = 3
  * It also compiles what the tests with processes run, so every tier begins with it. Packages compile side by side, and
  * further checkers within a package would only repeat work.
  */
-const TYPES: Stage = { lanes: [[command('types', ['tsc', '-b', '--checkers', '1'])]] }
+const TYPES: Stage = {
+  lanes: [[command('types', ['node_modules/typescript/bin/tsc', '-b', '--checkers', '1'])]],
+}
 
 export const TIERS: Readonly<Record<'test' | 'long' | 'systems', readonly Stage[]>> = {
-  test: [
+  test: [TYPES, { lanes: [[vitest('unit', { projects: FIRST_TIER })]] }],
+  long: [
     TYPES,
+    // These steps keep all cores busy, so they end before the tests with real clusters begin.
     {
       lanes: [
-        [vitest('unit', 'isolated')],
         [
-          command('format', ['oxfmt', '--check', '.']),
-          command('lint', ['oxlint', '--type-aware', '--deny-warnings']),
+          vitest('volume', {
+            projects: FIRST_TIER,
+            paths: () => volumeTests(root),
+            environment: { FULL_VOLUME: '1' },
+          }),
+        ],
+        [
+          command('format', ['node_modules/oxfmt/bin/oxfmt', '--check', '.']),
+          command('lint', ['node_modules/oxlint/bin/oxlint', '--type-aware', '--deny-warnings']),
           vitest('tidy'),
           command('simulation', simulator('--known')),
         ],
       ],
     },
-  ],
-  long: [
-    TYPES,
     {
       lanes: [
         [vitest('integration')],

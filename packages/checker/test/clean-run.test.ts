@@ -1,12 +1,13 @@
 /** Runs in which nothing is wrong; a seed is replayed by `CHECKER_SEED=n`, more seeds are run by `CHECKER_SEEDS=n`. */
 import { describe, expect, it } from 'vitest'
+import { runs } from '../../../test/rig/volume.ts'
 import { type AnomalyKind, VerdictCode, verdictOf } from '../src/index.ts'
 import { cleanRun } from './clean-run/clean-run.ts'
 import { deletesRecords } from './clean-run/world.ts'
 import { checkLines, wrongKinds } from './history-script.ts'
 
 const only = process.env['CHECKER_SEED']
-const count = Number(process.env['CHECKER_SEEDS'] ?? 100)
+const count = Number(process.env['CHECKER_SEEDS'] ?? runs(100, 20))
 const first = only === undefined ? 1 : Number(only)
 const last = only === undefined ? count : first
 

@@ -1,5 +1,6 @@
 /** Clean runs, spoiled in one place: the checker finds that, whatever else goes on around it. */
 import { describe, expect, it } from 'vitest'
+import { runs } from '../../../test/rig/volume.ts'
 import type { AnomalyKind, HistoryLine, Mop, PollMop, Value } from '../src/index.ts'
 import { cleanRun } from './clean-run/clean-run.ts'
 import { deletesRecords } from './clean-run/world.ts'
@@ -9,7 +10,9 @@ type Spoil = (lines: HistoryLine[]) => HistoryLine[] | null
 type Records = PollMop[1][string]
 
 /** Runs of idempotent producers. */
-const SEEDS = Array.from({ length: 60 }, (_, at) => 3 * at + 1).filter((seed) => !deletesRecords(seed))
+const SEEDS = Array.from({ length: runs(60, 12) }, (_, at) => 3 * at + 1).filter(
+  (seed) => !deletesRecords(seed),
+)
 
 /** Each plants its anomaly in a run, or finds no place for it. */
 const SPOILS: Partial<Record<AnomalyKind, Spoil>> = {

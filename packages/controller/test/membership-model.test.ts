@@ -6,6 +6,7 @@ import { NO_NODE, type NodeId, type Offset, type Uuid } from '@millrace/base'
 import { isAvailable, type MetadataImage, type PartitionImage } from '@millrace/metadata'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { runs } from '../../../test/rig/volume.ts'
 import { handleCreatePartitions } from '../src/create-partitions.ts'
 import { handleCreateTopics } from '../src/create-topics.ts'
 import { handleDeleteTopics } from '../src/delete-topics.ts'
@@ -208,7 +209,7 @@ test('whatever happens to brokers and topics, leaders are in sync and unfenced, 
       }
       for (const step of all) take(step, cluster)
     }),
-    { numRuns: 200 },
+    { numRuns: runs(200, 40) },
   )
 })
 
@@ -224,6 +225,6 @@ test('whatever has happened, once every broker registers and runs again every pa
       }
       for (const [, , { leader }] of partitionsOf(cluster.image)) expect(leader).not.toBe(NO_NODE)
     }),
-    { numRuns: 100 },
+    { numRuns: runs(100, 20) },
   )
 })

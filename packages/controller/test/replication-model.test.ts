@@ -14,6 +14,7 @@ import {
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { TEST_MS } from '../../../test/rig/time-limits.ts'
+import { runs } from '../../../test/rig/volume.ts'
 import { handleIncrementalAlterConfigs } from '../src/alter-configs.ts'
 import { handleAlterPartitionReassignments } from '../src/alter-partition-reassignments.ts'
 import { handleAlterPartition } from '../src/alter-partition.ts'
@@ -28,7 +29,7 @@ const PARTITIONS = 2
 /** `CONTROLLER_RUNS=20` for twenty times as many. */
 const RUNS_FACTOR = Number(process.env['CONTROLLER_RUNS'] ?? 1)
 const TIMEOUT_MS = TEST_MS * RUNS_FACTOR
-const runs = (count: number) => count * RUNS_FACTOR
+const scaled = (count: number) => runs(count, count / 5) * RUNS_FACTOR
 const brokerIds = [1, 2, 3, 4]
 const broker = fc.constantFrom(...brokerIds)
 const partition = fc.nat(PARTITIONS - 1)
@@ -336,7 +337,7 @@ test(
         for (const step of steps) model.take(step)
         checkReplay(model.cluster.image)
       }),
-      { numRuns: runs(200) },
+      { numRuns: scaled(200) },
     )
   },
   TIMEOUT_MS,
@@ -351,7 +352,7 @@ test(
         for (const step of steps) model.take(step)
         checkReplay(model.cluster.image)
       }),
-      { numRuns: runs(100) },
+      { numRuns: scaled(100) },
     )
   },
   TIMEOUT_MS,
@@ -366,7 +367,7 @@ test(
         for (const step of steps) model.take(step)
         expect(model.cluster.uncleanElections).toEqual([])
       }),
-      { numRuns: runs(50) },
+      { numRuns: scaled(50) },
     )
   },
   TIMEOUT_MS,

@@ -2,10 +2,11 @@
  * Random runs of whole groups; a failing seed is replayed by `COORDINATOR_SEED=n`, more seeds are run by `COORDINATOR_SEEDS=n`.
  */
 import { describe, expect, it } from 'vitest'
+import { runs } from '../../../test/rig/volume.ts'
 import { RandomGroups } from './random/random-groups.ts'
 
 const only = process.env['COORDINATOR_SEED']
-const count = Number(process.env['COORDINATOR_SEEDS'] ?? 30)
+const count = Number(process.env['COORDINATOR_SEEDS'] ?? runs(30, 3))
 const first = only === undefined ? 1 : Number(only)
 const last = only === undefined ? count : first
 

@@ -1,6 +1,7 @@
 /** A client without a secret sends the messages of real logins again: changed, mixed and out of order. */
 import fc from 'fast-check'
 import { afterEach, expect, it, vi } from 'vitest'
+import { runs } from '../../../test/rig/volume.ts'
 import { TokenIssuer } from '../../../test/rig/token-issuer.ts'
 import { bearerMessage, bearerRig, NOW_S } from './bearer/bearer-rig.ts'
 import { bare, type Client, PASSWORD, scramFinal, WIRES } from './login-rig.ts'
@@ -107,7 +108,7 @@ it('no sequence of messages lets in a client without a secret', async () => {
     }
     expect([rig.counts.logins, rig.served.length]).toEqual([1, 1])
   })
-  await fc.assert(property, { numRuns: 400 })
+  await fc.assert(property, { numRuns: runs(400, 100) })
   expect(rig.world.lines.filter(({ level }) => level === 'error')).toEqual([])
-  expect(challenges).toBeGreaterThan(20)
+  expect(challenges).toBeGreaterThan(runs(20, 5))
 })

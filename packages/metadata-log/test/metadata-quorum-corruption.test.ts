@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { DiskError } from '@millrace/base'
 import type { SimDisk } from '@millrace/sim'
 import { describe, expect, test } from 'vitest'
+import { stride } from '../../../test/rig/volume.ts'
 import { batchesIn } from '../src/log/log-tail.ts'
 import { type Backup, backUp, restore } from './disk-backup.ts'
 import { QuorumCluster, type QuorumNode } from './quorum-cluster.ts'
@@ -72,14 +73,18 @@ async function requireClean(cluster: QuorumCluster, node: QuorumNode, where: str
   await cluster.kill(node.id)
 }
 
-describe.each(Object.entries(DAMAGES))('%s in any file', (_name, damage) => {
+describe.each(Object.entries(DAMAGES))('%s in any file', (name, damage) => {
+  /** In the first tier, each kind of damage gets its own share of the files. */
+  const shareOf = (paths) =>
+    paths.filter((_, index) => (index + Object.keys(DAMAGES).indexOf(name)) % stride(5) === 0)
+
   test.each([
     ['a voter', 3],
     ['an observer', 9],
   ])('of %s is repaired after a start', async (_role, id) => {
     const { cluster, disk, older, intact } = await grown([1, 2, 3], id)
     expect(pathsOf(intact).join()).toMatch(/\.checkpoint/)
-    for (const path of pathsOf(intact)) {
+    for (const path of shareOf(pathsOf(intact))) {
       restore(disk, intact)
       damage(disk, path, older)
       const node = await caughtUp(cluster, id)
@@ -91,7 +96,7 @@ describe.each(Object.entries(DAMAGES))('%s in any file', (_name, damage) => {
 
   test('of the only voter is repaired from memory by a scrub', async () => {
     const { cluster, disk, older, intact } = await grown([1], 1)
-    for (const path of pathsOf(intact).filter((name) => !name.endsWith('index'))) {
+    for (const path of shareOf(pathsOf(intact).filter((file) => !file.endsWith('index')))) {
       restore(disk, intact)
       const node = await caughtUp(cluster, 1)
       const before = disk.contentOf(path)
@@ -222,7 +227,7 @@ test('a voter that has lost records elects only a voter that has them, even afte
 test('a power cut at any step of a repair loses nothing, even on the only voter', async () => {
   const { cluster, disk, intact } = await grown([1], 1)
   let stop = 0
-  for (let isRepaired = false; !isRepaired; stop++) {
+  for (let isRepaired = false; !isRepaired; stop += stride(7)) {
     restore(disk, intact)
     const node = await cluster.start(1, { throughDisk: stoppingDisk })
     await cluster.electedLeader()

@@ -5,6 +5,7 @@
 import { DiskError, NO_NODE, nodeId, ZERO_UUID } from '@millrace/base'
 import type { CrashMode } from '@millrace/sim'
 import { describe, expect, test } from 'vitest'
+import { stride } from '../../../test/rig/volume.ts'
 import { MetadataLogError } from '../src/metadata-log-error.ts'
 import { QuorumStateFile } from '../src/log/quorum-state-file.ts'
 import { QuorumCluster } from './quorum-cluster.ts'
@@ -78,7 +79,7 @@ test.each(MODES)(
   async (mode) => {
     const changes = await changesOfOneRun()
     expect(changes).toBeGreaterThan(40)
-    for (let stop = 0; stop <= changes; stop++) {
+    for (let stop = (3 * MODES.indexOf(mode)) % stride(23); stop <= changes; stop += stride(23)) {
       const cluster = clusterOn(stop)
       await cluster.world.settle()
       cluster.disk(1).stopAfter(stop)

@@ -1,6 +1,7 @@
 /** Voters that have all lost records repair each other without a leader. */
 import { DiskError, NO_LEADER_EPOCH, NO_OFFSET, nodeId } from '@millrace/base'
 import { expect, test } from 'vitest'
+import { sample, stride } from '../../../test/rig/volume.ts'
 import { batchesIn } from '../src/log/log-tail.ts'
 import { backUp, restore } from './disk-backup.ts'
 import { type NodeOptions, QuorumCluster } from './quorum-cluster.ts'
@@ -47,8 +48,8 @@ test('any two different batches are repaired, and the same batch elects nobody',
   const { cluster, reset } = await grown()
   const segment = cluster.disk(1).contentOf(SEGMENT)
   const positions = [...batchesIn(segment)].map(({ bytes }) => bytes.byteOffset - segment.byteOffset + 30)
-  for (const first of positions) {
-    for (const second of positions.filter((position) => position >= first)) {
+  for (const first of sample(positions, 2)) {
+    for (const second of sample(positions.slice(positions.indexOf(first)), 3)) {
       reset()
       cluster.disk(1).flipBit(SEGMENT, first, 0)
       cluster.disk(2).flipBit(SEGMENT, second, 0)
@@ -109,7 +110,7 @@ test('a power cut during a repair keeps the only copies behind the corruption', 
   const { cluster, reset } = await grown()
   const disk = cluster.disk(1)
   let stop = 0
-  for (let isRepaired = false; !isRepaired; stop += 3) {
+  for (let isRepaired = false; !isRepaired; stop += 3 * stride(7)) {
     reset()
     corruptTopic(cluster, 1, 0)
     cluster.disk(2).replaceAtRest(SEGMENT, (bytes) => bytes.subarray(0, bytes.indexOf('topic-1')))

@@ -2,6 +2,7 @@
 import { DiskError } from '@millrace/base'
 import type { SimDisk } from '@millrace/sim'
 import { expect, test } from 'vitest'
+import { stride } from '../../../test/rig/volume.ts'
 import { QuorumCluster, type QuorumNode } from './quorum-cluster.ts'
 import { topicRecords } from './rig.ts'
 import { stoppingDisk } from './stopping-disk.ts'
@@ -134,7 +135,7 @@ test('a crash at any step of fetching a snapshot leaves a node that fetches it a
   const whole = await cluster.start(11, { config })
   await cluster.until(() => whole.topics.length === 20)
   const changes = whole.disk.changes
-  for (let stop = 1; stop <= changes; stop++) {
+  for (let stop = 1; stop <= changes; stop += stride(7)) {
     const id = 100 + stop
     const disk = cluster.disk(id)
     await cluster.world.settle()

@@ -3,6 +3,7 @@ import { metadataRecord } from '@millrace/protocol'
 import type { FetchRequest } from '@millrace/raft'
 import { RecordBatchView } from '@millrace/record'
 import { describe, expect, test } from 'vitest'
+import { volumeTest } from '../../../test/rig/volume.ts'
 import { encodeMetadataBatch } from '../src/log/metadata-batch.ts'
 import { MetadataLogError } from '../src/metadata-log-error.ts'
 import { NotControllerError } from '../src/not-controller-error.ts'
@@ -263,7 +264,7 @@ describe('a quorum of three', () => {
     }
   })
 
-  test('commits a decision of 17 MiB, as when a broker with 250,000 partitions is fenced', async () => {
+  volumeTest('commits a decision of 17 MiB, as when a broker with 250,000 partitions is fenced', async () => {
     const cluster = new QuorumCluster([1, 2, 3])
     await cluster.startAll()
     const leader = await cluster.electedLeader()

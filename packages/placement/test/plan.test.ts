@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
+import { runs } from '../../../test/rig/volume.ts'
 import {
   homelessPartition,
   type Placement,
@@ -46,7 +47,7 @@ const anyCluster = fc
   .filter((cluster) => homelessPartition(cluster) === undefined)
 
 function always<Value>(values: fc.Arbitrary<Value>, check: (value: Value) => void): void {
-  fc.assert(fc.property(values, check), { numRuns: 200 })
+  fc.assert(fc.property(values, check), { numRuns: runs(200, 40) })
 }
 
 const rebalanced = (cluster: Placement): Placement => applied(cluster, planRebalance(cluster))

@@ -3,12 +3,13 @@ import { seededRng } from '@millrace/base'
 import { ErrorCode, NATIVE_WIRE_VERSION } from '@millrace/protocol'
 import { RecordBatchView } from '@millrace/record'
 import { describe, expect, it } from 'vitest'
+import { runs } from '../../../test/rig/volume.ts'
 import { forSeeds } from '../../base/test/for-seeds.ts'
 import { IdempotentLeaders } from './idempotent-leaders.ts'
 import { producerRig, storedValues } from './producer-rig.ts'
 import type { ProducerRig } from './producer-rig.ts'
 
-const SEEDS = 120
+const SEEDS = runs(120, 10)
 const RECORDS = 300
 
 async function rig(options: Parameters<typeof producerRig>[0] = {}, seed = 1) {

@@ -5,12 +5,13 @@ import { SendManyError } from '@millrace/producer-client'
 import type { Producer } from '@millrace/producer-client'
 import { NATIVE_WIRE_VERSION } from '@millrace/protocol'
 import { expect, it } from 'vitest'
+import { runs } from '../../../test/rig/volume.ts'
 import { forSeeds } from '../../base/test/for-seeds.ts'
 import type { FakeCluster } from '../../client/test/fake/fake-cluster.ts'
 import { IdempotentLeaders } from './idempotent-leaders.ts'
 import { producerRig, storedValues } from './producer-rig.ts'
 
-const SEEDS = 60
+const SEEDS = runs(60, 6)
 const STEPS = 150
 const PARTITIONS = 2
 
@@ -214,7 +215,7 @@ async function runWithHiddenTopics(seed: number): Promise<void> {
 
 it.each([
   ['short of memory', SEEDS, run],
-  ['for topics that are out of sight for a while', 8, runWithHiddenTopics],
+  ['for topics that are out of sight for a while', runs(8, 1), runWithHiddenTopics],
 ] as const)('stores each record once and in order, and says where: %s', (_when, count, check) =>
   forSeeds(count, check),
 )

@@ -5,6 +5,7 @@ import type { HeadersInput, Serde } from '@millrace/producer-client'
 import { ErrorCode, NATIVE_WIRE_VERSION } from '@millrace/protocol'
 import { readRecords } from '@millrace/record'
 import { describe, expect, it } from 'vitest'
+import { runs } from '../../../test/rig/volume.ts'
 import { batchSizes, producerRig, storedValues } from './producer-rig.ts'
 
 const numbers = (count: number, from = 0): string[] =>
@@ -1069,8 +1070,10 @@ describe('abort and time-out of one send', () => {
     const { cluster, producer } = await producerRig({ bufferBytes: 1024 * 1024 })
     const { signal } = new AbortController()
     const value = 'x'.repeat(100)
-    const sent = Array.from({ length: 40_000 }, () => producer.send('flights', { value }, { signal }))
-    expect((await cluster.until(Promise.all(sent))).at(-1)).toMatchObject({ offset: 39_999 })
+    const sent = Array.from({ length: runs(40_000, 12_000) }, () =>
+      producer.send('flights', { value }, { signal }),
+    )
+    expect((await cluster.until(Promise.all(sent))).at(-1)).toMatchObject({ offset: sent.length - 1 })
     expect(getEventListeners(signal, 'abort')).toEqual([])
   })
 

@@ -1,5 +1,6 @@
 /** Decoders against broken frames: what comes back is a value, and its size is bounded by the bytes that came in. */
 import { describe, expect, it } from 'vitest'
+import { runs } from '../../../test/rig/volume.ts'
 import { fuzz } from '../../../test/fuzz/mutate.ts'
 import { apiNames, apiOf, type ApiName } from '../src/apis.ts'
 import {
@@ -22,7 +23,7 @@ import { withoutStackTraces } from '../../../test/rig/no-stack-traces.ts'
 
 withoutStackTraces()
 
-const EXECUTIONS = 30_000
+const EXECUTIONS = runs(30_000, 3000)
 const SEED = 20_261_123
 const KINDS = ['request', 'corrupt', 'unknown-api', 'unsupported-version']
 
@@ -129,7 +130,7 @@ describe('a broken frame', () => {
       encodeKafkaRequest(api, version, header, sample(api, 'request', version)),
     )
     const seen = fuzzRequests(messages, decodeKafkaRequest)
-    for (const kind of KINDS) expect(seen.get(kind), kind).toBeGreaterThan(50)
+    for (const kind of KINDS) expect(seen.get(kind), kind).toBeGreaterThan(runs(50, 5))
   })
 
   it("never escapes the decoder of Kafka's responses", () => {
@@ -140,8 +141,8 @@ describe('a broken frame', () => {
       kafkaCorrelationId(frame)
       return decodeKafkaResponse(api, version, frame)
     })
-    expect(seen.get('response')).toBeGreaterThan(50)
-    expect(seen.get('corrupt')).toBeGreaterThan(50)
+    expect(seen.get('response')).toBeGreaterThan(runs(50, 5))
+    expect(seen.get('corrupt')).toBeGreaterThan(runs(50, 5))
   })
 
   it('never escapes the decoder of native requests', () => {
@@ -149,7 +150,7 @@ describe('a broken frame', () => {
       encodeNativeRequest(api, version, header, sample(api, 'request', 'native')),
     )
     const seen = fuzzRequests(messages, decodeNativeRequest)
-    for (const kind of KINDS) expect(seen.get(kind), kind).toBeGreaterThan(10)
+    for (const kind of KINDS) expect(seen.get(kind), kind).toBeGreaterThan(runs(10, 0))
   })
 
   it('never escapes the decoder of native responses', () => {
@@ -160,7 +161,7 @@ describe('a broken frame', () => {
       nativeCorrelationId(frame)
       return decodeNativeResponse(api, version, frame)
     })
-    expect(seen.get('response')).toBeGreaterThan(50)
-    expect(seen.get('corrupt')).toBeGreaterThan(50)
+    expect(seen.get('response')).toBeGreaterThan(runs(50, 5))
+    expect(seen.get('corrupt')).toBeGreaterThan(runs(50, 5))
   })
 })

@@ -1,5 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { runs } from '../../../test/rig/volume.ts'
 import { apiNames, apiOf, type ApiName } from '../src/apis.ts'
 import {
   decodeKafkaRequest,
@@ -44,7 +45,7 @@ describe("Kafka's wire", () => {
         const frame = received(encodeKafkaRequest(name, version, head, body as never))
         expect(decodeKafkaRequest(frame)).toEqual({ kind: 'request', api: name, version, ...head, body })
       }),
-      { numRuns: 15 },
+      { numRuns: runs(15, 3) },
     )
   })
 
@@ -55,7 +56,7 @@ describe("Kafka's wire", () => {
         const frame = received(encodeKafkaResponse(name, version, correlationId, body as never))
         expect(decodeKafkaResponse(name, version, frame)).toEqual({ kind: 'response', correlationId, body })
       }),
-      { numRuns: 15 },
+      { numRuns: runs(15, 3) },
     )
   })
 })
@@ -70,7 +71,7 @@ describe('the native wire', () => {
         const expected = { kind: 'request', api: name, version: latest(name), ...head, body }
         expect(decodeNativeRequest(frame)).toEqual(expected)
       }),
-      { numRuns: 60 },
+      { numRuns: runs(60, 10) },
     )
   })
 
@@ -82,7 +83,7 @@ describe('the native wire', () => {
         const expected = { kind: 'response', correlationId, body }
         expect(decodeNativeResponse(name, latest(name), frame)).toEqual(expected)
       }),
-      { numRuns: 60 },
+      { numRuns: runs(60, 10) },
     )
   })
 })

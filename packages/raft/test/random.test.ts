@@ -1,9 +1,10 @@
 /** Random runs of whole clusters of the core; a failing seed is replayed by `RAFT_SEED=n`, more seeds are run by `RAFT_SEEDS=n`. */
 import { describe, expect, it } from 'vitest'
+import { runs } from '../../../test/rig/volume.ts'
 import { RandomCluster } from './cluster/random-cluster.ts'
 
 const only = process.env['RAFT_SEED']
-const count = Number(process.env['RAFT_SEEDS'] ?? 200)
+const count = Number(process.env['RAFT_SEEDS'] ?? runs(200, 25))
 const first = only === undefined ? 1 : Number(only)
 const last = only === undefined ? count : first
 

@@ -5,11 +5,12 @@ import type { Message, Reader } from '@millrace/consumer-client'
 import { NATIVE_WIRE_VERSION } from '@millrace/protocol'
 import { readRecords } from '@millrace/record'
 import { expect, it } from 'vitest'
+import { runs } from '../../../test/rig/volume.ts'
 import { forSeeds } from '../../base/test/for-seeds.ts'
 import type { FakeCluster } from '../../client/test/fake/fake-cluster.ts'
 import { batchOf, readerRig } from './reader-rig.ts'
 
-const SEEDS = 60
+const SEEDS = runs(60, 6)
 const STEPS = 150
 const PARTITIONS = 2
 const BROKERS = 3

@@ -5,11 +5,12 @@ import { OffsetOutOfRangeError } from '@millrace/consumer-client'
 import type { Message, MessageBatch, Reader } from '@millrace/consumer-client'
 import { ErrorCode, NATIVE_WIRE_VERSION } from '@millrace/protocol'
 import { expect, it } from 'vitest'
+import { runs } from '../../../test/rig/volume.ts'
 import { forSeeds } from '../../base/test/for-seeds.ts'
 import type { FakeCluster } from '../../client/test/fake/fake-cluster.ts'
 import { batchOf, readerRig } from './reader-rig.ts'
 
-const SEEDS = 60
+const SEEDS = runs(60, 6)
 const STEPS = 120
 const PARTITIONS = 4
 const BROKERS = 3

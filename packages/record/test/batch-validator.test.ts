@@ -1,5 +1,6 @@
 import type { TimestampMs } from '@millrace/base'
 import { describe, expect, it } from 'vitest'
+import { runs } from '../../../test/rig/volume.ts'
 import { batchValidation } from '../src/batch-validation.job.ts'
 import type { BatchError } from '../src/batch-error.ts'
 import type { BatchLimits } from '../src/batch-validator.ts'
@@ -239,7 +240,7 @@ describe('records inside compression', () => {
   })
 
   it('are refused when they are a bomb', () => {
-    const bomb = withRecords(Buffer.alloc(200 << 20), 3, CompressionType.gzip)
+    const bomb = withRecords(Buffer.alloc(runs(200, 70) << 20), 3, CompressionType.gzip)
     expect(validate(bomb)).toMatchObject({ kind: 'too-large' })
   })
 })

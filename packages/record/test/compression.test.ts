@@ -1,6 +1,7 @@
 import { gzipSync, zstdCompressSync } from 'node:zlib'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { runs } from '../../../test/rig/volume.ts'
 import { compressionName, CompressionType } from '../src/compression-type.ts'
 import { compress, decompress } from '../src/compression.ts'
 import { clientVectors, frameVectors } from './vectors.ts'
@@ -51,8 +52,8 @@ describe.each(packing)('%s', (_, type) => {
     expect(packed).toEqual(before)
   })
 
-  it('does not fill the memory with a bomb of 200 MB', () => {
-    const bomb = compress(type, Buffer.alloc(200 * MIB))
+  it('does not fill the memory with a bomb', () => {
+    const bomb = compress(type, Buffer.alloc(runs(200, 20) * MIB))
     const before = process.memoryUsage().rss
     expect(decompress(type, bomb, 16 * MIB)).toMatchObject({ kind: 'too-large' })
     expect(process.memoryUsage().rss - before).toBeLessThan(64 * MIB)

@@ -4,6 +4,7 @@
  */
 import type { TimestampMs } from '@millrace/base'
 import { expect, it } from 'vitest'
+import { runs } from '../../../test/rig/volume.ts'
 import { fuzz } from '../../../test/fuzz/mutate.ts'
 import { checkBatch } from '../src/batch-check.ts'
 import { isBatchError } from '../src/batch-error.ts'
@@ -121,7 +122,7 @@ it('a mutated batch is answered by every reader, and what the validator accepts 
   const verdicts = new Map<string, number>()
   fuzz({
     seed: SEED,
-    executions: 40_000 * SCALE,
+    executions: runs(40_000, 4000) * SCALE,
     corpus: [...v2Batches, ...ourBatches(), ...kafkaVectors.map(({ bytes }) => bytes)],
     dictionary: DICTIONARY,
     run: (input, random) => {
@@ -147,7 +148,7 @@ it('a mutated batch is answered by every reader, and what the validator accepts 
   })
   // The mutants reach every verdict, or this proves little.
   expect([...verdicts.keys()].sort()).toEqual(['accepted', ...KINDS].sort())
-  expect(verdicts.get('accepted')).toBeGreaterThan(100)
+  expect(verdicts.get('accepted')).toBeGreaterThan(runs(100, 10))
 })
 
 it.each(packing.map((type) => [compressionName(type), type] as const))(
@@ -173,7 +174,7 @@ it.each(packing.map((type) => [compressionName(type), type] as const))(
       if (output.length > CAP) throw new Error(`${output.length} bytes came out`)
       outputs++
     }
-    for (let slice = 0; slice < 6 * SCALE; slice++) {
+    for (let slice = 0; slice < runs(6, 1) * SCALE; slice++) {
       fuzz({ seed: SEED + type + 8 * slice, executions: 1000, corpus, dictionary: DICTIONARY, run })
       // Node frees what a failed zlib call held only after the event loop has turned.
       await new Promise((resolve) => setImmediate(resolve))

@@ -3,10 +3,11 @@
  * effects), more seeds are run by `REPLICATION_SEEDS=n`.
  */
 import { describe, expect, it } from 'vitest'
+import { runs } from '../../../test/rig/volume.ts'
 import { RandomCluster } from './cluster/random-cluster.ts'
 
 const only = process.env['REPLICATION_SEED']
-const count = Number(process.env['REPLICATION_SEEDS'] ?? 250)
+const count = Number(process.env['REPLICATION_SEEDS'] ?? runs(250, 25))
 const first = only === undefined ? 1 : Number(only)
 const last = only === undefined ? count : first
 

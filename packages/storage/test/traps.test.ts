@@ -4,6 +4,7 @@ import { seededRng } from '@millrace/base'
 import { RecordBatchView } from '@millrace/record'
 import { type CrashMode, type DiskFault, SimDisk, SimulatedStop } from '@millrace/sim'
 import { describe, expect, test } from 'vitest'
+import { stride } from '../../../test/rig/volume.ts'
 import { type Log, recoverLog, syncDirectory } from '../src/index.ts'
 import { readPartitionMetadata } from '../src/files/partition-metadata.ts'
 import {
@@ -185,7 +186,7 @@ describe('trap 31: a torn tail is accepted, or a good batch dropped with it', ()
   test.each(['cut', 'zeroed'] as const)(
     'a tail %s at every byte leaves exactly the batches before it',
     (how) => {
-      for (let at = 0; at <= bytes.length; at++) {
+      for (let at = 0; at <= bytes.length; at += stride(7)) {
         const content = Buffer.from(bytes)
         if (how === 'zeroed') content.fill(0, at)
         const log = recovered(how === 'cut' ? content.subarray(0, at) : content)
@@ -223,7 +224,7 @@ describe('trap 32: damage below the recovery point is taken for the end of the l
     const name = segmentFiles(disk)[0]!
     const content = disk.contentOf(`${DIRECTORY}/${name}`)
     const rng = seededRng(1)
-    for (let byte = 0; byte < content.length; byte += 3) {
+    for (let byte = 0; byte < content.length; byte += 3 * stride(7)) {
       const bit = rng.below(8)
       disk.crash({ mode: 'none' })
       disk.flipBit(`${DIRECTORY}/${name}`, byte, bit)
@@ -291,7 +292,7 @@ describe('trap 32: damage below the recovery point is taken for the end of the l
     const sound = readAll(log)
     for (const name of [...segmentFiles(disk, '.index'), ...segmentFiles(disk, '.timeindex')]) {
       const path = `${DIRECTORY}/${name}`
-      for (let byte = 0; byte < disk.contentOf(path).length; byte++) {
+      for (let byte = 0; byte < disk.contentOf(path).length; byte += stride(7)) {
         disk.crash({ mode: 'none' })
         disk.flipBit(path, byte, byte % 8)
         const damaged = openLog(disk, { recoveryPoint })
@@ -445,7 +446,7 @@ describe('trap 35: a crash while segments are swapped, dropped or cut', () => {
   test.each(MODES)(
     'retention stopped at every change of the disk loses nothing above the log start (%s)',
     (mode) => {
-      for (let stop = 0; stop < 200; stop++) {
+      for (let stop = 0; stop < 200; stop += stride(3)) {
         const { disk, log, checkpoints } = filled(100)
         const clock = new TestClock()
         const all = readAll(log)

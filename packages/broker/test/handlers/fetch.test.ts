@@ -5,6 +5,7 @@ import { decodeKafkaRequest, encodeKafkaRequest, LateAnswer } from '@millrace/pr
 import type { DecodedRequest } from '@millrace/protocol'
 import { RecordBatchView } from '@millrace/record'
 import { describe, expect, it } from 'vitest'
+import { volumeTest } from '../../../../test/rig/volume.ts'
 import { batchOf, ErrorCode, ShardFixture, TestConnection } from '../support/shard-fixture.ts'
 
 function countBatches(records: Buffer): number {
@@ -255,32 +256,35 @@ describe('Fetch', () => {
     expect([highWatermark, countBatches(records!)]).toEqual([2, 2])
   })
 
-  it('does not wait while those that do name a million partitions, until they have gone', async () => {
-    await using fixture = await ShardFixture.open({ topics: { t: 1 } })
-    const partition = { partition: 0, fetchOffset: offset(0), partitionMaxBytes: 1 }
-    const body = { maxWaitMs: 1000, minBytes: 1, topics: [{ topic: 't', partitions: [partition] }] }
-    const frame = Buffer.concat(encodeKafkaRequest('Fetch', 12, { correlationId: 1, clientId: null }, body))
-    const request = decodeKafkaRequest(frame.subarray(4)) as DecodedRequest & { readonly api: 'Fetch' }
-    const [topic] = request.body.topics
-    const partitions = Array.from({ length: 400_000 }, () => topic!.partitions[0]!)
-    const large = { ...request, body: { ...request.body, topics: [{ ...topic!, partitions }] } }
-    const isParked = (sent: DecodedRequest, connection = new TestConnection()): boolean => {
-      const onClosed = (callback: () => void): void => void connection.onClosed.push(callback)
-      const context = {
-        connection,
-        requester: connection.requester(null, 12),
-        receivedAtMs: 0,
-        afterWritten() {},
-        onClosed,
+  volumeTest(
+    'does not wait while those that do name a million partitions, until they have gone',
+    async () => {
+      await using fixture = await ShardFixture.open({ topics: { t: 1 } })
+      const partition = { partition: 0, fetchOffset: offset(0), partitionMaxBytes: 1 }
+      const body = { maxWaitMs: 1000, minBytes: 1, topics: [{ topic: 't', partitions: [partition] }] }
+      const frame = Buffer.concat(encodeKafkaRequest('Fetch', 12, { correlationId: 1, clientId: null }, body))
+      const request = decodeKafkaRequest(frame.subarray(4)) as DecodedRequest & { readonly api: 'Fetch' }
+      const [topic] = request.body.topics
+      const partitions = Array.from({ length: 400_000 }, () => topic!.partitions[0]!)
+      const large = { ...request, body: { ...request.body, topics: [{ ...topic!, partitions }] } }
+      const isParked = (sent: DecodedRequest, connection = new TestConnection()): boolean => {
+        const onClosed = (callback: () => void): void => void connection.onClosed.push(callback)
+        const context = {
+          connection,
+          requester: connection.requester(null, 12),
+          receivedAtMs: 0,
+          afterWritten() {},
+          onClosed,
+        }
+        return fixture.shard.dispatch(sent, context) instanceof LateAnswer
       }
-      return fixture.shard.dispatch(sent, context) instanceof LateAnswer
-    }
-    const first = new TestConnection()
-    expect([isParked(large, first), isParked(large), isParked(large)]).toEqual([true, true, false])
-    expect(isParked(request)).toBe(true)
-    first.close('reset by peer')
-    expect([isParked(large), isParked(large)]).toEqual([true, false])
-  })
+      const first = new TestConnection()
+      expect([isParked(large, first), isParked(large), isParked(large)]).toEqual([true, true, false])
+      expect(isParked(request)).toBe(true)
+      first.close('reset by peer')
+      expect([isParked(large), isParked(large)]).toEqual([true, false])
+    },
+  )
 
   it('is forgotten when its connection dies, and the next append is none the worse', async () => {
     await using fixture = await ShardFixture.open({ topics: { t: 1 } })

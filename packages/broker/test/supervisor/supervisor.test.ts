@@ -6,6 +6,7 @@ import { nodeEntropy, nodeEnv, silentLog } from '@millrace/base/node'
 import { claimPort } from '@millrace/net'
 import { ErrorCode, errorInfo, metadataRecord } from '@millrace/protocol'
 import { CompressionType } from '@millrace/record'
+import { runs, sample } from '../../../../test/rig/volume.ts'
 import { WAIT_MS } from '../../../../test/rig/time-limits.ts'
 import type { ListenerConfig } from '../../src/config.ts'
 import type { LeaderLoss, SupervisorCalls } from '../../src/shard/shard-control.ts'
@@ -162,7 +163,7 @@ it('a shard that is busy with a slow call still gets its lease renewed', async (
 })
 
 describe('a clean stop', () => {
-  it.each([0, 2])('leaves everything for the next start, with %i worker shards', async (shards) => {
+  it.each([0, runs(2, 1)])('leaves everything for the next start, with %i worker shards', async (shards) => {
     const first = await RunningBroker.start({ shards })
     first.metadata.createTopic('flights', 2)
     const client = await first.connect()
@@ -271,7 +272,7 @@ describe('a start', () => {
     rmSync(path, { recursive: true })
   })
 
-  it.each([0, 2])(
+  it.each(sample([0, 2], 1))(
     'of two brokers at one port at the same moment fails for one, with %i shards',
     async (shards) => {
       const { port, release } = await claimPort(nodeEnv().net, { host: '127.0.0.1', port: 0 })
@@ -370,31 +371,34 @@ describe('a start', () => {
 })
 
 describe('a broker that is fenced for a while', () => {
-  it.each([0, 2])('leads again, with everything, and new epochs: %i worker shards', async (shards) => {
-    const broker = await start({ shards })
-    const { metadata } = broker
-    metadata.createTopic('flights', 2)
-    const client = await broker.connect()
-    for (const index of [0, 1]) await produceTo(client, 'flights', index, batchOf([`kept ${index}`]))
-    metadata.fence(NODE)
-    while (metadata.image.brokers.get(NODE)!.fenced) await new Promise(setImmediate)
-    let produced = await produceTo(client, 'flights', 1, batchOf(['after']))
-    while (produced.errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER) {
-      produced = await produceTo(client, 'flights', 1, batchOf(['after']))
-    }
-    expect(produced.errorCode).toBe(0)
-    let [zero, one] = await fetchFrom(client, 'flights', [0, 0])
-    // Each shard hears of the fence and of its end in its own time, perhaps only after it has taken the record.
-    while ([zero, one].some((partition) => partition!.errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER)) {
-      ;[zero, one] = await fetchFrom(client, 'flights', [0, 0])
-    }
-    expect([zero!.errorCode, one!.errorCode]).toEqual([0, 0])
-    expect(values(zero!.records)).toEqual(['kept 0'])
-    // What the leadership before had taken, and could not acknowledge any more, may be there, too.
-    expect(values(one!.records).slice(0, 1)).toEqual(['kept 1'])
-    expect(values(one!.records)[produced.baseOffset]).toBe('after')
-    expect(metadata.image.partition('flights', 1)!.leaderEpoch).toBe(2)
-  })
+  it.each(sample([0, 2], 1))(
+    'leads again, with everything, and new epochs: %i worker shards',
+    async (shards) => {
+      const broker = await start({ shards })
+      const { metadata } = broker
+      metadata.createTopic('flights', 2)
+      const client = await broker.connect()
+      for (const index of [0, 1]) await produceTo(client, 'flights', index, batchOf([`kept ${index}`]))
+      metadata.fence(NODE)
+      while (metadata.image.brokers.get(NODE)!.fenced) await new Promise(setImmediate)
+      let produced = await produceTo(client, 'flights', 1, batchOf(['after']))
+      while (produced.errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER) {
+        produced = await produceTo(client, 'flights', 1, batchOf(['after']))
+      }
+      expect(produced.errorCode).toBe(0)
+      let [zero, one] = await fetchFrom(client, 'flights', [0, 0])
+      // Each shard hears of the fence and of its end in its own time, perhaps only after it has taken the record.
+      while ([zero, one].some((partition) => partition!.errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER)) {
+        ;[zero, one] = await fetchFrom(client, 'flights', [0, 0])
+      }
+      expect([zero!.errorCode, one!.errorCode]).toEqual([0, 0])
+      expect(values(zero!.records)).toEqual(['kept 0'])
+      // What the leadership before had taken, and could not acknowledge any more, may be there, too.
+      expect(values(one!.records).slice(0, 1)).toEqual(['kept 1'])
+      expect(values(one!.records)[produced.baseOffset]).toBe('after')
+      expect(metadata.image.partition('flights', 1)!.leaderEpoch).toBe(2)
+    },
+  )
 })
 
 describe('a topic request', () => {

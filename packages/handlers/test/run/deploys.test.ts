@@ -1,5 +1,6 @@
 import { Admin, BrokerError } from '@millrace/client'
 import { describe, expect, it, vi } from 'vitest'
+import { sample } from '../../../../test/rig/volume.ts'
 import { AssignerProtocol, Kafka } from '../../../kafkajs/src/index.ts'
 import { ErrorCode } from '../../../protocol/src/index.ts'
 import { inSimulation, sorted } from './run-rig.ts'
@@ -13,7 +14,7 @@ function copyHeaders(more = {}) {
   return Object.fromEntries(fields.map(([name, value]) => [`__dlq.errors.${name}`, value]))
 }
 
-describe.each(['run', 'runBatches', 'transform'])('%s', (method) => {
+describe.each(sample(['run', 'runBatches', 'transform'], 2))('%s', (method) => {
   const valuesTo = (seen) => (given) => void seen.push(...[given].flat().map(({ value }) => String(value)))
 
   it('takes over the retry topic of a canary with another delay, and no topic of a group whose name begins with its own', () =>

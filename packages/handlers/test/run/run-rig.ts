@@ -6,9 +6,12 @@ import { simulate } from '../../../testkit/src/index.ts'
 
 export const orders = topic('orders', { key: string(), value: string() })
 
-export function inSimulation(test, { partitions = 1, ...options } = {}) {
-  const config = { 'offsets.topic.num.partitions': 1 }
-  return simulate({ seed: 1, brokers: 1, config, ...options }, async (sim) => {
+/** A single node sends its heartbeats only to itself, and they would cost a fifth of the simulated idle time. */
+const RARE_HEARTBEATS = { 'broker.heartbeat.interval.ms': 3000, 'broker.session.timeout.ms': 6000 }
+
+export function inSimulation(test, { partitions = 1, brokers = 1, ...options } = {}) {
+  const config = { ...(brokers === 1 && RARE_HEARTBEATS), ...options.config }
+  return simulate({ seed: 1, brokers, ...options, config }, async (sim) => {
     await sim.createTopic('orders', { partitions })
     await test(rigOf(sim))
   })

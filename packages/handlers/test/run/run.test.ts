@@ -1,6 +1,7 @@
 import { HandlerError, json, onClientEvent, string, topic } from '@millrace/consumer-client'
 import { Producer } from '@millrace/producer-client'
 import { describe, expect, it } from 'vitest'
+import { runs } from '../../../../test/rig/volume.ts'
 import { inSimulation, orders, range, sorted } from './run-rig.ts'
 
 describe('order and concurrency', () => {
@@ -109,7 +110,7 @@ describe('failures', () => {
       expect(calls[4].atMs - calls[3].atMs).toBeGreaterThanOrEqual(1600)
     }))
 
-  it("waits an hour in a retry topic, gives the handler the original message, and keeps a dead letter's bytes", () =>
+  it("waits long in a retry topic, gives the handler the original message, and keeps a dead letter's bytes", () =>
     inSimulation(
       async ({ sim, consumer, producer, letters, committed }) => {
         const headers = [['trace', Buffer.from([0, 255])]]
@@ -124,17 +125,18 @@ describe('failures', () => {
           '*',
           (event) => /handler|dead/.test(event.name) && events.push(event.next ?? event.name),
         )
-        const retry = { attempts: 2, delaysMs: [60_000, 3_600_000] }
+        const longMs = runs(3_600_000, 420_000)
+        const retry = { attempts: 2, delaysMs: [60_000, longMs] }
         const slow = { heartbeatIntervalMs: 100_000, sessionTimeoutMs: 400_000, maxWaitMs: 20_000 }
         const run = consumer(slow).run(orders, handler, {
           retry,
           onFailure: 'dead-letter',
           from: 'beginning',
         })
-        await sim.sleep(3_700_000).finally(stop)
+        await sim.sleep(longMs + 100_000).finally(stop)
         expect(calls.map(({ number }) => number)).toEqual([1, 2, 3, 4])
         expect(calls[2].atMs - calls[1].atMs).toBeCloseTo(60_000, -3)
-        expect(calls[3].atMs - calls[2].atMs).toBeCloseTo(3_600_000, -3)
+        expect(calls[3].atMs - calls[2].atMs).toBeCloseTo(longMs, -3)
         for (const call of calls)
           expect(call).toMatchObject({ message: calls[0].message, origin: calls[0].origin })
         expect(events).toEqual(['retry', 'delay', 'delay', 'dead-letter', 'dead-letter'])
@@ -152,7 +154,7 @@ describe('failures', () => {
           },
         ])
         expect(run.status()).toMatchObject({ failed: 4, delayed: 2, deadLettered: 1, waiting: 0 })
-        expect((await committed('retry.billing.3600000')).offset).toBe(1)
+        expect((await committed(`retry.billing.${longMs}`)).offset).toBe(1)
       },
       // An idle hour is mostly heartbeats.
       {

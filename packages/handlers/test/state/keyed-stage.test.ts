@@ -1,5 +1,6 @@
 import { bytes, json, store, string, topic } from '@millrace/consumer-client'
 import { describe, expect, it } from 'vitest'
+import { runs } from '../../../../test/rig/volume.ts'
 import { range } from '../run/run-rig.ts'
 import { addUp, events, results, sums, withState } from './state-rig.ts'
 
@@ -247,8 +248,9 @@ describe('timers', () => {
       expect(run.status()).toMatchObject({ handled: 0, lag: 0 })
     }))
 
-  it.each(['clockTime', 'eventTime'])('of a whole day fire in a simulation, through a crash: %s', (kind) =>
+  it.each(['clockTime', 'eventTime'])('of hours fire in a simulation, through a crash: %s', (kind) =>
     withState(async ({ sim, put, consumer, written }) => {
+      const hours = runs(24, 2)
       const hourly = (_item, _output, { timers, time }) => timers.set('hour', { [kind]: time + 60 * MINUTE })
       const onHour = (timer, output, attempt) => (
         onTimer(timer, output, attempt),
@@ -261,11 +263,11 @@ describe('timers', () => {
         'app',
         () => consumer({ groupInstanceId: 'app' }).transform(events, hourly, { onTimer: onHour }).done,
       )
-      await sim.fastForward(12 * 60 * MINUTE)
+      await sim.fastForward((hours / 2) * 60 * MINUTE)
       await sim.restart('app')
-      await sim.fastForward(12 * 60 * MINUTE)
-      expect(await written(24)).toEqual(
-        range(24, 1).map((hour) => ['a', ['hour', start + hour * 60 * MINUTE]]),
+      await sim.fastForward((hours / 2) * 60 * MINUTE)
+      expect(await written(hours)).toEqual(
+        range(hours, 1).map((hour) => ['a', ['hour', start + hour * 60 * MINUTE]]),
       )
     }),
   )

@@ -4,6 +4,7 @@ import { figuresIn } from '@millrace/base'
 import { nodeClientEnv } from '@millrace/base/node'
 import { json, store, string, topic } from '@millrace/consumer-client'
 import { describe, expect, it } from 'vitest'
+import { runs } from '../../../../test/rig/volume.ts'
 import { nodeStateFiles } from '../../../base/src/node/state-files.ts'
 import { range } from '../run/run-rig.ts'
 import { addUp, events, results, sums, withState } from './state-rig.ts'
@@ -201,7 +202,7 @@ describe('a key outside the partition of the default partitioner', () => {
 })
 
 describe('state on disk', () => {
-  const KEYS = 3000
+  const KEYS = runs(3000, 1300)
   const MARKER_BYTES = 100
   const rows = range(KEYS).map((i) => [`k${(i * 7919) % KEYS}`, 1])
   const onDisk = (test) =>

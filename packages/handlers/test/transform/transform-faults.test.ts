@@ -1,8 +1,9 @@
 import { it } from 'vitest'
+import { runs } from '../../../../test/rig/volume.ts'
 import { orders } from '../run/run-rig.ts'
 import { copy, withInvoices } from './transform-rig.ts'
 
-const COUNT = 1500
+const COUNT = runs(1500, 120)
 
 it.each([false, true])(
   'writes each output once while brokers and workers fail (old protocol: %s)',
@@ -24,10 +25,10 @@ it.each([false, true])(
                 concurrency: 2,
               }).done,
           )
-        await sim.chaos({ durationMs: 60_000, everyMs: 3000 })
+        await sim.chaos({ durationMs: runs(60_000, 7000), everyMs: 3000 })
         await sim.waitForRecords('invoices', COUNT, { timeoutMs: 400_000 })
         await expectExact(COUNT)
       },
-      { isOldProtocol, brokers: 3, partitions: 4, runs: 2 },
+      { isOldProtocol, brokers: 3, partitions: 4, runs: runs(2, 1) },
     ),
 )

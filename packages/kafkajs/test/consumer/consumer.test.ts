@@ -3,6 +3,7 @@ import { Consumer } from '@millrace/consumer-client'
 import { AssignerProtocol, PartitionAssigners } from '@millrace/kafkajs'
 import { Producer } from '@millrace/producer-client'
 import { describe, expect, test } from 'vitest'
+import { runs } from '../../../../test/rig/volume.ts'
 import { inSimulation, numberOf, range, sorted } from './consumer-rig.ts'
 
 const collect = (seen) => ({ eachMessage: async ({ message }) => void seen.push(numberOf(message)) })
@@ -365,7 +366,8 @@ describe('failures', () => {
   test('faults of brokers and of handlers skip nothing', () =>
     inSimulation(
       async ({ sim, send, consumer }) => {
-        await send(300)
+        const count = runs(300, 80)
+        await send(count)
         const seen = new Set()
         let calls = 0
         for (const member of [await consumer(), await consumer()])
@@ -379,8 +381,8 @@ describe('failures', () => {
               seen.add(numberOf(message))
             },
           })
-        await sim.chaos({ durationMs: 25_000 })
-        await sim.waitFor(() => seen.size === 300)
+        await sim.chaos({ durationMs: runs(25_000, 8000) })
+        await sim.waitFor(() => seen.size === count)
       },
       { partitions: 3, brokers: 3 },
     ))

@@ -2,6 +2,7 @@
 import assert from 'node:assert'
 import { seededRng } from '@millrace/base'
 import { expect, it } from 'vitest'
+import { runs } from '../../../../test/rig/volume.ts'
 import { Brake, Job, judgeFailure, Scheduler } from '../../src/index.ts'
 import { RateWindow } from '../../src/run/rate-window.ts'
 
@@ -85,7 +86,7 @@ function play(plan) {
 }
 
 it('exactly the bad messages are given up, within the rate limit, and an outage sees only probes', () => {
-  for (let seed = 1; seed <= 300; seed++) {
+  for (let seed = 1; seed <= runs(300, 50); seed++) {
     const plan = drawPlan(seed)
     const { starts, givenUp } = play(plan)
     assert.deepStrictEqual(new Set(givenUp), plan.bad, `seed ${seed}`)

@@ -2,6 +2,7 @@
 import { DiskError } from '@millrace/base'
 import type { SimDisk } from '@millrace/sim'
 import { describe, expect, test } from 'vitest'
+import { stride } from '../../../../test/rig/volume.ts'
 import { QuorumCluster, type QuorumNode } from '../quorum-cluster.ts'
 import { topicRecords } from '../rig.ts'
 import { stoppingDisk } from '../stopping-disk.ts'
@@ -96,7 +97,7 @@ describe.each([
   test('that is stopped at any step of getting over damage gets over it the next time', async () => {
     const { cluster, leader } = await quorumWithTopics()
     for (const snapshots of [false, true]) {
-      for (let stop = 1; stop <= 40; stop++) {
+      for (let stop = 1; stop <= 40; stop += stride(7)) {
         const id = 1000 * (snapshots ? 1 : 2) + stop
         const where = `stopped after ${stop} changes, snapshots damaged: ${snapshots}`
         const disk = await restedObserver(cluster, id, restMs)

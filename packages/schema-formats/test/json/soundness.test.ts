@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest'
+import { runs } from '../../../../test/rig/volume.ts'
 import { judgePairs } from './generated-pairs.ts'
 
-const pairs = Number(process.env['JSON_SCHEMA_PAIRS'] ?? 200)
+const pairs = Number(process.env['JSON_SCHEMA_PAIRS'] ?? runs(200, 25))
 
 test('no generated value contradicts a strict yes, and most refusals have a counterexample', () => {
   const { counts, faults } = judgePairs(Number(process.env['PROPERTY_SEED'] ?? 1), pairs)

@@ -2,6 +2,7 @@ import { ConfigError } from '@millrace/client'
 import avsc from 'avsc'
 import fc from 'fast-check'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
+import { runs } from '../../../../test/rig/volume.ts'
 import { avroCodec } from '../../src/avro/avro-codec.ts'
 import { ENVELOPE, record, source } from './schemas.ts'
 
@@ -24,6 +25,7 @@ describe('values', () => {
       fc.property(fc.array(text, { minLength: 20 }), (texts) => {
         expect(resolve(array('string'), texts)).toEqual(texts)
       }),
+      { numRuns: runs(100, 20) },
     )
   })
 

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import { WAIT_MS } from '../../../../test/rig/time-limits.ts'
+import { stride } from '../../../../test/rig/volume.ts'
 import { startEmbeddedServer } from '../../src/embedded-server.ts'
 import {
   Complaints,
@@ -39,7 +40,7 @@ async function wrongOutcomes(
 ) {
   const cases = files.flatMap((file) => Object.keys(DAMAGES).map((damage) => ({ file, damage }) as Case))
   const wrong: string[] = []
-  const work = cases.entries()
+  const work = cases.filter((_, index) => index % stride(13) === 0).entries()
   const next = async (): Promise<void> => {
     for (const [index, one] of work) {
       const outcome = await outcomeOf(one, join(folder, `case-${index}`))

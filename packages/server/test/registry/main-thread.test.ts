@@ -8,6 +8,7 @@ import { runInNewContext } from 'node:vm'
 import { silentLog } from '@millrace/base/node'
 import { localRequester } from '@millrace/net'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { volumeTest } from '../../../../test/rig/volume.ts'
 import { loadSettings, TEST_SETTINGS } from '../../src/embedded-server.ts'
 import type { NodeView, RunningNode } from '../../src/node/node.ts'
 import { startConfigured } from '../../src/server.ts'
@@ -75,7 +76,7 @@ test('a body counts with the heap that it takes when it is parsed', async () => 
   expect(new Set(answers.map(({ status }) => status))).toEqual(new Set([200, 429]))
 })
 
-test('a look-up does not keep the texts of all versions that it has written out', async () => {
+volumeTest('a look-up does not keep the texts of all versions that it has written out', async () => {
   setFlagsFromString('--expose-gc')
   const collect = runInNewContext('gc') as () => void
   const heapBytes = () => (collect(), process.memoryUsage().heapUsed)

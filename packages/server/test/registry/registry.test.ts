@@ -2,6 +2,7 @@ import { once } from 'node:events'
 import { get, type IncomingMessage, request } from 'node:http'
 import { connect } from 'node:net'
 import { expect, onTestFinished, test } from 'vitest'
+import { volumeTest } from '../../../../test/rig/volume.ts'
 import { PATIENT } from '../../../../test/rig/patient-settings.ts'
 import { Admin, type ClientOptions, Cluster } from '../../../client/src/index.ts'
 import { Producer } from '../../../producer-client/src/index.ts'
@@ -75,7 +76,7 @@ test('every broker takes changes and sees them at once, and readers outlast the 
   expect(await unknown).toMatchObject({ error_code: 40403 })
 })
 
-test('answers that nobody reads are dropped, the oldest first', async () => {
+volumeTest('answers that nobody reads are dropped, the oldest first', async () => {
   await using server = await startEmbeddedServer({ settings: LISTENER })
   const url = server.schemaRegistryUrl
   const schema = JSON.stringify({ type: 'fixed', name: 'F', size: 1, doc: 'x'.repeat(900_000) })

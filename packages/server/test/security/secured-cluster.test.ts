@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { volumeTest } from '../../../../test/rig/volume.ts'
 import { Authority } from '../../../../test/rig/certificates.ts'
 import { freePort } from '../../../../test/rig/free-port.ts'
 import { Admin, type ClientOptions } from '../../../client/src/index.ts'
@@ -143,7 +144,7 @@ async function identity(authority: Authority, host: string, daysLeft: number): P
   return { 'ssl.keystore.key': key, 'ssl.keystore.certificate.chain': cert }
 }
 
-test('an open cluster becomes a secured one in rolling restarts, and no send fails', async () => {
+volumeTest('an open cluster becomes a secured one in rolling restarts, and no send fails', async () => {
   await using cluster = await threeNodes()
   await cluster.startAll(protocols('PLAINTEXT'))
   const open = { bootstrap: cluster.bootstrap }

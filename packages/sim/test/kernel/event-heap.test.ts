@@ -1,5 +1,6 @@
 import { seededRng } from '@millrace/base'
 import { expect, it } from 'vitest'
+import { runs } from '../../../../test/rig/volume.ts'
 import { EventHeap } from '../../src/kernel/event-heap.ts'
 import type { SimEvent } from '../../src/kernel/incarnation.ts'
 import { EventKind } from '../../src/kernel/trace.ts'
@@ -9,7 +10,7 @@ it('gives events back by time, then in the order in which they came, without the
   const heap = new EventHeap()
   let model: SimEvent[] = []
   const inOrder = (): SimEvent[] => model.toSorted((a, b) => a.timeMs - b.timeMs || a.sequence - b.sequence)
-  for (let sequence = 1; sequence <= 20_000; sequence += 1) {
+  for (let sequence = 1; sequence <= runs(20_000, 4000); sequence += 1) {
     const draw = rng.below(10)
     if (draw < 6) {
       const event = {

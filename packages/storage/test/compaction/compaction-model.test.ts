@@ -7,12 +7,13 @@ import { type Rng, seededRng } from '@millrace/base'
 import { buildEndTxnBatch, CompressionType } from '@millrace/record'
 import { type CrashMode, SimDisk, SimulatedStop } from '@millrace/sim'
 import { expect, test } from 'vitest'
+import { runs } from '../../../../test/rig/volume.ts'
 import { forSeeds } from '../../../base/test/for-seeds.ts'
 import { type Log, LogDirectory } from '../../src/index.ts'
 import { epoch, SMALL, TestClock, TestLogger, time, TOPIC_ID } from '../rig.ts'
 import { clean, type FoundRecord, keyedBatch, readRecordsOf, statesOf } from './cleaning-rig.ts'
 
-const SEEDS = 60
+const SEEDS = runs(60, 8)
 const STEPS = 25
 const MODES: readonly CrashMode[] = ['none', 'all', 'prefix', 'subset', 'torn', 'random']
 const RETENTION_MS = 1000

@@ -1,5 +1,6 @@
 import { type CrashMode, type SimDisk, SimulatedStop } from '@millrace/sim'
 import { expect, test } from 'vitest'
+import { runs, stride } from '../../../../test/rig/volume.ts'
 import type { Log } from '../../src/index.ts'
 import { epoch, flush, offset, openLog, segmentFiles, simDisk } from '../rig.ts'
 import { clean, keyedBatch, readRecordsOf, statesOf } from './cleaning-rig.ts'
@@ -32,7 +33,7 @@ function reopened(disk: SimDisk, { recoveryPoint }: Log): Log {
 
 test('a power cut before any sync of a compaction leaves every key with its last value', async () => {
   let merged = 0
-  for (let seed = 1; seed <= 30; seed++) {
+  for (let seed = 1; seed <= runs(30, 2); seed++) {
     for (const mode of MODES) {
       // The first segments are those that become one.
       for (let syncs = 0; syncs < 4; syncs++) {
@@ -55,7 +56,7 @@ test('a power cut before any sync of a compaction leaves every key with its last
 
 test('a compaction that is stopped at any change of the disk leaves every key with its last value', async () => {
   let isStopped = true
-  for (let changes = 0; isStopped; changes++) {
+  for (let changes = 0; isStopped; changes += stride(5)) {
     const { disk, log } = await smallSegments(changes)
     const states = statesOf(readRecordsOf(log))
     disk.stopAfter(changes)
@@ -77,7 +78,7 @@ test('a compaction that is stopped at any change of the disk leaves every key wi
 
 test('what is left of a compaction whose segments went meanwhile takes nothing with it when the next one is stopped', async () => {
   let isStopped = true
-  for (let changes = 0; isStopped; changes++) {
+  for (let changes = 0; isStopped; changes += stride(5)) {
     const { disk, log } = await smallSegments(1)
     // It has copied the first segments, and waits for the disk.
     await clean(log, disk, { syncs: 0 })

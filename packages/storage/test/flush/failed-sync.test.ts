@@ -5,6 +5,7 @@
 import { DiskError, seededRng } from '@millrace/base'
 import { type CrashMode, type DiskOperation, SimDisk, SimulatedStop } from '@millrace/sim'
 import { describe, expect, test } from 'vitest'
+import { stride } from '../../../../test/rig/volume.ts'
 import { type Log, LogDirectory } from '../../src/index.ts'
 import {
   batch,
@@ -123,7 +124,7 @@ async function everyFailure(
   seed = 1,
 ): Promise<void> {
   for (const operation of operations) {
-    for (let after = 0; ; after++) {
+    for (let after = 0; ; after += stride(3)) {
       const disk = newDisk(seed)
       // The folder above is not ours.
       disk.fail({ operation, code: 'EIO', after, path: /logs/ })
@@ -180,13 +181,13 @@ describe('trap 33: what a failed sync dropped is seen by the next process, and t
         expect(stateOf(third), where).toEqual(before)
         expect(contains(before.found, acked, before.logStartOffset), where).toBe(true)
       })
-      expect(count).toBeGreaterThan(least)
+      expect(count).toBeGreaterThan(least / stride(3))
     },
   )
 
   test('a second life may be stopped, or lose its power, at any change', async () => {
     const modes: CrashMode[] = ['none', 'subset', 'prefix', 'zeros']
-    for (let changes = 0; changes < 120; changes += 12) {
+    for (let changes = 0; changes < 120; changes += 12 * stride(7)) {
       const mode = modes[Math.floor(changes / 24) % modes.length]!
       const visit = async (disk: SimDisk, acked: readonly FoundBatch[], failed: string) => {
         const where = `${failed}, stopped after ${changes}`

@@ -7,12 +7,13 @@ import { DiskError, seededRng } from '@millrace/base'
 import type { Rng } from '@millrace/base'
 import { SimulatedStop } from '@millrace/sim'
 import { expect, test } from 'vitest'
+import { runs } from '../../../../test/rig/volume.ts'
 import type { Log } from '../../src/index.ts'
 import { listJournals } from '../../src/journal/journal-files.ts'
 import { batch, type FoundBatch, offset, readAll, simDisk, write } from '../rig.ts'
 import { DATA, TestShard } from './journal-rig.ts'
 
-const SEEDS = 150
+const SEEDS = runs(150, 15)
 const LIVES = 4
 const STEPS = 400
 

@@ -8,6 +8,7 @@ import { assert, type Rng, seededRng } from '@millrace/base'
 import { RecordBatchView } from '@millrace/record'
 import { type CrashMode, SimDisk, SimulatedStop } from '@millrace/sim'
 import { expect, test } from 'vitest'
+import { runs } from '../../../../test/rig/volume.ts'
 import { forSeeds } from '../../../base/test/for-seeds.ts'
 import { type Log, LogDirectory } from '../../src/index.ts'
 import {
@@ -24,7 +25,7 @@ import {
   TOPIC_ID,
 } from '../rig.ts'
 
-const SEEDS = 400
+const SEEDS = runs(400, 40)
 const STEPS = 60
 const MODES: readonly CrashMode[] = ['none', 'all', 'prefix', 'subset', 'torn', 'zeros', 'random']
 

@@ -7,6 +7,7 @@ import { assert, type Rng, seededRng } from '@millrace/base'
 import { RecordBatchView } from '@millrace/record'
 import { type CrashMode, SimDisk } from '@millrace/sim'
 import { describe, expect, test, vi } from 'vitest'
+import { runs } from '../../../../test/rig/volume.ts'
 import { forSeeds } from '../../../base/test/for-seeds.ts'
 import { type Log, LogDirectory, type ProducerEntry } from '../../src/index.ts'
 import { entryAfter } from '../../src/producer/producer-entry.ts'
@@ -31,7 +32,7 @@ import {
   write,
 } from '../rig.ts'
 
-const SEEDS = 300
+const SEEDS = runs(300, 30)
 const STEPS = 60
 const FOLDER = '/data/logs/flights-0'
 const MODES: readonly CrashMode[] = ['none', 'all', 'prefix', 'subset', 'torn', 'zeros', 'random']

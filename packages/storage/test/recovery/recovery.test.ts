@@ -4,6 +4,7 @@ import { seededRng } from '@millrace/base'
 import { RECORD_BATCH_HEADER_BYTES } from '@millrace/record'
 import { SimDisk } from '@millrace/sim'
 import { describe, expect, test } from 'vitest'
+import { stride } from '../../../../test/rig/volume.ts'
 import type { Log } from '../../src/index.ts'
 import {
   baseOffsets,
@@ -63,7 +64,7 @@ describe('a torn tail', () => {
   test('cut at any byte ends the log after the last whole batch, and the log goes on there', () => {
     const disk = simDisk()
     const { batches, bytes, ends } = eightBatches(disk)
-    for (let cut = 0; cut <= bytes.length; cut++) {
+    for (let cut = 0; cut <= bytes.length; cut += stride(7)) {
       const whole = ends.filter((end) => end <= cut).length
       const log = reopenWith(bytes.subarray(0, cut), disk, 0)
       expect(log.corruption, `cut at ${cut}`).toBeNull()
@@ -76,7 +77,7 @@ describe('a torn tail', () => {
   test('of zeros from any byte on is cut', () => {
     const disk = simDisk()
     const { batches, bytes, ends } = eightBatches(disk)
-    for (let from = 0; from < bytes.length; from++) {
+    for (let from = 0; from < bytes.length; from += stride(7)) {
       const zeroed = Buffer.from(bytes).fill(0, from)
       // Trailing bytes that are zero anyway are no damage.
       const whole = ends.filter((end) => zeroed.subarray(0, end).equals(bytes.subarray(0, end))).length
@@ -116,7 +117,7 @@ describe('one flipped bit', () => {
   test('above the recovery point cuts the log at its batch, wherever it is under the checksum', () => {
     const disk = simDisk()
     const { batches, bytes, ends } = eightBatches(disk)
-    for (let bit = 0; bit < bytes.length * 8; bit += 7) {
+    for (let bit = 0; bit < bytes.length * 8; bit += 7 * stride(13)) {
       const flipped = Buffer.from(bytes)
       flipped[bit >> 3]! ^= 1 << (bit & 7)
       const inBatch = ends.findIndex((end) => bit >> 3 < end)

@@ -3,6 +3,7 @@ import assert from 'node:assert'
 import type { NodeId, Uuid } from '@millrace/base'
 import type { SimDisk } from '@millrace/sim'
 import { describe, expect, test } from 'vitest'
+import { sample, stride } from '../../../../test/rig/volume.ts'
 import { type DiskDone, settled } from '../../src/files/disk-step.ts'
 import { writeFile } from '../../src/files/transfer.ts'
 import { type Log, LogDirectory } from '../../src/index.ts'
@@ -94,12 +95,12 @@ function* damagesOf(path: string, kind: string, versions: readonly Files[]): Gen
   const bytes = versions.at(-1)!.get(path)!
   const put = (content: Uint8Array) => (disk: SimDisk) => writeFile(disk, path, content)
   const isBinary = kind.startsWith('.')
-  for (let at = 0; at < bytes.length; at += kind === '.snapshot' ? 7 : 1) {
+  for (let at = 0; at < bytes.length; at += (kind === '.snapshot' ? 7 : 1) * stride(37)) {
     yield [`cut at ${at}`, put(bytes.subarray(0, at))]
     for (const bit of isBinary ? [at % 8] : [0, 1, 2, 3, 4, 5, 6, 7])
       yield [`bit ${bit} of ${at}`, put(bytes.with(at, bytes[at]! ^ (1 << bit)))]
   }
-  for (const [age, files] of versions.entries())
+  for (const [age, files] of sample([...versions.entries()], 2))
     for (const [other, content] of files) if (other.endsWith(kind)) yield [`${other} of ${age}`, put(content)]
   yield ['zeros', put(Buffer.alloc(bytes.length))]
   yield ['lost', (disk) => disk.unlink(path)]

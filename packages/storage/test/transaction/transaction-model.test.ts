@@ -6,6 +6,7 @@ import { deepEqual } from 'node:assert/strict'
 import { assert, type Rng, seededRng } from '@millrace/base'
 import { type CrashMode, SimulatedStop } from '@millrace/sim'
 import { expect, test } from 'vitest'
+import { runs } from '../../../../test/rig/volume.ts'
 import { forSeeds } from '../../../base/test/for-seeds.ts'
 import { type Log, type LogConfig, LogDirectory } from '../../src/index.ts'
 import { clean, type FoundRecord, keyedBatch, statesOf } from '../compaction/cleaning-rig.ts'
@@ -23,7 +24,7 @@ import {
 } from '../rig.ts'
 import { marker, readCommitted, transactional } from './transaction-rig.ts'
 
-const SEEDS = 150
+const SEEDS = runs(150, 10)
 const STEPS = 60
 const MODES: readonly CrashMode[] = ['none', 'all', 'prefix', 'subset', 'torn', 'zeros', 'random']
 const PLAIN = -1

@@ -1,6 +1,7 @@
 import { Admin } from '@millrace/client'
 import { Consumer } from '@millrace/consumer-client'
 import { expect, it } from 'vitest'
+import { runs } from '../../../../test/rig/volume.ts'
 import { simulate } from '../../src/index.ts'
 
 const GROUPS = ['a', 'b', 'c', 'd', 'e', 'f']
@@ -20,7 +21,7 @@ it.each(['kill', 'cutOff'] as const)(
       await sim.consumerReady('a')
       await using admin = new Admin({ bootstrap: sim.bootstrap })
       await sim[lose](1 + Math.floor(Math.random() * 3))
-      for (const pauseMs of [8000, 5000, 60_000]) {
+      for (const pauseMs of [8000, 5000, 60_000].slice(0, runs(3, 2))) {
         await sim.sleep(pauseMs)
         expect(await admin.describeGroups(GROUPS, { timeoutMs: 20_000 })).toHaveLength(GROUPS.length)
       }

@@ -1,10 +1,11 @@
 import { randomUUID } from 'node:crypto'
 import { describe, expect, it } from 'vitest'
 import { Consumer } from '@millrace/consumer-client'
+import { runs } from '../../../../test/rig/volume.ts'
 import { COMPRESSIONS, Producer } from '../../../producer-client/src/index.ts'
 import { simulate, type Simulation, SimulationError } from '../../src/index.ts'
 
-const ORDERS = Array.from({ length: 30 }, (_, i) => `order ${i}`)
+const ORDERS = Array.from({ length: runs(30, 10) }, (_, i) => `order ${i}`)
 
 async function failureOf(run: Promise<void>): Promise<SimulationError> {
   const outcome = await run.catch((error: unknown) => error)
@@ -27,7 +28,7 @@ async function billInChaos(sim: Simulation): Promise<string[]> {
   await sim.createTopic('orders')
   startBilling(sim, (order) => charged.push(order))
   await sim.consumerReady('billing')
-  const chaos = sim.chaos({ durationMs: 15_000, everyMs: 1000 })
+  const chaos = sim.chaos({ durationMs: runs(15_000, 5000), everyMs: 1000 })
   await using producer = new Producer({ bootstrap: sim.bootstrap, noBrokerTimeoutMs: 60_000 })
   for (const value of ORDERS) {
     await producer.send('orders', { key: randomUUID(), value })
