@@ -3,8 +3,8 @@
  * its last line `N passed, N failed`. Each step's whole output is in .cache/check.
  *
  *   pnpm test                  every package's behaviour, once: types, unit
- *   pnpm test --long           lint (format, lint, tidy), volume (volume, simulation, hunt), and processes and other people's
- *                              clients (integration, compose, chaos, browser)
+ *   pnpm test --long           format, lint, tidy; all cases and seeds: volume, simulation, hunt; simulated disks: windows-disk,
+ *                              windows-sim, macos-disk, macos-sim; processes: integration, compose, chaos, browser
  *   pnpm test --systems        other people's servers: systems (such as Apache Kafka), kubernetes
  *   pnpm test --only unit      one step
  *   pnpm test --changed [REF]  what the changes since REF (by default, HEAD) can reach in the first two tiers

@@ -17,7 +17,19 @@ export type Imports = ReadonlyMap<string, ReadonlySet<string>>
 
 const ALWAYS = ['types', 'lint', 'format', 'tidy']
 /** These choose their own files, or run the product in other processes, so imports don't tell which packages they use. */
-const WHOLE_PRODUCT = ['volume', 'simulation', 'integration', 'browser', 'compose', 'chaos', 'hunt']
+const WHOLE_PRODUCT = [
+  'volume',
+  'windows-disk',
+  'windows-sim',
+  'macos-disk',
+  'macos-sim',
+  'simulation',
+  'integration',
+  'browser',
+  'compose',
+  'chaos',
+  'hunt',
+]
 const PAGE = /\.(md|svg|png)$/
 const SITE_TEST = 'test/integration/manual-site.test.ts'
 

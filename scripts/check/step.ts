@@ -50,15 +50,24 @@ export function logOf(name: string): string {
   return join(OUTPUT, `${name}.log`)
 }
 
-/**
- * @param invocation Node's arguments. The files in node_modules/.bin would need a shell on Windows
- * @param notTestedCode the exit code by which the program says that it could not run
- */
-export function command(name: string, invocation: readonly string[], notTestedCode?: number): Step {
+interface CommandOptions {
+  /** The exit code by which the program says that it could not run. */
+  readonly notTestedCode?: number
+  readonly environment?: NodeJS.ProcessEnv
+}
+
+/** @param invocation Node's arguments. The files in node_modules/.bin would need a shell on Windows */
+export function command(
+  name: string,
+  invocation: readonly string[],
+  { notTestedCode, environment }: CommandOptions = {},
+): Step {
   return {
     name,
     async run(conditions) {
-      const { code, lines } = await execute(name, invocation, conditions)
+      const { code, lines } = await execute(name, invocation, conditions, {
+        env: { ...process.env, ...environment },
+      })
       if (code === 0) return { passed: 1, failed: 0, skipped: 0, details: [] }
       const skipped = Number(code === notTestedCode)
       return { passed: 0, failed: 1 - skipped, skipped, details: lines.slice(-KEPT_LINES) }
@@ -111,7 +120,7 @@ async function execute(
   name: string,
   invocation: readonly string[],
   { isBackground, isVerbose, onProgress }: Conditions,
-  options: SpawnOptions = {},
+  options: SpawnOptions,
 ): Promise<Outcome> {
   mkdirSync(OUTPUT, { recursive: true })
   const log = createWriteStream(logOf(name))

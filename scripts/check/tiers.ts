@@ -12,6 +12,13 @@ export interface Stage {
 /** Seeds are fixed, so that a failure is the change's doing. `pnpm sim --minutes 60` tries fresh ones. */
 const simulator = (...args: string[]): string[] => ['--conditions=source', 'scripts/sim.ts', ...args]
 const FIRST_TIER = ['unit', 'isolated']
+const STORAGE_TESTS = [
+  'packages/storage/',
+  'packages/metadata-log/',
+  'packages/partition/',
+  'packages/broker/test/shard/log-opener',
+  'packages/server/test/data-folder/',
+]
 const CHAOS = [
   '--conditions=source',
   'scripts/chaos-run/main.ts',
@@ -48,6 +55,7 @@ export const TIERS: Readonly<Record<'test' | 'long' | 'systems', readonly Stage[
             paths: () => volumeTests(root),
             environment: { FULL_VOLUME: '1' },
           }),
+          ...['windows', 'macos'].flatMap(underDiskRules),
         ],
         [
           command('format', ['node_modules/oxfmt/bin/oxfmt', '--check', '.']),
@@ -62,13 +70,22 @@ export const TIERS: Readonly<Record<'test' | 'long' | 'systems', readonly Stage[
         [vitest('integration')],
         // Only one Docker engine at a time can use the folder with the images. Containers add and remove network
         // interfaces, and Chromium then fails the requests that it is starting, with ERR_NETWORK_CHANGED.
-        [vitest('compose'), command('chaos', CHAOS, CHAOS_NOT_TESTED), vitest('browser')],
+        [vitest('compose'), command('chaos', CHAOS, { notTestedCode: CHAOS_NOT_TESTED }), vitest('browser')],
       ],
       background: [command('hunt', simulator('--check', '--seeds', '9000..9099'))],
     },
   ],
   // The chart is tested with its default timeouts, so it gets the machine to itself.
   systems: [TYPES, { lanes: [[vitest('systems'), vitest('kubernetes')]] }],
+}
+
+/** Runs the storage tests and some seeds on a simulated disk that follows the rules of another operating system. */
+function underDiskRules(platform: string): Step[] {
+  const environment = { SIM_DISK_PLATFORM: platform }
+  return [
+    vitest(`${platform}-disk`, { projects: ['unit'], paths: () => STORAGE_TESTS, environment }),
+    command(`${platform}-sim`, simulator('--seeds', '1..20'), { environment }),
+  ]
 }
 
 export function stepsOf(stages: readonly Stage[]): Step[] {

@@ -1,6 +1,4 @@
 import { setImmediate } from 'node:timers/promises'
-import { setFlagsFromString } from 'node:v8'
-import { runInNewContext } from 'node:vm'
 import { describe, expect, it } from 'vitest'
 import { BufferPool } from '../src/buffer-pool.ts'
 
@@ -44,8 +42,7 @@ describe('BufferPool', () => {
     const given = [pool.take(1), pool.take(1)].map((buffer) => new WeakRef(buffer))
     given.forEach((buffer) => pool.give(buffer.deref()!))
     await setImmediate()
-    setFlagsFromString('--expose-gc')
-    runInNewContext('gc()')
+    globalThis.gc!()
     expect(given.map((buffer) => buffer.deref()?.length)).toEqual([16 * KIB, undefined])
     expect([pool.take(1).length, pool.take(1).length]).toEqual([16 * KIB, 16 * KIB])
   })

@@ -1,7 +1,5 @@
 /** What a client's connection holds back, and what it leaves behind: timers, listeners and memory. */
 import { getEventListeners } from 'node:events'
-import { setFlagsFromString } from 'node:v8'
-import { runInNewContext } from 'node:vm'
 import { BufferPool } from '@millrace/base'
 import { advertisedVersions, apis, encodeKafkaResponse } from '@millrace/protocol'
 import { describe, expect, it, vi } from 'vitest'
@@ -258,7 +256,6 @@ it('a response that is read in the turn of its timeout counts', async () => {
 })
 
 it('a listener that was removed from a signal does not keep the response in memory', async () => {
-  setFlagsFromString('--expose-gc')
   const { connection, answer } = rig()
   const { signal } = new AbortController()
   const response = connection

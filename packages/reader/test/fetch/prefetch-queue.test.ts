@@ -1,5 +1,3 @@
-import { setFlagsFromString } from 'node:v8'
-import { runInNewContext } from 'node:vm'
 import { describe, expect, it } from 'vitest'
 import { AnswerMemory } from '../../src/fetch/answer-memory.ts'
 import { PartitionCursor } from '../../src/fetch/partition-cursor.ts'
@@ -46,8 +44,6 @@ describe('prefetch queue', () => {
   })
 
   it('lets go of what was taken, although it never becomes empty', async () => {
-    setFlagsFromString('--expose-gc')
-    const collectGarbage = runInNewContext('gc') as () => void
     const { queue, push } = rig()
     push(0, 10)
     const taken = Array.from({ length: 100 }, () => {
@@ -58,7 +54,7 @@ describe('prefetch queue', () => {
     })
     // What a WeakRef was made for lives until the end of the turn.
     await new Promise((resolve) => setImmediate(resolve))
-    collectGarbage()
+    globalThis.gc!()
     expect(taken.filter((entry) => entry.deref() !== undefined)).toEqual([])
     expect(queue.bytes).toBe(10)
   })

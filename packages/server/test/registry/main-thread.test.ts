@@ -3,8 +3,6 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { setFlagsFromString } from 'node:v8'
-import { runInNewContext } from 'node:vm'
 import { silentLog } from '@millrace/base/node'
 import { localRequester } from '@millrace/net'
 import { afterAll, beforeAll, expect, test } from 'vitest'
@@ -77,9 +75,7 @@ test('a body counts with the heap that it takes when it is parsed', async () => 
 })
 
 volumeTest('a look-up does not keep the texts of all versions that it has written out', async () => {
-  setFlagsFromString('--expose-gc')
-  const collect = runInNewContext('gc') as () => void
-  const heapBytes = () => (collect(), process.memoryUsage().heapUsed)
+  const heapBytes = () => (globalThis.gc!(), process.memoryUsage().heapUsed)
   const references = [{ name: 'F', subject: 'large0', version: 1 }]
   await call('PUT /config/many', { compatibility: 'NONE' })
   for (let i = 0; i < 40; i++) {
