@@ -6,7 +6,7 @@ import { createInterface } from 'node:readline/promises'
 import { describe, expect, test, vi } from 'vitest'
 import { contentHash, differences, FlightCollector, loadFlights } from '../../scripts/demo/flights.ts'
 import { root } from '../rig/broker-process.ts'
-import { freePort } from '../rig/free-port.ts'
+import { DEV_OFFSETS, freePort } from '../rig/free-port.ts'
 import { WAIT_MS } from '../rig/time-limits.ts'
 import { runTool } from '../rig/tool.ts'
 
@@ -71,7 +71,7 @@ describe('the verification of the demo', () => {
 
 test('the cluster of a demo that is killed ends, too', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'millrace-demo-test-'))
-  const port = await freePort()
+  const port = await freePort(DEV_OFFSETS)
   const program = `
     const { DevCluster } = await import(${JSON.stringify(join(root, 'scripts/demo/dev-cluster.ts'))})
     await DevCluster.start(${JSON.stringify(folder)}, ${port})

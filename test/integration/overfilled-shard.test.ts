@@ -1,25 +1,18 @@
 /** A broker restarts with a heap that is too small for its replicas. */
-import { Admin } from '@millrace/client'
 import { Producer } from '@millrace/producer-client'
 import { expect, it } from 'vitest'
 import { Cluster } from '../rig/cluster.ts'
-import { PATIENT_CLIENT, PATIENT_WITH_BROKERS } from '../rig/patient-settings.ts'
-import { WAIT_MS } from '../rig/time-limits.ts'
+import { PATIENT, PATIENT_CLIENT } from '../rig/patient-settings.ts'
+
+/** If a busy node's response is lost, the client asks again and finds the work done. The next send shows that it is. */
+function acceptEarlierTry(error: Error): void {
+  if (!/may have (created|deleted) it/.test(error.message)) throw error
+}
 
 it('the broker serves what fits, names the remedy, and opens the rest once there is room', async () => {
-  const settings = {
-    ...PATIENT_WITH_BROKERS,
-    'request.timeout.ms': WAIT_MS,
-    shards: 1,
-    'shard.heap.max.bytes': 2 ** 29,
-  }
+  const settings = { ...PATIENT, shards: 1, 'shard.heap.max.bytes': 2 ** 29 }
   await using cluster = await Cluster.start({ controllers: 1, brokers: 1, settings })
-  // A repeated request would find its topics already created or deleted.
-  await using admin = new Admin({
-    bootstrap: cluster.bootstrap,
-    ...PATIENT_CLIENT,
-    requestTimeoutMs: WAIT_MS,
-  })
+  await using admin = cluster.admin()
   const broker = cluster.brokers[0]!
   const names = ['a', 'b', 'c', 'd', 'e', 'f']
   // Removing thousands of replicas keeps the shard from responding for seconds.
@@ -28,7 +21,7 @@ it('the broker serves what fits, names the remedy, and opens the rest once there
     return (await producer.send(name, { partition: 999, value: name })).offset
   }
   for (const name of names) {
-    await admin.createTopics([{ name, partitions: 1000, replicationFactor: 1 }])
+    await admin.createTopics([{ name, partitions: 1000, replicationFactor: 1 }]).catch(acceptEarlierTry)
     await send(name)
   }
   expect(await broker.stop()).toBe(0)
@@ -42,7 +35,7 @@ it('the broker serves what fits, names the remedy, and opens the rest once there
     'has room for',
   )
   await admin.alterGroupOffsets('readers', [{ topic: offline!, partition: 0, offset: 0 }])
-  await admin.deleteTopics(names.filter((name) => name !== offline))
+  await admin.deleteTopics(names.filter((name) => name !== offline)).catch(acceptEarlierTry)
   expect(await send(offline!)).toBe(1)
   expect(broker.output).not.toContain('a shard died')
 })

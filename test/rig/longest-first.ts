@@ -17,6 +17,8 @@ const ORDER: Readonly<Record<string, readonly string[]>> = {
   integration: [
     'install',
     'released',
+    'bucket',
+    'flight-windows',
     'groups',
     'testkit',
     'compaction',

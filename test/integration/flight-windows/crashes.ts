@@ -68,20 +68,24 @@ class Crashes {
     })
   }
 
-  /** Lets the worker run for milliseconds at a time, and leaves it paused with an open transaction of the job. */
+  /** Lets the worker run in short steps, and leaves it paused with an open transaction of the job. */
   async pauseInTransaction(worker: WorkerProcess, job: Job): Promise<void> {
     const topics = this.#topics
     let steps = 0
     await this.until(async () => {
       worker.pause()
-      if (steps++ % 50 === 0 && (await topics.lag(job)) === 0) await topics.send(DAY_OF_FLIGHTS)
+      if (steps++ % 25 === 0 && (await topics.lag(job)) === 0) await topics.send(DAY_OF_FLIGHTS)
+      const askedAtMs = performance.now()
       const open = await topics.openTransactions(job, worker.name)
+      const requestMs = performance.now() - askedAtMs
       if (open.length > 0) {
         // The request to commit may have been on its way.
         await delay(50)
         if ((await topics.openTransactions(job, worker.name)).some((each) => open.includes(each))) return
       }
       worker.resume()
+      // On a busy machine, fixed steps would starve the worker until its transactions time out.
+      await delay(requestMs)
       assert.fail(`${worker.name} has no open transaction of ${job}`)
     }, 2)
   }

@@ -4,6 +4,7 @@ import { connect } from 'node:net'
 import { expect, onTestFinished, test } from 'vitest'
 import { volumeTest } from '../../../../test/rig/volume.ts'
 import { PATIENT } from '../../../../test/rig/patient-settings.ts'
+import { registryCall } from '../../../../test/rig/registry-call.ts'
 import { Admin, type ClientOptions, Cluster } from '../../../client/src/index.ts'
 import { Producer } from '../../../producer-client/src/index.ts'
 import { startCluster } from '../../src/cluster.ts'
@@ -94,7 +95,8 @@ test('it works with shards and jobs on threads, and on both wires', async () => 
   await using admin = new Admin({ bootstrap: server.bootstrap })
   // This takes the first shard.
   await admin.createTopics([{ name: 'orders', partitions: 1 }])
-  expect(await ask(server.schemaRegistryUrl, 'POST /subjects/a/versions', fixed(1))).toMatchObject({ id: 1 })
+  const versions = `${server.schemaRegistryUrl}/subjects/a/versions`
+  expect(await registryCall(versions, {}, fixed(1))).toMatchObject({ id: 1 })
   for (const wire of ['native', 'kafka'] as const)
     expect(await overTheWire({ bootstrap: server.bootstrap, wire }, '/schemas/ids/1')).toBe(200)
 })
