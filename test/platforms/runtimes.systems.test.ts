@@ -10,6 +10,8 @@ import { type Platform, runOn } from './platforms.ts'
 
 const work = mkdtempSync(join(tmpdir(), 'millrace-runtimes-'))
 const cwd = join(work, 'tarballs')
+/** `deno test` checks types, and ours refer to Node's. */
+const TOOLS = ['esbuild@0.28.2', '@types/node@24.10.1']
 const FORMATS = ['avro', 'json', 'protobuf']
 const SERVER_CHECKS = ['produce', 'restart', 'largeFetches', 'registry', 'http']
 const PERMISSIONS = ['--allow-net', '--allow-read', '--allow-write', '--allow-env', '--allow-sys']
@@ -26,7 +28,7 @@ async function linesOf(platform: Platform, args: readonly string[], directory = 
 beforeAll(async () => {
   const tarballs = pack()
   const ours = ['millrace', '@millrace/testkit', '@millrace/schemas', '@millrace/kafkajs']
-  await installWithPrograms(cwd, [...ours.map((name) => `file:${tarballs.get(name)}`), 'esbuild@0.28.2'])
+  await installWithPrograms(cwd, [...ours.map((name) => `file:${tarballs.get(name)}`), ...TOOLS])
 })
 afterAll(() => rmSync(work, { recursive: true }))
 

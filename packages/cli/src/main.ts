@@ -26,10 +26,10 @@ if (isNodeTooOld(process.versions.node)) {
   process.stdout.write(`${versionLine('text')}\n${nativeParts()}\n`)
 } else {
   // Imported late: Node 20 lacks this export, and would crash before it could print that it is too old.
-  const { enableCompileCache } = await import('node:module')
+  const { enableCompileCache } = (await import('node:module')) as Partial<typeof import('node:module')>
   // Cuts the start time by a quarter from the second run on. That matters because `dev` starts six processes
-  // at once. Deno returns nothing.
-  const directory = (enableCompileCache() as { directory?: string } | undefined)?.directory
+  // at once. Deno has its own cache, and lacks the function.
+  const directory = enableCompileCache?.().directory
   // A broker's shards are worker threads, which find the cache only through this variable.
   if (directory !== undefined) process.env['NODE_COMPILE_CACHE'] ??= dirname(directory)
   const { runProgram } = await import('./program/program.ts')

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { globSync, mkdtempSync } from 'node:fs'
+import { mkdtempSync, readdirSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -12,9 +12,9 @@ const millrace = (args, input = '') =>
   execFileSync(process.execPath, [...main, ...args], { input, encoding: 'utf8' })
 
 assert.match(millrace(['--version', '--verbose']), /crc32c-linux-x64\.node/)
-for (const [args, signal] of [
-  [['broker'], 'SIGTERM'],
-  [['dev', '--controllers', '1', '--brokers', '1'], 'SIGINT'],
+for (const [signal, ...args] of [
+  ['SIGTERM', 'broker'],
+  ['SIGINT', 'dev', '--controllers', '1', '--brokers', '1'],
 ]) {
   const data = mkdtempSync(join(tmpdir(), 'millrace-'))
   const server = spawn(process.execPath, [...main, ...args, '--data', data])
@@ -29,6 +29,6 @@ for (const [args, signal] of [
   assert.equal(millrace(['consume', 'orders', '--exit-at-end']), 'tea\nmilk\n')
   server.kill(signal)
   assert.deepEqual(await once(server, 'close'), [0, null], output)
-  assert.notDeepEqual(globSync('**/.kafka_cleanshutdown', { cwd: data }), [], output)
+  assert.match(readdirSync(data, { recursive: true }).join(), /kafka_cleanshutdown/, output)
   console.log(args[0])
 }

@@ -8,7 +8,7 @@ await simulate({ seed: 7, brokers: 3 }, async (sim) => {
   await sim.createTopic('bills')
   sim.start('billing', async () => {
     const consumer = new Consumer({ bootstrap, group: 'billing' })
-    await consumer.transform('orders', ({ value }, output) => void output.send('bills', { value })).done
+    await consumer.transform('orders', ({ value }, output) => output.send('bills', { value })).done
   })
   await sim.kill(1)
   await new Producer({ bootstrap }).send('orders', { value: 'tea' })
