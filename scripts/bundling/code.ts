@@ -52,7 +52,7 @@ export async function bundle({
     input,
     platform: 'node',
     external: /^node:/,
-    // It would tell everybody who packs that an inner package could have fewer chunks.
+    // It would report at every pack that an inner package could have fewer chunks.
     checks: { ineffectiveChunkOptimization: false },
     ...(regroup !== undefined && { preserveEntrySignatures: 'allow-extension' }),
     // Node 20 runs the clients, and Node 18 must get as far as saying that it is too old.

@@ -86,6 +86,7 @@ describe('the real world', () => {
         'openObjectStore',
         'rng',
         'saltPassword',
+        'softwareVersion',
         'timers',
       ].toSorted(),
     )
