@@ -264,6 +264,6 @@ it('a listener that was removed from a signal does not keep the response in memo
   const listeners = getEventListeners(signal, 'abort')
   answer(1)
   await new Promise((resolve) => setImmediate(resolve))
-  runInNewContext('gc')()
+  globalThis.gc!()
   expect([(await response).deref(), listeners.length]).toEqual([undefined, 1])
 })
