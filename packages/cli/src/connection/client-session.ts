@@ -2,6 +2,7 @@
 import {
   Admin,
   BrokerError,
+  type CallOptions,
   type ClientOptions,
   Cluster,
   ConnectionError,
@@ -47,7 +48,7 @@ export function clientOptions({ bootstrap, wire, timeout, tls, sasl }: Connectio
  * Fails within seconds at a wrong address. Once a broker has responded, authentication and the first metadata get the
  * command's whole timeout.
  */
-export async function connectFirst(client: Pick<Admin, 'connect'>): Promise<void> {
+export async function connectFirst(client: { connect(options: CallOptions): Promise<void> }): Promise<void> {
   try {
     await client.connect({ signal: interruptSignalIfAny() })
   } catch (error) {

@@ -41,7 +41,7 @@ export class RegistryConnection implements Disposable {
       if (cluster === null) await api.call('GET', '/schemas/types', undefined, limits)
       else
         await withClientErrors(this.#options, () =>
-          connectFirst({ connect: (call = {}) => cluster.connect(cluster.scope(call)) }),
+          connectFirst({ connect: (call) => cluster.connect(cluster.scope(call)) }),
         )
     } catch (error) {
       if (error instanceof CliError)
