@@ -21,7 +21,7 @@ export interface ControllerLinkOptions {
   readonly env: Pick<Env, 'clock' | 'timers'>
   readonly config: Pick<
     BrokerConfig,
-    'controllerRequestTimeoutMs' | 'controllerWaitMs' | 'controllerRetryBackoffMs'
+    'controllerRequestTimeoutMs' | 'controllerWaitMs' | 'controllerRetryBackoffMs' | 'sessionTimeoutMs'
   >
   readonly quorum: QuorumView
   /** The link closes this route when the link itself is closed. */
@@ -93,10 +93,11 @@ export class ControllerLink implements ControllerChannel<ForwardedApi> {
     request: RequestOf<N>,
     version: number,
   ): Promise<ResponseInputOf<N>> {
-    const timeoutMs = api === 'AllocateProducerIds' ? PRODUCER_IDS_TIMEOUT_MS : OWN_REQUEST_TIMEOUT_MS
+    const leastMs = api === 'AllocateProducerIds' ? PRODUCER_IDS_TIMEOUT_MS : OWN_REQUEST_TIMEOUT_MS
     const outcome = await this.#options.route.request(api, request, {
       requester: localRequester(null, version),
-      timeoutMs,
+      // A timeout closes the connection, with clients' requests on it. So tolerate any stall that the session does.
+      timeoutMs: Math.max(leastMs, this.#options.config.sessionTimeoutMs),
     })
     if (outcome.kind === 'answered') return outcome.response
     throw new UnansweredError(api, outcome.reason)

@@ -44,6 +44,7 @@ class Rig {
     })
     const config = {
       controllerRequestTimeoutMs: REQUEST_TIMEOUT_MS,
+      sessionTimeoutMs: 9000,
       controllerWaitMs: WAIT_MS,
       controllerRetryBackoffMs: { first: 20, max: 1000 },
     }
@@ -190,6 +191,17 @@ describe('ControllerLink', () => {
     rig.time.advance(WAIT_MS + 1000)
     asked.answer(created())
     expect(codeOf(await answer)).toBe(ErrorCode.NONE)
+  })
+
+  it("keeps a client's request through a stall of the controller that is shorter than a session", async () => {
+    const rig = new Rig()
+    const stalled = await rig.controller(LEFT)
+    const forwarded = rig.create(REQUEST_TIMEOUT_MS)
+    const own = rig.link.askOnce('CreateTopics', createTopics('own', 0), 7)
+    const requests = [await stalled.next(), await stalled.next()]
+    rig.time.advance(8000)
+    for (const request of requests) request.answer(created())
+    expect((await Promise.all([forwarded, own])).map(codeOf)).toEqual([ErrorCode.NONE, ErrorCode.NONE])
   })
 
   it('gives up on a controller that can not be reached, and on one that says nothing', async () => {
