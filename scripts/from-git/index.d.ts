@@ -161,6 +161,8 @@ interface Env {
   readonly log: Logger$1;
   /** Undefined in an environment without HTTP, such as the simulator. */
   readonly download?: Download | undefined;
+  /** The release that connections report to their peers. Undefined in the simulator. */
+  readonly softwareVersion?: string | undefined;
 }
 /** Gets the body of an HTTP resource. It fails on any status but 200, so it follows no redirect. */
 type Download = (url: string, limits: {
@@ -169,7 +171,7 @@ type Download = (url: string, limits: {
   readonly signal: AbortSignal;
 }) => Promise<Uint8Array>;
 /** Clients need no disk, no job pools and no process control. */
-interface ClientEnv extends Pick<Env, 'clock' | 'timers' | 'rng' | 'entropy' | 'net' | 'log' | 'saltPassword'> {
+interface ClientEnv extends Pick<Env, 'clock' | 'timers' | 'rng' | 'entropy' | 'net' | 'log' | 'saltPassword' | 'softwareVersion'> {
   /** Creates a `Pulse`. Undefined if the environment has no other threads, as in the simulator. */
   readonly pulse?: (() => Pulse) | undefined;
 }
@@ -413,7 +415,10 @@ interface Disk {
   /** @returns bytes written, in order over the chunks; may be short */
   pwritev(file: FileId, chunks: readonly Uint8Array[], position: number): number;
   truncate(file: FileId, bytes: number): void;
-  /** `done` gets null on success. After an error the content must be treated as lost: never retry a failed sync. */
+  /**
+   * The file must be open for writing. `done` gets null on success. After an error the content must be treated as lost:
+   * never retry a failed sync.
+   */
   sync(file: FileId, done: (error: DiskError | null) => void): void;
   syncDir(path: string, done: (error: DiskError | null) => void): void;
   /**
@@ -421,6 +426,10 @@ interface Disk {
    * A disk that makes nothing durable may leave it out.
    */
   syncNow?(path: string): void;
+  /**
+   * On Windows it fails with `EBUSY` while `to` is open, or a file in the directory `from`. A closed file stays open
+   * until its syncs end.
+   */
   rename(from: string, to: string): void;
   unlink(path: string): void;
   exists(path: string): boolean;
