@@ -5,7 +5,7 @@ import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 
-/** The rig gives each run its own network, so this port is free. */
+/** This port is free in the rig, where each run has its own network, and on a fresh CI machine. */
 export const BOOTSTRAP = '127.0.0.1:29092'
 
 const SETTINGS = {

@@ -159,9 +159,11 @@ async function send(
   compression: (typeof CODECS)[number] = 'none',
 ): Promise<Entry[]> {
   const producer = new Producer({ ...CLIENT, deliveryTimeoutMs: WAIT_MS, compression })
-  await Promise.all(records.map((record) => producer.send(typed(name), record))).finally(() =>
-    producer.close(),
-  )
+  try {
+    await Promise.all(records.map((record) => producer.send(typed(name), record)))
+  } finally {
+    await producer.close()
+  }
   const entries = expected.get(name)!
   for (const record of records) {
     const last = entries.findLast(({ partition }) => partition === record.partition)
@@ -176,9 +178,12 @@ async function assertAllTopics(): Promise<void> {
 
 async function assertTopic(name: string): Promise<void> {
   const consumer = new Consumer(CLIENT)
-  const reader = consumer.read(typed(name), { from: 'beginning', until: 'end' })
-  const read = await Array.fromAsync(reader).finally(() => consumer.close())
-  assert.deepEqual(comparable(read), comparable(expected.get(name)!))
+  try {
+    const reader = consumer.read(typed(name), { from: 'beginning', until: 'end' })
+    assert.deepEqual(comparable(await Array.fromAsync(reader)), comparable(expected.get(name)!))
+  } finally {
+    await consumer.close()
+  }
 }
 
 /** A new member of the group must get exactly `entries`, and commits them. */
