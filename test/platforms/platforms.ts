@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { bequeath } from '../rig/last-will.ts'
-import { TEST_MS } from '../rig/time-limits.ts'
+import { TEST_MS, WAIT_MS } from '../rig/time-limits.ts'
 import { cached, DEBIAN_RELEASE, muslNode, npmProgram } from './downloads.ts'
 import { requireDebianPackages, unpackDebianPackages } from './downloads.ts'
 import { type Command, inNamespaces, requireRoot, shellLine } from './namespaces.ts'
@@ -119,7 +119,7 @@ function spawnIn(
     cwd,
     env: { ...own, ...quiet, ...launch.env, ...env },
     // A program that hangs ends before its test does, so that the failure shows its output.
-    timeout: TEST_MS / 2,
+    timeout: TEST_MS - WAIT_MS,
     killSignal: 'SIGKILL',
   })
 }
