@@ -1,3 +1,4 @@
+import { availableParallelism, totalmem } from 'node:os'
 import { join } from 'node:path'
 import { defineConfig } from 'vitest/config'
 import { patternsOf, type Project } from './scripts/check/projects.ts'
@@ -8,14 +9,21 @@ import { TEST_MS, WAIT_MS } from './test/rig/time-limits.ts'
 // Tests start hundreds of processes and threads from the sources: each would strip and compile them anew.
 process.env['NODE_COMPILE_CACHE'] ??= join(import.meta.dirname, '.cache/compiled')
 
+/** One more than the cores, because tests with real servers also wait. Each worker can grow to over 1 GiB. */
+const WORKERS = Math.min(availableParallelism() + 1, Math.ceil(totalmem() / 2 ** 31))
+
 const conditions = ['source']
 
 /** Node loads the modules itself, which is faster than Vite's runner, also while they run. */
 const native = { experimental: { viteModuleRunner: false, nodeLoader: false } }
 const GC_FLAGS = [
-  // Without these, V8 collects the whole heap after every 64 MiB of buffers.
+  // Without this, V8 collects the whole heap after every 64 MiB of buffers.
   '--external-memory-accounted-in-global-limit',
-  '--initial-old-space-size=768',
+  // The loaded sources alone fill a small heap, and later files would compile flushed functions again.
+  '--initial-old-space-size=400',
+  '--no-flush-bytecode',
+  // The other workers already use the other cores.
+  '--no-parallel-scavenge',
   // A test that set this flag later would invalidate the compile cache.
   '--expose-gc',
 ]
@@ -48,15 +56,17 @@ export default defineConfig({
     pool: 'forks',
     runner: 'test/rig/cost-runner.ts',
     execArgv: ['--conditions=source'],
-    // Vitest leaves one core free, which on two cores is half of the time.
-    maxWorkers: '100%',
+    maxWorkers: WORKERS,
     sequence: { sequencer: LongestFirst },
     testTimeout: TEST_MS,
     hookTimeout: TEST_MS,
     expect: { poll: { timeout: WAIT_MS } },
     projects: [
       project('unit', shared),
-      project('isolated'),
+      project('isolated', {
+        experimental: { viteModuleRunner: false },
+        execArgv: ['--conditions=source', ...GC_FLAGS],
+      }),
       project('tidy', shared),
       // These files wait about half of their time. Vitest wants a group for each number of workers.
       project('integration', { ...withProcesses, maxWorkers: 4, sequence: { groupOrder: 1 } }),

@@ -2,8 +2,8 @@
  * The check, the same for a person and for CI. It prints its progress, one line per step, the details of what failed, and as
  * its last line `N passed, N failed`. Each step's whole output is in .cache/check.
  *
- *   pnpm test                  every package's behaviour, once: types, unit
- *   pnpm test --long           format, lint, tidy; all cases and seeds: volume, simulation, hunt; simulated disks: windows-disk,
+ *   pnpm test                  every package's behaviour, once: unit
+ *   pnpm test --long           types, format, lint, tidy; all cases and seeds: volume, simulation, hunt; simulated disks: windows-disk,
  *                              windows-sim, macos-disk, macos-sim; processes: integration, compose, chaos, browser
  *   pnpm test --systems        other people's servers: systems (such as Apache Kafka), kubernetes
  *   pnpm test --only unit      one step

@@ -35,7 +35,7 @@ const CHAOS = [
 const CHAOS_NOT_TESTED = 3
 
 /**
- * It also compiles what the tests with processes run, so every tier begins with it. Packages compile side by side, and
+ * It also compiles what the tests with processes run, so the later tiers begin with it. Packages compile side by side, and
  * further checkers within a package would only repeat work.
  */
 const TYPES: Stage = {
@@ -43,7 +43,7 @@ const TYPES: Stage = {
 }
 
 export const TIERS: Readonly<Record<'test' | 'long' | 'systems', readonly Stage[]>> = {
-  test: [TYPES, { lanes: [[vitest('unit', { projects: FIRST_TIER })]] }],
+  test: [{ lanes: [[vitest('unit', { projects: FIRST_TIER })]] }],
   long: [
     TYPES,
     // These steps keep all cores busy, so they end before the tests with real clusters begin.

@@ -4,16 +4,7 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node'
 
 /** Longest first, by wall time in .cache/check/costs.tsv. The other files follow in Vitest's own order. */
 const ORDER: Readonly<Record<string, readonly string[]>> = {
-  unit: [
-    'transform-faults',
-    'supervisor',
-    'damaged-files',
-    'against-broker',
-    'transaction-model',
-    'producer-model',
-    'random',
-    'fuzz',
-  ],
+  unit: ['log-repair', 'supervisor', 'cluster-rebalance', 'outage', 'restore', 'tls-listener', 'examples'],
   integration: [
     'install',
     'released',

@@ -23,7 +23,7 @@ export function stride(quick: number): number {
   return isFullVolume ? 1 : quick
 }
 
-/** Declares a test of the long tier that has no small form: it exceeds a large limit, or keeps up a load. */
+/** Declares a test of the long tier that has no small form: it exceeds a large limit, keeps up a load, or waits long. */
 export function volumeTest(title: string, body: TestFunction): void {
   if (isFullVolume) test(title, body)
 }

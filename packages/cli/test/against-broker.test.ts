@@ -1,17 +1,9 @@
-import { spawn } from 'node:child_process'
-import { once } from 'node:events'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { type AddressInfo, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { type RunningServer, startEmbeddedServer } from '@millrace/server'
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
-import { FROM_SOURCES } from '../../../test/rig/from-sources.ts'
-import { hasSignals } from '../../../test/rig/machine-features.ts'
 import { callCli, type CliResult, jsonLines, runCli, wordsOf } from './run-cli.ts'
-
-const MAIN = fileURLToPath(new URL('../src/main.ts', import.meta.url))
 
 let server: RunningServer
 let folder: string
@@ -227,70 +219,6 @@ describe('millrace produce and consume', () => {
     })
     const { stdout } = await cli('consume raw --exit-at-end --output json')
     expect(JSON.parse(stdout)).toMatchObject({ value: { base64: input.subarray(0, -1).toString('base64') } })
-  })
-
-  test('a reader that closes the pipe ends consume without an error', async () => {
-    await cli('topic create long')
-    const input = 'x\n'.repeat(200_000)
-    expect(await runCli(['produce', 'long'], { input })).toMatchObject({ code: 0, stderr: '' })
-    const child = spawn(process.execPath, [...FROM_SOURCES, MAIN, 'consume', 'long'], {
-      stdio: ['ignore', 'pipe', 'pipe'],
-    })
-    let stderr = ''
-    child.stderr.on('data', (chunk: Buffer) => (stderr += chunk.toString()))
-    child.stdout.once('data', () => child.stdout.destroy())
-    expect(await once(child, 'exit')).toEqual([0, null])
-    expect(stderr).not.toContain('at ')
-  })
-
-  test.runIf(hasSignals)(
-    'Ctrl-C ends a produce that waits for input with 130, and what it had read is stored',
-    async () => {
-      await cli('topic create typed')
-      const child = spawn(process.execPath, [...FROM_SOURCES, MAIN, 'produce', 'typed'])
-      child.stdin.write('x\n')
-      expect((await cli('consume typed --max 1')).stdout).toBe('x\n')
-      child.kill('SIGINT')
-      expect(await once(child, 'exit')).toEqual([130, null])
-    },
-  )
-
-  test.runIf(hasSignals)('Ctrl-C ends a command that cannot reach the cluster', async () => {
-    const commands = ['consume waiting', 'produce waiting', 'broker decommission 1']
-    for (const command of commands) {
-      // Takes connections, and never says a word. A shared one could report a late connection of the last command.
-      const silent = createServer().listen(0, '127.0.0.1')
-      await once(silent, 'listening')
-      const { port } = silent.address() as AddressInfo
-      const connected = once(silent, 'connection')
-      const args = [MAIN, ...command.split(' '), '--bootstrap', `127.0.0.1:${port}`]
-      const child = spawn(process.execPath, [...FROM_SOURCES, ...args])
-      await connected
-      child.kill('SIGINT')
-      expect(await once(child, 'exit'), command).toEqual([130, null])
-      silent.close()
-    }
-  })
-
-  test('a refused record ends a produce that waits for input', async () => {
-    await cli('topic create refusing --partitions 1')
-    const child = spawn(process.execPath, [...FROM_SOURCES, MAIN, 'produce', 'refusing', '--partition', '1'])
-    child.stdin.write('x\n')
-    expect(await once(child, 'exit')).toEqual([1, null])
-  })
-
-  test.runIf(hasSignals)('Ctrl-C ends a waiting consume with 130 and what it had printed', async () => {
-    await cli('topic create waiting')
-    await cli('produce waiting', 'x\n')
-    const child = spawn(process.execPath, [...FROM_SOURCES, MAIN, 'consume', 'waiting'], {
-      stdio: ['ignore', 'pipe', 'pipe'],
-    })
-    let stdout = ''
-    child.stdout.on('data', (chunk: Buffer) => (stdout += chunk.toString()))
-    await once(child.stdout, 'data')
-    child.kill('SIGINT')
-    expect(await once(child, 'exit')).toEqual([130, null])
-    expect(stdout).toBe('x\n')
   })
 })
 

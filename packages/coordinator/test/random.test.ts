@@ -6,7 +6,7 @@ import { runs } from '../../../test/rig/volume.ts'
 import { RandomGroups } from './random/random-groups.ts'
 
 const only = process.env['COORDINATOR_SEED']
-const count = Number(process.env['COORDINATOR_SEEDS'] ?? runs(30, 3))
+const count = Number(process.env['COORDINATOR_SEEDS'] ?? runs(30, 2))
 const first = only === undefined ? 1 : Number(only)
 const last = only === undefined ? count : first
 

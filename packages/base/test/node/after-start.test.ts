@@ -2,6 +2,7 @@ import { once } from 'node:events'
 import { performance } from 'node:perf_hooks'
 import { Worker } from 'node:worker_threads'
 import { afterEach, expect, test, vi } from 'vitest'
+import { volumeTest } from '../../../../test/rig/volume.ts'
 import { whenCalm } from '../../src/node/after-start.ts'
 
 afterEach(() => {
@@ -42,7 +43,7 @@ test('work that would take cores from other threads waits until the whole proces
   expect(runs).toEqual(['thread', 'process'])
 })
 
-test('threads give back memory at the same moment, without a word to each other', async () => {
+volumeTest('threads give back memory at the same moment, without a word to each other', async () => {
   const module = new URL('../../src/node/after-start.ts', import.meta.url).href
   const program = `
     const { parentPort } = require('node:worker_threads')

@@ -405,7 +405,7 @@ describe('a topic request', () => {
   it('is answered when every shard has applied the change', async () => {
     const broker = await start({ shards: 2 })
     const client = await broker.connect('kafka')
-    for (let round = 0; round < 20; round++) {
+    for (let round = 0; round < runs(20, 3); round++) {
       const name = `flights-${round}`
       const { topics } = await client.request(
         'CreateTopics',

@@ -14,7 +14,7 @@ function copyHeaders(more = {}) {
   return Object.fromEntries(fields.map(([name, value]) => [`__dlq.errors.${name}`, value]))
 }
 
-describe.each(sample(['run', 'runBatches', 'transform'], 2))('%s', (method) => {
+describe.each(sample(['run', 'runBatches', 'transform'], 1))('%s', (method) => {
   const valuesTo = (seen) => (given) => void seen.push(...[given].flat().map(({ value }) => String(value)))
 
   it('takes over the retry topic of a canary with another delay, and no topic of a group whose name begins with its own', () =>

@@ -3,6 +3,7 @@ import { Admin } from '@millrace/client'
 import { Consumer } from '@millrace/consumer-client'
 import { Producer } from '@millrace/producer-client'
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
+import { volumeTest } from '../../../../test/rig/volume.ts'
 import { startCluster } from '../../../testkit/src/index.ts'
 
 const DELAYED = { retry: { attempts: 1, delaysMs: [1000] } }
@@ -44,14 +45,17 @@ it('a run leaves out a retry topic that it may see but not read, and warns', asy
   expect(warnings).toContainEqual(expect.stringMatching(/retry.audit.2000.*allow this client to read/))
 })
 
-it("a run warns of a canary's retry topic that is hidden from it, and again after the rollback", async () => {
-  const { consumer, warnings } = await memberOf('mail', { retryDelaysMs: [1000] })
-  await using canary = new Consumer({ ...cluster.admin, group: 'mail' })
-  await canary.run('orders', () => undefined, DELAYED).ready
-  await consumer.run('orders', () => undefined, DELAYED).ready
-  await expect.poll(() => warnings).toContainEqual(expect.stringMatching(/retry.mail.2000.*hidden/))
-  await canary.close()
-  await expect
-    .poll(() => warnings)
-    .toContainEqual(expect.stringMatching(/no member.*retry.mail.2000 any more/))
-})
+volumeTest(
+  "a run warns of a canary's retry topic that is hidden from it, and again after the rollback",
+  async () => {
+    const { consumer, warnings } = await memberOf('mail', { retryDelaysMs: [1000] })
+    await using canary = new Consumer({ ...cluster.admin, group: 'mail' })
+    await canary.run('orders', () => undefined, DELAYED).ready
+    await consumer.run('orders', () => undefined, DELAYED).ready
+    await expect.poll(() => warnings).toContainEqual(expect.stringMatching(/retry.mail.2000.*hidden/))
+    await canary.close()
+    await expect
+      .poll(() => warnings)
+      .toContainEqual(expect.stringMatching(/no member.*retry.mail.2000 any more/))
+  },
+)

@@ -1,7 +1,7 @@
 import { HandlerError, json, onClientEvent, string, topic } from '@millrace/consumer-client'
 import { Producer } from '@millrace/producer-client'
 import { describe, expect, it } from 'vitest'
-import { runs } from '../../../../test/rig/volume.ts'
+import { runs, volumeTest } from '../../../../test/rig/volume.ts'
 import { inSimulation, orders, range, sorted } from './run-rig.ts'
 
 describe('order and concurrency', () => {
@@ -317,7 +317,7 @@ describe('failures', () => {
 })
 
 describe('handovers', () => {
-  it('members that join and close under load repeat nothing', () =>
+  volumeTest('members that join and close under load repeat nothing', () =>
     inSimulation(
       async ({ sim, consumer, send }) => {
         await send(3000, { keys: 40 })
@@ -339,7 +339,8 @@ describe('handovers', () => {
         expect(sorted(done)).toEqual(range(3000))
       },
       { partitions: 4 },
-    ))
+    ),
+  )
 
   it('a close waits for drainMs, aborts the signal, and leaves the message uncommitted', () =>
     inSimulation(async ({ sim, consumer, send, committed, warnings }) => {
@@ -379,7 +380,7 @@ describe('handovers', () => {
       expect((await committed()).offset).toBe(1)
     }))
 
-  it('a dead letter outlasts an outage of five minutes', () =>
+  volumeTest('a dead letter outlasts an outage of five minutes', () =>
     inSimulation(async ({ sim, consumer, send, letters }) => {
       await send(1)
       let hasKilled = false
@@ -393,7 +394,8 @@ describe('handovers', () => {
       await sim.restart(1)
       await sim.waitFor(() => run.status().deadLettered > 0 && run.status().lag === 0)
       expect((await letters()).length).toBeGreaterThan(0)
-    }))
+    }),
+  )
 })
 
 describe('a message that kills the process', () => {

@@ -1,11 +1,11 @@
 import { it } from 'vitest'
-import { runs } from '../../../../test/rig/volume.ts'
+import { runs, sample } from '../../../../test/rig/volume.ts'
 import { orders } from '../run/run-rig.ts'
 import { copy, withInvoices } from './transform-rig.ts'
 
 const COUNT = runs(1500, 120)
 
-it.each([false, true])(
+it.each(sample([false, true], 1))(
   'writes each output once while brokers and workers fail (old protocol: %s)',
   (isOldProtocol) =>
     withInvoices(

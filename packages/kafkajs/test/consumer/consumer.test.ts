@@ -3,7 +3,7 @@ import { Consumer } from '@millrace/consumer-client'
 import { AssignerProtocol, PartitionAssigners } from '@millrace/kafkajs'
 import { Producer } from '@millrace/producer-client'
 import { describe, expect, test } from 'vitest'
-import { runs } from '../../../../test/rig/volume.ts'
+import { volumeTest } from '../../../../test/rig/volume.ts'
 import { inSimulation, numberOf, range, sorted } from './consumer-rig.ts'
 
 const collect = (seen) => ({ eachMessage: async ({ message }) => void seen.push(numberOf(message)) })
@@ -363,11 +363,10 @@ describe('failures', () => {
       { partitions: 2 },
     ))
 
-  test('faults of brokers and of handlers skip nothing', () =>
+  volumeTest('faults of brokers and of handlers skip nothing', () =>
     inSimulation(
       async ({ sim, send, consumer }) => {
-        const count = runs(300, 80)
-        await send(count)
+        await send(300)
         const seen = new Set()
         let calls = 0
         for (const member of [await consumer(), await consumer()])
@@ -381,11 +380,12 @@ describe('failures', () => {
               seen.add(numberOf(message))
             },
           })
-        await sim.chaos({ durationMs: runs(25_000, 8000) })
-        await sim.waitFor(() => seen.size === count)
+        await sim.chaos({ durationMs: 25_000 })
+        await sim.waitFor(() => seen.size === 300)
       },
       { partitions: 3, brokers: 3 },
-    ))
+    ),
+  )
 
   test('a disconnect during an outage ends, and so does a commit', () =>
     inSimulation(async ({ sim, consumer }) => {

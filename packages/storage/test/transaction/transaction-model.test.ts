@@ -24,7 +24,7 @@ import {
 } from '../rig.ts'
 import { marker, readCommitted, transactional } from './transaction-rig.ts'
 
-const SEEDS = runs(150, 10)
+const SEEDS = runs(150, 5)
 const STEPS = 60
 const MODES: readonly CrashMode[] = ['none', 'all', 'prefix', 'subset', 'torn', 'zeros', 'random']
 const PLAIN = -1
