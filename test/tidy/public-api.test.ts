@@ -18,7 +18,7 @@ it('the committed public API is that of the sources, as compiled last', async ()
   expect(Object.fromEntries(ours), HINT).toEqual(Object.fromEntries(now))
 })
 
-it('installed from git, it has the dependencies of the published command line, of its page, and of msgpackr.js', () => {
+it('installed from git, it has the dependencies of the published command line, of its page, and of scripts/from-git', () => {
   const cli = packages.find(({ folder }) => folder === 'cli')!.manifest
   const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as typeof cli
   const workspace = readFileSync(join(root, 'pnpm-workspace.yaml'), 'utf8')
@@ -27,9 +27,10 @@ it('installed from git, it has the dependencies of the published command line, o
       names.map((name) => [name, new RegExp(`^  '?${name}'?: (\\d.*)$`, 'm').exec(workspace)?.[1]]),
     )
   // Plain versions, because only pnpm knows what `catalog:` means, and only in this repository.
-  expect(manifest.dependencies).toEqual(
-    versions([...Object.keys(cli.dependencies!), ...PAGE_LIBRARIES, '@msgpack/msgpack']),
-  )
+  expect(manifest.dependencies).toEqual({
+    ...versions([...Object.keys(cli.dependencies!), ...PAGE_LIBRARIES, '@msgpack/msgpack']),
+    rolldown: expect.stringMatching(/^\d/),
+  })
   expect(manifest.optionalDependencies).toEqual(versions(Object.keys(cli.optionalDependencies!)))
 })
 
