@@ -16,6 +16,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { loadSettings, TEST_SETTINGS } from '../../packages/server/src/embedded-server.ts'
 import { startConfigured } from '../../packages/server/src/server.ts'
 import { freePort } from '../rig/free-port.ts'
+import { PATIENT } from '../rig/patient-settings.ts'
 import { RawConnection, type RawWire } from '../rig/raw-connection.ts'
 import { logIn } from '../rig/raw-login.ts'
 import { WAIT_MS } from '../rig/time-limits.ts'
@@ -23,7 +24,7 @@ import { WAIT_MS } from '../rig/time-limits.ts'
 const PASSWORD = 'the same for all'
 const CONTROLLER = 101
 const USERS = ['ann', 'bob', 'nobody', "o'hara", 'known-to-brokers', 'stranger']
-const PATIENT = { timeout: WAIT_MS, interval: 5 }
+const POLL = { timeout: WAIT_MS, interval: 5 }
 
 const folder = mkdtempSync(join(tmpdir(), 'millrace-permissions-'))
 const ports = new Map<number, number>()
@@ -184,7 +185,7 @@ describe('a forwarded request', () => {
     expect(await ask()).toBe(29)
     expect(await describeError(connection, 'fresh')).toBe(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
     await admin.createAcls([acl('ann', 'create', 'topic', 'fresh')])
-    await expect.poll(ask, PATIENT).toBe(0)
+    await expect.poll(ask, POLL).toBe(0)
   })
 })
 
@@ -218,7 +219,7 @@ it('a restarted broker never serves by an ACL that was deleted while it was down
   }
   // The poll repeats while the connection fails, and ends with the first answer.
   const answers: number[] = []
-  await expect.poll(async () => answers.push(await firstAnswer()), PATIENT).toBe(1)
+  await expect.poll(async () => answers.push(await firstAnswer()), POLL).toBe(1)
   await starting
   expect(answers).toEqual([29])
 })
@@ -232,7 +233,7 @@ it('a node with another principal is refused, and both logs say which key to set
   )
   const hasAdvice = (id: number) =>
     logged.some((line) => line['node'] === id && JSON.stringify(line).includes('super.users'))
-  await expect.poll(() => [hasAdvice(3), hasAdvice(CONTROLLER)], PATIENT).toEqual([true, true])
+  await expect.poll(() => [hasAdvice(3), hasAdvice(CONTROLLER)], POLL).toEqual([true, true])
   givenUp.abort(new Error('given up'))
   await expect(starting).rejects.toThrow('given up')
 })
