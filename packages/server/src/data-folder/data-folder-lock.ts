@@ -44,6 +44,9 @@ interface LockHolder {
   readonly hasKernelLock?: boolean
 }
 
+/** `unknown`: some process has the holder's pid, and may be another one. `hidden`: a sandbox forbids the check. */
+type HolderState = 'alive' | 'dead' | 'unknown' | 'hidden'
+
 /** Where the lock was created. Older releases did not record this. */
 interface LockPlace {
   /** Real path of the data folder. */
@@ -194,6 +197,12 @@ function refuseIfAlive(text: string, path: string, { dataDir, hasKernelLock }: C
   const ifStale = `If no server uses the directory, the lock is stale and its pid was reused: remove ${join(dataDir, LOCK_FILE)}`
   if (pid === process.pid)
     throw inUse(dataDir, 'this process', state === 'alive' ? OWN_FOLDERS : `${OWN_FOLDERS} ${ifStale}`)
+  if (state === 'hidden')
+    throw inUse(
+      dataDir,
+      `process ${pid}, unless that has ended`,
+      `Deno needs --allow-run to check that. Or, if no server uses the directory, remove ${join(dataDir, LOCK_FILE)}`,
+    )
   if (state === 'unknown')
     throw inUse(
       dataDir,
@@ -231,10 +240,8 @@ function parseHolder(text: string): (LockHolder & Partial<LockPlace>) | null {
   return { pid, startTime, bootId, hasKernelLock: hasKernelLock === true, ...(isPlaced && { folder, file }) }
 }
 
-/** @returns `unknown` if some process has the holder's pid, and may be another one */
-function stateOf(holder: LockHolder): 'alive' | 'dead' | 'unknown' {
-  if (holder.startTime === '' || processStatus(process.pid) === null)
-    return hasProcess(holder.pid) ? 'unknown' : 'dead'
+function stateOf(holder: LockHolder): HolderState {
+  if (holder.startTime === '' || processStatus(process.pid) === null) return stateByPid(holder.pid)
   const now = holderOf(holder.pid)
   return holder.bootId === now.bootId && holder.startTime === now.startTime ? 'alive' : 'dead'
 }
@@ -243,12 +250,13 @@ function holderOf(pid: number): LockHolder {
   return { pid, startTime: processStatus(pid)?.startTime ?? '', bootId: bootId() }
 }
 
-function hasProcess(pid: number): boolean {
+function stateByPid(pid: number): HolderState {
   try {
     process.kill(pid, 0)
-    return true
+    return 'unknown'
   } catch (error) {
-    return codeOf(error) === 'EPERM'
+    if ((error as Error).name === 'NotCapable') return 'hidden'
+    return codeOf(error) === 'EPERM' ? 'unknown' : 'dead'
   }
 }
 

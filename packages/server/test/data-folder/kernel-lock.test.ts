@@ -85,3 +85,14 @@ test.each([
   )
   expect(isKernelLocked(directory)).toBe(false)
 })
+
+test("a holder that Deno's sandbox hides keeps others out, and the error names the permission", () => {
+  asMacOs({ hasLocks: false })
+  leaveLock({ pid: process.ppid })
+  vi.spyOn(process, 'kill').mockImplementation(() => {
+    throw Object.assign(new Error('Requires run access'), { name: 'NotCapable' })
+  })
+  expect(() => lockDataFolder(directory)).toThrow(
+    expect.objectContaining({ code: 'DATA_FOLDER_IN_USE', hint: expect.stringContaining('--allow-run') }),
+  )
+})
