@@ -2,7 +2,11 @@
 export class DamagedFileError extends Error {
   override readonly name = 'DamagedFileError'
   readonly path: string
-  constructor(path: string, advice: string, state: 'damaged' | 'missing' | 'damaged or missing' = 'damaged') {
+  constructor(
+    path: string,
+    advice: string,
+    state: 'damaged' | 'missing' | 'damaged or missing' | 'duplicated' = 'damaged',
+  ) {
     super(`${path} is ${state}. ${advice}`)
     this.path = path
   }

@@ -13,6 +13,7 @@ import { assert, queueMicrotask } from '@millrace/base'
 import type { Clock, Disk, DiskError, Logger, Offset, Uuid } from '@millrace/base'
 import { CLEAN_MARK, formatCleanMark, isCleanMarkValid } from './clean-mark.ts'
 import { DeletedFolders } from './deleted-folders.ts'
+import { DamagedFileError } from '../files/damaged-file.ts'
 import { diskErrorOf, runAll, step } from '../files/disk-step.ts'
 import type { DiskDone } from '../files/disk-step.ts'
 import { failedSyncs, removeSyncFailedMark, syncDirectory } from '../flush/failed-sync.ts'
@@ -212,7 +213,7 @@ export class LogDirectory implements LogCheckpoints {
   /**
    * Lists the partitions that have a folder, except the metadata log.
    * @param isIncluded filters by `partitionFolderName`, because a folder that another thread uses may vanish while it is read
-   * @throws DiskError
+   * @throws DiskError; DamagedFileError
    */
   partitions(isIncluded: (folder: string) => boolean = () => true): PartitionFolder[] {
     const found: PartitionFolder[] = []
@@ -231,6 +232,7 @@ export class LogDirectory implements LogCheckpoints {
       const isUnclaimed = topicId === null && !wasFlushed && hasUnclaimedRecords(this.#disk, folder)
       found.push({ ...parsed, topicId, isUnclaimed, ...(name !== key && { escapedName: name }) })
     }
+    requireOneDirectoryEach(this.path, found)
     return found
   }
 
@@ -473,6 +475,21 @@ export class LogDirectory implements LogCheckpoints {
       if (error !== null) this.onLogFailed(error)
       done(error)
     }
+  }
+}
+
+/** Releases up to 0.4.0 overlook an escaped directory, and create a second one. Either may have acknowledged records. */
+function requireOneDirectoryEach(path: string, found: readonly PartitionFolder[]): void {
+  const plain = found.filter(({ escapedName }) => escapedName === undefined)
+  if (plain.length === found.length) return
+  const topicIds = new Map(plain.map((each) => [keyOf(each), each.topicId]))
+  for (const { escapedName, topicId, ...partition } of found) {
+    if (escapedName === undefined || topicId === null || topicIds.get(keyOf(partition)) !== topicId) continue
+    throw new DamagedFileError(
+      `${path}/${escapedName}`,
+      `Its partition also has the directory ${keyOf(partition)}, as after a rollback to 0.4.0. Move one of them out of the data directory; \`millrace log verify\` counts their records.`,
+      'duplicated',
+    )
   }
 }
 

@@ -8,6 +8,7 @@ import {
   LogDirectory,
   requireClaimedRecords,
 } from '../../src/index.ts'
+import { writePartitionMetadata } from '../../src/files/partition-metadata.ts'
 import { writeFile } from '../../src/files/transfer.ts'
 import { leaveSyncFailedMark } from '../../src/flush/failed-sync.ts'
 import {
@@ -485,4 +486,18 @@ test('a sync that fails in a log, or in a file on its way to the place of anothe
   expect(run(disk, (done) => directory!.checkpoint(done))).toMatchObject({ code: 'EIO' })
   expect(reasons).toEqual([])
   expect(run(disk, (done) => directory!.checkpoint(done))).toBeNull()
+})
+
+test('a partition with two directories, as after a rollback, is an error that names both', async () => {
+  const disk = simDisk()
+  const directory = await open(disk)
+  const add = (name: string): void => {
+    disk.mkdir(`${PATH}/${name}`)
+    writePartitionMetadata(disk, `${PATH}/${name}`, TOPIC_ID)
+  }
+  add('1@orders-0')
+  add('Orders-1')
+  expect(directory.partitions()).toHaveLength(2)
+  add('Orders-0')
+  expect(() => directory.partitions()).toThrow(/1@orders-0 .* Orders-0.* Move/)
 })
