@@ -30,15 +30,7 @@ async function load(config: ObjectStoreConfig): Promise<ObjectStore> {
   if (found !== null) throw new ObjectStoreError('refused', `${found.key} is invalid: ${found.problem}`)
   if (config.url.startsWith('file:')) {
     const { FolderStore } = await import('./folder-store.ts')
-    try {
-      return new FolderStore(config.url)
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== 'ERR_INVALID_FILE_URL_PATH') throw error
-      throw new ObjectStoreError(
-        'refused',
-        'remote.storage.url is invalid: on Windows, write it as file:///C:/path',
-      )
-    }
+    return new FolderStore(config.url)
   }
   const { S3Store } = await import('./s3-store.ts')
   return new S3Store(config)
