@@ -9,6 +9,8 @@ async function fn() {
   const cluster = await startCluster({ brokers: 3 })
   const { bootstrap } = cluster
   const [producer, consumer] = [new Producer({ bootstrap }), new Consumer({ bootstrap, group: 'billing' })]
+  // Unlike those of other runners, Bun's fake timers also stop a clock that was captured earlier.
+  if ('Bun' in globalThis) (await import('bun:test')).jest.useFakeTimers()
   await cluster.createTopic('orders')
   await cluster.kill(1)
   await producer.send('orders', { value: 'tea' })

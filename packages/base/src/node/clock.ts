@@ -1,9 +1,11 @@
 import { performance } from 'node:perf_hooks'
+import { clearTimeout, setTimeout } from 'node:timers'
 import type { Clock } from '../env.ts'
 import { platform } from './platform.ts'
 
 /** Captured when this module loads, so that fake timers in tests can't replace it. */
-const now = performance.now.bind(performance)
+const capturedNow = performance.now.bind(performance)
+const now = platform.fakesCapturedClocks ? fakeProofClock() : capturedNow
 
 /** `alignClock` stops after a round trip this short, or after this many. */
 const ROUND_TRIP_MS_GOOD = 1
@@ -34,4 +36,25 @@ export async function alignClock(askParent: () => Promise<number>): Promise<void
     if (now() - askedMs <= ROUND_TRIP_MS_GOOD) break
   }
   originMs = leastMs
+}
+
+/**
+ * While Bun's fake timers are on, it marks the global `setTimeout` with `clock`. The only real time left is then the
+ * undocumented start time of a real timer, in whole milliseconds.
+ */
+function fakeProofClock(): () => number {
+  const real = { clearTimeout, setTimeout }
+  const timerStartMs = (): number => {
+    const timer = real.setTimeout(() => {}, 1)
+    const { _idleStart: startMs } = timer as unknown as { _idleStart: number }
+    real.clearTimeout(timer)
+    return startMs
+  }
+  let latestMs = capturedNow()
+  const offsetMs = latestMs - timerStartMs()
+  return () => {
+    const nowMs = 'clock' in globalThis.setTimeout ? timerStartMs() + offsetMs : capturedNow()
+    if (nowMs > latestMs) latestMs = nowMs
+    return latestMs
+  }
 }

@@ -33,6 +33,10 @@ export const platform = {
   get threadsShareClock(): boolean {
     return isNode()
   },
+  /** Whether the test runner's fake timers also stop a `performance.now` that was captured before. */
+  get fakesCapturedClocks(): boolean {
+    return isBun()
+  },
   /** Whether `port.on('message')` visits every byte of a message. Deno does, in search of ports, at about 3 MB/s. */
   get scansThreadMessages(): boolean {
     return isDeno()

@@ -1,5 +1,6 @@
 /** The code that Bun and Deno run in place of Node's internals. test/platforms runs it on those runtimes. */
 import { Socket } from 'node:net'
+import { setTimeout as delay } from 'node:timers/promises'
 import type { TlsSettings } from '@millrace/credentials'
 import { afterEach, expect, it, vi } from 'vitest'
 import type { Conn, Endpoint } from '../../src/env.ts'
@@ -16,6 +17,7 @@ afterEach(() => {
   delete process.versions['bun']
   delete process.versions['deno']
   vi.restoreAllMocks()
+  vi.unstubAllGlobals()
 })
 
 it('without socket handles, a paused connection loses no bytes and outlives its listener', async () => {
@@ -88,4 +90,18 @@ it("a thread with a clock of its own takes its parent's time from the quickest r
   await alignClock(async () => 60_000 + (ownMs += delaysMs.shift() ?? 40))
   expect(nodeClock.monoMs()).toBe(60_000 + ownMs + 2)
   expect(nodeClock).not.toHaveProperty('idleMs')
+})
+
+it("the clock runs on while Bun's fake timers stop `performance.now`, and never goes back", async () => {
+  pretend('bun')
+  const now = vi.spyOn(performance, 'now').mockReturnValue(5000)
+  const { nodeClock } = await import(`${import.meta.resolve('../../src/node/clock.ts')}?faked`)
+  now.mockReturnValue(0)
+  vi.stubGlobal('setTimeout', Object.assign(setTimeout.bind(null), { clock: true }))
+  await delay(5)
+  const fakedMs = nodeClock.monoMs()
+  expect(fakedMs).toBeGreaterThan(5000)
+  vi.unstubAllGlobals()
+  now.mockReturnValue(5000)
+  expect(nodeClock.monoMs()).toBe(fakedMs)
 })
