@@ -1,8 +1,7 @@
 /**
  * Strips the types off all sources, into the directory that the argument names, with the same folders as `packages`.
- * Imports of our packages
- * become relative ones, because no package manager has linked them. The output appears atomically, so several processes
- * can compile at the same time.
+ * Imports of our packages become relative ones, because no package manager has linked them. The output appears
+ * atomically, so several processes can compile at the same time.
  */
 import {
   copyFileSync,

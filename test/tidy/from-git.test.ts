@@ -45,3 +45,8 @@ it.each([
     fc.assert(fc.property(header, arrives), { examples: [[limits], [large]] })
   },
 )
+
+it('both read half of a surrogate pair alike, so that all brokers see the same group id', () => {
+  const packed = msgpack().packr.pack([1, ['한😀'.slice(0, 2), '한😀']])
+  assert.deepStrictEqual(fromGit.unpackr.unpack(packed), msgpack().unpackr.unpack(packed))
+})
