@@ -54,7 +54,8 @@ async function http() {
   const text = async (path) => await (await fetch(new URL(path, server.httpUrl))).text()
   const metrics = await text('/metrics')
   assert.match(metrics, /topic="large"/)
-  assert.doesNotMatch(metrics, / (NaN|undefined)$/m)
+  // The quantiles of a summary without samples are NaN.
+  assert.equal(metrics.match(/^(?!.*quantile=).* NaN$|^.* undefined$/gm), null)
   const [script] = /dashboard\/page\/main\.\w+/.exec(await text('/'))
   assert.match(await text(script), /document/)
 }
