@@ -31,6 +31,8 @@ const WHOLE_PRODUCT = [
   'hunt',
 ]
 const PAGE = /\.(md|svg|png)$/
+/** Most packages' tests import these. The rest of the rig would tie them to the whole product. */
+const OWN_PART = /^test\/rig\/(volume|time-limits|machine-features|as-platform|tsc)\.ts$/
 const SITE_TEST = 'test/integration/manual-site.test.ts'
 
 export function affectedBy(changed: readonly string[], imports: Imports): Affected {
@@ -88,7 +90,7 @@ function pathsIn(path: string, text: string): string[] {
 }
 
 function partOf(path: string): string {
-  if (isTest(path)) return path
+  if (isTest(path) || OWN_PART.test(path)) return path
   return /^(packages\/[\w-]+(\/test)?|test\/[\w-]+|scripts)(?=\/|$)/.exec(path)?.[0] ?? '.'
 }
 
