@@ -105,7 +105,7 @@ describe('top level', () => {
         'vitest.config.ts',
         'knip.json',
       ],
-      ...['.gitattributes', '.gitignore', '.oxlintrc.json', '.oxfmtrc.json', '.dockerignore'],
+      ...['.gitattributes', '.github', '.gitignore', '.oxlintrc.json', '.oxfmtrc.json', '.dockerignore'],
     ]
     // The last two are where the README has a broker and a cluster keep their data.
     const ignored = new Set([
