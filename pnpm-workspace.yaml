@@ -21,7 +21,6 @@ packageExtensions:
 catalog:
   '@arethetypeswrong/core': 0.18.5
   '@bufbuild/protobuf': 2.17.0
-  '@msgpack/msgpack': 3.1.3
   '@nestjs/common': 12.7.2
   '@nestjs/core': 12.7.0
   '@nestjs/microservices': 12.6.3

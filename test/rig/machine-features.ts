@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { platform } from '../../packages/base/src/node/platform.ts'
 
-export const { hasFileModes, hasPosixShell, hasSignals } = platform
+export const { hasFileModes, hasPosixShell } = platform
 export const hasNetworkNamespaces: boolean = process.platform === 'linux'
 /** Windows reports a socket's write only when all of it is done. */
 export const hasPartialWrites: boolean = process.platform !== 'win32'

@@ -4,7 +4,7 @@
  */
 import { test, type TestFunction } from 'vitest'
 
-export const isFullVolume: boolean = process.env['FULL_VOLUME'] === '1'
+const isFullVolume = process.env['FULL_VOLUME'] === '1'
 
 /** @returns the number of runs, seeds or steps for this tier */
 export function runs(full: number, quick: number): number {

@@ -28,7 +28,8 @@ it('installed from git, it has the dependencies of the published command line, o
     )
   // Plain versions, because only pnpm knows what `catalog:` means, and only in this repository.
   expect(manifest.dependencies).toEqual({
-    ...versions([...Object.keys(cli.dependencies!), ...PAGE_LIBRARIES, '@msgpack/msgpack']),
+    ...versions([...Object.keys(cli.dependencies!), ...PAGE_LIBRARIES]),
+    '@msgpack/msgpack': expect.stringMatching(/^\d/),
     rolldown: expect.stringMatching(/^\d/),
   })
   expect(manifest.optionalDependencies).toEqual(versions(Object.keys(cli.optionalDependencies!)))

@@ -2,7 +2,6 @@
 import { parseAst } from 'rolldown/parseAst'
 import { type ESTree, Visitor } from 'rolldown/utils'
 import { expect, it } from 'vitest'
-import { WAIT_MS } from '../rig/time-limits.ts'
 import { packages, sourcesBelow } from './sources.ts'
 
 /** Benchmarks, projects that run outside the checkout, and programs that pass kafkajs's own option `timeout`. */
