@@ -64,3 +64,20 @@ describe('progress', () => {
     expect(progress.keepsUp(toOffset(5), 1101, 100)).toBe(false)
   })
 })
+
+it('a follower that reaches the end from its previous fetch was caught up at that fetch', () => {
+  const progress = new FollowerProgress(nodeId(2), 0)
+  progress.acknowledged(fetch(1, 5), toOffset(4), 10)
+  progress.acknowledged(fetch(2, 5), toOffset(5), 20)
+  progress.acknowledged({ ...fetch(3, 5), fetchOffset: toOffset(5) }, toOffset(6), 30)
+  expect([120, 121].map((nowMs) => progress.keepsUp(toOffset(6), nowMs, 100))).toEqual([true, false])
+})
+
+it('a flush report counts only if it raises the offset within the last compared fetch', () => {
+  const progress = new FollowerProgress(nodeId(2), 0)
+  const counts = (end: number, id = 1) =>
+    progress.flushed({ ...fetch(id, 5), fetchOffset: toOffset(end) }, toOffset(9), 0)
+  progress.arrived(fetch(1, 5))
+  progress.acknowledged({ ...fetch(1, 5), writtenEndOffset: toOffset(5) }, toOffset(9), 0)
+  expect([counts(3), counts(6), counts(5, 2), counts(5)]).toEqual([false, false, false, true])
+})

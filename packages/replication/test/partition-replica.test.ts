@@ -143,3 +143,30 @@ describe('a change of configuration', () => {
     expect(single.the('fail').error).toBe('NOT_ENOUGH_REPLICAS_AFTER_APPEND')
   })
 })
+
+describe('a replica that does not lead', () => {
+  it('claims nothing before its first metadata', () => {
+    expect(new SingleReplica(log(5, [[1, 0]])).replica).toMatchObject({
+      role: 'offline',
+      leaderId: -1,
+      isr: [],
+      maximalIsr: null,
+      refusalToLead: null,
+      followersStartOffset: -1,
+      isHighWatermarkCurrent: false,
+      awaitsHighWatermark: false,
+      hasUntoldHighWatermark: false,
+      isDoubted: false,
+      wantsTick: false,
+    })
+  })
+
+  it('knows before an election why it would decline, and goes offline if it is elected', () => {
+    const single = new SingleReplica(log(5, [[1, 0]], { highWatermark: toOffset(6) }))
+    const alone = { replicas: [1], isr: [1] }
+    single.metadata({ ...alone, leader: -1, leaderEpoch: 2 })
+    expect(single.replica.refusalToLead).toBe('incomplete')
+    single.metadata({ ...alone, leaderEpoch: 3, partitionEpoch: 2 })
+    expect(single.effects).toMatchObject([{ role: 'offline' }, { reason: 'incomplete' }])
+  })
+})

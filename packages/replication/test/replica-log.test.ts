@@ -97,3 +97,68 @@ describe('the log', () => {
     expect(new ReplicaLog(behind, true).owedEndOffset).toBe(-1)
   })
 })
+
+describe('the log’s offsets', () => {
+  it.each([
+    [-1, 0, 0],
+    [-1, 7, 7],
+    [-1, 25, 20],
+    [7, 3, 20],
+    [6, 15, 15],
+    [3, 15, 12],
+    [4, 8, 12],
+  ])('where the leader ends epoch %i at %i, are truncated to %i', (epoch, end, expected) => {
+    expect(threeEpochs().truncationOffset({ epoch: leaderEpoch(epoch), endOffset: toOffset(end) })).toBe(
+      expected,
+    )
+  })
+
+  it('never leave the log', () => {
+    const one = threeEpochs()
+    one.advanceLogStart(toOffset(2))
+    const past = toOffset(21)
+    expect(() => one.flushed(0, past)).toThrow('not in the log')
+    expect(() => one.advanceHighWatermark(past)).toThrow('passed the end')
+    expect(() => one.advanceLogStart(past)).toThrow('passed the end')
+    expect(() => one.beginTruncation(past, true)).toThrow('outside of the log')
+    expect(() => one.beginTruncation(toOffset(1), true)).toThrow('outside of the log')
+    expect(() => one.appendedAsLeader(toOffset(19))).toThrow('longer')
+    expect(() => one.beginEpoch(leaderEpoch(6))).toThrow('begins once')
+    expect(() => new ReplicaLog(log(1, []), true)).toThrow('no epoch')
+  })
+
+  it('take only the end of the pending truncation, once', () => {
+    const one = threeEpochs()
+    const generation = one.beginTruncation(toOffset(15), false)
+    const end = (of: number) => one.endTruncation(of, toOffset(0), toOffset(15))
+    expect(one.flushedEndOffset).toBe(15)
+    expect(one.flushed(generation, toOffset(15))).toBe(false)
+    expect([generation - 1, generation, generation + 1].map(end)).toEqual([false, true, false])
+  })
+
+  it.each([
+    [5, 1],
+    [6, -1],
+  ])('keep the last deleted epoch unless a truncation moves the start (5 to %i)', (start, epoch) => {
+    const one = threeEpochs()
+    one.advanceLogStart(toOffset(5))
+    expect(one.epochs.map(({ startOffset }) => startOffset)).toEqual([5, 12])
+    one.endTruncation(one.beginTruncation(toOffset(15), false), toOffset(start), toOffset(15))
+    expect(one).toMatchObject({ logStartOffset: start, epochBeforeStart: epoch })
+  })
+
+  it('forget the old start in a restart', () => {
+    const one = threeEpochs()
+    one.advanceLogStart(toOffset(5))
+    one.startFlushed(toOffset(4))
+    expect(one.isStartFlushed).toBe(false)
+    one.beginRestart(toOffset(5), false)
+    expect(one).toMatchObject({ isStartFlushed: true, epochBeforeStart: -1, epochs: [] })
+  })
+
+  it('keep the earliest damage', () => {
+    const one = threeEpochs()
+    for (const at of [8, 4, 6]) one.damaged(toOffset(at))
+    expect(one).toMatchObject({ damagedFrom: 4, owedEndOffset: 20 })
+  })
+})

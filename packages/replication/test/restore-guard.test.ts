@@ -51,3 +51,21 @@ test('a leader that the controller keeps electing stops stepping down', () => {
   })
   expect(outcomes).toEqual(['behind', 'behind', 'behind', 'diverging'])
 })
+
+test.each([
+  [[1], 'behind'],
+  [[3], 'diverging'],
+])(
+  'a replica that started under a leader steps down only if it was eligible (%j)',
+  (eligibleLeaderReplicas, expected) => {
+    const one = new SingleReplica(log(5, [[1, 0]]))
+    one.metadata({ leader: 2, leaderEpoch: 2, isr: [2], eligibleLeaderReplicas })
+    one.metadata({ leaderEpoch: 3, partitionEpoch: 2, isr: [1] })
+    expect(outcome(one, 0)).toBe(expected)
+  },
+)
+
+test('a leader stays for another log of the same length', () => {
+  const effects = restarted().fetch(2, 5, { lastFetchedEpoch: leaderEpoch(2) })
+  expect(effects).toMatchObject([{ reply: { kind: 'diverging' } }])
+})

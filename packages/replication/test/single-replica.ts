@@ -57,7 +57,9 @@ export class SingleReplica {
   }
   readonly brokerEpochs = new Map([1, 2, 3].map((id) => [nodeId(id), BROKER_EPOCH]))
   readonly ineligible = new Set<number>()
+  readonly faulty = new Set<number>()
   isOwnSessionOver = false
+  isMetadataStale = false
   effects: readonly ReplicationEffect[] = []
   #fetchIds = 0
 
@@ -78,6 +80,8 @@ export class SingleReplica {
         brokerEpoch: (id) => this.brokerEpochs.get(id) ?? null,
         eligibleEpoch: (id) => (this.ineligible.has(id) ? null : (this.brokerEpochs.get(id) ?? null)),
         isOwnSessionOver: () => this.isOwnSessionOver,
+        isMetadataStale: () => this.isMetadataStale,
+        isFaultyFollower: (id) => this.faulty.has(id),
       },
       ...options,
     })
@@ -123,6 +127,31 @@ export class SingleReplica {
       ...changes,
     }
     return this.step({ kind: 'fetch', fetch })
+  }
+
+  configure(changes: Partial<ReplicationConfig>): readonly ReplicationEffect[] {
+    this.config = { ...this.config, ...changes }
+    return this.step({ kind: 'config', config: this.config })
+  }
+
+  tick(afterMs = 0): readonly ReplicationEffect[] {
+    this.nowMs += afterMs
+    return this.step({ kind: 'tick' })
+  }
+
+  deleteBelow(start: number, isWaiting = false): readonly ReplicationEffect[] {
+    const logStartOffset = toOffset(start)
+    const waits = isWaiting ? [{ endOffset: logStartOffset }] : []
+    return this.step({ kind: 'log-start-advanced', logStartOffset, waits })
+  }
+
+  /** The ISRs that the last step proposed. */
+  get proposals(): number[][] {
+    return this.all('alter-partition').map(({ newIsr }) => newIsr.map(({ id }) => id))
+  }
+
+  get kinds(): string[] {
+    return this.effects.map(({ kind }) => kind)
   }
 
   /** The only effect of this kind in the last step. */

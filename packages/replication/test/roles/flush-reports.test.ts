@@ -1,50 +1,11 @@
 /** A follower fetches while it flushes, and its leader counts only what is flushed. */
 import { leaderEpoch, nodeId, offset as toOffset } from '@millrace/base'
 import { describe, expect, it } from 'vitest'
-import type { FetchAnswer, FlushReport } from '../../src/index.ts'
+import type { FlushReport } from '../../src/index.ts'
 import { BROKER_EPOCH, log, SingleReplica } from '../single-replica.ts'
+import { Following } from './following.ts'
 
 const MIB = 1024 * 1024
-
-class Following extends SingleReplica {
-  #fetchId = -1
-
-  constructor(...options: ConstructorParameters<typeof SingleReplica>) {
-    super(...options)
-    this.metadata({ leader: 2, leaderEpoch: 9 })
-  }
-
-  override step(...event: Parameters<SingleReplica['step']>): ReturnType<SingleReplica['step']> {
-    const effects = super.step(...event)
-    this.#fetchId = this.all('fetch')[0]?.fetch.fetchId ?? this.#fetchId
-    return effects
-  }
-
-  get kinds(): string[] {
-    return this.effects.map(({ kind }) => kind)
-  }
-
-  answer(answer: FetchAnswer | null): void {
-    this.step({ kind: 'fetch-answer', fetchId: this.#fetchId, answer })
-  }
-
-  /** The leader sends the records up to `end`. */
-  receive(end: number, { sizeBytes = 100, highWatermark = 0, logStartOffset = 0 } = {}): void {
-    const baseOffset = this.replica.logEndOffset
-    const epochs = [{ epoch: leaderEpoch(9), startOffset: baseOffset }]
-    this.answer({
-      kind: 'records',
-      records: { data: null, sizeBytes, baseOffset, endOffset: toOffset(end), epochs },
-      highWatermark: toOffset(highWatermark),
-      logStartOffset: toOffset(logStartOffset),
-      takesFlushReports: true,
-    })
-  }
-
-  flushedTo(end: number): void {
-    this.flushed(undefined, toOffset(end))
-  }
-}
 
 describe('a follower with flushes of 2 ms', () => {
   function receivingAfter(pauseMs: number, sizeBytes = 100) {
@@ -75,11 +36,21 @@ describe('a follower with flushes of 2 ms', () => {
     expect(receivingAfter(50, MIB).the('fetch').fetch.writtenEndOffset).toBe(3)
   })
 
+  it.each([
+    [2, 100, 1],
+    [3, 64 * 1024, 1],
+    [3, 64 * 1024 - 1, 0],
+  ])('after %i ms and %i bytes, sends %i fetches ahead', (pauseMs, sizeBytes, count) => {
+    expect(receivingAfter(pauseMs, sizeBytes).all('fetch')).toHaveLength(count)
+  })
+
   it('fetches ahead after all if the disk hangs', () => {
     const single = receivingAfter(50)
     expect(single.step({ kind: 'tick' })).toEqual([])
     expect(single.replica.wantsTick).toBe(true)
-    single.nowMs += 20
+    single.nowMs += 19
+    expect(single.step({ kind: 'tick' })).toEqual([])
+    single.nowMs += 1
     single.step({ kind: 'tick' })
     expect(single.the('fetch').fetch).toMatchObject({ fetchOffset: 2, writtenEndOffset: 3 })
     expect(single.replica.wantsTick).toBe(false)
@@ -214,6 +185,13 @@ describe('a leader', () => {
   ])('ignores a report about %s', (_what, end, changes) => {
     const single = leading()
     report(single, end, changes)
+    expect(single.replica.highWatermark).toBe(0)
+  })
+
+  it('ignores a report from a process that has been replaced', () => {
+    const single = leading()
+    single.brokerEpochs.set(nodeId(2), BROKER_EPOCH + 1)
+    report(single, 4)
     expect(single.replica.highWatermark).toBe(0)
   })
 
