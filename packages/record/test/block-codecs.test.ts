@@ -6,6 +6,7 @@ import nativeSnappy from 'snappy'
 import { describe, expect, it } from 'vitest'
 import { lz4Blocks } from '../src/lz4-block.ts'
 import { snappyBlocks } from '../src/snappy-block.ts'
+import { fromHex } from './vectors.ts'
 
 const noise = createHash('shake256', { outputLength: 70_000 }).update('noise').digest()
 const text = Buffer.from('{"name":"flights","delay":12,"to":"BOS"}\n'.repeat(1600))
@@ -68,5 +69,70 @@ describe.each([
 
   it('shrink text', () => {
     expect(ours.compressSync(text).length).toBeLessThan(text.length / 10)
+  })
+})
+
+describe('by the descriptions of the formats', () => {
+  const codecs = { snappy: snappyBlocks, lz4: lz4Blocks }
+
+  it.each([
+    ['snappy', 'abcdabcd', '08 0c61626364 0e0400'],
+    ['snappy', 'xabcdeabcdey', '0c 14786162636465 120500 0079'],
+    ['snappy', 'a'.repeat(65), '41 0061 fe0100'],
+    ['snappy', 'a'.repeat(66), '42 0061 f20100 0e0100'],
+    ['snappy', 'a'.repeat(128), '8001 0061 fe0100 fa0100'],
+    ['lz4', 'a'.repeat(12), `0c000000 c0${'61'.repeat(12)}`],
+    ['lz4', 'a'.repeat(13), '0d000000 1361 0100 506161616161'],
+    ['lz4', 'a'.repeat(25), '19000000 1f61 0100 00 506161616161'],
+    ['lz4', 'a'.repeat(280), '18010000 1f61 0100 ff00 506161616161'],
+  ] as const)('%s takes the first and longest match (%#)', (codec, input, hex) => {
+    expect(codecs[codec].compressSync(Buffer.from(input))).toEqual(fromHex(hex))
+    expect(codecs[codec].uncompressSync(fromHex(hex)).toString()).toBe(input)
+  })
+
+  it.each([
+    [60, '3c ec'],
+    [61, '3d f03c'],
+    [256, '8002 f0ff'],
+    [257, '8102 f40001'],
+    [65_536, '808004 f4ffff'],
+    [65_537, '818004 f8000001'],
+  ])('snappy gives a literal of %i bytes the shortest header', (length, hex) => {
+    const literal = noise.subarray(0, length)
+    const block = Buffer.concat([fromHex(hex), literal])
+    expect(snappyBlocks.compressSync(literal).equals(block)).toBe(true)
+    expect(snappyBlocks.uncompressSync(block).equals(literal)).toBe(true)
+  })
+
+  it.each(Object.entries(codecs))('%s refers back by up to 65,535 bytes', (_, codec) => {
+    const word = Buffer.from('0123456789')
+    for (const distance of [65_535, 65_536]) {
+      const input = Buffer.alloc(distance + 50)
+      for (const at of [3, 3 + distance]) word.copy(input, at)
+      const block = codec.compressSync(input)
+      expect(block.indexOf(word) === block.lastIndexOf(word)).toBe(distance === 65_535)
+      expect(codec.uncompressSync(block).equals(input)).toBe(true)
+    }
+  })
+
+  it.each(['0502', '120200', '1302000000'])('snappy reads the copy %s', (copy) => {
+    expect(snappyBlocks.uncompressSync(fromHex(`08 046162 ${copy} 0063`)).toString()).toBe('abababac')
+  })
+
+  it.each([
+    ['snappy', '808080808000', 'more than five bytes'],
+    ['snappy', '02 0461', 'cut off'],
+    ['snappy', '01 0061 0062', 'cut off'],
+    ['snappy', '05 0061 0100', 'outside'],
+    ['snappy', '05 0061 0102', 'outside'],
+    ['snappy', '04 0061 0101', 'outside'],
+    ['snappy', '02 0061', 'ends early'],
+    ['lz4', '02000000 2061', 'cut off'],
+    ['lz4', '05000000 1061 0100 1062', 'cut off'],
+    ['lz4', '05000000 1061 0000 00', 'outside'],
+    ['lz4', '05000000 1061 0200 00', 'outside'],
+    ['lz4', '04000000 1061 0100 00', 'outside'],
+  ] as const)('%s rejects %s: %s', (codec, hex, problem) => {
+    expect(() => codecs[codec].uncompressSync(fromHex(hex))).toThrow(problem)
   })
 })

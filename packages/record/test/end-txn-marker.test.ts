@@ -1,16 +1,11 @@
 import type { LeaderEpoch, Offset, TimestampMs } from '@millrace/base'
 import { describe, expect, it } from 'vitest'
-import { buildEndTxnBatch, parseEndTxnMarker } from '../src/end-txn-marker.ts'
-import { readRecords } from '../src/record-reader.ts'
+import { buildEndTxnBatch, markerOf, parseEndTxnMarker } from '../src/end-txn-marker.ts'
+import { emptyBatch } from '../src/cleaned-batch.ts'
 import { RecordBatchView } from '../src/record-batch-view.ts'
 import { clientVectors, kafkaVectors } from './vectors.ts'
 
-function markerOf(bytes: Buffer) {
-  const reader = readRecords(bytes, { maxDecompressedBytes: 1000 })
-  if ('kind' in reader) throw new Error(reader.message)
-  const { key, value } = reader.read()!
-  return parseEndTxnMarker(key, value)
-}
+const markerIn = (bytes: Buffer) => markerOf(new RecordBatchView(bytes))
 
 describe('the end of a transaction', () => {
   it.each(['commit', 'abort'] as const)('is written as Kafka writes it: %s', (type) => {
@@ -26,11 +21,11 @@ describe('the end of a transaction', () => {
     })
     new RecordBatchView(batch).stampBaseOffset(header.baseOffset as Offset)
     expect(batch.toString('hex')).toBe(expected.bytes.toString('hex'))
-    expect(markerOf(expected.bytes)).toEqual({ type, coordinatorEpoch: 5 })
+    expect(markerIn(expected.bytes)).toEqual({ type, coordinatorEpoch: 5 })
   })
 
   it('is understood without the value that some servers leave out', () => {
-    const markers = clientVectors.filter(({ control }) => control).map(({ bytes }) => markerOf(bytes))
+    const markers = clientVectors.filter(({ control }) => control).map(({ bytes }) => markerIn(bytes))
     expect(markers.length).toBeGreaterThan(0)
     for (const marker of markers) expect(marker).toMatchObject({ coordinatorEpoch: -1 })
   })
@@ -40,5 +35,6 @@ describe('the end of a transaction', () => {
     expect(parseEndTxnMarker(Buffer.from('0000ffff', 'hex'), null)).toBeNull()
     expect(parseEndTxnMarker(Buffer.from('0000', 'hex'), null)).toBeNull()
     expect(parseEndTxnMarker(null, null)).toBeNull()
+    expect(markerIn(emptyBatch(0, 0, 0))).toBeNull()
   })
 })

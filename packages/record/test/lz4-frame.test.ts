@@ -71,6 +71,17 @@ describe('a frame is refused', () => {
   it.each([
     ['with linked blocks', frame({ flags: 0x40 }), 'linked blocks'],
     ['with a dictionary', frame({ flags: 0x61 }), 'dictionary'],
+    ['with a reserved flag', frame({ flags: 0x62 }), 'version'],
+    ['with too large a block size', frame({ blockDescriptor: 0x80 }), 'block size'],
+    ['with reserved bits in its block size', frame({ blockDescriptor: 0x41 }), 'block size'],
+    ['with a wrong magic number', flipped(frame(), 0), 'no frame header'],
+    ['with only a header', frame().subarray(0, 7), 'end mark'],
+    ['cut off before its header checksum', frame({ flags: 0x68 }).subarray(0, 14), 'header is cut off'],
+    ['cut off in a block', frame().subarray(0, 15), 'block is cut off'],
+    ['cut off in a block checksum', frame({ flags: 0x70, tail: '000000' }), 'block is cut off'],
+    ['with only a block checksum wrong', frame({ flags: 0x70 }), 'block has a wrong checksum'],
+    ['cut off in its content checksum', checked.subarray(0, -1), 'checksum is cut off'],
+    ['with an invalid block', frame({ blocks: [], tail: '01000000ff00000000' }), 'cannot be decompressed'],
     ['of another version', frame({ flags: 0xa0 }), 'version'],
     ['with a block size that does not exist', frame({ blockDescriptor: 0x30 }), 'block size'],
     ['with a wrong header checksum', flipped(frame(), 6), 'header checksum'],
@@ -98,4 +109,9 @@ describe('a frame is refused', () => {
       kind: 'too-large',
     })
   })
+})
+
+it('a block and the content size may reach their limits', () => {
+  const full = frame({ flags: 0x68, contentBytes: 65_536, blocks: [Buffer.alloc(65_536)] })
+  expect(decompressLz4Frame(full, 65_536)).toHaveLength(65_536)
 })

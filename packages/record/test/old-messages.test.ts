@@ -1,3 +1,4 @@
+import { gzipSync } from 'node:zlib'
 import { NO_LEADER_EPOCH, offset } from '@millrace/base'
 import { describe, expect, it } from 'vitest'
 import { isBatchError } from '../src/batch-error.ts'
@@ -5,7 +6,7 @@ import { crc32 } from '../src/crc32.ts'
 import { isOldMessage, upgradeMessages } from '../src/old-messages.ts'
 import { RecordBatchView } from '../src/record-batch-view.ts'
 import { readRecords } from '../src/record-reader.ts'
-import { kafkaVectors, plain, type VectorRecord } from './vectors.ts'
+import { fromHex, kafkaVectors, plain, type VectorRecord } from './vectors.ts'
 
 const options = { maxDecompressedBytes: 1 << 20 }
 const old = kafkaVectors.filter(({ name }) => !name.startsWith('v2'))
@@ -93,5 +94,76 @@ describe('messages of old formats', () => {
 
   it('have CRC-32 for a checksum', () => {
     expect(crc32(Buffer.from('123456789'))).toBe(0xcbf43926)
+  })
+})
+
+const int = (value: number, bytes: number): string =>
+  BigInt.asUintN(8 * bytes, BigInt(value))
+    .toString(16)
+    .padStart(2 * bytes, '0')
+const valueOnly = (value: Buffer): string => `ffffffff ${int(value.length, 4)} ${value.toString('hex')}`
+
+function message({ at = 0, magic = 1, attributes = 0, time = 5, fields = 'ffffffff ffffffff' } = {}): Buffer {
+  const body = fromHex(`${int(magic, 1)} ${int(attributes, 1)} ${magic === 0 ? '' : int(time, 8)} ${fields}`)
+  return Buffer.concat([fromHex(int(at, 8) + int(4 + body.length, 4) + int(crc32(body), 4)), body])
+}
+
+function wrapper(inner: readonly Buffer[], header = {}): Buffer {
+  return message({ attributes: 1, fields: valueOnly(gzipSync(Buffer.concat(inner))), ...header })
+}
+
+describe('messages made by hand', () => {
+  it.each([
+    ['25 bytes are too few', message().subarray(0, 25)],
+    ["can't have 34 bytes", message().subarray(0, 33)],
+    ["can't have 33 bytes", message({ fields: 'ffffffff ffffff' })],
+    ['format 2 after older ones', wrapper([message({ magic: 2 })])],
+    ['do not fit', message({ fields: '00000005 ffffffff' })],
+    ['do not fit', message({ fields: '00000001 ffffffff' })],
+    ['do not fit', message({ fields: 'ffffffff 00000001' })],
+    ['offset -1', message({ at: -1 })],
+    [`offset ${2 ** 53}`, message({ at: 2 ** 53 })],
+    ['timestamp beyond', message({ time: 2 ** 53 })],
+    ['without a value', message({ attributes: 1 })],
+    ['another kind', wrapper([message({ magic: 0 })])],
+    ['another kind', wrapper([wrapper([message()])])],
+    ['do not rise', wrapper([message(), message()])],
+    ['is empty', wrapper([])],
+    ['more messages than offsets', wrapper([message(), message({ at: 1 })])],
+  ])('are rejected with the reason: %s (%#)', (problem, bytes) => {
+    const log = Buffer.concat([message(), bytes])
+    expect(upgradeMessages(log, log.length, { ...options, position: 34 }).message).toContain(problem)
+  })
+
+  it('tell empty fields from null', () => {
+    const log = Buffer.concat([message({ fields: '00000000 00000000' }), message({ magic: 0, at: 1 })])
+    expect(read(log).records).toMatchObject([
+      { key: '', value: '' },
+      { key: null, value: null },
+    ])
+  })
+
+  it('become a batch with their offsets and times, and without a producer', () => {
+    const log = Buffer.concat([5, 9, 7].map((time, at) => message({ at: 10 + 2 * at, time })))
+    const { batch } = upgradeMessages(log, log.length, options)
+    expect(isOldMessage(Buffer.concat([log, batch]), log.length)).toBe(false)
+    expect(new RecordBatchView(batch)).toMatchObject({
+      lastOffset: 14,
+      maxTimestamp: 9,
+      producerId: -1,
+      producerEpoch: -1,
+      baseSequence: -1,
+    })
+  })
+
+  it("take their wrapper's log append time", () => {
+    expect(read(wrapper([message()], { attributes: 9, time: 77 })).records).toMatchObject([{ timestamp: 77 }])
+  })
+
+  it('share a batch up to 64 KiB, and while offset deltas fit an int32', () => {
+    const endsOf = (offsets: number[], fields?: string) =>
+      read(Buffer.concat(offsets.map((at) => message({ at, fields })))).ends
+    expect(endsOf([1, 2 ** 31, 2 ** 31 + 1])).toEqual([68, 102])
+    expect(endsOf([0, 1, 2, 3], valueOnly(Buffer.alloc(32_768 - 34)))).toEqual([65_536, 131_072])
   })
 })

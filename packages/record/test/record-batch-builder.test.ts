@@ -226,3 +226,35 @@ describe('the buffer', () => {
     expect(read(zipped)[0]!.valueText()).toBe('v'.repeat(100))
   })
 })
+
+describe('a record that outgrows the buffer', () => {
+  const wide = '€'.repeat(5500)
+
+  it.each([
+    ['key', wide, 'v', []],
+    ['value', 'k', wide, []],
+    ['key and value', wide.repeat(2), wide.repeat(2), []],
+    ['header key', null, null, [{ key: wide, value: null }]],
+    ['header value', null, null, [{ key: 'h', value: wide }]],
+    ['empty headers', null, null, Array.from({ length: 8200 }, () => ({ key: '', value: null }))],
+  ])('by its %s is written as into a large buffer', (_, key, value, headers) => {
+    const [grown, large] = [0, 1 << 18].map((expectedBytes) => {
+      const builder = new RecordBatchBuilder({ maxBytes: 1 << 18, expectedBytes })
+      expect([builder.tryAppend(9, 'a', 'b'), builder.tryAppend(5, key, value, headers)]).toEqual([
+        true,
+        true,
+      ])
+      expect(builder.maxTimestamp).toBe(9)
+      return builder.build()
+    })
+    expect(grown.equals(large)).toBe(true)
+  })
+
+  it('takes no new buffer if its size was expected, or if it is rejected', () => {
+    const pool = new BufferPool({ maxPooledBytes: 1 << 22 })
+    const builder = new RecordBatchBuilder({ maxBytes: 70_000, expectedBytes: 65_536, pool })
+    expect([1, 2].map(() => builder.tryAppend(0, null, Buffer.alloc(40_000)))).toEqual([true, false])
+    builder.release()
+    expect([pool.pooledBytes, builder.recordCount]).toEqual([65_536, 0])
+  })
+})

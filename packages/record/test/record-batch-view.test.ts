@@ -2,7 +2,7 @@ import type { LeaderEpoch, Offset, TimestampMs } from '@millrace/base'
 import { describe, expect, it } from 'vitest'
 import { checkBatch } from '../src/batch-check.ts'
 import { CompressionType } from '../src/compression-type.ts'
-import { batchSizeAt, RecordBatchView } from '../src/record-batch-view.ts'
+import { batchSizeAt, Position, RecordBatchView } from '../src/record-batch-view.ts'
 import { clientVectors, kafkaVectors } from './vectors.ts'
 
 const kafkaV2 = kafkaVectors.filter(({ name }) => name.startsWith('v2'))
@@ -89,4 +89,19 @@ describe('batchSizeAt', () => {
     expect(batchSizeAt(bytes, 0, 11)).toBeNull()
     expect(batchSizeAt(bytes, bytes.length)).toBeNull()
   })
+})
+
+it('a batch behind other bytes is read and stamped like one at the start', () => {
+  const { bytes } = kafkaV2[0]!
+  const [first, later] = [0, 100].map((position) => {
+    const view = new RecordBatchView(Buffer.concat([Buffer.alloc(position), bytes]), position)
+    view.stampBaseOffset(9 as Offset)
+    view.stampLeaderEpoch(7 as LeaderEpoch)
+    view.stampLogAppendTime(5 as TimestampMs)
+    view.stampProducer(4000, 3, 17)
+    return view
+  })
+  expect(later.bytes).toEqual(Buffer.concat([Buffer.alloc(100), first.bytes]))
+  for (const field of Object.keys(Position)) expect(later[field], field).toBe(first[field])
+  for (const end of [111, later.end - 1]) expect(batchSizeAt(later.bytes.subarray(0, end), 100)).toBeNull()
 })

@@ -63,3 +63,26 @@ describe('records', () => {
     expect(() => reader.read()).toThrow('record 1: wrong value length')
   })
 })
+
+it.each([
+  [null, null],
+  ['', ''],
+  ['é', 'Ã©'],
+])('every form of a key or value keeps %j', (text, latin1) => {
+  const builder = new RecordBatchBuilder({ maxBytes: 1000 })
+  builder.tryAppend(0, text, 'other')
+  builder.tryAppend(0, 'other', text)
+  const [first, second] = open(Buffer.concat([Buffer.alloc(3), builder.build()]).subarray(3))
+  const bytes = text === null ? null : Buffer.from(text)
+  expect([first.keyText(), first.keyBuffer(), first.keyLatin1()]).toEqual([text, bytes, latin1])
+  expect([second.valueText(), second.valueBuffer()]).toEqual([text, bytes])
+})
+
+it('looking ahead finds all records, and consumes none', () => {
+  const { bytes, batches } = v2[0]!
+  const reader = open(bytes)
+  const ahead = []
+  for (const cursor = reader.lookAhead(); cursor.next();) ahead.push(reader.viewAt(cursor))
+  for (const records of [ahead, [...reader]]) expect(records.map(plain)).toEqual(batches[0]!.records)
+  expect(reader.bufferBytes).toBe(bytes.length)
+})

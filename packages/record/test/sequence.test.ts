@@ -15,3 +15,7 @@ describe('sequences', () => {
     ])
   })
 })
+
+test('a sequence reaches both ends of its range without wrapping', () => {
+  expect([addToSequence(INT32_MAX - 3, 3), subtractFromSequence(3, 3)]).toEqual([INT32_MAX, 0])
+})

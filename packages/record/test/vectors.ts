@@ -107,3 +107,8 @@ export interface FrameVector {
 export const frameVectors = JSON.parse(
   readFileSync(new URL('../../../test/vectors/compressed-frames.json', import.meta.url), 'utf8'),
 ) as readonly FrameVector[]
+
+/** Spaces may separate the fields. */
+export function fromHex(text: string): Buffer {
+  return Buffer.from(text.replaceAll(' ', ''), 'hex')
+}

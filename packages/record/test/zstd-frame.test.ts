@@ -20,3 +20,8 @@ it('a frame that lacks any of its last bytes is an error', () => {
     for (let end = 0; end < frame.length; end += 1)
       expect(() => zstdFrameBytes(frame.subarray(0, end))).toThrow('truncated')
 })
+
+it('a frame may name a dictionary, but must have a known magic number', () => {
+  expect(zstdFrameBytes(Buffer.from('28b52ffd230102030400010000ffff', 'hex'))).toBe(13)
+  expect(() => zstdFrameBytes(Buffer.alloc(8))).toThrow('unknown magic number')
+})

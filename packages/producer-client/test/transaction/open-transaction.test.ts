@@ -281,3 +281,24 @@ describe('a call', () => {
     async (options) => expect(await (await scriptedRig({}, options)).outcome()).toBe('CONFIG'),
   )
 })
+
+it.each([
+  ['ILLEGAL_GENERATION', 2, 'kept', [1, 2]],
+  ['ILLEGAL_GENERATION', 1, 'kept', [1]],
+  ['ILLEGAL_GENERATION', 2, 'lost', [1]],
+  ['ILLEGAL_GENERATION', 2, 'unknown', [1]],
+  ['UNKNOWN_MEMBER_ID', 2, 'kept', [1]],
+])(
+  'after %s, a member in epoch %i with a partition that is %s has sent offsets in epochs %j',
+  async (error, epoch, fate, epochs) => {
+    const { outcome, tap } = await scriptedRig({ TxnOffsetCommit: [error] })
+    const kept = { ...OFFSETS.offsets[0], signal: new AbortController().signal }
+    const signal = { kept: kept.signal, lost: AbortSignal.abort() }[fate]
+    const offsets = [kept, { ...kept, partition: 1, signal }]
+    const ended = await outcome((tx) =>
+      tx.addOffsets({ ...OFFSETS, offsets, currentEpoch: () => Promise.resolve(epoch) }),
+    )
+    expect(ended).toBe(epochs.length === 2 ? 'committed' : 'TRANSACTION_ABORTED')
+    expect(tap.bodies('TxnOffsetCommit').map(({ generationId }) => generationId)).toEqual(epochs)
+  },
+)
