@@ -184,3 +184,52 @@ describe('snapshots', () => {
     expect(log.flushed(0, offset(10))).toBe(false)
   })
 })
+
+describe('a pruned log', () => {
+  it.each([
+    [3, 1],
+    [4, 3],
+    [5, 3],
+    [10, 4],
+  ])('that starts at %i knows no epoch before %i', (start, epoch) => {
+    const log = logOfThreeEpochs()
+    const snapshotId = { endOffset: offset(start), epoch }
+    log.flushed(0, offset(10))
+    log.advanceHighWatermark(offset(10))
+    log.snapshotCreated(snapshotId)
+    expect(log.epochBefore(offset(start))).toBe(epoch)
+    expect(log.endOffsetForEpoch(epoch - 1)).toEqual(snapshotId)
+    expect(log.validate(offset(start), epoch)).toEqual({ kind: 'valid' })
+    expect(log.validate(offset(start - 1), epoch)).toEqual({ kind: 'snapshot', snapshotId })
+  })
+
+  it('keeps the voter set that a truncation to its start brings back', () => {
+    const log = new ReplicaLog(empty)
+    const committed = voters(1)
+    log.append(1, offset(1), committed)
+    log.append(1, offset(2), voters(1, 2))
+    expect([log.flushed(0, offset(2)), log.flushed(0, offset(2))]).toEqual([true, false])
+    log.advanceHighWatermark(offset(1))
+    log.snapshotCreated({ endOffset: offset(1), epoch: 1 })
+    expect(log.votersBeforeChange).toBe(committed)
+    log.truncate(offset(1))
+    expect(log.voters).toBe(committed)
+  })
+})
+
+it.each<[string, (log: ReplicaLog) => unknown]>([
+  ['an empty append', (log) => log.append(4, offset(10), null)],
+  ['an older epoch', (log) => log.append(3, offset(11), null)],
+  ['a flush beyond its end', (log) => log.flushed(0, offset(11))],
+  ['a truncation of nothing', (log) => log.truncate(offset(10))],
+  [
+    'a snapshot beyond its end',
+    () => new ReplicaLog({ ...empty, snapshot: { endOffset: offset(1), epoch: 1 } }),
+  ],
+  [
+    'a start that no snapshot covers',
+    () => new ReplicaLog({ ...empty, logStartOffset: offset(1), logEndOffset: offset(1) }),
+  ],
+])('a log rejects %s', (_what, act) => {
+  expect(() => act(logOfThreeEpochs())).toThrow(AssertionError)
+})
