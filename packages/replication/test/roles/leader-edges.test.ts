@@ -286,3 +286,10 @@ describe('a leader', () => {
     expect(one.replica.wantsTick).toBe(false)
   })
 })
+
+it('a fetch below the log start acknowledges nothing', () => {
+  const one = leading()
+  one.deleteBelow(4)
+  expect(one.fetch(2, 3)).toMatchObject([{ reply: { error: 'OFFSET_OUT_OF_RANGE' } }])
+  expect(one.replica.followers()).toContainEqual({ id: 2, endOffset: -1 })
+})
