@@ -220,3 +220,11 @@ export function diskErrorOf(run: () => void): DiskError {
   }
   throw new Error('no disk error')
 }
+
+/** A batch of two records as a log stores it, by default in leader epoch 3. */
+export function storedBatch(baseOffset: number, options: BatchOptions = {}, leaderEpoch = 3): Buffer {
+  const view = new RecordBatchView(batch({ records: 2, ...options }))
+  view.stampBaseOffset(offset(baseOffset))
+  view.stampLeaderEpoch(epoch(leaderEpoch))
+  return view.bytes
+}

@@ -41,3 +41,23 @@ test('probes run one at a time, leave no file, and survive a full disk', () => {
   monitor.maybeProbe(0)
   expect(disk.files()).toEqual([])
 })
+
+test('the latency is the mean of the syncs that end within half a second', () => {
+  const { disk, clock, monitor } = monitored()
+  expect(monitor.sample()).toEqual({ latencyMs: 0, stalledMs: 0, idleMs: Infinity })
+  const file = monitor.disk.open('/data/segment', 'create')
+  const latencies: number[] = []
+  for (const ms of [100, 500, 1]) {
+    monitor.disk.sync(file, () => latencies.push(monitor.sample().latencyMs))
+    clock.nowMs += ms
+    expect(monitor.sample().stalledMs).toBe(ms)
+    disk.settle()
+    clock.nowMs += ms === 500 ? 7 : 0
+  }
+  expect(latencies).toEqual([100, 300, 1])
+  clock.nowMs += 40
+  monitor.maybeProbe(41)
+  expect(monitor.sample().idleMs).toBe(40)
+  monitor.maybeProbe(40)
+  expect(monitor.sample().idleMs).toBe(0)
+})

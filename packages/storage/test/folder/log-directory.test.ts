@@ -501,3 +501,53 @@ test('a partition with two directories, as after a rollback, is an error that na
   add('Orders-0')
   expect(() => directory.partitions()).toThrow(/1@orders-0 .* Orders-0.* Move/)
 })
+
+test('reported offsets stay until they are reported again, and an expected end only raises them', async () => {
+  const disk = simDisk()
+  const flights = { topic: 'flights', partition: 0 }
+  let directory = await open(disk)
+  const afterRestart = async () => {
+    run(disk, (done) => directory.checkpoint(done))
+    disk.crash({ mode: 'none' })
+    directory = await open(disk)
+    const { recoveryPoint, logStartOffset } = directory.recoveryInput(flights, SMALL)
+    return [
+      logStartOffset,
+      directory.cleanedEndOffset('flights', 0),
+      directory.highWatermark('flights', 0),
+      recoveryPoint,
+      directory.owedEndOffset('flights', 0),
+    ]
+  }
+  expect(await afterRestart()).toEqual([null, 0, 0, 0, null])
+  directory.setOffsets(flights, {
+    logStartOffset: 2,
+    cleanedEndOffset: 1,
+    highWatermark: 3,
+    recoveryPoint: 4,
+    owedEndOffset: 5,
+  })
+  directory.setOffsets(flights, {})
+  for (const isCertain of [true, false]) directory.expectEnd(flights, offset(3), isCertain)
+  expect(await afterRestart()).toEqual([2, 1, 3, 4, 5])
+  directory.expectEnd(flights, offset(6), true)
+  directory.expectEnd(flights, offset(7), false)
+  expect(await afterRestart()).toEqual([2, 1, 3, 6, 7])
+  directory.setOffsets(flights, { cleanedEndOffset: 0, owedEndOffset: null })
+  expect(await afterRestart()).toEqual([2, 0, 3, 6, null])
+})
+
+test('a deleted directory is purged with all its content when it is due, or on demand', async () => {
+  const [disk, clock] = [simDisk(), new TestClock()]
+  const directory = await open(disk, clock)
+  const paths = [10, 11].map((delayMs) => {
+    disk.mkdir(`${PATH}/${delayMs}/inner`)
+    directory.addDeletedFolder(`${PATH}/${delayMs}`, delayMs)
+    return `${PATH}/${delayMs}`
+  })
+  clock.monoNow += 10
+  directory.purge()
+  expect(paths.map((path) => disk.exists(path))).toEqual([false, true])
+  directory.purge('all')
+  expect(disk.exists(paths[1]!)).toBe(false)
+})

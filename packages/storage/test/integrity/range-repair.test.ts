@@ -1,14 +1,13 @@
 import assert from 'node:assert/strict'
 import { DiskError } from '@millrace/base'
 import { describe, expect, it, vi } from 'vitest'
-import { LogChangedError, LogScanner, RangeRepair } from '../../src/index.ts'
+import { LogChangedError } from '../../src/index.ts'
 import { maySplice } from '../../src/integrity/replacement-batches.ts'
 import {
   baseOffsets,
   batch,
   close,
   DIRECTORY,
-  flush,
   openLog,
   readAll,
   readBatches,
@@ -17,57 +16,7 @@ import {
   TestClock,
   write,
 } from '../rig.ts'
-
-const FIRST = `${DIRECTORY}/00000000000000000000.log`
-const BATCH_BYTES = batch({ records: 2, valueBytes: 20 }).length
-const BATCHES = 100
-
-/** A watched log of three segments, with two records in each batch. */
-function replica({ leaderEpoch = 3, config = {} } = {}) {
-  const disk = simDisk()
-  const clock = new TestClock()
-  const log = openLog(disk, { clock, config })
-  for (let at = 0; at < BATCHES; at++)
-    write(log, batch({ records: 2, valueBytes: 20, timestamp: 1000 + 2 * at }), leaderEpoch)
-  flush(log, disk)
-  clock.monoNow += 10_000
-  return watched(disk, log)
-}
-
-function watched(disk, log) {
-  const suspects = []
-  log.integrity.watch((offset) => suspects.push(offset))
-  const scanner = new LogScanner(log, async () => {})
-  /** Completes the disk's work until the task has ended. */
-  const run = async (task) => {
-    const state = { isDone: false }
-    const outcome = Promise.allSettled([task]).then(() => (state.isDone = true))
-    while (!state.isDone) await Promise.resolve(disk.settle())
-    await outcome
-    return task
-  }
-  return { disk, log, scanner, suspects, run }
-}
-
-async function repair({ log, scanner, run }, peers, from = 0) {
-  const { range } = await run(scanner.step(from))
-  let copiedBytes = 0
-  async function* read(offset, endOffset) {
-    for (const peer of peers) {
-      const records = await peer.run(peer.scanner.readIntact(offset, endOffset))
-      yield { records, cleanedEndOffset: 0, droppedTombstonesEnd: 0 }
-    }
-  }
-  const options = { log, scanner, range, read, endOffset: range.endOffset, mayRestamp: peers.length === 0 }
-  const result = await run(new RangeRepair({ ...options, onCopied: (bytes) => (copiedBytes += bytes) }).run())
-  return { ...result, copiedBytes }
-}
-
-function zero({ disk }, firstBatch, endBatch) {
-  disk.replaceAtRest(FIRST, (bytes) =>
-    Buffer.from(bytes).fill(0, firstBatch * BATCH_BYTES, endBatch * BATCH_BYTES),
-  )
-}
+import { BATCH_BYTES, BATCHES, FIRST, repair, replica, watched, zero } from './integrity-rig.ts'
 
 it.each([1000, 20_000, 150_000, 600_000, 1_000_000])(
   'a fetch of %i-byte batches reads each byte about once to verify it',

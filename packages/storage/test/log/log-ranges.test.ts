@@ -187,3 +187,25 @@ it("a cold read loads a closed segment's index before it searches it, and then t
   const index = disk.contentOf(FIRST_FILE.replace('.log', '.index'))
   expect([isDone, loaded]).toEqual([true, [index.length, 1000 + RECORD_BATCH_HEADER_BYTES]])
 })
+
+it.each([false, true])(
+  'a range needs exactly its minimum size, and a readable log (watched: %s)',
+  (isWatched) => {
+    const { log, disk } = filledLog(3)
+    if (isWatched) log.integrity.watch(() => {})
+    log.integrity.parts.options.clock.monoNow += 10_000
+    const sizeOf = (from, limits = {}) =>
+      log.ranges.read(optionsOf(log, from, limits), false)?.records.length ?? null
+    const all = 3 * BATCH_BYTES
+    expect(sizeOf(0, { minBytes: all, maxBytes: all })).toBe(all)
+    expect(sizeOf(2, { minBytes: BATCH_BYTES + 1, maxBytes: BATCH_BYTES + 1 })).toBeNull()
+    disk.fail({ operation: 'pread', code: 'EMFILE', path: /\.log$/ })
+    expect(sizeOf(0)).toBeNull()
+    log.advanceLogStart(offset(2))
+    disk.flipBit(FIRST_FILE, 2 * BATCH_BYTES + 16, 0)
+    expect([sizeOf(1), sizeOf(2, { maxBytes: BATCH_BYTES }), sizeOf(4)]).toEqual([null, BATCH_BYTES, null])
+    const done = vi.fn<() => void>()
+    log.ranges.load(optionsOf(log, 6), done)
+    expect(done).toHaveBeenCalledOnce()
+  },
+)
