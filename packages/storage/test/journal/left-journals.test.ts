@@ -1,5 +1,5 @@
 /** A journal is replayed or kept, and whatever is missing or damaged around it is reported. */
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import type { Uuid } from '@millrace/base'
 import { readFile, writeFile } from '../../src/files/transfer.ts'
 import type { Log } from '../../src/index.ts'
@@ -265,5 +265,41 @@ test.each([
       0,
       end ?? 0,
     ])
+  },
+)
+
+test.each([
+  [
+    'a missing segment',
+    (shard) => takeAway(shard, /a-0\/\d+\.log$/),
+    'error',
+    { partition: 'a-0', firstOffset: SYNCED, endOffset: END, reason: 'their segment is missing' },
+  ],
+  [
+    'a corrupt commit',
+    ({ disk }, path) => disk.flipBit(path, 40, 0),
+    'error',
+    { damagedCommits: 1, partitions: ['a-0', 'b-0'] },
+  ],
+  [
+    'a torn commit',
+    ({ disk }, path) => disk.flipBit(path, 2 * BLOCK_BYTES + 40, 0),
+    'warn',
+    { partitions: ['a-0', 'b-0'] },
+  ],
+])(
+  'a replay that meets %s names the kept file and what is affected, and closes its files',
+  async (_, harm, level, fields) => {
+    const shard = await crashed()
+    const { path } = listJournals(shard.disk, DATA)[0]!
+    harm(shard, path)
+    const [logged, open, close] = [
+      vi.spyOn(shard.logger, level),
+      vi.spyOn(shard.disk, 'open'),
+      vi.spyOn(shard.disk, 'close'),
+    ]
+    await shard.replay()
+    expect(logged.mock.lastCall[0]).toEqual({ path: `${path}.kept`, ...fields })
+    expect(close).toHaveBeenCalledTimes(open.mock.calls.length)
   },
 )
