@@ -5,7 +5,7 @@ import { registeredSerde } from '../../client/src/serde/registration.ts'
 import { Producer } from '../src/index.ts'
 import { holdRequests, storedValues, warmRig } from './producer-rig.ts'
 
-/** A serde whose schema id is one leading character. The test plays the registry. */
+/** A serde that writes its schema id as one leading character. The test plays the registry. */
 function scriptedSchema() {
   const waits: SchemaWait[] = []
   const answered = Promise.withResolvers<void>()
