@@ -83,3 +83,5 @@ export { formatCommitMetadata, parseCommitMetadata } from './commit-metadata/cod
 export * from './commit-metadata/commit-metadata.ts'
 export * from './commit-metadata/offset-ranges.ts'
 export * from './commit-metadata/topic-tag.ts'
+export { ANY_TOPIC, topicHash } from './commit-metadata/watermark-field.ts'
+export type { CommittedWatermark, WatermarkReason } from './commit-metadata/watermark-field.ts'

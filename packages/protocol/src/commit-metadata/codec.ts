@@ -1,6 +1,7 @@
 /** Converts `CommitMetadata` to and from its stored text, `topic:TAG;name:value;name:value`. */
 import { THROTTLE_REASONS } from './commit-metadata.ts'
 import type { CommitMetadata, OffsetCounts, StateStatistics } from './commit-metadata.ts'
+import { formatWatermark, parseWatermark } from './watermark-field.ts'
 
 interface FieldCodec<Value> {
   /** The stored name, which must never change. */
@@ -50,6 +51,7 @@ const FIELDS: { readonly [Key in FieldKey]: FieldCodec<NonNullable<CommitMetadat
   done: { name: 'done', parse: String, format: String },
   failed: { name: 'failed', parse: parseCounts, format: formatCounts },
   step: { name: 'step', parse: String, format: String },
+  watermark: { name: 'watermark', parse: parseWatermark, format: formatWatermark },
   checkpoint: { name: 'state', parse: parseNumber, format: String },
   statistics: { name: 'figures', parse: parseStatistics, format: formatStatistics },
 }

@@ -1,4 +1,5 @@
 /** What Millrace's consumers store with a committed offset. docs/internals/record-layouts.md has the text format. */
+import type { CommittedWatermark } from './watermark-field.ts'
 
 /** Why a consumer is throttled, the most serious reason first. These strings are stored in commits. */
 export const THROTTLE_REASONS = ['breaker', 'retry-after', 'rate-limit'] as const
@@ -54,8 +55,9 @@ export interface CommitMetadata {
   readonly done?: string | undefined
   /** How many times processing has failed for each message that is not finished yet. */
   readonly failed?: OffsetCounts | undefined
-  /** Never stored. A stream task changes this value to force the commit of an unchanged offset. */
+  /** Never stored. A transform changes this value to force the commit of an unchanged offset. */
   readonly step?: string | undefined
+  readonly watermark?: CommittedWatermark | undefined
   /** The sequence number of the state checkpoint that was committed with the offset. */
   readonly checkpoint?: number | undefined
   readonly statistics?: StateStatistics | undefined
