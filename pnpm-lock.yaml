@@ -574,6 +574,9 @@ importers:
       '@millrace/reader':
         specifier: workspace:*
         version: link:../reader
+      '@millrace/streams':
+        specifier: workspace:*
+        version: link:../streams
       '@opentelemetry/api':
         specifier: ^1.0.0
         version: 1.9.1
@@ -669,9 +672,6 @@ importers:
       '@millrace/record':
         specifier: workspace:*
         version: link:../record
-      '@millrace/state':
-        specifier: workspace:*
-        version: link:../state
 
   packages/http:
     dependencies:
@@ -1055,12 +1055,6 @@ importers:
         specifier: workspace:*
         version: link:../base
 
-  packages/state:
-    dependencies:
-      '@millrace/base':
-        specifier: workspace:*
-        version: link:../base
-
   packages/storage:
     dependencies:
       '@millrace/base':
@@ -1073,6 +1067,30 @@ importers:
       '@millrace/sim':
         specifier: workspace:*
         version: link:../sim
+
+  packages/streams:
+    dependencies:
+      '@millrace/base':
+        specifier: workspace:*
+        version: link:../base
+      '@millrace/client':
+        specifier: workspace:*
+        version: link:../client
+      '@millrace/handlers':
+        specifier: workspace:*
+        version: link:../handlers
+      '@millrace/member':
+        specifier: workspace:*
+        version: link:../member
+      '@millrace/producer-client':
+        specifier: workspace:*
+        version: link:../producer-client
+      '@millrace/protocol':
+        specifier: workspace:*
+        version: link:../protocol
+      '@millrace/reader':
+        specifier: workspace:*
+        version: link:../reader
 
   packages/testkit:
     dependencies:

@@ -10,6 +10,12 @@ export interface DueEntry {
 
 export class DueHeap<Entry extends DueEntry> {
   readonly #heap: Entry[] = []
+  readonly #winsTie: ((one: Entry, other: Entry) => boolean) | undefined
+
+  /** @param winsTie orders entries with the same due time. Without it, their order is arbitrary. */
+  constructor(winsTie?: (one: Entry, other: Entry) => boolean) {
+    this.#winsTie = winsTie
+  }
 
   get size(): number {
     return this.#heap.length
@@ -44,7 +50,7 @@ export class DueHeap<Entry extends DueEntry> {
     while (position > 0) {
       const above = (position - 1) >> 1
       const parent = this.#heap[above]!
-      if (parent.dueMs <= entry.dueMs) break
+      if (!this.#isBefore(entry, parent)) break
       this.#setEntry(position, parent)
       position = above
     }
@@ -56,13 +62,17 @@ export class DueHeap<Entry extends DueEntry> {
     for (;;) {
       let below = 2 * position + 1
       if (below >= this.#heap.length) break
-      if (below + 1 < this.#heap.length && this.#heap[below + 1]!.dueMs < this.#heap[below]!.dueMs) below++
+      if (below + 1 < this.#heap.length && this.#isBefore(this.#heap[below + 1]!, this.#heap[below]!)) below++
       const child = this.#heap[below]!
-      if (child.dueMs >= entry.dueMs) break
+      if (!this.#isBefore(child, entry)) break
       this.#setEntry(position, child)
       position = below
     }
     this.#setEntry(position, entry)
+  }
+
+  #isBefore(one: Entry, other: Entry): boolean {
+    return one.dueMs < other.dueMs || (one.dueMs === other.dueMs && this.#winsTie?.(one, other) === true)
   }
 
   #setEntry(position: number, entry: Entry): void {

@@ -53,7 +53,7 @@ export interface ClientEnv extends Pick<
   /** Creates a `HeartbeatThread`. Undefined if the environment has no other threads, as in the simulator. */
   readonly pulse?: (() => HeartbeatThread) | undefined
   /** Stores a consumer's state on disk. Undefined if all state must stay in memory, as in the simulator. @unpublished */
-  readonly stateFiles?: StateFiles | undefined
+  readonly stateFiles?: StateFiles | 'sqlite' | undefined
 }
 
 /** Sends heartbeats from another thread while this thread is too busy to send them. */

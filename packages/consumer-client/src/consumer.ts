@@ -50,13 +50,9 @@ import type {
   ValueOf,
 } from '@millrace/reader'
 import type {
-  AggregateOptions,
   BatchHandler,
   DeadLettersOptions,
   Handler,
-  JoinedMessage,
-  JoinedTopic,
-  JoinOptions,
   DeadLetterHost,
   RedriveOptions,
   RedriveResult,
@@ -65,17 +61,11 @@ import type {
   RunArguments,
   RunOptions,
   RunPlan,
-  StateHandler,
-  TransformOptions,
 } from '@millrace/handlers'
-import {
-  DeadLetters,
-  handlesTopic,
-  planRoute,
-  requireCompatibleRuns,
-  Run,
-  RunTopics,
-} from '@millrace/handlers'
+import { DeadLetters, handlesTopic, requireCompatibleRuns, Run, RunTopics } from '@millrace/handlers'
+import { planRun } from '@millrace/streams'
+import type { AggregateOptions, JoinedMessage, JoinedTopic, JoinOptions } from '@millrace/streams'
+import type { PipelineOptions, StateHandler, Stream, TransformOptions } from '@millrace/streams'
 import { Table } from './table.ts'
 import type { TableOptions, TableTopic } from './table.ts'
 
@@ -418,6 +408,16 @@ export class Consumer {
   }
 
   /**
+   * Runs all steps of a `stream` in the consumer's `group`, and writes their results exactly once.
+   *
+   * @throws ConfigError for invalid steps or options
+   * @example `consumer.pipeline(stream(orders).filter(({ value }) => value.isPaid).to(paid))`
+   */
+  pipeline<Key, Value>(steps: Stream<Key, Value>, options: PipelineOptions = {}): Run {
+    return this.#startRun('pipeline', steps, null, options)
+  }
+
+  /**
    * Runs `work` inside the span of a message or batch: spans that `work` starts become its children, and what `work` throws
    * marks it as failed. Without `tracing`, it only runs `work`.
    *
@@ -498,14 +498,21 @@ export class Consumer {
     return groupMember
   }
 
-  #startRun(method: RunArguments['method'], topics: AnyTopics, handler: unknown, given: object): Run {
-    const options: RunArguments['options'] = given
-    const call = { method, subscription: parseSubscription(method, topics), handler, options }
+  #startRun(
+    method: RunArguments['method'],
+    topics: unknown,
+    handler: unknown,
+    options: RunArguments['options'],
+  ): Run {
     const cluster = this.#cluster
-    const { route, group } = planRoute(call, this.#requireGroup(method), cluster)
+    const { route, group } = planRun(
+      { method, topics, handler, options },
+      this.#requireGroup(method),
+      cluster,
+    )
     requireCompatibleRuns(route, [...this.#runs.values()])
     if (this.#closing.signal.aborted) throw new ClosedError('consumer')
-    if (route.transform !== null && this.#options.isolationLevel !== 'read_committed') {
+    if (route.isTransform && this.#options.isolationLevel !== 'read_committed') {
       const text =
         "a transform reads only committed records, so it ignores isolationLevel: 'read_uncommitted'. Leave that option out, or use run"
       cluster.warnings.warn('transform:isolation', text)
@@ -517,8 +524,7 @@ export class Consumer {
         route.serdesOf,
       )
     }
-    const isOfSameKind = ({ transform }: Route): boolean =>
-      (transform === null) === (route.transform === null)
+    const isOfSameKind = ({ isTransform }: Route): boolean => isTransform === route.isTransform
     const run = new Run({
       cluster,
       clientOptions: this.#clientOptions,
@@ -530,6 +536,7 @@ export class Consumer {
       spans: this.#spans,
       prefetchBytes: this.#options.prefetchBytes,
       maxWaitMs: this.#options.maxWaitMs,
+      hasOffsetReset: this.#explicitOptions.offsetReset !== undefined,
       read: (topic, read) => this.#openWithoutTimeout(topic, read, STATE_RESTORE_OPTIONS),
       waitTimeout: this.#createWaitTimeout(true),
       signal: options.signal,

@@ -32,7 +32,6 @@ export {
   UnreadableBatchError,
 } from '@millrace/reader'
 export type {
-  AggregateOptions,
   Attempt,
   BatchAttempt,
   BatchHandler,
@@ -47,9 +46,6 @@ export type {
   Handler,
   HandlerOptions,
   HeldLetters,
-  JoinOptions,
-  KeyState,
-  KeyTimers,
   LetterCount,
   LetterEdit,
   LetterPlace,
@@ -68,13 +64,10 @@ export type {
   RunBatchesOptions,
   RunOptions,
   RunStatus,
-  StateAttempt,
-  StateHandler,
   StateStatus,
   Store,
-  Timer,
-  TransformHandler,
-  TransformOptions,
+  WatermarkStatus,
+  WindowQueryOptions,
   WindowResult,
 } from '@millrace/handlers'
 export {
@@ -87,8 +80,24 @@ export {
   redrivenTopic,
   retryTopic,
   Run,
-  store,
 } from '@millrace/handlers'
+export { store, stream } from '@millrace/streams'
+export type {
+  AggregateOptions,
+  JoinOptions,
+  KeyState,
+  KeyTimers,
+  LateRecord,
+  PipelineOptions,
+  ProcessContext,
+  StateAttempt,
+  StateHandler,
+  Stream,
+  StreamRecord,
+  Timer,
+  TransformHandler,
+  TransformOptions,
+} from '@millrace/streams'
 export { Table } from './table.ts'
 export type { TableOptions } from './table.ts'
 export type { TableChange } from './table-changes.ts'

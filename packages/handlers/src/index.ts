@@ -38,21 +38,22 @@ export type {
 export type { BrakeStatus } from './run/run-throttle.ts'
 export { RunTopics } from './run/run-topics.ts'
 export { Run, type RunPlan, type RunStatus } from './run/run.ts'
-export type {
-  AggregateOptions,
-  JoinedMessage,
-  JoinedTopic,
-  JoinOptions,
-  KeyState,
-  KeyTimers,
-  QueryOptions,
-  QueryResult,
-  StateAttempt,
-  StateStatus,
-  Store,
-  Timer,
-  WindowResult,
-} from './state/state-options.ts'
-export { store } from './state/store.ts'
-export type { Output } from './transform/output.ts'
-export type { StateHandler, TransformHandler, TransformOptions } from './transform/transform-options.ts'
+export type * from './run/state-access.ts'
+export type { Output, OutputOptions } from './transform/output.ts'
+
+// The parts that `@millrace/streams` builds on.
+export { createStateTopics, tryDescribeConfigs } from './failures/create-topics.ts'
+export { requireTopicName } from './failures/topic-names.ts'
+export { createJobError, type PlannedCopy } from './run/failed-attempts.ts'
+export { QueuedJobs, type FeedJobs } from './run/feed-jobs.ts'
+export { MessageJob, type JobHandling } from './run/message-job.ts'
+export type { OffsetDetails, OutcomeSink, OutcomeSinkHost, PlannedRoute } from './run/outcomes.ts'
+export { PartitionFeed, type FeedHost, type PartitionOutcomes } from './run/partition-feed.ts'
+export { restoreMessage } from './run/restore-message.ts'
+export type { AnyMessage } from './run/route.ts'
+export { originId, type RunningAttempt } from './run/running-attempt.ts'
+export { AttemptOutput, type OutputRecord, type OutputStamper } from './transform/attempt-output.ts'
+export * from './transform/commit-unit.ts'
+export * from './transform/time-header.ts'
+export { TransformCommits } from './transform/transform-commits.ts'
+export * from './transform/transform-options.ts'

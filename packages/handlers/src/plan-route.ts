@@ -3,16 +3,6 @@ import { ConfigError, rawTopic, registrationOf, warnOfUnknownOptions } from '@mi
 import type { Cluster, Serde } from '@millrace/client'
 import type { ResolvedGroupOptions, Subscription } from '@millrace/reader'
 import { retryDelayMs } from './failures/topic-names.ts'
-import { WINDOW_OPTION_NAMES } from './state/aggregate-stage.ts'
-import {
-  withCoPartitioning,
-  planState,
-  STATE_OPTIONS_BY_METHOD,
-  createStatefulRoute,
-} from './state/plan-state.ts'
-import { resolveTransformSettings, TRANSFORM_OPTION_NAMES } from './transform/transform-options.ts'
-import type { TransformHandler, TransformOptions } from './transform/transform-options.ts'
-import { createTransformRoute } from './transform/transform-outcomes.ts'
 import { BREAKER_OPTION_NAMES, RATE_LIMIT_OPTION_NAMES } from './run/throttle-settings.ts'
 import { createDirectSink } from './run/outcomes.ts'
 import type { PlannedRoute } from './run/outcomes.ts'
@@ -21,24 +11,20 @@ import { resolveRunSettings, RETRY_OPTION_NAMES, RUN_OPTION_NAMES } from './run/
 import type { AnyRunOptions } from './run/run-settings.ts'
 
 export interface RunArguments {
-  readonly method: 'run' | 'runBatches' | 'transform' | 'aggregate' | 'join'
+  readonly method: 'run' | 'runBatches' | 'transform' | 'aggregate' | 'join' | 'pipeline'
   readonly subscription: Subscription<unknown, unknown>
   readonly handler: unknown
-  readonly options: AnyRunOptions & TransformOptions<unknown, unknown>
+  readonly options: AnyRunOptions
 }
 
-/** @returns the route, and the options for the run's group member @throws ConfigError for invalid arguments */
+/** @param moreOptionNames the options that the method has besides those of `run` @throws ConfigError for invalid arguments */
 export function planRoute(
   { method, subscription, handler, options }: RunArguments,
   group: ResolvedGroupOptions,
   cluster: Cluster,
-): { route: PlannedRoute; group: ResolvedGroupOptions } {
-  const isWindowed = method === 'aggregate' || method === 'join'
-  if (isWindowed && (typeof options !== 'object' || (options as unknown) === null))
-    throw new ConfigError(
-      `${method} takes ${method === 'join' ? 'two topics' : 'a topic'}, and then an object of options`,
-    )
-  if (!isWindowed && typeof handler !== 'function')
+  moreOptionNames: readonly string[] = method === 'runBatches' ? ['batchSize', 'batchWaitMs'] : [],
+): PlannedRoute {
+  if (['run', 'runBatches', 'transform'].includes(method) && typeof handler !== 'function')
     throw new ConfigError(
       `${method} takes topics and then a handler: ${method}('orders', async (message) => …)`,
     )
@@ -59,47 +45,31 @@ export function planRoute(
     )
   const untyped = withCopyingSerdes(rawTopic(''))
   const typed = new Map([...serdes].map(([name, topic]) => [name, withCopyingSerdes(topic)]))
-  const common = {
+  warnOfUnknownNames({ method, options }, moreOptionNames, cluster)
+  return {
     handler: handler as Route['handler'],
     isBatch,
     settings,
     hasState: false,
+    isTransform: false,
+    outcomes: createDirectSink,
     topics,
     pattern: pattern && ((topic: string) => pattern(topic) && !isFailureTopic(topic)),
     serdesOf: (topic: string) => typed.get(topic) ?? untyped,
   }
-  warnOfUnknownNames({ method, options }, cluster)
-  if (method === 'run' || method === 'runBatches')
-    return { route: { ...common, transform: null, outcomes: createDirectSink }, group }
-  const output = resolveTransformSettings(options)
-  const committing = { ...group, commitIntervalMs: output.commitIntervalMs }
-  const plan = planState({ method, handler, options, route: common }, group.group)
-  if (plan !== null)
-    return {
-      route: { ...common, ...createStatefulRoute(common, plan, output, cluster) },
-      group: withCoPartitioning(committing, plan),
-    }
-  const transform = createTransformRoute(handler as TransformHandler<unknown, unknown>, output, cluster)
-  return { route: { ...common, ...transform }, group: committing }
 }
 
 function warnOfUnknownNames(
   { method, options }: Pick<RunArguments, 'method' | 'options'>,
+  moreOptionNames: readonly string[],
   { warnings }: Cluster,
 ): void {
-  const own = {
-    run: [],
-    runBatches: ['batchSize', 'batchWaitMs'],
-    ...STATE_OPTIONS_BY_METHOD,
-  }[method]
-  const ofOutput = method.startsWith('run') ? [] : TRANSFORM_OPTION_NAMES
-  warnOfUnknownOptions(warnings, method, options, [...RUN_OPTION_NAMES, ...ofOutput, ...own])
-  const { retry, rateLimit, breaker, window } = options as typeof options & { readonly window?: unknown }
+  warnOfUnknownOptions(warnings, method, options, [...RUN_OPTION_NAMES, ...moreOptionNames])
+  const { retry, rateLimit, breaker } = options
   const nested = [
     ['retry', retry, RETRY_OPTION_NAMES],
     ['rateLimit', rateLimit, RATE_LIMIT_OPTION_NAMES],
     ['breaker', breaker, BREAKER_OPTION_NAMES],
-    ['window', window, WINDOW_OPTION_NAMES],
   ] as const
   for (const [name, given, known] of nested)
     if (typeof given === 'object' && given !== null) warnOfUnknownOptions(warnings, name, given, known)
@@ -116,7 +86,7 @@ export function requireCompatibleRuns(route: Route, others: readonly Route[]): v
     )
   const usesFailureTopics = ({ settings }: Route): boolean => settings.copyTopics.length > 0
   const clashes = (other: Route): boolean =>
-    usesFailureTopics(other) && (other.transform === null) !== (route.transform === null)
+    usesFailureTopics(other) && other.isTransform !== route.isTransform
   if (usesFailureTopics(route) && others.some(clashes))
     throw new ConfigError(
       'a run and a transform with retry or dead-letter topics would share those of their group: give the transform a consumer with a group of its own',

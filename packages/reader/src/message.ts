@@ -84,21 +84,34 @@ export class Message<Key, Value, Name extends string = string> {
     return new Message({ ...rawTopic(topic), topic, partition }, record as unknown as MessageRecord)
   }
 
-  /** @internal Restores a forwarded message's original topic, partition, offset and timestamp, and hides its origin header. */
+  /** @internal The text of the last header with this key. Unlike `header`, it wraps no other header's bytes. */
+  static lastHeader(message: Message<unknown, unknown>, key: string): string | null {
+    const { headers } = message.#record
+    for (let at = headers.length - 1; at >= 0; at--) {
+      const header = headers[at]!
+      if (header.key === key) return header.value && asBuffer(header.value).toString()
+    }
+    return null
+  }
+
+  /** @internal Gives a forwarded message its original position and timestamp, and hides the header that carried them. */
   static forwarded(
     message: Message<unknown, unknown>,
     {
       topic,
       partition,
       offset,
-      timestamp,
-    }: Pick<MessageSource<unknown, unknown>, 'topic' | 'partition'> & {
-      readonly offset: number
-      readonly timestamp: number
-    },
+    }: { readonly topic: string; readonly partition: number; readonly offset: number },
+    timestamp: number,
+    hiddenHeader: string,
   ): Message<unknown, unknown> {
     const { key, value, lost } = message.#source
-    const record = new ForwardedRecord(message.#record, offset as Offset, timestamp as TimestampMs)
+    const record = new ForwardedRecord(
+      message.#record,
+      offset as Offset,
+      timestamp as TimestampMs,
+      hiddenHeader,
+    )
     return new Message({ topic, partition, key, value, lost }, record)
   }
 
@@ -114,7 +127,10 @@ export class Message<Key, Value, Name extends string = string> {
     return this.#record.offset
   }
 
-  /** Milliseconds since 1970: the producer's time, or the broker's if the topic stores append times. */
+  /**
+   * Milliseconds since 1970: the producer's time, or the broker's if the topic stores append times. In a transform or pipeline, a
+   * record from another run or from a redrive has its event time here.
+   */
   get timestamp(): TimestampMs {
     return this.#record.timestamp
   }
@@ -202,15 +218,17 @@ class ForwardedRecord implements MessageRecord {
   readonly offset: Offset
   readonly timestamp: TimestampMs
   readonly #record: MessageRecord
+  readonly #hiddenHeader: string
 
-  constructor(record: MessageRecord, offset: Offset, timestamp: TimestampMs) {
+  constructor(record: MessageRecord, offset: Offset, timestamp: TimestampMs, hiddenHeader: string) {
+    this.#hiddenHeader = hiddenHeader
     this.offset = offset
     this.timestamp = timestamp
     this.#record = record
   }
 
   get headers(): MessageRecord['headers'] {
-    return this.#record.headers.slice(0, -1)
+    return this.#record.headers.filter(({ key }) => key !== this.#hiddenHeader)
   }
 
   keyBuffer(): Buffer | null {

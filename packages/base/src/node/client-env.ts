@@ -8,10 +8,10 @@ import { silentLog } from './log.ts'
 import { nodeNet } from './net.ts'
 import { nodeHeartbeatThread } from './heartbeat-thread.ts'
 import { nodeEntropy, nodeRng } from './random.ts'
-import { nodeStateFiles } from './state-files.ts'
 import { nodeTimers } from './timers.ts'
 
 export { SIMULATED_ENV }
+export { retryWhileBusy } from './busy-files.ts'
 
 export function nodeClientEnv({ log = silentLog }: { log?: Logger | undefined } = {}): ClientEnv {
   const simulated = (globalThis as { [SIMULATED_ENV]?: () => ClientEnv })[SIMULATED_ENV]
@@ -24,7 +24,7 @@ export function nodeClientEnv({ log = silentLog }: { log?: Logger | undefined } 
     net: nodeNet(),
     log,
     pulse: nodeHeartbeatThread,
-    stateFiles: nodeStateFiles,
+    stateFiles: 'sqlite',
     saltPassword: saltInThreadPool,
     softwareVersion: VERSION,
   }

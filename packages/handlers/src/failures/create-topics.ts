@@ -61,13 +61,12 @@ export async function createRedriveProgressTopic(
 export async function createStateTopics(
   admin: Admin,
   inputs: readonly string[],
-  partitions: number,
-  missing: readonly Pick<NewTopic, 'name' | 'configs'>[],
+  missing: readonly Pick<NewTopic, 'name' | 'partitions' | 'configs'>[],
   options: CallOptions,
 ): Promise<void> {
   if (missing.length === 0) return
   const { configs, replicationFactor } = await deriveTopicSettings(admin, inputs, options)
-  for (const { name, configs: own } of missing)
+  for (const { name, partitions, configs: own } of missing)
     await createTopic(
       admin,
       'state',

@@ -8,6 +8,7 @@
 import { abortable, MillraceError } from '@millrace/client'
 import { hashPartition } from '@millrace/producer-client'
 import { HeldLettersError } from '../errors.ts'
+import { parseTimeHeader, TIME_HEADER } from '../transform/time-header.ts'
 import { CopyWriter } from './copy-writer.ts'
 import type { RecordCopy } from './copy-writer.ts'
 import { createFailureTopics } from './create-topics.ts'
@@ -125,7 +126,7 @@ class Redrive {
     const { origin } = deadLetter.failure
     const isToSource = this.#options.to === 'source'
     const target = isToSource ? origin.topic : retryTopic(this.#call.group, 0)
-    const headers = isToSource ? deadLetter.originalHeaders : deadLetter.headers
+    const headers = isToSource ? headersWithEventTime(deadLetter) : deadLetter.headers
     const { edit } = this.#options
     const copy =
       edit === undefined
@@ -221,6 +222,14 @@ class Redrive {
 function sourcePartition({ key, failure: { origin } }: DeadLetter, partitionCount: number): number {
   if (origin.partition < partitionCount) return origin.partition
   return key === null ? origin.partition % partitionCount : hashPartition(key, partitionCount)
+}
+
+/** The copy gets a new timestamp, so that retention does not delete it early. A header keeps the original one as its event time. */
+function headersWithEventTime({ originalHeaders, failure }: DeadLetter): RecordCopy['headers'] {
+  const stored = originalHeaders.findLast(({ key }) => key === TIME_HEADER)?.value?.toString()
+  const timeMs = parseTimeHeader(stored ?? '')?.timeMs ?? failure.timestamp
+  const headers = originalHeaders.filter(({ key }) => key !== TIME_HEADER)
+  return timeMs === null ? headers : [...headers, { key: TIME_HEADER, value: Buffer.from(String(timeMs)) }]
 }
 
 function isEmpty([start, end]: OffsetRange): boolean {

@@ -129,24 +129,18 @@ export class Attempts {
   }
 
   readonly #callHandler = ({ jobs }: MessageTask, attempt: RunningAttempt): unknown => {
-    const { kind, message } = jobs[0]!
-    const { handler, isBatch, transform } = kind.route
-    const { spans } = this.#options
-    if (transform !== null && (spans === null || !jobs[0]!.isMessage))
-      return transform.call(jobs[0]!, attempt)
-    if (transform !== null) return this.#callInSpan(message, transform.call, attempt, jobs[0])
-    if (!isBatch && spans === null) return handler(message as never, attempt as never)
-    return this.#callInSpan(isBatch ? jobs.map(messageOfJob) : message, handler, attempt)
+    const job = jobs[0]!
+    const isTraced = this.#options.spans !== null && job.isMessage
+    return isTraced || job.kind.route.isBatch ? this.#callInSpan(jobs, attempt) : job.callHandler(attempt)
   }
 
   /** Separate from `#callHandler`, so that untraced messages don't allocate a closure. */
-  #callInSpan(
-    input: MessageJob['message'] | MessageJob['message'][],
-    handler: (input: never, attempt: never) => unknown,
-    attempt: RunningAttempt,
-    argument: unknown = input,
-  ): unknown {
-    const call = (): unknown => handler(argument as never, attempt as never)
+  #callInSpan(jobs: readonly MessageJob[], attempt: RunningAttempt): unknown {
+    const job = jobs[0]!
+    const { handler, isBatch } = job.kind.route
+    const input = isBatch ? jobs.map(messageOfJob) : job.message
+    const call = (): unknown =>
+      isBatch ? handler(input as never, attempt as never) : job.callHandler(attempt)
     return this.#options.spans === null ? call() : this.#options.spans.runInSpan(input, call)
   }
 

@@ -67,7 +67,7 @@ export class FailedAttempts {
     const isRetriable = isTransient && this.#shouldRetry(task, error)
     if (isRetriable && throttle?.onFailed(task, error) === false)
       return this.#retryWithoutPenalty(task, error, this.#retryAtMs(task))
-    const action = this.#chooseAction(task, isRetriable)
+    const action = this.#chooseAction(task, isRetriable, error)
     this.#recordFailure(task, action.kind, error)
     this.#applyAction(task, action, error)
   }
@@ -113,10 +113,12 @@ export class FailedAttempts {
     return cluster.env.clock.monoMs() + Math.max(waitMs, throttle?.core.breaker?.retryWaitMs ?? 0)
   }
 
-  #chooseAction(task: MessageTask, isRetriable: boolean): FailureAction {
+  #chooseAction(task: MessageTask, isRetriable: boolean, error: unknown): FailureAction {
     const { route, delayCount, problem } = task.jobs[0]!.kind
     const action = chooseFailureAction(route.settings, task, { isRetriable, delayCount })
-    if (task.jobs[0]!.culprit !== null && action.kind !== 'retry') return { kind: 'stop' }
+    const job = task.jobs[0]!
+    if (job.culprit !== null && action.kind !== 'retry')
+      return { kind: action.kind !== 'stop' && job.reportFailure?.(error) === true ? 'retry' : 'stop' }
     return action.kind === 'skip' && problem?.mayBeSkipped === false ? { kind: 'stop' } : action
   }
 
@@ -136,6 +138,7 @@ export class FailedAttempts {
     const { scheduler, group, stop } = this.#options
     const { kind } = task.jobs[0]!
     const { deadLetterTopic } = kind.route.settings
+    if (action.kind === 'skip' || action.kind === 'dead-letter') task.jobs[0]!.onGivenUp?.()
     switch (action.kind) {
       case 'retry':
         if (task.failures + 1 === WARN_AFTER_FAILURES) this.#warn(task, 'is still being retried', error)

@@ -7,6 +7,7 @@ import type { MessageHeader } from '@millrace/reader'
 import type { Failure } from '../failures/failure-headers.ts'
 import type { AnyMessage, Route } from './route.ts'
 import type { RunSettings } from './run-settings.ts'
+import type { RunningAttempt } from './running-attempt.ts'
 
 /** A copy of a message, for a retry or dead-letter topic. */
 export interface CopyPlan {
@@ -45,8 +46,6 @@ export class MessageJob extends Job<JobHandling> {
   deliveryCount = 0
   /** When the job first failed, on the monotonic clock; null if it has not failed. */
   failedAtMs: number | null = null
-  /** What the running attempt of a transform's handler has sent. */
-  output: unknown = null
 
   constructor(offset: number, key: OrderKey | null, bytes: number, kind: JobHandling, message: AnyMessage) {
     super(offset, key, bytes + OVERHEAD_BYTES, kind)
@@ -60,6 +59,18 @@ export class MessageJob extends Job<JobHandling> {
   get culprit(): string | null {
     return null
   }
+
+  /** Runs one attempt of a job that is not part of a batch. */
+  callHandler(attempt: RunningAttempt): unknown {
+    const { handler } = this.kind.route
+    return handler(this.message as never, attempt as never)
+  }
+
+  /** Called when the message is skipped or becomes a dead letter. */
+  onGivenUp?(): void
+
+  /** For a job with a `culprit`: asks that its next attempt only reports the failed work. @returns whether that is possible */
+  reportFailure?(error: unknown): boolean
 
   /** The batch size is per job, because a message from a retry topic may go to another run's handler. */
   override get batchSize(): number {

@@ -5,12 +5,14 @@
 import type { ClientOptions, Cluster, TopicPartition } from '@millrace/client'
 import type { CommitMetadata } from '@millrace/protocol'
 import type { CommitSink, AssignedPartitionInit, Reader, ReadOptions } from '@millrace/reader'
-import type { QueryOptions, QueryResult, StateStatus, Store } from '../state/state-options.ts'
 import type { FailedAttempts } from './failed-attempts.ts'
+import { QueuedJobs } from './feed-jobs.ts'
+import { MessageJob } from './message-job.ts'
 import { PartitionFeed } from './partition-feed.ts'
 import type { FeedHost, PartitionOutcomes } from './partition-feed.ts'
 import type { Route } from './route.ts'
 import type { RunTopics } from './run-topics.ts'
+import type { RunStateAccess, WatermarkStatus } from './state-access.ts'
 
 export interface OutcomeSink {
   /** Commits offsets in transactions; null if the group member uses ordinary offset commits. */
@@ -20,18 +22,18 @@ export interface OutcomeSink {
   /** How long the commits have been failing. */
   readonly failingMs: number
   readonly state?: RunStateAccess
+  /** Called before the member joins. */
+  prepare?(signal: AbortSignal): Promise<void>
+  /** Whether the sink can take messages from all its partitions. @param isSettled whether the member has its whole assignment */
+  isReady?(isSettled: boolean): boolean
+  readsFromBeginning?(topic: string): boolean
+  watermark?(): WatermarkStatus | null
+  /** Returns the error with which the run stops when its reader has failed. */
+  explainReadError?(error: Error): Error
   /** @param delayMs the delay of the retry topic that the partition belongs to; null for other topics */
   open(start: AssignedPartitionInit, feeds: FeedHost, delayMs: number | null): PartitionFeed
   onStep?(): void
   close?(): Promise<void>
-}
-
-export interface RunStateAccess {
-  /** Finds or creates the state's topics, before the member joins. */
-  prepare(signal: AbortSignal): Promise<void>
-  isRepartitionTopic(topic: string): boolean
-  status(): StateStatus
-  query<Value>(store: Store<Value, never>, key: unknown, options: QueryOptions): Promise<QueryResult<Value>>
 }
 
 export interface OffsetDetails {
@@ -49,6 +51,8 @@ export interface OutcomeSinkHost {
   readonly topics: RunTopics
   /** How long a broker may hold a fetch. */
   readonly maxWaitMs: number
+  /** Whether the application has set `offsetReset`. */
+  readonly hasOffsetReset: boolean
   /** Opens a `read_committed` reader that keeps retrying through outages. */
   readonly read: (topic: string, options: ReadOptions) => Reader<Buffer | null, Buffer | null>
   readonly offsetDetailsOf: (feed: PartitionFeed, offset: number) => OffsetDetails
@@ -72,13 +76,14 @@ export function createDirectSink({ topics }: OutcomeSinkHost): OutcomeSink {
     stopOffset: () => Infinity,
     copy: (job, planned) => topics.write(planned, job.message, lost.signal).then(planned.onStored),
   })
-  const open: OutcomeSink['open'] = (start, feeds, delayMs) =>
-    createFeedWithQueue(start, outcomesOf(start), delayMs, feeds)
+  const open: OutcomeSink['open'] = (start, feeds, delayMs) => {
+    const queue = feeds.addQueue(start.cursor.name, { next: () => feed.next() })
+    const jobs = new QueuedJobs(
+      queue,
+      (offset, key, bytes, kind, message) => new MessageJob(offset, key, bytes, kind, message),
+    )
+    const feed: PartitionFeed = new PartitionFeed(start, jobs, outcomesOf(start), delayMs, feeds)
+    return feed
+  }
   return { commits: null, uncommittedCount: 0, failingMs: 0, open }
-}
-
-export function createFeedWithQueue(...args: ConstructorParameters<typeof PartitionFeed>): PartitionFeed {
-  const feed = new PartitionFeed(...args)
-  feed.queue = args[3].addQueue(feed.cursor.name, feed)
-  return feed
 }

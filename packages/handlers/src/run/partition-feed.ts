@@ -2,8 +2,8 @@
  * Turns one assigned partition's backlog into jobs for the scheduler. The next message waits until its retry delay has passed, it
  * is validated, and the crash guard's metadata is committed.
  *
- * Invariant: every fetched, unfinished message is in the backlog, in `#pendingMessage`, or in the queue. `unfinishedOffset`
- * covers all three.
+ * Invariant: every fetched, unfinished message is in the backlog, in `#peeked`, in `#pendingMessage`, or has a job.
+ * `unfinishedOffset` covers all four.
  */
 import type { ClientEnv, TimerId } from '@millrace/base'
 import { MillraceError, partitionName } from '@millrace/client'
@@ -11,38 +11,37 @@ import type { SchemaWait } from '@millrace/client'
 import {
   CrashGuard,
   type JobSource,
-  type Job,
   type OrderKey,
   type PartitionQueue,
   PartitionProgress,
 } from '@millrace/member'
+import type { CommitMetadata } from '@millrace/protocol'
 import {
   type AnyBatch,
   AssignedPartition,
   type AssignedPartitionInit,
   type ReaderWait,
 } from '@millrace/reader'
-import type { AttemptedJobs } from './attempts.ts'
 import type { PlannedCopy } from './failed-attempts.ts'
+import type { FeedJobs } from './feed-jobs.ts'
 import { fetchLimit } from './fetch-limit.ts'
-import { MessageJob, orderKey } from './message-job.ts'
-import type { JobHandling } from './message-job.ts'
+import { orderKey } from './message-job.ts'
+import type { JobHandling, MessageJob } from './message-job.ts'
 import type { RetryRecords } from './retry-record.ts'
 import type { AnyMessage } from './route.ts'
 
 /** Handles the finished and failed messages of one partition, from its assignment until it is released. */
-export interface PartitionOutcomes {
+export interface PartitionOutcomes<Item extends MessageJob = MessageJob> {
   /** Whether there is capacity to start `job`, or any further message if `job` is omitted. */
-  hasRoom(job?: MessageJob): boolean
+  hasRoom(job?: Item): boolean
   /** The offset that no commit may pass, because the run has stopped there; otherwise Infinity. */
   stopOffset(): number
-  /** False until the partition's state is restored. */
-  isReady?(): boolean
-  /** A value that changes whenever there is something to commit, even at an unchanged offset. */
-  step?(): string
-  onFinished?(tried: AttemptedJobs): void
+  /** Further fields for a commit of this offset. If they change, the member commits even an unchanged offset. */
+  metadataAt?(offset: number): CommitMetadata
+  /** @param failures the number of attempts that failed before the successful one */
+  onFinished?(job: Item, failures: number): void
   /** Writes the message to a retry or dead-letter topic. Resolves when the job can be marked finished. */
-  copy(job: MessageJob, planned: PlannedCopy): Promise<void>
+  copy(job: Item, planned: PlannedCopy): Promise<void>
   onDrop?(): void
 }
 
@@ -73,12 +72,15 @@ const RUN_POLL_MS = 200
 /** Above this backlog size, batches are kept compressed, because a 1 MB fetch may decompress to 100 MB. */
 const DECOMPRESSED_BYTES_MAX = 2 * 1024 * 1024
 
-export class PartitionFeed extends AssignedPartition implements JobSource {
+export class PartitionFeed<Item extends MessageJob = MessageJob>
+  extends AssignedPartition
+  implements JobSource
+{
   readonly guard: CrashGuard
   readonly progress: PartitionProgress
-  readonly outcomes: PartitionOutcomes
-  /** Set right after construction. All input partitions of a stream task share one queue. */
-  queue!: PartitionQueue
+  readonly outcomes: PartitionOutcomes<Item>
+  readonly queue: PartitionQueue
+  readonly jobs: FeedJobs<Item>
   /** Whether delivery has ever started. Distinguishes a partition that is being revoked from one not yet started. */
   wasDelivering = false
   drainTimer: TimerId | null = null
@@ -87,11 +89,14 @@ export class PartitionFeed extends AssignedPartition implements JobSource {
   /** The delay of the retry topic that the partition belongs to; null for other topics. */
   readonly #delayMs: number | null
   readonly #host: FeedHost
+  /** The messages that `peek` has taken from the backlog, and the error of the record after them. */
+  readonly #peeked: AnyMessage[] = []
+  #peekFailure: { readonly error: unknown } | null = null
   /** The message that was taken from the backlog, and is not a job of the queue yet. */
   #pendingMessage: AnyMessage | null = null
   /** How often the most recently read message failed under the partition's earlier owners. */
   #failures = 0
-  #pendingJob: MessageJob | null = null
+  #pendingJob: Item | null = null
   #isWaiting = false
   #hasStartedCrashGuard = false
   /** Whether the latest job was in the offset range that the crash guard searches for a poison message. */
@@ -102,7 +107,8 @@ export class PartitionFeed extends AssignedPartition implements JobSource {
 
   constructor(
     start: AssignedPartitionInit,
-    outcomes: PartitionOutcomes,
+    jobs: FeedJobs<Item>,
+    outcomes: PartitionOutcomes<Item>,
     delayMs: number | null,
     host: FeedHost,
   ) {
@@ -114,6 +120,8 @@ export class PartitionFeed extends AssignedPartition implements JobSource {
       start.cursor.topicId,
       host.isSuccessFinal,
     )
+    this.jobs = jobs
+    this.queue = jobs.queue
     this.outcomes = outcomes
     this.#delayMs = delayMs
     this.#host = host
@@ -121,29 +129,39 @@ export class PartitionFeed extends AssignedPartition implements JobSource {
 
   /** The lowest unfinished offset, which commits must not pass; Infinity if all fetched messages are finished. */
   get unfinishedOffset(): number {
-    return Math.min(this.queue.unfinishedOffset, this.unreadOffset)
+    return Math.min(this.jobs.unfinishedOffset, this.unreadOffset)
   }
 
   /** The lowest offset of a message that has no job yet; Infinity if there is none. */
-  protected get unreadOffset(): number {
-    return Math.min(this.#pendingMessage?.offset ?? Infinity, this.lowestOffset)
+  get unreadOffset(): number {
+    let offset = Math.min(this.#pendingMessage?.offset ?? Infinity, this.lowestOffset)
+    for (const message of this.#peeked) offset = Math.min(offset, message.offset)
+    return offset
   }
 
-  get jobs(): readonly Job[] {
-    return this.queue.unfinishedJobs
+  get peekedCount(): number {
+    return this.#peeked.length
   }
 
   get unfinishedCount(): number {
-    return this.jobCount + this.messageCount + (this.#pendingMessage === null ? 0 : 1)
+    return (
+      this.jobs.unfinishedCount +
+      this.messageCount +
+      this.#peeked.length +
+      (this.#pendingMessage === null ? 0 : 1)
+    )
   }
 
-  protected get jobCount(): number {
-    return this.queue.unfinishedCount
-  }
-
-  /** The offset of the failed message at which the run has stopped; Infinity if there is none. */
-  get stoppedOffset(): number {
-    return this.queue.stoppedOffset
+  /** Looks one message further ahead than the last call did. `next` still delivers it. @returns null if none is buffered */
+  peek(): AnyMessage | null {
+    try {
+      const message = this.#peekFailure === null ? this.nextMessage() : null
+      if (message !== null) this.#peeked.push(message)
+      return message
+    } catch (error) {
+      this.#peekFailure = { error }
+      return null
+    }
   }
 
   override push(batch: AnyBatch): void {
@@ -158,13 +176,13 @@ export class PartitionFeed extends AssignedPartition implements JobSource {
 
   /** The messages that were read and are not finished. */
   get unfinished(): readonly { readonly offset: number; readonly failures: number }[] {
-    const { jobs } = this
+    const jobs = this.jobs.unfinished
     return this.#pendingMessage === null
       ? jobs
       : [...jobs, { offset: this.#pendingMessage.offset, failures: this.#failures }]
   }
 
-  next(): MessageJob | 'finished' | null {
+  next(): Item | 'finished' | null {
     if (this.#isWaiting || !this.outcomes.hasRoom()) return null
     const message = this.#pendingMessage ?? this.#takeFromBacklog()
     if (message === null) return null
@@ -189,12 +207,10 @@ export class PartitionFeed extends AssignedPartition implements JobSource {
     if (this.#timer !== null) this.#host.env.timers.cancel(this.#timer)
   }
 
-  protected newJob(offset: number, key: OrderKey | null, kind: JobHandling, message: AnyMessage): MessageJob {
-    return new MessageJob(offset, key, this.messageBytes, kind, message)
-  }
-
   #takeFromBacklog(): AnyMessage | null {
+    if (this.#peeked.length > 0) return this.#peeked.shift()!
     try {
+      if (this.#peekFailure !== null) throw this.#peekFailure.error
       return this.nextMessage()
     } catch (error) {
       this.#isWaiting = true
@@ -203,7 +219,7 @@ export class PartitionFeed extends AssignedPartition implements JobSource {
     }
   }
 
-  #takePendingJob(message: AnyMessage): MessageJob | null {
+  #takePendingJob(message: AnyMessage): Item | null {
     if (!this.#isDue(message)) return null
     if (!this.#hasStartedCrashGuard) {
       this.#hasStartedCrashGuard = true
@@ -286,7 +302,7 @@ export class PartitionFeed extends AssignedPartition implements JobSource {
   }
 
   /** @param offset the offset in this partition, which differs from the message's if this is a retry topic */
-  #prepareJob(offset: number, message: AnyMessage, handling: JobHandling): MessageJob {
+  #prepareJob(offset: number, message: AnyMessage, handling: JobHandling): Item {
     this.#wasInPoisonSearch = this.guard.isInSearchRange(offset)
     const isAlone = this.guard.mustRunAlone(offset)
     let kind = isAlone && this.guard.isFatal(offset) ? withCrashError(handling, message) : handling
@@ -298,7 +314,7 @@ export class PartitionFeed extends AssignedPartition implements JobSource {
       kind = { ...kind, problem: { error, mayBeSkipped: true } }
     }
     if (key === undefined) this.#host.onOrderUndefined(message)
-    const job = this.newJob(offset, key ?? null, kind, message)
+    const job = this.jobs.create(offset, key ?? null, this.messageBytes, kind, message)
     job.feed = this
     job.isAlone = isAlone
     job.failures = this.#failures

@@ -6,17 +6,17 @@
  */
 import type { Offset, TimestampMs } from '@millrace/base'
 import { MillraceError, partitionName, rawTopic } from '@millrace/client'
-import type { Cluster, SchemaWait } from '@millrace/client'
-import { Message, needsValidation, createValidatedMessage, WriterSchemas } from '@millrace/reader'
+import type { Cluster } from '@millrace/client'
+import { Message } from '@millrace/reader'
 import { readFailure } from '../failures/failure-headers.ts'
 import type { Failure } from '../failures/failure-headers.ts'
 import type { JobHandling } from './message-job.ts'
+import { restoreMessage } from './restore-message.ts'
 import { hasNoFailureTopics } from './retry-topic-watch.ts'
 import type { AnyMessage, Route } from './route.ts'
 
 export interface RestoredMessage {
-  /** The message, or an async loader if it needs validation or a schema lookup. The loader rejects if the lookup fails. */
-  readonly message: AnyMessage | ((wait: SchemaWait) => Promise<AnyMessage>)
+  readonly message: ReturnType<typeof restoreMessage>
   readonly kind: JobHandling
   readonly deliveryCount: number
 }
@@ -112,26 +112,12 @@ export class RetryRecords {
     // A run without retry or dead-letter topics can't delay the message again. Reset the delay count, so that the message gets
     // all of its attempts in this run.
     return {
-      message: this.#createMessage(source, record),
+      message: restoreMessage(this.#cluster, source, record),
       kind: this.#handlingFor(
         route,
         isRedriven || hasNoFailureTopics(route) ? 0 : Math.max(1, failure.delayCount),
       ),
       deliveryCount: isRedriven ? 0 : failure.deliveryCount,
-    }
-  }
-
-  #createMessage(
-    ...[given, record]: ConstructorParameters<typeof Message<unknown, unknown>>
-  ): RestoredMessage['message'] {
-    const schemas = WriterSchemas.of(this.#cluster, given)
-    const source = schemas?.collectFromRecord(record) ?? given
-    if (schemas?.isReady !== false && !needsValidation(source)) return new Message(source, record)
-    return async (wait) => {
-      await schemas?.lookUp(wait)
-      return needsValidation(source)
-        ? await createValidatedMessage(source, record)
-        : new Message(source, record)
     }
   }
 

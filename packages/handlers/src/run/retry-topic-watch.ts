@@ -145,9 +145,7 @@ export class RetryTopicWatch {
     // Adopt nothing: the group reads a topic that this client can't describe, which may belong to another service.
     if (read === 'hidden') return []
     const unread = topics.filter((topic) => this.found.includes(topic) || !read.has(topic))
-    const sameKindRoutes = routes.filter(
-      ({ transform }) => (transform === null) === (route.transform === null),
-    )
+    const sameKindRoutes = routes.filter(({ isTransform }) => isTransform === route.isTransform)
     const foreign = [...read].find(
       (topic) =>
         retryDelayMs(group, topic) === null && !sameKindRoutes.some((each) => handlesTopic(each, topic)),

@@ -1,6 +1,5 @@
 /** A route is a handler with its topics and settings. Messages from retry topics are routed by their source topic. */
 import type { ConsumedTopic, Message } from '@millrace/reader'
-import type { Attempt } from './run-options.ts'
 import type { RunSettings } from './run-settings.ts'
 
 export type AnyMessage = Message<unknown, unknown>
@@ -9,11 +8,9 @@ export interface Route {
   readonly handler: (messages: never, attempt: never) => unknown
   readonly isBatch: boolean
   readonly settings: RunSettings
-  /** The parts that are specific to a transform; null for other runs. */
-  readonly transform: {
-    readonly call: (job: { readonly message: AnyMessage; output: unknown }, attempt: Attempt) => unknown
-  } | null
-  /** Whether the run is stateful (stores, timers, an aggregate or a join). Stateful runs read no retry topics. */
+  /** Whether the run commits output and offsets in transactions. */
+  readonly isTransform: boolean
+  /** Whether the run is stateful (stores, timers, an aggregate, a join or a pipeline). Stateful runs read no retry topics. */
   readonly hasState: boolean
   /** The topics subscribed to by name. */
   readonly topics: readonly string[]

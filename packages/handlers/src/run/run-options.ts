@@ -25,8 +25,13 @@ export interface BatchAttempt {
 
 /** The second argument of a handler. */
 export interface Attempt extends BatchAttempt {
-  /** Where the message was first stored. It stays the same through retries and redrives, so it can identify the work. */
+  /** Where the message was first stored. It stays the same through retries and redrives. A timer has no origin of its own. */
   readonly origin: Origin
+  /**
+   * Identifies the message or timer within the group, as a key for idempotent side effects. It is the same in every attempt, also
+   * after a crash.
+   */
+  readonly id: string
 }
 
 /** `dead-letter` writes the message to the topic `dlq.GROUP`, and `{ deadLetter }` to the topic of that name. */

@@ -27,7 +27,7 @@ import type { Route } from './route.ts'
 import { RunThrottle } from './run-throttle.ts'
 import type { RunTopics } from './run-topics.ts'
 
-export interface RunWorkOptions extends Pick<OutcomeSinkHost, 'read' | 'maxWaitMs'> {
+export interface RunWorkOptions extends Pick<OutcomeSinkHost, 'read' | 'maxWaitMs' | 'hasOffsetReset'> {
   readonly cluster: Cluster
   /** The client options for a transform's transactional producer. */
   readonly clientOptions: ClientOptions
@@ -218,15 +218,12 @@ export class RunWork implements GroupWork<PartitionFeed> {
     return this.#waitUntil(() => this.held.bytes < 2 * this.held.bytesMax || this.scheduler.isStarving)
   }
 
-  /** Resolves when all partitions have looked up a `from: 'end'` offset and restored their state; null if they already have. */
+  /** Resolves when all partitions have looked up a `from: 'end'` offset, and the sink is ready; null if that is so already. */
   waitForPartitionsReady(): Promise<void> | null {
-    const isPartitionReady = ({ startsAtEnd, cursor, outcomes }: PartitionFeed): boolean =>
-      (!startsAtEnd || cursor.position >= 0) && outcomes.isReady?.() !== false
-    // Also wait for the full assignment: if restored state doesn't match the committed offsets, the member drops those partitions
-    // and starts them again.
-    const hasFullAssignment = (): boolean =>
-      this.outcomes.state === undefined || this.#member.isClosing || this.#member.status().isSettled
-    return this.#waitUntil(() => this.#feeds.every(isPartitionReady) && hasFullAssignment())
+    const hasStart = ({ startsAtEnd, cursor }: PartitionFeed): boolean => !startsAtEnd || cursor.position >= 0
+    const isSinkReady = (): boolean =>
+      this.outcomes.isReady?.(this.#member.isClosing || this.#member.status().isSettled) !== false
+    return this.#waitUntil(() => this.#feeds.every(hasStart) && isSinkReady())
   }
 
   /** Ends the run at a record that can't be read, once the partition's earlier messages are finished and committed. */
@@ -244,7 +241,7 @@ export class RunWork implements GroupWork<PartitionFeed> {
         () => feed.queue.isClosed || (feed.queue.unfinishedCount === 0 && feed.unfinishedOffset >= offset),
       )
     }
-    stop(error)
+    stop(this.outcomes.explainReadError?.(error) ?? error)
   }
 
   setPaused(isPaused: boolean): void {
@@ -271,7 +268,7 @@ export class RunWork implements GroupWork<PartitionFeed> {
   readsFromBeginning(topic: string): boolean {
     return (
       retryDelayMs(this.#options.group.group, topic) !== null ||
-      this.outcomes.state?.isRepartitionTopic(topic) === true
+      this.outcomes.readsFromBeginning?.(topic) === true
     )
   }
 
@@ -308,7 +305,7 @@ export class RunWork implements GroupWork<PartitionFeed> {
   progress(feed: PartitionFeed): WorkProgress {
     const offset = Math.min(feed.unfinishedOffset, feed.outcomes.stopOffset())
     const at = Math.min(offset, feed.cursor.position)
-    const hasStopped = at === Math.min(feed.stoppedOffset, feed.outcomes.stopOffset())
+    const hasStopped = at === Math.min(feed.jobs.stoppedOffset, feed.outcomes.stopOffset())
     return {
       unfinished: offset === Infinity ? [] : [offset],
       isInHand: feed.queue.blocksHandover,
@@ -317,7 +314,7 @@ export class RunWork implements GroupWork<PartitionFeed> {
         throttle: feed.queue.isClosed ? undefined : (this.throttle?.reason ?? undefined),
         stopped: hasStopped ? at : undefined,
         ...feed.progress.metadataAt(at, feed.unfinished),
-        step: feed.outcomes.step?.(),
+        ...feed.outcomes.metadataAt?.(at),
       },
     }
   }
@@ -400,8 +397,7 @@ export class RunWork implements GroupWork<PartitionFeed> {
 
   #reportResult(task: MessageTask, thrown: AttemptFailure | null): void {
     const job = task.jobs[0]!
-    if (thrown === null && !job.queue.isClosed) feedOf(job).outcomes.onFinished?.(task)
-    job.output = null
+    if (thrown === null && !job.queue.isClosed) feedOf(job).outcomes.onFinished?.(job, task.failures)
     if (thrown === null) {
       if (job.isMessage) this.handledCount += task.jobs.length
       this.throttle?.core.breaker?.onSucceeded(task)

@@ -3,11 +3,12 @@ import { ClosedError, ConfigError } from '@millrace/client'
 import type { Cluster, TopicPartition } from '@millrace/client'
 import type { GroupMember, GroupReaderStatus, WaitTimeout } from '@millrace/reader'
 import { connectWithRetries } from '@millrace/reader'
-import type { QueryOptions, QueryResult, StateStatus, Store } from '../state/state-options.ts'
 import type { RunSubscription, RunTopics } from './run-topics.ts'
 import type { BrakeStatus } from './run-throttle.ts'
 import { RunWork } from './run-work.ts'
 import type { RunWorkOptions } from './run-work.ts'
+import type { QueryOptions, QueryResult, StateStatus, Store } from './state-access.ts'
+import type { WatermarkStatus, WindowQueryOptions, WindowResult } from './state-access.ts'
 
 /** The result of a run's `status()`. */
 export interface RunStatus {
@@ -40,6 +41,8 @@ export interface RunStatus {
   readonly skipped: number
   /** The status of the run's stores, restores, event time and late records; absent for a stateless run. */
   readonly keyedState?: StateStatus
+  /** What holds event time back; null while the member has no partition. Absent for `run` and `runBatches`. */
+  readonly watermark?: WatermarkStatus | null
   /** The state of the group member, as `subscribe` reports it; null before the run begins to join. */
   readonly member: GroupReaderStatus | null
 }
@@ -131,6 +134,7 @@ export class Run implements AsyncDisposable {
       handled: work.handledCount,
       ...work.failures.counts,
       ...(work.outcomes.state && { keyedState: work.outcomes.state.status() }),
+      ...(work.outcomes.watermark && { watermark: work.outcomes.watermark() }),
       member: member && { ...member, lag, waiting: [...member.waiting, ...registryWaits] },
     }
   }
@@ -151,6 +155,23 @@ export class Run implements AsyncDisposable {
     const { state } = this.#work.outcomes
     if (state === undefined) throw new ConfigError('query needs a transform with the option stores')
     return await state.query(store, key, options)
+  }
+
+  /**
+   * Like `query`, but returns the committed aggregates of a key's open windows, the earliest first. Only hopping windows give more
+   * than one.
+   *
+   * @throws ConfigError; SerdeError; TimeoutError
+   * @example `const found = await run.queryWindows<number>('acme')`
+   */
+  async queryWindows<Sum = unknown>(
+    key: unknown,
+    options: WindowQueryOptions = {},
+  ): Promise<QueryResult<WindowResult<Sum>[]>> {
+    const { state } = this.#work.outcomes
+    if (state === undefined)
+      throw new ConfigError('queryWindows needs an aggregate, or a pipeline with a window')
+    return (await state.queryWindows(key, options)) as QueryResult<WindowResult<Sum>[]>
   }
 
   /** Stops starting attempts, except those needed to drain a revoked partition. The member keeps its partitions. */
@@ -208,7 +229,7 @@ export class Run implements AsyncDisposable {
     const { signal } = this.#closing
     try {
       await connectWithRetries(this.#cluster, this.#plan.waitTimeout, signal)
-      await this.#work.outcomes.state?.prepare(signal)
+      await this.#work.outcomes.prepare?.(signal)
       const subscription = await this.#topics.prepare(signal)
       signal.throwIfAborted()
       this.#member = this.#plan.join(this.#work, subscription, signal)

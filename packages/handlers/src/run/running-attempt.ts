@@ -6,6 +6,8 @@ import type { Attempt } from './run-options.ts'
 
 export class RunningAttempt implements Attempt {
   readonly number: number
+  /** The message's event time, which only a transform sets and offers. */
+  time = 0
   readonly #message: AnyMessage
   #controller: AbortController | null = null
   #reason: Error | null = null
@@ -30,6 +32,10 @@ export class RunningAttempt implements Attempt {
     return { topic, partition, offset }
   }
 
+  get id(): string {
+    return originId(this.#message)
+  }
+
   get signal(): AbortSignal {
     this.#controller ??= new AbortController()
     if (this.#reason !== null) this.#controller.abort(this.#reason)
@@ -46,8 +52,8 @@ export class RunningAttempt implements Attempt {
   get timers(): never {
     throw new ConfigError('timers need a transform with the option onTimer, which handles them')
   }
+}
 
-  get time(): number {
-    return this.#message.timestamp
-  }
+export function originId({ topic, partition, offset }: Origin): string {
+  return `${topic}/${partition}/${offset}`
 }

@@ -13,6 +13,11 @@ export interface OutputRecord {
   readonly bytes: number
 }
 
+export interface OutputStamper {
+  /** Adds event time to a record that the handler has sent. */
+  stamp(encoded: OutputRecord): OutputRecord
+}
+
 /**
  * An attempt fails after waiting this long for the schema registry, because a running attempt delays rebalances. Such a failure
  * doesn't use up the message's retries.
@@ -30,8 +35,10 @@ export class AttemptOutput {
   #hasEnded = false
   readonly #cluster: Cluster
   readonly #attempt: Attempt
+  readonly #stamper: OutputStamper
 
-  constructor(cluster: Cluster, attempt: Attempt) {
+  constructor(cluster: Cluster, attempt: Attempt, stamper: OutputStamper) {
+    this.#stamper = stamper
     this.#cluster = cluster
     this.#attempt = attempt
   }
@@ -58,8 +65,9 @@ export class AttemptOutput {
         'OUTPUT_ENDED',
         'output.send was called after its handler had ended, so the record would be lost: await the work that sends it',
       )
-    const { check, complete, ...encoded } = Producer.encode(topic, record, this.#cluster)
-    this.records.push(encoded)
+    const encoded = Producer.encode(topic, record, this.#cluster)
+    const { check, complete } = encoded
+    this.records.push(this.#stamper.stamp(encoded))
     if (check !== null) (this.#validations ??= []).push(check)
     if (complete !== undefined) (this.#completions ??= []).push(complete)
   }
@@ -79,11 +87,11 @@ export class AttemptOutput {
     }
     for (const error of await Promise.all(this.#validations ?? [])) if (error !== null) throw error
     if (this.#completions === null) return
-    const wait = this.#createSchemaWait()
+    const wait = this.createSchemaWait()
     for (const complete of this.#completions) await complete(wait)
   }
 
-  #createSchemaWait(): SchemaWait {
+  createSchemaWait(): SchemaWait {
     const { clock } = this.#cluster.env
     const endMs = clock.monoMs() + REGISTRY_WAIT_MS
     const limit = new AbortController()

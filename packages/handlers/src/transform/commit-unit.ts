@@ -2,9 +2,7 @@
 import type { GroupOffset } from '@millrace/client'
 import type { CommitRequest } from '@millrace/member'
 import type { Compression, Transaction } from '@millrace/producer-client'
-import { formatCommitMetadata, parseCommitMetadata } from '@millrace/protocol'
 import type { PartitionCursor } from '@millrace/reader'
-import type { ChangeSet } from '@millrace/state'
 import type { OutputRecord } from './attempt-output.ts'
 import { BufferUsage } from './output-buffer.ts'
 import type { BufferEntry } from './output-buffer.ts'
@@ -32,8 +30,6 @@ export interface OutputEntry extends BufferEntry {
   copy: FailureRecord | null
   /** The compression that a retry or dead-letter record needs to fit its topic's size limit. */
   compression?: Compression
-  /** In a stateful run, the changes to the stores. `offset` is then the change set's number. */
-  readonly changeSet?: ChangeSet
 }
 
 /** What a commit unit adds to a transaction besides output records: offsets and any state changes. */
@@ -61,30 +57,4 @@ export abstract class CommitUnit extends BufferUsage {
   abstract readonly cursors: readonly PartitionCursor[]
   /** Starts a commit. @param requested the offset that the group member wants to commit for one of the unit's partitions */
   abstract begin(requested: CommitRequest['offsets'][number]): PendingCommit
-}
-
-/** One partition of a transform without state. */
-export class PartitionCommitUnit extends CommitUnit {
-  readonly cursors: readonly [PartitionCursor]
-  readonly lost: AbortSignal
-
-  constructor(cursor: PartitionCursor, lost: AbortSignal) {
-    super()
-    this.cursors = [cursor]
-    this.lost = lost
-  }
-
-  begin(requested: CommitRequest['offsets'][number]): PendingCommit {
-    const part: PendingCommit['part'] = (_entries, endOffset) => ({
-      offsets: [capOffset({ ...requested, signal: this.lost }, endOffset)],
-    })
-    return { account: this, endOffset: requested.offset, part }
-  }
-}
-
-/** Caps the offset at `endOffset`. A lowered offset loses the original's leader epoch and crash guard metadata. */
-function capOffset(requested: GroupOffset, endOffset: number): GroupOffset {
-  if (requested.offset <= endOffset) return requested
-  const { topic } = parseCommitMetadata(requested.metadata)
-  return { ...requested, offset: endOffset, leaderEpoch: -1, metadata: formatCommitMetadata({ topic }) }
 }

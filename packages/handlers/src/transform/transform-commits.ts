@@ -21,11 +21,13 @@ import { isRecordError, isSlowTransactionError, chooseCommitRecovery } from './c
 import { splitForTransaction, OutputBuffer } from './output-buffer.ts'
 import type { TransformSettings } from './transform-options.ts'
 
-export interface StatefulCommitOptions {
+export interface CommitHooks {
   /** Whether the member is static, and has the same transactional id after a restart. */
   readonly isStatic: boolean
   /** Runs before output is committed. Rejects if the run's topics have changed, or can't be checked now. */
-  readonly check: () => Promise<void>
+  readonly check: (() => Promise<void>) | null
+  /** @param startMs when the committed transaction began, on the monotonic clock */
+  readonly onCommitted: (transactionalId: string, startMs: number) => void
 }
 
 interface TransactionFailure {
@@ -46,7 +48,7 @@ export class TransformCommits implements CommitSink {
   readonly ledger: OutputBuffer<OutputEntry>
   readonly transactionalId: string
   readonly #options: OutcomeSinkHost & { readonly settings: TransformSettings }
-  readonly #stateOptions: StatefulCommitOptions | null
+  readonly #hooks: CommitHooks
   readonly #commitUnits = new Map<string, CommitUnit>()
   readonly #limits: TransactionLimits
   #producer: Producer
@@ -55,19 +57,14 @@ export class TransformCommits implements CommitSink {
   #isClosed = false
 
   /** @throws ConfigError for options that the producer rejects */
-  constructor(
-    host: OutcomeSinkHost,
-    settings: TransformSettings,
-    stateOptions: StatefulCommitOptions | null = null,
-  ) {
+  constructor(host: OutcomeSinkHost, settings: TransformSettings, hooks: CommitHooks) {
     const { cluster, group, groupInstanceId } = host
     this.#options = { ...host, settings }
     this.ledger = new OutputBuffer(settings.outputBytesMax)
-    this.#stateOptions = stateOptions
-    this.transactionalId =
-      stateOptions?.isStatic === true
-        ? `${group}-static-${groupInstanceId}`
-        : `${group}-${Buffer.from(cluster.env.entropy.bytes(ID_BYTES)).toString('hex')}`
+    this.#hooks = hooks
+    this.transactionalId = hooks.isStatic
+      ? `${group}-static-${groupInstanceId}`
+      : `${group}-${Buffer.from(cluster.env.entropy.bytes(ID_BYTES)).toString('hex')}`
     this.#compression = settings.compression
     this.#limits = new TransactionLimits(settings.transactionTimeoutMs)
     this.#producer = this.#newProducer()
@@ -105,8 +102,8 @@ export class TransformCommits implements CommitSink {
     let remaining = this.ledger.entriesBelow(
       new Map(pendingCommits.map(({ account, endOffset }) => [account, endOffset])),
     )
-    if (this.#stateOptions !== null && remaining.length > 0)
-      await this.#runPreCommitCheck(this.#stateOptions, units)
+    if (this.#hooks.check !== null && remaining.length > 0)
+      await this.#runPreCommitCheck(this.#hooks.check, units)
     for (;;) {
       const { entries, rest, endOffsets } = splitForTransaction(remaining, this.#limits.entriesMax)
       const compression = entries[0]?.compression ?? this.#options.settings.compression
@@ -137,7 +134,7 @@ export class TransformCommits implements CommitSink {
     return [...pendingCommits.values()]
   }
 
-  async #runPreCommitCheck({ check }: StatefulCommitOptions, units: readonly CommitUnit[]): Promise<void> {
+  async #runPreCommitCheck(check: () => Promise<void>, units: readonly CommitUnit[]): Promise<void> {
     this.#recordAttemptStart(units)
     try {
       await check()
@@ -187,6 +184,7 @@ export class TransformCommits implements CommitSink {
     for (const part of parts) part.onCommitted?.()
     for (const { copy } of entries) copy?.onStored()
     onRoom()
+    this.#hooks.onCommitted(this.transactionalId, startMs)
     if (this.#limits.onCommitted(clock.monoMs() - startMs)) await this.#renewProducer()
     return null
   }

@@ -1,27 +1,6 @@
-/** What applications pass to `Consumer.transform`. */
+/** Resolves the options for a transform's output and transactions. */
 import { ConfigError, requireBetween, withDefaults } from '@millrace/client'
-import type { Message } from '@millrace/reader'
-import type { Attempt, RunOptions } from '../run/run-options.ts'
-import type { KeyedStateOptions, StateAttempt } from '../state/state-options.ts'
-import type { Output, OutputOptions } from './output.ts'
-
-/** Handles one message and sends results to `output`. The attempt fails if the function throws or rejects. */
-export type TransformHandler<Key, Value, Item = Message<Key, Value>> = (
-  message: Item,
-  output: Output,
-  attempt: Attempt,
-) => unknown
-
-/** A transform's handler that may use `state` and `timers`. */
-export type StateHandler<Key, Value, Item = Message<Key, Value>> = (
-  message: Item,
-  output: Output,
-  attempt: StateAttempt,
-) => unknown
-
-/** Options of `consumer.transform`. */
-export interface TransformOptions<Key, Value, Item = Message<Key, Value>>
-  extends RunOptions<Key, Value, Item>, OutputOptions, KeyedStateOptions<Key, Item> {}
+import type { OutputOptions } from './output.ts'
 
 export type TransformSettings = Pick<
   OutputOptions,

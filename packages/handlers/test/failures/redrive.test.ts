@@ -35,7 +35,8 @@ describe('what a redrive sends', () => {
     rig.cluster.createTopic('trips', 20)
     rig.add([{ ...original, failure: { origin: { topic: 'trips', partition: 17, offset: 0 } } }, 'order'])
     expect(await rig.redrive({ to: 'source' })).toEqual({ sent: 2 })
-    expect(rig.stored('trips', 17)).toEqual([original])
+    const headers = [...original.headers, { key: 'millrace.time', value: Buffer.from('1000') }]
+    expect(rig.stored('trips', 17)).toEqual([{ ...original, headers }])
     expect(rig.values('orders')).toEqual(['order'])
     expect(rig.cluster.topics.has('retry.billing.0')).toBe(false)
   })

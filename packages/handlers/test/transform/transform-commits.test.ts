@@ -193,7 +193,8 @@ it('a transform whose outcome is unknown reads again from the offsets of its gro
     const codes = ['INVALID_PRODUCER_ID_MAPPING', 'REQUEST_TIMED_OUT']
     errors.EndTxn = () => codes.pop()
     await advance(1000)
-    expect([cluster.requests('OffsetFetch').length, run.status().handled]).toEqual([2, 2])
+    const starts = cluster.requests('OffsetFetch').filter(({ requireStable }) => requireStable)
+    expect([starts.length, run.status().handled]).toEqual([2, 2])
     expect(warnings.splice(0)).toContainEqual(expect.stringContaining('does not know whether'))
   }))
 

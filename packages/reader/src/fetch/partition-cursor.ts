@@ -92,7 +92,7 @@ export class PartitionCursor {
    */
   isSparing = false
   /** Overrides the reader's `offsetReset`. */
-  offsetReset: 'earliest' | null = null
+  offsetReset: 'earliest' | 'error' | null = null
   #start: Position | null
   #requestedUntil: Position | null
   #until: Position | null

@@ -1,0 +1,219 @@
+/**
+ * A checkpoint is the last record written in each commit of a partition's state. It links the stores' contents to the group's
+ * committed offsets, so that a restore notices if either was changed externally.
+ */
+import type { StateTotals } from '@millrace/base'
+import type { TaskPosition } from './change-log.ts'
+import { NEW_CLOCK } from './input-clock.ts'
+import type { ClockStart, NewestRecord } from './input-clock.ts'
+import { isSameTotals, NO_TOTALS } from './row-hash.ts'
+import type { StoredShape } from './stored-shape.ts'
+
+export interface Checkpoint {
+  readonly version: 1
+  /** The partition's checkpoints are numbered from 1. The commit metadata stores this number. */
+  readonly sequence: number
+  /** Identifies the operator that wrote the entries. */
+  readonly shape: StoredShape
+  readonly inputs: readonly { readonly topic: string; readonly topicId: string; readonly offset: number }[]
+  /** Each input's highest event time, minus the grace period. Null stands for −Infinity, which JSON can't represent. */
+  readonly watermarks: readonly (readonly [source: string, watermarkMs: number | null])[]
+  /** The highest of `floors`. Earlier releases store only this. */
+  readonly floorMs: number | null
+  readonly floors?: readonly (readonly [store: string, floorMs: number | null])[]
+  /** The operator of each of a pipeline's stores. */
+  readonly shapes?: readonly (readonly [store: string, shape: StoredShape])[]
+  readonly partitionCount?: number
+  readonly newest: readonly [timeMs: number | null, writtenMs: number | null]
+  readonly lateCount: number
+  /** Each store's totals. Stores that a deployment has removed stay listed, so that the application can roll back. */
+  readonly stores: readonly (readonly [name: string, totals: StateTotals])[]
+  /** The `ttlMs` of each store that has one. */
+  readonly ttls: readonly StoreTtl[]
+}
+
+type StoreTtl = readonly [name: string, ttlMs: number]
+
+/** An input partition with the group's committed offset. */
+export interface InputStart {
+  readonly topic: string
+  readonly topicId: string
+  /** −1 if the group has no offset. */
+  readonly offset: number
+  /** The checkpoint sequence number committed with the offset; null if another tool or client committed the offset. */
+  readonly sequence: number | null
+}
+
+/** The operator, inputs and expiry settings that a partition's state depends on. */
+export interface StateLayout {
+  readonly shape: StoredShape
+  readonly inputs: readonly InputStart[]
+  readonly partitionCount: number
+  readonly graceMs: number
+  /** `floorShiftMs` converts the `floorMs` of an earlier release to the store's floor. */
+  readonly stores: readonly {
+    readonly name: string
+    readonly shape?: StoredShape | undefined
+    readonly floorShiftMs?: number
+  }[]
+  /** The stores of the pipeline's other stages. */
+  readonly otherStores: readonly string[]
+  readonly ttls: readonly StoreTtl[]
+}
+
+export type StateMismatch =
+  /** The committed offsets refer to a checkpoint that is missing from the checkpoint topic. */
+  | { readonly kind: 'lost' }
+  | {
+      readonly kind: 'shape'
+      readonly stored: StoredShape
+      readonly wanted: StoredShape
+      readonly store?: string
+    }
+  /** A change of `keyBy` has moved a step to another stage, away from its entries. */
+  | { readonly kind: 'moved'; readonly store: string }
+  | { readonly kind: 'partitions'; readonly topic: string; readonly count: number; readonly stored: number }
+  | { readonly kind: 'topics'; readonly stored: readonly string[] }
+  /** The group's offset is below the checkpoint's, so messages would be applied to the state twice. */
+  | { readonly kind: 'rewound'; readonly input: InputStart; readonly offset: number }
+  | {
+      readonly kind: 'store'
+      readonly name: string
+      readonly expected: StateTotals
+      readonly found: StateTotals
+    }
+
+export function createCheckpoint(
+  position: TaskPosition,
+  { shape, inputs, stores, ttls, graceMs, partitionCount }: StateLayout,
+  earlier: Checkpoint | null,
+  totals: ReadonlyMap<string, StateTotals>,
+  { newestMs, delayMs }: NewestRecord,
+): Checkpoint {
+  const removedInputs =
+    earlier?.inputs.filter(({ topic }) => !inputs.some((input) => input.topic === topic)) ?? []
+  return {
+    version: 1,
+    sequence: (earlier?.sequence ?? 0) + 1,
+    shape,
+    inputs: [
+      ...inputs.map(({ topic, topicId }, at) => ({ topic, topicId, offset: position.offsets[at]! })),
+      ...removedInputs,
+    ],
+    watermarks: inputs.map(({ topic }, at) => [topic, position.producerTimes[at]! - graceMs]),
+    floorMs: Math.max(...position.floors),
+    floors: updated(
+      earlier?.floors,
+      stores.map(({ name }, at) => [name, position.floors[at]!]),
+    ),
+    shapes: updated(
+      earlier?.shapes,
+      stores.flatMap((store) => (store.shape ? [[store.name, store.shape] as const] : [])),
+    ),
+    partitionCount,
+    newest: [newestMs, newestMs + delayMs],
+    lateCount: position.lateCount,
+    stores: updated(earlier?.stores, [...totals]),
+    ttls: [...ttls, ...(earlier?.ttls.filter(([name]) => !totals.has(name)) ?? [])],
+  }
+}
+
+function updated<Value>(
+  earlier: readonly (readonly [string, Value])[] | undefined,
+  current: readonly (readonly [string, Value])[],
+): [string, Value][] {
+  return [...new Map([...(earlier ?? []), ...current])]
+}
+
+/** @returns null if the text is not a checkpoint */
+export function parseCheckpoint(text: string): Checkpoint | null {
+  try {
+    const found = JSON.parse(text) as Omit<Checkpoint, 'version'> & { version: unknown }
+    const hasLists = [found.inputs, found.watermarks, found.newest, found.stores, found.ttls].every(
+      Array.isArray,
+    )
+    return found.version === 1 && hasLists ? (found as Checkpoint) : null
+  } catch {
+    // The record is not a checkpoint, so another producer must have written to the topic.
+    return null
+  }
+}
+
+/** The position at which a new owner resumes. */
+export function resumePosition(
+  checkpoint: Checkpoint | null,
+  { inputs, stores }: StateLayout,
+  producerTimes: number[],
+): TaskPosition {
+  const floors = checkpoint?.floors && new Map(checkpoint.floors)
+  return {
+    offsets: inputs.map(({ offset }) => offset),
+    producerTimes,
+    floors: stores.map(({ name, floorShiftMs = 0 }) =>
+      floors ? (floors.get(name) ?? -Infinity) : (checkpoint?.floorMs ?? -Infinity) + floorShiftMs,
+    ),
+    lateCount: checkpoint?.lateCount ?? 0,
+  }
+}
+
+/** The event time of an input whose commit metadata has none, because an earlier release or a tool committed its offset. */
+export function checkpointedClock(checkpoint: Checkpoint | null, topic: string): ClockStart {
+  const producerMs = new Map(checkpoint?.watermarks).get(topic) ?? null
+  const [timeMs = null, writtenMs = null] = checkpoint?.newest ?? []
+  if (producerMs === null || timeMs === null || writtenMs === null) return NEW_CLOCK
+  return {
+    ...NEW_CLOCK,
+    producerMs,
+    newestMs: Math.min(producerMs, timeMs),
+    delayMs: Math.max(0, writtenMs - timeMs),
+  }
+}
+
+/** Compares the last checkpoint with the committed offsets, and with the run's current operator and input topics. */
+export function findLayoutMismatch(checkpoint: Checkpoint | null, layout: StateLayout): StateMismatch | null {
+  const { shape, inputs, partitionCount: count } = layout
+  if (checkpoint !== null && checkpoint.shape !== shape)
+    return { kind: 'shape', stored: checkpoint.shape, wanted: shape }
+  if (inputs.some(({ sequence }) => (sequence ?? 0) > (checkpoint?.sequence ?? 0))) return { kind: 'lost' }
+  if (checkpoint === null) return null
+  const stored = checkpoint.inputs.map(({ topic }) => topic)
+  if (!inputs.some(({ topic }) => stored.includes(topic))) return { kind: 'topics', stored }
+  for (const input of inputs) {
+    const offset = checkpointedOffset(checkpoint, input)
+    if (input.offset < offset) return { kind: 'rewound', input, offset }
+  }
+  const { partitionCount = count } = checkpoint
+  if (partitionCount !== count)
+    return { kind: 'partitions', topic: inputs[0]!.topic, count, stored: partitionCount }
+  return findStepMismatch(checkpoint, layout)
+}
+
+function findStepMismatch(
+  checkpoint: Checkpoint,
+  { stores, otherStores }: StateLayout,
+): StateMismatch | null {
+  const shapes = new Map(checkpoint.shapes)
+  for (const { name: store, shape: wanted } of stores) {
+    const stored = shapes.get(store)
+    if (stored && wanted && stored !== wanted) return { kind: 'shape', stored, wanted, store }
+  }
+  const moved = checkpoint.stores.find(([name, { keys }]) => keys > 0 && otherStores.includes(name))
+  return moved ? { kind: 'moved', store: moved[0] } : null
+}
+
+/** The input's offset in the checkpoint; −1 if the checkpoint lacks the topic, or the topic has been recreated since. */
+export function checkpointedOffset(checkpoint: Checkpoint | null, { topic, topicId }: InputStart): number {
+  return checkpoint?.inputs.find((each) => each.topic === topic && each.topicId === topicId)?.offset ?? -1
+}
+
+export function findStoreMismatch(
+  checkpoint: Checkpoint | null,
+  restored: readonly { readonly name: string; readonly totals: StateTotals }[],
+): StateMismatch | null {
+  const stores = new Map(checkpoint?.stores)
+  for (const { name, totals: found } of restored) {
+    const expected = stores.get(name) ?? NO_TOTALS
+    if (!isSameTotals(expected, found)) return { kind: 'store', name, expected, found }
+  }
+  return null
+}

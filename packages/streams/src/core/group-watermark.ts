@@ -1,0 +1,89 @@
+/** Computes the watermark of a run's output from the commits of its group. */
+import type { TopicPartition } from '@millrace/base'
+import { ANY_TOPIC, topicHash } from '@millrace/protocol'
+import type { CommittedWatermark } from '@millrace/protocol'
+
+export interface PartitionCommit extends TopicPartition {
+  readonly watermark: CommittedWatermark | undefined
+}
+
+export interface GroupWatermark {
+  /** −Infinity until every partition has committed a watermark. */
+  readonly watermarkMs: number
+  readonly slowest: TopicPartition | null
+}
+
+/** The topics behind a run's output, by their hashes. */
+export interface Lineage {
+  /** The topics whose partitions commit the output's watermark. */
+  readonly inputs: ReadonlySet<string>
+  /** Those topics, and all that they depend on. */
+  readonly upstream: ReadonlySet<string>
+}
+
+export class GroupCommits {
+  readonly all: readonly PartitionCommit[]
+  readonly #byTopicHash: ReadonlyMap<string, readonly PartitionCommit[]>
+
+  constructor(commits: readonly PartitionCommit[]) {
+    this.all = commits
+    this.#byTopicHash = Map.groupBy(commits, ({ topic }) => topicHash(topic))
+  }
+
+  hasTopic(hash: string): boolean {
+    return this.#byTopicHash.has(hash)
+  }
+
+  /**
+   * @param isKnownWriter whether a record has named the group. Only then does a run with too many outputs to list count.
+   * @returns null if no run of the group writes the topic
+   */
+  lineageOf(output: string, isKnownWriter: boolean): Lineage | null {
+    const hash = topicHash(output)
+    const writing = this.all.flatMap(({ watermark }) =>
+      watermark?.outputs.some((each) => each === hash || (isKnownWriter && each === ANY_TOPIC))
+        ? watermark
+        : [],
+    )
+    if (writing.length === 0) return null
+    const inputs = this.#expand(writing.flatMap((each) => each.inputs))
+    const upstream = [...inputs]
+      .flatMap((input) => this.#byTopicHash.get(input) ?? [])
+      .flatMap(({ watermark }) => watermark?.upstream ?? [])
+    return { inputs, upstream: new Set([...inputs, ...upstream]) }
+  }
+
+  /** The lowest watermark among all partitions of these topics. */
+  watermarkOf(inputs: Iterable<string>): GroupWatermark {
+    let lowest: GroupWatermark | null = null
+    for (const hash of this.#expand(inputs)) {
+      const found = lowestOfTopic(this.#byTopicHash.get(hash) ?? [])
+      if (lowest === null || found.watermarkMs < lowest.watermarkMs) lowest = found
+    }
+    return lowest ?? lowestOfTopic([])
+  }
+
+  #expand(hashes: Iterable<string>): Set<string> {
+    const expanded = new Set(hashes)
+    if (expanded.delete(ANY_TOPIC))
+      for (const { topic, watermark } of this.all)
+        if (watermark?.inputs.includes(ANY_TOPIC)) expanded.add(topicHash(topic))
+    return expanded
+  }
+}
+
+function lowestOfTopic(commits: readonly PartitionCommit[]): GroupWatermark {
+  if (commits.length === 0) return { watermarkMs: -Infinity, slowest: null }
+  const { topic } = commits[0]!
+  const times = new Map(commits.map(({ partition, watermark }) => [partition, watermark?.outputMs]))
+  const count = commits.reduce(
+    (most, { watermark }) => Math.max(most, watermark?.partitionCount ?? 0),
+    commits.length,
+  )
+  let lowest: GroupWatermark = { watermarkMs: Infinity, slowest: null }
+  for (let partition = 0; partition < count && lowest.watermarkMs > -Infinity; partition++) {
+    const watermarkMs = times.get(partition) ?? -Infinity
+    if (watermarkMs < lowest.watermarkMs) lowest = { watermarkMs, slowest: { topic, partition } }
+  }
+  return lowest
+}

@@ -1,0 +1,111 @@
+/**
+ * Buffers the records of a windowed join in time buckets of `withinMs`, per side (`L`, `R`). For example, the entry `L7:KEY`
+ * holds the number of left records in bucket 7, and `L7.0:KEY` holds the first record. A new record thus searches only three
+ * buckets of the other side, and is appended without rewriting other records.
+ *
+ * When a record's window closes, the record moves to a lower-case key such as `l7.0:KEY`, and stays for another `withinMs`. An
+ * out-of-order record whose own window is still open may need it.
+ */
+import { assert } from '@millrace/base'
+import { prefixOfEntry } from './windows.ts'
+import type { KeyView } from './windows.ts'
+
+/** The context for joining one record or expiring one entry. Values are serialized strings. */
+export interface JoinAttempt extends KeyView {
+  /** @param right null for a left record without a partner @param timeMs the later time of the two */
+  emit(left: string, right: string | null, timeMs: number): void
+}
+
+export interface JoinRecord {
+  readonly isLeft: boolean
+  readonly timeMs: number
+  readonly value: string
+}
+
+/** Prefixes of a buffered value. `UNMATCHED` marks a left join's record that is emitted with null when its window closes. */
+const UNMATCHED = '?'
+const SETTLED = '='
+
+export class JoinWindow {
+  readonly #withinMs: number
+  readonly #bucketMs: number
+  readonly #isLeftJoin: boolean
+
+  constructor(withinMs: number, isLeftJoin: boolean) {
+    this.#withinMs = withinMs
+    this.#bucketMs = Math.max(1, withinMs)
+    this.#isLeftJoin = isLeftJoin
+  }
+
+  /**
+   * Joins and buffers a record.
+   * @returns false if the record is late: its window has closed, or a partner has already been emitted as unmatched
+   */
+  add(attempt: JoinAttempt, record: JoinRecord, watermarkMs: number): boolean {
+    const { draft, table, key } = attempt
+    const { isLeft, timeMs, value } = record
+    if (timeMs + this.#withinMs < watermarkMs) return false
+    const bucket = Math.floor(timeMs / this.#bucketMs)
+    const partners = { joined: 0, missed: 0 }
+    for (let other = bucket - 1; other <= bucket + 1; other++)
+      this.#joinWithBucket(attempt, record, `${isLeft ? 'R' : 'L'}${other}`, partners)
+    const bucketId = `${isLeft ? 'L' : 'R'}${bucket}`
+    const count = Number(draft.get(table, `${bucketId}:${key}`).value)
+    const marker = isLeft && this.#isLeftJoin && partners.joined === 0 ? UNMATCHED : SETTLED
+    draft.set(table, `${bucketId}.${count}:${key}`, marker + value, timeMs + this.#withinMs + 1)
+    draft.set(table, `${bucketId}:${key}`, String(count + 1), this.#expiryOf(bucket))
+    return partners.missed === 0
+  }
+
+  /** Handles an entry that is due. @returns the watermark that later records must be checked against */
+  close(attempt: JoinAttempt, entryKey: string): number {
+    const { draft, table, key } = attempt
+    const { value, dueMs } = draft.get(table, entryKey)
+    const prefix = prefixOfEntry(entryKey)
+    assert(value !== null, 'a join entry that does not exist is due')
+    draft.delete(table, entryKey)
+    if (!prefix.includes('.')) {
+      // A count that an earlier release stored is due before the bucket's last record has expired.
+      const expiryMs = this.#expiryOf(Number(prefix.slice(1)))
+      if (dueMs < expiryMs) draft.set(table, entryKey, value, expiryMs)
+      return -Infinity
+    }
+    if (prefix === prefix.toLowerCase()) return dueMs
+    if (value.startsWith(UNMATCHED)) attempt.emit(value.slice(1), null, dueMs - this.#withinMs - 1)
+    draft.set(table, `${prefix.toLowerCase()}:${key}`, value, dueMs + this.#withinMs)
+    return dueMs
+  }
+
+  #expiryOf(bucket: number): number {
+    return (bucket + 1) * this.#bucketMs + 2 * this.#withinMs
+  }
+
+  #joinWithBucket(
+    attempt: JoinAttempt,
+    record: JoinRecord,
+    bucketId: string,
+    partners: { joined: number; missed: number },
+  ): void {
+    const { draft, table, key } = attempt
+    const count = Number(draft.get(table, `${bucketId}:${key}`).value)
+    for (let index = 0; index < count; index++) {
+      const entryKey = `${bucketId}.${index}:${key}`
+      const open = draft.get(table, entryKey)
+      const isClosed = open.value === null
+      const { value: entry, dueMs } = isClosed
+        ? draft.get(table, `${bucketId.toLowerCase()}.${index}:${key}`)
+        : open
+      const timeMs = dueMs - (isClosed ? 2 : 1) * this.#withinMs - 1
+      if (entry === null || Math.abs(timeMs - record.timeMs) > this.#withinMs) continue
+      if (isClosed && entry.startsWith(UNMATCHED)) {
+        partners.missed++
+        continue
+      }
+      partners.joined++
+      const value = entry.slice(1)
+      if (entry.startsWith(UNMATCHED)) draft.set(table, entryKey, SETTLED + value, dueMs)
+      if (record.isLeft) attempt.emit(record.value, value, Math.max(timeMs, record.timeMs))
+      else attempt.emit(value, record.value, Math.max(timeMs, record.timeMs))
+    }
+  }
+}

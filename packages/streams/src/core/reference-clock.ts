@@ -1,0 +1,85 @@
+/**
+ * The wall clock for event time, made robust against one wrong clock. It compares the worker's clock with a broker's, and lets the
+ * timestamps of records decide if those two disagree. Each clock is kept as its offset from the monotonic clock.
+ */
+import { CLOCK_TOLERANCE_MS } from './producer-clock.ts'
+
+const SAMPLE_INTERVAL_MS = 60_000
+const RETRY_MS = 1000
+/** After this many failed samples in a row, event time no longer waits for one. */
+const FAILURES_MAX = 3
+
+export class ReferenceClock {
+  monoMs = 0
+  /** The worker's own wall clock. */
+  workerMs = 0
+  /** Increases when a sample of the broker's clock is urgent: after a jump of the worker's clock, or after a failed sample. */
+  requestCount = 0
+  #workerOffsetMs = NaN
+  /** Undefined before the first sample; null if the brokers don't tell their time. */
+  #brokerOffsetMs: number | null | undefined
+  #recordOffsetMs = -Infinity
+  #sampleDueAtMs = -Infinity
+  #retryAtMs = Infinity
+  #failureCount = 0
+  #jumpedAtMs = -Infinity
+
+  /** A time that no right clock has passed. An event time beyond it comes from a fast clock. */
+  get latestMs(): number {
+    return Math.max(this.workerMs, this.monoMs + (this.#brokerOffsetMs ?? -Infinity))
+  }
+
+  /** The median of the three clocks, for the watermark of idle partitions; null until the broker's is known. */
+  get nowMs(): number | null {
+    if (this.#brokerOffsetMs === undefined) return null
+    const earliestMs = Math.min(this.workerMs, this.monoMs + (this.#brokerOffsetMs ?? Infinity))
+    return Math.max(earliestMs, Math.min(this.latestMs, this.monoMs + this.#recordOffsetMs))
+  }
+
+  /** @returns false if no sample of the broker's clock is due */
+  beginSample(): boolean {
+    if (this.monoMs < this.#sampleDueAtMs) return false
+    this.#sampleDueAtMs = this.monoMs + SAMPLE_INTERVAL_MS
+    return true
+  }
+
+  onTick(workerMs: number, monoMs: number): void {
+    if (Math.abs(workerMs - monoMs - this.#workerOffsetMs) > CLOCK_TOLERANCE_MS) {
+      this.#jumpedAtMs = monoMs
+      this.#requestSample()
+    } else if (monoMs >= this.#retryAtMs) this.#requestSample()
+    this.#workerOffsetMs = workerMs - monoMs
+    this.workerMs = workerMs
+    this.monoMs = monoMs
+  }
+
+  onRecord(timestampMs: number): void {
+    this.#recordOffsetMs = timestampMs - this.monoMs
+  }
+
+  /**
+   * @param brokerMs the broker's time at some moment between the monotonic time `sinceMs` and the last tick; null if unavailable
+   * @returns how far the worker's clock is ahead of the broker's; 0 if they agree
+   */
+  onSample(brokerMs: number | null, sinceMs: number): number {
+    this.#failureCount = 0
+    this.#brokerOffsetMs =
+      brokerMs === null
+        ? null
+        : Math.max(brokerMs - this.monoMs, Math.min(brokerMs - sinceMs, this.#workerOffsetMs))
+    // The broker's clock may have jumped too, after it was read.
+    if (this.#jumpedAtMs >= sinceMs) return 0
+    return this.#workerOffsetMs - (this.#brokerOffsetMs ?? this.#workerOffsetMs)
+  }
+
+  onSampleFailed(): void {
+    if (++this.#failureCount < FAILURES_MAX) this.#retryAtMs = this.monoMs + RETRY_MS
+    else this.#brokerOffsetMs ??= null
+  }
+
+  #requestSample(): void {
+    this.requestCount++
+    this.#sampleDueAtMs = -Infinity
+    this.#retryAtMs = Infinity
+  }
+}

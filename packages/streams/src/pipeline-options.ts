@@ -1,0 +1,104 @@
+/** What applications pass to, and get from, the steps of a `stream`. */
+import type { Attempt, Output, Store } from '@millrace/handlers'
+import type { Aggregation, JoinOptions, StateAttempt, Timer, WindowedOptions } from './state-options.ts'
+
+/** A record in a pipeline. */
+export interface StreamRecord<Key, Value> {
+  readonly key: Key
+  readonly value: Value
+  /** The event time, in milliseconds since 1970. */
+  readonly time: number
+  /** Identifies the record among those that reach this step, also after a crash. Use it as the key of an idempotent side effect. */
+  readonly id: string
+  /** The source record's first header with this name, as text. The results of windows, joins and timers have no headers. */
+  header(name: string): string | null | undefined
+}
+
+/** A record that a pipeline could not count. */
+export interface LateRecord extends StreamRecord<unknown, unknown> {
+  /** The name of the step. Empty for the reason `future`. */
+  readonly step: string
+  /**
+   * `late`: its window has closed. `future`: its time is beyond `futureMaxMs`. `no-row`: a table had no row for it. `failed`: it
+   * kept failing after a step had buffered it.
+   */
+  readonly reason: 'late' | 'future' | 'no-row' | 'failed'
+}
+
+/** Options of `consumer.pipeline`. */
+export interface PipelineOptions extends Omit<WindowedOptions<unknown>, 'time' | 'onLate'> {
+  /** How many partitions may wait for an asynchronous step at once. Default 1. */
+  readonly concurrency?: number | undefined
+  /** Called for each record that can't be counted. Default: write the record to `store.GROUP._late`. */
+  readonly onLate?: ((record: LateRecord, output: Output, attempt: Attempt) => unknown) | undefined
+}
+
+/** Options of `stream`, and of a table. */
+export interface SourceOptions<Item> {
+  /** A message's event time. Default: the time that an upstream run gave it, or else its timestamp. */
+  readonly time?: ((message: Item) => number | Date) | undefined
+}
+
+/** With `event-time`, records wait until the watermark has passed them. With `arrival`, partitions interleave in any order. */
+type RecordOrder = 'event-time' | 'arrival'
+
+/** Options of a stream's `deduplicate`. */
+export interface DeduplicateOptions<Item> {
+  /** Records with the same key and id are duplicates if their times are at most `withinMs` apart. */
+  readonly id: (record: Item) => string | number | bigint
+  /** Also limits how old a record may be: one that is more than `withinMs` plus `graceMs` behind the watermark is late. */
+  readonly withinMs: number
+  /** The grace period. Default 1,000. */
+  readonly graceMs?: number | undefined
+  /** Decides which duplicate is the first. Default: `event-time` after `keyBy`, `merge` or `join`, and otherwise `arrival`. */
+  readonly order?: RecordOrder | undefined
+}
+
+/** Options of a stream's `aggregate`. */
+export interface StreamAggregateOptions<Item, Sum> extends Aggregation<Item, Sum> {
+  /** Choose `event-time` if the result of `add` depends on the order of records. Default `arrival`. */
+  readonly order?: RecordOrder | undefined
+}
+
+/** Options of a stream's `join`. */
+export interface StreamJoinOptions<Left, Right, Result, Kind> extends Pick<
+  JoinOptions<never, never, never, Kind>,
+  'withinMs' | 'graceMs' | 'kind'
+> {
+  /** Makes the result from the values of a pair. */
+  readonly combine: (left: Left, right: Kind extends 'left' ? Right | null : Right) => Result
+}
+
+/** Options of a stream's `joinTable`. `time` gives the time from which a row is valid. */
+export interface TableJoinOptions<Value, RowMessage, Row, Result, Kind> extends SourceOptions<RowMessage> {
+  /** Makes the result from the record's value, and the row that was valid at the record's time. */
+  readonly combine: (value: Value, row: Kind extends 'left' ? Row | null : Row) => Result
+  /** A `left` join combines a record without a row with null. An `inner` join reports it like a late one. Default `inner`. */
+  readonly kind?: Kind | undefined
+  /** How long a record waits, in event time, for rows that arrive out of order. Default 1,000. */
+  readonly graceMs?: number | undefined
+  /** How long a row is kept after it was replaced. A record that needs an older row is late. Default: 35 days. */
+  readonly historyMs?: number | undefined
+}
+
+/** The second argument of the handlers of a stream's `process`. */
+export interface ProcessContext<Result> extends Omit<StateAttempt, 'origin'> {
+  /** Passes a value to the next step, with the current key and event time. */
+  readonly emit: (value: Result) => void
+  /** Writes to other topics, exactly once. */
+  readonly output: Output
+}
+
+/** Options of a stream's `process`. */
+export interface ProcessOptions<Key, Value, Result> {
+  /** The stores that the handlers use. A store belongs to one step. */
+  readonly stores?: readonly Store<unknown, never>[] | undefined
+  /** Called for each record. It may be asynchronous. */
+  readonly onRecord: (record: StreamRecord<Key, Value>, context: ProcessContext<Result>) => unknown
+  /** Called for each due timer, in order with the records of its key. If it keeps failing, the run stops. */
+  readonly onTimer?: ((timer: Timer<Key>, context: ProcessContext<Result>) => unknown) | undefined
+  /** The order of a key's records. Default `event-time`. */
+  readonly order?: RecordOrder | undefined
+  /** How long records wait for older ones, with the order `event-time`. Still older ones are handled at once. Default 1,000. */
+  readonly graceMs?: number | undefined
+}

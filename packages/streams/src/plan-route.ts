@@ -1,0 +1,201 @@
+/** Builds a run's route from the arguments of a consumer's method. For a stateful run, that includes its stages. */
+import { changelogTopicOf } from '@millrace/base'
+import { ConfigError, warnOfUnknownOptions } from '@millrace/client'
+import type { Cluster } from '@millrace/client'
+import {
+  planRoute,
+  requireTopicName,
+  resolveTransformSettings,
+  TRANSFORM_OPTION_NAMES,
+} from '@millrace/handlers'
+import type { PlannedRoute, Route, RunArguments } from '@millrace/handlers'
+import { parseSubscription } from '@millrace/reader'
+import type { ResolvedGroupOptions } from '@millrace/reader'
+import { StagePlanner } from './stage-planner.ts'
+import type { Branch } from './stage-planner.ts'
+import type { AggregateOptions, StateHandler, TransformOptions } from './state-options.ts'
+import { JOIN_OPTION_NAMES, JoinStep } from './steps/join-step.ts'
+import type { AnyJoinOptions } from './steps/join-step.ts'
+import { KeyedStep } from './steps/keyed-step.ts'
+import { requireFunction } from './steps/option-checks.ts'
+import { SinkStep } from './steps/stateless-steps.ts'
+import { AGGREGATE_OPTION_NAMES, WINDOW_OPTION_NAMES, WindowStep } from './steps/window-step.ts'
+import { Stream } from './stream.ts'
+import { RunState } from './task/run-state.ts'
+import { resolveStateSettings, STATE_OPTION_NAMES } from './task/state-plan.ts'
+import type { StatePlan } from './task/state-plan.ts'
+import { StatelessSink } from './task/stateless-sink.ts'
+import { resolveTimeSettings, TIME_OPTION_NAMES } from './time/time-settings.ts'
+
+export interface RunCall extends Omit<RunArguments, 'subscription'> {
+  /** Topics, or the stream of a pipeline. */
+  readonly topics: unknown
+}
+
+type AnyOptions = TransformOptions<unknown, unknown> &
+  AggregateOptions<unknown, unknown, unknown> &
+  AnyJoinOptions
+
+const OPTIONS_BY_METHOD = {
+  transform: ['time', 'stores', 'onTimer'],
+  aggregate: ['time', 'to', 'onLate', 'by', ...AGGREGATE_OPTION_NAMES],
+  join: ['time', 'to', 'onLate', ...JOIN_OPTION_NAMES],
+  pipeline: ['onLate'],
+}
+
+/** @returns the route, and the options for the run's group member @throws ConfigError for invalid arguments */
+export function planRun(
+  call: RunCall,
+  given: ResolvedGroupOptions,
+  cluster: Cluster,
+): { route: PlannedRoute; group: ResolvedGroupOptions } {
+  const { method } = call
+  const options = call.options as AnyOptions
+  const planner = new StagePlanner(given.group, method === 'pipeline')
+  const subscription =
+    method === 'pipeline' ? planPipeline(planner, call) : parseSubscription(method, call.topics as string)
+  if (method === 'run' || method === 'runBatches')
+    return { route: planRoute({ ...call, subscription }, given, cluster), group: given }
+  if (typeof options !== 'object' || (options as unknown) === null)
+    throw new ConfigError(
+      `${method} takes ${method === 'join' ? 'two topics' : 'a topic'}, and then an object of options`,
+    )
+  const names = [
+    ...TRANSFORM_OPTION_NAMES,
+    ...TIME_OPTION_NAMES,
+    ...STATE_OPTION_NAMES,
+    ...OPTIONS_BY_METHOD[method],
+  ]
+  const route = { ...planRoute({ ...call, subscription }, given, cluster, names), isTransform: true }
+  const settings = { ...resolveTransformSettings(options), ...resolveTimeSettings(options) }
+  const group = { ...given, commitIntervalMs: settings.commitIntervalMs }
+  if (method === 'transform' && isStateless(options))
+    return { route: { ...route, outcomes: (host) => new StatelessSink(host, route, settings) }, group }
+  requireStateSupport(route, method)
+  if (method !== 'pipeline') {
+    const sources = route.topics.map((name) =>
+      planner.source({ name, ...route.serdesOf(name) }, { time: options.time, isTable: false }),
+    )
+    planner.finish(planSingleStep(planner, sources, call))
+  }
+  if (method === 'aggregate')
+    warnOfUnknownOptions(cluster.warnings, 'window', options.window, WINDOW_OPTION_NAMES)
+  const plan = createStatePlan(planner, call, route, given.group)
+  const topics = plan.stages.flatMap(({ inputs }) => inputs.map(({ topic }) => topic))
+  // The repartition topic of `by` holds the records of the input, and so uses its serdes.
+  const serdesOf: Route['serdesOf'] =
+    method === 'aggregate' ? () => route.serdesOf(topics[0]!) : route.serdesOf
+  return {
+    route: {
+      ...route,
+      hasState: true,
+      topics,
+      serdesOf,
+      outcomes: (host) => new RunState(host, plan, settings),
+    },
+    // A pipeline may gain an input in a rolling deploy, during which its members must agree on the assignor.
+    group: topics.length > 1 || method === 'pipeline' ? withCoPartitioning(group) : group,
+  }
+}
+
+function planPipeline(planner: StagePlanner, { topics, options }: RunCall): RunArguments['subscription'] {
+  const branch = Stream.plan(topics, planner, 'pipeline')
+  if (!(branch.tail instanceof SinkStep || branch.tail instanceof KeyedStep))
+    throw new ConfigError(
+      "a pipeline must end with to or process, or its results would be lost: stream(orders).to('results')",
+    )
+  if ((options as AnyOptions | null)?.time !== undefined)
+    throw new ConfigError('each input of a pipeline has its own event time: write stream(orders, { time })')
+  planner.finish(branch)
+  return { serdes: planner.sources, pattern: null }
+}
+
+function planSingleStep(planner: StagePlanner, sources: readonly Branch[], call: RunCall): Branch {
+  const options = call.options as AnyOptions
+  const { stores, onTimer, by, to } = options
+  if (call.method === 'transform') {
+    const handler = call.handler as StateHandler<unknown, unknown>
+    if (onTimer !== undefined) requireFunction('onTimer', onTimer, '({ key, name }, output, { state }) => …')
+    const step = new KeyedStep('', {
+      stores,
+      onRecord: (message, attempt) => handler(message, attempt.output, attempt),
+      onTimer: onTimer && ((timer, attempt) => onTimer(timer, attempt.output, attempt)),
+    })
+    return planner.add(step, ...sources)
+  }
+  if (call.method === 'join') {
+    if (sources.length !== 2) throw new ConfigError('join takes two different topics, and then its options')
+    const joined = planner.add(new JoinStep('', options, [...planner.sources.keys()]), ...sources)
+    return planner.add(new SinkStep(to, true), joined)
+  }
+  if (sources.length !== 1) throw new ConfigError('aggregate takes one topic: merge several in a pipeline')
+  const keyed = by === undefined ? sources[0]! : planner.repartition('', by, sources[0]!)
+  const sink = new SinkStep(to, by === undefined)
+  const step = new WindowStep('', options, { hasBy: by !== undefined, writesJson: sink.writesJson })
+  return planner.add(sink, planner.add(step, keyed))
+}
+
+function createStatePlan(
+  { stages }: StagePlanner,
+  call: RunCall,
+  { serdesOf, topics }: Route,
+  group: string,
+): StatePlan {
+  const options = call.options as AnyOptions
+  const { onLate, onTimer, time, stores = [] } = options
+  if (onLate !== undefined) requireFunction('onLate', onLate, '(message, output) => output.send(…)')
+  for (const stage of stages) {
+    const own = [stage.checkpointStore, ...stage.stores.map(({ changelog }) => changelog)].map((name) =>
+      changelogTopicOf(group, name),
+    )
+    for (const topic of [...own, ...stage.inputs.flatMap((input) => (input.upstream ? input.topic : []))])
+      requireTopicName("a store's topic", topic, 'Rename the group')
+  }
+  const hasLateRecords = call.method !== 'transform' && stages.some((stage) => stage.stores.length > 0)
+  return {
+    ...resolveStateSettings(options),
+    stages,
+    serdesOf,
+    isPipeline: call.method === 'pipeline',
+    needsTime:
+      hasLateRecords ||
+      (onTimer ?? time) !== undefined ||
+      topics.length > 1 ||
+      stores.some(({ ttlMs }) => ttlMs < Infinity),
+    hasLateRecords,
+    failsFutureRecords: (options.futureMaxMs ?? options.onFailure) !== undefined,
+    onLate,
+  }
+}
+
+/** @throws ConfigError for an option that needs state */
+function isStateless(options: AnyOptions): boolean {
+  if (options.stores !== undefined || options.onTimer !== undefined) return false
+  const given = STATE_OPTION_NAMES.find((name) => options[name as keyof AnyOptions] !== undefined)
+  if (given === undefined) return true
+  throw new ConfigError(`${given} is for a transform with state: give stores or onTimer too, or leave it out`)
+}
+
+function requireStateSupport({ pattern, settings: { order, delaysMs } }: Route, method: string): void {
+  if (pattern !== null)
+    throw new ConfigError('a run with state needs to know all its topics, so it takes no pattern: name them')
+  if (method !== 'transform' && order !== 'partition')
+    throw new ConfigError(`${method} takes a partition's messages one after another: leave out order`)
+  if (order !== 'partition' && order !== 'key')
+    throw new ConfigError(
+      "with state, order must be 'partition' or 'key', so that no two handlers change one key's state at once",
+    )
+  if (delaysMs.length > 0)
+    throw new ConfigError(
+      "with state, retry.delaysMs can't be used, because a retry topic takes a message away from its key's state: retry in place, or set a timer",
+    )
+}
+
+/** Selects the `range` assignor: only it assigns the same partition of each topic to one member. */
+function withCoPartitioning(group: ResolvedGroupOptions): ResolvedGroupOptions {
+  return {
+    ...group,
+    assignors: ['range'],
+    serverAssignor: group.groupProtocol === 'consumer' ? 'range' : null,
+  }
+}

@@ -1,0 +1,75 @@
+/** A record on its way through the steps of a stage. */
+import { MillraceError, partitionName } from '@millrace/client'
+import { originId } from '@millrace/handlers'
+import type { AnyMessage } from '@millrace/handlers'
+import type { StreamRecord } from '../pipeline-options.ts'
+
+const UNCHANGED: unique symbol = Symbol('unchanged')
+
+export class Envelope implements StreamRecord<unknown, unknown> {
+  /** Supplies the key and the headers, and the value until a step replaces it. */
+  readonly message: AnyMessage
+  /** The key's bytes, in the stored form. */
+  readonly stateKey: string | null
+  readonly time: number
+  /** The watermark of the record's source partition, minus the grace periods of the steps that it has passed. */
+  readonly watermarkMs: number
+  /** Null if the id is the message's origin. */
+  ownId: string | null = null
+  #value: unknown = UNCHANGED
+
+  constructor(message: AnyMessage, stateKey: string | null, time: number, watermarkMs: number) {
+    this.message = message
+    this.stateKey = stateKey
+    this.time = time
+    this.watermarkMs = watermarkMs
+  }
+
+  get key(): unknown {
+    return this.message.key
+  }
+
+  get value(): unknown {
+    return this.#value === UNCHANGED ? this.message.value : this.#value
+  }
+
+  get id(): string {
+    return this.ownId ?? originId(this.message)
+  }
+
+  /** Whether the message's bytes still are the value. */
+  get isUnchanged(): boolean {
+    return this.#value === UNCHANGED
+  }
+
+  header(name: string): string | null | undefined {
+    return this.message.header(name)
+  }
+
+  withValue(
+    value: unknown,
+    id: string | null = this.ownId,
+    time: number = this.time,
+    watermarkMs: number = this.watermarkMs,
+  ): Envelope {
+    const changed = new Envelope(this.message, this.stateKey, time, watermarkMs)
+    changed.#value = value
+    changed.ownId = id
+    return changed
+  }
+
+  /** @throws MillraceError `MISSING_KEY` */
+  requireKey(): string {
+    if (this.stateKey !== null) return this.stateKey
+    const text = `state belongs to a message's key, and the one at offset ${this.message.offset} of ${partitionName(this.message)} has none. Send it with a key, or take one from the value: with by in an aggregate, or keyBy in a pipeline`
+    throw new MillraceError('MISSING_KEY', text)
+  }
+
+  toJSON(): object {
+    return { key: this.stateKey === null ? null : this.key, value: this.value, time: this.time, id: this.id }
+  }
+
+  [Symbol.for('nodejs.util.inspect.custom')](): object {
+    return this.toJSON()
+  }
+}

@@ -1,0 +1,107 @@
+/** The step of `Consumer.join` and `Stream.join`. */
+import { JoinWindow } from '../core/join-window.ts'
+import type { JoinAttempt } from '../core/join-window.ts'
+import { joinShape } from '../core/stored-shape.ts'
+import type { StreamJoinOptions } from '../pipeline-options.ts'
+import { Envelope } from './envelope.ts'
+import { andThen, eachInOrder } from './maybe-async.ts'
+import type { MaybeAsync } from './maybe-async.ts'
+import {
+  requireDuration,
+  requireFunction,
+  requireSync,
+  resolveChoice,
+  resolveGrace,
+} from './option-checks.ts'
+import { Step } from './step.ts'
+import type { StepContext, StoreSpec } from './step.ts'
+import { deserializeField, mayDecodeAsync, serializeBytes } from './stored-form.ts'
+import { deserializeRecord, isSerializedRecord, keyMessage, serializeRecord } from './stored-record.ts'
+
+export type AnyJoinOptions = StreamJoinOptions<unknown, unknown, unknown, string>
+
+type Pair = Parameters<JoinAttempt['emit']>
+
+export const JOIN_OPTION_NAMES: readonly string[] = ['withinMs', 'graceMs', 'kind', 'combine']
+
+export class JoinStep extends Step {
+  override readonly stores: readonly StoreSpec[]
+  override readonly graceMs: number
+  override readonly holdMs: number
+  readonly #window: JoinWindow
+  readonly #combine: AnyJoinOptions['combine']
+  readonly #topics: readonly string[]
+
+  /** @param topics the two topics of `Consumer.join` @throws ConfigError */
+  constructor(name: string, options: AnyJoinOptions, topics: readonly string[] = ['two streams']) {
+    super(name)
+    const withinMs = (this.holdMs = requireDuration('withinMs', options.withinMs))
+    const kind = resolveChoice('kind', options.kind, ['inner', 'left'])
+    requireFunction('combine', options.combine, '(order, payment) => ({ order, payment })')
+    // Earlier releases dropped a record when its window closed, so the partners of older records are gone.
+    this.stores = [
+      { name: `_${name || 'join'}`, shape: joinShape(kind, topics, withinMs), floorShiftMs: withinMs },
+    ]
+    this.graceMs = resolveGrace(options.graceMs)
+    this.#window = new JoinWindow(withinMs, kind === 'left')
+    this.#combine = options.combine
+    this.#topics = topics
+  }
+
+  onRecord(context: StepContext, record: Envelope, side: number): unknown {
+    const key = record.requireKey()
+    const pairs: Pair[] = []
+    const watermarkMs = record.watermarkMs - this.graceMs
+    const isCounted = this.#window.add(
+      { ...this.viewOf(context, key), emit: (...pair) => void pairs.push(pair) },
+      { isLeft: side === 0, timeMs: record.time, value: this.#serialize(context, record) },
+      Math.max(watermarkMs, this.floorOf(context)),
+    )
+    const emitted = this.#emit(context, key, pairs, watermarkMs - this.holdMs)
+    return isCounted ? emitted : andThen(emitted, () => context.reportLate(record, this.name, 'late'))
+  }
+
+  override onDue(context: StepContext, entryKey: string): unknown {
+    const key = this.keyOf(entryKey)
+    const pairs: Pair[] = []
+    const attempt: JoinAttempt = { ...this.viewOf(context, key), emit: (...pair) => void pairs.push(pair) }
+    context.raiseFloor(this.firstTable, this.#window.close(attempt, entryKey))
+    return this.#emit(context, key, pairs, -Infinity)
+  }
+
+  #serialize({ task }: StepContext, record: Envelope): string {
+    const { message } = record
+    // An invalid value must fail its own record now, not a partner later.
+    void record.value
+    const isBytesEnough = this.name === '' && !mayDecodeAsync(task.serdesOf(message.topic).value)
+    return isBytesEnough ? serializeBytes(message.raw.value) : serializeRecord(record, this.name)
+  }
+
+  #deserialize(
+    context: StepContext,
+    key: string,
+    stored: string | null,
+    side: number,
+  ): MaybeAsync<Pick<Envelope, 'id' | 'value'>> {
+    if (stored === null) return { id: '', value: null }
+    if (isSerializedRecord(stored)) return deserializeRecord(context, this, key, stored)
+    const topic = this.#topics[side]!
+    const what = `value of ${topic} that waits for a partner`
+    return { id: '', value: deserializeField(stored, context.task.serdesOf(topic).value, what) }
+  }
+
+  #emit(context: StepContext, key: string, pairs: readonly Pair[], watermarkMs: number): unknown {
+    if (pairs.length === 0) return undefined
+    return andThen(keyMessage(context, this, key), (message) =>
+      eachInOrder(pairs, ([storedLeft, storedRight, timeMs]) =>
+        andThen(this.#deserialize(context, key, storedLeft, 0), (left) =>
+          andThen(this.#deserialize(context, key, storedRight, 1), (right) => {
+            const value = requireSync('combine', this.#combine(left.value, right.value))
+            const result = new Envelope(message, key, timeMs, Math.max(watermarkMs, timeMs))
+            return this.forward(context, result.withValue(value, `(${left.id}+${right.id})`))
+          }),
+        ),
+      ),
+    )
+  }
+}

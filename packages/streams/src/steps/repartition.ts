@@ -1,0 +1,133 @@
+/**
+ * Implements `keyBy`, and the `by` option of an aggregate: moves records to the partition of their new key through a repartition
+ * topic. A forwarded record gains one header with its origin, its event time and its source partition's watermark. So a source
+ * that is ahead does not make the records of other sources late.
+ *
+ * `by` keeps the record's own key, for the aggregate's callbacks, and puts the new one into the header.
+ */
+import { MillraceError, partitionName } from '@millrace/client'
+import type { AnyMessage } from '@millrace/handlers'
+import { hashPartition } from '@millrace/producer-client'
+import { Message } from '@millrace/reader'
+import type { Envelope } from './envelope.ts'
+import { andThen } from './maybe-async.ts'
+import { requireFunction, requireSync } from './option-checks.ts'
+import { Step } from './step.ts'
+import type { StepContext } from './step.ts'
+import { toStored } from './stored-form.ts'
+import { fieldsOf, restoreRecord, valueBytesOf } from './stored-record.ts'
+import type { RecordFields } from './stored-record.ts'
+
+const HEADER = 'millrace.forwarded'
+
+/** Null stands for −Infinity. `group` is the stage's committed watermark, relative to the record's time. */
+type ByHeader = [
+  partition: number,
+  watermarkMs: number | null,
+  writtenMs: number | null,
+  offset: number,
+  timestamp: number,
+  timeMs: number,
+  key: string,
+  group?: number | null,
+]
+type KeyByHeader = [fields: RecordFields, group: number | null]
+
+/** The length of the header of the empty records with which earlier releases broadcast event time. */
+const BROADCAST_LENGTH = 4
+
+export interface ForwardedRecord {
+  readonly message: AnyMessage
+  readonly stateKey: string | null
+  readonly timeMs: number
+  readonly watermarkMs: number
+  readonly groupWatermarkMs: number
+  /** Null for a record of `by`. */
+  readonly fields: RecordFields | null
+}
+
+export class RepartitionStep extends Step {
+  readonly topic: string
+  readonly #keyOf: (item: never) => unknown
+
+  /** @throws ConfigError */
+  constructor(name: string, topic: string, keyOf: (item: never) => unknown) {
+    super(name)
+    requireFunction(name === '' ? 'by' : 'the second argument of keyBy', keyOf, '({ value }) => value.origin')
+    this.topic = topic
+    this.#keyOf = keyOf
+  }
+
+  onRecord(context: StepContext, record: Envelope): void {
+    const { message, time, watermarkMs } = record
+    const { partition, offset, timestamp } = message
+    const option = this.name === '' ? 'by' : 'keyBy'
+    const newKey = requireSync(option, this.#keyOf(this.itemOf(record)))
+    if (typeof newKey !== 'string') {
+      const text = `${option} has returned ${newKey === null ? 'null' : typeof newKey} for the message at offset ${offset} of ${partitionName(message)}: return a string`
+      throw new MillraceError('MISSING_KEY', text)
+    }
+    const group = context.groupWatermarkMs - time
+    const header: ByHeader | KeyByHeader =
+      option === 'by'
+        ? [partition, watermarkMs, timestamp, offset, timestamp, time, newKey, group]
+        : [fieldsOf(record), group]
+    const { key, value } =
+      option === 'by' ? message.raw : { key: newKey, value: valueBytesOf(record, this.name) }
+    const headers = [...message.headers, { key: HEADER, value: JSON.stringify(header) }]
+    const bytes = headers.reduce(
+      (sum, each) => sum + (each.value?.length ?? 0),
+      (key?.length ?? 0) + (value?.length ?? 0),
+    )
+    const target = hashPartition(newKey, context.task.partitionCountOf(this.topic))
+    context.write(this.topic, { key, value, headers, partition: target }, bytes)
+  }
+}
+
+/** The first step after `keyBy`. It turns the repartition topic's record back into the one that was forwarded. */
+export class ForwardedStep extends Step {
+  onRecord(context: StepContext, record: Envelope): unknown {
+    return this.forward(context, record)
+  }
+
+  onForwarded(context: StepContext, { message, stateKey }: ForwardedRecord, fields: RecordFields): unknown {
+    const contents = {
+      key: stateKey ?? '',
+      value: message.raw.value,
+      get headers() {
+        return message.headers.filter(({ key }) => key !== HEADER)
+      },
+    }
+    return andThen(restoreRecord(context, this, fields, contents), (record) => this.onRecord(context, record))
+  }
+}
+
+/**
+ * @param source the input topic of an aggregate with `by`
+ * @returns null for a broadcast, which carries no record
+ * @throws MillraceError `STATE_MISMATCH`
+ */
+export function readForwarded(message: AnyMessage, source: string): ForwardedRecord | null {
+  const text = Message.lastHeader(message, HEADER)
+  if (text === null) {
+    const problem = `the record at offset ${message.offset} of ${partitionName(message)} is not from this run: let nothing else write to that topic, and skip the record`
+    throw new MillraceError('STATE_MISMATCH', problem)
+  }
+  const header = JSON.parse(text) as ByHeader | KeyByHeader
+  if ((header as unknown[]).length === BROADCAST_LENGTH) return null
+  if (header.length === 2) {
+    const [fields, group] = header
+    const [, , , , timeMs, watermark] = fields
+    const [watermarkMs, groupWatermarkMs] = [timeMs + (watermark ?? -Infinity), timeMs + (group ?? -Infinity)]
+    return { message, stateKey: Message.keyBytes(message), timeMs, watermarkMs, groupWatermarkMs, fields }
+  }
+  const [partition, watermarkMs, , offset, timestamp, timeMs, key, group] = header
+  return {
+    message: Message.forwarded(message, { topic: source, partition, offset }, timestamp, HEADER),
+    stateKey: toStored(key),
+    timeMs,
+    watermarkMs: watermarkMs ?? -Infinity,
+    groupWatermarkMs: timeMs + (group ?? -Infinity),
+    fields: null,
+  }
+}

@@ -1,0 +1,35 @@
+/** A stage is the steps between two changes of key. Each partition number of its input topics is one stream task. */
+import type { StoredShape } from '../core/stored-shape.ts'
+import type { TimeSource } from '../time/time-settings.ts'
+import type { Step, StepLink, StoreSpec } from './step.ts'
+
+export interface StageInput extends TimeSource {
+  readonly topic: string
+  /** For a repartition topic, the stage that writes it. */
+  readonly upstream: Stage | null
+  /** The first step. */
+  next: StepLink | null
+}
+
+export interface StageStore extends StoreSpec {
+  readonly step: Step
+  /** The last part of the changelog topic's name. */
+  readonly changelog: string
+  /** Begins the keys of the store's changelog records, because all stores of a pipeline share one topic. */
+  readonly keyPrefix: string
+}
+
+export interface Stage {
+  /** Empty unless the stage is part of a pipeline. */
+  readonly name: string
+  readonly inputs: readonly StageInput[]
+  /** The topics that the stage is known to write. */
+  readonly outputs: readonly string[]
+  /** Identifies the operator and its window settings in checkpoints. A task rejects state written with a different value. */
+  readonly shape: StoredShape
+  /** The stores of earlier steps come first. */
+  readonly stores: readonly StageStore[]
+  readonly checkpointStore: string
+  /** How far the watermark of the stage's output is behind that of its input. */
+  readonly lagMs: number
+}

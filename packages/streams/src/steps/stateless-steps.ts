@@ -1,0 +1,80 @@
+/** The steps that keep no state. */
+import { ConfigError, json, raw, SCHEMA_HEADERS, topic } from '@millrace/client'
+import type { Serde, Topic } from '@millrace/client'
+import type { Envelope } from './envelope.ts'
+import { andThen, eachInOrder } from './maybe-async.ts'
+import { requireFunction } from './option-checks.ts'
+import { isUncheckedJson, requireJsonKeeps } from './state-json.ts'
+import { Step } from './step.ts'
+import type { StepContext } from './step.ts'
+import { toRecordBytes } from './stored-form.ts'
+
+type ResultTopic = Topic<unknown, unknown, unknown, unknown>
+
+export class MergeStep extends Step {
+  onRecord(context: StepContext, record: Envelope): unknown {
+    return this.forward(context, record)
+  }
+}
+
+export class FunctionStep extends Step {
+  readonly #call: (record: never) => unknown
+
+  /** @throws ConfigError */
+  constructor(name: 'filter' | 'map' | 'flatMap', call: (record: never) => unknown) {
+    super(name)
+    requireFunction(`the argument of ${name}`, call, '({ value }) => …')
+    this.#call = call
+  }
+
+  onRecord(context: StepContext, record: Envelope): unknown {
+    return andThen(this.#call(this.itemOf(record)), (result) => {
+      if (this.name === 'filter') return result ? this.forward(context, record) : undefined
+      if (result === undefined) throw new TypeError(`${this.name} has returned nothing: return the new value`)
+      if (this.name === 'map') return this.forward(context, record.withValue(result))
+      if (!Array.isArray(result)) throw new TypeError('flatMap must return an array')
+      return eachInOrder(result, (value, index) =>
+        this.forward(context, record.withValue(value, `${record.id}#${index}`)),
+      )
+    })
+  }
+}
+
+export class SinkStep extends Step {
+  readonly topic: ResultTopic
+  /** Whether values are written as JSON without a schema. */
+  readonly writesJson: boolean
+
+  /** @param keepsKeyBytes ignores the topic's key serde @throws ConfigError */
+  constructor(to: unknown, keepsKeyBytes: boolean) {
+    super('to')
+    const given = (typeof to === 'string' ? topic(to, { value: json() }) : to) as
+      | Partial<ResultTopic>
+      | undefined
+    if (typeof given?.name !== 'string' || given.value === undefined)
+      throw new ConfigError(
+        "to must be the topic for the results, such as topic('delays', { key: string(), value: json() })",
+      )
+    this.writesJson = isUncheckedJson(given.value)
+    const key = keepsKeyBytes ? raw() : (given.key ?? raw())
+    this.topic = { name: given.name, key, value: this.writesJson ? losslessJson : given.value } as ResultTopic
+  }
+
+  onRecord(context: StepContext, record: Envelope): unknown {
+    const { stateKey, value, time, watermarkMs, message } = record
+    const key = stateKey === null ? null : this.topic.key === raw() ? toRecordBytes(stateKey) : record.key
+    // The value is encoded again, so a header that names its old schema would be wrong.
+    const headers = message.headers.filter((header) => header.key !== SCHEMA_HEADERS.value)
+    context.outputAt(time, watermarkMs).send(this.topic, { key, value, headers })
+    return this.forward(context, record)
+  }
+}
+
+const losslessJson: Serde<unknown> = {
+  encode(value) {
+    const text = json().encode(value) as string
+    if (text.includes('{}')) requireJsonKeeps(value)
+    return text
+  },
+  decode: (stored) => json().decode(stored),
+}

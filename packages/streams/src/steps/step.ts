@@ -1,0 +1,111 @@
+/** One operator of a stage. A record passes all steps of its stage in one attempt, unless a step buffers it. */
+import { raw } from '@millrace/client'
+import type { RawInput, Serde } from '@millrace/client'
+import type { AnyMessage, Attempt, Output, Route } from '@millrace/handlers'
+import type { ProducerRecord } from '@millrace/producer-client'
+import type { Message } from '@millrace/reader'
+import type { StateTable } from '../core/state-table.ts'
+import type { StoredShape } from '../core/stored-shape.ts'
+import { recordKeyOfEntry } from '../core/windows.ts'
+import type { KeyView } from '../core/windows.ts'
+import type { WriteBuffer } from '../core/write-buffer.ts'
+import type { LateRecord } from '../pipeline-options.ts'
+import type { Envelope } from './envelope.ts'
+import type { MaybeAsync } from './maybe-async.ts'
+
+export interface StoreSpec {
+  readonly name: string
+  readonly shape?: StoredShape
+  readonly ttlMs?: number
+  readonly isDueByClock?: true
+  readonly floorShiftMs?: number
+}
+
+/** The part of a stream task that steps may use. */
+export interface TaskView extends Pick<Route, 'serdesOf'> {
+  /** One table and one floor per store of the stage. */
+  readonly tables: readonly StateTable[]
+  readonly floors: readonly number[]
+  readonly partition: number
+  /** The wall time, updated every tenth of a second. */
+  readonly wallMs: number
+  /** Whether the task has lost its partitions, and its stores with them. */
+  readonly isClosed: boolean
+  partitionCountOf(topic: string): number
+  /** Reports a store error to the task before it is thrown to the handler, which might swallow it. */
+  onError(error: unknown): void
+}
+
+/** One attempt at a job. Its state changes and output take effect only if it succeeds. */
+export interface StepContext {
+  readonly task: TaskView
+  readonly draft: WriteBuffer
+  readonly attempt: Attempt
+  /** The task's watermark when the job was queued, before any grace period. */
+  readonly taskWatermarkMs: number
+  /** A watermark that all tasks of the stage have committed. */
+  readonly groupWatermarkMs: number
+  /** The timer that is firing, for error messages. */
+  timerName: string | null
+  /** Returns the output, whose records get this event time from now on. */
+  outputAt(timeMs: number, watermarkMs: number): Output
+  /** Writes bytes that nobody changes any more to an internal topic. */
+  write(topic: string, record: ProducerRecord<RawInput, RawInput>, bytes: number): void
+  restore(...args: ConstructorParameters<typeof Message<unknown, unknown>>): MaybeAsync<AnyMessage>
+  raiseFloor(tableIndex: number, floorMs: number): void
+  reportLate(record: Envelope, step: string, reason: LateRecord['reason'], error?: unknown): unknown
+}
+
+/** Where records go next. `side` is 1 for the second input of a join. */
+export interface StepLink {
+  readonly step: Step
+  readonly side: number
+}
+
+export abstract class Step {
+  /** Empty for the single step of a transform, aggregate or join, whose callbacks get messages instead of records. */
+  readonly name: string
+  readonly stores: readonly StoreSpec[] = []
+  readonly graceMs: number = 0
+  /** How much older than the step's watermark its results can be. */
+  readonly holdMs: number = 0
+  /** `StagePlanner` sets these four when it adds the step to a stage. */
+  next: StepLink | null = null
+  keySerde: Serde<unknown, never> = raw()
+  firstTable = 0
+  /** How far the step's watermark is behind the task's. */
+  lagMs = 0
+
+  constructor(name = '') {
+    this.name = name
+  }
+
+  abstract onRecord(context: StepContext, record: Envelope, side: number): unknown
+
+  /** Handles an entry of one of the step's stores, once the step's watermark has reached its due time. */
+  onDue?(context: StepContext, entryKey: string, tableIndex: number): unknown
+
+  /** Reports and removes a buffered record on which the later steps keep failing. */
+  onFailed?(context: StepContext, entryKey: string, error: unknown): unknown
+
+  keyOf(entryKey: string): string {
+    return recordKeyOfEntry(entryKey)
+  }
+
+  protected forward(context: StepContext, record: Envelope): unknown {
+    return this.next?.step.onRecord(context, record, this.next.side)
+  }
+
+  protected viewOf({ draft, task }: StepContext, key: string): KeyView {
+    return { draft, table: task.tables[this.firstTable]!, key }
+  }
+
+  protected floorOf({ task }: StepContext): number {
+    return task.floors[this.firstTable]!
+  }
+
+  /** What the application's callbacks get. */
+  protected itemOf(record: Envelope): never {
+    return (this.name === '' ? record.message : record) as never
+  }
+}

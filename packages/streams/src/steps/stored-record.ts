@@ -1,0 +1,153 @@
+/**
+ * Stores records in buffers and repartition topics. A value that no step has replaced keeps its original bytes, and is decoded
+ * when it is used. So it follows a change of its topic's schema.
+ */
+import type { Offset, TimestampMs } from '@millrace/base'
+import { raw, SerdeError } from '@millrace/client'
+import type { AnyMessage } from '@millrace/handlers'
+import type { MessageHeader } from '@millrace/reader'
+import { Envelope } from './envelope.ts'
+import { andThen } from './maybe-async.ts'
+import type { MaybeAsync } from './maybe-async.ts'
+import { formatStateJson, stateJson } from './state-json.ts'
+import type { Step, StepContext } from './step.ts'
+import { decodeValue, toStored, toText } from './stored-form.ts'
+
+/** `watermark` is relative to `time`, and null if unknown. `isChanged` is 1 if a step has replaced the value. */
+export type RecordFields = [
+  topic: string,
+  partition: number,
+  offset: number,
+  id: string | null,
+  time: number,
+  watermark: number | null,
+  isChanged: 0 | 1,
+]
+
+type StoredHeader = [key: string, value: string | null]
+
+export function fieldsOf({ message, ownId, time, watermarkMs, isUnchanged }: Envelope): RecordFields {
+  return [
+    message.topic,
+    message.partition,
+    message.offset,
+    ownId,
+    time,
+    watermarkMs - time,
+    isUnchanged ? 0 : 1,
+  ]
+}
+
+/** @throws SerdeError */
+export function valueBytesOf(record: Envelope, step: string): Buffer | string | null {
+  if (record.isUnchanged) return record.message.raw.value
+  try {
+    return formatStateJson(record.value)
+  } catch (error) {
+    throw new SerdeError('encode', `value that reaches the step ${step}`, error)
+  }
+}
+
+/** One line of JSON, followed by the value's bytes unless they are null. */
+export function serializeRecord(record: Envelope, step: string): string {
+  const headers = record.message.headers.map(({ key, value }): StoredHeader => [
+    key,
+    value && toStored(value),
+  ])
+  const head = toStored(JSON.stringify([fieldsOf(record), headers]))
+  const value = valueBytesOf(record, step)
+  return value === null ? head : `${head}\n${toStored(value)}`
+}
+
+export function isSerializedRecord(stored: string): boolean {
+  return stored.startsWith('[')
+}
+
+/** The record's watermark is moved back by the step's grace period. */
+export function deserializeRecord(
+  context: StepContext,
+  step: Step,
+  key: string,
+  stored: string,
+): MaybeAsync<Envelope> {
+  const end = stored.indexOf('\n')
+  const [fields, storedHeaders] = JSON.parse(toText(end < 0 ? stored : stored.slice(0, end))) as [
+    RecordFields,
+    StoredHeader[],
+  ]
+  const headers = storedHeaders.map(([name, value]) => ({ key: name, value: toBuffer(value) }))
+  return restoreRecord(context, step, fields, {
+    key,
+    value: toBuffer(end < 0 ? null : stored.slice(end + 1)),
+    headers,
+  })
+}
+
+export function restoreRecord(
+  context: StepContext,
+  { keySerde, graceMs, name }: Step,
+  [topic, partition, offset, id, time, watermark, isChanged]: RecordFields,
+  contents: RecordContents,
+): MaybeAsync<Envelope> {
+  const source = {
+    topic,
+    partition,
+    key: keySerde,
+    value: isChanged ? raw() : context.task.serdesOf(topic).value,
+  }
+  return andThen(context.restore(source, new StoredRecord(offset, time, contents)), (message) => {
+    const record = new Envelope(message, contents.key, time, time + (watermark ?? -Infinity) - graceMs)
+    record.ownId = id
+    return isChanged
+      ? record.withValue(decodeValue(stateJson, toStored(contents.value!), `value in the step ${name}`))
+      : record
+  })
+}
+
+/** A message with only a key, for the results of windows and joins. */
+export function keyMessage(
+  context: StepContext,
+  { keySerde, name }: Step,
+  key: string,
+): MaybeAsync<AnyMessage> {
+  const source = { topic: name, partition: context.task.partition, key: keySerde, value: raw() }
+  return context.restore(source, new StoredRecord(-1, -1, { key, value: null, headers: [] }))
+}
+
+interface RecordContents {
+  readonly key: string
+  readonly value: Buffer | null
+  readonly headers: MessageHeader[]
+}
+
+class StoredRecord {
+  readonly offset: Offset
+  readonly timestamp: TimestampMs
+  readonly #contents: RecordContents
+
+  constructor(offset: number, timestamp: number, contents: RecordContents) {
+    this.offset = offset as Offset
+    this.timestamp = timestamp as TimestampMs
+    this.#contents = contents
+  }
+
+  get headers(): MessageHeader[] {
+    return this.#contents.headers
+  }
+
+  keyBuffer(): Buffer | null {
+    return toBuffer(this.#contents.key)
+  }
+
+  keyLatin1(): string {
+    return this.#contents.key
+  }
+
+  valueBuffer(): Buffer | null {
+    return this.#contents.value
+  }
+}
+
+function toBuffer(stored: string | null): Buffer | null {
+  return stored === null ? null : Buffer.from(stored, 'latin1')
+}

@@ -1,0 +1,63 @@
+/** The step of `Stream.joinTable`. A `SortStep` before it holds each record until the table's watermark has passed it too. */
+import { TABLE_JOIN_SHAPE } from '../core/stored-shape.ts'
+import { VersionedRows } from '../core/versioned-rows.ts'
+import type { TableJoinOptions } from '../pipeline-options.ts'
+import type { Envelope } from './envelope.ts'
+import { andThen } from './maybe-async.ts'
+import { requireDuration, requireFunction, requireSync, resolveChoice } from './option-checks.ts'
+import type { SortStep } from './sort-step.ts'
+import { Step } from './step.ts'
+import type { StepContext, StoreSpec } from './step.ts'
+import { deserializeRecord, serializeRecord } from './stored-record.ts'
+
+export type AnyTableJoinOptions = TableJoinOptions<unknown, never, unknown, unknown, string>
+
+/** Longer than a month, so that a record whose monthly window is open finds its row. */
+const HISTORY_MS = 35 * 24 * 3_600_000
+
+export class TableJoinStep extends Step {
+  override readonly stores: readonly StoreSpec[]
+  readonly #buffer: SortStep
+  readonly #combine: AnyTableJoinOptions['combine']
+  readonly #isLeftJoin: boolean
+  readonly #historyMs: number
+
+  /** @throws ConfigError */
+  constructor(buffer: SortStep, { combine, kind, historyMs = HISTORY_MS }: AnyTableJoinOptions) {
+    super(buffer.name)
+    requireFunction('combine', combine, '(usage, plan) => usage.units * plan.price')
+    this.stores = [{ name: `_${buffer.name}`, shape: TABLE_JOIN_SHAPE }]
+    this.#buffer = buffer
+    this.#combine = combine
+    this.#isLeftJoin = resolveChoice('kind', kind, ['inner', 'left']) === 'left'
+    this.#historyMs = requireDuration('historyMs', historyMs)
+  }
+
+  onRecord(context: StepContext, record: Envelope, side: number): unknown {
+    const key = record.requireKey()
+    const rows = new VersionedRows(this.viewOf(context, key), this.#historyMs)
+    if (side === 1) return this.#onRow(context, rows, record)
+    const stored = rows.at(record.time)
+    if (stored === undefined && record.time < this.floorOf(context))
+      return context.reportLate(record, this.name, 'late')
+    const join = (row: unknown): unknown =>
+      this.forward(context, record.withValue(requireSync('combine', this.#combine(record.value, row))))
+    if (typeof stored === 'string')
+      return andThen(deserializeRecord(context, this, key, stored), ({ value }) => join(value))
+    return this.#isLeftJoin ? join(null) : context.reportLate(record, this.name, 'no-row')
+  }
+
+  override onDue(context: StepContext, entryKey: string): void {
+    const rows = new VersionedRows(this.viewOf(context, this.keyOf(entryKey)), this.#historyMs)
+    context.raiseFloor(this.firstTable, rows.expire())
+  }
+
+  /** A row that replaces a version which records may already have used is stored, and also reported. */
+  #onRow(context: StepContext, rows: VersionedRows, row: Envelope): unknown {
+    const isLate = this.#buffer.hasReleased(context, row.time) && typeof rows.at(row.time) === 'string'
+    // Reading the value makes an invalid row fail here, instead of every record that would use it.
+    const isDeleted = row.message.raw.value === null || row.value === null
+    rows.put(row.time, isDeleted ? null : serializeRecord(row, this.name))
+    return isLate ? context.reportLate(row, this.name, 'late') : undefined
+  }
+}

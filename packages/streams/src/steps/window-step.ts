@@ -1,0 +1,271 @@
+/** The step of `Consumer.aggregate` and `Stream.aggregate`. */
+import { messageOf } from '@millrace/base'
+import { ConfigError, requireBetween } from '@millrace/client'
+import type { Serde } from '@millrace/client'
+import type { WindowResult } from '@millrace/handlers'
+import { alignedWindows, FixedWindows } from '../core/fixed-windows.ts'
+import { SessionWindows } from '../core/session-windows.ts'
+import type { StateTable } from '../core/state-table.ts'
+import { aggregateShape } from '../core/stored-shape.ts'
+import type { WindowShape } from '../core/stored-shape.ts'
+import type { StoredWindow, WindowAttempt, WindowQuery, Windows, WindowSettings } from '../core/windows.ts'
+import type { WriteBuffer } from '../core/write-buffer.ts'
+import type {
+  Aggregation,
+  CalendarWindow,
+  SessionWindows as Sessions,
+  TimeWindows,
+} from '../state-options.ts'
+import { CALENDAR_UNITS, CalendarWindows, WEEKDAYS } from './calendar-windows.ts'
+import { Envelope } from './envelope.ts'
+import { andThen, eachInOrder } from './maybe-async.ts'
+import {
+  requireDuration,
+  requireFunction,
+  requireSync,
+  resolveChoice,
+  resolveGrace,
+} from './option-checks.ts'
+import { isUncheckedJson, requireJsonKeeps, stateJson } from './state-json.ts'
+import { Step } from './step.ts'
+import type { StepContext, StoreSpec } from './step.ts'
+import { requireStoreSerde } from './store.ts'
+import { decodeValue, encodeValue, toIdPart } from './stored-form.ts'
+import { keyMessage } from './stored-record.ts'
+
+export type AnyAggregation = Aggregation<never, unknown>
+
+type GivenWindow = Partial<TimeWindows & Sessions & CalendarWindow>
+
+export const AGGREGATE_OPTION_NAMES: readonly string[] = [
+  'window',
+  'initial',
+  'add',
+  'merge',
+  'serde',
+  'emit',
+]
+export const WINDOW_OPTION_NAMES: readonly string[] = [
+  'sizeMs',
+  'advanceMs',
+  'gapMs',
+  'calendar',
+  'timeZone',
+  'weekStart',
+  'graceMs',
+  'allowedLatenessMs',
+]
+
+const WINDOWS_PER_RECORD_MAX = 1000
+const AGGREGATE_LABEL = 'sum of a window'
+
+export class WindowStep extends Step {
+  override readonly stores: readonly StoreSpec[]
+  override readonly graceMs: number
+  override readonly holdMs: number
+  /** Whether a window can have several results. */
+  readonly revisesResults: boolean
+  readonly #windows: Windows
+  readonly #aggregates: Aggregates
+  readonly #emitsUpdates: boolean
+
+  /** @param writesJson whether the results go straight to a JSON topic @throws ConfigError */
+  constructor(name: string, options: AnyAggregation, { hasBy = false, writesJson = false } = {}) {
+    super(name)
+    this.#aggregates = new Aggregates(options, writesJson)
+    const window: GivenWindow = (options.window as GivenWindow | undefined) ?? {}
+    const emitsUpdates = (this.#emitsUpdates =
+      resolveChoice('emit', options.emit, ['final', 'updates']) === 'updates')
+    const latenessMs = requireDuration('window.allowedLatenessMs', window.allowedLatenessMs ?? 0)
+    // Every update already replaces the previous one, so the window simply stays open for the allowed lateness.
+    const { windows, shape } = resolveWindows(window, options, {
+      emitsUpdates,
+      latenessMs: emitsUpdates ? 0 : latenessMs,
+    })
+    this.stores = [{ name: `_${name || 'windows'}`, shape: aggregateShape(shape, hasBy, emitsUpdates) }]
+    this.graceMs = resolveGrace(window.graceMs) + (emitsUpdates ? latenessMs : 0)
+    this.holdMs = window.gapMs ?? 0
+    this.revisesResults = emitsUpdates || latenessMs > 0
+    this.#windows = windows
+  }
+
+  onRecord(context: StepContext, record: Envelope): unknown {
+    const attempt = new AggregateAttempt(
+      this.#aggregates,
+      context,
+      this.firstTable,
+      record.requireKey(),
+      this.itemOf(record),
+    )
+    const isCounted = this.#windows.add(
+      attempt,
+      record.time,
+      record.watermarkMs - this.graceMs,
+      this.floorOf(context),
+    )
+    const emitted = attempt.results === null ? undefined : this.#emit(context, attempt, record)
+    return isCounted ? emitted : andThen(emitted, () => context.reportLate(record, this.name, 'late'))
+  }
+
+  override onDue(context: StepContext, entryKey: string): unknown {
+    const attempt = new AggregateAttempt(
+      this.#aggregates,
+      context,
+      this.firstTable,
+      this.keyOf(entryKey),
+      null,
+    )
+    context.raiseFloor(this.firstTable, this.#windows.close(attempt, entryKey))
+    return attempt.results === null ? undefined : this.#emit(context, attempt, null)
+  }
+
+  find(
+    key: string,
+    read: WindowQuery['read'],
+    timeMs: number,
+    taskWatermarkMs: number,
+  ): WindowResult<unknown>[] {
+    const aggregates = this.#aggregates
+    const query: WindowQuery = { key, read, merge: (earlier, later) => aggregates.merge(earlier, later) }
+    return this.#windows
+      .find(query, timeMs, taskWatermarkMs - this.lagMs)
+      .map((window) => aggregates.resultOf(window))
+  }
+
+  /** A result's event time is the last millisecond of its window. An update has the time of the record that caused it. */
+  #emit(context: StepContext, { key, results }: AggregateAttempt, cause: Envelope | null): unknown {
+    const causeWatermarkMs = (cause?.watermarkMs ?? -Infinity) - this.graceMs - this.holdMs
+    return andThen(keyMessage(context, this, key), (message) =>
+      eachInOrder(results!, ([result, revisionNumber]) => {
+        const lastMs = this.#windows instanceof SessionWindows ? result.end : result.end - 1
+        const timeMs = this.#emitsUpdates ? cause!.time : lastMs
+        const revision = cause?.id ?? revisionNumber
+        const id = `${this.name}@${result.start}/${result.end}/${toIdPart(key)}${revision === 0 ? '' : `@${revision}`}`
+        const record = new Envelope(message, key, timeMs, Math.max(causeWatermarkMs, timeMs))
+        return this.forward(context, record.withValue(result, id))
+      }),
+    )
+  }
+}
+
+function resolveWindows(
+  window: GivenWindow,
+  { merge }: AnyAggregation,
+  settings: WindowSettings,
+): { windows: Windows; shape: WindowShape } {
+  const { sizeMs, advanceMs = sizeMs, gapMs, calendar, timeZone = 'UTC', weekStart } = window
+  const kinds = [advanceMs, gapMs, calendar ?? window.timeZone].filter((each) => each !== undefined)
+  if (kinds.length !== 1 || (sizeMs ?? gapMs ?? calendar) === undefined)
+    throw new ConfigError(
+      'window must be { sizeMs }, { sizeMs, advanceMs }, { gapMs } or { calendar, timeZone }, each with an optional graceMs',
+    )
+  if (gapMs !== undefined) {
+    requireDuration('window.gapMs', gapMs, 1)
+    requireFunction('merge, which sessions need,', merge, '(earlier, later) => earlier + later')
+    return { windows: new SessionWindows(gapMs, settings), shape: { gapMs } }
+  }
+  if (sizeMs === undefined) {
+    const unit = resolveChoice('window.calendar', calendar, CALENDAR_UNITS)
+    const weekday = resolveChoice('window.weekStart', weekStart, WEEKDAYS)
+    const windows = new FixedWindows(new CalendarWindows(unit, timeZone, WEEKDAYS.indexOf(weekday)), settings)
+    return { windows, shape: { calendar: unit === 'week' ? `week from ${weekday}` : unit, timeZone } }
+  }
+  requireDuration('window.sizeMs', sizeMs, 1)
+  requireBetween('window.advanceMs', advanceMs!, 1, sizeMs)
+  if (sizeMs / advanceMs! > WINDOWS_PER_RECORD_MAX)
+    throw new ConfigError(
+      `each record would be in ${Math.ceil(sizeMs / advanceMs!)} windows, and ${WINDOWS_PER_RECORD_MAX} are the limit: raise window.advanceMs`,
+    )
+  return {
+    windows: new FixedWindows(alignedWindows(sizeMs, advanceMs!), settings),
+    shape: { sizeMs, advanceMs: advanceMs! },
+  }
+}
+
+/** Applies the application's functions to serialized aggregates. */
+class Aggregates {
+  readonly #options: AnyAggregation
+  readonly #serde: Serde<unknown>
+
+  constructor(options: AnyAggregation, writesJson: boolean) {
+    const { initial, add, serde = stateJson } = options
+    requireFunction('initial', initial, '() => 0')
+    requireFunction('add', add, '(count) => count + 1')
+    requireStoreSerde('the option serde', serde)
+    this.#options = { ...options }
+    this.#serde = isUncheckedJson(serde) ? stateJson : serde
+    if (options.serde !== undefined) return
+    const first = requireSync('initial', initial())
+    try {
+      stateJson.encode(first)
+      if (writesJson) requireJsonKeeps(first)
+    } catch (error) {
+      throw new ConfigError(`JSON can't hold what initial returns: ${messageOf(error)}`)
+    }
+  }
+
+  add(sum: string | null, item: unknown): string {
+    const { initial, add } = this.#options
+    return this.#encode('add', add(sum === null ? initial() : this.#decode(sum), item as never))
+  }
+
+  merge(earlier: string, later: string): string {
+    const { merge } = this.#options
+    return this.#encode('merge', merge!(this.#decode(earlier), this.#decode(later)))
+  }
+
+  resultOf({ startMs, endMs, sum }: StoredWindow): WindowResult<unknown> {
+    return { start: startMs, end: endMs, value: this.#decode(sum) }
+  }
+
+  #encode(callback: string, sum: unknown): string {
+    if (sum === undefined) throw new TypeError(`${callback} has returned nothing: return the new sum`)
+    const stored = encodeValue(this.#serde, requireSync(callback, sum), AGGREGATE_LABEL)
+    if (stored === null) throw new TypeError('the serde has turned a sum into null')
+    return stored
+  }
+
+  #decode(stored: string): unknown {
+    return decodeValue(this.#serde, stored, AGGREGATE_LABEL)
+  }
+}
+
+class AggregateAttempt implements WindowAttempt {
+  readonly draft: WriteBuffer
+  readonly table: StateTable
+  readonly key: string
+  results: [result: WindowResult<unknown>, revision: number][] | null = null
+  readonly #aggregates: Aggregates
+  readonly #item: unknown
+
+  constructor(
+    aggregates: Aggregates,
+    { draft, task }: StepContext,
+    tableIndex: number,
+    key: string,
+    item: unknown,
+  ) {
+    this.draft = draft
+    this.table = task.tables[tableIndex]!
+    this.key = key
+    this.#aggregates = aggregates
+    this.#item = item
+  }
+
+  add(sum: string | null): string {
+    return this.#aggregates.add(sum, this.#item)
+  }
+
+  merge(earlier: string, later: string): string {
+    return this.#aggregates.merge(earlier, later)
+  }
+
+  emit(window: StoredWindow, replaced?: readonly StoredWindow[]): void {
+    const result = this.#aggregates.resultOf(window)
+    const replaces = replaced?.map((each) => this.#aggregates.resultOf(each))
+    ;(this.results ??= []).push([
+      replaces === undefined ? result : { ...result, replaces },
+      window.revision ?? 0,
+    ])
+  }
+}

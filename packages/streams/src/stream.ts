@@ -1,0 +1,229 @@
+/** The builder of pipelines. A `Stream` only describes steps, so several runs can use the same one. */
+import { ConfigError } from '@millrace/client'
+import type { Topic } from '@millrace/client'
+import type { WindowResult } from '@millrace/handlers'
+import { parseSubscription } from '@millrace/reader'
+import type { ConsumedTopic, Message } from '@millrace/reader'
+import type {
+  DeduplicateOptions,
+  ProcessOptions,
+  SourceOptions,
+  StreamAggregateOptions,
+} from './pipeline-options.ts'
+import type { StreamJoinOptions, StreamRecord, TableJoinOptions } from './pipeline-options.ts'
+import type { Branch, StagePlanner } from './stage-planner.ts'
+import { DeduplicateStep } from './steps/deduplicate-step.ts'
+import { JOIN_OPTION_NAMES, JoinStep } from './steps/join-step.ts'
+import type { AnyJoinOptions } from './steps/join-step.ts'
+import { KeyedStep } from './steps/keyed-step.ts'
+import type { KeyedHandlers } from './steps/keyed-step.ts'
+import { requireFunction, resolveChoice } from './steps/option-checks.ts'
+import { SortStep } from './steps/sort-step.ts'
+import { FunctionStep, MergeStep, SinkStep } from './steps/stateless-steps.ts'
+import type { Step } from './steps/step.ts'
+import { TableJoinStep } from './steps/table-join-step.ts'
+import type { AnyTableJoinOptions } from './steps/table-join-step.ts'
+import { AGGREGATE_OPTION_NAMES, WINDOW_OPTION_NAMES, WindowStep } from './steps/window-step.ts'
+import type { AnyAggregation } from './steps/window-step.ts'
+
+type Plan = (planner: StagePlanner) => Branch
+
+const ORDERS = ['event-time', 'arrival'] as const
+
+/**
+ * Begins a pipeline with the records of a topic. Run it with `consumer.pipeline`.
+ *
+ * @example
+ * ```ts
+ * const counting = stream(clicks)
+ *   .keyBy('by-page', ({ value }) => value.page)
+ *   .aggregate('daily', { window: { calendar: 'day', timeZone: 'Europe/Berlin' }, initial: () => 0, add: (count) => count + 1 })
+ *   .to('daily-clicks')
+ * await consumer.pipeline(counting).done
+ * ```
+ */
+export function stream<Key = Buffer | null, Value = Buffer | null>(
+  topic: string | ConsumedTopic<Key, Value>,
+  options: SourceOptions<Message<NoInfer<Key>, NoInfer<Value>>> = {},
+): Stream<Key, Value> {
+  requireKnownOptions('stream', options, ['time'])
+  const source = requireOneTopic('stream', topic)
+  return new Stream((planner) => planner.source(source, { time: options.time, isTable: false }))
+}
+
+/**
+ * The steps of a pipeline so far. Each method returns a new stream. A step that has state or a topic takes a name, under which these
+ * are stored: keep it when you change the pipeline.
+ */
+export class Stream<Key, Value> {
+  readonly #plan: Plan
+
+  /** @internal Use `stream`. @unpublished */
+  constructor(plan: Plan) {
+    this.#plan = plan
+  }
+
+  /** @internal @unpublished */
+  static plan(given: unknown, planner: StagePlanner, method: string): Branch {
+    if (given instanceof Stream) return given.#plan(planner)
+    throw new ConfigError(`${method} takes a stream, such as stream(orders)`)
+  }
+
+  /** Keeps the records for which `keeps` is true. It may be asynchronous. */
+  filter<Kept extends Value>(
+    keeps: (record: StreamRecord<Key, Value>) => record is StreamRecord<Key, Kept>,
+  ): Stream<Key, Kept>
+  filter(keeps: (record: StreamRecord<Key, Value>) => boolean | Promise<boolean>): Stream<Key, Value>
+  filter(keeps: (record: never) => unknown): Stream<Key, Value> {
+    return this.#append(() => new FunctionStep('filter', keeps))
+  }
+
+  /** Replaces each record's value. `valueOf` may be asynchronous. */
+  map<Result>(valueOf: (record: StreamRecord<Key, Value>) => Result): Stream<Key, Awaited<Result>> {
+    return this.#append(() => new FunctionStep('map', valueOf))
+  }
+
+  /** Replaces each record by any number of records with the same key and time. */
+  flatMap<Result>(
+    valuesOf: (record: StreamRecord<Key, Value>) => readonly Result[] | Promise<readonly Result[]>,
+  ): Stream<Key, Result> {
+    return this.#append(() => new FunctionStep('flatMap', valuesOf))
+  }
+
+  /** Changes the key. Records pass through the repartition topic `store.GROUP._by-NAME`. */
+  keyBy(name: string, keyOf: (record: StreamRecord<Key, Value>) => string): Stream<string, Value> {
+    return this.#appendNamed('keyBy', name, (planner, branch) => planner.repartition(name, keyOf, branch))
+  }
+
+  /** Adds the records of another stream, which must be co-partitioned with this one. */
+  merge<Other>(other: Stream<Key, Other>): Stream<Key, Value | Other> {
+    return new Stream((planner) =>
+      planner.add(new MergeStep('merge'), this.#plan(planner), Stream.plan(other, planner, 'merge')),
+    )
+  }
+
+  /** Keeps only the first of a key's records with the same id. */
+  deduplicate(name: string, options: DeduplicateOptions<StreamRecord<Key, Value>>): Stream<Key, Value> {
+    return this.#appendNamed('deduplicate', name, (planner, branch) => {
+      requireKnownOptions('deduplicate', options, ['id', 'withinMs', 'graceMs', 'order'])
+      const isInterleaved = branch.inputs.length > 1 || branch.inputs[0]!.upstream !== null
+      const order = options.order ?? (isInterleaved ? 'event-time' : 'arrival')
+      return planner.add(
+        new DeduplicateStep(name, options),
+        ordered(planner, branch, name, order, options.graceMs),
+      )
+    })
+  }
+
+  /** Aggregates each key's records in tumbling, hopping, session or calendar windows. */
+  aggregate<Sum>(
+    name: string,
+    options: StreamAggregateOptions<StreamRecord<Key, Value>, Sum>,
+  ): Stream<Key, WindowResult<Sum>> {
+    return this.#appendNamed('aggregate', name, (planner, branch) => {
+      requireKnownOptions('aggregate', options, [...AGGREGATE_OPTION_NAMES, 'order'])
+      requireKnownOptions('window', options.window, WINDOW_OPTION_NAMES)
+      const input = ordered(planner, branch, name, options.order ?? 'arrival', options.window.graceMs)
+      // Sorted records have already waited for the grace period.
+      const window = input === branch ? options.window : { ...options.window, graceMs: 0 }
+      return planner.add(new WindowStep(name, { ...options, window } as AnyAggregation), input)
+    })
+  }
+
+  /** Pairs the records of two co-partitioned streams that have the same key and are close in event time. */
+  join<Other, Result, Kind extends 'inner' | 'left' = 'inner'>(
+    name: string,
+    other: Stream<Key, Other>,
+    options: StreamJoinOptions<Value, Other, Result, Kind>,
+  ): Stream<Key, Result> {
+    return this.#appendNamed('join', name, (planner, branch) => {
+      const right = Stream.plan(other, planner, 'join')
+      requireKnownOptions('join', options, JOIN_OPTION_NAMES)
+      return planner.add(new JoinStep(name, options as AnyJoinOptions), branch, right)
+    })
+  }
+
+  /** Combines each record with the row that its key had in a topic at the record's event time. A null value deletes a row. */
+  joinTable<Row, Result, Kind extends 'inner' | 'left' = 'inner'>(
+    name: string,
+    table: ConsumedTopic<Key, Row>,
+    options: TableJoinOptions<Value, Message<Key, NonNullable<Row>>, NonNullable<Row>, Result, Kind>,
+  ): Stream<Key, Result> {
+    return this.#appendNamed('joinTable', name, (planner, branch) => {
+      requireKnownOptions('joinTable', options, ['combine', 'kind', 'graceMs', 'historyMs', 'time'])
+      const rows = planner.source(requireOneTopic('joinTable', table), { time: options.time, isTable: true })
+      const buffer = new SortStep(name, options.graceMs)
+      return planner.add(
+        new TableJoinStep(buffer, options as AnyTableJoinOptions),
+        planner.add(buffer, branch),
+        rows,
+      )
+    })
+  }
+
+  /** A step of your own, with state and timers for each key. `Result` is the type of the values that it emits. */
+  process<Result = never>(name: string, options: ProcessOptions<Key, Value, Result>): Stream<Key, Result> {
+    return this.#appendNamed('process', name, (planner, branch) => {
+      requireKnownOptions('process', options, ['stores', 'onRecord', 'onTimer', 'order', 'graceMs'])
+      requireFunction('onRecord', options.onRecord, '({ value }, { state, emit }) => …')
+      if (options.onTimer !== undefined)
+        requireFunction('onTimer', options.onTimer, '({ key, name }, { state, emit }) => …')
+      return planner.add(
+        new KeyedStep(name, options as KeyedHandlers),
+        ordered(planner, branch, name, options.order, options.graceMs),
+      )
+    })
+  }
+
+  /** Writes each record to a topic, and passes it on. With a topic name, values are written as JSON. */
+  to(topic: string | Topic<unknown, unknown, Key, Value>): Stream<Key, Value> {
+    return this.#append(() => new SinkStep(topic, false))
+  }
+
+  #append<Result>(createStep: () => Step): Stream<Key, Result> {
+    return new Stream((planner) => planner.add(createStep(), this.#plan(planner)))
+  }
+
+  #appendNamed<NewKey, Result>(
+    method: string,
+    name: string,
+    add: (planner: StagePlanner, branch: Branch) => Branch,
+  ): Stream<NewKey, Result> {
+    return new Stream((planner) => {
+      const branch = this.#plan(planner)
+      planner.claimName(method, name)
+      return add(planner, branch)
+    })
+  }
+}
+
+function ordered(
+  planner: StagePlanner,
+  branch: Branch,
+  name: string,
+  order: unknown,
+  graceMs: number | undefined,
+): Branch {
+  return resolveChoice('order', order, ORDERS) === 'arrival'
+    ? branch
+    : planner.add(new SortStep(name, graceMs), branch)
+}
+
+function requireOneTopic(
+  method: string,
+  topic: string | ConsumedTopic<unknown, unknown>,
+): ConsumedTopic<unknown, unknown> {
+  const { serdes, pattern } = parseSubscription(method, topic)
+  if (serdes.size !== 1 || pattern !== null)
+    throw new ConfigError(`${method} takes one topic. To read several, merge their streams`)
+  return [...serdes.values()][0]!
+}
+
+/** A misspelt option, such as a time zone, would silently change the results. */
+function requireKnownOptions(what: string, options: unknown, known: readonly string[]): void {
+  if (typeof options !== 'object' || options === null)
+    throw new ConfigError(`${what} needs an object with options: ${known.join(', ')}`)
+  const unknown = Object.keys(options).find((name) => !known.includes(name))
+  if (unknown !== undefined)
+    throw new ConfigError(`${what} has no option ${unknown}. Its options are ${known.join(', ')}`)
+}

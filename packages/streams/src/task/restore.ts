@@ -1,0 +1,197 @@
+/**
+ * Restores a partition's stores from their changelog topics, and verifies them against the checkpoint.
+ *
+ * Reads committed records up to the high watermark rather than the last stable offset. The restore thus waits for all open
+ * transactions, including one whose offsets are committed but whose changelog marker is not yet written.
+ */
+import { changelogTopicOf } from '@millrace/base'
+import { listOffsets } from '@millrace/client'
+import type { OutcomeSinkHost } from '@millrace/handlers'
+import { Message } from '@millrace/reader'
+import { findLayoutMismatch, findStoreMismatch, parseCheckpoint } from '../core/checkpoint.ts'
+import type { Checkpoint, StateLayout, StateMismatch } from '../core/checkpoint.ts'
+import type { PartitionState } from '../core/partition-state.ts'
+import type { StateTable } from '../core/state-table.ts'
+import { PIPELINE_SHAPE } from '../core/stored-shape.ts'
+import type { Stage } from '../steps/stage.ts'
+import type { StateCache, StateHolder } from './state-cache.ts'
+import type { StateTopics } from './state-topics.ts'
+
+export interface RestoreHost extends Pick<OutcomeSinkHost, 'cluster' | 'group' | 'topics' | 'read'> {
+  readonly stateTopics: StateTopics
+  readonly cache: StateCache
+  /** Acquires one of the limited restore slots. Resolves to the function that releases the slot. */
+  readonly turn: () => Promise<() => void>
+}
+
+export interface RestoreResult {
+  readonly checkpoint: Checkpoint | null
+  readonly tables: readonly StateTable[]
+  readonly mismatch: StateMismatch | null
+}
+
+interface RestoredStore {
+  readonly table: StateTable
+  readonly keyPrefix: string
+}
+
+/** The changelog record header with the time at which the entry expires or fires. */
+export const DUE_HEADER = 'due'
+/** The search for the last checkpoint starts with this many trailing offsets, and widens by this factor. */
+const TAIL_OFFSETS = 32
+
+/** The stages of a pipeline share one checkpoint topic. */
+export function checkpointKeyOf({ name }: Stage): string {
+  return name === '' ? 'checkpoint' : `checkpoint/${name}`
+}
+
+export class StateRestorer {
+  /** Restore progress: the changelog offsets read so far, and the total number to read. */
+  read = 0
+  total = 0
+  readonly #host: RestoreHost
+  readonly #stage: Stage
+  readonly #holder: StateHolder
+  readonly #signal: AbortSignal
+
+  constructor(host: RestoreHost, stage: Stage, holder: StateHolder, signal: AbortSignal) {
+    this.#host = host
+    this.#stage = stage
+    this.#holder = holder
+    this.#signal = signal
+  }
+
+  /** @throws the signal's reason; StateFileError; a reader's non-retriable error */
+  async run(layout: StateLayout): Promise<RestoreResult> {
+    const { cache } = this.#host
+    const stage = this.#stage
+    const [checkpointEnd, ...ends] = await this.#fetchEndOffsets([
+      stage.checkpointStore,
+      ...stage.stores.map(({ changelog }) => changelog),
+    ])
+    const checkpoint = await this.#readLastCheckpoint(checkpointEnd!)
+    const startMismatch = findLayoutMismatch(checkpoint, layout)
+    if (startMismatch !== null || ends.length === 0)
+      return { checkpoint, tables: [], mismatch: startMismatch }
+    const releaseSlot = await this.#host.turn()
+    try {
+      for (;;) {
+        const state = this.#acquireState()
+        const isCached = state.tables.some(({ endOffset }) => endOffset > 0)
+        const isAhead = state.tables.some(({ endOffset }, at) => endOffset > ends[at]!)
+        if (!isAhead) await this.#readStores(state, ends)
+        const mismatch = findStoreMismatch(checkpoint, state.tables)
+        if (mismatch === null && !isAhead) return { checkpoint, tables: state.tables, mismatch }
+        cache.discard(this.#holder)
+        // A cached state may have missed tombstones that compaction has since removed. So a mismatch is final only after
+        // a full restore.
+        if (!isCached) return { checkpoint, tables: [], mismatch }
+      }
+    } finally {
+      releaseSlot()
+    }
+  }
+
+  #acquireState(): PartitionState {
+    const { cache, stateTopics } = this.#host
+    this.#signal.throwIfAborted()
+    return cache.acquire(
+      this.#holder,
+      new Map(this.#stage.stores.map(({ name, changelog }) => [name, stateTopics.topicIdOf(changelog)])),
+    )
+  }
+
+  async #fetchEndOffsets(stores: readonly string[]): Promise<number[]> {
+    const { cluster, group, topics } = this.#host
+    const signal = this.#signal
+    const { partition } = this.#holder
+    const distinct = [...new Set(stores)]
+    const queries = distinct.map((name) => ({
+      topic: changelogTopicOf(group, name),
+      partition,
+      at: 'end' as const,
+    }))
+    const ends = await topics.withRetries('find the ends of its stores', signal, async () => {
+      await this.#host.stateTopics.requireUnchanged(signal)
+      return await listOffsets(cluster, queries, cluster.scope({ signal }), 'read_uncommitted')
+    })
+    return stores.map((name) => ends[distinct.indexOf(name)]!.offset)
+  }
+
+  async #readLastCheckpoint(endOffset: number): Promise<Checkpoint | null> {
+    for (let count = TAIL_OFFSETS; endOffset > 0; count *= TAIL_OFFSETS) {
+      const offset = Math.max(0, endOffset - count)
+      let last: Checkpoint | null = null
+      await using reader = this.#openReader(this.#stage.checkpointStore, offset, endOffset)
+      for await (const { raw } of reader) {
+        const found = parseCheckpoint(String(raw.value))
+        const isOfOtherStage =
+          this.#stage.shape === PIPELINE_SHAPE &&
+          found?.shape === PIPELINE_SHAPE &&
+          String(raw.key) !== checkpointKeyOf(this.#stage)
+        if (!isOfOtherStage) last = found ?? last
+      }
+      if (last !== null || offset === 0) return last
+    }
+    return null
+  }
+
+  async #readStores(state: PartitionState, ends: readonly number[]): Promise<void> {
+    const { cluster, cache } = this.#host
+    const signal = this.#signal
+    const stores = this.#stage.stores.map((store, at) => ({
+      ...store,
+      table: state.tables[at]!,
+      endOffset: ends[at]!,
+    }))
+    // Stores that share a changelog topic are always at the same offset.
+    const changelogs = [...Map.groupBy(stores, ({ changelog }) => changelog).values()]
+    this.read = 0
+    this.total = changelogs.reduce((sum, [first]) => sum + first!.endOffset - first!.table.endOffset, 0)
+    for (const sharing of changelogs) {
+      const { changelog, table, endOffset } = sharing[0]!
+      if (table.endOffset >= endOffset) continue
+      await using reader = this.#openReader(changelog, table.endOffset, endOffset)
+      for await (const batch of reader.batches()) {
+        signal.throwIfAborted()
+        for (const message of batch) replayRecord(sharing, message)
+        this.#advanceOffset(sharing, batch.endOffset)
+        cache.trim()
+      }
+      signal.throwIfAborted()
+      this.#advanceOffset(sharing, endOffset)
+    }
+    const steps = state.endRestore()
+    while (steps.next().done !== true) {
+      await new Promise<void>((resolve) => cluster.env.timers.endOfTurn(resolve))
+      signal.throwIfAborted()
+    }
+  }
+
+  #advanceOffset(stores: readonly RestoredStore[], endOffset: number): void {
+    this.read += endOffset - stores[0]!.table.endOffset
+    for (const { table } of stores) table.endOffset = endOffset
+  }
+
+  #openReader(store: string, offset: number, endOffset: number): ReturnType<RestoreHost['read']> {
+    return this.#host.read(changelogTopicOf(this.#host.group, store), {
+      partitions: [this.#holder.partition],
+      from: offset === 0 ? 'beginning' : { offset },
+      until: { offset: endOffset },
+      signal: this.#signal,
+    })
+  }
+}
+
+/** Skips the records of other stages, and of steps that this deployment lacks. */
+function replayRecord(
+  stores: readonly RestoredStore[],
+  message: Message<Buffer | null, Buffer | null>,
+): void {
+  const key = Message.keyBytes(message) ?? ''
+  const store = stores.find(({ keyPrefix }) => key.startsWith(keyPrefix))
+  if (store === undefined) return
+  const due = message.header(DUE_HEADER)
+  const dueMs = due === undefined || !Number.isSafeInteger(Number(due)) ? Infinity : Number(due)
+  store.table.replay(key.slice(store.keyPrefix.length), message.value?.toString('latin1') ?? null, dueMs)
+}

@@ -1,0 +1,364 @@
+/** The `OutcomeSink` of a stateful run. Owns one stream task per partition, and the resources that the tasks share. */
+import { messageOf, sumField } from '@millrace/base'
+import type { StateFileError } from '@millrace/base'
+import { abortable, ClosedError, MillraceError, partitionName } from '@millrace/client'
+import { createJobError, TransformCommits } from '@millrace/handlers'
+import type {
+  FeedHost,
+  OutcomeSink,
+  OutcomeSinkHost,
+  OutputSource,
+  PartitionFeed,
+  TransformSettings,
+} from '@millrace/handlers'
+import type { RunStateAccess, StateStatus, WatermarkStatus } from '@millrace/handlers'
+import { OffsetOutOfRangeError } from '@millrace/reader'
+import type { AssignedPartitionInit } from '@millrace/reader'
+import type { ChangeSet } from '../core/change-log.ts'
+import type { StateMismatch } from '../core/checkpoint.ts'
+import { REPARTITION_SHAPE } from '../core/stored-shape.ts'
+import { nodeStateFiles } from '../sqlite/state-files.ts'
+import type { Stage } from '../steps/stage.ts'
+import { EventTime } from '../time/event-time.ts'
+import { StageOutput } from '../time/stage-output.ts'
+import type { TimeSettings } from '../time/time-settings.ts'
+import { StateCache } from './state-cache.ts'
+import { createDiskError, createInputLostError, createRestoreError } from './state-errors.ts'
+import type { StateJob } from './state-job.ts'
+import type { StatePlan } from './state-plan.ts'
+import { queryStore, queryWindows } from './state-query.ts'
+import type { QueryHost } from './state-query.ts'
+import { StateTopics } from './state-topics.ts'
+import { StreamTask } from './stream-task.ts'
+import type { TaskHost } from './task-host.ts'
+
+/** Limits concurrent restores, because each has a reader with its own buffers. */
+const RESTORES_MAX = 3
+const TRIM_INTERVAL_MS = 10_000
+/** Warn if a task still has not been assigned all its input partitions after this long. */
+const MISSING_INPUT_WARN_MS = 30_000
+/** The run stops with a disk error once a partition's state file has been found corrupt this many times. */
+const CORRUPTIONS_MAX = 3
+/** The approximate heap overhead of one uncommitted change set. */
+const CHANGE_SET_BYTES = 300
+
+export class RunState implements OutcomeSink {
+  readonly state: RunStateAccess = {
+    status: () => this.#status(),
+    query: (store, key, options) => queryStore(this.#queryHost(), store, key, options),
+    queryWindows: (key, options) => queryWindows(this.#queryHost(), key, options),
+  }
+  readonly commits: TransformCommits
+  readonly #host: OutcomeSinkHost
+  readonly #plan: StatePlan
+  readonly #taskHost: TaskHost<StreamTask>
+  /** The stream tasks, keyed by the name of their first input partition. */
+  readonly #tasks = new Map<string, { readonly task: StreamTask; readonly sinceMs: number }>()
+  /**
+   * When a topic rejects a message's output, the error is stored here under the input message's partition and offset. It is kept
+   * until that message is read again.
+   */
+  readonly #rejected = new Map<string, Error>()
+  /** The mismatch that each partition's last restore found. */
+  readonly #mismatches = new Map<string, string>()
+  readonly #corruptionCounts = new Map<number, number>()
+  /** The offsets up to which repartition topics can be deleted, by partition name. */
+  readonly #trimOffsets = new Map<string, { topic: string; partition: number; before: number }>()
+  readonly #prepared = Promise.withResolvers<void>()
+  readonly #closing = new AbortController()
+  readonly #waitingRestores: (() => void)[] = []
+  #restoreCount = 0
+  #trimAtMs = 0
+
+  constructor(host: OutcomeSinkHost, plan: StatePlan, settings: TransformSettings & TimeSettings) {
+    const { cluster, group } = host
+    const { clock, stateFiles } = cluster.env
+    const stateTopics = new StateTopics(host, plan)
+    const sources = plan.stages.flatMap(({ inputs }) =>
+      inputs.flatMap(({ topic, upstream }) => (upstream ? [] : topic)),
+    )
+    const time = new EventTime(host, settings, sources)
+    const outputOf = ({ inputs, outputs }: Stage): StageOutput =>
+      new StageOutput(
+        group,
+        settings,
+        inputs.map(({ topic }) => topic),
+        outputs,
+      )
+    this.#host = host
+    this.#plan = plan
+    this.commits = new TransformCommits(host, settings, {
+      isStatic: host.groupInstanceId !== null,
+      check: () => stateTopics.requireUnchanged(this.#closing.signal),
+      onCommitted: time.onCommitted,
+    })
+    const cache = new StateCache({
+      env: { clock, stateFiles: stateFiles === 'sqlite' ? nodeStateFiles : stateFiles },
+      settings: plan,
+      fileName: (cacheKey) =>
+        `${group.slice(0, 150)}-${encodeURIComponent(cluster.metadata.clusterId ?? '').slice(0, 40)}-${cacheKey}`,
+      warn: (text) =>
+        cluster.warnings.warn('state:file', `group ${group} can't keep a state file for later: ${text}`),
+    })
+    this.#taskHost = {
+      ...host,
+      stateTopics,
+      cache,
+      commits: this.commits,
+      plan,
+      time,
+      stageOutputs: new Map(plan.stages.map((stage) => [stage, outputOf(stage)])),
+      outputBytesMax: settings.outputBytesMax,
+      turn: () => this.#acquireRestoreSlot(),
+      rejectionOf: ({ feed: { cursor } }, offset) =>
+        this.#rejected.size === 0 ? undefined : this.#takeRejection(`${cursor.name}:${offset}`),
+      addChangeSet: (task, changeSet, job) => this.#addChangeSet(task, changeSet, job),
+      onRunning: (task) => this.#mismatches.delete(taskName(task.stage, task.partition)),
+      onMismatch: (task, mismatch, sequence) => this.#onMismatch(task, mismatch, sequence),
+      onFileError: (task, error) => this.#onFileError(task, error),
+      onCommitted: (task) => this.#onCommitted(task),
+      onClosed: (task) => this.#onClosed(task),
+    }
+  }
+
+  get uncommittedCount(): number {
+    return this.#runningTasks().reduce(
+      (sum, { account }) => sum + account.log!.openCount,
+      this.commits.ledger.size,
+    )
+  }
+
+  get failingMs(): number {
+    return this.commits.failingMs
+  }
+
+  async prepare(signal: AbortSignal): Promise<void> {
+    const { topics } = this.#host
+    await this.#taskHost.stateTopics.prepare(signal)
+    this.#prepared.resolve()
+    // Fence any transaction that this static member left open. Otherwise the offsets and stores would be blocked until it
+    // times out.
+    if (this.#host.groupInstanceId !== null)
+      await topics.withRetries('end its last transaction', signal, () =>
+        topics.admin.fenceProducers([this.commits.transactionalId], { signal }),
+      )
+    this.#taskHost.time.start(() => this.#tick())
+  }
+
+  open(start: AssignedPartitionInit, feedHost: FeedHost): PartitionFeed {
+    const { topic, partition } = start.cursor
+    const stage = this.#plan.stages.find(({ inputs }) => inputs.some((input) => input.topic === topic))!
+    if (!this.#host.hasOffsetReset)
+      start.cursor.offsetReset = stage.inputs.some((input) => input.topic === topic && input.upstream)
+        ? 'earliest'
+        : 'error'
+    const name = taskName(stage, partition)
+    const sinceMs = this.#host.cluster.env.clock.monoMs()
+    const known = this.#tasks.get(name) ?? {
+      task: new StreamTask(this.#taskHost, feedHost, stage, partition),
+      sinceMs,
+    }
+    this.#tasks.set(name, known)
+    const partitionsAddedError = this.#taskHost.stateTopics.checkPartitionCount(topic, partition)
+    if (partitionsAddedError !== null) this.#host.stop(partitionsAddedError)
+    return known.task.addInput(start)
+  }
+
+  /** The whole assignment is needed, because the member drops and restarts partitions whose state doesn't match their offsets. */
+  isReady(isSettled: boolean): boolean {
+    return isSettled && this.#runningTasks().length === this.#tasks.size
+  }
+
+  readsFromBeginning(name: string): boolean {
+    return this.#plan.stages.some(({ inputs }) =>
+      inputs.some(({ topic, upstream, isTable }) => topic === name && (upstream !== null || isTable)),
+    )
+  }
+
+  watermark(): WatermarkStatus | null {
+    return this.#taskHost.time.status()
+  }
+
+  explainReadError(error: Error): Error {
+    const isLostInput = error instanceof OffsetOutOfRangeError && !this.#host.hasOffsetReset
+    return isLostInput ? createInputLostError(this.#host.group, error) : error
+  }
+
+  #status(): StateStatus {
+    const running = this.#runningTasks()
+    const eventTime = Math.min(...running.map(({ eventTimeMs }) => eventTimeMs).filter(Number.isFinite))
+    return {
+      restoring: [...this.#tasks.values()].flatMap(({ task: { isRestoring, stage, partition, restore } }) =>
+        isRestoring && stage.shape !== REPARTITION_SHAPE
+          ? { partition, read: restore.read, total: restore.total }
+          : [],
+      ),
+      stores: this.#plan.stages.flatMap((stage) =>
+        stage.stores.map(({ name }, at) => {
+          const totals = running.flatMap((task) => (task.stage === stage ? task.tables[at]!.totals : []))
+          return { name, keys: sumField(totals, 'keys'), bytes: sumField(totals, 'bytes') }
+        }),
+      ),
+      memoryBytes: this.#taskHost.cache.memoryBytes,
+      eventTime: eventTime === Infinity ? null : eventTime,
+      late: running.reduce((sum, { account }) => sum + account.committed!.lateCount, 0),
+    }
+  }
+
+  #queryHost(): QueryHost {
+    const { signal } = this.#closing
+    signal.throwIfAborted()
+    return {
+      ...this.#host,
+      stages: this.#plan.stages,
+      partitionCountOf: ({ inputs }) =>
+        abortable(this.#prepared.promise, signal).then(() =>
+          this.#taskHost.stateTopics.partitionCountOf(inputs[0]!.topic),
+        ),
+      taskOf: (stage, partition) => this.#tasks.get(taskName(stage, partition))?.task,
+    }
+  }
+
+  async close(): Promise<void> {
+    this.#closing.abort(new ClosedError('reader'))
+    this.#taskHost.time.close()
+    await this.commits.close()
+  }
+
+  #runningTasks(): StreamTask[] {
+    return [...this.#tasks.values()].flatMap(({ task }) => (task.isRestoring ? [] : task))
+  }
+
+  #tick(): void {
+    const { cluster, group } = this.#host
+    const { clock } = cluster.env
+    for (const { task, sinceMs } of this.#tasks.values()) {
+      task.onTick()
+      const { partitions, stage, partition } = task
+      if (partitions.length === stage.inputs.length || clock.monoMs() - sinceMs < MISSING_INPUT_WARN_MS)
+        continue
+      const text = `group ${group} can't handle partition ${partition}, because this member has it only of ${partitions.map(({ feed }) => feed.topic).join(', ')}. All members must read the same topics`
+      cluster.warnings.warn(`state:incomplete:${partition}`, text)
+    }
+    this.#taskHost.cache.trim()
+    if (this.#trimOffsets.size > 0 && clock.monoMs() >= this.#trimAtMs) void this.#trimRepartitionTopic()
+  }
+
+  async #acquireRestoreSlot(): Promise<() => void> {
+    if (this.#restoreCount < RESTORES_MAX) this.#restoreCount++
+    else await new Promise<void>((resolve) => this.#waitingRestores.push(resolve))
+    return () => {
+      const next = this.#waitingRestores.shift()
+      if (next === undefined) this.#restoreCount--
+      else next()
+    }
+  }
+
+  #addChangeSet(task: StreamTask, changeSet: ChangeSet, job: StateJob | null): void {
+    const { records = [], copy = null } = job ?? {}
+    const bytes = records.reduce(
+      (sum, record) => sum + record.bytes,
+      CHANGE_SET_BYTES + changeSet.bytes + (job?.bytes ?? 0),
+    )
+    const source = this.#createOutputSource(task, job)
+    task.account.changeSets.push(changeSet)
+    this.commits.ledger.add({
+      account: task.account,
+      source,
+      offset: changeSet.number,
+      bytes,
+      records,
+      copy,
+    })
+  }
+
+  #createOutputSource(task: StreamTask, job: StateJob | null): OutputSource {
+    const createStopError = (what: string, cause: unknown): Error =>
+      job === null
+        ? new MillraceError(
+            'OUTPUT_REFUSED',
+            `the run has stopped, because partition ${task.partition} of its state ${what}`,
+            false,
+            cause,
+          )
+        : createJobError(job, what, cause)
+    const onRejected: OutputSource['onRejected'] = (error) => {
+      if (job === null || job.input < 0)
+        return Promise.resolve(createStopError(`has failed: ${messageOf(error)}`, error))
+      // Later jobs have already seen this message's state changes, so restart the task and fail the message on replay.
+      this.#rejected.set(`${task.partitions[job.input]!.feed.cursor.name}:${job.offset}`, error)
+      task.close()
+      return Promise.resolve('nothing')
+    }
+    return { errorAt: createStopError, onRejected }
+  }
+
+  #takeRejection(offsetKey: string): Error | undefined {
+    const error = this.#rejected.get(offsetKey)
+    this.#rejected.delete(offsetKey)
+    return error
+  }
+
+  /**
+   * Stops the run only if a second restore finds the same mismatch. The first may be a false alarm: a member that has lost the
+   * partition without knowing it sees the new owner's commits.
+   */
+  #onMismatch(task: StreamTask, mismatch: StateMismatch, sequence: number): void {
+    const name = taskName(task.stage, task.partition)
+    const mismatchId = `${mismatch.kind} ${sequence}`
+    if (this.#mismatches.get(name) === mismatchId)
+      return this.#host.stop(createRestoreError(this.#host.group, task.stage, task.partition, mismatch))
+    this.#mismatches.set(name, mismatchId)
+    task.close()
+  }
+
+  #onFileError({ partition }: StreamTask, error: StateFileError): void {
+    const { cluster, group, stop } = this.#host
+    if (!error.isDamaged) return stop(createDiskError(group, error.message, 'Make room', error))
+    const count = (this.#corruptionCounts.get(partition) ?? 0) + 1
+    this.#corruptionCounts.set(partition, count)
+    if (count >= CORRUPTIONS_MAX) {
+      const problem = `the file of partition ${partition} was damaged ${count} times: ${error.message}`
+      return stop(createDiskError(group, problem, 'Check the disk', error))
+    }
+    const text = `group ${group} restores partition ${partition} again, because its state file is damaged: ${error.message}`
+    cluster.warnings.warn(`state:damaged:${partition}`, text, { error })
+  }
+
+  #onCommitted({ stage, partition, account }: StreamTask): void {
+    for (const [at, { topic, upstream }] of stage.inputs.entries()) {
+      const target = { topic, partition, before: account.committed!.offsets[at]! }
+      if (upstream !== null && target.before >= 0) this.#trimOffsets.set(partitionName(target), target)
+    }
+    this.#taskHost.cache.trim()
+  }
+
+  #onClosed(task: StreamTask): void {
+    const { outsideScheduler, reread } = this.#host
+    this.#tasks.delete(taskName(task.stage, task.partition))
+    this.commits.onDrop(task.account)
+    this.#taskHost.cache.release(task)
+    outsideScheduler(() => reread(task.account.cursors))
+  }
+
+  async #trimRepartitionTopic(): Promise<void> {
+    const { cluster, group, topics } = this.#host
+    const { signal } = this.#closing
+    const targets = [...this.#trimOffsets.values()]
+    const topic = [...new Set(targets.map((target) => target.topic))].join(' or ')
+    this.#trimOffsets.clear()
+    this.#trimAtMs = Infinity
+    try {
+      await topics.admin.deleteRecords(targets, { signal })
+      cluster.warnings.clear('state:trim')
+    } catch (error) {
+      const text = `group ${group} can't delete the records of ${topic} that it has handled, so that topic grows: ${messageOf(error)}`
+      if (!signal.aborted) cluster.warnings.warn('state:trim', text, { error })
+    }
+    this.#trimAtMs = cluster.env.clock.monoMs() + TRIM_INTERVAL_MS
+  }
+}
+
+function taskName({ inputs }: Stage, partition: number): string {
+  return partitionName({ topic: inputs[0]!.topic, partition })
+}

@@ -1,0 +1,115 @@
+/** A job of a stream task: a message, or a due state entry such as a timer, a window's end or a buffered record. */
+import type { AnyMessage, FailureRecord, JobHandling, OutputRecord, RunningAttempt } from '@millrace/handlers'
+import type { OrderKey } from '@millrace/member'
+import { Message } from '@millrace/reader'
+import type { FinishedJob } from '../core/change-log.ts'
+import type { StateWrite } from '../core/state-table.ts'
+import { Envelope } from '../steps/envelope.ts'
+import { ForwardedStep } from '../steps/repartition.ts'
+import type { ForwardedRecord } from '../steps/repartition.ts'
+import { toText } from '../steps/stored-form.ts'
+import { TimedJob } from '../time/timed-input.ts'
+import type { TimedInput } from '../time/timed-input.ts'
+import { StepAttempt } from './step-attempt.ts'
+import type { AttemptTask, DueEntry } from './step-attempt.ts'
+
+const NONE: readonly never[] = []
+
+export class StateJob extends TimedJob implements FinishedJob {
+  readonly task: AttemptTask
+  /** The index of the message's topic among the stage's inputs; −1 for a due entry. */
+  readonly input: number
+  source: TimedInput | null = null
+  /** Set for a record of a repartition topic. `broadcast` marks one that carries no record. */
+  forwarded: ForwardedRecord | 'broadcast' | null = null
+  /** With a due entry, `timeMs` is the task's watermark at which the entry became due. */
+  due: DueEntry | null = null
+  /** The running or last attempt. */
+  attempt: StepAttempt | null = null
+
+  /** The job's final results: those of the successful attempt, or the dead letter if the job failed. */
+  lateCount = 0
+  floors: readonly number[] | null = null
+  writes: readonly StateWrite[] = NONE
+  records: readonly OutputRecord[] = NONE
+  copy: FailureRecord | null = null
+  /** The next job in the task's queue order. */
+  following: StateJob | null = null
+  #stateKey: string | null
+  #failure: { readonly error: unknown } | null = null
+
+  constructor(
+    task: AttemptTask,
+    input: number,
+    offset: number,
+    key: OrderKey | null,
+    bytes: number,
+    kind: JobHandling,
+    message: AnyMessage,
+  ) {
+    super(offset, key, bytes, kind, message)
+    this.task = task
+    this.input = input
+    this.#stateKey = key as string | null
+  }
+
+  /** The bytes of the key under which the job's state is stored. */
+  get stateKey(): string | null {
+    return (this.#stateKey ??= Message.keyBytes(this.message))
+  }
+
+  get producerMs(): number {
+    return this.stamp === null ? this.watermarkMs : this.source!.clock.producers.trustedMs
+  }
+
+  override get culprit(): string | null {
+    const timerName = this.attempt?.timerName ?? null
+    if (this.due === null && timerName === null) return null
+    const step = this.due && this.task.stage.stores[this.due.tableIndex]!.step
+    const entry = step?.onFailed ? 'a buffered record' : 'the end of a window'
+    const what = timerName === null ? entry : `the timer ${JSON.stringify(timerName)}`
+    return `${what} of the key ${JSON.stringify(toText(this.stateKey ?? ''))}${step?.name ? ` in the step ${step.name}` : ''}`
+  }
+
+  override callHandler(running: RunningAttempt): unknown {
+    const attempt = (this.attempt = new StepAttempt(this.task, running, this.taskWatermarkMs, this.due))
+    return attempt.run(() =>
+      this.due === null ? this.#handleMessage(attempt) : this.#handleDue(attempt, this.due),
+    )
+  }
+
+  override onGivenUp(): void {
+    this.source?.onGivenUp(this)
+  }
+
+  override reportFailure(error: unknown): boolean {
+    const step = this.due && this.task.stage.stores[this.due.tableIndex]!.step
+    if (step?.onFailed === undefined || this.#failure !== null || this.attempt?.timerName !== null)
+      return false
+    this.#failure = { error }
+    return true
+  }
+
+  #handleMessage(attempt: StepAttempt): unknown {
+    const { forwarded, message, timeMs, watermarkMs } = this
+    const { stage, plan } = this.task
+    const { step, side } = stage.inputs[this.input]!.next!
+    if (forwarded === 'broadcast') return undefined
+    if (forwarded?.fields && step instanceof ForwardedStep)
+      return step.onForwarded(attempt, forwarded, forwarded.fields)
+    const record = new Envelope(
+      message,
+      forwarded ? forwarded.stateKey : this.stateKey,
+      timeMs === -Infinity ? message.timestamp : timeMs,
+      watermarkMs,
+    )
+    if (this.trust === 'future' && plan.hasLateRecords) return attempt.reportLate(record, '', 'future')
+    return step.onRecord(attempt, record, side)
+  }
+
+  #handleDue(attempt: StepAttempt, { tableIndex, slot }: DueEntry): unknown {
+    const { step } = this.task.stage.stores[tableIndex]!
+    if (this.#failure !== null) return step.onFailed!(attempt, slot.key, this.#failure.error)
+    return step.onDue!(attempt, slot.key, tableIndex)
+  }
+}

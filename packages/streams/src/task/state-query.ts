@@ -1,0 +1,132 @@
+/** Implements `Run.query` and `Run.queryWindows`: reads the key from local state, or reports which member owns the key's partition. */
+import { isBytes } from '@millrace/base'
+import {
+  BrokerError,
+  ConfigError,
+  registrationOf,
+  requireBetween,
+  TimeoutError,
+  withinScope,
+} from '@millrace/client'
+import type {
+  OutcomeSinkHost,
+  QueryOptions,
+  QueryResult,
+  Store,
+  WindowQueryOptions,
+  WindowResult,
+} from '@millrace/handlers'
+import { hashPartition } from '@millrace/producer-client'
+import { toTimestampMs } from '../steps/option-checks.ts'
+import type { Stage, StageStore } from '../steps/stage.ts'
+import { decodeValue, encodeKey, storeSerdeOf, toRecordBytes, toStored } from '../steps/stored-form.ts'
+import { WindowStep } from '../steps/window-step.ts'
+import type { StreamTask } from './stream-task.ts'
+
+export interface QueryHost extends Pick<OutcomeSinkHost, 'cluster' | 'group' | 'topics' | 'memberId'> {
+  readonly stages: readonly Stage[]
+  /** Resolves once the run has looked up its topics. */
+  readonly partitionCountOf: (stage: Stage) => Promise<number>
+  readonly taskOf: (stage: Stage, partition: number) => StreamTask | undefined
+}
+
+interface QueriedStore extends StageStore {
+  readonly stage: Stage
+  readonly index: number
+}
+
+/** @throws ConfigError; SerdeError; TimeoutError if the partition is not restored within the query's timeout */
+export async function queryStore<Value>(
+  host: QueryHost,
+  store: Store<Value, never>,
+  key: unknown,
+  options: QueryOptions,
+): Promise<QueryResult<Value>> {
+  const found = storesOf(host).find(({ name }) => name === (store as Partial<typeof store> | undefined)?.name)
+  if (found === undefined)
+    throw new ConfigError("query takes one of the run's stores, and a key: query(balances, 'ada')")
+  return await queryTask(host, found, key, options, (task, stateKey) => {
+    const slot = task.findEntry(found.index, stateKey)
+    const stored =
+      slot === undefined || slot.storedDueMs <= task.eventTimeMs - found.step.lagMs ? null : slot.stored
+    return stored === null
+      ? undefined
+      : decodeValue(storeSerdeOf(store), stored, `value of the store ${store.name}`)
+  })
+}
+
+/** @throws the same errors as `queryStore` */
+export async function queryWindows(
+  host: QueryHost,
+  key: unknown,
+  options: WindowQueryOptions,
+): Promise<QueryResult<WindowResult<unknown>[]>> {
+  const all = storesOf(host).flatMap((store) =>
+    store.step instanceof WindowStep ? { ...store, step: store.step } : [],
+  )
+  const [found, other] = all.filter(({ step }) => step.name === (options.step ?? step.name))
+  if (all.length === 0) throw new ConfigError('queryWindows needs an aggregate, or a pipeline with a window')
+  if (found === undefined || other !== undefined)
+    throw new ConfigError(
+      `the option step must name one of the pipeline's aggregates: ${all.map(({ step }) => step.name).join(', ')}`,
+    )
+  const timeMs = toTimestampMs(options.time ?? host.cluster.env.clock.wallMs())
+  if (timeMs === null) throw new ConfigError('the option time must be milliseconds since 1970, or a Date')
+  return await queryTask(host, found, key, options, (task, stateKey) => {
+    const read = (entryKey: string): string | null =>
+      task.isClosed ? null : (task.findEntry(found.index, entryKey)?.stored ?? null)
+    return found.step.find(stateKey, read, timeMs, task.eventTimeMs)
+  })
+}
+
+function storesOf({ stages }: QueryHost): QueriedStore[] {
+  return stages.flatMap((stage) => stage.stores.map((store, index) => ({ ...store, stage, index })))
+}
+
+async function queryTask<Value>(
+  host: QueryHost,
+  { stage, step: { keySerde } }: QueriedStore,
+  key: unknown,
+  options: QueryOptions,
+  read: (task: StreamTask, stateKey: string) => Value | undefined,
+): Promise<QueryResult<Value>> {
+  const { cluster, group, topics, taskOf } = host
+  if (!isBytes(key) && registrationOf(keySerde) !== undefined)
+    throw new ConfigError(
+      "the topic's keys have a registry's schema, so query needs a key's bytes, such as message.raw.key",
+    )
+  const stateKey = isBytes(key) ? toStored(key) : encodeKey(keySerde, key as never)
+  if (stateKey === null)
+    throw new ConfigError('query needs a key, because messages without one have no state')
+  const scope = cluster.scope(options)
+  const createTimeoutError = (): Error => new TimeoutError(`the state of group ${group} is not restored yet`)
+  const partitionCount = await withinScope(cluster.env, scope, createTimeoutError, () =>
+    host.partitionCountOf(stage),
+  )
+  const { partition = hashPartition(toRecordBytes(stateKey), partitionCount) } = options
+  requireBetween('partition', partition, 0, partitionCount - 1)
+  for (let task = taskOf(stage, partition); task !== undefined; task = taskOf(stage, partition)) {
+    const { started } = task
+    if (task.isRestoring) await withinScope(cluster.env, scope, createTimeoutError, () => started.promise)
+    const value = task.isClosed ? undefined : read(task, stateKey)
+    if (!task.isClosed) return { isLocal: true, value }
+  }
+  const [description] = await topics.admin
+    .describeGroups([group], { signal: options.signal, timeoutMs: options.timeoutMs })
+    .catch((error: unknown) => {
+      // No member has joined yet.
+      if (error instanceof BrokerError && error.code === 'GROUP_ID_NOT_FOUND') return []
+      throw error
+    })
+  const owner = description?.members.find(
+    ({ memberId, partitions }) =>
+      memberId !== host.memberId() &&
+      partitions.some((each) => each.topic === stage.inputs[0]!.topic && each.partition === partition),
+  )
+  const member = owner && {
+    clientId: owner.clientId,
+    groupInstanceId: owner.groupInstanceId,
+    host: owner.host,
+  }
+  return { isLocal: false, partition, member: member ?? null }
+}

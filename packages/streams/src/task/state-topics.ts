@@ -1,0 +1,266 @@
+/** Finds or creates a run's changelog, checkpoint, repartition and late topics, and detects changes to them or the inputs. */
+import { storeOfTopic, changelogTopicOf } from '@millrace/base'
+import { BrokerError, isRetriable, MillraceError } from '@millrace/client'
+import type { Cluster, TopicMetadata } from '@millrace/client'
+import { createStateTopics, tryDescribeConfigs } from '@millrace/handlers'
+import type { OutcomeSinkHost, RunTopics } from '@millrace/handlers'
+import { REPARTITION_PREFIX } from '../stage-planner.ts'
+import { createPartitionsAddedError, createStateMismatchError } from './state-errors.ts'
+import type { StatePlan } from './state-plan.ts'
+
+/** Kafka's default for `max.message.bytes`. */
+const MESSAGE_BYTES_DEFAULT = 1_048_588
+/** The space reserved for the batch header, the record framing and the `due` header of a changelog record. */
+const RECORD_OVERHEAD_BYTES = 128
+/** Segments are kept small, because the active segment is never compacted and a restore reads all of it. */
+const SEGMENT_BYTES = 32 * 1024 * 1024
+
+export class StateTopics {
+  /** Null if the run needs no topic for late records, or may not create it. */
+  lateTopic: string | null = null
+  /** The number of partitions of each stage's input topics. Empty before `prepare`. */
+  readonly #partitionCounts = new Map<string, number>()
+  readonly #plan: StatePlan
+  readonly #read: OutcomeSinkHost['read']
+  readonly #cluster: Cluster
+  readonly #group: string
+  readonly #topics: RunTopics
+  readonly #inputTopics: readonly string[]
+  /** The run's changelog and checkpoint topics. */
+  readonly #storeTopics: readonly string[]
+  readonly #repartitionTopics: readonly string[]
+  readonly #ids = new Map<string, string>()
+  /** The `max.message.bytes` of each store's changelog topic, cached because every write checks it. */
+  readonly #bytesMax = new Map<string, number>()
+
+  constructor({ cluster, group, topics, read }: OutcomeSinkHost, plan: StatePlan) {
+    const inputs = plan.stages.flatMap((stage) => stage.inputs)
+    const stores = plan.stages.flatMap((stage) => [
+      stage.checkpointStore,
+      ...stage.stores.map(({ changelog }) => changelog),
+    ])
+    this.#plan = plan
+    this.#read = read
+    this.#cluster = cluster
+    this.#group = group
+    this.#topics = topics
+    this.#inputTopics = inputs.flatMap(({ topic, upstream }) => (upstream === null ? topic : []))
+    this.#storeTopics = [...new Set(stores)].map((name) => changelogTopicOf(group, name))
+    this.#repartitionTopics = inputs.flatMap(({ topic, upstream }) => (upstream === null ? [] : topic))
+  }
+
+  partitionCountOf(input: string): number {
+    return this.#partitionCounts.get(input)!
+  }
+
+  topicIdOf(store: string): string {
+    return this.#ids.get(changelogTopicOf(this.#group, store))!
+  }
+
+  /** The size limit for one entry of the store, key and value together. */
+  entryBytesMaxOf(store: string): number {
+    return (this.#bytesMax.get(store) ?? MESSAGE_BYTES_DEFAULT) - RECORD_OVERHEAD_BYTES
+  }
+
+  /**
+   * Waits for the input topics, and creates missing internal topics.
+   * @throws MillraceError `PARTITIONS_DIFFER`, `STATE_MISMATCH` or `CREATE_FAILED`
+   */
+  async prepare(signal: AbortSignal): Promise<void> {
+    const topics = this.#topics
+    const own = [...this.#storeTopics, ...this.#repartitionTopics]
+    await topics.withRetries('find its input topics', signal, async () => {
+      const found = await this.#fetchMetadata(this.#inputTopics, signal)
+      for (const { inputs } of this.#plan.stages) {
+        // A repartition topic must match the topics that it is joined with. Otherwise it is as large as its source.
+        const sources = found.filter(({ name }) => inputs.some(({ topic }) => topic === name))
+        const count =
+          sources.length > 0
+            ? requireCoPartitioned(sources)
+            : this.partitionCountOf(inputs[0]!.upstream!.inputs[0]!.topic)
+        for (const { topic } of inputs) this.#partitionCounts.set(topic, count)
+      }
+    })
+    await topics.withRetries('find the topics of its state', signal, async () => {
+      const { admin } = topics
+      const existing = new Set((await admin.listTopics({ signal })).map(({ name }) => name))
+      await this.#requireNoStrandedRecords(existing, signal)
+      this.#requireSamePartitionCount(
+        await this.#fetchMetadata(
+          own.filter((name) => existing.has(name)),
+          signal,
+        ),
+      )
+      await this.#create(
+        own.filter((name) => !existing.has(name)),
+        signal,
+      )
+      await this.#prepareLateTopic(existing, signal)
+      const found = await this.#fetchMetadata(own, signal)
+      this.#requireSamePartitionCount(found)
+      for (const { name, topicId } of found) this.#ids.set(name, topicId)
+      await this.#readConfigs(signal)
+    })
+  }
+
+  /**
+   * Checks that no input topic has gained partitions, and that no internal topic was deleted.
+   *
+   * Call it after messages are handled and before they are committed. If their producer already used a higher partition count,
+   * the brokers' metadata shows that count by then.
+   * @throws MillraceError `STATE_MISMATCH`, or a retriable error
+   */
+  async requireUnchanged(signal: AbortSignal): Promise<void> {
+    const { metadata } = this.#cluster
+    await this.#cluster.refresh([...this.#inputTopics, ...this.#ids.keys()])
+    for (const name of this.#inputTopics) {
+      const partitionsAddedError = this.checkPartitionCount(name)
+      if (partitionsAddedError !== null) throw partitionsAddedError
+    }
+    for (const [name, topicId] of this.#ids) {
+      const found = metadata.topic(name) ?? (await this.#fetchMetadataIfExists(name, signal))
+      if (found?.topicId !== topicId)
+        throw createStateMismatchError(this.#group, `the topic ${name} was deleted`)
+    }
+  }
+
+  /**
+   * Returns an error if the topic has more partitions than the state.
+   * @param partition a partition that is known to exist, even if the cached metadata lacks it
+   */
+  checkPartitionCount(topic: string, partition = 0): MillraceError | null {
+    const count = Math.max(partition + 1, this.#cluster.metadata.topic(topic)?.partitions.length ?? 0)
+    return count > this.partitionCountOf(topic)
+      ? createPartitionsAddedError(this.#group, topic, count, this.partitionCountOf(topic))
+      : null
+  }
+
+  /** The stages of a pipeline share the changelog and checkpoint topics, which need a partition for each task of the largest. */
+  #wantedPartitionsOf(name: string): number {
+    return (
+      this.#partitionCounts.get(name) ??
+      (this.#storeTopics.includes(name) ? Math.max(...this.#partitionCounts.values()) : 1)
+    )
+  }
+
+  async #create(names: readonly string[], signal: AbortSignal): Promise<void> {
+    const missing = names.map((name) => ({
+      name,
+      partitions: this.#wantedPartitionsOf(name),
+      configs: this.#configsOf(name),
+    }))
+    await createStateTopics(this.#topics.admin, this.#inputTopics, missing, { signal })
+  }
+
+  async #prepareLateTopic(existing: ReadonlySet<string>, signal: AbortSignal): Promise<void> {
+    const { hasLateRecords, onLate, isPipeline } = this.#plan
+    if (!hasLateRecords || onLate !== undefined) return
+    const name = changelogTopicOf(this.#group, '_late')
+    try {
+      if (!existing.has(name)) await this.#create([name], signal)
+      this.lateTopic = name
+    } catch (error) {
+      // An aggregate or join may be older than this topic, with ACLs or a policy that allow only its other topics.
+      if (
+        isPipeline ||
+        !(error instanceof MillraceError) ||
+        error.code !== 'CREATE_FAILED' ||
+        isRetriable(error)
+      )
+        throw error
+      const text = `group ${this.#group} only logs the offsets of late records, because ${error.message}`
+      this.#cluster.warnings.warn(`state:late-topic:${this.#group}`, text, { error })
+    }
+  }
+
+  /** Fails if a deploy has removed or renamed a `keyBy` whose topic still has unread records. */
+  async #requireNoStrandedRecords(existing: ReadonlySet<string>, signal: AbortSignal): Promise<void> {
+    for (const topic of existing) {
+      if (
+        !storeOfTopic(this.#group, topic)?.startsWith(REPARTITION_PREFIX) ||
+        this.#repartitionTopics.includes(topic)
+      )
+        continue
+      const commits = await this.#topics.admin.listGroupOffsets(this.#group, { signal })
+      await using reader = this.#read(topic, { from: 'beginning', until: 'end', signal })
+      const offsets = new Map(
+        commits.filter((each) => each.topic === topic).map(({ partition, offset }) => [partition, offset]),
+      )
+      for await (const { partition, offset } of reader)
+        if (offset >= (offsets.get(partition) ?? 0))
+          throw createStateMismatchError(
+            this.#group,
+            `${topic} has unread records, but the pipeline no longer has that keyBy`,
+            'Run the earlier pipeline until it has no lag, and stop it',
+          )
+    }
+  }
+
+  #configsOf(name: string): Record<string, string> {
+    return !this.#storeTopics.includes(name)
+      ? {
+          'cleanup.policy': 'delete',
+          'retention.ms': '-1',
+          'retention.bytes': '-1',
+          'segment.bytes': String(SEGMENT_BYTES),
+        }
+      : { 'cleanup.policy': 'compact', 'segment.bytes': String(SEGMENT_BYTES) }
+  }
+
+  #requireSamePartitionCount(own: readonly TopicMetadata[]): void {
+    for (const { name, partitions } of own) {
+      const wanted = this.#wantedPartitionsOf(name)
+      // A pipeline's checkpoints record each stage's partition count, so its shared topics may be larger.
+      const isShared = this.#plan.isPipeline && this.#storeTopics.includes(name)
+      if (partitions.length === wanted || (isShared && partitions.length > wanted)) continue
+      const input = this.#inputTopics.find((topic) => this.partitionCountOf(topic) === wanted)
+      throw createStateMismatchError(
+        this.#group,
+        `${input} has ${wanted} partitions, but ${name} has ${partitions.length}, so keys are not where their state is`,
+        isShared ? `If ${input} is a new input, add partitions to ${name}` : undefined,
+      )
+    }
+  }
+
+  async #readConfigs(signal: AbortSignal): Promise<void> {
+    const names = ['cleanup.policy', 'max.message.bytes']
+    for (const { name, configs } of await tryDescribeConfigs(this.#topics.admin, this.#storeTopics, names, {
+      signal,
+    })) {
+      const [policy, bytesMax] = names.map((key) => configs.find((entry) => entry.name === key)?.value)
+      for (const store of this.#plan.stages.flatMap(({ stores }) => stores))
+        if (Number(bytesMax) > 0 && store.changelog === storeOfTopic(this.#group, name))
+          this.#bytesMax.set(store.name, Number(bytesMax) - store.keyPrefix.length)
+      if (policy?.includes('delete') === true)
+        throw createStateMismatchError(
+          this.#group,
+          `retention would delete state from ${name}`,
+          'Set its cleanup.policy to compact',
+        )
+    }
+  }
+
+  async #fetchMetadata(names: readonly string[], signal: AbortSignal): Promise<TopicMetadata[]> {
+    const cluster = this.#cluster
+    await cluster.retrying('look up topics', cluster.scope({ signal }), () => cluster.refresh(names))
+    return await Promise.all(names.map((name) => cluster.topic(name, cluster.scope({ signal }))))
+  }
+
+  /** The topic's metadata; undefined if it is deleted. The lookup retries, as a new broker may not know the topic yet. */
+  async #fetchMetadataIfExists(name: string, signal: AbortSignal): Promise<TopicMetadata | undefined> {
+    try {
+      return await this.#cluster.topic(name, this.#cluster.scope({ signal }))
+    } catch (error) {
+      if (error instanceof BrokerError && error.code === 'UNKNOWN_TOPIC_OR_PARTITION') return undefined
+      throw error
+    }
+  }
+}
+
+function requireCoPartitioned(inputs: readonly TopicMetadata[]): number {
+  const count = inputs[0]!.partitions.length
+  if (inputs.every(({ partitions }) => partitions.length === count)) return count
+  const counts = inputs.map(({ name, partitions }) => `${name} has ${partitions.length}`).join(', ')
+  const text = `topics that share state need the same number of partitions, or a key's records would not meet: ${counts}. Copy one with a transform into a topic of the other's size, and read that copy. In a pipeline, add keyBy`
+  throw new MillraceError('PARTITIONS_DIFFER', text)
+}

@@ -1,0 +1,138 @@
+/** One attempt at a job of a stream task. It collects the steps' state changes, output and late records. */
+import { messageOf } from '@millrace/base'
+import type { Cluster } from '@millrace/client'
+import { AttemptOutput, restoreMessage, TIME_HEADER } from '@millrace/handlers'
+import type { AnyMessage, Attempt, Output, OutputRecord, OutputStamper } from '@millrace/handlers'
+import type { TableSlot } from '../core/state-table.ts'
+import type { WriteBuffer } from '../core/write-buffer.ts'
+import type { LateRecord } from '../pipeline-options.ts'
+import type { Envelope } from '../steps/envelope.ts'
+import { isThenable } from '../steps/maybe-async.ts'
+import type { MaybeAsync } from '../steps/maybe-async.ts'
+import type { Stage } from '../steps/stage.ts'
+import type { StepContext, TaskView } from '../steps/step.ts'
+import { valueBytesOf } from '../steps/stored-record.ts'
+import { OutputTime } from '../time/stage-output.ts'
+import type { StageOutput } from '../time/stage-output.ts'
+import type { StatePlan } from './state-plan.ts'
+
+export interface AttemptTask extends TaskView {
+  readonly cluster: Cluster
+  readonly plan: StatePlan
+  readonly stage: Stage
+  readonly stageOutput: StageOutput
+  /** Null if the run has no such topic. */
+  readonly lateTopic: string | null
+  newDraft(): WriteBuffer
+}
+
+export interface DueEntry {
+  readonly tableIndex: number
+  readonly slot: TableSlot
+}
+
+export interface LateReport extends Pick<LateRecord, 'step' | 'reason'> {
+  readonly record: Envelope
+  readonly error: string | undefined
+}
+
+/** The header of a record in the late topic. Its value is JSON with the fields `reason`, `step`, `id` and perhaps `error`. */
+const LATE_HEADER = 'millrace.late'
+const ERROR_LENGTH_MAX = 1000
+/** The approximate memory of the objects that wrap a record. */
+const RECORD_OVERHEAD_BYTES = 300
+
+export class StepAttempt implements StepContext, OutputStamper {
+  readonly task: AttemptTask
+  readonly attempt: Attempt
+  readonly draft: WriteBuffer
+  readonly collected: AttemptOutput
+  readonly taskWatermarkMs: number
+  timerName: string | null = null
+  /** The task's floors with this attempt's changes; null if there are none. */
+  floors: readonly number[] | null = null
+  late: LateReport[] | null = null
+  readonly #due: DueEntry | null
+  #time: OutputTime | null = null
+  #output: Output | null = null
+
+  constructor(task: AttemptTask, attempt: Attempt, taskWatermarkMs: number, due: DueEntry | null) {
+    this.task = task
+    this.attempt = attempt
+    this.draft = task.newDraft()
+    this.collected = new AttemptOutput(task.cluster, attempt, this)
+    this.taskWatermarkMs = taskWatermarkMs
+    this.#due = due
+  }
+
+  get groupWatermarkMs(): number {
+    const { stage, stageOutput } = this.task
+    const due = this.#due
+    const dueMs = due === null ? Infinity : due.slot.dueMs + stage.stores[due.tableIndex]!.step.lagMs
+    return Math.min(stageOutput.groupWatermarkMs, Math.min(this.taskWatermarkMs, dueMs - 1) - stage.lagMs)
+  }
+
+  /** The task learns of a damaged state file before the failure is blamed on the message. */
+  run(work: () => unknown): unknown {
+    try {
+      const result = this.collected.collect((output) => {
+        this.#output = output
+        return work()
+      })
+      return isThenable(result)
+        ? Promise.resolve(result).catch((error: unknown) => this.#fail(error))
+        : result
+    } catch (error) {
+      return this.#fail(error)
+    }
+  }
+
+  outputAt(timeMs: number, watermarkMs: number): Output {
+    this.#time = new OutputTime(this.task.stageOutput, this.groupWatermarkMs, timeMs, watermarkMs)
+    return this.#output!
+  }
+
+  stamp(encoded: OutputRecord): OutputRecord {
+    return this.#time!.stamp(encoded)
+  }
+
+  write(topic: string, record: OutputRecord['record'], bytes: number): void {
+    this.collected.records.push({ topic, record, bytes: bytes + RECORD_OVERHEAD_BYTES })
+  }
+
+  restore(...[source, record]: Parameters<StepContext['restore']>): MaybeAsync<AnyMessage> {
+    const message = restoreMessage(this.task.cluster, source, record)
+    return typeof message === 'function' ? message(this.collected.createSchemaWait()) : message
+  }
+
+  raiseFloor(tableIndex: number, floorMs: number): void {
+    const floors = this.floors ?? this.task.floors
+    if (floorMs > floors[tableIndex]!) this.floors = floors.with(tableIndex, floorMs)
+  }
+
+  reportLate(record: Envelope, step: string, reason: LateRecord['reason'], thrown?: unknown): unknown {
+    const { plan, lateTopic } = this.task
+    const { message, time, watermarkMs, id } = record
+    const error = thrown === undefined ? undefined : messageOf(thrown).slice(0, ERROR_LENGTH_MAX)
+    ;(this.late ??= []).push({ record, step, reason, error })
+    if (plan.onLate !== undefined) {
+      const item = plan.isPipeline ? Object.assign(record, { step, reason }) : message
+      const { number, origin, signal } = this.attempt
+      const attempt = { number, origin, signal, id: step === '' ? id : `${step}@${id}` }
+      return plan.onLate(item as never, this.outputAt(time, watermarkMs), attempt)
+    }
+    if (lateTopic === null) return undefined
+    const value = valueBytesOf(record, step)
+    const headers = [
+      ...message.headers,
+      { key: LATE_HEADER, value: JSON.stringify({ reason, step, id, error }) },
+      { key: TIME_HEADER, value: String(time) },
+    ]
+    return this.write(lateTopic, { key: message.raw.key, value, headers, partition: 0 }, value?.length ?? 0)
+  }
+
+  #fail(error: unknown): never {
+    this.task.onError(error)
+    throw error
+  }
+}

@@ -1,0 +1,438 @@
+/**
+ * Processes one partition of a stage's input topics, with its state, for one assignment. All inputs share one scheduler queue, so
+ * messages and timers are totally ordered, and each commit covers a prefix of that order.
+ *
+ * Life cycle: waits for all its inputs → restores → runs → closes when it loses any input.
+ * Invariant: a finished job's writes are visible at once, but enter the output buffer only after those of all earlier jobs.
+ */
+import { StateFileError, changelogTopicOf } from '@millrace/base'
+import { MillraceError, partitionName } from '@millrace/client'
+import type { Cluster } from '@millrace/client'
+import type { FeedHost, PartitionFeed, PartitionOutcomes } from '@millrace/handlers'
+import type { JobSource, PartitionQueue } from '@millrace/member'
+import type { CommittedWatermark, StateStatistics } from '@millrace/protocol'
+import type { AssignedPartitionInit } from '@millrace/reader'
+import { estimateWriteBytes } from '../core/change-log.ts'
+import { checkpointedClock } from '../core/checkpoint.ts'
+import type { StateLayout } from '../core/checkpoint.ts'
+import type { StateTable, TableSlot } from '../core/state-table.ts'
+import { WriteBuffer } from '../core/write-buffer.ts'
+import type { Stage } from '../steps/stage.ts'
+import type { StageOutput } from '../time/stage-output.ts'
+import { encodeFailureRecord, getOutputRecords } from './job-results.ts'
+import { StateRestorer } from './restore.ts'
+import type { RestoreResult } from './restore.ts'
+import type { StateHolder } from './state-cache.ts'
+import {
+  createStateMismatchError,
+  warnOfChangedTtls,
+  warnOfLateRecord,
+  warnOfMisplacedKey,
+  warnOfSkippedWork,
+} from './state-errors.ts'
+import { StateJob } from './state-job.ts'
+import type { StatePlan } from './state-plan.ts'
+import { TaskCommitUnit } from './task-commit-unit.ts'
+import type { TaskHost } from './task-host.ts'
+import { TaskInputs } from './task-inputs.ts'
+import { TaskPartition } from './task-partition.ts'
+import type { PartitionOwner } from './task-partition.ts'
+
+/** Caps a change set at this fraction of `outputBytesMax`. A slow transaction can be split only between change sets. */
+const CHANGE_SET_SHARE = 1 / 16
+
+export class StreamTask implements JobSource, PartitionOwner, StateHolder {
+  readonly partition: number
+  readonly stage: Stage
+  readonly stageOutput: StageOutput
+  readonly cluster: Cluster
+  readonly plan: StatePlan
+  readonly serdesOf: StatePlan['serdesOf']
+  readonly cacheKey: string
+  readonly queue: PartitionQueue
+  readonly account: TaskCommitUnit
+  readonly restore: StateRestorer
+  /** Resolves when the task's state is restored or the task is closed. */
+  readonly started = Promise.withResolvers<void>()
+  /** The input partitions assigned so far, in the order of the stage's inputs. */
+  readonly partitions: TaskPartition[] = []
+  tables: readonly StateTable[] = []
+  floors: readonly number[] = []
+  isClosed = false
+  readonly #host: TaskHost<StreamTask>
+  readonly #feedHost: FeedHost
+  readonly #closing = new AbortController()
+  #input: TaskInputs | null = null
+  /** The last watermark that was known, because a watermark can be withdrawn for a moment. */
+  #eventTimeMs = -Infinity
+  /** The head and tail of the list of queued jobs that are not in the `ChangeLog` yet. */
+  #firstUnloggedJob: StateJob | null = null
+  #lastUnloggedJob: StateJob | null = null
+  /** The bytes of results that can't be committed yet, because an earlier job is unfinished. */
+  #waitingBytes = 0
+  #loggedCount = 0
+
+  constructor(host: TaskHost<StreamTask>, feedHost: FeedHost, stage: Stage, partition: number) {
+    this.partition = partition
+    this.stage = stage
+    this.stageOutput = host.stageOutputs.get(stage)!
+    this.cluster = host.cluster
+    this.plan = host.plan
+    this.serdesOf = host.plan.serdesOf
+    this.cacheKey = host.plan.isPipeline
+      ? `s${host.plan.stages.indexOf(stage)}-${partition}`
+      : String(partition)
+    this.#host = host
+    this.#feedHost = feedHost
+    this.queue = feedHost.addQueue(partitionName({ topic: stage.inputs[0]!.topic, partition }), this)
+    this.account = new TaskCommitUnit(this, host)
+    this.restore = new StateRestorer(host, stage, this, this.#closing.signal)
+  }
+
+  get isRestoring(): boolean {
+    return this.#input === null
+  }
+
+  get wallMs(): number {
+    return this.#host.time.reference.workerMs
+  }
+
+  get lateTopic(): string | null {
+    return this.#host.stateTopics.lateTopic
+  }
+
+  get firstUnfinishedJob(): StateJob | null {
+    const job = this.queue.firstUnfinishedJob
+    return job instanceof StateJob ? job : null
+  }
+
+  /** The task's event time; −Infinity until it is known, or if the task has no use for it. */
+  get eventTimeMs(): number {
+    const watermarkMs = this.#input?.watermarkMs ?? -Infinity
+    if (watermarkMs > -Infinity && this.plan.needsTime && this.tables.length > 0)
+      this.#eventTimeMs = watermarkMs
+    return this.#eventTimeMs
+  }
+
+  get statistics(): StateStatistics {
+    const { read, total } = this.restore
+    if (this.isRestoring) {
+      const restorePercent = Math.min(99, Math.floor((100 * read) / Math.max(1, total)))
+      return {
+        stores: [],
+        eventTime: null,
+        late: 0,
+        ...this.partitions[0]!.stored.statistics,
+        restorePercent,
+      }
+    }
+    return {
+      stores: this.tables.map(({ name, totals }) => ({ name, ...totals })),
+      eventTime: this.eventTimeMs === -Infinity ? null : this.eventTimeMs,
+      late: this.account.committed!.lateCount,
+      restorePercent: null,
+    }
+  }
+
+  partitionCountOf(topic: string): number {
+    return this.#host.stateTopics.partitionCountOf(topic)
+  }
+
+  /** Each input's watermark as of the jobs that are in the output buffer. Entries that are due hold back that of the output. */
+  describeWatermarks(): (CommittedWatermark | undefined)[] {
+    const inputs = this.#input
+    if (inputs === null) return this.partitions.map(({ stored }) => stored.watermark)
+    const { watermarkMs } = inputs
+    let dueMs = this.#earliestDueMs(watermarkMs)
+    for (let job = this.#firstUnloggedJob; job !== null; job = job.following)
+      if (job.due !== null) dueMs = Math.min(dueMs, job.timeMs)
+    const outputMs = Math.min(watermarkMs, dueMs - 1) - this.stage.lagMs
+    return inputs.clocks.map((input, at) => {
+      const isReadAhead = this.partitions[at]!.unfinishedOffset < Infinity
+      const inputMs = Math.min(input.clock.watermarkMs, isReadAhead ? watermarkMs : Infinity)
+      const producerMs = isReadAhead ? this.account.log!.producerTimeOf(at) : input.clock.producers.trustedMs
+      return this.#host.time.describe(input, { outputMs, inputMs, producerMs })
+    })
+  }
+
+  #earliestDueMs(limitMs: number): number {
+    try {
+      return this.isClosed ? -Infinity : this.#input!.earliestDueMs(limitMs)
+    } catch (error) {
+      this.#onStoreError(error)
+      return -Infinity
+    }
+  }
+
+  /* ------------------------------------------------ life cycle */
+
+  addInput(start: AssignedPartitionInit): PartitionFeed {
+    const { inputs } = this.stage
+    const index = inputs.findIndex(({ topic }) => topic === start.cursor.topic)
+    const partition = new TaskPartition(this, index, start, this.#outcomesOf(index), this.#feedHost)
+    this.#host.commits.onStart(start.cursor, this.account)
+    this.stageOutput.addOutputs(start.metadata.watermark?.outputs ?? [])
+    this.partitions.push(partition)
+    this.partitions.sort((one, other) => one.index - other.index)
+    if (this.partitions.length === inputs.length) void this.#restoreState()
+    return partition.feed
+  }
+
+  async #restoreState(): Promise<void> {
+    const { stage, plan } = this
+    const layout: StateLayout = {
+      shape: stage.shape,
+      inputs: this.partitions.map(({ feed: { topic, cursor, storedOffset }, stored }) => ({
+        topic,
+        topicId: cursor.topicId ?? '',
+        offset: storedOffset,
+        sequence: stored.checkpoint ?? null,
+      })),
+      partitionCount: this.partitionCountOf(stage.inputs[0]!.topic),
+      graceMs: stage.stores[0]?.step.graceMs ?? 0,
+      stores: stage.stores.map((store) => (plan.isPipeline ? store : { ...store, shape: undefined })),
+      otherStores: plan.stages.flatMap((other) =>
+        other === stage ? [] : other.stores.map(({ name }) => name),
+      ),
+      ttls: stage.stores.flatMap(({ name, ttlMs = Infinity }) =>
+        ttlMs < Infinity ? [[name, ttlMs] as const] : [],
+      ),
+    }
+    try {
+      const restored = await this.restore.run(layout)
+      if (this.isClosed) return
+      const mismatch =
+        restored.mismatch ??
+        (this.#wasRepartitionTopicRecreated(restored, layout) ? ({ kind: 'lost' } as const) : null)
+      if (mismatch === null) this.#becomeRunning(layout, restored)
+      else this.#host.onMismatch(this, mismatch, restored.checkpoint?.sequence ?? 0)
+    } catch (error) {
+      if (error instanceof StateFileError) this.onError(error)
+      else if (!this.isClosed) this.#host.stop(error as Error)
+    }
+  }
+
+  /** A recreated repartition topic has lost its unread records, so the state would be incomplete. */
+  #wasRepartitionTopicRecreated({ checkpoint }: RestoreResult, { inputs }: StateLayout): boolean {
+    return inputs.some(
+      ({ topic, topicId }, at) =>
+        this.stage.inputs[at]!.upstream !== null &&
+        checkpoint?.inputs.some((stored) => stored.topic === topic && stored.topicId !== topicId),
+    )
+  }
+
+  #becomeRunning(layout: StateLayout, { checkpoint, tables }: RestoreResult): void {
+    const { group, time, rejectionOf, stop } = this.#host
+    const { stage, partitions, plan } = this
+    const clocks = partitions.map(({ feed, stored }, at) => {
+      const { upstream, ...source } = stage.inputs[at]!
+      return time.addInput({
+        ...source,
+        feed,
+        stage: this.stageOutput,
+        start: stored.watermark ?? checkpointedClock(checkpoint, feed.topic),
+        fedBy: upstream && { topics: upstream.inputs.map(({ topic }) => topic) },
+        // The partitions of a single step are independent, and each may have its own delay.
+        sharesDelay: () => plan.isPipeline || this.#earliestDueMs(Number.MAX_VALUE) === Infinity,
+      })
+    })
+    this.floors = this.account.onRestored(
+      layout,
+      checkpoint,
+      clocks.map(({ clock }) => clock.producers.trustedMs),
+    ).floors
+    this.tables = tables
+    this.#eventTimeMs = partitions[0]!.stored.statistics?.eventTime ?? -Infinity
+    this.#input = new TaskInputs({
+      task: this,
+      partitions,
+      clocks,
+      time,
+      treatment: this.#feedHost.treatment,
+      rejectionOf,
+      onMisplaced: (job, partition) => warnOfMisplacedKey(this.#host, job, partition),
+      onRewound({ feed, readOffset }, offset) {
+        const problem = `${feed.cursor.name} has gone back to offset ${offset}, and the state includes the messages up to ${readOffset}`
+        stop(createStateMismatchError(group, problem))
+      },
+    })
+    warnOfSkippedWork(this.#host, stage, this.partition, layout, checkpoint)
+    warnOfChangedTtls(this.#host, tables, layout, checkpoint)
+    this.started.resolve()
+    this.#host.onRunning(this)
+    this.#feedHost.wake(partitions[0]!.feed)
+  }
+
+  onTick(): void {
+    if (this.#input === null || this.isClosed) return
+    try {
+      if (this.#input.hasWork()) this.#feedHost.wake(this.partitions[0]!.feed)
+    } catch (error) {
+      this.#onStoreError(error)
+    }
+  }
+
+  /** On a `StateFileError`, discards the state and closes the task without committing. Ignores other errors. */
+  onError(error: unknown): void {
+    if (!(error instanceof StateFileError) || this.isClosed) return
+    this.#host.cache.discard(this)
+    this.#host.onFileError(this, error)
+    this.close()
+  }
+
+  /** Ends the task without a commit. If the member still owns the partitions, it restarts them at the committed offsets. */
+  close(): void {
+    if (this.isClosed) return
+    this.isClosed = true
+    this.#closing.abort(new MillraceError('PARTITION_LOST', 'the partition was given up'))
+    this.started.resolve()
+    for (const input of this.#input?.clocks ?? []) this.#host.time.removeInput(input)
+    this.#host.onClosed(this)
+  }
+
+  /* ------------------------------------------------ jobs */
+
+  next(): StateJob | null {
+    if (this.#input === null || this.isClosed) return null
+    this.#appendFinishedJobs()
+    if (!this.#hasCapacity()) return null
+    let job: StateJob | null = null
+    try {
+      job = this.#input.next()
+    } catch (error) {
+      this.#onStoreError(error)
+    }
+    if (job === null) return null
+    if (this.#lastUnloggedJob === null) this.#firstUnloggedJob = job
+    else this.#lastUnloggedJob.following = job
+    return (this.#lastUnloggedJob = job)
+  }
+
+  /** Looks up a key in a table. Closes the task and returns undefined if the state file can't be read. */
+  findEntry(tableIndex: number, key: string): TableSlot | undefined {
+    try {
+      return this.tables[tableIndex]!.find(key)
+    } catch (error) {
+      this.#onStoreError(error)
+      return undefined
+    }
+  }
+
+  newDraft(): WriteBuffer {
+    return new WriteBuffer(this.#checkEntrySize)
+  }
+
+  flush(): void {
+    this.#appendFinishedJobs()
+    this.#sealChangeSet(null)
+  }
+
+  onCommitted(): void {
+    this.#host.onCommitted(this)
+  }
+
+  readonly #checkEntrySize = ({ name }: StateTable, bytes: number): void => {
+    const { group, stateTopics } = this.#host
+    const bytesMax = stateTopics.entryBytesMaxOf(name)
+    if (bytes <= bytesMax) return
+    const text = `a key and its value in the store ${name} take ${bytes} bytes, and its changelog topic has room for ${bytesMax}. Keep less for each key, or raise max.message.bytes of ${changelogTopicOf(group, this.plan.isPipeline ? '_state' : name)} and restart`
+    throw new MillraceError('STATE_TOO_LARGE', text)
+  }
+
+  #outcomesOf(input: number): PartitionOutcomes<StateJob> {
+    const { account } = this
+    return {
+      hasRoom: (job) => job === undefined || this.#hasCapacity(job),
+      stopOffset: () =>
+        account.stopOffset === Infinity ? Infinity : Math.max(0, account.committed!.offsets[input]!),
+      metadataAt: () => {
+        this.#appendFinishedJobs()
+        const shown = this.#input?.clocks[input]!.report ?? this.statistics.restorePercent
+        return {
+          step: `${this.#loggedCount},${shown},${this.queue.isClosed},${this.#host.time.knowsWriters}`,
+        }
+      },
+      onFinished: (job) => this.#onFinished(job),
+      copy: async (job, planned) => {
+        const copy = await encodeFailureRecord(this.#host, job, planned, this.#closing.signal)
+        Object.assign(job, { copy, records: [copy.whole] })
+        this.#waitingBytes += resultBytes(job)
+      },
+      onDrop: () => this.close(),
+    }
+  }
+
+  /**
+   * No job may start while the output buffer is full. If too many results are waiting for the first unfinished
+   * job, only that job may start.
+   */
+  #hasCapacity(job?: StateJob): boolean {
+    const { commits, outputBytesMax } = this.#host
+    if (this.isClosed || commits.ledger.isFull(this.account)) return false
+    return this.#waitingBytes < outputBytesMax || job === this.queue.firstUnfinishedJob
+  }
+
+  #onFinished(job: StateJob): void {
+    if (this.isClosed) return
+    const {
+      draft: { writes },
+      floors,
+      late,
+      collected,
+    } = job.attempt!
+    try {
+      for (const write of writes) write.table.apply(write)
+    } catch (error) {
+      return this.#onStoreError(error)
+    }
+    if (job.due !== null) this.tables[job.due.tableIndex]!.releaseDue(job.due.slot)
+    if (floors !== null) this.floors = job.floors = floors
+    job.writes = writes
+    job.records = getOutputRecords(this.#host, collected)
+    // An error message about rejected output names the timer.
+    if (job.attempt!.timerName === null) job.attempt = null
+    this.#waitingBytes += resultBytes(job)
+    if (late === null) return
+    job.lateCount = late.length
+    if (this.plan.onLate === undefined)
+      for (const report of late) warnOfLateRecord(this.#host, report, this.lateTopic)
+  }
+
+  #appendFinishedJobs(): void {
+    const { log } = this.account
+    if (log === null || this.isClosed) return
+    for (
+      let job = this.#firstUnloggedJob;
+      job !== null && job !== this.queue.firstUnfinishedJob;
+      job = this.#firstUnloggedJob
+    ) {
+      this.#firstUnloggedJob = job.following
+      job.following = null
+      if (this.#firstUnloggedJob === null) this.#lastUnloggedJob = null
+      this.#waitingBytes -= resultBytes(job)
+      this.#loggedCount++
+      // A job with output gets a change set of its own, so that a topic's rejection can be traced to it.
+      if (job.records.length > 0) this.#sealChangeSet(null)
+      log.add(job)
+      if (job.records.length > 0) this.#sealChangeSet(job)
+      else if (log.openBytes > this.#host.outputBytesMax * CHANGE_SET_SHARE) this.#sealChangeSet(null)
+    }
+  }
+
+  #sealChangeSet(job: StateJob | null): void {
+    const { log } = this.account
+    if (log !== null && log.openCount > 0) this.#host.addChangeSet(this, log.sealChangeSet(), job)
+  }
+
+  #onStoreError(error: unknown): void {
+    if (!(error instanceof StateFileError)) throw error
+    this.onError(error)
+  }
+}
+
+function resultBytes({ writes, records }: StateJob): number {
+  let bytes = 0
+  for (const write of writes) bytes += estimateWriteBytes(write)
+  for (const record of records) bytes += record.bytes
+  return bytes
+}

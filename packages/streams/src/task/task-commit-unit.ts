@@ -1,0 +1,240 @@
+/**
+ * Commits a stream task atomically. When the member commits any of the task's partitions, the transaction includes the offsets of
+ * all its partitions, the changelog records and a checkpoint.
+ */
+import { assert, changelogTopicOf } from '@millrace/base'
+import type { StateTotals } from '@millrace/base'
+import type { GroupOffset } from '@millrace/client'
+import { CommitUnit } from '@millrace/handlers'
+import type {
+  OffsetDetails,
+  OutcomeSinkHost,
+  OutputEntry,
+  PendingCommit,
+  TransactionContents,
+} from '@millrace/handlers'
+import type { ProducerRecord, Transaction } from '@millrace/producer-client'
+import { formatCommitMetadata } from '@millrace/protocol'
+import type { CommittedWatermark, StateStatistics } from '@millrace/protocol'
+import type { PartitionCursor } from '@millrace/reader'
+import { ChangeLog, lastWritesByTable } from '../core/change-log.ts'
+import type { ChangeSet, TaskPosition } from '../core/change-log.ts'
+import { createCheckpoint, resumePosition } from '../core/checkpoint.ts'
+import type { Checkpoint, StateLayout } from '../core/checkpoint.ts'
+import type { StateTable, StateWrite } from '../core/state-table.ts'
+import { REPARTITION_SHAPE } from '../core/stored-shape.ts'
+import type { Stage } from '../steps/stage.ts'
+import { toRecordBytes } from '../steps/stored-form.ts'
+import { checkpointKeyOf, DUE_HEADER } from './restore.ts'
+import type { TaskPartition } from './task-partition.ts'
+
+export interface CommittableTask {
+  readonly partition: number
+  readonly stage: Stage
+  readonly partitions: readonly TaskPartition[]
+  readonly tables: readonly StateTable[]
+  readonly statistics: StateStatistics
+  describeWatermarks(): (CommittedWatermark | undefined)[]
+  /** Moves the results of all committable jobs to the output buffer. */
+  flush(): void
+  onCommitted(): void
+}
+
+type TaskCommitUnitOptions = Pick<OutcomeSinkHost, 'group' | 'offsetDetailsOf'>
+
+interface InputOffset extends OffsetDetails {
+  readonly input: TaskPartition
+  readonly watermark: CommittedWatermark | undefined
+  readonly offset: number
+}
+
+export class TaskCommitUnit extends CommitUnit {
+  /** The uncommitted change sets. Each has an entry in the output buffer, whose `offset` is the change set's number. */
+  readonly changeSets: ChangeSet[] = []
+  /** These are null until the task's state is restored. */
+  log: ChangeLog | null = null
+  committed: TaskPosition | null = null
+  #layout: StateLayout | null = null
+  #checkpoint: Checkpoint | null = null
+  readonly #task: CommittableTask
+  readonly #options: TaskCommitUnitOptions
+
+  constructor(task: CommittableTask, options: TaskCommitUnitOptions) {
+    super()
+    this.#task = task
+    this.#options = options
+  }
+
+  get cursors(): readonly PartitionCursor[] {
+    return this.#task.partitions.map(({ feed }) => feed.cursor)
+  }
+
+  /** @returns the position from which the task resumes */
+  onRestored(layout: StateLayout, checkpoint: Checkpoint | null, producerTimes: number[]): TaskPosition {
+    this.#layout = layout
+    this.#checkpoint = checkpoint
+    this.committed = resumePosition(checkpoint, layout, producerTimes)
+    this.log = new ChangeLog(this.committed)
+    return this.committed
+  }
+
+  begin(): PendingCommit {
+    this.#task.flush()
+    const watermarks = this.#task.describeWatermarks()
+    const uncappedOffsets = this.#task.partitions.map((input, at): InputOffset => {
+      const { feed } = input
+      const finishedOffset = Math.min(feed.unfinishedOffset, feed.cursor.position)
+      // Never commit an offset below what the state includes, or messages would be applied twice. During a restore, keep the
+      // committed offset unchanged, because changing it could hide a mismatch with the checkpoint.
+      const offset = this.log === null ? feed.storedOffset : Math.max(finishedOffset, this.log.offsetOf(at))
+      return { input, offset, watermark: watermarks[at], ...this.#options.offsetDetailsOf(feed, offset) }
+    })
+    return {
+      account: this,
+      endOffset: Infinity,
+      part: (entries, endOffset) => this.#prepareTransaction(uncappedOffsets, entries, endOffset),
+    }
+  }
+
+  #prepareTransaction(
+    uncappedOffsets: readonly InputOffset[],
+    entries: readonly OutputEntry[],
+    endOffset: number,
+  ): TransactionContents {
+    const changeSets = this.changeSets.slice(0, entries.length)
+    assert(
+      changeSets.at(-1)?.number === entries.at(-1)?.offset,
+      'a commit would leave out an earlier change set',
+    )
+    const position = changeSets.at(-1)?.end ?? this.committed
+    const capOffset = (inputOffset: InputOffset, input: number): InputOffset => {
+      const offset = position!.offsets[input]!
+      // The watermark is that of the whole commit, and some of its output is not in this transaction.
+      const times = { outputMs: -Infinity, inputMs: -Infinity, producerMs: position!.producerTimes[input]! }
+      const watermark = inputOffset.watermark && { ...inputOffset.watermark, ...times }
+      return offset === inputOffset.offset
+        ? { ...inputOffset, watermark }
+        : {
+            ...inputOffset,
+            watermark,
+            offset,
+            leaderEpoch: -1,
+            metadata: { topic: inputOffset.metadata.topic },
+          }
+    }
+    const inputOffsets = endOffset === Infinity ? uncappedOffsets : uncappedOffsets.map(capOffset)
+    if (changeSets.length === 0)
+      return { offsets: this.#toGroupOffsets(inputOffsets, this.#checkpoint, this.#task.statistics) }
+
+    const writes = lastWritesByTable(changeSets)
+    const totals = new Map(
+      this.#task.tables.map((table) => [table.name, table.totalsAfter(writes.get(table) ?? [])]),
+    )
+    const checkpoint = createCheckpoint(
+      position!,
+      this.#layout!,
+      this.#checkpoint,
+      totals,
+      inputOffsets[0]!.watermark!,
+    )
+    const endOffsets = new Map<string, number>()
+    return {
+      offsets: this.#toGroupOffsets(
+        inputOffsets,
+        checkpoint,
+        statisticsAfter(this.#task.statistics, totals, position!),
+      ),
+      send: (transaction) => this.#sendStateChanges(transaction, writes, checkpoint, endOffsets),
+      onCommitted: () => {
+        // A closed task must not touch its released stores. Their next owner reads these changes from the changelog.
+        if (this.isRemoved) return
+        for (const [at, table] of this.#task.tables.entries()) {
+          table.onCommitted(writes.get(table) ?? [])
+          table.endOffset = endOffsets.get(this.#task.stage.stores[at]!.changelog) ?? table.endOffset
+        }
+        this.changeSets.splice(0, changeSets.length)
+        this.committed = position
+        this.#checkpoint = checkpoint
+        this.#task.onCommitted()
+      },
+    }
+  }
+
+  #sendStateChanges(
+    transaction: Transaction,
+    writes: ReadonlyMap<StateTable, readonly StateWrite[]>,
+    checkpoint: Checkpoint,
+    endOffsets: Map<string, number>,
+  ): Promise<unknown>[] {
+    const { group } = this.#options
+    const { partition, stage, tables } = this.#task
+    const sends = [...writes].map(async ([table, tableWrites]) => {
+      const { changelog, keyPrefix } = stage.stores[tables.indexOf(table)]!
+      // An entry that came and went between two commits needs no tombstone.
+      const changes = tableWrites.filter(({ value, slot }) => value !== null || slot.stored !== null)
+      if (changes.length === 0) return
+      const { ranges } = await transaction.sendMany(
+        changelogTopicOf(group, changelog),
+        toChangelogRecords(changes, keyPrefix, partition),
+      )
+      for (const { baseOffset, recordCount } of ranges)
+        endOffsets.set(changelog, Math.max(endOffsets.get(changelog) ?? 0, baseOffset + recordCount))
+    })
+    const record = { key: checkpointKeyOf(stage), value: JSON.stringify(checkpoint), partition }
+    return [...sends, transaction.send(changelogTopicOf(group, stage.checkpointStore), record)]
+  }
+
+  #toGroupOffsets(
+    inputOffsets: readonly InputOffset[],
+    checkpoint: Checkpoint | null,
+    statistics: StateStatistics,
+  ): GroupOffset[] {
+    const hasStatistics = this.#task.stage.shape !== REPARTITION_SHAPE || statistics.late > 0
+    return inputOffsets.flatMap(
+      ({ input: { feed, stored }, offset, leaderEpoch, watermark, metadata: fields }, at) => {
+        if (offset < 0) return []
+        const sequence = this.log === null ? stored.checkpoint : (checkpoint?.sequence ?? 0)
+        const metadata = formatCommitMetadata({
+          ...fields,
+          step: undefined,
+          watermark,
+          checkpoint: sequence,
+          statistics: at === 0 && hasStatistics ? statistics : undefined,
+        })
+        const { topic, partition, lost: signal } = feed
+        return { topic, partition, offset, leaderEpoch, signal, metadata }
+      },
+    )
+  }
+}
+
+function statisticsAfter(
+  statistics: StateStatistics,
+  totals: ReadonlyMap<string, StateTotals>,
+  { lateCount }: TaskPosition,
+): StateStatistics {
+  return {
+    ...statistics,
+    late: lateCount,
+    stores: [...totals].map(([name, each]) => ({ name, ...each })),
+  }
+}
+
+function* toChangelogRecords(
+  writes: readonly StateWrite[],
+  keyPrefix: string,
+  partition: number,
+): Iterable<ProducerRecord<string | Buffer, string | Buffer | null>> {
+  let headers: [string, string][] | undefined
+  let headersDueMs = Infinity
+  for (const { key, value, dueMs } of writes) {
+    if (dueMs !== headersDueMs) headers = dueMs === Infinity ? undefined : [[DUE_HEADER, String(dueMs)]]
+    headersDueMs = dueMs
+    yield {
+      key: toRecordBytes(keyPrefix + key),
+      value: value === null ? null : toRecordBytes(value),
+      headers,
+      partition,
+    }
+  }
+}

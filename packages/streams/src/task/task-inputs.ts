@@ -1,0 +1,208 @@
+/**
+ * Picks a stream task's next job: a due state entry, or else the message with the earliest event time.
+ *
+ * Invariants: a message is picked only when every input has a next message or has caught up, so the order does not depend on which
+ * fetch arrives first. A message makes nothing due before it has succeeded.
+ */
+import type { AnyMessage, JobHandling } from '@millrace/handlers'
+import { hashPartition } from '@millrace/producer-client'
+import { Message } from '@millrace/reader'
+import { readForwarded } from '../steps/repartition.ts'
+import { toRecordBytes } from '../steps/stored-form.ts'
+import type { EventTime } from '../time/event-time.ts'
+import { createFutureError } from '../time/timed-input.ts'
+import type { TimedInput } from '../time/timed-input.ts'
+import { StateJob } from './state-job.ts'
+import type { DueEntry } from './step-attempt.ts'
+import type { PartitionOwner, TaskPartition } from './task-partition.ts'
+
+export interface TaskInputsOptions {
+  readonly task: PartitionOwner
+  readonly partitions: readonly TaskPartition[]
+  /** One for each of `partitions`. */
+  readonly clocks: readonly TimedInput[]
+  readonly time: EventTime
+  readonly treatment: JobHandling
+  /** If the message was handled before and a topic rejected its output, returns that error. */
+  readonly rejectionOf: (partition: TaskPartition, offset: number) => Error | undefined
+  readonly onRewound: (partition: TaskPartition, offset: number) => void
+  /** Called for the first message of each input whose key the default partitioner would have put into a different partition. */
+  readonly onMisplaced: (job: StateJob, partition: number) => void
+}
+
+export class TaskInputs {
+  readonly clocks: readonly TimedInput[]
+  readonly #options: TaskInputsOptions
+  readonly #placeholderMessage: AnyMessage
+  #admittedTimeMs = -Infinity
+  #isRewound = false
+  #wasClockTimerLast = false
+
+  constructor(options: TaskInputsOptions) {
+    this.clocks = options.clocks
+    this.#options = options
+    this.#placeholderMessage = Message.standIn(options.partitions[0]!.feed)
+  }
+
+  /** The task's watermark as of its finished jobs, before any grace period. */
+  get watermarkMs(): number {
+    return Math.min(
+      this.#admittedWatermarkMs(),
+      this.#options.task.firstUnfinishedJob?.taskWatermarkMs ?? Infinity,
+    )
+  }
+
+  /** The watermark at which the earliest entry in event time is due; Infinity if none is due by `limitMs`. @throws StateFileError */
+  earliestDueMs(limitMs: number): number {
+    const { tables, stage } = this.#options.task
+    return stage.stores.reduce((earliestMs, { step, isDueByClock }, at) => {
+      const slot = isDueByClock ? undefined : tables[at]!.firstDue(limitMs - step.lagMs)
+      return Math.min(earliestMs, (slot?.dueMs ?? Infinity) + step.lagMs)
+    }, Infinity)
+  }
+
+  /** @throws StateFileError */
+  next(): StateJob | null {
+    const { partitions, clocks } = this.#options
+    let earliest: StateJob | null = null
+    let isBlocked = false
+    for (let input = 0; input < partitions.length; input++) {
+      const head = partitions[input]!.head ?? this.#readAhead(input)
+      if (head === null) isBlocked ||= partitions.length > 1 && !clocks[input]!.isCaughtUp
+      else if (earliest === null || orderTimeOf(head) < orderTimeOf(earliest)) earliest = head
+    }
+    if (this.#isRewound) return null
+    // Alternate wall-clock timers with messages, so that a slow periodic timer can't starve the messages.
+    const due = this.#firstDue(!this.#wasClockTimerLast || earliest === null || isBlocked)
+    if (due !== null) return this.#createDueJob(due)
+    if (earliest === null || isBlocked) return null
+    const earlierMs = this.#admittedWatermarkMs()
+    this.#wasClockTimerLast = false
+    partitions[earliest.input]!.head = null
+    clocks[earliest.input]!.admit(earliest)
+    earliest.taskWatermarkMs = Math.min(earlierMs, clocks[earliest.input]!.clock.watermarkMs)
+    this.#admittedTimeMs = orderTimeOf(earliest)
+    return earliest
+  }
+
+  /** Whether a job may be ready after a tick. @throws StateFileError */
+  hasWork(): boolean {
+    return this.#firstDue(true) !== null || this.#options.partitions.some(({ head }) => head !== null)
+  }
+
+  /**
+   * An input whose next message waits for the other inputs has reached that message's time. Otherwise a sparse input would hold
+   * back a whole replay. But the task never gets ahead of the last message that it has admitted.
+   */
+  #admittedWatermarkMs(): number {
+    const { partitions, clocks, time } = this.#options
+    if (!time.knowsWriters) return -Infinity
+    if (clocks.length === 1) return clocks[0]!.clock.watermarkMs
+    let lowestMs = Infinity
+    for (let input = 0; input < clocks.length; input++) {
+      const { watermarkMs, writers, producers } = clocks[input]!.clock
+      const { head } = partitions[input]!
+      const isAtHead =
+        head?.trust === 'trusted' && head.stamp === null && writers.length === 0 && !producers.isHeld
+      lowestMs = Math.min(
+        lowestMs,
+        Math.max(watermarkMs, isAtHead ? Math.min(head.timeMs, this.#admittedTimeMs) : -Infinity),
+      )
+    }
+    return lowestMs
+  }
+
+  #readAhead(input: number): StateJob | null {
+    const { task, partitions, clocks, rejectionOf, onRewound } = this.#options
+    const partition = partitions[input]!
+    const job = partition.feed.next()
+    if (job === null || job === 'finished') return null
+    if (job.offset < partition.readOffset) {
+      this.#isRewound = true
+      onRewound(partition, job.offset)
+    }
+    partition.readOffset = job.offset + 1
+    job.source = clocks[input]!
+    job.source.read(job)
+    try {
+      if (task.stage.inputs[input]!.upstream === null) this.#readSource(job, partition)
+      else this.#readForwarded(job)
+      const rejection = rejectionOf(partition, job.offset)
+      if (rejection !== undefined) throw rejection
+    } catch (error) {
+      job.trust = 'ignored'
+      job.kind = { ...job.kind, problem: { error, mayBeSkipped: true } }
+    }
+    return (partition.head = job)
+  }
+
+  #readSource(job: StateJob, partition: TaskPartition): void {
+    const { plan, stage, stageOutput } = this.#options.task
+    // With `by`, the downstream stage counts and traces the message.
+    job.isMessage = plan.isPipeline || plan.stages.length === 1
+    if (partition.isPlacedByDefault && stage.stores.length > 0) this.#checkKeyPartition(partition, job)
+    // Don't call the application's `time` for a message that crashes the process, because that function may be the cause.
+    if (job.kind.problem === null) job.source!.extractTime(job, plan.needsTime)
+    if (job.trust === 'future' && plan.needsTime && plan.failsFutureRecords)
+      throw createFutureError(job, stageOutput.settings.futureMaxMs)
+  }
+
+  #readForwarded(job: StateJob): void {
+    const { plan, stageOutput } = this.#options.task
+    const forwarded = readForwarded(job.message, plan.stages[0]!.inputs[0]!.topic)
+    job.forwarded = forwarded ?? 'broadcast'
+    job.isMessage = forwarded !== null && !plan.isPipeline
+    if (forwarded === null) return
+    const { message, timeMs, watermarkMs, groupWatermarkMs } = forwarded
+    job.message = message
+    job.timeMs = timeMs
+    job.trust = 'trusted'
+    job.stamp = { group: stageOutput.group, writerTimeMs: timeMs, watermarkMs, groupWatermarkMs }
+  }
+
+  #checkKeyPartition(partition: TaskPartition, job: StateJob): void {
+    const { task, onMisplaced } = this.#options
+    if (job.stateKey === null) return
+    const expected = hashPartition(toRecordBytes(job.stateKey), task.partitionCountOf(partition.feed.topic))
+    partition.isPlacedByDefault = expected === task.partition
+    if (!partition.isPlacedByDefault) onMisplaced(job, expected)
+  }
+
+  /** In a tie, the earlier step wins, because its results may still belong into the later step's window. */
+  #firstDue(mayFireClockTimer: boolean): DueEntry | null {
+    const { tables, stage, wallMs } = this.#options.task
+    const { watermarkMs } = this
+    let first: DueEntry | null = null
+    let firstMs = Infinity
+    for (let tableIndex = 0; tableIndex < tables.length; tableIndex++) {
+      const { step, isDueByClock } = stage.stores[tableIndex]!
+      if (isDueByClock && !mayFireClockTimer) continue
+      const slot = tables[tableIndex]!.firstDue(isDueByClock ? wallMs : watermarkMs - step.lagMs)
+      if (slot === undefined || slot.dueMs + step.lagMs >= firstMs) continue
+      first = { tableIndex, slot }
+      firstMs = slot.dueMs + step.lagMs
+    }
+    return first
+  }
+
+  #createDueJob(due: DueEntry): StateJob {
+    const { task, partitions, treatment } = this.#options
+    const { step, isDueByClock = false } = task.stage.stores[due.tableIndex]!
+    const job = new StateJob(task, -1, -1, step.keyOf(due.slot.key), 0, treatment, this.#placeholderMessage)
+    job.feed = partitions[0]!.feed
+    job.isMessage = false
+    job.due = due
+    job.timeMs = isDueByClock ? Infinity : due.slot.dueMs + step.lagMs
+    job.taskWatermarkMs = this.watermarkMs
+    task.tables[due.tableIndex]!.claimDue(due.slot)
+    this.#wasClockTimerLast = isDueByClock
+    return job
+  }
+}
+
+/** A message whose time seems wrong goes first, so that it does not hold up the messages behind it. */
+function orderTimeOf({ trust, timeMs, stamp }: StateJob): number {
+  return trust === 'trusted' || trust === 'unproven'
+    ? Math.min(timeMs, stamp?.watermarkMs ?? Infinity)
+    : -Infinity
+}

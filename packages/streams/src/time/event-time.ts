@@ -1,0 +1,216 @@
+/** The event time of one member of a run: ticks its inputs, follows their writers, and describes their watermarks for commits. */
+import type { TimerId } from '@millrace/base'
+import { ClosedError, isRetriable } from '@millrace/client'
+import type { OutcomeSinkHost, WatermarkStatus } from '@millrace/handlers'
+import { topicHash } from '@millrace/protocol'
+import type { CommittedWatermark } from '@millrace/protocol'
+import type { GroupCommits } from '../core/group-watermark.ts'
+import type { NewestRecord } from '../core/input-clock.ts'
+import { ReferenceClock } from '../core/reference-clock.ts'
+import { LISTED_TOPICS_MAX } from './stage-output.ts'
+import type { TimeSettings } from './time-settings.ts'
+import { TimedInput } from './timed-input.ts'
+import type { TimedInputOptions, TimeHost } from './timed-input.ts'
+import { WriterSearch } from './writer-search.ts'
+import { WriterWatch } from './writer-watch.ts'
+
+const TICK_MS = 100
+const POLL_INTERVAL_MS = 500
+/** A fetch may take this much longer than `maxWaitMs` before it counts as an outage. */
+const FETCH_SLACK_MS = 1500
+/** Idle partitions commit their watermark every half `idleMs`, within these limits. */
+const REPORT_INTERVAL_MS_MIN = 500
+const REPORT_INTERVAL_MS_MAX = 5000
+/** A member that has had no record for this long commits less often, by this factor. */
+const QUIET_AFTER_MS = 90_000
+const QUIET_FACTOR = 4
+const SAMPLE_TIMEOUT_MS = 3000
+const SKEW_WARN_MS = 10_000
+/** The most characters of writers' names in the commit metadata. The next owner finds the others again. */
+const WRITERS_LENGTH_MAX = 300
+
+export class EventTime implements TimeHost {
+  readonly reference = new ReferenceClock()
+  readonly freshMs: number
+  readonly #host: OutcomeSinkHost
+  readonly #sourceTopics: readonly string[]
+  readonly #reportIntervalMs: number
+  readonly #inputs = new Set<TimedInput>()
+  readonly #newestByTopic = new Map<string, NewestRecord>()
+  readonly #closing = new AbortController()
+  readonly #watch: WriterWatch
+  readonly #search: WriterSearch
+  #timer: TimerId | null = null
+  #hasCommitted = false
+  #pollAtMs = 0
+  #reported = { atMs: 0, requestCount: 0 }
+  #active = { atMs: 0, admittedCount: -1 }
+
+  /** @param sourceTopics the application's input topics */
+  constructor(host: OutcomeSinkHost, { idleMs }: TimeSettings, sourceTopics: readonly string[]) {
+    this.freshMs = host.maxWaitMs + FETCH_SLACK_MS
+    this.#host = host
+    this.#sourceTopics = sourceTopics
+    this.#reportIntervalMs = Math.max(REPORT_INTERVAL_MS_MIN, Math.min(REPORT_INTERVAL_MS_MAX, idleMs / 2))
+    this.#watch = new WriterWatch({
+      ...host,
+      inputs: this.#inputs,
+      namedTopics: sourceTopics,
+      signal: this.#closing.signal,
+      onOwnCommits: (commits) => this.#onOwnCommits(commits),
+    })
+    this.#search = new WriterSearch(host, (group) => this.#watch.poll(group))
+    this.refreshClocks()
+  }
+
+  /** @param onTick called after the inputs' watermarks were updated */
+  start(onTick?: () => void): void {
+    this.#timer = this.#host.cluster.env.timers.after(TICK_MS, () => this.start(onTick))
+    this.#tick()
+    onTick?.()
+  }
+
+  close(): void {
+    this.#closing.abort(new ClosedError('reader'))
+    if (this.#timer !== null) this.#host.cluster.env.timers.cancel(this.#timer)
+  }
+
+  refreshClocks(): void {
+    const { clock } = this.#host.cluster.env
+    this.reference.onTick(clock.wallMs(), clock.monoMs())
+  }
+
+  addInput(options: TimedInputOptions): TimedInput {
+    const writers = [
+      ...new Set([...options.start.writers, ...this.#watch.writersOf(options.feed.topic).keys()]),
+    ]
+    const input = new TimedInput(this, { ...options, start: { ...options.start, writers } })
+    this.#inputs.add(input)
+    return input
+  }
+
+  removeInput(input: TimedInput): void {
+    this.#inputs.delete(input)
+  }
+
+  /** False until the run has searched for the writers of its inputs. No watermark counts before that. */
+  get knowsWriters(): boolean {
+    return this.#search.hasSearched
+  }
+
+  /** @param times the watermarks as of the offset that is being committed */
+  describe(
+    input: TimedInput,
+    times: Pick<CommittedWatermark, 'outputMs' | 'inputMs' | 'producerMs'>,
+  ): CommittedWatermark {
+    const { clock, reason } = input
+    const { feed, stage } = input.options
+    const { newestMs, delayMs, producers } = clock
+    const inputs = this.#watch.hashesOf(stage.inputTopics)
+    const upstream = new Set([
+      ...this.#sourceTopics.slice(0, LISTED_TOPICS_MAX).map(topicHash),
+      ...this.#watch.upstream,
+    ])
+    let length = 0
+    return {
+      ...times,
+      reason,
+      partitionCount: this.#host.cluster.metadata.topic(feed.topic)?.partitions.length ?? feed.partition + 1,
+      suspectMs: producers.suspectMs > producers.trustedMs ? producers.suspectMs : -Infinity,
+      newestMs,
+      delayMs,
+      inputs,
+      outputs: stage.outputs,
+      upstream: [...upstream].filter((hash) => !inputs.includes(hash)).slice(0, 2 * LISTED_TOPICS_MAX),
+      writers: [...new Set([clock.slowestWriter, ...clock.writers])].flatMap((writer) =>
+        writer !== null && (length += writer.group.length) <= WRITERS_LENGTH_MAX ? writer.group : [],
+      ),
+    }
+  }
+
+  status(): WatermarkStatus | null {
+    let lowest: TimedInput | null = null
+    for (const input of this.#inputs)
+      if (lowest === null || input.clock.watermarkMs < lowest.clock.watermarkMs) lowest = input
+    return lowest && this.#statusOf(lowest)
+  }
+
+  /** Implements `CommitHooks.onCommitted`. A transaction's start time is the only reading of a broker's clock that clients can get. */
+  readonly onCommitted = (transactionalId: string, startMs: number): void => {
+    this.#hasCommitted = true
+    if (this.#timer !== null && this.reference.beginSample())
+      void this.#sampleBrokerClock(transactionalId, startMs)
+  }
+
+  /** Follows an internal topic back to its slowest source, as far as this member has the partitions. */
+  #statusOf({ clock, reason, options }: TimedInput): WatermarkStatus {
+    const { topic, partition } = options.feed
+    const time = clock.watermarkMs === -Infinity ? null : clock.watermarkMs
+    if (reason !== 'writer') return { topic, partition, time, reason, writer: null }
+    const { group } = clock.slowestWriter!
+    const input = this.#watch.writersOf(topic).get(group)?.slowest ?? null
+    const source =
+      input &&
+      options.fedBy &&
+      [...this.#inputs].find(
+        ({ options: { feed } }) => feed.topic === input.topic && feed.partition === input.partition,
+      )
+    return source ? this.#statusOf(source) : { topic, partition, time, reason, writer: { group, input } }
+  }
+
+  #tick(): void {
+    this.refreshClocks()
+    const { monoMs, requestCount } = this.reference
+    let admittedCount = 0
+    for (const input of this.#inputs) admittedCount += input.admittedCount
+    if (admittedCount !== this.#active.admittedCount) this.#active = { atMs: monoMs, admittedCount }
+    const intervalMs =
+      this.#reportIntervalMs * (monoMs - this.#active.atMs > QUIET_AFTER_MS ? QUIET_FACTOR : 1)
+    const isReportDue =
+      monoMs - this.#reported.atMs >= intervalMs || requestCount !== this.#reported.requestCount
+    // The watermark moves only after the commit that brings a new sample of the broker's clock. So report again soon.
+    const nextMs = requestCount === this.#reported.requestCount ? intervalMs : REPORT_INTERVAL_MS_MIN
+    if (isReportDue) this.#reported = { atMs: monoMs + nextMs - intervalMs, requestCount }
+    for (const input of this.#inputs)
+      input.onTick(this.#newestByTopic.get(input.options.feed.topic), isReportDue)
+    if (monoMs < this.#pollAtMs) return
+    this.#pollAtMs = monoMs + POLL_INTERVAL_MS
+    const groups = new Set([...this.#inputs].flatMap(({ clock }) => clock.writers.map(({ group }) => group)))
+    if (this.#hasCommitted) groups.add(this.#host.group)
+    this.#hasCommitted = false
+    for (const group of groups) void this.#watch.poll(group)
+    void this.#search.maybeSearch(monoMs, this.#closing.signal)
+  }
+
+  /** Learns what the other members know: the group's watermarks, each topic's newest record, and further writers. */
+  #onOwnCommits(commits: GroupCommits): void {
+    for (const stage of new Set([...this.#inputs].map(({ options }) => options.stage)))
+      stage.groupWatermarkMs = commits.watermarkOf(this.#watch.hashesOf(stage.inputTopics)).watermarkMs
+    this.#newestByTopic.clear()
+    for (const { topic, watermark } of commits.all) {
+      if (watermark === undefined) continue
+      if (watermark.newestMs > (this.#newestByTopic.get(topic)?.newestMs ?? -Infinity))
+        this.#newestByTopic.set(topic, watermark)
+      for (const group of watermark.writers)
+        if (!this.#watch.writersOf(topic).has(group)) void this.#watch.poll(group)
+    }
+  }
+
+  async #sampleBrokerClock(transactionalId: string, startMs: number): Promise<void> {
+    const { cluster, group, topics } = this.#host
+    const { reference } = this
+    const options = { signal: this.#closing.signal, timeoutMs: SAMPLE_TIMEOUT_MS }
+    let brokerMs: number | null = null
+    try {
+      brokerMs = (await topics.admin.describeTransactions([transactionalId], options))[0]!.startedAt
+    } catch (error) {
+      // Brokers before Kafka 3.0 can't describe transactions. The worker's clock then counts alone.
+      if (isRetriable(error)) return reference.onSampleFailed()
+    }
+    this.refreshClocks()
+    const skewMs = reference.onSample(brokerMs, startMs)
+    if (Math.abs(skewMs) < SKEW_WARN_MS) return
+    const text = `the clock of this member of group ${group} is ${Math.round(Math.abs(skewMs) / 1000)} s ${skewMs > 0 ? 'ahead of' : 'behind'} a broker's, which can delay the results of idle partitions. Synchronize the clocks`
+    cluster.warnings.warn(`time:skew:${group}`, text)
+  }
+}

@@ -1,0 +1,35 @@
+/** Resolves the options for event time, which stateless transforms have too. */
+import { ConfigError, withDefaults } from '@millrace/client'
+import type { AnyMessage } from '@millrace/handlers'
+import { IDLE_MS_DEFAULT } from '../core/producer-clock.ts'
+import type { StateOptions } from '../state-options.ts'
+import { requireDuration, requireFunction, resolveChoice } from '../steps/option-checks.ts'
+
+/** How one input topic gets its event time. */
+export interface TimeSource {
+  readonly time: ((message: never) => unknown) | undefined
+  readonly isTable: boolean
+}
+
+export type TimeSettings = typeof DEFAULTS & Pick<TimeSource, 'time'>
+
+const DEFAULTS = {
+  idleMs: IDLE_MS_DEFAULT,
+  futureMaxMs: 3_600_000,
+  timestamps: 'write-time',
+  timeHeader: true,
+}
+
+export const TIME_OPTION_NAMES: readonly string[] = Object.keys(DEFAULTS)
+
+/** @throws ConfigError that names the option */
+export function resolveTimeSettings(options: StateOptions<AnyMessage>): TimeSettings {
+  const settings = withDefaults(DEFAULTS, options)
+  const { time } = options
+  for (const name of ['idleMs', 'futureMaxMs'] as const)
+    if (settings[name] !== Infinity) requireDuration(name, settings[name])
+  resolveChoice('timestamps', settings.timestamps, ['write-time', 'event-time'])
+  if (typeof settings.timeHeader !== 'boolean') throw new ConfigError('timeHeader must be true or false')
+  if (time !== undefined) requireFunction('time', time, '({ value }) => value.createdAt')
+  return { ...settings, time }
+}

@@ -1,0 +1,141 @@
+import assert from 'node:assert/strict'
+import { mkdtempDisposableSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import fc from 'fast-check'
+import { expect, it } from 'vitest'
+import { nodeStateFiles } from '../../src/sqlite/state-files.ts'
+import { ChangeLog, WriteBuffer, lastWritesByTable, NO_SAMPLE, PartitionState } from '../../src/core/index.ts'
+import { rowHash } from '../../src/core/row-hash.ts'
+
+const IDS = new Map([['sums', 'id']])
+const KEYS = ['', 'a', 'a\0', 'a\x01', '\x01\0\x02', 'b', '\xff']
+const START = { offsets: [0], watermarks: [0], floorMs: 0, newest: NO_SAMPLE, lateCount: 0 }
+
+const change = fc.record({
+  key: fc.constantFrom(...KEYS),
+  value: fc.option(fc.constantFrom('', '1', '007', '\0\xfe')),
+  dueMs: fc.constantFrom(Infinity, -5, 3, 2 ** 45),
+})
+const step = fc.oneof(
+  { weight: 2, arbitrary: change },
+  fc.constantFrom('cut', 'commit', 'spill', 'save', 'abort', 'reopen'),
+)
+
+function applied(entries, changes) {
+  const after = new Map(entries)
+  for (const { key, value, dueMs } of changes)
+    if (value === null) after.delete(key)
+    else after.set(key, { value, dueMs })
+  return after
+}
+
+function totalsOf(entries) {
+  const all = [...entries]
+  return {
+    keys: all.length,
+    bytes: all.reduce((sum, [key, { value }]) => sum + key.length + value.length, 0),
+    checksum: all.reduce((sum, [key, { value, dueMs }]) => (sum + rowHash(key, value, dueMs)) | 0, 0),
+  }
+}
+
+it('behaves like a map with uncommitted changes above it, in memory and in its file', () => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'millrace-state-'))
+  const open = () => nodeStateFiles.open(folder.path, 'model')
+  const property = fc.property(fc.array(step, { size: 'medium', maxLength: 40 }), (steps) => {
+    let [state, log, committed] = [new PartitionState(IDS), new ChangeLog(START), new Map()]
+    let [changeSets, changes] = [[], []]
+    try {
+      for (const each of steps) {
+        let [table] = state.tables
+        if (typeof each === 'object') {
+          const draft = new WriteBuffer(() => undefined)
+          if (each.value === null) draft.delete(table, each.key)
+          else draft.set(table, each.key, each.value, each.dueMs)
+          for (const write of draft.writes) table.apply(write)
+          log.add({ input: -1, writes: draft.writes })
+          changes.push(each)
+        } else if (each === 'cut') changeSets.push({ ...log.sealChangeSet(), changes: changes.splice(0) })
+        else if (each === 'spill') state.spill(open, false)
+        else if (each === 'save') state.save()
+        else if (each === 'commit') {
+          const writes = lastWritesByTable(changeSets).get(table) ?? []
+          committed = applied(
+            committed,
+            changeSets.splice(0).flatMap((changeSet) => changeSet.changes),
+          )
+          assert.deepEqual(table.totalsAfter(writes), totalsOf(committed))
+          table.onCommitted(writes)
+        } else {
+          state.dropUncommitted()
+          ;[log, changeSets, changes] = [new ChangeLog(START), [], []]
+          if (each === 'reopen' && state.hasFile) {
+            state.save()
+            state.close({ removes: false })
+            state = new PartitionState(IDS)
+            assert(state.resumeFromFile(open()))
+            ;[table] = state.tables
+          }
+        }
+        const present = applied(committed, [
+          ...changeSets.flatMap((changeSet) => changeSet.changes),
+          ...changes,
+        ])
+        assert.deepEqual(table.totals, totalsOf(committed))
+        assert.equal(
+          table.firstDue(2 ** 50)?.dueMs ?? Infinity,
+          Math.min(...[...present.values()].map(({ dueMs }) => dueMs)),
+        )
+        if (typeof each === 'object')
+          for (const key of KEYS)
+            assert.equal(table.find(key)?.value ?? null, present.get(key)?.value ?? null)
+      }
+    } finally {
+      state.close({ removes: true })
+    }
+  })
+  fc.assert(property, { numRuns: 60 })
+})
+
+it('merges a long restore in several steps, with the last change of each key', () => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'millrace-state-'))
+  const state = new PartitionState(IDS)
+  const [table] = state.tables
+  const changes = Array.from({ length: 45_000 }, (_, i) => ({
+    key: `k${(i * 7919) % 20_000}`,
+    value: i % 7 === 0 ? null : String(i),
+    dueMs: Infinity,
+  }))
+  for (const [index, { key, value, dueMs }] of changes.entries()) {
+    table.replay(key, value, dueMs)
+    if (index % 10_000 === 9000) state.spill(() => nodeStateFiles.open(folder.path, 'long'), true)
+  }
+  expect([...state.endRestore()].length).toBeGreaterThan(1)
+  expect(table.totals).toEqual(totalsOf(applied([], changes)))
+  state.close({ removes: true })
+})
+
+it('adopts no file of another topic, and shares none with a process that has it open', () => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'millrace-state-'))
+  const open = () => nodeStateFiles.open(folder.path, 'shared')
+  const state = new PartitionState(IDS)
+  state.spill(open, false)
+  const second = open()
+  expect(second.metadata).toBeNull()
+  second.close({ removes: true })
+  state.close({ removes: false })
+  const file = open()
+  expect(new PartitionState(new Map([['sums', 'other']])).resumeFromFile(file)).toBe(false)
+  expect(new PartitionState(IDS).resumeFromFile(file)).toBe(true)
+  file.close()
+})
+
+it('hashes as the stored checkpoints expect', () => {
+  expect([rowHash('ada', '1200', Infinity), rowHash('ada', '1200', 1_800_000_000_000)])
+    .toMatchInlineSnapshot(`
+    [
+      503865592,
+      707708916,
+    ]
+  `)
+})
