@@ -5,12 +5,14 @@ import { join } from 'node:path'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { nodeStateFiles } from '../../src/sqlite/state-files.ts'
-import { ChangeLog, WriteBuffer, lastWritesByTable, NO_SAMPLE, PartitionState } from '../../src/core/index.ts'
+import { ChangeLog, lastWritesByTable } from '../../src/core/change-log.ts'
+import { PartitionState } from '../../src/core/partition-state.ts'
+import { WriteBuffer } from '../../src/core/write-buffer.ts'
 import { rowHash } from '../../src/core/row-hash.ts'
 
 const IDS = new Map([['sums', 'id']])
 const KEYS = ['', 'a', 'a\0', 'a\x01', '\x01\0\x02', 'b', '\xff']
-const START = { offsets: [0], watermarks: [0], floorMs: 0, newest: NO_SAMPLE, lateCount: 0 }
+const START = { offsets: [0], producerTimes: [0], floors: [0], lateCount: 0 }
 
 const change = fc.record({
   key: fc.constantFrom(...KEYS),
@@ -53,7 +55,7 @@ it('behaves like a map with uncommitted changes above it, in memory and in its f
           if (each.value === null) draft.delete(table, each.key)
           else draft.set(table, each.key, each.value, each.dueMs)
           for (const write of draft.writes) table.apply(write)
-          log.add({ input: -1, writes: draft.writes })
+          log.add({ input: -1, floors: null, lateCount: 0, writes: draft.writes })
           changes.push(each)
         } else if (each === 'cut') changeSets.push({ ...log.sealChangeSet(), changes: changes.splice(0) })
         else if (each === 'spill') state.spill(open, false)
