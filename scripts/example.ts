@@ -17,7 +17,7 @@ if (!names.includes(name)) {
 if (name === 'readme') await runReadme()
 else {
   const exported = (await import(new URL(`${name}.ts`, sources).href)) as Record<string, () => Promise<void>>
-  await Object.values(exported)[0]!()
+  await exported[name.replaceAll(/-(.)/g, (_, letter: string) => letter.toUpperCase())]!()
 }
 
 /** Loads the README's code block as a module, so that no copy of it is needed. */
