@@ -8,7 +8,7 @@ import type { ErrorInfo } from '@millrace/protocol'
 export const CLIENT_ERROR_CODES = {
   BAD_ANSWER: ['The broker violated the protocol.', "Report it, with the broker's version."],
   BAD_EVENT_TIME: [
-    'A message of a run with [state](../build/state.md#event-time) has no event time, or one too far ahead of the clock.',
+    'A message of a run with state has no [event time](../build/event-time.md), or one too far ahead of the clock.',
     'Correct the option `time` or the producer, or let `onFailure` skip or dead-letter such messages.',
   ],
   BUFFER_FULL: [
