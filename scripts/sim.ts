@@ -12,6 +12,7 @@
  *   with --handlers                    the same for applications that use run and runBatches
  *   with --kafkajs                     the same for kafkajs programs
  *   with --state                       the same for applications with stores, timers, windows and joins
+ *   with --pipelines                   the same for random pipelines and chains of runs, with default settings
  *   with --transactions                whole clusters with transactional clients (with --seed, --seeds or --minutes)
  *   with --security                    the same for clusters with logins and ACLs that keep changing
  *   with --schemas                     the same for clients of the schema registry
@@ -98,6 +99,7 @@ const { values, positionals } = scriptArguments(import.meta.filename, {
     handlers: { type: 'boolean', default: false },
     kafkajs: { type: 'boolean', default: false },
     state: { type: 'boolean', default: false },
+    pipelines: { type: 'boolean', default: false },
     corruption: { type: 'boolean', default: false },
     transactions: { type: 'boolean', default: false },
     security: { type: 'boolean', default: false },
@@ -129,6 +131,7 @@ async function main(): Promise<boolean> {
       'handlers',
       'kafkajs',
       'state',
+      'pipelines',
       'corruption',
       'transactions',
       'security',
@@ -145,6 +148,7 @@ async function main(): Promise<boolean> {
   if (values.kafkajs) return await rude('kafkajs', range)
   if (values.corruption) return await rude('corruption', range)
   if (values.state) return await rude('state', range)
+  if (values.pipelines) return await rude('pipelines', range)
   if (values.rude || values.handlers) return await rude(values.rude ? 'rude' : 'handlers', range)
   if (values.check) return await check(range ?? usageError('--check needs --seeds'))
   if (values.known) return await checkAllKnown()

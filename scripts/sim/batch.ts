@@ -55,6 +55,7 @@ export type RunKind =
   | 'handlers'
   | 'kafkajs'
   | 'state'
+  | 'pipelines'
   | 'transactions'
   | 'security'
   | 'schemas'

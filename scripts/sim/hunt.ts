@@ -65,11 +65,12 @@ export function hunt(mutant: Mutant, { counted, seeds }: HuntLimits): Promise<Fi
 export function huntQuickly(mutant: Mutant, { counted, seeds }: HuntLimits): Promise<Finding> {
   const kind = seedKindOf(mutant)
   // A change of the code usually only moves the bug to a nearby seed.
-  const nearby = /^(rude |handlers |kafkajs |state |transactions |security |schemas |tiering )?seed/.test(
-    mutant.foundBy,
-  )
-    ? Math.min(counted, seeds)
-    : 0
+  const nearby =
+    /^(rude |handlers |kafkajs |state |pipelines |transactions |security |schemas |tiering )?seed/.test(
+      mutant.foundBy,
+    )
+      ? Math.min(counted, seeds)
+      : 0
   return search(mutant, [
     runsOf(mutant, mutant.foundBy),
     ...(nearby > 0 ? [{ kind, to: nearby }] : []),
@@ -202,6 +203,7 @@ function nameOf(kind: RunKind, { seed, name }: SeedLine): RunName {
     kind === 'handlers' ||
     kind === 'kafkajs' ||
     kind === 'state' ||
+    kind === 'pipelines' ||
     kind === 'transactions' ||
     kind === 'security' ||
     kind === 'schemas' ||
@@ -215,7 +217,7 @@ function nameOf(kind: RunKind, { seed, name }: SeedLine): RunName {
 /** The inverse of `nameOf`. */
 function runsOf(mutant: Mutant, name: RunName): Runs {
   const [, prefix, type, id] =
-    /^(?:(core|rude|handlers|kafkajs|state|transactions|security|schemas|tiering) )?(seed|scenario) (.*)$/.exec(
+    /^(?:(core|rude|handlers|kafkajs|state|pipelines|transactions|security|schemas|tiering) )?(seed|scenario) (.*)$/.exec(
       name,
     )!
   const clusterKind = type === 'seed' ? 'seeds' : 'scripted'

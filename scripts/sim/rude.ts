@@ -1,5 +1,7 @@
 /** Seeds of applications that misbehave, one after the other in this process. */
 import { drawCorruptionPlan, runCorruptionSeed } from '../../test/sim/corruption/corruption-run.ts'
+import { drawPipelinePlan } from '../../test/sim/pipelines/pipeline-plan.ts'
+import { runPipelineSeed } from '../../test/sim/pipelines/pipeline-run.ts'
 import { drawHandlerPlan } from '../../test/sim/rude/handlers/handler-plan.ts'
 import { drawKafkajsPlan, drawRudePlan } from '../../test/sim/rude/plan.ts'
 import { runHandlerSeed, runKafkajsSeed, runRudeSeed } from '../../test/sim/rude/simulated-stage.ts'
@@ -8,12 +10,13 @@ import { runStateSeed } from '../../test/sim/state/state-run.ts'
 
 const monoMs = performance.now.bind(performance)
 
-/** `rude` applications use loops, `handlers` use `run` and `runBatches`, `kafkajs` that library's API, and `state` stores and windows. `corruption` damages segments. */
+/** `rude` applications use loops, `handlers` use `run` and `runBatches`, `kafkajs` that library's API, `state` stores and windows, and `pipelines` chains of runs. `corruption` damages segments. */
 export const CASTS = {
   rude: { draw: drawRudePlan, run: runRudeSeed },
   handlers: { draw: drawHandlerPlan, run: runHandlerSeed },
   kafkajs: { draw: drawKafkajsPlan, run: runKafkajsSeed },
   state: { draw: drawStatePlan, run: runStateSeed },
+  pipelines: { draw: drawPipelinePlan, run: runPipelineSeed },
   corruption: { draw: drawCorruptionPlan, run: runCorruptionSeed },
 }
 export type Cast = keyof typeof CASTS

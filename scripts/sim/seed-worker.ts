@@ -41,7 +41,8 @@ else if (
   values.kind === 'rude' ||
   values.kind === 'handlers' ||
   values.kind === 'kafkajs' ||
-  values.kind === 'state'
+  values.kind === 'state' ||
+  values.kind === 'pipelines'
 )
   await runRude(values.kind)
 else if (core !== undefined) await runCore(core)

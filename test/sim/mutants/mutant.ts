@@ -11,6 +11,7 @@
  * - `handlers seed`: applications that misuse `run` and `runBatches`.
  * - `kafkajs seed`: kafkajs programs that misbehave.
  * - `state seed`: applications with stores, timers, windows and joins.
+ * - `pipelines seed`: random pipelines and chains of runs, with default settings.
  * - `transactions seed`: a whole cluster with random faults and transactional clients.
  * - `security seed`: a whole cluster with random faults, and users and ACLs that keep changing.
  * - `schemas seed`: a whole cluster with random faults and clients of the schema registry.
@@ -20,7 +21,7 @@
  * - `core scenario`: a core, scripted in `test/sim/core` or `test/scenario`.
  */
 export type RunName =
-  | `${'' | 'rude ' | 'handlers ' | 'kafkajs ' | 'state ' | 'transactions ' | 'security ' | 'schemas ' | 'tiering ' | 'core '}seed ${number}`
+  | `${'' | 'rude ' | 'handlers ' | 'kafkajs ' | 'state ' | 'pipelines ' | 'transactions ' | 'security ' | 'schemas ' | 'tiering ' | 'core '}seed ${number}`
   | `${'' | 'core '}scenario ${string}`
 
 interface Edit {
