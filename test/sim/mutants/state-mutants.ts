@@ -1,13 +1,13 @@
 /** Bugs of stores, timers, windows and joins. The applications in `state/` find them. */
 import type { Mutant } from './mutant.ts'
 
-const CACHE = 'packages/handlers/src/state/state-cache.ts'
-const CHECKPOINT = 'packages/state/src/checkpoint.ts'
+const CACHE = 'packages/streams/src/task/state-cache.ts'
+const CHECKPOINT = 'packages/streams/src/core/checkpoint.ts'
 const COMMITS = 'packages/handlers/src/transform/transform-commits.ts'
-const INPUT = 'packages/handlers/src/state/task-input.ts'
-const KEYED = 'packages/handlers/src/state/keyed-stage.ts'
-const RESTORE = 'packages/handlers/src/state/restore.ts'
-const RUN = 'packages/handlers/src/state/run-state.ts'
+const INPUT = 'packages/streams/src/time/timed-input.ts'
+const KEYED = 'packages/streams/src/steps/keyed-step.ts'
+const RESTORE = 'packages/streams/src/task/restore.ts'
+const RUN = 'packages/streams/src/task/run-state.ts'
 
 export const stateMutants: readonly Mutant[] = [
   {
@@ -24,7 +24,7 @@ export const stateMutants: readonly Mutant[] = [
     title: "A commit stores a key's latest value, although its message is behind an unfinished one",
     edits: [
       {
-        file: 'packages/handlers/src/state/task-commit-unit.ts',
+        file: 'packages/streams/src/task/task-commit-unit.ts',
         find: 'const writes = lastWritesByTable(changeSets)',
         replace:
           'const writes = new Map(\n      [...lastWritesByTable(changeSets)].map(([table, all]) => [table, all.map((write) => write.slot.latest ?? write)]),\n    )',
@@ -39,7 +39,7 @@ export const stateMutants: readonly Mutant[] = [
       "A commit passes a finished message whose output waits for a timer, or for another topic's message",
     edits: [
       {
-        file: 'packages/handlers/src/state/task-feed.ts',
+        file: 'packages/streams/src/task/task-partition.ts',
         find: 'job = job.following',
         replace: 'job = job.after',
       },
@@ -60,7 +60,7 @@ export const stateMutants: readonly Mutant[] = [
     title: 'A state file is trusted after its topics were created again',
     edits: [
       {
-        file: 'packages/state/src/partition-state.ts',
+        file: 'packages/streams/src/core/partition-state.ts',
         find: ' || !this.matchesTopicIds(topicIds)',
         replace: '',
       },
@@ -84,7 +84,7 @@ export const stateMutants: readonly Mutant[] = [
         file: RUN,
         find: 'changeSet: ChangeSet, job: StateJob | null): void {',
         replace: `changeSet: ChangeSet, job: StateJob | null): void {
-    if (job !== null && job.slot !== null) {
+    if (job !== null && job.due !== null) {
       this.commits.sendNow(job.records)
       job = null
     }`,
@@ -98,7 +98,7 @@ export const stateMutants: readonly Mutant[] = [
     title: 'A restored timer or window is stored, but never comes due',
     edits: [
       {
-        file: 'packages/state/src/state-table.ts',
+        file: 'packages/streams/src/core/state-table.ts',
         find: 'this.#setDue(slot, value === null ? Infinity : dueMs)',
         replace: 'this.#setDue(slot, value === null ? Infinity : dueMs)\n    this.#due.remove(slot)',
       },
@@ -112,8 +112,9 @@ export const stateMutants: readonly Mutant[] = [
     edits: [
       {
         file: INPUT,
-        find: 'else quiet.onBusy()',
-        replace: 'else untilMs = nowMs - idleMs',
+        find: 'isCaughtUp: isSilent,\n      idleUntilMs: isSilent ? this.#idle.onCaughtUp(cursor.readableEndAtMs) : null,',
+        replace:
+          'isCaughtUp: true,\n      idleUntilMs: isSilent ? this.#idle.onCaughtUp(cursor.readableEndAtMs) : monoMs - this.options.stage.settings.idleMs,',
       },
     ],
   },
@@ -124,9 +125,9 @@ export const stateMutants: readonly Mutant[] = [
     title: 'Entries are due by the source that is furthest ahead',
     edits: [
       {
-        file: 'packages/state/src/event-clock.ts',
-        find: 'if (earlier === this.watermarkMs) this.watermarkMs = this.#minWatermark()',
-        replace: 'this.watermarkMs = Math.max(...this.#watermarks)',
+        file: 'packages/streams/src/core/group-watermark.ts',
+        find: 'if (watermarkMs < lowest.watermarkMs)',
+        replace: 'if (partition === 0 || watermarkMs > lowest.watermarkMs)',
       },
     ],
   },
@@ -138,8 +139,13 @@ export const stateMutants: readonly Mutant[] = [
     edits: [
       {
         file: CHECKPOINT,
-        find: 'Math.max(floorMs, watermarks.get(source) ?? -Infinity)',
+        find: 'floors.get(name) ?? -Infinity',
         replace: '-Infinity',
+      },
+      {
+        file: 'packages/streams/src/task/stream-task.ts',
+        find: 'stored.watermark ?? checkpointedClock(checkpoint, feed.topic)',
+        replace: 'checkpointedClock(null, feed.topic)',
       },
     ],
   },
@@ -151,8 +157,8 @@ export const stateMutants: readonly Mutant[] = [
     edits: [
       {
         file: KEYED,
-        find: 'if (onTimer === undefined || job.keyOrNull() === null) return null',
-        replace: 'if (onTimer === undefined || job.input >= 0) return null',
+        find: 'onTimer === undefined || key === null) return null',
+        replace: 'onTimer === undefined || this.#record !== null) return null',
       },
     ],
   },
@@ -169,7 +175,11 @@ export const stateMutants: readonly Mutant[] = [
     foundBy: 'state seed 15',
     title: 'A retry sees what the failed attempt has written',
     edits: [
-      { file: 'packages/handlers/src/state/plan-state.ts', find: 'job.draft = ', replace: 'job.draft ??= ' },
+      {
+        file: 'packages/streams/src/task/state-job.ts',
+        find: 'return attempt.run(',
+        replace: 'attempt.draft = this.draft ??= attempt.draft\n    return attempt.run(',
+      },
     ],
   },
   {
@@ -179,7 +189,7 @@ export const stateMutants: readonly Mutant[] = [
     title: 'A run commits without looking for added partitions',
     edits: [
       {
-        file: 'packages/handlers/src/state/state-topics.ts',
+        file: 'packages/streams/src/task/state-topics.ts',
         find: 'if (partitionsAddedError !== null) throw partitionsAddedError',
         replace: '',
       },
