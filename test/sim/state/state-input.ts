@@ -31,7 +31,8 @@ export interface Delivery {
 export const SENTINEL = 'sentinel'
 
 const ROUND_MS = 300
-const SENTINEL_AHEAD_MS = 600_000
+/** Outlasts every window, timer and time to live. The writer has to wait, because a time ahead of the clock closes nothing. */
+const SENTINEL_DELAY_MS = 11_000
 const YEAR_2099_MS = Date.UTC(2099, 0)
 const ACTIONS = ['note', 'erase', 'recent', 'recent', 'timer', 'timer', 'clock', 'cancel', 'silent'] as const
 
@@ -65,9 +66,10 @@ export class InputWriter {
   /** Writes a record to each partition that closes all windows, and makes all event timers due. */
   async writeSentinels(): Promise<void> {
     const draw = (partition: number): [string, Input] => {
-      const time = this.#env.clock.wallMs() + SENTINEL_AHEAD_MS
+      const time = this.#env.clock.wallMs() - (this.#plan.lagMs ?? 0)
       return [SENTINEL, { ...this.#draw(partition)[1], time: Math.floor(time), group: SENTINEL, flaw: null }]
     }
+    await sleep(this.#env, SENTINEL_DELAY_MS)
     while (!(await this.#write(1, draw, false))) await sleep(this.#env, ROUND_MS)
   }
 

@@ -69,7 +69,9 @@ export class StateMember {
         sessionTimeoutMs: SESSION_MS,
         heartbeatIntervalMs: 500,
       }),
-      ...pick(rng, [{}, {}, { partitionMaxBytes: 1 }, { partitionMaxBytes: 2000, prefetchBytes: 4000 }]),
+      ...(plan.hasSmallFetches
+        ? pick(rng, [{}, { partitionMaxBytes: 1 }, { partitionMaxBytes: 2000, prefetchBytes: 4000 }])
+        : {}),
       noBrokerTimeoutMs: 3_600_000,
     })
     const { app } = plan

@@ -20,6 +20,8 @@ interface Row {
   readonly value: unknown
 }
 
+const REPARTITION_TOPIC = changelogTopicOf(GROUP, '_by')
+const LATE_TOPIC = changelogTopicOf(GROUP, '_late')
 const AGAIN_MS = 500
 const TRIES_MAX = 120
 
@@ -57,7 +59,7 @@ export class StateOperator {
   async compact(): Promise<void> {
     try {
       for (const name of await this.#ownTopics()) {
-        if (this.#compacted.has(name) || name === changelogTopicOf(GROUP, '_by')) continue
+        if (this.#compacted.has(name) || name === REPARTITION_TOPIC || name === LATE_TOPIC) continue
         await this.admin.alterConfigs([{ type: 'topic', name, set: EAGER_COMPACTION }])
         this.#compacted.add(name)
       }
@@ -96,14 +98,14 @@ export class StateOperator {
     const { app, hasOnLate, onFailure } = this.#plan
     const existing = await this.#persist(() => this.#ownTopics())
     const stores = app.kind === 'keyed' ? STORE_NAMES : []
-    const storeTopics = existing.filter((name) =>
-      stores.some((store) => changelogTopicOf(GROUP, store) === name),
+    const storeTopics = existing.filter(
+      (name) => name === LATE_TOPIC || stores.some((store) => changelogTopicOf(GROUP, store) === name),
     )
     const rows = Map.groupBy(await this.#read([results, late, dead, ...storeTopics]), ({ topic }) => topic)
     const idsIn = (topic: string): number[] => (rows.get(topic) ?? []).map(({ value }) => (value as Input).id)
     return {
       results: (rows.get(results) ?? []).map(({ key, value }) => ({ key, value })),
-      lateIds: hasOnLate ? idsIn(late) : null,
+      lateIds: idsIn(hasOnLate ? late : LATE_TOPIC),
       deadIds: onFailure === 'dead-letter' ? idsIn(dead) : null,
       stores: new Map(
         stores.map((name) => [

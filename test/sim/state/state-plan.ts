@@ -68,6 +68,8 @@ export interface StatePlan {
   readonly onFailure: 'stop' | 'skip' | 'dead-letter'
   readonly hasOnLate: boolean
   readonly members: number
+  /** Whether some members fetch too little at once to see the records that follow a jump in time. */
+  readonly hasSmallFetches: boolean
   readonly isStatic: boolean
   readonly assignor: 'range' | 'cooperative-sticky'
   readonly protocols?: ProtocolPlan | undefined
@@ -110,9 +112,9 @@ export function drawStatePlan(seed: number): StatePlan {
     hasSilence: idleMs !== null && oneIn('silence', 3),
     hasAborts: oneIn('aborts', 4),
     onFailure: one('failure', ['stop', 'skip', 'dead-letter']),
-    // Where the clock decides whether a record is late, the judge has to see the decision.
-    hasOnLate: idleMs !== null || !oneIn('late', 4),
+    hasOnLate: !oneIn('late', 4),
     members,
+    hasSmallFetches: oneIn('fetches', 2),
     isStatic: oneIn('static', 3),
     assignor: one('assignor', ['range', 'cooperative-sticky']),
     protocols,

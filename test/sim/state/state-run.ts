@@ -165,16 +165,13 @@ class StateDirector {
   /* ------------------------------------------------ the end */
 
   async #awaitResults(input: readonly TimedInput[]): Promise<void> {
-    const { app, idleMs } = this.#plan
-    // Quiet partitions send their time through the topic of `by` for ever.
-    const keepsReporting = app.kind === 'aggregate' && app.hasBy && idleMs !== null
     const endMs = this.#env.clock.monoMs() + PATIENCE_MS
     while (this.#goesOn) {
       await sleep(this.#env, LOOK_MS)
       const isLast = this.#env.clock.monoMs() >= endMs
       const statuses = this.#slots.map(({ member }) => member?.run.status())
       const isIdle = statuses.every(
-        (status) => status?.keyedState!.restoring.length === 0 && (status.lag === 0 || keepsReporting),
+        (status) => status?.keyedState!.restoring.length === 0 && status.lag === 0,
       )
       if (!isIdle && !isLast) continue
       const verdict = await this.#judge(input)

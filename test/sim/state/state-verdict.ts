@@ -19,8 +19,8 @@ export interface Result<Value> {
 export interface Evidence {
   readonly input: readonly TimedInput[]
   readonly results: readonly Result<unknown>[]
-  /** The ids that `onLate` has sent; null without `onLate`. */
-  readonly lateIds: readonly number[] | null
+  /** The ids that `onLate` has sent, or else those in the run's topic for late records. */
+  readonly lateIds: readonly number[]
   /** The ids of the dead letters; null if there is no such topic. */
   readonly deadIds: readonly number[] | null
   /** The last value of each key, by the name of a keyed application's store. */

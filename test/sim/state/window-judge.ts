@@ -11,9 +11,12 @@ interface WindowValue {
 
 type Window = readonly [key: string, start: number, end: number, ids: readonly number[]]
 
+/** In the order of event time. */
+type Session = readonly TimedInput[]
+
 /** Which records count, and which are late or fail. */
 class Sorting {
-  readonly lateIds: number[] = []
+  readonly lateIds = new Set<number>()
   readonly deadIds: number[] = []
   readonly #evidence: Evidence
   readonly #reportedLate: ReadonlySet<number>
@@ -23,11 +26,12 @@ class Sorting {
     this.#reportedLate = new Set(evidence.lateIds)
   }
 
-  /** For sessions and joins. */
-  inTime(): TimedInput[] {
-    return this.#evidence.input.filter(({ id, time, watermark, flaw }) => {
-      const isLate = flaw !== 'future' && hasReached(watermark, time + 1, this.#reportedLate.has(id))
-      if (isLate) this.lateIds.push(id)
+  /** For sessions and joins. @returns the records that count */
+  inTime(isTooLate: (record: TimedInput, isReported: boolean) => boolean): TimedInput[] {
+    return this.#evidence.input.filter((record) => {
+      const { id, flaw } = record
+      const isLate = flaw !== 'future' && isTooLate(record, this.#reportedLate.has(id))
+      if (isLate) this.lateIds.add(id)
       else if (flaw !== null) this.deadIds.push(id)
       return !isLate && flaw === null
     })
@@ -50,14 +54,14 @@ class Sorting {
       this.deadIds.push(id)
       return []
     }
-    if (open.length < starts.length) this.lateIds.push(id)
+    if (open.length < starts.length) this.lateIds.add(id)
     return open
   }
 
   judge(verdict: Verdict): void {
     const { lateIds, deadIds } = this.#evidence
-    verdict.lateCount = this.lateIds.length
-    if (lateIds !== null) verdict.compare('same-windows', 'the late record', this.lateIds, lateIds)
+    verdict.lateCount = this.lateIds.size
+    verdict.compare('same-windows', 'the late record', [...this.lateIds], lateIds)
     if (deadIds !== null) verdict.compare('plain-fold', 'the dead letter', this.deadIds, deadIds)
   }
 }
@@ -71,18 +75,25 @@ export function judgeAggregate(app: AggregateApp, evidence: Evidence, verdict: V
   const sorting = new Sorting(evidence)
   let expected: Window[]
   if ('gapMs' in window) {
-    const records = sorting.inTime()
-    // Updates depend on the order in which the records of several partitions arrive.
-    const sessions = (some: readonly TimedInput[]): Window[] =>
-      [...Map.groupBy(some, keyOf)].flatMap(([key, ofKey]) => sessionsOf(key, ofKey, window.gapMs))
-    const ordered = inOrderOf(found, records)
-    expected =
-      emit === 'final'
-        ? sessions(records)
-        : ordered.map((record, at) => {
-            const earlier = ordered.slice(0, at + 1).filter((other) => keyOf(other) === keyOf(record))
-            return sessions(earlier).find(([, , , ids]) => ids.includes(record.id))!
-          })
+    const { gapMs } = window
+    const lateIds = new Set(evidence.lateIds)
+    const counted = Map.groupBy(
+      evidence.input.filter(({ id, flaw }) => flaw === null && !lateIds.has(id)),
+      keyOf,
+    )
+    const records = sorting.inTime((record, isReported) =>
+      missesSessions(record, counted.get(keyOf(record)) ?? [], gapMs, isReported),
+    )
+    const results = Map.groupBy(found, ([key]) => key)
+    const expectedOf = emit === 'final' ? finalSessions : sessionUpdates
+    expected = [...Map.groupBy(records, keyOf)].flatMap(([key, ofKey]) =>
+      expectedOf(ofKey, results.get(key) ?? [], gapMs).map((session): Window => [
+        key,
+        session[0]!.time,
+        endOf(session),
+        sorted(session.map(({ id }) => id)),
+      ]),
+    )
   } else {
     const { sizeMs, advanceMs } = window
     const members = new Set(found.flatMap(([, start, , ids]) => ids.map((id) => `${start} ${id}`)))
@@ -112,24 +123,104 @@ export function judgeAggregate(app: AggregateApp, evidence: Evidence, verdict: V
 
 export function judgeJoin({ withinMs, keepsLeft }: JoinApp, evidence: Evidence, verdict: Verdict): void {
   const sorting = new Sorting(evidence)
-  const { left = [], right = [] } = Object.groupBy(sorting.inTime(), ({ topic }) => topic)
+  const pairs = (evidence.results as readonly Result<readonly [number, number | null]>[]).map(
+    ({ value }) => value,
+  )
+  const joinedIds = new Set(pairs.flat())
+  const unmatchedIds = new Set(pairs.flatMap(([id, otherId]) => (otherId === null ? id : [])))
+  const records = sorting.inTime(({ id, time, watermark }, isReported) =>
+    hasReached(watermark, time + withinMs + 1, isReported && !joinedIds.has(id)),
+  )
+  const { left = [], right = [] } = Object.groupBy(records, ({ topic }) => topic)
   const expected = left.flatMap(({ key, id, time }) => {
     const partners = right.filter((other) => other.key === key && Math.abs(other.time - time) <= withinMs)
-    const ids = partners.length === 0 && keepsLeft ? [null] : partners.map((other) => other.id)
+    // All partners may have arrived after the record's window had closed. They must then be reported as late.
+    const isUnmatched =
+      keepsLeft &&
+      partners.every(({ watermark }) => watermark.highMs > time + withinMs && unmatchedIds.has(id))
+    if (isUnmatched) for (const partner of partners) sorting.lateIds.add(partner.id)
+    const ids = isUnmatched ? [null] : partners.map((other) => other.id)
     return ids.map((otherId) => ({ key, value: [id, otherId] }))
   })
   verdict.compare('same-windows', 'the pair', expected, evidence.results)
   sorting.judge(verdict)
 }
 
-function sessionsOf(key: string, records: readonly TimedInput[], gapMs: number): Window[] {
+/** Whether the session that the record would be part of has closed. @param counted the counted records of its key */
+function missesSessions(
+  record: TimedInput,
+  counted: readonly TimedInput[],
+  gapMs: number,
+  isReported: boolean,
+): boolean {
+  const { id, time, partition, watermark } = record
+  if (time + gapMs >= watermark.highMs) return false
+  // A late record is judged by those that were surely there. A counted one is judged by all that may have been there.
+  const earlier = counted.filter((other) =>
+    isReported
+      ? other.partition === partition && other.id < id && other.time >= other.watermark.highMs
+      : other.partition !== partition || other.id < id,
+  )
+  return hasReached(watermark, endOf(sessionOf(record, [...earlier, record], gapMs)) + gapMs + 1, isReported)
+}
+
+/** One key's sessions. A result may lack only the records that may have arrived after it had closed. Those form other sessions. */
+function finalSessions(records: readonly TimedInput[], results: readonly Window[], gapMs: number): Session[] {
+  const sessions: Session[] = []
+  let remaining = records
+  for (const [, , end, ids] of results) {
+    const member = remaining.find(({ id }) => ids.includes(id))
+    if (member === undefined) continue
+    const arrived = remaining.filter(
+      ({ id, watermark }) => ids.includes(id) || watermark.highMs <= end + gapMs,
+    )
+    const session = sessionOf(member, arrived, gapMs)
+    sessions.push(session)
+    remaining = remaining.filter((record) => !session.includes(record))
+  }
+  return [...sessions, ...sessionsOf(remaining, gapMs)]
+}
+
+/** One key's updates. They depend on the order in which the records of several partitions arrive, so that is taken from the results. */
+function sessionUpdates(
+  records: readonly TimedInput[],
+  results: readonly Window[],
+  gapMs: number,
+): Session[] {
+  let open: TimedInput[] = []
+  return inOrderOf(results, records).map((record, at) => {
+    const { time, watermark } = record
+    const [, , , ids = []] = results[at] ?? []
+    const provesClosed = (session: Session): boolean => {
+      const isTouched = session[0]!.time - gapMs <= time && time <= endOf(session) + gapMs
+      return isTouched && watermark.highMs > endOf(session) + gapMs && !ids.includes(session[0]!.id)
+    }
+    open = [
+      ...sessionsOf(open, gapMs)
+        .filter((session) => !provesClosed(session))
+        .flat(),
+      record,
+    ]
+    return sessionOf(record, open, gapMs)
+  })
+}
+
+function sessionOf(member: TimedInput, records: readonly TimedInput[], gapMs: number): Session {
+  return sessionsOf(records, gapMs).find((session) => session.includes(member))!
+}
+
+function endOf(session: Session): number {
+  return session.at(-1)!.time
+}
+
+function sessionsOf(records: readonly TimedInput[], gapMs: number): Session[] {
   const runs: TimedInput[][] = []
   for (const record of records.toSorted((one, other) => one.time - other.time)) {
     const last = runs.at(-1)
     if (last !== undefined && record.time - last.at(-1)!.time <= gapMs) last.push(record)
     else runs.push([record])
   }
-  return runs.map((run) => [key, run[0]!.time, run.at(-1)!.time, sorted(run.map(({ id }) => id))])
+  return runs
 }
 
 /** The records in the order in which the results first name them. Those without a result come last. */
