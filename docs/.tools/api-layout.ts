@@ -20,7 +20,7 @@ export const PACKAGES: readonly { folder: string; name: string }[] = [
 
 export const PAGES = {
   producer: ['Producer API', '`Producer`, its records and its transactions.'],
-  consumer: ['Consumer API', '`Consumer`, messages, runs, readers, tables and dead letters.'],
+  consumer: ['Consumer API', '`Consumer`, messages, runs, pipelines, readers, tables and dead letters.'],
   admin: ['Admin API', '`Admin`, with the arguments and results of its methods.'],
   common: ['Common API', 'Typed topics, serdes, options, events and errors of all clients.'],
   schemas: ['Schemas API', '`SchemaRegistry`, and its serdes for Avro, Protobuf and JSON Schema.'],
@@ -37,7 +37,7 @@ export const PAGES = {
 /** @param file the package and file that declare a name */
 export function pageOf(file: string, exportedBy: readonly string[]): keyof typeof PAGES {
   const folder = file.split('/')[1]!.replace('-client', '')
-  if (folder === 'reader' || folder === 'handlers') return 'consumer'
+  if (['reader', 'handlers', 'streams'].includes(folder)) return 'consumer'
   if (folder === 'registry' || folder === 'schema-formats') return 'schemas'
   if (folder in PAGES) return folder as keyof typeof PAGES
   if (file.includes('/admin/')) return 'admin'

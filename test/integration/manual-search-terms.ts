@@ -4,6 +4,9 @@
  */
 export const SEARCH_TERMS: Readonly<Record<string, readonly string[]>> = {
   'tumbling window': ['build/state'],
+  'event time': ['build/event-time'],
+  'allowed lateness': ['build/event-time'],
+  'table joins': ['build/pipelines'],
   'circuit breaker': ['build/consuming'],
   backpressure: ['build/consuming'],
   'disaster recovery': ['operate/backup'],

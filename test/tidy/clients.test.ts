@@ -4,8 +4,10 @@ import { resolveClientOptions } from '../../packages/client/src/client-options.t
 import { resolveConsumerOptions } from '../../packages/reader/src/consumer-options.ts'
 import { resolveGroupOptions } from '../../packages/reader/src/group/group-options.ts'
 import { resolveRunSettings } from '../../packages/handlers/src/run/run-settings.ts'
-import { resolveStateSettings } from '../../packages/handlers/src/state/stage.ts'
-import { resolveGrace } from '../../packages/handlers/src/state/windowed.ts'
+import { resolveStateSettings } from '../../packages/streams/src/task/state-plan.ts'
+import { resolveTimeSettings } from '../../packages/streams/src/time/time-settings.ts'
+import { resolveGrace } from '../../packages/streams/src/steps/option-checks.ts'
+import { WindowStep } from '../../packages/streams/src/steps/window-step.ts'
 import { resolveTransformSettings } from '../../packages/handlers/src/transform/transform-options.ts'
 import { resolveProducerOptions } from '../../packages/producer-client/src/producer-options.ts'
 import { TRANSACTION_TIMEOUT_MS } from '../../packages/producer-client/src/transaction/transaction-runner.ts'
@@ -35,7 +37,15 @@ it('a number that a comment calls the default is the default', () => {
     ...resolveConsumerOptions(given),
     ...group,
     ...resolveStateSettings({}),
+    ...resolveTimeSettings({}),
     graceMs: resolveGrace(),
+    // A step that emits updates adds the allowed lateness to its grace period.
+    allowedLatenessMs: new WindowStep('', {
+      window: { sizeMs: 1, graceMs: 0 },
+      emit: 'updates',
+      initial: () => 0,
+      add: () => 0,
+    }).graceMs,
     transactionTimeoutMs: TRANSACTION_TIMEOUT_MS,
   }
   // A transform has its own defaults for some options of the clients.

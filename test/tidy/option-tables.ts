@@ -12,7 +12,8 @@ export interface DeclaredOption {
   readonly text: string
 }
 
-const STATE_OPTIONS = 'handlers/src/state/state-options.ts'
+const STATE_OPTIONS = 'streams/src/state-options.ts'
+const PIPELINE_OPTIONS = 'streams/src/pipeline-options.ts'
 const RUN_OPTIONS = 'handlers/src/run/run-options.ts'
 
 /** Heading, interfaces with spaces between them, and their file below packages/. */
@@ -31,8 +32,17 @@ const TABLES = [
   ['`consumer.transform`, besides those of `run`', 'OutputOptions', 'handlers/src/transform/output.ts'],
   ['A run with state', 'StateOptions', STATE_OPTIONS],
   ['`consumer.transform`, for state', 'KeyedStateOptions', STATE_OPTIONS],
-  ['`consumer.aggregate`', 'AggregateOptions WindowedOptions', STATE_OPTIONS],
+  ['`consumer.aggregate`', 'Aggregation AggregateOptions WindowedOptions', STATE_OPTIONS],
+  ['Every `window`', 'WindowLateness', STATE_OPTIONS],
   ['`consumer.join`', 'JoinOptions WindowedOptions', STATE_OPTIONS],
+  ['`consumer.pipeline`', 'PipelineOptions', PIPELINE_OPTIONS],
+  ['`stream`', 'SourceOptions', PIPELINE_OPTIONS],
+  ['`deduplicate` of a stream', 'DeduplicateOptions', PIPELINE_OPTIONS],
+  ['`aggregate` of a stream', 'StreamAggregateOptions', PIPELINE_OPTIONS],
+  ['`join` of a stream', 'StreamJoinOptions', PIPELINE_OPTIONS],
+  ['`joinTable` of a stream', 'TableJoinOptions SourceOptions', PIPELINE_OPTIONS],
+  ['`process` of a stream', 'ProcessOptions', PIPELINE_OPTIONS],
+  ['`run.queryWindows`', 'WindowQueryOptions QueryOptions', 'handlers/src/run/state-access.ts'],
   ['`consumer.subscribe`', 'SubscribeOptions', 'reader/src/group/group-options.ts'],
   ['`consumer.read`', 'ReadOptions', 'reader/src/consumer-options.ts'],
   ['`consumer.table`', 'TableOptions', 'consumer-client/src/table.ts'],
@@ -58,6 +68,8 @@ ${GENERATED}
 An option's name ends in its unit, such as \`Ms\` or \`Bytes\`. A \`Position\` is \`'beginning'\`, \`'end'\`, \`{ offset }\` or \`{ timestamp }\`.
 A run also takes \`from\`, \`signal\` and the callbacks of [\`subscribe\`](#consumersubscribe). A \`Disposal\` is \`'skip'\`, \`'dead-letter'\` or
 \`{ deadLetter: TOPIC }\`, and an \`Item\` is a message. The [API reference](api/README.md) has the other types.
+A pipeline also takes the options of [a run with state](#a-run-with-state), except \`time\`. A stream's \`aggregate\` and \`join\` also take
+those of the consumer's methods, except \`by\`, \`to\` and \`onLate\`.
 
 ${sections.join('\n')}`
 }
@@ -72,7 +84,9 @@ function optionsOfAll(names: string, file: string): DeclaredOption[] {
 
 function optionsOf(interfaceName: string, file: string): DeclaredOption[] {
   const source = readFileSync(join(root, 'packages', file), 'utf8')
-  const body = new RegExp(`^export interface ${interfaceName}\\b.*?\\{\\n(.*?)^\\}`, 'ms').exec(source)?.[1]
+  const body = new RegExp(`^(?:export )?interface ${interfaceName}\\b.*?\\{\\n(.*?)^\\}`, 'ms').exec(
+    source,
+  )?.[1]
   if (body === undefined) throw new Error(`${file} has no interface ${interfaceName}`)
   return body.split(/^(?= {2}\/\*\*)/m).map((member) => {
     const [, comment, name, optional, type] =

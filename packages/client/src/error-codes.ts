@@ -8,7 +8,7 @@ import type { ErrorInfo } from '@millrace/protocol'
 export const CLIENT_ERROR_CODES = {
   BAD_ANSWER: ['The broker violated the protocol.', "Report it, with the broker's version."],
   BAD_EVENT_TIME: [
-    'A message of a run with state has no [event time](../build/event-time.md), or one too far ahead of the clock.',
+    'A message has no valid [event time](../build/event-time.md), or one too far ahead of the clock.',
     'Correct the option `time` or the producer, or let `onFailure` skip or dead-letter such messages.',
   ],
   BUFFER_FULL: [
@@ -71,7 +71,7 @@ export const CLIENT_ERROR_CODES = {
     "Raise `requestBytesMax` and the topic's `max.message.bytes`.",
   ],
   MISSING_KEY: [
-    'A message of a run with [state](../build/state.md) has no key, or `by` has returned no string.',
+    'A message of a run with [state](../build/state.md) has no key, or `by` or `keyBy` has returned no string.',
     'Send it with a key, or let `onFailure` skip or dead-letter such messages.',
   ],
   NO_DEAD_LETTER: [
@@ -107,8 +107,8 @@ export const CLIENT_ERROR_CODES = {
     "Read each item's error in `failures`.",
   ],
   PARTITIONS_DIFFER: [
-    'The topics of a join, or of a transform with state, have different numbers of partitions.',
-    "Copy one into a topic with the other's partition count.",
+    'The topics of a join, a merge or a transform with state have different numbers of partitions.',
+    "Copy one into a topic with the other's partition count. In a pipeline, add `keyBy`.",
   ],
   PARTITION_LOST: [
     'The member no longer has the partition. The commit was not stored, and the next owner gets the messages again.',
@@ -147,11 +147,11 @@ export const CLIENT_ERROR_CODES = {
     'Free disk space, or set another `stateDirectory`. No state is lost.',
   ],
   STATE_ENDED: [
-    'A transform used `state` or `timers` after its handler had ended.',
+    'A handler used `state`, `timers` or `emit` after it had ended.',
     'Await the work that uses them.',
   ],
   STATE_MISMATCH: [
-    "A run's [state](../build/state.md#state-mismatches-and-application-reset) does not fit its input, its offsets or its options, so its results would be wrong.",
+    "A run's [state](../build/state.md#state-mismatches-and-application-reset) does not fit its input, its offsets or its options, or retention has deleted unread input.",
     'Follow the message, or start over with `millrace group reset`.',
   ],
   STATE_TOO_LARGE: [
