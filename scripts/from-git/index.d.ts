@@ -6547,15 +6547,21 @@ export declare class Message<Key, Value, Name extends string = string> {
     readonly topic: string;
     readonly partition: number;
   }): Message<unknown, unknown>;
-  /** @internal Restores a forwarded message's original topic, partition, offset and timestamp, and hides its origin header. */
-  static forwarded(message: Message<unknown, unknown>, { topic, partition, offset, timestamp }: Pick<MessageSource<unknown, unknown>, 'topic' | 'partition'> & {
+  /** @internal The text of the last header with this key. Unlike `header`, it wraps no other header's bytes. */
+  static lastHeader(message: Message<unknown, unknown>, key: string): string | null;
+  /** @internal Gives a forwarded message its original position and timestamp, and hides the header that carried them. */
+  static forwarded(message: Message<unknown, unknown>, { topic, partition, offset }: {
+    readonly topic: string;
+    readonly partition: number;
     readonly offset: number;
-    readonly timestamp: number;
-  }): Message<unknown, unknown>;
+  }, timestamp: number, hiddenHeader: string): Message<unknown, unknown>;
   get topic(): Name;
   get partition(): number;
   get offset(): Offset;
-  /** Milliseconds since 1970: the producer's time, or the broker's if the topic stores append times. */
+  /**
+   * Milliseconds since 1970: the producer's time, or the broker's if the topic stores append times. In a transform or pipeline, a
+   * record from another run or from a redrive has its event time here.
+   */
   get timestamp(): TimestampMs;
   /**
    * Aborts when the member no longer has the message's partition, because it was lost or revoked. Pass it to
@@ -6734,7 +6740,7 @@ declare class PartitionCursor {
    */
   isSparing: boolean;
   /** Overrides the reader's `offsetReset`. */
-  offsetReset: 'earliest' | null;
+  offsetReset: 'earliest' | 'error' | null;
   constructor(topic: string, partition: number, start: Position, until: Position | undefined);
   /** The start position that still has to be resolved to an offset; null once the offset is known. */
   get unresolvedStart(): Position | null;
@@ -7371,8 +7377,13 @@ interface BatchAttempt {
 }
 /** The second argument of a handler. */
 interface Attempt extends BatchAttempt {
-  /** Where the message was first stored. It stays the same through retries and redrives, so it can identify the work. */
+  /** Where the message was first stored. It stays the same through retries and redrives. A timer has no origin of its own. */
   readonly origin: Origin;
+  /**
+   * Identifies the message or timer within the group, as a key for idempotent side effects. It is the same in every attempt, also
+   * after a crash.
+   */
+  readonly id: string;
 }
 /** `dead-letter` writes the message to the topic `dlq.GROUP`, and `{ deadLetter }` to the topic of that name. */
 type Disposal = 'skip' | 'dead-letter' | {
@@ -7472,6 +7483,15 @@ interface RunBatchesOptions<Key, Value, Item = Message<Key, Value>> extends RunO
   readonly batchSize?: number | undefined;
   /** How long a batch that is not full waits for more messages. Default 100. */
   readonly batchWaitMs?: number | undefined;
+}
+/** Why a run is throttled. */
+interface BrakeStatus {
+  /** The cause, in order of precedence: an open circuit breaker, a delay from `retry.afterMs`, or the rate limit. */
+  readonly reason: 'breaker' | 'retry-after' | 'rate-limit';
+  /** How long this reason has applied so far. */
+  readonly forMs: number;
+  /** The message of the latest error that caused the throttling; null for the rate limit. */
+  readonly error: string | null;
 }
 /** An object, a `Map`, fetch's `Headers`, or a consumed message's headers. Pass a list to repeat a header name. */
 type HeadersInput = Readonly<Record<string, HeaderValue>> | Iterable<HeaderEntry>;
@@ -7743,35 +7763,6 @@ export declare class Producer {
   close(options?: CallOptions): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
 }
-/** Collects the records of one attempt. They are written only if the attempt succeeds. */
-interface Output {
-  /**
-   * Encodes and copies the record at once.
-   * @throws SerdeError; MillraceError `OUTPUT_ENDED` after the handler has returned or thrown
-   */
-  send(topic: string, record: ProducerRecord<RawInput, RawInput>): void;
-  send<Key, Value>(topic: Topic<unknown, unknown, Key, Value>, record: NoInfer<ProducerRecord<Key, Value>>): void;
-}
-interface OutputOptions {
-  /** How often a transaction writes the output and the offsets. It replaces the consumer's own interval. Default 100. */
-  readonly commitIntervalMs?: number | undefined;
-  /**
-   * The transaction timeout. After a crash, the open transaction blocks readers of the output and the partitions' next owner for
-   * up to this long. Default 10,000.
-   */
-  readonly transactionTimeoutMs?: number | undefined;
-  /** The memory limit for uncommitted output and its input messages. At the limit, handling pauses. Default 16,777,216. */
-  readonly outputBytesMax?: number | undefined;
-  /** How the output is compressed, as for a producer. Default `none`. */
-  readonly compression?: Compression | undefined;
-  /** Chooses the partition of an output record, as for a producer. */
-  readonly partitioner?: PartitionerOption | undefined;
-  /**
-   * Whether sending output to a missing topic creates that topic. The brokers must allow auto-creation too. Without
-   * auto-creation, commits wait until the topic exists. Default true.
-   */
-  readonly allowAutoTopicCreation?: boolean | undefined;
-}
 /** A key-value state store that survives crashes and rebalances. Create one with `store`. */
 interface Store<Value, Input = Value> {
   readonly name: string;
@@ -7779,131 +7770,15 @@ interface Store<Value, Input = Value> {
   /** How long a value lives after it is set, in event time; Infinity if values don't expire. */
   readonly ttlMs: number;
 }
-/** Reads and writes the current key's values in the stores. Changes take effect only if the attempt succeeds. */
-interface KeyState {
-  /** Returns a copy of the key's value, or undefined if there is none. Call `set` to save changes to the copy. */
-  get<Value>(store: Store<Value, never>): Value | undefined;
-  /** @throws SerdeError; MillraceError `STATE_TOO_LARGE` */
-  set<Input>(store: Store<unknown, Input>, value: NoInfer<Input>): void;
-  /** Does nothing if the key has no value. */
-  delete(store: Store<unknown, never>): void;
-}
-/** Sets and cancels the current key's timers. Changes take effect only if the attempt succeeds. */
-interface KeyTimers {
-  /** Replaces the key's timer of this name. Times are milliseconds since 1970. A key may have 1,000 timers. */
-  set(name: string, at: {
-    readonly eventTime: number | Date;
-  } | {
-    readonly clockTime: number | Date;
-  }): void;
-  /** Does nothing if the key has no timer of this name. */
-  cancel(name: string): void;
-}
-/** The third argument of a transform's handler and of `onTimer`. */
-interface StateAttempt extends Attempt {
-  /** The current key's values in the stores. Requires the `stores` option. */
-  readonly state: KeyState;
-  /** The current key's timers. Requires the `onTimer` option. */
-  readonly timers: KeyTimers;
-  /** The message's event time, or the time for which the timer was set. */
-  readonly time: number;
-}
-/** A timer that is due. */
-interface Timer<Key> {
-  readonly key: Key;
-  readonly name: string;
-}
-/** The options that all stateful runs share. */
-interface StateOptions<Item> {
-  /** A message's event time, in milliseconds since 1970. Default: the record's timestamp. */
-  readonly time?: ((message: Item) => number | Date) | undefined;
-  /**
-   * Once a partition is caught up and has had no new record for this long, its event time follows the wall clock, staying
-   * `idleMs` behind it. With Infinity, only records advance event time. Default 10,000.
-   */
-  readonly idleMs?: number | undefined;
-  /** A message fails if its event time is further ahead of the clock than this. Default 3,600,000. */
-  readonly futureMaxMs?: number | undefined;
-  /** Memory for committed state; beyond it, state moves to disk. Default 10,485,760. */
-  readonly stateBytesMax?: number | undefined;
-  /** The directory for state on disk, which is only a cache. Default: a subdirectory of the system's temporary directory. */
-  readonly stateDirectory?: string | undefined;
-}
-/** The options that give a transform state. */
-interface KeyedStateOptions<Key, Item> extends StateOptions<Item> {
-  /** The stores that the handlers use; at most 16. */
-  readonly stores?: readonly Store<unknown, never>[] | undefined;
-  /**
-   * Called for each due timer, in order with the messages of its key. If it keeps failing, the run stops,
-   * whatever `onFailure` says.
-   */
-  readonly onTimer?: ((timer: Timer<Key>, output: Output, attempt: StateAttempt) => unknown) | undefined;
-}
-/** The options that `aggregate` and `join` share. */
-interface WindowedOptions<Item> extends StateOptions<Item>, OutputOptions, Pick<RunOptions<unknown, unknown>, 'from' | 'signal' | 'onFailure' | 'retry' | 'timeoutMs' | 'drainMs' | 'onAssigned' | 'onRevoked' | 'onLost'> {
-  /** Called for each late record. Its output is written exactly once. Default: log a warning for the first late record. */
-  readonly onLate?: ((message: Item, output: Output) => unknown) | undefined;
-}
-/** Tumbling windows of a fixed size, aligned to 1970. If `advanceMs` is less than `sizeMs`, they are hopping windows, which overlap. */
-interface TimeWindows {
-  readonly sizeMs: number;
-  /** The distance between the starts of two windows. Default: `sizeMs`. */
-  readonly advanceMs?: number | undefined;
-  /** The grace period: how long after its end, in event time, a window still accepts records. Default 1,000. */
-  readonly graceMs?: number | undefined;
-}
-/** Session windows: a key's records belong to one session as long as they are at most `gapMs` apart. */
-interface SessionWindows {
-  readonly gapMs: number;
-  /** The grace period: how far a record may be behind its partition's event time. Default 1,000. */
-  readonly graceMs?: number | undefined;
-}
-/** The value of a record that `aggregate` writes. */
+/** The result of one window. */
 interface WindowResult<Sum> {
   /** Milliseconds since 1970. In a session, the time of its first record. */
   readonly start: number;
   /** The first millisecond after the window. In a session, the time of its last record. */
   readonly end: number;
   readonly value: Sum;
-}
-/** Options of `consumer.aggregate`. */
-interface AggregateOptions<Key, Value, Sum> extends WindowedOptions<Message<Key, Value>> {
-  /** The key to group by. Records then pass through a repartition topic. Default: the record's key. */
-  readonly by?: ((message: Message<Key, Value>) => string) | undefined;
-  /** `{ sizeMs }`, `{ sizeMs, advanceMs }` or `{ gapMs }`, each with an optional `graceMs`. */
-  readonly window: TimeWindows | SessionWindows;
-  /** Returns the initial aggregate of a window. */
-  readonly initial: () => Sum;
-  /** Returns the aggregate with the record added. It may change and return `sum`. */
-  readonly add: (sum: Sum, message: Message<Key, Value>) => NoInfer<Sum>;
-  /** Merges the aggregates of two sessions. Required for session windows. */
-  readonly merge?: ((earlier: Sum, later: Sum) => NoInfer<Sum>) | undefined;
-  /** How aggregates are stored while their window is open. Default: JSON. */
-  readonly serde?: Serde<NoInfer<Sum>> | undefined;
-  /** The output topic. Results have the key that they were grouped by. With a topic name, values are written as JSON. */
-  readonly to: string | Topic<unknown, unknown, never, WindowResult<NoInfer<Sum>>>;
-  /** `final`, the default: one result when a window closes. `updates`: one for each record. */
-  readonly emit?: 'final' | 'updates' | undefined;
-}
-/** A side of a join: a typed topic, or a name. */
-type JoinedTopic = string | ConsumedTopic<unknown, unknown>;
-type JoinedMessage<Side> = Side extends string ? Message<Buffer | null, Buffer | null> : MessageOf<Side>;
-/** Options of `consumer.join`. `Left` and `Right` are the messages of its topics. */
-interface JoinOptions<Left extends {
-  readonly value: unknown;
-}, Right extends {
-  readonly value: unknown;
-}, Result, Kind = 'inner'> extends WindowedOptions<Left | Right> {
-  /** Two records with the same key are a pair if their times are at most this far apart. */
-  readonly withinMs: number;
-  /** The grace period: how far a record may be behind its partition's event time. Default 1,000. */
-  readonly graceMs?: number | undefined;
-  /** The join type. A `left` join combines an unmatched left record with null when its window closes. Default `inner`. */
-  readonly kind?: Kind | undefined;
-  /** Makes the result from the values of a pair. */
-  readonly combine: (left: Left['value'], right: Kind extends 'left' ? Right['value'] | null : Right['value']) => NoInfer<Result>;
-  /** The output topic. Results have the pair's key. With a topic name, values are written as JSON. */
-  readonly to: string | Topic<unknown, unknown, never, Result>;
+  /** Only in a correction: the earlier results that this one replaces. A session can replace several. */
+  readonly replaces?: readonly WindowResult<Sum>[];
 }
 /** Options of a run's `query`. */
 interface QueryOptions extends CallOptions {
@@ -7945,20 +7820,27 @@ interface StateStatus {
   /** The committed count of records that came too late, since the application's start or reset. */
   readonly late: number;
 }
-/** Handles one message and sends results to `output`. The attempt fails if the function throws or rejects. */
-type TransformHandler<Key, Value, Item = Message<Key, Value>> = (message: Item, output: Output, attempt: Attempt) => unknown;
-/** A transform's handler that may use `state` and `timers`. */
-type StateHandler<Key, Value, Item = Message<Key, Value>> = (message: Item, output: Output, attempt: StateAttempt) => unknown;
-/** Options of `consumer.transform`. */
-interface TransformOptions<Key, Value, Item = Message<Key, Value>> extends RunOptions<Key, Value, Item>, OutputOptions, KeyedStateOptions<Key, Item> {}
-/** Why a run is throttled. */
-interface BrakeStatus {
-  /** The cause, in order of precedence: an open circuit breaker, a delay from `retry.afterMs`, or the rate limit. */
-  readonly reason: 'breaker' | 'retry-after' | 'rate-limit';
-  /** How long this reason has applied so far. */
-  readonly forMs: number;
-  /** The message of the latest error that caused the throttling; null for the rate limit. */
-  readonly error: string | null;
+/** Options of a run's `queryWindows`. */
+interface WindowQueryOptions extends QueryOptions {
+  /** An event time that the windows must contain. Default: now. */
+  readonly time?: number | Date | undefined;
+  /** The name of the window step. Required if the pipeline has several. */
+  readonly step?: string | undefined;
+}
+/** The input partition of this member that has the lowest watermark, and what that watermark waits for. */
+interface WatermarkStatus extends TopicPartition {
+  /** Milliseconds since 1970, before any grace period; null while the partition has no watermark. */
+  readonly time: number | null;
+  /**
+   * `backlog`: unread records. `producers`: the next record, or the idle timeout. `idle`: nothing, because the watermark follows
+   * the clock. `writer`: the run that writes the topic. `transaction`: an open transaction.
+   */
+  readonly reason: 'backlog' | 'producers' | 'idle' | 'writer' | 'transaction';
+  /** With the reason `writer`: that run's group, and its slowest input partition if that is known. */
+  readonly writer: {
+    readonly group: string;
+    readonly input: TopicPartition | null;
+  } | null;
 }
 /** The result of a run's `status()`. */
 interface RunStatus {
@@ -7991,6 +7873,8 @@ interface RunStatus {
   readonly skipped: number;
   /** The status of the run's stores, restores, event time and late records; absent for a stateless run. */
   readonly keyedState?: StateStatus;
+  /** What holds event time back; null while the member has no partition. Absent for `run` and `runBatches`. */
+  readonly watermark?: WatermarkStatus | null;
   /** The state of the group member, as `subscribe` reports it; null before the run begins to join. */
   readonly member: GroupReaderStatus | null;
 }
@@ -8032,6 +7916,14 @@ export declare class Run implements AsyncDisposable {
    * @example `const found = await run.query(balances, 'ada')`
    */
   query<Value>(store: Store<Value, never>, key: unknown, options?: QueryOptions): Promise<QueryResult<Value>>;
+  /**
+   * Like `query`, but returns the committed aggregates of a key's open windows, the earliest first. Only hopping windows give more
+   * than one.
+   *
+   * @throws ConfigError; SerdeError; TimeoutError
+   * @example `const found = await run.queryWindows<number>('acme')`
+   */
+  queryWindows<Sum = unknown>(key: unknown, options?: WindowQueryOptions): Promise<QueryResult<WindowResult<Sum>[]>>;
   /** Stops starting attempts, except those needed to drain a revoked partition. The member keeps its partitions. */
   pause(): void;
   /** Undoes `pause`. */
@@ -8050,9 +7942,272 @@ export declare class Run implements AsyncDisposable {
   /** @internal Closes the run. Unlike `close`, waits for the run to end even when called inside a rebalance callback. */
   static end(run: Run): Promise<void>;
 }
+/** Collects the records of one attempt. They are written only if the attempt succeeds. */
+interface Output {
+  /**
+   * Encodes and copies the record at once.
+   * @throws SerdeError; MillraceError `OUTPUT_ENDED` after the handler has returned or thrown
+   */
+  send(topic: string, record: ProducerRecord<RawInput, RawInput>): void;
+  send<Key, Value>(topic: Topic<unknown, unknown, Key, Value>, record: NoInfer<ProducerRecord<Key, Value>>): void;
+}
+interface OutputOptions {
+  /** How often a transaction writes the output and the offsets. It replaces the consumer's own interval. Default 100. */
+  readonly commitIntervalMs?: number | undefined;
+  /**
+   * The transaction timeout. After a crash, the open transaction blocks readers of the output and the partitions' next owner for
+   * up to this long. Default 10,000.
+   */
+  readonly transactionTimeoutMs?: number | undefined;
+  /** The memory limit for uncommitted output and its input messages. At the limit, handling pauses. Default 16,777,216. */
+  readonly outputBytesMax?: number | undefined;
+  /** How the output is compressed, as for a producer. Default `none`. */
+  readonly compression?: Compression | undefined;
+  /** Chooses the partition of an output record, as for a producer. */
+  readonly partitioner?: PartitionerOption | undefined;
+  /**
+   * Whether sending output to a missing topic creates that topic. The brokers must allow auto-creation too. Without
+   * auto-creation, commits wait until the topic exists. Default true.
+   */
+  readonly allowAutoTopicCreation?: boolean | undefined;
+}
+/** Reads and writes the current key's values in the stores. Changes take effect only if the attempt succeeds. */
+interface KeyState {
+  /** Returns a copy of the key's value, or undefined if there is none. Call `set` to save changes to the copy. */
+  get<Value>(store: Store<Value, never>): Value | undefined;
+  /** @throws SerdeError; MillraceError `STATE_TOO_LARGE` */
+  set<Input>(store: Store<unknown, Input>, value: NoInfer<Input>): void;
+  /** Does nothing if the key has no value. */
+  delete(store: Store<unknown, never>): void;
+}
+/** Sets and cancels the current key's timers. Changes take effect only if the attempt succeeds. */
+interface KeyTimers {
+  /** Replaces the key's timer of this name. Times are milliseconds since 1970. A key may have 1,000 timers. */
+  set(name: string, at: {
+    readonly eventTime: number | Date;
+  } | {
+    readonly clockTime: number | Date;
+  }): void;
+  /** Does nothing if the key has no timer of this name. */
+  cancel(name: string): void;
+}
+/** The third argument of a transform's handler and of `onTimer`. */
+interface StateAttempt extends Attempt {
+  /** The current key's values in the stores. Requires the `stores` option. */
+  readonly state: KeyState;
+  /** The current key's timers. Requires the `onTimer` option. */
+  readonly timers: KeyTimers;
+  /** The message's event time, or the time for which the timer was set. */
+  readonly time: number;
+}
+/** A timer that is due. */
+interface Timer<Key> {
+  readonly key: Key;
+  readonly name: string;
+}
+/** The options for event time and state. `stateBytesMax` and `stateDirectory` need state. */
+interface StateOptions<Item> {
+  /** A message's event time, in milliseconds since 1970. Default: the time that an upstream run gave it, or else its timestamp. */
+  readonly time?: ((message: Item) => number | Date) | undefined;
+  /**
+   * Once producers have written nothing to a partition for this long, its watermark follows the wall clock, staying `idleMs` behind
+   * it. With Infinity, only records advance it. The silence of an upstream run never counts. Default 10,000.
+   */
+  readonly idleMs?: number | undefined;
+  /**
+   * A record that is further ahead of the clock is reported as late. It fails instead if you set this option or `onFailure`. With
+   * Infinity, every event time advances the watermark. Default 3,600,000.
+   */
+  readonly futureMaxMs?: number | undefined;
+  /**
+   * The timestamp of output records that have none. With `event-time`, retention counts from the event, and can delete the output
+   * of a replay at once. Default `write-time`.
+   */
+  readonly timestamps?: 'write-time' | 'event-time' | undefined;
+  /** Whether output records get the header `millrace.time`. Without it, later runs treat them like a producer's. Default true. */
+  readonly timeHeader?: boolean | undefined;
+  /** Memory for committed state; beyond it, state moves to disk. Default 10,485,760. */
+  readonly stateBytesMax?: number | undefined;
+  /** The directory for state on disk, which is only a cache. Default: a subdirectory of the system's temporary directory. */
+  readonly stateDirectory?: string | undefined;
+}
+/** The options that give a transform state. */
+interface KeyedStateOptions<Key, Item> extends StateOptions<Item> {
+  /** The stores that the handlers use; at most 16. */
+  readonly stores?: readonly Store<unknown, never>[] | undefined;
+  /**
+   * Called for each due timer, in order with the messages of its key. If it keeps failing, the run stops,
+   * whatever `onFailure` says.
+   */
+  readonly onTimer?: ((timer: Timer<Key>, output: Output, attempt: StateAttempt) => unknown) | undefined;
+}
+/** The options that `aggregate` and `join` share. */
+interface WindowedOptions<Item> extends StateOptions<Item>, OutputOptions, Pick<RunOptions<unknown, unknown>, 'from' | 'signal' | 'onFailure' | 'retry' | 'timeoutMs' | 'drainMs' | 'onAssigned' | 'onRevoked' | 'onLost'> {
+  /** Called for each late record. Its output is written exactly once. Default: write the record to `store.GROUP._late`. */
+  readonly onLate?: ((message: Item, output: Output, attempt: Attempt) => unknown) | undefined;
+}
+interface WindowLateness {
+  /** The grace period: how long after its end, in event time, a window waits for records before its result. Default 1,000. */
+  readonly graceMs?: number | undefined;
+  /** For this long after the grace period, a record still updates its window, and causes a correction. Default 0. */
+  readonly allowedLatenessMs?: number | undefined;
+}
+/** Tumbling windows of a fixed size, aligned to 1970. If `advanceMs` is less than `sizeMs`, they are hopping windows, which overlap. */
+interface TimeWindows extends WindowLateness {
+  readonly sizeMs: number;
+  /** The distance between the starts of two windows. Default: `sizeMs`. */
+  readonly advanceMs?: number | undefined;
+}
+/** Session windows: a key's records belong to one session as long as they are at most `gapMs` apart. */
+interface SessionWindows extends WindowLateness {
+  readonly gapMs: number;
+}
+/** Calendar windows, which follow daylight saving time. */
+interface CalendarWindow extends WindowLateness {
+  readonly calendar: 'day' | 'week' | 'month';
+  /** An IANA time zone, such as `Europe/Berlin`. Default `UTC`. */
+  readonly timeZone?: string | undefined;
+  /** The first day of a week. Default `monday`. */
+  readonly weekStart?: 'monday' | 'tuesday' | 'wednesday' | 'thursday' | 'friday' | 'saturday' | 'sunday' | undefined;
+}
+/** How records are aggregated in windows. */
+interface Aggregation<Item, Sum> {
+  /** `{ sizeMs }`, `{ sizeMs, advanceMs }`, `{ gapMs }` or `{ calendar, timeZone }`, each with optional `graceMs` and `allowedLatenessMs`. */
+  readonly window: TimeWindows | SessionWindows | CalendarWindow;
+  /** Returns the initial aggregate of a window. */
+  readonly initial: () => Sum;
+  /** Returns the aggregate with the record added. It may change and return `sum`. */
+  readonly add: (sum: Sum, message: Item) => NoInfer<Sum>;
+  /** Merges the aggregates of two sessions. Required for session windows. */
+  readonly merge?: ((earlier: Sum, later: Sum) => NoInfer<Sum>) | undefined;
+  /** How aggregates are stored while their window is open. Default: JSON that also keeps Date, Set, Map, bigint and bytes. */
+  readonly serde?: Serde<NoInfer<Sum>> | undefined;
+  /** `final`, the default: one result when a window closes. `updates`: one for each record. */
+  readonly emit?: 'final' | 'updates' | undefined;
+}
+/** Options of `consumer.aggregate`. */
+interface AggregateOptions<Key, Value, Sum> extends WindowedOptions<Message<Key, Value>>, Aggregation<Message<Key, Value>, Sum> {
+  /** The key to group by. Records then pass through a repartition topic. Default: the record's key. */
+  readonly by?: ((message: Message<Key, Value>) => string) | undefined;
+  /** The output topic. Results have the key that they were grouped by. With a topic name, values are written as JSON. */
+  readonly to: string | Topic<unknown, unknown, never, WindowResult<NoInfer<Sum>>>;
+}
+/** A side of a join: a typed topic, or a name. */
+type JoinedTopic = string | ConsumedTopic<unknown, unknown>;
+type JoinedMessage<Side> = Side extends string ? Message<Buffer | null, Buffer | null> : MessageOf<Side>;
+/** Options of `consumer.join`. `Left` and `Right` are the messages of its topics. */
+interface JoinOptions<Left extends {
+  readonly value: unknown;
+}, Right extends {
+  readonly value: unknown;
+}, Result, Kind = 'inner'> extends WindowedOptions<Left | Right> {
+  /** Two records with the same key are a pair if their times are at most this far apart. */
+  readonly withinMs: number;
+  /** The grace period: how long a record's join window stays open after `withinMs`. Default 1,000. */
+  readonly graceMs?: number | undefined;
+  /** The join type. A `left` join combines an unmatched left record with null when its window closes. Default `inner`. */
+  readonly kind?: Kind | undefined;
+  /** Makes the result from the values of a pair. */
+  readonly combine: (left: Left['value'], right: Kind extends 'left' ? Right['value'] | null : Right['value']) => NoInfer<Result>;
+  /** The output topic. Results have the pair's key. With a topic name, values are written as JSON. */
+  readonly to: string | Topic<unknown, unknown, never, Result>;
+}
+/** Handles one message and sends results to `output`. The attempt fails if the function throws or rejects. */
+type TransformHandler<Key, Value, Item = Message<Key, Value>> = (message: Item, output: Output, attempt: Attempt) => unknown;
+/** A transform's handler that may use `state` and `timers`. */
+type StateHandler<Key, Value, Item = Message<Key, Value>> = (message: Item, output: Output, attempt: StateAttempt) => unknown;
+/** Options of `consumer.transform`. */
+interface TransformOptions<Key, Value, Item = Message<Key, Value>> extends RunOptions<Key, Value, Item>, OutputOptions, KeyedStateOptions<Key, Item> {}
+/** A record in a pipeline. */
+interface StreamRecord<Key, Value> {
+  readonly key: Key;
+  readonly value: Value;
+  /** The event time, in milliseconds since 1970. */
+  readonly time: number;
+  /** Identifies the record among those that reach this step, also after a crash. Use it as the key of an idempotent side effect. */
+  readonly id: string;
+  /** The source record's first header with this name, as text. The results of windows, joins and timers have no headers. */
+  header(name: string): string | null | undefined;
+}
+/** A record that a pipeline could not count. */
+interface LateRecord extends StreamRecord<unknown, unknown> {
+  /** The name of the step. Empty for the reason `future`. */
+  readonly step: string;
+  /**
+   * `late`: its window has closed. `future`: its time is beyond `futureMaxMs`. `no-row`: a table had no row for it. `failed`: it
+   * kept failing after a step had buffered it.
+   */
+  readonly reason: 'late' | 'future' | 'no-row' | 'failed';
+}
+/** Options of `consumer.pipeline`. */
+interface PipelineOptions extends Omit<WindowedOptions<unknown>, 'time' | 'onLate'> {
+  /** How many partitions may wait for an asynchronous step at once. Default 1. */
+  readonly concurrency?: number | undefined;
+  /** Called for each record that can't be counted. Default: write the record to `store.GROUP._late`. */
+  readonly onLate?: ((record: LateRecord, output: Output, attempt: Attempt) => unknown) | undefined;
+}
+/** Options of `stream`, and of a table. */
+interface SourceOptions<Item> {
+  /** A message's event time. Default: the time that an upstream run gave it, or else its timestamp. */
+  readonly time?: ((message: Item) => number | Date) | undefined;
+}
+/** With `event-time`, records wait until the watermark has passed them. With `arrival`, partitions interleave in any order. */
+type RecordOrder = 'event-time' | 'arrival';
+/** Options of a stream's `deduplicate`. */
+interface DeduplicateOptions<Item> {
+  /** Records with the same key and id are duplicates if their times are at most `withinMs` apart. */
+  readonly id: (record: Item) => string | number | bigint;
+  /** Also limits how old a record may be: one that is more than `withinMs` plus `graceMs` behind the watermark is late. */
+  readonly withinMs: number;
+  /** The grace period. Default 1,000. */
+  readonly graceMs?: number | undefined;
+  /** Decides which duplicate is the first. Default: `event-time` after `keyBy`, `merge` or `join`, and otherwise `arrival`. */
+  readonly order?: RecordOrder | undefined;
+}
+/** Options of a stream's `aggregate`. */
+interface StreamAggregateOptions<Item, Sum> extends Aggregation<Item, Sum> {
+  /** Choose `event-time` if the result of `add` depends on the order of records. Default `arrival`. */
+  readonly order?: RecordOrder | undefined;
+}
+/** Options of a stream's `join`. */
+interface StreamJoinOptions<Left, Right, Result, Kind> extends Pick<JoinOptions<never, never, never, Kind>, 'withinMs' | 'graceMs' | 'kind'> {
+  /** Makes the result from the values of a pair. */
+  readonly combine: (left: Left, right: Kind extends 'left' ? Right | null : Right) => Result;
+}
+/** Options of a stream's `joinTable`. `time` gives the time from which a row is valid. */
+interface TableJoinOptions<Value, RowMessage, Row, Result, Kind> extends SourceOptions<RowMessage> {
+  /** Makes the result from the record's value, and the row that was valid at the record's time. */
+  readonly combine: (value: Value, row: Kind extends 'left' ? Row | null : Row) => Result;
+  /** A `left` join combines a record without a row with null. An `inner` join reports it like a late one. Default `inner`. */
+  readonly kind?: Kind | undefined;
+  /** How long a record waits, in event time, for rows that arrive out of order. Default 1,000. */
+  readonly graceMs?: number | undefined;
+  /** How long a row is kept after it was replaced. A record that needs an older row is late. Default: 35 days. */
+  readonly historyMs?: number | undefined;
+}
+/** The second argument of the handlers of a stream's `process`. */
+interface ProcessContext<Result> extends Omit<StateAttempt, 'origin'> {
+  /** Passes a value to the next step, with the current key and event time. */
+  readonly emit: (value: Result) => void;
+  /** Writes to other topics, exactly once. */
+  readonly output: Output;
+}
+/** Options of a stream's `process`. */
+interface ProcessOptions<Key, Value, Result> {
+  /** The stores that the handlers use. A store belongs to one step. */
+  readonly stores?: readonly Store<unknown, never>[] | undefined;
+  /** Called for each record. It may be asynchronous. */
+  readonly onRecord: (record: StreamRecord<Key, Value>, context: ProcessContext<Result>) => unknown;
+  /** Called for each due timer, in order with the records of its key. If it keeps failing, the run stops. */
+  readonly onTimer?: ((timer: Timer<Key>, context: ProcessContext<Result>) => unknown) | undefined;
+  /** The order of a key's records. Default `event-time`. */
+  readonly order?: RecordOrder | undefined;
+  /** How long records wait for older ones, with the order `event-time`. Still older ones are handled at once. Default 1,000. */
+  readonly graceMs?: number | undefined;
+}
 /**
- * Declares a store: one value for each key, which a transform reads and changes through `state`. Its values are in the
- * compacted changelog topic `store.GROUP.NAME`. With `ttlMs`, a value expires that long after it was set, in event time.
+ * Declares a store: one value for each key, which a transform reads and changes through `state`. With `json()`, values may
+ * also contain Date, Set, Map, bigint and bytes. With `ttlMs`, a value expires that long after it was set, in event time.
  *
  * @throws ConfigError
  * @example
@@ -8066,6 +8221,49 @@ export declare class Run implements AsyncDisposable {
 export declare function store<Value, Input = Value>(name: string, serde: Serde<Value, Input>, { ttlMs }?: {
   readonly ttlMs?: number | undefined;
 }): Store<Value, Input>;
+/**
+ * Begins a pipeline with the records of a topic. Run it with `consumer.pipeline`.
+ *
+ * @example
+ * ```ts
+ * const counting = stream(clicks)
+ *   .keyBy('by-page', ({ value }) => value.page)
+ *   .aggregate('daily', { window: { calendar: 'day', timeZone: 'Europe/Berlin' }, initial: () => 0, add: (count) => count + 1 })
+ *   .to('daily-clicks')
+ * await consumer.pipeline(counting).done
+ * ```
+ */
+export declare function stream<Key = Buffer | null, Value = Buffer | null>(topic: string | ConsumedTopic<Key, Value>, options?: SourceOptions<Message<NoInfer<Key>, NoInfer<Value>>>): Stream<Key, Value>;
+/**
+ * The steps of a pipeline so far. Each method returns a new stream. A step that has state or a topic takes a name, under which these
+ * are stored: keep it when you change the pipeline.
+ */
+declare class Stream<Key, Value> {
+  #private;
+  /** Keeps the records for which `keeps` is true. It may be asynchronous. */
+  filter<Kept extends Value>(keeps: (record: StreamRecord<Key, Value>) => record is StreamRecord<Key, Kept>): Stream<Key, Kept>;
+  filter(keeps: (record: StreamRecord<Key, Value>) => boolean | Promise<boolean>): Stream<Key, Value>;
+  /** Replaces each record's value. `valueOf` may be asynchronous. */
+  map<Result>(valueOf: (record: StreamRecord<Key, Value>) => Result): Stream<Key, Awaited<Result>>;
+  /** Replaces each record by any number of records with the same key and time. */
+  flatMap<Result>(valuesOf: (record: StreamRecord<Key, Value>) => readonly Result[] | Promise<readonly Result[]>): Stream<Key, Result>;
+  /** Changes the key. Records pass through the repartition topic `store.GROUP._by-NAME`. */
+  keyBy(name: string, keyOf: (record: StreamRecord<Key, Value>) => string): Stream<string, Value>;
+  /** Adds the records of another stream, which must be co-partitioned with this one. */
+  merge<Other>(other: Stream<Key, Other>): Stream<Key, Value | Other>;
+  /** Keeps only the first of a key's records with the same id. */
+  deduplicate(name: string, options: DeduplicateOptions<StreamRecord<Key, Value>>): Stream<Key, Value>;
+  /** Aggregates each key's records in tumbling, hopping, session or calendar windows. */
+  aggregate<Sum>(name: string, options: StreamAggregateOptions<StreamRecord<Key, Value>, Sum>): Stream<Key, WindowResult<Sum>>;
+  /** Pairs the records of two co-partitioned streams that have the same key and are close in event time. */
+  join<Other, Result, Kind extends 'inner' | 'left' = 'inner'>(name: string, other: Stream<Key, Other>, options: StreamJoinOptions<Value, Other, Result, Kind>): Stream<Key, Result>;
+  /** Combines each record with the row that its key had in a topic at the record's event time. A null value deletes a row. */
+  joinTable<Row, Result, Kind extends 'inner' | 'left' = 'inner'>(name: string, table: ConsumedTopic<Key, Row>, options: TableJoinOptions<Value, Message<Key, NonNullable<Row>>, NonNullable<Row>, Result, Kind>): Stream<Key, Result>;
+  /** A step of your own, with state and timers for each key. `Result` is the type of the values that it emits. */
+  process<Result = never>(name: string, options: ProcessOptions<Key, Value, Result>): Stream<Key, Result>;
+  /** Writes each record to a topic, and passes it on. With a topic name, values are written as JSON. */
+  to(topic: string | Topic<unknown, unknown, Key, Value>): Stream<Key, Value>;
+}
 /** Delivers a table's changes to any number of async iterators. Each iterator buffers only the latest change per key. */
 interface TableChange<Key, Value> {
   readonly key: Key;
@@ -8253,6 +8451,13 @@ export declare class Consumer {
    * @example `consumer.join(orders, payments, { withinMs: 900_000, combine: (order, payment) => ({ order, payment }), to: paid })`
    */
   join<Left extends JoinedTopic, Right extends JoinedTopic, Result, Kind extends 'inner' | 'left' = 'inner'>(left: Left, right: Right, options: JoinOptions<JoinedMessage<Left>, JoinedMessage<Right>, Result, Kind>): Run;
+  /**
+   * Runs all steps of a `stream` in the consumer's `group`, and writes their results exactly once.
+   *
+   * @throws ConfigError for invalid steps or options
+   * @example `consumer.pipeline(stream(orders).filter(({ value }) => value.isPaid).to(paid))`
+   */
+  pipeline<Key, Value>(steps: Stream<Key, Value>, options?: PipelineOptions): Run;
   /**
    * Runs `work` inside the span of a message or batch: spans that `work` starts become its children, and what `work` throws
    * marks it as failed. Without `tracing`, it only runs `work`.
@@ -8983,4 +9188,4 @@ export declare function startEmbeddedServer(options: ServerOptions & {
   readonly schemaRegistryUrl: string;
 }>;
 export declare function startEmbeddedServer(options?: ServerOptions): Promise<RunningServer>;
-export type { Acks, Acl, AclFilter, AclOperation, AclPatternType, AclPermission, AclResourceType, AggregateOptions, Assignment, AssignorName, Attempt, BatchAttempt, BatchHandler, BatchOf, BearerToken, BrakeStatus, BreakerOptions, BrokerDescription, BulkRecords, CallOptions, ClientEvent, ClientEventName, ClientIdentity, ClientOptions, ClientQuotas, ClusterDescription, ClusterNode, ClusterOptions, CommittedOffset, Compression, ConfigAlteration, ConfigDescription, ConfigEntry, ConfigResource, ConfigSource, ConfigType, ConsumerOptions, CorruptRange, CreateTopicsOptions, CreatedTopic, DeadLetter, DeadLettersOptions, DeleteRecordsTarget, DeletedRecords, DescribeClusterOptions, DescribeConfigsOptions, DiscardOptions, DiscardPlan, Disposal, ElectionOutcome, ElectionType, EncodedField, Failure, FencedProducer, FoundOffset, GroupDescription, GroupListing, GroupMemberDescription, GroupOffset, GroupOffsets, GroupOptions, GroupReaderStatus, Handler, HandlerOptions, HeaderEntry, HeaderValue, HeadersInput, HeldLetters, IsolationLevel, JoinOptions, KeyState, KeyTimers, LetterCount, LetterEdit, LetterPlace, LetterSelection, ListLettersOptions, ListTransactionsOptions, Logger, MessageHeader, MessageOf, MillraceErrorCode, MissingTopic, NewAcl, NewPartitions, NewTopic, NewVoter, NodeScrub, OffsetQuery, OffsetReset, OffsetSpec, OngoingReassignment, OpenTelemetryApi, Origin, Output, PartitionDescription, PartitionFunction, PartitionOffset, PartitionOffsets, PartitionReassignment, PartitionRef, PartitionRequest, PartitionerOption, PasswordLogin, PlannedError, Position, ProducerDescription, ProducerOptions, ProducerRecord, QueryOptions, QueryResult, QuorumDescription, QuorumEndpoint, QuorumReplica, QuotaAlteration, QuotaEntity, QuotaKey, RateLimitOptions, RawInput, RawMessage, RawTopic, ReadOptions, ReaderReset, ReaderStatus, ReaderWait, RecordResult, RedriveOptions, RedrivePlan, RedriveResult, ReplicaCompaction, ReplicaDescription, ReplicaDescriptions, RetryOptions, RunBatchesOptions, RunOptions, RunStatus, RunningCluster, RunningNode, RunningServer, SaslOptions, SchemaInput, SchemaIssue, SchemaOutput, SchemaResult, ScramMechanism, ScramPassword, ScramUser, ScrubDescription, SendManyResult, Serde, ServerOptions, StandardSchema, StartupErrorCode, StateAttempt, StateHandler, StateStatus, Store, StoredRange, SubscribeOptions, TableChange, TableOptions, Timer, TlsOptions, TokenLogin, Topic, TopicDescription, TopicListing, TopicPartition, TopicSerdes, Transaction, TransactionDescription, TransactionListing, TransactionToAbort, TransformHandler, TransformOptions, Unfinished, ValidateOptions, VoterKey, WindowResult };
+export type { Acks, Acl, AclFilter, AclOperation, AclPatternType, AclPermission, AclResourceType, AggregateOptions, Assignment, AssignorName, Attempt, BatchAttempt, BatchHandler, BatchOf, BearerToken, BrakeStatus, BreakerOptions, BrokerDescription, BulkRecords, CallOptions, ClientEvent, ClientEventName, ClientIdentity, ClientOptions, ClientQuotas, ClusterDescription, ClusterNode, ClusterOptions, CommittedOffset, Compression, ConfigAlteration, ConfigDescription, ConfigEntry, ConfigResource, ConfigSource, ConfigType, ConsumerOptions, CorruptRange, CreateTopicsOptions, CreatedTopic, DeadLetter, DeadLettersOptions, DeleteRecordsTarget, DeletedRecords, DescribeClusterOptions, DescribeConfigsOptions, DiscardOptions, DiscardPlan, Disposal, ElectionOutcome, ElectionType, EncodedField, Failure, FencedProducer, FoundOffset, GroupDescription, GroupListing, GroupMemberDescription, GroupOffset, GroupOffsets, GroupOptions, GroupReaderStatus, Handler, HandlerOptions, HeaderEntry, HeaderValue, HeadersInput, HeldLetters, IsolationLevel, JoinOptions, KeyState, KeyTimers, LateRecord, LetterCount, LetterEdit, LetterPlace, LetterSelection, ListLettersOptions, ListTransactionsOptions, Logger, MessageHeader, MessageOf, MillraceErrorCode, MissingTopic, NewAcl, NewPartitions, NewTopic, NewVoter, NodeScrub, OffsetQuery, OffsetReset, OffsetSpec, OngoingReassignment, OpenTelemetryApi, Origin, Output, PartitionDescription, PartitionFunction, PartitionOffset, PartitionOffsets, PartitionReassignment, PartitionRef, PartitionRequest, PartitionerOption, PasswordLogin, PipelineOptions, PlannedError, Position, ProcessContext, ProducerDescription, ProducerOptions, ProducerRecord, QueryOptions, QueryResult, QuorumDescription, QuorumEndpoint, QuorumReplica, QuotaAlteration, QuotaEntity, QuotaKey, RateLimitOptions, RawInput, RawMessage, RawTopic, ReadOptions, ReaderReset, ReaderStatus, ReaderWait, RecordResult, RedriveOptions, RedrivePlan, RedriveResult, ReplicaCompaction, ReplicaDescription, ReplicaDescriptions, RetryOptions, RunBatchesOptions, RunOptions, RunStatus, RunningCluster, RunningNode, RunningServer, SaslOptions, SchemaInput, SchemaIssue, SchemaOutput, SchemaResult, ScramMechanism, ScramPassword, ScramUser, ScrubDescription, SendManyResult, Serde, ServerOptions, StandardSchema, StartupErrorCode, StateAttempt, StateHandler, StateStatus, Store, StoredRange, Stream, StreamRecord, SubscribeOptions, TableChange, TableOptions, Timer, TlsOptions, TokenLogin, Topic, TopicDescription, TopicListing, TopicPartition, TopicSerdes, Transaction, TransactionDescription, TransactionListing, TransactionToAbort, TransformHandler, TransformOptions, Unfinished, ValidateOptions, VoterKey, WatermarkStatus, WindowQueryOptions, WindowResult };

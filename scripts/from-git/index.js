@@ -54,6 +54,7 @@ export const {
   startEmbeddedServer,
   startServer,
   store,
+  stream,
   string,
   topic,
   uuid,
