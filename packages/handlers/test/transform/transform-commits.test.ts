@@ -30,6 +30,9 @@ function transforming(test) {
       })),
     }))
     cluster.intercept('AddOffsetsToTxn', () => ({ errorCode: 0 }))
+    cluster.intercept('DescribeTransactions', ({ transactionalIds: [transactionalId] }) => ({
+      transactionStates: [{ transactionalId, transactionStartTimeMs: -1, topics: [] }],
+    }))
     cluster.intercept('TxnOffsetCommit', (request) => {
       open.offset = request.topics[0].partitions[0].committedOffset
       const partitions = [{ partitionIndex: 0, errorCode: codeOf('TxnOffsetCommit', request) }]

@@ -1,0 +1,77 @@
+import { expect, it } from 'vitest'
+import { range } from '../../../handlers/test/run/run-rig.ts'
+import { events } from '../state-rig.ts'
+import { clean, counting, HOUR_MS, withChain } from './time-rig.ts'
+
+const hoursAgo = (count) => (Math.floor(Date.now() / HOUR_MS) - count) * HOUR_MS
+
+it.each([
+  [1, 2, [1, 1], 2],
+  [1, 3, [4, 1], 0],
+  [900, 3, [4, 900], 0],
+])('in a replay, %i records that jump ahead of %i others give the counts %j', (ahead, behind, expected, late) =>
+  withChain(async ({ put, consumer, counts }) => {
+    const start = hoursAgo(5)
+    const times = [0, ...range(ahead).map(() => HOUR_MS / 2), ...range(behind, 1)]
+    await put(times.map((time) => ['a', 1, start + time]))
+    const run = consumer().aggregate(events, counting(60_000))
+    expect([await counts(2), run.status().keyedState.late]).toEqual([expected, late])
+  }),
+)
+
+it('closes windows although every producer has a fast clock', () =>
+  withChain(async ({ sim, put, consumer, counts }) => {
+    const run = consumer().aggregate(events, counting(1000))
+    await run.ready
+    for (const _ of range(16)) {
+      await put([['a', 1, Date.now() + 2000]])
+      await sim.sleep(500)
+    }
+    expect(run.status().watermark).toMatchObject({ reason: 'producers' })
+    expect(run.status().watermark.time).toBeGreaterThan(Date.now() - 2000)
+    expect((await counts()).length).toBeGreaterThan(2)
+  }))
+
+it('trusts every time with an unlimited futureMaxMs', () =>
+  withChain(async ({ put, consumer, counts }) => {
+    await put([['a', 4e12], ['a', 5e12]])
+    consumer().aggregate(events, { ...counting(HOUR_MS), time: ({ value }) => value, futureMaxMs: Infinity })
+    expect(await counts(1)).toEqual([1])
+  }))
+
+it('is not idle while a transaction is open', () =>
+  withChain(async ({ sim, put, consumer, producer, counts }) => {
+    const timestamp = Date.now()
+    await put([['a', 1, timestamp]])
+    const transactional = new producer.constructor({ bootstrap: sim.bootstrap, transactionalId: 'slow' })
+    await transactional.transaction(async (transaction) => {
+      await transaction.send(events, { key: 'a', value: 2, timestamp })
+      const run = consumer().aggregate(events, counting(1000))
+      await sim.sleep(9000)
+      expect(run.status().watermark).toMatchObject({ reason: 'transaction', time: timestamp })
+    })
+    expect(await counts(1)).toEqual([2])
+  }))
+
+it('keeps the event time of a dead letter from another run through its redrive', () =>
+  withChain(async ({ sim, put, consumer, cleaner }) => {
+    const [time, seen, reader] = [hoursAgo(3), [], consumer()]
+    await put([['a', time]])
+    cleaner({ time: ({ value }) => value })
+    const handler = ({ timestamp, headers }, _output, attempt) => {
+      if (seen.push([timestamp, attempt.time, headers]) === 1) throw new Error('a bug')
+    }
+    reader.transform(clean, handler, { retry: { attempts: 1 }, onFailure: 'dead-letter' })
+    await sim.waitForRecords('dlq.billing', 1)
+    await reader.redrive({ to: 'source' })
+    await sim.waitFor(() => seen.length === 2)
+    expect(seen).toEqual([[time, time, []], [time, time, []]])
+  }))
+
+it('takes only the time from a header that was copied from another topic', () =>
+  withChain(async ({ producer, consumer, written, warnings }) => {
+    const start = hoursAgo(3)
+    await producer.send(events, { key: 'a', value: 1, headers: { 'millrace.time': `${start},0,0,0,other,stranger` } })
+    consumer().aggregate(events, counting(HOUR_MS))
+    expect([await written(1), warnings]).toMatchObject([[['a', { start }]], []])
+  }))
