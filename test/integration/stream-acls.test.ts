@@ -11,8 +11,18 @@ it('an aggregate closes its windows and reports late records, and names the ACLs
   await using cluster = await startCluster({ secure: true })
   const stores = ['store.meter._windows', 'store.meter._checkpoint']
   const [writer, reader] = await Promise.all([
-    cluster.addUser('cleaner', { consume: ['raw'], produce: ['raw', 'clean'], groups: ['cleaner'], transactionalIds: ['cleaner-*'] }),
-    cluster.addUser('meter', { consume: ['clean', ...stores], produce: ['sums', ...stores], groups: ['meter'], transactionalIds: ['meter-*'] }),
+    cluster.addUser('cleaner', {
+      consume: ['raw'],
+      produce: ['raw', 'clean'],
+      groups: ['cleaner'],
+      transactionalIds: ['cleaner-*'],
+    }),
+    cluster.addUser('meter', {
+      consume: ['clean', ...stores],
+      produce: ['sums', ...stores],
+      groups: ['meter'],
+      transactionalIds: ['meter-*'],
+    }),
   ])
   await Promise.all(['raw', 'clean', 'sums'].map((name) => cluster.createTopic(name)))
   const warnings = []
@@ -21,11 +31,23 @@ it('an aggregate closes its windows and reports late records, and names the ACLs
   await using cleaner = new Consumer({ ...writer, group: 'cleaner' })
   await using meter = new Consumer({ ...reader, group: 'meter', log })
   const start = Date.now() - 9 * HOUR_MS
-  await producer.sendMany('raw', [0, 0, 1, 0].map((hour) => ({ key: 'a', value: 'x', timestamp: start + hour * HOUR_MS })))
+  await producer.sendMany(
+    'raw',
+    [0, 0, 1, 0].map((hour) => ({ key: 'a', value: 'x', timestamp: start + hour * HOUR_MS })),
+  )
   cleaner.transform('raw', ({ raw }, output) => output.send('clean', raw))
-  meter.aggregate('clean', { window: { sizeMs: 1000 }, initial: () => 0, add: (count) => count + 1, to: 'sums' })
+  meter.aggregate('clean', {
+    window: { sizeMs: 1000 },
+    initial: () => 0,
+    add: (count) => count + 1,
+    to: 'sums',
+  })
   const sums = await cluster.waitForRecords('sums', 2, PATIENT)
   expect(sums.map(({ value }) => JSON.parse(value).value)).toEqual([2, 1])
-  for (const text of ['only logs the offsets of late records', 'of clean-0 is late', 'allow this client to describe its group'])
+  for (const text of [
+    'only logs the offsets of late records',
+    'of clean-0 is late',
+    'allow this client to describe its group',
+  ])
     expect(warnings).toContainEqual(expect.stringContaining(text))
 }, 180_000)

@@ -20,7 +20,7 @@ export interface LateRecord extends StreamRecord<unknown, unknown> {
   readonly step: string
   /**
    * `late`: its window has closed. `future`: its time is beyond `futureMaxMs`. `no-row`: a table had no row for it. `failed`: it
-   * kept failing after a step had buffered it.
+   * kept failing after the step had buffered it, and `onFailure` is not `stop`.
    */
   readonly reason: 'late' | 'future' | 'no-row' | 'failed'
 }
@@ -29,6 +29,8 @@ export interface LateRecord extends StreamRecord<unknown, unknown> {
 export interface PipelineOptions extends Omit<WindowedOptions<unknown>, 'time' | 'onLate'> {
   /** How many partitions may wait for an asynchronous step at once. Default 1. */
   readonly concurrency?: number | undefined
+  /** The names of former steps whose open windows, timers and buffered records may be left behind. Default: none. */
+  readonly removedSteps?: readonly string[] | undefined
   /** Called for each record that can't be counted. Default: write the record to `store.GROUP._late`. */
   readonly onLate?: ((record: LateRecord, output: Output, attempt: Attempt) => unknown) | undefined
 }

@@ -11,6 +11,7 @@ import {
 import type { PlannedRoute, Route, RunArguments } from '@millrace/handlers'
 import { parseSubscription } from '@millrace/reader'
 import type { ResolvedGroupOptions } from '@millrace/reader'
+import type { PipelineOptions } from './pipeline-options.ts'
 import { StagePlanner } from './stage-planner.ts'
 import type { Branch } from './stage-planner.ts'
 import type { AggregateOptions, StateHandler, TransformOptions } from './state-options.ts'
@@ -40,7 +41,7 @@ const OPTIONS_BY_METHOD = {
   transform: ['time', 'stores', 'onTimer'],
   aggregate: ['time', 'to', 'onLate', 'by', ...AGGREGATE_OPTION_NAMES],
   join: ['time', 'to', 'onLate', ...JOIN_OPTION_NAMES],
-  pipeline: ['onLate'],
+  pipeline: ['onLate', 'removedSteps'],
 }
 
 /** @returns the route, and the options for the run's group member @throws ConfigError for invalid arguments */
@@ -143,6 +144,8 @@ function createStatePlan(
 ): StatePlan {
   const options = call.options as AnyOptions
   const { onLate, onTimer, time, stores = [] } = options
+  const { removedSteps = [] } = call.options as PipelineOptions
+  if (!Array.isArray(removedSteps)) throw new ConfigError("removedSteps must be a list of steps' names")
   if (onLate !== undefined) requireFunction('onLate', onLate, '(message, output) => output.send(…)')
   for (const stage of stages) {
     const own = [stage.checkpointStore, ...stage.stores.map(({ changelog }) => changelog)].map((name) =>
@@ -162,6 +165,7 @@ function createStatePlan(
       (onTimer ?? time) !== undefined ||
       topics.length > 1 ||
       stores.some(({ ttlMs }) => ttlMs < Infinity),
+    removedSteps,
     hasLateRecords,
     failsFutureRecords: (options.futureMaxMs ?? options.onFailure) !== undefined,
     onLate,

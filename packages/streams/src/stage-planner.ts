@@ -4,6 +4,7 @@ import { ConfigError, string } from '@millrace/client'
 import type { Serde } from '@millrace/client'
 import type { ConsumedTopic } from '@millrace/reader'
 import { PIPELINE_SHAPE, REPARTITION_SHAPE, TRANSFORM_SHAPE } from './core/stored-shape.ts'
+import { KeyedStep } from './steps/keyed-step.ts'
 import { requireFunction } from './steps/option-checks.ts'
 import { ForwardedStep, RepartitionStep } from './steps/repartition.ts'
 import type { Stage, StageInput } from './steps/stage.ts'
@@ -133,6 +134,7 @@ export class StagePlanner {
         : forwardsForBy
           ? REPARTITION_SHAPE
           : (stores[0]?.shape ?? TRANSFORM_SHAPE),
+      hasHandlers: steps.some((step) => step instanceof KeyedStep),
       stores,
       checkpointStore: forwardsForBy ? '_source-checkpoint' : '_checkpoint',
       lagMs,

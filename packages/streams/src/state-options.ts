@@ -47,8 +47,8 @@ export interface StateOptions<Item> {
    */
   readonly idleMs?: number | undefined
   /**
-   * A record that is further ahead of the clock is reported as late. It fails instead if you set this option or `onFailure`. With
-   * Infinity, every event time advances the watermark. Default 3,600,000.
+   * A record that is further ahead of the clock is reported as late, except by a transform, which handles it. In a run with state, it
+   * fails instead if you set this option or `onFailure`. With Infinity, every event time advances the watermark. Default 3,600,000.
    */
   readonly futureMaxMs?: number | undefined
   /**

@@ -29,7 +29,7 @@ export interface Attempt extends BatchAttempt {
   readonly origin: Origin
   /**
    * Identifies the message or timer within the group, as a key for idempotent side effects. It is the same in every attempt, also
-   * after a crash.
+   * after a crash. A redrive to the source topic creates a new message, with a new id.
    */
   readonly id: string
 }

@@ -7,6 +7,7 @@
  * Invariant: the member sends no OffsetCommit requests, so an offset never advances without its output.
  */
 import { messageOf } from '@millrace/base'
+import { nodeClientEnv } from '@millrace/base/node/client'
 import { MillraceError, partitionName } from '@millrace/client'
 import type { CommitRequest } from '@millrace/member'
 import { Producer } from '@millrace/producer-client'
@@ -27,7 +28,9 @@ export interface CommitHooks {
   /** Runs before output is committed. Rejects if the run's topics have changed, or can't be checked now. */
   readonly check: (() => Promise<void>) | null
   /** @param startMs when the committed transaction began, on the monotonic clock */
-  readonly onCommitted: (transactionalId: string, startMs: number) => void
+  readonly onCommitted: (transactionalId: string, startMs: number) => Promise<void> | null
+  /** The clock for the timestamps of output records. */
+  readonly wallMs: () => number
 }
 
 interface TransactionFailure {
@@ -184,8 +187,11 @@ export class TransformCommits implements CommitSink {
     for (const part of parts) part.onCommitted?.()
     for (const { copy } of entries) copy?.onStored()
     onRoom()
-    this.#hooks.onCommitted(this.transactionalId, startMs)
-    if (this.#limits.onCommitted(clock.monoMs() - startMs)) await this.#renewProducer()
+    const hasNewTimeout = this.#limits.onCommitted(clock.monoMs() - startMs)
+    // An empty transaction never reaches the coordinator.
+    if (parts.some(({ offsets }) => offsets.length > 0))
+      await this.#hooks.onCommitted(this.transactionalId, startMs)
+    if (hasNewTimeout) await this.#renewProducer()
     return null
   }
 
@@ -280,9 +286,11 @@ export class TransformCommits implements CommitSink {
 
   #newProducer(): Producer {
     const { clientOptions, settings } = this.#options
+    const env = clientOptions.env ?? nodeClientEnv()
     const { timeoutMs } = this.#limits
     return new Producer({
       ...pickClientOptions(clientOptions),
+      env: { ...env, clock: { monoMs: () => env.clock.monoMs(), wallMs: this.#hooks.wallMs } },
       transactionalId: this.transactionalId,
       transactionTimeoutMs: timeoutMs,
       maxBlockMs: Math.max(SEND_TIMEOUT_MS_MIN, timeoutMs),

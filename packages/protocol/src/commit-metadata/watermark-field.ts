@@ -28,6 +28,8 @@ export interface CommittedWatermark {
   readonly delayMs: number
   /** The output's watermark is the lowest `outputMs` of all partitions of these topics. */
   readonly inputs: readonly string[]
+  /** The inputs of the run's other stages, if it has any. */
+  readonly siblings?: readonly string[] | undefined
   readonly outputs: readonly string[]
   /** The other topics that the watermark depends on. A reader that finds its own input here is part of a cycle. */
   readonly upstream: readonly string[]
@@ -36,7 +38,7 @@ export interface CommittedWatermark {
 }
 
 const FIELD =
-  /^(?:(?:-?\d{1,16})?,){2}[a-z]+,\d{1,9},(?:(?:-?\d{1,16})?,){3}\d{1,16}(?:,[\da-z.*]*){3},[^,]*(?:,|$)/
+  /^(?:(?:-?\d{1,16})?,){2}[a-z]+,\d{1,9},(?:(?:-?\d{1,16})?,){3}\d{1,16}(?:,[\da-z.*+]*){3},[^,]*(?:,|$)/
 
 /** A short, stable name for a topic: its FNV-1a hash in base 36. */
 export function topicHash(topic: string): string {
@@ -52,6 +54,7 @@ export function parseWatermark(text: string): CommittedWatermark | undefined {
   if (reason === undefined || !FIELD.test(text)) return undefined
   const number = (at: number): number => (parts[at] === '' ? -Infinity : Number(parts[at]))
   const list = (at: number, separator = '.'): string[] => parts[at]!.split(separator).filter(Boolean)
+  const [inputs, siblings] = parts[8]!.split('+').map((hashes) => hashes.split('.').filter(Boolean))
   return {
     outputMs: number(0),
     inputMs: number(1),
@@ -61,7 +64,8 @@ export function parseWatermark(text: string): CommittedWatermark | undefined {
     suspectMs: number(5),
     newestMs: number(6),
     delayMs: number(7),
-    inputs: list(8),
+    inputs: inputs!,
+    ...(siblings && { siblings }),
     outputs: list(9),
     upstream: list(10),
     writers: list(11, '/').map((group) => group.replaceAll(/%(?:25|2C|2F|3B)/g, decodeURIComponent)),
@@ -76,7 +80,8 @@ export function formatWatermark(field: CommittedWatermark): string {
     field.reason,
     field.partitionCount,
     ...[field.producerMs, field.suspectMs, field.newestMs, field.delayMs].map(time),
-    ...[field.inputs, field.outputs, field.upstream].map((hashes) => hashes.join('.')),
+    field.inputs.join('.') + (field.siblings?.length ? `+${field.siblings.join('.')}` : ''),
+    ...[field.outputs, field.upstream].map((hashes) => hashes.join('.')),
     field.writers.map((group) => group.replaceAll(/[%,/;]/g, encodeURIComponent)).join('/'),
   ].join()
 }

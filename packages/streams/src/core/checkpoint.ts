@@ -7,6 +7,7 @@ import type { TaskPosition } from './change-log.ts'
 import { NEW_CLOCK } from './input-clock.ts'
 import type { ClockStart, NewestRecord } from './input-clock.ts'
 import { isSameTotals, NO_TOTALS } from './row-hash.ts'
+import { DEDUPLICATION_SHAPE, TABLE_JOIN_SHAPE } from './stored-shape.ts'
 import type { StoredShape } from './stored-shape.ts'
 
 export interface Checkpoint {
@@ -199,6 +200,28 @@ function findStepMismatch(
   }
   const moved = checkpoint.stores.find(([name, { keys }]) => keys > 0 && otherStores.includes(name))
   return moved ? { kind: 'moved', store: moved[0] } : null
+}
+
+/** Finds an internal store that still owes results, although the run no longer has its step. */
+export function findAbandonedStore(
+  checkpoint: Checkpoint | null,
+  { stores }: StateLayout,
+  removedSteps: readonly string[],
+): string | null {
+  const shapes = new Map(checkpoint?.shapes)
+  const known = [
+    ...stores.map(({ name }) => name),
+    ...removedSteps.flatMap((step) =>
+      ['', '-buffer', '-timers', '-clock-timers'].map((suffix) => `_${step}${suffix}`),
+    ),
+  ]
+  const owesResults = (name: string): boolean =>
+    name.startsWith('_') && shapes.get(name) !== DEDUPLICATION_SHAPE && shapes.get(name) !== TABLE_JOIN_SHAPE
+  return (
+    checkpoint?.stores.find(
+      ([name, { keys }]) => keys > 0 && owesResults(name) && !known.includes(name),
+    )?.[0] ?? null
+  )
 }
 
 /** The input's offset in the checkpoint; −1 if the checkpoint lacks the topic, or the topic has been recreated since. */

@@ -40,7 +40,7 @@ export class GroupCommits {
    */
   lineageOf(output: string, isKnownWriter: boolean): Lineage | null {
     const hash = topicHash(output)
-    const writing = this.all.flatMap(({ watermark }) =>
+    const writing = this.#currentCommits().flatMap(({ watermark }) =>
       watermark?.outputs.some((each) => each === hash || (isKnownWriter && each === ANY_TOPIC))
         ? watermark
         : [],
@@ -61,6 +61,24 @@ export class GroupCommits {
       if (lowest === null || found.watermarkMs < lowest.watermarkMs) lowest = found
     }
     return lowest ?? lowestOfTopic([])
+  }
+
+  /**
+   * Leaves out the topics that a deploy has removed from their run. Their commits remain, and still name the run's other topics,
+   * but those no longer name them.
+   */
+  #currentCommits(): PartitionCommit[] {
+    const named = new Map<string, ReadonlySet<string>>()
+    for (const [hash, commits] of this.#byTopicHash) {
+      const hashes = commits.flatMap(({ watermark }) => [
+        ...(watermark?.inputs ?? []),
+        ...(watermark?.siblings ?? []),
+      ])
+      if (hashes.length > 0 && !hashes.includes(ANY_TOPIC)) named.set(hash, new Set(hashes).add(hash))
+    }
+    return [...this.#byTopicHash].flatMap(([hash, commits]) =>
+      [...(named.get(hash) ?? [])].some((other) => named.get(other)?.has(hash) === false) ? [] : commits,
+    )
   }
 
   #expand(hashes: Iterable<string>): Set<string> {

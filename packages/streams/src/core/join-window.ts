@@ -25,6 +25,8 @@ export interface JoinRecord {
 /** Prefixes of a buffered value. `UNMATCHED` marks a left join's record that is emitted with null when its window closes. */
 const UNMATCHED = '?'
 const SETTLED = '='
+/** Replaces a record that was emitted as unmatched. An earlier release would emit it again if it kept its marker. */
+const EMITTED = '!'
 
 export class JoinWindow {
   readonly #withinMs: number
@@ -72,7 +74,12 @@ export class JoinWindow {
     }
     if (prefix === prefix.toLowerCase()) return dueMs
     if (value.startsWith(UNMATCHED)) attempt.emit(value.slice(1), null, dueMs - this.#withinMs - 1)
-    draft.set(table, `${prefix.toLowerCase()}:${key}`, value, dueMs + this.#withinMs)
+    draft.set(
+      table,
+      `${prefix.toLowerCase()}:${key}`,
+      value.startsWith(UNMATCHED) ? EMITTED : value,
+      dueMs + this.#withinMs,
+    )
     return dueMs
   }
 
@@ -97,7 +104,7 @@ export class JoinWindow {
         : open
       const timeMs = dueMs - (isClosed ? 2 : 1) * this.#withinMs - 1
       if (entry === null || Math.abs(timeMs - record.timeMs) > this.#withinMs) continue
-      if (isClosed && entry.startsWith(UNMATCHED)) {
+      if (entry === EMITTED) {
         partners.missed++
         continue
       }

@@ -5,6 +5,7 @@
 import { CLOCK_TOLERANCE_MS } from './producer-clock.ts'
 
 const SAMPLE_INTERVAL_MS = 60_000
+const TIMESTAMP_SKEW_MS_MAX = 600_000
 const RETRY_MS = 1000
 /** After this many failed samples in a row, event time no longer waits for one. */
 const FAILURES_MAX = 3
@@ -34,6 +35,12 @@ export class ReferenceClock {
     if (this.#brokerOffsetMs === undefined) return null
     const earliestMs = Math.min(this.workerMs, this.monoMs + (this.#brokerOffsetMs ?? Infinity))
     return Math.max(earliestMs, Math.min(this.latestMs, this.monoMs + this.#recordOffsetMs))
+  }
+
+  /** The time for output records. If the worker's is far off, brokers would reject them, or retention would delete them early. */
+  get timestampMs(): number {
+    const brokerMs = this.monoMs + (this.#brokerOffsetMs ?? this.#workerOffsetMs)
+    return Math.abs(brokerMs - this.workerMs) > TIMESTAMP_SKEW_MS_MAX ? Math.floor(brokerMs) : this.workerMs
   }
 
   /** @returns false if no sample of the broker's clock is due */

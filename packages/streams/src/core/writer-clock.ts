@@ -39,6 +39,11 @@ export class WriterClock {
     if (groupWatermarkMs > this.watermarkMs) this.watermarkMs = groupWatermarkMs
   }
 
+  /** Whether a committed watermark waits for records to be read. */
+  get hasPending(): boolean {
+    return this.#pending.length > 0
+  }
+
   isNews(watermarkMs: number): boolean {
     return watermarkMs !== -Infinity && watermarkMs !== this.#receivedMs
   }

@@ -25,6 +25,8 @@ export interface Stage {
   readonly inputs: readonly StageInput[]
   /** The topics that the stage is known to write. */
   readonly outputs: readonly string[]
+  /** Whether the application's handlers may write further topics. */
+  readonly hasHandlers: boolean
   /** Identifies the operator and its window settings in checkpoints. A task rejects state written with a different value. */
   readonly shape: StoredShape
   /** The stores of earlier steps come first. */

@@ -73,7 +73,7 @@ export class SinkStep extends Step {
 const losslessJson: Serde<unknown> = {
   encode(value) {
     const text = json().encode(value) as string
-    if (text.includes('{}')) requireJsonKeeps(value)
+    if (text.includes('{}') || text.includes('null')) requireJsonKeeps(value)
     return text
   },
   decode: (stored) => json().decode(stored),

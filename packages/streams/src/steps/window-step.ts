@@ -159,6 +159,8 @@ function resolveWindows(
     throw new ConfigError(
       'window must be { sizeMs }, { sizeMs, advanceMs }, { gapMs } or { calendar, timeZone }, each with an optional graceMs',
     )
+  if (weekStart !== undefined && calendar !== 'week')
+    throw new ConfigError("window.weekStart needs calendar: 'week'")
   if (gapMs !== undefined) {
     requireDuration('window.gapMs', gapMs, 1)
     requireFunction('merge, which sessions need,', merge, '(earlier, later) => earlier + later')

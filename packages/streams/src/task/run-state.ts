@@ -84,6 +84,9 @@ export class RunState implements OutcomeSink {
         settings,
         inputs.map(({ topic }) => topic),
         outputs,
+        plan.stages.flatMap((other) =>
+          other.inputs === inputs ? [] : other.inputs.map(({ topic }) => topic),
+        ),
       )
     this.#host = host
     this.#plan = plan
@@ -91,6 +94,7 @@ export class RunState implements OutcomeSink {
       isStatic: host.groupInstanceId !== null,
       check: () => stateTopics.requireUnchanged(this.#closing.signal),
       onCommitted: time.onCommitted,
+      wallMs: time.wallMs,
     })
     const cache = new StateCache({
       env: { clock, stateFiles: stateFiles === 'sqlite' ? nodeStateFiles : stateFiles },

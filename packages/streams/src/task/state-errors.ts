@@ -3,7 +3,7 @@ import { shellWord, changelogTopicOf } from '@millrace/base'
 import { MillraceError, partitionName } from '@millrace/client'
 import type { OutcomeSinkHost } from '@millrace/handlers'
 import type { OffsetOutOfRangeError } from '@millrace/reader'
-import { checkpointedOffset } from '../core/checkpoint.ts'
+import { checkpointedOffset, findAbandonedStore } from '../core/checkpoint.ts'
 import type { Checkpoint, StateLayout, StateMismatch } from '../core/checkpoint.ts'
 import type { StateTable } from '../core/state-table.ts'
 import type { StoredShape } from '../core/stored-shape.ts'
@@ -158,23 +158,25 @@ export function warnOfSkippedWork(
     const text = `the offset of group ${group} in ${name} was moved to ${input.offset}, so its state lacks the messages from offset ${offset} up to there`
     cluster.warnings.warn(`state:moved:${name}`, text)
   }
-  const isLeftOut = (name: string): boolean =>
-    name.startsWith('_') && !stage.stores.some((each) => each.name === name)
-  for (const [name, { keys }] of checkpoint?.stores ?? []) {
-    if (keys === 0 || !isLeftOut(name)) continue
-    const text =
-      stage.name === ''
-        ? `group ${group} has timers, which do not fire until its transform has onTimer again`
-        : `group ${group} has entries in the store ${name}, but this member lacks its step. Its windows, timers and buffered records wait until a deploy has that step again`
-    cluster.warnings.warn(stage.name === '' ? 'state:timers' : `state:step:${name}`, text)
-  }
+  if (stage.name === '' && findAbandonedStore(checkpoint, layout, []) !== null)
+    cluster.warnings.warn(
+      'state:timers',
+      `group ${group} has timers, which do not fire until its transform has onTimer again`,
+    )
+}
+
+export function describeAbandonedStore(store: string): [problem: string, remedy: string] {
+  return [
+    `its store ${store} has open windows, timers or buffered records, but this member's pipeline lacks that step`,
+    "Deploy the step again, or give them up by listing the step's name in the option removedSteps",
+  ]
 }
 
 export function createInputLostError(group: string, error: OffsetOutOfRangeError): MillraceError {
   return createStateMismatchError(
     group,
     `${partitionName(error)} no longer has offset ${error.offset}, which the run has not read. Retention has deleted records, or the log was truncated`,
-    "To go on without those records, set the group's offset to the start of the partition, or set offsetReset",
+    "To go on without those records, set the group's offset to the start of the partition, or set offsetReset: 'earliest'",
   )
 }
 
@@ -190,10 +192,13 @@ export function warnOfLateRecord(
       ? `the message at offset ${message.offset} of ${partitionName(message)}`
       : `the record ${ownId}`
   const [problem, remedy] = {
-    late: ['is late', 'Raise graceMs or allowedLatenessMs, or idleMs if the topic was quiet before it'],
+    late: [
+      'is late',
+      "Raise graceMs, a window's allowedLatenessMs, or idleMs if the topic was quiet before it",
+    ],
     future: ['is too far ahead of the clock', "Correct its producer's clock, or raise futureMaxMs"],
     'no-row': ['has no row', "Give the table's rows earlier times, or use kind: 'left'"],
-    failed: [`has failed (${error})`, 'Fix the step'],
+    failed: [`has failed (${error})`, 'Fix that step, or the later one that threw'],
   }[reason]
   const shownTime = new Date(time).toJSON() ?? time
   const text = `group ${group}: ${what} ${problem}${step && ` in the step ${step}`}, with the time ${shownTime}. ${remedy}`

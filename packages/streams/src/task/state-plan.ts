@@ -10,6 +10,7 @@ export interface StatePlan extends StateSettings, Pick<Route, 'serdesOf'> {
   /** Upstream stages come first. */
   readonly stages: readonly Stage[]
   readonly isPipeline: boolean
+  readonly removedSteps: readonly string[]
   /** Whether a message without an event time fails. */
   readonly needsTime: boolean
   readonly hasLateRecords: boolean

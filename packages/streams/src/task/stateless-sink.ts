@@ -66,6 +66,7 @@ export class StatelessSink implements OutcomeSink {
       isStatic: false,
       check: null,
       onCommitted: this.time.onCommitted,
+      wallMs: this.time.wallMs,
     })
   }
 

@@ -6,14 +6,14 @@
  * Invariant: a finished job's writes are visible at once, but enter the output buffer only after those of all earlier jobs.
  */
 import { StateFileError, changelogTopicOf } from '@millrace/base'
-import { MillraceError, partitionName } from '@millrace/client'
+import { delay, MillraceError, partitionName } from '@millrace/client'
 import type { Cluster } from '@millrace/client'
 import type { FeedHost, PartitionFeed, PartitionOutcomes } from '@millrace/handlers'
 import type { JobSource, PartitionQueue } from '@millrace/member'
 import type { CommittedWatermark, StateStatistics } from '@millrace/protocol'
 import type { AssignedPartitionInit } from '@millrace/reader'
 import { estimateWriteBytes } from '../core/change-log.ts'
-import { checkpointedClock } from '../core/checkpoint.ts'
+import { checkpointedClock, findAbandonedStore } from '../core/checkpoint.ts'
 import type { StateLayout } from '../core/checkpoint.ts'
 import type { StateTable, TableSlot } from '../core/state-table.ts'
 import { WriteBuffer } from '../core/write-buffer.ts'
@@ -25,6 +25,7 @@ import type { RestoreResult } from './restore.ts'
 import type { StateHolder } from './state-cache.ts'
 import {
   createStateMismatchError,
+  describeAbandonedStore,
   warnOfChangedTtls,
   warnOfLateRecord,
   warnOfMisplacedKey,
@@ -40,6 +41,7 @@ import type { PartitionOwner } from './task-partition.ts'
 
 /** Caps a change set at this fraction of `outputBytesMax`. A slow transaction can be split only between change sets. */
 const CHANGE_SET_SHARE = 1 / 16
+const DEPLOY_WAIT_MS = 300_000
 
 export class StreamTask implements JobSource, PartitionOwner, StateHolder {
   readonly partition: number
@@ -171,7 +173,8 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
     const index = inputs.findIndex(({ topic }) => topic === start.cursor.topic)
     const partition = new TaskPartition(this, index, start, this.#outcomesOf(index), this.#feedHost)
     this.#host.commits.onStart(start.cursor, this.account)
-    this.stageOutput.addOutputs(start.metadata.watermark?.outputs ?? [])
+    if (this.stage.hasHandlers || this.plan.onLate !== undefined)
+      this.stageOutput.addOutputs(start.metadata.watermark?.outputs ?? [])
     this.partitions.push(partition)
     this.partitions.sort((one, other) => one.index - other.index)
     if (this.partitions.length === inputs.length) void this.#restoreState()
@@ -204,12 +207,26 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
       const mismatch =
         restored.mismatch ??
         (this.#wasRepartitionTopicRecreated(restored, layout) ? ({ kind: 'lost' } as const) : null)
-      if (mismatch === null) this.#becomeRunning(layout, restored)
-      else this.#host.onMismatch(this, mismatch, restored.checkpoint?.sequence ?? 0)
+      const abandoned = plan.isPipeline
+        ? findAbandonedStore(restored.checkpoint, layout, plan.removedSteps)
+        : null
+      if (mismatch !== null) this.#host.onMismatch(this, mismatch, restored.checkpoint?.sequence ?? 0)
+      else if (abandoned === null) this.#becomeRunning(layout, restored)
+      else await this.#waitForNewerMember(abandoned)
     } catch (error) {
       if (error instanceof StateFileError) this.onError(error)
       else if (!this.isClosed) this.#host.stop(error as Error)
     }
+  }
+
+  /** A step is missing either because it was removed, or because a rolling deploy is adding it. Only time can tell. */
+  async #waitForNewerMember(store: string): Promise<never> {
+    const { cluster, group } = this.#host
+    const [problem, remedy] = describeAbandonedStore(store)
+    const text = `group ${group} pauses partition ${this.partition}, because ${problem}. That is normal while a deploy adds the step. Otherwise the run stops in ${DEPLOY_WAIT_MS / 60_000} minutes. ${remedy}`
+    cluster.warnings.warn(`state:step:${store}`, text)
+    await delay(cluster.env.timers, DEPLOY_WAIT_MS, this.#closing.signal)
+    throw createStateMismatchError(group, problem, remedy)
   }
 
   /** A recreated repartition topic has lost its unread records, so the state would be incomplete. */

@@ -41,6 +41,7 @@ export class EventTime implements TimeHost {
   readonly #watch: WriterWatch
   readonly #search: WriterSearch
   #timer: TimerId | null = null
+  #firstSample: Promise<void> | null = null
   #hasCommitted = false
   #pollAtMs = 0
   #reported = { atMs: 0, requestCount: 0 }
@@ -120,6 +121,7 @@ export class EventTime implements TimeHost {
       newestMs,
       delayMs,
       inputs,
+      siblings: this.#watch.hashesOf(stage.siblingTopics),
       outputs: stage.outputs,
       upstream: [...upstream].filter((hash) => !inputs.includes(hash)).slice(0, 2 * LISTED_TOPICS_MAX),
       writers: [...new Set([clock.slowestWriter, ...clock.writers])].flatMap((writer) =>
@@ -136,10 +138,18 @@ export class EventTime implements TimeHost {
   }
 
   /** Implements `CommitHooks.onCommitted`. A transaction's start time is the only reading of a broker's clock that clients can get. */
-  readonly onCommitted = (transactionalId: string, startMs: number): void => {
+  readonly onCommitted = (transactionalId: string, startMs: number): Promise<void> | null => {
     this.#hasCommitted = true
-    if (this.#timer !== null && this.reference.beginSample())
-      void this.#sampleBrokerClock(transactionalId, startMs)
+    if (this.#timer === null || !this.reference.beginSample()) return null
+    const sampling = this.#sampleBrokerClock(transactionalId, startMs)
+    // A partition's first message waits for a commit. So no message is judged by the worker's clock alone.
+    return (this.#firstSample ??= sampling)
+  }
+
+  /** Implements `CommitHooks.wallMs`. */
+  readonly wallMs = (): number => {
+    this.refreshClocks()
+    return this.reference.timestampMs
   }
 
   /** Follows an internal topic back to its slowest source, as far as this member has the partitions. */

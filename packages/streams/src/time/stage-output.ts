@@ -16,6 +16,8 @@ export class StageOutput {
   readonly settings: TimeSettings
   /** The topics whose partitions make up the stage's watermark; null for a pattern. */
   readonly inputTopics: readonly string[] | null
+  /** The inputs of the run's other stages. */
+  readonly siblingTopics: readonly string[]
   /** Hashes, for the commit metadata. The array is replaced when it changes. */
   outputs: readonly string[] = []
   /** The lowest watermark that the stage's partitions have committed, in all members. */
@@ -27,10 +29,12 @@ export class StageOutput {
     settings: TimeSettings,
     inputTopics: readonly string[] | null,
     outputTopics: readonly string[],
+    siblingTopics: readonly string[] = [],
   ) {
     this.group = group
     this.settings = settings
     this.inputTopics = inputTopics
+    this.siblingTopics = siblingTopics
     this.addOutputs(outputTopics.map(topicHash))
   }
 

@@ -54,6 +54,7 @@ export interface TimeHost {
 /** How many messages, and how many bytes of them, may contradict a jump in time. */
 const LOOKAHEAD_MESSAGES = 1000
 const LOOKAHEAD_BYTES = 256 * 1024
+const SHORT_LOOKAHEAD_MESSAGES = 8
 
 export class TimedInput {
   readonly options: TimedInputOptions
@@ -70,6 +71,7 @@ export class TimedInput {
   /** The job between `read` and `admit`, and the time at which its record was written. */
   #head: TimedJob | null = null
   #timestampMs = 0
+  #unprovenCount = 0
 
   constructor(host: TimeHost, options: TimedInputOptions) {
     const { feed, stage, start, fedBy, isTable } = options
@@ -103,8 +105,12 @@ export class TimedInput {
 
   get reason(): WatermarkReason {
     const { feed } = this.options
+    const writer = this.clock.slowestWriter
+    // The records of a busy writer must not hide a silent one.
+    if (writer?.hasPending === false && this.#host.reference.monoMs - writer.heardAtMs > IDLE_MS_DEFAULT)
+      return 'writer'
     if (!this.isCaughtUp || feed.jobs.unfinishedCount > 0) return 'backlog'
-    if (this.clock.slowestWriter !== null) return 'writer'
+    if (writer !== null) return 'writer'
     if (feed.cursor.heldBack.offset >= 0) return 'transaction'
     return this.clock.producers.isIdle ? 'idle' : 'producers'
   }
@@ -215,7 +221,14 @@ export class TimedInput {
       this.#lookahead.add(next.offset, next.timestamp)
     }
     if (this.#lookahead.contradicts(producers.trustedTimestampMs, timeMs)) return 'suspect'
-    return hasEvidence ? 'trusted' : 'unproven'
+    // With small fetches, the lookahead is never full. A shorter one must do now and then, or the watermark would stand still.
+    if (
+      !hasEvidence &&
+      (++this.#unprovenCount < LOOKAHEAD_MESSAGES || feed.peekedCount < SHORT_LOOKAHEAD_MESSAGES)
+    )
+      return 'unproven'
+    this.#unprovenCount = 0
+    return 'trusted'
   }
 }
 

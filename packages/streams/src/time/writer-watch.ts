@@ -206,7 +206,7 @@ export class WriterWatch {
     const cause = `time:stalled:${topic}:${writer}`
     if (writer === group || monoMs - sinceMs < STALL_WARN_MS) return cluster.warnings.clear(cause)
     const where = found.slowest === null ? '' : ` in ${partitionName(found.slowest)}`
-    const text = `the event time of group ${group} waits for group ${writer}, which writes ${topic} and has not advanced${where} for ${STALL_WARN_MS / 60_000} minutes. Start that run. If it is retired, remove it with millrace group delete ${shellWord(writer)}. If it no longer reads that topic, delete its offsets there`
+    const text = `the event time of group ${group} waits for group ${writer}, which writes ${topic} and has not advanced${where} for ${STALL_WARN_MS / 60_000} minutes. Start that run. If it is retired, remove it with millrace group delete ${shellWord(writer)}. If it no longer reads that topic, use millrace group delete-offsets`
     cluster.warnings.warn(cause, text)
   }
 

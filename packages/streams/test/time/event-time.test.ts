@@ -23,7 +23,10 @@ it.each([
 it('lets a partition whose history ends early follow the newest one', () =>
   withChain(
     async ({ producer, consumer, counts }) => {
-      await producer.sendMany(events, [0, 9].map((hour, partition) => ({ key: 'a', value: hour * HOUR_MS, partition })))
+      await producer.sendMany(
+        events,
+        [0, 9].map((hour, partition) => ({ key: 'a', value: hour * HOUR_MS, partition })),
+      )
       consumer().aggregate(events, { ...counting(HOUR_MS), by: () => 'all', time: ({ value }) => value })
       expect(await counts(1)).toEqual([1])
     },
@@ -33,11 +36,20 @@ it('lets a partition whose history ends early follow the newest one', () =>
 it('names the source partition that holds a repartitioned step back', () =>
   withChain(
     async ({ sim, producer, consumer }) => {
-      await producer.sendMany(events, [9000, 5000].map((timestamp, partition) => ({ key: 'a', value: 1, timestamp, partition })))
+      await producer.sendMany(
+        events,
+        [9000, 5000].map((timestamp, partition) => ({ key: 'a', value: 1, timestamp, partition })),
+      )
       const run = consumer().aggregate(events, { ...counting(HOUR_MS), by: () => 'all', idleMs: Infinity })
       expect(run.status().watermark).toBeNull()
       await sim.sleep(7000)
-      expect(run.status().watermark).toEqual({ topic: 'orders', partition: 1, time: 5000, reason: 'producers', writer: null })
+      expect(run.status().watermark).toEqual({
+        topic: 'orders',
+        partition: 1,
+        time: 5000,
+        reason: 'producers',
+        writer: null,
+      })
     },
     { partitions: 2 },
   ))
@@ -45,12 +57,24 @@ it('names the source partition that holds a repartitioned step back', () =>
 it('an idle pipeline writes nothing to its topics, and commits less often after a while', () =>
   withChain(async ({ sim, admin, put, consumer, written, watermarks }) => {
     await put([['a', 1]])
-    consumer().pipeline(stream(events).keyBy('all', () => 'all').to('results'))
+    consumer().pipeline(
+      stream(events)
+        .keyBy('all', () => 'all')
+        .to('results'),
+    )
     await written(1)
-    const ends = () => admin.listOffsets(['_by-all', '_checkpoint'].map((name) => ({ topic: `store.billing.${name}`, partition: 0, at: 'end' })))
+    const ends = () =>
+      admin.listOffsets(
+        ['_by-all', '_checkpoint'].map((name) => ({
+          topic: `store.billing.${name}`,
+          partition: 0,
+          at: 'end',
+        })),
+      )
     const distinctIn40Seconds = async () => {
       const times = new Set()
-      for (const _ of range(20)) times.add((await sim.sleep(2000).then(() => watermarks('billing')))[1].outputMs)
+      for (const _ of range(20))
+        times.add((await sim.sleep(2000).then(() => watermarks('billing')))[1].outputMs)
       return times.size
     }
     const before = await ends()

@@ -7,7 +7,13 @@ export const HOUR_MS = 3_600_000
 export const QUICK = { idleMs: 1000 }
 export const clean = topic('clean', { key: string(), value: json() })
 export const copy = ({ key, value }, output) => output.send(clean, { key, value })
-export const counting = (sizeMs) => ({ ...QUICK, window: { sizeMs }, initial: () => 0, add: (count) => count + 1, to: results })
+export const counting = (sizeMs) => ({
+  ...QUICK,
+  window: { sizeMs },
+  initial: () => 0,
+  add: (count) => count + 1,
+  to: results,
+})
 
 export function withChain(test, options = {}) {
   return withState(async (rig) => {
@@ -15,14 +21,16 @@ export function withChain(test, options = {}) {
     await sim.createTopic('clean', { partitions: options.partitions ?? 1 })
     await test({
       ...rig,
-      cleaner: (more = {}, handler = copy) => consumer({ group: 'cleaner' }).transform(events, handler, { ...QUICK, ...more }),
+      cleaner: (more = {}, handler = copy) =>
+        consumer({ group: 'cleaner' }).transform(events, handler, { ...QUICK, ...more }),
       counts: async (count) => (await written(count)).map(([, { value }]) => value),
       /** Sleeps until a window of this size begins, and returns its start. */
       async nextWindow(sizeMs) {
         await sim.sleep(sizeMs - (Date.now() % sizeMs))
         return Math.round(Date.now() / sizeMs) * sizeMs
       },
-      watermarks: async (group) => (await admin.listGroupOffsets(group)).map(({ metadata }) => parseCommitMetadata(metadata).watermark),
+      watermarks: async (group) =>
+        (await admin.listGroupOffsets(group)).map(({ metadata }) => parseCommitMetadata(metadata).watermark),
     })
   }, options)
 }

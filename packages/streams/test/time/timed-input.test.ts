@@ -9,14 +9,16 @@ it.each([
   [1, 2, [1, 1], 2],
   [1, 3, [4, 1], 0],
   [900, 3, [4, 900], 0],
-])('in a replay, %i records that jump ahead of %i others give the counts %j', (ahead, behind, expected, late) =>
-  withChain(async ({ put, consumer, counts }) => {
-    const start = hoursAgo(5)
-    const times = [0, ...range(ahead).map(() => HOUR_MS / 2), ...range(behind, 1)]
-    await put(times.map((time) => ['a', 1, start + time]))
-    const run = consumer().aggregate(events, counting(60_000))
-    expect([await counts(2), run.status().keyedState.late]).toEqual([expected, late])
-  }),
+])(
+  'in a replay, %i records that jump ahead of %i others give the counts %j',
+  (ahead, behind, expected, late) =>
+    withChain(async ({ put, consumer, counts }) => {
+      const start = hoursAgo(5)
+      const times = [0, ...range(ahead).map(() => HOUR_MS / 2), ...range(behind, 1)]
+      await put(times.map((time) => ['a', 1, start + time]))
+      const run = consumer().aggregate(events, counting(60_000))
+      expect([await counts(2), run.status().keyedState.late]).toEqual([expected, late])
+    }),
 )
 
 it('closes windows although every producer has a fast clock', () =>
@@ -34,7 +36,10 @@ it('closes windows although every producer has a fast clock', () =>
 
 it('trusts every time with an unlimited futureMaxMs', () =>
   withChain(async ({ put, consumer, counts }) => {
-    await put([['a', 4e12], ['a', 5e12]])
+    await put([
+      ['a', 4e12],
+      ['a', 5e12],
+    ])
     consumer().aggregate(events, { ...counting(HOUR_MS), time: ({ value }) => value, futureMaxMs: Infinity })
     expect(await counts(1)).toEqual([1])
   }))
@@ -65,13 +70,20 @@ it('keeps the event time of a dead letter from another run through its redrive',
     await sim.waitForRecords('dlq.billing', 1)
     await reader.redrive({ to: 'source' })
     await sim.waitFor(() => seen.length === 2)
-    expect(seen).toEqual([[time, time, []], [time, time, []]])
+    expect(seen).toEqual([
+      [time, time, []],
+      [time, time, []],
+    ])
   }))
 
 it('takes only the time from a header that was copied from another topic', () =>
   withChain(async ({ producer, consumer, written, warnings }) => {
     const start = hoursAgo(3)
-    await producer.send(events, { key: 'a', value: 1, headers: { 'millrace.time': `${start},0,0,0,other,stranger` } })
+    await producer.send(events, {
+      key: 'a',
+      value: 1,
+      headers: { 'millrace.time': `${start},0,0,0,other,stranger` },
+    })
     consumer().aggregate(events, counting(HOUR_MS))
     expect([await written(1), warnings]).toMatchObject([[['a', { start }]], []])
   }))

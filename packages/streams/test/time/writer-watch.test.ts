@@ -1,3 +1,4 @@
+import { stream } from '@millrace/consumer-client'
 import { topicHash } from '@millrace/protocol'
 import { expect, it } from 'vitest'
 import { range } from '../../../handlers/test/run/run-rig.ts'
@@ -27,7 +28,15 @@ it('waits for a writer that is down, also through its own restart, and names it'
     })
     const [inputs, outputs, upstream] = ['clean', 'results', 'orders'].map((name) => [topicHash(name)])
     expect(await watermarks('billing')).toMatchObject([
-      { inputMs: start, outputMs: start - 1000, reason: 'writer', writers: ['cleaner'], inputs, outputs, upstream },
+      {
+        inputMs: start,
+        outputMs: start - 1000,
+        reason: 'writer',
+        writers: ['cleaner'],
+        inputs,
+        outputs,
+        upstream,
+      },
     ])
     cleaner()
     expect(await counts(1)).toEqual([2])
@@ -42,11 +51,15 @@ it('warns of a writer that stands still, and goes on when its group is deleted',
     await sim.sleep(290_000)
     expect([await counts(), warnings]).toEqual([[], []])
     await sim.sleep(20_000)
-    expect(warnings).toEqual([expect.stringMatching(/in orders-0 for 5 minutes.*millrace group delete cleaner/)])
+    expect(warnings).toEqual([
+      expect.stringMatching(/in orders-0 for 5 minutes.*millrace group delete cleaner/),
+    ])
     await admin.deleteGroups(['cleaner'])
     expect(await counts(1)).toEqual([1])
     expect(run.status().watermark).toMatchObject({ reason: 'idle', writer: null })
-    expect(warnings.slice(1)).toEqual([expect.stringContaining('sees no committed watermark of group cleaner')])
+    expect(warnings.slice(1)).toEqual([
+      expect.stringContaining('sees no committed watermark of group cleaner'),
+    ])
   }))
 
 it('knows a writer before its first record', () =>
@@ -83,7 +96,10 @@ it.each([
     }
     await Promise.all([cleaner(options, flaky).ready, consumer().aggregate(clean, counting(1000)).ready])
     await nextWindow(1000)
-    await put([['a', 'good'], ['a', 'flaky']])
+    await put([
+      ['a', 'good'],
+      ['a', 'flaky'],
+    ])
     await sim.sleep(2500)
     await put([['a', 'later']])
     expect(await counts(2)).toEqual([2, 1])
@@ -92,7 +108,8 @@ it.each([
 
 it('does not wait for itself in a cycle of runs', () =>
   withChain(async ({ put, consumer, cleaner, counts, warnings }) => {
-    const countDown = ({ key, value }, output) => void (value > 0 && output.send(events, { key, value: value - 1 }))
+    const countDown = ({ key, value }, output) =>
+      void (value > 0 && output.send(events, { key, value: value - 1 }))
     await Promise.all([cleaner().ready, consumer({ group: 'back' }).transform(clean, countDown, QUICK).ready])
     await put([['a', 2]])
     consumer().aggregate(clean, counting(1000))
@@ -121,3 +138,33 @@ it("counts history whose time is in the value, although the writer's watermark i
     },
     { partitions: 3 },
   ))
+
+it.each([
+  [
+    'retry delays',
+    (member, isOld) =>
+      member.transform(events, copy, { ...QUICK, retry: { delaysMs: isOld ? [50, 60] : [70] } }),
+  ],
+  [
+    'a keyBy',
+    (member, isOld) =>
+      member.pipeline(
+        stream(events)
+          .keyBy(isOld ? 'old' : 'new', () => 'a')
+          .to(clean),
+        QUICK,
+      ),
+  ],
+])('does not wait for the topics of %s that a deploy has replaced', (_name, deploy) =>
+  withChain(async ({ sim, put, consumer, counts }) => {
+    await put([['a', 1]])
+    const old = deploy(consumer({ group: 'cleaner' }), true)
+    consumer().aggregate(clean, counting(1000))
+    await counts(1)
+    await old.close()
+    await sim.sleep(2000)
+    deploy(consumer({ group: 'cleaner' }), false)
+    await put([['a', 2]])
+    expect(await counts(2)).toEqual([1, 1])
+  }),
+)
