@@ -150,6 +150,9 @@ describe('the outside world', () => {
     ['node:worker_threads', /^packages\/broker\/src\//],
     // A simulation never uses a registry's URL.
     ['node:http', /^packages\/schemas\/src\/http-transport\.ts$/],
+    // The SQLite state files are used only if the Env asks for them.
+    ['node:fs', /^packages\/streams\/src\/sqlite\//],
+    ['node:os', /^packages\/streams\/src\/sqlite\//],
     // kafkajs's config names Node's types.
     ['node:net', /^packages\/kafkajs\/src\/types\//],
     ['node:tls', /^packages\/kafkajs\/src\/types\//],
