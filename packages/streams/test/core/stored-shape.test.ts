@@ -1,5 +1,14 @@
 import { expect, it } from 'vitest'
-import { aggregateShape, joinShape, REPARTITION_SHAPE, TRANSFORM_SHAPE } from '../../src/core/stored-shape.ts'
+import {
+  aggregateShape,
+  DEDUPLICATION_SHAPE,
+  joinShape,
+  PIPELINE_SHAPE,
+  REPARTITION_SHAPE,
+  SORT_SHAPE,
+  TABLE_JOIN_SHAPE,
+  TRANSFORM_SHAPE,
+} from '../../src/core/stored-shape.ts'
 
 // Released versions have written these texts into checkpoints. Never change them.
 it.each([
@@ -9,6 +18,14 @@ it.each([
   ['windows of 60000 ms', aggregateShape({ sizeMs: 60_000, advanceMs: 60_000 }, false, false)],
   ['windows of 60 ms every 20 ms, with by', aggregateShape({ sizeMs: 60, advanceMs: 20 }, true, false)],
   ['sessions with a gap of 9 ms, with by, with updates', aggregateShape({ gapMs: 9 }, true, true)],
+  [
+    'calendar windows (month) in Asia/Tokyo',
+    aggregateShape({ calendar: 'month', timeZone: 'Asia/Tokyo' }, false, false),
+  ],
+  ['a pipeline', PIPELINE_SHAPE],
+  ['a deduplication', DEDUPLICATION_SHAPE],
+  ['a table join', TABLE_JOIN_SHAPE],
+  ['a sort', SORT_SHAPE],
 ])('the stored shape "%s" never changes', (stored, shape) => {
   expect(shape).toBe(stored)
 })

@@ -1,0 +1,198 @@
+import { describe, expect, it } from 'vitest'
+import {
+  checkpointedClock,
+  checkpointedOffset,
+  createCheckpoint,
+  findAbandonedStore,
+  findLayoutMismatch,
+  findStoreMismatch,
+  parseCheckpoint,
+  resumePosition,
+} from '../../src/core/checkpoint.ts'
+import { NEW_CLOCK } from '../../src/core/input-clock.ts'
+import { NO_TOTALS } from '../../src/core/row-hash.ts'
+
+const TOTALS = { keys: 1, bytes: 9, checksum: -7 }
+const ORDERS = { topic: 'orders', topicId: 'o', offset: 10, sequence: 1 }
+const PAYMENTS = { topic: 'payments', topicId: 'p', offset: 20, sequence: 1 }
+const LAYOUT = {
+  shape: 'a transform',
+  inputs: [ORDERS, PAYMENTS],
+  partitionCount: 4,
+  graceMs: 100,
+  stores: [{ name: 'sums', shape: 'a sort', floorShiftMs: 50 }, { name: 'seen' }],
+  otherStores: [],
+  ttls: [['seen', 60]],
+}
+const POSITION = {
+  offsets: [10, 20],
+  producerTimes: [900, -Infinity],
+  floors: [700, -Infinity],
+  lateCount: 3,
+}
+
+/** The format of releases without pipelines. They read these fields after a rollback. */
+const RELEASED = {
+  version: 1,
+  sequence: 1,
+  shape: 'a transform',
+  inputs: [
+    { topic: 'orders', topicId: 'o', offset: 10 },
+    { topic: 'payments', topicId: 'p', offset: 20 },
+  ],
+  watermarks: [
+    ['orders', 800],
+    ['payments', null],
+  ],
+  floorMs: 700,
+  newest: [900, 930],
+  lateCount: 3,
+  stores: [
+    ['sums', TOTALS],
+    ['seen', NO_TOTALS],
+  ],
+  ttls: [['seen', 60]],
+}
+const CURRENT = {
+  ...RELEASED,
+  floors: [
+    ['sums', 700],
+    ['seen', null],
+  ],
+  shapes: [['sums', 'a sort']],
+  partitionCount: 4,
+}
+
+const reread = (checkpoint) => parseCheckpoint(JSON.stringify(checkpoint))
+
+it('writes all fields of the released format, and reads that format', () => {
+  const newest = { newestMs: 900, delayMs: 30 }
+  expect(reread(createCheckpoint(POSITION, LAYOUT, null, new Map(RELEASED.stores), newest))).toEqual(CURRENT)
+  expect(reread(RELEASED)).toEqual(RELEASED)
+})
+
+it('keeps the inputs and stores that a deployment has removed, for a rollback', () => {
+  const layout = { ...LAYOUT, inputs: [PAYMENTS], stores: [{ name: 'seen' }], ttls: [] }
+  const earlier = {
+    ...CURRENT,
+    ttls: [
+      ['sums', 5],
+      ['seen', 60],
+    ],
+  }
+  const position = { ...POSITION, offsets: [25], floors: [40] }
+  expect(createCheckpoint(position, layout, earlier, new Map([['seen', TOTALS]]), NEW_CLOCK)).toMatchObject({
+    sequence: 2,
+    inputs: [{ topic: 'payments', offset: 25 }, RELEASED.inputs[0]],
+    floors: [
+      ['sums', 700],
+      ['seen', 40],
+    ],
+    shapes: CURRENT.shapes,
+    stores: [
+      ['sums', TOTALS],
+      ['seen', TOTALS],
+    ],
+    ttls: [['sums', 5]],
+  })
+})
+
+it('rejects a record that is not a checkpoint of its version', () => {
+  for (const text of ['', 'null', '7', '{}', '{"version":1']) expect(parseCheckpoint(text)).toBeNull()
+  for (const field of ['version', 'inputs', 'watermarks', 'newest', 'stores', 'ttls'])
+    expect(reread({ ...CURRENT, [field]: 2 })).toBeNull()
+})
+
+it.each([
+  ['no checkpoint', null, [-Infinity, -Infinity], 0],
+  ['a checkpoint', CURRENT, [700, -Infinity], 3],
+  ['a checkpoint that lacks a store', { ...CURRENT, floors: [['seen', 5]] }, [-Infinity, 5], 3],
+  ['the released format', RELEASED, [750, 700], 3],
+  ['the released format without a floor', { ...RELEASED, floorMs: null }, [-Infinity, -Infinity], 3],
+])("resumes each store's floor from %s", (_, checkpoint, floors, lateCount) => {
+  expect(resumePosition(checkpoint, LAYOUT, [1, 2])).toEqual({
+    offsets: [10, 20],
+    producerTimes: [1, 2],
+    floors,
+    lateCount,
+  })
+})
+
+it.each([
+  ['orders', [900, 930], { producerMs: 800, newestMs: 800, delayMs: 30 }],
+  ['orders', [600, 500], { producerMs: 800, newestMs: 600 }],
+  ['orders', [null, 930], {}],
+  ['orders', [900, null], {}],
+  ['payments', [900, 930], {}],
+  ['unknown', [900, 930], {}],
+])('resumes the clock of %s from the newest record %j', (topic, newest, expected) => {
+  expect(checkpointedClock({ ...RELEASED, newest }, topic)).toEqual({ ...NEW_CLOCK, ...expected })
+})
+
+it('starts without a checkpoint only if no offset refers to one', () => {
+  expect(findLayoutMismatch(null, LAYOUT)).toEqual({ kind: 'lost' })
+  expect(findLayoutMismatch(null, { ...LAYOUT, inputs: [{ ...ORDERS, sequence: null }] })).toBeNull()
+  expect([checkpointedClock(null, 'orders'), checkpointedOffset(null, ORDERS)]).toEqual([NEW_CLOCK, -1])
+})
+
+describe('the layout check', () => {
+  const rewound = { ...PAYMENTS, offset: 19 }
+
+  it.each([
+    ['the same layout', {}],
+    ['an offset that a tool has moved forward', { inputs: [{ ...ORDERS, offset: 11, sequence: null }] }],
+    ['a recreated topic', { inputs: [{ ...ORDERS, topicId: 'new', offset: -1 }] }],
+    ['an added topic', { inputs: [ORDERS, { ...ORDERS, topic: 'new', offset: 0 }] }],
+    ['an added step', { stores: [{ name: 'new', shape: 'a deduplication' }, { name: 'sums' }] }],
+    ['an empty store in another stage', { otherStores: ['seen'] }],
+  ])('accepts %s', (_, change) => {
+    expect(findLayoutMismatch(CURRENT, { ...LAYOUT, ...change })).toBeNull()
+    expect(findLayoutMismatch(RELEASED, { ...LAYOUT, ...change, partitionCount: 9 })).toBeNull()
+  })
+
+  it.each([
+    [{ kind: 'shape', stored: 'a transform', wanted: 'a pipeline' }, { shape: 'a pipeline' }],
+    [{ kind: 'lost' }, { inputs: [ORDERS, { ...PAYMENTS, sequence: 2 }] }],
+    [{ kind: 'topics', stored: ['orders', 'payments'] }, { inputs: [{ ...ORDERS, topic: 'new' }] }],
+    [{ kind: 'rewound', input: rewound, offset: 20 }, { inputs: [ORDERS, rewound] }],
+    [{ kind: 'partitions', topic: 'orders', count: 5, stored: 4 }, { partitionCount: 5 }],
+    [
+      { kind: 'shape', stored: 'a sort', wanted: 'a table join', store: 'sums' },
+      { stores: [{ name: 'sums', shape: 'a table join' }] },
+    ],
+    [{ kind: 'moved', store: 'sums' }, { otherStores: ['sums'] }],
+  ])('reports %j', (mismatch, change) => {
+    expect(findLayoutMismatch(CURRENT, { ...LAYOUT, ...change })).toEqual(mismatch)
+  })
+})
+
+it.each(['keys', 'bytes', 'checksum'])('reports a restored store that differs in its %s', (field) => {
+  const restored = (totals) => [
+    { name: 'new', totals: NO_TOTALS },
+    { name: 'sums', totals },
+  ]
+  const found = { ...TOTALS, [field]: 2 }
+  expect(findStoreMismatch(CURRENT, restored(TOTALS))).toBeNull()
+  expect(findStoreMismatch(CURRENT, restored(found))).toEqual({
+    kind: 'store',
+    name: 'sums',
+    expected: TOTALS,
+    found,
+  })
+  expect(findStoreMismatch(null, restored(found)).expected).toEqual(NO_TOTALS)
+})
+
+it.each([
+  ['_gone', 'a sort', 1, true],
+  ['_gone-timers', undefined, 1, true],
+  ['_gone', 'a sort', 0, false],
+  ['_gone', 'a deduplication', 1, false],
+  ['_gone', 'a table join', 1, false],
+  ['of-the-application', undefined, 1, false],
+  ['_kept', 'a sort', 1, false],
+  ...['', '-buffer', '-timers', '-clock-timers'].map((suffix) => [`_removed${suffix}`, undefined, 1, false]),
+])('the store %s (%s) with %i keys is abandoned: %s', (name, shape, keys, isAbandoned) => {
+  const checkpoint = { ...CURRENT, stores: [[name, { ...TOTALS, keys }]], shapes: shape && [[name, shape]] }
+  const layout = { ...LAYOUT, stores: [{ name: '_kept' }] }
+  expect(findAbandonedStore(checkpoint, layout, ['removed'])).toBe(isAbandoned ? name : null)
+})
