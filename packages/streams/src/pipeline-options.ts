@@ -11,7 +11,7 @@ export interface StreamRecord<Key, Value> {
   /** Identifies the record among those that reach this step, also after a crash. Use it as the key of an idempotent side effect. */
   readonly id: string
   /** The source record's first header with this name, as text. The results of windows, joins and timers have no headers. */
-  header(name: string): string | null | undefined
+  readonly header: (name: string) => string | null | undefined
 }
 
 /** A record that a pipeline could not count. */
@@ -85,7 +85,7 @@ export interface TableJoinOptions<Value, RowMessage, Row, Result, Kind> extends 
 
 /** The second argument of the handlers of a stream's `process`. */
 export interface ProcessContext<Result> extends Omit<StateAttempt, 'origin'> {
-  /** Passes a value to the next step, with the current key and event time. */
+  /** Passes a value to the next step, with the current key and event time, when the handler has ended. Don't change it until then. */
   readonly emit: (value: Result) => void
   /** Writes to other topics, exactly once. */
   readonly output: Output

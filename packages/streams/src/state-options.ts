@@ -65,7 +65,7 @@ export interface StateOptions<Item> {
 }
 
 /** The options that give a transform state. */
-export interface KeyedStateOptions<Key, Item> extends StateOptions<Item> {
+interface KeyedStateOptions<Key, Item> extends StateOptions<Item> {
   /** The stores that the handlers use; at most 16. */
   readonly stores?: readonly Store<unknown, never>[] | undefined
   /**
@@ -117,6 +117,7 @@ export interface SessionWindows extends WindowLateness {
 
 /** Calendar windows, which follow daylight saving time. */
 export interface CalendarWindow extends WindowLateness {
+  /** The length of each window. */
   readonly calendar: 'day' | 'week' | 'month'
   /** An IANA time zone, such as `Europe/Berlin`. Default `UTC`. */
   readonly timeZone?: string | undefined

@@ -84,7 +84,8 @@ export class ProducerClock {
   /** Undoes the effect of a record that was skipped or dead-lettered. */
   onRejected(timeMs: number): void {
     if (this.suspectMs === timeMs) this.suspectMs = -Infinity
-    if (this.trustedMs !== timeMs) return
+    if (this.#earlierMs === timeMs && this.trustedMs > timeMs) this.#earlierMs = -Infinity
+    if (this.trustedMs !== timeMs || timeMs === -Infinity) return
     this.trustedTimestampMs -= timeMs - this.#earlierMs
     this.trustedMs = this.#earlierMs
   }

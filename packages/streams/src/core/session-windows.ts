@@ -117,12 +117,17 @@ export class SessionWindows implements Windows {
     return true
   }
 
-  #expire(view: KeyView, dueMs: number): number {
-    const closed = readClosed(view)
+  #expire(attempt: WindowAttempt, dueMs: number): number {
+    const closed = readClosed(attempt)
     const expired = closed.find(({ expiresMs }) => expiresMs === dueMs)
     assert(expired !== undefined, 'no closed session expires at the due time of their entry')
+    // A late record may have been emitted apart from the open session that it touches. That session must still replace it.
+    if (this.#findOpenBucket(queryOf(attempt), expired.endMs, dueMs) !== null) {
+      writeClosed(attempt, closed.with(closed.indexOf(expired), { ...expired, expiresMs: null }))
+      return -Infinity
+    }
     writeClosed(
-      view,
+      attempt,
       closed.filter((each) => each !== expired),
     )
     return expired.endMs + 2 * this.#gapMs + 1

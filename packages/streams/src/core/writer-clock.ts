@@ -1,7 +1,7 @@
 /**
  * The watermark of one upstream run in one partition of its output. It arrives in record headers, and from the run's commits.
  *
- * Invariant: a committed watermark takes effect only when all records that were committed with it have been read.
+ * Invariant: a committed watermark raises this one only when all records that were committed with it have been read.
  */
 import { assert } from '@millrace/base'
 
@@ -16,9 +16,8 @@ export class WriterClock {
   /** The monotonic time of the writer's last record, or of its discovery. */
   heardAtMs: number
   #pending: { readonly watermarkMs: number; readonly endOffset: number }[] = []
-  /** The last committed watermark that was received, and the last that took effect. */
+  /** The last committed watermark that was received. */
   #receivedMs = -Infinity
-  #appliedMs = -Infinity
 
   constructor(group: string, monoMs: number) {
     this.group = group
@@ -34,7 +33,7 @@ export class WriterClock {
     if (sourceMs < this.watermarkMs) {
       this.epoch++
       this.#pending = []
-      this.watermarkMs = this.#receivedMs = this.#appliedMs = -Infinity
+      this.watermarkMs = this.#receivedMs = -Infinity
     }
     if (groupWatermarkMs > this.watermarkMs) this.watermarkMs = groupWatermarkMs
   }
@@ -45,13 +44,15 @@ export class WriterClock {
   }
 
   isNews(watermarkMs: number): boolean {
-    return watermarkMs !== -Infinity && watermarkMs !== this.#receivedMs
+    return watermarkMs !== this.#receivedMs
   }
 
   /** @param endOffset the partition's high watermark, looked up after the commits were fetched */
   onCommitted(watermarkMs: number, endOffset: number, epoch: number): void {
-    assert(Number.isFinite(watermarkMs) && epoch <= this.epoch, 'a committed watermark is invalid')
+    assert(watermarkMs < Infinity && epoch <= this.epoch, 'a committed watermark is invalid')
     if (epoch < this.epoch) return
+    // A fall can't wait for the end offset, because a retry topic is read only after its delay.
+    if (watermarkMs < this.#receivedMs) this.watermarkMs = Math.min(this.watermarkMs, watermarkMs)
     this.#receivedMs = watermarkMs
     // A lower watermark replaces the higher ones before it, which rested on a wrong presumption of idleness.
     this.#pending = this.#pending.filter(
@@ -64,9 +65,7 @@ export class WriterClock {
   /** All records below `offset` have been read. */
   onRead(offset: number): void {
     while (this.#pending.length > 0 && this.#pending[0]!.endOffset <= offset) {
-      const { watermarkMs } = this.#pending.shift()!
-      if (watermarkMs < this.#appliedMs || watermarkMs > this.watermarkMs) this.watermarkMs = watermarkMs
-      this.#appliedMs = watermarkMs
+      this.watermarkMs = Math.max(this.watermarkMs, this.#pending.shift()!.watermarkMs)
     }
   }
 }

@@ -1,7 +1,8 @@
 /** A record on its way through the steps of a stage. */
-import { MillraceError, partitionName } from '@millrace/client'
+import { MillraceError, partitionName, SCHEMA_HEADERS } from '@millrace/client'
 import { originId } from '@millrace/handlers'
 import type { AnyMessage } from '@millrace/handlers'
+import type { MessageHeader } from '@millrace/reader'
 import type { StreamRecord } from '../pipeline-options.ts'
 
 const UNCHANGED: unique symbol = Symbol('unchanged')
@@ -42,8 +43,17 @@ export class Envelope implements StreamRecord<unknown, unknown> {
     return this.#value === UNCHANGED
   }
 
-  header(name: string): string | null | undefined {
-    return this.message.header(name)
+  get header(): (name: string) => string | null | undefined {
+    return (name) => this.message.header(name)
+  }
+
+  /** The message's headers, without those that name the schema of a key or value that is encoded again. */
+  headersFor(keepsKey: boolean, keepsValue: boolean): MessageHeader[] {
+    const { headers } = this.message
+    if (headers.length === 0) return headers
+    return headers.filter(
+      ({ key }) => (keepsKey || key !== SCHEMA_HEADERS.key) && (keepsValue || key !== SCHEMA_HEADERS.value),
+    )
   }
 
   withValue(

@@ -4,7 +4,7 @@ import { ConfigError, requireBetween } from '@millrace/client'
 import { isThenable } from './maybe-async.ts'
 
 /** A thousand years, which keeps a timestamp plus a duration within the safe integer range. */
-export const DURATION_MS_MAX = 1000 * 366 * 24 * 3_600_000
+const DURATION_MS_MAX = 1000 * 366 * 24 * 3_600_000
 
 const GRACE_MS = 1000
 /** The latest time that a `Date` can hold. */

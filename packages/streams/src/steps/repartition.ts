@@ -74,7 +74,10 @@ export class RepartitionStep extends Step {
         : [fieldsOf(record), group]
     const { key, value } =
       option === 'by' ? message.raw : { key: newKey, value: valueBytesOf(record, this.name) }
-    const headers = [...message.headers, { key: HEADER, value: JSON.stringify(header) }]
+    const headers = [
+      ...record.headersFor(option === 'by', record.isUnchanged),
+      { key: HEADER, value: JSON.stringify(header) },
+    ]
     const bytes = headers.reduce(
       (sum, each) => sum + (each.value?.length ?? 0),
       (key?.length ?? 0) + (value?.length ?? 0),

@@ -25,6 +25,8 @@ export class SortStep extends Step {
 
   onRecord(context: StepContext, record: Envelope): void {
     const { draft, table, key } = this.viewOf(context, record.requireKey())
+    // An invalid value must fail now, while it can still become a dead letter.
+    if (record.message.raw.value !== null) void record.value
     // Each number is preceded by its length, so that offset 9 sorts before offset 10.
     let id = toEntryPrefix(record.id.replaceAll(/\d+/g, (digits) => digits.length.toString(36) + digits))
     // Ids repeat if a topic is recreated.

@@ -1,5 +1,5 @@
 /** The steps that keep no state. */
-import { ConfigError, json, raw, SCHEMA_HEADERS, topic } from '@millrace/client'
+import { ConfigError, json, raw, topic } from '@millrace/client'
 import type { Serde, Topic } from '@millrace/client'
 import type { Envelope } from './envelope.ts'
 import { andThen, eachInOrder } from './maybe-async.ts'
@@ -44,6 +44,7 @@ export class SinkStep extends Step {
   readonly topic: ResultTopic
   /** Whether values are written as JSON without a schema. */
   readonly writesJson: boolean
+  readonly #rawTopic: ResultTopic
 
   /** @param keepsKeyBytes ignores the topic's key serde @throws ConfigError */
   constructor(to: unknown, keepsKeyBytes: boolean) {
@@ -58,14 +59,20 @@ export class SinkStep extends Step {
     this.writesJson = isUncheckedJson(given.value)
     const key = keepsKeyBytes ? raw() : (given.key ?? raw())
     this.topic = { name: given.name, key, value: this.writesJson ? losslessJson : given.value } as ResultTopic
+    this.#rawTopic = { ...this.topic, value: raw() } as ResultTopic
   }
 
   onRecord(context: StepContext, record: Envelope): unknown {
-    const { stateKey, value, time, watermarkMs, message } = record
-    const key = stateKey === null ? null : this.topic.key === raw() ? toRecordBytes(stateKey) : record.key
-    // The value is encoded again, so a header that names its old schema would be wrong.
-    const headers = message.headers.filter((header) => header.key !== SCHEMA_HEADERS.value)
-    context.outputAt(time, watermarkMs).send(this.topic, { key, value, headers })
+    const { stateKey, time, watermarkMs, message } = record
+    const keepsKey = this.topic.key === raw()
+    const key = stateKey === null ? null : keepsKey ? toRecordBytes(stateKey) : record.key
+    // Tombstones and undecoded bytes have no JSON form.
+    const keepsValue =
+      this.writesJson && record.isUnchanged && (message.raw.value === null || Buffer.isBuffer(record.value))
+    const [to, value] = keepsValue ? [this.#rawTopic, message.raw.value] : [this.topic, record.value]
+    context
+      .outputAt(time, watermarkMs)
+      .send(to, { key, value, headers: record.headersFor(keepsKey, keepsValue) })
     return this.forward(context, record)
   }
 }

@@ -54,10 +54,7 @@ export class RunState implements OutcomeSink {
   readonly #taskHost: TaskHost<StreamTask>
   /** The stream tasks, keyed by the name of their first input partition. */
   readonly #tasks = new Map<string, { readonly task: StreamTask; readonly sinceMs: number }>()
-  /**
-   * When a topic rejects a message's output, the error is stored here under the input message's partition and offset. It is kept
-   * until that message is read again.
-   */
+  /** When a topic rejects a job's output, the error is kept here under the job's `identity` until the job runs again. */
   readonly #rejected = new Map<string, Error>()
   /** The mismatch that each partition's last restore found. */
   readonly #mismatches = new Map<string, string>()
@@ -114,8 +111,7 @@ export class RunState implements OutcomeSink {
       stageOutputs: new Map(plan.stages.map((stage) => [stage, outputOf(stage)])),
       outputBytesMax: settings.outputBytesMax,
       turn: () => this.#acquireRestoreSlot(),
-      rejectionOf: ({ feed: { cursor } }, offset) =>
-        this.#rejected.size === 0 ? undefined : this.#takeRejection(`${cursor.name}:${offset}`),
+      rejectionOf: (job) => (this.#rejected.size === 0 ? undefined : this.#takeRejection(job.identity)),
       addChangeSet: (task, changeSet, job) => this.#addChangeSet(task, changeSet, job),
       onRunning: (task) => this.#mismatches.delete(taskName(task.stage, task.partition)),
       onMismatch: (task, mismatch, sequence) => this.#onMismatch(task, mismatch, sequence),
@@ -147,6 +143,9 @@ export class RunState implements OutcomeSink {
         topics.admin.fenceProducers([this.commits.transactionalId], { signal }),
       )
     this.#taskHost.time.start(() => this.#tick())
+    this.#taskHost.stateTopics.watchFormerTopics(signal).catch((error: unknown) => {
+      if (!signal.aborted) this.#host.stop(error as Error)
+    })
   }
 
   open(start: AssignedPartitionInit, feedHost: FeedHost): PartitionFeed {
@@ -287,19 +286,22 @@ export class RunState implements OutcomeSink {
           )
         : createJobError(job, what, cause)
     const onRejected: OutputSource['onRejected'] = (error) => {
-      if (job === null || job.input < 0)
+      if (
+        job === null ||
+        (job.input < 0 && (!job.canReportFailure || job.kind.route.settings.onFailure === 'stop'))
+      )
         return Promise.resolve(createStopError(`has failed: ${messageOf(error)}`, error))
       // Later jobs have already seen this message's state changes, so restart the task and fail the message on replay.
-      this.#rejected.set(`${task.partitions[job.input]!.feed.cursor.name}:${job.offset}`, error)
+      this.#rejected.set(job.identity, error)
       task.close()
       return Promise.resolve('nothing')
     }
     return { errorAt: createStopError, onRejected }
   }
 
-  #takeRejection(offsetKey: string): Error | undefined {
-    const error = this.#rejected.get(offsetKey)
-    this.#rejected.delete(offsetKey)
+  #takeRejection(identity: string): Error | undefined {
+    const error = this.#rejected.get(identity)
+    this.#rejected.delete(identity)
     return error
   }
 

@@ -82,10 +82,22 @@ export class StateJob extends TimedJob implements FinishedJob {
     this.source?.onGivenUp(this)
   }
 
-  override reportFailure(error: unknown): boolean {
+  /** Identifies the job's message or entry when its task has been restarted. */
+  get identity(): string {
+    const { task, due, input, offset } = this
+    return [task.stage.inputs[0]!.topic, task.partition, input, offset, due?.tableIndex, due?.slot.key].join()
+  }
+
+  /** Whether the job releases a buffered record, which can go to the late topic if it fails. */
+  get canReportFailure(): boolean {
     const step = this.due && this.task.stage.stores[this.due.tableIndex]!.step
-    if (step?.onFailed === undefined || this.#failure !== null || this.attempt?.timerName !== null)
-      return false
+    return (
+      step?.onFailed !== undefined && this.#failure === null && (this.attempt?.timerName ?? null) === null
+    )
+  }
+
+  override reportFailure(error: unknown): boolean {
+    if (!this.canReportFailure) return false
     this.#failure = { error }
     return true
   }

@@ -1,9 +1,9 @@
 /** Finds or creates a run's changelog, checkpoint, repartition and late topics, and detects changes to them or the inputs. */
 import { storeOfTopic, changelogTopicOf } from '@millrace/base'
-import { BrokerError, isRetriable, MillraceError } from '@millrace/client'
+import { BrokerError, delay, isRetriable, MillraceError } from '@millrace/client'
 import type { Cluster, TopicMetadata } from '@millrace/client'
-import { createStateTopics, tryDescribeConfigs } from '@millrace/handlers'
-import type { OutcomeSinkHost, RunTopics } from '@millrace/handlers'
+import { createStateTopics, originId, tryDescribeConfigs } from '@millrace/handlers'
+import type { Origin, OutcomeSinkHost, RunTopics } from '@millrace/handlers'
 import { REPARTITION_PREFIX } from '../stage-planner.ts'
 import { createPartitionsAddedError, createStateMismatchError } from './state-errors.ts'
 import type { StatePlan } from './state-plan.ts'
@@ -14,6 +14,8 @@ const MESSAGE_BYTES_DEFAULT = 1_048_588
 const RECORD_OVERHEAD_BYTES = 128
 /** Segments are kept small, because the active segment is never compacted and a restore reads all of it. */
 const SEGMENT_BYTES = 32 * 1024 * 1024
+/** Longer than a session timeout, so that a member of the earlier deploy has time to read the record. */
+const STRANDED_AFTER_MS = 60_000
 
 export class StateTopics {
   /** Null if the run needs no topic for late records, or may not create it. */
@@ -30,6 +32,8 @@ export class StateTopics {
   readonly #storeTopics: readonly string[]
   readonly #repartitionTopics: readonly string[]
   readonly #ids = new Map<string, string>()
+  /** The repartition topics of `keyBy` steps that a deploy has removed or renamed. */
+  #formerTopics: readonly string[] = []
   /** The `max.message.bytes` of each store's changelog topic, cached because every write checks it. */
   readonly #bytesMax = new Map<string, number>()
 
@@ -84,7 +88,11 @@ export class StateTopics {
     await topics.withRetries('find the topics of its state', signal, async () => {
       const { admin } = topics
       const existing = new Set((await admin.listTopics({ signal })).map(({ name }) => name))
-      await this.#requireNoStrandedRecords(existing, signal)
+      this.#formerTopics = [...existing].filter(
+        (name) => storeOfTopic(this.#group, name)?.startsWith(REPARTITION_PREFIX) && !own.includes(name),
+      )
+      const stranded = await this.#findStrandedRecord(signal)
+      if (stranded !== null) throw this.#createStrandedError(stranded)
       this.#requireSamePartitionCount(
         await this.#fetchMetadata(
           own.filter((name) => existing.has(name)),
@@ -173,27 +181,44 @@ export class StateTopics {
     }
   }
 
-  /** Fails if a deploy has removed or renamed a `keyBy` whose topic still has unread records. */
-  async #requireNoStrandedRecords(existing: ReadonlySet<string>, signal: AbortSignal): Promise<void> {
-    for (const topic of existing) {
-      if (
-        !storeOfTopic(this.#group, topic)?.startsWith(REPARTITION_PREFIX) ||
-        this.#repartitionTopics.includes(topic)
+  /** Rejects if the members of an earlier deploy leave records behind in a repartition topic that only they read. */
+  async watchFormerTopics(signal: AbortSignal): Promise<void> {
+    for (let earlier: Origin | null = null; this.#formerTopics.length > 0;) {
+      await delay(this.#cluster.env.timers, STRANDED_AFTER_MS, signal)
+      const stranded = await this.#topics.withRetries(
+        'check its former repartition topics',
+        signal,
+        async () => {
+          const listed = await this.#topics.admin.listTopics({ signal })
+          this.#formerTopics = this.#formerTopics.filter((topic) => listed.some(({ name }) => name === topic))
+          return await this.#findStrandedRecord(signal)
+        },
       )
-        continue
+      if (stranded && earlier && originId(stranded) === originId(earlier))
+        throw this.#createStrandedError(stranded)
+      earlier = stranded
+    }
+  }
+
+  async #findStrandedRecord(signal: AbortSignal): Promise<Origin | null> {
+    for (const topic of this.#formerTopics) {
       const commits = await this.#topics.admin.listGroupOffsets(this.#group, { signal })
-      await using reader = this.#read(topic, { from: 'beginning', until: 'end', signal })
       const offsets = new Map(
         commits.filter((each) => each.topic === topic).map(({ partition, offset }) => [partition, offset]),
       )
+      await using reader = this.#read(topic, { from: 'beginning', until: 'end', signal })
       for await (const { partition, offset } of reader)
-        if (offset >= (offsets.get(partition) ?? 0))
-          throw createStateMismatchError(
-            this.#group,
-            `${topic} has unread records, but the pipeline no longer has that keyBy`,
-            'Run the earlier pipeline until it has no lag, and stop it',
-          )
+        if (offset >= (offsets.get(partition) ?? 0)) return { topic, partition, offset }
     }
+    return null
+  }
+
+  #createStrandedError({ topic }: Origin): MillraceError {
+    return createStateMismatchError(
+      this.#group,
+      `${topic} has unread records, but the pipeline no longer has that keyBy`,
+      'Run the earlier pipeline until it has no lag, stop it, and delete that topic',
+    )
   }
 
   #configsOf(name: string): Record<string, string> {

@@ -116,7 +116,7 @@ export class StepAttempt implements StepContext, OutputStamper {
     const error = thrown === undefined ? undefined : messageOf(thrown).slice(0, ERROR_LENGTH_MAX)
     ;(this.late ??= []).push({ record, step, reason, error })
     if (plan.onLate !== undefined) {
-      const item = plan.isPipeline ? Object.assign(record, { step, reason }) : message
+      const item = plan.isPipeline ? toLateRecord(record, step, reason) : message
       const { number, origin, signal } = this.attempt
       const attempt = { number, origin, signal, id: step === '' ? id : `${step}@${id}` }
       return plan.onLate(item as never, this.outputAt(time, watermarkMs), attempt)
@@ -124,7 +124,7 @@ export class StepAttempt implements StepContext, OutputStamper {
     if (lateTopic === null) return undefined
     const value = valueBytesOf(record, step)
     const headers = [
-      ...message.headers,
+      ...record.headersFor(true, record.isUnchanged),
       { key: LATE_HEADER, value: JSON.stringify({ reason, step, id, error }) },
       { key: TIME_HEADER, value: String(time) },
     ]
@@ -134,5 +134,23 @@ export class StepAttempt implements StepContext, OutputStamper {
   #fail(error: unknown): never {
     this.task.onError(error)
     throw error
+  }
+}
+
+/** Its properties are enumerable, so that it can be spread or sent as JSON. The value is decoded only if it is used. */
+function toLateRecord(record: Envelope, step: string, reason: LateRecord['reason']): LateRecord {
+  const { time, id, header } = record
+  return {
+    get key() {
+      return record.stateKey === null ? null : record.key
+    },
+    get value() {
+      return record.value
+    },
+    time,
+    id,
+    step,
+    reason,
+    header,
   }
 }

@@ -23,8 +23,8 @@ export interface TaskInputsOptions {
   readonly clocks: readonly TimedInput[]
   readonly time: EventTime
   readonly treatment: JobHandling
-  /** If the message was handled before and a topic rejected its output, returns that error. */
-  readonly rejectionOf: (partition: TaskPartition, offset: number) => Error | undefined
+  /** If the job was handled before and a topic rejected its output, returns that error. */
+  readonly rejectionOf: (job: StateJob) => Error | undefined
   readonly onRewound: (partition: TaskPartition, offset: number) => void
   /** Called for the first message of each input whose key the default partitioner would have put into a different partition. */
   readonly onMisplaced: (job: StateJob, partition: number) => void
@@ -127,7 +127,7 @@ export class TaskInputs {
     try {
       if (task.stage.inputs[input]!.upstream === null) this.#readSource(job, partition)
       else this.#readForwarded(job)
-      const rejection = rejectionOf(partition, job.offset)
+      const rejection = rejectionOf(job)
       if (rejection !== undefined) throw rejection
     } catch (error) {
       job.trust = 'ignored'
@@ -186,12 +186,14 @@ export class TaskInputs {
   }
 
   #createDueJob(due: DueEntry): StateJob {
-    const { task, partitions, treatment } = this.#options
+    const { task, partitions, treatment, rejectionOf } = this.#options
     const { step, isDueByClock = false } = task.stage.stores[due.tableIndex]!
     const job = new StateJob(task, -1, -1, step.keyOf(due.slot.key), 0, treatment, this.#placeholderMessage)
     job.feed = partitions[0]!.feed
     job.isMessage = false
     job.due = due
+    const rejection = rejectionOf(job)
+    if (rejection !== undefined) job.reportFailure(rejection)
     job.timeMs = isDueByClock ? Infinity : due.slot.dueMs + step.lagMs
     job.taskWatermarkMs = this.watermarkMs
     task.tables[due.tableIndex]!.claimDue(due.slot)
