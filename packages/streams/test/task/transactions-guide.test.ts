@@ -7,7 +7,7 @@ import { Admin } from '@millrace/client'
 import { Consumer, json, string, topic } from '@millrace/consumer-client'
 import { Producer } from '@millrace/producer-client'
 import { expect, it } from 'vitest'
-import { withInvoices } from './transform-rig.ts'
+import { withInvoices } from '../../../handlers/test/transform/transform-rig.ts'
 
 const page = readFileSync(join(import.meta.dirname, '../../../../docs/build/transactions.md'), 'utf8')
 const blocks = Array.from(page.matchAll(/^```ts\n(.*?)\n```$/gms), ([, code]) =>

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { loseRequest } from '../../../producer-client/test/transaction/request-tap.ts'
-import { orders, range, sorted } from '../run/run-rig.ts'
-import { copy, withInvoices } from './transform-rig.ts'
+import { orders, range, sorted } from '../../../handlers/test/run/run-rig.ts'
+import { copy, withInvoices } from '../../../handlers/test/transform/transform-rig.ts'
 
 const numbers = (records) => sorted(records.map(({ value }) => Number(value)))
 const withSmallTopics = (test, options) =>

@@ -1,7 +1,7 @@
 import { it } from 'vitest'
 import { runs, sample } from '../../../../test/rig/volume.ts'
-import { orders } from '../run/run-rig.ts'
-import { copy, withInvoices } from './transform-rig.ts'
+import { orders } from '../../../handlers/test/run/run-rig.ts'
+import { copy, withInvoices } from '../../../handlers/test/transform/transform-rig.ts'
 
 const COUNT = runs(1500, 120)
 

@@ -3,8 +3,8 @@ import { json, string, topic } from '@millrace/consumer-client'
 import { Producer } from '@millrace/producer-client'
 import { expect, it } from 'vitest'
 import { loseAnswer, loseRequest } from '../../../producer-client/test/transaction/request-tap.ts'
-import { orders } from '../run/run-rig.ts'
-import { copy, withInvoices } from './transform-rig.ts'
+import { orders } from '../../../handlers/test/run/run-rig.ts'
+import { copy, withInvoices } from '../../../handlers/test/transform/transform-rig.ts'
 
 const failure = (promise) =>
   promise.then(
