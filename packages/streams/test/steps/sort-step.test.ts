@@ -1,0 +1,93 @@
+import { describe, expect, it } from 'vitest'
+import { range } from '../../../handlers/test/run/run-rig.ts'
+import { at, failingAt, listing, passOn, source, withPipeline } from '../pipeline-rig.ts'
+import { results, sums } from '../state-rig.ts'
+
+it('holds records until the watermark has passed them, and releases older ones at once', () =>
+  withPipeline(async ({ put, start, values }) => {
+    await put(at(3, 1, 2, 8))
+    start(
+      source()
+        .process('p', { ...passOn, graceMs: 5 })
+        .to(results),
+    )
+    expect(await values(2)).toEqual([1, 2])
+    await put(at(0, 9))
+    expect(await values(4)).toEqual([1, 2, 0, 3])
+  }))
+
+it('releases records with the same time in order of their offsets, also after a restore', () =>
+  withPipeline(async ({ put, drain, start, advance, values }) => {
+    const pipeline = source().process('p', passOn).to(results)
+    const records = range(12).map((n) => ({ at: 1, n }))
+    await put(at(...records))
+    await drain(pipeline)
+    await advance()
+    start(pipeline)
+    expect(await values(12)).toEqual(records)
+  }))
+
+it.each([
+  [undefined, [3, 1, 2]],
+  ['event-time', [1, 2, 3]],
+])('an aggregate with the order %s adds %j, and has the same late records', (order, value) =>
+  withPipeline(async ({ put, start, values, late }) => {
+    await put(at(3, 1, 2, 15, 4))
+    start(
+      source()
+        .aggregate('w', listing({ sizeMs: 10, graceMs: 5 }, { order }))
+        .to(results),
+    )
+    expect(await values(1)).toEqual([{ start: 0, end: 10, value }])
+    expect(await late(1)).toMatchObject([{ time: 4 }])
+  }),
+)
+
+describe('a buffered record that keeps failing', () => {
+  const adding = source().process('p', {
+    stores: [sums],
+    onRecord({ value }, { state, emit }) {
+      state.set(sums, (state.get(sums) ?? 0) + value)
+      emit(state.get(sums))
+    },
+  })
+  const failing = adding.map(failingAt(2)).to(results)
+  const withInput = (test) =>
+    withPipeline(async (rig) => {
+      await rig.put(at(1, 2, 4))
+      await rig.advance()
+      await test(rig)
+    })
+
+  it.each(['skip', 'dead-letter'])('is kept in the late topic, and changes no state: %s', (onFailure) =>
+    withInput(async ({ start, values, late, warnings }) => {
+      start(failing, { onFailure, retry: { attempts: 2 } })
+      expect(await values(2)).toEqual([1, 5])
+      expect(await late()).toEqual([
+        {
+          key: 'a',
+          value: '2',
+          time: 2,
+          id: 'orders/0/1',
+          step: 'p',
+          reason: 'failed',
+          error: 'no tariff for 2',
+        },
+      ])
+      expect(warnings).toContainEqual(expect.stringContaining('has failed (no tariff for 2) in the step p'))
+    }),
+  )
+
+  it.each([
+    ['by default', {}],
+    ['if onLate fails too', { onFailure: 'skip', onLate: failingAt(2) }],
+  ])('stops the run %s, and is handled after a fix', (_name, options) =>
+    withInput(async ({ start, values }) => {
+      await expect(start(failing, options).done).rejects.toThrow(
+        /a buffered record of the key "a" in the step p.*no tariff/,
+      )
+      start(adding.to(results))
+      expect(await values(3)).toEqual([1, 3, 7])
+    }),
+  )
+})
