@@ -70,6 +70,8 @@ byCustomer
 const numbered = stream(usage).map(({ value }) => value.id)
 // @ts-expect-error the topic takes other values
 billing.to(texts)
+// @ts-expect-error the topic takes only some of the values
+merged.to(texts)
 // @ts-expect-error the topic takes other keys
 numbered.to(texts)
 // @ts-expect-error the table has other keys

@@ -84,3 +84,16 @@ it.each([
     { partitions, pricePartitions },
   ),
 )
+
+it('an aggregate with by reads the records and broadcasts that earlier releases have forwarded', () =>
+  withPipeline(async ({ producer, consumer, put, written }) => {
+    const run = consumer().aggregate(events, { ...listing(), time, by: () => 'b', to: results })
+    await run.ready
+    await producer.sendMany('store.billing._by', [
+      { value: null, headers: { 'millrace.forwarded': '[0,1,1,1]' } },
+      { key: 'a', value: '2', headers: { 'millrace.forwarded': '[0,null,2,0,2,2,"b"]' } },
+    ])
+    await put(at(10))
+    expect(await written(1)).toEqual([['b', { start: 0, end: 10, value: [2] }]])
+    expect(run.status().handled).toBe(2)
+  }))

@@ -1,7 +1,8 @@
+import { stream } from '@millrace/consumer-client'
 import { describe, expect, it } from 'vitest'
 import { range } from '../../../handlers/test/run/run-rig.ts'
 import { at, failingAt, listing, passOn, source, withPipeline } from '../pipeline-rig.ts'
-import { results, sums } from '../state-rig.ts'
+import { events, results, sums } from '../state-rig.ts'
 
 it('holds records until the watermark has passed them, and releases older ones at once', () =>
   withPipeline(async ({ put, start, values }) => {
@@ -91,3 +92,28 @@ describe('a buffered record that keeps failing', () => {
     }),
   )
 })
+
+it('a buffered record whose output a topic rejects stops the run, or is reported with onFailure', () =>
+  withPipeline(async ({ sim, put, start, advance, values, late }) => {
+    await sim.createTopic('small', { partitions: 1, config: { 'max.message.bytes': '500' } })
+    await put(at(1, 2, 3))
+    await advance()
+    const pipeline = source()
+      .process('p', passOn)
+      .to(results)
+      .map(({ value }) => 'x'.repeat(value === 2 ? 1000 : 1))
+      .to('small')
+    await expect(start(pipeline).done).rejects.toThrow(/a buffered record.*max.message.bytes/)
+    start(pipeline, { onFailure: 'skip' })
+    expect(await values(2)).toEqual([1, 3])
+    expect(await late()).toMatchObject([{ time: 2, reason: 'failed' }])
+  }))
+
+it('an invalid value fails before it is buffered, and releases nothing', () =>
+  withPipeline(async ({ producer, put, drain, values, failures }) => {
+    await put([['a', 1, 1]])
+    await producer.send('orders', { key: 'a', value: '{', timestamp: 5000 })
+    await drain(stream(events).process('p', passOn).to(results), { onFailure: 'dead-letter' })
+    expect(await failures()).toMatchObject([{ exception: 'SerdeError' }])
+    expect(await values()).toEqual([])
+  }))

@@ -139,3 +139,31 @@ it('a slow step between stateful steps changes no result, with concurrency', () 
     ])
     expect(await late()).toEqual([])
   }))
+
+it('copies undecoded bytes and tombstones, and drops the schema header of a replaced key', () =>
+  withPipeline(async ({ sim, producer, consumer, start }) => {
+    const headers = { __key_schema_id: 'k', __value_schema_id: 'v' }
+    await producer.sendMany(
+      'orders',
+      ['{é', null].map((value) => ({ key: 'a', value, headers })),
+    )
+    start(
+      stream('orders')
+        .to('results')
+        .keyBy('k', ({ header }) => header('__key_schema_id'))
+        .to('results'),
+    )
+    await sim.waitForRecords('results', 4)
+    const found = await Array.fromAsync(consumer().read('results', { from: 'beginning', until: 'end' }))
+    expect(
+      found.map((message) => [
+        message.value?.toString(),
+        ...Object.keys(headers).map((name) => message.header(name)),
+      ]),
+    ).toEqual([
+      ['{é', 'k', 'v'],
+      [undefined, 'k', 'v'],
+      ['{é', undefined, 'v'],
+      [undefined, undefined, 'v'],
+    ])
+  }))

@@ -1,7 +1,7 @@
 import { json, nullable, store, stream, string, topic } from '@millrace/consumer-client'
 import { describe, expect, it } from 'vitest'
 import { SchemaRegistry } from '../../../schemas/src/index.ts'
-import { at, failingAt, listing, passOn, source, time, withPipeline } from '../pipeline-rig.ts'
+import { at, failingAt, listing, passOn, prices, source, time, withPipeline } from '../pipeline-rig.ts'
 import { results } from '../state-rig.ts'
 
 const registry = new SchemaRegistry()
@@ -131,3 +131,14 @@ describe.each([
       expect(await values(1)).toEqual([[{ at: 7 }, { at: 7 }]])
     }))
 })
+
+it('a buffered record of an input that a deploy has removed is never passed on undecoded', () =>
+  withPipeline(async ({ put, drain, start, advance, late }) => {
+    await put(at(1), prices)
+    await drain(source().merge(source(prices)).process('p', passOn).to(results))
+    await advance()
+    const pipeline = source().process('p', passOn).to(results)
+    await expect(start(pipeline).done).rejects.toThrow(/a buffered record.*prices/)
+    start(pipeline, { onFailure: 'skip' })
+    expect(await late(1)).toMatchObject([{ value: '1', reason: 'failed' }])
+  }))

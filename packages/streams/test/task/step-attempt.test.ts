@@ -41,9 +41,9 @@ it('keeps each record that it cannot count, and warns once for each step and rea
 
 it('calls onLate instead, and writes its output once', () =>
   withUncountable(async ({ sim, admin, start, values, warnings }) => {
-    const onLate = async ({ key, value, step, reason, time: ms }, output, { id, number }) => {
+    const onLate = async (record, output, { id, number }) => {
       await sim.sleep(1)
-      output.send(results, { key, value: { value, step, reason, id, time: ms } })
+      output.send(results, { key: record.key, value: { ...record, id } })
       if (number === 1) throw new Error('try again')
     }
     const run = start(billing, { onLate, retry: { backoffMs: 1 } })
