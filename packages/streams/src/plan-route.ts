@@ -1,6 +1,6 @@
 /** Builds a run's route from the arguments of a consumer's method. For a stateful run, that includes its stages. */
 import { changelogTopicOf } from '@millrace/base'
-import { ConfigError, warnOfUnknownOptions } from '@millrace/client'
+import { ConfigError, raw, warnOfUnknownOptions } from '@millrace/client'
 import type { Cluster } from '@millrace/client'
 import {
   planRoute,
@@ -42,6 +42,19 @@ const OPTIONS_BY_METHOD = {
   aggregate: ['time', 'to', 'onLate', 'by', ...AGGREGATE_OPTION_NAMES],
   join: ['time', 'to', 'onLate', ...JOIN_OPTION_NAMES],
   pipeline: ['onLate', 'removedSteps'],
+}
+
+/** For stored records from a topic that only another deploy reads. Steps must not get their bytes instead of a value. */
+const UNKNOWN_SERDES: ReturnType<Route['serdesOf']> = {
+  key: raw(),
+  value: {
+    ...raw(),
+    decode() {
+      throw new ConfigError(
+        "another deploy has stored it, and this member's pipeline does not read that topic",
+      )
+    },
+  },
 }
 
 /** @returns the route, and the options for the run's group member @throws ConfigError for invalid arguments */
@@ -127,11 +140,11 @@ function planSingleStep(planner: StagePlanner, sources: readonly Branch[], call:
   if (call.method === 'join') {
     if (sources.length !== 2) throw new ConfigError('join takes two different topics, and then its options')
     const joined = planner.add(new JoinStep('', options, [...planner.sources.keys()]), ...sources)
-    return planner.add(new SinkStep(to, true), joined)
+    return planner.add(new SinkStep(to, { keepsKeyBytes: true, allowsNaN: true }), joined)
   }
   if (sources.length !== 1) throw new ConfigError('aggregate takes one topic: merge several in a pipeline')
   const keyed = by === undefined ? sources[0]! : planner.repartition('', by, sources[0]!)
-  const sink = new SinkStep(to, by === undefined)
+  const sink = new SinkStep(to, { keepsKeyBytes: by === undefined, allowsNaN: true })
   const step = new WindowStep('', options, { hasBy: by !== undefined, writesJson: sink.writesJson })
   return planner.add(sink, planner.add(step, keyed))
 }
@@ -158,7 +171,7 @@ function createStatePlan(
   return {
     ...resolveStateSettings(options),
     stages,
-    serdesOf,
+    serdesOf: (topic) => (topics.includes(topic) ? serdesOf(topic) : UNKNOWN_SERDES),
     isPipeline: call.method === 'pipeline',
     needsTime:
       hasLateRecords ||

@@ -28,6 +28,12 @@ import type { AnyAggregation } from './steps/window-step.ts'
 
 type Plan = (planner: StagePlanner) => Branch
 
+/** A serde's `encode` is a method, which TypeScript would also accept if it took only some of the values. */
+type SinkTopic<Key, Value> = Topic<unknown, unknown, Key, Value> & {
+  readonly key: { readonly encode: (key: Key) => unknown }
+  readonly value: { readonly encode: (value: Value) => unknown }
+}
+
 const ORDERS = ['event-time', 'arrival'] as const
 
 /**
@@ -176,8 +182,8 @@ export class Stream<Key, Value> {
   }
 
   /** Writes each record to a topic, and passes it on. With a topic name, values are written as JSON. */
-  to(topic: string | Topic<unknown, unknown, Key, Value>): Stream<Key, Value> {
-    return this.#append(() => new SinkStep(topic, false))
+  to(topic: string | SinkTopic<Key, Value>): Stream<Key, Value> {
+    return this.#append(() => new SinkStep(topic))
   }
 
   #append<Result>(createStep: () => Step): Stream<Key, Result> {

@@ -204,8 +204,12 @@ function findStepMismatch(
 
 /** Finds an internal store that still owes results, although the run no longer has its step. */
 export function findAbandonedStore(
-  checkpoint: Checkpoint | null,
-  { stores }: StateLayout,
+  checkpoint:
+    | (Pick<Checkpoint, 'shapes'> & {
+        readonly stores: readonly (readonly [string, Pick<StateTotals, 'keys'>])[]
+      })
+    | null,
+  { stores }: Pick<StateLayout, 'stores'>,
   removedSteps: readonly string[],
 ): string | null {
   const shapes = new Map(checkpoint?.shapes)

@@ -93,12 +93,13 @@ export function requireRestored(value: unknown, decoded: unknown, path: Path = [
 }
 
 /** Rejects collections and non-finite numbers, of which ordinary JSON keeps nothing. @throws TypeError */
-export function requireJsonKeeps(value: unknown, path: Path = []): void {
+export function requireJsonKeeps(value: unknown, allowsNaN = false, path: Path = []): void {
   if (isSet(value) || isMap(value))
     throw createValueError(path, value, 'JSON would turn into {}. Convert it to an array')
-  if (typeof value === 'number' && !Number.isFinite(value)) throw createValueError(path, value, '')
+  if (!allowsNaN && typeof value === 'number' && !Number.isFinite(value))
+    throw createValueError(path, value, '')
   if (Array.isArray(value) || isRecord(value))
-    for (const [name, inner] of Object.entries(value)) requireJsonKeeps(inner, [...path, name])
+    for (const [name, inner] of Object.entries(value)) requireJsonKeeps(inner, allowsNaN, [...path, name])
 }
 
 function toPlainJson(value: unknown, path: Path, types: [TypeName, Path][]): unknown {

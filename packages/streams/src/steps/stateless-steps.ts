@@ -46,8 +46,8 @@ export class SinkStep extends Step {
   readonly writesJson: boolean
   readonly #rawTopic: ResultTopic
 
-  /** @param keepsKeyBytes ignores the topic's key serde @throws ConfigError */
-  constructor(to: unknown, keepsKeyBytes: boolean) {
+  /** `keepsKeyBytes` ignores the topic's key serde. `allowsNaN` lets JSON write NaN and infinities as null. @throws ConfigError */
+  constructor(to: unknown, { keepsKeyBytes = false, allowsNaN = false } = {}) {
     super('to')
     const given = (typeof to === 'string' ? topic(to, { value: json() }) : to) as
       | Partial<ResultTopic>
@@ -58,7 +58,11 @@ export class SinkStep extends Step {
       )
     this.writesJson = isUncheckedJson(given.value)
     const key = keepsKeyBytes ? raw() : (given.key ?? raw())
-    this.topic = { name: given.name, key, value: this.writesJson ? losslessJson : given.value } as ResultTopic
+    this.topic = {
+      name: given.name,
+      key,
+      value: this.writesJson ? checkedJson(allowsNaN) : given.value,
+    } as ResultTopic
     this.#rawTopic = { ...this.topic, value: raw() } as ResultTopic
   }
 
@@ -77,11 +81,14 @@ export class SinkStep extends Step {
   }
 }
 
-const losslessJson: Serde<unknown> = {
-  encode(value) {
-    const text = json().encode(value) as string
-    if (text.includes('{}') || text.includes('null')) requireJsonKeeps(value)
-    return text
-  },
-  decode: (stored) => json().decode(stored),
+function checkedJson(allowsNaN: boolean): Serde<unknown> {
+  const plain = json()
+  return {
+    ...plain,
+    encode(value) {
+      const text = plain.encode(value) as string
+      if (text.includes('{}') || (!allowsNaN && text.includes('null'))) requireJsonKeeps(value, allowsNaN)
+      return text
+    },
+  }
 }

@@ -4,8 +4,14 @@ import { BrokerError, delay, isRetriable, MillraceError } from '@millrace/client
 import type { Cluster, TopicMetadata } from '@millrace/client'
 import { createStateTopics, originId, tryDescribeConfigs } from '@millrace/handlers'
 import type { Origin, OutcomeSinkHost, RunTopics } from '@millrace/handlers'
+import { parseCommitMetadata } from '@millrace/protocol'
+import { findAbandonedStore } from '../core/checkpoint.ts'
 import { REPARTITION_PREFIX } from '../stage-planner.ts'
-import { createPartitionsAddedError, createStateMismatchError } from './state-errors.ts'
+import {
+  createPartitionsAddedError,
+  createStateMismatchError,
+  describeAbandonedStore,
+} from './state-errors.ts'
 import type { StatePlan } from './state-plan.ts'
 
 /** Kafka's default for `max.message.bytes`. */
@@ -93,6 +99,7 @@ export class StateTopics {
       )
       const stranded = await this.#findStrandedRecord(signal)
       if (stranded !== null) throw this.#createStrandedError(stranded)
+      await this.#requireNoAbandonedStage(signal)
       this.#requireSamePartitionCount(
         await this.#fetchMetadata(
           own.filter((name) => existing.has(name)),
@@ -198,6 +205,19 @@ export class StateTopics {
         throw this.#createStrandedError(stranded)
       earlier = stranded
     }
+  }
+
+  /** No task restores the stage after a removed `keyBy`, so only its commits show that it still owes results. */
+  async #requireNoAbandonedStage(signal: AbortSignal): Promise<void> {
+    if (this.#formerTopics.length === 0) return
+    const { stages, removedSteps } = this.#plan
+    const stores = (await this.#topics.admin.listGroupOffsets(this.#group, { signal }))
+      .filter(({ topic }) => this.#formerTopics.includes(topic))
+      .flatMap(({ metadata }) => parseCommitMetadata(metadata).statistics?.stores ?? [])
+      .map((store) => [store.name, store] as const)
+    const current = { stores: stages.flatMap((stage) => stage.stores) }
+    const abandoned = findAbandonedStore({ stores }, current, removedSteps)
+    if (abandoned !== null) throw createStateMismatchError(this.#group, ...describeAbandonedStore(abandoned))
   }
 
   async #findStrandedRecord(signal: AbortSignal): Promise<Origin | null> {
