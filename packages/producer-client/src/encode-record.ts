@@ -26,7 +26,8 @@ export function encodeField<Input>(
 export function encodeHeaders(headers: HeadersInput, topic: string): readonly RecordHeaderInput[] {
   // Headers are a plain object, or any iterable of entries such as an array, a `Map` or the Fetch API's `Headers`.
   const entries = isIterable(headers) ? headers : Object.entries(headers)
-  return Array.from(entries, (entry: HeaderEntry) => {
+  // `Array.from` with a callback is several times slower than `map`.
+  return [...entries].map((entry: HeaderEntry) => {
     const { key, value } = isPair(entry) ? { key: entry[0], value: entry[1] } : entry
     if (typeof key === 'string' && isRecordData(value)) return { key, value }
     const reason =

@@ -116,8 +116,8 @@ export class RecordBatchBuilder {
     const index = this.#recordCount
     const dataLength = (key === null ? 0 : key.length) + (value === null ? 0 : value.length)
     const hasHeaders = headers.length > 0
-    const room =
-      RECORD_OVERHEAD_MAX + BYTES_PER_UNIT_MAX * dataLength + (hasHeaders ? headersBytesMax(headers) : 0)
+    const headersMax = hasHeaders ? headersBytesMax(headers) : 0
+    const room = RECORD_OVERHEAD_MAX + BYTES_PER_UNIT_MAX * dataLength + headersMax
     if (room > this.#buffer.length - this.#end && !this.#ensureCapacity(key, value, headers)) return false
     if (index === 0) this.#baseTimestamp = this.#maxTimestamp = timestamp
 
@@ -125,7 +125,8 @@ export class RecordBatchBuilder {
     // length needs; the guess is nearly always right.
     const bytes = this.#buffer
     const start = this.#end
-    const bodyStart = start + varintSize(USUAL_OVERHEAD + dataLength)
+    const bodyStart =
+      start + varintSize(USUAL_OVERHEAD + dataLength + Math.floor(headersMax / BYTES_PER_UNIT_MAX))
     bytes[bodyStart] = 0
     let at = writeVarlong(bytes, timestamp - this.#baseTimestamp, bodyStart + 1)
     at = writeVarint(bytes, index, at)

@@ -94,14 +94,25 @@ export class ForwardedStep extends Step {
   }
 
   onForwarded(context: StepContext, { message, stateKey }: ForwardedRecord, fields: RecordFields): unknown {
-    const contents = {
-      key: stateKey ?? '',
-      value: message.raw.value,
-      get headers() {
-        return message.headers.filter(({ key }) => key !== HEADER)
-      },
-    }
+    const contents = new ForwardedContents(stateKey ?? '', message)
     return andThen(restoreRecord(context, this, fields, contents), (record) => this.onRecord(context, record))
+  }
+}
+
+/** A class, because V8 creates an object literal with a getter very slowly. */
+class ForwardedContents {
+  readonly key: string
+  readonly value: Buffer | null
+  readonly #message: AnyMessage
+
+  constructor(key: string, message: AnyMessage) {
+    this.key = key
+    this.value = message.raw.value
+    this.#message = message
+  }
+
+  get headers(): AnyMessage['headers'] {
+    return this.#message.headers.filter(({ key }) => key !== HEADER)
   }
 }
 

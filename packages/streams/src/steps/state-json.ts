@@ -16,6 +16,8 @@ const TYPES = '$millrace.types'
 /** Holds a value that is not a plain object. */
 const ROOT = '$millrace.value'
 const DEPTH_MAX = 1000
+/** Counts and sums skip the JSON parser, whose fixed cost is high. */
+const WHOLE_NUMBER = /^[1-9]\d*$/
 
 const REVIVERS = {
   undefined: (): undefined => undefined,
@@ -40,6 +42,7 @@ export function isUncheckedJson(serde: Serde<unknown, never>): boolean {
 
 /** @throws TypeError that names the field that can't be stored */
 export function formatStateJson(value: unknown): string {
+  if (typeof value === 'number' && Number.isFinite(value)) return String(value)
   if (value === undefined) throw new TypeError('JSON has no undefined')
   const isOwnRoot = isRecord(value) && !(TYPES in value || ROOT in value)
   if (isPlainJson(value, 0) && (isOwnRoot || !isRecord(value))) return JSON.stringify(value)
@@ -49,6 +52,7 @@ export function formatStateJson(value: unknown): string {
 }
 
 export function parseStateJson(text: string): unknown {
+  if (WHOLE_NUMBER.test(text)) return Number(text)
   const parsed = JSON.parse(text) as Container | null
   if (typeof parsed !== 'object' || parsed?.[TYPES] === undefined) return parsed
   const { [TYPES]: types, ...rest } = parsed

@@ -88,8 +88,9 @@ export class OutputTime implements OutputStamper {
         topicHash: this.#stage.hashOf(topic),
         group,
       })
+      const header = { key: TIME_HEADER, value: text }
       // The headers of an encoded record are always an array.
-      headers = [...((headers ?? []) as []), { key: TIME_HEADER, value: text }]
+      headers = headers === undefined ? [header] : [...(headers as []), header]
     }
     const timestamp =
       ownMs ?? (settings.timestamps === 'event-time' && writerTimeMs >= 0 ? writerTimeMs : undefined)
