@@ -96,7 +96,7 @@ it('behaves like a map with uncommitted changes above it, in memory and in its f
       state.close({ removes: true })
     }
   })
-  fc.assert(property, { numRuns: 25, seed: 1 })
+  fc.assert(property, { numRuns: 60, seed: 1 })
 })
 
 it('merges a long restore in several steps, with the last change of each key', () => {
@@ -146,7 +146,7 @@ it('frees the memory of a restore, and resumes each store from the file at its o
   state.tables[1].replay('a', null, Infinity)
   state.tables[1].endOffset = 7
   state.save()
-  expect([...state.endRestore()]).toHaveLength(2)
+  expect(Array.from(state.endRestore(), () => state.isStaging)).toEqual([true, true])
   expect(state).toMatchObject({ memoryBytes: 0, isStaging: false })
   expect(state.tables[0].firstDue(5).value).toBe('sums')
   state.close({ removes: false })

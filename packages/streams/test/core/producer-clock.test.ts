@@ -133,6 +133,22 @@ describe('a rejected record', () => {
     expect(clock).toMatchObject({ trustedMs, trustedTimestampMs: trustedMs + 7, suspectMs: 9000 })
   })
 
+  it.each([
+    [5000, -Infinity],
+    [4000, 5000],
+  ])('of the time %i does not return when a later record is rejected too', (rejectedMs, trustedMs) => {
+    const clock = started()
+    for (const timeMs of [4000, 5000, 6000]) clock.onTrusted(timeMs, timeMs, 60)
+    for (const timeMs of [rejectedMs, 6000]) clock.onRejected(timeMs)
+    expect(clock.trustedMs).toBe(trustedMs)
+  })
+
+  it('without a time leaves the check for jumps in force', () => {
+    const clock = started({ producerMs: -Infinity })
+    clock.onRejected(-Infinity)
+    expect(clock.judge(5000, 5000, 5000)).toBe('jump')
+  })
+
   it('never counts as a suspect time', () => {
     const clock = started({ suspectMs: 5000 })
     clock.onRejected(5000)

@@ -116,6 +116,14 @@ it('reads a key from the file once, and never from an empty file', () => {
   expect([table.memoryBytes, table.takeDirtyRows()]).toEqual([407, []])
 })
 
+it('takes a row that it has reloaded from the file out of its totals', () => {
+  const { table, spill } = withFile()
+  table.replay('a', 'value', 5)
+  spill()
+  commit(table, written(table, 'a', null))
+  expect(table.totals).toEqual({ keys: 0, bytes: 0, checksum: 0 })
+})
+
 it('hands each committed change to the file once, sorted by key', () => {
   const { table } = withFile()
   for (const key of ['b', 'c', 'a']) table.replay(key, 'v', 5)

@@ -50,9 +50,9 @@ it('withdraws the watermark, and all commits fetched so far, if a source is behi
   expect(watermarksAt(clock, [30])).toEqual([700])
 })
 
-it('treats a known watermark that differs from the last as news', () => {
+it('treats any watermark that differs from the last as news', () => {
   const clock = withCommits([100, 10])
-  expect([-Infinity, 99, 100, 101].map((ms) => clock.isNews(ms))).toEqual([false, true, false, true])
+  expect([-Infinity, 99, 100, 101].map((ms) => clock.isNews(ms))).toEqual([true, true, false, true])
 })
 
 it('advances in larger steps beyond 64 pending watermarks with different offsets', () => {
@@ -65,3 +65,13 @@ it('asserts that a commit has a finite watermark and a known epoch', () => {
   expect(() => withCommits([Infinity, 1])).toThrow('invalid')
   expect(() => withCommits().onCommitted(1, 1, 1)).toThrow('invalid')
 })
+
+it.each([50, -Infinity])(
+  'falls to a committed watermark of %d before its records have been read',
+  (fallenMs) => {
+    const clock = withCommits([100, 10], [200, 20])
+    clock.onRead(10)
+    clock.onCommitted(fallenMs, 30, 0)
+    expect(watermarksAt(clock, [10, 20, 30])).toEqual([fallenMs, fallenMs, fallenMs])
+  },
+)

@@ -63,6 +63,9 @@ it('returns what was stored, however the types are nested and the fields are nam
 
 it.each([
   ['null', null],
+  ['120', 120],
+  ['1e+21', 1e21],
+  ['"7"', '7'],
   ['[1,"a",false,null,{}]', [1, 'a', false, null, {}]],
   ['{"a":[1]}', { a: [1], absent: undefined }],
   ['{"x":1}', new Point()],
@@ -127,4 +130,9 @@ it('rejects for a JSON topic only what JSON would lose entirely', () => {
   expect(() => requireJsonKeeps({ a: [1, 'text', null, new Date(5)] })).not.toThrow()
   for (const lost of [new Set(), new Map(), NaN])
     expect(() => requireJsonKeeps({ a: [lost] })).toThrow('its field a.0 holds')
+})
+
+it('rejects collections for a JSON topic even where NaN is allowed', () => {
+  expect(() => requireJsonKeeps({ a: [NaN] }, true)).not.toThrow()
+  expect(() => requireJsonKeeps({ a: [new Set()] }, true)).toThrow('its field a.0 holds')
 })
