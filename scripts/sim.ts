@@ -7,7 +7,7 @@
  *   pnpm sim --replay FILE [--chart]   a saved scenario
  *   pnpm sim --scripted [ID…]          scenarios written by hand
  *   pnpm sim --known                   for the check: saved and scripted scenarios, known seeds of applications, and the first seeds
- *   pnpm sim --check --seeds 1..500    for the long check: 50 seeds twice, planted bugs, handlers, state, transactions, security, schemas, tiering, and then these seeds
+ *   pnpm sim --check --seeds 1..500    for the long check: 50 seeds twice, planted bugs, handlers, state, pipelines, transactions, security, schemas, tiering, and then these seeds
  *   with --rude                        runs misbehaving applications against the consumer (with --seed, --seeds or --minutes)
  *   with --handlers                    the same for applications that use run and runBatches
  *   with --kafkajs                     the same for kafkajs programs
@@ -46,6 +46,7 @@ import {
   KNOWN_HANDLER_SEEDS,
   KNOWN_KAFKAJS_SEEDS,
   KNOWN_RUDE_SEEDS,
+  PIPELINE_SEEDS,
   KNOWN_STATE_SEEDS,
   seedsOf,
 } from './sim/rude.ts'
@@ -302,6 +303,7 @@ async function check(range: SeedRange): Promise<boolean> {
     await batch('transactions', CHECKED_PROTOCOL_SEEDS),
     await huntRude('handlers', seedsOf('handlers', CHECKED_PROTOCOL_SEEDS)),
     await huntRude('state', seedsOf('state', CHECKED_STATE_SEEDS)),
+    await huntRude('pipelines', PIPELINE_SEEDS),
     await huntRude('corruption', seedsOf('corruption', CHECKED_CORRUPTION_SEEDS)),
     await checkRepeatable(),
     await huntSample(workers),

@@ -5,6 +5,7 @@ import {
   consumerMutants,
   handlerMutants,
   kafkajsMutants,
+  pipelineMutants,
   schemaMutants,
   securityMutants,
   stateMutants,
@@ -33,7 +34,7 @@ export interface HuntLimits {
 
 type Runs = Partial<WorkerRange> & { readonly kind: RunKind }
 
-/** The first seeds find these bugs, so a miss shows quickly that the simulator has gone blind. */
+/** A few seeds find these bugs, so a miss shows quickly that the simulator has gone blind. */
 const SAMPLE: readonly (readonly [id: string, kind: RunKind])[] = [
   ['vote-file-not-synced', 'seeds'],
   ['flush-told-early', 'seeds'],
@@ -48,6 +49,9 @@ const SAMPLE: readonly (readonly [id: string, kind: RunKind])[] = [
   ['producers-not-replicated', 'seeds'],
   ['followers-keep-segments', 'seeds'],
   ['isr-shrinks-before-answer', 'replication'],
+  ['writer-watermark-before-records', 'pipelines'],
+  ['fast-clock-trusted', 'pipelines'],
+  ['late-record-dropped', 'pipelines'],
 ]
 const SAMPLE_SEEDS = 20
 
@@ -100,6 +104,7 @@ function seedKindOf(mutant: Mutant): RunKind {
   if (tieringMutants.includes(mutant)) return 'tiering'
   if (kafkajsMutants.includes(mutant)) return 'kafkajs'
   if (stateMutants.includes(mutant)) return 'state'
+  if (pipelineMutants.includes(mutant)) return 'pipelines'
   if (handlerMutants.includes(mutant)) return 'handlers'
   return consumerMutants.includes(mutant) ? 'rude' : 'seeds'
 }
@@ -169,7 +174,9 @@ export async function huntSample(workers: number): Promise<boolean> {
   if (mutants.length !== kinds.size) throw new Error('the sample names a mutant that does not exist')
   const huntOne = async (mutant: Mutant): Promise<Finding> => {
     const kind = kinds.get(mutant.id)!
-    const lines = await runWith(mutant, { kind, to: SAMPLE_SEEDS })
+    // A seed of pipelines takes seconds, so only the known one runs.
+    const runs = kind === 'pipelines' ? runsOf(mutant, mutant.foundBy) : { kind, to: SAMPLE_SEEDS }
+    const lines = await runWith(mutant, runs)
     return { mutant, found: firstFailure(kind, lines), count: 0, runs: lines.length }
   }
   const findings = await huntAll(mutants, huntOne, () => {}, workers)

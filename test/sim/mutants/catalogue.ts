@@ -17,6 +17,7 @@ import { groupMutants } from './group-mutants.ts'
 import { handlerMutants } from './handler-mutants.ts'
 import { journalMutants } from './journal-mutants.ts'
 import { kafkajsMutants } from './kafkajs-mutants.ts'
+import { pipelineMutants } from './pipeline-mutants.ts'
 import { producerMutants } from './producer-mutants.ts'
 import { rackMutants } from './rack-mutants.ts'
 import { raftMutants } from './raft-mutants.ts'
@@ -32,6 +33,7 @@ export {
   consumerMutants,
   handlerMutants,
   kafkajsMutants,
+  pipelineMutants,
   schemaMutants,
   securityMutants,
   stateMutants,
@@ -60,6 +62,7 @@ export const catalogue: readonly Mutant[] = [
   ...handlerMutants,
   ...kafkajsMutants,
   ...stateMutants,
+  ...pipelineMutants,
   ...transactionMutants,
   ...schemaMutants,
   ...tieringMutants,

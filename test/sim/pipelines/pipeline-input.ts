@@ -38,6 +38,11 @@ export function drawInput(plan: PipelinePlan): InputRecord[] {
   ].toSorted((one, other) => one.sendMs - other.sendMs)
 }
 
+/** A replay can't see that a producer was silent. And it takes enough slow records for proof that the other clocks are fast. */
+export function mayReplayCountMore({ flaw }: PipelinePlan, input: readonly InputRecord[]): boolean {
+  return flaw === 'delay' || input.filter(({ aheadMs }) => aheadMs < 0).length >= WITNESS_COUNT
+}
+
 function drawEvents({ flaw, keyCount, sources }: PipelinePlan, rng: Rng, topic: string): InputRecord[] {
   const records: InputRecord[] = []
   const disorderMs = pick(rng, [0, 300, 950])
@@ -70,7 +75,7 @@ function drawEvents({ flaw, keyCount, sources }: PipelinePlan, rng: Rng, topic: 
     const key = `k${rng.below(1 + rng.below(keyCount))}`
     add(key, atMs, 0)
     if (rng.below(10) === 0) records.push(records.at(-1)!)
-    if (wrongMs === 0 || rng.below(10) > 0) continue
+    if (wrongMs === 0 || rng.below(wrongMs < 0 ? 25 : 10) > 0) continue
     add(key, atMs, wrongMs)
     for (let count = 0; count < WITNESS_COUNT; count++) add(key, (atMs += 500), 0)
   }

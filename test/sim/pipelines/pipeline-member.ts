@@ -28,6 +28,8 @@ interface MemberOptions {
 /** Longer than the idle timeout. */
 const RETRY_DELAY_MS = 15_000
 
+const SEEN = store('seen', json<Set<string>>())
+
 const COLLECT_IDS = {
   initial: (): string[] => [],
   add: (ids: string[], { value }: { value: Value }) => [...ids, idOf(value)],
@@ -75,6 +77,16 @@ export class PipelineMember {
         to,
       })
     }
+    if (flow.kind === 'deduplicate')
+      return consumer.transform(
+        input,
+        ({ key, value }, results, { state }) => {
+          const seen = state.get(SEEN) ?? new Set()
+          if (!seen.has(idOf(value))) results.send(to, { key, value })
+          state.set(SEEN, seen.add(idOf(value)))
+        },
+        { time, stores: [SEEN] },
+      )
     if (flow.kind === 'process') {
       const { stores, add, take } = buckets(flow, TIMER_GRACE_MS)
       return consumer.transform(input, ({ value }, _, attempt) => add(value, attempt), {

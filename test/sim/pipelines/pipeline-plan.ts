@@ -22,7 +22,7 @@ export type Flow = string | Step
 
 export interface RunPlan {
   readonly group: string
-  /** `retrying` is a stateless transform with a retry topic, and `stateful` a transform with a store and timers. */
+  /** `retrying` is a stateless transform with a retry topic, and `stateful` a transform with a store. */
   readonly method: 'pipeline' | 'stateless' | 'retrying' | 'stateful' | 'aggregate' | 'join'
   readonly flow: Step
   readonly output: string
@@ -33,7 +33,7 @@ export interface RunPlan {
  * What is wrong with some of the input. `future` is a clock beyond `futureMaxMs`. With `delay`, the last records arrive in order,
  * but after the idle timeout.
  */
-export type Flaw = 'none' | 'fast-clock' | 'future' | 'slow-clock' | 'delay'
+type Flaw = 'none' | 'fast-clock' | 'future' | 'slow-clock' | 'delay'
 
 export interface PipelinePlan {
   readonly seed: number
@@ -83,7 +83,7 @@ export function drawPipelinePlan(seed: number): PipelinePlan {
     'slow-clock',
     'delay',
   ])
-  const topology = new Topology(rng.fork('topology'), flaw === 'slow-clock' || flaw === 'delay')
+  const topology = new Topology(rng.fork('topology'), flaw)
   topology.addRun('results', pick(rng, [0, 1, 1, 2]))
   const { runs, sources, tables, hasCalendar } = topology
   const workerClock = {
@@ -101,7 +101,7 @@ export function drawPipelinePlan(seed: number): PipelinePlan {
       durationMs: pick(rng, [500, 4000, 20_000, 45_000]),
     }
   })
-  return {
+  const plan: PipelinePlan = {
     seed,
     partitions: pick(rng, [1, 2, 3, 4]),
     keyCount: pick(rng, [2, 5, 9]),
@@ -117,6 +117,8 @@ export function drawPipelinePlan(seed: number): PipelinePlan {
     // An outage of the brokers delays the producers too, so it must end before the idle timeout.
     faults: faults.map((fault) => (fault.kind === 'outage' ? { ...fault, durationMs: 2000 } : fault)),
   }
+  // A fast clock is recognized by record timestamps, and those of imported values are only the time of the import.
+  return flaw === 'fast-clock' && plan.arrival !== 'live' ? { ...plan, timeFrom: 'timestamp' } : plan
 }
 
 class Topology {
@@ -125,14 +127,16 @@ class Topology {
   readonly tables: string[] = []
   hasCalendar = false
   readonly #rng: Rng
+  readonly #flaw: Flaw
   /** Allows only the steps that count a record either fully or not at all, so that the late topic determines the results. */
   readonly #hasLateInput: boolean
   #nameCount = 0
   #branchCount = 1
 
-  constructor(rng: Rng, hasLateInput: boolean) {
+  constructor(rng: Rng, flaw: Flaw) {
     this.#rng = rng
-    this.#hasLateInput = hasLateInput
+    this.#hasLateInput = flaw === 'slow-clock' || flaw === 'delay'
+    this.#flaw = flaw
   }
 
   /** @param depth how many runs come before this one */
@@ -166,7 +170,7 @@ class Topology {
   #flow(method: RunPlan['method'], topic: string): Step {
     const rng = this.#rng
     if (method === 'stateless' || method === 'retrying') return this.#step(pick(rng, STATELESS), topic)
-    if (method === 'stateful') return this.#step('process', topic)
+    if (method === 'stateful') return this.#step(this.#isOrdered(topic) ? 'process' : 'deduplicate', topic)
     if (method === 'join') return this.#step('join', topic, false)
     if (method === 'aggregate')
       return this.#step(method, rng.below(2) === 0 ? topic : this.#step('keyBy', topic))
@@ -185,6 +189,16 @@ class Topology {
       flow = this.#step(pick(rng, kinds), flow)
     }
     return flow as Step
+  }
+
+  /** A transform fires a key's timers before any later record of that key, so it needs each key's records from one ordered source. */
+  #isOrdered(topic: string): boolean {
+    const [writer, second] = this.runs.filter(({ output }) => output === topic)
+    if (writer === undefined) return this.#flaw === 'none'
+    const { method, flow } = writer
+    const keepsOrder =
+      method === 'stateless' && flow.kind !== 'keyBy' && this.#isOrdered(flow.input as string)
+    return second === undefined && (keepsOrder || method === 'aggregate')
   }
 
   #step(kind: Step['kind'], input: Flow, isPipeline = true): Step {

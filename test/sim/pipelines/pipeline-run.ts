@@ -10,7 +10,15 @@ import { sleep, within } from '../rude/stage.ts'
 import { runScripted } from '../scripted/scripted-cluster.ts'
 import { MemberSlot } from '../state/member-slot.ts'
 import { strike } from '../state/state-faults.ts'
-import { DAY_MS, DELAY_MS, drawInput, INPUT_MS, INPUT_START_MS, type InputRecord } from './pipeline-input.ts'
+import {
+  DAY_MS,
+  DELAY_MS,
+  drawInput,
+  INPUT_MS,
+  INPUT_START_MS,
+  type InputRecord,
+  mayReplayCountMore,
+} from './pipeline-input.ts'
 import { type Evidence, judge, judgeReplay } from './pipeline-judge.ts'
 import { PipelineMember } from './pipeline-member.ts'
 import { drawPipelinePlan, type PipelinePlan } from './pipeline-plan.ts'
@@ -42,7 +50,8 @@ export async function runPipelineSeed(seed: number): Promise<PipelineVerdict> {
       RUN_MS_MAX,
     )
   }
-  const shape = { controllers: 1, brokers: 1 }
+  // The cluster is not under test here, so it is as cheap to simulate as possible.
+  const shape = { controllers: 1, brokers: 1, isCombined: true, timeoutFactor: 3, flushPolicy: 'os' as const }
   await runScripted({ id: 'pipelines', title: 'pipelines equal a plain computation', shape, script }, seed)
   return verdict!
 }
@@ -109,8 +118,7 @@ class PipelineDirector {
       this.#prefix = 'replay-'
       await this.#startRuns()
       const finding = judgeReplay(first, await this.#finish())
-      // A replay does not see that a producer was silent, and so counts the delayed records.
-      if (finding !== null && flaw !== 'delay') this.#violate(...finding)
+      if (finding !== null && !mayReplayCountMore(this.#plan, this.#input)) this.#violate(...finding)
     }
     await Promise.all([this.#producer.close(), this.#consumer.close(), this.#admin.close()])
     return { violations: this.#violations, handledCount: this.#input.length }
