@@ -34,6 +34,7 @@ const TABLES = [
   ['`consumer.transform`, for state', 'KeyedStateOptions', STATE_OPTIONS],
   ['`consumer.aggregate`', 'Aggregation AggregateOptions WindowedOptions', STATE_OPTIONS],
   ['Every `window`', 'WindowLateness', STATE_OPTIONS],
+  ['A calendar `window`', 'CalendarWindow', STATE_OPTIONS],
   ['`consumer.join`', 'JoinOptions WindowedOptions', STATE_OPTIONS],
   ['`consumer.pipeline`', 'PipelineOptions', PIPELINE_OPTIONS],
   ['`stream`', 'SourceOptions', PIPELINE_OPTIONS],
