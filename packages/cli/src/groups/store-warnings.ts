@@ -19,6 +19,7 @@ export async function maybeWarnOfStores(
   admin: Admin,
   groups: readonly string[],
   output: Output,
+  condition = 'without its offsets',
 ): Promise<void> {
   for (const group of groups) {
     const isStateful = await hasStores(admin, group).catch((error: unknown) => {
@@ -27,7 +28,7 @@ export async function maybeWarnOfStores(
       if (error instanceof BrokerError) return false
       throw error
     })
-    if (isStateful) output.warn(formatStoreWarning(group, 'without its offsets'))
+    if (isStateful) output.warn(formatStoreWarning(group, condition))
   }
 }
 

@@ -323,6 +323,11 @@ export const commandTable: readonly (CommandEntry | CommandGroup | ParentCommand
         load: () => import('../commands/group-alter.ts'),
       },
       {
+        name: 'delete-offsets',
+        summary: "delete a group's offsets for topics that it no longer reads",
+        load: () => import('../commands/group-delete-offsets.ts'),
+      },
+      {
         name: 'remove-member',
         summary: 'remove static members, so that their partitions move at once',
         load: () => import('../commands/group-remove-member.ts'),
