@@ -53,7 +53,7 @@ export default defineCommand<Options>({
   },
 })
 
-function formatResetPlan({ transactions, topics, offsets }: ResetPlan): string {
+function formatResetPlan({ transactions, topics, keptTopics, offsets }: ResetPlan): string {
   const rightAlignedColumn = (title: string) => ({ title, align: 'right' }) as const
   const stores = formatTable(
     [{ title: 'TOPIC' }, rightAlignedColumn('PARTITIONS'), rightAlignedColumn('SIZE')],
@@ -75,6 +75,10 @@ function formatResetPlan({ transactions, topics, offsets }: ResetPlan): string {
       ? 'The group has no store that you may see.'
       : `The reset deletes these topics:\n${stores}`,
     offsets.length === 0 ? 'The group has no offsets.' : `The reset removes these offsets:\n${commits}`,
+    ...keptTopics.map(
+      (topic) =>
+        `The late records in ${topic} stay, and the replay may count or report them again.\nTo delete them: millrace topic delete ${topic}`,
+    ),
     RESET_EFFECT_LINES.join('\n'),
   ].join('\n\n')
 }

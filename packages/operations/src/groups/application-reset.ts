@@ -1,5 +1,6 @@
 /**
- * Plans and executes `group reset`, which deletes an application's changelog topics and committed offsets.
+ * Plans and executes `group reset`, which deletes an application's changelog topics and committed offsets. It keeps late
+ * records, because retention may have deleted them from the input.
  *
  * Invariant: checkpoints are deleted first and offsets last. After an interrupted reset, the application finds offsets without
  * checkpoints and fails to start, instead of running on partial state. Repeating the reset deletes the rest.
@@ -25,6 +26,8 @@ export interface ResetPlan {
   /** The transactional ids under which former members have left a transaction unfinished. */
   readonly transactions: readonly string[]
   readonly topics: readonly ChangelogTopic[]
+  /** The topic of late records, unless it is empty. It is not among `topics`, and is not deleted. */
+  readonly keptTopics: readonly string[]
   readonly offsets: readonly (TopicPartition & { readonly offset: number })[]
 }
 
@@ -48,12 +51,18 @@ export async function planApplicationReset(admin: Admin, group: string): Promise
     listOpenTransactions(admin, group),
   ])
   const stores = listed.filter(({ name }) => storeOfTopic(group, name) !== null)
+  const late = stores.find(({ name }) => storeOfTopic(group, name) === '_late')
+  const keptTopics = late !== undefined && !(await isEmpty(admin, late)) ? [late.name] : []
   return {
     group,
     exists: members !== null,
     members: members ?? 0,
     transactions,
-    topics: await fetchTopicSizes(admin, stores),
+    topics: await fetchTopicSizes(
+      admin,
+      stores.filter(({ name }) => !keptTopics.includes(name)),
+    ),
+    keptTopics,
     offsets: commits.map(({ topic, partition, offset }) => ({ topic, partition, offset })),
   }
 }
@@ -112,6 +121,16 @@ async function listOpenTransactions(admin: Admin, group: string): Promise<string
     .filter(({ partitions }) => partitions.some(({ topic }) => storeOfTopic(group, topic) !== null))
     .map(({ transactionalId }) => transactionalId)
   return [...ids.filter((id) => id.startsWith(group) && ID_SUFFIX.test(id.slice(group.length))), ...ofStatic]
+}
+
+async function isEmpty(admin: Admin, topic: TopicListing): Promise<boolean> {
+  const listAt = (at: 'beginning' | 'end') =>
+    admin.listOffsets(
+      topicPartitionsOf(topic).map((each) => ({ ...each, at })),
+      { isolationLevel: 'read_uncommitted' },
+    )
+  const [starts, ends] = await Promise.all([listAt('beginning'), listAt('end')])
+  return ends.every(({ offset }, index) => offset === starts[index]!.offset)
 }
 
 async function fetchTopicSizes(admin: Admin, stores: readonly TopicListing[]): Promise<ChangelogTopic[]> {
