@@ -128,7 +128,7 @@ test('a letter whose header names a topic that the group does not read stays, un
   expect(await payments()).toMatchObject([{ value: 'made up' }])
 })
 
-test('letters in a named topic go back to their source as the records that they were', async () => {
+test('letters in a named topic go back to their source unchanged, with their event time in a header', async () => {
   await failing('audit', { deadLetter: 'failed' })
   await failing('mail', { deadLetter: 'failed' })
   expect(await json('dead-letters redrive audit --topic failed --to source --execute')).toMatchObject([
@@ -136,7 +136,15 @@ test('letters in a named topic go back to their source as the records that they 
   ])
   const records = await json('consume audit --from beginning --exit-at-end')
   const contents = records.map(({ key, value, headers }) => ({ key, value, headers }))
-  expect(contents.slice(4)).toEqual(contents.slice(0, 3))
+  expect(contents.slice(4)).toEqual(
+    records
+      .slice(0, 3)
+      .map(({ key, value, headers, timestamp }) => ({
+        key,
+        value,
+        headers: [...headers, { key: 'millrace.time', value: String(new Date(timestamp).getTime()) }],
+      })),
+  )
   expect(await json('dead-letters list --topic failed')).toMatchObject([
     {
       groups: [
