@@ -5,6 +5,7 @@ import { Producer } from '@millrace/producer-client'
 import type { Page } from 'playwright-core'
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest'
 import { startEmbeddedServer } from '../../packages/server/src/index.ts'
+import { watermarkMetadata } from '../rig/committed-watermark.ts'
 import { notice, ready, runCommand } from '../rig/dashboard-dialog.ts'
 import { openBrowser, openPage } from '../rig/dashboard-page.ts'
 
@@ -55,13 +56,16 @@ describe.skipIf(browser === null)('closing dead letters in the dashboard', () =>
   it('shows the state of a group, sends its letters to their source, and warns of a rewind', async () => {
     await failing('sums', [{ value: 'a' }])
     await admin.createTopics(['sums', 'totals'].map((group) => ({ name: `store.${group}._checkpoint` })))
-    const metadata = `;state:1;figures:${Date.now() - 3.5 * 3_600_000},2,40,cents=1500/2500`
+    await admin.createTopics([{ name: 'store.totals._late' }])
+    const watermark = watermarkMetadata({ reason: 'writer', writers: ['<b>enrich</b>'] })
+    const metadata = `${watermark};state:1;figures:${Date.now() - 3.5 * 3_600_000},2,40,cents=1500/2500`
     await admin.alterGroupOffsets('totals', [{ topic: 'sums', partition: 0, offset: 1 }], { metadata })
     const page = await open('/')
     await page
       .getByText(/2.5 kB of state in 1,500 keys · event time .*, 3 h behind the clock · 2 late records/)
       .waitFor()
     expect(await page.getByText('Restoring').count()).toBe(0)
+    await page.getByRole('link', { name: 'store.totals._late' }).waitFor()
     await page.getByRole('link', { name: /^totals/ }).click()
     await page.getByRole('table', { name: 'Stores' }).getByText('cents').waitFor()
     await page.getByRole('button', { name: 'Reset offsets' }).click()
@@ -69,6 +73,7 @@ describe.skipIf(browser === null)('closing dead letters in the dashboard', () =>
     await using member = new Consumer({ bootstrap, group: 'totals' })
     await member.subscribe('sums').connect()
     await page.getByText('Restoring the state of 1 partition: 40 %').waitFor()
+    await page.getByText(/The watermark waits for group .<b>enrich<\/b>., which writes sums/).waitFor()
 
     await open('/?letters=sums&record=0-0')
     await page.getByRole('button', { name: 'Redrive', exact: true }).click()

@@ -23,6 +23,9 @@ const BACKUP_INTERVAL = 'millrace_backup_interval_seconds'
 const UNCLEAN = 'kafka_controller_controllerstats_uncleanleaderelections_total'
 const LOOP_LAG = 'nodejs_eventloop_lag_seconds{thread="shard 0",quantile="0.99"}'
 const PAST_END = 'millrace_consumergroup_past_end_partitions{consumergroup="billing",topic="orders"}'
+const LATE = 'millrace_consumergroup_late_records_total{consumergroup="billing",pod="a"}'
+const WATERMARK = 'millrace_consumergroup_watermark_timestamp_seconds{consumergroup="billing"}'
+const HELD = WATERMARK.replace('}', ',writer="enrich"}')
 const UP = 'up{instance="a"}'
 /** One sample a minute, in promtool's notation: `1+2x40` begins at 1 and grows by 2, 40 times. */
 const HEALTHY = { [ACTIVE]: '1+0x40', [UP]: '1+0x40', [LAG]: '0+0x40', [MEMBERS]: '1+0x40' }
@@ -42,6 +45,30 @@ const CASES: [when: string, changes: Record<string, string>, firing: string[], t
   ['a group advances with a constant lag', { [LAG]: '5+0x40', [STALLED]: '0+0x40' }, []],
   ['a group falls behind', { [LAG]: '2000+100x40' }, ['ConsumerFallsBehind']],
   ['a rebalance hangs', { millrace_consumergroup_rebalance_seconds: '0+60x40' }, ['RebalanceWaits']],
+  ['a writer has stopped', { [HELD]: '0+60x5 300+0x35' }, ['WriterHoldsWatermark']],
+  ['a writer has never had a watermark', { [HELD]: '0+0x40' }, ['WriterHoldsWatermark']],
+  [
+    'its reader has a backlog now and then',
+    { [HELD]: '9 stale '.repeat(20).trim(), [WATERMARK]: 'stale 9 '.repeat(20).trim() },
+    ['WriterHoldsWatermark'],
+  ],
+  ['that writer is back', { [HELD]: '9+0x28 60+60x10' }, []],
+  ['a watermark waits for producers', { [WATERMARK]: '9+0x40' }, []],
+  ['no record is late', { [LATE]: '0+0x40' }, []],
+  ['the first record is late', { [LATE]: '0+0x25 1+0x15' }, ['LateRecords']],
+  ['a record is late before the first scrape', { [LATE]: '_x25 1+0x15' }, ['LateRecords']],
+  [
+    'records are late after a reset',
+    { [ACTIVE]: '1+0x200', [LATE]: '9+0x90 1+0x59 2+0x50' },
+    ['LateRecords'],
+    '3h',
+  ],
+  [
+    'a group with old late records changes its coordinator',
+    { [ACTIVE]: '1+0x200', [LATE]: '9+0x90 stale', [LATE.replace('"a"', '"b"')]: '_x92 9+0x100' },
+    [],
+    '3h',
+  ],
   ['a group catches up', { [LAG]: '9000-100x40' }, []],
   [
     'writes are refused',

@@ -35,6 +35,15 @@ graphs:
   - title: Waiting rebalances
     unit: s
     query: max by (consumergroup) (millrace_consumergroup_rebalance_seconds)
+  - title: Watermark behind the clock
+    unit: s
+    query: time() - min by (consumergroup) (millrace_consumergroup_watermark_timestamp_seconds > 0)
+  - title: Late records
+    unit: short
+    query: max by (consumergroup) (millrace_consumergroup_late_records_total)
+  - title: State size
+    unit: bytes
+    query: sum by (consumergroup) (millrace_consumergroup_store_bytes)
   - title: Produce time, 99th percentile
     unit: ms
     query: max by (pod) (kafka_network_requestmetrics_totaltimems{request="Produce",quantile="0.99"})

@@ -1,6 +1,7 @@
 /** What the command line does with a group that has stores. The cases run on Millrace and on Apache Kafka. */
 import kafkajs from 'kafkajs'
 import { expect, onTestFinished, test } from 'vitest'
+import { watermarkMetadata } from '../../../test/rig/committed-watermark.ts'
 import { Admin } from '../../client/src/index.ts'
 import { Consumer } from '../../consumer-client/src/index.ts'
 import { Producer } from '../../producer-client/src/index.ts'
@@ -87,6 +88,72 @@ export function stateCases(bootstrapOf: () => string): void {
       code: 0,
       stderr: expect.stringContaining('nothing to reset'),
     })
+  })
+
+  test('group describe names the topic of late records, and group reset keeps it unless it is empty', async () => {
+    const { admin, bootstrap, left } = await stopped('tardy')
+    const late = 'store.tardy._late'
+    await admin.createTopics([{ name: late, partitions: 1 }])
+    await expect
+      .poll(() => json('group reset tardy'))
+      .toMatchObject({ topics: { length: 4 }, keptTopics: [] })
+    await using producer = new Producer({ bootstrap })
+    await producer.send(late, { value: 'uncounted' })
+    const [, command] = /too late: see `millrace (.*)`/.exec((await cli('group describe tardy')).stdout)
+    expect((await cli('group reset tardy --execute')).stdout).toContain(`The late records in ${late} stay`)
+    await expect.poll(left).toEqual({ stores: 0, offsets: 0 })
+    expect((await cli(command)).stdout).toContain('uncounted')
+  })
+
+  test('group describe names what holds the watermark back, and its remedies work', async () => {
+    const { admin, bootstrap } = await stopped('held')
+    const writer = 'old \u001B[2J'
+    const commit = (group, topic, fields) =>
+      admin.alterGroupOffsets(
+        group,
+        [0, 1].map((partition) => ({ topic, partition, offset: 2 })),
+        { metadata: watermarkMetadata(fields) },
+      )
+    await commit(writer, 'held', {})
+    await commit('reader', 'held', { inputMs: 2000, reason: 'writer', writers: [writer] })
+    await commit('reader', 'store.held.sums', { inputMs: 1000 })
+    await using consumer = new Consumer({ bootstrap, group: 'reader' })
+    await consumer.subscribe('held').connect()
+    const described = async () => (await cli('group describe reader')).stdout
+    const [, remedy] = /sums-0, which no member reads\n.*`millrace (.*)`/.exec(await described())
+    expect((await cli(`${remedy} typo`)).stderr).toContain('has no offsets for typo')
+    expect(await cli('group delete-offsets reader --topic held')).toMatchObject({
+      code: 1,
+      stderr: expect.stringMatching(/subscribe/i),
+    })
+    expect(await json(remedy)).toMatchObject({ deleted: { length: 2 } })
+
+    const text = await described()
+    expect(text).toMatch(
+      /watermark is 1970-01-01T00:00:02.000Z, and waits for group old .*\n.*group delete ['"]old /,
+    )
+    expect(text).not.toContain('\u001B')
+    await admin.deleteGroups([writer])
+    expect((await json('group describe reader')).watermark).toEqual({
+      topic: 'held',
+      partition: 0,
+      time: 2000,
+      reason: 'writer',
+      writer,
+      writerMembers: null,
+    })
+  })
+
+  test('after group reset-offsets a group is still a writer, and has lost its times only where it moved back', async () => {
+    const { admin } = await stopped('writing')
+    const metadata = watermarkMetadata({ inputMs: 9, outputMs: 8, producerMs: 9, outputs: ['abc'] })
+    const offsets = [0, 1].map((partition) => ({ topic: 'writing', partition, offset: 2 * partition }))
+    await admin.alterGroupOffsets('writing', offsets, { metadata: `;stopped:0${metadata}` })
+    await cli('group reset-offsets writing --to 1 --execute')
+    expect(await admin.listGroupOffsets('writing')).toMatchObject([
+      { offset: 1, metadata },
+      { offset: 1, metadata: watermarkMetadata({ outputs: ['abc'] }) },
+    ])
   })
 
   test('group reset refuses a group with members', async () => {

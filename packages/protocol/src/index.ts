@@ -81,6 +81,7 @@ export { decodeMetadataRecords, encodeMetadataRecords } from './metadata-record/
 export { BrokerFault, describeBrokerFault, isHangFault } from './broker-fault.ts'
 export { formatCommitMetadata, parseCommitMetadata } from './commit-metadata/codec.ts'
 export * from './commit-metadata/commit-metadata.ts'
+export * from './commit-metadata/lowest-watermark.ts'
 export * from './commit-metadata/offset-ranges.ts'
 export * from './commit-metadata/topic-tag.ts'
 export { ANY_TOPIC, topicHash } from './commit-metadata/watermark-field.ts'

@@ -1,7 +1,7 @@
 /** Sums the state store statistics in a group's commit metadata. That metadata is untrusted, so the result's size is capped. */
 import type { StateStatistics } from '@millrace/protocol'
 
-/** A stateful consumer has up to 16 state stores, plus a few internal ones. */
+/** The most stores that a run can have, including the internal ones. */
 const STORES_MAX = 32
 
 export interface GroupStateStats {

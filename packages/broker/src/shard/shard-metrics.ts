@@ -7,7 +7,8 @@ import type { Group, StoredGroup } from '@millrace/coordinator'
 import type { AuthCountsByListener } from '@millrace/login'
 import type { ApiMetrics, SentBytes } from '@millrace/net'
 import type { Partition, TopicTraffic } from '@millrace/partition'
-import { parseCommitMetadata, type ThrottleReason } from '@millrace/protocol'
+import { findLowestWatermark, parseCommitMetadata } from '@millrace/protocol'
+import type { LowestWatermark, PartitionWatermark, ThrottleReason } from '@millrace/protocol'
 import type { QuotaMetrics } from '../quotas/client-quotas.ts'
 import type { OpenTransaction } from '@millrace/storage'
 import { addPartitionStats, type GroupStateStats, emptyGroupStats } from './group-state-stats.ts'
@@ -106,6 +107,8 @@ export interface CommitTable {
   readonly brakes: readonly GroupThrottle[]
   /** State store statistics, one entry for each group with a stateful consumer. */
   readonly figures: readonly GroupStateStats[]
+  /** One entry for each group that has members and commits watermarks. */
+  readonly watermarks: readonly GroupWatermark[]
   /** A row-major table with one row of `COMMIT_COLUMNS` numbers per committed offset. */
   readonly cells: Float64Array
 }
@@ -114,6 +117,10 @@ interface GroupState extends Pick<Group, 'type' | 'state'> {
   readonly group: string
   /** How long the group has been rebalancing; 0 while it is stable. */
   readonly rebalanceMs: number
+}
+
+interface GroupWatermark extends LowestWatermark {
+  readonly group: string
 }
 
 interface GroupThrottle {
@@ -183,6 +190,7 @@ export async function buildCommitTable(
   const states: GroupState[] = []
   const brakes: GroupThrottle[] = []
   const figures: GroupStateStats[] = []
+  const watermarks: GroupWatermark[] = []
   let rows = 0
   const cells: number[] = []
   for (const [{ groupId, offsets }, live] of groups) {
@@ -193,12 +201,14 @@ export async function buildCommitTable(
       const rebalanceMs = state === 'Stable' ? 0 : Math.max(0, nowMonoMs - stateSinceMonoMs)
       states.push({ group: groupId, type, state, rebalanceMs })
     }
+    const timed: PartitionWatermark[] = []
     let sum: GroupStateStats | null = null
     for (const [name, partitions] of offsets) {
       const topic = topics.intern(name)
       const counts = new Map<ThrottleReason, number>()
       for (const [partition, { offset, metadata: text }] of partitions) {
-        const { throttle = null, statistics: found = null } = parseCommitMetadata(text)
+        const { throttle = null, statistics: found = null, watermark } = parseCommitMetadata(text)
+        if (watermark !== undefined) timed.push({ topic: name, partition, watermark })
         // Ignore the throttle reason of an empty group, because the member that committed it has left.
         const reason = members[group] === 0 ? null : throttle
         if (reason !== null) counts.set(reason, (counts.get(reason) ?? 0) + 1)
@@ -212,6 +222,9 @@ export async function buildCommitTable(
         brakes.push({ group: groupId, topic: name, reason, partitions: count })
     }
     if (sum !== null) figures.push(sum)
+    const lowest =
+      live !== undefined && timed.length > 0 ? findSubscribedWatermark(groupId, live, timed) : null
+    if (lowest !== null) watermarks.push({ ...lowest, group: groupId })
   }
   return {
     groups: names,
@@ -219,9 +232,24 @@ export async function buildCommitTable(
     states,
     brakes,
     figures,
+    watermarks,
     topics: topics.all,
     cells: Float64Array.from(cells),
   }
+}
+
+/** A coordinator does not decode a classic group's assignment, so every partition of a subscribed topic counts as assigned. */
+function findSubscribedWatermark(
+  groupId: string,
+  live: Group,
+  commits: readonly PartitionWatermark[],
+): LowestWatermark | null {
+  const topics = live.subscribedTopics()
+  return findLowestWatermark(
+    groupId,
+    commits.filter(({ topic }) => topics?.has(topic)),
+    () => true,
+  )
 }
 
 class StringTable {

@@ -5,7 +5,7 @@ import type { DeadLetterBacklog } from '../dead-letters/dead-letter-count.ts'
 import { defineCommand } from '../program/command.ts'
 import { formatConfigTable, describeGroupConfigs } from '../groups/group-configs.ts'
 import { formatMemberTable, formatPartitionTable } from '../groups/group-tables.ts'
-import { formatStateSummary, formatStoreTable } from '../groups/state-text.ts'
+import { formatStateSummary, formatStoreTable, formatWatermarkSummary } from '../groups/state-text.ts'
 import { addConnectionOptions, type ConnectionOptions, integerParser } from '../options/options.ts'
 import { escapeControls } from '../terminal/plain-text.ts'
 
@@ -154,7 +154,7 @@ function formatGroupSummary(progress: GroupProgress, before: GroupProgress | nul
   const waits = waitingFor === null ? '' : `\n${escapeControls(waitingFor)}`
   const throttles = progress.brakes.map((reason) => `\n${THROTTLE_TEXTS[reason]}`).join('')
   const stored = progress.keyedState === null ? '' : formatStateSummary(progress.keyedState)
-  return `${group} is ${formatGroupState(state)}, with ${plural(members, 'member')}${assignedBy}; ${formatLag(progress, before)}${formatProtocol(progress)}${waits}${throttles}${stored}${formatOpenTransactions(progress)}${formatDelayedRetries(progress)}${formatUnassignedRetries(progress)}${formatPastEndWarning(progress)}`
+  return `${group} is ${formatGroupState(state)}, with ${plural(members, 'member')}${assignedBy}; ${formatLag(progress, before)}${formatProtocol(progress)}${waits}${throttles}${stored}${formatWatermarkSummary(progress)}${formatOpenTransactions(progress)}${formatDelayedRetries(progress)}${formatUnassignedRetries(progress)}${formatPastEndWarning(progress)}`
 }
 
 function formatProtocol({ type, groupEpoch, assignmentEpoch, memberList }: GroupProgress): string {

@@ -53,16 +53,18 @@ export default defineCommand<Options>({
     const topics = parseTopicChoices(options.topic ?? [], options.partition)
     if ((to === undefined) === (shiftBy === undefined))
       throw usageError('the new position is missing or given twice', 'Give either --to or --shift-by.')
-    const [{ withAdmin }, { planReset }, { maybeWarnOfRewind }] = await Promise.all([
+    const [{ withAdmin }, { planReset }, { maybeWarnOfRewind }, { resetGroupOffsets }] = await Promise.all([
       import('../connection/client-session.ts'),
       import('../groups/reset-plan.ts'),
       import('../groups/store-warnings.ts'),
+      import('@millrace/client/group-state'),
     ])
     const changes = await withAdmin(options, async (admin) => {
       const plan = await planReset(admin, group, { topics, to, shiftBy })
       await maybeWarnOfRewind(admin, group, plan, output)
       if (execute === true)
-        await admin.alterGroupOffsets(
+        await resetGroupOffsets(
+          admin,
           group,
           plan.map(({ topic, partition, to: offset }) => ({ topic, partition, offset })),
         )

@@ -1,7 +1,9 @@
-/** Formats the output of `group describe` for a group that has state stores. Pure. */
-import { formatCount, plural } from '@millrace/base'
-import type { KeyedStateStats } from '@millrace/operations/groups'
+/** Formats the output of `group describe` for a group that has state stores or a watermark. Pure. */
+import { formatCount, plural, shellWord } from '@millrace/base'
+import { describeWatermark } from '@millrace/client/group-state'
+import type { GroupProgress, KeyedStateStats } from '@millrace/operations/groups'
 import { formatAge } from '@millrace/operations/phrases'
+import { escapeControls } from '../terminal/plain-text.ts'
 import { formatTable } from '../terminal/table.ts'
 import { formatBytes } from '../terminal/units.ts'
 
@@ -13,6 +15,7 @@ export function formatStateSummary({
   eventTime,
   eventTimeBehindMs,
   late,
+  lateTopic,
 }: KeyedStateStats): string {
   const lines: string[] = []
   if (restoring.length > 0) {
@@ -28,8 +31,28 @@ export function formatStateSummary({
     const distance = `${formatAge(Math.abs(eventTimeBehindMs))} ${eventTimeBehindMs < 0 ? 'ahead of' : 'behind'}`
     lines.push(`its event time is ${new Date(eventTime).toISOString()}, ${distance} the clock`)
   }
-  if (late > 0) lines.push(`${plural(late, 'record')} came too late`)
+  if (late > 0)
+    lines.push(
+      `${plural(late, 'record')} came too late${lateTopic === null ? '' : `: see \`millrace consume ${lateTopic} --from beginning --exit-at-end\``}`,
+    )
   return lines.map((line) => `\n${line}`).join('')
+}
+
+/** Says what holds the watermark back. Each returned line starts with a line break. */
+export function formatWatermarkSummary({ group, state, watermark }: GroupProgress): string {
+  if (watermark === null) return ''
+  const { topic, time, reason, writer, writerMembers } = watermark
+  const at = time === null ? '' : `is ${new Date(time).toISOString()}, and `
+  const lines = [`its watermark ${at}${describeWatermark(watermark, String)}`]
+  if (writer !== null && writerMembers === 0)
+    lines.push(
+      `that group has no members: start it, or if it is retired, run \`millrace group delete ${shellWord(writer)}\``,
+    )
+  if (reason === 'unassigned' && state === 'Stable')
+    lines.push(
+      `if it no longer reads that topic, run \`millrace group delete-offsets ${shellWord(group)} --topic ${topic}\``,
+    )
+  return lines.map((line) => `\n${escapeControls(line)}`).join('')
 }
 
 /** Returns a blank line and the table of state stores, or an empty string if there are no stores. */

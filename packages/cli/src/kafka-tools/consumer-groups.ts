@@ -1,5 +1,6 @@
 /** `kafka-consumer-groups`. */
 import { findCoordinator, formatEndpoint, MillraceError } from '@millrace/client'
+import { resetGroupOffsets } from '@millrace/client/group-state'
 import type { Admin, Cluster, GroupDescription } from '@millrace/client'
 import { fetchGroupProgress } from '@millrace/operations/groups'
 import { type ResetPlanOptions, planReset } from '../groups/reset-plan.ts'
@@ -205,7 +206,7 @@ async function resetOffsets(
       partition,
       offset: to,
     }))
-    if (executes) await admin.alterGroupOffsets(group, offsets)
+    if (executes) await resetGroupOffsets(admin, group, offsets)
     const rows = offsets.map(({ topic, partition, offset }) => [group, topic, partition, offset])
     print(['', ...formatPaddedTable({ GROUP: 15, TOPIC: 15, PARTITION: 10, 'NEW-OFFSET': 0 }, rows)])
   }

@@ -1,13 +1,20 @@
 /**
- * Reads a stateful consumer's statistics from its group's commit metadata, for the CLI and the dashboard.
+ * Reads a run's statistics and watermark from its group's commit metadata, for the CLI and the dashboard.
  *
  * This entry point is not published, so each bundle that uses it gets its own copy of it and of its imports. It must therefore
  * not import any class, or any module that has state.
  */
 import { changelogTopicOf, sumField } from '@millrace/base'
-import { parseCommitMetadata, type StoreStatistics } from '@millrace/protocol'
-import type { TopicPartition } from '../cluster/topic-partition.ts'
+import {
+  findLowestWatermark,
+  formatCommitMetadata,
+  parseCommitMetadata,
+  TIME_MAX_MS,
+} from '@millrace/protocol'
+import type { LowestWatermark, StoreStatistics } from '@millrace/protocol'
+import { partitionName, type TopicPartition } from '../cluster/topic-partition.ts'
 import type { Admin } from './admin.ts'
+import type { GroupDescription } from './group-description.ts'
 
 /** State statistics over all partitions of a group, taken from its latest commits. */
 export interface StateTotals {
@@ -22,8 +29,14 @@ export interface StateTotals {
 
 type PartitionCommit = TopicPartition & { readonly metadata?: string | null | undefined }
 
-/** The largest timestamp that `Date` supports. Commit metadata may contain a larger value. */
-const TIME_MAX_MS = 8.64e15
+const UNKNOWN_TIMES = {
+  outputMs: -Infinity,
+  inputMs: -Infinity,
+  producerMs: -Infinity,
+  suspectMs: -Infinity,
+  newestMs: -Infinity,
+  delayMs: 0,
+}
 
 /**
  * @param isOwned whether the partition is currently assigned to a member. Restore progress counts only for such partitions,
@@ -58,6 +71,57 @@ export function stateTotals(
     late: sumField(all, 'late'),
     restoring: restoring.toSorted((one, other) => one.percent - other.percent),
   }
+}
+
+/** The partition that holds the group's watermark back; null if the group commits no watermarks. */
+export function lowestWatermarkOf(
+  { group, members }: Pick<GroupDescription, 'group' | 'members'>,
+  commits: readonly PartitionCommit[],
+): LowestWatermark | null {
+  const assigned = members.flatMap(({ partitions }) => partitions)
+  const names = new Set(assigned.map((each) => partitionName(each)))
+  const partitions = [...assigned, ...commits].map(({ topic, partition, metadata }: PartitionCommit) => ({
+    topic,
+    partition,
+    watermark: parseCommitMetadata(metadata).watermark,
+  }))
+  return findLowestWatermark(group, partitions, (each) => names.has(partitionName(each)))
+}
+
+/** Completes a sentence whose subject is the watermark. @param escape makes a group's name safe to show */
+export function describeWatermark(lowest: LowestWatermark, escape: (group: string) => string): string {
+  const name = partitionName(lowest)
+  const writer = lowest.writer === null ? 'another group' : `group ${escape(lowest.writer)}`
+  return {
+    unassigned: `waits for ${name}, which no member reads`,
+    uncommitted: `waits for a commit in ${name}`,
+    writer: `waits for ${writer}, which writes ${lowest.topic}`,
+    transaction: `waits for an open transaction in ${name}`,
+    backlog: `waits for unprocessed records in ${name}`,
+    producers: `waits for the next record in ${name}, or the idle timeout`,
+    idle: `follows the clock, because ${name} is idle`,
+  }[lowest.reason]
+}
+
+/**
+ * Sets a group's offsets, and keeps the watermarks in their metadata. Without those, the readers of the group's output would take
+ * it for retired and stop waiting for it. A partition that moves back loses its times, because it reads older records again.
+ */
+export async function resetGroupOffsets(
+  admin: Admin,
+  group: string,
+  offsets: readonly (TopicPartition & { readonly offset: number })[],
+): Promise<void> {
+  const commits = new Map((await admin.listGroupOffsets(group)).map((each) => [partitionName(each), each]))
+  const byMetadata = Map.groupBy(offsets, (target) => {
+    const commit = commits.get(partitionName(target))
+    const { watermark } = parseCommitMetadata(commit?.metadata)
+    if (watermark === undefined) return ''
+    return formatCommitMetadata({
+      watermark: target.offset < commit!.offset ? { ...watermark, ...UNKNOWN_TIMES } : watermark,
+    })
+  })
+  for (const [metadata, targets] of byMetadata) await admin.alterGroupOffsets(group, targets, { metadata })
 }
 
 /** Whether the group has state stores, judged by the topics and commits that the caller is authorized to see. */

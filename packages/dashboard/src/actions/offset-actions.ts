@@ -4,7 +4,7 @@
  * Invariant: only offsets that the user reviewed are committed, and only if the group's offsets haven't changed since.
  */
 import { type Admin, BrokerError } from '@millrace/client'
-import { hasStores, movesBack } from '@millrace/client/group-state'
+import { hasStores, movesBack, resetGroupOffsets } from '@millrace/client/group-state'
 import { groupPositions, planOffsetChanges } from '@millrace/client/offset-plan'
 import type { GroupPosition, ResetTarget } from '@millrace/client/offset-plan'
 import { HttpError, RequestFields } from '@millrace/http'
@@ -58,15 +58,11 @@ export const alterOffsets: Action<AlterOffsetsRequest> = {
         throw stalePlanError(`partition ${partition} has no offset ${to}`)
     }
     const { partition, to } = changes[0]!
-    const metadata =
-      request.kind === 'skip'
-        ? await buildSkipMetadata(admin, group, { topic, partition, offset: to - 1 })
-        : ''
-    await admin.alterGroupOffsets(
-      group,
-      changes.map((change) => ({ topic, partition: change.partition, offset: change.to })),
-      { metadata },
-    )
+    const offsets = changes.map((change) => ({ topic, partition: change.partition, offset: change.to }))
+    if (request.kind === 'skip') {
+      const metadata = await buildSkipMetadata(admin, group, { topic, partition, offset: to - 1 })
+      await admin.alterGroupOffsets(group, offsets, { metadata })
+    } else await resetGroupOffsets(admin, group, offsets)
     const where =
       changes.length === 1
         ? `to offset ${to} of ${topic}-${partition}`

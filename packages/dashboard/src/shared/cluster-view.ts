@@ -236,10 +236,23 @@ export interface SubscriptionView {
   readonly pastEnd?: readonly number[]
   /** Statistics of the group's state stores, identical for all its topics. Absent if the group is stateless. */
   readonly keyedState?: KeyedStateView
+  /** Identical for all topics of the group. Absent if the group commits no watermarks. */
+  readonly watermark?: WatermarkView
   /** Absent for a classic group, and for one without members. */
   readonly consumerGroup?: ConsumerGroupView
   /** A sentence about the members that a rebalance waits for; absent if none is known. */
   readonly waitingFor?: string
+}
+
+/** A group's lowest watermark, and what holds it back. */
+export interface WatermarkView {
+  /** Null while a partition has no watermark. */
+  readonly time: number | null
+  /** Completes a sentence whose subject is the watermark. Names in it are escaped. */
+  readonly text: string
+  readonly topic: string
+  /** The group that writes `topic`, if the watermark waits for it. */
+  readonly writer: string | null
 }
 
 /** The statistics that stateful consumers report in their commit metadata, combined over all partitions. */

@@ -74,6 +74,7 @@ export function findProblems(observed: ObservedCluster): Problem[] {
     ...groupPollProblems(observed.groupFailures),
     ...observed.readings.flatMap(offsetPastEndProblems),
     ...stuckRebalanceProblems(observed),
+    ...stoppedWriterProblems(observed),
     ...observed.readings
       .toSorted(byUrgency)
       .flatMap((subscription) =>
@@ -304,6 +305,24 @@ function stuckRebalanceProblems({ readings, now }: ObservedCluster): Problem[] {
       since: now - waitedForMs,
       help: `The group is ${escapeControls(waitingFor)}.`,
       command: `millrace group describe ${shellWord(group)} --members`,
+    }
+  })
+}
+
+/** Reports each writer once, however many groups wait for it. Only a group with members waits for a writer. */
+function stoppedWriterProblems({ readings }: ObservedCluster): Problem[] {
+  const groups = [...new Map(readings.map((subscription) => [subscription.group, subscription])).values()]
+  const readersByWriter = Map.groupBy(groups, ({ watermark }) => watermark?.writer)
+  return groups.flatMap(({ group, members }) => {
+    const [first, ...others] = readersByWriter.get(group) ?? []
+    if (members > 0 || first === undefined) return []
+    const more = others.length === 0 ? '' : ` and ${plural(others.length, 'other group')}`
+    const what = `Group ${bidiIsolate(group)} has no members, and holds back the watermark of group ${bidiIsolate(first.group)}${more}`
+    return {
+      ...createProblem(`writer ${group}`, 'warning', what),
+      help: 'Start it: until then, its readers close no windows and fire no timers in event time. Only if it is retired, delete its group:',
+      command: `millrace group delete ${shellWord(group)}`,
+      topic: first.watermark!.topic,
     }
   })
 }

@@ -1,10 +1,16 @@
 /** Each group's offsets and lag in the topics that it reads. Pure. */
 import { isPastEnd } from '@millrace/base'
 import type { TopicDescription, TopicPartition } from '@millrace/client'
-import { stateTotals, type StateTotals } from '@millrace/client/group-state'
+import {
+  describeWatermark,
+  lowestWatermarkOf,
+  stateTotals,
+  type StateTotals,
+} from '@millrace/client/group-state'
 import { parseCommitMetadata, THROTTLE_REASONS } from '@millrace/protocol'
 import { partitionLag, type RangeEnd, retryDelayMs } from '@millrace/operations/lag'
 import type { ConsumerGroupView, KeyedStateView, SubscriptionView } from '../shared/cluster-view.ts'
+import { bidiIsolate } from '../shared/plain-text.ts'
 import {
   commitKey,
   type GroupSnapshot,
@@ -55,6 +61,7 @@ export function subscriptionsOf(
   )
   const details = {
     ...(totals !== null && { keyedState: keyedStateOf(totals) }),
+    ...watermarkOf(seen),
     ...(seen.type === 'consumer' && members.length > 0 && { consumerGroup: consumerGroupOf(seen) }),
     ...(waitingFor !== null && { waitingFor }),
   }
@@ -126,6 +133,13 @@ function lagOf(
   const end = endIn(ends, skipped.beforeEnd)
   const dueEnd = delayMs ? endIn(dueEnds, skipped.beforeDueEnd) : end
   return end && dueEnd && partitionLag(offset ?? 0, starts.get(key) ?? 0, end, dueEnd)
+}
+
+function watermarkOf(seen: GroupSnapshot): Pick<SubscriptionView, 'watermark'> {
+  const lowest = lowestWatermarkOf(seen, seen.offsets)
+  if (lowest === null) return {}
+  const { time, topic, writer } = lowest
+  return { watermark: { time, topic, writer, text: describeWatermark(lowest, bidiIsolate) } }
 }
 
 function keyedStateOf({ stores, eventTime, late, restoring }: StateTotals): KeyedStateView {

@@ -1,8 +1,9 @@
 /** A group's offset and lag in each partition, and the member that reads it. */
-import { partitionName } from '@millrace/client'
+import { changelogTopicOf } from '@millrace/base'
+import { MillraceError, partitionName } from '@millrace/client'
 import type { Admin, GroupDescription, GroupMemberDescription, TopicPartition } from '@millrace/client'
-import { stateTotals, type StateTotals } from '@millrace/client/group-state'
-import { parseCommitMetadata, type ThrottleReason } from '@millrace/protocol'
+import { lowestWatermarkOf, stateTotals, type StateTotals } from '@millrace/client/group-state'
+import { type LowestWatermark, parseCommitMetadata, type ThrottleReason } from '@millrace/protocol'
 import { fetchOffsetRanges, type PartitionQuery } from '../partition-ranges.ts'
 import { partitionLag, retryDelayMs } from '../lag.ts'
 
@@ -36,6 +37,13 @@ interface PartitionProgress extends TopicPartition {
 export interface KeyedStateStats extends StateTotals {
   /** How far the event time is behind this machine's clock; negative if it is ahead. */
   readonly eventTimeBehindMs: number | null
+  /** The topic that keeps the late records; null if there is none that the caller may see. */
+  readonly lateTopic: string | null
+}
+
+interface WatermarkProgress extends LowestWatermark {
+  /** The member count of `writer`; null if there is no writer, or its group can't be described. */
+  readonly writerMembers: number | null
 }
 
 export interface GroupProgress extends Omit<GroupDescription, 'members'> {
@@ -45,6 +53,8 @@ export interface GroupProgress extends Omit<GroupDescription, 'members'> {
   readonly brakes: readonly ThrottleReason[]
   /** State store statistics from the group's commit metadata. Null if the application is stateless. */
   readonly keyedState: KeyedStateStats | null
+  /** The partition that holds the group's watermark back. Null if the group commits no watermarks. */
+  readonly watermark: WatermarkProgress | null
   readonly partitions: readonly PartitionProgress[]
 }
 
@@ -64,7 +74,8 @@ export async function fetchGroupProgress(
   )
   for (const [name, { place }] of [...owners, ...targets]) groupPartitions.set(name, place)
   const offsets = new Map(committed.map((place) => [partitionName(place), place.offset]))
-  const existing = await describeGroupPartitions(admin, group, groupPartitions)
+  const topics = (await admin.listTopics()).map(({ name }) => name)
+  const existing = await describeGroupPartitions(admin, group, topics, groupPartitions)
   const found = existing.length === 0 ? [] : await admin.findPendingOffsets(group, existing)
   const pending = new Map(found.map((place) => [partitionName(place), place]))
   for (const [name, place] of pending) groupPartitions.set(name, place)
@@ -117,8 +128,23 @@ export async function fetchGroupProgress(
   const keyedState = totals && {
     ...totals,
     eventTimeBehindMs: totals.eventTime === null ? null : Date.now() - totals.eventTime,
+    lateTopic: topics.find((name) => name === changelogTopicOf(group, '_late')) ?? null,
   }
-  return { ...described!, members: members.length, memberList: members, brakes, keyedState, partitions }
+  const lowest = lowestWatermarkOf(described!, committed)
+  const watermark = lowest && { ...lowest, writerMembers: await countWriterMembers(admin, lowest) }
+  const summary = { members: members.length, memberList: members, brakes, keyedState, watermark }
+  return { ...described!, ...summary, partitions }
+}
+
+async function countWriterMembers(admin: Admin, { writer }: LowestWatermark): Promise<number | null> {
+  if (writer === null) return null
+  try {
+    return (await admin.describeGroups([writer]))[0]!.members.length
+  } catch (error) {
+    // The writer's group may be deleted, hidden by ACLs or without a coordinator. The reader's progress is still worth showing.
+    if (error instanceof MillraceError) return null
+    throw error
+  }
 }
 
 function ownersByPartition(
@@ -149,12 +175,11 @@ function memberIdentityOf(member: GroupMemberDescription | undefined): MemberIde
 async function describeGroupPartitions(
   admin: Admin,
   group: string,
+  allTopics: readonly string[],
   groupPartitions: ReadonlyMap<string, TopicPartition>,
 ): Promise<PartitionQuery[]> {
   const read = new Set([...groupPartitions.values()].map(({ topic }) => topic))
-  const names = (await admin.listTopics())
-    .map(({ name }) => name)
-    .filter((name) => read.size === 0 || read.has(name) || isRetryTopic(group, name))
+  const names = allTopics.filter((name) => read.size === 0 || read.has(name) || isRetryTopic(group, name))
   const topics = names.length === 0 ? [] : await admin.describeTopics(names)
   return topics.flatMap(({ name, partitions }) =>
     partitions.map((partition) => ({ ...partition, topic: name })),

@@ -94,7 +94,9 @@ function renderTopicPurpose(
 }
 
 function describeStoreTopic(topic: string, lag: number): string {
-  if (topic.endsWith('._by'))
+  if (topic.endsWith('._late')) return 'keeps its late records'
+  if (topic.endsWith('._state')) return 'is the changelog of all its stores'
+  if (/\._by(-[\w-]+)?$/.test(topic))
     return `repartitions its input by key${lag > 0 ? `: ${formatCount(lag)} behind` : ''}`
   return /\._(source-)?checkpoint$/.test(topic) ? 'ties its state to its offsets' : 'is a store’s changelog'
 }

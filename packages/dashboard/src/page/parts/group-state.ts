@@ -1,8 +1,9 @@
-/** Shows a stateful consumer's restore progress, event time, late records and state stores. */
-import type { KeyedStateView } from '../../shared/cluster-view.ts'
+/** Shows a run's restore progress, event time, watermark, late records and state stores. */
+import type { KeyedStateView, WatermarkView } from '../../shared/cluster-view.ts'
 import { formatClockTime, formatCount, formatDuration, plural, formatBytes } from '../../shared/quantities.ts'
 import { type Child, type VNode, h } from '../element.ts'
-import type { PageContext } from '../page-context.ts'
+import { type PageContext, renderLink } from '../page-context.ts'
+import { topicRoute } from '../route.ts'
 
 const BUILT_IN_STORES: ReadonlyMap<string, string> = new Map([
   ['_windows', 'open windows'],
@@ -11,19 +12,28 @@ const BUILT_IN_STORES: ReadonlyMap<string, string> = new Map([
   ['_clock-timers', 'timers in wall-clock time'],
 ])
 
-export function renderStateSummary({ store }: PageContext, state: KeyedStateView): Child {
+export function renderStateSummary(context: PageContext, group: string, state: KeyedStateView): Child {
+  const { store } = context
   const { stores, eventTime, late, restore } = state
   const bytes = stores.reduce((sum, each) => sum + each.bytes, 0)
   const keys = stores.reduce((sum, each) => sum + each.keys, 0)
   const facts = [
     stores.length > 0 && `${formatBytes(bytes)} of state in ${plural(keys, 'key')}`,
-    eventTime !== null && formatEventTime(eventTime, store.now),
+    eventTime !== null && `event time ${formatEventTime(eventTime, store.now)}`,
     late > 0 && plural(late, 'late record'),
   ].filter((fact) => fact !== false)
+  const lateTopic = store.topicsOwnedBy(group).find(({ name }) => name === `store.${group}._late`)?.name
+  const lateLink = late > 0 &&
+    lateTopic !== undefined && [', see ', renderLink(context, topicRoute(lateTopic), {}, lateTopic)]
   return [
     restore !== null && renderRestoreProgress(restore),
-    facts.length > 0 && h('p', { key: 'state', class: 'failures' }, facts.join(' · ')),
+    facts.length > 0 && h('p', { key: 'state', class: 'failures' }, facts.join(' · '), lateLink),
   ]
+}
+
+export function renderWatermark({ store }: PageContext, { time, text }: WatermarkView): VNode {
+  const at = time === null ? '' : ` (${formatEventTime(time, store.now)})`
+  return h('p', { key: 'watermark', class: 'failures' }, `The watermark${at} ${text}`)
 }
 
 export function renderStoreTable({ stores }: KeyedStateView): VNode | null {
@@ -58,5 +68,5 @@ function renderRestoreProgress({ partitions, percent }: NonNullable<KeyedStateVi
 
 function formatEventTime(eventTime: number, now: number): string {
   const distance = `${formatDuration(Math.abs(now - eventTime))} ${eventTime > now ? 'ahead of' : 'behind'}`
-  return `event time ${formatClockTime(eventTime, now)}, ${distance} the clock`
+  return `${formatClockTime(eventTime, now)}, ${distance} the clock`
 }

@@ -16,7 +16,7 @@ import {
 import { topicRoute } from '../route.ts'
 import { listTopics, STEADY_LAG_PER_SECOND } from '../topic-order.ts'
 import { renderGroupFailures, renderGroupTopics } from './group-failures.ts'
-import { renderStateSummary, renderStoreTable } from './group-state.ts'
+import { renderStateSummary, renderStoreTable, renderWatermark } from './group-state.ts'
 import { renderSparkline } from './sparkline.ts'
 
 /** The list is redrawn every second, which would be slow with more topics. The search field finds the rest. */
@@ -150,7 +150,8 @@ function renderGroupItem(context: PageContext, subscription: SubscriptionView): 
         { key: 'waiting', class: 'failures' },
         `The rebalance is ${escapeControls(subscription.waitingFor)}`,
       ),
-    subscription.keyedState !== undefined && renderStateSummary(context, subscription.keyedState),
+    subscription.keyedState !== undefined && renderStateSummary(context, group, subscription.keyedState),
+    subscription.watermark !== undefined && renderWatermark(context, subscription.watermark),
     renderGroupFailures(context, group),
     isOpen &&
       subscription.consumerGroup !== undefined &&

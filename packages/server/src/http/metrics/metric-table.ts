@@ -329,6 +329,11 @@ export const groupMetrics = {
     'The lowest event time of the partitions of a stateful run. Subtract it from `time()` to see how far it is behind the clock. Absent if the run has none.',
     ['consumergroup'],
   ),
+  watermark: gauge(
+    'millrace_consumergroup_watermark_timestamp_seconds',
+    'The lowest watermark of the partitions that a run reads, before any grace period; 0 while one has none. The label `writer` names the group that it waits for, and is empty otherwise. Absent if the group has no members.',
+    ['consumergroup', 'writer'],
+  ),
   lateRecords: counter(
     'millrace_consumergroup_late_records_total',
     'Records that came too late for a stateful run, since its start or `millrace group reset`.',

@@ -92,7 +92,23 @@ export const alerts: readonly Alert[] = [
     name: 'ConsumerStandsStill',
     expression: 'max by (consumergroup, topic) (millrace_consumergroup_stalled_seconds) > 600',
     lasts: '5m',
-    text: 'Records are due, but the committed offset of a group does not move. The dashboard links to the first of them. Fix or start its consumers. If it no longer reads the topic, delete those offsets or the group.',
+    text: 'Records are due, but the committed offset of a group does not move. The dashboard links to the first of them. Fix or start its consumers. If it no longer reads the topic, run millrace group delete-offsets.',
+  },
+  {
+    name: 'WriterHoldsWatermark',
+    // The label `writer` is empty while the reader has a backlog, so one recent sample with a writer is enough.
+    expression:
+      'max by (consumergroup, writer) (max_over_time(millrace_consumergroup_watermark_timestamp_seconds{writer!=""}[5m])) and on (consumergroup) max by (consumergroup) (millrace_consumergroup_watermark_timestamp_seconds) == max by (consumergroup) (millrace_consumergroup_watermark_timestamp_seconds offset 10m)',
+    lasts: '5m',
+    text: 'The watermark of a group waits for the run that writes its input, so no windows close. Start that writer, or see what it waits for with millrace group describe. If it is retired, remove it with millrace group delete.',
+  },
+  {
+    name: 'LateRecords',
+    // `increase` would miss a series that begins above 0. The `max` hides a move of the group to another coordinator.
+    expression:
+      'max by (consumergroup) (millrace_consumergroup_late_records_total) > 0 unless max by (consumergroup) (millrace_consumergroup_late_records_total) == max by (consumergroup) (max_over_time(millrace_consumergroup_late_records_total[15m] offset 1h))',
+    lasts: '1m',
+    text: 'A run has left late records out of its results in the last hour. Unless it has onLate, the topic store.GROUP._late keeps them, each with its reason.',
   },
   {
     name: 'RebalanceWaits',

@@ -1,4 +1,4 @@
-/** Writes metrics from the statistics that stateful consumers put in their offset commit metadata. */
+/** Writes metrics from the statistics and watermarks that runs put in their offset commit metadata. */
 import type { ShardMetrics } from '@millrace/broker'
 import { type PrometheusWriter, formatLabels } from './prometheus-writer.ts'
 import { groupMetrics } from './metric-table.ts'
@@ -32,5 +32,14 @@ export async function writeStateMetrics(
       if (value !== null) out.add(metric, value, formatLabels({ consumergroup: stats.group }))
       await out.maybeYield()
     }
+  }
+  out.begin(groupMetrics.watermark)
+  for (const { group, time, writer } of shards.flatMap(({ commits }) => commits.watermarks)) {
+    out.add(
+      groupMetrics.watermark,
+      (time ?? 0) / 1000,
+      formatLabels({ consumergroup: group, writer: writer ?? '' }),
+    )
+    await out.maybeYield()
   }
 }

@@ -2,6 +2,7 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import { damageFile } from '../../../../../test/rig/file-damage.ts'
 import { PATIENT_WITH_BROKERS } from '../../../../../test/rig/patient-settings.ts'
 import { stallGroup } from '../../../../../test/rig/stalled-group.ts'
+import { watermarkMetadata } from '../../../../../test/rig/committed-watermark.ts'
 import { WAIT_MS } from '../../../../../test/rig/time-limits.ts'
 import { openTransaction, transactionalTopic, whenStableAt } from '../../../../cli/test/transaction-rig.ts'
 import { Admin } from '../../../../client/src/index.ts'
@@ -142,6 +143,7 @@ test('a cluster tells who wrote and read how much, how far groups are behind, an
     'millrace_consumergroup_store_keys',
     'millrace_consumergroup_store_bytes',
     'millrace_consumergroup_event_timestamp_seconds',
+    'millrace_consumergroup_watermark_timestamp_seconds',
     'millrace_consumergroup_late_records_total',
     'millrace_consumergroup_restoring_partitions',
     'millrace_consumergroup_restore_ratio',
@@ -210,6 +212,27 @@ test('a broker adds up the figures of a run with state, and shows a restore only
   await using consumer = new Consumer({ bootstrap, group: 'sums' })
   await consumer.subscribe('other').connect()
   expect((await figures()).slice(4)).toEqual(['restoring_partitions{"sums"} 2', 'restore_ratio{"sums"} 0.25'])
+})
+
+test('a broker names the writer that a running group waits for, in the topics that the group still reads', async () => {
+  await using server = await startEmbeddedServer({
+    settings: { 'http.listeners': '127.0.0.1:0', 'group.initial.rebalance.delay.ms': '0' },
+  })
+  const { bootstrap, httpListener } = server
+  await using admin = new Admin({ bootstrap })
+  for (const [topic, inputMs] of Object.entries({ orders: 5500, former: 1 })) {
+    await admin.createTopics([{ name: topic, partitions: 1 }])
+    const metadata = watermarkMetadata({ inputMs, reason: 'writer', writers: ['en\nrich'] })
+    await admin.alterGroupOffsets('sums', [{ topic, partition: 0, offset: 0 }], { metadata })
+  }
+  const watermarks = async () =>
+    [...(await scrape(httpListener))].filter(([name]) => name.includes('consumergroup_watermark'))
+  expect(await watermarks()).toEqual([])
+  await using consumer = new Consumer({ bootstrap, group: 'sums' })
+  await consumer.subscribe('orders').connect()
+  expect(await watermarks()).toEqual([
+    ['millrace_consumergroup_watermark_timestamp_seconds{consumergroup="sums",writer="en\\nrich"}', 5.5],
+  ])
 })
 
 test('a broker names the transaction that holds readers up, and counts no markers as lag', async () => {
