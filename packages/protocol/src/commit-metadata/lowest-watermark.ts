@@ -1,6 +1,6 @@
 /** Finds the partition that holds a group's watermark back, for `group describe`, the dashboard and the metrics. */
 import type { TopicPartition } from '@millrace/base'
-import { topicHash } from './watermark-field.ts'
+import { ANY_TOPIC, topicHash } from './watermark-field.ts'
 import type { CommittedWatermark, WatermarkReason } from './watermark-field.ts'
 
 export interface PartitionWatermark extends TopicPartition {
@@ -40,9 +40,10 @@ export function findLowestWatermark(
   partitions: readonly PartitionWatermark[],
   isAssigned: (partition: TopicPartition) => boolean,
 ): LowestWatermark | null {
-  const inputs = new Set(partitions.flatMap(({ watermark }) => watermark?.inputs ?? []))
+  const current = withoutRemovedTopics(partitions)
+  const inputs = new Set(current.flatMap(({ watermark }) => watermark?.inputs ?? []))
   let lowest: LowestWatermark | null = null
-  for (const [topic, ofTopic] of Map.groupBy(partitions, (each) => each.topic)) {
+  for (const [topic, ofTopic] of Map.groupBy(current, (each) => each.topic)) {
     if (!inputs.has(topicHash(topic)) && ofTopic.every(({ watermark }) => watermark === undefined)) continue
     for (const [partition, watermark] of withFirstMissing(ofTopic)) {
       const { inputMs = -Infinity, writers = [] } = watermark ?? {}
@@ -56,6 +57,24 @@ export function findLowestWatermark(
     }
   }
   return lowest
+}
+
+/**
+ * Leaves out the topics that a deploy has removed from their run. Their commits remain, and still name the run's other topics, but
+ * those no longer name them.
+ */
+export function withoutRemovedTopics(partitions: readonly PartitionWatermark[]): PartitionWatermark[] {
+  const byHash = Map.groupBy(partitions, ({ topic }) => topicHash(topic))
+  const named = new Map<string, ReadonlySet<string>>()
+  for (const [hash, ofTopic] of byHash) {
+    const hashes = ofTopic.flatMap(
+      ({ watermark }) => watermark?.inputs.concat(watermark.siblings ?? []) ?? [],
+    )
+    if (hashes.length > 0 && !hashes.includes(ANY_TOPIC)) named.set(hash, new Set(hashes).add(hash))
+  }
+  return [...byHash].flatMap(([hash, ofTopic]) =>
+    [...(named.get(hash) ?? [])].some((other) => named.get(other)?.has(hash) === false) ? [] : ofTopic,
+  )
 }
 
 /** Adds only the first partition without a commit, because any client can commit a huge `partitionCount`. */

@@ -2,6 +2,7 @@ import { expect, it } from 'vitest'
 import { committedWatermark } from '../../../../test/rig/committed-watermark.ts'
 import { findLowestWatermark, topicHash } from '../../src/index.ts'
 
+const [A, U] = ['a', 'u'].map(topicHash)
 const waiting = (inputMs, ...writers) => ({ inputMs, reason: 'writer', writers })
 
 it.each([
@@ -20,6 +21,16 @@ it.each([
   ['a partition without a member', { a0: { inputMs: 5 }, u0: waiting(4, 'w') }, 'u,0,4,unassigned,'],
   ['a partition without a commit', { a0: { inputMs: -5, partitionCount: 999_999_999 } }, 'a,1,,uncommitted,'],
   ['an input without commits', { a0: { inputs: [topicHash('b')] }, b0: undefined }, 'b,0,,uncommitted,'],
+  [
+    'no topic that a deploy has removed',
+    { a0: { inputs: [A] }, u0: { inputs: [U], siblings: [A] } },
+    'a,0,,producers,',
+  ],
+  [
+    'a topic of another stage',
+    { a0: { inputs: [A], siblings: [U] }, u0: { inputs: [U], siblings: [A] } },
+    'u,0,,unassigned,',
+  ],
   ['no topic of another run', { a0: { inputMs: 5 }, b0: undefined }, 'a,0,5,producers,'],
   ['no time that a Date cannot hold', { a0: { inputMs: 9e15 } }, 'a,0,,producers,'],
 ])('names %s', (_, commits, expected) => {
