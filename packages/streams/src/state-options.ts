@@ -58,6 +58,8 @@ export interface StateOptions<Item> {
   readonly timestamps?: 'write-time' | 'event-time' | undefined
   /** Whether output records get the header `millrace.time`. Without it, later runs treat them like a producer's. Default true. */
   readonly timeHeader?: boolean | undefined
+  /** The topics that handlers write. Their readers then wait for this run even before its first record. Default: none. */
+  readonly outputs?: readonly (string | { readonly name: string })[] | undefined
   /** Memory for committed state; beyond it, state moves to disk. Default 10,485,760. */
   readonly stateBytesMax?: number | undefined
   /** The directory for state on disk, which is only a cache. Default: a subdirectory of the system's temporary directory. */

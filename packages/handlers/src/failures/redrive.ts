@@ -7,6 +7,7 @@
  */
 import { abortable, MillraceError } from '@millrace/client'
 import { hashPartition } from '@millrace/producer-client'
+import { topicHash } from '@millrace/protocol'
 import { HeldLettersError } from '../errors.ts'
 import { parseTimeHeader, TIME_HEADER } from '../transform/time-header.ts'
 import { CopyWriter } from './copy-writer.ts'
@@ -227,7 +228,9 @@ function sourcePartition({ key, failure: { origin } }: DeadLetter, partitionCoun
 /** The copy gets a new timestamp, so that retention does not delete it early. A header keeps the original one as its event time. */
 function headersWithEventTime({ originalHeaders, failure }: DeadLetter): RecordCopy['headers'] {
   const stored = originalHeaders.findLast(({ key }) => key === TIME_HEADER)?.value?.toString()
-  const timeMs = parseTimeHeader(stored ?? '')?.timeMs ?? failure.timestamp
+  const header = parseTimeHeader(stored ?? '')
+  const isOwn = header !== null && ['', topicHash(failure.origin.topic)].includes(header.topicHash)
+  const timeMs = isOwn ? header.timeMs : failure.timestamp
   const headers = originalHeaders.filter(({ key }) => key !== TIME_HEADER)
   return timeMs === null ? headers : [...headers, { key: TIME_HEADER, value: Buffer.from(String(timeMs)) }]
 }

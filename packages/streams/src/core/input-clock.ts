@@ -42,6 +42,8 @@ export interface ClockTick {
   readonly newestOfTopic: NewestRecord | null
 }
 
+const SCORE_MAX = 20
+
 export const NEW_CLOCK: ClockStart = {
   inputMs: -Infinity,
   producerMs: -Infinity,
@@ -62,6 +64,8 @@ export class InputClock implements NewestRecord {
   writers: readonly WriterClock[]
   readonly #settings: ClockSettings
   #newestOfTopic: NewestRecord | null = null
+  /** Positive if most of the writers' recent records had a long delay. */
+  #longDelayScore = 0
   #earlierDelayMs = 0
   /** The timestamp of the newest record from a writer. */
   #newestTimestampMs = -Infinity
@@ -138,7 +142,11 @@ export class InputClock implements NewestRecord {
       this.#setNewest(Math.min(timeMs, writerTimeMs), writerTimeMs)
       this.#newestTimestampMs = timestampMs
     }
-    if (delayMs > 0 && !this.#settings.ignoresDelay) this.#trackDelay(delayMs, watermarkMs + IDLE_MS_DEFAULT)
+    const isLong = delayMs > IDLE_MS_DEFAULT
+    this.#longDelayScore = Math.max(-SCORE_MAX, Math.min(SCORE_MAX, this.#longDelayScore + (isLong ? 1 : -1)))
+    // Long delays mean a backfill if most records have them, and otherwise a few slow clocks.
+    if (delayMs > 0 && !this.#settings.ignoresDelay && (!isLong || this.#longDelayScore > 0))
+      this.#trackDelay(delayMs, watermarkMs + IDLE_MS_DEFAULT)
     // Producers that have stopped must not hold back a busy writer, under which the partition is never idle.
     if (timestampMs - (this.#producerTimestampMs ?? Infinity) > this.#producerSilenceMs)
       this.#producerTimestampMs = null

@@ -411,6 +411,9 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
     this.#waitingBytes += resultBytes(job)
     if (late === null) return
     job.lateCount = late.length
+    // On a quiet input, a late record may be the newest. Its delay must not hold the idle watermark back.
+    if (late.some(({ reason, record }) => reason === 'late' && record.message === job.message))
+      job.onGivenUp()
     if (this.plan.onLate === undefined)
       for (const report of late) warnOfLateRecord(this.#host, report, this.lateTopic)
   }

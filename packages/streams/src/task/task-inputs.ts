@@ -202,8 +202,9 @@ export class TaskInputs {
   }
 }
 
-/** A message whose time seems wrong goes first, so that it does not hold up the messages behind it. */
-function orderTimeOf({ trust, timeMs, stamp }: StateJob): number {
+/** A table's rows go first, because they may be in any order. So does a time that seems wrong, or it would hold up its partition. */
+function orderTimeOf({ trust, timeMs, stamp, source }: StateJob): number {
+  if (source!.options.isTable) return -Infinity
   return trust === 'trusted' || trust === 'unproven'
     ? Math.min(timeMs, stamp?.watermarkMs ?? Infinity)
     : -Infinity

@@ -35,7 +35,7 @@ export class StageOutput {
     this.settings = settings
     this.inputTopics = inputTopics
     this.siblingTopics = siblingTopics
-    this.addOutputs(outputTopics.map(topicHash))
+    this.addOutputs([...outputTopics, ...settings.outputs].map(topicHash))
   }
 
   /** Also called with the outputs of earlier commits, which a handler may not write again for a long time. */

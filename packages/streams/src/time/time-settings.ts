@@ -11,7 +11,8 @@ export interface TimeSource {
   readonly isTable: boolean
 }
 
-export type TimeSettings = typeof DEFAULTS & Pick<TimeSource, 'time'>
+export type TimeSettings = typeof DEFAULTS &
+  Pick<TimeSource, 'time'> & { readonly outputs: readonly string[] }
 
 const DEFAULTS = {
   idleMs: IDLE_MS_DEFAULT,
@@ -20,7 +21,7 @@ const DEFAULTS = {
   timeHeader: true,
 }
 
-export const TIME_OPTION_NAMES: readonly string[] = Object.keys(DEFAULTS)
+export const TIME_OPTION_NAMES: readonly string[] = [...Object.keys(DEFAULTS), 'outputs']
 
 /** @throws ConfigError that names the option */
 export function resolveTimeSettings(options: StateOptions<AnyMessage>): TimeSettings {
@@ -31,5 +32,10 @@ export function resolveTimeSettings(options: StateOptions<AnyMessage>): TimeSett
   resolveChoice('timestamps', settings.timestamps, ['write-time', 'event-time'])
   if (typeof settings.timeHeader !== 'boolean') throw new ConfigError('timeHeader must be true or false')
   if (time !== undefined) requireFunction('time', time, '({ value }) => value.createdAt')
-  return { ...settings, time }
+  const outputs = [options.outputs ?? []]
+    .flat()
+    .map((topic) => (typeof topic === 'string' ? topic : topic?.name))
+  if (outputs.some((name) => typeof name !== 'string'))
+    throw new ConfigError('outputs must be a list of topics')
+  return { ...settings, time, outputs }
 }

@@ -53,14 +53,19 @@ export interface TimeHost {
 
 /** How many messages, and how many bytes of them, may contradict a jump in time. */
 const LOOKAHEAD_MESSAGES = 1000
-const LOOKAHEAD_BYTES = 256 * 1024
+const LOOKAHEAD_BYTES = 1024 * 1024
 const SHORT_LOOKAHEAD_MESSAGES = 8
+/** A writer's time is unrelated if it is this far behind, for this many messages in a row. */
+const UNRELATED_MS = 3_600_000
+const UNRELATED_MESSAGES = 10
 
 export class TimedInput {
   readonly options: TimedInputOptions
   readonly clock: InputClock
   /** The writers that depend on this topic themselves. Their records count as a producer's, or time could never advance. */
   readonly cyclicWriters = new Set<string>()
+  /** The writers whose time is useless here, because it stays far behind what `time` extracts. They count as producers too. */
+  readonly unrelatedWriters = new Set<string>()
   /** Changes when the watermark should be committed, even without a new record. */
   report = ''
   admittedCount = 0
@@ -72,6 +77,7 @@ export class TimedInput {
   #head: TimedJob | null = null
   #timestampMs = 0
   #unprovenCount = 0
+  #unrelatedCount = 0
 
   constructor(host: TimeHost, options: TimedInputOptions) {
     const { feed, stage, start, fedBy, isTable } = options
@@ -122,9 +128,15 @@ export class TimedInput {
     this.#timestampMs = message.timestamp
     const text = this.options.fedBy ? null : Message.lastHeader(message, TIME_HEADER)
     const header = text === null ? null : parseTimeHeader(text)
-    if (header === null) return
+    // A service that passes headers on has copied this one from another topic, so it says nothing about this record.
+    if (header === null || (header.topicHash !== '' && header.topicHash !== this.#topicHash)) return
     job.message = Message.forwarded(message, message, header.timeMs, TIME_HEADER)
-    if (header.topicHash === this.#topicHash && !this.cyclicWriters.has(header.group)) job.stamp = header
+    if (
+      header.group !== '' &&
+      !this.cyclicWriters.has(header.group) &&
+      !this.unrelatedWriters.has(header.group)
+    )
+      job.stamp = header
     else this.#timestampMs = header.timeMs
   }
 
@@ -149,7 +161,10 @@ export class TimedInput {
     if (timeMs > reference.latestMs) this.#host.refreshClocks()
     if (this.#timestampMs === -1) this.#timestampMs = Math.floor(reference.latestMs)
     if (timeMs > reference.latestMs + futureMaxMs) job.trust = isTable ? 'ignored' : 'future'
-    else if (job.stamp !== null || futureMaxMs === Infinity) job.trust = 'trusted'
+    else if (job.stamp !== null) this.#trustWriter(job, job.stamp)
+    // A row that is valid from long ago is normal, and does not mean that the table is behind.
+    else if (isTable && timeMs <= this.clock.producers.trustedMs) job.trust = 'ignored'
+    else if (futureMaxMs === Infinity) job.trust = 'trusted'
     else if (this.options.fedBy === null) job.trust = this.#judge(job)
   }
 
@@ -177,7 +192,7 @@ export class TimedInput {
   }
 
   onGivenUp(job: TimedJob): void {
-    if (job.stamp !== null || job.kind.problem !== null) return
+    if (job.stamp !== null || job.kind.problem !== null || job.trust === 'ignored') return
     this.clock.onRejected(job.timeMs)
     job.watermarkMs = Math.min(job.watermarkMs, this.clock.producers.trustedMs)
   }
@@ -185,12 +200,12 @@ export class TimedInput {
   /** @param isReportDue whether an idle partition should commit its watermark now */
   onTick(newestOfTopic: NewestRecord | undefined, isReportDue: boolean): void {
     const { clock, isCaughtUp } = this
-    const { feed, sharesDelay } = this.options
+    const { feed, sharesDelay, isTable } = this.options
     const { cursor } = feed
     const { monoMs, nowMs: wallMs, requestCount } = this.#host.reference
     const [earlierMs, wasIdle] = [clock.watermarkMs, clock.producers.isIdle]
     const isSilent = isCaughtUp && cursor.heldBack.offset < 0
-    if (!isSilent) this.#idle.onBusy()
+    if (!isSilent && !isTable) this.#idle.onBusy()
     clock.onTick({
       monoMs,
       wallMs,
@@ -202,6 +217,16 @@ export class TimedInput {
     const hasNews = clock.slowestWriter ? clock.watermarkMs !== earlierMs : clock.producers.isIdle !== wasIdle
     if (hasNews || isReportDue)
       this.report = `${clock.watermarkMs},${this.reason},${clock.writers.length},${requestCount}`
+  }
+
+  #trustWriter(job: TimedJob, { group, writerTimeMs, watermarkMs }: WriterStamp): void {
+    const isFarBehind =
+      !this.options.isTable &&
+      job.timeMs - Math.max(writerTimeMs, watermarkMs) > UNRELATED_MS &&
+      job.timeMs <= this.#timestampMs + IDLE_MS_DEFAULT
+    job.trust = 'trusted'
+    this.#unrelatedCount = isFarBehind ? this.#unrelatedCount + 1 : 0
+    if (this.#unrelatedCount >= UNRELATED_MESSAGES) this.unrelatedWriters.add(group)
   }
 
   #judge({ timeMs, offset }: TimedJob): TimedJob['trust'] {

@@ -151,7 +151,12 @@ export class WriterWatch {
         continue
       }
       this.#remember(topic, group, found)
-      for (const { clock, cyclicWriters, options } of inputs) {
+      for (const input of inputs) {
+        const { clock, cyclicWriters, unrelatedWriters, options } = input
+        if (unrelatedWriters.has(group)) {
+          this.#removeUnrelatedWriter(input, group)
+          continue
+        }
         const writer = clock.addWriter(group, cluster.env.clock.monoMs())
         cyclicWriters.delete(group)
         if (writer.isNews(found.watermarkMs))
@@ -208,6 +213,14 @@ export class WriterWatch {
     const where = found.slowest === null ? '' : ` in ${partitionName(found.slowest)}`
     const text = `the event time of group ${group} waits for group ${writer}, which writes ${topic} and has not advanced${where} for ${STALL_WARN_MS / 60_000} minutes. Start that run. If it is retired, remove it with millrace group delete ${shellWord(writer)}. If it no longer reads that topic, use millrace group delete-offsets`
     cluster.warnings.warn(cause, text)
+  }
+
+  #removeUnrelatedWriter({ clock, options: { feed } }: TimedInput, name: string): void {
+    const { cluster, group } = this.#options
+    const writer = clock.findWriter(name)
+    if (writer !== undefined) clock.removeWriter(writer, false)
+    const text = `group ${group} does not wait for group ${name}, which writes ${feed.topic}, because that run's event time is far behind the times in its records. Give that run the option time too`
+    cluster.warnings.warn(`time:unrelated:${feed.topic}:${name}`, text)
   }
 
   /** Waits for silence, because the headers of a backlog still carry watermarks, and a record can be visible before its commit. */

@@ -65,9 +65,13 @@ it('lists 32 outputs, and then stands for any topic', () => {
   expect(stage.outputs.slice(31)).toEqual([topicHash('t30'), '*'])
 })
 
-it.each([{ idleMs: -1 }, { futureMaxMs: 0.5 }, { timestamps: 'now' }, { timeHeader: 'no' }, { time: 'at' }])(
-  'rejects %j',
-  (options) => {
-    expect(() => resolveTimeSettings(options)).toThrow(Object.keys(options)[0])
-  },
-)
+it.each([
+  { idleMs: -1 },
+  { futureMaxMs: 0.5 },
+  { timestamps: 'now' },
+  { timeHeader: 'no' },
+  { time: 'at' },
+  { outputs: [1] },
+])('rejects %j', (options) => {
+  expect(() => resolveTimeSettings(options)).toThrow(Object.keys(options)[0])
+})

@@ -1,7 +1,8 @@
+import { stream } from '@millrace/consumer-client'
 import { expect, it } from 'vitest'
 import { range } from '../../../handlers/test/run/run-rig.ts'
 import { events } from '../state-rig.ts'
-import { clean, counting, HOUR_MS, withChain } from './time-rig.ts'
+import { clean, counting, HOUR_MS, QUICK, withChain } from './time-rig.ts'
 
 const hoursAgo = (count) => (Math.floor(Date.now() / HOUR_MS) - count) * HOUR_MS
 
@@ -76,14 +77,89 @@ it('keeps the event time of a dead letter from another run through its redrive',
     ])
   }))
 
-it('takes only the time from a header that was copied from another topic', () =>
+it('ignores a time header that was copied from another topic', () =>
   withChain(async ({ producer, consumer, written, warnings }) => {
     const start = hoursAgo(3)
     await producer.send(events, {
       key: 'a',
       value: 1,
-      headers: { 'millrace.time': `${start},0,0,0,other,stranger` },
+      headers: { 'millrace.time': '5,0,0,0,other,stranger' },
+      timestamp: start,
     })
     consumer().aggregate(events, counting(HOUR_MS))
     expect([await written(1), warnings]).toMatchObject([[['a', { start }]], []])
   }))
+
+const priced = () =>
+  stream(events)
+    .joinTable('priced', clean, { time: ({ value }) => value, combine: (_, row) => row })
+    .to('results')
+
+it('does not wait for a table that keeps getting rows with early times', () =>
+  withChain(async ({ sim, put, consumer, written }) => {
+    await put([['a', 5]], clean)
+    await consumer().pipeline(priced(), QUICK).ready
+    await put([['a', 1]])
+    for (const index of range(12)) await put([[`new-${index}`, 5]], clean).then(() => sim.sleep(400))
+    expect(await sim.records('results')).toHaveLength(1)
+    expect(await written()).toEqual([['a', 5]])
+  }))
+
+it('finds the rows of a table that is not ordered by time', () =>
+  withChain(async ({ put, consumer, written }) => {
+    await put(
+      [
+        ['a', 0],
+        ['a', 9 * HOUR_MS],
+        ['b', 1],
+      ],
+      clean,
+    )
+    await put([
+      ['b', 1, HOUR_MS],
+      ['a', 1, 2 * HOUR_MS],
+    ])
+    consumer().pipeline(priced(), QUICK)
+    expect(await written(2)).toEqual([
+      ['b', 1],
+      ['a', 0],
+    ])
+  }))
+
+it('is not held back by a late record on a quiet input', () =>
+  withChain(async ({ put, consumer, counts }) => {
+    const { window, initial, add } = counting(1000)
+    const refunds = stream(clean, { time: ({ value }) => value })
+    consumer().pipeline(
+      stream(events).merge(refunds).aggregate('all', { window, initial, add }).to('results'),
+      QUICK,
+    )
+    await put([['a', 1]])
+    await counts(1)
+    await put([['a', hoursAgo(24)]], clean)
+    await put([['a', 1]])
+    expect(await counts(2)).toEqual([1, 1])
+  }))
+
+it.each([
+  [
+    'a few records come from a slow clock',
+    (index) => ['a', index % 4 === 3 ? hoursAgo(24) : Date.now()],
+    /is late/,
+  ],
+  [
+    "the writer's timestamps are in seconds",
+    () => ['a', Date.now(), Math.floor(Date.now() / 1000)],
+    /the option time too/,
+  ],
+])('closes windows behind a busy writer although %s', (_name, rowOf, warning) =>
+  withChain(async ({ sim, put, consumer, cleaner, warnings }) => {
+    await Promise.all([
+      cleaner().ready,
+      consumer().aggregate(clean, { ...counting(1000), time: ({ value }) => value }).ready,
+    ])
+    for (const index of range(32)) await put([rowOf(index)]).then(() => sim.sleep(250))
+    expect((await sim.records('results')).length).toBeGreaterThan(4)
+    expect(warnings).toEqual([expect.stringMatching(warning)])
+  }),
+)

@@ -168,3 +168,12 @@ it.each([
     expect(await counts(2)).toEqual([1, 1])
   }),
 )
+
+it('knows a transform that declares its outputs', () =>
+  withChain(async ({ sim, consumer, cleaner }) => {
+    await cleaner({ outputs: [clean] }).ready
+    await sim.sleep(500)
+    const reader = consumer().aggregate(clean, counting(1000))
+    await sim.sleep(5000)
+    expect(reader.status().watermark).toMatchObject({ reason: 'writer', writer: { group: 'cleaner' } })
+  }))
