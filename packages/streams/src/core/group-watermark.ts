@@ -1,11 +1,7 @@
 /** Computes the watermark of a run's output from the commits of its group. */
 import type { TopicPartition } from '@millrace/base'
-import { ANY_TOPIC, topicHash } from '@millrace/protocol'
-import type { CommittedWatermark } from '@millrace/protocol'
-
-export interface PartitionCommit extends TopicPartition {
-  readonly watermark: CommittedWatermark | undefined
-}
+import { ANY_TOPIC, topicHash, withoutRemovedTopics } from '@millrace/protocol'
+import type { PartitionWatermark } from '@millrace/protocol'
 
 export interface GroupWatermark {
   /** −Infinity until every partition has committed a watermark. */
@@ -22,10 +18,10 @@ export interface Lineage {
 }
 
 export class GroupCommits {
-  readonly all: readonly PartitionCommit[]
-  readonly #byTopicHash: ReadonlyMap<string, readonly PartitionCommit[]>
+  readonly all: readonly PartitionWatermark[]
+  readonly #byTopicHash: ReadonlyMap<string, readonly PartitionWatermark[]>
 
-  constructor(commits: readonly PartitionCommit[]) {
+  constructor(commits: readonly PartitionWatermark[]) {
     this.all = commits
     this.#byTopicHash = Map.groupBy(commits, ({ topic }) => topicHash(topic))
   }
@@ -40,7 +36,7 @@ export class GroupCommits {
    */
   lineageOf(output: string, isKnownWriter: boolean): Lineage | null {
     const hash = topicHash(output)
-    const writing = this.#currentCommits().flatMap(({ watermark }) =>
+    const writing = withoutRemovedTopics(this.all).flatMap(({ watermark }) =>
       watermark?.outputs.some((each) => each === hash || (isKnownWriter && each === ANY_TOPIC))
         ? watermark
         : [],
@@ -63,24 +59,6 @@ export class GroupCommits {
     return lowest ?? lowestOfTopic([])
   }
 
-  /**
-   * Leaves out the topics that a deploy has removed from their run. Their commits remain, and still name the run's other topics,
-   * but those no longer name them.
-   */
-  #currentCommits(): PartitionCommit[] {
-    const named = new Map<string, ReadonlySet<string>>()
-    for (const [hash, commits] of this.#byTopicHash) {
-      const hashes = commits.flatMap(({ watermark }) => [
-        ...(watermark?.inputs ?? []),
-        ...(watermark?.siblings ?? []),
-      ])
-      if (hashes.length > 0 && !hashes.includes(ANY_TOPIC)) named.set(hash, new Set(hashes).add(hash))
-    }
-    return [...this.#byTopicHash].flatMap(([hash, commits]) =>
-      [...(named.get(hash) ?? [])].some((other) => named.get(other)?.has(hash) === false) ? [] : commits,
-    )
-  }
-
   #expand(hashes: Iterable<string>): Set<string> {
     const expanded = new Set(hashes)
     if (expanded.delete(ANY_TOPIC))
@@ -90,7 +68,7 @@ export class GroupCommits {
   }
 }
 
-function lowestOfTopic(commits: readonly PartitionCommit[]): GroupWatermark {
+function lowestOfTopic(commits: readonly PartitionWatermark[]): GroupWatermark {
   if (commits.length === 0) return { watermarkMs: -Infinity, slowest: null }
   const { topic } = commits[0]!
   const times = new Map(commits.map(({ partition, watermark }) => [partition, watermark?.outputMs]))
