@@ -1,4 +1,4 @@
-/** One process of a run. It leaves every setting at its default. */
+/** One process of a run. It leaves every setting at its default, and declares a transform's output only where readers need that. */
 import type { ClientEnv } from '@millrace/base'
 import { Consumer, json, store, stream, string, topic } from '@millrace/consumer-client'
 import type { Run, StateAttempt, Stream } from '@millrace/consumer-client'
@@ -77,6 +77,7 @@ export class PipelineMember {
         to,
       })
     }
+    const outputs = meetsOtherInput(this.#options.plan, output) ? [to] : undefined
     if (flow.kind === 'deduplicate')
       return consumer.transform(
         input,
@@ -85,12 +86,13 @@ export class PipelineMember {
           if (!seen.has(idOf(value))) results.send(to, { key, value })
           state.set(SEEN, seen.add(idOf(value)))
         },
-        { time, stores: [SEEN] },
+        { time, outputs, stores: [SEEN] },
       )
     if (flow.kind === 'process') {
       const { stores, add, take } = buckets(flow, TIMER_GRACE_MS)
       return consumer.transform(input, ({ value }, _, attempt) => add(value, attempt), {
         time,
+        outputs,
         stores,
         onTimer: ({ key, name }, results, attempt) => results.send(to, { key, value: take(name, attempt) }),
       })
@@ -103,7 +105,11 @@ export class PipelineMember {
         for (const result of valuesOf(flow, value))
           results.send(to, { key: flow.kind === 'keyBy' ? newKeyOf(flow, value) : key, value: result })
       },
-      { time, retry: method === 'retrying' ? { attempts: 1, delaysMs: [RETRY_DELAY_MS] } : undefined },
+      {
+        time,
+        outputs,
+        retry: method === 'retrying' ? { attempts: 1, delaysMs: [RETRY_DELAY_MS] } : undefined,
+      },
     )
   }
 
@@ -172,6 +178,19 @@ export class PipelineMember {
     return ({ value, timestamp }: { value: Value; timestamp: number }) =>
       'time' in value ? value.time! : timestamp
   }
+}
+
+/** Whether another input could close windows before this topic's first record has revealed its writer. */
+function meetsOtherInput(plan: PipelinePlan, name: string): boolean {
+  const reader = plan.runs.find(({ flow }) => topicsOf(flow).includes(name))
+  if (reader === undefined) return false
+  const isShared = plan.runs.filter(({ output }) => output === name).length > 1
+  return isShared || topicsOf(reader.flow).length > 1 || meetsOtherInput(plan, reader.output)
+}
+
+function topicsOf(flow: Flow): string[] {
+  if (typeof flow === 'string') return [flow]
+  return [...topicsOf(flow.input), ...('other' in flow ? topicsOf(flow.other) : [])]
 }
 
 function joinOptions({ isLeft }: { readonly isLeft: boolean }) {
