@@ -34,7 +34,7 @@ export const stateMutants: readonly Mutant[] = [
   {
     id: 'offset-ahead-of-output',
     trap: 56,
-    foundBy: 'state seed 50',
+    foundBy: 'state seed 5',
     title:
       "A commit passes a finished message whose output waits for a timer, or for another topic's message",
     edits: [
@@ -107,7 +107,7 @@ export const stateMutants: readonly Mutant[] = [
   {
     id: 'clock-moves-time-in-backlog',
     trap: 71,
-    foundBy: 'state seed 20',
+    foundBy: 'state seed 5',
     title: 'Event time follows the clock while the partition has a backlog',
     edits: [
       {
@@ -134,7 +134,7 @@ export const stateMutants: readonly Mutant[] = [
   {
     id: 'time-lost-at-handover',
     trap: 70,
-    foundBy: 'state seed 35',
+    foundBy: 'state seed 55',
     title: 'A new owner begins without an event time, so a late record opens a closed window again',
     edits: [
       {
@@ -165,7 +165,7 @@ export const stateMutants: readonly Mutant[] = [
   {
     id: 'expiry-passes-timer',
     trap: 0,
-    foundBy: 'state seed 4',
+    foundBy: 'state seed 5',
     title: 'A value is deleted before an earlier timer that a running message has just set',
     edits: [{ file: KEYED, find: 'Math.min(watermarkMs, timerMs)', replace: 'watermarkMs' }],
   },
