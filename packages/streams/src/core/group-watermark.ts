@@ -49,6 +49,18 @@ export class GroupCommits {
     return { inputs, upstream: new Set([...inputs, ...upstream]) }
   }
 
+  /** Whether the group has a run that has written nothing yet, and does not depend on the topic. */
+  mayBecomeWriterOf(topic: string): boolean {
+    const hash = topicHash(topic)
+    const all = this.all.flatMap(({ watermark }) => watermark ?? [])
+    return (
+      all.length > 0 &&
+      all.every(
+        ({ outputs, inputs, upstream }) => outputs.length === 0 && ![...inputs, ...upstream].includes(hash),
+      )
+    )
+  }
+
   /** The lowest watermark among all partitions of these topics. */
   watermarkOf(inputs: Iterable<string>): GroupWatermark {
     let lowest: GroupWatermark | null = null

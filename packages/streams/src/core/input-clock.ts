@@ -27,6 +27,8 @@ export interface ClockSettings {
   readonly idleMs: number
   /** True for a table, whose rows may be valid from long before they were written. */
   readonly ignoresDelay: boolean
+  /** Whether a much longer delay after idleness needs a second record. One slow clock could otherwise hold back all other inputs. */
+  readonly confirmsDelay?: boolean | undefined
 }
 
 export interface ClockTick {
@@ -66,6 +68,7 @@ export class InputClock implements NewestRecord {
   #newestOfTopic: NewestRecord | null = null
   /** Positive if most of the writers' recent records had a long delay. */
   #longDelayScore = 0
+  #wasDelayed = false
   #earlierDelayMs = 0
   /** The timestamp of the newest record from a writer. */
   #newestTimestampMs = -Infinity
@@ -116,9 +119,12 @@ export class InputClock implements NewestRecord {
   /** @returns the watermark that decides whether this record is late */
   onProducerRecord(timeMs: number, timestampMs: number, isTrusted: boolean, monoMs: number): number {
     const { producers } = this
+    const isDelayed = producers.isIdle && timestampMs - timeMs > this.#newest.delayMs + IDLE_MS_DEFAULT
+    const isLone = isDelayed && !this.#wasDelayed && this.#settings.confirmsDelay === true
+    this.#wasDelayed = isDelayed
     if (isTrusted) producers.onTrusted(timeMs, timestampMs, monoMs)
     else producers.onSuspect(timeMs, monoMs)
-    if (isTrusted && timeMs > this.newestMs) this.#setNewest(timeMs, timestampMs)
+    if (isTrusted && !isLone && timeMs > this.newestMs) this.#setNewest(timeMs, timestampMs)
     if (isTrusted) this.#producerTimestampMs = timestampMs
     this.#update()
     return producers.trustedMs

@@ -57,6 +57,11 @@ export class ProducerClock {
     return this.#hold !== null
   }
 
+  /** Whether the time advances much faster than the wall clock, as it does while history is imported. */
+  isCatchingUp(timeMs: number, monoMs: number): boolean {
+    return timeMs - this.trustedMs > 2 * (monoMs - this.#advancedAtMs) + CLOCK_TOLERANCE_MS
+  }
+
   judge(timeMs: number, timestampMs: number, wallMs: number): TimeVerdict {
     if (timeMs <= this.trustedMs) return 'trusted'
     if (timeMs > Math.min(wallMs, timestampMs) + CLOCK_TOLERANCE_MS) return 'suspect'

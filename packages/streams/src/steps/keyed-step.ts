@@ -113,7 +113,7 @@ function validateStores(stores: readonly Store<unknown, never>[]): void {
   for (const each of stores) checkedStore(each.name, each.serde, each)
   if (stores.length > STORES_MAX)
     throw new ConfigError(
-      `a transform may have ${STORES_MAX} stores, not ${stores.length}: keep several values in one`,
+      `a transform or step may have ${STORES_MAX} stores, not ${stores.length}: keep several values in one`,
     )
   const duplicate = stores.find(({ name }, at) => stores.findIndex((other) => other.name === name) !== at)
   if (duplicate !== undefined) throw new ConfigError(`two stores have the name ${duplicate.name}: rename one`)
@@ -323,7 +323,7 @@ class KeyAttempt implements KeyState {
       return this.#context.task.tables[this.#step.firstTable + index]!
     throw new ConfigError(
       typeof store === 'object'
-        ? `the store ${store.name} is not in the transform's option stores: add it there`
+        ? `the store ${store.name} is not in the option stores: add it there`
         : "state takes a store, and uses the message's key by itself: state.get(balances)",
     )
   }

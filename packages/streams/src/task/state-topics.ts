@@ -127,7 +127,13 @@ export class StateTopics {
    */
   async requireUnchanged(signal: AbortSignal): Promise<void> {
     const { metadata } = this.#cluster
-    await this.#cluster.refresh([...this.#inputTopics, ...this.#ids.keys()])
+    const late = this.lateTopic === null ? [] : [this.lateTopic]
+    await this.#cluster.refresh([...this.#inputTopics, ...this.#ids.keys(), ...late])
+    // An operator may delete the late topic. Automatic creation would bring it back with a limited retention.
+    await this.#create(
+      late.filter((name) => metadata.topic(name) === undefined),
+      signal,
+    )
     for (const name of this.#inputTopics) {
       const partitionsAddedError = this.checkPartitionCount(name)
       if (partitionsAddedError !== null) throw partitionsAddedError

@@ -131,9 +131,7 @@ export class EventTime implements TimeHost {
   }
 
   status(): WatermarkStatus | null {
-    let lowest: TimedInput | null = null
-    for (const input of this.#inputs)
-      if (lowest === null || input.clock.watermarkMs < lowest.clock.watermarkMs) lowest = input
+    const lowest = lowestOf([...this.#inputs])
     return lowest && this.#statusOf(lowest)
   }
 
@@ -159,12 +157,9 @@ export class EventTime implements TimeHost {
     if (reason !== 'writer') return { topic, partition, time, reason, writer: null }
     const { group } = clock.slowestWriter!
     const input = this.#watch.writersOf(topic).get(group)?.slowest ?? null
-    const source =
-      input &&
-      options.fedBy &&
-      [...this.#inputs].find(
-        ({ options: { feed } }) => feed.topic === input.topic && feed.partition === input.partition,
-      )
+    const isSource = ({ options: { feed } }: TimedInput): boolean =>
+      feed.partition === input?.partition && options.fedBy?.topics?.includes(feed.topic) === true
+    const source = lowestOf([...this.#inputs].filter(isSource))
     return source ? this.#statusOf(source) : { topic, partition, time, reason, writer: { group, input } }
   }
 
@@ -223,4 +218,11 @@ export class EventTime implements TimeHost {
     const text = `the clock of this member of group ${group} is ${Math.round(Math.abs(skewMs) / 1000)} s ${skewMs > 0 ? 'ahead of' : 'behind'} a broker's, which can delay the results of idle partitions. Synchronize the clocks`
     cluster.warnings.warn(`time:skew:${group}`, text)
   }
+}
+
+function lowestOf(inputs: readonly TimedInput[]): TimedInput | null {
+  return inputs.reduce(
+    (lowest, input) => (input.clock.watermarkMs < lowest!.clock.watermarkMs ? input : lowest),
+    inputs[0] ?? null,
+  )
 }

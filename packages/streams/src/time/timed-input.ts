@@ -11,7 +11,7 @@ import type { WatermarkReason } from '@millrace/protocol'
 import { Message } from '@millrace/reader'
 import { IdleDetector } from '../core/idle-detector.ts'
 import { InputClock } from '../core/input-clock.ts'
-import type { ClockStart, NewestRecord, WriterStamp } from '../core/input-clock.ts'
+import type { ClockSettings, ClockStart, NewestRecord, WriterStamp } from '../core/input-clock.ts'
 import { IDLE_MS_DEFAULT } from '../core/producer-clock.ts'
 import type { ReferenceClock } from '../core/reference-clock.ts'
 import { TimestampLookahead } from '../core/timestamp-lookahead.ts'
@@ -32,7 +32,7 @@ export class TimedJob extends MessageJob {
   trust: 'trusted' | 'unproven' | 'suspect' | 'ignored' | 'future' = 'ignored'
 }
 
-export interface TimedInputOptions extends TimeSource {
+export interface TimedInputOptions extends TimeSource, Pick<ClockSettings, 'confirmsDelay'> {
   readonly feed: PartitionFeed
   readonly stage: StageOutput
   readonly start: ClockStart
@@ -58,6 +58,8 @@ const SHORT_LOOKAHEAD_MESSAGES = 8
 /** A writer's time is unrelated if it is this far behind, for this many messages in a row. */
 const UNRELATED_MS = 3_600_000
 const UNRELATED_MESSAGES = 10
+/** How long a topic without records is not idle, while a run may turn out to be its writer. */
+const FIRST_RECORD_WAIT_MS = 60_000
 
 export class TimedInput {
   readonly options: TimedInputOptions
@@ -66,11 +68,14 @@ export class TimedInput {
   readonly cyclicWriters = new Set<string>()
   /** The writers whose time is useless here, because it stays far behind what `time` extracts. They count as producers too. */
   readonly unrelatedWriters = new Set<string>()
+  /** The groups whose outputs are still unknown, because a handler names a topic only by writing to it. */
+  readonly possibleWriters = new Set<string>()
   /** Changes when the watermark should be committed, even without a new record. */
   report = ''
   admittedCount = 0
   readonly #host: TimeHost
   readonly #topicHash: string
+  readonly #startedAtMs: number
   readonly #idle: IdleDetector
   readonly #lookahead = new TimestampLookahead()
   /** The job between `read` and `admit`, and the time at which its record was written. */
@@ -87,10 +92,11 @@ export class TimedInput {
     this.options = options
     this.clock = new InputClock(
       { ...start, writers },
-      { idleMs, ignoresDelay: isTable },
+      { idleMs, ignoresDelay: isTable, confirmsDelay: options.confirmsDelay },
       host.reference.monoMs,
     )
     this.#host = host
+    this.#startedAtMs = host.reference.monoMs
     this.#topicHash = topicHash(feed.topic)
     this.#idle = new IdleDetector(idleMs, host.freshMs)
   }
@@ -162,8 +168,7 @@ export class TimedInput {
     if (this.#timestampMs === -1) this.#timestampMs = Math.floor(reference.latestMs)
     if (timeMs > reference.latestMs + futureMaxMs) job.trust = isTable ? 'ignored' : 'future'
     else if (job.stamp !== null) this.#trustWriter(job, job.stamp)
-    // A row that is valid from long ago is normal, and does not mean that the table is behind.
-    else if (isTable && timeMs <= this.clock.producers.trustedMs) job.trust = 'ignored'
+    else if (isTable && this.#isBackdated(timeMs)) job.trust = 'ignored'
     else if (futureMaxMs === Infinity) job.trust = 'trusted'
     else if (this.options.fedBy === null) job.trust = this.#judge(job)
   }
@@ -204,7 +209,10 @@ export class TimedInput {
     const { cursor } = feed
     const { monoMs, nowMs: wallMs, requestCount } = this.#host.reference
     const [earlierMs, wasIdle] = [clock.watermarkMs, clock.producers.isIdle]
-    const isSilent = isCaughtUp && cursor.heldBack.offset < 0
+    const isEmpty = newestOfTopic === undefined && cursor.readableEnd === 0
+    const awaitsWriter =
+      isEmpty && this.possibleWriters.size > 0 && monoMs - this.#startedAtMs < FIRST_RECORD_WAIT_MS
+    const isSilent = !awaitsWriter && isCaughtUp && cursor.heldBack.offset < 0
     if (!isSilent && !isTable) this.#idle.onBusy()
     clock.onTick({
       monoMs,
@@ -217,6 +225,16 @@ export class TimedInput {
     const hasNews = clock.slowestWriter ? clock.watermarkMs !== earlierMs : clock.producers.isIdle !== wasIdle
     if (hasNews || isReportDue)
       this.report = `${clock.watermarkMs},${this.reason},${clock.writers.length},${requestCount}`
+  }
+
+  /** A row that is valid from long ago is normal, and does not mean that the table is behind. */
+  #isBackdated(timeMs: number): boolean {
+    const { producers } = this.clock
+    const { latestMs, monoMs } = this.#host.reference
+    return (
+      timeMs <= producers.trustedMs ||
+      (timeMs < latestMs - producers.settleMs && !producers.isCatchingUp(timeMs, monoMs))
+    )
   }
 
   #trustWriter(job: TimedJob, { group, writerTimeMs, watermarkMs }: WriterStamp): void {

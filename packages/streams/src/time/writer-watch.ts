@@ -144,6 +144,8 @@ export class WriterWatch {
     const updates: Update[] = []
     for (const topic of new Set([...namedTopics, ...byTopic.keys()])) {
       const inputs = byTopic.get(topic) ?? []
+      const mayWrite = group !== this.#options.group && commits?.mayBecomeWriterOf(topic)
+      for (const { possibleWriters } of inputs) possibleWriters[mayWrite ? 'add' : 'delete'](group)
       const found = await this.#watermarkOf(topic, group, commits, inputs)
       if (typeof found === 'string') {
         this.#writers.get(topic)?.delete(group)

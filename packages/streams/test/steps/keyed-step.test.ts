@@ -147,7 +147,7 @@ describe('state', () => {
       (state) => state.set(sums, 'x'.repeat(2 ** 21)),
       /raise max.message.bytes of store.billing.sums/,
     ],
-    ['undeclared', (state) => state.get(store('other', json())), /not in the transform's option stores/],
+    ['undeclared', (state) => state.get(store('other', json())), /not in the option stores/],
     ['a key for a store', (state) => state.get('a'), /takes a store/],
     ['timers', (_state, timers) => timers.set('a', { eventTime: 1 }), /need the option onTimer/],
   ])('fails a message that misuses it: %s', (_name, misuse, text) =>

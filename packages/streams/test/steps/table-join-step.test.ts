@@ -41,7 +41,7 @@ it.each([
   [undefined, 35 * DAY_MS],
 ])('with historyMs %s, keeps a replaced row for %i ms', (historyMs, keptMs) =>
   withPipeline(async ({ put, start, advance, finished, values, late }) => {
-    await put(at(10, 20), prices)
+    await put([...at(10, 20), ['other', 99 * DAY_MS]], prices)
     await advance(19 + keptMs)
     const run = await finished(start(priced({ historyMs, kind: 'left' }).to(results)))
     await put(at(18))

@@ -100,7 +100,8 @@ it('does not wait for a table that keeps getting rows with early times', () =>
     await put([['a', 5]], clean)
     await consumer().pipeline(priced(), QUICK).ready
     await put([['a', 1]])
-    for (const index of range(12)) await put([[`new-${index}`, 5]], clean).then(() => sim.sleep(400))
+    for (const index of range(12))
+      await put([[`new-${index}`, index % 2 ? 5 : Date.now() - HOUR_MS]], clean).then(() => sim.sleep(400))
     expect(await sim.records('results')).toHaveLength(1)
     expect(await written()).toEqual([['a', 5]])
   }))
@@ -126,12 +127,15 @@ it('finds the rows of a table that is not ordered by time', () =>
     ])
   }))
 
-it('is not held back by a late record on a quiet input', () =>
+it.each([false, true])('is not held back by a late record on a quiet input; with keyBy: %s', (hasKeyBy) =>
   withChain(async ({ put, consumer, counts }) => {
     const { window, initial, add } = counting(1000)
     const refunds = stream(clean, { time: ({ value }) => value })
+    const merged = stream(events).merge(refunds)
     consumer().pipeline(
-      stream(events).merge(refunds).aggregate('all', { window, initial, add }).to('results'),
+      (hasKeyBy ? merged.keyBy('key', () => 'a') : merged)
+        .aggregate('all', { window, initial, add })
+        .to('results'),
       QUICK,
     )
     await put([['a', 1]])
@@ -139,7 +143,8 @@ it('is not held back by a late record on a quiet input', () =>
     await put([['a', hoursAgo(24)]], clean)
     await put([['a', 1]])
     expect(await counts(2)).toEqual([1, 1])
-  }))
+  }),
+)
 
 it.each([
   [
@@ -163,3 +168,16 @@ it.each([
     expect(warnings).toEqual([expect.stringMatching(warning)])
   }),
 )
+
+it('creates a deleted late topic again, with unlimited retention', () =>
+  withChain(async ({ sim, admin, put, consumer, counts }) => {
+    const name = 'store.billing._late'
+    await put([['a', 1, hoursAgo(2)]])
+    consumer().aggregate(events, counting(1000))
+    await counts(1)
+    await admin.deleteTopics([name])
+    await put([['a', 1, hoursAgo(3)]])
+    await sim.waitForRecords(name, 1)
+    const described = await admin.describeConfigs([{ type: 'topic', name }], { names: ['retention.ms'] })
+    expect(described).toMatchObject([{ configs: [{ value: '-1' }] }])
+  }))

@@ -177,3 +177,13 @@ it('knows a transform that declares its outputs', () =>
     await sim.sleep(5000)
     expect(reader.status().watermark).toMatchObject({ reason: 'writer', writer: { group: 'cleaner' } })
   }))
+
+it('gives a transform that has not written yet a minute to fill an empty topic', () =>
+  withChain(async ({ sim, consumer, cleaner }) => {
+    cleaner()
+    const reader = consumer().aggregate(clean, { ...counting(1000), idleMs: undefined })
+    await sim.sleep(55_000)
+    expect(reader.status().watermark).toMatchObject({ reason: 'producers', time: null })
+    await sim.sleep(20_000)
+    expect(reader.status().watermark.reason).toBe('idle')
+  }))
