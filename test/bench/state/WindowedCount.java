@@ -5,14 +5,24 @@ import org.apache.kafka.common.serialization.Serdes;
 import org.apache.kafka.streams.*;
 import org.apache.kafka.streams.kstream.*;
 
-/** The windowed count in Kafka Streams. counters.ts describes its arguments. */
+/**
+ * The windowed count in Kafka Streams. counters.ts describes its arguments. With a grace period as a further argument, it runs the
+ * pipeline of job-worker.mjs.
+ */
 public class WindowedCount {
   public static void main(String[] args) {
     var builder = new StreamsBuilder();
+    boolean isPipeline = args.length > 7;
+    KGroupedStream<String, ?> grouped = isPipeline
+        ? builder.stream(args[2], Consumed.with(Serdes.String(), Serdes.String()))
+            .filter((user, visit) -> !visit.endsWith("robot"))
+            .mapValues(visit -> visit.substring(0, visit.indexOf(' ')))
+            .groupBy((user, page) -> page, Grouped.with("page", Serdes.String(), Serdes.String()))
+        : builder.stream(args[2], Consumed.with(Serdes.String(), Serdes.ByteArray())).groupByKey();
+    var grace = Duration.ofMillis(isPipeline ? Long.parseLong(args[7]) : 0);
     // `EmitStrategy.onWindowClose()` also gives final results, but it turns the cache off, and is much slower here.
-    builder.stream(args[2], Consumed.with(Serdes.String(), Serdes.ByteArray()))
-        .groupByKey()
-        .windowedBy(TimeWindows.ofSizeWithNoGrace(Duration.ofMillis(Long.parseLong(args[6]))))
+    grouped
+        .windowedBy(TimeWindows.ofSizeAndGrace(Duration.ofMillis(Long.parseLong(args[6])), grace))
         .count()
         .suppress(Suppressed.untilWindowCloses(Suppressed.BufferConfig.unbounded()))
         .toStream()
