@@ -7,11 +7,10 @@ import { mkdtempDisposableSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import { WAIT_MS } from '../../rig/time-limits.ts'
 import type { Brokers } from './brokers.ts'
 import { assertSameLines, type FlightTopics } from './flight-topics.ts'
 import { type Job, JOBS, plainResults } from './jobs.ts'
-import { WorkerProcess } from './worker-process.ts'
+import { untilPassing, WorkerProcess } from './worker-process.ts'
 
 /** Enough flights to close a day's windows. */
 const DAY_OF_FLIGHTS = 250
@@ -33,18 +32,8 @@ class Crashes {
     this.#workers = workers
   }
 
-  /** Retries `check` until it passes. If a worker ends or the time runs out, fails with the workers' logs. */
-  async until(check: () => Promise<void>, intervalMs = 100): Promise<void> {
-    const deadlineMs = performance.now() + WAIT_MS
-    for (;;) {
-      try {
-        return await check()
-      } catch (cause) {
-        if (this.#workers.some((worker) => worker.hasEndedByItself) || performance.now() > deadlineMs)
-          throw new Error(this.#workers.map(({ log }) => log).join('\n'), { cause })
-      }
-      await delay(intervalMs)
-    }
+  until(check: () => Promise<void>, intervalMs?: number): Promise<void> {
+    return untilPassing(this.#workers, check, intervalMs)
   }
 
   /** Sends flights, and waits until every job has committed them. */
