@@ -7381,7 +7381,7 @@ interface Attempt extends BatchAttempt {
   readonly origin: Origin;
   /**
    * Identifies the message or timer within the group, as a key for idempotent side effects. It is the same in every attempt, also
-   * after a crash.
+   * after a crash. A redrive to the source topic creates a new message, with a new id.
    */
   readonly id: string;
 }
@@ -8015,8 +8015,8 @@ interface StateOptions<Item> {
    */
   readonly idleMs?: number | undefined;
   /**
-   * A record that is further ahead of the clock is reported as late. It fails instead if you set this option or `onFailure`. With
-   * Infinity, every event time advances the watermark. Default 3,600,000.
+   * A record that is further ahead of the clock is reported as late, except by a transform, which handles it. In a run with state, it
+   * fails instead if you set this option or `onFailure`. With Infinity, every event time advances the watermark. Default 3,600,000.
    */
   readonly futureMaxMs?: number | undefined;
   /**
@@ -8026,6 +8026,10 @@ interface StateOptions<Item> {
   readonly timestamps?: 'write-time' | 'event-time' | undefined;
   /** Whether output records get the header `millrace.time`. Without it, later runs treat them like a producer's. Default true. */
   readonly timeHeader?: boolean | undefined;
+  /** The topics that handlers write. Their readers then wait for this run even before its first record. Default: none. */
+  readonly outputs?: readonly (string | {
+    readonly name: string;
+  })[] | undefined;
   /** Memory for committed state; beyond it, state moves to disk. Default 10,485,760. */
   readonly stateBytesMax?: number | undefined;
   /** The directory for state on disk, which is only a cache. Default: a subdirectory of the system's temporary directory. */
@@ -8064,6 +8068,7 @@ interface SessionWindows extends WindowLateness {
 }
 /** Calendar windows, which follow daylight saving time. */
 interface CalendarWindow extends WindowLateness {
+  /** The length of each window. */
   readonly calendar: 'day' | 'week' | 'month';
   /** An IANA time zone, such as `Europe/Berlin`. Default `UTC`. */
   readonly timeZone?: string | undefined;
@@ -8127,7 +8132,7 @@ interface StreamRecord<Key, Value> {
   /** Identifies the record among those that reach this step, also after a crash. Use it as the key of an idempotent side effect. */
   readonly id: string;
   /** The source record's first header with this name, as text. The results of windows, joins and timers have no headers. */
-  header(name: string): string | null | undefined;
+  readonly header: (name: string) => string | null | undefined;
 }
 /** A record that a pipeline could not count. */
 interface LateRecord extends StreamRecord<unknown, unknown> {
@@ -8135,7 +8140,7 @@ interface LateRecord extends StreamRecord<unknown, unknown> {
   readonly step: string;
   /**
    * `late`: its window has closed. `future`: its time is beyond `futureMaxMs`. `no-row`: a table had no row for it. `failed`: it
-   * kept failing after a step had buffered it.
+   * kept failing after the step had buffered it, and `onFailure` is not `stop`.
    */
   readonly reason: 'late' | 'future' | 'no-row' | 'failed';
 }
@@ -8143,6 +8148,8 @@ interface LateRecord extends StreamRecord<unknown, unknown> {
 interface PipelineOptions extends Omit<WindowedOptions<unknown>, 'time' | 'onLate'> {
   /** How many partitions may wait for an asynchronous step at once. Default 1. */
   readonly concurrency?: number | undefined;
+  /** The names of former steps whose open windows, timers and buffered records may be left behind. Default: none. */
+  readonly removedSteps?: readonly string[] | undefined;
   /** Called for each record that can't be counted. Default: write the record to `store.GROUP._late`. */
   readonly onLate?: ((record: LateRecord, output: Output, attempt: Attempt) => unknown) | undefined;
 }
@@ -8187,7 +8194,7 @@ interface TableJoinOptions<Value, RowMessage, Row, Result, Kind> extends SourceO
 }
 /** The second argument of the handlers of a stream's `process`. */
 interface ProcessContext<Result> extends Omit<StateAttempt, 'origin'> {
-  /** Passes a value to the next step, with the current key and event time. */
+  /** Passes a value to the next step, with the current key and event time, when the handler has ended. Don't change it until then. */
   readonly emit: (value: Result) => void;
   /** Writes to other topics, exactly once. */
   readonly output: Output;
@@ -8221,6 +8228,15 @@ interface ProcessOptions<Key, Value, Result> {
 export declare function store<Value, Input = Value>(name: string, serde: Serde<Value, Input>, { ttlMs }?: {
   readonly ttlMs?: number | undefined;
 }): Store<Value, Input>;
+/** A serde's `encode` is a method, which TypeScript would also accept if it took only some of the values. */
+type SinkTopic<Key, Value> = Topic<unknown, unknown, Key, Value> & {
+  readonly key: {
+    readonly encode: (key: Key) => unknown;
+  };
+  readonly value: {
+    readonly encode: (value: Value) => unknown;
+  };
+};
 /**
  * Begins a pipeline with the records of a topic. Run it with `consumer.pipeline`.
  *
@@ -8262,7 +8278,7 @@ declare class Stream<Key, Value> {
   /** A step of your own, with state and timers for each key. `Result` is the type of the values that it emits. */
   process<Result = never>(name: string, options: ProcessOptions<Key, Value, Result>): Stream<Key, Result>;
   /** Writes each record to a topic, and passes it on. With a topic name, values are written as JSON. */
-  to(topic: string | Topic<unknown, unknown, Key, Value>): Stream<Key, Value>;
+  to(topic: string | SinkTopic<Key, Value>): Stream<Key, Value>;
 }
 /** Delivers a table's changes to any number of async iterators. Each iterator buffers only the latest change per key. */
 interface TableChange<Key, Value> {
