@@ -1,4 +1,4 @@
-/** One process of a run. It leaves every setting at its default, and declares a transform's output only where readers need that. */
+/** One process of a run. It leaves every setting of the run at its default, and declares a transform's output only where readers need that. */
 import type { ClientEnv } from '@millrace/base'
 import { Consumer, json, store, stream, string, topic } from '@millrace/consumer-client'
 import type { Run, StateAttempt, Stream } from '@millrace/consumer-client'
@@ -45,7 +45,14 @@ export class PipelineMember {
   constructor(options: MemberOptions) {
     const { bootstrap, env, prefix, run } = options
     this.#options = options
-    this.#consumer = new Consumer({ bootstrap, env, log: quietLog(() => {}), group: prefix + run.group })
+    this.#consumer = new Consumer({
+      bootstrap,
+      env,
+      log: quietLog(() => {}),
+      group: prefix + run.group,
+      // A member may start while it is cut off.
+      noBrokerTimeoutMs: 3_600_000,
+    })
     this.run = this.#start(run)
     void this.#watch()
   }

@@ -36,6 +36,8 @@ const JUDGE_INTERVAL_MS = 5000
 const LEAD_MS = { live: 5000, history: 0, backfill: 25_000 }
 /** A reader can't wait for a second writer that has never committed, so it starts this much later. */
 const SECOND_WRITER_LEAD_MS = 8000
+/** Faults wait this long after old input appears. Until a writer has committed, it is unknown, or still claims an idle watermark. */
+const FIRST_COMMIT_MS = 3000
 
 /** @throws Violation when the cluster breaks an invariant, or the run never ends */
 export async function runPipelineSeed(seed: number): Promise<PipelineVerdict> {
@@ -170,7 +172,8 @@ class PipelineDirector {
   }
 
   async #injectFaults(): Promise<void> {
-    await sleep(this.#env, LEAD_MS[this.#plan.arrival])
+    const { arrival } = this.#plan
+    await sleep(this.#env, LEAD_MS[arrival] + (arrival === 'live' ? 0 : FIRST_COMMIT_MS))
     for (const fault of this.#plan.faults) {
       let heal: () => void
       await sleep(this.#env, fault.pauseBeforeMs)
