@@ -7,6 +7,7 @@ import type {
   FeedHost,
   OutcomeSink,
   OutcomeSinkHost,
+  OutputEntry,
   OutputSource,
   PartitionFeed,
   TransformSettings,
@@ -112,7 +113,7 @@ export class RunState implements OutcomeSink {
       outputBytesMax: settings.outputBytesMax,
       turn: () => this.#acquireRestoreSlot(),
       rejectionOf: (job) => (this.#rejected.size === 0 ? undefined : this.#takeRejection(job.identity)),
-      addChangeSet: (task, changeSet, job) => this.#addChangeSet(task, changeSet, job),
+      addChangeSet: (task, changeSet, output, job) => this.#addChangeSet(task, changeSet, output, job),
       onRunning: (task) => this.#mismatches.delete(taskName(task.stage, task.partition)),
       onMismatch: (task, mismatch, sequence) => this.#onMismatch(task, mismatch, sequence),
       onFileError: (task, error) => this.#onFileError(task, error),
@@ -257,12 +258,14 @@ export class RunState implements OutcomeSink {
     }
   }
 
-  #addChangeSet(task: StreamTask, changeSet: ChangeSet, job: StateJob | null): void {
-    const { records = [], copy = null } = job ?? {}
-    const bytes = records.reduce(
-      (sum, record) => sum + record.bytes,
-      CHANGE_SET_BYTES + changeSet.bytes + (job?.bytes ?? 0),
-    )
+  #addChangeSet(
+    task: StreamTask,
+    changeSet: ChangeSet,
+    output: Pick<OutputEntry, 'records' | 'bytes'>,
+    job: StateJob | null,
+  ): void {
+    const { records, copy } = job ?? { records: output.records, copy: null }
+    const bytes = CHANGE_SET_BYTES + changeSet.bytes + output.bytes
     const source = this.#createOutputSource(task, job)
     task.account.changeSets.push(changeSet)
     this.commits.ledger.add({

@@ -8,7 +8,7 @@
 import { StateFileError, changelogTopicOf } from '@millrace/base'
 import { delay, MillraceError, partitionName } from '@millrace/client'
 import type { Cluster } from '@millrace/client'
-import type { FeedHost, PartitionFeed, PartitionOutcomes } from '@millrace/handlers'
+import type { FeedHost, OutputRecord, PartitionFeed, PartitionOutcomes } from '@millrace/handlers'
 import type { JobSource, PartitionQueue } from '@millrace/member'
 import type { CommittedWatermark, StateStatistics } from '@millrace/protocol'
 import type { AssignedPartitionInit } from '@millrace/reader'
@@ -41,6 +41,8 @@ import type { PartitionOwner } from './task-partition.ts'
 
 /** Caps a change set at this fraction of `outputBytesMax`. A slow transaction can be split only between change sets. */
 const CHANGE_SET_SHARE = 1 / 16
+/** A repartition topic does not reject a record this small, so such records can share a change set. */
+const SHARED_RECORD_BYTES_MAX = 4096
 const DEPLOY_WAIT_MS = 300_000
 
 export class StreamTask implements JobSource, PartitionOwner, StateHolder {
@@ -73,6 +75,9 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
   /** The bytes of results that can't be committed yet, because an earlier job is unfinished. */
   #waitingBytes = 0
   #loggedCount = 0
+  /** The output of the open change set, and the memory that it holds. */
+  #openOutput = { records: [] as OutputRecord[], bytes: 0 }
+  readonly #repartitionTopic: string | undefined
 
   constructor(host: TaskHost<StreamTask>, feedHost: FeedHost, stage: Stage, partition: number) {
     this.partition = partition
@@ -86,6 +91,9 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
       : String(partition)
     this.#host = host
     this.#feedHost = feedHost
+    this.#repartitionTopic = host.plan.stages
+      .flatMap(({ inputs }) => inputs)
+      .find(({ upstream }) => upstream === stage)?.topic
     this.queue = feedHost.addQueue(partitionName({ topic: stage.inputs[0]!.topic, partition }), this)
     this.account = new TaskCommitUnit(this, host)
     this.restore = new StateRestorer(host, stage, this, this.#closing.signal)
@@ -432,17 +440,30 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
       if (this.#firstUnloggedJob === null) this.#lastUnloggedJob = null
       this.#waitingBytes -= resultBytes(job)
       this.#loggedCount++
-      // A job with output gets a change set of its own, so that a topic's rejection can be traced to it.
-      if (job.records.length > 0) this.#sealChangeSet(null)
+      // A job whose output a topic may reject gets a change set of its own, so that the rejection can be traced to it.
+      const isAlone = job.records.length > 0 && job.records.some(this.#mayBeRejected)
+      if (isAlone) this.#sealChangeSet(null)
       log.add(job)
-      if (job.records.length > 0) this.#sealChangeSet(job)
-      else if (log.openBytes > this.#host.outputBytesMax * CHANGE_SET_SHARE) this.#sealChangeSet(null)
+      const output = this.#openOutput
+      if (job.records.length > 0) output.bytes += job.bytes
+      for (const record of job.records) {
+        output.records.push(record)
+        output.bytes += record.bytes
+      }
+      if (isAlone) this.#sealChangeSet(job)
+      else if (log.openBytes + output.bytes > this.#host.outputBytesMax * CHANGE_SET_SHARE)
+        this.#sealChangeSet(null)
     }
   }
 
+  readonly #mayBeRejected = ({ topic, bytes }: OutputRecord): boolean =>
+    topic !== this.#repartitionTopic || bytes > SHARED_RECORD_BYTES_MAX
+
   #sealChangeSet(job: StateJob | null): void {
     const { log } = this.account
-    if (log !== null && log.openCount > 0) this.#host.addChangeSet(this, log.sealChangeSet(), job)
+    if (log === null || log.openCount === 0) return
+    this.#host.addChangeSet(this, log.sealChangeSet(), this.#openOutput, job)
+    this.#openOutput = { records: [], bytes: 0 }
   }
 
   #onStoreError(error: unknown): void {

@@ -1,6 +1,6 @@
 /** What the stream tasks of one run share. `Task` is a parameter only so that this file need not import the class. */
 import type { StateFileError } from '@millrace/base'
-import type { OutcomeSinkHost, TransformCommits } from '@millrace/handlers'
+import type { OutcomeSinkHost, OutputEntry, TransformCommits } from '@millrace/handlers'
 import type { ChangeSet } from '../core/change-log.ts'
 import type { StateMismatch } from '../core/checkpoint.ts'
 import type { Stage } from '../steps/stage.ts'
@@ -17,7 +17,12 @@ export interface TaskHost<Task>
   readonly commits: TransformCommits
   readonly stageOutputs: ReadonlyMap<Stage, StageOutput>
   /** @param job the single job that produced the change set's output records; null if there is no output */
-  readonly addChangeSet: (task: Task, changeSet: ChangeSet, job: StateJob | null) => void
+  readonly addChangeSet: (
+    task: Task,
+    changeSet: ChangeSet,
+    output: Pick<OutputEntry, 'records' | 'bytes'>,
+    job: StateJob | null,
+  ) => void
   readonly onRunning: (task: Task) => void
   /** @param sequence the number of the checkpoint that was found */
   readonly onMismatch: (task: Task, mismatch: StateMismatch, sequence: number) => void
