@@ -24,7 +24,8 @@ export interface MessageSource<Key, Value> {
 export type MessageRecord = Pick<
   RecordView,
   'offset' | 'timestamp' | 'headers' | 'keyBuffer' | 'keyLatin1' | 'valueBuffer'
->
+> &
+  Partial<Pick<RecordView, 'lastHeaderText'>>
 
 export const NEVER_ABORTED_SIGNAL: AbortSignal = new AbortController().signal
 
@@ -84,14 +85,14 @@ export class Message<Key, Value, Name extends string = string> {
     return new Message({ ...rawTopic(topic), topic, partition }, record as unknown as MessageRecord)
   }
 
-  /** @internal The text of the last header with this key. Unlike `header`, it wraps no other header's bytes. */
+  /** @internal The text of a fetched message's last header with this key. Null for a message that was restored from elsewhere. */
   static lastHeader(message: Message<unknown, unknown>, key: string): string | null {
-    const { headers } = message.#record
-    for (let at = headers.length - 1; at >= 0; at--) {
-      const header = headers[at]!
-      if (header.key === key) return header.value && asBuffer(header.value).toString()
-    }
-    return null
+    return message.#record.lastHeaderText?.(key) ?? null
+  }
+
+  /** @internal Like `raw.value`, without wrapping the key. */
+  static valueBytes(message: Message<unknown, unknown>): Buffer | null {
+    return message.#record.valueBuffer()
   }
 
   /** @internal Gives a forwarded message its original position and timestamp, and hides the header that carried them. */

@@ -225,6 +225,25 @@ export class RecordView {
     }
     return headers
   }
+
+  /** The text of the last header with this ASCII key, without decoding any other. Null if there is none, or its value is null. */
+  lastHeaderText(key: string): string | null {
+    if (this.#headerCount === 0) return null
+    const { bytes } = this.#context
+    const reader = new VarintReader(bytes, this.#headersStart)
+    let text: string | null = null
+    for (let left = this.#headerCount; left > 0; left--) {
+      const keyLength = reader.readVarint()
+      let isMatch = keyLength === key.length
+      for (let at = 0; isMatch && at < keyLength; at++)
+        isMatch = bytes[reader.position + at] === key.charCodeAt(at)
+      reader.position += keyLength
+      const valueLength = reader.readVarint()
+      if (isMatch) text = decodeUtf8(bytes, reader.position, valueLength)
+      if (valueLength > 0) reader.position += valueLength
+    }
+    return text
+  }
 }
 
 /** `new Uint8Array` costs half of what `subarray` does. */

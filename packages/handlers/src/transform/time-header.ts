@@ -23,11 +23,27 @@ export interface TimeHeader {
 
 const TEXT = /^(-?\d{1,16})(?:,(-?\d{1,17}),(-?\d{1,17})?,(-?\d{1,17})?,([\da-z]+),(.+))?$/s
 
+/** Consecutive records often have the same millisecond, and formatting it is slow. */
+let last: { readonly header: TimeHeader; readonly text: string } | undefined
+
 export function formatTimeHeader(header: TimeHeader): string {
   const { timeMs, writerTimeMs, watermarkMs, groupWatermarkMs, topicHash, group } = header
+  if (last !== undefined && isSameHeader(last.header, header)) return last.text
   const own = watermarkMs === -Infinity ? '' : watermarkMs - timeMs
   const ofGroup = groupWatermarkMs === -Infinity ? '' : groupWatermarkMs - timeMs
-  return `${timeMs},${writerTimeMs - timeMs},${own},${ofGroup},${topicHash},${group}`
+  last = { header, text: [timeMs, writerTimeMs - timeMs, own, ofGroup, topicHash, group].join() }
+  return last.text
+}
+
+function isSameHeader(one: TimeHeader, other: TimeHeader): boolean {
+  return (
+    one.timeMs === other.timeMs &&
+    one.writerTimeMs === other.writerTimeMs &&
+    one.watermarkMs === other.watermarkMs &&
+    one.groupWatermarkMs === other.groupWatermarkMs &&
+    one.topicHash === other.topicHash &&
+    one.group === other.group
+  )
 }
 
 /** @returns null for a malformed header */

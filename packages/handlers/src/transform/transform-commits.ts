@@ -16,6 +16,7 @@ import { ErrorCode } from '@millrace/protocol'
 import type { CommitSink, PartitionCursor } from '@millrace/reader'
 import { nextCompression, isTooLarge, REQUEST_BYTES_MAX, pickClientOptions } from '../failures/copy-writer.ts'
 import type { OutcomeSinkHost } from '../run/outcomes.ts'
+import type { OutputRecord } from './attempt-output.ts'
 import type { PendingCommit, CommitUnit, OutputEntry } from './commit-unit.ts'
 import { TransactionLimits } from './transaction-limits.ts'
 import { isRecordError, isSlowTransactionError, chooseCommitRecovery } from './commit-recovery.ts'
@@ -44,6 +45,8 @@ const WARN_AFTER_MS = 5_000
 /** The producer's close timeout is short, because any transaction that is still open has been abandoned. */
 const CLOSE_TIMEOUT_MS = 1_000
 const ID_BYTES = 12
+/** `sendMany` saves a promise per record. A single entry still uses `send`, whose error tells what was wrong with the record. */
+const BULK_RECORDS_MIN = 64
 /** The minimum for the producer's `maxBlockMs` and `deliveryTimeoutMs`. A longer transaction timeout raises both. */
 const SEND_TIMEOUT_MS_MIN = 120_000
 
@@ -173,8 +176,10 @@ export class TransformCommits implements CommitSink {
     const onFailed = (error: unknown): void => void (first ??= { error })
     try {
       await this.#producer.transaction((tx) => {
-        for (const { records } of entries)
-          for (const { topic, record } of records) tx.send(topic, record).catch(onFailed)
+        for (const [topic, records] of recordsByTopic(entries))
+          if (records.length >= BULK_RECORDS_MIN && entries.length > 1)
+            tx.sendMany(topic, records).catch(onFailed)
+          else for (const record of records) tx.send(topic, record).catch(onFailed)
         for (const part of parts) for (const sending of part.send?.(tx) ?? []) sending.catch(onFailed)
         tx.addOffsets({ ...request, offsets: parts.flatMap(({ offsets }) => offsets) })
       })
@@ -301,6 +306,17 @@ export class TransformCommits implements CommitSink {
       requestBytesMax: REQUEST_BYTES_MAX,
     })
   }
+}
+
+function recordsByTopic(entries: readonly OutputEntry[]): Map<string, OutputRecord['record'][]> {
+  const byTopic = new Map<string, OutputRecord['record'][]>()
+  for (const { records } of entries)
+    for (const { topic, record } of records) {
+      const earlier = byTopic.get(topic)
+      if (earlier === undefined) byTopic.set(topic, [record])
+      else earlier.push(record)
+    }
+  return byTopic
 }
 
 /** Shortens and compresses an oversized retry or dead-letter record. @returns whether a retry may succeed */

@@ -107,7 +107,7 @@ class ForwardedContents {
 
   constructor(key: string, message: AnyMessage) {
     this.key = key
-    this.value = message.raw.value
+    this.value = Message.valueBytes(message)
     this.#message = message
   }
 

@@ -16,8 +16,9 @@ const TYPES = '$millrace.types'
 /** Holds a value that is not a plain object. */
 const ROOT = '$millrace.value'
 const DEPTH_MAX = 1000
-/** Counts and sums skip the JSON parser, whose fixed cost is high. */
+/** Counts and simple strings skip the JSON parser, whose fixed cost is high. */
 const WHOLE_NUMBER = /^[1-9]\d*$/
+const SIMPLE_STRING = /^"[^"\\]*"$/
 
 const REVIVERS = {
   undefined: (): undefined => undefined,
@@ -53,6 +54,7 @@ export function formatStateJson(value: unknown): string {
 
 export function parseStateJson(text: string): unknown {
   if (WHOLE_NUMBER.test(text)) return Number(text)
+  if (SIMPLE_STRING.test(text)) return text.slice(1, -1)
   const parsed = JSON.parse(text) as Container | null
   if (typeof parsed !== 'object' || parsed?.[TYPES] === undefined) return parsed
   const { [TYPES]: types, ...rest } = parsed

@@ -9,9 +9,9 @@ import type { MessageHeader } from '@millrace/reader'
 import { Envelope } from './envelope.ts'
 import { andThen } from './maybe-async.ts'
 import type { MaybeAsync } from './maybe-async.ts'
-import { formatStateJson, stateJson } from './state-json.ts'
+import { formatStateJson, parseStateJson } from './state-json.ts'
 import type { Step, StepContext } from './step.ts'
-import { decodeValue, toStored, toText } from './stored-form.ts'
+import { toStored, toText } from './stored-form.ts'
 
 /** `watermark` is relative to `time`, and null if unknown. `isChanged` is 1 if a step has replaced the value. */
 export type RecordFields = [
@@ -85,7 +85,7 @@ export function deserializeRecord(
 
 export function restoreRecord(
   context: StepContext,
-  { keySerde, graceMs, name }: Step,
+  { keySerde, graceMs }: Step,
   [topic, partition, offset, id, time, watermark, isChanged]: RecordFields,
   contents: RecordContents,
 ): MaybeAsync<Envelope> {
@@ -98,9 +98,7 @@ export function restoreRecord(
   return andThen(context.restore(source, new StoredRecord(offset, time, contents)), (message) => {
     const record = new Envelope(message, contents.key, time, time + (watermark ?? -Infinity) - graceMs)
     record.ownId = id
-    return isChanged
-      ? record.withValue(decodeValue(stateJson, toStored(contents.value!), `value in the step ${name}`))
-      : record
+    return isChanged ? record.withValue(parseStateJson(contents.value!.toString())) : record
   })
 }
 
