@@ -6512,6 +6512,8 @@ declare class RecordView {
   get headerCount(): number;
   /** In the producer's order; keys may repeat. */
   get headers(): RecordHeader[];
+  /** The text of the last header with this ASCII key, without decoding any other. Null if there is none, or its value is null. */
+  lastHeaderText(key: string): string | null;
 }
 /** The topic, partition and serdes that all messages of one partition have in common. */
 interface MessageSource<Key, Value> {
@@ -6523,7 +6525,7 @@ interface MessageSource<Key, Value> {
   readonly lost?: AbortSignal | undefined;
 }
 /** The parts of a stored record that a message reads. */
-type MessageRecord = Pick<RecordView, 'offset' | 'timestamp' | 'headers' | 'keyBuffer' | 'keyLatin1' | 'valueBuffer'>;
+type MessageRecord = Pick<RecordView, 'offset' | 'timestamp' | 'headers' | 'keyBuffer' | 'keyLatin1' | 'valueBuffer'> & Partial<Pick<RecordView, 'lastHeaderText'>>;
 /** One header of a consumed record. */
 interface MessageHeader {
   readonly key: string;
@@ -6547,8 +6549,10 @@ export declare class Message<Key, Value, Name extends string = string> {
     readonly topic: string;
     readonly partition: number;
   }): Message<unknown, unknown>;
-  /** @internal The text of the last header with this key. Unlike `header`, it wraps no other header's bytes. */
+  /** @internal The text of a fetched message's last header with this key. Null for a message that was restored from elsewhere. */
   static lastHeader(message: Message<unknown, unknown>, key: string): string | null;
+  /** @internal Like `raw.value`, without wrapping the key. */
+  static valueBytes(message: Message<unknown, unknown>): Buffer | null;
   /** @internal Gives a forwarded message its original position and timestamp, and hides the header that carried them. */
   static forwarded(message: Message<unknown, unknown>, { topic, partition, offset }: {
     readonly topic: string;

@@ -150,8 +150,8 @@ it('the clients are small without their optional packages, and one module each',
       'index.d.ts',
       'index.js',
     ])
-    // The consumer contains the producer, which writes its retries and dead letters, and state with its windows.
-    expect(bytesBelow(dist) / 1e6).toBeLessThanOrEqual(client.includes('consumer') ? 3.1 : 2)
+    // The consumer contains the producer, which writes its retries and dead letters, and stream processing.
+    expect(bytesBelow(dist) / 1e6).toBeLessThanOrEqual(client.includes('consumer') ? 3.4 : 2)
   }
 })
 

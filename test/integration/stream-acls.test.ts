@@ -22,6 +22,7 @@ it('an aggregate closes its windows and reports late records, and names the ACLs
       produce: ['sums', ...stores],
       groups: ['meter'],
       transactionalIds: ['meter-*'],
+      acls: [{ resourceType: 'topic', resourceName: 'store.meter._late', operation: 'create' }],
     }),
   ])
   await Promise.all(['raw', 'clean', 'sums'].map((name) => cluster.createTopic(name)))

@@ -54,3 +54,30 @@ it('bills history that is loaded into an idle pipeline, with one topic for the c
     },
     { partitions: 3 },
   ))
+
+it('reports a late record whose value cannot be stored', () =>
+  withState(async ({ sim, put, consumer }) => {
+    await put([
+      ['a', 1, DAY_MS],
+      ['a', 2, 0],
+    ])
+    const counting = { window: { sizeMs: 10 }, initial: () => 0, add: (count) => count + 1 }
+    consumer().pipeline(
+      stream(events)
+        .map(({ value }) => new RegExp(value))
+        .aggregate('all', counting)
+        .to(results),
+    )
+    expect(await sim.waitForRecords('store.billing._late', 1)).toMatchObject([{ value: '"/2/"' }])
+  }))
+
+it('does not start with a repartition topic that has a limited retention', () =>
+  withState(async ({ sim, consumer }) => {
+    await sim.createTopic('store.billing._by-all')
+    const run = consumer().pipeline(
+      stream(events)
+        .keyBy('all', () => 'a')
+        .to(results),
+    )
+    await expect(run.ready).rejects.toThrow('Set its retention.ms to -1')
+  }))

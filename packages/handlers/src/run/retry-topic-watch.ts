@@ -9,6 +9,7 @@
 import { messageOf } from '@millrace/base'
 import { BrokerError, delay, isRetriable } from '@millrace/client'
 import type { Admin, Cluster } from '@millrace/client'
+import { ErrorCode } from '@millrace/protocol'
 import { retryDelayMs } from '../failures/topic-names.ts'
 import { handlesTopic } from './route.ts'
 import type { Route } from './route.ts'
@@ -180,6 +181,11 @@ export function hasNoFailureTopics({ settings }: Route): boolean {
   return settings.copyTopics.length === 0
 }
 
+/** Whether the ACLs let this client see and write an existing topic. True if the brokers don't tell. */
+export async function mayWriteTopic(cluster: Cluster, name: string, signal: AbortSignal): Promise<boolean> {
+  return ((await fetchAuthorizedOperations(cluster, [name], signal)).get(name)! & WRITE) !== 0
+}
+
 async function fetchAuthorizedOperations(
   cluster: Cluster,
   names: readonly string[],
@@ -196,7 +202,8 @@ async function fetchAuthorizedOperations(
     cluster.requestAny('Metadata', request, { signal: each }),
   )
   // A listed topic always allows Describe. So if that bit is missing, the broker has not reported permissions at all.
-  for (const { name, topicAuthorizedOperations: bits } of topics)
+  for (const { name, errorCode, topicAuthorizedOperations: bits } of topics)
     if (name !== null && (bits & DESCRIBE) !== 0) operations.set(name, bits)
+    else if (name !== null && errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED) operations.set(name, 0)
   return operations
 }

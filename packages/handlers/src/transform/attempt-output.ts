@@ -43,11 +43,15 @@ export class AttemptOutput {
     this.#attempt = attempt
   }
 
+  get output(): Output {
+    return { send: this.#send } as Output
+  }
+
   /** Calls the handler. The attempt fails if the handler does, or if a validator rejects one of its records. */
   collect(handler: (output: Output) => unknown): unknown {
     let result: unknown
     try {
-      result = handler({ send: this.#send } as Output)
+      result = handler(this.output)
     } catch (error) {
       this.#hasEnded = true
       throw error

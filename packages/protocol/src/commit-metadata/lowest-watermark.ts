@@ -72,8 +72,11 @@ export function withoutRemovedTopics(partitions: readonly PartitionWatermark[]):
     )
     if (hashes.length > 0 && !hashes.includes(ANY_TOPIC)) named.set(hash, new Set(hashes).add(hash))
   }
+  // The runs of a group share its retry topics, whose commits name the topics of only one of them.
+  const isOmittedBy = (other: string, hash: string): boolean =>
+    named.get(other)?.has(hash) === false && !byHash.get(other)![0]!.topic.startsWith('retry.')
   return [...byHash].flatMap(([hash, ofTopic]) =>
-    [...(named.get(hash) ?? [])].some((other) => named.get(other)?.has(hash) === false) ? [] : ofTopic,
+    [...(named.get(hash) ?? [])].some((other) => isOmittedBy(other, hash)) ? [] : ofTopic,
   )
 }
 

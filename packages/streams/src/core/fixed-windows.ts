@@ -51,10 +51,10 @@ export class FixedWindows implements Windows {
       }
       if (startMs !== this.#startMs) this.#prefix = `${(this.#startMs = startMs)}:`
       const entryKey = this.#prefix + key
-      const earlier = draft.get(table, entryKey).value
+      const { value: earlier, key: storedKey = entryKey } = draft.get(table, entryKey)
       if (earlier === null && correctIfClosed(attempt, CLOSED + entryKey, startMs, endMs)) continue
       const sum = attempt.add(earlier)
-      draft.set(table, entryKey, sum, endMs)
+      draft.set(table, storedKey, sum, endMs)
       if (this.#settings.emitsUpdates) attempt.emit({ startMs, endMs, sum })
     }
     return isCounted

@@ -20,9 +20,16 @@ export interface Lineage {
 export class GroupCommits {
   readonly all: readonly PartitionWatermark[]
   readonly #byTopicHash: ReadonlyMap<string, readonly PartitionWatermark[]>
+  readonly #outputs: ReadonlySet<string>
+  readonly #dependencies: ReadonlySet<string>
+  #current: readonly PartitionWatermark[] | undefined
 
   constructor(commits: readonly PartitionWatermark[]) {
     this.all = commits
+    this.#outputs = new Set(commits.flatMap(({ watermark }) => watermark?.outputs ?? []))
+    this.#dependencies = new Set(
+      commits.flatMap(({ watermark }) => watermark?.inputs.concat(watermark.upstream) ?? []),
+    )
     this.#byTopicHash = Map.groupBy(commits, ({ topic }) => topicHash(topic))
   }
 
@@ -36,7 +43,8 @@ export class GroupCommits {
    */
   lineageOf(output: string, isKnownWriter: boolean): Lineage | null {
     const hash = topicHash(output)
-    const writing = withoutRemovedTopics(this.all).flatMap(({ watermark }) =>
+    if (!this.#outputs.has(hash) && !(isKnownWriter && this.#outputs.has(ANY_TOPIC))) return null
+    const writing = (this.#current ??= withoutRemovedTopics(this.all)).flatMap(({ watermark }) =>
       watermark?.outputs.some((each) => each === hash || (isKnownWriter && each === ANY_TOPIC))
         ? watermark
         : [],
@@ -51,13 +59,8 @@ export class GroupCommits {
 
   /** Whether the group has a run that has written nothing yet, and does not depend on the topic. */
   mayBecomeWriterOf(topic: string): boolean {
-    const hash = topicHash(topic)
-    const all = this.all.flatMap(({ watermark }) => watermark ?? [])
     return (
-      all.length > 0 &&
-      all.every(
-        ({ outputs, inputs, upstream }) => outputs.length === 0 && ![...inputs, ...upstream].includes(hash),
-      )
+      this.#outputs.size === 0 && this.#dependencies.size > 0 && !this.#dependencies.has(topicHash(topic))
     )
   }
 

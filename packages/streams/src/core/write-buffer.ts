@@ -3,6 +3,8 @@ import { StateWrite } from './state-table.ts'
 import type { StateTable } from './state-table.ts'
 
 export interface StoredEntry {
+  /** The table's own copy of the key, which it finds faster than an equal string. */
+  readonly key?: string
   /** Null if the key has no entry. */
   readonly value: string | null
   readonly dueMs: number

@@ -140,7 +140,9 @@ export class WindowStep extends Step {
         const lastMs = this.#windows instanceof SessionWindows ? result.end : result.end - 1
         const timeMs = this.#emitsUpdates ? cause!.time : lastMs
         const revision = cause?.id ?? revisionNumber
-        const id = `${this.name}@${result.start}/${result.end}/${toIdPart(key)}${revision === 0 ? '' : `@${revision}`}`
+        const id =
+          this.name &&
+          `${this.name}@${result.start}/${result.end}/${toIdPart(key)}${revision === 0 ? '' : `@${revision}`}`
         const record = new Envelope(message, key, timeMs, Math.max(causeWatermarkMs, timeMs))
         return this.forward(context, record.withValue(result, id))
       }),

@@ -101,8 +101,9 @@ export class StateCache {
       if (state === null) this.#warnOnError(() => this.#openFile(cacheKey).close({ removes: true }))
     }
     if (env.stateFiles === undefined) return
+    let mustSpill = true
     for (const [holder, state] of this.#largestFirst(({ memoryBytes }) => memoryBytes))
-      if (isOverLimit() || (state.isStaging && state.memoryBytes > STAGED_BYTES_MAX))
+      if ((mustSpill &&= isOverLimit()) || (state.isStaging && state.memoryBytes > STAGED_BYTES_MAX))
         this.#reportFileErrors(holder, () =>
           state.spill(() => this.#createEmptyFile(holder.cacheKey), holder.isRestoring),
         )

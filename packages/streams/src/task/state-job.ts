@@ -73,9 +73,13 @@ export class StateJob extends TimedJob implements FinishedJob {
 
   override callHandler(running: RunningAttempt): unknown {
     const attempt = (this.attempt = new StepAttempt(this.task, running, this.taskWatermarkMs, this.due))
-    return attempt.run(() =>
-      this.due === null ? this.#handleMessage(attempt) : this.#handleDue(attempt, this.due),
-    )
+    try {
+      return attempt.finish(
+        this.due === null ? this.#handleMessage(attempt) : this.#handleDue(attempt, this.due),
+      )
+    } catch (error) {
+      return attempt.fail(error)
+    }
   }
 
   override onGivenUp(): void {

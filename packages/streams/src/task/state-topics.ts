@@ -2,7 +2,7 @@
 import { storeOfTopic, changelogTopicOf } from '@millrace/base'
 import { BrokerError, delay, isRetriable, MillraceError } from '@millrace/client'
 import type { Cluster, TopicMetadata } from '@millrace/client'
-import { createStateTopics, originId, tryDescribeConfigs } from '@millrace/handlers'
+import { createStateTopics, mayWriteTopic, originId, tryDescribeConfigs } from '@millrace/handlers'
 import type { Origin, OutcomeSinkHost, RunTopics } from '@millrace/handlers'
 import { parseCommitMetadata } from '@millrace/protocol'
 import { findAbandonedStore } from '../core/checkpoint.ts'
@@ -115,6 +115,7 @@ export class StateTopics {
       this.#requireSamePartitionCount(found)
       for (const { name, topicId } of found) this.#ids.set(name, topicId)
       await this.#readConfigs(signal)
+      await this.#checkRepartitionRetention(signal)
     })
   }
 
@@ -130,10 +131,9 @@ export class StateTopics {
     const late = this.lateTopic === null ? [] : [this.lateTopic]
     await this.#cluster.refresh([...this.#inputTopics, ...this.#ids.keys(), ...late])
     // An operator may delete the late topic. Automatic creation would bring it back with a limited retention.
-    await this.#create(
-      late.filter((name) => metadata.topic(name) === undefined),
-      signal,
-    )
+    for (const name of late)
+      if ((metadata.topic(name) ?? (await this.#fetchMetadataIfExists(name, signal))) === undefined)
+        await this.#create([name], signal)
     for (const name of this.#inputTopics) {
       const partitionsAddedError = this.checkPartitionCount(name)
       if (partitionsAddedError !== null) throw partitionsAddedError
@@ -179,6 +179,11 @@ export class StateTopics {
     const name = changelogTopicOf(this.#group, '_late')
     try {
       if (!existing.has(name)) await this.#create([name], signal)
+      if (!(await mayWriteTopic(this.#cluster, name, signal)))
+        throw new MillraceError(
+          'CREATE_FAILED',
+          `this client may not write the topic ${name}. Allow that, or set onLate`,
+        )
       this.lateTopic = name
     } catch (error) {
       // An aggregate or join may be older than this topic, with ACLs or a policy that allow only its other topics.
@@ -270,6 +275,27 @@ export class StateTopics {
         `${input} has ${wanted} partitions, but ${name} has ${partitions.length}, so keys are not where their state is`,
         isShared ? `If ${input} is a new input, add partitions to ${name}` : undefined,
       )
+    }
+  }
+
+  /** The run purges these topics itself, so it could not tell if retention had deleted unread records. */
+  async #checkRepartitionRetention(signal: AbortSignal): Promise<void> {
+    const names = ['cleanup.policy', 'retention.ms', 'retention.bytes']
+    for (const { name, configs } of await tryDescribeConfigs(
+      this.#topics.admin,
+      this.#repartitionTopics,
+      names,
+      { signal },
+    )) {
+      const wanted = this.#configsOf(name)
+      const wrong = configs.find((entry) => entry.value !== wanted[entry.name])
+      if (wrong === undefined) continue
+      const [problem, remedy] = [
+        `${name} could lose unread records`,
+        `Set its ${wrong.name} to ${wanted[wrong.name]}`,
+      ]
+      if (this.#plan.isPipeline) throw createStateMismatchError(this.#group, problem, remedy)
+      this.#cluster.warnings.warn(`state:retention:${name}`, `${problem}. ${remedy}`)
     }
   }
 

@@ -1,4 +1,5 @@
 /** One attempt at a job of a stream task. It collects the steps' state changes, output and late records. */
+import { inspect } from 'node:util'
 import { messageOf } from '@millrace/base'
 import type { Cluster } from '@millrace/client'
 import { AttemptOutput, restoreMessage, TIME_HEADER } from '@millrace/handlers'
@@ -46,7 +47,8 @@ export class StepAttempt implements StepContext, OutputStamper {
   readonly task: AttemptTask
   readonly attempt: Attempt
   readonly draft: WriteBuffer
-  readonly collected: AttemptOutput
+  /** Created on demand, because most records of an aggregate cause no output. */
+  collected: AttemptOutput | null = null
   readonly taskWatermarkMs: number
   timerName: string | null = null
   /** The task's floors with this attempt's changes; null if there are none. */
@@ -54,13 +56,11 @@ export class StepAttempt implements StepContext, OutputStamper {
   late: LateReport[] | null = null
   readonly #due: DueEntry | null
   #time: OutputTime | null = null
-  #output: Output | null = null
 
   constructor(task: AttemptTask, attempt: Attempt, taskWatermarkMs: number, due: DueEntry | null) {
     this.task = task
     this.attempt = attempt
     this.draft = task.newDraft()
-    this.collected = new AttemptOutput(task.cluster, attempt, this)
     this.taskWatermarkMs = taskWatermarkMs
     this.#due = due
   }
@@ -72,24 +72,24 @@ export class StepAttempt implements StepContext, OutputStamper {
     return Math.min(stageOutput.groupWatermarkMs, Math.min(this.taskWatermarkMs, dueMs - 1) - stage.lagMs)
   }
 
-  /** The task learns of a damaged state file before the failure is blamed on the message. */
-  run(work: () => unknown): unknown {
-    try {
-      const result = this.collected.collect((output) => {
-        this.#output = output
-        return work()
-      })
-      return isThenable(result)
-        ? Promise.resolve(result).catch((error: unknown) => this.#fail(error))
-        : result
-    } catch (error) {
-      return this.#fail(error)
-    }
+  /** Ends the attempt once the steps have returned, and their output has been validated. */
+  finish(returned: unknown): unknown {
+    if (returned === undefined && this.collected === null) return undefined
+    const result = this.#collector.collect(() => returned)
+    return isThenable(result) ? Promise.resolve(result).catch((error: unknown) => this.fail(error)) : result
+  }
+
+  /** Ends the output, and rethrows. The task learns of a damaged state file before the failure is blamed on the message. */
+  fail(error: unknown): unknown {
+    this.task.onError(error)
+    return this.#collector.collect(() => {
+      throw error
+    })
   }
 
   outputAt(timeMs: number, watermarkMs: number): Output {
     this.#time = new OutputTime(this.task.stageOutput, this.groupWatermarkMs, timeMs, watermarkMs)
-    return this.#output!
+    return this.#collector.output
   }
 
   stamp(encoded: OutputRecord): OutputRecord {
@@ -97,12 +97,12 @@ export class StepAttempt implements StepContext, OutputStamper {
   }
 
   write(topic: string, record: OutputRecord['record'], bytes: number): void {
-    this.collected.records.push({ topic, record, bytes: bytes + RECORD_OVERHEAD_BYTES })
+    this.#collector.records.push({ topic, record, bytes: bytes + RECORD_OVERHEAD_BYTES })
   }
 
   restore(...[source, record]: Parameters<StepContext['restore']>): MaybeAsync<AnyMessage> {
     const message = restoreMessage(this.task.cluster, source, record)
-    return typeof message === 'function' ? message(this.collected.createSchemaWait()) : message
+    return typeof message === 'function' ? message(this.#collector.createSchemaWait()) : message
   }
 
   raiseFloor(tableIndex: number, floorMs: number): void {
@@ -122,7 +122,7 @@ export class StepAttempt implements StepContext, OutputStamper {
       return plan.onLate(item as never, this.outputAt(time, watermarkMs), attempt)
     }
     if (lateTopic === null) return undefined
-    const value = valueBytesOf(record, step)
+    const value = lateValueOf(record, step)
     const headers = [
       ...record.headersFor(true, record.isUnchanged),
       { key: LATE_HEADER, value: JSON.stringify({ reason, step, id, error }) },
@@ -131,9 +131,17 @@ export class StepAttempt implements StepContext, OutputStamper {
     return this.write(lateTopic, { key: message.raw.key, value, headers, partition: 0 }, value?.length ?? 0)
   }
 
-  #fail(error: unknown): never {
-    this.task.onError(error)
-    throw error
+  get #collector(): AttemptOutput {
+    return (this.collected ??= new AttemptOutput(this.task.cluster, this.attempt, this))
+  }
+}
+
+function lateValueOf(record: Envelope, step: string): Buffer | string | null {
+  try {
+    return valueBytesOf(record, step)
+  } catch {
+    // A value that was never meant to be stored, such as a class instance, is kept as text. The id leads to its source.
+    return JSON.stringify(inspect(record.value, { depth: null, breakLength: Infinity }))
   }
 }
 

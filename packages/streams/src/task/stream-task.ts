@@ -414,7 +414,7 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
     if (job.due !== null) this.tables[job.due.tableIndex]!.releaseDue(job.due.slot)
     if (floors !== null) this.floors = job.floors = floors
     job.writes = writes
-    job.records = getOutputRecords(this.#host, collected)
+    if (collected !== null) job.records = getOutputRecords(this.#host, collected)
     // An error message about rejected output names the timer.
     if (job.attempt!.timerName === null) job.attempt = null
     this.#waitingBytes += resultBytes(job)

@@ -82,7 +82,7 @@ export class TimedInput {
   #head: TimedJob | null = null
   #timestampMs = 0
   #unprovenCount = 0
-  #unrelatedCount = 0
+  readonly #unrelatedCounts = new Map<string, number>()
 
   constructor(host: TimeHost, options: TimedInputOptions) {
     const { feed, stage, start, fedBy, isTable } = options
@@ -243,8 +243,10 @@ export class TimedInput {
       job.timeMs - Math.max(writerTimeMs, watermarkMs) > UNRELATED_MS &&
       job.timeMs <= this.#timestampMs + IDLE_MS_DEFAULT
     job.trust = 'trusted'
-    this.#unrelatedCount = isFarBehind ? this.#unrelatedCount + 1 : 0
-    if (this.#unrelatedCount >= UNRELATED_MESSAGES) this.unrelatedWriters.add(group)
+    if (!isFarBehind) return void this.#unrelatedCounts.delete(group)
+    const count = (this.#unrelatedCounts.get(group) ?? 0) + 1
+    this.#unrelatedCounts.set(group, count)
+    if (count >= UNRELATED_MESSAGES) this.unrelatedWriters.add(group)
   }
 
   #judge({ timeMs, offset }: TimedJob): TimedJob['trust'] {

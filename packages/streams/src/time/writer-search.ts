@@ -35,6 +35,8 @@ export class WriterSearch {
     const { cluster, topics } = this.#host
     if (monoMs < this.#dueAtMs) return
     this.#dueAtMs = Infinity
+    // An upgrade can turn an ordinary group into a writer.
+    if (this.#intervalMs === INTERVAL_MS_MAX) this.#ordinaryGroups.clear()
     try {
       const listed = await topics.admin.listGroups({ signal, timeoutMs: TIMEOUT_MS })
       const groups = listed.length > GROUPS_MAX ? [] : listed.map(({ group }) => group)

@@ -48,6 +48,8 @@ export class WriterWatch {
   readonly #writers = new Map<string, Map<string, KnownWriter>>()
   readonly #polls = new Map<string, Promise<boolean>>()
   readonly #deniedUntilMs = new Map<string, number>()
+  /** For a writer without commits, its partition's end offset after the writer's last record was read. */
+  readonly #lastEnds = new WeakMap<WriterClock, { readonly heardAtMs: number; readonly endOffset: number }>()
   #visibleTopics = { hashes: new Set<string>(), atMs: -Infinity }
 
   constructor(options: WriterWatchOptions) {
@@ -232,7 +234,15 @@ export class WriterWatch {
     const writer = input.clock.findWriter(name)
     if (why === 'cyclic') input.cyclicWriters.add(name)
     if (writer === undefined) return
-    const isSilent = input.isCaughtUp && cluster.env.clock.monoMs() - writer.heardAtMs >= IDLE_MS_DEFAULT
+    const { cursor, unreadOffset } = input.options.feed
+    // Other writers may keep the partition from ever being caught up, so the end of the moment must do.
+    if (cursor.readableEnd >= 0 && this.#lastEnds.get(writer)?.heardAtMs !== writer.heardAtMs)
+      this.#lastEnds.set(writer, { heardAtMs: writer.heardAtMs, endOffset: cursor.readableEnd })
+    const isRead =
+      Math.min(unreadOffset, cursor.position) >= (this.#lastEnds.get(writer)?.endOffset ?? Infinity)
+    const isSilent =
+      (why === 'denied' ? input.isCaughtUp : isRead) &&
+      cluster.env.clock.monoMs() - writer.heardAtMs >= IDLE_MS_DEFAULT
     if (why === 'cyclic' || isSilent) input.clock.removeWriter(writer, why === 'denied')
     if (why === 'cyclic' || (why === 'absent' && !isSilent)) return
     const text = `group ${group} sees no committed watermark of group ${name}, which has written to ${topic}, so it does not wait for that group while it is silent. Unless that run is retired, allow this client to describe its group and its input topics`
