@@ -82,12 +82,8 @@ export const stateMutants: readonly Mutant[] = [
       },
       {
         file: RUN,
-        find: 'changeSet: ChangeSet, job: StateJob | null): void {',
-        replace: `changeSet: ChangeSet, job: StateJob | null): void {
-    if (job !== null && job.due !== null) {
-      this.commits.sendNow(job.records)
-      job = null
-    }`,
+        find: 'records: output.records,',
+        replace: 'records: job?.due ? (this.commits.sendNow(output.records), []) : output.records,',
       },
     ],
   },
@@ -177,8 +173,8 @@ export const stateMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'packages/streams/src/task/state-job.ts',
-        find: 'return attempt.run(',
-        replace: 'attempt.draft = this.draft ??= attempt.draft\n    return attempt.run(',
+        find: 'return attempt.finish(',
+        replace: 'attempt.draft = this.draft ??= attempt.draft\n    return attempt.finish(',
       },
     ],
   },

@@ -137,13 +137,11 @@ test('letters in a named topic go back to their source unchanged, with their eve
   const records = await json('consume audit --from beginning --exit-at-end')
   const contents = records.map(({ key, value, headers }) => ({ key, value, headers }))
   expect(contents.slice(4)).toEqual(
-    records
-      .slice(0, 3)
-      .map(({ key, value, headers, timestamp }) => ({
-        key,
-        value,
-        headers: [...headers, { key: 'millrace.time', value: String(new Date(timestamp).getTime()) }],
-      })),
+    records.slice(0, 3).map(({ key, value, headers, timestamp }) => ({
+      key,
+      value,
+      headers: [...headers, { key: 'millrace.time', value: String(new Date(timestamp).getTime()) }],
+    })),
   )
   expect(await json('dead-letters list --topic failed')).toMatchObject([
     {

@@ -264,7 +264,6 @@ export class RunState implements OutcomeSink {
     output: Pick<OutputEntry, 'records' | 'bytes'>,
     job: StateJob | null,
   ): void {
-    const { records, copy } = job ?? { records: output.records, copy: null }
     const bytes = CHANGE_SET_BYTES + changeSet.bytes + output.bytes
     const source = this.#createOutputSource(task, job)
     task.account.changeSets.push(changeSet)
@@ -273,8 +272,8 @@ export class RunState implements OutcomeSink {
       source,
       offset: changeSet.number,
       bytes,
-      records,
-      copy,
+      records: output.records,
+      copy: job?.copy ?? null,
     })
   }
 

@@ -16,7 +16,7 @@ export interface TaskHost<Task>
   readonly outputBytesMax: number
   readonly commits: TransformCommits
   readonly stageOutputs: ReadonlyMap<Stage, StageOutput>
-  /** @param job the single job that produced the change set's output records; null if there is no output */
+  /** @param job the single job that produced the change set's output records; null if there is none, or several share it */
   readonly addChangeSet: (
     task: Task,
     changeSet: ChangeSet,

@@ -1,6 +1,5 @@
 import { stream } from '@millrace/consumer-client'
 import { expect, it } from 'vitest'
-import { range } from '../../../handlers/test/run/run-rig.ts'
 import { events } from '../state-rig.ts'
 import { counting, HOUR_MS, withChain } from './time-rig.ts'
 
@@ -73,7 +72,7 @@ it('an idle pipeline writes nothing to its topics, and commits less often after 
       )
     const distinctIn40Seconds = async () => {
       const times = new Set()
-      for (const _ of range(20))
+      for (let round = 0; round < 20; round++)
         times.add((await sim.sleep(2000).then(() => watermarks('billing')))[1].outputMs)
       return times.size
     }

@@ -26,7 +26,7 @@ it('closes windows although every producer has a fast clock', () =>
   withChain(async ({ sim, put, consumer, counts }) => {
     const run = consumer().aggregate(events, counting(1000))
     await run.ready
-    for (const _ of range(16)) {
+    for (let round = 0; round < 16; round++) {
       await put([['a', 1, Date.now() + 2000]])
       await sim.sleep(500)
     }
